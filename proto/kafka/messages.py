@@ -2,7 +2,7 @@
 from cpp import (BANNER, both_conditions, condition, default_value, element_type,
                  element_wire_bytes, guarded, initializer, is_set, member_type, qualified,
                  starts_null)
-from schema import FIXED_SIZES, INTEGERS, Versions
+from schema import FIXED_SIZES, INTEGERS, Field, Message, Struct, Versions
 
 # ---- Header ----------------------------------------------------------------------------------
 
@@ -188,11 +188,21 @@ def flexible_line(message, context):
     return f"  [[maybe_unused]] const bool flexible = {test};"
 
 
+def name_of_elements(message: Message, struct: Struct) -> Field | None:
+    """The string that handlers may copy for each element of the struct's arrays: its first one."""
+    if message.kind != "request" or not any(field.array for field in struct.fields):
+        return None
+    return next((field for field in struct.fields if field.type == "string" and not field.array), None)
+
+
 def read_function(message, struct):
     context = struct.versions
     out = ["void Read([[maybe_unused]] Reader& r, [[maybe_unused]] int16_t version,",
            f"          [[maybe_unused]] {qualified(message, struct)}& out) {{",
            flexible_line(message, context)]
+    name = name_of_elements(message, struct)
+    if name:
+        out.append("  const size_t elements = r.elements();")
     for field in struct.fields:
         here = field.versions.within(context)
         if here.empty():
@@ -206,6 +216,8 @@ def read_function(message, struct):
         for test, span in untagged:
             out += ["  " + line for line in guarded(test, read_value(message, field, span))]
     out += ["  " + line for line in read_tags(message, struct, context)]
+    if name:
+        out.append(f'  r.ChargeName(out.{name.name}, elements, "{name.name}");')
     return out + ["}", ""]
 
 

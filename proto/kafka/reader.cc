@@ -19,7 +19,8 @@ Reader::Reader(Bytes frame, size_t from)
     : frame_(std::move(frame)),
       at_(frame_.data() + from),
       end_(frame_.data() + frame_.size()),
-      element_bytes_left_(ElementBytesMax(frame_.size())) {}
+      element_bytes_left_(ElementBytesMax(frame_.size())),
+      name_bytes_left_(NameBytesMax(frame_.size())) {}
 
 absl::Status Reader::status(std::string_view message, int16_t version) const {
   if (ok()) return absl::OkStatus();
@@ -161,7 +162,20 @@ int64_t Reader::ArrayCount(bool flexible, bool nullable, size_t wire_bytes_min, 
     return 0;
   }
   element_bytes_left_ -= elements * memory_bytes;
+  elements_ += elements;
   return count;
+}
+
+void Reader::ChargeName(std::optional<std::string_view> name, size_t from, const char* field) {
+  if (!name || !ok()) return;
+  const size_t copies = elements_ - from;
+  if (name->size() * copies > name_bytes_left_) {
+    return Fail(field,
+                absl::StrCat("a name of ", name->size(), " bytes for ", copies,
+                             " elements would take too much memory"),
+                name->data());
+  }
+  name_bytes_left_ -= name->size() * copies;
 }
 
 uint32_t Reader::TagCount() {

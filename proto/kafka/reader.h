@@ -45,6 +45,12 @@ class Reader {
     return (size_t{1} << 20) + 16 * frame_bytes;
   }
 
+  // What the names of one request may take when each is copied for every element below it, as a
+  // topic's is for its partitions. The longest name of a topic passes with 130,000 partitions.
+  static constexpr size_t NameBytesMax(size_t frame_bytes) {
+    return (size_t{32} << 20) + 16 * frame_bytes;
+  }
+
   // `field`, here and below, names the field for status(); a literal.
   template <std::integral T>
   T Int(const char* field) {
@@ -85,6 +91,11 @@ class Reader {
   // `memory_bytes` in memory; -1 for null, if that is allowed. 0 after a failure.
   int64_t ArrayCount(bool flexible, bool nullable, size_t wire_bytes_min, size_t memory_bytes,
                      const char* field);
+
+  // Of all arrays so far.
+  size_t elements() const { return elements_; }
+  // Counts `name` once for each element since elements() was `from`; fails beyond NameBytesMax.
+  void ChargeName(std::optional<std::string_view> name, size_t from, const char* field);
 
   struct Tag {
     uint32_t number;
@@ -138,6 +149,8 @@ class Reader {
   const char* at_;
   const char* end_;
   size_t element_bytes_left_;
+  size_t name_bytes_left_;
+  size_t elements_ = 0;
   std::string failure_;  // The reason; empty while all is well.
   std::string path_;
   size_t failed_at_ = 0;

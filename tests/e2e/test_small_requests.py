@@ -22,7 +22,7 @@ from test_compression import packed_batch, record_of_zeros
 
 MIB = 1 << 20
 SECONDS_MAX = 1.0
-JOIN_GROUP = 11
+JOIN_GROUP, OFFSET_FETCH, ADD_PARTITIONS_TO_TXN, DESCRIBE_LOG_DIRS, ELECT_LEADERS = 11, 9, 24, 35, 43
 DESCRIPTORS = 400
 MEMORY = 1024 * MIB
 OLD_BATCH = wire.batch([os.urandom(900_000)])
@@ -82,6 +82,19 @@ def a_topic_named_many_times(broker, held):
     held.append(broker.connect(timeout=60))
     metadata = held[-1].call(wire.METADATA, 7, names("many", 30_000) + b"\0")
     assert len(metadata.data) < MIB
+
+
+@hurtful
+def a_long_name_with_many_partitions(broker: cluster.Broker, held: list[wire.Connection]) -> None:
+    """Each has 430 KB, and 3 GB if the name is copied for each partition."""
+    topics = wire.array([wire.string("n" * 30_000) + wire.array(struct.pack(">i", i) for i in range(100_000))])
+    for api, body in ((ADD_PARTITIONS_TO_TXN, wire.string("id") + struct.pack(">qh", 0, 0) + topics),
+                      (ELECT_LEADERS, b"\0" + topics + struct.pack(">i", 1000)),
+                      (OFFSET_FETCH, wire.string("group") + topics),
+                      (DESCRIBE_LOG_DIRS, topics)):
+        held.append(broker.connect(timeout=60))
+        held[-1].send(api, 1, body)
+        assert held[-1].is_closed()
 
 
 @hurtful

@@ -73,6 +73,24 @@ TEST(ReaderTest, RefusesElementsThatWouldTakeFarMoreMemoryThanTheFrame) {
   EXPECT_THAT(Message(status), HasSubstr("too much memory"));
 }
 
+TEST(ReaderTest, RefusesNamesThatWouldTakeFarMoreMemoryThanTheFrame) {
+  const auto decode = [](size_t name_bytes, size_t topics, size_t partitions) {
+    const std::string name(name_bytes, 'n');
+    FetchRequest request;
+    request.forgotten_topics_data.resize(topics);
+    for (auto& topic : request.forgotten_topics_data) {
+      topic.topic = name;
+      topic.partitions.resize(partitions);
+    }
+    Reader reader(*EncodeMessage(request, 12));
+    return Message(FetchRequest::Decode(reader, 12).status());
+  };
+  EXPECT_EQ(decode(249, 1, 130'000), "");
+  EXPECT_EQ(decode(30'000, 1, 1000), "");
+  EXPECT_THAT(decode(30'000, 2, 1000),
+              AllOf(HasSubstr("forgotten_topics_data[1].topic"), HasSubstr("too much memory")));
+}
+
 TEST(ReaderTest, RefusesANegativeCountThatDoesNotMeanNull) {
   Reader reader(Raw("\xff\xff\xff\xfe"));
   EXPECT_EQ(reader.ArrayCount(false, true, 1, 1, "array"), 0);
