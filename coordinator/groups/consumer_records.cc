@@ -160,9 +160,9 @@ struct Applier {
     });
   }
   absl::Status operator()(const kafka::ConsumerGroupCurrentMemberAssignmentKey& key) const {
-    const auto member = state.members.find(key.member_id);
-    // A member's own record comes before it, and goes after it.
-    if (member == state.members.end()) return absl::OkStatus();
+    if (!value && !state.members.contains(key.member_id)) return absl::OkStatus();
+    // In a compacted log it may come before the member's own record.
+    const auto member = state.members.try_emplace(key.member_id).first;
     if (!value) {
       ConsumerFacts facts = std::move(member->second.facts);
       member->second = ConsumerMember();

@@ -145,9 +145,9 @@ struct StreamsApplier {
     });
   }
   absl::Status operator()(const kafka::StreamsGroupCurrentMemberAssignmentKey& key) const {
-    const auto found = state.members.find(key.member_id);
-    // A member's own record comes before it, and goes after it.
-    if (found == state.members.end()) return absl::OkStatus();
+    if (!value && !state.members.contains(key.member_id)) return absl::OkStatus();
+    // In a compacted log it may come before the member's own record.
+    const auto found = state.members.try_emplace(key.member_id).first;
     StreamsMember member;
     member.facts = std::move(found->second.facts);
     absl::Status read =

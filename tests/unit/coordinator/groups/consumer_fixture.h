@@ -18,6 +18,7 @@
 #include "coordinator/groups/consumer_group.h"
 #include "coordinator/groups/consumer_records.h"
 #include "coordinator/groups/group_store.h"
+#include "tests/unit/coordinator/groups/compacted_log.h"
 #include "tests/unit/coordinator/groups/fake_topics.h"
 
 namespace garam {
@@ -160,8 +161,12 @@ class ConsumerGroupTest : public ::testing::Test {
   }
   // What is stored is what is at work.
   void ExpectStored() const {
+    ExpectStoredIn(log_);
+    ExpectStoredIn(Compacted(log_));
+  }
+  void ExpectStoredIn(const std::vector<GroupRecord>& log) const {
     GroupStore store;
-    for (const GroupRecord& record : log_) EXPECT_TRUE(store.Apply(record).ok());
+    for (const GroupRecord& record : log) EXPECT_TRUE(store.Apply(record).ok());
     const GroupStore::Group* const stored = store.Find("g");
     ASSERT_TRUE(stored != nullptr && stored->consumer);
     const ConsumerGroupState& there = *stored->consumer;

@@ -492,5 +492,16 @@ TEST(CheckHeartbeatTest, RefusesWhatKafkaRefuses) {
   EXPECT_EQ(check([](auto& r) { r.assignor = "range"; }), fine);
 }
 
+TEST_F(ConsumerGroupTest, AMemberThatMovedKeepsItsPartitionsInACompactedLog) {
+  topics_.Set("t", 2);
+  Client& client = Add("a", {"t"});
+  ConsumerHeartbeat moved = At("a", client.epoch);
+  moved.client_host = "/127.0.0.2";
+  EXPECT_TRUE(Beat(moved).ok());
+  log_ = Compacted(log_);
+  Open();
+  EXPECT_EQ(Beat(client), Errc::kUnknown);
+}
+
 }  // namespace
 }  // namespace garam

@@ -16,6 +16,7 @@
 #include "coordinator/groups/group_store.h"
 #include "coordinator/groups/streams_group.h"
 #include "coordinator/groups/streams_records.h"
+#include "tests/unit/coordinator/groups/compacted_log.h"
 #include "tests/unit/coordinator/groups/fake_topics.h"
 
 namespace garam {
@@ -176,8 +177,12 @@ class StreamsGroupTest : public ::testing::Test {
   }
   // What is stored is what is at work.
   void ExpectStored() const {
+    ExpectStoredIn(log_);
+    ExpectStoredIn(Compacted(log_));
+  }
+  void ExpectStoredIn(const std::vector<GroupRecord>& log) const {
     GroupStore store;
-    for (const GroupRecord& record : log_) EXPECT_TRUE(store.Apply(record).ok());
+    for (const GroupRecord& record : log) EXPECT_TRUE(store.Apply(record).ok());
     const GroupStore::Group* const stored = store.Find("g");
     ASSERT_TRUE(stored != nullptr && stored->streams);
     const StreamsGroupState& there = *stored->streams;
