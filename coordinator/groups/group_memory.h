@@ -17,6 +17,8 @@ namespace garam {
 
 // Of a row or a member, beside its own text: nodes of maps, and strings that are there twice.
 inline constexpr size_t kGroupRowBytes = 200;
+// Of a task that a member of a streams group has.
+inline constexpr size_t kTaskBytes = 512;
 
 inline size_t BytesOf(const std::vector<ClassicProtocol>& protocols) {
   size_t bytes = 0;

@@ -17,11 +17,19 @@ size_t StoredBytes(const GroupRecord& record) {
   return kGroupRowBytes + record.key.size() + (record.value ? record.value->size() : 0);
 }
 
+// A task is three numbers in these two records together, and nodes of several maps in memory.
+size_t TaskBytes(const GroupRecordKey& key, const Bytes& value) {
+  const bool has_tasks =
+      std::holds_alternative<kafka::StreamsGroupTargetAssignmentMemberKey>(key) ||
+      std::holds_alternative<kafka::StreamsGroupCurrentMemberAssignmentKey>(key);
+  return has_tasks ? value.size() / sizeof(int32_t) * kTaskBytes / 3 : 0;
+}
+
 }  // namespace
 
 absl::Status GroupStore::Apply(const GroupRecord& record, uint64_t place) {
   ASSIGN_OR_RETURN(const GroupRecordKey parsed, ParseKey(record.key));
-  Count(record);
+  Count(record, parsed);
   if (const auto* key = std::get_if<kafka::OffsetCommitKey>(&parsed)) {
     const TopicPartition partition{key->topic, key->partition};
     DropPending({key->group, partition}, place);
@@ -124,14 +132,14 @@ absl::Status GroupStore::ApplyTo(std::optional<State> Group::*kind, const std::s
   return absl::OkStatus();
 }
 
-void GroupStore::Count(const GroupRecord& record) {
+void GroupStore::Count(const GroupRecord& record, const GroupRecordKey& key) {
   const size_t row = absl::HashOf(record.key.view());
   if (const auto before = row_bytes_.find(row); before != row_bytes_.end()) {
     bytes_ -= before->second;
     row_bytes_.erase(before);
   }
   if (!record.value) return;
-  const size_t now = StoredBytes(record);
+  const size_t now = StoredBytes(record) + TaskBytes(key, *record.value);
   row_bytes_[row] = static_cast<uint32_t>(now);
   bytes_ += now;
 }

@@ -74,7 +74,7 @@ class GroupStore {
   absl::Status ApplyTo(std::optional<State> Group::*kind, const std::string& group,
                        const GroupRecordKey& key, const std::optional<Bytes>& value);
   void Drop(const std::string& group);
-  void Count(const GroupRecord& record);
+  void Count(const GroupRecord& record, const GroupRecordKey& key);
 
   absl::flat_hash_map<std::string, Group> groups_;
   absl::flat_hash_map<size_t, uint32_t> row_bytes_;   // By the hash of the record's key.

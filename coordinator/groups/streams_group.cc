@@ -84,6 +84,7 @@ absl::StatusOr<StreamsAnswer> StreamsGroup::Leave(const StreamsHeartbeat& reques
   if (request.instance_id) RETURN_IF_ERROR(CheckStatic(static_ids_, id, *request.instance_id));
   const auto found = state_.members.find(id);
   if (found == state_.members.end()) return UnknownMember();
+  if (request.shuts_down) shut_down_by_ = id;
   StreamsAnswer answer;
   answer.member_id = id;
   answer.epoch = request.epoch;

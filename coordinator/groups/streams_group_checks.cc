@@ -44,11 +44,24 @@ bool IsWithin(const std::optional<TaskSet>& owned, const HeldTasks& held) {
                        owned->standby.end());
 }
 
+// Those that the next assignment has more than the last one.
+size_t CountNewTasks(const TopologyPlan& plan, const StreamsGroupState& state) {
+  size_t planned = 0;
+  for (const auto& [id, subtopology] : plan.subtopologies)
+    planned += static_cast<size_t>(subtopology.tasks);
+  size_t given = 0;
+  for (const auto& [id, tasks] : state.target) given += tasks.active.size();
+  return planned - std::min(planned, given);
+}
+
 }  // namespace
 
 absl::Status CheckHeartbeat(std::string_view group, const StreamsHeartbeat& request) {
   RETURN_IF_ERROR(CheckMemberId(request.member_id));
   RETURN_IF_ERROR(CheckNames(group, request.instance_id, request.rack));
+  if (request.process_id && request.process_id->size() > kStreamsIdBytesMax) {
+    return InvalidRequest(absl::StrCat("ProcessId may have ", kStreamsIdBytesMax, " bytes."));
+  }
   if (request.epoch == kJoinEpoch) return CheckJoin(request);
   if (request.topology) {
     return InvalidRequest("Topology can only be provided when (re-)joining.");
@@ -137,6 +150,10 @@ absl::Status StreamsGroup::CheckSize(const StreamsHeartbeat& request, const Send
   if (request.restored) brings += kGroupRowBytes * request.restored->size();
   if (brings > env_.limits.group_bytes_max) {
     return MakeError(Errc::kGroupFull, "the member's topology is too large to be kept");
+  }
+  if (sender.planned || state_.assignment_epoch < state_.epoch) {
+    brings +=
+        kTaskBytes * CountNewTasks(sender.planned ? sender.planned->plan : planned_.plan, state_);
   }
   return CheckGroupMemory(env_.memory, brings, is_new);
 }

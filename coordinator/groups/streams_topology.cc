@@ -131,7 +131,7 @@ class Planner {
 
   bool Align(const Subtopology& subtopology, const StreamsTopology::CopartitionGroup& group) {
     Counts fixed;  // By the cluster or by the application.
-    std::vector<std::string> free;
+    std::set<std::string> free;
     for (const int16_t index : group.source_topics) {
       const std::string& name = subtopology.source_topics[index];
       fixed[name] = plan_.partitions.at(name);
@@ -141,7 +141,7 @@ class Planner {
       if (topic.partitions > 0) {
         fixed[topic.name] = topic.partitions;
       } else {
-        free.push_back(topic.name);
+        free.insert(topic.name);
       }
     }
     const auto of = [](const auto& topic) { return topic.second; };
@@ -223,6 +223,10 @@ bool AreWithin(const std::vector<int16_t>& indexes, size_t size) {
 }
 
 absl::Status CheckSubtopology(const Subtopology& subtopology) {
+  if (subtopology.subtopology_id.size() > kStreamsIdBytesMax) {
+    return InvalidTopology(
+        absl::StrCat("A subtopology's id may have ", kStreamsIdBytesMax, " bytes."));
+  }
   if (!subtopology.source_topic_regex.empty()) {
     return InvalidRequest("Regular expressions for source topics are not supported yet.");
   }

@@ -19,6 +19,9 @@ namespace garam {
 
 // Of a topology; so many a member may name.
 inline constexpr size_t kTasksMax = 100'000;
+// Of a subtopology and of a process: they are kept with each task. Kafka Streams sends a number and
+// a UUID.
+inline constexpr size_t kStreamsIdBytesMax = 64;
 
 struct TopologyPlan {
   struct Subtopology {

@@ -6,6 +6,7 @@ import struct
 import typing
 
 from cluster import Cluster, eventually
+from compact_wire import Reader, array, call, text
 
 HEARTBEAT = 88
 # Who asks waits: the coordinator's topic is being made, or its leader is new.
@@ -13,26 +14,6 @@ NOT_AVAILABLE = 15
 PASSING = {14, NOT_AVAILABLE, 16}
 WAIT = 30
 Tasks = dict[str, list[int]]
-
-
-def length(number: int) -> bytes:
-    """An unsigned varint."""
-    out = bytearray()
-    while number >= 0x80:
-        out.append(number & 0x7F | 0x80)
-        number >>= 7
-    return bytes([*out, number])
-
-
-def text(value: str | None) -> bytes:
-    return b"\0" if value is None else length(len(value.encode()) + 1) + value.encode()
-
-
-def array(items: typing.Iterable[bytes] | None) -> bytes:
-    if items is None:
-        return b"\0"
-    parts = list(items)
-    return length(len(parts) + 1) + b"".join(parts)
 
 
 def tasks(rows: Tasks | None) -> bytes:
@@ -54,45 +35,9 @@ class Subtopology:
                 + array([]) + array([]) + array([]) + b"\0")
 
 
-class Reader:
-    """The fields of an answer, one after another."""
-
-    def __init__(self, data: bytes) -> None:
-        self.data, self.at = data, 0
-
-    def number(self, form: str) -> int:
-        (value,) = struct.unpack_from(">" + form, self.data, self.at)
-        self.at += struct.calcsize(">" + form)
-        return int(value)
-
-    def length(self) -> int:
-        value = shift = 0
-        while True:
-            byte = self.number("B")
-            value |= (byte & 0x7F) << shift
-            shift += 7
-            if byte < 0x80:
-                return value
-
-    def text(self) -> str | None:
-        size = self.length()
-        if size == 0:
-            return None
-        self.at += size - 1
-        return self.data[self.at - size + 1:self.at].decode()
-
-    def array(self, item: typing.Callable[[], typing.Any]) -> list[typing.Any] | None:
-        size = self.length()
-        return None if size == 0 else [item() for _ in range(size - 1)]
-
-    def struct(self, *fields: typing.Callable[[], typing.Any]) -> tuple[typing.Any, ...]:
-        values = tuple(field() for field in fields)
-        assert self.length() == 0, "no tagged fields"
-        return values
-
-    def tasks(self) -> Tasks | None:
-        rows = self.array(lambda: self.struct(self.text, lambda: self.array(lambda: self.number("i"))))
-        return None if rows is None else dict(rows)
+def read_tasks(reader: Reader) -> Tasks | None:
+    rows = reader.array(lambda: reader.struct(reader.text, lambda: reader.array(lambda: reader.number("i"))))
+    return None if rows is None else dict(rows)
 
 
 @dataclasses.dataclass
@@ -122,11 +67,12 @@ class StreamsMember:
         body += b"\xff" if topology is None else (
             b"\1" + struct.pack(">i", changed.get("topology_epoch", 0)) + array([topology.encode()]) + b"\0")
         body += b"".join(map(tasks, owned)) + text(self.name if joins else None)
-        body += b"\xff" + array([] if joins else None) + array(None) + array(None) + b"\0"
+        body += b"\xff" + array([] if joins else None) + array(None) + array(None)
+        body += struct.pack(">?", changed.get("shuts_down", False))
         answers: list[Answer] = []
 
         def is_final() -> bool:
-            answers.append(self._call(b"\0" + body + b"\0"))
+            answers.append(self._call(body))
             return answers[-1].error not in PASSING
 
         eventually(is_final, WAIT, "the coordinator answers")
@@ -145,11 +91,10 @@ class StreamsMember:
         if node == 0 or not self.cluster[node].is_running():
             return Answer(NOT_AVAILABLE, 0, [], None)
         with self.cluster[node].connect() as connection:
-            reader = Reader(connection.call(HEARTBEAT, 1, body).data[4:])
-        assert reader.length() == 0, "no tagged fields in the header"
+            reader = call(connection, HEARTBEAT, 1, body)
         reader.number("i")  # Throttled for.
         error = reader.number("h")
         reader.text(), reader.text()  # Its message, and the member's name.
         epoch, _, _, _ = (reader.number(form) for form in "iiiq")  # Intervals, and a lag.
         statuses = reader.array(lambda: reader.struct(lambda: reader.number("b"), reader.text)) or []
-        return Answer(error, epoch, [code for code, _ in statuses], reader.tasks())
+        return Answer(error, epoch, [code for code, _ in statuses], read_tasks(reader))

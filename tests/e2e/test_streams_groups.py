@@ -17,6 +17,7 @@ from test_commands import difference, rows_of
 WAIT = 30
 INVALID_REQUEST, UNKNOWN_MEMBER_ID, GROUP_ID_NOT_FOUND, FENCED_MEMBER_EPOCH = 42, 25, 69, 110
 FENCED_INSTANCE_ID, UNRELEASED_INSTANCE_ID, STREAMS_INVALID_TOPOLOGY = 82, 111, 130
+MISSING_SOURCE_TOPICS, SHUTDOWN_APPLICATION = 1, 4
 NONE, NO_TASKS = 0, (None, None, None)
 NAMES = (f"app-{number}" for number in itertools.count())
 
@@ -73,6 +74,10 @@ MISUSES: dict[str, tuple[Callable[[StreamsMember], int], int]] = {
     "a regular expression": (lambda m: m.send(topology=changed(m, regex=("l.*",))).error, INVALID_REQUEST),
     "a changelog with a size": (
         lambda m: m.send(topology=changed(m, changelog_partitions=3)).error, STREAMS_INVALID_TOPOLOGY),
+    "a topic's name that is none": (
+        lambda m: m.send(topology=changed(m, source="two words")).error, STREAMS_INVALID_TOPOLOGY),
+    "a topic of the brokers": (
+        lambda m: m.send(topology=changed(m, changelog="__transaction_state")).error, STREAMS_INVALID_TOPOLOGY),
     "another topology than the others": (
         lambda m: other(joined(m)).send(topology=changed(m, source="pages")).error, INVALID_REQUEST),
     "no such group": (lambda m: m.send(epoch=1).error, GROUP_ID_NOT_FOUND),
@@ -92,7 +97,12 @@ def test_a_misuse_has_kafkas_error(member: StreamsMember, misuse: str) -> None:
 
 def test_a_missing_topic_is_said(member: StreamsMember) -> None:
     member.topology = Subtopology("not-there", member.topology.changelog)
-    assert member.send().statuses == [1]
+    assert member.send().statuses == [MISSING_SOURCE_TOPICS]
+
+
+def test_who_leaves_can_stop_the_application(member: StreamsMember) -> None:
+    assert joined(other(works(member))).send(epoch=-1, shuts_down=True).error == NONE
+    assert SHUTDOWN_APPLICATION in member.send().statuses
 
 
 TRANSCRIPT = """

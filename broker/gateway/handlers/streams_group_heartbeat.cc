@@ -13,6 +13,7 @@
 #include "broker/gateway/handlers/handlers.h"
 #include "common/status.h"
 #include "coordinator/groups/task_rows.h"
+#include "coordinator/metadata/controller.h"
 #include "coordinator/metadata/features.h"
 
 namespace garam {
@@ -74,6 +75,31 @@ StreamsTopology ToTopology(const StreamsGroupHeartbeatRequest::Topology& from) {
   return topology;
 }
 
+absl::Status CheckTopicOfApplication(std::string_view name) {
+  if (IsInternalTopic(name)) {
+    return MakeError(Errc::kStreamsInvalidTopology,
+                     absl::StrCat("A topology cannot use ", std::string(name),
+                                  ", which belongs to the brokers."));
+  }
+  const absl::Status status = CheckTopicName(name);
+  if (status.ok()) return absl::OkStatus();
+  return MakeError(Errc::kStreamsInvalidTopology, std::string(status.message()));
+}
+
+absl::Status CheckTopicsOf(const StreamsGroupHeartbeatRequest::Topology& topology) {
+  for (const auto& part : topology.subtopologies) {
+    for (const auto* const names : {&part.source_topics, &part.repartition_sink_topics}) {
+      for (const std::string_view name : *names) RETURN_IF_ERROR(CheckTopicOfApplication(name));
+    }
+    for (const auto* const topics :
+         {&part.repartition_source_topics, &part.state_changelog_topics}) {
+      for (const RequestedTopic& topic : *topics)
+        RETURN_IF_ERROR(CheckTopicOfApplication(topic.name));
+    }
+  }
+  return absl::OkStatus();
+}
+
 // Each is kept in more memory than it came in.
 absl::Status CheckTaskCount(const StreamsGroupHeartbeatRequest& message) {
   size_t tasks = message.task_offsets ? message.task_offsets->size() : 0;
@@ -99,6 +125,7 @@ absl::StatusOr<std::optional<TaskSet>> ToOwned(const StreamsGroupHeartbeatReques
 absl::StatusOr<StreamsHeartbeat> ToHeartbeat(const Request& request,
                                              const StreamsGroupHeartbeatRequest& message) {
   RETURN_IF_ERROR(CheckTaskCount(message));
+  if (message.topology) RETURN_IF_ERROR(CheckTopicsOf(*message.topology));
   StreamsHeartbeat heartbeat;
   ASSIGN_OR_RETURN(heartbeat.owned, ToOwned(message));
   heartbeat.member_id = message.member_id;

@@ -1,5 +1,6 @@
 // Streams groups as the coordinator runs them: what is answered when, and groups that become
 // another kind of group.
+#include "coordinator/groups/group_memory.h"
 #include "tests/unit/coordinator/groups/group_fixture.h"
 #include "tests/unit/coordinator/groups/streams_fixture.h"
 
@@ -65,6 +66,25 @@ TEST_F(StreamsCoordinatorTest, AnAppendThatFailsIsForgotten) {
   EXPECT_FALSE((*joined)->ok());
   EXPECT_EQ(ErrorOf(At("a", 2)), Errc::kGroupNotFound);
   EXPECT_EQ(ErrorOf(Joining("a")), Errc::kUnknown);
+}
+
+TEST_F(StreamsCoordinatorTest, TasksCountAsMemoryOfGroups) {
+  const auto set_partitions = [this](int32_t count) {
+    for (const char* const topic : {"lines", "app-words-repartition", "app-counts-changelog"}) {
+      topics_.Set(topic, count);
+    }
+  };
+  MemoryBudget memory(1000 * kTaskBytes);
+  const auto of_others = memory.ChargeAnyway(1);  // An empty budget takes anything.
+  memory_ = &memory;
+  Open();
+  set_partitions(600);
+  EXPECT_EQ(ErrorOf(Joining("a")), Errc::kGroupFull);
+  set_partitions(300);
+  EXPECT_EQ(ErrorOf(Joining("a")), Errc::kUnknown);
+  EXPECT_GT(memory.used(), 600 * kTaskBytes);
+  EXPECT_EQ(ErrorOf(Joining("b")), Errc::kUnknown) << "it shares the tasks that there are";
+  coordinator_.reset();  // Before its budget.
 }
 
 TEST_F(StreamsCoordinatorTest, AGroupChangesItsKindWhenItIsEmpty) {

@@ -122,6 +122,25 @@ TEST_F(StreamsGroupTest, EverybodyHearsThatTheApplicationIsToStop) {
               testing::Not(HasStatus(StreamsStatusCode::kShutdownApplication)));
 }
 
+TEST_F(StreamsGroupTest, AMemberThatMovedKeepsItsTasksInACompactedLog) {
+  Client& client = Add("a", "p");
+  Settle();
+  limits_.streams.assignment_interval = Millis(1000);
+  Open();
+  StreamsHeartbeat moved = NextOf(client);
+  moved.client_host = "/127.0.0.2";
+  EXPECT_TRUE(Beat(moved).ok());
+  ExpectStored();
+}
+
+TEST_F(StreamsGroupTest, IdsThatEachTaskHasAreShort) {
+  const std::string id(kStreamsIdBytesMax + 1, 'x');
+  EXPECT_EQ(ErrcOf(CheckHeartbeat("g", JoinOf("a", id))), Errc::kInvalidRequest);
+  StreamsHeartbeat join = JoinOf("a", "p");
+  join.topology->subtopologies[0].subtopology_id = id;
+  EXPECT_EQ(ErrcOf(CheckHeartbeat("g", join)), Errc::kStreamsInvalidTopology);
+}
+
 TEST_F(StreamsGroupTest, MembersKnowWhereToAskForState) {
   StreamsHeartbeat asked = JoinOf("a", "p");
   asked.endpoint = {"one", 8080};
