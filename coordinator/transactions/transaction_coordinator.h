@@ -19,6 +19,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -26,7 +27,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "common/hosted_coordinator.h"
@@ -43,7 +43,8 @@ class TransactionCoordinator final : public HostedCoordinator {
   using ProducerDone = absl::AnyInvocable<void(absl::StatusOr<ProducerIdentity>) &&>;
   using IdDone = absl::AnyInvocable<void(absl::StatusOr<int64_t>) &&>;
   using MarkersDone = absl::AnyInvocable<void(std::vector<absl::Status>) &&>;
-  using States = absl::flat_hash_map<std::string, TransactionState>;
+  // Ordered, so that the same log and requests lead to the same calls in the same order.
+  using States = std::map<std::string, TransactionState>;
 
   struct Env {
     TransactionalIdLimits limits;
@@ -172,8 +173,8 @@ class TransactionCoordinator final : public HostedCoordinator {
   MemoryBudget::Charge charge_;
   bool leads_ = false;
   uint64_t leadership_ = 0;
-  uint64_t attempts_ = 0;  // To tell partitions of a decision.
-  absl::flat_hash_map<std::string, std::unique_ptr<Work>> work_;  // While it leads.
+  uint64_t attempts_ = 0;                              // To tell partitions of a decision.
+  std::map<std::string, std::unique_ptr<Work>> work_;  // While it leads.
   std::set<std::pair<MonoTime, std::string>> deadlines_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -17,7 +17,7 @@ garam_mutated(garam_raft DEPS garam_common)
 garam_mutated(garam_storage DEPS garam_common absl::flat_hash_map absl::str_format)
 target_link_libraries(garam_storage_mutated PRIVATE RocksDB::rocksdb-shared)
 garam_mutated(garam_compaction DEPS garam_storage_mutated garam_common absl::str_format)
-garam_mutated(garam_transactions DEPS garam_common garam_kafka absl::any_invocable absl::flat_hash_map)
+garam_mutated(garam_transactions DEPS garam_common garam_kafka absl::any_invocable)
 garam_mutated(garam_broker
   DEPS garam_compaction_mutated garam_config garam_metadata garam_fetch garam_groups garam_raft_mutated
        garam_storage_mutated garam_transactions_mutated garam_common

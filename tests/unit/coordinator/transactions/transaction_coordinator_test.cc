@@ -260,5 +260,24 @@ TEST_F(TransactionTest, IdsAreBoundedAndForgotten) {
   EXPECT_EQ((**ValueOf(other)).epoch, 0);
 }
 
+// Or a seed of the simulator would not repeat its run.
+TEST_F(TransactionTest, ANewCoordinatorSendsMarkersInTheOrderOfIds) {
+  std::vector<int64_t> decided;
+  for (char letter = 'a'; letter <= 'z'; ++letter) {
+    const std::string id(1, letter);
+    const Produced produced = Init({}, id);
+    Commit();
+    const ProducerIdentity producer = **ValueOf(produced);
+    coordinator_->AddPartitions(id, producer, {{"a", 0}}, 0, [](const absl::Status&) {});
+    coordinator_->End(id, producer, TransactionResult::kCommit, 0, [](const auto&) {});
+    Commit();
+    decided.push_back(producer.id);
+  }
+  markers_.clear();
+  Open();
+  ASSERT_EQ(markers_.size(), decided.size());
+  for (size_t i = 0; i < decided.size(); ++i) EXPECT_EQ(markers_[i].marker.producer_id, decided[i]);
+}
+
 }  // namespace
 }  // namespace garam
