@@ -158,7 +158,8 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
         ShardEnv{id, config_.node_id, *env_.executors[id], pool_, env_.clock, env_.files, env_.kv,
                  streams, control, throttle_, env_.random.Next(), env_.boot_id, cache,
                  config_.copy_bytes_per_second, env_.on_fatal, env_.folder.identity().incarnation,
-                 [this](RaftGroupId group) { return image()->FindGroup(group) != nullptr; }}));
+                 [this](RaftGroupId group) { return image()->FindGroup(group) != nullptr; },
+                 config_.transactions.of_partition}));
     shards_.back()->SetProducerExpiration(config_.producer_expiration);
   }
 }

@@ -4,6 +4,7 @@
 // Threads: plain values.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include "common/ids.h"
@@ -42,6 +43,12 @@ struct AbortedTransaction {
   Offset last_offset;  // Of the marker.
 
   friend bool operator==(const AbortedTransaction&, const AbortedTransaction&) = default;
+};
+
+// What one partition keeps of transactions. At either bound its leader begins no new one.
+struct TransactionLimits {
+  size_t open_max = 50'000;
+  size_t aborted_max = 1'000'000;  // While their records are in the log.
 };
 
 }  // namespace garam

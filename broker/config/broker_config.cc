@@ -427,6 +427,10 @@ void Loader::LoadTransactions() {
   limits.wait_max = MillisOf("add.partitions.to.txn.retry.backoff.max.ms");
   limits.ids_max = static_cast<size_t>(*settings_.Int("garam.transactional.ids.max"));
   limits.partitions_max = static_cast<size_t>(*settings_.Int("garam.transaction.partitions.max"));
+  transactions.of_partition = {
+      .open_max = static_cast<size_t>(*settings_.Int("garam.partition.transactions.open.max")),
+      .aborted_max =
+          static_cast<size_t>(*settings_.Int("garam.partition.transactions.aborted.max"))};
   transactions.expiry_check_every =
       MillisOf("transaction.remove.expired.transaction.cleanup.interval.ms");
   InternalTopicSettings& topic = transactions.topic;

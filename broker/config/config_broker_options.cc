@@ -168,6 +168,12 @@ constexpr std::array kBrokerOptions = {
                  "Transactional ids that one partition of __transaction_state takes", 1},
     ConfigOption{"garam.transaction.partitions.max", kInt, "10000",
                  "Partitions that one transaction may write to", 1},
+    // Fewer than the producers that a partition remembers: none with an open one is forgotten.
+    ConfigOption{"garam.partition.transactions.open.max", kInt, "50000",
+                 "Transactions that may be open in one partition", 1, 90'000},
+    ConfigOption{
+        "garam.partition.transactions.aborted.max", kInt, "1000000",
+        "Aborted transactions whose records one partition may hold, 32 bytes of memory each", 1},
     ConfigOption{"transaction.state.log.num.partitions", kInt, "50",
                  "Partitions of __transaction_state, when it is made", 1},
     ConfigOption{"transaction.state.log.replication.factor", kInt, nullptr,

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "common/memory_budget.h"
+#include "common/transaction.h"
 #include "coordinator/metadata/internal_topic_settings.h"
 #include "coordinator/transactions/transaction_limits.h"
 
@@ -11,6 +12,7 @@ namespace garam {
 
 struct TransactionSettings {
   TransactionalIdLimits limits{};
+  TransactionLimits of_partition{};
   Duration expiry_check_every = std::chrono::hours(1);
   InternalTopicSettings topic{};  // __transaction_state
   // Shared with groups; null: no limit.

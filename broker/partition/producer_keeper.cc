@@ -382,11 +382,13 @@ void ProducerKeeper::Follow(LogIndex commit) {
 
 absl::StatusOr<std::optional<ProducerState::Original>> ProducerKeeper::Check(
     const ProducerBatch& batch) const {
-  if (batch.step == TransactionStep::kRecords && transactions_.full() &&
+  if (batch.step == TransactionStep::kRecords &&
+      transactions_.IsFull(shard_.transaction_limits()) &&
       !state_.InTransaction(batch.producer_id, batch.epoch)) {
-    return MakeError(Errc::kThrottled,
-                     "the partition holds too many transactions that are open or were aborted; "
-                     "those end in time, and these go with their records");
+    return MakeError(
+        Errc::kThrottled,
+        "the partition has as many transactions as garam.partition.transactions.open.max "
+        "or garam.partition.transactions.aborted.max allows");
   }
   return state_.Check(batch);
 }

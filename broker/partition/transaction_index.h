@@ -12,7 +12,7 @@
 // Costs:     Apply and Committed are O(log n) in the open transactions; AbortedIn in the aborted
 //            ones, and in what it gives.
 // Memory:    about 100 bytes an open transaction, 32 an aborted one. A leader begins no transaction
-//            while full().
+//            while IsFull.
 // Threads:   the partition's shard.
 // Errors:    Decode: kStorage.
 #pragma once
@@ -35,15 +35,8 @@
 
 namespace garam {
 
-struct TransactionLimits {
-  size_t open_max = 50'000;        // Below ProducerLimits::producers_max.
-  size_t aborted_max = 1'000'000;  // While their records are in the log.
-};
-
 class TransactionIndex {
  public:
-  explicit TransactionIndex(TransactionLimits limits = {}) : limits_(limits) {}
-
   // The entry at `index` is `batch`. Whatever was there, and above, is gone.
   void Apply(LogIndex index, const ProducerBatch& batch);
   // The entries at `from` and above are gone. None of them was committed.
@@ -63,8 +56,8 @@ class TransactionIndex {
   std::vector<AbortedTransaction> AbortedIn(Offset from, Offset end) const;
   // The highest offset that ForgetBelow had: what AbortedIn says below it is not complete.
   Offset forgotten_below() const { return forgotten_below_; }
-  bool full() const {
-    return at_end_.size() >= limits_.open_max || aborted_.size() >= limits_.aborted_max;
+  bool IsFull(const TransactionLimits& limits) const {
+    return at_end_.size() >= limits.open_max || aborted_.size() >= limits.aborted_max;
   }
   // Of the whole log: nothing is open or was aborted, and nothing waits to be committed.
   bool empty() const { return open_.empty() && aborted_.empty() && waiting_.empty(); }
@@ -97,7 +90,6 @@ class TransactionIndex {
 
   void Settle(const Change& change);
 
-  TransactionLimits limits_;
   absl::flat_hash_map<int64_t, Offset> open_;  // By producer, where its transaction begins.
   absl::btree_map<Offset, Open> firsts_;       // The same by offset.
   std::deque<Aborted> aborted_;                // In the order of their markers.

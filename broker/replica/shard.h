@@ -30,6 +30,7 @@
 #include "common/executor.h"
 #include "common/metrics.h"
 #include "common/random.h"
+#include "common/transaction.h"
 #include "raft/group_table.h"
 #include "storage/file_system.h"
 #include "storage/hard_state_store.h"
@@ -57,6 +58,7 @@ struct ShardEnv {
   Incarnation incarnation{};  // Of this broker's data.
   // Whether the metadata here have the group. Any thread.
   std::function<bool(RaftGroupId)> exists{};
+  TransactionLimits transaction_limits{};
 };
 
 class Shard {
@@ -85,6 +87,7 @@ class Shard {
   // producer.id.expiration.ms, which may change while this runs.
   Duration producer_expiration() const { return producer_expiration_; }
   void SetProducerExpiration(Duration expiration) { producer_expiration_ = expiration; }
+  const TransactionLimits& transaction_limits() const { return env_.transaction_limits; }
   PeerControl& control() { return env_.control; }
   storage::LogEnv log_env() { return {env_.files, env_.kv, env_.pool, env_.executor, env_.clock}; }
 

@@ -44,7 +44,7 @@ class TransactionIndexTest : public ::testing::Test {
     return state_.AbortedIn(Offset(from), Offset(end));
   }
 
-  TransactionIndex state_{TransactionLimits{.open_max = 3, .aborted_max = 3}};
+  TransactionIndex state_;
 };
 
 // As where compaction has dropped the markers.
@@ -113,16 +113,17 @@ TEST_F(TransactionIndexTest, WhatWasTruncatedNeverWas) {
 }
 
 TEST_F(TransactionIndexTest, IsFullWhileTooManyAreOpenOrWereAborted) {
+  const TransactionLimits limits{.open_max = 3, .aborted_max = 3};
   for (int64_t i = 0; i < 3; ++i) {
-    EXPECT_FALSE(state_.full());
+    EXPECT_FALSE(state_.IsFull(limits));
     Apply(i + 1, i, kRecords);
   }
-  EXPECT_TRUE(state_.full());
+  EXPECT_TRUE(state_.IsFull(limits));
   for (int64_t i = 0; i < 3; ++i) Apply(i + 4, i, kAbort);
   state_.Committed(LogIndex(6));
-  EXPECT_TRUE(state_.full());
+  EXPECT_TRUE(state_.IsFull(limits));
   state_.ForgetBelow(Offset(41));
-  EXPECT_FALSE(state_.full());
+  EXPECT_FALSE(state_.IsFull(limits));
   EXPECT_EQ(Aborted().size(), 2U);
 }
 
