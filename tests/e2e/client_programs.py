@@ -51,7 +51,7 @@ def make_java(sources, folder):
         run(["mvn", "-q", "-B", COPY, f"-Dartifact=org.apache.kafka:kafka-clients:{version}",
              f"-DoutputDirectory={folder}"], folder)
     shutil.copy(sources / "log4j2.properties", folder)
-    own = [str(sources / name) for name in ("Commands.java", "Member.java", "Transfer.java")]
+    own = [str(sources / name) for name in ("Commands.java", "Member.java", "Steps.java", "Transfer.java")]
     run(["javac", "-d", str(folder), "-cp", f"{kafka_jars.JARS}/*", *own], folder)
     run(["javac", "-d", str(folder), "-cp", classes_of_ui(folder, "akhq"),
          str(sources / "Uis.java")], folder)

@@ -53,6 +53,7 @@ class Auditor(threading.Thread):
         self.sums: collections.Counter[int] = collections.Counter()
         self.entries: collections.Counter[str] = collections.Counter()
         self.receipts: collections.Counter[str] = collections.Counter()
+        self.entries_read = 0
         self.audits = 0
         self.wrong: list[str] = []
         self.done = threading.Event()
@@ -78,6 +79,7 @@ class Auditor(threading.Thread):
             number, change = message.value().decode().split()
             self.sums[partition] += int(change)
             self.entries[number] += 1
+            self.entries_read += 1
         else:
             self.receipts[message.value().decode()] += 1
 
@@ -138,7 +140,8 @@ def test_no_transfer_is_lost_doubled_or_seen_in_part(three: Cluster, seconds: in
     def all_booked() -> bool:
         for worker in workers:
             worker.keep()
-        return len(auditor.receipts) == ordered
+        # Markers come to each partition by themselves: the ledger may be behind the receipts.
+        return len(auditor.receipts) == ordered and auditor.entries_read >= 2 * ordered
 
     try:
         ordered = order_for(seconds, three, chance, faults.go_on)
@@ -149,6 +152,7 @@ def test_no_transfer_is_lost_doubled_or_seen_in_part(three: Cluster, seconds: in
         auditor.join()
         for worker in workers:
             worker.kill()
+    print(f"\n{ordered} transfers, {auditor.audits} audits")
     assert not auditor.wrong, auditor.wrong[:5]
     assert set(auditor.receipts.values()) == {1}
     assert len(auditor.entries) == ordered and set(auditor.entries.values()) == {2}

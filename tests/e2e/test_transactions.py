@@ -9,7 +9,7 @@ import kafka
 import pytest
 
 import client_programs
-from cluster import eventually
+from cluster import Cluster, eventually, lasting
 
 WAIT = 60
 # Programs that write what they read, in transactions.
@@ -49,6 +49,17 @@ def read_all(cluster, topic, isolation="read_committed"):
     return [value for partition in sorted(values) for value in values[partition]]
 
 
+def await_committed(cluster: Cluster, topic: str, values: list[bytes], ordered: bool = True) -> None:
+    """A commit is answered before its markers are written: readers get its records a little later."""
+    def read() -> list[bytes]:
+        found = read_all(cluster, topic)
+        return found if ordered else sorted(found)
+
+    wanted = values if ordered else sorted(values)
+    if lasting(lambda: read() != wanted, WAIT):
+        assert read() == wanted
+
+
 def write(producer, topic, value, partitions=3):
     for partition in range(partitions):
         producer.produce(topic, value, partition=partition)
@@ -69,7 +80,7 @@ def test_committed_records_are_seen_and_aborted_ones_are_not(healthy):
         write(producer, "both", b"%d" % number)
         assert producer.flush(WAIT) == 0
         ends(WAIT)
-    assert read_all(healthy, "both") == [b"0", b"2", b"4"] * 3
+    await_committed(healthy, "both", [b"0", b"2", b"4"] * 3)
     assert read_all(healthy, "both", "read_uncommitted") == [b"%d" % n for n in range(6)] * 3
 
 
@@ -83,7 +94,7 @@ def test_readers_wait_for_what_is_open(healthy):
     assert read_all(healthy, "open") == []
     assert read_all(healthy, "open", "read_uncommitted") == [b"in", b"beside"]
     producer.commit_transaction(WAIT)
-    assert read_all(healthy, "open") == [b"in", b"beside"]
+    await_committed(healthy, "open", [b"in", b"beside"])
 
 
 def test_who_comes_later_with_the_same_id_fences_who_was_before(healthy):
@@ -99,7 +110,7 @@ def test_who_comes_later_with_the_same_id_fences_who_was_before(healthy):
     with pytest.raises(confluent_kafka.KafkaException) as fenced:
         zombie.commit_transaction(WAIT)
     assert fenced.value.args[0].code() == confluent_kafka.KafkaError._FENCED, fenced.value
-    assert read_all(healthy, "fenced") == [b"heir"]
+    await_committed(healthy, "fenced", [b"heir"])
 
 
 def test_a_producer_that_falls_silent_holds_nobody_up_for_long(healthy):
@@ -150,7 +161,7 @@ def test_offsets_are_committed_with_the_records_that_they_are_for(healthy):
                 break
             moves += 1
         consumer.close()
-    assert read_all(healthy, "bills") == [b"%d" % number for number in range(20)]
+    await_committed(healthy, "bills", [b"%d" % number for number in range(20)])
 
 
 @pytest.mark.parametrize("client", TRANSFERS)
@@ -194,7 +205,7 @@ def test_kafka_python_commits_and_aborts(healthy):
 def test_a_thousand_producers_commit_at_once(healthy):
     healthy.create_topic("crowd", 3)
     subprocess.run([*client_programs.go("crowd"), healthy.bootstrap(), "crowd", "1000"], check=True)
-    assert read_all(healthy, "crowd") == [b"one of many"] * 1000
+    await_committed(healthy, "crowd", [b"one of many"] * 1000)
 
 
 def test_brokers_are_killed_and_no_transaction_is_cut_in_half(three):
@@ -236,4 +247,4 @@ def test_brokers_are_killed_and_no_transaction_is_cut_in_half(three):
     for writer in writers:
         writer.join()
     assert not failures, failures
-    assert sorted(read_all(three, "whole")) == sorted(committed * 3)
+    await_committed(three, "whole", committed * 3, ordered=False)
