@@ -163,7 +163,10 @@ absl::StatusOr<std::optional<ProducerState::Original>> ProducerState::CheckMarke
   }
   const bool later = marker.raises_epoch && !Mutated(Mutation::kMarkerAgain);
   const bool open = history.in_transaction() && !later;
-  if (marker.epoch == history.epoch() && !open) original.emplace().index = last;
+  // Where transactions share an epoch, only the coordinator's keeps out a late marker of the one
+  // before it, which would end the next transaction.
+  const bool fences = !later && marker.coordinator_epoch > history.coordinator_epoch();
+  if (marker.epoch == history.epoch() && !open && !fences) original.emplace().index = last;
   return original;
 }
 

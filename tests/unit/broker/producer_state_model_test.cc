@@ -66,7 +66,8 @@ class Reference {
         return "TransactionCoordinatorFenced";
       }
       const bool ended = batch.epoch == last.batch.epoch && !found->second.in_transaction;
-      return ended ? "known" : "new";
+      const bool fences = batch.coordinator_epoch > found->second.coordinator_epoch;
+      return ended && !fences ? "known" : "new";
     }
     if (found->second.in_transaction && batch.step == TransactionStep::kNone) {
       return "InvalidTxnState";

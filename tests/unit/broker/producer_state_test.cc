@@ -445,6 +445,7 @@ TEST_F(TransactionsOfProducersTest, AMarkerThatComesAgainIsKnown) {
   End(2, 7, 0);
   EXPECT_EQ(CheckEnd(0), "known");
   EXPECT_EQ(CheckEnd(1), "new") << "it keeps the older epoch out";
+  EXPECT_EQ(CheckEnd(0, 1), "new") << "it keeps the older coordinator out";
   Write(3, 7, 0, 1);
   EXPECT_EQ(CheckEnd(0), "new");
 }
