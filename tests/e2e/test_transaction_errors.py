@@ -10,7 +10,7 @@ import kafka_tools
 from cluster import Cluster, eventually
 from transactional_producer import CONCURRENT_TRANSACTIONS, GENERATIONS, NAMES, NEW_EPOCHS, WAIT, Producer
 
-NONE, INVALID_REQUEST, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE = 0, 42, 47, 48
+NONE, UNKNOWN_TOPIC, INVALID_REQUEST, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE = 0, 3, 42, 47, 48
 INVALID_PRODUCER_ID_MAPPING, INVALID_TRANSACTION_TIMEOUT, AUTHORIZATION_FAILED = 49, 50, 53
 OPERATION_NOT_ATTEMPTED, THROTTLING_QUOTA_EXCEEDED, PRODUCER_FENCED, TRANSACTION_ABORTABLE = 55, 89, 90, 120
 TOPIC = "misused"
@@ -26,6 +26,7 @@ MISUSES: dict[str, tuple[Callable[[Producer], int], int | tuple[int, int, int]]]
     "a commit of what is committed": (lambda p: p.ended(COMMIT).end(COMMIT), NONE),
     "an abort of what is committed": (lambda p: p.ended(COMMIT).end(ABORT), INVALID_TXN_STATE),
     "a commit of what is aborted": (lambda p: p.ended(ABORT).end(COMMIT), INVALID_TXN_STATE),
+    "a topic added that is not there": (lambda p: p.add("not-there", error_of="not-there"), UNKNOWN_TOPIC),
     "a topic added beside one that is not there": (lambda p: p.add("not-there"), OPERATION_NOT_ATTEMPTED),
     "records for a partition that was not added": (
         lambda p: p.began().write(partition=1), (INVALID_TXN_STATE, TRANSACTION_ABORTABLE, NONE)),

@@ -42,13 +42,13 @@ class Producer:
         body = text(self.name if name is None else name) + struct.pack(">iqh", timeout_ms, *identity)
         return self._final(lambda: self._become(self._ask(wire.INIT_PRODUCER_ID, body)))
 
-    def add(self, *others: str) -> int:
-        """Partition 0 of its topic and of the others; the error of its own."""
+    def add(self, *others: str, error_of: str | None = None) -> int:
+        """Partition 0 of its topic and of the others; the error of its own, unless another is named."""
         topics = array(text(topic) + array([struct.pack(">i", 0)]) + b"\0" for topic in (self.topic, *others))
 
         def ask() -> int:
             reader = self._ask(ADD_PARTITIONS, self._head() + topics)
-            reader.at = reader.data.index(text(self.topic), reader.at)
+            reader.at = reader.data.index(text(error_of or self.topic), reader.at)
             return first_error(reader)
 
         return self._final(ask)
