@@ -266,6 +266,15 @@ class Cluster:
 
         return self[eventually(leader, what=f"a leader of {topic}-{partition}")].connect()
 
+    def coordinator(self, key: str, kind: int) -> int:
+        """The running broker that coordinates a group (wire.GROUP) or a transactional id (wire.TRANSACTION)."""
+        def found() -> int:
+            with self.running()[0].connect() as connection:
+                error, node = connection.find_coordinator(key, kind)
+            return node if error == wire.NONE and self[node].is_running() else 0
+
+        return int(eventually(found, 30, f"a coordinator of {key}"))
+
     def read_partition(self, topic, partition):
         """All batches of the partition, from the first to the high watermark."""
         found = []

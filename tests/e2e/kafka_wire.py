@@ -10,6 +10,7 @@ import time
 
 PRODUCE, FETCH, LIST_OFFSETS, METADATA, FIND_COORDINATOR = 0, 1, 2, 3, 10
 API_VERSIONS, CREATE_TOPICS, DELETE_TOPICS, INIT_PRODUCER_ID = 18, 19, 20, 22
+GROUP, TRANSACTION = 0, 1  # Kinds of coordinators.
 
 NONE = 0
 OFFSET_OUT_OF_RANGE = 1
@@ -301,7 +302,7 @@ class Connection:
         return error
 
     def find_coordinator(self, key: str, kind: int) -> tuple[int, int]:
-        """(error, node) for a group (kind 0) or a transactional id (1)."""
+        """(error, node) for a group or a transactional id."""
         reader = self.call(FIND_COORDINATOR, 1, string(key) + struct.pack(">b", kind))
         reader.number("i")
         error = reader.number("h")

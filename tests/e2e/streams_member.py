@@ -7,11 +7,11 @@ import typing
 
 from cluster import Cluster, eventually
 from compact_wire import Reader, array, call, text
+from kafka_wire import GROUP
 
 HEARTBEAT = 88
 # Who asks waits: the coordinator's topic is being made, or its leader is new.
-NOT_AVAILABLE = 15
-PASSING = {14, NOT_AVAILABLE, 16}
+PASSING = {14, 15, 16}
 WAIT = 30
 Tasks = dict[str, list[int]]
 
@@ -80,17 +80,8 @@ class StreamsMember:
             self.epoch = answers[-1].epoch
         return answers[-1]
 
-    def coordinator(self) -> int:
-        """The broker that coordinates the group; 0 while there is none."""
-        with self.cluster.running()[0].connect() as connection:
-            error, node = connection.find_coordinator(self.group, 0)
-        return 0 if error else int(node)
-
     def _call(self, body: bytes) -> Answer:
-        node = self.coordinator()
-        if node == 0 or not self.cluster[node].is_running():
-            return Answer(NOT_AVAILABLE, 0, [], None)
-        with self.cluster[node].connect() as connection:
+        with self.cluster[self.cluster.coordinator(self.group, GROUP)].connect() as connection:
             reader = call(connection, HEARTBEAT, 1, body)
         reader.number("i")  # Throttled for.
         error = reader.number("h")

@@ -12,19 +12,10 @@ import confluent_kafka
 import pytest
 
 import kafka_wire as wire
-from cluster import Broker, Cluster, eventually
+from cluster import Broker, Cluster
 
 WAIT = 60
 TOPIC = "decided"
-
-
-def coordinator_of(cluster: Cluster, name: str) -> int:
-    def found() -> int | None:
-        with cluster[1].connect() as connection:
-            error, node = connection.find_coordinator(name, 1)
-        return node if error == wire.NONE else None
-
-    return eventually(found, WAIT, f"a coordinator of {name}")
 
 
 def reader_of(cluster: Cluster) -> confluent_kafka.Consumer:
@@ -52,7 +43,8 @@ def commit_without_markers(cluster: Cluster, leader: Broker, name: str) -> None:
 def test_a_decided_transaction_is_read_after(three: Cluster, dies: str) -> None:
     three.create_topic(TOPIC, 1, 1)
     leader = three[three.leaders(TOPIC)[0]]
-    coordinators = ((f"decides-{number}", coordinator_of(three, f"decides-{number}")) for number in itertools.count())
+    names = (f"decides-{number}" for number in itertools.count())
+    coordinators = ((name, three.coordinator(name, wire.TRANSACTION)) for name in names)
     name, coordinator = next((name, node) for name, node in coordinators if node != leader.node)
     reader = reader_of(three)
     commit_without_markers(three, leader, name)

@@ -11,6 +11,7 @@ import pytest
 import garam_tools
 import kafka_tools
 from cluster import Cluster, eventually
+from kafka_wire import GROUP
 from streams_member import StreamsMember, Subtopology
 from test_commands import difference, rows_of
 
@@ -145,6 +146,6 @@ def test_a_killed_coordinator_costs_no_task(make_cluster: Callable[..., Cluster]
     cluster.create_topic("lines", 3)
     member = works(StreamsMember(cluster, "app", "a", Subtopology("lines", "app-counts-changelog")))
     epoch = member.epoch
-    cluster[member.coordinator()].kill()
+    cluster[cluster.coordinator(member.group, GROUP)].kill()
     answer = member.send(owned=({"0": [0, 1, 2]}, {}, {}))
     assert (answer.error, answer.epoch, answer.active) == (NONE, epoch, None), "it is told nothing new"

@@ -8,6 +8,7 @@ import pytest
 
 import kafka_tools
 from cluster import Cluster, eventually
+from kafka_wire import TRANSACTION
 from transactional_producer import CONCURRENT_TRANSACTIONS, GENERATIONS, NAMES, NEW_EPOCHS, WAIT, Producer
 
 NONE, UNKNOWN_TOPIC, INVALID_REQUEST, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE = 0, 3, 42, 47, 48
@@ -106,7 +107,7 @@ def test_nothing_begins_while_the_last_transaction_is_ending(make_cluster: Calla
     cluster.create_topic(TOPIC, 1, 1)
     leader = cluster[cluster.leaders(TOPIC)[0]]
     producers = (Producer(cluster, TOPIC, NEW_EPOCHS) for _ in itertools.count())
-    producer = next(one for one in producers if one.coordinator() != leader.node).began()
+    producer = next(one for one in producers if cluster.coordinator(one.name, TRANSACTION) != leader.node).began()
     leader.kill()  # The only replica: it takes no marker.
     assert producer.end(COMMIT) == NONE
     producer.passing -= {CONCURRENT_TRANSACTIONS}

@@ -10,7 +10,6 @@ from cluster import Cluster, eventually
 from compact_wire import Reader, array, call, length, text
 
 ADD_PARTITIONS, ADD_OFFSETS, END, COMMIT_OFFSETS, DESCRIBE = 24, 25, 26, 28, 65
-GROUP, TRANSACTION = 0, 1  # Kinds of coordinators.
 CONCURRENT_TRANSACTIONS = 51
 # Clients ask again: a leader or a coordinator is new, or the last transaction is ending.
 PASSING = frozenset({wire.NOT_LEADER_OR_FOLLOWER, 14, 15, 16, 19, CONCURRENT_TRANSACTIONS})
@@ -63,7 +62,7 @@ class Producer:
         body += array([text(self.topic) + array([offset]) + b"\0"])
 
         def ask() -> int:
-            reader = self._ask(COMMIT_OFFSETS, body, GROUP)
+            reader = self._ask(COMMIT_OFFSETS, body, wire.GROUP)
             reader.length()
             return first_error(reader)
 
@@ -120,19 +119,11 @@ class Producer:
         self.id, self.sequence = self.id + 1_000_000, 0
         return self
 
-    def coordinator(self, kind: int = TRANSACTION) -> int:
-        def found() -> int:
-            with self.cluster.running()[0].connect() as connection:
-                error, node = connection.find_coordinator(self.name, kind)
-            return node if error == wire.NONE and self.cluster[node].is_running() else 0
-
-        return int(eventually(found, WAIT, f"a coordinator of {self.name}"))
-
     def _head(self) -> bytes:
         return text(self.name) + struct.pack(">qh", self.id, self.epoch)
 
-    def _ask(self, api: int, body: bytes, kind: int = TRANSACTION) -> Reader:
-        with self.cluster[self.coordinator(kind)].connect() as connection:
+    def _ask(self, api: int, body: bytes, kind: int = wire.TRANSACTION) -> Reader:
+        with self.cluster[self.cluster.coordinator(self.name, kind)].connect() as connection:
             reader = call(connection, api, VERSIONS[api][self.generation], body)
         reader.number("i")  # Throttled for.
         return reader
