@@ -4,12 +4,14 @@
 #include <optional>
 
 #include "common/bytes.h"
+#include "common/ids.h"
 
 namespace garam {
 
 struct KeyedRecord {
   Bytes key{};
   std::optional<Bytes> value{};  // Nothing: a tombstone.
+  Offset offset{-1};             // Of one that is read from the log.
 };
 
 }  // namespace garam

@@ -66,6 +66,7 @@ enum class Mutation : uint8_t {
   kSequencesNotTakenOver,  // Only a leader remembers what producers have sent.
   kTimeoutKeepsEpoch,      // Who is over its time may go on as if nothing had been.
   kMarkerAgain,            // A marker comes again, and ends the next transaction.
+  kDecisionIgnored,        // The same where transactions share an epoch.
   kMarkerOvertaken,        // What was let in before a marker is taken behind it.
   kCount,
 };

@@ -32,6 +32,9 @@ struct TransactionMarker {
   // The epoch is above that of the transaction's records (KIP-890). Then a marker that comes twice
   // cannot end the transaction after its own.
   bool raises_epoch = false;
+  // Tells transactions of one epoch apart: where the decision is in the coordinator's log. -1 if
+  // the epoch is raised, or an operator ends whatever is open.
+  Offset decision_offset{-1};
 
   friend bool operator==(const TransactionMarker&, const TransactionMarker&) = default;
 };

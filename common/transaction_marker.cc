@@ -22,6 +22,7 @@ Bytes EncodeMarker(const TransactionMarker& marker, int64_t timestamp_ms) {
   ByteWriter value_writer(value);
   value_writer.Put(kMarkerVersion);
   value_writer.Put(marker.coordinator_epoch);
+  if (marker.decision_offset >= Offset(0)) value_writer.Put(marker.decision_offset.value());
   std::string batch(RecordBatchView::kHeaderBytes, '\0');
   StoreBigEndian<uint16_t>(batch.data() + RecordBatchView::kAttributesAt,
                            RecordBatchView::kTransactionalBit | RecordBatchView::kControlBit);
@@ -44,6 +45,7 @@ std::optional<TransactionMarker> DecodeMarker(std::string_view batch) {
   ByteReader value(record.value.value_or(""));
   value.Get<int16_t>();
   marker.coordinator_epoch = value.Get<int32_t>();
+  if (value.left() >= sizeof(int64_t)) marker.decision_offset = Offset(value.Get<int64_t>());
   if (!key.ok() || !value.ok() || result < 0 || result > 1) return std::nullopt;
   marker.result = static_cast<TransactionResult>(result);
   return marker;

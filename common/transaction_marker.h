@@ -1,5 +1,6 @@
 // The control batch that ends a transaction in the log, in Kafka's format (KIP-98): one record,
-// whose key says how the transaction ended, and whose value which coordinator said so.
+// whose key says how the transaction ended, and whose value which coordinator said so. The
+// offset of the decision may follow in the value, where Kafka's readers allow for later fields.
 //
 // Threads: any; no state.
 #pragma once

@@ -139,7 +139,7 @@ void CoordinatorHost::Apply(const Bytes& batch) {
   }
   const absl::Status walked = ForEachKeyValue(batch, [&](const KeyValue& record) {
     if (record.offset < applied_ || !record.key) return true;
-    const KeyedRecord keyed{*record.key, record.value};
+    const KeyedRecord keyed{*record.key, record.value, record.offset};
     const absl::Status status = header.transactional()
                                     ? coordinator_.ApplyPending(keyed, header.producer_id())
                                     : coordinator_.Apply(keyed);

@@ -14,9 +14,10 @@
 namespace garam {
 namespace {
 
-// Without transactions the first one is written, which older builds read.
+// The oldest one that holds the state is written, so that older builds read what they can.
 constexpr uint8_t kPlainFormat = 1;
-constexpr uint8_t kStateFormat = 2;
+constexpr uint8_t kMarkersFormat = 2;
+constexpr uint8_t kDecisionsFormat = 3;
 constexpr size_t kStateHeadBytes = sizeof(uint8_t) + sizeof(int64_t) + sizeof(uint32_t);
 constexpr size_t kStateProducerBytes = sizeof(int64_t) + sizeof(int16_t) + sizeof(uint8_t);
 constexpr size_t kBatchBytes = 3 * sizeof(int64_t) + 2 * sizeof(int32_t);
@@ -77,6 +78,7 @@ ProducerBatch ProducerBatch::Of(const RecordBatchView& batch) {
   of.step = marker->result == TransactionResult::kCommit ? TransactionStep::kCommit
                                                          : TransactionStep::kAbort;
   of.coordinator_epoch = marker->coordinator_epoch;
+  of.decision_offset = marker->decision_offset;
   return of;
 }
 
@@ -106,10 +108,12 @@ void ProducerState::History::PopNewest() {
   --size_;
 }
 
-bool ProducerState::History::plain() const {
+uint8_t ProducerState::History::format() const {
+  if (decision_offset_ >= Offset(0)) return kDecisionsFormat;
   bool sequences = true;
   for (size_t i = 0; i < size_; ++i) sequences = sequences && At(i).base_sequence >= 0;
-  return sequences && !in_transaction() && coordinator_epoch_ < 0;
+  const bool plain = sequences && !in_transaction() && coordinator_epoch_ < 0;
+  return plain ? kPlainFormat : kMarkersFormat;
 }
 
 void ProducerState::History::PushOldest(const Batch& batch) {
@@ -153,20 +157,27 @@ absl::StatusOr<std::optional<ProducerState::Original>> ProducerState::Check(
   return original;
 }
 
-// One that is sent again finds that the transaction has ended. A newer epoch is worth an entry in
-// any case: it keeps out what an older one still sends.
+// A marker that names its transaction is known only by a marker in the log. That nothing is open
+// proves nothing: a deposed leader may lack the records.
+bool ProducerState::History::HasEnded(const ProducerBatch& marker) const {
+  if (marker.epoch != epoch_) return false;  // A newer one keeps out what the older one sends.
+  if (marker.raises_epoch && !Mutated(Mutation::kMarkerAgain)) return true;
+  if (marker.decision_offset < Offset(0) || Mutated(Mutation::kDecisionIgnored)) {
+    return !in_transaction();
+  }
+  // Offsets only grow within a term: a log that has lost its end gives them out again.
+  return marker.coordinator_epoch == coordinator_epoch_
+             ? marker.decision_offset <= decision_offset_
+             : marker.decision_offset == decision_offset_;
+}
+
 absl::StatusOr<std::optional<ProducerState::Original>> ProducerState::CheckMarker(
     const ProducerBatch& marker, const History& history, LogIndex last) {
   std::optional<Original> original;
   if (marker.coordinator_epoch < history.coordinator_epoch()) {
     return OldCoordinator(marker, history.coordinator_epoch());
   }
-  const bool later = marker.raises_epoch && !Mutated(Mutation::kMarkerAgain);
-  const bool open = history.in_transaction() && !later;
-  // Where transactions share an epoch, only the coordinator's keeps out a late marker of the one
-  // before it, which would end the next transaction.
-  const bool fences = !later && marker.coordinator_epoch > history.coordinator_epoch();
-  if (marker.epoch == history.epoch() && !open && !fences) original.emplace().index = last;
+  if (history.HasEnded(marker)) original.emplace().index = last;
   return original;
 }
 
@@ -213,6 +224,7 @@ std::optional<ProducerState::Batch> ProducerState::History::Add(const Batch& ent
   }
   if (batch.marker()) {
     coordinator_epoch_ = batch.coordinator_epoch;
+    if (batch.decision_offset >= Offset(0)) decision_offset_ = batch.decision_offset;
     transaction_start_ = Offset(-1);
     if (size_ > 0) return std::nullopt;
   } else if (batch.step == TransactionStep::kRecords && !in_transaction()) {
@@ -354,24 +366,25 @@ std::vector<std::pair<LogIndex, int64_t>> ProducerState::ByLastBatch() const {
 // on, and the CRC-32C of all that.
 std::string ProducerState::EncodeSnapshot(LogIndex through) const {
   assert(through >= last_index_);
-  const bool plain = std::all_of(producers_.begin(), producers_.end(),
-                                 [](const auto& producer) { return producer.second->plain(); });
+  uint8_t format = kPlainFormat;
+  for (const auto& [id, history] : producers_) format = std::max(format, history->format());
   std::string bytes;
   bytes.reserve(kStateHeadBytes +
                 producers_.size() * (kStateProducerBytes + kBatchesKept * kBatchBytes) +
                 sizeof(uint32_t));
   ByteWriter writer(bytes);
-  writer.Put(plain ? kPlainFormat : kStateFormat);
+  writer.Put(format);
   writer.Put(through.value());
   writer.Put(static_cast<uint32_t>(producers_.size()));
   for (const auto& [index, producer_id] : ByLastBatch()) {
     const History& history = *producers_.at(producer_id);
     writer.Put(producer_id);
     writer.Put(history.epoch());
-    if (!plain) {
+    if (format >= kMarkersFormat) {
       writer.Put(history.coordinator_epoch());
       writer.Put(history.transaction_start().value());
     }
+    if (format >= kDecisionsFormat) writer.Put(history.decision_offset().value());
     writer.Put(static_cast<uint8_t>(history.size()));
     for (size_t i = 0; i < history.size(); ++i) {
       const Batch& batch = history.At(i);
@@ -392,7 +405,8 @@ absl::StatusOr<ProducerState::History> ProducerState::TakeHistory(ByteReader& re
   const bool plain = format == kPlainFormat;
   const int32_t coordinator_epoch = plain ? -1 : reader.Get<int32_t>();
   const Offset transaction_start(plain ? -1 : reader.Get<int64_t>());
-  History history(epoch, coordinator_epoch, transaction_start);
+  const Offset decision_offset(format < kDecisionsFormat ? -1 : reader.Get<int64_t>());
+  History history(epoch, coordinator_epoch, transaction_start, decision_offset);
   const size_t count = reader.Get<uint8_t>();
   if (count == 0 || count > kBatchesKept) return Damaged("the number of a producer's batches");
   LogIndex last_index;
@@ -422,7 +436,7 @@ absl::StatusOr<ProducerState::History> ProducerState::TakeHistory(ByteReader& re
 absl::StatusOr<ProducerState> ProducerState::DecodeSnapshot(std::string_view bytes,
                                                             ProducerLimits limits) {
   if (bytes.size() < kStateHeadBytes + sizeof(uint32_t)) return Damaged("it is cut short");
-  if (static_cast<uint8_t>(bytes[0]) > kStateFormat) {
+  if (static_cast<uint8_t>(bytes[0]) > kDecisionsFormat) {
     return MakeError(Errc::kUnsupportedVersion,
                      "a snapshot of producers is of a newer format; start the newer build");
   }
@@ -440,11 +454,11 @@ absl::StatusOr<ProducerState> ProducerState::DecodeSnapshot(std::string_view byt
     return Damaged("the number of producers");
   state.producers_.reserve(count);
   LogIndex last_index;
-  bool plain = true;
+  uint8_t needed = kPlainFormat;
   for (size_t i = 0; i < count; ++i) {
     const auto producer_id = reader.Get<int64_t>();
     ASSIGN_OR_RETURN(const History history, TakeHistory(reader, format));
-    plain = plain && history.plain();
+    needed = std::max(needed, history.format());
     const LogIndex index = history.newest().index;
     if (index <= last_index || index > state.last_index_) return Damaged("the order of producers");
     last_index = index;
@@ -454,7 +468,7 @@ absl::StatusOr<ProducerState> ProducerState::DecodeSnapshot(std::string_view byt
     }
     state.SetOrder(producer_id, history);
   }
-  if (plain != (format == kPlainFormat)) return Damaged("its format");
+  if (format != needed) return Damaged("its format");
   if (!reader.done()) return Damaged("bytes behind its end");
   return state;
 }

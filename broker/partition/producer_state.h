@@ -24,7 +24,7 @@
 // Costs:     Check is one look into a hash table; Has is O(log n) in the changes that are not
 //            committed; Apply and what takes it back are O(log n) in the producers; Expire adds
 //            O(log n) for each that goes; snapshots and ForEach are O(n).
-// Memory:    about 230 bytes a producer; a change that is not committed 96 bytes, and 176 more when
+// Memory:    about 240 bytes a producer; a change that is not committed 96 bytes, and 184 more when
 //            it replaces or forgets a producer. Both are bounded by ProducerLimits.
 // Threads:   the partition's shard.
 // Ownership: keeps nothing that it is given.
@@ -70,6 +70,7 @@ struct ProducerBatch {
   // Of a marker; see TransactionMarker. Only Check needs to know whether the epoch is raised.
   bool raises_epoch = false;
   int32_t coordinator_epoch = -1;
+  Offset decision_offset{-1};
 
   // `batch` is a whole one.
   static ProducerBatch Of(const RecordBatchView& batch);
@@ -212,8 +213,9 @@ class ProducerState {
   class History {
    public:
     explicit History(int16_t epoch, int32_t coordinator_epoch = -1,
-                     Offset transaction_start = Offset(-1))
+                     Offset transaction_start = Offset(-1), Offset decision_offset = Offset(-1))
         : transaction_start_(transaction_start),
+          decision_offset_(decision_offset),
           coordinator_epoch_(coordinator_epoch),
           epoch_(epoch) {}
 
@@ -226,8 +228,12 @@ class ProducerState {
     // Where the open transaction begins; -1: none is open.
     Offset transaction_start() const { return transaction_start_; }
     bool in_transaction() const { return transaction_start_ >= Offset(0); }
-    // Whether no transaction has left a trace.
-    bool plain() const;
+    // Of the last marker that had one; -1: none had.
+    Offset decision_offset() const { return decision_offset_; }
+    // Whether the marker is of a transaction that has ended here.
+    bool HasEnded(const ProducerBatch& marker) const;
+    // The oldest format of snapshots that holds all of it.
+    uint8_t format() const;
 
     // `batch` is in the log as `entry`. Gives the batch that had to make room.
     std::optional<Batch> Add(const Batch& entry, const ProducerBatch& batch);
@@ -239,6 +245,7 @@ class ProducerState {
    private:
     std::array<Batch, kBatchesKept> ring_;
     Offset transaction_start_;
+    Offset decision_offset_;
     int32_t coordinator_epoch_;
     int16_t epoch_;
     uint8_t first_ = 0;

@@ -14,11 +14,13 @@ constexpr size_t kTransactionRowBytes = 200;
 constexpr size_t kTransactionPartitionBytes = 80;
 
 TransactionMarker MarkerOf(const TransactionState& state, int32_t coordinator_epoch) {
+  const bool raises_epoch = state.client_version >= kVersionWithNewEpochs;
   return {.producer_id = state.producer.id,
           .producer_epoch = state.producer.epoch,
           .coordinator_epoch = coordinator_epoch,
           .result = state.result(),
-          .raises_epoch = state.client_version >= kVersionWithNewEpochs};
+          .raises_epoch = raises_epoch,
+          .decision_offset = raises_epoch ? Offset(-1) : state.logged_at};
 }
 
 // Requests for one id that wait for its last transaction to end.
@@ -72,6 +74,7 @@ absl::Status TransactionCoordinator::Apply(const KeyedRecord& record) {
   std::optional<TransactionState> state;
   if (record.value) {
     ASSIGN_OR_RETURN(state, ParseTransactionState(*record.value));
+    state->logged_at = record.offset;
   }
   if (const auto before = states_.find(*id); before != states_.end()) {
     bytes_ -= BytesOf(*id, before->second);
@@ -370,11 +373,6 @@ void TransactionCoordinator::Follow(const std::string& id) {
   const Moment now = env_.now();
   if (!ongoing) work.times_out.reset();
   if (!ending) work.markers.reset();
-  if (Mutated(Mutation::kMarkerAgain) && ongoing && !work.times_out) {
-    env_.send_markers(MarkerOf(*state, env_.epoch()),
-                      {state->partitions.begin(), state->partitions.end()},
-                      [](const std::vector<absl::Status>&) {});
-  }
   if (ongoing && !work.times_out) {
     // The wall clock may have jumped: nobody gets more than the whole time.
     const int64_t left_ms = state->started_ms + state->timeout_ms - now.wall_ms;

@@ -41,6 +41,7 @@ struct TransactionState {
   int64_t started_ms = -1;
   int64_t updated_ms = 0;
   int16_t client_version = 0;  // transaction.version, as the client speaks it.
+  Offset logged_at{-1};        // The offset of the last record of the id that has been applied.
 
   bool ending() const {
     return status == TransactionStatus::kPrepareCommit ||

@@ -76,12 +76,13 @@ const std::vector<Row>& Rows() {
       {Mutation::kCleanPartSkipped, "the clean part is skipped", 500, "compaction"},
       {Mutation::kCompactsUncommitted, "compacts above compact_before", 500, "compaction"},
       {Mutation::kUnopenedForgotten, "unopened replicas forgotten", 500, "full"},
-      {Mutation::kMarkersEarly, "markers before the decision", 500, "transactions", 14},
+      {Mutation::kMarkersEarly, "markers before the decision", 500, "transactions", 62},
       {Mutation::kOpenOverlooked, "an open transaction overlooked", 500, "transactions", 1},
       {Mutation::kSequencesNotTakenOver, "sequences not taken over", 500, "transactions", 1},
       {Mutation::kTimeoutKeepsEpoch, "a time-out keeps the epoch", 500, "transactions", 3},
-      {Mutation::kMarkerAgain, "a marker applied again", 500, "transactions", 1},
-      {Mutation::kMarkerOvertaken, "a marker overtaken", 500, "transactions", 119},
+      {Mutation::kMarkerAgain, "a marker applied again", 500, "transactions", 6},
+      {Mutation::kDecisionIgnored, "a marker again in one epoch", 500, "transactions", 23},
+      {Mutation::kMarkerOvertaken, "a marker overtaken", 500, "transactions", 1},
   };
   return rows;
 }

@@ -11,6 +11,8 @@ namespace {
 constexpr Duration kCallTimeout = std::chrono::seconds(1);
 // No peer answers with this one.
 constexpr Errc kRefused = Errc::kNoController;
+// Not every time: a copy would make up for a marker that is wrongly left out.
+constexpr size_t kLateMarkerEvery = 8;
 
 HandshakeResult ResultOf(const absl::StatusOr<NodeIdentity>& peer) {
   if (peer.ok()) return {HandshakeOutcome::kDone, *peer, 1, ""};
@@ -128,11 +130,27 @@ void Planes::AskSurvey(NodeId node, SurveyQuestion question, SurveyDone done) {
       std::move(done));
 }
 
+// A call that was given up and repeated may still arrive. The worst time for a marker is when the
+// producer's next transaction is open.
+std::vector<TransactionCall> Planes::LateMarkers(const std::vector<TransactionCall>& calls) {
+  std::vector<TransactionCall> late;
+  for (const TransactionCall& call : calls) {
+    const auto* const marker = std::get_if<TransactionMarker>(&call.what);
+    if (marker == nullptr) continue;
+    const auto [last, first] = markers_.try_emplace({call.at, marker->producer_id}, call);
+    if (!first && ++markers_sent_ % kLateMarkerEvery == 0) late.push_back(last->second);
+    last->second = call;
+  }
+  return late;
+}
+
 void Planes::AskTransactions(NodeId node, std::vector<TransactionCall> calls,
                              TransactionsDone done) {
+  std::vector<TransactionCall> late = LateMarkers(calls);
   Ask(
       node, kCallTimeout,
-      [calls = std::move(calls)](PeerEvents& events, auto reply) {
+      [late = std::move(late), calls = std::move(calls)](PeerEvents& events, auto reply) {
+        if (!late.empty()) events.OnTransactionsAsked(late, [](const auto&) {});
         events.OnTransactionsAsked(calls, reply);
       },
       std::move(done));

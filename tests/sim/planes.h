@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -85,9 +86,14 @@ class Planes final : public PeerControl, public PeerStreams {
   template <class Result, class Call>
   void Ask(NodeId node, Duration timeout, Call call, absl::AnyInvocable<void(Result) &&> done);
   bool Tell(NodeId node, size_t channel, std::function<void(PeerEvents&)> tell);
+  // Copies of earlier markers that arrive just before `calls`.
+  std::vector<TransactionCall> LateMarkers(const std::vector<TransactionCall>& calls);
 
   const Env env_;
   std::set<NodeId> removed_;
+  // The last one of each partition and producer.
+  std::map<std::pair<RaftGroupId, int64_t>, TransactionCall> markers_;
+  size_t markers_sent_ = 0;
 };
 
 }  // namespace garam::sim

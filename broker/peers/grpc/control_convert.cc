@@ -255,6 +255,7 @@ void ToProto(const std::vector<TransactionCall>& from, control::TransactionsRequ
       said.set_coordinator_epoch(marker->coordinator_epoch);
       said.set_commit(marker->result == TransactionResult::kCommit);
       said.set_raises_epoch(marker->raises_epoch);
+      said.set_decision_offset(marker->decision_offset.value());
     } else if (const auto* join = std::get_if<TransactionJoin>(&call.what)) {
       control::TransactionsRequest::Join& said = *added.mutable_join();
       said.set_transactional_id(join->transactional_id);
@@ -277,10 +278,13 @@ std::vector<TransactionCall> FromProto(const control::TransactionsRequest& from)
     TransactionCall& added = to.emplace_back(TransactionCall{RaftGroupId(call.at())});
     if (call.has_marker()) {
       const control::TransactionsRequest::Marker& said = call.marker();
-      added.what = TransactionMarker{
-          said.producer_id(), static_cast<int16_t>(said.producer_epoch()), said.coordinator_epoch(),
-          said.commit() ? TransactionResult::kCommit : TransactionResult::kAbort,
-          said.raises_epoch()};
+      added.what =
+          TransactionMarker{said.producer_id(),
+                            static_cast<int16_t>(said.producer_epoch()),
+                            said.coordinator_epoch(),
+                            said.commit() ? TransactionResult::kCommit : TransactionResult::kAbort,
+                            said.raises_epoch(),
+                            Offset(said.has_decision_offset() ? said.decision_offset() : -1)};
     } else {
       const control::TransactionsRequest::Join& said = call.join();
       TransactionJoin join{said.transactional_id(),

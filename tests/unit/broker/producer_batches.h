@@ -23,10 +23,11 @@ inline ProducerBatch Transactional(ProducerBatch batch) {
 
 // The marker that ends one.
 inline ProducerBatch Marker(int64_t id, int16_t epoch, int64_t index = 0,
-                            int32_t coordinator_epoch = 0) {
+                            int32_t coordinator_epoch = 0, int64_t decision_offset = -1) {
   ProducerBatch batch = Batch(id, epoch, -1, 1, index);
   batch.step = TransactionStep::kAbort;
   batch.coordinator_epoch = coordinator_epoch;
+  batch.decision_offset = Offset(decision_offset);
   return batch;
 }
 

@@ -34,6 +34,7 @@ class Reference {
   struct Known : std::vector<Kept> {
     bool in_transaction = false;
     int32_t coordinator_epoch = -1;
+    Offset decision_offset{-1};
   };
   using Producers = std::map<int64_t, Known>;
 
@@ -65,9 +66,7 @@ class Reference {
       if (batch.coordinator_epoch < found->second.coordinator_epoch) {
         return "TransactionCoordinatorFenced";
       }
-      const bool ended = batch.epoch == last.batch.epoch && !found->second.in_transaction;
-      const bool fences = batch.coordinator_epoch > found->second.coordinator_epoch;
-      return ended && !fences ? "known" : "new";
+      return batch.epoch == last.batch.epoch && Ended(found->second, batch) ? "known" : "new";
     }
     if (found->second.in_transaction && batch.step == TransactionStep::kNone) {
       return "InvalidTxnState";
@@ -87,6 +86,13 @@ class Reference {
   }
 
  private:
+  static bool Ended(const Known& known, const ProducerBatch& marker) {
+    if (marker.decision_offset < Offset(0)) return !known.in_transaction;
+    if (marker.decision_offset == known.decision_offset) return true;
+    return marker.decision_offset < known.decision_offset &&
+           marker.coordinator_epoch == known.coordinator_epoch;
+  }
+
   void Take(int64_t index, const ProducerBatch& batch, Producers& producers) const {
     if (!batch.idempotent()) return;
     while (!producers.contains(batch.producer_id) && producers.size() >= producers_max_) {
@@ -102,6 +108,7 @@ class Reference {
     if (!batch.marker() || known.empty()) known.push_back({index, batch});
     if (known.size() > 5) known.erase(known.begin());
     if (batch.marker()) known.coordinator_epoch = batch.coordinator_epoch;
+    if (batch.decision_offset >= Offset(0)) known.decision_offset = batch.decision_offset;
     known.in_transaction =
         !batch.marker() && (known.in_transaction || batch.step == TransactionStep::kRecords);
   }
@@ -153,7 +160,7 @@ class Comparison {
     batch.epoch = last.batch.epoch;
     if (random_.Below(8) == 0) {
       return Marker(batch.producer_id, static_cast<int16_t>(batch.epoch + random_.Below(2)),
-                    last_ + 1, static_cast<int32_t>(random_.Below(2)));
+                    last_ + 1, static_cast<int32_t>(random_.Below(2)), last_ % 5 - 1);
     }
     if (known->second.in_transaction || random_.Below(4) == 0) batch = Transactional(batch);
     batch.base_sequence = static_cast<int32_t>((last.last_sequence() + 1) % (int64_t{1} << 31));

@@ -309,7 +309,7 @@ TEST_F(ProducerStateTest, ASnapshotThatCannotBeIsRefused) {
     return ErrcOf(ProducerState::DecodeSnapshot(made).status());
   };
   ASSERT_EQ(sound.size(), 13 + 2 * 11 + 3 * 32 + 4U);
-  EXPECT_EQ(with(0, "\x03"), Errc::kUnsupportedVersion);
+  EXPECT_EQ(with(0, "\x04"), Errc::kUnsupportedVersion);
   EXPECT_EQ(with(0, "\x02"), Errc::kStorage) << "the format with transactions, without any";
   EXPECT_EQ(with(0, std::string(1, '\0')), Errc::kStorage) << "format";
   EXPECT_EQ(with(1, "\x80"), Errc::kStorage) << "through is below 0";
@@ -379,6 +379,12 @@ class TransactionsOfProducersTest : public ProducerStateTest {
   std::string CheckEnd(int16_t epoch, int32_t coordinator_epoch = 0, bool raises_epoch = false) {
     ProducerBatch marker = Marker(7, epoch, 0, coordinator_epoch);
     marker.raises_epoch = raises_epoch;
+    return Verdict(marker);
+  }
+  std::string CheckDecision(int32_t coordinator_epoch, int64_t decision_offset) {
+    return Verdict(Marker(7, 0, 0, coordinator_epoch, decision_offset));
+  }
+  std::string Verdict(const ProducerBatch& marker) {
     const auto verdict = state_.Check(marker);
     if (!verdict.ok()) return std::string(ErrcName(ErrcOf(verdict.status())));
     return *verdict ? "known" : "new";
@@ -445,7 +451,6 @@ TEST_F(TransactionsOfProducersTest, AMarkerThatComesAgainIsKnown) {
   End(2, 7, 0);
   EXPECT_EQ(CheckEnd(0), "known");
   EXPECT_EQ(CheckEnd(1), "new") << "it keeps the older epoch out";
-  EXPECT_EQ(CheckEnd(0, 1), "new") << "it keeps the older coordinator out";
   Write(3, 7, 0, 1);
   EXPECT_EQ(CheckEnd(0), "new");
 }
@@ -457,6 +462,25 @@ TEST_F(TransactionsOfProducersTest, AMarkerThatComesLateDoesNotEndTheNextTransac
   Write(3, 7, 1, 0);
   EXPECT_EQ(CheckEnd(1, 0, /*raises_epoch=*/true), "known");
   EXPECT_EQ(CheckEnd(2, 0, /*raises_epoch=*/true), "new");
+}
+
+TEST_F(TransactionsOfProducersTest, WithinOneEpochAMarkerIsKnownByItsDecision) {
+  Write(1, 7, 0, 0);
+  state_.Apply(LogIndex(2), Marker(7, 0, 2, /*coordinator_epoch=*/1, /*decision_offset=*/50));
+  EXPECT_EQ(CheckDecision(1, 53), "new") << "a newer leader may have its records";
+  Write(3, 7, 0, 1);
+  EXPECT_EQ(CheckDecision(1, 50), "known");
+  EXPECT_EQ(CheckDecision(1, 47), "known");
+  EXPECT_EQ(CheckDecision(2, 50), "known") << "the next coordinator sends it too";
+  EXPECT_EQ(CheckDecision(1, 53), "new");
+  EXPECT_EQ(CheckDecision(2, 47), "new") << "the coordinator's log has lost its end";
+  EXPECT_EQ(CheckDecision(1, -1), "new") << "an operator's";
+
+  const auto restored = ProducerState::DecodeSnapshot(Snapshot(20));
+  ASSERT_TRUE(restored.ok()) << restored.status();
+  EXPECT_TRUE(restored->Check(Marker(7, 0, 0, 1, 50)).value().has_value());
+  ASSERT_TRUE(TruncateTo(2));
+  EXPECT_EQ(CheckDecision(1, 50), "new");
 }
 
 TEST_F(TransactionsOfProducersTest, AnOlderCoordinatorOrEpochIsRefused) {

@@ -48,12 +48,13 @@ class TransactionsTest : public ::testing::Test {
     return result && result->ok() ? (*result)->base_offset.value() : -1;
   }
   absl::Status End(int64_t producer, TransactionResult how, int16_t epoch = 0,
-                   int32_t coordinator_epoch = 1) {
+                   int32_t coordinator_epoch = 1, int64_t decision_offset = -1) {
     std::optional<absl::Status> result;
     Leader()->EndTransaction({.producer_id = producer,
                               .producer_epoch = epoch,
                               .coordinator_epoch = coordinator_epoch,
-                              .result = how},
+                              .result = how,
+                              .decision_offset = Offset(decision_offset)},
                              cluster_.clock().Mono() + Millis(30'000),
                              [&](absl::Status status) { result = std::move(status); });
     EXPECT_TRUE(cluster_.RunUntil([&] { return result.has_value(); }));
@@ -133,6 +134,20 @@ TEST_F(TransactionsTest, AMarkerThatComesAgainIsNotStoredAgainAndAnOldOneIsRefus
             Errc::kTransactionCoordinatorFenced);
   EXPECT_TRUE(End(5, TransactionResult::kAbort, 1).ok());
   EXPECT_EQ(Write(5, 1), -1) << "its epoch is over";
+}
+
+TEST_F(TransactionsTest, ALateCopyOfAMarkerLeavesTheNextTransactionOpen) {
+  const auto commit = [this](int64_t decision_offset) {
+    EXPECT_TRUE(End(5, TransactionResult::kCommit, 0, 1, decision_offset).ok());
+    return Latest(Isolation::kReadCommitted);
+  };
+  EXPECT_EQ(Write(5, 0), 0);
+  EXPECT_EQ(commit(50), 2);
+  EXPECT_EQ(Write(5, 1), 2);
+  EXPECT_EQ(commit(50), 2);
+  cluster_.Kill(cluster_.LeaderOf("t"));
+  EXPECT_EQ(commit(50), 2) << "at the next leader too";
+  EXPECT_EQ(commit(53), 4);
 }
 
 // Or it would become part of the next transaction, or stay open for ever.

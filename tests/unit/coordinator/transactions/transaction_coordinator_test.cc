@@ -19,7 +19,8 @@ TEST_F(TransactionTest, CommitsInAllPartitions) {
   CommitOne();
   EXPECT_EQ(**ValueOf(end), producer);
   ASSERT_EQ(markers_.size(), 1U);
-  EXPECT_EQ(markers_[0].marker, (TransactionMarker{producer.id, producer.epoch, epoch_, kCommit}));
+  EXPECT_EQ(markers_[0].marker, (TransactionMarker{producer.id, producer.epoch, epoch_, kCommit,
+                                                   false, log_.back().offset}));
   EXPECT_THAT(markers_[0].partitions, ElementsAre(TopicPartition("a", 0), TopicPartition("b", 1)));
   Finish();
   EXPECT_EQ(Status(), TransactionStatus::kCompleteCommit);

@@ -57,7 +57,8 @@ class TransactionTest : public ::testing::Test {
   void CommitOne() {
     auto [records, done] = std::move(appends_.front());
     appends_.pop_front();
-    for (const KeyedRecord& record : records) {
+    for (KeyedRecord& record : records) {
+      record.offset = Offset(std::ssize(log_));
       log_.push_back(record);
       EXPECT_TRUE(coordinator_->Apply(record).ok());
     }

@@ -439,7 +439,7 @@ TEST(ControlPlaneTest, CallsForTransactionsAreAnsweredOneByOne) {
   Node two(Identity(2, 22));
   const std::vector<TransactionCall> calls{
       {RaftGroupId(5), TransactionMarker{1'000'000'007, 32'000, 3, TransactionResult::kCommit}},
-      {RaftGroupId(6), TransactionMarker{8, 0, 4, TransactionResult::kAbort}},
+      {RaftGroupId(6), TransactionMarker{8, 0, 4, TransactionResult::kAbort, false, Offset(0)}},
       {RaftGroupId(7), TransactionJoin{"orders\xff", {9, 2}, {{"a", 0}, {"b", 3}}, true}}};
   const TransactionAnswers answers{
       {absl::OkStatus()},
