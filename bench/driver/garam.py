@@ -13,10 +13,11 @@ class Garam(Cluster):
     #: F is Garam's default.
     modes = {"P": {"flush.messages": LONG_MAX}, "F": {}}
 
-    def __init__(self, brokers=3, settings=None, metrics=False):
+    def __init__(self, brokers=3, settings=None, metrics=False, garamd=paths.GARAMD):
         super().__init__(brokers)
         self.settings = settings or {}
         self.metrics = metrics
+        self.garamd = garamd
 
     def metrics_port(self, node):
         return self.base_port + 200 + node - 1
@@ -27,11 +28,11 @@ class Garam(Cluster):
         return f"Garam {commit}"
 
     def command(self, node):
-        return [str(paths.GARAMD), "--config", str(self.data / f"node-{node}.properties")]
+        return [str(self.garamd), "--config", str(self.data / f"node-{node}.properties")]
 
     def configure(self):
-        if not paths.GARAMD.exists():
-            raise StartError(f"{paths.GARAMD} is not built: run ./dev build")
+        if not self.garamd.exists():
+            raise StartError(f"{self.garamd} is not built: run ./dev build")
         for node in self.nodes():
             self.folder(node).mkdir(parents=True)
             properties = {

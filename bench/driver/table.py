@@ -54,7 +54,7 @@ def number(value):
     return f"{value:.3g}"
 
 
-def _spread(values):
+def spread(values):
     if not values:
         return "-"
     middle = number(statistics.median(values))
@@ -93,10 +93,10 @@ def _row(title, results, garam_scenario, kafka_scenario, metric, unit, more):
             ratios.append(g / k if more else k / g)
     if not kafka and not garam:
         return None
-    ratio = _spread(ratios)
+    ratio = spread(ratios)
     if ratios and statistics.median(ratios) < 1:
         ratio += " (Kafka is better)"
-    return f"| {title} | {unit} | {_spread(kafka)} | {_spread(garam)} | {ratio} |"
+    return f"| {title} | {unit} | {spread(kafka)} | {spread(garam)} | {ratio} |"
 
 
 def markdown(results):
