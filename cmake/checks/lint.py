@@ -31,8 +31,13 @@ def new_files(root: pathlib.Path, names: list[str], released: set[str]) -> list[
     return [name for name in names if name not in released and os.path.basename(name) not in moved]
 
 
-def is_shell(path: pathlib.Path) -> bool:
-    return path.suffix == ".sh" or (not path.suffix and re.match(rb"#!.*\b(ba)?sh\b", path.read_bytes()) is not None)
+def suffix_of(path: pathlib.Path) -> str:
+    """For a command, which has none, that of the interpreter in its first line."""
+    if path.suffix:
+        return path.suffix
+    if re.match(rb"#!.*\bpython", path.read_bytes()):
+        return ".py"
+    return ".sh" if re.match(rb"#!.*\b(ba)?sh\b", path.read_bytes()) else ""
 
 
 def complaints(root: pathlib.Path, *command: str) -> str:
@@ -41,15 +46,14 @@ def complaints(root: pathlib.Path, *command: str) -> str:
 
 
 def lint_scripts(root: pathlib.Path, names: list[str]) -> Iterator[str]:
-    python = [name for name in names if name.endswith(".py")]
+    python = [name for name in names if suffix_of(root / name) == ".py"]
     typed = [name for name in python if not name.startswith("tests/")]
-    shell = [name for name in names if is_shell(root / name)]
+    shell = [name for name in names if suffix_of(root / name) == ".sh"]
     if python:
         yield complaints(root, sys.executable, "-m", "ruff", "check", "--quiet", "--no-cache",
                          f"--config={SETTINGS / 'ruff.toml'}", *python)
     if typed:
-        yield complaints(root, sys.executable, "-m", "mypy", "--strict", "--follow-imports=silent",
-                         "--cache-dir=/dev/null", *typed)
+        yield complaints(root, sys.executable, "-m", "mypy", f"--config-file={SETTINGS / 'mypy.ini'}", *typed)
     if shell:
         yield complaints(root, "shellcheck", *shell)
 

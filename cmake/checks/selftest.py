@@ -205,5 +205,12 @@ class NewFiles(Tree):
         self.assertEqual(["bench/run.py"], self.new("raft/core.cc", "tests/run.py", "bench/run.py"))
 
 
+class Commands(Tree):
+    def test_are_linted_as_their_first_line_says(self):
+        for line, suffix in (("#!/usr/bin/env python3", ".py"), ("#!/bin/bash", ".sh"), ("FROM python", "")):
+            self.write("command", f"{line}\npython\n")
+            self.assertEqual(suffix, lint.suffix_of(self.root / "command"))
+
+
 if __name__ == "__main__":
     unittest.main()
