@@ -17,6 +17,19 @@ constexpr size_t kBeginBytes = 4096;
 // A buffer is at most so many times what has arrived. Each step copies what is there.
 constexpr size_t kGrowth = 4;
 
+// Takes up to `bytes` off the front.
+std::string_view TakeFront(std::string_view& from, size_t bytes) {
+  const std::string_view front = from.substr(0, bytes);
+  from.remove_prefix(front.size());
+  return front;
+}
+
+MutableBuffer BufferWith(std::string_view first, std::string_view second, size_t capacity) {
+  MutableBuffer buffer(capacity);
+  std::copy(second.begin(), second.end(), std::copy(first.begin(), first.end(), buffer.data()));
+  return buffer;
+}
+
 }  // namespace
 
 absl::Status FrameAssembler::CheckLength(int32_t length) const {
@@ -26,18 +39,39 @@ absl::Status FrameAssembler::CheckLength(int32_t length) const {
                                 " are accepted (socket.request.max.bytes)"));
 }
 
-void FrameAssembler::Begin(std::string_view arrived, size_t length) {
+void FrameAssembler::Begin(std::string_view first, std::string_view second, size_t length) {
   frame_bytes_ = length;
-  filled_ = arrived.size();
-  const size_t capacity = std::min(length, kGrowth * filled_);
-  if (incoming_.Grow(capacity, share_)) {
-    partial_ = MutableBuffer(capacity);
-  } else {
-    incoming_.GrowAnyway(filled_, share_);  // It is here.
-    partial_ = MutableBuffer(filled_);
+  filled_ = first.size() + second.size();
+  size_t capacity = std::min(length, kGrowth * filled_);
+  if (!incoming_.Grow(capacity, share_)) {
+    capacity = filled_;
+    incoming_.GrowAnyway(capacity, share_);  // It is here.
   }
-  std::memcpy(partial_.data(), arrived.data(), filled_);
-  if (filled_ == partial_.capacity()) Grow();
+  partial_ = BufferWith(first, second, capacity);
+  if (filled_ == capacity) Grow();
+}
+
+absl::Status FrameAssembler::ContinueTail(std::string_view& more, std::deque<Frame>& frames) {
+  if (tail_.size() < kLengthBytes) tail_ += TakeFront(more, kLengthBytes - tail_.size());
+  if (tail_.size() < kLengthBytes) return absl::OkStatus();
+  const auto declared = LoadBigEndian<int32_t>(tail_.data());
+  RETURN_IF_ERROR(CheckLength(declared));
+  const auto length = static_cast<size_t>(declared);
+  const std::string_view first = std::string_view(tail_).substr(kLengthBytes);
+  const std::string_view second = TakeFront(more, length - first.size());
+  const size_t arrived = first.size() + second.size();
+  if (arrived < std::min(length, kBeginBytes)) {
+    tail_ += second;
+    return absl::OkStatus();
+  }
+  if (arrived < length) {
+    Begin(first, second, length);
+  } else {
+    frames.push_back(Frame{BufferWith(first, second, length).View(0, length),
+                           whole_.ChargeAnyway(kLengthBytes + length)});
+  }
+  std::string().swap(tail_);  // An idle connection keeps no memory.
+  return absl::OkStatus();
 }
 
 void FrameAssembler::Grow() {
@@ -76,12 +110,8 @@ absl::Status FrameAssembler::Received(size_t direct_bytes, std::string_view more
     }
     Finish(frames);
   }
-  std::string joined;
-  if (!tail_.empty()) {
-    joined = std::exchange(tail_, std::string());
-    joined += more;
-    more = joined;
-  }
+  if (!tail_.empty()) RETURN_IF_ERROR(ContinueTail(more, frames));
+  if (more.empty()) return absl::OkStatus();
   size_t whole = 0;  // How far whole frames reach.
   int32_t length = 0;
   while (more.size() - whole >= kLengthBytes) {
@@ -101,7 +131,7 @@ absl::Status FrameAssembler::Received(size_t direct_bytes, std::string_view more
   if (rest.size() < kLengthBytes + kBeginBytes)
     tail_ = rest;
   else
-    Begin(rest.substr(kLengthBytes), static_cast<size_t>(length));
+    Begin(rest.substr(kLengthBytes), {}, static_cast<size_t>(length));
   return absl::OkStatus();
 }
 

@@ -56,7 +56,10 @@ class FrameAssembler {
 
  private:
   absl::Status CheckLength(int32_t length) const;
-  void Begin(std::string_view arrived, size_t length);
+  // A frame gets under way, of which `first` and then `second` have arrived.
+  void Begin(std::string_view first, std::string_view second, size_t length);
+  // Takes off `more` what belongs to the frame that begins in tail_.
+  absl::Status ContinueTail(std::string_view& more, std::deque<Frame>& frames);
   void Finish(std::deque<Frame>& frames);
   // The buffer is full: makes it larger, or notes what that needs.
   void Grow();

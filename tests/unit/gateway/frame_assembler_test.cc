@@ -75,6 +75,28 @@ TEST_F(FrameAssemblerTest, JoinsAtEveryCut) {
   }
 }
 
+TEST_F(FrameAssemblerTest, GoesOnFromTheFirstFewBytesOfAFrame) {
+  std::string body;
+  for (int i = 0; body.size() < 30'000; ++i) body += std::to_string(i);
+  body.resize(30'000);
+  const std::string stream = Framed(body) + Framed("next");
+  for (const size_t first : {1, 3, 4, 5, 4098}) {
+    for (const size_t second : {4099, 4100, 9000, 30'003, 30'004, 30'005, 30'012}) {
+      frames_.clear();
+      ASSERT_TRUE(Receive(stream.substr(0, first)).ok());
+      ASSERT_TRUE(Receive(stream.substr(first, second - first)).ok());
+      ASSERT_TRUE(Receive(stream.substr(second)).ok());
+      EXPECT_THAT(Bodies(), ElementsAre(body, "next")) << first << ", " << second;
+      EXPECT_EQ(incoming_.used(), 0U);
+    }
+  }
+}
+
+TEST_F(FrameAssemblerTest, RefusesALengthThatComesInPieces) {
+  ASSERT_TRUE(Receive("\x7f\xff").ok());
+  EXPECT_FALSE(Receive("\xff\xff").ok());
+}
+
 TEST_F(FrameAssemblerTest, RefusesLengthsThatAreNotAcceptable) {
   EXPECT_FALSE(Receive(std::string(4, '\0')).ok());
   FrameAssembler other(budget_, incoming_, 5000);
