@@ -28,7 +28,8 @@ inline int64_t ZigZag(uint64_t raw) {
   return static_cast<int64_t>(raw >> 1) ^ -static_cast<int64_t>(raw & 1);
 }
 
-inline bool ReadVarint(const char*& at, const char* end, int32_t& value) {
+// Called for most fields of every record. In a large unit of compilation GCC stops inlining it.
+[[gnu::always_inline]] inline bool ReadVarint(const char*& at, const char* end, int32_t& value) {
   if (at != end && static_cast<uint8_t>(*at) < 0x80) [[likely]] {
     value = static_cast<int32_t>(ZigZag(static_cast<uint8_t>(*at++)));
     return true;

@@ -191,10 +191,13 @@ std::vector<NodeId> Configuration::Nodes() const {
 }
 
 std::vector<NodeId> Configuration::VoterNodes() const {
-  std::set<NodeId> nodes;
-  for (const Member& member : voters) nodes.insert(member.node);
-  for (const Member& member : outgoing) nodes.insert(member.node);
-  return {nodes.begin(), nodes.end()};
+  std::vector<NodeId> nodes;
+  nodes.reserve(voters.size() + outgoing.size());
+  for (const Member& member : voters) nodes.push_back(member.node);
+  for (const Member& member : outgoing) nodes.push_back(member.node);
+  std::sort(nodes.begin(), nodes.end());
+  nodes.erase(std::unique(nodes.begin(), nodes.end()), nodes.end());
+  return nodes;
 }
 
 std::map<NodeId, Incarnation> Configuration::Witnesses() const {

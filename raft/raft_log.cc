@@ -75,11 +75,8 @@ void RaftLog::TakeWrite(uint64_t seq, std::optional<LogIndex>* truncate_from,
 
 bool RaftLog::OnWritten(uint64_t seq) {
   const LogIndex before = written_index_;
-  for (Write& write : writes_) {
-    if (write.seq > seq) break;
-    if (write.written) continue;
-    write.written = true;
-    written_index_ = std::max(written_index_, write.end);
+  for (; written_count_ < writes_.size() && writes_[written_count_].seq <= seq; ++written_count_) {
+    written_index_ = std::max(written_index_, writes_[written_count_].end);
   }
   return written_index_ != before;
 }
@@ -90,6 +87,7 @@ bool RaftLog::OnDurable(uint64_t seq) {
   while (!writes_.empty() && writes_.front().seq <= seq) {
     durable_index_ = std::max(durable_index_, writes_.front().end);
     writes_.pop_front();
+    --written_count_;
   }
   return durable_index_ != before;
 }

@@ -57,7 +57,6 @@ class RaftLog {
   struct Write {
     uint64_t seq;
     LogIndex end;  // The last index that is certain once it is done.
-    bool written = false;
   };
 
   LogIndex first_index_;
@@ -69,7 +68,8 @@ class RaftLog {
   LogIndex handed_index_;  // The last index that some Ready carried.
   std::optional<LogIndex> pending_truncate_;
   std::vector<LogEntry> pending_;
-  std::deque<Write> writes_;  // Not durable yet.
+  std::deque<Write> writes_;  // Not durable yet: thousands, where flushes are seldom.
+  size_t written_count_ = 0;  // So many at their front are written.
 };
 
 }  // namespace garam::raft

@@ -40,6 +40,19 @@ TEST_F(RaftLogTest, ACompletionCoversAllEarlierOnes) {
   EXPECT_FALSE(log_.OnDurable(second));
 }
 
+TEST_F(RaftLogTest, WritesGoOnWhileEarlierOnesBecomeDurable) {
+  for (int i = 0; i < 4; ++i) {
+    Append(1);
+    Hand();
+  }
+  EXPECT_TRUE(log_.OnWritten(2));
+  EXPECT_TRUE(log_.OnDurable(1));
+  EXPECT_FALSE(log_.OnWritten(2));
+  EXPECT_TRUE(log_.OnWritten(3));
+  EXPECT_EQ(log_.written_index(), LogIndex(3));
+  EXPECT_EQ(log_.durable_index(), LogIndex(1));
+}
+
 TEST_F(RaftLogTest, DurableImpliesWritten) {
   Append(1);
   log_.OnDurable(Hand());
