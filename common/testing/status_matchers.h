@@ -1,0 +1,32 @@
+// GoogleMock matchers for absl::Status and absl::StatusOr. They tell success from an error that
+// has no code, which a comparison with Errc::kUnknown cannot do.
+#pragma once
+
+#include <gmock/gmock.h>
+
+#include <string>
+
+#include "common/status.h"
+
+namespace garam {
+
+inline const absl::Status& StatusIn(const absl::Status& status) { return status; }
+
+template <typename T>
+const absl::Status& StatusIn(const absl::StatusOr<T>& result) {
+  return result.status();
+}
+
+MATCHER(IsOk, negation ? "is an error" : "is ok") {
+  *result_listener << "the status is " << StatusIn(arg);
+  return StatusIn(arg).ok();
+}
+
+MATCHER_P(FailsWith, errc,
+          (negation ? "does not fail with " : "fails with ") + std::string(ErrcName(errc))) {
+  const absl::Status& status = StatusIn(arg);
+  *result_listener << "the status is " << status;
+  return !status.ok() && ErrcOf(status) == errc;
+}
+
+}  // namespace garam
