@@ -1,6 +1,6 @@
-"""What the last release has stored opens whole, and its clusters are upgraded while they are written to.
+"""The data of each release opens whole, and its clusters are upgraded while clients write to them.
 
-GARAMD_RELEASED names the program of the last release for the tests that run both; `./dev soak` builds it.
+GARAMD_<commit> names the broker of a release for the tests that run it; `./dev soak` builds these brokers.
 """
 import json
 import lzma
@@ -18,9 +18,12 @@ import kafka_wire as wire
 from cluster import PATIENCE, eventually
 from test_failover import Scene, terminate
 from test_retention import admin_call
+from test_transactions import await_committed, read_all, transactional, write
 from test_two_replicas import create, produce, stored
 
-STORED = pathlib.Path(__file__).parents[1] / "stored" / "729dd57"
+STORED = pathlib.Path(__file__).parents[1] / "stored"
+RELEASES = sorted(path.name for path in STORED.iterdir())
+FIRST_RELEASE = "729dd57"  # It has no witnesses and no transactions.
 WAIT = 30 * PATIENCE  # Seconds.
 PARTITIONS = 3
 GROUP = "readers"
@@ -84,13 +87,14 @@ def log_start(cluster, topic, partition):
 
 
 @pytest.mark.parametrize("end", ["stopped", "killed"])
-def test_what_the_last_release_has_stored_opens_whole(make_cluster, end):
-    wanted = json.loads(lzma.open(STORED / f"{end}.json.xz").read())
+@pytest.mark.parametrize("release", RELEASES)
+def test_what_a_release_has_stored_opens_whole(make_cluster, release, end):
+    wanted = json.loads(lzma.open(STORED / release / f"{end}.json.xz").read())
     cluster = make_cluster()
-    with tarfile.open(STORED / f"{end}.tar.xz") as archive:
+    with tarfile.open(STORED / release / f"{end}.tar.xz") as archive:
         archive.extractall(cluster[1].data.parent)
     cluster.start()
-    for topic in wanted["configs"]:
+    for topic in {*wanted["configs"], *wanted["records"]}:
         cluster.wait_whole(topic, PARTITIONS)
 
     starts = {str(p): log_start(cluster, "trimmed", p) for p in range(PARTITIONS)}
@@ -105,6 +109,24 @@ def test_what_the_last_release_has_stored_opens_whole(make_cluster, end):
         assert committed(cluster, group, "orders") == offsets, group
     assert {topic: own_configs(cluster, topic) for topic in wanted["configs"]} == wanted["configs"]
     write_on(cluster, "orders", wanted["records"]["orders"])
+    if release != FIRST_RELEASE:
+        check_transactions(cluster, wanted["transactions"])
+        cluster[cluster.leaders("pair")[0]].kill()  # The witness lets the other replica go on.
+        write_on(cluster, "pair", wanted["records"]["pair"])
+
+
+def check_transactions(cluster, wanted):
+    """Aborted records are stored but hidden, and the transactional id can commit again."""
+    topic = wanted["topic"]
+    cluster.wait_whole(topic, PARTITIONS)
+    visible, hidden = ([value.encode() for value in wanted[key]] for key in ("committed", "aborted"))
+    await_committed(cluster, topic, visible, ordered=False)
+    assert sorted(read_all(cluster, topic, "read_uncommitted")) == sorted(visible + hidden)
+    producer = transactional(cluster, wanted["id"])
+    producer.begin_transaction()
+    producer.produce(topic, b"next")
+    producer.commit_transaction(WAIT)
+    await_committed(cluster, topic, [*visible, b"next"], ordered=False)
 
 
 def write_on(cluster, topic, rows):
@@ -125,8 +147,9 @@ def write_on(cluster, topic, rows):
 class Upgrade:
     """A cluster under writers whose brokers get another program, and what is changed meanwhile."""
 
-    def __init__(self, cluster, folder):
+    def __init__(self, cluster, folder, with_transactions):
         self.cluster = cluster
+        self.with_transactions = with_transactions
         self.scene = Scene(cluster, "upgraded", 150, folder)
         self.made = []
 
@@ -153,6 +176,17 @@ class Upgrade:
         for place in places:
             admin_call(self.cluster, "delete_records", [place])
         eventually(lambda: self.commit(places), WAIT / PATIENCE, f"offsets of {topic} are committed")
+        if self.with_transactions:
+            self.abort_and_commit(f"{topic}-transactional")
+
+    def abort_and_commit(self, topic):
+        self.cluster.create_topic(topic, PARTITIONS)
+        producer = transactional(self.cluster, "upgraded")
+        for value, end in ((b"hidden", producer.abort_transaction), (b"visible", producer.commit_transaction)):
+            producer.begin_transaction()
+            write(producer, topic, value, PARTITIONS)
+            assert producer.flush(WAIT) == 0
+            end(WAIT)
 
     def commit(self, places):
         """False while the group's coordinator is moving."""
@@ -166,24 +200,25 @@ class Upgrade:
             assert own_configs(self.cluster, topic) == {"retention.ms": "-1"}
             assert [row[1] for row in read_topic(self.cluster, topic)] == [*range(4, 10)] * PARTITIONS
             assert committed(self.cluster, GROUP, topic) == {str(p): 4 for p in range(PARTITIONS)}
+            if self.with_transactions:
+                await_committed(self.cluster, f"{topic}-transactional", [b"visible"] * PARTITIONS)
 
 
-@pytest.fixture
-def released():
-    """The program of the last release."""
-    program = os.environ.get("GARAMD_RELEASED")
+def broker_of(release):
+    program = os.environ.get(f"GARAMD_{release}")
     if not program:
-        pytest.skip("GARAMD_RELEASED names no program of the last release")
+        pytest.skip(f"GARAMD_{release} does not name the broker of that release")
     return program
 
 
 @pytest.mark.long
-def test_what_is_new_waits_for_every_broker_and_then_keeps_older_ones_out(make_cluster, released):
+def test_what_is_new_waits_for_every_broker_and_then_keeps_older_ones_out(make_cluster):
+    released = broker_of(FIRST_RELEASE)
     cluster = make_cluster()
     last = cluster[3]
     last.program = released
     cluster.start()
-    new = {"compression.type": "gzip"}  # The last release has only `producer`.
+    new = {"compression.type": "gzip"}  # The first release has only `producer`.
     with cluster[1].connect() as connection:
         error, message = connection.create_topic("new", 1, configs=new)
     assert error == wire.UNSUPPORTED_VERSION and "broker 3 runs an older one" in message
@@ -202,12 +237,14 @@ def test_what_is_new_waits_for_every_broker_and_then_keeps_older_ones_out(make_c
 
 
 @pytest.mark.long
-def test_a_cluster_is_upgraded_broker_by_broker_and_taken_back(make_cluster, released, tmp_path):
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_cluster_is_upgraded_broker_by_broker_and_taken_back(make_cluster, release, tmp_path):
+    released = broker_of(release)
     cluster = make_cluster()
     for broker in cluster.brokers.values():
         broker.program = released
     cluster.start()
-    upgrade = Upgrade(cluster, tmp_path)
+    upgrade = Upgrade(cluster, tmp_path, with_transactions=release != FIRST_RELEASE)
     try:
         upgrade.scene.writers.wait_acks(0, 150)
         upgrade.change_things()
@@ -223,7 +260,8 @@ def test_a_cluster_is_upgraded_broker_by_broker_and_taken_back(make_cluster, rel
 
 
 @pytest.mark.long
-def test_a_topic_of_two_replicas_gets_its_witness_by_itself(make_cluster, released):
+def test_a_topic_of_two_replicas_gets_its_witness_by_itself(make_cluster):
+    released = broker_of(FIRST_RELEASE)
     cluster = make_cluster()
     for broker in cluster.brokers.values():
         broker.program = released
