@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
-"""Lints the files that are newer than the last release.
+"""Lints the files that are newer than the first release.
 
-usage: lint.py BUILD_DIR [ROOT]
-
-released_files.txt lists the sources and scripts of that release. They are left out, wherever they have
-moved since. The others are judged by clang-tidy (C++), ruff (Python), mypy (Python outside tests) and
-shellcheck. Nothing is done while no file is newer than the last success.
+released_files.txt lists the present paths of the sources and scripts of that release, which are exempt. The
+others are checked by clang-tidy (C++), ruff (Python), mypy (Python outside tests) and shellcheck. Nothing is
+done while no file is newer than the last success.
 """
+import argparse
 import concurrent.futures
 import itertools
 import json
@@ -25,10 +24,14 @@ SETTINGS = pathlib.Path(__file__).parent
 TOGETHER = 60
 
 
-def new_files(root: pathlib.Path, names: list[str], released: set[str]) -> list[str]:
-    """Those of the names that the release did not have, under this path or one that is gone."""
-    moved = {os.path.basename(name) for name in released if not (root / name).exists()}
-    return [name for name in names if name not in released and os.path.basename(name) not in moved]
+def new_files(names: list[str], released: set[str]) -> list[str]:
+    return [name for name in names if name not in released]
+
+
+def stale_entries(root: pathlib.Path, released: set[str]) -> list[str]:
+    """An entry without a file would exempt a new file that takes the path."""
+    return [f"released_files.txt: {name} does not exist: write its new path, or remove the line\n"
+            for name in sorted(released) if not (root / name).exists()]
 
 
 def suffix_of(path: pathlib.Path) -> str:
@@ -92,15 +95,18 @@ def lint_sources(root: pathlib.Path, build: pathlib.Path, sources: list[str], ju
 def lint(root: pathlib.Path, build: pathlib.Path, names: list[str]) -> list[str]:
     """Returns what the linters say of these files."""
     judged = [name for name in names if name.endswith((".h", ".cc"))]
-    sources = [name for name in judged if name.endswith(".cc")]
+    sources = [name for name in judged if name.endswith(".cc") or f"{name[:-2]}.cc" not in judged]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         parts = [pool.submit(lint_sources, root, build, group, judged) for group in groups_of(sources)]
         return [said for said in (*lint_scripts(root, names), *(part.result() for part in parts)) if said]
 
 
 def main() -> int:
-    build = pathlib.Path(sys.argv[1]).resolve()
-    root = pathlib.Path(sys.argv[2]).resolve() if len(sys.argv) > 2 else SETTINGS.parent.parent
+    parser = argparse.ArgumentParser(description="Lints the files that are newer than the first release.")
+    parser.add_argument("build", type=pathlib.Path)
+    parser.add_argument("--only", nargs="*", metavar="FILE", help="lint no other files than these")
+    options = parser.parse_args()
+    build, root = options.build.resolve(), SETTINGS.resolve().parent.parent
     paths = list(check_pages.sources(root))
     passed = build / "lint" / "passed"
     begun = time.time()
@@ -108,13 +114,16 @@ def main() -> int:
         return 0
     passed.parent.mkdir(exist_ok=True)
     released = set((SETTINGS / "released_files.txt").read_text().split())
-    names = new_files(root, [path.relative_to(root).as_posix() for path in paths], released)
-    found = lint(root, build, names)
+    names = new_files([path.relative_to(root).as_posix() for path in paths], released)
+    if options.only is not None:
+        names = [name for name in names if name in options.only]
+    found = stale_entries(root, released) + lint(root, build, names)
     print(*found, sep="\n", end="")
     if found:
         return 1
-    passed.touch()
-    os.utime(passed, (begun, begun))
+    if options.only is None:
+        passed.touch()
+        os.utime(passed, (begun, begun))
     return 0
 
 
