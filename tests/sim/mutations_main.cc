@@ -1,12 +1,18 @@
 // Shows that the simulator notices each of the bugs of common/mutation.h: runs seeds until one
 // fails with the bug and not without it, and says which and how.
+#include <fmt/format.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <array>
-#include <chrono>
+#include <csignal>
 #include <cstdio>
+#include <cstring>
+#include <map>
+#include <new>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -87,97 +93,104 @@ const std::vector<Row>& Rows() {
   return rows;
 }
 
-struct Found {
-  uint64_t seed = 0;       // 0: none within the budget.
-  bool with_none = false;  // The seed fails without the mutation as well: a bug of our own.
-  std::array<char, 160> how{};
+// So many seeds from --first on come before a row's own, so that each commit tries new ones.
+constexpr uint64_t kFreshSeeds = 3;
+
+// How far a search has come. It is in shared memory, because a mutation may end the process.
+struct Progress {
+  uint64_t seed = 0;
+  bool mutated = false;  // The seed runs, or last failed, with the mutation.
+  std::array<char, 160> failure{};
 };
 
-// In a process of its own: a bug may end it as well.
-Found Search(const Row& row) {
-  Found found;
-  for (uint64_t i = 0; i <= row.budget && found.seed == 0; ++i) {
-    const uint64_t seed = i == 0 ? row.pinned : i;
-    if (seed == 0) continue;
-    const Options options = *Options::Draw(seed, row.profile);
-    mutation_on = row.mutation;
-    Outcome outcome = Run(options, false);
-    if (outcome.failure.empty()) continue;
-    mutation_on = Mutation::kNone;
-    const Outcome plain = Run(options, false);
-    if (!plain.failure.empty()) {
-      found.with_none = true;
-      outcome = plain;
-    }
-    found.seed = seed;
-    std::snprintf(found.how.data(), found.how.size(), "%s", outcome.failure.c_str());
-  }
-  return found;
+std::vector<uint64_t> SeedsOf(const Row& row, uint64_t first) {
+  std::vector<uint64_t> seeds;
+  for (uint64_t i = 0; first != 0 && i < kFreshSeeds; ++i) seeds.push_back(first + i);
+  if (row.pinned != 0) seeds.push_back(row.pinned);
+  for (uint64_t seed = 1; seed <= row.budget; ++seed) seeds.push_back(seed);
+  return seeds;
 }
 
-struct Job {
-  const Row* row;
-  pid_t child;
-  int pipe;
-};
-
-Job Begin(const Row& row) {
-  int ends[2];
-  if (pipe(ends) != 0) std::exit(1);
-  const pid_t child = fork();
-  if (child == 0) {
-    close(ends[0]);
-    const Found found = Search(row);
-    const bool told = write(ends[1], &found, sizeof(found)) == static_cast<ssize_t>(sizeof(found));
-    _exit(told ? 0 : 1);
-  }
-  close(ends[1]);
-  return {&row, child, ends[0]};
+// Whether the seed of `progress` fails.
+bool Fails(const Row& row, bool mutated, Progress& progress) {
+  progress.mutated = mutated;
+  mutation_on = mutated ? row.mutation : Mutation::kNone;
+  const Outcome outcome = Run(*Options::Draw(progress.seed, row.profile), false);
+  if (outcome.failure.empty()) return false;
+  std::snprintf(progress.failure.data(), progress.failure.size(), "%s", outcome.failure.c_str());
+  return true;
 }
 
-bool Finish(const Job& job) {
-  Found found;
-  const ssize_t got = read(job.pipe, &found, sizeof(found));
-  close(job.pipe);
-  int status = 0;
-  waitpid(job.child, &status, 0);
-  const bool died = got != static_cast<ssize_t>(sizeof(found));
-  const bool caught = died || (found.seed != 0 && !found.with_none);
-  const char* verdict = found.with_none ? "A BUG" : caught ? "caught" : "MISSED";
-  std::printf("%-8s %-30s", verdict, std::string(job.row->name).c_str());
-  if (died) {
-    std::printf(" the process ended by signal %d\n", WTERMSIG(status));
-  } else if (found.seed != 0) {
-    std::printf(" seed %5llu  %s\n", static_cast<unsigned long long>(found.seed), found.how.data());
+// Stops at the first seed that fails with the mutation, and runs that seed without it as well.
+void Search(const Row& row, uint64_t first, Progress& progress) {
+  for (const uint64_t seed : SeedsOf(row, first)) {
+    progress.seed = seed;
+    if (!Fails(row, true, progress)) continue;
+    progress.mutated = !Fails(row, false, progress);
+    return;
+  }
+}
+
+// Prints the result of a search whose process has ended with `status`; whether it caught the bug.
+bool Report(const Row& row, const Progress& progress, int status) {
+  const bool crashed = WIFSIGNALED(status) && WTERMSIG(status) != SIGKILL;
+  const std::string failure = crashed ? strsignal(WTERMSIG(status)) : progress.failure.data();
+  const bool caught = !failure.empty() && progress.mutated && (crashed || status == 0);
+  if (failure.empty()) {
+    fmt::print("MISSED   {:<34} not up to seed {}\n", row.name, progress.seed);
   } else {
-    std::printf(" not in %llu seeds\n", static_cast<unsigned long long>(job.row->budget));
+    fmt::print("{:<8} {:<34} seed {:>10}  {}\n", caught ? "caught" : "A BUG", row.name,
+               progress.seed, failure);
   }
   std::fflush(stdout);
   return caught;
 }
 
-// Begins no more after `seconds`, if that is not 0.
-int RunAll(const std::string& only, unsigned jobs, unsigned seconds) {
-  const auto begun = std::chrono::steady_clock::now();
-  const auto in_time = [&] {
-    return seconds == 0 || std::chrono::steady_clock::now() - begun < std::chrono::seconds(seconds);
-  };
-  std::vector<const Row*> rows;
-  for (const Row& row : Rows()) {
-    if (only.empty() || row.name.find(only) != std::string_view::npos) rows.push_back(&row);
+// A mutation without a row would never run.
+bool EveryMutationHasARow() {
+  bool all = true;
+  for (int number = 1; number < static_cast<int>(Mutation::kCount); ++number) {
+    if (std::ranges::count(Rows(), static_cast<Mutation>(number), &Row::mutation) > 0) continue;
+    fmt::print("MISSED   mutation {} of common/mutation.h has no row\n", number);
+    all = false;
   }
-  int missed = 0;
-  size_t next = 0;
-  std::vector<Job> running;
-  while (true) {
-    while (running.size() < jobs && next < rows.size() && in_time())
-      running.push_back(Begin(*rows[next++]));
-    if (running.empty()) break;
-    missed += Finish(running.front()) ? 0 : 1;
-    running.erase(running.begin());
+  return all;
+}
+
+// Runs each search in a process of its own; the number of mutations that were caught.
+size_t SearchAll(const std::vector<Row>& rows, uint64_t first, size_t jobs) {
+  void* shared = mmap(nullptr, sizeof(Progress) * rows.size(), PROT_READ | PROT_WRITE,
+                      MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (shared == MAP_FAILED) return 0;
+  auto* progress = new (shared) Progress[rows.size()];
+  std::map<pid_t, size_t> running;
+  size_t caught = 0;
+  for (size_t next = 0; next < rows.size() || !running.empty();) {
+    if (next < rows.size() && running.size() < jobs) {
+      const pid_t child = fork();
+      if (child < 0) return caught;
+      if (child == 0) {
+        Search(rows[next], first, progress[next]);
+        _exit(0);
+      }
+      running[child] = next++;
+      continue;
+    }
+    int status = 0;
+    const size_t ended = running.extract(wait(&status)).mapped();
+    caught += Report(rows[ended], progress[ended], status) ? 1 : 0;
   }
-  std::printf("%zu of %zu mutations, %d missed\n", next, rows.size(), missed);
-  return missed == 0 ? 0 : 1;
+  return caught;
+}
+
+int RunAll(const std::string& only, uint64_t first, size_t jobs) {
+  std::vector<Row> rows = Rows();
+  std::erase_if(rows, [&](const Row& row) { return row.name.find(only) == std::string::npos; });
+  if (first != 0) fmt::print("the first seeds are {} to {}\n", first, first + kFreshSeeds - 1);
+  std::fflush(stdout);
+  const size_t caught = SearchAll(rows, first, jobs);
+  fmt::print("{} of {} mutations caught\n", caught, rows.size());
+  return EveryMutationHasARow() && !rows.empty() && caught == rows.size() ? 0 : 1;
 }
 
 }  // namespace
@@ -185,13 +198,13 @@ int RunAll(const std::string& only, unsigned jobs, unsigned seconds) {
 
 int main(int argc, char** argv) {
   std::string only;
-  unsigned jobs = std::max(1U, std::thread::hardware_concurrency());
-  unsigned seconds = 0;
+  uint64_t first = 0;
+  size_t jobs = std::max(1U, std::thread::hardware_concurrency());
   CLI::App app{"Shows that the simulator would notice each bug that it knows of."};
   app.add_option("--only", only, "those with this in their names");
-  app.add_option("--jobs", jobs, "processes at once");
-  app.add_option("--seconds", seconds, "begin no more after so long");
+  app.add_option("--first", first, "try a few seeds from this one before the fixed ones");
+  app.add_option("--jobs", jobs, "processes at once")->check(CLI::PositiveNumber);
   CLI11_PARSE(app, argc, argv);
   garam::SetLogLevel(garam::LogLevel::kOff);
-  return garam::sim::RunAll(only, jobs, seconds);
+  return garam::sim::RunAll(only, first, jobs);
 }
