@@ -12,6 +12,7 @@ import subprocess
 import sys
 
 import kafka_jars
+from exclusive import exclusive
 
 SOURCES = pathlib.Path(__file__).parent / "clients"
 BUILT = kafka_jars.ROOT / "build" / "e2e-clients"
@@ -20,6 +21,8 @@ LIBRARIES = ("jackson-annotations", "jackson-core", "jackson-databind", "log4j-a
              "log4j-slf4j-impl", "lz4-java", "slf4j-api", "snappy-java", "zstd-jni")
 # The kafka-clients of each UI; the last one that has AlterConfigs compiles for both.
 OF_UI = {"kafbat": "3.9.1", "akhq": "3.6.2"}
+# Older releases of kafka-python that courses, requirements files and images still install.
+OLDER_KAFKA_PYTHON = ("3.0.11", "2.3.3", "2.0.2", "1.4.7")
 COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.6.0:copy"
 
 
@@ -38,11 +41,12 @@ def built(name, make):
         digest.update(path.name.encode() + path.read_bytes())
     digest.update(json.dumps(OF_UI).encode() + kafka_jars.POM.read_bytes())
     marker = folder / "complete"
-    if not (marker.exists() and marker.read_text() == digest.hexdigest()):
-        shutil.rmtree(folder, ignore_errors=True)
-        folder.mkdir(parents=True)
-        make(sources, folder)
-        marker.write_text(digest.hexdigest())
+    with exclusive(folder):
+        if not (marker.exists() and marker.read_text() == digest.hexdigest()):
+            shutil.rmtree(folder, ignore_errors=True)
+            folder.mkdir(parents=True)
+            make(sources, folder)
+            marker.write_text(digest.hexdigest())
     return folder
 
 
@@ -77,13 +81,14 @@ def make_js(sources, folder):
 def kafka_python(release: str) -> pathlib.Path:
     """What PYTHONPATH must name for a program to import that release of kafka-python."""
     folder = BUILT / f"kafka-python-{release}"
-    if not folder.exists():
-        half = BUILT / f"{folder.name}.half"
-        shutil.rmtree(half, ignore_errors=True)
-        half.mkdir(parents=True)
-        run([sys.executable, "-m", "pip", "install", "--quiet", "--target", str(half),
-             f"kafka-python=={release}"], half)
-        half.rename(folder)
+    with exclusive(folder):
+        if not folder.exists():
+            half = BUILT / f"{folder.name}.half"
+            shutil.rmtree(half, ignore_errors=True)
+            half.mkdir(parents=True)
+            run([sys.executable, "-m", "pip", "install", "--quiet", "--target", str(half),
+                 f"kafka-python=={release}"], half)
+            half.rename(folder)
     return folder
 
 
@@ -123,3 +128,11 @@ def js_folder():
 
 def js(program):
     return ["node", str(js_folder() / f"{program}.js")]
+
+
+def build_all():
+    java_folder()
+    go_folder()
+    js_folder()
+    for release in OLDER_KAFKA_PYTHON:
+        kafka_python(release)

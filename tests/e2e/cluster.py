@@ -6,10 +6,8 @@ Everything started is ended by `close`.
 """
 import os
 import pathlib
-import random
 import shutil
 import signal
-import socket
 import subprocess
 import time
 import urllib.error
@@ -17,10 +15,8 @@ import urllib.request
 
 import kafka_broker
 import kafka_wire as wire
+from ports import HOST, free_ports
 
-HOST = "127.0.0.1"
-# Below the range of ephemeral ports: no connection of somebody's can sit on one of these.
-PORTS = range(20000, 32000)
 # How much longer everything may take: set for brokers built with a sanitizer.
 PATIENCE = float(os.environ.get("GARAM_E2E_PATIENCE", "1"))
 
@@ -56,26 +52,6 @@ def lasting(differences, seconds, pause=0.2):
         if not found:
             break
     return found
-
-
-def is_free(port):
-    with socket.socket() as probe:
-        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        try:
-            probe.bind((HOST, port))
-            return True
-        except OSError:
-            return False
-
-
-def free_ports(count):
-    ports = []
-    for port in random.SystemRandom().sample(PORTS, 500):
-        if is_free(port):
-            ports.append(port)
-        if len(ports) == count:
-            return ports
-    raise AssertionError(f"no {count} free ports")
 
 
 def program():

@@ -3,12 +3,15 @@ import pathlib
 import shutil
 import subprocess
 
+from exclusive import exclusive
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 JARS = ROOT / "build" / "kafka-tools"
 POM = pathlib.Path(__file__).parent / "kafka_tools" / "pom.xml"
 FETCH = "org.apache.maven.plugins:maven-dependency-plugin:3.6.0:copy-dependencies"
 
 
+@exclusive(JARS)
 def fetch():
     """Once for a checkout; the marker comes last, so that half a folder does not count."""
     marker = JARS / "complete"

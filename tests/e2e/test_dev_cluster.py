@@ -11,14 +11,16 @@ import pytest
 
 import kafka_wire as wire
 import kcat
-from cluster import HOST, PATIENCE, PORTS, eventually, is_free
+from cluster import HOST, PATIENCE, eventually
+from ports import is_free, own_block
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CONTROL = 10000
 
 
 def free_port(count=4):
-    for port in range(PORTS[0] + os.getpid() % 5000, PORTS[-1], count):
+    """From the start of the block, which then also holds the HTTP ports, 552 above."""
+    for port in own_block()[:400:count]:
         if all(is_free(port + i) and is_free(port + CONTROL + i) for i in range(count)):
             return port
     raise AssertionError("no free ports")

@@ -15,8 +15,6 @@ from cluster import eventually
 
 LABS = pathlib.Path(__file__).parent / "labs"
 WAIT = 90
-# What courses, requirements files and images still install, beside the newest, which every lab runs with.
-OLDER_RELEASES = ("3.0.11", "2.3.3", "2.0.2", "1.4.7")
 
 
 @pytest.fixture
@@ -31,7 +29,7 @@ def with_each_release(*marks):
     """The marks are for the older ones."""
     return pytest.mark.parametrize("kafka_python", [
         pytest.param(None, id="newest"),
-        *(pytest.param(release, id=release, marks=marks) for release in OLDER_RELEASES),
+        *(pytest.param(release, id=release, marks=marks) for release in client_programs.OLDER_KAFKA_PYTHON),
     ], indirect=True)
 
 

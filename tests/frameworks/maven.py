@@ -3,19 +3,26 @@ import functools
 import pathlib
 
 import client_programs
+from exclusive import exclusive
 from kafka_jars import ROOT
 
 HERE = pathlib.Path(__file__).parent
+BUILT = ROOT / "build" / "frameworks"
 JVM = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
 
 
-def mvn(project: str, phase: str, settings: dict[str, str] | None = None) -> None:
-    client_programs.run(["mvn", "-q", "-B", phase], HERE / project, {"MAVEN_OPTS": " ".join(JVM), **(settings or {})})
+def mvn(project: str, *words: str, settings: dict[str, str] | None = None) -> None:
+    with exclusive(BUILT / project):
+        client_programs.run(["mvn", "-q", "-B", *words], HERE / project,
+                            {"MAVEN_OPTS": " ".join(JVM), **(settings or {})})
+
+
+def package(project: str) -> None:
+    mvn(project, "package", "-DskipTests")
 
 
 @functools.cache
 def java(project: str) -> list[str]:
     """The beginning of a command line that runs a class of the project or of its libraries."""
-    mvn(project, "package")
-    built = ROOT / "build" / "frameworks" / project
-    return ["java", *JVM, "-cp", f"{built}/classes:{built}/libraries/*"]
+    package(project)
+    return ["java", *JVM, "-cp", f"{BUILT / project}/classes:{BUILT / project}/libraries/*"]

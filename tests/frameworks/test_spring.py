@@ -13,4 +13,4 @@ def broker_settings() -> dict[str, str]:
 
 @pytest.mark.parametrize("project", ["spring", "cloud-stream"])
 def test_spring(project: str, three: Cluster) -> None:
-    maven.mvn(project, "test", {"SPRING_KAFKA_BOOTSTRAP_SERVERS": three.bootstrap()})
+    maven.mvn(project, "test", settings={"SPRING_KAFKA_BOOTSTRAP_SERVERS": three.bootstrap()})

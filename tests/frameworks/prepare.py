@@ -1,0 +1,15 @@
+"""Downloads and builds the clients and applications of the tests. ./dev runs this while it compiles.
+
+The tests do the same on first use, so a failure here costs time only.
+"""
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "e2e"))
+
+import client_programs  # noqa: E402  The modules of the end-to-end tests are found from here on.
+import maven  # noqa: E402
+
+client_programs.build_all()
+for pom in sorted(maven.HERE.glob("*/pom.xml")):
+    maven.package(pom.parent.name)
