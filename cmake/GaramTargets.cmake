@@ -76,7 +76,10 @@ function(garam_test name)
   if(ARG_THREADS)
     list(APPEND labels threads)
   endif()
-  set_tests_properties(${name} PROPERTIES TIMEOUT ${GARAM_TEST_TIMEOUT_S} LABELS "${labels}")
+  # cmake/checks/select_tests.py reads the names of the tests from these files.
+  list(TRANSFORM ARG_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ REGEX "^[^/]")
+  set_tests_properties(${name} PROPERTIES
+    TIMEOUT ${GARAM_TEST_TIMEOUT_S} LABELS "${labels}" REQUIRED_FILES "${ARG_SOURCES}")
   foreach(label ${labels})
     add_dependencies(${label}_tests ${name})
   endforeach()

@@ -10,6 +10,7 @@ import check_headers
 import check_layering
 import check_pages
 import lint
+import select_tests
 
 
 class Tree(unittest.TestCase):
@@ -190,19 +191,17 @@ class Headers(Tree):
 class NewFiles(Tree):
     RELEASED = {"raft/core.cc", "tests/run.py"}
 
-    def new(self, *names):
-        for name in names:
-            self.write(name, "")
-        return lint.new_files(self.root, list(names), self.RELEASED)
-
     def test_are_those_that_the_release_lacks(self):
-        self.assertEqual(["raft/vote.cc"], self.new("raft/core.cc", "raft/vote.cc", "tests/run.py"))
+        names = ["raft/core.cc", "raft/vote.cc", "tests/run.py"]
+        self.assertEqual(["raft/vote.cc"], lint.new_files(names, self.RELEASED))
 
-    def test_are_not_those_that_moved(self):
-        self.assertEqual([], self.new("raft/core/core.cc", "tests/run.py"))
+    def test_may_have_the_name_of_an_old_one_that_is_gone(self):
+        self.assertEqual(["cli/core.cc"], lint.new_files(["cli/core.cc"], self.RELEASED))
 
-    def test_may_have_the_name_of_an_old_one_that_stayed(self):
-        self.assertEqual(["bench/run.py"], self.new("raft/core.cc", "tests/run.py", "bench/run.py"))
+    def test_an_old_one_that_moved_needs_its_new_path_in_the_list(self):
+        self.write("tests/run.py", "")
+        (complaint,) = lint.stale_entries(self.root, self.RELEASED)
+        self.assertIn("raft/core.cc does not exist", complaint)
 
 
 class Commands(Tree):
@@ -210,6 +209,35 @@ class Commands(Tree):
         for line, suffix in (("#!/usr/bin/env python3", ".py"), ("#!/bin/bash", ".sh"), ("FROM python", "")):
             self.write("command", f"{line}\npython\n")
             self.assertEqual(suffix, lint.suffix_of(self.root / "command"))
+
+
+class Selection(Tree):
+    def test_a_change_selects_the_files_of_its_innermost_directory(self):
+        files = select_tests.end_to_end_files(["storage/compaction/key_map.cc", "tests/e2e/test_stop.py", "LICENSE"])
+        names = ["compaction", "kcat_round_trip", "readme", "stop"]
+        self.assertEqual([f"tests/e2e/test_{name}.py" for name in names], files)
+
+    def test_the_table_names_exactly_the_files_that_exist(self):
+        present = [f"tests/e2e/{file.name}" for file in (select_tests.ROOT / "tests" / "e2e").glob("test_*.py")]
+        self.assertEqual(set(present), set(select_tests.end_to_end_files(list(select_tests.END_TO_END))))
+
+    def test_a_name_selects_unit_tests_by_program_file_or_test(self):
+        self.write("vote_test.cc", "TEST_F(CoreTest, TheWitnessVotes) {}\nTEST(CoreTest,\n     Other) {}\n")
+
+        def selected(word):
+            patterns = select_tests.unit_filter([word], "raft_test", [self.root / "vote_test.cc"]).split(":")
+            return [pattern for pattern in patterns if "/" not in pattern]
+
+        self.assertEqual(["*"], selected("raft"))
+        self.assertEqual(["CoreTest.TheWitnessVotes", "CoreTest.Other"], selected("vote_test"))
+        self.assertEqual(["CoreTest.TheWitnessVotes"], selected("witness_votes"))
+        self.assertEqual([""], selected("storage"))
+
+    def test_a_name_selects_end_to_end_tests_by_file_or_function(self):
+        self.write("test_witness.py", "def test_one():\n")
+        self.write("test_pairs.py", "def test_two():\n    pass\ndef test_a_witness_votes():\n")
+        self.assertEqual([f"{self.root}/test_pairs.py::test_a_witness_votes", f"{self.root}/test_witness.py"],
+                         select_tests.end_to_end_selections(["witness"], self.root))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,124 @@
+#!/usr/bin/env python3
+"""Selects tests for ./dev check and ./dev test NAME. Prints one selection a line."""
+import argparse
+import json
+import pathlib
+import re
+import subprocess
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+# These end-to-end files run after every change.
+ALWAYS = "readme kcat_round_trip"
+# The end-to-end files, without test_ and .py, for a path that begins with the key. The longest key counts.
+END_TO_END = {
+    "broker/": "failover metadata start stop",
+    "broker/app/": "addresses start stop two_shards",
+    "broker/asio/": "bad_input small_requests two_shards",
+    "broker/cluster/": "addresses failover membership metadata upgrade",
+    "broker/config/": "configs start",
+    "broker/gateway/": "bad_input clients compression epochs small_requests",
+    "broker/gateway/handlers/": "admin beginners_errors clients commands transaction_errors uis",
+    "broker/http/": "metrics",
+    "broker/partition/": "compaction hanging_transactions idempotence log_start nearby_reads transactions upgrade",
+    "broker/peers/": "addresses failover",
+    "broker/quota/": "admin",
+    "broker/replica/": "disks durability_trace failover log_start",
+    "broker/survey/": "metrics monitoring",
+    "broker/transactions/": "bank decided_transactions transactions",
+    "broker/upkeep/": "compaction disks retention",
+    "cli/": "command_parity garam",
+    "cli/experiment/": "experiment",
+    "cli/garam/": "beginners_errors garam garam_group garam_records",
+    "cli/kafka/": "command_parity commands console",
+    "cli/records/": "console garam_records",
+    "common/": "clients compression",
+    "coordinator/groups/": "consumer_groups_848 group_clients groups labs streams_groups",
+    "coordinator/metadata/": "admin configs membership reassign upgrade",
+    "coordinator/transactions/": "decided_transactions transaction_errors transactions upgrade",
+    "deploy/": "dev_cluster",
+    "deploy/monitoring/": "monitoring",
+    "dev": "dev_cluster",
+    "docs/metrics.md": "metrics",
+    "proto/": "clients upgrade",
+    "raft/": "failover reassign two_replicas",
+    "storage/": "disks durability_trace retention upgrade",
+    "storage/compaction/": "compaction",
+    "tests/e2e/clients/": "group_clients transactions uis",
+    "tests/e2e/commands/": "commands",
+    "tests/e2e/labs/": "labs",
+    "tests/e2e/parity/": "command_parity",
+    "tests/stored/": "upgrade",
+}
+
+UNIT_TEST = re.compile(r"^(?:TYPED_)?TEST(?:_[FP])?\(\s*(\w+),\s*(\w+)\)", re.MULTILINE)
+
+
+def end_to_end_files(changed: list[str]) -> list[str]:
+    """The end-to-end files that belong to the changed paths."""
+    names = ALWAYS.split()
+    for path in changed:
+        keys = [key for key in END_TO_END if path.startswith(key)]
+        names += END_TO_END[max(keys, key=len)].split() if keys else []
+        names += re.findall(r"^tests/e2e/test_(\w+)\.py$", path)
+    return [f"tests/e2e/test_{name}.py" for name in sorted(set(names))]
+
+
+def matches(words: list[str], *names: str) -> bool:
+    """Ignores case and underscores, so that two_replicas finds TwoReplicasTest."""
+    def plain(text: str) -> str:
+        return text.replace("_", "").lower()
+
+    return any(plain(word) in plain(name) for word in words for name in names)
+
+
+def unit_filter(words: list[str], program: str, sources: list[pathlib.Path]) -> str:
+    """The GoogleTest filter for those tests of a program that match; empty if none does."""
+    if matches(words, program):
+        return "*"
+    tests = [(suite, test) for source in sources for suite, test in UNIT_TEST.findall(source.read_text())
+             if matches(words, source.stem, f"{suite}.{test}")]
+    # A parameterized test is named Prefix/Suite.Test/N, a typed one Suite/N.Test.
+    return ":".join(f"{suite}.{test}:*/{suite}.{test}/*:{suite}/*.{test}" for suite, test in tests)
+
+
+def unit_selections(words: list[str], build: pathlib.Path) -> list[str]:
+    """Lines of `PROGRAM FILTER`. garam_test() tells ctest the sources of each program."""
+    listed = subprocess.run(["ctest", "--test-dir", build, "--show-only=json-v1", "-L", "unit|tools"],
+                            capture_output=True, check=True)
+    found = []
+    for test in json.loads(listed.stdout)["tests"]:
+        properties = {each["name"]: each["value"] for each in test["properties"]}
+        sources = [pathlib.Path(name) for name in properties.get("REQUIRED_FILES", [])]
+        if selected := unit_filter(words, test["name"], sources):
+            found.append(f"{test['name']} {selected}")
+    return found
+
+
+def end_to_end_selections(words: list[str], directory: pathlib.Path) -> list[str]:
+    """Files and test functions, as pytest names them."""
+    found = []
+    for file in sorted(directory.glob("test_*.py")):
+        tests = re.findall(r"^def (test_\w+)", file.read_text(), re.MULTILINE)
+        found += [str(file)] if matches(words, file.stem) else [
+            f"{file}::{test}" for test in tests if matches(words, test)]
+    return found
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("what", choices=["changed", "unit", "end-to-end"])
+    parser.add_argument("words", nargs="*", help="the changed paths, or parts of test names")
+    options = parser.parse_args()
+    if options.what == "changed":
+        found = [file for file in end_to_end_files(options.words) if (ROOT / file).exists()]
+    elif options.what == "unit":
+        found = unit_selections(options.words, ROOT / "build" / "release")
+    else:
+        found = end_to_end_selections(options.words, ROOT / "tests" / "e2e")
+    for line in found:
+        print(line)
+
+
+if __name__ == "__main__":
+    main()

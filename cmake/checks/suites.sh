@@ -1,0 +1,304 @@
+# shellcheck shell=bash
+# The commands check, test and soak of ./dev, which reads this file. docs/checks.md describes them.
+
+# shellcheck source=cmake/checks/stages.sh
+source cmake/checks/stages.sh
+
+# The budgets of ./dev test. They do not depend on the speed of the machine.
+SIMULATOR_SEEDS=600
+NEMESIS_MINUTES=1
+# And that of ./dev check.
+SHORT_SIMULATOR_SEEDS=100
+# End-to-end files wait most of the time, so several run at once.
+END_TO_END_WORKERS="${GARAM_E2E_WORKERS:-4}"
+
+# --- the stages -------------------------------------------------------------------------------
+
+static_checks() {
+  cmd_format --check
+  python cmake/checks/selftest.py
+  python cmake/checks/check_layering.py
+  python cmake/checks/check_functions.py
+  python cmake/checks/check_pages.py
+}
+
+lint() { "$VENV/bin/python" cmake/checks/lint.py build/release "$@"; }
+check_headers() { python cmake/checks/check_headers.py "$@" build/release; }
+select_tests() { python cmake/checks/select_tests.py "$@"; }
+
+# Each commit explores other seeds. The seed depends on the contents only, so a rebase or a new
+# commit message does not change it. GARAM_SEED repeats an earlier run.
+seed_of_commit() {
+  local tree
+  tree="$(git rev-parse 'HEAD^{tree}' 2>/dev/null || echo 0)"
+  echo "${GARAM_SEED:-$((16#${tree:0:8} + 1))}"
+}
+
+# unit_tests PRESET LABELS
+unit_tests() { ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j "$(nproc)" -L "$2"; }
+
+# Randomized unit tests run all their seeds in ./dev soak.
+short_unit_tests() { GARAM_SEEDS_PERCENT=20 unit_tests "$@"; }
+
+# The release one, unless GARAMD names another.
+tested_broker() { echo "${GARAMD:-$ROOT/build/release/broker/app/garamd}"; }
+
+# With doubled timeouts: two cores may be slow ones, or shared.
+run_pytest() {
+  GARAMD="$(tested_broker)" \
+    GARAM_E2E_PATIENCE="${GARAM_E2E_PATIENCE:-2}" "$VENV/bin/python" -m pytest -q --durations=5 "$@"
+}
+
+# A file stays in one worker, because its tests share a cluster.
+parallel_pytest() { run_pytest --numprocesses "$END_TO_END_WORKERS" --dist loadfile "$@"; }
+
+prepare_clients() { "$VENV/bin/python" tests/frameworks/prepare.py; }
+framework_tests() { run_pytest --numprocesses 2 --dist loadfile tests/frameworks "$@"; }
+
+nemesis_unit_tests() {
+  build/release/tests/unit/experiment/experiment_test --gtest_brief=1 --gtest_filter='CheckerTest.*' &&
+    GARAMD="$(tested_broker)" "$VENV/bin/python" -m pytest tests/nemesis -q
+}
+
+nemesis_run() {
+  GARAMD="$(tested_broker)" \
+    "$VENV/bin/python" tests/nemesis/main.py "$@"
+}
+
+simulator() { build/release/tests/sim/sim --first "$(seed_of_commit)" "$@"; }
+simulator_mutations() { build/release/tests/sim/sim_mutations --first "$(seed_of_commit)"; }
+
+container_tests() {
+  need_commands "${CONTAINER_COMMANDS[@]}"
+  cmd_package
+  GARAM_E2E_PATIENCE="${GARAM_E2E_PATIENCE:-2}" \
+    "$VENV/bin/python" -m pytest tests/containers -q --durations=5 "$@"
+}
+
+need_test_packages() {
+  need_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" "$@"
+  need_commands "${TEST_COMMANDS[@]}"
+  need_venv
+}
+
+# --- check ------------------------------------------------------------------------------------
+
+# changed_files [COMMIT]: what differs from COMMIT. The default is HEAD, or its parent in a clean tree.
+changed_files() {
+  local base="${1:-HEAD}"
+  [[ -n "${1:-}" || -n "$(git status --porcelain)" ]] || base=HEAD~
+  git diff --name-only "$base" --
+  git ls-files --others --exclude-standard
+}
+
+cmd_check() {
+  local listed changed files
+  listed="$(changed_files "$@")" || die "check takes the commit to compare with"
+  mapfile -t changed <<<"$listed"
+  mapfile -t files < <(select_tests changed "${changed[@]}")
+  need_test_packages "${FORMAT_PACKAGES[@]}" "${LINT_PACKAGES[@]}"
+  required_stage "static checks" static_checks
+  required_stage "release build" compile release all unit_tests tools_tests
+  required_stage "unit tests" short_unit_tests release "unit|tools"
+  required_stage "headers compile alone" check_headers
+  required_stage "linters, on changed files" lint --only "${changed[@]}"
+  required_stage "simulator, $SHORT_SIMULATOR_SEEDS seeds from $(seed_of_commit)" \
+    simulator --seeds "$SHORT_SIMULATOR_SEEDS"
+  required_stage "end-to-end tests, ${#files[@]} files" parallel_pytest -x -m "not long" "${files[@]}"
+  finish_stages
+}
+
+# --- test -------------------------------------------------------------------------------------
+
+# selected_unit_tests "PROGRAM FILTER"…
+selected_unit_tests() {
+  local selection
+  for selection in "$@"; do
+    GTEST_FILTER="${selection#* }" \
+      ctest --test-dir build/release --output-on-failure --no-tests=error -R "^${selection%% *}\$"
+  done
+}
+
+# named_tests NAME…: the tests with one of the NAMEs in the name of their program, file or function.
+named_tests() {
+  local units tests
+  need_packages "${BUILD_PACKAGES[@]}"
+  compile release build.ninja >/dev/null
+  mapfile -t units < <(select_tests unit "$@")
+  mapfile -t tests < <(select_tests end-to-end "$@")
+  ((${#units[@]} + ${#tests[@]})) || die "no test has one of these in its name: $*"
+  if ((${#units[@]})); then
+    compile release "${units[@]%% *}"
+    stage "unit tests" selected_unit_tests "${units[@]}"
+  fi
+  if ((${#tests[@]})); then
+    need_test_packages
+    build_broker
+    stage "end-to-end tests" parallel_pytest "${tests[@]}"
+  fi
+  finish_stages
+}
+
+# These need the processor only. They run while the tests of real clusters wait.
+stages_without_clusters() {
+  stage "headers compile alone" check_headers
+  stage "linters" lint
+  required_stage "simulator build" compile release all sim_mutations
+  stage "simulator, $SIMULATOR_SEEDS seeds from $(seed_of_commit)" simulator --seeds "$SIMULATOR_SEEDS"
+  stage "simulator catches every mutation" simulator_mutations
+}
+
+cmd_test() {
+  if (($#)); then
+    named_tests "$@"
+    return
+  fi
+  need_test_packages "${FORMAT_PACKAGES[@]}" "${LINT_PACKAGES[@]}"
+  in_background stage "download of clients and frameworks" prepare_clients
+  required_stage "static checks" static_checks
+  required_stage "build with ASan and UBSan" compile asan unit_tests
+  required_stage "unit tests under ASan and UBSan" short_unit_tests asan unit
+  required_stage "release build" compile release packaged tools_tests nemesis_clients stepped_clock
+  required_stage "unit tests of the commands and tools" unit_tests release tools
+  in_background when_idle stages_without_clusters
+  stage "end-to-end tests" parallel_pytest tests/e2e -m "not long"
+  in_background stage "frameworks" framework_tests
+  stage "tests of the nemesis" nemesis_unit_tests
+  stage "nemesis, seed $(seed_of_commit)" nemesis_run --seed "$(seed_of_commit)" --minutes "$NEMESIS_MINUTES"
+  await_background
+  if ((EUID == 0)) && command -v dockerd >/dev/null; then
+    stage "package and image, in containers" container_tests -m "not long"
+  else
+    say "package and image: not tested without dockerd and root; ./dev soak containers installs dockerd"
+  fi
+  finish_stages
+}
+
+# --- soak -------------------------------------------------------------------------------------
+
+# Without address randomisation: GCC 12's TSan cannot place its shadow under some kernels' default.
+without_aslr() {
+  if setarch -R true 2>/dev/null; then setarch -R "$@"; else "$@"; fi
+}
+
+thread_sanitized() {
+  # The search for races that were seen before costs more with every suppressed one: gRPC alone
+  # makes so many that a broker ends up doing little else. With a short history the library that made
+  # one half of a race is forgotten, and the race no longer seen to be one of its own.
+  export TSAN_OPTIONS="suppressions=$ROOT/tests/tsan.supp halt_on_error=1 second_deadlock_stack=1 \
+    history_size=7 suppress_equal_addresses=0 suppress_equal_stacks=0"
+  "$@"
+}
+
+thread_unit_tests() {
+  compile tsan threads_tests
+  thread_sanitized without_aslr ctest --test-dir build/tsan --output-on-failure -L threads
+}
+
+thread_end_to_end_tests() {
+  compile tsan garamd
+  GARAMD="$ROOT/build/tsan/broker/app/garamd" GARAM_E2E_PATIENCE=10 \
+    thread_sanitized without_aslr "$VENV/bin/python" -m pytest tests/e2e -q -m "not long"
+}
+
+address_end_to_end_tests() {
+  compile asan garamd
+  GARAMD="$ROOT/build/asan/broker/app/garamd" GARAM_E2E_PATIENCE=5 \
+    "$VENV/bin/python" -m pytest tests/e2e -q -m "not long"
+}
+
+sanitized_unit_tests() {
+  compile asan unit_tests tools_tests
+  unit_tests asan "unit|tools"
+}
+
+# build_released COMMIT: builds the broker of that release, once, and names it in GARAMD_<COMMIT>,
+# unless that variable names one already.
+build_released() {
+  local variable="GARAMD_$1" tree="$ROOT/build/released/$1"
+  [[ -z "${!variable:-}" ]] || return 0
+  export "$variable=$tree/build/release/broker/app/garamd"
+  [[ ! -x "${!variable}" ]] || return 0
+  git cat-file -e "$1^{commit}" 2>/dev/null ||
+    die "this clone lacks the released commit $1: run git fetch --unshallow, or name that" \
+      "release's broker in $variable"
+  say "building the broker of release $1"
+  rm -rf "$tree"
+  mkdir -p "$tree"
+  git archive "$1" | tar -x -C "$tree"
+  (cd "$tree" && cmake --preset release >/dev/null && ninja -C build/release -j "$(jobs)" garamd)
+}
+
+# tests/stored/ has a directory for each release.
+upgrade_from_releases() {
+  local release
+  for release in tests/stored/*; do build_released "${release##*/}"; done
+  run_pytest tests/e2e/test_upgrade.py -m long
+}
+
+address_simulator() {
+  compile asan sim
+  build/asan/tests/sim/sim --first "$(seed_of_commit)" "$@"
+}
+
+# From the corpus that the build made for it. What it finds on the way is kept in build/corpus/, and
+# a crash's input in build/corpus/NAME.crash-…; inputs that broke something once are in
+# tests/fuzz/found/NAME/.
+fuzz_one() {
+  local name seconds="${GARAM_FUZZ_SECONDS:-300}" seeds
+  name="$(basename "$1")"
+  seeds=("build/fuzz/tests/fuzz/corpus/$name")
+  [[ ! -d "tests/fuzz/found/$name" ]] || seeds+=("tests/fuzz/found/$name")
+  mkdir -p "build/corpus/$name"
+  say "fuzzing $name for $seconds s"
+  if "$1" -fork=1 -max_total_time="$seconds" -rss_limit_mb=2048 -timeout=10 \
+    -artifact_prefix="build/corpus/$name." "build/corpus/$name" "${seeds[@]}" \
+    >"build/corpus/$name.log" 2>&1; then
+    say "$name: $(grep -o '^#[0-9]*' "build/corpus/$name.log" | tail -1) inputs, nothing found"
+  else
+    tail -40 "build/corpus/$name.log"
+    die "$name found something: build/corpus/$name.log"
+  fi
+}
+
+# Each for five minutes, one on every core.
+fuzzers() {
+  compile fuzz fuzzers
+  local binaries
+  mapfile -t binaries < <(find build/fuzz/tests/fuzz -maxdepth 1 -type f -name '*_fuzzer' | sort)
+  ((${#binaries[@]})) || die "the preset fuzz built no fuzzer"
+  export -f fuzz_one say plain_say die
+  # shellcheck disable=SC2016  # The inner shell expands $1.
+  printf '%s\0' "${binaries[@]}" |
+    xargs -0 -n 1 -P "$(nproc)" bash -c 'set -euo pipefail; fuzz_one "$1"' fuzz_one
+}
+
+# soak_stage NAME COMMAND…: a stage, unless WANTED has words and none of them is in the name.
+soak_stage() {
+  local word
+  for word in "${WANTED[@]:-}"; do
+    if [[ "$1" == *"$word"* ]]; then
+      stage "$@"
+      return
+    fi
+  done
+}
+
+cmd_soak() {
+  local WANTED=("$@")
+  need_test_packages "${FUZZ_PACKAGES[@]}"
+  required_stage "release build" compile release
+  soak_stage "headers compile without precompiled ones" check_headers --bare
+  soak_stage "unit tests under TSan" thread_unit_tests
+  soak_stage "end-to-end tests with a TSan broker" thread_end_to_end_tests
+  soak_stage "unit tests under ASan and UBSan" sanitized_unit_tests
+  soak_stage "end-to-end tests with an ASan broker" address_end_to_end_tests
+  soak_stage "simulator under ASan, three minutes" address_simulator --seconds 180
+  soak_stage "simulator, fifteen minutes from seed $(seed_of_commit)" simulator --seconds 900
+  soak_stage "fuzzers" fuzzers
+  soak_stage "end-to-end tests, long" run_pytest tests/e2e
+  soak_stage "package and image, in containers" container_tests
+  soak_stage "upgrade of each release, and back" upgrade_from_releases
+  soak_stage "nemesis, ten minutes" nemesis_run --minutes 10
+  finish_stages
+}
