@@ -4,6 +4,7 @@
 
 #include <gmock/gmock.h>
 
+#include <optional>
 #include <string>
 
 #include "common/status.h"
@@ -15,6 +16,13 @@ inline const absl::Status& StatusIn(const absl::Status& status) { return status;
 template <typename T>
 const absl::Status& StatusIn(const absl::StatusOr<T>& result) {
   return result.status();
+}
+
+// Nothing for success.
+template <typename Result>
+std::optional<Errc> ErrorIn(const Result& result) {
+  const absl::Status& status = StatusIn(result);
+  return status.ok() ? std::nullopt : std::optional(ErrcOf(status));
 }
 
 MATCHER(IsOk, negation ? "is an error" : "is ok") {

@@ -15,6 +15,7 @@
 
 #include "common/random.h"
 #include "common/status.h"
+#include "common/testing/status_matchers.h"
 #include "coordinator/metadata/cluster_level.h"
 #include "coordinator/metadata/controller.h"
 #include "coordinator/metadata/metadata_image.h"
@@ -119,9 +120,7 @@ class ClusterFixture : public ::testing::Test {
   SeededRandom random_{7};
 };
 
-MATCHER_P(HasErrc, errc, std::string("is an error ") + std::string(ErrcName(errc))) {
-  const absl::Status& status = absl::Status(arg);
-  return !status.ok() && ErrcOf(status) == errc;
-}
+// The name that FailsWith has in the tests of the metadata.
+inline auto HasErrc(Errc errc) { return FailsWith(errc); }
 
 }  // namespace garam

@@ -89,8 +89,8 @@ TEST_F(CommittedOffsetsTest, WhatATransactionCommitsIsUnstableUntilItEnds) {
 }
 
 TEST_F(CommittedOffsetsTest, OffsetsOfATransactionThatIsNotOpenAreRefused) {
-  const auto code = [this](Errc errc, int16_t version) {
-    broker_.join_error = errc == Errc::kUnknown ? absl::OkStatus() : MakeError(errc, "");
+  const auto code = [this](std::optional<Errc> errc, int16_t version) {
+    broker_.join_error = errc ? MakeError(*errc, "") : absl::OkStatus();
     return Ask<kafka::TxnOffsetCommitResponse>(TxnCommitMessage(1), version)
         .topics.at(0)
         .partitions.at(0)
@@ -100,9 +100,9 @@ TEST_F(CommittedOffsetsTest, OffsetsOfATransactionThatIsNotOpenAreRefused) {
   EXPECT_EQ(code(Errc::kTransactionAbortable, 4), ErrorCode::kTransactionAbortable);
   EXPECT_EQ(code(Errc::kTimedOut, 3), ErrorCode::kCoordinatorLoadInProgress);
   Join();
-  EXPECT_EQ(code(Errc::kUnknown, 2), ErrorCode::kNone) << "it cannot say which member it is";
+  EXPECT_EQ(code(std::nullopt, 2), ErrorCode::kNone) << "it cannot say which member it is";
   generation_of_commits_ = 99;
-  EXPECT_EQ(code(Errc::kUnknown, 3), ErrorCode::kUnknownMemberId);
+  EXPECT_EQ(code(std::nullopt, 3), ErrorCode::kUnknownMemberId);
 }
 
 TEST_F(CommittedOffsetsTest, ACommitIsRefusedForWhatIsNotThereOrTooLong) {

@@ -55,7 +55,7 @@ TEST_F(ClassicGroupTest, EverybodyGetsWhatTheLeaderGave) {
   EXPECT_FALSE(waits->there());
   const Synced leads = Sync(leader, 1, {{leader, Bytes::Copy("a")}, {other, Bytes::Copy("b")}});
   EXPECT_FALSE(leads->there());  // It is not committed yet.
-  EXPECT_EQ(Beat(other, 1), Errc::kUnknown);
+  EXPECT_EQ(Beat(other, 1), std::nullopt);
   Commit();
   EXPECT_EQ(waits->answer->assignment.view(), "b");
   EXPECT_EQ(leads->answer->assignment.view(), "a");
@@ -102,7 +102,7 @@ TEST_F(ClassicGroupTest, AMemberThatDoesNotJoinAgainInTimeIsLeftOut) {
 TEST_F(ClassicGroupTest, AMemberThatIsNotHeardOfIsLeftOut) {
   const auto members = Form(2);
   Pass(Millis(9000));
-  EXPECT_EQ(Beat(members[0], generation_), Errc::kUnknown);
+  EXPECT_EQ(Beat(members[0], generation_), std::nullopt);
   Pass(Millis(9000));
   EXPECT_EQ(Beat(members[0], generation_), Errc::kRebalanceInProgress);
   const Joined alone = Join(Request(members[0]));
@@ -117,7 +117,7 @@ TEST_F(ClassicGroupTest, ALeaderThatJoinedAndNeverSyncsIsLeftOut) {
   const std::string leader = one->answer->member_id, other = two->answer->member_id;
   const Synced waits = Sync(other, 1);
   for (int beat = 0; beat < 12; ++beat) {
-    EXPECT_EQ(Beat(leader, 1), Errc::kUnknown);
+    EXPECT_EQ(Beat(leader, 1), std::nullopt);
     Pass(Millis(5000));
   }
   ASSERT_TRUE(waits->there());
@@ -145,10 +145,10 @@ TEST_F(ClassicGroupTest, TheNextCoordinatorKnowsTheGroupAsItWas) {
   const auto members = Form(3);
   Open();
   EXPECT_EQ(State(), "Stable");
-  for (const std::string& member : members) EXPECT_EQ(Beat(member, generation_), Errc::kUnknown);
+  for (const std::string& member : members) EXPECT_EQ(Beat(member, generation_), std::nullopt);
   EXPECT_EQ(Sync(members[2], generation_)->answer->assignment.view(), "all of " + members[2]);
   Pass(Millis(9000));  // A whole session more for everybody.
-  EXPECT_EQ(Beat(members[1], generation_), Errc::kUnknown);
+  EXPECT_EQ(Beat(members[1], generation_), std::nullopt);
 }
 
 TEST_F(ClassicGroupTest, WhoWaitsIsToldWhenTheCoordinatorGoes) {

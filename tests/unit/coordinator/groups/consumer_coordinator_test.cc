@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/testing/status_matchers.h"
 #include "coordinator/groups/group_coordinator.h"
 #include "proto/kafka/consumer_protocol.h"
 #include "tests/unit/coordinator/groups/group_fixture.h"
@@ -51,10 +52,10 @@ class ConsumerCoordinatorTest : public GroupTest {
     EXPECT_TRUE(answer->has_value() && (*answer)->ok());
     return (**answer)->epoch;
   }
-  Errc ErrorOf(const ConsumerHeartbeat& request) {
+  std::optional<Errc> ErrorOf(const ConsumerHeartbeat& request) {
     const Answer answer = Send(request);
     Commit();
-    return (*answer)->ok() ? Errc::kUnknown : ErrcOf((*answer)->status());
+    return ErrorIn((*answer)->status());
   }
   std::string ListedType() const { return coordinator_->List()->at(0).type; }
 };
@@ -78,7 +79,7 @@ TEST_F(ConsumerCoordinatorTest, AGroupMayHaveTimesOfItsOwn) {
   ASSERT_TRUE(told->has_value() && (*told)->ok());
   EXPECT_EQ((**told)->heartbeat_interval_ms, 700);
   Pass(Millis(9000));
-  EXPECT_EQ(ErrorOf(At("a", epoch)), Errc::kUnknown);
+  EXPECT_EQ(ErrorOf(At("a", epoch)), std::nullopt);
   Pass(Millis(11'000));
   EXPECT_EQ(ErrorOf(At("a", epoch)), Errc::kUnknownMemberId);
 }
@@ -295,7 +296,7 @@ class MigrationTest : public ConsumerCoordinatorTest {
     const Joined joined = Join(Request(id));
     Commit();
     ASSERT_TRUE(joined->there());
-    EXPECT_EQ(joined->error(), Errc::kUnknown) << joined->answer->status;
+    EXPECT_EQ(joined->error(), std::nullopt) << joined->answer->status;
     EXPECT_EQ(joined->answer->protocol, "range");
     generation_ = joined->answer->generation;
   }
@@ -317,7 +318,7 @@ TEST_F(MigrationTest, AClassicGroupTakesInAConsumer) {
   EXPECT_EQ(GroupTest::Beat(classic, generation_), Errc::kRebalanceInProgress);
   EXPECT_EQ(GroupTest::Beat(classic, generation_ + 7), Errc::kIllegalGeneration);
   Rejoin(classic);
-  EXPECT_EQ(GroupTest::Beat(classic, generation_), Errc::kUnknown);
+  EXPECT_EQ(GroupTest::Beat(classic, generation_), std::nullopt);
   EXPECT_THAT(SyncedPartitions(classic), SizeIs(2));
   EXPECT_THAT(Told(Send(At("a", (**joined)->epoch))), SizeIs(2));
   EXPECT_EQ(coordinator_->DescribeConsumers("g")->state, "Stable");
@@ -328,7 +329,7 @@ TEST_F(MigrationTest, AClassicGroupTakesInAConsumer) {
   EXPECT_EQ(ErrcOf(**CommitOffset(7, classic, generation_ + 1)), Errc::kIllegalGeneration);
   // The next coordinator knows both.
   Open();
-  EXPECT_EQ(GroupTest::Beat(classic, generation_), Errc::kUnknown);
+  EXPECT_EQ(GroupTest::Beat(classic, generation_), std::nullopt);
   EXPECT_THAT(SyncedPartitions(classic), SizeIs(2));
 }
 
@@ -384,7 +385,7 @@ TEST_F(MigrationTest, AConsumerGroupTakesInAClassicMember) {
   const std::string classic = told->answer->member_id;
   Rejoin(classic);
   EXPECT_THAT(SyncedPartitions(classic), IsEmpty());  // They are another's still.
-  EXPECT_EQ(GroupTest::Beat(classic, generation_), Errc::kUnknown);
+  EXPECT_EQ(GroupTest::Beat(classic, generation_), std::nullopt);
   const std::vector<int32_t> kept = Told(Send(At("a", 1)));
   EXPECT_THAT(kept, SizeIs(2));
   ConsumerHeartbeat given_up = At("a", 1);
@@ -394,7 +395,7 @@ TEST_F(MigrationTest, AConsumerGroupTakesInAClassicMember) {
   EXPECT_EQ(GroupTest::Beat(classic, generation_), Errc::kRebalanceInProgress);
   Rejoin(classic);
   EXPECT_THAT(SyncedPartitions(classic), SizeIs(2));
-  EXPECT_EQ(GroupTest::Beat(classic, generation_), Errc::kUnknown);
+  EXPECT_EQ(GroupTest::Beat(classic, generation_), std::nullopt);
   EXPECT_TRUE(coordinator_->Leave("g", {{classic, {}}})->at(0).ok());
   Commit();
   EXPECT_EQ(ListedType(), "consumer");

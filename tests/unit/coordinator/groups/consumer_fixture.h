@@ -105,12 +105,12 @@ class ConsumerGroupTest : public ::testing::Test {
     return Add(JoinOf(id, std::move(topics)));
   }
   // The client's next heartbeat. It gives up at once what it is to, and takes what it is given.
-  Errc Beat(Client& client) {
+  std::optional<Errc> Beat(Client& client) {
     const auto answer = Beat(NextOf(client));
     if (!answer.ok()) return ErrcOf(answer.status());
     Hear(client, *answer);
     Obey(client);
-    return Errc::kUnknown;
+    return std::nullopt;
   }
   static ConsumerHeartbeat NextOf(const Client& client) {
     ConsumerHeartbeat request =
@@ -131,10 +131,10 @@ class ConsumerGroupTest : public ::testing::Test {
   // Heartbeats of all until nothing changes.
   void Settle() {
     for (int round = 0; round < 20 && group_->StateName() != "Stable"; ++round) {
-      for (auto& [id, client] : clients_) EXPECT_EQ(Beat(client), Errc::kUnknown) << id;
+      for (auto& [id, client] : clients_) EXPECT_EQ(Beat(client), std::nullopt) << id;
     }
     EXPECT_EQ(group_->StateName(), "Stable");
-    for (auto& [id, client] : clients_) EXPECT_EQ(Beat(client), Errc::kUnknown) << id;
+    for (auto& [id, client] : clients_) EXPECT_EQ(Beat(client), std::nullopt) << id;
   }
   size_t CountOf(const Client& client) const {
     size_t count = 0;

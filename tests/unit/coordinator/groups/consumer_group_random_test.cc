@@ -130,7 +130,7 @@ class ConsumerGroupRandomTest : public ConsumerGroupTest {
       for (const std::string& id : ids) {
         Client& client = clients_.at(id);
         Obey(client);
-        if (Beat(client) != Errc::kUnknown) clients_.erase(id);
+        if (Beat(client).has_value()) clients_.erase(id);
       }
       ExpectOneReaderEach();
       Pass(Millis(1000));

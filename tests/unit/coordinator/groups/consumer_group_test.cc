@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
+#include "common/testing/status_matchers.h"
 #include "tests/unit/coordinator/groups/consumer_fixture.h"
 
 namespace garam {
@@ -45,18 +46,18 @@ TEST_F(ConsumerGroupTest, APartitionGoesToItsNewOwnerOnceTheOldOneHasGivenItUp) 
   EXPECT_EQ(told->epoch, 1);
   ASSERT_TRUE(told->assignment.has_value());
   EXPECT_THAT(told->assignment->at(topics_.IdOf("t")), SizeIs(1));
-  EXPECT_EQ(Beat(b), Errc::kUnknown);
+  EXPECT_EQ(Beat(b), std::nullopt);
   EXPECT_EQ(CountOf(b), 0U);
   ConsumerHeartbeat still = At("a", 1);
   still.owned = a.owns;
   EXPECT_EQ(Beat(still)->epoch, 1);
-  EXPECT_EQ(Beat(b), Errc::kUnknown);
+  EXPECT_EQ(Beat(b), std::nullopt);
   EXPECT_EQ(CountOf(b), 0U);
 
   ConsumerHeartbeat has_given_up = At("a", 1);
   has_given_up.owned = told->assignment;
   EXPECT_EQ(Beat(has_given_up)->epoch, 2);
-  EXPECT_EQ(Beat(b), Errc::kUnknown);
+  EXPECT_EQ(Beat(b), std::nullopt);
   EXPECT_EQ(CountOf(b), 1U);
   EXPECT_EQ(group_->StateName(), "Stable");
   ExpectStored();
@@ -110,7 +111,7 @@ TEST_F(ConsumerGroupTest, SilentMembersAreGone) {
   Add("b", {"t"});
   Settle();
   Pass(Millis(44'000));
-  EXPECT_EQ(Beat(clients_.at("a")), Errc::kUnknown);
+  EXPECT_EQ(Beat(clients_.at("a")), std::nullopt);
   Pass(Millis(2000));
   EXPECT_EQ(Beat(clients_.at("b")), Errc::kUnknownMemberId);
   clients_.erase("b");
@@ -141,7 +142,7 @@ TEST_F(ConsumerGroupTest, AMemberThatGivesNothingUpInTimeIsGone) {
     still.owned = a.owns;
     const bool known = Beat(still).ok();
     EXPECT_EQ(known, second <= 9) << second;
-    EXPECT_EQ(Beat(b), Errc::kUnknown);
+    EXPECT_EQ(Beat(b), std::nullopt);
     Pass(Millis(1000));
   }
   clients_.erase("a");
@@ -171,7 +172,7 @@ TEST_F(ConsumerGroupTest, AStaticMemberComesBackToWhatItHad) {
   EXPECT_EQ(Beat(pause)->epoch, kPauseEpoch);
   ExpectStored();
   EXPECT_EQ(ErrcOf(Beat(At("a", epoch)).status()), Errc::kFencedMemberEpoch);
-  EXPECT_EQ(Beat(clients_.at("b")), Errc::kUnknown);
+  EXPECT_EQ(Beat(clients_.at("b")), std::nullopt);
   EXPECT_EQ(CountOf(clients_.at("b")), 2U);  // Nobody takes its place.
   clients_.erase("a");
   const auto back = Beat(other);
@@ -333,7 +334,7 @@ TEST_F(ConsumerGroupTest, AFullGroupTakesNobodyElse) {
   Add(one);
   Add("b", {"t"});
   EXPECT_EQ(ErrcOf(Beat(JoinOf("c", {"t"})).status()), Errc::kGroupFull);
-  EXPECT_EQ(Beat(clients_.at("b")), Errc::kUnknown);
+  EXPECT_EQ(Beat(clients_.at("b")), std::nullopt);
   // Its own place is free for whoever comes back.
   ConsumerHeartbeat pause = At("a", kPauseEpoch);
   pause.instance_id = "i";
@@ -468,9 +469,9 @@ TEST(CheckHeartbeatTest, RefusesWhatKafkaRefuses) {
     request.owned.emplace();
     change(request);
     const absl::Status status = CheckHeartbeat(group, request, names_itself, limits);
-    return status.ok() ? Errc::kUnknown : ErrcOf(status);
+    return ErrorIn(status);
   };
-  const Errc fine = Errc::kUnknown, invalid = Errc::kInvalidRequest;
+  const std::optional<Errc> fine = std::nullopt, invalid = Errc::kInvalidRequest;
   EXPECT_EQ(check([](auto&) {}), fine);
   EXPECT_EQ(check([](auto&) {}, true, " "), invalid);
   EXPECT_EQ(check([](auto& r) { r.member_id = ""; }), invalid);
@@ -500,7 +501,7 @@ TEST_F(ConsumerGroupTest, AMemberThatMovedKeepsItsPartitionsInACompactedLog) {
   EXPECT_TRUE(Beat(moved).ok());
   log_ = Compacted(log_);
   Open();
-  EXPECT_EQ(Beat(client), Errc::kUnknown);
+  EXPECT_EQ(Beat(client), std::nullopt);
 }
 
 }  // namespace

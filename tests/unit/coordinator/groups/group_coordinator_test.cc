@@ -207,7 +207,7 @@ TEST_F(GroupCoordinatorTest, MembersTellEachOtherSoMuchAndNoMore) {
   const auto members = Form(2);
   request.member.id = members[1];
   EXPECT_EQ(Join(request)->error(), Errc::kGroupFull) << "it had less";
-  EXPECT_EQ(Beat(members[1], generation_), Errc::kUnknown) << "and goes on as it was";
+  EXPECT_EQ(Beat(members[1], generation_), std::nullopt) << "and goes on as it was";
 
   Join(Request(members[0]));
   Join(Request(members[1]));

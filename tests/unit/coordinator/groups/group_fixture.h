@@ -15,6 +15,7 @@
 
 #include "common/random.h"
 #include "common/status.h"
+#include "common/testing/status_matchers.h"
 #include "coordinator/groups/group_coordinator.h"
 #include "tests/unit/coordinator/groups/fake_topics.h"
 #include "tests/unit/coordinator/pass_time.h"
@@ -38,7 +39,7 @@ class GroupTest : public ::testing::Test {
   struct Awaited {
     std::optional<Answer> answer;
     bool there() const { return answer.has_value(); }
-    Errc error() const { return answer->status.ok() ? Errc::kUnknown : ErrcOf(answer->status); }
+    std::optional<Errc> error() const { return ErrorIn(answer->status); }
   };
   using Joined = std::shared_ptr<Awaited<JoinAnswer>>;
   using Synced = std::shared_ptr<Awaited<SyncAnswer>>;
@@ -163,9 +164,9 @@ class GroupTest : public ::testing::Test {
     if (!offsets.ok() || *offsets == nullptr || !(*offsets)->contains({"t", 0})) return -1;
     return (*offsets)->at({"t", 0}).offset.value();
   }
-  Errc Beat(const std::string& member, int32_t generation) {
+  std::optional<Errc> Beat(const std::string& member, int32_t generation) {
     const absl::Status status = coordinator_->Heartbeat("g", {member, {}}, generation);
-    return status.ok() ? Errc::kUnknown : ErrcOf(status);
+    return ErrorIn(status);
   }
   std::string State() const { return coordinator_->Describe("g")->state; }
 

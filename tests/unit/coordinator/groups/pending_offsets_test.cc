@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/testing/status_matchers.h"
 #include "tests/unit/coordinator/groups/group_fixture.h"
 
 namespace garam {
@@ -13,26 +14,26 @@ constexpr auto kAbort = TransactionResult::kAbort;
 class PendingOffsetsTest : public GroupTest {
  protected:
   // One that is committed to the log.
-  Errc Offer(int64_t offset, int64_t producer, const std::string& member = "",
-             int32_t generation = -1) {
+  std::optional<Errc> Offer(int64_t offset, int64_t producer, const std::string& member = "",
+                            int32_t generation = -1) {
     const Done done =
         CommitOffset(offset, member, generation, "g", {}, ProducerIdentity{producer, 0});
     Commit();
     EXPECT_TRUE(done->has_value());
-    return (*done)->ok() ? Errc::kUnknown : ErrcOf(**done);
+    return ErrorIn(**done);
   }
   bool Pending() const { return coordinator_->HasPending("g", {"t", 0}); }
-  Errc Delete() {
+  std::optional<Errc> Delete() {
     std::optional<absl::Status> done;
     coordinator_->DeleteGroup("g", [&done](absl::Status status) { done = std::move(status); });
     Commit();
-    return done->ok() ? Errc::kUnknown : ErrcOf(*done);
+    return ErrorIn(*done);
   }
 };
 
 TEST_F(PendingOffsetsTest, AreSeenOnceTheTransactionIsCommitted) {
   CommitOffset(3);
-  EXPECT_EQ(Offer(7, 1), Errc::kUnknown);
+  EXPECT_EQ(Offer(7, 1), std::nullopt);
   EXPECT_EQ(OffsetOf(), 3);
   EXPECT_TRUE(Pending());
   EndTransaction(1, kCommit);
@@ -41,7 +42,7 @@ TEST_F(PendingOffsetsTest, AreSeenOnceTheTransactionIsCommitted) {
 }
 
 TEST_F(PendingOffsetsTest, GoWithAnAbortedTransactionAndSoDoesAGroupThatHasNothingElse) {
-  EXPECT_EQ(Offer(7, 1), Errc::kUnknown);
+  EXPECT_EQ(Offer(7, 1), std::nullopt);
   EXPECT_EQ(coordinator_->List()->size(), 1U);
   EndTransaction(1, kAbort);
   EXPECT_EQ(OffsetOf(), -1);
@@ -51,7 +52,7 @@ TEST_F(PendingOffsetsTest, GoWithAnAbortedTransactionAndSoDoesAGroupThatHasNothi
 }
 
 TEST_F(PendingOffsetsTest, AreKnownToTheNextCoordinator) {
-  EXPECT_EQ(Offer(7, 1), Errc::kUnknown);
+  EXPECT_EQ(Offer(7, 1), std::nullopt);
   Open();
   EXPECT_TRUE(Pending());
   EndTransaction(1, kCommit);
@@ -62,9 +63,9 @@ TEST_F(PendingOffsetsTest, AreKnownToTheNextCoordinator) {
 
 // Compaction leaves the last record of a key, whichever transaction ended first.
 TEST_F(PendingOffsetsTest, TheLastOneInTheLogCounts) {
-  EXPECT_EQ(Offer(7, 1), Errc::kUnknown);
-  EXPECT_EQ(Offer(8, 2), Errc::kUnknown);
-  EXPECT_EQ(Offer(9, 3), Errc::kUnknown);
+  EXPECT_EQ(Offer(7, 1), std::nullopt);
+  EXPECT_EQ(Offer(8, 2), std::nullopt);
+  EXPECT_EQ(Offer(9, 3), std::nullopt);
   EndTransaction(2, kCommit);
   EndTransaction(1, kCommit);
   EXPECT_EQ(OffsetOf(), 8);
@@ -72,15 +73,15 @@ TEST_F(PendingOffsetsTest, TheLastOneInTheLogCounts) {
   EndTransaction(3, kCommit);
   EXPECT_EQ(OffsetOf(), 9);
 
-  EXPECT_EQ(Offer(10, 1), Errc::kUnknown);
+  EXPECT_EQ(Offer(10, 1), std::nullopt);
   CommitOffset(11);
   EndTransaction(1, kCommit);
   EXPECT_EQ(OffsetOf(), 11);
 }
 
 TEST_F(PendingOffsetsTest, ATransactionMayCommitAPartitionTwice) {
-  EXPECT_EQ(Offer(7, 1), Errc::kUnknown);
-  EXPECT_EQ(Offer(8, 1), Errc::kUnknown);
+  EXPECT_EQ(Offer(7, 1), std::nullopt);
+  EXPECT_EQ(Offer(8, 1), std::nullopt);
   const size_t bytes = coordinator_->store().bytes();
   EndTransaction(1, kCommit);
   EXPECT_EQ(OffsetOf(), 8);
@@ -89,7 +90,7 @@ TEST_F(PendingOffsetsTest, ATransactionMayCommitAPartitionTwice) {
 
 TEST_F(PendingOffsetsTest, KeepTheirGroupAndWhatItHasCommitted) {
   CommitOffset(3);
-  EXPECT_EQ(Offer(7, 1), Errc::kUnknown);
+  EXPECT_EQ(Offer(7, 1), std::nullopt);
   EXPECT_EQ(Delete(), Errc::kGroupNotEmpty);
   std::optional<absl::StatusOr<std::vector<absl::Status>>> deleted;
   coordinator_->DeleteOffsets("g", {{"t", 0}}, [&](auto statuses) { deleted = statuses; });
@@ -109,10 +110,10 @@ TEST_F(PendingOffsetsTest, KeepTheirGroupAndWhatItHasCommitted) {
 TEST_F(PendingOffsetsTest, TheMemberAndItsGenerationAreChecked) {
   EXPECT_EQ(Offer(1, 1, "m", 1), Errc::kIllegalGeneration) << "there is no such group";
   const std::string member = Form(1)[0];
-  EXPECT_EQ(Offer(1, 1, member, generation_), Errc::kUnknown);
+  EXPECT_EQ(Offer(1, 1, member, generation_), std::nullopt);
   EXPECT_EQ(Offer(1, 1, member, generation_ + 1), Errc::kIllegalGeneration);
   EXPECT_EQ(Offer(1, 1, "other", generation_), Errc::kUnknownMemberId);
-  EXPECT_EQ(Offer(1, 1), Errc::kUnknown) << "producers before KIP-447 do not say who they are";
+  EXPECT_EQ(Offer(1, 1), std::nullopt) << "producers before KIP-447 do not say who they are";
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // Streams groups as the coordinator runs them: what is answered when, and groups that become
 // another kind of group.
+#include "common/testing/status_matchers.h"
 #include "coordinator/groups/group_memory.h"
 #include "tests/unit/coordinator/groups/group_fixture.h"
 #include "tests/unit/coordinator/groups/streams_fixture.h"
@@ -37,10 +38,10 @@ class StreamsCoordinatorTest : public GroupTest {
     coordinator_->Heartbeat("g", request, [answer](auto result) { *answer = std::move(result); });
     return answer;
   }
-  Errc ErrorOf(const StreamsHeartbeat& request) {
+  std::optional<Errc> ErrorOf(const StreamsHeartbeat& request) {
     const Answer answer = Send(request);
     Commit();
-    return (*answer)->ok() ? Errc::kUnknown : ErrcOf((*answer)->status());
+    return ErrorIn((*answer)->status());
   }
   std::string ListedType() const { return coordinator_->List()->at(0).type; }
 };
@@ -53,7 +54,7 @@ TEST_F(StreamsCoordinatorTest, AnswersComeOnceTheyAreCommitted) {
   EXPECT_EQ((**joined)->tasks->active.size(), 4u);
   EXPECT_EQ(ListedType(), "streams");
   Open();
-  EXPECT_EQ(ErrorOf(At("a", (**joined)->epoch)), Errc::kUnknown) << "the next coordinator knows it";
+  EXPECT_EQ(ErrorOf(At("a", (**joined)->epoch)), std::nullopt) << "the next coordinator knows it";
   EXPECT_EQ(coordinator_->DescribeStreams("g")->state, "Stable");
   EXPECT_EQ(ErrcOf(coordinator_->DescribeConsumers("g").status()), Errc::kGroupNotFound);
   EXPECT_EQ(State(), "Dead") << "of the classic protocol there is none";
@@ -65,7 +66,7 @@ TEST_F(StreamsCoordinatorTest, AnAppendThatFailsIsForgotten) {
   Commit();
   EXPECT_FALSE((*joined)->ok());
   EXPECT_EQ(ErrorOf(At("a", 2)), Errc::kGroupNotFound);
-  EXPECT_EQ(ErrorOf(Joining("a")), Errc::kUnknown);
+  EXPECT_EQ(ErrorOf(Joining("a")), std::nullopt);
 }
 
 TEST_F(StreamsCoordinatorTest, TasksCountAsMemoryOfGroups) {
@@ -81,9 +82,9 @@ TEST_F(StreamsCoordinatorTest, TasksCountAsMemoryOfGroups) {
   set_partitions(600);
   EXPECT_EQ(ErrorOf(Joining("a")), Errc::kGroupFull);
   set_partitions(300);
-  EXPECT_EQ(ErrorOf(Joining("a")), Errc::kUnknown);
+  EXPECT_EQ(ErrorOf(Joining("a")), std::nullopt);
   EXPECT_GT(memory.used(), 600 * kTaskBytes);
-  EXPECT_EQ(ErrorOf(Joining("b")), Errc::kUnknown) << "it shares the tasks that there are";
+  EXPECT_EQ(ErrorOf(Joining("b")), std::nullopt) << "it shares the tasks that there are";
   coordinator_.reset();  // Before its budget.
 }
 
@@ -93,7 +94,7 @@ TEST_F(StreamsCoordinatorTest, AGroupChangesItsKindWhenItIsEmpty) {
   EXPECT_EQ(ErrorOf(Joining("a")), Errc::kGroupNotFound) << "it has members";
   EXPECT_TRUE(coordinator_->Leave("g", {{members[0], {}}}).ok());
   Commit();
-  EXPECT_EQ(ErrorOf(Joining("a")), Errc::kUnknown);
+  EXPECT_EQ(ErrorOf(Joining("a")), std::nullopt);
   EXPECT_EQ(ListedType(), "streams");
 
   const Joined consumer = Join(Request());
@@ -103,7 +104,7 @@ TEST_F(StreamsCoordinatorTest, AGroupChangesItsKindWhenItIsEmpty) {
   EXPECT_EQ(Sync(members[0], 1)->error(), Errc::kUnknownMemberId);
   EXPECT_EQ(ErrcOf(coordinator_->Leave("g", {{members[0], {}}})->at(0)), Errc::kUnknownMemberId);
 
-  EXPECT_EQ(ErrorOf(At("a", kLeaveEpoch)), Errc::kUnknown);
+  EXPECT_EQ(ErrorOf(At("a", kLeaveEpoch)), std::nullopt);
   Form(1);
   EXPECT_EQ(ListedType(), "classic");
   Open();
@@ -111,7 +112,7 @@ TEST_F(StreamsCoordinatorTest, AGroupChangesItsKindWhenItIsEmpty) {
 }
 
 TEST_F(StreamsCoordinatorTest, ItsOffsetsAreItsMembers) {
-  EXPECT_EQ(ErrorOf(Joining("a")), Errc::kUnknown);
+  EXPECT_EQ(ErrorOf(Joining("a")), std::nullopt);
   const int32_t epoch = coordinator_->DescribeStreams("g")->members.at(0).epoch;
   const auto commit = [&](const std::string& member, int32_t of, bool knows_epochs) {
     GroupCoordinator::OffsetCommit offsets;
@@ -123,9 +124,9 @@ TEST_F(StreamsCoordinatorTest, ItsOffsetsAreItsMembers) {
     coordinator_->CommitOffsets("g", offsets,
                                 [done](const absl::Status& status) { *done = status; });
     Commit();
-    return (*done)->ok() ? Errc::kUnknown : ErrcOf(**done);
+    return ErrorIn(**done);
   };
-  EXPECT_EQ(commit("a", epoch, true), Errc::kUnknown);
+  EXPECT_EQ(commit("a", epoch, true), std::nullopt);
   EXPECT_EQ(commit("a", epoch, false), Errc::kUnsupportedVersion);
   EXPECT_EQ(commit("a", epoch + 1, true), Errc::kStaleMemberEpoch);
   EXPECT_EQ(commit("b", epoch, true), Errc::kUnknownMemberId);
@@ -135,11 +136,11 @@ TEST_F(StreamsCoordinatorTest, ItsOffsetsAreItsMembers) {
   const auto remove = [&] {
     coordinator_->DeleteGroup("g", [deleted](const absl::Status& status) { *deleted = status; });
     Commit();
-    return (*deleted)->ok() ? Errc::kUnknown : ErrcOf(**deleted);
+    return ErrorIn(**deleted);
   };
   EXPECT_EQ(remove(), Errc::kGroupNotEmpty);
-  EXPECT_EQ(ErrorOf(At("a", kLeaveEpoch)), Errc::kUnknown);
-  EXPECT_EQ(remove(), Errc::kUnknown);
+  EXPECT_EQ(ErrorOf(At("a", kLeaveEpoch)), std::nullopt);
+  EXPECT_EQ(remove(), std::nullopt);
   EXPECT_EQ(coordinator_->store().Find("g"), nullptr);
 }
 

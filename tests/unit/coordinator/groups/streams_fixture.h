@@ -120,12 +120,12 @@ class StreamsGroupTest : public ::testing::Test {
     request.owned = client.works_on;
     return request;
   }
-  Errc Beat(Client& client) {
+  std::optional<Errc> Beat(Client& client) {
     const auto answer = Beat(NextOf(client));
     if (!answer.ok()) return ErrcOf(answer.status());
     Hear(client, *answer);
     Obey(client);
-    return Errc::kUnknown;
+    return std::nullopt;
   }
   static void Hear(Client& client, const StreamsAnswer& answer) {
     client.epoch = answer.epoch;
@@ -138,10 +138,10 @@ class StreamsGroupTest : public ::testing::Test {
   // Heartbeats of all until nothing changes.
   void Settle() {
     for (int round = 0; round < 20 && group_->StateName() != "Stable"; ++round) {
-      for (auto& [id, client] : clients_) EXPECT_EQ(Beat(client), Errc::kUnknown) << id;
+      for (auto& [id, client] : clients_) EXPECT_EQ(Beat(client), std::nullopt) << id;
     }
     EXPECT_EQ(group_->StateName(), "Stable");
-    for (auto& [id, client] : clients_) EXPECT_EQ(Beat(client), Errc::kUnknown) << id;
+    for (auto& [id, client] : clients_) EXPECT_EQ(Beat(client), std::nullopt) << id;
   }
 
   // No active task has two members, and no process two copies of a task. Whom the group has given

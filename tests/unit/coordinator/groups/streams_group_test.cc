@@ -1,6 +1,7 @@
 #include "coordinator/groups/streams_group.h"
 
 #include "common/testing/seeds.h"
+#include "common/testing/status_matchers.h"
 #include "tests/unit/coordinator/groups/streams_fixture.h"
 
 namespace garam {
@@ -19,7 +20,7 @@ TEST_F(StreamsGroupTest, TheFirstMemberBringsTheTopologyAndItsTopicsAreMade) {
   EXPECT_THAT(first.statuses, HasStatus(StreamsStatusCode::kMissingInternalTopics));
   EXPECT_EQ(group_->StateName(), "NotReady");
   EXPECT_EQ(topics_.all().at("app-counts-changelog").partition_count, 4);
-  EXPECT_EQ(Beat(first), Errc::kUnknown);
+  EXPECT_EQ(Beat(first), std::nullopt);
   EXPECT_THAT(first.statuses, IsEmpty());
   EXPECT_THAT(first.works_on.active, SizeIs(8));
   EXPECT_EQ(group_->StateName(), "Stable");
@@ -48,7 +49,7 @@ TEST_F(StreamsGroupTest, AStandbyTaskBecomesActiveWithoutBeingGivenUp) {
   ASSERT_THAT(copies, SizeIs(2));
   EXPECT_TRUE(Beat(At("a", kLeaveEpoch)).ok());
   clients_.erase("a");
-  EXPECT_EQ(Beat(second), Errc::kUnknown);
+  EXPECT_EQ(Beat(second), std::nullopt);
   EXPECT_THAT(second.works_on.active, SizeIs(8)) << "with the next heartbeat";
   EXPECT_THAT(second.works_on.standby, IsEmpty());
   EXPECT_EQ(group_->StateName(), "Stable");
@@ -81,7 +82,7 @@ TEST_F(StreamsGroupTest, WhatCannotRunSaysWhy) {
   Settle();
   EXPECT_EQ(CountActive(), 8u);
   topics_.Delete("lines");
-  EXPECT_EQ(Beat(first), Errc::kUnknown);
+  EXPECT_EQ(Beat(first), std::nullopt);
   EXPECT_THAT(first.statuses, HasStatus(StreamsStatusCode::kMissingSourceTopics));
   EXPECT_THAT(first.works_on.active, IsEmpty());
 }
@@ -113,7 +114,7 @@ TEST_F(StreamsGroupTest, EverybodyHearsThatTheApplicationIsToStop) {
   last.shuts_down = true;
   EXPECT_TRUE(Beat(last).ok());
   for (auto& [id, client] : clients_) {
-    EXPECT_EQ(Beat(client), Errc::kUnknown);
+    EXPECT_EQ(Beat(client), std::nullopt);
     EXPECT_THAT(client.statuses, HasStatus(StreamsStatusCode::kShutdownApplication));
   }
   for (const char* const id : {"a", "b"}) EXPECT_TRUE(Beat(At(id, kLeaveEpoch)).ok());
@@ -168,7 +169,7 @@ TEST_F(StreamsGroupTest, WhoIsSilentOrGivesNothingUpIsGone) {
   EXPECT_TRUE(Beat(slow).ok());  // It is told to give up four, and says that it has all of them.
   for (int i = 0; i < 7; ++i) {
     Pass(Millis(10'000));
-    EXPECT_EQ(Beat(second), Errc::kUnknown);
+    EXPECT_EQ(Beat(second), std::nullopt);
     const auto still = Beat(slow);
     EXPECT_EQ(still.ok(), i < 5) << i;
   }
@@ -221,14 +222,14 @@ TEST_F(StreamsGroupTest, OffsetsAreCommittedByWhoHasTheTask) {
     const std::vector<std::pair<TopicPartition, CommittedOffset>> offsets{
         {{"lines", partition}, CommittedOffset()}};
     const absl::Status status = group_->CheckCommit(member, epoch, offsets);
-    return status.ok() ? Errc::kUnknown : ErrcOf(status);
+    return ErrorIn(status);
   };
   const int32_t kept = first.works_on.active.begin()->partition;
   const int32_t lost = clients_["b"].works_on.active.begin()->partition;
   ASSERT_EQ(first.works_on.active.begin()->subtopology, "0");
-  EXPECT_EQ(commit("a", since, kept), Errc::kUnknown) << "it has had the task all the time";
+  EXPECT_EQ(commit("a", since, kept), std::nullopt) << "it has had the task all the time";
   EXPECT_EQ(commit("a", since, lost), Errc::kStaleMemberEpoch);
-  EXPECT_EQ(commit("a", first.epoch, kept), Errc::kUnknown);
+  EXPECT_EQ(commit("a", first.epoch, kept), std::nullopt);
   EXPECT_EQ(commit("a", first.epoch + 1, kept), Errc::kStaleMemberEpoch);
   EXPECT_EQ(commit("c", 1, kept), Errc::kUnknownMemberId);
   EXPECT_EQ(ErrcOf(group_->CheckFetch("a", since)), Errc::kStaleMemberEpoch);
@@ -311,7 +312,7 @@ class StreamsGroupRandomTest : public StreamsGroupTest {
       for (const auto& [id, client] : clients_) ids.push_back(id);
       for (const std::string& id : ids) {
         Obey(clients_.at(id));
-        if (Beat(clients_.at(id)) != Errc::kUnknown) clients_.erase(id);
+        if (Beat(clients_.at(id)).has_value()) clients_.erase(id);
       }
       ExpectOneWorkerEach();
       Pass(Millis(2000));

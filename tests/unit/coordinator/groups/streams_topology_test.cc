@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "common/status.h"
+#include "common/testing/status_matchers.h"
 #include "tests/unit/coordinator/groups/streams_fixture.h"
 
 namespace garam {
@@ -21,9 +22,9 @@ class StreamsTopologyTest : public ::testing::Test {
     EXPECT_TRUE(plan.ok()) << plan.status();
     return plan.ok() ? *std::move(plan) : TopologyPlan();
   }
-  Errc ErrorOfPlan() {
+  std::optional<Errc> ErrorOfPlan() {
     const absl::StatusOr<TopologyPlan> plan = PlanTopology(topology_, *topics_.Now());
-    return plan.ok() ? Errc::kUnknown : ErrcOf(plan.status());
+    return ErrorIn(plan.status());
   }
   void ExpectTrouble(StreamsStatusCode code, const std::string& detail) {
     const TopologyPlan plan = Plan();
@@ -124,9 +125,9 @@ TEST_F(StreamsTopologyTest, WhatDoesNotAddUpIsRefused) {
     StreamsTopology topology = WordCount();
     change(topology);
     const absl::Status status = CheckTopology(topology);
-    return status.ok() ? Errc::kUnknown : ErrcOf(status);
+    return ErrorIn(status);
   };
-  EXPECT_EQ(error_after([](auto&) {}), Errc::kUnknown);
+  EXPECT_EQ(error_after([](auto&) {}), std::nullopt);
   EXPECT_EQ(error_after([](auto& it) { it.subtopologies[0].source_topic_regex = {"a.*"}; }),
             Errc::kInvalidRequest);
   const Errc invalid = Errc::kStreamsInvalidTopology;
