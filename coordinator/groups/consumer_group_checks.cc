@@ -107,19 +107,20 @@ absl::StatusOr<std::optional<std::string>> ConsumerGroup::CheckMember(
   if (request.instance_id && !joins) {
     RETURN_IF_ERROR(CheckStatic(static_ids_, request.member_id, *request.instance_id));
   } else if (request.instance_id) {
-    const auto holder = static_ids_.find(*request.instance_id);
+    const auto holder_id = static_ids_.find(*request.instance_id);
+    const auto holder = holder_id == static_ids_.end() ? state_.members.end()
+                                                       : state_.members.find(holder_id->second);
     // A classic member joins again and again.
-    const bool again =
-        request.classic && holder != static_ids_.end() && holder->second == request.member_id;
-    if (holder != static_ids_.end() && !again) {
-      const ConsumerMember& holds = state_.members.at(holder->second);
+    const bool again = request.classic && holder == known;
+    if (holder != state_.members.end() && !again) {
+      const ConsumerMember& holds = holder->second;
       // Of the classic protocol a second one is the newer one, and has the place.
       const bool is_free = holds.epoch == kPauseEpoch || request.classic.has_value() ||
                            holds.facts.classic.has_value();
       // Nor can a member that has a place of its own take another one.
-      const bool has_place = known != state_.members.end() && known->first != holder->second;
+      const bool has_place = known != state_.members.end() && known != holder;
       if (!is_free || has_place) return InstanceUnreleased();
-      return std::optional(holder->second);
+      return std::optional(holder->first);
     }
   }
   if (known != state_.members.end()) {

@@ -133,6 +133,7 @@ bool StreamsGroup::Update(const StreamsHeartbeat& request, Records& records) {
   facts.client_id = request.client_id;
   facts.client_host = request.client_host;
   if (!is_new && facts == member.facts) return false;
+  if (member.facts.instance_id) static_ids_.erase(*member.facts.instance_id);
   if (facts.instance_id) static_ids_[*facts.instance_id] = id;
   Hold(member, -1);  // The process may be another one.
   member.facts = std::move(facts);

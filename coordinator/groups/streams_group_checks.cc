@@ -100,13 +100,14 @@ absl::StatusOr<std::optional<std::string>> StreamsGroup::CheckMember(
   if (request.instance_id && !joins) {
     RETURN_IF_ERROR(CheckStatic(static_ids_, request.member_id, *request.instance_id));
   } else if (request.instance_id) {
-    const auto holder = static_ids_.find(*request.instance_id);
-    if (holder != static_ids_.end()) {
+    const auto holder_id = static_ids_.find(*request.instance_id);
+    const auto holder = holder_id == static_ids_.end() ? state_.members.end()
+                                                       : state_.members.find(holder_id->second);
+    if (holder != state_.members.end()) {
       // Nor can a member that has a place of its own take another one.
-      const bool has_place = known != state_.members.end() && known->first != holder->second;
-      const bool is_free = state_.members.at(holder->second).epoch == kPauseEpoch;
-      if (!is_free || has_place) return InstanceUnreleased();
-      return std::optional(holder->second);
+      const bool has_place = known != state_.members.end() && known != holder;
+      if (holder->second.epoch != kPauseEpoch || has_place) return InstanceUnreleased();
+      return std::optional(holder->first);
     }
   }
   if (known != state_.members.end()) {
@@ -114,7 +115,8 @@ absl::StatusOr<std::optional<std::string>> StreamsGroup::CheckMember(
     // One that did not hear of its new epoch comes with the one before, and with no more than it
     // has.
     if (joins || request.epoch == member.epoch ||
-        (request.epoch == member.previous_epoch && IsWithin(request.owned, member.assigned))) {
+        (request.epoch < member.epoch && request.epoch == member.previous_epoch &&
+         IsWithin(request.owned, member.assigned))) {
       return std::nullopt;
     }
     return EpochFenced();

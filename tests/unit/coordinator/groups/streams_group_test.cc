@@ -345,5 +345,37 @@ TEST_F(StreamsGroupRandomTest, NoTaskHasTwoWorkersAndAllAreWorkedOnInTheEnd) {
   }
 }
 
+TEST_F(StreamsGroupTest, AMemberThatChangesItsInstanceIdReleasesTheOldOne) {
+  const auto join = [&](const std::string& member, const std::string& instance) {
+    StreamsHeartbeat request = JoinOf(member, "p");
+    request.instance_id = instance;
+    return Beat(request);
+  };
+  ASSERT_THAT(join("a", "one"), IsOk());
+  ASSERT_THAT(join("a", "two"), IsOk());
+  EXPECT_THAT(join("b", "two"), FailsWith(Errc::kUnreleasedInstanceId));
+  EXPECT_THAT(join("b", "one"), IsOk());
+  ASSERT_THAT(join("b", "three"), IsOk());
+  ASSERT_THAT(Beat(At("b", kLeaveEpoch)), IsOk());
+  EXPECT_THAT(join("c", "one"), IsOk());
+  ExpectStored();
+}
+
+TEST_F(StreamsGroupTest, ADelayedHeartbeatDoesNotResumeAStaticMemberThatHasLeft) {
+  StreamsHeartbeat join = JoinOf("a", "p");
+  join.instance_id = "one";
+  Client& client = Add(join);
+  Settle();
+  StreamsHeartbeat delayed = NextOf(client);
+  delayed.epoch = group_->state().members.at("a").previous_epoch;
+  ASSERT_GT(delayed.epoch, kJoinEpoch);
+  StreamsHeartbeat pause = NextOf(client);
+  pause.epoch = kPauseEpoch;
+  ASSERT_THAT(Beat(pause), IsOk());
+  EXPECT_THAT(Beat(delayed), FailsWith(Errc::kFencedMemberEpoch));
+  join.member_id = "b";
+  EXPECT_THAT(Beat(join), IsOk());
+}
+
 }  // namespace
 }  // namespace garam
