@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
+#include "common/utf8_prefix.h"
 #include "common/uuid.h"
 #include "coordinator/groups/consumer_records.h"
 #include "coordinator/groups/group_errors.h"
@@ -265,7 +266,10 @@ std::optional<MonoTime> GroupCoordinator::NextDeadline() const {
 }
 
 std::string GroupCoordinator::FreshMemberId(const JoinRequest& request) {
-  return absl::StrCat(request.member.instance_id.value_or(request.client_id), "-",
+  // The whole id must fit a string of the protocol, which a client id can fill alone.
+  constexpr size_t kPrefixBytesMax = 32'000;
+  const std::string prefix = request.member.instance_id.value_or(request.client_id);
+  return absl::StrCat(std::string(Utf8Prefix(prefix, kPrefixBytesMax)), "-",
                       Uuid::Generate(env_.random).ToHyphenated());
 }
 

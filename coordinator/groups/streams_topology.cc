@@ -1,6 +1,7 @@
 #include "coordinator/groups/streams_topology.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -20,6 +21,14 @@ constexpr size_t kSubtopologiesMax = 1000;
 
 absl::Status InvalidTopology(std::string_view why) {
   return MakeError(Errc::kStreamsInvalidTopology, why);
+}
+
+// The first names of many: a status is sent with every heartbeat response.
+std::string ListOfTopics(const std::set<std::string>& names) {
+  constexpr size_t kListedMax = 20;
+  if (names.size() <= kListedMax) return absl::StrJoin(names, ", ");
+  return absl::StrCat(absl::StrJoin(names.begin(), std::next(names.begin(), kListedMax), ", "),
+                      " and ", names.size() - kListedMax, " more");
 }
 
 std::vector<std::string> InputsOf(const Subtopology& subtopology) {
@@ -78,7 +87,7 @@ class Planner {
     }
     return missing.empty() ||
            Fail(kMissingSourceTopics,
-                absl::StrCat("Source topics ", absl::StrJoin(missing, ", "), " are missing."));
+                absl::StrCat("Source topics ", ListOfTopics(missing), " are missing."));
   }
 
   // Where the application does not say it, a repartition topic has as many partitions as the
@@ -205,7 +214,7 @@ class Planner {
       plan_.missing.clear();
     } else if (!missing.empty()) {
       Fail(kMissingInternalTopics,
-           absl::StrCat("Internal topics are missing: [", absl::StrJoin(missing, ", "), "]"));
+           absl::StrCat("Internal topics are missing: [", ListOfTopics(missing), "]"));
     }
   }
 

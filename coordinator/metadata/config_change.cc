@@ -48,7 +48,13 @@ absl::StatusOr<std::string> EditList(const ControllerDefaults& defaults, ConfigS
       items.push_back(item);
     }
   }
-  return absl::StrJoin(items, ",");
+  // A longer value would not fit a string of DescribeConfigs.
+  constexpr size_t kValueBytesMax = 32'767;
+  std::string list = absl::StrJoin(items, ",");
+  if (edit.op == ConfigOp::kSubtract || list.size() <= kValueBytesMax) return list;
+  return MakeError(Errc::kInvalidConfig,
+                   absl::StrCat("Can't APPEND to key ", edit.name,
+                                " because its value would exceed ", kValueBytesMax, " bytes."));
 }
 
 absl::StatusOr<Configs> Edited(const ControllerDefaults& defaults, ConfigScope scope,

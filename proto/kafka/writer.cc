@@ -7,12 +7,19 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
+#include "common/utf8_prefix.h"
 
 namespace garam::kafka {
 namespace {
 
 constexpr size_t kStringBytesMax = 0x7fff;
 constexpr size_t kLengthMax = 0x7fffffff;
+
+// Whether the field is prose for a person. Such text may quote names of any length and number from
+// a request, and is better shortened than not sent.
+bool IsProse(std::string_view field) {
+  return field.ends_with("error_message") || field == "status_detail";
+}
 
 }  // namespace
 
@@ -111,7 +118,12 @@ void Writer::NullLength(bool flexible, bool nullable, const char* field) {
 }
 
 void Writer::String(bool flexible, std::string_view value, const char* field) {
-  if (value.size() > kStringBytesMax) return Fail(field, "the string is over 32767 bytes", false);
+  if (value.size() > kStringBytesMax) {
+    if (!IsProse(field)) return Fail(field, "the string is over 32767 bytes", false);
+    constexpr std::string_view kEllipsis = "...";
+    std::string shortened(Utf8Prefix(value, kStringBytesMax - kEllipsis.size()));
+    return String(flexible, shortened.append(kEllipsis), field);
+  }
   if (flexible)
     UnsignedVarint(static_cast<uint32_t>(value.size()) + 1);
   else

@@ -128,5 +128,21 @@ TEST(WriterTest, FailsOnAStringLongerThanKafkaAllows) {
   EXPECT_EQ(ErrcOf(EncodeMessage(response, 12).status()), Errc::kInvalidRequest);
 }
 
+TEST(WriterTest, ShortensAnErrorMessageThatIsTooLongAtACharacterBoundary) {
+  std::string message = "ab";
+  while (message.size() < 40'000) message += "\uac00";  // Three bytes.
+  ProduceResponse response;
+  auto& partition = response.responses.emplace_back().partition_responses.emplace_back();
+  partition.error_message = message;
+  partition.record_errors.emplace_back().batch_index_error_message = message;
+  for (const int16_t version : {int16_t{8}, int16_t{9}}) {  // Both forms of a length.
+    Reader reader(EncodeMessage(response, version).value());
+    const ProduceResponse read = ProduceResponse::Decode(reader, version).value();
+    const auto& sent = read.responses.at(0).partition_responses.at(0);
+    EXPECT_EQ(sent.error_message, message.substr(0, 32'762) + "...");
+    EXPECT_EQ(sent.record_errors.at(0).batch_index_error_message, sent.error_message);
+  }
+}
+
 }  // namespace
 }  // namespace garam::kafka

@@ -165,5 +165,11 @@ TEST_F(ConfigChangeTest, ATopicThatWasMadeAnewIsNotHit) {
   EXPECT_THAT(image_->FindTopic("t")->configs, IsEmpty());
 }
 
+TEST_F(ConfigChangeTest, AListCannotGrowBeyondAStringOfTheProtocol) {
+  Changed({.topic = "t", .edits = {{"list", ConfigOp::kAppend, std::string(32'765, 'y')}}});
+  EXPECT_THAT(Refusal({.topic = "t", .edits = {{"list", ConfigOp::kAppend, "z"}}}),
+              FailsWith(Errc::kInvalidConfig));
+}
+
 }  // namespace
 }  // namespace garam

@@ -144,5 +144,12 @@ TEST_F(StreamsTopologyTest, WhatDoesNotAddUpIsRefused) {
   }
 }
 
+TEST_F(StreamsTopologyTest, AStatusListsTheFirstOfManyMissingTopics) {
+  for (int i = 100; i < 400; ++i) {
+    topology_.subtopologies[0].source_topics.push_back("t" + std::to_string(i));
+  }
+  ExpectTrouble(StreamsStatusCode::kMissingSourceTopics, "t117, t118 and 281 more are missing.");
+}
+
 }  // namespace
 }  // namespace garam
