@@ -41,8 +41,7 @@ class Dealer {
     }
     active_ += open.size();
     least_ = active_ / seats_.size();
-    one_more_ = active_ % seats_.size();
-    for (const Seat& seat : seats_) one_more_ -= seat.tasks.active.size() > least_ ? 1 : 0;
+    LimitSurplus(active_ % seats_.size());
     std::erase_if(open, [this](Task* task) {
       const auto before = active_before_.find(task->id);
       return before != active_before_.end() && GiveActive(*task, before->second);
@@ -91,7 +90,11 @@ class Dealer {
   struct Process {
     std::vector<size_t> seats{};
     size_t tasks = 0;
-    double load() const { return static_cast<double>(tasks) / static_cast<double>(seats.size()); }
+    size_t surplus = 0;  // Its members that have one active task more than `least_`.
+    double PerThread(size_t count) const {
+      return static_cast<double>(count) / static_cast<double>(seats.size());
+    }
+    double load() const { return PerThread(tasks); }
   };
   struct Task {
     TaskId id;
@@ -120,25 +123,58 @@ class Dealer {
     }
   }
 
-  // Unless the member has its share.
+  // `count` members get one active task more than the others. If each such task went to the process
+  // with the least surplus per thread, all processes would reach `surplus_limit_`, and some would
+  // get one task at that limit. Sets both, so that tasks can be given out in any order.
+  void LimitSurplus(size_t count) {
+    std::vector<double> steps;
+    for (const Process& process : processes_) {
+      for (size_t i = 0; i < process.seats.size(); ++i) steps.push_back(process.PerThread(i));
+    }
+    std::sort(steps.begin(), steps.end());
+    surplus_limit_ = steps[count];
+    const auto first_at_limit = std::lower_bound(steps.begin(), steps.end(), surplus_limit_);
+    left_at_limit_ = count - static_cast<size_t>(first_at_limit - steps.begin());
+    for (Process& process : processes_) {
+      process.surplus = 0;
+      for (const size_t seat : process.seats) {
+        if (seats_[seat].tasks.active.size() > least_) TakeSurplus(process);
+      }
+    }
+  }
+
+  // False if the process has its share.
+  bool TakeSurplus(Process& process) {
+    const double has = process.PerThread(process.surplus);
+    if (has > surplus_limit_ || (has == surplus_limit_ && left_at_limit_ == 0)) return false;
+    if (has == surplus_limit_) --left_at_limit_;
+    ++process.surplus;
+    return true;
+  }
+
+  // Unless the member, or its process, has its share.
   bool GiveActive(Task& task, size_t to) {
     Seat& seat = seats_[to];
     const size_t has = seat.tasks.active.size();
-    if (has > least_ || (has == least_ && one_more_ == 0)) return false;
-    if (has == least_) --one_more_;
+    if (has > least_ || (has == least_ && !TakeSurplus(processes_[seat.process]))) return false;
     seat.tasks.active.insert(task.id);
     task.copies.push_back(seat.process);
     ++processes_[seat.process].tasks;
     return true;
   }
 
-  // One after the other, so that the tasks of a subtopology spread.
+  // One member after the other, with alternating processes, so that the tasks of a subtopology
+  // spread.
   void DealRound(const std::vector<Task*>& open) {
-    std::vector<size_t> round(seats_.size());
-    for (size_t i = 0; i < round.size(); ++i) round[i] = i;
+    std::vector<std::pair<double, size_t>> round;  // Position in its process, and seat.
+    for (const Process& process : processes_) {
+      for (size_t i = 0; i < process.seats.size(); ++i)
+        round.emplace_back(process.PerThread(i), process.seats[i]);
+    }
+    std::sort(round.begin(), round.end());
     size_t at = 0;
     for (Task* const task : open) {
-      while (!GiveActive(*task, round[at])) {
+      while (!GiveActive(*task, round[at].second)) {
         round.erase(round.begin() + static_cast<std::ptrdiff_t>(at));
         at %= round.size();
       }
@@ -213,7 +249,8 @@ class Dealer {
   std::map<TaskId, size_t> active_before_;  // The member's seat.
   size_t active_ = 0;                       // Active tasks, dealt or being dealt.
   size_t least_ = 0;                        // Of them for each member.
-  size_t one_more_ = 0;                     // Members that may still get one more.
+  double surplus_limit_ = 0;                // Per thread of a process.
+  size_t left_at_limit_ = 0;                // Processes at the limit that may still get one more.
   size_t load_max_ = 0;
   std::set<std::pair<double, size_t>> by_load_;  // Processes.
 };

@@ -2,7 +2,8 @@
 //
 // Every task is active on one member. Any two members differ by one at most in how many they have,
 // and so they do in the stateful ones alone. Within that, tasks stay where they are, or go to where
-// their state is.
+// their state is. Processes get active tasks in proportion to their threads: with more threads than
+// tasks, no process stays idle while another one has two.
 //
 // A stateful task has as many standby tasks as asked for, each in a process of its own, as far as
 // there are processes. Processes are loaded by how many threads they have.

@@ -11,6 +11,8 @@
 namespace garam {
 namespace {
 
+using TaskCounts = std::map<std::string, size_t>;
+
 class TaskAssignorTest : public ::testing::Test {
  protected:
   TaskAssignorMember& Member(const std::string& id, const std::string& process) {
@@ -37,6 +39,33 @@ class TaskAssignorTest : public ::testing::Test {
     }));
   }
 
+  std::map<std::string, size_t> ActiveByProcess(const std::string& subtopology = "") const {
+    std::map<std::string, size_t> counts;
+    for (const TaskAssignorMember& member : members_) {
+      size_t& count = counts[member.process_id];
+      for (const TaskId& task : assigned_.at(member.id).active) {
+        count += task.subtopology.starts_with(subtopology) ? 1 : 0;
+      }
+    }
+    return counts;
+  }
+  void Threads(const std::string& process, int count) {
+    for (int i = 0; i < count; ++i) Member(process + std::to_string(i), process);
+  }
+
+  // Without its last task, no process has more tasks per thread than another one.
+  void ExpectProcessesEven() const {
+    std::map<std::string, size_t> threads;
+    for (const TaskAssignorMember& member : members_) ++threads[member.process_id];
+    const std::map<std::string, size_t> active = ActiveByProcess();
+    for (const auto& [busy, most] : active) {
+      for (const auto& [idle, least] : active) {
+        EXPECT_LE(most * threads[idle], least * threads[busy] + threads[idle])
+            << busy << ", " << idle;
+      }
+    }
+  }
+
   // What holds for every group.
   void ExpectSound() const {
     ASSERT_EQ(assigned_.size(), members_.size());
@@ -59,6 +88,7 @@ class TaskAssignorTest : public ::testing::Test {
       const auto [least, most] = std::minmax_element(each.begin(), each.end());
       EXPECT_LE(*most - *least, 1u);
     }
+    ExpectProcessesEven();
     std::set<std::string> processes;
     for (const TaskAssignorMember& member : members_) processes.insert(member.process_id);
     size_t wanted = 0;
@@ -94,6 +124,33 @@ TEST_F(TaskAssignorTest, ANewMemberTakesItsShareAndNothingElseMoves) {
       EXPECT_TRUE(before.at(id).active.contains(task)) << id << " has got " << task.partition;
     }
   }
+}
+
+TEST_F(TaskAssignorTest, TasksSpreadOverProcessesBeforeThreads) {
+  Subtopology("full", 4, true);
+  Subtopology("less", 2, false);
+  Threads("p", 4);
+  Threads("q", 4);
+  Assign();
+  EXPECT_EQ(ActiveByProcess("full"), (TaskCounts{{"p", 2}, {"q", 2}}));
+  EXPECT_EQ(ActiveByProcess("less"), (TaskCounts{{"p", 1}, {"q", 1}}));
+}
+
+TEST_F(TaskAssignorTest, AProcessWithMoreThreadsGetsMoreTasks) {
+  Subtopology("less", 4, false);
+  Threads("p", 2);
+  Threads("q", 6);
+  Assign();
+  EXPECT_EQ(ActiveByProcess(), (TaskCounts{{"p", 1}, {"q", 3}}));
+}
+
+TEST_F(TaskAssignorTest, ANewProcessGetsTasksAlthoughNoThreadHasTwo) {
+  Subtopology("full", 4, true);
+  Threads("p", 4);
+  Assign();
+  Threads("q", 4);
+  Again();
+  EXPECT_EQ(ActiveByProcess(), (TaskCounts{{"p", 2}, {"q", 2}}));
 }
 
 TEST_F(TaskAssignorTest, ATaskGoesToItsStandbyWhenItsMemberIsGone) {
