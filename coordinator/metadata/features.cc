@@ -79,6 +79,17 @@ absl::Status Check(const FeatureUpdate& update, int16_t current) {
   return CheckMetadataDowngrade(update, current);
 }
 
+// The cluster level at which every broker understands the feature at this level.
+uint32_t ClusterLevelFor(const FeatureUpdate& update) {
+  constexpr uint32_t kNewerMetadataVersionsLevel = 2;
+  if (update.name == kMetadataVersionFeature && update.level > kMetadataVersionFirst) {
+    return kNewerMetadataVersionsLevel;
+  }
+  const bool is_new =
+      update.name == kTransactionVersionFeature || update.name == kStreamsVersionFeature;
+  return is_new && update.level > 0 ? kTransactionsLevel : kMetadataFormatMin;
+}
+
 }  // namespace
 
 std::span<const Feature> SupportedFeatures() { return kFeatures; }
@@ -106,8 +117,8 @@ std::string FirstFeatureLevels() {
 
 absl::StatusOr<std::string> PlanFeatureUpdates(const MetadataImage& image,
                                                const std::vector<FeatureUpdate>& updates) {
-  metadata::Command command = NewCommand();
-  metadata::SetFeatureLevels& set = *command.mutable_set_feature_levels();
+  metadata::SetFeatureLevels set;
+  uint32_t cluster_level = kMetadataFormatMin;
   std::set<std::string_view> named;
   for (const FeatureUpdate& update : updates) {
     if (!named.insert(update.name).second) {
@@ -116,18 +127,19 @@ absl::StatusOr<std::string> PlanFeatureUpdates(const MetadataImage& image,
     }
     const int16_t current = FeatureLevelOf(image, update.name);
     RETURN_IF_ERROR(Check(update, current));
-    if (update.name == kMetadataVersionFeature && update.level > kMetadataVersionFirst) {
-      RETURN_IF_ERROR(RequireLevel(image, 2, "this metadata.version"));
-    }
-    if (update.name == kTransactionVersionFeature || update.name == kStreamsVersionFeature) {
-      RETURN_IF_ERROR(RequireLevel(image, kTransactionsLevel, absl::StrCat("this ", update.name)));
-    }
+    const uint32_t needed = ClusterLevelFor(update);
+    RETURN_IF_ERROR(RequireLevel(image, needed, absl::StrCat("this ", update.name)));
+    cluster_level = std::max(cluster_level, needed);
     if (update.level == current) continue;
     metadata::FeatureLevel& feature = *set.add_features();
     feature.set_name(update.name);
     feature.set_level(update.level);
   }
-  if (set.features().empty()) return std::string();
+  // A new cluster has its features before it has their cluster level. An update that changes no
+  // feature then still puts the level in force.
+  if (set.features().empty() && cluster_level <= ClusterLevelOf(image)) return std::string();
+  metadata::Command command = NewCommand(cluster_level);
+  *command.mutable_set_feature_levels() = std::move(set);
   return command.SerializeAsString();
 }
 

@@ -13,6 +13,7 @@
 #include "broker/gateway/handlers/handlers.h"
 #include "common/status.h"
 #include "coordinator/groups/task_rows.h"
+#include "coordinator/metadata/cluster_level.h"
 #include "coordinator/metadata/controller.h"
 #include "coordinator/metadata/features.h"
 
@@ -23,7 +24,7 @@ using kafka::StreamsGroupHeartbeatRequest;
 using kafka::StreamsGroupHeartbeatResponse;
 using RequestedTopic = StreamsGroupHeartbeatRequest::TopicInfo;
 
-constexpr Duration kCreationWait = Millis(5000);
+constexpr Duration kControllerWait = Millis(5000);
 
 // What Kafka tells of its own settings where nothing is set. No task waits for its state to catch
 // up here, so nothing hangs on them.
@@ -240,7 +241,7 @@ void MakeMissingTopics(const RequestPtr& request, absl::StatusOr<StreamsAnswer> 
   }
   Broker& broker = request->broker();
   std::vector<TopicSpec> specs = ToSpecs(answer->missing_topics);
-  broker.AskController(CreateTopics{std::move(specs)}, broker.clock().Mono() + kCreationWait,
+  broker.AskController(CreateTopics{std::move(specs)}, broker.clock().Mono() + kControllerWait,
                        request->services().shard,
                        [request, answer = *std::move(answer)](
                            const std::vector<absl::StatusOr<CreatedTopic>>& results) mutable {
@@ -249,12 +250,50 @@ void MakeMissingTopics(const RequestPtr& request, absl::StatusOr<StreamsAnswer> 
                        });
 }
 
+void SendToCoordinator(const RequestPtr& request, const std::string& group,
+                       StreamsHeartbeat heartbeat) {
+  CallCoordinator<StreamsAnswer>(
+      *request, group,
+      [group, heartbeat = std::move(heartbeat)](
+          GroupCoordinator& groups,
+          absl::AnyInvocable<void(absl::StatusOr<StreamsAnswer>) &&> done) mutable {
+        groups.Heartbeat(group, heartbeat, std::move(done));
+      },
+      [request](absl::StatusOr<StreamsAnswer> answer) {
+        MakeMissingTopics(request, std::move(answer));
+      });
+}
+
+// The first release cannot read the records of streams groups. So their first use puts their
+// cluster level in force, by confirming `version`, the level of streams.version. While that fails,
+// the request is answered with an error that clients retry.
+void WhenClusterLevelInForce(const RequestPtr& request, int16_t version, Task then) {
+  Broker& broker = request->broker();
+  const std::shared_ptr<const MetadataImage> image = broker.image();
+  if (ClusterLevelOf(*image) >= kTransactionsLevel) return std::move(then)();
+  const auto refuse = [request](const absl::Status& why) {
+    AnswerWith(*request, MakeError(Errc::kCoordinatorNotAvailable, std::string(why.message())));
+  };
+  const absl::Status understood = RequireLevel(*image, kTransactionsLevel, "streams groups");
+  if (!understood.ok()) return refuse(understood);
+  // As a downgrade, the update cannot enable a feature that an operator has just disabled.
+  const FeatureUpdate confirmation{std::string(kStreamsVersionFeature), version,
+                                   FeatureUpdateKind::kSafeDowngrade};
+  broker.AskController(UpdateFeatures{{confirmation}}, broker.clock().Mono() + kControllerWait,
+                       request->services().shard,
+                       [refuse, then = std::move(then)](const absl::Status& status) mutable {
+                         if (!status.ok()) return refuse(status);
+                         std::move(then)();
+                       });
+}
+
 }  // namespace
 
 void HandleStreamsGroupHeartbeat(RequestPtr request) {
   const auto message = request->Decode<StreamsGroupHeartbeatRequest>();
   if (!message.has_value()) return;
-  if (FeatureLevelOf(*request->broker().image(), kStreamsVersionFeature) < 1) {
+  const int16_t version = FeatureLevelOf(*request->broker().image(), kStreamsVersionFeature);
+  if (version < 1) {
     return AnswerWith(*request, MakeError(Errc::kUnsupportedVersion,
                                           "the feature streams.version is at 0: raise it to 1, or "
                                           "set group.protocol=classic"));
@@ -264,16 +303,11 @@ void HandleStreamsGroupHeartbeat(RequestPtr request) {
   if (absl::Status status = CheckHeartbeat(message->group_id, *heartbeat); !status.ok()) {
     return AnswerWith(*request, std::move(status));
   }
-  CallCoordinator<StreamsAnswer>(
-      *request, message->group_id,
-      [group = std::string(message->group_id), heartbeat = *std::move(heartbeat)](
-          GroupCoordinator& groups,
-          absl::AnyInvocable<void(absl::StatusOr<StreamsAnswer>) &&> done) mutable {
-        groups.Heartbeat(group, heartbeat, std::move(done));
-      },
-      [request](absl::StatusOr<StreamsAnswer> answer) {
-        MakeMissingTopics(request, std::move(answer));
-      });
+  WhenClusterLevelInForce(request, version,
+                          [request, group = std::string(message->group_id),
+                           heartbeat = *std::move(heartbeat)]() mutable {
+                            SendToCoordinator(request, group, std::move(heartbeat));
+                          });
 }
 
 }  // namespace garam

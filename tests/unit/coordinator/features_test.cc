@@ -106,5 +106,33 @@ TEST_F(FeaturesTest, LevelsAreInTheSnapshot) {
   EXPECT_EQ(FeatureLevelOf(**copy, "metadata.version"), 30);
 }
 
+TEST_F(FeaturesTest, AnUpgradePutsTheClusterLevelOfTheFeatureInForce) {
+  Register(NewBroker(1));
+  ASSERT_THAT(Update("metadata.version", 31, kUpgrade), IsOk());
+  EXPECT_EQ(ClusterLevelOf(*image_), 2u);
+  const std::shared_ptr<const MetadataImage> before = image_;
+  for (const char* const name : {"streams.version", "transaction.version"}) {
+    image_ = before;
+    ASSERT_THAT(Update(name, 1, kUpgrade), IsOk());
+    EXPECT_EQ(ClusterLevelOf(*image_), kTransactionsLevel) << name;
+  }
+}
+
+TEST_F(FeaturesTest, DisablingAFeatureNeedsNoClusterLevel) {
+  Apply(FirstFeatureLevels());
+  EXPECT_THAT(Update("streams.version", 0, kSafeDowngrade), IsOk());
+  EXPECT_EQ(ClusterLevelOf(*image_), 1u);
+}
+
+TEST_F(FeaturesTest, ConfirmingAFeatureOfANewClusterPutsItsClusterLevelInForce) {
+  Register(NewBroker(1));
+  Apply(FirstFeatureLevels());
+  ASSERT_EQ(ClusterLevelOf(*image_), 1u);
+  ASSERT_THAT(Update("streams.version", 1, kSafeDowngrade), IsOk());
+  EXPECT_EQ(ClusterLevelOf(*image_), kTransactionsLevel);
+  EXPECT_EQ(Level("streams.version"), 1);
+  EXPECT_EQ(PlanFeatureUpdates(*image_, {{"streams.version", 1, kSafeDowngrade}}).value(), "");
+}
+
 }  // namespace
 }  // namespace garam
