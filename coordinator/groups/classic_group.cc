@@ -83,11 +83,11 @@ void ClassicGroup::Sync(SyncRequest request, Moment now, SyncDone done) {
   if (state_ == State::kStable) {
     return Reply(std::move(done), {absl::OkStatus(), protocol_type_, protocol_, member.assignment});
   }
-  if (member.sync != nullptr) {
-    Reply(std::move(member.sync), {Rebalancing()});
-  }
+  const bool repeated = member.sync != nullptr;
+  if (repeated) Reply(std::move(member.sync), {Rebalancing()});
   member.sync = std::move(done);
-  if (request.member.id != leader_) return;
+  // The leader's first assignment is being stored, and is the one that members receive.
+  if (request.member.id != leader_ || repeated) return;
   if (absl::Status status = CheckAssignments(request.assignments); !status.ok()) {
     FailSyncs(status);
     return PrepareRebalance(now);

@@ -15,6 +15,10 @@ namespace {
 // no heartbeats while it waits.
 constexpr Duration kNewMemberPatience = std::chrono::minutes(5);
 
+// While only absent static members are left, a rebalance is extended by at least this. Clients
+// choose the rebalance timeout, which may be zero or negative.
+constexpr Duration kAbsentMembersWaitMin = std::chrono::seconds(1);
+
 bool SameProtocols(const std::vector<ClassicProtocol>& a, const std::vector<ClassicProtocol>& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(),
                     [](const ClassicProtocol& x, const ClassicProtocol& y) {
@@ -271,7 +275,7 @@ void ClassicGroup::CompleteJoin(Moment now) {
     if (member->second.join == nullptr && !member->second.instance_id) Erase(member);
   }
   if (!members_.empty() && !ElectJoinedLeader()) {
-    join_until_ = now.mono + RebalanceTimeout();
+    join_until_ = now.mono + std::max(RebalanceTimeout(), kAbsentMembersWaitMin);
     return;
   }
   join_until_.reset();
@@ -312,7 +316,10 @@ bool ClassicGroup::ElectJoinedLeader() {
 std::string ClassicGroup::SelectProtocol() const {
   std::map<std::string_view, size_t> supporters;
   for (const auto& [id, member] : members_) {
-    for (const ClassicProtocol& protocol : member.protocols) ++supporters[protocol.name];
+    std::set<std::string_view> names;  // A member may list a protocol twice.
+    for (const ClassicProtocol& protocol : member.protocols) {
+      if (names.insert(protocol.name).second) ++supporters[protocol.name];
+    }
   }
   std::map<std::string_view, size_t> votes;
   for (const auto& [id, member] : members_) {

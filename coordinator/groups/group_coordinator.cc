@@ -244,11 +244,16 @@ void GroupCoordinator::RunReplies() {
 
 void GroupCoordinator::Tick() {
   const Moment now = env_.now();
-  while (!deadlines_.empty() && deadlines_.begin()->first <= now.mono) {
-    const std::string group = deadlines_.begin()->second;
-    deadlines_.erase(deadlines_.begin());
-    Group& entry = *groups_.at(group);
-    entry.deadline.reset();
+  // Each group once, so that a deadline that stays in the past cannot hold the event loop.
+  std::vector<std::string> due;
+  for (const auto& [deadline, group] : deadlines_) {
+    if (deadline > now.mono) break;
+    due.push_back(group);
+  }
+  for (const std::string& group : due) {
+    const auto found = groups_.find(group);
+    if (found == groups_.end() || found->second->reloading) continue;
+    Group& entry = *found->second;
     const auto tick = [&] {
       if (entry.classic) return entry.classic->Tick(now);
       std::vector<GroupRecord> records;

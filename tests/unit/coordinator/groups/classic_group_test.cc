@@ -283,5 +283,41 @@ TEST_F(ClassicGroupTest, SessionsHaveBounds) {
   EXPECT_EQ(Join(Request(), "")->error(), Errc::kInvalidGroupId);
 }
 
+TEST_F(ClassicGroupTest, ARebalanceTimeoutOfZeroDoesNotHoldTheCoordinator) {
+  JoinRequest impatient = Static("one");
+  impatient.rebalance_timeout = Duration(0);
+  const Joined other = Join(Request());
+  const Joined absent = Join(impatient);
+  Pass(Millis(7000));
+  ASSERT_TRUE(other->there() && absent->there());
+  ASSERT_THAT(coordinator_->Leave("g", {{other->answer->member_id, {}}}), IsOk());
+  coordinator_->Tick();
+  ASSERT_GT(coordinator_->NextDeadline(), now_.mono);
+  Pass(Millis(11'000));
+  EXPECT_EQ(State(), "Empty");
+}
+
+TEST_F(ClassicGroupTest, AProtocolThatIsListedTwiceCountsOnce) {
+  JoinRequest twice = Request();
+  twice.protocols.push_back(twice.protocols[0]);
+  const Joined joined = Join(twice);
+  Pass(Millis(3000));
+  ASSERT_TRUE(joined->there());
+  EXPECT_EQ(joined->answer->protocol, "range");
+}
+
+TEST_F(ClassicGroupTest, TheLeadersSecondAssignmentDoesNotReplaceTheOneBeingStored) {
+  const Joined joined = Join(Request());
+  Pass(Millis(3000));
+  const std::string leader = joined->answer->member_id;
+  Sync(leader, 1, {{leader, Bytes::Copy("first")}});
+  const Synced again = Sync(leader, 1, {{leader, Bytes::Copy("second")}});
+  Commit();
+  ASSERT_TRUE(again->there());
+  EXPECT_EQ(again->answer->assignment.view(), "first");
+  Open();
+  EXPECT_EQ(Sync(leader, 1)->answer->assignment.view(), "first");
+}
+
 }  // namespace
 }  // namespace garam
