@@ -65,10 +65,7 @@ void GroupCoordinator::Lead() {
   if (leads_) return;
   leads_ = true;
   ++leadership_;
-  for (const auto& [name, stored] : store_.groups()) {
-    Make(name, &stored);
-    Settle(name);
-  }
+  for (const auto& [name, stored] : store_.groups()) Settle(name);
 }
 
 void GroupCoordinator::Resign() {
@@ -109,12 +106,12 @@ GroupCoordinator::Group& GroupCoordinator::Make(const std::string& group,
   place = std::make_unique<Group>();
   const Moment now = env_.now();
   // A change of protocol that was stored by half leaves an empty group of the other one.
-  const auto is_it = [&](const auto& assigned) {
-    return assigned && (!stored->classic || !assigned->members.empty());
+  const auto is_it = [&](const auto& assigned, bool has_other) {
+    return assigned && (!has_other || !assigned->members.empty());
   };
-  if (stored != nullptr && is_it(stored->consumer)) {
+  if (stored != nullptr && is_it(stored->consumer, stored->classic || stored->streams)) {
     place->consumer = std::make_unique<ConsumerGroup>(ConsumerEnvOf(group), *stored->consumer, now);
-  } else if (stored != nullptr && is_it(stored->streams)) {
+  } else if (stored != nullptr && is_it(stored->streams, stored->classic.has_value())) {
     place->streams = std::make_unique<StreamsGroup>(StreamsEnvOf(group), *stored->streams, now);
   } else if (stored != nullptr && stored->classic) {
     place->classic = std::make_unique<ClassicGroup>(EnvOf(group), *stored->classic, now);
@@ -206,8 +203,11 @@ void GroupCoordinator::WatchRebalance(Group& group, Cause cause) const {
 
 void GroupCoordinator::Settle(const std::string& group, Cause cause) {
   const auto found = groups_.find(group);
-  if (found == groups_.end()) return;
-  Group& entry = *found->second;
+  // Committed offsets create a group that has no entry yet.
+  const GroupStore::Group* const stored =
+      found == groups_.end() && leads_ ? store_.Find(group) : nullptr;
+  if (found == groups_.end() && stored == nullptr) return;
+  Group& entry = stored != nullptr ? Make(group, stored) : *found->second;
   WatchRebalance(entry, cause);
   // Somebody asked, and nothing came of it.
   const bool vain = entry.classic && entry.classic->untouched() && !entry.deleting &&
@@ -397,10 +397,15 @@ void GroupCoordinator::CommitOffsets(const std::string& group, OffsetCommit comm
     records.push_back(OffsetRecord(group, partition, offset));
   }
   auto finish = [this, group, done = std::move(done)](absl::Status status) mutable {
-    const GroupStore::Group* const stored = status.ok() ? store_.Find(group) : nullptr;
-    if (stored != nullptr) {
-      const auto entry = groups_.find(group);
-      ++(entry == groups_.end() ? Make(group, stored) : *entry->second).offset_commits;
+    if (!groups_.contains(group)) Settle(group);
+    if (const auto entry = groups_.find(group); entry != groups_.end() && status.ok()) {
+      ++entry->second->offset_commits;
+    }
+    // An append that has timed out may still commit, and create the group then.
+    if (!status.ok() && leads_ && store_.Find(group) == nullptr) {
+      env_.drain([this, weak = std::weak_ptr<bool>(alive_), group](const absl::Status&) {
+        if (!weak.expired()) Settle(group);
+      });
     }
     std::move(done)(std::move(status));
   };
@@ -431,21 +436,28 @@ void GroupCoordinator::DeleteGroup(const std::string& group, StatusDone done) {
     return std::move(done)(GroupHasMembers());
   }
   std::vector<GroupRecord> records;
-  if (const GroupStore::Group* stored = store_.Find(group); stored != nullptr) {
+  const GroupStore::Group* const stored = store_.Find(group);
+  if (stored != nullptr) {
     if (!stored->pending.empty()) return std::move(done)(TransactionCommits(Errc::kGroupNotEmpty));
     for (const auto& [partition, offset] : stored->offsets) {
       records.push_back(OffsetTombstone(group, partition));
     }
-    if (stored->classic) records.push_back(MetadataTombstone(group));
   }
+  // The first record of a classic group may not be committed yet.
+  if ((*found)->classic || (stored != nullptr && stored->classic))
+    records.push_back(MetadataTombstone(group));
   if (const AssignedGroup* assigned = (*found)->assigned()) assigned->AddTombstones(records);
   (*found)->deleting = true;
-  auto finish = [this, group, done = std::move(done)](absl::Status status) mutable {
+  auto finish = [this, group, leadership = leadership_,
+                 done = std::move(done)](absl::Status status) mutable {
     const auto entry = groups_.find(group);
-    if (entry != groups_.end() && status.ok()) {
+    const bool still_leads = leadership == leadership_ && entry != groups_.end();
+    if (still_leads && status.ok()) {
       Erase(group);
-    } else if (entry != groups_.end()) {
+      Settle(group);  // Offsets that were in flight are not deleted.
+    } else if (still_leads) {
       entry->second->deleting = false;
+      Reload(group);  // The tombstones may still commit.
     }
     std::move(done)(std::move(status));
   };
@@ -563,8 +575,7 @@ void GroupCoordinator::Expire() {
   const int64_t now_ms = env_.now().wall_ms;
   std::vector<std::string> over;
   for (const auto& [name, stored] : store_.groups()) {
-    // What was committed while its group was being deleted has made it anew.
-    if (!groups_.contains(name)) Make(name, &stored);
+    if (!groups_.contains(name)) Settle(name);  // Its first commit has not completed yet.
     const Group& group = *groups_.at(name);
     if (group.deleting || group.reloading) continue;
     std::vector<GroupRecord> records = Expired(name, stored, now_ms);
@@ -575,11 +586,13 @@ void GroupCoordinator::Expire() {
       AppendInParts(std::move(records), [](absl::Status) {});
     }
   }
-  for (const std::string& name : over) DeleteGroup(name, [](absl::Status) {});
   std::vector<std::string> without_rows;
   for (const auto& [name, group] : groups_) {
-    if (store_.Find(name) == nullptr) without_rows.push_back(name);
+    if (store_.Find(name) != nullptr) continue;
+    // A group has had members and no rows if all of its appends failed.
+    (group->empty() && group->current() > 0 ? over : without_rows).push_back(name);
   }
+  for (const std::string& name : over) DeleteGroup(name, [](absl::Status) {});
   for (const std::string& name : without_rows) Settle(name);
 }
 

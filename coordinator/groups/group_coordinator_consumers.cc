@@ -160,7 +160,8 @@ void GroupCoordinator::AppendOf(const std::string& group, Group& entry,
            if (leads_ && leadership == leadership_ && found != groups_.end()) {
              Group& of = *found->second;
              if (of.last_append == waiting) of.last_append.reset();
-             if (!status.ok()) Reload(group);
+             // The deletion was appended later, and its completion replaces the group.
+             if (!status.ok() && !of.deleting) Reload(group);
            }
            for (StatusDone& done : *waiting) std::move(done)(status);
          });
@@ -179,10 +180,7 @@ void GroupCoordinator::Reload(const std::string& group) {
       found->second->classic->Fail(Reading());
     }
     Erase(group);
-    if (const GroupStore::Group* const stored = store_.Find(group); stored != nullptr) {
-      Make(group, stored);
-      Settle(group);
-    }
+    Settle(group);
     RunReplies();
   });
 }

@@ -134,7 +134,8 @@ absl::StatusOr<bool> StreamsGroup::BringsTopology(const StreamsHeartbeat& reques
   if (!request.topology) return false;
   if (!state_.topology) return true;
   if (IsSame(*state_.topology, *request.topology)) return false;
-  if (empty()) return true;
+  // A group has an empty topology if the append of its first heartbeat was lost.
+  if (empty() || state_.topology->subtopologies.empty()) return true;
   if (request.topology->epoch < state_.topology->epoch) return false;
   return InvalidRequest(
       "The application's topology is another one than that of the group's members: stop all of "

@@ -107,6 +107,7 @@ TEST_F(GroupCoordinatorTest, AGroupWhoseDeletionFailsGoesOn) {
   const Done done = Delete();
   FailAppends(Errc::kTimedOut);
   EXPECT_EQ(ErrcOf(**done), Errc::kTimedOut);
+  Commit();  // The group is loaded again once the outcome of the append is known.
   EXPECT_EQ(State(), "Empty");
   EXPECT_EQ(OffsetOf(), 1);
 }
@@ -304,6 +305,33 @@ TEST_F(GroupCoordinatorTest, ARebalanceLastsUntilEveryMemberHasItsPartitions) {
   rejoin(Millis(100));
   EXPECT_THAT(rebalances_, ElementsAre(_, _, Pair("metadata", Duration(0))))
       << "a leader that joins again wants other partitions";
+}
+
+TEST_F(GroupCoordinatorTest, AMemberIdFitsAStringOfTheProtocol) {
+  JoinRequest request = Request();
+  request.client_id.assign(32'767, 'c');
+  request.needs_known_id = true;
+  const Joined joined = Join(request);
+  EXPECT_EQ(joined->error(), Errc::kMemberIdRequired);
+  EXPECT_LE(joined->answer->member_id.size(), 32'767U);
+}
+
+TEST_F(GroupCoordinatorTest, AFirstCommitThatTimesOutAndCommitsCreatesTheGroup) {
+  CommitOffset(1);
+  TimeOutFirstAppend();
+  Commit();
+  EXPECT_EQ(OffsetOf(), 1);
+  EXPECT_THAT(*coordinator_->List(), SizeIs(1));
+}
+
+TEST_F(GroupCoordinatorTest, AGroupWhoseAppendsAllFailedExpires) {
+  const Joined joined = Join(Request());
+  Pass(Millis(3000));
+  ASSERT_THAT(coordinator_->Leave("g", {{joined->answer->member_id, {}}}), IsOk());
+  FailAppends(Errc::kCoordinatorNotAvailable);
+  coordinator_->Expire();
+  Commit();
+  EXPECT_THAT(*coordinator_->List(), IsEmpty());
 }
 
 }  // namespace

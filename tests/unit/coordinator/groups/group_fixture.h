@@ -106,6 +106,11 @@ class GroupTest : public ::testing::Test {
       std::move(each.done)(MakeError(errc, "the log says no"));
     }
   }
+  // Its records still commit.
+  void TimeOutFirstAppend() {
+    auto done = std::exchange(waiting_.front().done, [](const absl::Status&) {});
+    std::move(done)(MakeError(Errc::kCoordinatorNotAvailable, "timed out"));
+  }
   void Pass(Duration time) { PassTime(time, now_, *coordinator_); }
 
   JoinRequest Request(const std::string& member = "") const {

@@ -144,5 +144,27 @@ TEST_F(StreamsCoordinatorTest, ItsOffsetsAreItsMembers) {
   EXPECT_EQ(coordinator_->store().Find("g"), nullptr);
 }
 
+TEST_F(StreamsCoordinatorTest, AGroupWhoseTopologyWasLostTakesTheNextOne) {
+  Send(Joining("a"));
+  Appending refused = std::move(waiting_.front());
+  waiting_.pop_front();
+  Send(Joining("b"));
+  std::move(refused.done)(MakeError(Errc::kCoordinatorNotAvailable, "refused"));
+  Commit();
+  EXPECT_EQ(ErrorOf(Joining("a")), std::nullopt);
+  EXPECT_EQ(coordinator_->DescribeStreams("g")->topology->subtopologies.size(), 2u);
+}
+
+TEST_F(StreamsCoordinatorTest, AGroupWhoseDeletionTimesOutAndCommitsIsStoredAgainInFull) {
+  ASSERT_EQ(ErrorOf(Joining("a")), std::nullopt);
+  ASSERT_EQ(ErrorOf(At("a", kLeaveEpoch)), std::nullopt);
+  coordinator_->DeleteGroup("g", [](const absl::Status&) {});
+  TimeOutFirstAppend();
+  Commit();
+  ASSERT_EQ(ErrorOf(Joining("a")), std::nullopt);
+  Open();
+  EXPECT_EQ(coordinator_->DescribeStreams("g")->topology->subtopologies.size(), 2u);
+}
+
 }  // namespace
 }  // namespace garam
