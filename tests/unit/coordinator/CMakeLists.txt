@@ -7,5 +7,6 @@ garam_test(coordinator_test
           persistent_map_test.cc placement_test.cc quorum_watch_test.cc reassignment_test.cc
           topic_planner_test.cc voter_watch_test.cc witnesses_test.cc
   DEPS garam_metadata)
+add_subdirectory(fuzz)
 add_subdirectory(groups)
 add_subdirectory(transactions)
