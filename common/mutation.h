@@ -68,6 +68,7 @@ enum class Mutation : uint8_t {
   kMarkerAgain,            // A marker comes again, and ends the next transaction.
   kDecisionIgnored,        // The same where transactions share an epoch.
   kMarkerOvertaken,        // What was let in before a marker is taken behind it.
+  kRewrittenIsCleaned,     // A start ends what was open in a segment that compaction rewrote.
   kCount,
 };
 

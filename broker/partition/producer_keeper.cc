@@ -36,6 +36,11 @@ constexpr size_t kRowHeaderBytes = 1 + sizeof(int32_t);
 // Marks this many to the expiry: so much later than it may, at most, a producer goes.
 constexpr int kMarksToExpiry = 100;
 
+// Whether compaction has left only the header of a batch.
+bool IsEmptiedBatch(const LogEntry& entry) {
+  return entry.kind == EntryKind::kBatch && RecordBatchView(entry.bytes.data()).record_count() == 0;
+}
+
 }  // namespace
 
 ProducerKeeper::ProducerKeeper(Shard& shard, Replica& replica, Events events)
@@ -138,11 +143,8 @@ void ProducerKeeper::TakeRow(const std::string& bytes) {
     if (replica_.TermAt(through) != row->term) return;
     state_ = std::move(row->state);
     transactions_ = std::move(row->transactions);
-    // Compaction stays below what is open. So all of these have ended, and their markers may be
-    // gone.
-    if (through + 1 < replica_.log().whole_from()) {
-      transactions_.EndAll();
-      state_.EndTransactions();
+    if (Mutated(Mutation::kRewrittenIsCleaned) && through + 1 < replica_.log().whole_from()) {
+      EndCleanedTransactions(through);
     }
     // A pass since then may have dropped the markers of what it has cleaned.
     transactions_.ForgetBelow(replica_.log().clean_point().before);
@@ -176,6 +178,7 @@ void ProducerKeeper::OnReplayed(uint64_t restart, absl::StatusOr<std::vector<Log
     const bool follows =
         entry.index == next_ || (entry.index > next_ && next_ < replica_.log().whole_from());
     if (!follows || replica_.TermAt(entry.index) != entry.term) break;
+    if (entry.index > next_ || IsEmptiedBatch(entry)) EndCleanedTransactions(entry.index - 1);
     if (!Apply(entry)) return Restart();
     next_ = entry.index + 1;
   }
@@ -183,6 +186,17 @@ void ProducerKeeper::OnReplayed(uint64_t restart, absl::StatusOr<std::vector<Log
   shard_.executor().Post([this, weak = std::weak_ptr<bool>(alive_), restart] {
     if (!weak.expired() && restart == restarts_) Replay();
   });
+}
+
+// Compaction has removed or emptied the entry at `index` or the next one, which may have been a
+// marker. It cleans a log from the front, so no transactional record is left up to `index`. A
+// rewritten segment does not prove this: a pass that stops inside a segment leaves the rest
+// unchanged.
+void ProducerKeeper::EndCleanedTransactions(LogIndex index) {
+  Follow(index);
+  if (!transactions_.open_from()) return;
+  transactions_.EndAll();
+  state_.EndTransactions();
 }
 
 // The log may not have written yet what it has, or it has dropped its beginning.

@@ -99,6 +99,7 @@ class ProducerKeeper {
   void TakeRow(const std::string& bytes);
   void Replay();
   void OnReplayed(uint64_t restart, absl::StatusOr<std::vector<LogEntry>> entries);
+  void EndCleanedTransactions(LogIndex index);
   void ReplayLater();
   bool Apply(const LogEntry& entry);
   bool KeepAsOf(const LogEntry& entry);

@@ -56,7 +56,8 @@ void TransactionIndex::Settle(const Change& change) {
   const Offset first = open->second;
   open_.erase(open);
   firsts_.erase(first);
-  if (change.step != TransactionStep::kAbort) return;
+  // A replay may meet a marker whose records compaction has already removed.
+  if (change.step != TransactionStep::kAbort || change.offset < forgotten_below_) return;
   aborted_.push_back({change.producer_id, first, change.offset, StableEnd(change.offset + 1)});
 }
 

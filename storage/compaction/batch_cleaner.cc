@@ -56,7 +56,8 @@ absl::StatusOr<BatchCleaner::Kept> BatchCleaner::Filter(std::string_view batch) 
   records_.clear();
   RETURN_IF_ERROR(ForEachRecordFields(batch, scratch_, [&](const RecordFields& fields) {
     const Offset offset = header.base_offset() + fields.offset_delta;
-    bool keep = offset >= rules_.end || (header.control() && !expired);
+    bool keep =
+        offset >= rules_.end || (header.control() && (!expired || offset >= rules_.clean_before));
     if (!keep && !header.control() && fields.has_key) {
       const std::optional<Offset> latest = rules_.latest.Find(fields.key);
       keep = (!latest || offset >= *latest) && (fields.value || !expired);

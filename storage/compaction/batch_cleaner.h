@@ -33,6 +33,9 @@ struct CleaningRules {
   Offset end;          // Records from here on stay as they are.
   int64_t now_ms = 0;  // By the wall clock.
   int64_t delete_retention_ms = 0;
+  // Where the last complete pass ended. Markers from here on stay: readers may still be told of
+  // their aborted transactions, and would hide the producer's later records without the marker.
+  Offset clean_before{};
 };
 
 class BatchCleaner {

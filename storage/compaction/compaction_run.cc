@@ -72,7 +72,8 @@ absl::Status CompactionRun::NoteKeysOf(size_t bytes_max) {
 void CompactionRun::BeginCleaning(Offset end) {
   reading_.reset();
   clean_.before = end;
-  rules_.emplace(CleaningRules{map_, aborted_, end, input_.now_ms, input_.delete_retention_ms});
+  rules_.emplace(CleaningRules{map_, aborted_, end, input_.now_ms, input_.delete_retention_ms,
+                               input_.clean.before});
   batches_.emplace(*rules_);
   std::vector<SealedSegment> segments = input_.segments;
   while (!segments.empty() && segments.back().header.base_offset >= end) segments.pop_back();

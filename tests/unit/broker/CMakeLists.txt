@@ -33,4 +33,5 @@ garam_test(cluster_test
           producers_cluster_test.cc retention_cluster_test.cc survey_cluster_test.cc
           test_cluster.cc transaction_calls_cluster_test.cc transactional_ids_cluster_test.cc
           transactions_cluster_test.cc witness_cluster_test.cc ${CMAKE_SOURCE_DIR}/tests/sim/planes.cc
+          producer_keeper_cluster_test.cc
   DEPS garam_broker garam_storage_fakes garam_testing)

@@ -48,6 +48,17 @@ class TransactionIndexTest : public ::testing::Test {
 };
 
 // As where compaction has dropped the markers.
+TEST_F(TransactionIndexTest, AReplayDoesNotListAnAbortThatCompactionHasPassed) {
+  state_.ForgetBelow(Offset(25));
+  Apply(1, 7, kRecords);
+  Apply(2, 7, kAbort);
+  Apply(3, 7, kRecords);
+  Apply(4, 7, kAbort);
+  state_.Committed(LogIndex(4));
+  EXPECT_THAT(state_.AbortedIn(Offset(0), Offset(100)),
+              ElementsAre(AbortedTransaction{7, Offset(30), Offset(40)}));
+}
+
 TEST_F(TransactionIndexTest, AllMayHaveEndedWithoutAMarker) {
   Apply(1, 7, kRecords);
   state_.Committed(LogIndex(1));

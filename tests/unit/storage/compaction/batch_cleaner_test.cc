@@ -33,7 +33,7 @@ class BatchCleanerTest : public ::testing::TestWithParam<Compression> {
   std::string Clean(std::string_view batch, Outcome outcome, int64_t now_ms = kNowMs,
                     Offset end = Offset(1000)) {
     const AbortedBatches aborted(aborted_);
-    const CleaningRules rules{map_, aborted, end, now_ms, kRetentionMs};
+    const CleaningRules rules{map_, aborted, end, now_ms, kRetentionMs, clean_before_};
     BatchCleaner cleaner(rules);
     absl::StatusOr<Outcome> cleaned = cleaner.Clean(batch);
     EXPECT_TRUE(cleaned.ok()) << cleaned.status();
@@ -54,6 +54,7 @@ class BatchCleanerTest : public ::testing::TestWithParam<Compression> {
 
   OffsetMap map_{1 << 16, 1000, {1, 2}};
   std::vector<AbortedTransaction> aborted_;
+  Offset clean_before_;
   int64_t tombstones_until_ms_ = -1;
 };
 
@@ -152,6 +153,8 @@ TEST_P(BatchCleanerTest, WhatIsLeftNeedsNoMarkerAndThoseGoLikeTombstones) {
   EXPECT_EQ(DecodeMarker(waits), marker);
   EXPECT_EQ(tombstones_until_ms_, kNowMs + kRetentionMs);
   Clean(waits, Outcome::kAsItWas, kNowMs + kRetentionMs - 1);
+  Clean(waits, Outcome::kAsItWas, kNowMs + kRetentionMs);  // No complete pass has covered it.
+  clean_before_ = Offset(1);
   const std::string gone = Clean(waits, Outcome::kEmpty, kNowMs + kRetentionMs);
   EXPECT_EQ(DecodeMarker(gone)->producer_id, 77) << "a header may stay for the producer's epoch";
 }

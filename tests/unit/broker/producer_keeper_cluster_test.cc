@@ -1,0 +1,151 @@
+// The producers and transactions of a partition on one broker: across restarts and compaction, and
+// when batches are pipelined or delayed.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "broker/partition/data_partition.h"
+#include "common/testing/status_matchers.h"
+#include "tests/unit/broker/batch_builder.h"
+#include "tests/unit/broker/test_cluster.h"
+
+namespace garam {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+class ProducerKeeperTest : public ::testing::Test {
+ protected:
+  using Result = absl::StatusOr<ProduceResult>;
+  static constexpr NodeId kNode{1};
+  static constexpr ProducerIdentity kWriter{5, 0};
+
+  ProducerKeeperTest() {
+    cluster_.adjust = [this](BrokerConfig& config) {
+      config.topic_defaults["segment.bytes"] = "16384";
+      config.cleaner.backoff = Millis(1000);
+      config.cleaner.dedupe_bytes = dedupe_bytes_;
+    };
+  }
+  void Start(const std::map<std::string, std::string>& configs = {}) {
+    cluster_.StartAll();
+    ASSERT_TRUE(cluster_.CreateTopic("t", configs));
+  }
+  // Once it leads and knows its producers.
+  DataPartition& Leader() {
+    EXPECT_TRUE(cluster_.RunUntil([&] { return cluster_.LeaderOf("t") == kNode; }));
+    auto& partition = dynamic_cast<DataPartition&>(*cluster_.PartitionOn(kNode, "t"));
+    EXPECT_TRUE(cluster_.RunUntil([&] { return partition.producers().ready(); }));
+    return partition;
+  }
+  void Crash() {
+    cluster_.Kill(kNode);
+    cluster_.Start(kNode);
+  }
+  // Stores a snapshot as of the last entry.
+  void StopAndStart() {
+    bool stopped = false;
+    cluster_.core(kNode).Stop([&stopped] { stopped = true; });
+    ASSERT_TRUE(cluster_.RunUntil([&] { return stopped; }));
+    Crash();
+  }
+
+  MonoTime Deadline() { return cluster_.clock().Mono() + Millis(30'000); }
+  // Each batch has a key of its own.
+  BatchBuilder Batch(const ProducerIdentity& producer, int32_t sequence) {
+    BatchBuilder batch;
+    batch.records[0].key = absl::StrCat("key", ++keys_);
+    batch.base_timestamp_ms = cluster_.clock().WallMs();
+    batch.producer_id = producer.id;
+    batch.producer_epoch = producer.epoch;
+    batch.base_sequence = sequence;
+    return batch;
+  }
+  template <class Call>
+  Result Await(Call call) {
+    std::optional<Result> result;
+    call([&result](Result answer) { result = std::move(answer); });
+    EXPECT_TRUE(cluster_.RunUntil([&] { return result.has_value(); }));
+    return result.value_or(absl::UnknownError("no response"));
+  }
+  Result Produce(const BatchBuilder& batch) {
+    return Await([&](ProduceDone done) {
+      Leader().Produce(batch.Build(), Acks::kAll, Deadline(), std::move(done));
+    });
+  }
+  Result WriteInTransaction(const ProducerIdentity& producer, int32_t sequence) {
+    Leader().EnterTransaction(producer);
+    BatchBuilder batch = Batch(producer, sequence);
+    batch.more_attributes = RecordBatchView::kTransactionalBit;
+    return Produce(batch);
+  }
+  void Abort(const ProducerIdentity& producer) {
+    std::optional<absl::Status> ended;
+    Leader().EndTransaction(
+        {.producer_id = producer.id, .producer_epoch = producer.epoch, .coordinator_epoch = 1},
+        Deadline(), [&ended](absl::Status status) { ended = std::move(status); });
+    ASSERT_TRUE(cluster_.RunUntil([&] { return ended.has_value(); }));
+    ASSERT_THAT(ended.value_or(absl::UnknownError("no response")), IsOk());
+  }
+  // Two of these batches do not fit into one segment.
+  void EndSegment() {
+    for (int i = 0; i < 2; ++i) {
+      BatchBuilder batch = Batch({}, -1);
+      batch.records[0].value = std::string(9000, '.');
+      ASSERT_THAT(Produce(batch), IsOk());
+    }
+  }
+  Offset CleanBefore() { return Leader().replica().log().clean_point().before; }
+  std::vector<AbortedTransaction> Aborted() {
+    return Leader().producers().transactions().AbortedIn(Offset(0), Offset(INT64_MAX));
+  }
+
+  TestCluster cluster_{1};
+  int64_t dedupe_bytes_ = 1 << 20;
+  int keys_ = 0;
+};
+
+TEST_F(ProducerKeeperTest, ACrashKeepsAnAbortInThePartOfASegmentThatCompactionDidNotReach) {
+  dedupe_bytes_ = 200;  // Seven keys.
+  Start({{"cleanup.policy", "compact"}});
+  BatchBuilder twice = Batch({}, -1);
+  ASSERT_THAT(Produce(twice), IsOk());
+  ASSERT_THAT(Produce(twice), IsOk());
+  for (int i = 0; i < 38; ++i) ASSERT_THAT(Produce(Batch({}, -1)), IsOk());
+  ASSERT_THAT(WriteInTransaction(kWriter, 0), IsOk());
+  StopAndStart();
+  ASSERT_THAT(WriteInTransaction(kWriter, 1), IsOk());
+  Abort(kWriter);
+  EndSegment();
+  // The third pass has ended, so the first one is on the disk.
+  ASSERT_TRUE(cluster_.RunUntil([&] { return CleanBefore() > Offset(20); }));
+  Crash();
+  ASSERT_GT(Leader().replica().log().whole_from(), LogIndex(43));
+  ASSERT_LT(CleanBefore(), Offset(40));
+  EXPECT_THAT(Aborted(), ElementsAre(AbortedTransaction{kWriter.id, Offset(40), Offset(42)}));
+}
+
+TEST_F(ProducerKeeperTest, ACrashDoesNotReopenATransactionWhoseMarkerCompactionRemoved) {
+  Start({{"cleanup.policy", "compact"}, {"delete.retention.ms", "500"}});
+  ASSERT_THAT(WriteInTransaction(kWriter, 0), IsOk());
+  StopAndStart();
+  Abort(kWriter);
+  EndSegment();
+  ASSERT_TRUE(cluster_.RunUntil([&] {
+    const storage::CleanPoint& clean = Leader().replica().log().clean_point();
+    return clean.before > Offset(1) && clean.tombstones_until_ms < 0;
+  }));
+  for (int i = 0; i < 200; ++i) cluster_.Step();
+  Crash();
+  EXPECT_FALSE(Leader().HasOpenTransaction(kWriter.id, kWriter.epoch));
+  EXPECT_EQ(Leader().producers().transactions().open_from(), std::nullopt);
+  EXPECT_THAT(Aborted(), IsEmpty());
+}
+
+}  // namespace
+}  // namespace garam
