@@ -69,6 +69,8 @@ enum class Mutation : uint8_t {
   kDecisionIgnored,        // The same where transactions share an epoch.
   kMarkerOvertaken,        // What was let in before a marker is taken behind it.
   kRewrittenIsCleaned,     // A start ends what was open in a segment that compaction rewrote.
+  kPermitPerProducer,      // A later request restores the permit that a marker has withdrawn.
+  kFirstBatchOvertaken,    // A new producer's second batch is stored before its refused first one.
   kCount,
 };
 

@@ -131,8 +131,8 @@ GroupCoordinator::Env ConsumerGroups::EnvOf(Shard& shard, const Image& image,
           .memory = settings_.memory.get(),
           .append_pending =
               [this](const std::vector<GroupRecord>& records, const ProducerIdentity& producer,
-                     GroupCoordinator::StatusDone done) {
-                host_.Append(records, std::move(done), producer);
+                     const TransactionPermit& permit, GroupCoordinator::StatusDone done) {
+                host_.Append(records, std::move(done), producer, permit);
               },
           .rebalanced = [&times](const char* reason,
                                  Duration took) { times.AddRebalance(reason, took); },

@@ -175,7 +175,7 @@ void CoordinatorHost::FollowRole() {
 }
 
 void CoordinatorHost::Append(const std::vector<KeyedRecord>& records, StatusDone done,
-                             const ProducerIdentity& producer) {
+                             const ProducerIdentity& producer, const TransactionPermit& permit) {
   Shard& shard = parts_.context.shard;
   size_t bytes = 0;
   for (const KeyedRecord& record : records) {
@@ -200,7 +200,8 @@ void CoordinatorHost::Append(const std::vector<KeyedRecord>& records, StatusDone
         } else {
           FinishLater(Offset(0), ForClients(result.status()), std::move(done));
         }
-      });
+      },
+      permit);
 }
 
 void CoordinatorHost::Drain(StatusDone done) {

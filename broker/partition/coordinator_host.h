@@ -54,9 +54,9 @@ class CoordinatorHost {
 
   // For the coordinator. `done` is called later, once the records are committed and applied here,
   // or will not be: kNotCoordinator, kCoordinatorNotAvailable, kRecordTooLarge. Appends are applied
-  // in the order of the calls. With a producer they belong to its transaction.
+  // in the order of the calls. With a producer they belong to its transaction, and need a permit.
   void Append(const std::vector<KeyedRecord>& records, StatusDone done,
-              const ProducerIdentity& producer = {});
+              const ProducerIdentity& producer = {}, const TransactionPermit& permit = {});
   // The same without records: everything appended before is applied, or lost.
   void Drain(StatusDone done);
 

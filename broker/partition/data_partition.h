@@ -108,6 +108,10 @@ class DataPartition final : public Partition,
   void Produce(Bytes batch, Acks acks, MonoTime deadline, ProduceDone done) override {
     writer_.Produce(std::move(batch), acks, deadline, std::move(done));
   }
+  void ProduceInTransaction(const TransactionPermit& permit, Bytes batch, Acks acks,
+                            MonoTime deadline, ProduceDone done) override {
+    writer_.Produce(std::move(batch), acks, deadline, std::move(done), permit);
+  }
   void EndTransaction(const TransactionMarker& marker, MonoTime deadline,
                       absl::AnyInvocable<void(absl::Status) &&> done) override {
     writer_.EndTransaction(marker, deadline, std::move(done));
@@ -115,8 +119,9 @@ class DataPartition final : public Partition,
   bool HasOpenTransaction(int64_t producer_id, int16_t epoch) const override {
     return producers_.ready() && producers_.state().InTransaction(producer_id, epoch);
   }
-  bool EnterTransaction(const ProducerIdentity& producer) override {
-    return writer_.EnterTransaction(producer);
+  TransactionPermit EnterTransaction(const ProducerIdentity& producer,
+                                     int32_t base_sequence) override {
+    return writer_.EnterTransaction(producer, base_sequence);
   }
   void ConfirmLeader(MonoTime deadline, absl::AnyInvocable<void(absl::Status) &&> done) override {
     writer_.ConfirmLeader(deadline, std::move(done));

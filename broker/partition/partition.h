@@ -22,6 +22,7 @@
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/transaction.h"
+#include "common/transaction_permit.h"
 #include "common/uuid.h"
 
 namespace garam {
@@ -150,6 +151,9 @@ class Partition {
   // batch is proposed. That may take long if followers are far behind, so the caller bounds what is
   // under way.
   virtual void Produce(Bytes batch, Acks acks, MonoTime deadline, ProduceDone done) = 0;
+  // The same for a batch of a transaction, with the permit that EnterTransaction gave its request.
+  virtual void ProduceInTransaction(const TransactionPermit& permit, Bytes batch, Acks acks,
+                                    MonoTime deadline, ProduceDone done) = 0;
 
   // Ends the producer's transaction here. `done` once that is committed, also when the same marker
   // came before. kInvalidProducerEpoch, kTransactionCoordinatorFenced: the marker is too old.
@@ -158,12 +162,12 @@ class Partition {
   // Whether the producer has written records of a transaction that no marker has ended. Only a
   // leader knows all of them.
   virtual bool HasOpenTransaction(int64_t producer_id, int16_t epoch) const = 0;
-  // The same, for whoever is about to write its records. If none is open, the transaction's
-  // coordinator has to be asked first, and the first records are refused when a marker has come
-  // after this call, or the leadership has ended: try again from here on.
-  virtual bool EnterTransaction(const ProducerIdentity& producer) {
-    return HasOpenTransaction(producer.id, producer.epoch);
-  }
+  // A request is about to write records of the producer's transaction, from `base_sequence` on (-1:
+  // they have no sequence). Unless the permit is open(), the request must ask the transaction's
+  // coordinator first. The records are refused with a retriable error if a marker comes after this
+  // call, or if the leadership ends before they open the transaction.
+  virtual TransactionPermit EnterTransaction(const ProducerIdentity& producer,
+                                             int32_t base_sequence) = 0;
 
   // Whether this replica still leads, by the word of a majority that is asked now: then nothing
   // that is known here is outdated. kNotLeader, kTimedOut.

@@ -44,7 +44,10 @@ absl::Status PartitionWriter::CheckProduce(size_t batch_bytes, Acks acks) const 
   return absl::OkStatus();
 }
 
-void PartitionWriter::Produce(Bytes batch, Acks acks, MonoTime deadline, ProduceDone done) {
+void PartitionWriter::Produce(Bytes batch, Acks acks, MonoTime deadline, ProduceDone done,
+                              const TransactionPermit& permit) {
+  const RecordBatchView view(batch.data());
+  producers_.OnArrived({view.producer_id(), view.producer_epoch()}, view.base_sequence());
   TopicTraffic& traffic = *context_.identity.traffic;
   traffic.produces.Add();
   if (absl::Status status = CheckProduce(batch.size(), acks); !status.ok()) {
@@ -53,7 +56,7 @@ void PartitionWriter::Produce(Bytes batch, Acks acks, MonoTime deadline, Produce
     return;
   }
   if (batch.size() <= kCopyBytesMax) batch = Bytes::Copy(batch.view());
-  Offer({std::move(batch), acks, deadline, std::move(done)});
+  Offer({std::move(batch), acks, deadline, std::move(done), /*raises_epoch=*/false, permit});
 }
 
 void PartitionWriter::EndTransaction(const TransactionMarker& marker, MonoTime deadline,
@@ -82,6 +85,7 @@ bool PartitionWriter::Propose(Offered& offered) {
   ProducerBatch batch = ProducerBatch::Of(RecordBatchView(offered.batch.data()));
   if (!batch.idempotent()) return ProposeNew(offered);
   batch.raises_epoch = offered.raises_epoch;
+  batch.starts_at_zero = offered.permit.starts_at_zero;
   if (!producers_.ready()) return false;
   const absl::StatusOr<std::optional<ProducerState::Original>> known = producers_.Check(batch);
   if (!known.ok()) {
@@ -93,26 +97,34 @@ bool PartitionWriter::Propose(Offered& offered) {
     AnswerDuplicate(offered, **known);
     return true;
   }
-  if (MayBegin(batch)) return ProposeNew(offered);
+  if (Permits(offered.permit, batch)) return ProposeNew(offered);
   std::move(offered.done)(MakeError(
       Errc::kNotEnoughReplicas,
       "the producer's last transaction has ended meanwhile, or the leadership: try again"));
   return true;
 }
 
-bool PartitionWriter::EnterTransaction(const ProducerIdentity& producer) {
-  if (producers_.ready() && producers_.state().InTransaction(producer.id, producer.epoch)) {
-    return true;
+TransactionPermit PartitionWriter::EnterTransaction(const ProducerIdentity& producer,
+                                                    int32_t base_sequence) {
+  producers_.OnArrived(producer, base_sequence);
+  TransactionPermit permit;
+  if (producers_.ready()) {
+    permit.open_from = producers_.state().TransactionStart(producer.id, producer.epoch);
   }
-  if (leadership_.leading()) joining_.Begin(producer);
-  return false;
+  if (!permit.open() && leadership_.leading()) permit.ticket = joining_.Begin(producer);
+  return permit;
 }
 
-// Whether the batch begins no transaction here, or the coordinator's word still holds that it may.
-bool PartitionWriter::MayBegin(const ProducerBatch& batch) const {
-  return batch.step != TransactionStep::kRecords || Mutated(Mutation::kMarkerOvertaken) ||
-         producers_.state().InTransaction(batch.producer_id, batch.epoch) ||
-         joining_.Has({batch.producer_id, batch.epoch});
+// Whether the batch is of no transaction, or no marker has come since its request got the permit.
+bool PartitionWriter::Permits(const TransactionPermit& permit, const ProducerBatch& batch) const {
+  if (batch.step != TransactionStep::kRecords || Mutated(Mutation::kMarkerOvertaken)) return true;
+  const Offset open_from = producers_.state().TransactionStart(batch.producer_id, batch.epoch);
+  const ProducerIdentity producer{batch.producer_id, batch.epoch};
+  if (Mutated(Mutation::kPermitPerProducer)) {
+    return open_from >= Offset(0) || joining_.TicketOf(producer).has_value();
+  }
+  return permit.open() ? permit.open_from == open_from
+                       : joining_.TicketOf(producer) == permit.ticket;
 }
 
 // A deposed leader may lack newer batches of the producer. Confirm leadership before reporting a

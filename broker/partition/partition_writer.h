@@ -30,10 +30,11 @@ class PartitionWriter {
                   ProducerKeeper& producers);
 
   // As Partition's.
-  void Produce(Bytes batch, Acks acks, MonoTime deadline, ProduceDone done);
+  void Produce(Bytes batch, Acks acks, MonoTime deadline, ProduceDone done,
+               const TransactionPermit& permit = {});
   void EndTransaction(const TransactionMarker& marker, MonoTime deadline,
                       absl::AnyInvocable<void(absl::Status) &&> done);
-  bool EnterTransaction(const ProducerIdentity& producer);
+  TransactionPermit EnterTransaction(const ProducerIdentity& producer, int32_t base_sequence);
   void DeleteRecords(Offset before, MonoTime deadline,
                      absl::AnyInvocable<void(absl::StatusOr<Offset>) &&> done);
   void ConfirmLeader(MonoTime deadline, absl::AnyInvocable<void(absl::Status) &&> done);
@@ -61,6 +62,7 @@ class PartitionWriter {
     MonoTime deadline;
     ProduceDone done;
     bool raises_epoch = false;  // A marker that does.
+    TransactionPermit permit{};
   };
   // To be answered if this replica still leads; `round` will say so.
   struct Unsure {
@@ -72,7 +74,7 @@ class PartitionWriter {
   absl::Status CheckProduce(size_t batch_bytes, Acks acks) const;
   void Offer(Offered offered);
   bool Propose(Offered& offered);
-  bool MayBegin(const ProducerBatch& batch) const;
+  bool Permits(const TransactionPermit& permit, const ProducerBatch& batch) const;
   bool ProposeNew(Offered& offered);
   void RefuseOnceSure(Offered& offered, absl::Status reason);
   void AnswerDuplicate(Offered& offered, const ProducerState::Original& original);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
 #include "broker/replica/replica.h"
 #include "broker/replica/shard.h"
 #include "common/byte_codec.h"
@@ -79,6 +80,7 @@ void ProducerKeeper::Restart() {
   ready_ = false;
   state_ = ProducerState();
   transactions_ = TransactionIndex();
+  first_sequences_.Clear();
   snapshot_.reset();
   awaited_.reset();
   row_through_ = LogIndex(0);
@@ -216,12 +218,14 @@ bool ProducerKeeper::Apply(const LogEntry& entry) {
   if (entry.kind == EntryKind::kBatch) {
     batch = ProducerBatch::Of(RecordBatchView(entry.bytes.data()));
     bytes_ += entry.bytes.size();
+    first_sequences_.Forget({batch.producer_id, batch.epoch});
     if (batch.step != TransactionStep::kNone) transactions_.Apply(entry.index, batch);
     if (Mutated(Mutation::kSequencesNotTakenOver) && !replica_.leads()) batch = ProducerBatch();
   }
   std::optional<LogIndex> expire_before;
   if (entry.kind == EntryKind::kExpireProducers) {
     expire_before = DecodeExpireProducers(entry.bytes.view());
+    first_sequences_.Clear();  // A duplicate that arrived during a replay may have been noted.
     if (Mutated(Mutation::kExpiryByOwnClock) && marks_.empty()) expire_before.reset();
   }
   if (expire_before || !state_.Has(entry.index, batch)) {
@@ -354,6 +358,11 @@ void ProducerKeeper::OnStored(LogIndex through) {
   replica_.KeepFrom(through + 1);
 }
 
+void ProducerKeeper::OnArrived(const ProducerIdentity& producer, int32_t base_sequence) {
+  if (producer.id < 0 || base_sequence < 0 || Mutated(Mutation::kFirstBatchOvertaken)) return;
+  if (!state_.Knows(producer.id)) first_sequences_.Note(producer, base_sequence, shard_.now());
+}
+
 void ProducerKeeper::OnProposed(LogIndex index, const ProducerBatch& batch) {
   if (ready_) state_.Apply(index, batch);
 }
@@ -403,6 +412,15 @@ absl::StatusOr<std::optional<ProducerState::Original>> ProducerKeeper::Check(
         Errc::kThrottled,
         "the partition has as many transactions as garam.partition.transactions.open.max "
         "or garam.partition.transactions.aborted.max allows");
+  }
+  if (batch.base_sequence >= 0 && !state_.Knows(batch.producer_id)) {
+    const std::optional<int32_t> awaited = first_sequences_.AwaitedBefore(
+        {batch.producer_id, batch.epoch}, batch.base_sequence, shard_.now());
+    if (awaited) {
+      return MakeError(Errc::kOutOfOrderSequence,
+                       absl::StrCat("producer ", batch.producer_id, " must send sequence ",
+                                    *awaited, " again before sequence ", batch.base_sequence));
+    }
   }
   return state_.Check(batch);
 }

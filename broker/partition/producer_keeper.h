@@ -24,6 +24,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/partition/first_sequences.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/producer_state.h"
 #include "broker/partition/transaction_index.h"
@@ -55,7 +56,9 @@ class ProducerKeeper {
 
   // Whether the state is that of the log. Until then nobody can tell new batches from old ones.
   bool ready() const { return ready_; }
-  // As ProducerState's, only when ready. kThrottled: too many transactions.
+  // As ProducerState's, only when ready. kThrottled: too many transactions. Also
+  // kOutOfOrderSequence for a batch of an unknown producer that would overtake an earlier one (see
+  // FirstSequences).
   absl::StatusOr<std::optional<ProducerState::Original>> Check(const ProducerBatch& batch) const;
   const ProducerState& state() const { return state_; }
   // Of what is committed.
@@ -63,6 +66,8 @@ class ProducerKeeper {
   // Where reads end. Until this is ready nothing is known to be stable.
   Offset EndFor(Isolation isolation, Offset high_watermark) const;
 
+  // A client's batch has arrived. To be called before anything can refuse it, on followers too.
+  void OnArrived(const ProducerIdentity& producer, int32_t base_sequence);
   // The leader has proposed `batch` at `index`.
   void OnProposed(LogIndex index, const ProducerBatch& batch);
   // As ReplicaEvents says.
@@ -119,6 +124,7 @@ class ProducerKeeper {
   const Events events_;
   ProducerState state_;
   TransactionIndex transactions_;
+  FirstSequences first_sequences_;
   bool ready_ = false;
   uint64_t restarts_ = 0;             // What belongs to an older one is ignored.
   LogIndex next_;                     // The first entry that is not in the state; while not ready.

@@ -131,7 +131,11 @@ absl::StatusOr<std::optional<ProducerState::Original>> ProducerState::Check(
   std::optional<Original> original;
   if (!batch.idempotent()) return original;
   const auto found = producers_.find(batch.producer_id);
-  if (found == producers_.end()) return original;
+  if (found == producers_.end()) {
+    const bool early = batch.starts_at_zero && batch.base_sequence > 0;
+    if (early && !Mutated(Mutation::kFirstBatchOvertaken)) return OutOfOrder(batch, 0);
+    return original;
+  }
   const History& history = *found->second;
   if (batch.epoch < history.epoch()) return OldEpoch(batch, history.epoch());
   if (batch.marker()) return CheckMarker(batch, history, last_index_);
@@ -181,10 +185,10 @@ absl::StatusOr<std::optional<ProducerState::Original>> ProducerState::CheckMarke
   return original;
 }
 
-bool ProducerState::InTransaction(int64_t producer_id, int16_t epoch) const {
+Offset ProducerState::TransactionStart(int64_t producer_id, int16_t epoch) const {
   const auto found = producers_.find(producer_id);
-  return found != producers_.end() && found->second->in_transaction() &&
-         found->second->epoch() == epoch;
+  if (found == producers_.end() || found->second->epoch() != epoch) return Offset(-1);
+  return found->second->transaction_start();
 }
 
 void ProducerState::Apply(LogIndex index, const ProducerBatch& batch) {

@@ -71,6 +71,8 @@ struct ProducerBatch {
   bool raises_epoch = false;
   int32_t coordinator_epoch = -1;
   Offset decision_offset{-1};
+  // Of a client's batch, for Check alone; see TransactionPermit.
+  bool starts_at_zero = false;
 
   // `batch` is a whole one.
   static ProducerBatch Of(const RecordBatchView& batch);
@@ -134,7 +136,8 @@ class ProducerState {
   //                         sequence;
   //   kInvalidProducerEpoch of an older epoch than the last one;
   //   kOutOfOrderSequence   any other sequence: after a gap, an overlap, a duplicate that is older
-  //                         than what is kept, a newer epoch that begins above 0;
+  //                         than what is kept, a newer epoch that begins above 0, the first of an
+  //                         unknown producer above 0 if it `starts_at_zero`;
   //   kInvalidTxnState
   //                         its producer is in a transaction, and it is not of it.
   // Of a marker: nothing, or where the log ended when the transaction had ended already;
@@ -149,8 +152,12 @@ class ProducerState {
   // known any more.
   bool Has(LogIndex index, const ProducerBatch& batch) const;
 
-  // Whether the producer has an open transaction, and that epoch.
-  bool InTransaction(int64_t producer_id, int16_t epoch) const;
+  bool Knows(int64_t producer_id) const { return producers_.contains(producer_id); }
+  // The first offset of the producer's open transaction, if it has that epoch; otherwise -1.
+  Offset TransactionStart(int64_t producer_id, int16_t epoch) const;
+  bool InTransaction(int64_t producer_id, int16_t epoch) const {
+    return TransactionStart(producer_id, epoch) >= Offset(0);
+  }
 
   // The entry at `index`, above last_index(), forgets the producers whose last batch lies below
   // `before`, but for those with an open transaction.

@@ -137,7 +137,8 @@ ClassicGroup::Env GroupCoordinator::EnvOf(const std::string& group) {
 
 // What comes after a change of leadership is nobody's any more.
 void GroupCoordinator::Append(std::vector<GroupRecord> records, StatusDone done,
-                              const std::optional<ProducerIdentity>& producer) {
+                              const std::optional<ProducerIdentity>& producer,
+                              const TransactionPermit& permit) {
   StatusDone finish = [this, weak = std::weak_ptr<bool>(alive_), leadership = leadership_,
                        done = std::move(done)](absl::Status status) mutable {
     if (weak.expired()) return;
@@ -147,7 +148,8 @@ void GroupCoordinator::Append(std::vector<GroupRecord> records, StatusDone done,
     }
     std::move(done)(std::move(status));
   };
-  if (producer) return env_.append_pending(std::move(records), *producer, std::move(finish));
+  if (producer)
+    return env_.append_pending(std::move(records), *producer, permit, std::move(finish));
   env_.append(std::move(records), std::move(finish));
 }
 
@@ -409,7 +411,7 @@ void GroupCoordinator::CommitOffsets(const std::string& group, OffsetCommit comm
     }
     std::move(done)(std::move(status));
   };
-  Append(std::move(records), std::move(finish), commit.producer);
+  Append(std::move(records), std::move(finish), commit.producer, commit.permit);
 }
 
 bool GroupCoordinator::HasPending(const std::string& group, const TopicPartition& partition) const {

@@ -24,6 +24,7 @@
 #include "common/hosted_coordinator.h"
 #include "common/memory_budget.h"
 #include "common/random.h"
+#include "common/transaction_permit.h"
 #include "coordinator/groups/classic_group.h"
 #include "coordinator/groups/consumer_group.h"
 #include "coordinator/groups/group_store.h"
@@ -52,7 +53,8 @@ class GroupCoordinator final : public HostedCoordinator {
     // What all coordinators of the broker may keep together; null: no limit.
     MemoryBudget* memory = nullptr;
     // As `append`, but in the transaction of a producer.
-    std::function<void(std::vector<GroupRecord>, const ProducerIdentity&, StatusDone done)>
+    std::function<void(std::vector<GroupRecord>, const ProducerIdentity&, const TransactionPermit&,
+                       StatusDone done)>
         append_pending{};
     // Every member of a group has its partitions, so long after the group began to deal them out
     // anew because of a "join", a "leave", a "timeout" or "metadata". None: nobody is told.
@@ -109,6 +111,7 @@ class GroupCoordinator final : public HostedCoordinator {
     bool knows_epochs = false;
     // Nobody sees the offsets before its transaction is committed (KIP-98).
     std::optional<ProducerIdentity> producer{};
+    TransactionPermit permit{};  // With a producer: what the group's partition gave the request.
     std::vector<std::pair<TopicPartition, CommittedOffset>> offsets{};
   };
   // All of them, or none. What is too long is the caller's to sort out before;
@@ -197,7 +200,8 @@ class GroupCoordinator final : public HostedCoordinator {
   void Erase(const std::string& group);
   void RunReplies();
   void Append(std::vector<GroupRecord> records, StatusDone done,
-              const std::optional<ProducerIdentity>& producer = std::nullopt);
+              const std::optional<ProducerIdentity>& producer = std::nullopt,
+              const TransactionPermit& permit = {});
   // The same for any number of tombstones, in as many batches as it takes; `done` hears of the
   // first failure once all are through.
   void AppendInParts(std::vector<GroupRecord> records, StatusDone done);

@@ -3,6 +3,7 @@
 #include <memory>
 #include <vector>
 
+#include "common/record_batch.h"
 #include "common/status.h"
 #include "coordinator/groups/group_partition.h"
 #include "coordinator/metadata/metadata_image.h"
@@ -47,21 +48,21 @@ void TransactionDoor::Coordinate(const std::string& id,
 
 // The partition belongs to the transaction when `done` runs, at the partition, and not at once.
 void TransactionDoor::Join(SimNode& at, const std::shared_ptr<Partition>& partition,
-                           const Writer& writer, StatusDone done) {
-  if (partition->EnterTransaction(writer.producer)) {
-    return done(absl::OkStatus());
-  }
+                           const Writer& writer, int32_t base_sequence, PermitDone done) {
+  TransactionPermit permit = partition->EnterTransaction(writer.producer, base_sequence);
+  permit.starts_at_zero = writer.adds;
+  if (permit.open()) return done(permit);
   TransactionJoin join{writer.id, writer.producer, {{partition->topic(), partition->index()}}};
   join.verify_only = !writer.adds;
   at.core().JoinTransaction(std::move(join), at.clock().Mono() + kPatience, partition->shard(),
-                            [this, &at, &shard = at.core().executor(partition->shard()),
+                            [this, &at, &shard = at.core().executor(partition->shard()), permit,
                              done = std::move(done)](const std::vector<absl::Status>& joined) {
-                              if (!joined[0].ok() || !world_.Chance(kLingers))
-                                return done(joined[0]);
+                              if (!joined[0].ok()) return done(joined[0]);
+                              if (!world_.Chance(kLingers)) return done(permit);
                               // A timer of the process, for `done` holds the partition.
                               shard.PostAt(
                                   at.clock().Mono() + world_.Between(Millis(1), kLingersMost),
-                                  [done] { done(absl::OkStatus()); });
+                                  [done, permit] { done(permit); });
                             });
 }
 
@@ -71,11 +72,11 @@ void TransactionDoor::Write(const Writer& writer, const Workload::Target& target
   if (node == nullptr) return;
   workload_.OnPartition(
       *node, target, [this, writer, batch, done](SimNode& at, const auto& partition) {
-        Join(at, partition, writer,
-             [this, &at, partition, batch, done](const absl::Status& joined) {
-               if (joined.ok()) return workload_.Append(at, partition, batch, done);
+        Join(at, partition, writer, RecordBatchView(batch.data()).base_sequence(),
+             [this, &at, partition, batch, done](const absl::StatusOr<TransactionPermit>& joined) {
+               if (joined.ok()) return workload_.Append(at, partition, batch, done, *joined);
                world_.After(kAnswerWay, [group = partition->group(), joined, done] {
-                 done({group, joined});
+                 done({group, joined.status()});
                });
              });
       });
@@ -91,11 +92,13 @@ void TransactionDoor::CommitOffset(const Writer& writer, const std::string& grou
   if (node == nullptr) return;
   workload_.OnPartition(
       *node, target, [this, writer, group, offset, answer](SimNode& at, const auto& partition) {
-        Join(at, partition, writer,
-             [partition, writer, group, offset, answer](const absl::Status& joined) {
-               if (!joined.ok()) return answer(joined);
+        Join(at, partition, writer, /*base_sequence=*/-1,
+             [partition, writer, group, offset,
+              answer](const absl::StatusOr<TransactionPermit>& joined) {
+               if (!joined.ok()) return answer(joined.status());
                GroupCoordinator::OffsetCommit commit;
                commit.producer = writer.producer;
+               commit.permit = *joined;
                commit.offsets.push_back({ConsumedPartition(), {.offset = offset}});
                partition->WithGroups(
                    [&](GroupCoordinator& groups) { groups.CommitOffsets(group, commit, answer); });

@@ -52,10 +52,12 @@ class TransactionDoor {
   void FetchOffset(const std::string& group, const OffsetDone& done);
 
  private:
+  using PermitDone = std::function<void(const absl::StatusOr<TransactionPermit>&)>;
+
   void AnswerOffset(Partition& partition, const std::string& group, const absl::Status& leads,
                     const OffsetDone& done);
   void Join(SimNode& at, const std::shared_ptr<Partition>& partition, const Writer& writer,
-            StatusDone done);
+            int32_t base_sequence, PermitDone done);
 
   World& world_;
   Workload& workload_;

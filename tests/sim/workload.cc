@@ -87,15 +87,20 @@ void Workload::AddIdempotentClient(const Target& target) {
 }
 
 void Workload::Append(SimNode& at, const std::shared_ptr<Partition>& partition, const Bytes& batch,
-                      const IdempotentClient::Done& done) {
-  partition->Produce(Bytes::Copy(batch.view()), Acks::kAll, at.clock().Mono() + kProduceTimeout,
-                     [this, &at, weak = std::weak_ptr(partition), group = partition->group(),
-                      done](absl::StatusOr<ProduceResult> result) {
-                       if (result.ok()) CheckNow(at, weak);
-                       IdempotentClient::Answer answer{group, std::move(result)};
-                       world_.After(Micros(10),
-                                    [answer = std::move(answer), done] { done(answer); });
-                     });
+                      const IdempotentClient::Done& done,
+                      const std::optional<TransactionPermit>& permit) {
+  ProduceDone produced = [this, &at, weak = std::weak_ptr(partition), group = partition->group(),
+                          done](absl::StatusOr<ProduceResult> result) {
+    if (result.ok()) CheckNow(at, weak);
+    IdempotentClient::Answer answer{group, std::move(result)};
+    world_.After(Micros(10), [answer = std::move(answer), done] { done(answer); });
+  };
+  Bytes copy = Bytes::Copy(batch.view());
+  const MonoTime deadline = at.clock().Mono() + kProduceTimeout;
+  if (!permit)
+    return partition->Produce(std::move(copy), Acks::kAll, deadline, std::move(produced));
+  partition->ProduceInTransaction(*permit, std::move(copy), Acks::kAll, deadline,
+                                  std::move(produced));
 }
 
 void Workload::KeepResting() {

@@ -61,7 +61,8 @@ class Workload {
                    std::function<void(SimNode&, std::shared_ptr<Partition>)> task);
   // Appends a copy of the batch with acks=all, on the partition's shard.
   void Append(SimNode& at, const std::shared_ptr<Partition>& partition, const Bytes& batch,
-              const IdempotentClient::Done& done);
+              const IdempotentClient::Done& done,
+              const std::optional<TransactionPermit>& permit = std::nullopt);
   // A number that no other record has.
   uint64_t NextValue() { return ++last_value_; }
   // The partition on the node that leads it by the node's own word, confirmed; null while none.

@@ -11,7 +11,6 @@ namespace garam {
 namespace {
 
 absl::Status ForProducer(const absl::Status& status, JoinMode mode, Errc again) {
-  if (status.ok()) return status;
   const Errc errc = ErrcOf(status);
   if (errc == Errc::kProducerFenced) {
     return MakeError(Errc::kInvalidProducerEpoch, std::string(status.message()));
@@ -25,43 +24,48 @@ absl::Status ForProducer(const absl::Status& status, JoinMode mode, Errc again) 
 }
 
 struct JoiningTransaction {
-  std::vector<absl::Status> statuses{};
+  JoinedPartitions permits{};
   std::vector<size_t> missing{};  // Those to be asked about.
 };
 
 }  // namespace
 
 void JoinTransactionOnce(const RequestPtr& request, TransactionJoin join, JoinMode mode, Errc again,
-                         std::vector<std::shared_ptr<Partition>> partitions, MonoTime deadline,
+                         std::vector<JoiningPartition> partitions, MonoTime deadline,
                          JoinedDone done) {
   auto joining = std::make_shared<JoiningTransaction>();
-  joining->statuses.resize(partitions.size());
+  joining->permits.resize(partitions.size());
   const ProducerIdentity producer = join.producer;
   join.verify_only = mode != JoinMode::kAdd;
   PartialAnswers parts([request, joining, join = std::move(join), mode, again, partitions, deadline,
                         done = std::move(done)]() mutable {
-    if (joining->missing.empty()) return std::move(done)(std::move(joining->statuses));
+    if (joining->missing.empty()) return std::move(done)(std::move(joining->permits));
     for (const size_t i : joining->missing) {
-      join.partitions.emplace_back(partitions[i]->topic(), partitions[i]->index());
+      const Partition& partition = *partitions[i].partition;
+      join.partitions.emplace_back(partition.topic(), partition.index());
     }
     request->broker().JoinTransaction(std::move(join), deadline, request->services().shard,
                                       [joining, mode, again, done = std::move(done)](
                                           const std::vector<absl::Status>& statuses) mutable {
                                         for (size_t i = 0; i < joining->missing.size(); ++i) {
-                                          joining->statuses[joining->missing[i]] =
+                                          if (statuses[i].ok()) continue;
+                                          joining->permits[joining->missing[i]] =
                                               ForProducer(statuses[i], mode, again);
                                         }
-                                        std::move(done)(std::move(joining->statuses));
+                                        std::move(done)(std::move(joining->permits));
                                       });
   });
   for (size_t i = 0; i < partitions.size(); ++i) {
-    CallPartition<bool>(
-        request->services(), partitions[i],
-        [producer](Partition& at, absl::AnyInvocable<void(bool) &&> answer) {
-          std::move(answer)(at.EnterTransaction(producer));
+    CallPartition<TransactionPermit>(
+        request->services(), partitions[i].partition,
+        [producer, sequence = partitions[i].base_sequence](
+            Partition& at, absl::AnyInvocable<void(TransactionPermit) &&> answer) {
+          std::move(answer)(at.EnterTransaction(producer, sequence));
         },
-        parts.Expect([joining, i](bool open) {
-          if (!open) joining->missing.push_back(i);
+        parts.Expect([joining, i, mode](TransactionPermit permit) {
+          if (!permit.open()) joining->missing.push_back(i);
+          permit.starts_at_zero = mode == JoinMode::kAdd;
+          joining->permits[i] = permit;
         }));
   }
   parts.AllAsked();

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "broker/gateway/request.h"
 #include "broker/partition/partition.h"
 #include "common/status.h"
@@ -31,14 +31,21 @@ inline JoinMode JoinModeOf(int16_t version, int16_t first_that_knows_abortable,
   return version >= first_that_knows_abortable ? JoinMode::kVerifyAbortable : JoinMode::kVerify;
 }
 
-using JoinedDone = absl::AnyInvocable<void(std::vector<absl::Status>) &&>;
+// A partition that a request writes to.
+struct JoiningPartition {
+  std::shared_ptr<Partition> partition;
+  int32_t base_sequence = -1;  // Of the request's batch; offsets have none.
+};
+
+using JoinedPartitions = std::vector<absl::StatusOr<TransactionPermit>>;
+using JoinedDone = absl::AnyInvocable<void(JoinedPartitions) &&>;
 
 // Asks the transaction's coordinator about those of `partitions`, which are on this broker, that
-// the producer has not written to in this transaction. One status each, as the client is to hear
-// it; `again` where the coordinator does not come to answer. `join` is without partitions. `done`
-// is called at once where nobody has to be asked.
+// the producer has not written to in this transaction. For each the permit to write with, or the
+// error as the client is to hear it; `again` where the coordinator does not come to answer. `join`
+// is without partitions. `done` is called at once where nobody has to be asked.
 void JoinTransactionOnce(const RequestPtr& request, TransactionJoin join, JoinMode mode, Errc again,
-                         std::vector<std::shared_ptr<Partition>> partitions, MonoTime deadline,
+                         std::vector<JoiningPartition> partitions, MonoTime deadline,
                          JoinedDone done);
 
 }  // namespace garam

@@ -166,7 +166,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
   // Places the batches once those of a transaction may be: the others have failed then.
   void JoinTransaction(std::string id) {
     TransactionJoin join{std::move(id)};
-    std::vector<std::shared_ptr<Partition>> partitions;
+    std::vector<JoiningPartition> partitions;
     std::vector<Place> places;
     for (size_t topic = 0; topic < topics_.size(); ++topic) {
       for (size_t i = 0; i < topics_[topic].partition_data.size(); ++i) {
@@ -182,7 +182,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
                                      "the batches of a transaction are of several producers"));
           continue;
         }
-        partitions.push_back(*std::move(partition));
+        partitions.push_back({*std::move(partition), batch.base_sequence()});
         places.push_back({topic, i});
       }
     }
@@ -198,9 +198,13 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
         request_, std::move(join),
         JoinModeOf(request_->version(), kFirstProduceThatKnowsAbortable, kFirstProduceThatAdds),
         Errc::kNotEnoughReplicas, std::move(partitions), deadline_,
-        [self = shared_from_this(), places](const std::vector<absl::Status>& joined) {
+        [self = shared_from_this(), places](const JoinedPartitions& joined) {
           for (size_t i = 0; i < places.size(); ++i) {
-            if (!joined[i].ok()) self->Fail(places[i], joined[i]);
+            if (joined[i].ok()) {
+              self->permits_[{places[i].topic, places[i].partition}] = *joined[i];
+            } else {
+              self->Fail(places[i], joined[i].status());
+            }
           }
           self->joined_ = true;
           self->PlaceBatches();
@@ -303,14 +307,20 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
     if (verdict.repacked) sent.batch = *std::move(verdict.repacked);
     CallPartition<absl::StatusOr<ProduceResult>>(
         request_->services(), std::move(sent.partition),
-        [batch = std::move(sent.batch), acks = *acks_, deadline = deadline_](
-            Partition& to, ProduceDone done) mutable {
-          to.Produce(std::move(batch), acks, deadline, std::move(done));
+        [batch = std::move(sent.batch), acks = *acks_, deadline = deadline_,
+         permit = PermitOf(sent.place)](Partition& to, ProduceDone done) mutable {
+          if (!permit) return to.Produce(std::move(batch), acks, deadline, std::move(done));
+          to.ProduceInTransaction(*permit, std::move(batch), acks, deadline, std::move(done));
         },
         parts_.Expect([self = shared_from_this(),
                        place = sent.place](const absl::StatusOr<ProduceResult>& result) {
           self->Done(place, result);
         }));
+  }
+
+  std::optional<TransactionPermit> PermitOf(Place place) const {
+    const auto found = permits_.find({place.topic, place.partition});
+    return found == permits_.end() ? std::nullopt : std::optional(found->second);
   }
 
   void Done(Place place, const absl::StatusOr<ProduceResult>& result) {
@@ -374,6 +384,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
   MonoTime deadline_;
   int64_t now_wall_ms_ = 0;
   std::vector<ProduceRequest::TopicProduceData> topics_;  // Until all have their place.
+  absl::flat_hash_map<std::pair<size_t, size_t>, TransactionPermit> permits_;  // By place.
   Place next_{0, 0};
   size_t unpack_bytes_left_ = kUnpackHereBytesMax;
   bool joined_ = false;                 // It is known which batches the transaction lets in.

@@ -42,11 +42,12 @@ void HandleTxnOffsetCommit(RequestPtr request) {
   JoinTransactionOnce(
       request, std::move(join),
       JoinModeOf(version, kFirstTxnOffsetCommitThatKnowsAbortable, kFirstTxnOffsetCommitThatAdds),
-      Errc::kCoordinatorLoading, {*partition},
+      Errc::kCoordinatorLoading, {JoiningPartition{*partition}},
       broker.clock().Mono() + broker.config().groups.commit_timeout,
       [request, at = *partition, group = std::string(message->group_id), commit = std::move(commit),
-       offsets](const std::vector<absl::Status>& joined) mutable {
-        if (!joined[0].ok()) return request->Answer(offsets->Answer(joined[0]));
+       offsets](const JoinedPartitions& joined) mutable {
+        if (!joined[0].ok()) return request->Answer(offsets->Answer(joined[0].status()));
+        commit.permit = *joined[0];
         CommitOffsets(request, std::move(at), std::move(group), std::move(commit),
                       std::move(offsets));
       });

@@ -109,9 +109,9 @@ TEST_F(CompactionClusterTest, WhatWasAbortedGoesAndReplacesNothing) {
   batch.more_attributes = 0x10;
   const std::shared_ptr<Partition> leader = cluster_.PartitionOn(cluster_.LeaderOf("t"), "t");
   const MonoTime deadline = cluster_.clock().Mono() + Millis(30'000);
-  leader->EnterTransaction({batch.producer_id, 3});
-  leader->Produce(batch.Build(), Acks::kAll, deadline,
-                  [](const absl::StatusOr<ProduceResult>& put) { EXPECT_TRUE(put.ok()); });
+  leader->ProduceInTransaction(
+      leader->EnterTransaction({batch.producer_id, 3}, 0), batch.Build(), Acks::kAll, deadline,
+      [](const absl::StatusOr<ProduceResult>& put) { EXPECT_TRUE(put.ok()); });
   bool ended = false;
   for (int i = 0; i < 6; ++i) ASSERT_TRUE(Put("key1").ok());
   for (int i = 0; i < 2000; ++i) cluster_.Step();

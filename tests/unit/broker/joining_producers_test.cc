@@ -16,36 +16,49 @@ ProducerBatch Marker(int64_t producer, int16_t epoch, bool raises_epoch) {
 
 TEST(JoiningProducersTest, AMarkerEndsWhatItsEpochSays) {
   JoiningProducers joining;
-  EXPECT_FALSE(joining.Has({7, 2}));
-  joining.Begin({7, 2});
-  EXPECT_TRUE(joining.Has({7, 2}));
-  EXPECT_FALSE(joining.Has({7, 1}));
+  EXPECT_FALSE(joining.TicketOf({7, 2}));
+  const uint64_t ticket = joining.Begin({7, 2});
+  EXPECT_EQ(joining.TicketOf({7, 2}), ticket);
+  EXPECT_FALSE(joining.TicketOf({7, 1}));
   joining.OnMarker(Marker(8, 2, false));
   joining.OnMarker(Marker(7, 1, false));
   joining.OnMarker(Marker(7, 2, /*raises_epoch=*/true));
-  EXPECT_TRUE(joining.Has({7, 2})) << "those are of other transactions";
+  EXPECT_EQ(joining.TicketOf({7, 2}), ticket) << "those are of other transactions";
   joining.OnMarker(Marker(7, 2, false));
-  EXPECT_FALSE(joining.Has({7, 2}));
+  EXPECT_FALSE(joining.TicketOf({7, 2}));
   joining.Begin({7, 2});
   joining.OnMarker(Marker(7, 3, true));
-  EXPECT_FALSE(joining.Has({7, 2}));
+  EXPECT_FALSE(joining.TicketOf({7, 2}));
 }
 
-TEST(JoiningProducersTest, AnOldInstanceDoesNotTakeTheNewOnesPlace) {
+TEST(JoiningProducersTest, RequestsShareATicketOnlyBetweenTwoMarkers) {
   JoiningProducers joining;
-  joining.Begin({7, 2});
-  joining.Begin({7, 1});
-  EXPECT_TRUE(joining.Has({7, 2}));
-  EXPECT_FALSE(joining.Has({7, 1}));
+  const uint64_t first = joining.Begin({7, 2});
+  EXPECT_EQ(joining.Begin({7, 2}), first);
+  joining.OnMarker(Marker(7, 2, false));
+  const uint64_t second = joining.Begin({7, 2});
+  EXPECT_NE(second, first);
+  joining.Clear();
+  EXPECT_GT(joining.Begin({7, 2}), second);
+}
+
+TEST(JoiningProducersTest, ARequestWithAnotherEpochCancelsNoTicket) {
+  JoiningProducers joining;
+  const uint64_t ticket = joining.Begin({7, 2});
+  EXPECT_NE(joining.Begin({7, 1}), ticket);
+  EXPECT_NE(joining.Begin({7, 3}), ticket);
+  EXPECT_EQ(joining.TicketOf({7, 2}), ticket);
 }
 
 TEST(JoiningProducersTest, TheLastOnesAreRemembered) {
   JoiningProducers joining(/*kept=*/10);
   for (int64_t producer = 0; producer < 1000; ++producer) joining.Begin({producer, 0});
-  for (int64_t producer = 990; producer < 1000; ++producer) EXPECT_TRUE(joining.Has({producer, 0}));
-  EXPECT_FALSE(joining.Has({979, 0}));
+  for (int64_t producer = 990; producer < 1000; ++producer) {
+    EXPECT_TRUE(joining.TicketOf({producer, 0}));
+  }
+  EXPECT_FALSE(joining.TicketOf({979, 0}));
   joining.Clear();
-  EXPECT_FALSE(joining.Has({999, 0}));
+  EXPECT_FALSE(joining.TicketOf({999, 0}));
 }
 
 }  // namespace

@@ -78,11 +78,16 @@ class ProducerKeeperTest : public ::testing::Test {
       Leader().Produce(batch.Build(), Acks::kAll, Deadline(), std::move(done));
     });
   }
-  Result WriteInTransaction(const ProducerIdentity& producer, int32_t sequence) {
-    Leader().EnterTransaction(producer);
+  Result WriteWith(const TransactionPermit& permit, const ProducerIdentity& producer,
+                   int32_t sequence) {
     BatchBuilder batch = Batch(producer, sequence);
     batch.more_attributes = RecordBatchView::kTransactionalBit;
-    return Produce(batch);
+    return Await([&](ProduceDone done) {
+      Leader().ProduceInTransaction(permit, batch.Build(), Acks::kAll, Deadline(), std::move(done));
+    });
+  }
+  Result WriteInTransaction(const ProducerIdentity& producer, int32_t sequence) {
+    return WriteWith(Leader().EnterTransaction(producer, sequence), producer, sequence);
   }
   void Abort(const ProducerIdentity& producer) {
     std::optional<absl::Status> ended;
@@ -145,6 +150,65 @@ TEST_F(ProducerKeeperTest, ACrashDoesNotReopenATransactionWhoseMarkerCompactionR
   EXPECT_FALSE(Leader().HasOpenTransaction(kWriter.id, kWriter.epoch));
   EXPECT_EQ(Leader().producers().transactions().open_from(), std::nullopt);
   EXPECT_THAT(Aborted(), IsEmpty());
+}
+
+TEST_F(ProducerKeeperTest, ALaterRequestDoesNotRestoreAPermitThatAMarkerHasWithdrawn) {
+  Start();
+  const TransactionPermit delayed = Leader().EnterTransaction(kWriter, 0);
+  Abort(kWriter);
+  Leader().EnterTransaction(kWriter, 0);  // The coordinator refuses this request.
+  EXPECT_THAT(WriteWith(delayed, kWriter, 0), FailsWith(Errc::kNotEnoughReplicas));
+  EXPECT_FALSE(Leader().HasOpenTransaction(kWriter.id, kWriter.epoch));
+}
+
+TEST_F(ProducerKeeperTest, ADelayedBatchDoesNotJoinTheNextTransactionOfItsEpoch) {
+  Start();
+  const TransactionPermit before_first = Leader().EnterTransaction(kWriter, 0);
+  ASSERT_THAT(WriteInTransaction(kWriter, 0), IsOk());
+  EXPECT_THAT(WriteWith(before_first, kWriter, 1), IsOk()) << "no marker has come";
+  const TransactionPermit while_open = Leader().EnterTransaction(kWriter, 2);
+  Abort(kWriter);
+  ASSERT_THAT(WriteInTransaction(kWriter, 2), IsOk());
+  EXPECT_THAT(WriteWith(before_first, kWriter, 3), FailsWith(Errc::kNotEnoughReplicas));
+  EXPECT_THAT(WriteWith(while_open, kWriter, 3), FailsWith(Errc::kNotEnoughReplicas));
+  EXPECT_THAT(WriteWith({}, kWriter, 3), FailsWith(Errc::kNotEnoughReplicas));
+}
+
+TEST_F(ProducerKeeperTest, AProducerThatStartsAtZeroCannotBeginWithALaterSequence) {
+  Start();
+  TransactionPermit permit = Leader().EnterTransaction(kWriter, 1);
+  permit.starts_at_zero = true;
+  EXPECT_THAT(WriteWith(permit, kWriter, 1), FailsWith(Errc::kOutOfOrderSequence));
+  EXPECT_THAT(WriteWith(permit, kWriter, 0), IsOk());
+  EXPECT_THAT(WriteWith(permit, kWriter, 1), IsOk());
+}
+
+TEST_F(ProducerKeeperTest, NoBatchOvertakesAFirstOneThatTheCoordinatorRefused) {
+  Start();
+  Leader().EnterTransaction(kWriter, INT32_MAX);
+  EXPECT_THAT(WriteInTransaction(kWriter, 0), FailsWith(Errc::kOutOfOrderSequence));
+  EXPECT_THAT(WriteInTransaction(kWriter, INT32_MAX), IsOk());
+  EXPECT_THAT(WriteInTransaction(kWriter, 0), IsOk());
+}
+
+TEST_F(ProducerKeeperTest, NoIdempotentBatchOvertakesAFirstOneThatThePartitionRefused) {
+  Start();
+  const auto require = [this](int replicas) {
+    auto config = std::make_shared<TopicConfig>(*Leader().config());
+    config->min_insync_replicas = replicas;
+    Leader().SetConfig(std::move(config));
+  };
+  const ProducerIdentity gives_up{6, 0};
+  require(2);
+  EXPECT_THAT(Produce(Batch(kWriter, 7)), FailsWith(Errc::kNotEnoughReplicas));
+  EXPECT_THAT(Produce(Batch(gives_up, 7)), FailsWith(Errc::kNotEnoughReplicas));
+  require(1);
+  EXPECT_THAT(Produce(Batch(kWriter, 8)), FailsWith(Errc::kOutOfOrderSequence));
+  EXPECT_THAT(Produce(Batch(kWriter, 7)), IsOk());
+  EXPECT_THAT(Produce(Batch(kWriter, 8)), IsOk());
+  EXPECT_THAT(Produce(Batch(gives_up, 8)), FailsWith(Errc::kOutOfOrderSequence));
+  cluster_.clock().Advance(FirstSequences::kAwaitedFor);
+  EXPECT_THAT(Produce(Batch(gives_up, 8)), IsOk());
 }
 
 }  // namespace

@@ -33,11 +33,10 @@ class TransactionCallsClusterTest : public ::testing::Test {
     batch.producer_id = kProducer.id;
     batch.producer_epoch = kProducer.epoch;
     batch.base_sequence = sequences_[topic]++;
-    Leader(topic)->EnterTransaction(kProducer);
     std::optional<bool> stored;
-    Leader(topic)->Produce(
-        batch.Build(), Acks::kAll, In(30'000),
-        [&](const absl::StatusOr<ProduceResult>& result) { stored = result.ok(); });
+    Leader(topic)->ProduceInTransaction(
+        Leader(topic)->EnterTransaction(kProducer, batch.base_sequence), batch.Build(), Acks::kAll,
+        In(30'000), [&](const absl::StatusOr<ProduceResult>& result) { stored = result.ok(); });
     ASSERT_TRUE(cluster_.RunUntil([&] { return stored.has_value(); }));
     ASSERT_TRUE(*stored);
     ASSERT_TRUE(Leader(topic)->HasOpenTransaction(kProducer.id, kProducer.epoch));
@@ -57,9 +56,9 @@ class TransactionCallsClusterTest : public ::testing::Test {
     std::optional<absl::Status> done;
     ASSERT_TRUE(cluster_.RunUntil([&] {
       return AskGroups<bool>([&](GroupCoordinator& groups) -> std::optional<bool> {
-               Leader(kOffsets)->EnterTransaction(kProducer);
                GroupCoordinator::OffsetCommit commit;
                commit.producer = kProducer;
+               commit.permit = Leader(kOffsets)->EnterTransaction(kProducer, -1);
                commit.offsets.push_back({{"a", 0}, {.offset = Offset(offset)}});
                groups.CommitOffsets("g", std::move(commit),
                                     [&](absl::Status status) { done = std::move(status); });

@@ -68,10 +68,11 @@ class TransactionalIdsTest : public ::testing::Test {
     batch.producer_id = producer.id;
     batch.producer_epoch = producer.epoch;
     batch.base_sequence = 0;
-    Written()->EnterTransaction(producer);
     bool done = false;
-    Written()->Produce(batch.Build(), Acks::kAll, cluster_.clock().Mono() + Millis(30'000),
-                       [&](const absl::StatusOr<ProduceResult>& put) { done = put.ok(); });
+    Written()->ProduceInTransaction(
+        Written()->EnterTransaction(producer, 0), batch.Build(), Acks::kAll,
+        cluster_.clock().Mono() + Millis(30'000),
+        [&](const absl::StatusOr<ProduceResult>& put) { done = put.ok(); });
     EXPECT_TRUE(cluster_.RunUntil([&] { return done; }));
   }
   // A transaction that has just been committed, as its producer was told.

@@ -30,11 +30,12 @@ class TransactionsTest : public ::testing::Test {
   }
   // The offset, or -1.
   int64_t Write(int64_t producer, int32_t sequence, size_t bytes = 1, int16_t epoch = 0) {
-    Leader()->EnterTransaction({producer, epoch});
-    return WriteLate(producer, sequence, bytes, epoch);
+    return WriteLate(Leader()->EnterTransaction({producer, epoch}, sequence), producer, sequence,
+                     bytes, epoch);
   }
   // The same for who has entered before.
-  int64_t WriteLate(int64_t producer, int32_t sequence, size_t bytes = 1, int16_t epoch = 0) {
+  int64_t WriteLate(const TransactionPermit& permit, int64_t producer, int32_t sequence,
+                    size_t bytes = 1, int16_t epoch = 0) {
     BatchBuilder batch;
     batch.records[0].value = std::string(bytes, '.');
     batch.more_attributes = kTransactionalBit;
@@ -42,8 +43,9 @@ class TransactionsTest : public ::testing::Test {
     batch.producer_epoch = epoch;
     batch.base_sequence = sequence;
     std::optional<absl::StatusOr<ProduceResult>> result;
-    Leader()->Produce(batch.Build(), Acks::kAll, cluster_.clock().Mono() + Millis(30'000),
-                      [&](absl::StatusOr<ProduceResult> put) { result = std::move(put); });
+    Leader()->ProduceInTransaction(
+        permit, batch.Build(), Acks::kAll, cluster_.clock().Mono() + Millis(30'000),
+        [&](absl::StatusOr<ProduceResult> put) { result = std::move(put); });
     EXPECT_TRUE(cluster_.RunUntil([&] { return result.has_value(); }));
     return result && result->ok() ? (*result)->base_offset.value() : -1;
   }
@@ -152,15 +154,17 @@ TEST_F(TransactionsTest, ALateCopyOfAMarkerLeavesTheNextTransactionOpen) {
 
 // Or it would become part of the next transaction, or stay open for ever.
 TEST_F(TransactionsTest, ARecordThatWasLetInBeforeTheMarkerIsRefusedBehindIt) {
-  EXPECT_FALSE(Leader()->EnterTransaction({5, 0}));
+  const TransactionPermit first = Leader()->EnterTransaction({5, 0}, 0);
+  EXPECT_FALSE(first.open());
   EXPECT_TRUE(Abort(5).ok());
-  EXPECT_EQ(WriteLate(5, 0), -1);
+  EXPECT_EQ(WriteLate(first, 5, 0), -1);
   EXPECT_EQ(Write(5, 0), 1);
-  EXPECT_TRUE(Leader()->EnterTransaction({5, 0}));
+  EXPECT_TRUE(Leader()->EnterTransaction({5, 0}, 1).open());
   EXPECT_TRUE(Commit(5).ok());
-  EXPECT_FALSE(Leader()->EnterTransaction({5, 0}));
+  const TransactionPermit second = Leader()->EnterTransaction({5, 0}, 1);
+  EXPECT_FALSE(second.open());
   EXPECT_TRUE(Commit(5).ok()) << "as one that is sent again";
-  EXPECT_EQ(WriteLate(5, 1), -1);
+  EXPECT_EQ(WriteLate(second, 5, 1), -1);
   EXPECT_EQ(Latest(Isolation::kReadCommitted), 3);
 }
 

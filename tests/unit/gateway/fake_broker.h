@@ -56,6 +56,17 @@ class FakePartition final : public Partition {
     if (commits_at_once) Commit();
   }
 
+  TransactionPermit EnterTransaction(const ProducerIdentity& producer,
+                                     int32_t base_sequence) override {
+    entered_sequences.push_back(base_sequence);
+    if (HasOpenTransaction(producer.id, producer.epoch)) return {.open_from = log_start};
+    return {.ticket = entered_sequences.size()};
+  }
+  void ProduceInTransaction(const TransactionPermit& permit, Bytes batch, Acks acks,
+                            MonoTime deadline, ProduceDone done) override {
+    permits.push_back(permit);
+    Produce(std::move(batch), acks, deadline, std::move(done));
+  }
   void EndTransaction(const TransactionMarker& marker, MonoTime,
                       absl::AnyInvocable<void(absl::Status) &&> done) override {
     markers.push_back(marker);
@@ -187,7 +198,9 @@ class FakePartition final : public Partition {
   TransactionCoordinator* transactions = nullptr;
   bool commits_at_once = true;
   std::vector<TransactionMarker> markers;
-  ProducerIdentity written_by{-2};  // In its transaction.
+  std::vector<int32_t> entered_sequences;
+  std::vector<TransactionPermit> permits;  // That batches came with.
+  ProducerIdentity written_by{-2};         // In its transaction.
   std::vector<AbortedTransaction> aborted;
   std::optional<Offset> open_transaction;  // Where it begins.
   absl::Status still_leads;

@@ -62,7 +62,7 @@ class GroupFixture : public HandlerFixture {
             {},
             nullptr,
             [this](std::vector<GroupRecord> records, const ProducerIdentity& producer,
-                   GroupCoordinator::StatusDone done) {
+                   const TransactionPermit&, GroupCoordinator::StatusDone done) {
               away_.Post(
                   [this, records = std::move(records), producer, done = std::move(done)]() mutable {
                     for (const GroupRecord& record : records) {

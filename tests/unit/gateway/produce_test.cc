@@ -93,6 +93,25 @@ TEST_F(ProduceTest, APartitionJoinsATransactionOnce) {
   EXPECT_TRUE(broker_.joins[1].verify_only) << "old clients have added them before";
 }
 
+TEST_F(ProduceTest, ABatchComesWithThePermitOfItsOwnRequest) {
+  broker_.AddPartition(std::string(kTransactionsTopic), 0);
+  const auto partition = broker_.AddPartition("t", 0);
+  const auto write = [&](int16_t epoch, int32_t sequence, int16_t version) {
+    InTransaction(epoch);
+    builder_.base_sequence = sequence;
+    ProduceRequest message = To("t", 0, builder_.Build());
+    message.transactional_id = "orders";
+    EXPECT_EQ(Code(message, version), ErrorCode::kNone);
+  };
+  write(1, 4, 11);
+  write(1, 5, 11);
+  write(2, 0, 12);
+  EXPECT_THAT(partition->entered_sequences, ElementsAre(4, 5, 0));
+  EXPECT_THAT(partition->permits,
+              ElementsAre(TransactionPermit{.ticket = 1}, TransactionPermit{.open_from = Offset(0)},
+                          TransactionPermit{.ticket = 3, .starts_at_zero = true}));
+}
+
 TEST_F(ProduceTest, WhatDoesNotBelongToItsTransactionIsNotWritten) {
   const auto partition = broker_.AddPartition("t", 0);
   broker_.AddPartition(std::string(kTransactionsTopic), 0);

@@ -76,7 +76,7 @@ class GroupTest : public ::testing::Test {
         },
         memory_,
         [this](std::vector<GroupRecord> records, const ProducerIdentity& producer,
-               GroupCoordinator::StatusDone done) {
+               const TransactionPermit&, GroupCoordinator::StatusDone done) {
           waiting_.push_back({std::move(records), std::move(done), producer});
         },
         [this](const char* reason, Duration took) { rebalances_.emplace_back(reason, took); }});
