@@ -82,8 +82,6 @@ void LogCompaction::Start(const Limits& limits, DoneFn done) {
   input.segments.resize(choice->segments);
   input.clean = log.clean_point();
   input.producer_batches = producers_.state().BatchIndexes();
-  input.aborted =
-      producers_.transactions().AbortedIn(log.start_offset(), input.segments.back().end.offset);
   input.now_ms = context_.shard.clock().WallMs();
   input.delete_retention_ms = config.delete_retention_ms;
   input.segment_bytes = config.segment_bytes;
@@ -100,10 +98,13 @@ void LogCompaction::Run(storage::CompactionInput input, int64_t bytes_per_second
   for (const storage::SealedSegment& segment : input.segments) log_bytes += segment.size_bytes;
   gives_way_ = log_bytes <= kPoliteBytesMax;
   busy_ = true;
-  // The map may be large: even to make it is work for the pool.
+  // The map and the list of aborted transactions may be large: making them is work for the pool.
   context_.shard.pool().SubmitBackground(
       [self = shared_from_this(), &home = context_.shard.executor(),
-       &files = context_.shard.log_env().fs, input = std::move(input)]() mutable {
+       &files = context_.shard.log_env().fs, input = std::move(input),
+       transactions = producers_.transactions(),
+       start = context_.replica.log().start_offset()]() mutable {
+        input.aborted = transactions.AbortedIn(start, input.segments.back().end.offset);
         auto run = std::make_shared<storage::CompactionRun>(files, std::move(input));
         home.Post([self, run = std::move(run)]() mutable {
           self->run_ = std::move(run);

@@ -23,6 +23,9 @@ constexpr int kSnapshotEveryRolls = 8;
 constexpr size_t kSnapshotSizes = 4;
 // About what a producer takes in a snapshot.
 constexpr size_t kProducerBytes = 128;
+// Bytes of batches between two snapshots for each aborted transaction: eight times what it takes in
+// a snapshot. It stays there for as long as its records stay in the log.
+constexpr size_t kBytesPerAborted = 256;
 
 // At a time, of the log at a start.
 constexpr size_t kReplayBytes = 1 << 20;
@@ -62,7 +65,7 @@ void ProducerKeeper::Close(Task closed) {
   // has come from a leader not to a log that takes no writes.
   const LogIndex last = replica_.core().last_index();
   const bool whole = last == replica_.core().commit_index() && state_.last_index() == last;
-  if (ready_ && bytes_ > 0 && whole) Save({last, MakeRow(state_, last)});
+  if (ready_ && bytes_ > 0 && whole) Save(MakeSnapshot(state_, last));
   closing_ = true;
   ready_ = false;
   ++restarts_;
@@ -89,9 +92,9 @@ void ProducerKeeper::Restart() {
   rolls_ = 0;
   const uint64_t restart = ++restarts_;
   ++under_way_;
-  shard_.pool().Submit([this, restart, key = RowKey(replica_.group()), &kv = shard_.log_env().kv,
+  shard_.pool().Submit([this, restart, group = replica_.group(), &kv = shard_.log_env().kv,
                         &home = shard_.executor()] {
-    auto row = kv.Get(storage::KvFamily::kPartition, key);
+    auto row = LoadRow(kv, group);
     home.Post([this, restart, row = std::move(row)]() mutable {
       OnLoaded(restart, std::move(row));
       OneLess();
@@ -99,14 +102,24 @@ void ProducerKeeper::Restart() {
   });
 }
 
-void ProducerKeeper::OnLoaded(uint64_t restart, absl::StatusOr<std::optional<std::string>> row) {
+// Blocks.
+absl::StatusOr<std::optional<ProducerKeeper::Row>> ProducerKeeper::LoadRow(storage::KvStore& kv,
+                                                                           RaftGroupId group) {
+  ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
+                   kv.Get(storage::KvFamily::kPartition, RowKey(group)));
+  if (!bytes) return std::optional<Row>();
+  ASSIGN_OR_RETURN(Row row, DecodeRow(*bytes));
+  return std::optional<Row>(std::move(row));
+}
+
+void ProducerKeeper::OnLoaded(uint64_t restart, absl::StatusOr<std::optional<Row>> row) {
   if (restart != restarts_) return;
   next_ = replica_.log().first_index();
   if (!row.ok()) {
     LogWarn("group {}: the snapshot of its producers: {}", replica_.group().value(),
             row.status().ToString());
   } else if (row->has_value()) {
-    TakeRow(**row);
+    TakeRow(**std::move(row));
   }
   if (!awaited_) Replay();
 }
@@ -129,22 +142,16 @@ absl::StatusOr<ProducerKeeper::Row> ProducerKeeper::DecodeRow(std::string_view b
 
 // If it is of this log: everything up to a committed entry is the same wherever that is. Also one
 // that came beside a copy, and is as of an entry which is still on its way.
-void ProducerKeeper::TakeRow(const std::string& bytes) {
-  absl::StatusOr<Row> row = DecodeRow(bytes);
-  if (!row.ok()) {
-    LogWarn("group {}: the snapshot of its producers: {}", replica_.group().value(),
-            row.status().ToString());
-    return;
-  }
-  const LogIndex through = row->state.last_index();
+void ProducerKeeper::TakeRow(Row row) {
+  const LogIndex through = row.state.last_index();
   if (through < replica_.log().first_index() - 1) return;
   if (through > replica_.core().last_index()) {
     if (replica_.leads()) return;
     awaited_ = through;
   } else {
-    if (replica_.TermAt(through) != row->term) return;
-    state_ = std::move(row->state);
-    transactions_ = std::move(row->transactions);
+    if (replica_.TermAt(through) != row.term) return;
+    state_ = std::move(row.state);
+    transactions_ = std::move(row.transactions);
     if (Mutated(Mutation::kRewrittenIsCleaned) && through + 1 < replica_.log().whole_from()) {
       EndCleanedTransactions(through);
     }
@@ -244,7 +251,7 @@ bool ProducerKeeper::KeepAsOf(const LogEntry& entry) {
   if (entry.kind == EntryKind::kRoll) ++rolls_;
   if (entry.kind != EntryKind::kSetLogStart && !SnapshotIsDue()) return true;
   if (!state_.TruncateTo(entry.index + 1)) return false;
-  snapshot_ = Snapshot{entry.index, MakeRow(state_, entry.index)};
+  snapshot_ = MakeSnapshot(state_, entry.index);
   bytes_ = 0;
   rolls_ = 0;
   return true;
@@ -252,19 +259,26 @@ bool ProducerKeeper::KeepAsOf(const LogEntry& entry) {
 
 // A larger state is stored less often.
 bool ProducerKeeper::SnapshotIsDue() const {
-  return !snapshot_ && bytes_ >= kSnapshotSizes * kProducerBytes * state_.size() &&
+  const size_t bytes_min = kSnapshotSizes * kProducerBytes * state_.size() +
+                           kBytesPerAborted * transactions_.aborted_count();
+  return !snapshot_ && bytes_ >= bytes_min &&
          (bytes_ >= kSnapshotEveryBytes || rolls_ >= kSnapshotEveryRolls);
 }
 
-std::string ProducerKeeper::MakeRow(const ProducerState& state, LogIndex through) const {
-  const std::string producers = state.EncodeSnapshot(through);
+ProducerKeeper::Snapshot ProducerKeeper::MakeSnapshot(const ProducerState& state,
+                                                      LogIndex through) const {
+  return {through, replica_.TermAt(through), state.EncodeSnapshot(through),
+          transactions_.AsOf(through)};
+}
+
+std::string ProducerKeeper::Snapshot::EncodeRow() const {
   std::string row;
   ByteWriter writer(row);
-  writer.Put(transactions_.empty() ? kRowFormat : kRowWithTransactions);
-  writer.Put(replica_.TermAt(through).value());
-  if (transactions_.empty()) return row + producers;
+  writer.Put(transactions.empty() ? kRowFormat : kRowWithTransactions);
+  writer.Put(term.value());
+  if (transactions.empty()) return row + producers;
   writer.Put(static_cast<uint32_t>(producers.size()));
-  return row + producers + transactions_.AsOf(through).Encode();
+  return row + producers + transactions.Encode();
 }
 
 absl::StatusOr<std::string> ProducerKeeper::RowForCopy() const {
@@ -275,7 +289,7 @@ absl::StatusOr<std::string> ProducerKeeper::RowForCopy() const {
   const LogIndex commit = std::max(replica_.core().commit_index(), row_through_);
   const LogIndex through = std::min(commit, replica_.log().last_index());
   const std::optional<ProducerState> state = state_.AsOf(through);
-  if (state) return MakeRow(*state, through);
+  if (state) return MakeSnapshot(*state, through).EncodeRow();
   LogWarn("group {}: too much is not committed: a copy goes without its producers",
           replica_.group().value());
   return "";
@@ -300,7 +314,7 @@ void ProducerKeeper::Keep(std::string row, absl::AnyInvocable<void(const absl::S
     return std::move(done)(absl::OkStatus());
   }
   saving_ = true;
-  Store(std::move(row), /*sync=*/true,
+  Store([row = std::move(row)]() mutable { return std::move(row); }, /*sync=*/true,
         [this, through = decoded->state.last_index(),
          done = std::move(done)](const absl::Status& stored) mutable {
           saving_ = false;
@@ -310,14 +324,14 @@ void ProducerKeeper::Keep(std::string row, absl::AnyInvocable<void(const absl::S
         });
 }
 
-void ProducerKeeper::Store(std::string row, bool sync,
+void ProducerKeeper::Store(absl::AnyInvocable<std::string() &&> encode, bool sync,
                            absl::AnyInvocable<void(const absl::Status&) &&> done) {
   ++under_way_;
-  shard_.pool().Submit([this, group = replica_.group(), row = std::move(row), sync,
+  shard_.pool().Submit([this, group = replica_.group(), encode = std::move(encode), sync,
                         done = std::move(done), &kv = shard_.log_env().kv,
                         &home = shard_.executor()]() mutable {
     storage::KvBatch batch;
-    batch.Put(storage::KvFamily::kPartition, RowKey(group), std::move(row));
+    batch.Put(storage::KvFamily::kPartition, RowKey(group), std::move(encode)());
     absl::Status stored = kv.Write(batch, sync);
     home.Post([this, stored = std::move(stored), done = std::move(done)]() mutable {
       std::move(done)(stored);
@@ -338,9 +352,10 @@ void ProducerKeeper::Save(Snapshot snapshot) {
   // What came beside a copy that was not needed in the end has it all.
   if (snapshot.through <= row_through_) return replica_.KeepFrom(snapshot.through + 1);
   saving_ = true;
+  const LogIndex through = snapshot.through;
   // Unsynced: should it be lost, the one before it serves, and the log still has the rest.
-  Store(std::move(snapshot.row), /*sync=*/false,
-        [this, restart = restarts_, through = snapshot.through](const absl::Status& saved) {
+  Store([snapshot = std::move(snapshot)] { return snapshot.EncodeRow(); }, /*sync=*/false,
+        [this, restart = restarts_, through](const absl::Status& saved) {
           saving_ = false;
           if (!saved.ok()) {
             LogWarn("group {}: its producers are not stored: {}", replica_.group().value(),

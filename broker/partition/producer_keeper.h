@@ -89,9 +89,15 @@ class ProducerKeeper {
   static std::string RowKey(RaftGroupId group);
 
  private:
+  // A row before it is encoded. The pool does that, for there may be a million aborted
+  // transactions.
   struct Snapshot {
     LogIndex through;
-    std::string row;
+    Term term;
+    std::string producers;
+    TransactionIndex transactions;
+
+    std::string EncodeRow() const;
   };
   struct Row {
     Term term;
@@ -100,8 +106,9 @@ class ProducerKeeper {
   };
 
   void Restart();
-  void OnLoaded(uint64_t restart, absl::StatusOr<std::optional<std::string>> row);
-  void TakeRow(const std::string& bytes);
+  static absl::StatusOr<std::optional<Row>> LoadRow(storage::KvStore& kv, RaftGroupId group);
+  void OnLoaded(uint64_t restart, absl::StatusOr<std::optional<Row>> row);
+  void TakeRow(Row row);
   void Replay();
   void OnReplayed(uint64_t restart, absl::StatusOr<std::vector<LogEntry>> entries);
   void EndCleanedTransactions(LogIndex index);
@@ -110,11 +117,12 @@ class ProducerKeeper {
   bool KeepAsOf(const LogEntry& entry);
   bool SnapshotIsDue() const;
   void Follow(LogIndex commit);
-  std::string MakeRow(const ProducerState& state, LogIndex through) const;
+  Snapshot MakeSnapshot(const ProducerState& state, LogIndex through) const;
   void MaybeSave();
   void Save(Snapshot snapshot);
   void OnStored(LogIndex through);
-  void Store(std::string row, bool sync, absl::AnyInvocable<void(const absl::Status&) &&> done);
+  void Store(absl::AnyInvocable<std::string() &&> encode, bool sync,
+             absl::AnyInvocable<void(const absl::Status&) &&> done);
   static absl::StatusOr<Row> DecodeRow(std::string_view bytes);
   void MaybeExpire(LogIndex commit);
   void OneLess();

@@ -58,7 +58,7 @@ void TransactionIndex::Settle(const Change& change) {
   firsts_.erase(first);
   // A replay may meet a marker whose records compaction has already removed.
   if (change.step != TransactionStep::kAbort || change.offset < forgotten_below_) return;
-  aborted_.push_back({change.producer_id, first, change.offset, StableEnd(change.offset + 1)});
+  aborted_.Push({change.producer_id, first, change.offset, StableEnd(change.offset + 1)});
 }
 
 void TransactionIndex::EndAll() {
@@ -70,7 +70,13 @@ void TransactionIndex::EndAll() {
 void TransactionIndex::ForgetBelow(Offset offset) {
   if (offset <= forgotten_below_) return;
   forgotten_below_ = offset;
-  while (!aborted_.empty() && aborted_.front().marker < offset) aborted_.pop_front();
+  aborted_.Pop(AbortedBelow(offset));
+}
+
+// How many have their marker below `offset`.
+size_t TransactionIndex::AbortedBelow(Offset offset) const {
+  return aborted_.PartitionPoint(
+      [offset](const Aborted& aborted) { return aborted.marker < offset; });
 }
 
 Offset TransactionIndex::StableEnd(Offset high_watermark) const {
@@ -85,14 +91,10 @@ std::optional<LogIndex> TransactionIndex::open_from() const {
 
 std::vector<AbortedTransaction> TransactionIndex::AbortedIn(Offset from, Offset end) const {
   std::vector<AbortedTransaction> found;
-  auto aborted = std::lower_bound(
-      aborted_.begin(), aborted_.end(), from,
-      [](const Aborted& transaction, Offset offset) { return transaction.marker < offset; });
-  for (; aborted != aborted_.end(); ++aborted) {
-    if (aborted->first < end) {
-      found.push_back({aborted->producer_id, aborted->first, aborted->marker});
-    }
-    if (aborted->stable >= end) break;
+  for (size_t i = AbortedBelow(from); i < aborted_.size(); ++i) {
+    const Aborted& aborted = aborted_[i];
+    if (aborted.first < end) found.push_back({aborted.producer_id, aborted.first, aborted.marker});
+    if (aborted.stable >= end) break;
   }
   return found;
 }
@@ -117,7 +119,8 @@ std::string TransactionIndex::Encode() const {
     writer.Put(open.index.value());
   }
   writer.Put(static_cast<uint32_t>(aborted_.size()));
-  for (const Aborted& aborted : aborted_) {
+  for (size_t i = 0; i < aborted_.size(); ++i) {
+    const Aborted& aborted = aborted_[i];
     writer.Put(aborted.producer_id);
     writer.Put(aborted.first.value());
     writer.Put(aborted.marker.value());
@@ -149,7 +152,7 @@ absl::StatusOr<TransactionIndex> TransactionIndex::Decode(std::string_view bytes
     aborted.first = Offset(reader.Get<int64_t>());
     aborted.marker = Offset(reader.Get<int64_t>());
     aborted.stable = Offset(reader.Get<int64_t>());
-    state.aborted_.push_back(aborted);
+    state.aborted_.Push(aborted);
   }
   if (!reader.done() || state.open_.size() != state.firsts_.size()) return DamagedTransactions();
   return state;

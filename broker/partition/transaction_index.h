@@ -10,10 +10,11 @@
 // the log begins later, or aborted records have been compacted away.
 //
 // Costs:     Apply and Committed are O(log n) in the open transactions; AbortedIn in the aborted
-//            ones, and in what it gives.
+//            ones, and in what it gives. A copy, and AsOf, share the aborted ones with the
+//            original. Encode and Decode go through all of them.
 // Memory:    about 100 bytes an open transaction, 32 an aborted one. A leader begins no transaction
 //            while IsFull.
-// Threads:   the partition's shard.
+// Threads:   the partition's shard; a copy may go to another thread.
 // Errors:    Decode: kStorage.
 #pragma once
 
@@ -29,6 +30,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
+#include "broker/partition/chunked_queue.h"
 #include "broker/partition/producer_state.h"
 #include "common/ids.h"
 #include "common/transaction.h"
@@ -59,6 +61,7 @@ class TransactionIndex {
   bool IsFull(const TransactionLimits& limits) const {
     return at_end_.size() >= limits.open_max || aborted_.size() >= limits.aborted_max;
   }
+  size_t aborted_count() const { return aborted_.size(); }
   // Of the whole log: nothing is open or was aborted, and nothing waits to be committed.
   bool empty() const { return open_.empty() && aborted_.empty() && waiting_.empty(); }
 
@@ -89,10 +92,11 @@ class TransactionIndex {
   };
 
   void Settle(const Change& change);
+  size_t AbortedBelow(Offset offset) const;
 
   absl::flat_hash_map<int64_t, Offset> open_;  // By producer, where its transaction begins.
   absl::btree_map<Offset, Open> firsts_;       // The same by offset.
-  std::deque<Aborted> aborted_;                // In the order of their markers.
+  ChunkedQueue<Aborted> aborted_;              // In the order of their markers.
   std::deque<Change> waiting_;                 // Not committed.
   absl::flat_hash_set<int64_t> at_end_;        // Producers with one open at the end of the log.
   Offset forgotten_below_;

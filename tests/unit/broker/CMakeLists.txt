@@ -11,7 +11,7 @@ garam_test(broker_parts_test
           peer_addresses_test.cc
           produce_waiters_test.cc producer_state_model_test.cc producer_state_test.cc
           replication_throttle_test.cc retention_test.cc scrub_schedule_test.cc topic_traffic_test.cc
-          transaction_calls_test.cc transaction_index_test.cc
+          transaction_calls_test.cc transaction_index_test.cc chunked_queue_test.cc
   DEPS garam_broker garam_storage_fakes garam_testing)
 
 garam_test(broker_config_test

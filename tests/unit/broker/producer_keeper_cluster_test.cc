@@ -211,5 +211,36 @@ TEST_F(ProducerKeeperTest, NoIdempotentBatchOvertakesAFirstOneThatThePartitionRe
   EXPECT_THAT(Produce(Batch(gives_up, 8)), IsOk());
 }
 
+TEST_F(ProducerKeeperTest, SnapshotsOfManyAbortedTransactionsCostAFractionOfTheBatches) {
+  constexpr int kAborts = 1500;
+  constexpr size_t kBatches = 120;
+  constexpr size_t kBatchBytes = 7000;
+  Start();
+  for (int32_t sequence = 0; sequence < kAborts; ++sequence) {
+    ASSERT_THAT(WriteInTransaction(kWriter, sequence), IsOk());
+    Abort(kWriter);
+  }
+  size_t stored = 0;
+  cluster_.rows(kNode).SetFaults([&stored, key = ProducerKeeper::RowKey(Leader().group())](
+                                     const storage::KvBatch& rows, bool) {
+    for (const auto& change : rows.changes()) {
+      if (change.key == key) stored += change.value.size();
+    }
+    return 0;
+  });
+  for (size_t i = 0; i < kBatches; ++i) {
+    BatchBuilder batch = Batch({}, -1);
+    batch.records[0].value = std::string(kBatchBytes, '.');
+    EXPECT_THAT(Produce(batch), IsOk());
+  }
+  cluster_.rows(kNode).SetFaults(nullptr);
+  EXPECT_GT(stored, 0U);
+  EXPECT_LT(stored, kBatches * kBatchBytes / 5);
+  const std::vector<AbortedTransaction> before = Aborted();
+  EXPECT_THAT(before, ::testing::SizeIs(kAborts));
+  Crash();
+  EXPECT_EQ(Aborted(), before);
+}
+
 }  // namespace
 }  // namespace garam
