@@ -163,7 +163,7 @@ void DataPartition::OnTruncated(LogIndex from, Offset next_offset) {
 
 void DataPartition::OnCommitted(LogIndex commit) {
   const size_t visible = context_.offsets.OnCommitted(commit);
-  producers_.OnCommitted(commit, leadership_.leading());
+  producers_.OnCommitted(commit);
   OnProgress();
   if (visible > 0) reader_.Wake(visible);
 }

@@ -283,8 +283,9 @@ void PartitionWriter::DropPlans() {
 }
 
 void PartitionWriter::ExpireProducers(LogIndex before) {
+  if (!context_.open) return;
   const Term term = context_.replica.core().term();
-  // If it is refused, the next commit tries again.
+  // If it is refused, the next look tries again.
   const absl::StatusOr<LogIndex> proposed =
       context_.replica.Propose(term, {{LogIndex(0), term, EntryKind::kExpireProducers,
                                        Bytes::Take(EncodeExpireProducers(before))}});

@@ -39,6 +39,11 @@ constexpr size_t kRowHeaderBytes = 1 + sizeof(int32_t);
 
 // Marks this many to the expiry: so much later than it may, at most, a producer goes.
 constexpr int kMarksToExpiry = 100;
+// A leader without commits looks so often in that time. The longest interval is the default of
+// Kafka's producer.id.expiration.check.interval.ms.
+constexpr int kLooksToExpiry = 10;
+constexpr Duration kLookEveryMin = Millis(100);
+constexpr Duration kLookEveryMax = std::chrono::minutes(10);
 
 // Whether compaction has left only the header of a batch.
 bool IsEmptiedBatch(const LogEntry& entry) {
@@ -48,7 +53,10 @@ bool IsEmptiedBatch(const LogEntry& entry) {
 }  // namespace
 
 ProducerKeeper::ProducerKeeper(Shard& shard, Replica& replica, Events events)
-    : shard_(shard), replica_(replica), events_(std::move(events)) {}
+    : shard_(shard),
+      replica_(replica),
+      events_(std::move(events)),
+      expiry_(shard.executor(), [this] { MaybeExpire(); }) {}
 
 ProducerKeeper::~ProducerKeeper() = default;
 
@@ -67,6 +75,7 @@ void ProducerKeeper::Close(Task closed) {
   const bool whole = last == replica_.core().commit_index() && state_.last_index() == last;
   if (ready_ && bytes_ > 0 && whole) Save(MakeSnapshot(state_, last));
   closing_ = true;
+  expiry_.Cancel();
   ready_ = false;
   ++restarts_;
   shard_.executor().Cancel(std::exchange(retry_timer_, kNoTimer));
@@ -85,6 +94,7 @@ void ProducerKeeper::Restart() {
   transactions_ = TransactionIndex();
   first_sequences_.Clear();
   snapshot_.reset();
+  marks_.clear();  // After an unclean election their indexes may be of other entries.
   awaited_.reset();
   row_through_ = LogIndex(0);
   if (!Mutated(Mutation::kRowNotAwaited)) replica_.KeepFrom(LogIndex(0));
@@ -405,11 +415,11 @@ void ProducerKeeper::OnLeadershipEnd() {
 
 void ProducerKeeper::OnInstalled() { Restart(); }
 
-void ProducerKeeper::OnCommitted(LogIndex commit, bool leads) {
+void ProducerKeeper::OnCommitted(LogIndex commit) {
   if (closing_) return;
   Follow(commit);
   MaybeSave();
-  if (leads && ready_) MaybeExpire(commit);
+  MaybeExpire();
 }
 
 void ProducerKeeper::Follow(LogIndex commit) {
@@ -446,19 +456,26 @@ Offset ProducerKeeper::EndFor(Isolation isolation, Offset high_watermark) const 
   return ready_ ? std::max(start, transactions_.StableEnd(high_watermark)) : start;
 }
 
-void ProducerKeeper::MaybeExpire(LogIndex commit) {
+void ProducerKeeper::MaybeExpire() {
+  if (!replica_.leads()) return;
   const int64_t now = shard_.clock().WallMs();
   const int64_t kept = std::chrono::duration_cast<Millis>(shard_.producer_expiration()).count();
-  if (marks_.empty() || now - marks_.back().first >= kept / kMarksToExpiry) {
-    marks_.emplace_back(now, commit);
+  const LogIndex commit = replica_.core().commit_index();
+  if (marks_.empty() || commit > marks_.back().commit) {
+    const bool shares = !marks_.empty() && now - marks_.back().first_ms < kept / kMarksToExpiry;
+    if (!shares) marks_.push_back({now, now, commit});
+    marks_.back().last_ms = now;
+    marks_.back().commit = commit;
   }
-  std::optional<LogIndex> before;
-  while (!marks_.empty() && now - marks_.front().first >= kept) {
-    before = marks_.front().second + 1;
-    marks_.pop_front();
-  }
+  // The last mark that is old enough stays, so that a refused proposal is made again.
+  while (marks_.size() > 1 && now - marks_[1].last_ms >= kept) marks_.pop_front();
   const std::optional<LogIndex> oldest = state_.oldest_index();
-  if (before && oldest && *oldest < *before) events_.expire(*before);
+  if (ready_ && !oldest) return;
+  expiry_.RingBy(shard_.now() + std::clamp(shard_.producer_expiration() / kLooksToExpiry,
+                                           kLookEveryMin, kLookEveryMax));
+  const Mark& mark = marks_.front();
+  const bool due = ready_ && now - mark.last_ms >= kept;
+  if (due && oldest && *oldest <= mark.commit) events_.expire(mark.commit + 1);
 }
 
 }  // namespace garam

@@ -28,6 +28,7 @@
 #include "broker/partition/partition.h"
 #include "broker/partition/producer_state.h"
 #include "broker/partition/transaction_index.h"
+#include "common/alarm.h"
 #include "common/executor.h"
 #include "common/log_entry.h"
 #include "storage/kv_store.h"
@@ -73,7 +74,7 @@ class ProducerKeeper {
   // As ReplicaEvents says.
   void OnAppended(const std::vector<LogEntry>& entries);
   void OnTruncated(LogIndex from);
-  void OnCommitted(LogIndex commit, bool leads);
+  void OnCommitted(LogIndex commit);
   void OnInstalled();
   // Compaction has taken the aborted records below `clean` out.
   void OnCompacted(Offset clean) { transactions_.ForgetBelow(clean); }
@@ -105,6 +106,13 @@ class ProducerKeeper {
     TransactionIndex transactions;
   };
 
+  // The commit index had reached `commit` by `last_ms`. Commits since `first_ms` share the mark.
+  struct Mark {
+    int64_t first_ms;
+    int64_t last_ms;
+    LogIndex commit;
+  };
+
   void Restart();
   static absl::StatusOr<std::optional<Row>> LoadRow(storage::KvStore& kv, RaftGroupId group);
   void OnLoaded(uint64_t restart, absl::StatusOr<std::optional<Row>> row);
@@ -124,7 +132,7 @@ class ProducerKeeper {
   void Store(absl::AnyInvocable<std::string() &&> encode, bool sync,
              absl::AnyInvocable<void(const absl::Status&) &&> done);
   static absl::StatusOr<Row> DecodeRow(std::string_view bytes);
-  void MaybeExpire(LogIndex commit);
+  void MaybeExpire();
   void OneLess();
 
   Shard& shard_;
@@ -143,7 +151,8 @@ class ProducerKeeper {
   std::optional<Snapshot> snapshot_;  // Until it is committed.
   bool saving_ = false;
   // When the commit index was where: tells how old what lies below is.
-  std::deque<std::pair<int64_t, LogIndex>> marks_;
+  std::deque<Mark> marks_;
+  Alarm expiry_;          // For a partition without commits.
   size_t under_way_ = 0;  // Jobs of the pool.
   Task closed_;
   bool closing_ = false;

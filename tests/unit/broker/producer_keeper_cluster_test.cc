@@ -30,6 +30,7 @@ class ProducerKeeperTest : public ::testing::Test {
       config.topic_defaults["segment.bytes"] = "16384";
       config.cleaner.backoff = Millis(1000);
       config.cleaner.dedupe_bytes = dedupe_bytes_;
+      config.producer_expiration = expiration_;
     };
   }
   void Start(const std::map<std::string, std::string>& configs = {}) {
@@ -112,6 +113,7 @@ class ProducerKeeperTest : public ::testing::Test {
 
   TestCluster cluster_{1};
   int64_t dedupe_bytes_ = 1 << 20;
+  Duration expiration_ = std::chrono::hours(24);
   int keys_ = 0;
 };
 
@@ -240,6 +242,24 @@ TEST_F(ProducerKeeperTest, SnapshotsOfManyAbortedTransactionsCostAFractionOfTheB
   EXPECT_THAT(before, ::testing::SizeIs(kAborts));
   Crash();
   EXPECT_EQ(Aborted(), before);
+}
+
+TEST_F(ProducerKeeperTest, ProducersExpireOnAnIdlePartitionUnlessTheirTransactionIsOpen) {
+  expiration_ = Millis(2000);
+  Start();
+  const auto producers = [this] { return Leader().producers().state().size(); };
+  ASSERT_THAT(WriteInTransaction(kWriter, 0), IsOk());
+  ASSERT_THAT(Produce(Batch({6, 0}, 0)), IsOk());
+  EXPECT_FALSE(cluster_.RunUntil([&] { return producers() < 2; }, 1900));
+  EXPECT_TRUE(cluster_.RunUntil([&] { return producers() < 2; }, 500));
+  ASSERT_THAT(Produce(Batch({7, 0}, 0)), IsOk());
+  Crash();
+  EXPECT_EQ(producers(), 2U);
+  EXPECT_TRUE(cluster_.RunUntil([&] { return producers() < 2; }, 2400)) << "after a restart too";
+  const LogIndex last = Leader().replica().log().last_index();
+  EXPECT_FALSE(
+      cluster_.RunUntil([&] { return Leader().replica().log().last_index() > last; }, 5000));
+  EXPECT_TRUE(Leader().HasOpenTransaction(kWriter.id, kWriter.epoch));
 }
 
 }  // namespace
