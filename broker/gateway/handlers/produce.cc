@@ -21,6 +21,7 @@
 #include "broker/gateway/handlers/join_transaction.h"
 #include "broker/gateway/handlers/leader_hints.h"
 #include "broker/gateway/handlers/partition_calls.h"
+#include "common/crc32c.h"
 #include "common/partial_answers.h"
 #include "proto/kafka/produce.h"
 
@@ -137,9 +138,12 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
     return response_.responses[place.topic].partition_responses[place.partition];
   }
 
+  // The header of a corrupt batch means nothing; validation refuses the batch.
   static bool IsTransactional(const std::optional<Bytes>& records) {
-    return records && records->size() >= RecordBatchView::kHeaderBytes &&
-           RecordBatchView(records->data()).transactional();
+    if (!records || records->size() < RecordBatchView::kHeaderBytes) return false;
+    const RecordBatchView batch(records->data());
+    return batch.transactional() && batch.magic() == RecordBatchView::kMagic &&
+           batch.size_bytes() == records->size() && Crc32c(batch.checked_bytes()) == batch.crc();
   }
   bool HasTransactional() const {
     for (const auto& topic : topics_) {

@@ -132,6 +132,24 @@ TEST_F(ProduceTest, WhatDoesNotBelongToItsTransactionIsNotWritten) {
   EXPECT_EQ(partition->high_watermark, Offset(0));
 }
 
+TEST_F(ProduceTest, TheTransactionalFlagOfACorruptBatchDoesNotCount) {
+  broker_.AddPartition(std::string(kTransactionsTopic), 0);
+  broker_.AddPartition("t", 0);
+  InTransaction(1);
+  const std::string whole(builder_.Build().view());
+  std::string flipped = whole;
+  flipped.back() ^= 1;
+  std::string other_magic = whole;
+  other_magic[16] = 3;
+  for (const std::string& corrupt : {flipped, other_magic, whole.substr(0, whole.size() - 1)}) {
+    ProduceRequest message = To("t", 0, Bytes::Copy(corrupt));
+    EXPECT_EQ(Code(message, 12), ErrorCode::kCorruptMessage);
+    message.transactional_id = "orders";
+    EXPECT_EQ(Code(message, 12), ErrorCode::kCorruptMessage);
+  }
+  EXPECT_THAT(broker_.joins, IsEmpty());
+}
+
 TEST_F(ProduceTest, FindsTheTopicByIdFromVersion13On) {
   auto partition = broker_.AddPartition("t", 0);
   ProduceRequest message = To("", 0, builder_.Build());
