@@ -89,6 +89,10 @@ const std::vector<Row>& Rows() {
       {Mutation::kMarkerAgain, "a marker applied again", 500, "transactions", 6},
       {Mutation::kDecisionIgnored, "a marker again in one epoch", 500, "transactions", 23},
       {Mutation::kMarkerOvertaken, "a marker overtaken", 500, "transactions", 1},
+      {Mutation::kRewrittenIsCleaned, "rewritten taken for cleaned", 500, "transactions-compacted",
+       9},
+      {Mutation::kPermitPerProducer, "a permit per producer", 500, "transactions", 1},
+      {Mutation::kFirstBatchOvertaken, "a first batch overtaken", 500, "transactions", 3},
   };
   return rows;
 }

@@ -84,6 +84,7 @@ BrokerConfig SimNode::Config() const {
   if (env_.options.has(Fault::kCompact)) {
     config.cleaner.backoff = Millis(100);
     config.cleaner.dedupe_bytes = 200;  // Seldom enough for a log at once.
+    config.cleaner.bytes_per_second = env_.options.cleaner_bytes_per_second;
   }
   // Where nothing rots there is nothing to be found.
   config.scrub_bytes_per_second = env_.options.has(Fault::kRot) ? 4 << 20 : 0;

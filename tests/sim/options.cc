@@ -175,6 +175,23 @@ void Compacted(Options& options) {
   options.unflushed = false;
 }
 
+// Compaction stops inside segments, for its map of keys is full. Clean stops store snapshots there
+// while transactions are open, and later crashes start from them.
+void CompactedTransactions(Options& options) {
+  Only(options, {Fault::kTransactions, Fault::kCompact, Fault::kStop, Fault::kKill});
+  options.nodes = options.replicas = 3;
+  options.topics = options.partitions = 1;
+  options.link_delay = options.disk_latency = Micros(200);
+  options.fault_every = Millis(600);
+  options.produce_every = Millis(40);
+  options.segment_bytes = 8192;
+  options.cleaner_bytes_per_second = 50'000;
+  options.segment_age = Duration(0);
+  options.value_bytes_max = 20;
+  options.lasting_aborts = true;
+  options.unflushed = false;
+}
+
 // Logs rot, one after the other, and are copied again while leaders come and go.
 void Rot(Options& options) {
   Only(options, {Fault::kRot, Fault::kKill, Fault::kReset});
@@ -251,6 +268,7 @@ constexpr std::array kProfiles = {
     Profile{"groups", Groups},
     Profile{"transactions", Transactional},
     Profile{"transactions-mixed", TransactionsAmongAll},
+    Profile{"transactions-compacted", CompactedTransactions},
     Profile{"retention", Retention},
     Profile{"compaction", Compacted},
     Profile{"full", Full},

@@ -78,6 +78,10 @@ struct Options {
   int64_t retention_bytes = -1;  // The same.
   // How long producers are remembered that send nothing, and so they sometimes rest; 0: for good.
   Duration producer_expiration = Duration(0);
+  // Transactions are often aborted, and no later record replaces theirs.
+  bool lasting_aborts = false;
+  // With a limit a log stays compacted up to the middle of a segment for a while.
+  int64_t cleaner_bytes_per_second = 0;  // 0: no limit.
 
   std::array<bool, kFaults> faults{};
 

@@ -15,7 +15,10 @@ constexpr Duration kAnswerWay = Micros(10);
 constexpr Duration kPatience = std::chrono::seconds(3);  // As request.timeout.ms says.
 // A batch that the pool looks at first, behind others.
 constexpr double kLingers = 0.1;
+constexpr double kLingersWhileOpen = 0.02;
 constexpr Duration kLingersMost = Millis(800);
+constexpr double kRetriedMeanwhile = 0.5;
+constexpr double kArrivesLate = 0.25;
 
 const TopicPartition& ConsumedPartition() {
   static const TopicPartition partition{"t0", 0};
@@ -51,23 +54,41 @@ void TransactionDoor::Join(SimNode& at, const std::shared_ptr<Partition>& partit
                            const Writer& writer, int32_t base_sequence, PermitDone done) {
   TransactionPermit permit = partition->EnterTransaction(writer.producer, base_sequence);
   permit.starts_at_zero = writer.adds;
-  if (permit.open()) return done(permit);
+  const auto proceed = [this, &at, &shard = at.core().executor(partition->shard()), partition,
+                        producer = writer.producer, base_sequence, permit, done] {
+    if (!world_.Chance(permit.open() ? kLingersWhileOpen : kLingers)) return done(permit);
+    // A timer of the process, for `done` holds the partition.
+    shard.PostAt(at.clock().Mono() + world_.Between(Millis(1), kLingersMost),
+                 [this, partition, producer, base_sequence, permit, done] {
+                   // A retry of the request has just arrived, and has not heard from the
+                   // coordinator yet.
+                   if (world_.Chance(kRetriedMeanwhile))
+                     partition->EnterTransaction(producer, base_sequence);
+                   done(permit);
+                 });
+  };
+  if (permit.open()) return proceed();
   TransactionJoin join{writer.id, writer.producer, {{partition->topic(), partition->index()}}};
   join.verify_only = !writer.adds;
-  at.core().JoinTransaction(std::move(join), at.clock().Mono() + kPatience, partition->shard(),
-                            [this, &at, &shard = at.core().executor(partition->shard()), permit,
-                             done = std::move(done)](const std::vector<absl::Status>& joined) {
-                              if (!joined[0].ok()) return done(joined[0]);
-                              if (!world_.Chance(kLingers)) return done(permit);
-                              // A timer of the process, for `done` holds the partition.
-                              shard.PostAt(
-                                  at.clock().Mono() + world_.Between(Millis(1), kLingersMost),
-                                  [done, permit] { done(permit); });
-                            });
+  at.core().JoinTransaction(
+      std::move(join), at.clock().Mono() + kPatience, partition->shard(),
+      [proceed, done = std::move(done)](const std::vector<absl::Status>& joined) {
+        if (!joined[0].ok()) return done(joined[0]);
+        proceed();
+      });
 }
 
 void TransactionDoor::Write(const Writer& writer, const Workload::Target& target,
                             const Bytes& batch, const IdempotentClient::Done& done) {
+  SendWrite(writer, target, batch, done);
+  if (!world_.Chance(kArrivesLate)) return;
+  world_.After(world_.Between(Millis(1), kLingersMost), [this, writer, target, batch] {
+    SendWrite(writer, target, batch, [](const IdempotentClient::Answer&) {});
+  });
+}
+
+void TransactionDoor::SendWrite(const Writer& writer, const Workload::Target& target,
+                                const Bytes& batch, const IdempotentClient::Done& done) {
   SimNode* node = workload_.BelievedLeader(target);
   if (node == nullptr) return;
   workload_.OnPartition(

@@ -1,5 +1,6 @@
 // How transactional clients get to the brokers, as the handlers of the Kafka protocol do it: a
 // write first has its partition belong to the transaction, and is appended some time after that.
+// Some writes arrive a second time, late, as on a connection that the client has given up.
 //
 // Threads: the world's one. Ownership: what it is given outlives it.
 // Errors:  nothing at all comes of a request that is lost, or whose answer is; else Errc in Status.
@@ -54,6 +55,8 @@ class TransactionDoor {
  private:
   using PermitDone = std::function<void(const absl::StatusOr<TransactionPermit>&)>;
 
+  void SendWrite(const Writer& writer, const Workload::Target& target, const Bytes& batch,
+                 const IdempotentClient::Done& done);
   void AnswerOffset(Partition& partition, const std::string& group, const absl::Status& leads,
                     const OffsetDone& done);
   void Join(SimNode& at, const std::shared_ptr<Partition>& partition, const Writer& writer,

@@ -49,6 +49,12 @@ Fate TransactionTruth::FateOf(Offset base_offset) const {
   return found == batches_.end() ? Fate::kCounts : found->second.fate;
 }
 
+// Compaction takes the transactional flag from the records that it keeps.
+std::string TransactionTruth::WrongInStored(const RecordBatchView& batch) const {
+  if (batch.transactional() || batch.record_count() == 0) return "";
+  return WrongFate(batch, FateOf(batch.base_offset()), /*hidden=*/false);
+}
+
 // Goes through the batches as Kafka's clients do: of the aborted transactions they know where each
 // begins, and their markers say where it ends.
 std::string TransactionTruth::WrongIn(const ReadResult& read, Offset end) const {

@@ -34,6 +34,9 @@ class TransactionTruth {
   // What is wrong with the answer to a reader of committed records; empty: nothing.
   std::string WrongIn(const ReadResult& read, Offset end) const;
 
+  // What is wrong with a batch that a replica has stored; empty: nothing.
+  std::string WrongInStored(const RecordBatchView& batch) const;
+
   // Those of transactions, by offset.
   const std::map<Offset, Batch>& batches() const { return batches_; }
 

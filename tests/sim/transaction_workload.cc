@@ -33,6 +33,7 @@ void TransactionWorkload::Start() {
     client.timeout_ms = kTimeoutsMs[world_.Below(kTimeoutsMs.size())];
     client.every = options_.produce_every / 2;
     client.min_isr = options_.min_isr;
+    client.lasting_aborts = options_.lasting_aborts;
     lines_.push_back({std::move(client)});
     Replace(i);
     KeepReplacing(i);

@@ -20,6 +20,7 @@ constexpr Duration kAgainSoon = Millis(20);
 constexpr Duration kNoAnswer = Millis(1500);
 // Each time that it could do something.
 constexpr double kAborts = 0.02;
+constexpr double kAbortsOften = 0.3;
 constexpr double kRests = 0.004;
 constexpr double kDies = 0.002;
 
@@ -175,9 +176,11 @@ bool TransactionalClient::all_acked() const {
                      [](const auto& record) { return record->acked; });
 }
 
-// One batch a partition at a time: here requests overtake each other.
+// Here requests overtake each other. So only a client whose transactions start at sequence 0 has
+// several batches in flight to one partition.
 void TransactionalClient::Write() {
-  if (!stopped_ && env_.world.Chance(kAborts)) result_ = TransactionResult::kAbort;
+  const double aborts = options_.lasting_aborts ? kAbortsOften : kAborts;
+  if (!stopped_ && env_.world.Chance(aborts)) result_ = TransactionResult::kAbort;
   if (result_ == TransactionResult::kAbort) {
     stage_ = Stage::kEnd;
     return;
@@ -188,28 +191,31 @@ void TransactionalClient::Write() {
   }
   std::set<Workload::Target> busy;
   for (const std::shared_ptr<Record>& record : records_) {
-    if (record->acked || !busy.insert(record->target).second) continue;
-    if (env_.world.now() >= record->again_at) Send(record);
+    if (record->acked) continue;
+    const bool next = busy.insert(record->target).second;
+    if ((next || !options_.old) && env_.world.now() >= record->again_at) Send(record, next);
   }
 }
 
-void TransactionalClient::Send(const std::shared_ptr<Record>& record) {
+// `next`: all earlier batches to its partition are acknowledged.
+void TransactionalClient::Send(const std::shared_ptr<Record>& record, bool next) {
   record->again_at = env_.world.now() + kAgain;
   BatchBuilder builder;
   builder.records = {TestRecord{absl::StrCat("value=", record->value, "#")}};
-  builder.records[0].key = absl::StrCat("t", record->value % 7);
+  builder.records[0].key =
+      absl::StrCat("t", options_.lasting_aborts ? record->value : record->value % 7);
   builder.more_attributes = RecordBatchView::kTransactionalBit;
   builder.base_timestamp_ms = record->timestamp_ms;
   builder.producer_id = producer_->id;
   builder.producer_epoch = producer_->epoch;
   builder.base_sequence = record->sequence;
   env_.door.Write(writer(), record->target, builder.Build(),
-                  [this, record](const IdempotentClient::Answer& answer) {
-                    if (!record->acked && !over()) Take(*record, answer);
+                  [this, record, next](const IdempotentClient::Answer& answer) {
+                    if (!record->acked && !over()) Take(*record, next, answer);
                   });
 }
 
-void TransactionalClient::Take(Record& record, const IdempotentClient::Answer& answer) {
+void TransactionalClient::Take(Record& record, bool next, const IdempotentClient::Answer& answer) {
   const absl::Status& status = answer.result.status();
   record.acked = status.ok();
   if (status.ok()) {
@@ -221,7 +227,7 @@ void TransactionalClient::Take(Record& record, const IdempotentClient::Answer& a
                                    [&](const auto& other) { return other.get() == &record; });
   if (!current || stage_ != Stage::kWrite) return;  // Of a transaction that it has given up.
   if (MayBeAborted(status)) result_ = TransactionResult::kAbort;
-  if (ErrcOf(status) == Errc::kOutOfOrderSequence && !env_.oracle.may_lose(answer.group)) {
+  if (next && ErrcOf(status) == Errc::kOutOfOrderSequence && !env_.oracle.may_lose(answer.group)) {
     env_.world.Fail(absl::StrCat(ToString(), ": sequence ", record.sequence, " in group ",
                                  answer.group.value(), " is the next one, and is refused"));
   }

@@ -40,6 +40,7 @@ class TransactionalClient {
     int32_t timeout_ms = 0;
     Duration every = Millis(10);
     int min_isr = 1;
+    bool lasting_aborts = false;  // As sim::Options has it.
   };
 
   TransactionalClient(Env env, Options options);
@@ -72,8 +73,8 @@ class TransactionalClient {
   void Begin();
   void Add();
   void Write();
-  void Send(const std::shared_ptr<Record>& record);
-  void Take(Record& record, const IdempotentClient::Answer& answer);
+  void Send(const std::shared_ptr<Record>& record, bool next);
+  void Take(Record& record, bool next, const IdempotentClient::Answer& answer);
   void CommitOffset();
   void End();
   void TakeEnd(const absl::StatusOr<ProducerIdentity>& answer);

@@ -477,8 +477,10 @@ void Workload::ReadReplica(SimNode& node, const Target& target, Offset from,
                       for (const Bytes& batch : *batches) {
                         const RecordBatchView header(batch.data());
                         next = header.next_offset();
-                        const Fate fate = oracle_.transactions(group).FateOf(header.base_offset());
-                        if (fate == Fate::kAborted) continue;
+                        const TransactionTruth& truth = oracle_.transactions(group);
+                        const std::string wrong = truth.WrongInStored(header);
+                        if (!wrong.empty() && !oracle_.may_lose(group)) return world_.Fail(wrong);
+                        if (truth.FateOf(header.base_offset()) == Fate::kAborted) continue;
                         for (const KeyChange& change : KeyChangesIn(batch.view()))
                           change.ApplyTo(live->offsets);
                       }
