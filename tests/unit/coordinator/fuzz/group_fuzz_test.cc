@@ -109,9 +109,8 @@ class GroupRun {
             .drain = [this](Done done) { host_.Drain(std::move(done)); },
             .memory = memory,
             .append_pending =
-                [this](auto records, const ProducerIdentity& producer, Done done) {
-                  host_.Append(records, std::move(done), producer.id);
-                }};
+                [this](auto records, const ProducerIdentity& producer, const TransactionPermit&,
+                       Done done) { host_.Append(records, std::move(done), producer.id); }};
   }
 
   static std::set<std::string> Listed(const GroupCoordinator& coordinator) {
