@@ -31,9 +31,8 @@ class TransactionalIdsTest : public ::testing::Test {
         });
       }
       cluster_.RunUntil([&] { return answer->has_value(); }, 1000);
-      const Errc error = !answer->has_value() ? Errc::kNotCoordinator
-                         : (*answer)->ok()    ? Errc::kUnknown
-                                              : ErrcOf((*answer)->status());
+      if (answer->has_value() && (*answer)->ok()) return **answer;
+      const Errc error = answer->has_value() ? ErrcOf((*answer)->status()) : Errc::kNotCoordinator;
       const bool again = error == Errc::kNotCoordinator ||
                          error == Errc::kCoordinatorNotAvailable ||
                          error == Errc::kConcurrentTransactions;

@@ -34,10 +34,10 @@ TEST_F(TransactionTest, EachTransactionHasItsEpochSinceVersion2) {
   Finish();
   const ProducerIdentity next = **ValueOf(end);
   EXPECT_EQ(next.epoch, producer.epoch + 1);
-  EXPECT_EQ(ErrorOf(Add(producer, {{"a", 0}}, 2)), Errc::kProducerFenced);
+  EXPECT_THAT(StatusOf(Add(producer, {{"a", 0}}, 2)), FailsWith(Errc::kProducerFenced));
   const Done added = Add(next, {{"a", 0}}, 2);
   Finish();
-  EXPECT_EQ(ErrorOf(added), Errc::kUnknown);
+  EXPECT_THAT(StatusOf(added), IsOk());
 }
 
 TEST_F(TransactionTest, ACommitBeforeTheFirstRecordsMayBeTriedAgain) {
@@ -45,9 +45,9 @@ TEST_F(TransactionTest, ACommitBeforeTheFirstRecordsMayBeTriedAgain) {
   Finish();
   const Produced early = End(**ValueOf(next), kCommit, 2);
   ASSERT_TRUE(early->has_value()) << "nothing that it could wait for";
-  EXPECT_EQ(ErrorOf(early), Errc::kConcurrentTransactions);
+  EXPECT_THAT(StatusOf(early), FailsWith(Errc::kConcurrentTransactions));
   Pass(Millis(500));
-  EXPECT_EQ(ErrorOf(End(**ValueOf(next), kCommit, 2)), Errc::kInvalidTxnState);
+  EXPECT_THAT(StatusOf(End(**ValueOf(next), kCommit, 2)), FailsWith(Errc::kInvalidTxnState));
 }
 
 TEST_F(TransactionTest, TheNextTransactionWaitsForTheLastOne) {
@@ -61,8 +61,8 @@ TEST_F(TransactionTest, TheNextTransactionWaitsForTheLastOne) {
   // In one go with the end of the last one.
   EXPECT_EQ(appends_.size(), 3U);
   Commit();
-  EXPECT_EQ(ErrorOf(next), Errc::kUnknown);
-  EXPECT_EQ(ErrorOf(late), Errc::kUnknown);
+  EXPECT_THAT(StatusOf(next), IsOk());
+  EXPECT_THAT(StatusOf(late), IsOk());
   EXPECT_EQ((*coordinator_->Describe("t"))->partitions.size(), 2U);
 }
 
@@ -74,7 +74,7 @@ TEST_F(TransactionTest, AClientIsToldToAskAgainWhenTheLastOneTakesLong) {
   Pass(limits_.wait_max - Millis(1));
   EXPECT_FALSE(next->has_value());
   Pass(Millis(1));
-  EXPECT_EQ(ErrorOf(next), Errc::kConcurrentTransactions);
+  EXPECT_THAT(StatusOf(next), FailsWith(Errc::kConcurrentTransactions));
 }
 
 TEST_F(TransactionTest, MarkersAreSentUntilEveryPartitionHasThem) {
@@ -152,8 +152,8 @@ TEST_F(TransactionTest, ANewProducerAbortsAndFencesTheOldOne) {
   EXPECT_FALSE(next->has_value());
   Finish();
   EXPECT_EQ(**ValueOf(next), (ProducerIdentity{old.id, static_cast<int16_t>(old.epoch + 2)}));
-  EXPECT_EQ(ErrorOf(Add(old, {{"a", 0}})), Errc::kProducerFenced);
-  EXPECT_EQ(ErrorOf(End(old, kCommit)), Errc::kProducerFenced);
+  EXPECT_THAT(StatusOf(Add(old, {{"a", 0}})), FailsWith(Errc::kProducerFenced));
+  EXPECT_THAT(StatusOf(End(old, kCommit)), FailsWith(Errc::kProducerFenced));
 }
 
 TEST_F(TransactionTest, TransactionsTimeOut) {
@@ -169,9 +169,9 @@ TEST_F(TransactionTest, TransactionsTimeOut) {
     EXPECT_EQ(markers_[0].marker.producer_epoch, producer.epoch + 1);
     Finish();
     EXPECT_EQ(Status(), TransactionStatus::kCompleteAbort);
-    EXPECT_EQ(ErrorOf(Add(producer, {{"a", 0}}, version)), Errc::kProducerFenced);
-    EXPECT_EQ(ErrorOf(End(producer, kCommit, version)),
-              version == 2 ? Errc::kInvalidTxnState : Errc::kProducerFenced);
+    EXPECT_THAT(StatusOf(Add(producer, {{"a", 0}}, version)), FailsWith(Errc::kProducerFenced));
+    EXPECT_THAT(StatusOf(End(producer, kCommit, version)),
+                FailsWith(version == 2 ? Errc::kInvalidTxnState : Errc::kProducerFenced));
   }
 }
 
@@ -192,14 +192,14 @@ TEST_F(TransactionTest, NothingBuildsOnAnAppendThatMayBeLost) {
   auto [records, done] = std::move(appends_.front());
   appends_.pop_front();
   std::move(done)(MakeError(Errc::kCoordinatorNotAvailable, "in time"));
-  EXPECT_EQ(ErrorOf(commit), Errc::kCoordinatorNotAvailable);
+  EXPECT_THAT(StatusOf(commit), FailsWith(Errc::kCoordinatorNotAvailable));
   const Produced abort = End(producer, kAbort);
   ASSERT_EQ(appends_.size(), 1U);  // That which waits for the log.
   EXPECT_TRUE(appends_.front().first.empty());
   log_.insert(log_.end(), records.begin(), records.end());
   for (const KeyedRecord& record : records) ASSERT_TRUE(coordinator_->Apply(record).ok());
   Finish();
-  EXPECT_EQ(ErrorOf(abort), Errc::kInvalidTxnState);
+  EXPECT_THAT(StatusOf(abort), FailsWith(Errc::kInvalidTxnState));
   EXPECT_EQ(Status(), TransactionStatus::kCompleteCommit);
 }
 
@@ -223,9 +223,9 @@ TEST_F(TransactionTest, OnlyTheLeaderAnswers) {
   Commit();
   const Done waiting = Add(producer, {{"a", 0}});
   coordinator_->Resign();
-  EXPECT_EQ(ErrorOf(waiting), Errc::kNotCoordinator);
-  EXPECT_EQ(ErrorOf(Init()), Errc::kNotCoordinator);
-  EXPECT_EQ(ErrorOf(Add(producer, {{"a", 0}})), Errc::kNotCoordinator);
+  EXPECT_THAT(StatusOf(waiting), FailsWith(Errc::kNotCoordinator));
+  EXPECT_THAT(StatusOf(Init()), FailsWith(Errc::kNotCoordinator));
+  EXPECT_THAT(StatusOf(Add(producer, {{"a", 0}})), FailsWith(Errc::kNotCoordinator));
   EXPECT_EQ(ErrcOf(coordinator_->Verify("t", producer, {}).status()), Errc::kNotCoordinator);
   EXPECT_EQ(ErrcOf(coordinator_->Describe("t").status()), Errc::kNotCoordinator);
   EXPECT_EQ(ErrcOf(coordinator_->List().status()), Errc::kNotCoordinator);
@@ -235,16 +235,16 @@ TEST_F(TransactionTest, OnlyTheLeaderAnswers) {
 }
 
 TEST_F(TransactionTest, RefusesTimeoutsAndEmptyIds) {
-  EXPECT_EQ(ErrorOf(Init({}, "t", 0)), Errc::kInvalidTransactionTimeout);
-  EXPECT_EQ(ErrorOf(Init({}, "t", 900'001)), Errc::kInvalidTransactionTimeout);
-  EXPECT_EQ(ErrorOf(Init({}, "")), Errc::kInvalidRequest);
+  EXPECT_THAT(StatusOf(Init({}, "t", 0)), FailsWith(Errc::kInvalidTransactionTimeout));
+  EXPECT_THAT(StatusOf(Init({}, "t", 900'001)), FailsWith(Errc::kInvalidTransactionTimeout));
+  EXPECT_THAT(StatusOf(Init({}, "")), FailsWith(Errc::kInvalidRequest));
 }
 
 TEST_F(TransactionTest, IdsAreBoundedAndForgotten) {
   limits_.ids_max = 1;
   Open();
   const ProducerIdentity producer = Open2();
-  EXPECT_EQ(ErrorOf(Init({}, "u")), Errc::kPolicyViolation);
+  EXPECT_THAT(StatusOf(Init({}, "u")), FailsWith(Errc::kPolicyViolation));
   now_.wall_ms += std::chrono::duration_cast<Millis>(limits_.id_expiration).count();
   coordinator_->Expire();
   EXPECT_TRUE(appends_.empty());  // Its transaction is open.

@@ -72,9 +72,9 @@ class TransactionCrashTest : public TransactionTest {
     crash_ = crash;
     const ProducerIdentity producer = **ValueOf(Insist([&] { return Init(); }));
     const std::vector<TopicPartition> partitions = {{"a", 0}, {"a", 1}, {"b", 0}};
-    EXPECT_EQ(ErrorOf(Insist([&] { return Add(producer, partitions, version); })), Errc::kUnknown);
+    EXPECT_THAT(StatusOf(Insist([&] { return Add(producer, partitions, version); })), IsOk());
     const auto end = Insist([&] { return End(producer, result, version); });
-    EXPECT_EQ(ErrorOf(end), Errc::kUnknown);
+    EXPECT_THAT(StatusOf(end), IsOk());
     while (Step()) {
     }
     for (const TopicPartition& partition : partitions) {
@@ -84,7 +84,7 @@ class TransactionCrashTest : public TransactionTest {
                                           : TransactionStatus::kCompleteAbort);
     const ProducerIdentity next = **ValueOf(end);
     EXPECT_EQ(next.epoch, producer.epoch + (version == 2 ? 1 : 0));
-    EXPECT_EQ(ErrorOf(Insist([&] { return Add(next, {{"c", 0}}, version); })), Errc::kUnknown);
+    EXPECT_THAT(StatusOf(Insist([&] { return Add(next, {{"c", 0}}, version); })), IsOk());
     return crashed_;
   }
   void Reset() {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "common/status.h"
+#include "common/testing/status_matchers.h"
 #include "coordinator/transactions/transaction_coordinator.h"
 #include "tests/unit/coordinator/pass_time.h"
 
@@ -116,11 +117,11 @@ class TransactionTest : public ::testing::Test {
     EXPECT_TRUE((*produced)->ok()) << (*produced)->status();
     return &**produced;
   }
-  // Errc::kUnknown: there is no error.
-  static Errc ErrorOf(const Produced& produced) { return ErrorOf((*produced)->status()); }
-  static Errc ErrorOf(const Done& done) { return ErrorOf(**done); }
-  static Errc ErrorOf(const absl::Status& status) {
-    return status.ok() ? Errc::kUnknown : ErrcOf(status);
+  static absl::Status StatusOf(const Produced& produced) {
+    return produced->has_value() ? (*produced)->status() : absl::UnknownError("no response");
+  }
+  static absl::Status StatusOf(const Done& done) {
+    return done->value_or(absl::UnknownError("no response"));
   }
   TransactionStatus Status() const { return (*coordinator_->Describe("t"))->status; }
 

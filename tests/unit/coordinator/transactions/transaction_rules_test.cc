@@ -94,17 +94,20 @@ TEST(TransactionRules, VerifyAnswersForEachPartition) {
             Errc::kInvalidProducerIdMapping);
 }
 
-// What EndTxn comes to; kUnknown: it is so already, and the client goes on as it is told.
+// The request is a retry: it succeeds and logs nothing.
+struct Unchanged {};
+
+// What EndTxn comes to.
 struct Ending {
   TransactionStatus status;
   ProducerIdentity producer;
   TransactionResult result;
   int16_t version;
-  std::variant<Errc, TransactionStatus> outcome;
+  std::variant<Errc, TransactionStatus, Unchanged> outcome;
 };
 
 TEST(TransactionRules, EndTxnIsAnsweredAsByKafka) {
-  constexpr Errc kSame = Errc::kUnknown;
+  constexpr Unchanged kSame;
   constexpr Errc kWrong = Errc::kInvalidTxnState;
   constexpr Errc kFenced = Errc::kProducerFenced;
   constexpr Errc kBusy = Errc::kConcurrentTransactions;
@@ -160,7 +163,7 @@ TEST(TransactionRules, EndTxnIsAnsweredAsByKafka) {
       EXPECT_EQ(plan->next->status, *next);
       const int16_t epoch = row.version == 2 ? kEpoch + 1 : kEpoch;
       EXPECT_EQ(plan->producer, (ProducerIdentity{kId, epoch}));
-    } else if (std::get<Errc>(row.outcome) == kSame) {
+    } else if (std::holds_alternative<Unchanged>(row.outcome)) {
       ASSERT_TRUE(plan.ok()) << plan.status();
       EXPECT_FALSE(plan->next);
       EXPECT_EQ(plan->producer, kProducer);
