@@ -6,6 +6,7 @@
 #include "broker/broker_status.h"
 #include "broker/config/config_option.h"
 #include "broker/config/dynamic_config.h"
+#include "broker/metadata_catch_up.h"
 #include "broker/transactions/transaction_server.h"
 #include "common/status.h"
 #include "coordinator/metadata/internal_topics.h"
@@ -182,7 +183,8 @@ void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
       [this](RaftGroupId group) { return cluster_.StateOf(group).leader; },
       [this](std::vector<TransactionCall> calls, TransactionsDone done) {
         AnswerTransactions(std::move(calls), std::move(done));
-      }});
+      },
+      [this](auto done) { CatchUpMetadata(*this, 0, std::move(done)); }});
   env_.executors[0]->Post([this, &control, &streams] {
     cluster_.Start(control, streams);
     upkeep_->Start();

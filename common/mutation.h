@@ -62,6 +62,7 @@ enum class Mutation : uint8_t {
   kUnopenedForgotten,      // A replica that finds the disk full is not opened later.
   // Transactions.
   kMarkersEarly,           // Partitions hear of a decision before it is committed.
+  kUnknownMeansDeleted,    // A topic that stale metadata lacks for seconds gets no marker.
   kOpenOverlooked,         // The last stable offset passes the oldest open transaction.
   kSequencesNotTakenOver,  // Only a leader remembers what producers have sent.
   kTimeoutKeepsEpoch,      // Who is over its time may go on as if nothing had been.

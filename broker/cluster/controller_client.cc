@@ -93,15 +93,24 @@ void ControllerClient::OnAnswer(uint64_t id, absl::StatusOr<std::string> bytes) 
   pending.answered = true;
   pending.index = reply->index;
   pending.result = std::move(reply->result);
-  if (options_.applied() >= pending.index) {
-    Finish(id, std::move(pending.result));
-    return;
+  AwaitImage(id);
+}
+
+// OnApplied is called for commands only. The awaited entry may be another kind, such as the no-op
+// of a new controller, so the image is also checked periodically.
+void ControllerClient::AwaitImage(uint64_t id) {
+  Pending& pending = pending_.at(id);
+  if (options_.applied() >= pending.index) return Finish(id, std::move(pending.result));
+  const MonoTime now = options_.clock.Mono();
+  if (now >= pending.deadline) {
+    return Finish(id,
+                  MakeError(Errc::kTimedOut, "this broker's metadata is behind the controller's"));
   }
-  pending.timer =
-      options_.executor.PostAt(pending.deadline, [this, weak = std::weak_ptr<bool>(alive_), id] {
-        if (weak.expired() || !pending_.contains(id)) return;
-        Finish(id, MakeError(Errc::kTimedOut, "this broker's metadata is behind the controller's"));
-      });
+  pending.timer = options_.executor.PostAt(std::min(now + kRetryAfter, pending.deadline),
+                                           [this, weak = std::weak_ptr<bool>(alive_), id] {
+                                             if (!weak.expired() && pending_.contains(id))
+                                               AwaitImage(id);
+                                           });
 }
 
 void ControllerClient::OnApplied() {

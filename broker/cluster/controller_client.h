@@ -61,6 +61,7 @@ class ControllerClient {
   void Try(uint64_t id);
   void OnAnswer(uint64_t id, absl::StatusOr<std::string> bytes);
   void Retry(uint64_t id);
+  void AwaitImage(uint64_t id);
   void Finish(uint64_t id, absl::StatusOr<ControllerResult> result);
 
   Options options_;

@@ -4,6 +4,7 @@
 #include <array>
 #include <string>
 
+#include "common/mutation.h"
 #include "common/partial_answers.h"
 #include "common/status.h"
 #include "coordinator/groups/group_partition.h"
@@ -12,9 +13,6 @@ namespace garam {
 namespace {
 
 constexpr Duration kAgainAfter = Millis(20);
-// A broker that has just come back may not know the newest topics yet. After that a partition that
-// is not in its metadata has been deleted.
-constexpr Duration kMetadataBehind = Millis(1000);
 // A producer that begins its next transaction may be ahead of the last one's markers by that much;
 // then it is the client's turn to wait.
 constexpr Duration kLastOneEnds = Millis(100);
@@ -119,17 +117,32 @@ void TransactionCalls::Place(uint64_t id) {
   if (found == waiting_.end()) return;
   Waiting& waiting = *found->second;
   const std::optional<RaftGroupId> at = Locate(waiting);
-  if (!at && env_.clock.Mono() - waiting.since >= kMetadataBehind) {
-    return Fail(id, std::holds_alternative<TransactionMarker>(waiting.call.what)
-                        ? MakeError(Errc::kUnknownTopic, "the partition is gone")
-                        : MakeError(Errc::kInvalidProducerIdMapping,
-                                    "no transactional id has been used in this cluster"));
-  }
-  const NodeId leader = at ? env_.leader_of(*at) : kNoNode;
+  if (!at) return OnMissing(id, waiting);
+  const NodeId leader = env_.leader_of(*at);
   if (leader == kNoNode) return PlaceLater(id);
   waiting.call.at = *at;
   peers_[leader].queue.push_back(id);
   SendSoon();
+}
+
+// The partition existed before the call was made. Only an image that is newer than the call proves
+// that it has been deleted since; an older one may not have the topic yet.
+void TransactionCalls::OnMissing(uint64_t id, const Waiting& waiting) {
+  if (id <= caught_up_through_ || (Mutated(Mutation::kUnknownMeansDeleted) &&
+                                   env_.clock.Mono() - waiting.since >= Millis(3000))) {
+    return Fail(id, std::holds_alternative<TransactionMarker>(waiting.call.what)
+                        ? MakeError(Errc::kUnknownTopic, "the partition has been deleted")
+                        : MakeError(Errc::kInvalidProducerIdMapping,
+                                    "no transactional id has been used in this cluster"));
+  }
+  PlaceLater(id);
+  if (std::exchange(catching_up_, true)) return;
+  env_.catch_up(
+      [this, weak = std::weak_ptr<bool>(alive_), through = last_id_](const absl::Status& status) {
+        if (weak.expired()) return;
+        catching_up_ = false;
+        if (status.ok()) caught_up_through_ = through;
+      });
 }
 
 void TransactionCalls::PlaceLater(uint64_t id) {

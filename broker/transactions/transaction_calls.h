@@ -7,7 +7,8 @@
 // Threads:   executor 0, where `done` runs too.
 // Ownership: what Env refers to outlives it.
 // Errors:    kTimedOut at the deadline; kThrottled while too much is under way; kUnknownTopic for a
-//            partition that is gone; else what the partition's leader, or the coordinator, says.
+//            partition that up-to-date metadata lacks; else what the partition's leader, or the
+//            coordinator, says.
 #pragma once
 
 #include <cstdint>
@@ -51,6 +52,8 @@ class TransactionCalls {
     std::function<NodeId(RaftGroupId)> leader_of;
     // This broker is the one to answer.
     std::function<void(std::vector<TransactionCall>, TransactionsDone)> serve;
+    // As CatchUpMetadata; the completion runs on `executor`.
+    std::function<void(absl::AnyInvocable<void(absl::Status) &&>)> catch_up;
   };
 
   explicit TransactionCalls(Env env, TransactionCallLimits limits = {});
@@ -81,6 +84,7 @@ class TransactionCalls {
   std::optional<RaftGroupId> Locate(const Waiting& waiting) const;
   void Place(uint64_t id);
   void PlaceLater(uint64_t id);
+  void OnMissing(uint64_t id, const Waiting& waiting);
   void SendSoon();
   void SendTo(NodeId node, Peer& peer);
   void OnAnswers(NodeId node, const std::vector<uint64_t>& ids,
@@ -92,6 +96,8 @@ class TransactionCalls {
   const Env env_;
   const TransactionCallLimits limits_;
   uint64_t last_id_ = 0;
+  uint64_t caught_up_through_ = 0;  // The image is newer than the calls up to this id.
+  bool catching_up_ = false;
   absl::flat_hash_map<uint64_t, std::unique_ptr<Waiting>> waiting_;
   std::map<NodeId, Peer> peers_;
   std::vector<uint64_t> later_;  // To be placed anew when the alarm rings.

@@ -28,8 +28,6 @@ constexpr size_t kTransactionWaitersMax = 1000;
 
 // Between two attempts to tell partitions of a decision, or to log that they know it.
 constexpr Duration kMarkersAgain = Millis(100);
-// A partition that nobody has heard of for so long is deleted, and not just new.
-constexpr Duration kMarkersGone = Millis(3000);
 
 constexpr size_t kTombstonesAtOnce = 1000;
 
@@ -51,11 +49,10 @@ size_t BytesOf(const std::string& id, const TransactionState& state) {
 
 // Whether nothing is left to be done in a partition that answered a marker like this. One that
 // knows a newer epoch has ended the transaction already.
-bool HasEnded(const absl::Status& answer, Duration since) {
+bool HasEnded(const absl::Status& answer) {
   if (answer.ok()) return true;
   const Errc errc = ErrcOf(answer);
-  if (errc == Errc::kInvalidProducerEpoch) return true;
-  return errc == Errc::kUnknownTopic && since >= kMarkersGone;
+  return errc == Errc::kInvalidProducerEpoch || errc == Errc::kUnknownTopic;
 }
 
 }  // namespace
@@ -380,7 +377,7 @@ void TransactionCoordinator::Follow(const std::string& id) {
         now.mono + Millis(std::clamp<int64_t>(left_ms, 0, std::max(state->timeout_ms, 0)));
   }
   if (ending && !work.markers) {
-    work.markers = {{state->partitions.begin(), state->partitions.end()}, now.mono, {}};
+    work.markers = {{state->partitions.begin(), state->partitions.end()}, {}};
     SendMarkers(id);
   }
   Arm(id);
@@ -408,7 +405,7 @@ void TransactionCoordinator::OnMarkers(const std::string& id, uint64_t attempt,
   const MonoTime now = env_.now().mono;
   std::vector<TopicPartition> left;
   for (size_t i = 0; i < answers.size(); ++i) {
-    if (!HasEnded(answers[i], now - markers.since)) left.push_back(std::move(markers.left[i]));
+    if (!HasEnded(answers[i])) left.push_back(std::move(markers.left[i]));
   }
   markers.left = std::move(left);
   if (markers.left.empty()) return Complete(id);

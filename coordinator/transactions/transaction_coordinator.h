@@ -54,6 +54,7 @@ class TransactionCoordinator final : public HostedCoordinator {
     std::function<void(StatusDone done)> drain;
     std::function<void(IdDone done)> new_producer_id;
     // Ends the transaction in these partitions; one status each. Those that failed are sent again.
+    // kUnknownTopic must mean that the partition is deleted: it gets no marker.
     std::function<void(const TransactionMarker&, std::vector<TopicPartition>, MarkersDone done)>
         send_markers;
     std::function<int32_t()> epoch;    // The term in which it leads.
@@ -120,7 +121,6 @@ class TransactionCoordinator final : public HostedCoordinator {
   // The partitions that have not been told of a decision.
   struct Markers {
     std::vector<TopicPartition> left{};
-    MonoTime since{};
     std::optional<MonoTime> again_at{};  // Nothing: they are being told.
     uint64_t attempt = 0;                // The last one to tell them, of all.
   };

@@ -191,12 +191,6 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
       }
     }
     if (places.empty()) return PlaceBatches();
-    if (ErrcOf(request_->broker().Find(kTransactionsTopic, 0).status()) == Errc::kUnknownTopic) {
-      for (const Place place : places) {
-        Fail(place, MakeError(Errc::kInvalidProducerIdMapping, "no transactional id is known"));
-      }
-      return PlaceBatches();
-    }
     // Old clients try again after this one, and do not look for another leader.
     JoinTransactionOnce(
         request_, std::move(join),

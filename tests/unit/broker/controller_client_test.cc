@@ -50,5 +50,21 @@ TEST_F(ControllerClientTest, WhatIsGoneAtTheFirstTryIsNot) {
   EXPECT_EQ(ErrcOf(statuses[0]), Errc::kUnknownTopicId);
 }
 
+TEST_F(ControllerClientTest, ACallEndsWhenTheAwaitedEntryIsNotACommand) {
+  LogIndex applied(4);
+  ControllerClient client(
+      {executor_, clock_, NodeId(1), [] { return NodeId(1); }, [&applied] { return applied; },
+       [this](const std::string&, auto done) { std::move(done)(EncodeControllerReply(gone_)); }});
+  bool succeeded = false;
+  client.Call(DeleteTopics{{TopicId()}}, clock_.Mono() + Millis(1000),
+              [&](const absl::StatusOr<ControllerResult>& result) { succeeded = result.ok(); });
+  executor_.RunFor(Millis(100));
+  EXPECT_FALSE(succeeded);
+  applied = gone_.index;  // Without OnApplied.
+  executor_.RunFor(Millis(100));
+  EXPECT_TRUE(succeeded);
+  client.Stop();
+}
+
 }  // namespace
 }  // namespace garam

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/status.h"
+#include "common/testing/status_matchers.h"
 #include "coordinator/groups/group_coordinator.h"
 #include "tests/unit/broker/batch_builder.h"
 #include "tests/unit/broker/test_cluster.h"
@@ -123,6 +124,18 @@ TEST_F(TransactionCallsClusterTest, ALeaderThatDiesIsReplacedInTime) {
   EXPECT_THAT(End(NodeId(dead.value() % 3 + 1), {"a"}, TransactionResult::kCommit),
               ElementsAre(absl::OkStatus()));
   EXPECT_NE(cluster_.LeaderOf("a"), dead);
+}
+
+TEST_F(TransactionCallsClusterTest, OnlyTheControllerConfirmsThatATopicIsDeleted) {
+  cluster_.Kill(NodeId(2));
+  cluster_.Kill(NodeId(3));
+  EXPECT_THAT(End(NodeId(1), {"unknown"}, TransactionResult::kCommit),
+              ElementsAre(FailsWith(Errc::kTimedOut)));
+  cluster_.StartAll();
+  for (int32_t node = 1; node <= 3; ++node) {
+    EXPECT_THAT(End(NodeId(node), {"unknown"}, TransactionResult::kCommit),
+                ElementsAre(FailsWith(Errc::kUnknownTopic)));
+  }
 }
 
 TEST_F(TransactionCallsClusterTest, OffsetsAreCommittedWithTheTransactionWhoeverCoordinatesByThen) {

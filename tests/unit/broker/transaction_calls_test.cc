@@ -73,18 +73,26 @@ class TransactionCallsTest : public ClusterFixture {
     }
     executor_.RunReady();
   }
+  // Ends the one attempt to catch up with the controller, and lets the calls retry.
+  void CatchUp(const absl::Status& status) {
+    ASSERT_THAT(catch_ups_, SizeIs(1));
+    std::move(std::exchange(catch_ups_, {}).front())(status);
+    executor_.RunFor(Millis(50));
+  }
 
   FakeClock clock_;
   FakeExecutor executor_{clock_};
   std::map<RaftGroupId, int32_t> leaders_;
   std::vector<Message> sent_;
   std::vector<TransactionAnswer> answers_;
+  std::vector<absl::AnyInvocable<void(absl::Status) &&>> catch_ups_;
   Peers peers_{sent_};
   TransactionCalls calls_{{executor_, clock_, NodeId(1), peers_, [this] { return image_; },
                            [this](RaftGroupId group) { return NodeId(leaders_.at(group)); },
                            [this](std::vector<TransactionCall> calls, TransactionsDone done) {
                              sent_.push_back({NodeId(1), std::move(calls), std::move(done)});
-                           }},
+                           },
+                           [this](auto done) { catch_ups_.push_back(std::move(done)); }},
                           {.waiting_max = 20, .calls_max = 6, .messages_max = 2}};
 };
 
@@ -143,14 +151,40 @@ TEST_F(TransactionCallsTest, WhatTheLeaderDecidesIsFinal) {
   EXPECT_THAT(answers_[0], ElementsAre(HasErrc(Errc::kTransactionCoordinatorFenced)));
 }
 
-// Its metadata may be behind, so it waits a little before it believes that.
-TEST_F(TransactionCallsTest, APartitionThatIsGoneNeedsNoMarker) {
-  Mark({{"gone", 0}});
-  executor_.RunFor(Millis(500));
+TEST_F(TransactionCallsTest, AMarkerWaitsForATopicThatStaleMetadataLacks) {
+  Mark({{"new", 0}}, 60'000);
+  for (int i = 0; i < 10; ++i) {
+    executor_.RunFor(Millis(2000));
+    CatchUp(MakeError(Errc::kTimedOut, "no controller"));
+  }
   EXPECT_THAT(answers_, IsEmpty());
-  executor_.RunFor(Millis(600));
+  Create({.name = "new", .num_partitions = 1});
+  leaders_[GroupOf("new", 0)] = 2;
+  CatchUp(absl::OkStatus());
+  ASSERT_THAT(sent_, SizeIs(1));
+  EXPECT_THAT(sent_[0].calls, ElementsAre(TransactionCall{GroupOf("new", 0), kMarker}));
+}
+
+TEST_F(TransactionCallsTest, OnlyMetadataNewerThanTheCallProvesADeletion) {
+  Mark({{"gone", 0}});
+  Mark({{"a", 4}});  // The partition may have been added after the controller responded.
+  CatchUp(absl::OkStatus());
   ASSERT_THAT(answers_, SizeIs(1));
   EXPECT_THAT(answers_[0], ElementsAre(HasErrc(Errc::kUnknownTopic)));
+  CatchUp(absl::OkStatus());
+  EXPECT_THAT(answers_, SizeIs(2));
+}
+
+TEST_F(TransactionCallsTest, AProducerIsRefusedOnlyIfUpToDateMetadataLacksTheTransactionLog) {
+  image_ = MetadataImage::Empty();
+  const TransactionJoin join{"orders", {7, 1}, {{"a", 0}}};
+  Join(join);
+  executor_.RunFor(Millis(5000));
+  CatchUp(MakeError(Errc::kTimedOut, "no controller"));
+  Join(join);
+  CatchUp(absl::OkStatus());
+  EXPECT_THAT(answers_, ElementsAre(ElementsAre(HasErrc(Errc::kTimedOut)),
+                                    ElementsAre(HasErrc(Errc::kInvalidProducerIdMapping))));
 }
 
 TEST_F(TransactionCallsTest, MessagesAndWhatIsUnderWayAreBounded) {

@@ -64,13 +64,13 @@ TEST_F(ProduceTest, AnswersWithTheBaseOffsetOnEveryVersion) {
   }
 }
 
-TEST_F(ProduceTest, WhereNoTransactionalIdIsKnownNobodyIsAsked) {
+TEST_F(ProduceTest, AProducerIsNotRefusedBecauseTheLocalMetadataLacksTheTransactionLog) {
   broker_.AddPartition("t", 0);
   InTransaction(1);
   ProduceRequest message = To("t", 0, builder_.Build());
   message.transactional_id = "orders";
-  EXPECT_EQ(Code(message, 12), ErrorCode::kInvalidProducerIdMapping);
-  EXPECT_THAT(broker_.joins, SizeIs(0));
+  EXPECT_EQ(Code(message, 12), ErrorCode::kNone);
+  EXPECT_THAT(broker_.joins, SizeIs(1));
 }
 
 TEST_F(ProduceTest, APartitionJoinsATransactionOnce) {

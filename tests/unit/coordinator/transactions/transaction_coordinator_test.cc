@@ -87,12 +87,12 @@ TEST_F(TransactionTest, MarkersAreSentUntilEveryPartitionHasThem) {
   Pass(Millis(100));
   ASSERT_EQ(markers_.size(), 1U);
   EXPECT_THAT(markers_[0].partitions, ElementsAre(TopicPartition("b", 1)));
-  // A topic that is unknown may be new to this broker. For seconds: it is deleted.
-  AnswerMarkers(MakeError(Errc::kUnknownTopic, "unknown"));
+  now_.mono += std::chrono::hours(1);
+  AnswerMarkers(MakeError(Errc::kTimedOut, "no response"));
+  Commit();
   EXPECT_EQ(Status(), TransactionStatus::kPrepareCommit);
   Pass(Millis(100));
-  now_.mono += std::chrono::seconds(3);
-  AnswerMarkers(MakeError(Errc::kUnknownTopic, "unknown"));
+  AnswerMarkers(MakeError(Errc::kUnknownTopic, "deleted"));
   Commit();
   EXPECT_EQ(Status(), TransactionStatus::kCompleteCommit);
 }
