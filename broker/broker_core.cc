@@ -137,7 +137,8 @@ PartitionSet::Options BrokerCore::SetOptions() {
            [this](const TransactionMarker& marker, std::vector<TopicPartition> partitions,
                   MonoTime deadline, size_t shard, TransactionCoordinator::MarkersDone done) {
              WriteMarkers(marker, std::move(partitions), deadline, shard, std::move(done));
-           }},
+           },
+           [this](size_t shard, auto done) { CatchUpMetadata(*this, shard, std::move(done)); }},
           [this](const LeaderState& state) { cluster_.Announce(state); },
           [this](RaftGroupId group) { cluster_.Forget(group); },
           [this] {

@@ -103,10 +103,15 @@ StreamsSettings StreamsSettingsOf(const GroupConfigs& configs, StreamsSettings u
 }  // namespace
 
 ConsumerGroups::ConsumerGroups(const CoordinatorHost::Parts& parts, const GroupSettings& settings,
-                               const Image& image, CoordinatorTimes& times)
+                               const Image& image, const CatchUp& catch_up, CoordinatorTimes& times)
     : settings_(settings),
       coordinator_(EnvOf(parts.context.shard, image, times)),
-      host_(parts, coordinator_, {settings.commit_timeout, settings.expiry_check_every}) {}
+      // Offsets of a topic that the metadata lacks expire even while the group subscribes to it.
+      host_(parts, coordinator_,
+            {settings.commit_timeout, settings.expiry_check_every,
+             [catch_up, shard = parts.context.shard.id()](CoordinatorHost::StatusDone done) {
+               catch_up(shard, std::move(done));
+             }}) {}
 
 GroupCoordinator::Env ConsumerGroups::EnvOf(Shard& shard, const Image& image,
                                             CoordinatorTimes& times) {

@@ -21,9 +21,11 @@ class ConsumerGroups {
  public:
   // The cluster's metadata as applied here. Any thread.
   using Image = std::function<std::shared_ptr<const MetadataImage>()>;
+  // As CatchUpMetadata.
+  using CatchUp = std::function<void(size_t shard, CoordinatorHost::StatusDone done)>;
 
   ConsumerGroups(const CoordinatorHost::Parts& parts, const GroupSettings& settings,
-                 const Image& image, CoordinatorTimes& times);
+                 const Image& image, const CatchUp& catch_up, CoordinatorTimes& times);
 
   // As CoordinatorHost's.
   void Start() { host_.Start(); }

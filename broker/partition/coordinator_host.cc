@@ -54,7 +54,7 @@ CoordinatorHost::CoordinatorHost(const Parts& parts, HostedCoordinator& coordina
       deadline_(parts.context.shard.executor(), [this] { Run([this] { coordinator_.Tick(); }); }),
       read_again_(parts.context.shard.executor(), [this] { Pump(); }),
       expiry_(parts.context.shard.executor(), [this] {
-        Run([this] { coordinator_.Expire(); });
+        Expire();
         expiry_.RingBy(parts_.context.shard.now() + options_.expire_every);
       }) {}
 
@@ -224,6 +224,16 @@ void CoordinatorHost::FinishLater(Offset end, absl::Status status, StatusDone do
 
 void CoordinatorHost::FailWaiting() {
   for (auto& [end, done] : std::exchange(waiting_, {})) std::move(done)(NotCoordinatorHere());
+}
+
+void CoordinatorHost::Expire() {
+  StatusDone expire = [this, weak = std::weak_ptr<bool>(alive_)](const absl::Status& status) {
+    if (!weak.expired() && running_ && status.ok()) Run([this] { coordinator_.Expire(); });
+  };
+  if (options_.before_expiry == nullptr || leading_in_ == Term(0)) {
+    return std::move(expire)(absl::OkStatus());
+  }
+  options_.before_expiry(std::move(expire));
 }
 
 void CoordinatorHost::ArmTimer() {

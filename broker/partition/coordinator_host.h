@@ -5,6 +5,7 @@
 // Ownership: a part of DataPartition; what it refers to outlives it.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <vector>
@@ -36,6 +37,8 @@ class CoordinatorHost {
   struct Options {
     Duration append_timeout;
     Duration expire_every;
+    // The leading coordinator expires nothing in a round in which this fails. May be null.
+    std::function<void(StatusDone)> before_expiry{};
   };
 
   CoordinatorHost(const Parts& parts, HostedCoordinator& coordinator, const Options& options);
@@ -69,6 +72,7 @@ class CoordinatorHost {
   void FinishLater(Offset end, absl::Status status, StatusDone done);
   void RunApplied();
   void FailWaiting();
+  void Expire();
   void ArmTimer();
 
   const Parts parts_;

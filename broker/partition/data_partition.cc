@@ -35,10 +35,12 @@ DataPartition::DataPartition(Shard& shard, PartitionIdentity identity,
 
 DataPartition::~DataPartition() { compaction_->Abandon(); }
 
-void DataPartition::CoordinateGroups(const GroupSettings& settings, ConsumerGroups::Image image,
+void DataPartition::CoordinateGroups(const GroupSettings& settings,
+                                     const ConsumerGroups::Image& image,
+                                     const ConsumerGroups::CatchUp& catch_up,
                                      CoordinatorTimes& times) {
   groups_ = std::make_unique<ConsumerGroups>(
-      CoordinatorHost::Parts{context_, leadership_, reader_, writer_}, settings, std::move(image),
+      CoordinatorHost::Parts{context_, leadership_, reader_, writer_}, settings, image, catch_up,
       times);
 }
 

@@ -54,8 +54,8 @@ class DataPartition final : public Partition,
   // Lifecycle: Coordinate…, then Attach with a log that was opened with observer(), then Stop.
   storage::LogObserver& observer() { return context_.replica; }
   // For a partition of __consumer_offsets; `times` outlives it.
-  void CoordinateGroups(const GroupSettings& settings, ConsumerGroups::Image image,
-                        CoordinatorTimes& times);
+  void CoordinateGroups(const GroupSettings& settings, const ConsumerGroups::Image& image,
+                        const ConsumerGroups::CatchUp& catch_up, CoordinatorTimes& times);
   // For one of __transaction_state.
   void CoordinateTransactions(const TransactionSettings& settings,
                               const Transactions::Outside& outside, CoordinatorTimes& times);

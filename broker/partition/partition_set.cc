@@ -213,7 +213,8 @@ void PartitionSet::OpenPartition(const std::shared_ptr<const TopicImage>& of, in
         shard, PartitionIdentity{topic.id, topic.name, index, image.group, traffic_.Of(topic.name)},
         config, NodesOf(image.replicas), options_.replica_lag_max, EventsOf());
     if (topic.name == kOffsetsTopic) {
-      partition->CoordinateGroups(options_.groups, options_.outside.image, times_);
+      partition->CoordinateGroups(options_.groups, options_.outside.image,
+                                  options_.outside.catch_up, times_);
     }
     if (topic.name == kTransactionsTopic) {
       partition->CoordinateTransactions(options_.transactions, options_.outside, times_);

@@ -29,6 +29,8 @@ class Transactions {
     std::function<void(const TransactionMarker&, std::vector<TopicPartition>, MonoTime deadline,
                        size_t shard, TransactionCoordinator::MarkersDone done)>
         write_markers;
+    // As CatchUpMetadata.
+    std::function<void(size_t shard, CoordinatorHost::StatusDone done)> catch_up;
   };
 
   Transactions(const CoordinatorHost::Parts& parts, const TransactionSettings& settings,

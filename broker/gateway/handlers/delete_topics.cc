@@ -9,6 +9,7 @@
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/mutation_quota.h"
+#include "broker/metadata_catch_up.h"
 #include "proto/kafka/delete_topics.h"
 
 namespace garam {
@@ -109,16 +110,18 @@ void JoinNamesAndIds(const MetadataImage& image, std::vector<Asked>& asked) {
   });
 }
 
-}  // namespace
+bool IsMissing(const MetadataImage& image, const State& topic) {
+  if (topic.name) return topic.topic_id.IsZero() && image.FindTopic(*topic.name) == nullptr;
+  return !topic.topic_id.IsZero() && image.FindTopic(topic.topic_id) == nullptr;
+}
 
-void HandleDeleteTopics(RequestPtr request) {
-  const auto message = request->Decode<DeleteTopicsRequest>();
-  if (!message.has_value()) return;
+// If `caught_up` is an error, it is the result for topics that the image lacks.
+void DeleteAsked(const RequestPtr& request, std::vector<Asked> asked, MonoTime deadline,
+                 const absl::Status& caught_up) {
   auto response = std::make_shared<DeleteTopicsResponse>();
   const std::shared_ptr<const MetadataImage> image = request->broker().image();
   std::vector<TopicId> ids;
   std::vector<Place> places;  // By id.
-  std::vector<Asked> asked = AskedIn(*message, request->version());
   JoinNamesAndIds(*image, asked);
   MutationQuota quota(*request, kFirstVersionWithStrictQuota);
   for (const Asked& one : asked) {
@@ -130,7 +133,8 @@ void HandleDeleteTopics(RequestPtr request) {
     const auto found =
         one.refusal.empty() ? Resolve(*image, by_name, answer) : InvalidRequest(one.refusal);
     if (!found.ok()) {
-      SetError(answer, found.status(), request->version());
+      const bool unsure = !caught_up.ok() && ErrcOf(found.status()) != Errc::kInvalidRequest;
+      SetError(answer, unsure ? caught_up : found.status(), request->version());
       continue;
     }
     if (!quota.Take(static_cast<int64_t>((*found)->partitions.size()))) {
@@ -141,9 +145,7 @@ void HandleDeleteTopics(RequestPtr request) {
     places.push_back({response->responses.size() - 1, by_name});
   }
   if (ids.empty()) return request->Answer(*response);
-  Broker& broker = request->broker();
-  const MonoTime deadline = broker.clock().Mono() + Millis(std::max(message->timeout_ms, 0));
-  broker.AskController(
+  request->broker().AskController(
       DeleteTopics{std::move(ids)}, deadline, request->services().shard,
       [request, response, places = std::move(places)](std::vector<absl::Status> results) {
         for (size_t i = 0; i < places.size(); ++i) {
@@ -154,6 +156,30 @@ void HandleDeleteTopics(RequestPtr request) {
                    request->version());
         }
         request->Answer(*response);
+      });
+}
+
+}  // namespace
+
+void HandleDeleteTopics(RequestPtr request) {
+  const auto message = request->Decode<DeleteTopicsRequest>();
+  if (!message.has_value()) return;
+  Broker& broker = request->broker();
+  const MonoTime deadline = broker.clock().Mono() + Millis(std::max(message->timeout_ms, 0));
+  std::vector<Asked> asked = AskedIn(*message, request->version());
+  const auto missing = [image = broker.image()](const Asked& one) {
+    return IsMissing(*image, one.topic);
+  };
+  if (std::none_of(asked.begin(), asked.end(), missing)) {
+    return DeleteAsked(request, std::move(asked), deadline, absl::OkStatus());
+  }
+  // A pipelined request could create one of the topics before the names are resolved.
+  request->BlockNext(true);
+  CatchUpMetadata(
+      broker, request->services().shard,
+      [request, asked = std::move(asked), deadline](const absl::Status& status) mutable {
+        DeleteAsked(request, std::move(asked), deadline, status);
+        request->BlockNext(false);
       });
 }
 

@@ -1,9 +1,11 @@
 // OffsetFetch: what groups have committed; of one group before version 8, of several since.
 #include "proto/kafka/offset_fetch.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -11,6 +13,7 @@
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/group_calls.h"
 #include "broker/gateway/handlers/handlers.h"
+#include "broker/metadata_catch_up.h"
 #include "common/partial_answers.h"
 
 namespace garam {
@@ -31,13 +34,6 @@ constexpr Duration kLeaderWait = Millis(1000);
 
 using AskedBy = std::optional<GroupCoordinator::EpochOfMember>;
 
-// Whether it was committed for a topic that is gone, and whose name is another one's by now.
-bool IsOfAnother(const MetadataImage& image, const std::string& topic,
-                 const CommittedOffset& offset) {
-  const std::shared_ptr<const TopicImage> now = image.FindTopic(topic);
-  return now != nullptr && !offset.IsOf(now->id);
-}
-
 // What is asked of one group.
 struct OffsetQuestion {
   std::string group{};
@@ -46,17 +42,31 @@ struct OffsetQuestion {
   bool require_stable = false;
 };
 
-// Of the wanted partitions those that have an offset.
-absl::StatusOr<Offsets> Collect(const GroupCoordinator& groups, const OffsetQuestion& question,
-                                const MetadataImage& image) {
+struct CollectedOffsets {
+  Offsets offsets{};
+  // Topics whose offsets are left out because the image lacks them.
+  std::set<TopicId> missing{};
+};
+
+// Of the wanted partitions those that have an offset. Leaves out the offsets of a topic whose name
+// another topic has and, if the response names topics `by_id`, those of an unknown topic.
+absl::StatusOr<CollectedOffsets> Collect(const GroupCoordinator& groups,
+                                         const OffsetQuestion& question, const MetadataImage& image,
+                                         bool by_id) {
   ASSIGN_OR_RETURN(const GroupStore::Offsets* const kept,
                    groups.OffsetsOf(question.group, question.by));
-  Offsets found;
+  CollectedOffsets found;
   const auto add = [&](const TopicPartition& partition, const CommittedOffset* offset) {
     if (question.require_stable && groups.HasPending(question.group, partition)) {
-      found[partition] = std::nullopt;
-    } else if (offset != nullptr && !IsOfAnother(image, partition.first, *offset)) {
-      found[partition] = *offset;
+      found.offsets[partition] = std::nullopt;
+      return;
+    }
+    if (offset == nullptr) return;
+    const std::shared_ptr<const TopicImage> topic = image.FindTopic(partition.first);
+    if (topic == nullptr ? !by_id : offset->IsOf(topic->id)) {
+      found.offsets[partition] = *offset;
+    } else {
+      found.missing.insert(offset->topic_id);
     }
   };
   if (kept == nullptr) return found;
@@ -196,12 +206,37 @@ class OffsetFetchOperation : public std::enable_shared_from_this<OffsetFetchOper
 
   void FetchFrom(std::shared_ptr<Partition> partition, const OffsetQuestion& question,
                  DoneWith<Offsets> done) {
-    CallCoordinatorOf<Offsets>(
+    CallCoordinatorOf<CollectedOffsets>(
         *request_, std::move(partition),
-        [question, image = image_](GroupCoordinator& groups, DoneWith<Offsets> answer) {
-          std::move(answer)(Collect(groups, question, *image));
+        [question, image = image_, ids = by_id()](GroupCoordinator& groups,
+                                                  DoneWith<CollectedOffsets> answer) {
+          std::move(answer)(Collect(groups, question, *image, ids));
         },
-        std::move(done));
+        [request = request_,
+         done = std::move(done)](absl::StatusOr<CollectedOffsets> found) mutable {
+          if (!found.ok()) return std::move(done)(found.status());
+          ConfirmDeleted(*request, *std::move(found), std::move(done));
+        });
+  }
+
+  // A consumer that gets no offset resets its position. So offsets are left out only if their topic
+  // is deleted, and not merely newer than this broker's metadata. `done` keeps the request alive.
+  static void ConfirmDeleted(Request& request, CollectedOffsets found, DoneWith<Offsets> done) {
+    if (found.missing.empty()) return std::move(done)(std::move(found.offsets));
+    Broker& broker = request.broker();
+    CatchUpMetadata(
+        broker, request.services().shard,
+        [&broker, found = std::move(found),
+         done = std::move(done)](const absl::Status& status) mutable {
+          const auto exists = [image = broker.image()](const TopicId& id) {
+            return image->FindTopic(id) != nullptr;
+          };
+          if (status.ok() && std::none_of(found.missing.begin(), found.missing.end(), exists)) {
+            return std::move(done)(std::move(found.offsets));
+          }
+          std::move(done)(MakeError(Errc::kCoordinatorLoading,
+                                    "this broker's metadata may be out of date: try again"));
+        });
   }
 
   template <class Partition>

@@ -108,5 +108,20 @@ TEST_F(CoordinatorHostTest, TooMuchAtOnceIsRefused) {
   EXPECT_EQ(context_.offsets.next(), Offset(0));
 }
 
+TEST_F(CoordinatorHostTest, ExpiresNothingWhileItsPreconditionFails) {
+  absl::Status caught_up = MakeError(Errc::kTimedOut, "no controller");
+  CoordinatorHost host({context_, leadership_, reader_, writer_}, coordinator_,
+                       {Millis(5000), Millis(1000),
+                        [&](CoordinatorHost::StatusDone done) { std::move(done)(caught_up); }});
+  Lead();
+  host.Start();
+  home_.RunFor(Millis(1500));
+  EXPECT_THAT(coordinator_.told, ElementsAre("lead"));
+  caught_up = absl::OkStatus();
+  home_.RunFor(Millis(1000));
+  EXPECT_THAT(coordinator_.told, ElementsAre("lead", "expire"));
+  host.Stop();
+}
+
 }  // namespace
 }  // namespace garam

@@ -402,6 +402,14 @@ TEST_F(ClusterHandlersTest, DeletesByNameAndById) {
   EXPECT_THAT(broker_.deleted, ElementsAre(topic_->id, topic_->id));
 }
 
+TEST_F(ClusterHandlersTest, StaleMetadataDoesNotReportATopicAsAlreadyDeleted) {
+  broker_.quorum = MakeError(Errc::kTimedOut, "no controller");
+  kafka::DeleteTopicsRequest message;
+  message.topic_names = {"new"};
+  EXPECT_EQ(Ask<kafka::DeleteTopicsResponse>(message, 5).responses.at(0).error_code,
+            ErrorCode::kRequestTimedOut);
+}
+
 TEST_F(ClusterHandlersTest, ATopicThatIsNamedTwiceStays) {
   const auto refusals = [this](const kafka::DeleteTopicsRequest& message, int16_t version) {
     std::vector<std::string> reasons;

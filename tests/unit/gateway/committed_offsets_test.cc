@@ -186,6 +186,30 @@ TEST_F(CommittedOffsetsTest, OffsetsBelongToATopicAndNotToItsName) {
   EXPECT_EQ(Ask<kafka::OffsetFetchResponse>(one, 7).topics[0].partitions[0].committed_offset, 1);
 }
 
+TEST_F(CommittedOffsetsTest, StaleMetadataHidesNoOffset) {
+  const std::shared_ptr<const MetadataImage> with_old_topic = image_;
+  Apply(PlanDeleteTopics(*image_, defaults_, {image_->FindTopic("t")->id})[0]);
+  const std::shared_ptr<const MetadataImage> without_topic = image_;
+  Create({.name = "t", .num_partitions = 2});
+  UseImage();
+  ASSERT_EQ(Commit(CommitMessage(5), 10), ErrorCode::kNone);
+  kafka::OffsetFetchRequest all;
+  all.groups.emplace_back().group_id = "g";
+  all.groups[0].topics.reset();
+  for (const auto& stale : {with_old_topic, without_topic}) {
+    broker_.SetImage(stale);
+    broker_.quorum = MakeError(Errc::kTimedOut, "no controller");
+    EXPECT_EQ(Ask<kafka::OffsetFetchResponse>(all, 10).groups.at(0).error_code,
+              ErrorCode::kCoordinatorLoadInProgress);
+    broker_.quorum = QuorumState{};
+    Send(all, 10);
+    UseImage();  // The metadata catches up during the request.
+    EXPECT_EQ(Answer<kafka::OffsetFetchResponse>(10).groups.at(0).error_code,
+              ErrorCode::kCoordinatorLoadInProgress);
+    EXPECT_THAT(Ask<kafka::OffsetFetchResponse>(all, 10).groups.at(0).topics, SizeIs(1));
+  }
+}
+
 TEST_F(CommittedOffsetsTest, WhatIsNamedAgainIsAnsweredOnce) {
   const std::vector<std::string_view> names = {"g", "h", "g", "g", "h"};
   kafka::DescribeGroupsRequest describe;
