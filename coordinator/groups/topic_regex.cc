@@ -75,6 +75,10 @@ bool TopicRegex::Matches(const std::string& name) const {
   return re2::RE2::FullMatch(name, *compiled_);
 }
 
+size_t TopicRegex::CostOf(const std::string& name) const {
+  return static_cast<size_t>(compiled_->ProgramSize()) * (name.size() + 1);
+}
+
 std::optional<std::vector<std::string>> TopicRegex::Matching(
     const GroupTopics& topics, absl::FunctionRef<bool()> is_over) const {
   std::vector<std::string> names;

@@ -5,6 +5,7 @@
 // Threads: any.
 #pragma once
 
+#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
@@ -35,6 +36,8 @@ class TopicRegex {
 
   // The whole name, not a part of it.
   bool Matches(const std::string& name) const;
+  // An upper bound of the steps that Matches takes.
+  size_t CostOf(const std::string& name) const;
   // Ascending. Nothing when `is_over` says so before all names have been looked at.
   std::optional<std::vector<std::string>> Matching(const GroupTopics& topics,
                                                    absl::FunctionRef<bool()> is_over) const;

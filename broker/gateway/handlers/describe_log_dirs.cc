@@ -9,6 +9,7 @@
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/large_answer.h"
+#include "broker/gateway/handlers/leader_wait.h"
 #include "broker/gateway/handlers/partition_calls.h"
 #include "common/partial_answers.h"
 #include "proto/kafka/describe_log_dirs.h"
@@ -22,6 +23,8 @@ using kafka::DescribeLogDirsResponse;
 constexpr size_t kLooksPerTurn = 500;
 // What one takes while the answer is made, more or less.
 constexpr size_t kLookBytes = 128;
+// For the next replica to be opened, as after a start. One that takes longer counts as offline.
+constexpr Duration kOpenWaitMax = Millis(2000);
 
 // Collects from every shard, and from the disk.
 class LogDirsOperation : public std::enable_shared_from_this<LogDirsOperation> {
@@ -48,18 +51,48 @@ class LogDirsOperation : public std::enable_shared_from_this<LogDirsOperation> {
         parts_.Expect([self = shared_from_this()](absl::StatusOr<LogFolder> folder) {
           self->folder_ = std::move(folder);
         }));
-    WithMemoryForAnswer(request_, wanted_.size() * kLookBytes, [self = shared_from_this()] {
-      InTurns(self->request_, [self] { return self->LookAtSome(); });
-    });
+    WithMemoryForAnswer(request_, wanted_.size() * kLookBytes,
+                        [self = shared_from_this()] { self->LookAtRest(); });
   }
 
  private:
+  void LookAtRest() {
+    InTurns(request_, [self = shared_from_this()] { return self->LookAtSome(); });
+  }
+
   bool LookAtSome() {
     const size_t end = std::min(wanted_.size(), next_ + kLooksPerTurn);
-    for (; next_ < end; ++next_) Look(wanted_[next_].first, wanted_[next_].second);
+    for (; next_ < end; ++next_) {
+      if (waits_ && NextIsUnopened()) {
+        AwaitNext();
+        return false;
+      }
+      Look(wanted_[next_].first, wanted_[next_].second);
+    }
     if (next_ < wanted_.size()) return true;
     parts_.AllAsked();
     return false;
+  }
+
+  bool NextIsUnopened() const {
+    const Broker& broker = request_->broker();
+    const auto& [name, index] = wanted_[next_];
+    const std::shared_ptr<const TopicImage> topic = broker.image()->FindTopic(name);
+    if (topic == nullptr || topic->Find(index) == nullptr) return false;
+    const absl::Status found = broker.Find(name, index).status();
+    if (found.ok() || ErrcOf(found) != Errc::kNotLeader) return false;
+    const std::vector<NodeId> replicas = broker.StateOf(*topic, index).replicas;
+    return std::find(replicas.begin(), replicas.end(), broker.config().node_id) != replicas.end();
+  }
+
+  void AwaitNext() {
+    WhenHolds(
+        request_, request_->broker().clock().Mono() + kOpenWaitMax,
+        [this] { return !NextIsUnopened(); },
+        [self = shared_from_this()] {
+          self->waits_ = !self->NextIsUnopened();
+          self->LookAtRest();
+        });
   }
 
   // What is not here has no place in the answer, as in Kafka's.
@@ -101,6 +134,7 @@ class LogDirsOperation : public std::enable_shared_from_this<LogDirsOperation> {
   const RequestPtr request_;
   std::vector<std::pair<std::string, int32_t>> wanted_;
   size_t next_ = 0;
+  bool waits_ = true;  // For replicas that are not open yet; until one wait has been in vain.
   absl::StatusOr<LogFolder> folder_;
   std::map<std::string, std::map<int32_t, LogSize>> sizes_;
   PartialAnswers parts_{[this] { Answer(); }};

@@ -9,9 +9,10 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "broker/gateway/error_map.h"
+#include "broker/gateway/handlers/coordinator_listing.h"
 #include "broker/gateway/handlers/group_calls.h"
 #include "broker/gateway/handlers/handlers.h"
-#include "common/partial_answers.h"
 
 namespace garam {
 namespace {
@@ -39,34 +40,32 @@ void HandleListGroups(RequestPtr request) {
   const auto message = request->Decode<ListGroupsRequest>();
   if (!message.has_value()) return;
   auto groups = std::make_shared<Listings>();
-  PartialAnswers parts([request, groups, states = ToFilter(message->states_filter),
-                        types = ToFilter(message->types_filter)] {
-    std::sort(groups->begin(), groups->end(),
-              [](const auto& a, const auto& b) { return a.group < b.group; });
-    ListGroupsResponse response;
-    for (const GroupListing& group : *groups) {
-      if (!Lets(states, group.state) || !Lets(types, group.type)) continue;
-      response.groups.push_back({group.group, group.protocol_type, group.state, group.type});
-    }
-    request->Answer(response);
-  });
-  const std::shared_ptr<const TopicImage> topic =
-      request->broker().image()->FindTopic(kOffsetsTopic);
-  const size_t partitions = topic == nullptr ? 0 : topic->partitions.size();
-  for (size_t i = 0; i < partitions; ++i) {
-    auto partition = request->broker().Find(topic->id, static_cast<int32_t>(i));
-    if (!partition.ok()) continue;
-    CallCoordinatorOf<Listings>(
-        *request, *std::move(partition),
-        [](GroupCoordinator& coordinator, DoneWith<Listings> done) {
-          std::move(done)(coordinator.List());
-        },
-        parts.Expect([groups](absl::StatusOr<Listings> found) {
-          // Another coordinator lists its groups itself.
-          if (found.ok()) std::move(found->begin(), found->end(), std::back_inserter(*groups));
-        }));
-  }
-  parts.AllAsked();
+  ListCoordinators(
+      request, kOffsetsTopic,
+      [request, groups](std::shared_ptr<Partition> partition, ListingDone listed) {
+        CallCoordinatorOf<Listings>(
+            *request, std::move(partition),
+            [](GroupCoordinator& coordinator, DoneWith<Listings> done) {
+              std::move(done)(coordinator.List());
+            },
+            [groups, listed = std::move(listed)](absl::StatusOr<Listings> found) mutable {
+              if (found.ok()) std::move(found->begin(), found->end(), std::back_inserter(*groups));
+              std::move(listed)(found.status());
+            });
+      },
+      [request, groups, states = ToFilter(message->states_filter),
+       types = ToFilter(message->types_filter)](const absl::Status& status) {
+        ListGroupsResponse response;
+        response.error_code = ToErrorCode(status);
+        if (!status.ok()) return request->Answer(response);
+        std::sort(groups->begin(), groups->end(),
+                  [](const auto& a, const auto& b) { return a.group < b.group; });
+        for (const GroupListing& group : *groups) {
+          if (!Lets(states, group.state) || !Lets(types, group.type)) continue;
+          response.groups.push_back({group.group, group.protocol_type, group.state, group.type});
+        }
+        request->Answer(response);
+      });
 }
 
 }  // namespace garam

@@ -1,8 +1,6 @@
 // ListTransactions: the transactional ids that this broker coordinates, and no others.
 #include "proto/kafka/list_transactions.h"
 
-#include <algorithm>
-#include <iterator>
 #include <memory>
 #include <optional>
 #include <set>
@@ -11,6 +9,7 @@
 #include <vector>
 
 #include "broker/gateway/error_map.h"
+#include "broker/gateway/handlers/coordinator_listing.h"
 #include "broker/gateway/handlers/group_calls.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "coordinator/groups/topic_regex.h"
@@ -20,30 +19,29 @@ namespace {
 
 using TransactionListings = std::vector<kafka::ListTransactionsResponse::TransactionState>;
 
-// What is asked for; an empty set lets everything through.
+// In steps of TopicRegex::CostOf, which take some 10 ns each in the worst case. A job yields the
+// pool to other requests after the first; a single match cannot be interrupted.
+constexpr size_t kMatchJobCost = 1'000'000;
+constexpr size_t kMatchCostMax = 50'000'000;
+
+// What is asked for, except the pattern; an empty set lets everything through.
 struct TransactionFilter {
   std::set<std::string> states{};
   std::set<int64_t> producers{};
   int64_t started_before_ms = INT64_MAX;
-  std::optional<TopicRegex> ids{};
 
-  bool Lets(const std::string& id, const TransactionState& state) const {
+  bool Lets(const TransactionState& state) const {
     return (states.empty() || states.contains(std::string(NameOf(state.status)))) &&
            (producers.empty() || producers.contains(state.producer.id)) &&
-           state.started_ms < started_before_ms && (!ids || ids->Matches(id));
+           state.started_ms < started_before_ms;
   }
 };
 
-absl::StatusOr<TransactionFilter> FilterOf(const kafka::ListTransactionsRequest& message,
-                                           int64_t now_ms) {
+TransactionFilter FilterOf(const kafka::ListTransactionsRequest& message, int64_t now_ms) {
   TransactionFilter filter;
   filter.states.insert(message.state_filters.begin(), message.state_filters.end());
   filter.producers.insert(message.producer_id_filters.begin(), message.producer_id_filters.end());
   if (message.duration_filter >= 0) filter.started_before_ms = now_ms - message.duration_filter;
-  const std::string pattern(message.transactional_id_pattern.value_or(""));
-  if (!pattern.empty()) {
-    ASSIGN_OR_RETURN(filter.ids, TopicRegex::Compile(pattern));
-  }
   return filter;
 }
 
@@ -52,45 +50,121 @@ absl::StatusOr<TransactionListings> Listed(const TransactionCoordinator& coordin
   ASSIGN_OR_RETURN(const TransactionCoordinator::States* const states, coordinator.List());
   TransactionListings listed;
   for (const auto& [id, state] : *states) {
-    if (filter.Lets(id, state)) {
+    if (filter.Lets(state)) {
       listed.push_back({id, state.producer.id, std::string(NameOf(state.status))});
     }
   }
   return listed;
 }
 
+// The client chooses how costly its pattern is, so the pool compiles and matches it. One step runs
+// at a time, on the request's shard or on the pool.
+class ListTransactionsOperation : public std::enable_shared_from_this<ListTransactionsOperation> {
+ public:
+  ListTransactionsOperation(RequestPtr request, const kafka::ListTransactionsRequest& message)
+      : request_(std::move(request)),
+        filter_(FilterOf(message, request_->broker().clock().WallMs())),
+        pattern_(message.transactional_id_pattern.value_or("")) {
+    for (const std::string_view state : message.state_filters) {
+      if (!TransactionStatusNamed(state)) response_.unknown_state_filters.emplace_back(state);
+    }
+  }
+
+  void Start() {
+    if (pattern_.empty()) return List();
+    OnPool(&ListTransactionsOperation::Compile,
+           [this](const absl::Status& compiled) { compiled.ok() ? List() : Answer(compiled); });
+  }
+
+ private:
+  void List() {
+    ListCoordinators(
+        request_, kTransactionsTopic,
+        [this](std::shared_ptr<Partition> partition, ListingDone done) {
+          Collect(std::move(partition), std::move(done));
+        },
+        [self = shared_from_this()](const absl::Status& status) { self->Answer(status); });
+  }
+
+  // `done` keeps this operation alive.
+  void Collect(std::shared_ptr<Partition> partition, ListingDone done) {
+    CallCoordinatorOf<TransactionListings>(
+        *request_, std::move(partition),
+        [this](const TransactionCoordinator& coordinator, DoneWith<TransactionListings> answer) {
+          std::move(answer)(Listed(coordinator, filter_));
+        },
+        [this, done = std::move(done)](absl::StatusOr<TransactionListings> found) mutable {
+          if (!found.ok()) return std::move(done)(found.status());
+          candidates_ = *std::move(found);
+          next_ = 0;
+          TakeCandidates(std::move(done));
+        });
+  }
+
+  void TakeCandidates(ListingDone done) {
+    if (!regex_ || next_ == candidates_.size()) return std::move(done)(TakeSome());
+    OnPool(&ListTransactionsOperation::TakeSome,
+           [this, done = std::move(done)](const absl::Status& status) mutable {
+             status.ok() ? TakeCandidates(std::move(done)) : std::move(done)(status);
+           });
+  }
+
+  absl::Status Compile() {
+    ASSIGN_OR_RETURN(regex_, TopicRegex::Compile(pattern_));
+    return absl::OkStatus();
+  }
+
+  // Moves the matching candidates to the response, up to the cost of one job: all without a
+  // pattern.
+  absl::Status TakeSome() {
+    for (size_t spent = 0; next_ < candidates_.size() && spent < kMatchJobCost; ++next_) {
+      const std::string& id = candidates_[next_].transactional_id;
+      const size_t cost = regex_ ? regex_->CostOf(id) : 0;
+      if (cost > kMatchCostMax) {
+        return MakeError(Errc::kInvalidRegex, "the pattern is too complex for an id this long");
+      }
+      spent += cost;
+      if (regex_ && !regex_->Matches(id)) continue;
+      response_.transaction_states.push_back(std::move(candidates_[next_]));
+    }
+    return absl::OkStatus();
+  }
+
+  // Runs `step` on the pool, and `then` on the request's shard unless the client has gone.
+  void OnPool(absl::Status (ListTransactionsOperation::*step)(), ListingDone then) {
+    ShardServices& services = request_->services();
+    services.broker.heavy_pool(services.shard)
+        .Submit([self = shared_from_this(), &home = services.executor(), step,
+                 then = std::move(then)]() mutable {
+          absl::Status status = ((*self).*step)();
+          home.Post([self = std::move(self), status = std::move(status),
+                     then = std::move(then)]() mutable {
+            if (!self->request_->finished()) std::move(then)(std::move(status));
+          });
+        });
+  }
+
+  void Answer(const absl::Status& status) {
+    response_.error_code = ToErrorCode(status);
+    if (!status.ok()) response_.transaction_states.clear();
+    request_->Answer(response_);
+  }
+
+  const RequestPtr request_;
+  const TransactionFilter filter_;
+  const std::string pattern_;
+  std::optional<TopicRegex> regex_;
+  TransactionListings candidates_;  // Of one partition.
+  size_t next_ = 0;                 // The first one that has not been matched.
+  kafka::ListTransactionsResponse response_;
+};
+
 }  // namespace
 
 void HandleListTransactions(RequestPtr request) {
   const auto message = request->Decode<kafka::ListTransactionsRequest>();
   if (!message.has_value()) return;
-  auto response = std::make_shared<kafka::ListTransactionsResponse>();
-  for (const std::string_view state : message->state_filters) {
-    if (!TransactionStatusNamed(state)) response->unknown_state_filters.emplace_back(state);
-  }
-  absl::StatusOr<TransactionFilter> filter = FilterOf(*message, request->broker().clock().WallMs());
-  response->error_code = ToErrorCode(filter.status());
-  if (!filter.ok()) return request->Answer(*response);
-  const auto shared = std::make_shared<const TransactionFilter>(*std::move(filter));
-  PartialAnswers parts([request, response] { request->Answer(*response); });
-  const std::shared_ptr<const TopicImage> topic =
-      request->broker().image()->FindTopic(kTransactionsTopic);
-  const size_t partitions = topic == nullptr ? 0 : topic->partitions.size();
-  for (size_t i = 0; i < partitions; ++i) {
-    auto partition = request->broker().Find(topic->id, static_cast<int32_t>(i));
-    if (!partition.ok()) continue;
-    CallCoordinatorOf<TransactionListings>(
-        *request, *std::move(partition),
-        [shared](const TransactionCoordinator& coordinator, DoneWith<TransactionListings> done) {
-          std::move(done)(Listed(coordinator, *shared));
-        },
-        parts.Expect([response](absl::StatusOr<TransactionListings> found) {
-          // Another coordinator lists its own.
-          if (!found.ok()) return;
-          std::move(found->begin(), found->end(), std::back_inserter(response->transaction_states));
-        }));
-  }
-  parts.AllAsked();
+  std::make_shared<ListTransactionsOperation>(std::move(request), *message)->Start();
 }
 
 }  // namespace garam

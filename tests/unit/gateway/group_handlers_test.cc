@@ -98,6 +98,7 @@ TEST_F(GroupHandlersTest, AMemberJoinsSyncsBeatsAndLeavesInEveryVersion) {
 
 TEST_F(GroupHandlersTest, AnotherBrokersGroupsAreRefused) {
   groups_.Resign();
+  broker_.states[{std::string(kOffsetsTopic), 0}].leader = NodeId(2);
   EXPECT_EQ(Ask<kafka::JoinGroupResponse>(JoinMessage(), 3).error_code, ErrorCode::kNotCoordinator);
   kafka::SyncGroupRequest sync;
   sync.group_id = "g";
@@ -106,6 +107,24 @@ TEST_F(GroupHandlersTest, AnotherBrokersGroupsAreRefused) {
   EXPECT_THAT(Ask<kafka::ListGroupsResponse>(kafka::ListGroupsRequest(), 4).groups, SizeIs(0));
   broker_.partitions.clear();
   EXPECT_EQ(Ask<kafka::JoinGroupResponse>(JoinMessage(), 3).error_code, ErrorCode::kNotCoordinator);
+}
+
+TEST_F(GroupHandlersTest, AListOfGroupsIsCompleteOrAnError) {
+  ASSERT_EQ(Commit(CommitMessage(1), 7), ErrorCode::kNone);
+  groups_.Resign();
+  const auto await = [this] {
+    for (int i = 0; i < 200; ++i) {
+      Settle();
+      clock_.Advance(Millis(5));
+    }
+    return Answer<kafka::ListGroupsResponse>(4);
+  };
+  Send(kafka::ListGroupsRequest(), 4);
+  EXPECT_EQ(await().error_code, ErrorCode::kCoordinatorLoadInProgress);
+  Send(kafka::ListGroupsRequest(), 4);
+  Settle();
+  groups_.Lead();
+  EXPECT_THAT(await().groups, SizeIs(1));
 }
 
 TEST_F(GroupHandlersTest, GroupsAreListedDescribedAndDeleted) {

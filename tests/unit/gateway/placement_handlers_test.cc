@@ -206,6 +206,21 @@ TEST_F(PlacementHandlersTest, ThisBrokersReplicasAndItsDiskAreShown) {
   }
 }
 
+TEST_F(PlacementHandlersTest, LogsThatAreBeingOpenedAreAwaitedAndOfflineOnesAreLeftOut) {
+  for (int32_t i = 0; i < 2; ++i) {
+    broker_.AddPartition("t", i);
+    broker_.elsewhere.insert({"t", i});
+  }
+  kafka::DescribeLogDirsRequest all;
+  all.topics = std::nullopt;
+  Send(all, 4);
+  home_.RunFor(Millis(1000));
+  broker_.elsewhere.erase({"t", 0});
+  home_.RunFor(Millis(3000));
+  const auto response = Answer<kafka::DescribeLogDirsResponse>(4);
+  EXPECT_THAT(response.results.at(0).topics.at(0).partitions, SizeIs(1));
+}
+
 TEST_F(PlacementHandlersTest, OnlyTheLogsThatWereAskedForAreShown) {
   broker_.AddPartition("t", 0);
   kafka::DescribeLogDirsRequest message;

@@ -258,6 +258,48 @@ TEST_F(TransactionHandlersTest, ListByStateProducerAgeAndName) {
   EXPECT_THAT(listed(message), ElementsAre("id"));
 }
 
+TEST_F(TransactionHandlersTest, AListFailsWhileAReplicaIsUnopenedAndNoOtherBrokerLeads) {
+  const TopicPartition log{std::string(kTransactionsTopic), 0};
+  broker_.elsewhere.insert(log);
+  const auto error_with = [&](NodeId leader, std::vector<NodeId> replicas) {
+    broker_.states[log].leader = leader;
+    broker_.states[log].replicas = std::move(replicas);
+    Send(kafka::ListTransactionsRequest(), 2);
+    home_.RunFor(Millis(1000));
+    return Answer<kafka::ListTransactionsResponse>(2).error_code;
+  };
+  EXPECT_EQ(error_with(kNoNode, {NodeId(1), NodeId(2)}), ErrorCode::kCoordinatorLoadInProgress);
+  EXPECT_EQ(error_with(NodeId(2), {NodeId(1), NodeId(2)}), ErrorCode::kNone);
+  EXPECT_EQ(error_with(kNoNode, {NodeId(2)}), ErrorCode::kNone);
+}
+
+TEST_F(TransactionHandlersTest, ACostlyPatternIsMatchedOnThePoolInBoundedJobs) {
+  for (char letter = 'a'; letter < 'k'; ++letter) Init(std::string(1000, letter));
+  kafka::ListTransactionsRequest message;
+  message.transactional_id_pattern = "a{1000}|c{1000}";
+  const auto count_jobs = [this](size_t jobs_max) {
+    size_t jobs = 0;
+    do {
+      while (home_.RunReady() + away_.RunReady() > 0) {
+      }
+    } while (jobs < jobs_max && broker_.heavy_pool().RunOne() && ++jobs > 0);
+    return jobs;
+  };
+  Send(message, 2);
+  EXPECT_GT(count_jobs(100), 10) << "one to compile, and one for each long id";
+  EXPECT_THAT(Answer<kafka::ListTransactionsResponse>(2).transaction_states, SizeIs(2));
+
+  const RequestPtr abandoned = Send(message, 2);
+  count_jobs(3);
+  abandoned->Cancel();
+  EXPECT_EQ(count_jobs(100), 1) << "only the job that was already queued";
+
+  Init(std::string(30'000, 'z'));
+  const auto refused = Ask<kafka::ListTransactionsResponse>(message, 2);
+  EXPECT_EQ(refused.error_code, ErrorCode::kInvalidRegularExpression);
+  EXPECT_THAT(refused.transaction_states, IsEmpty());
+}
+
 TEST_F(TransactionHandlersTest, AnotherBrokerMayCoordinate) {
   coordinator_.Resign();
   EXPECT_EQ(End(2).error_code, ErrorCode::kNotCoordinator);
