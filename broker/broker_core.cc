@@ -119,6 +119,7 @@ PartitionSet::Options BrokerCore::SetOptions() {
   GroupSettings groups = config_.groups;
   TransactionSettings transactions = config_.transactions;
   groups.memory = transactions.memory = CoordinatorsMemory(config_);
+  transactions.id_memory = std::make_shared<MemoryBudget>(transactions.memory->bytes_max() / 2);
   return {std::move(shards),
           env_.folder.path(),
           config_.node_id,

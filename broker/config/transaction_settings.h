@@ -17,6 +17,8 @@ struct TransactionSettings {
   InternalTopicSettings topic{};  // __transaction_state
   // Shared with groups; null: no limit.
   std::shared_ptr<MemoryBudget> memory{};
+  // The part of it that transactional ids may take, for they stay long after their last use.
+  std::shared_ptr<MemoryBudget> id_memory{};
 };
 
 }  // namespace garam

@@ -61,7 +61,8 @@ TransactionCoordinator::Env Transactions::EnvOf(const CoordinatorHost::Parts& pa
           [image = outside.image] { return FeatureLevelOf(*image(), kTransactionVersionFeature); },
       .memory = settings_.memory.get(),
       .ended = [&times](TransactionResult result,
-                        Duration took) { times.AddTransaction(result, took); }};
+                        Duration took) { times.AddTransaction(result, took); },
+      .id_memory = settings_.id_memory.get()};
 }
 
 }  // namespace garam

@@ -12,6 +12,9 @@ namespace {
 // Of an id or a partition, beside its text: nodes of maps.
 constexpr size_t kTransactionRowBytes = 200;
 constexpr size_t kTransactionPartitionBytes = 80;
+// New ids and large transactions leave an eighth of the memory to the clients that are at work.
+constexpr size_t kReservedMemoryPart = 8;
+constexpr size_t kLargeTransactionBytes = 64 << 10;
 
 TransactionMarker MarkerOf(const TransactionState& state, int32_t coordinator_epoch) {
   const bool raises_epoch = state.client_version >= kVersionWithNewEpochs;
@@ -43,9 +46,7 @@ size_t BytesOf(const Partitions& partitions) {
   return bytes;
 }
 
-size_t BytesOf(const std::string& id, const TransactionState& state) {
-  return kTransactionRowBytes + id.size() + BytesOf(state.partitions);
-}
+size_t BytesOfId(const std::string& id) { return kTransactionRowBytes + id.size(); }
 
 // Whether nothing is left to be done in a partition that answered a marker like this. One that
 // knows a newer epoch has ended the transaction already.
@@ -74,11 +75,13 @@ absl::Status TransactionCoordinator::Apply(const KeyedRecord& record) {
     state->logged_at = record.offset;
   }
   if (const auto before = states_.find(*id); before != states_.end()) {
-    bytes_ -= BytesOf(*id, before->second);
+    id_bytes_ -= BytesOfId(*id);
+    partition_bytes_ -= BytesOf(before->second.partitions);
     states_.erase(before);
   }
   if (state) {
-    bytes_ += BytesOf(*id, *state);
+    id_bytes_ += BytesOfId(*id);
+    partition_bytes_ += BytesOf(state->partitions);
     states_.emplace(*id, *std::move(state));
   }
   Charge();
@@ -88,12 +91,20 @@ absl::Status TransactionCoordinator::Apply(const KeyedRecord& record) {
 
 void TransactionCoordinator::Clear() {
   states_.clear();
-  bytes_ = 0;
+  id_bytes_ = partition_bytes_ = 0;
   Charge();
 }
 
+// The log may hold more ids than this broker would have admitted: other leaders admitted them, or
+// the budget was larger then. That excess is not charged, or it would stop every other client.
 void TransactionCoordinator::Charge() {
-  if (env_.memory != nullptr) charge_ = env_.memory->ChargeAnyway(bytes_, std::move(charge_));
+  size_t ids = id_bytes_;
+  if (env_.id_memory != nullptr) {
+    ids = std::min(ids, id_charge_.bytes() + env_.id_memory->free_bytes());
+    id_charge_ = env_.id_memory->ChargeAnyway(ids, std::move(id_charge_));
+  }
+  if (env_.memory == nullptr) return;
+  charge_ = env_.memory->ChargeAnyway(ids + partition_bytes_, std::move(charge_));
 }
 
 void TransactionCoordinator::Lead() {
@@ -169,7 +180,9 @@ void TransactionCoordinator::AddPartitions(const std::string& id, const Producer
           const TransactionState* state, const TransactionContext& context) -> TransactionPlan {
         TransactionPlan plan = PlanAdd(state, producer, partitions, client_version,
                                        env_.limits.partitions_max, context);
-        if (plan.ok() && plan->next) RETURN_IF_ERROR(CheckMemory(BytesOf(partitions)));
+        if (!plan.ok() || !plan->next) return plan;
+        const bool large = BytesOf(plan->next->partitions) > kLargeTransactionBytes;
+        RETURN_IF_ERROR(CheckMemory(BytesOf(partitions), /*leaves_reserve=*/large));
         return plan;
       },
       [done = std::move(done)](const absl::StatusOr<ProducerIdentity>& result) mutable {
@@ -249,13 +262,22 @@ TransactionCoordinator::Work& TransactionCoordinator::WorkOn(const std::string& 
 }
 
 absl::Status TransactionCoordinator::CheckNewId(const std::string& id) const {
-  if (states_.size() < env_.limits.ids_max) return CheckMemory(kTransactionRowBytes + id.size());
-  return MakeError(Errc::kPolicyViolation,
-                   "there are as many transactional ids as garam.transactional.ids.max allows");
+  if (states_.size() >= env_.limits.ids_max) {
+    return MakeError(Errc::kPolicyViolation,
+                     "there are as many transactional ids as garam.transactional.ids.max allows");
+  }
+  if (env_.id_memory != nullptr && !env_.id_memory->Fits(BytesOfId(id))) {
+    return MakeError(Errc::kPolicyViolation,
+                     "the broker has no more memory for transactional ids: lower "
+                     "transactional.id.expiration.ms, or raise garam.memory.budget.bytes");
+  }
+  return CheckMemory(BytesOfId(id), /*leaves_reserve=*/true);
 }
 
-absl::Status TransactionCoordinator::CheckMemory(size_t more) const {
-  if (env_.memory == nullptr || env_.memory->Fits(more)) return absl::OkStatus();
+absl::Status TransactionCoordinator::CheckMemory(size_t more, bool leaves_reserve) const {
+  if (env_.memory == nullptr) return absl::OkStatus();
+  if (leaves_reserve) more += env_.memory->bytes_max() / kReservedMemoryPart;
+  if (env_.memory->Fits(more)) return absl::OkStatus();
   return MakeError(Errc::kPolicyViolation,
                    "the broker has no more memory for transactions: raise "
                    "garam.memory.budget.bytes");

@@ -63,6 +63,9 @@ class TransactionCoordinator final : public HostedCoordinator {
     MemoryBudget* memory = nullptr;
     // A transaction is over, so long after it began. May be null.
     std::function<void(TransactionResult, Duration took)> ended{};
+    // The part of `memory` that the broker's transactional ids may take, without the partitions of
+    // their transactions; null: all of it.
+    MemoryBudget* id_memory = nullptr;
   };
   // Transactions that are open, or decided and not yet known to all of their partitions.
   struct Unfinished {
@@ -143,7 +146,7 @@ class TransactionCoordinator final : public HostedCoordinator {
   Work& WorkOn(const std::string& id);
   // kPolicyViolation.
   absl::Status CheckNewId(const std::string& id) const;
-  absl::Status CheckMemory(size_t more) const;
+  absl::Status CheckMemory(size_t more, bool leaves_reserve) const;
   void Charge();
 
   void Submit(const std::string& id, Plan plan, ProducerDone done);
@@ -169,8 +172,10 @@ class TransactionCoordinator final : public HostedCoordinator {
 
   const Env env_;
   States states_;
-  size_t bytes_ = 0;
-  MemoryBudget::Charge charge_;
+  size_t id_bytes_ = 0;
+  size_t partition_bytes_ = 0;
+  MemoryBudget::Charge id_charge_;  // Of id_memory.
+  MemoryBudget::Charge charge_;     // Of memory.
   bool leads_ = false;
   uint64_t leadership_ = 0;
   uint64_t attempts_ = 0;                              // To tell partitions of a decision.

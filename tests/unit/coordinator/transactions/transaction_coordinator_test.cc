@@ -261,6 +261,53 @@ TEST_F(TransactionTest, IdsAreBoundedAndForgotten) {
   EXPECT_EQ((**ValueOf(other)).epoch, 0);
 }
 
+TEST_F(TransactionTest, IdleIdsLeaveMemoryForKnownProducersAndForGroups) {
+  const ProducerIdentity producer = Open2();
+  for (const size_t size : {10'000, 10}) {
+    Produced idle;
+    do {
+      idle = Init({}, std::to_string(next_id_) + std::string(size, 'x'));
+      Commit();
+    } while (StatusOf(idle).ok());
+    EXPECT_THAT(StatusOf(idle), FailsWith(Errc::kPolicyViolation));
+  }
+  EXPECT_LT(memory_.used(), id_memory_.bytes_max() + 1000);
+  const Done added = Add(producer, {{std::string(249, 'c'), 0}});
+  Commit();
+  EXPECT_THAT(StatusOf(added), IsOk());
+}
+
+TEST_F(TransactionTest, IdsThatAnotherLeaderAdmittedStopNoKnownProducer) {
+  const ProducerIdentity producer = Open2();
+  std::vector<std::string> ids;
+  for (int i = 0; i < 200; ++i) {
+    ids.push_back(std::to_string(i) + std::string(10'000, 'x'));
+    ASSERT_THAT(coordinator_->Apply(TransactionRecord(ids.back(), {})), IsOk());
+  }
+  EXPECT_THAT(StatusOf(Init({}, "new")), FailsWith(Errc::kPolicyViolation));
+  const Done added = Add(producer, {{"c", 0}});
+  Commit();
+  EXPECT_THAT(StatusOf(added), IsOk());
+  for (const std::string& id : ids)
+    ASSERT_THAT(coordinator_->Apply(TransactionTombstone(id)), IsOk());
+  EXPECT_LT(memory_.used(), 1000);
+  const Produced admitted = Init({}, "new");
+  Commit();
+  EXPECT_THAT(StatusOf(admitted), IsOk());
+}
+
+TEST_F(TransactionTest, NewIdsAndLargeTransactionsLeaveTheReserveToSmallOnes) {
+  const ProducerIdentity producer = Open2();
+  const MemoryBudget::Charge groups = memory_.ChargeAnyway(memory_.bytes_max() / 8 * 7);
+  EXPECT_THAT(StatusOf(Init({}, "new")), FailsWith(Errc::kPolicyViolation));
+  std::vector<TopicPartition> many(1000, {"c", 0});
+  for (int32_t i = 0; i < 1000; ++i) many[static_cast<size_t>(i)].second = i;
+  EXPECT_THAT(StatusOf(Add(producer, many)), FailsWith(Errc::kPolicyViolation));
+  const Done small = Add(producer, {{"c", 0}});
+  Commit();
+  EXPECT_THAT(StatusOf(small), IsOk());
+}
+
 // Or a seed of the simulator would not repeat its run.
 TEST_F(TransactionTest, ANewCoordinatorSendsMarkersInTheOrderOfIds) {
   std::vector<int64_t> decided;

@@ -48,8 +48,9 @@ class TransactionTest : public ::testing::Test {
                TransactionCoordinator::MarkersDone done) {
           markers_.push_back({marker, std::move(partitions), std::move(done)});
         },
-        [this] { return epoch_; }, [this] { return version_; }, nullptr,
-        [this](TransactionResult result, Duration took) { ended_.emplace_back(result, took); }});
+        [this] { return epoch_; }, [this] { return version_; }, &memory_,
+        [this](TransactionResult result, Duration took) { ended_.emplace_back(result, took); },
+        &id_memory_});
     for (const KeyedRecord& record : log_) EXPECT_TRUE(coordinator_->Apply(record).ok());
     coordinator_->Lead();
   }
@@ -127,6 +128,8 @@ class TransactionTest : public ::testing::Test {
 
   Moment now_{MonoTime(std::chrono::hours(1)), 1'700'000'000'000};
   TransactionalIdLimits limits_;
+  MemoryBudget memory_{1 << 20};
+  MemoryBudget id_memory_{1 << 19};
   int16_t version_ = 2;
   int32_t epoch_ = 0;
   int64_t next_id_ = 1000;
