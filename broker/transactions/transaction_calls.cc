@@ -13,6 +13,9 @@ namespace garam {
 namespace {
 
 constexpr Duration kAgainAfter = Millis(20);
+// A call that keeps being refused pauses for this part of its age, up to the maximum.
+constexpr int kBackoffPart = 8;
+constexpr Duration kBackoffMax = Millis(200);
 // A producer that begins its next transaction may be ahead of the last one's markers by that much;
 // then it is the client's turn to wait.
 constexpr Duration kLastOneEnds = Millis(100);
@@ -116,12 +119,13 @@ void TransactionCalls::Place(uint64_t id) {
   const auto found = waiting_.find(id);
   if (found == waiting_.end()) return;
   Waiting& waiting = *found->second;
+  if (env_.clock.Mono() < waiting.not_before) return PlaceLater(id);
   const std::optional<RaftGroupId> at = Locate(waiting);
   if (!at) return OnMissing(id, waiting);
   const NodeId leader = env_.leader_of(*at);
   if (leader == kNoNode) return PlaceLater(id);
   waiting.call.at = *at;
-  peers_[leader].queue.push_back(id);
+  lanes_[{leader, slow_.contains(BlockerOf(waiting.call))}].queue.push_back(id);
   SendSoon();
 }
 
@@ -155,19 +159,19 @@ void TransactionCalls::SendSoon() {
   env_.executor.Post([this, weak = std::weak_ptr<bool>(alive_)] {
     if (weak.expired()) return;
     sending_ = false;
-    for (auto& [node, peer] : peers_) {
-      while (!peer.queue.empty() && peer.under_way < limits_.messages_max) SendTo(node, peer);
+    for (auto& [to, lane] : lanes_) {
+      while (!lane.queue.empty() && lane.under_way < limits_.messages_max) SendTo(to, lane);
     }
   });
 }
 
-void TransactionCalls::SendTo(NodeId node, Peer& peer) {
+void TransactionCalls::SendTo(LaneId to, Lane& lane) {
   std::vector<uint64_t> ids;
   std::vector<TransactionCall> calls;
   size_t text = 0;
-  while (!peer.queue.empty() && calls.size() < limits_.calls_max && text < limits_.text_max) {
-    const uint64_t id = peer.queue.front();
-    peer.queue.pop_front();
+  while (!lane.queue.empty() && calls.size() < limits_.calls_max && text < limits_.text_max) {
+    const uint64_t id = lane.queue.front();
+    lane.queue.pop_front();
     const auto waiting = waiting_.find(id);
     if (waiting == waiting_.end()) continue;  // Its time was up.
     text += TextOf(waiting->second->call);
@@ -175,36 +179,62 @@ void TransactionCalls::SendTo(NodeId node, Peer& peer) {
     ids.push_back(id);
   }
   if (ids.empty()) return;
-  ++peer.under_way;
-  TransactionsDone take = [this, weak = std::weak_ptr<bool>(alive_), node,
+  ++lane.under_way;
+  TransactionsDone take = [this, weak = std::weak_ptr<bool>(alive_), to,
                            ids = std::move(ids)](absl::StatusOr<TransactionAnswers> answers) {
-    if (!weak.expired()) OnAnswers(node, ids, std::move(answers));
+    if (!weak.expired()) OnAnswers(to, ids, std::move(answers));
   };
-  if (node == env_.self) {
+  if (to.first == env_.self) {
     env_.serve(std::move(calls), std::move(take));
   } else {
-    env_.control.AskTransactions(node, std::move(calls), std::move(take));
+    env_.control.AskTransactions(to.first, std::move(calls), std::move(take));
   }
 }
 
-void TransactionCalls::OnAnswers(NodeId node, const std::vector<uint64_t>& ids,
+void TransactionCalls::OnAnswers(LaneId from, const std::vector<uint64_t>& ids,
                                  absl::StatusOr<TransactionAnswers> answers) {
-  --peers_.at(node).under_way;
+  --lanes_.at(from).under_way;
   SendSoon();
   for (size_t i = 0; i < ids.size(); ++i) {
     const auto found = waiting_.find(ids[i]);
     if (found == waiting_.end()) continue;
     TransactionAnswer answer;
     if (answers.ok() && i < answers->size()) answer = std::move((*answers)[i]);
-    const size_t count = CountOf(found->second->call);
+    Waiting& waiting = *found->second;
+    const size_t count = CountOf(waiting.call);
     if (answer.size() == 1) answer.resize(count, absl::Status(answer.front()));
     // Who did not answer may be gone: another leads in a moment.
-    if (answer.size() == count && IsFinal(*found->second, answer)) {
-      Finish(ids[i], std::move(answer));
-    } else {
+    if (answer.size() != count) {
       PlaceLater(ids[i]);
+      continue;
     }
+    NoteSpeed(waiting.call, answer.front());
+    if (IsFinal(waiting, answer)) {
+      Finish(ids[i], std::move(answer));
+      continue;
+    }
+    const MonoTime now = env_.clock.Mono();
+    const Duration backoff = std::min((now - waiting.since) / kBackoffPart, kBackoffMax);
+    if (backoff > kAgainAfter) waiting.not_before = now + backoff;
+    PlaceLater(ids[i]);
   }
+}
+
+TransactionCalls::Blocker TransactionCalls::BlockerOf(const TransactionCall& call) {
+  const auto* const join = std::get_if<TransactionJoin>(&call.what);
+  return {call.at, join == nullptr ? -1 : join->producer.id};
+}
+
+void TransactionCalls::NoteSpeed(const TransactionCall& call, const absl::Status& status) {
+  const bool held_up = !status.ok() && (ErrcOf(status) == Errc::kTimedOut ||
+                                        ErrcOf(status) == Errc::kConcurrentTransactions);
+  if (!held_up) {
+    slow_.erase(BlockerOf(call));
+    return;
+  }
+  // Producers and partitions may disappear while they are slow. The others are noted again.
+  if (slow_.size() >= limits_.waiting_max) slow_.clear();
+  slow_.insert(BlockerOf(call));
 }
 
 bool TransactionCalls::IsFinal(const Waiting& waiting, const TransactionAnswer& answer) const {

@@ -3,6 +3,8 @@
 //
 // Whose turn it is to answer is looked up at each try, for leaders move. What is to go to one
 // broker at about the same time goes in one message. What this broker leads itself does not travel.
+// Calls that are likely to be held up at the other broker go in separate messages, with a separate
+// limit, so that they do not delay the others.
 //
 // Threads:   executor 0, where `done` runs too.
 // Ownership: what Env refers to outlives it.
@@ -17,6 +19,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -35,7 +38,7 @@ struct TransactionCallLimits {
   size_t waiting_max = 100'000;  // Partitions to be told, and coordinators to be asked.
   size_t calls_max = 2'000;      // In one message.
   size_t text_max = 1 << 20;     // The same, in bytes of names.
-  size_t messages_max = 16;      // Under way to one broker.
+  size_t messages_max = 16;      // Under way to one broker, in each lane.
 };
 
 class TransactionCalls {
@@ -74,8 +77,14 @@ class TransactionCalls {
     MonoTime deadline;
     Done done;
     TimerId timer = kNoTimer;  // For the deadline.
+    MonoTime not_before{};     // Of the next attempt.
   };
-  struct Peer {
+  // What a call may have to wait for: a marker's partition, or the last transaction of a joining
+  // producer.
+  using Blocker = std::pair<RaftGroupId, int64_t>;
+  // The broker, and whether the calls' blockers are slow.
+  using LaneId = std::pair<NodeId, bool>;
+  struct Lane {
     std::deque<uint64_t> queue{};
     size_t under_way = 0;  // Messages.
   };
@@ -86,9 +95,11 @@ class TransactionCalls {
   void PlaceLater(uint64_t id);
   void OnMissing(uint64_t id, const Waiting& waiting);
   void SendSoon();
-  void SendTo(NodeId node, Peer& peer);
-  void OnAnswers(NodeId node, const std::vector<uint64_t>& ids,
+  void SendTo(LaneId to, Lane& lane);
+  void OnAnswers(LaneId from, const std::vector<uint64_t>& ids,
                  absl::StatusOr<TransactionAnswers> answers);
+  static Blocker BlockerOf(const TransactionCall& call);
+  void NoteSpeed(const TransactionCall& call, const absl::Status& status);
   bool IsFinal(const Waiting& waiting, const TransactionAnswer& answer) const;
   void Finish(uint64_t id, TransactionAnswer answer);
   void Fail(uint64_t id, const absl::Status& reason);
@@ -99,7 +110,8 @@ class TransactionCalls {
   uint64_t caught_up_through_ = 0;  // The image is newer than the calls up to this id.
   bool catching_up_ = false;
   absl::flat_hash_map<uint64_t, std::unique_ptr<Waiting>> waiting_;
-  std::map<NodeId, Peer> peers_;
+  std::map<LaneId, Lane> lanes_;
+  std::set<Blocker> slow_;       // They held up their last call.
   std::vector<uint64_t> later_;  // To be placed anew when the alarm rings.
   Alarm again_;
   bool sending_ = false;  // At the end of the turn.

@@ -13,7 +13,8 @@
 
 namespace garam {
 
-// Answers soon: kTimedOut for what takes longer, for who asks may ask again.
+// Responds soon, with kTimedOut for a call that takes long or would hold up the finished ones. The
+// caller repeats it.
 void ServeTransactions(const std::vector<Executor*>& executors, const Clock& clock,
                        const PartitionSet& partitions, std::vector<TransactionCall> calls,
                        TransactionsDone done);

@@ -12,6 +12,7 @@ namespace garam {
 namespace {
 
 using ::testing::ElementsAre;
+using ::testing::Pair;
 
 const std::string kOffsets(kOffsetsTopic);
 
@@ -136,6 +137,25 @@ TEST_F(TransactionCallsClusterTest, OnlyTheControllerConfirmsThatATopicIsDeleted
     EXPECT_THAT(End(NodeId(node), {"unknown"}, TransactionResult::kCommit),
                 ElementsAre(FailsWith(Errc::kUnknownTopic)));
   }
+}
+
+TEST_F(TransactionCallsClusterTest, AMarkerThatWaitsHoldsUpNoOtherInItsMessage) {
+  const NodeId leader = cluster_.LeaderOf("a");
+  ASSERT_TRUE(cluster_.Move("b", {leader}));
+  ASSERT_EQ(cluster_.LeaderOf("a"), leader);
+  for (int32_t node = 1; node <= 3; ++node) {
+    if (NodeId(node) != leader) cluster_.StallDisk(NodeId(node), In(400));
+  }
+  std::map<std::string, absl::Status> results;
+  for (const char* topic : {"a", "b"}) {
+    cluster_.core(leader).WriteMarkers(
+        {.producer_id = 7, .producer_epoch = 0, .coordinator_epoch = 1}, {{topic, 0}}, In(10'000),
+        0, [&results, topic](const std::vector<absl::Status>& done) { results[topic] = done[0]; });
+  }
+  ASSERT_TRUE(cluster_.RunUntil([&] { return !results.empty(); }));
+  EXPECT_THAT(results, ElementsAre(Pair("b", IsOk())));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return results.size() == 2; }));
+  EXPECT_THAT(results["a"], IsOk());
 }
 
 TEST_F(TransactionCallsClusterTest, OffsetsAreCommittedWithTheTransactionWhoeverCoordinatesByThen) {

@@ -231,6 +231,40 @@ TEST_F(TransactionCallsTest, TheNextTransactionWaitsALittleForTheEndOfTheLast) {
   EXPECT_THAT(answers_[1], ElementsAre(HasErrc(Errc::kConcurrentTransactions)));
 }
 
+TEST_F(TransactionCallsTest, ProducersThatWaitDoNotUseUpTheMessagesOfOthers) {
+  const TransactionJoin stuck{"orders", {7, 1}, {{"a", 0}}};
+  Join(stuck);
+  executor_.RunFor(Millis(100));
+  Answer(MakeError(Errc::kConcurrentTransactions, ""));
+  for (int i = 0; i < 5; ++i) Join(stuck);
+  ASSERT_THAT(sent_, SizeIs(2)) << "the others wait";
+  Join({"orders", {8, 1}, {{"a", 0}}});
+  ASSERT_THAT(sent_, SizeIs(3));
+  EXPECT_THAT(sent_[2].calls, SizeIs(1));
+}
+
+TEST_F(TransactionCallsTest, MarkersOfASlowPartitionTravelSeparatelyUntilItRecovers) {
+  Mark({{"a", 0}});
+  Answer(MakeError(Errc::kTimedOut, ""));
+  Mark({{"a", 0}, {"a", 1}});
+  EXPECT_THAT(sent_, SizeIs(2));
+  Answer(absl::OkStatus());
+  Mark({{"a", 0}, {"a", 1}});
+  EXPECT_THAT(sent_, SizeIs(1));
+}
+
+TEST_F(TransactionCallsTest, AMarkerThatKeepsBeingRefusedBacksOff) {
+  Mark({{"a", 0}});
+  size_t attempts = 0;
+  for (int i = 0; i < 250; ++i) {
+    attempts += sent_.size();
+    Answer(MakeError(Errc::kNotEnoughReplicas, ""));
+    executor_.RunFor(Millis(20));
+  }
+  EXPECT_GT(attempts, 25);
+  EXPECT_LT(attempts, 60);
+}
+
 TEST_F(TransactionCallsTest, WhoWaitsWhenTheBrokerStopsIsTold) {
   Mark({{"a", 0}});
   calls_.Stop();
