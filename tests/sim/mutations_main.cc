@@ -83,6 +83,7 @@ const std::vector<Row>& Rows() {
       {Mutation::kCompactsUncommitted, "compacts above compact_before", 500, "compaction"},
       {Mutation::kUnopenedForgotten, "unopened replicas forgotten", 500, "full"},
       {Mutation::kMarkersEarly, "markers before the decision", 500, "transactions", 62},
+      {Mutation::kUnknownMeansDeleted, "stale metadata proves a deletion", 100, "stale"},
       {Mutation::kOpenOverlooked, "an open transaction overlooked", 500, "transactions", 1},
       {Mutation::kSequencesNotTakenOver, "sequences not taken over", 500, "transactions", 1},
       {Mutation::kTimeoutKeepsEpoch, "a time-out keeps the epoch", 500, "transactions", 3},

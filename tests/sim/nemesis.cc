@@ -96,6 +96,7 @@ void Nemesis::Do(Fault fault) {
     case Fault::kRetention:
     case Fault::kCompact:
     case Fault::kTransactions:
+    case Fault::kStale:
       return;
   }
 }

@@ -117,7 +117,8 @@ void SimNode::Start() {
   }
   life_->planes = std::make_unique<Planes>(Planes::Env{
       env_.network, id_, [this](NodeId node) -> BrokerCore& { return env_.peer(node).core(); },
-      [this](std::vector<GroupMessage>& messages) { OnSend(messages); }});
+      [this](std::vector<GroupMessage>& messages) { OnSend(messages); },
+      [this](NodeId node) { return env_.peer(node).metadata_withheld_; }});
   BrokerCore::Env core_env{
       std::move(executors),
       life_->pool,

@@ -54,6 +54,8 @@ class SimNode final : public Endpoint {
   // The process dies, and the disk with it: the node comes back with nothing.
   void LoseDisk();
   void PauseUntil(MonoTime until);
+  // While set, the other nodes' entries and acknowledgements for group 0 do not reach this one.
+  void SetMetadataWithheld(bool withheld) { metadata_withheld_ = withheld; }
 
   // Endpoint
   bool running() const override { return life_ != nullptr && !closing_; }
@@ -104,6 +106,7 @@ class SimNode final : public Endpoint {
   uint64_t life_number_ = 0;
   int boots_ = 1;
   bool powered_ = true;
+  bool metadata_withheld_ = false;
   bool dying_ = false;  // The last calls of a process that is being ended.
   bool stopping_ = false;
   bool closing_ = false;  // Stopped, but for its logs.

@@ -9,9 +9,10 @@ namespace garam::sim {
 namespace {
 
 constexpr std::array<std::string_view, kFaults> kNames = {
-    "kill",    "power-loss", "cut",   "reset", "pause",  "slow-disk", "disk-error", "disk-full",
-    "clock",   "topics",     "moves", "wipe",  "stop",   "trims",     "stick",      "rot",
-    "reorder", "duplicate",  "join",  "retry", "groups", "retention", "compact",    "transactions"};
+    "kill",      "power-loss", "cut",          "reset",     "pause", "slow-disk", "disk-error",
+    "disk-full", "clock",      "topics",       "moves",     "wipe",  "stop",      "trims",
+    "stick",     "rot",        "reorder",      "duplicate", "join",  "retry",     "groups",
+    "retention", "compact",    "transactions", "stale"};
 
 template <size_t kCount>
 int64_t Pick(Random& random, const std::array<int64_t, kCount>& choices) {
@@ -159,7 +160,14 @@ void Transactional(Options& options) {
   options.unflushed = false;
 }
 
-// The same among whatever else the seed has.
+// Transactions write to topics that their coordinator's broker has not heard of.
+void Stale(Options& options) {
+  Transactional(options);
+  options.faults[static_cast<size_t>(Fault::kStale)] = true;
+  options.fault_every = Millis(2000);
+}
+
+// Transactions among whatever else the seed has.
 void TransactionsAmongAll(Options& options) {
   options.faults[static_cast<size_t>(Fault::kTransactions)] = true;
 }
@@ -269,6 +277,7 @@ constexpr std::array kProfiles = {
     Profile{"transactions", Transactional},
     Profile{"transactions-mixed", TransactionsAmongAll},
     Profile{"transactions-compacted", CompactedTransactions},
+    Profile{"stale", Stale},
     Profile{"retention", Retention},
     Profile{"compaction", Compacted},
     Profile{"full", Full},
@@ -300,6 +309,8 @@ void DrawTheLater(Random& random, Options& options) {
     options.min_isr = std::min(options.min_isr, options.replicas);
   }
   options.faults[static_cast<size_t>(Fault::kTransactions)] = random.Below(4) == 0;
+  options.faults[static_cast<size_t>(Fault::kStale)] =
+      random.Below(3) == 0 && options.has(Fault::kTransactions);
 }
 
 }  // namespace

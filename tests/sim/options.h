@@ -41,8 +41,9 @@ enum class Fault {
   kRetention,  // Old records go by themselves.
   kCompact,    // Topics are compacted.
   kTransactions,  // Transactional producers are among the clients, and readers of what they commit.
+  kStale,         // Brokers that coordinate transactions lack the newest metadata for seconds.
 };
-inline constexpr size_t kFaults = 24;
+inline constexpr size_t kFaults = 25;
 inline constexpr size_t kEvents =
     static_cast<size_t>(Fault::kReorder);  // The others are no events.
 

@@ -158,6 +158,9 @@ void Planes::AskTransactions(NodeId node, std::vector<TransactionCall> calls,
 
 bool Planes::Send(NodeId to, size_t shard, std::vector<GroupMessage> messages) {
   env_.on_send(messages);
+  if (env_.withholds_metadata != nullptr && env_.withholds_metadata(to)) {
+    std::erase_if(messages, [](const GroupMessage& one) { return one.group == kMetadataGroup; });
+  }
   return Tell(to, 1 + shard,
               [from = env_.self, shard, messages = std::move(messages)](PeerEvents& events) {
                 events.OnStreamMessages(from, shard, messages);

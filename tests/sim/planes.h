@@ -49,6 +49,8 @@ class Planes final : public PeerControl, public PeerStreams {
     std::function<BrokerCore&(NodeId)> core;
     // Sees, and may change, what replicas here say to others before it leaves.
     std::function<void(std::vector<GroupMessage>&)> on_send;
+    // Whether the entry streams to the node lose the messages of group 0. May be null.
+    std::function<bool(NodeId)> withholds_metadata{};
   };
 
   explicit Planes(Env env) : env_(std::move(env)) {}

@@ -98,6 +98,7 @@ TEST_F(SimTest, WhatWasFoundStaysMended) {
   };
   for (const Case& found : kFound) {
     Options options = *Options::Draw(found.seed, found.profile);
+    options.faults[static_cast<size_t>(Fault::kStale)] = false;
     // What shows the others has none.
     if (!found.profile.starts_with("transactions")) {
       options.faults[static_cast<size_t>(Fault::kTransactions)] = false;

@@ -16,6 +16,7 @@
 #include "tests/sim/network.h"
 #include "tests/sim/node.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/stale_metadata.h"
 #include "tests/sim/transaction_workload.h"
 #include "tests/sim/workload.h"
 #include "tests/sim/world.h"
@@ -60,6 +61,7 @@ class Simulation {
     workload_.Start();
     if (options_.has(Fault::kGroups)) client_groups_.Start();
     if (options_.has(Fault::kTransactions)) transactions_.Start();
+    if (options_.has(Fault::kStale) && options_.has(Fault::kTransactions)) stale_metadata_.Start();
     // A process that is stopped knows nothing of the time that passes.
     if (!options_.has(Fault::kPause)) KeepWatching();
     const MonoTime end = world_.now() + options_.length;
@@ -309,6 +311,7 @@ class Simulation {
     workload_.Stop();
     client_groups_.Stop();
     transactions_.Stop();
+    stale_metadata_.Stop();
     nemesis_.StopAndHeal();
     const auto ended = [this] {
       if (!options_.has(Fault::kTransactions)) return true;
@@ -477,6 +480,7 @@ class Simulation {
   Workload workload_;
   GroupWorkload client_groups_;
   TransactionWorkload transactions_;
+  StaleMetadata stale_metadata_{world_, network_, workload_, nodes_};
   Nemesis nemesis_;
   // By node and shard: of which life.
   std::map<std::pair<NodeId, size_t>, std::pair<uint64_t, std::vector<RaftGroupId>>> groups_;

@@ -47,6 +47,8 @@ class Workload {
     }
   };
   const std::vector<Target>& targets() const { return targets_; }
+  // One more for transactions, faults and the final checks; it gets no producer of its own.
+  void AddTarget(const Target& target) { targets_.push_back(target); }
   // Those that others than the producers here write to: they are moved as well.
   void AlsoMoves(const Target& target) { moved_too_.push_back(target); }
 

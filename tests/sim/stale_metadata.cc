@@ -1,0 +1,66 @@
+#include "tests/sim/stale_metadata.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "tests/sim/transaction_door.h"
+
+namespace garam::sim {
+namespace {
+
+constexpr Duration kFreshMost = Millis(1500);
+constexpr Duration kStaleLeast = Millis(1000);
+constexpr Duration kStaleMost = Millis(8000);
+constexpr Duration kTopicLook = Millis(50);
+
+}  // namespace
+
+void StaleMetadata::Stop() {
+  stopped_ = true;
+  End();
+}
+
+void StaleMetadata::BeginSoon() {
+  world_.After(world_.Between(Millis(100), kFreshMost), [this] {
+    if (!stopped_) Begin();
+  });
+}
+
+void StaleMetadata::Begin() {
+  const auto partition = static_cast<int32_t>(world_.Below(TransactionDoor::kPartitions));
+  SimNode* node = workload_.BelievedLeader({std::string(kTransactionsTopic), partition});
+  if (node == nullptr || node->core().controller() == node->id()) return BeginSoon();
+  world_.Trace(absl::StrCat("node ", node->id().value(), " receives no metadata"));
+  stale_ = node;
+  stale_->SetMetadataWithheld(true);
+  const std::string topic = absl::StrCat("new", ++topics_);
+  workload_.EnsureTopic(topic, 1);
+  UseOnceCreated(topic);
+  world_.After(world_.Between(kStaleLeast, kStaleMost), [this] {
+    End();
+    BeginSoon();
+  });
+}
+
+// Streams lose no single messages: the peers learn of the loss when their connections break.
+void StaleMetadata::End() {
+  SimNode* node = std::exchange(stale_, nullptr);
+  if (node == nullptr) return;
+  world_.Trace(absl::StrCat("node ", node->id().value(), " receives metadata again"));
+  node->SetMetadataWithheld(false);
+  for (const auto& other : nodes_) {
+    if (other.get() != node) network_.Reset(node->id(), other->id());
+  }
+}
+
+void StaleMetadata::UseOnceCreated(const std::string& topic) {
+  if (stopped_) return;
+  for (const auto& node : nodes_) {
+    if (node->running() && node->core().image()->FindTopic(topic) != nullptr) {
+      return workload_.AddTarget({topic, 0});
+    }
+  }
+  world_.After(kTopicLook, [this, topic] { UseOnceCreated(topic); });
+}
+
+}  // namespace garam::sim

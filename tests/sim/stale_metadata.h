@@ -1,0 +1,44 @@
+// Brokers with stale metadata. Now and then a transaction coordinator's broker receives no entries
+// of group 0 for some seconds, while all else works. Meanwhile a topic is created, and
+// transactions write to it.
+//
+// Threads: the world's one. Ownership: what it is given outlives it.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "tests/sim/network.h"
+#include "tests/sim/node.h"
+#include "tests/sim/workload.h"
+#include "tests/sim/world.h"
+
+namespace garam::sim {
+
+class StaleMetadata {
+ public:
+  StaleMetadata(World& world, Network& network, Workload& workload,
+                const std::vector<std::unique_ptr<SimNode>>& nodes)
+      : world_(world), network_(network), workload_(workload), nodes_(nodes) {}
+
+  void Start() { BeginSoon(); }
+  // Every broker receives the metadata again, and no more topics are added.
+  void Stop();
+
+ private:
+  void BeginSoon();
+  void Begin();
+  void End();
+  void UseOnceCreated(const std::string& topic);
+
+  World& world_;
+  Network& network_;
+  Workload& workload_;
+  const std::vector<std::unique_ptr<SimNode>>& nodes_;
+  SimNode* stale_ = nullptr;
+  int topics_ = 0;
+  bool stopped_ = false;
+};
+
+}  // namespace garam::sim
