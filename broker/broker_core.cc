@@ -186,7 +186,8 @@ void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
       [this](std::vector<TransactionCall> calls, TransactionsDone done) {
         AnswerTransactions(std::move(calls), std::move(done));
       },
-      [this](auto done) { CatchUpMetadata(*this, 0, std::move(done)); }});
+      [this](auto done) { CatchUpMetadata(*this, 0, std::move(done)); },
+      [this] { return cluster_.caught_up_once(); }});
   env_.executors[0]->Post([this, &control, &streams] {
     cluster_.Start(control, streams);
     upkeep_->Start();

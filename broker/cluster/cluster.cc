@@ -383,6 +383,7 @@ void Cluster::Register() {
                     env_.clock.Mono() + kRegisterTimeout,
                     [this](const absl::StatusOr<ControllerResult>& reply) {
                       registering_ = false;
+                      caught_up_once_ = caught_up_once_ || reply.ok();
                       if (reply.ok() || stopping_) return MaybeReady();
                       Errc errc = ErrcOf(reply.status());
                       if (errc != Errc::kTimedOut && errc != Errc::kShuttingDown) {

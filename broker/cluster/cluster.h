@@ -81,6 +81,8 @@ class Cluster {
   void Call(const ControllerRequest& request, MonoTime deadline, ControllerClient::Done done) {
     controller_->Call(request, deadline, std::move(done));
   }
+  // Whether the metadata has been as new as the controller's since this process started.
+  bool caught_up_once() const { return caught_up_once_; }
   // The members of `group` are what `wish` wanted: tells the controller until it has heard.
   void TellMembers(RaftGroupId group, LogIndex wish);
 
@@ -153,6 +155,7 @@ class Cluster {
   // Executor 0.
   bool ready_ = false;
   bool stopping_ = false;
+  bool caught_up_once_ = false;
   bool registering_ = false;
   bool was_registered_ = false;  // As the image had it last.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -120,6 +120,10 @@ void TransactionCalls::Place(uint64_t id) {
   if (found == waiting_.end()) return;
   Waiting& waiting = *found->second;
   if (env_.clock.Mono() < waiting.not_before) return PlaceLater(id);
+  // The metadata from before a restart may give the name to a topic that has been replaced since.
+  // Its old partition may still be open here, and would take the marker.
+  const bool is_marker = std::holds_alternative<TransactionMarker>(waiting.call.what);
+  if (is_marker && !env_.caught_up_once()) return PlaceLater(id);
   const std::optional<RaftGroupId> at = Locate(waiting);
   if (!at) return OnMissing(id, waiting);
   const NodeId leader = env_.leader_of(*at);

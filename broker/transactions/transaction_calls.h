@@ -57,6 +57,8 @@ class TransactionCalls {
     std::function<void(std::vector<TransactionCall>, TransactionsDone)> serve;
     // As CatchUpMetadata; the completion runs on `executor`.
     std::function<void(absl::AnyInvocable<void(absl::Status) &&>)> catch_up;
+    // As Cluster's.
+    std::function<bool()> caught_up_once;
   };
 
   explicit TransactionCalls(Env env, TransactionCallLimits limits = {});

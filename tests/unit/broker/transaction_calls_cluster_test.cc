@@ -139,6 +139,18 @@ TEST_F(TransactionCallsClusterTest, OnlyTheControllerConfirmsThatATopicIsDeleted
   }
 }
 
+// Meanwhile the topic may have been deleted and created again on other brokers.
+TEST_F(TransactionCallsClusterTest, MetadataFromBeforeARestartRoutesNoMarker) {
+  ASSERT_TRUE(cluster_.Move("a", {NodeId(1)}));
+  for (int32_t node = 1; node <= 3; ++node) cluster_.Kill(NodeId(node));
+  cluster_.Start(NodeId(1));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.LeaderOf("a") == NodeId(1); }));
+  EXPECT_THAT(End(NodeId(1), {"a"}, TransactionResult::kCommit),
+              ElementsAre(FailsWith(Errc::kTimedOut)));
+  cluster_.StartAll();
+  EXPECT_THAT(End(NodeId(1), {"a"}, TransactionResult::kCommit), ElementsAre(IsOk()));
+}
+
 TEST_F(TransactionCallsClusterTest, AMarkerThatWaitsHoldsUpNoOtherInItsMessage) {
   const NodeId leader = cluster_.LeaderOf("a");
   ASSERT_TRUE(cluster_.Move("b", {leader}));

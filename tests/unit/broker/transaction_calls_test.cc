@@ -87,13 +87,14 @@ class TransactionCallsTest : public ClusterFixture {
   std::vector<TransactionAnswer> answers_;
   std::vector<absl::AnyInvocable<void(absl::Status) &&>> catch_ups_;
   Peers peers_{sent_};
-  TransactionCalls calls_{{executor_, clock_, NodeId(1), peers_, [this] { return image_; },
-                           [this](RaftGroupId group) { return NodeId(leaders_.at(group)); },
-                           [this](std::vector<TransactionCall> calls, TransactionsDone done) {
-                             sent_.push_back({NodeId(1), std::move(calls), std::move(done)});
-                           },
-                           [this](auto done) { catch_ups_.push_back(std::move(done)); }},
-                          {.waiting_max = 20, .calls_max = 6, .messages_max = 2}};
+  TransactionCalls calls_{
+      {executor_, clock_, NodeId(1), peers_, [this] { return image_; },
+       [this](RaftGroupId group) { return NodeId(leaders_.at(group)); },
+       [this](std::vector<TransactionCall> calls, TransactionsDone done) {
+         sent_.push_back({NodeId(1), std::move(calls), std::move(done)});
+       },
+       [this](auto done) { catch_ups_.push_back(std::move(done)); }, [] { return true; }},
+      {.waiting_max = 20, .calls_max = 6, .messages_max = 2}};
 };
 
 TEST_F(TransactionCallsTest, ManyTransactionsThatEndTogetherTravelTogether) {
