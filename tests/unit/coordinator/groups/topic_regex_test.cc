@@ -25,5 +25,20 @@ TEST(TopicRegex, SaysWhatIsWrongInKafkasWords) {
               testing::HasSubstr("`(a` is not a valid regular expression: missing closing )."));
 }
 
+TEST(TopicRegex, RefusesExpressionsThatTakeLongToCompile) {
+  const auto compile = [](const std::string& part, int times) {
+    std::string expression;
+    for (int i = 0; i < times; ++i) expression += part;
+    return TopicRegex::Compile(expression).status();
+  };
+  for (const char* costly : {"\\pL", "[\\P{Lu}]", "a{0,1000}", "a{1000,}"}) {
+    EXPECT_NE(compile(costly, 3000).message().find("too many"), std::string::npos) << costly;
+    EXPECT_TRUE(compile(costly, 3).ok()) << costly;
+  }
+  for (const char* cheap : {"\\\\p", "\\{1000}", "\\x{3000}", "a{2}"}) {
+    EXPECT_TRUE(compile(cheap, 200).ok()) << cheap;
+  }
+}
+
 }  // namespace
 }  // namespace garam
