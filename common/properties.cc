@@ -114,9 +114,6 @@ absl::Status Take(std::string_view line, Property& property) {
                      absl::StrCat(place, "\\u needs the four hexadecimal digits of a character"));
   }
   if (absl::Status status = CheckUtf8(property.key); !status.ok()) return ErrorAt(place, status);
-  if (absl::Status status = CheckUtf8(property.value); !status.ok()) {
-    return ErrorAt(absl::StrCat(place, property.key, ": "), status);
-  }
   return absl::OkStatus();
 }
 
@@ -148,6 +145,11 @@ absl::StatusOr<std::vector<Property>> ReadProperties(const std::string& path) {
   ASSIGN_OR_RETURN(const std::string bytes, ReadFileBytes(path));
   absl::StatusOr<std::vector<Property>> properties = ParseProperties(bytes);
   if (!properties.ok()) return ErrorAt(path + " ", properties.status());
+  for (const Property& property : *properties) {
+    if (absl::Status status = CheckUtf8(property.value); !status.ok()) {
+      return ErrorAt(absl::StrCat(path, " line ", property.line, ": ", property.key, ": "), status);
+    }
+  }
   return properties;
 }
 

@@ -19,11 +19,12 @@ struct Property {
 
 // What a file's bytes say, in its order: comments (# and !), '=', ':' or white space between key
 // and value, continued lines and escapes as Java reads them; encodings as common/text_file.h does,
-// but in comments any bytes may stand. kInvalidConfig "line 3: …" for a key or a value that is not
-// UTF-8 or has a broken \u escape.
+// but in comments and values any bytes may stand. kInvalidConfig "line 3: …" for a key that is not
+// UTF-8, and for a broken \u escape.
 absl::StatusOr<std::vector<Property>> ParseProperties(std::string_view bytes);
 
-// The same for a file; errors say "client.properties line 3: …" or "cannot read …".
+// The same for a file, whose values must be UTF-8 too. Errors say "client.properties line 3: …" or
+// "cannot read …".
 absl::StatusOr<std::vector<Property>> ReadProperties(const std::string& path);
 
 }  // namespace garam

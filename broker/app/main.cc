@@ -75,6 +75,8 @@ int Run(const CommandLine& command_line) {
   ProcessEvents events;
   absl::StatusOr<LoadedConfig> loaded = Load(command_line);
   if (!loaded.ok()) return Fail(loaded.status());
+  // Before the log level is set, so that no level hides them.
+  for (const std::string& warning : loaded->warnings) LogWarn("{}", warning);
   SetLogLevel(loaded->config.log_level);
   for (const std::string& note : loaded->notes) LogInfo("{}", note);
   RaiseFileLimit();

@@ -53,7 +53,8 @@ class Loader {
   absl::StatusOr<LoadedConfig> Load();
 
  private:
-  absl::Status RefuseGuards() const;
+  absl::Status CheckGuards();
+  void CheckListenerLimits();
   absl::Status LoadNode();
   void LoadReplicaSelector();
   absl::Status LoadVoters();
@@ -64,12 +65,13 @@ class Loader {
   absl::Status LoadHttp();
   absl::Status LoadTopics();
   absl::Status LoadGroups();
-  absl::Status LoadGroupTimes(const std::string& kind, ConsumerTimes& times);
-  absl::Status LoadStreamsGroups();
+  // Returns the errors of times that contradict each other.
+  std::vector<absl::Status> LoadGroupTimes(const std::string& kind, ConsumerTimes& times);
+  void LoadStreamsGroups();
   absl::Status LoadConsumerGroups();
   void LoadTransactions();
   absl::Status LoadTimings();
-  absl::Status LoadRequests();
+  void LoadRequests();
   void LoadMachine();
   // The topic default `key` from a coarser key, unless the exact one is set.
   absl::Status LoadCoarse(const char* topic_key, const char* exact, const char* coarse,
@@ -89,12 +91,16 @@ class Loader {
   absl::Status At(const char* key, const absl::Status& status) const {
     return settings_.Error(key, std::string_view(status.message().data(), status.message().size()));
   }
+  void Warn(std::string_view key, std::string_view what) {
+    warnings_.push_back(settings_.Message(key, what));
+  }
   Duration MillisOf(const char* key) const { return BoundedMillis(*settings_.Int(key)); }
 
   const ConfigSources& sources_;
   ConfigSettings settings_;
   BrokerConfig config_;
   std::vector<std::string> notes_;
+  std::vector<std::string> warnings_;
   std::optional<HostPort> controller_listener_;
 };
 
@@ -102,11 +108,12 @@ absl::StatusOr<LoadedConfig> Loader::Load() {
   ASSIGN_OR_RETURN(MergedConfig merged, MergeConfig(sources_));
   settings_ = std::move(merged.settings);
   notes_ = std::move(merged.notes);
-  config_.given = settings_.Given();
-  RETURN_IF_ERROR(RefuseGuards());
+  warnings_ = std::move(merged.warnings);
+  RETURN_IF_ERROR(CheckGuards());
   RETURN_IF_ERROR(LoadNode());
   RETURN_IF_ERROR(LoadVoters());
   RETURN_IF_ERROR(LoadListeners());
+  CheckListenerLimits();
   RETURN_IF_ERROR(LoadAdvertised());
   RETURN_IF_ERROR(LoadControl());
   RETURN_IF_ERROR(LoadBootstrapServers());
@@ -115,28 +122,50 @@ absl::StatusOr<LoadedConfig> Loader::Load() {
   RETURN_IF_ERROR(LoadGroups());
   LoadTransactions();
   RETURN_IF_ERROR(LoadTimings());
-  RETURN_IF_ERROR(LoadRequests());
+  LoadRequests();
   LoadMachine();
-  return LoadedConfig{.config = std::move(config_), .notes = std::move(notes_)};
+  config_.given = settings_.Given();
+  return LoadedConfig{
+      .config = std::move(config_), .notes = std::move(notes_), .warnings = std::move(warnings_)};
 }
 
-// What is to keep somebody from something, and would not: better no broker than one that is open
-// without a word.
-absl::Status Loader::RefuseGuards() const {
-  constexpr std::pair<const char*, const char*> kGuards[] = {
-      {"authorizer.class.name", "authorization is not available: remove the key"},
-      {"create.topic.policy.class.name", "policies are not available: remove the key"},
-      {"alter.config.policy.class.name", "policies are not available: remove the key"},
-      {"client.quota.callback.class",
-       "quotas are those that kafka-configs sets, and no others: remove the key"},
-      {"cordoned.log.dirs", "no folder can be kept free of new replicas: remove the key"},
-  };
-  for (const auto& [key, why] : kGuards) {
-    if (!settings_.Text(key).empty()) return settings_.Error(key, why);
+// A guard that cannot work is never ignored silently. Every release refuses an authorizer; release
+// 729dd57 started with the other keys, so they are warnings.
+absl::Status Loader::CheckGuards() {
+  if (!settings_.Text("authorizer.class.name").empty()) {
+    return settings_.Error("authorizer.class.name",
+                           "authorization is not available: remove the key");
   }
-  if (settings_.Text("security.inter.broker.protocol") == kPlaintext) return absl::OkStatus();
-  return settings_.Error("security.inter.broker.protocol",
-                         "brokers talk to each other in PLAINTEXT only");
+  constexpr std::pair<const char*, const char*> kGuards[] = {
+      {"create.topic.policy.class.name", "no Java class runs, so no policy checks new topics"},
+      {"alter.config.policy.class.name", "no Java class runs, so no policy checks config changes"},
+      {"client.quota.callback.class",
+       "no Java class runs, so only the quotas that kafka-configs sets apply"},
+      {"cordoned.log.dirs", "new replicas are placed in the data directory all the same"},
+  };
+  constexpr char kNotInForce[] = "this guard is not in force: ";
+  for (const auto& [key, why] : kGuards) {
+    if (!settings_.Text(key).empty()) Warn(key, absl::StrCat(kNotInForce, why));
+  }
+  constexpr char kProtocol[] = "security.inter.broker.protocol";
+  if (!absl::EqualsIgnoreCase(settings_.Text(kProtocol), kPlaintext)) {
+    Warn(kProtocol, absl::StrCat(kNotInForce, "brokers talk to each other in PLAINTEXT only"));
+  }
+  return absl::OkStatus();
+}
+
+// The gateway enforces the limits of client listeners.
+void Loader::CheckListenerLimits() {
+  for (const auto& setting : settings_.Given()) {
+    const std::string& key = setting.first;
+    const ConfigOption* const limit = FindListenerLimit(key);
+    const auto is_limited = [&](const Listener& listener) {
+      return ListenerKey(listener.name, limit->name) == key;
+    };
+    if (limit != nullptr && std::ranges::none_of(config_.listeners, is_limited)) {
+      Warn(key, "this limit is not in force: no listener for clients has that name");
+    }
+  }
 }
 
 absl::Status Loader::LoadNode() {
@@ -364,12 +393,13 @@ absl::Status Loader::LoadGroups() {
     return settings_.Error("group.min.session.timeout.ms",
                            "must not be above group.max.session.timeout.ms");
   }
-  RETURN_IF_ERROR(LoadStreamsGroups());
+  LoadStreamsGroups();
   return LoadConsumerGroups();
 }
 
 // `kind`: group.consumer or group.streams.
-absl::Status Loader::LoadGroupTimes(const std::string& kind, ConsumerTimes& times) {
+std::vector<absl::Status> Loader::LoadGroupTimes(const std::string& kind, ConsumerTimes& times) {
+  std::vector<absl::Status> errors;
   for (const auto& [what, place] : {std::pair("assignment.interval.ms", &times.assignment_interval),
                                     std::pair("heartbeat.interval.ms", &times.heartbeat_interval),
                                     std::pair("session.timeout.ms", &times.session_timeout)}) {
@@ -378,32 +408,46 @@ absl::Status Loader::LoadGroupTimes(const std::string& kind, ConsumerTimes& time
     const std::string most = absl::StrCat(kind, ".max.", what);
     *place = MillisOf(key.c_str());
     if (*place < MillisOf(least.c_str()) || *place > MillisOf(most.c_str())) {
-      return settings_.Error(key, absl::StrCat("must be between ", least, " and ", most));
+      errors.push_back(
+          settings_.Error(key, absl::StrCat("must be between ", least, " and ", most)));
     }
   }
-  if (times.heartbeat_interval < times.session_timeout) return absl::OkStatus();
-  return settings_.Error(absl::StrCat(kind, ".heartbeat.interval.ms"),
-                         absl::StrCat("must be below ", kind, ".session.timeout.ms"));
+  if (times.heartbeat_interval >= times.session_timeout) {
+    errors.push_back(settings_.Error(absl::StrCat(kind, ".heartbeat.interval.ms"),
+                                     absl::StrCat("must be below ", kind, ".session.timeout.ms")));
+  }
+  return errors;
 }
 
-absl::Status Loader::LoadStreamsGroups() {
+// Release 729dd57 ignored these keys, so their contradictions are warnings.
+void Loader::LoadStreamsGroups() {
+  constexpr char kHeartbeat[] = "group.streams.heartbeat.interval.ms";
+  constexpr char kSession[] = "group.streams.session.timeout.ms";
+  if (MillisOf(kHeartbeat) >= MillisOf(kSession)) {
+    Warn(kHeartbeat, absl::StrCat("must be below ", kSession, "; the defaults of both are used"));
+    settings_.Unset(kHeartbeat);
+    settings_.Unset(kSession);
+  }
+  constexpr char kUsed[] = "; the value is used all the same";
   StreamsGroupLimits& limits = config_.groups.limits.streams;
-  RETURN_IF_ERROR(LoadGroupTimes("group.streams", limits));
+  for (const absl::Status& error : LoadGroupTimes("group.streams", limits)) {
+    warnings_.push_back(absl::StrCat(error.message(), kUsed));
+  }
   limits.initial_rebalance_delay = MillisOf("group.streams.initial.rebalance.delay.ms");
   limits.standby_replicas =
       static_cast<int32_t>(*settings_.Int("group.streams.num.standby.replicas"));
   limits.rack_tags = settings_.List("group.streams.rack.aware.assignment.tags");
   limits.group_size_max = static_cast<size_t>(*settings_.Int("group.streams.max.size"));
-  if (limits.standby_replicas <= *settings_.Int("group.streams.max.standby.replicas")) {
-    return absl::OkStatus();
+  if (limits.standby_replicas > *settings_.Int("group.streams.max.standby.replicas")) {
+    Warn("group.streams.num.standby.replicas",
+         absl::StrCat("must not be above group.streams.max.standby.replicas", kUsed));
   }
-  return settings_.Error("group.streams.num.standby.replicas",
-                         "must not be above group.streams.max.standby.replicas");
 }
 
 absl::Status Loader::LoadConsumerGroups() {
   ConsumerGroupLimits& limits = config_.groups.limits.consumers;
-  RETURN_IF_ERROR(LoadGroupTimes("group.consumer", limits));
+  const std::vector<absl::Status> errors = LoadGroupTimes("group.consumer", limits);
+  if (!errors.empty()) return errors.front();
   limits.group_size_max = static_cast<size_t>(*settings_.Int("group.consumer.max.size"));
   const std::string policy =
       absl::AsciiStrToLower(settings_.Text("group.consumer.migration.policy"));
@@ -476,7 +520,7 @@ absl::Status Loader::LoadTimings() {
   return absl::OkStatus();
 }
 
-absl::Status Loader::LoadRequests() {
+void Loader::LoadRequests() {
   const auto small = [&](const char* key) { return static_cast<int32_t>(*settings_.Int(key)); };
   config_.socket_request_max_bytes = *settings_.Int("socket.request.max.bytes");
   config_.fetch_max_bytes = *settings_.Int("fetch.max.bytes");
@@ -494,9 +538,6 @@ absl::Status Loader::LoadRequests() {
   config_.socket_receive_buffer_bytes = small("socket.receive.buffer.bytes");
   const int64_t queued = *settings_.Int("queued.max.request.bytes");
   if (queued > 0) config_.queued_max_request_bytes = queued;
-  constexpr const char* kOverrides = "max.connections.per.ip.overrides";
-  const auto overrides = ParseAddressCounts(settings_.Text(kOverrides));
-  return overrides.ok() ? absl::OkStatus() : At(kOverrides, overrides.status());
 }
 
 void Loader::LoadMachine() {

@@ -29,13 +29,6 @@ std::string Plain(double bound) {
 }
 
 absl::Status CheckRange(const ConfigOption& option, std::string_view value, double number) {
-  if (option.besides) {
-    if (number == *option.besides || (number >= option.min && number <= option.max))
-      return absl::OkStatus();
-    return Invalid(option, value,
-                   absl::StrCat("Value must be between ", Plain(option.min), " and ",
-                                Plain(option.max), " or equal to ", *option.besides));
-  }
   if (number < option.min) {
     return Invalid(option, value, "Value must be at least " + Plain(option.min));
   }

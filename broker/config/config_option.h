@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <limits>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,8 +37,7 @@ struct ConfigOption {
   std::string_view doc{};
   double min = std::numeric_limits<double>::lowest();  // Numbers only.
   double max = kUnlimited;
-  std::string_view accepted{};   // Strings and lists: the possible values, joined by ", ".
-  std::optional<int> besides{};  // Numbers: one more that may be, outside of min and max.
+  std::string_view accepted{};  // Strings and lists: the possible values, joined by ", ".
 };
 
 // kInvalidConfig in Kafka's words when `value` is not of the option's type or range. Numbers may be

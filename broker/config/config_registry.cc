@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "common/edit_distance.h"
 
 namespace garam {
@@ -12,6 +14,42 @@ namespace {
 constexpr std::array<std::string_view, 10> kForeignPrefixes = {
     "confluent.",  "listener.name.", "log4j.",      "metric.",    "metrics.",
     "remote.log.", "rlmm.config.",   "rsm.config.", "zookeeper.", "config.providers.",
+};
+
+constexpr char kListenerPrefix[] = "listener.name.";
+
+// A key that leaves ForeignKafkaKeys() because it gets a meaning is added here.
+constexpr std::string_view kFormerlyIgnoredKeys[] = {
+    "add.partitions.to.txn.retry.backoff.max.ms",
+    "alter.config.policy.class.name",
+    "client.quota.callback.class",
+    "cordoned.log.dirs",
+    "create.topic.policy.class.name",
+    "group.streams.assignment.interval.ms",
+    "group.streams.heartbeat.interval.ms",
+    "group.streams.initial.rebalance.delay.ms",
+    "group.streams.max.assignment.interval.ms",
+    "group.streams.max.heartbeat.interval.ms",
+    "group.streams.max.session.timeout.ms",
+    "group.streams.max.size",
+    "group.streams.max.standby.replicas",
+    "group.streams.min.assignment.interval.ms",
+    "group.streams.min.heartbeat.interval.ms",
+    "group.streams.min.session.timeout.ms",
+    "group.streams.num.standby.replicas",
+    "group.streams.session.timeout.ms",
+    "max.connection.creation.rate",
+    "max.connections.per.ip.overrides",
+    "replica.selector.class",
+    "security.inter.broker.protocol",
+    "transaction.abort.timed.out.transaction.cleanup.interval.ms",
+    "transaction.max.timeout.ms",
+    "transaction.remove.expired.transaction.cleanup.interval.ms",
+    "transaction.state.log.min.isr",
+    "transaction.state.log.num.partitions",
+    "transaction.state.log.replication.factor",
+    "transaction.state.log.segment.bytes",
+    "transactional.id.expiration.ms",
 };
 
 void Consider(std::string_view name, std::string_view candidate, NearestKey& nearest) {
@@ -28,6 +66,24 @@ const ConfigOption* FindBrokerOption(std::string_view name) {
   }
   const TopicOption* topic = FindTopicOptionByBrokerKey(name);
   return topic == nullptr ? nullptr : &topic->option;
+}
+
+const ConfigOption* FindListenerLimit(std::string_view name) {
+  if (!name.starts_with(kListenerPrefix)) return nullptr;
+  for (const std::string_view suffix : {".max.connections", ".max.connection.creation.rate"}) {
+    if (name.ends_with(suffix)) return FindBrokerOption(suffix.substr(1));
+  }
+  return nullptr;
+}
+
+std::string ListenerKey(std::string_view listener, std::string_view name) {
+  return absl::StrCat(kListenerPrefix, absl::AsciiStrToLower(std::string(listener)), ".",
+                      std::string(name));
+}
+
+bool WasIgnoredByARelease(std::string_view name) {
+  return IsForeignKafkaKey(name) ||
+         std::ranges::find(kFormerlyIgnoredKeys, name) != std::end(kFormerlyIgnoredKeys);
 }
 
 int64_t CleanerRate(std::string_view bytes_per_second) {

@@ -50,6 +50,16 @@ const ConfigOption* FindRunningOption(std::string_view name);
 // Whether such a key is set for one broker only, never for all.
 bool IsOfOneBroker(std::string_view name);
 
+// The option that a key listener.name.NAME.max.connections or
+// listener.name.NAME.max.connection.creation.rate sets for one listener. Null for any other key.
+const ConfigOption* FindListenerLimit(std::string_view name);
+// The key that sets the option `name` for `listener`.
+std::string ListenerKey(std::string_view listener, std::string_view name);
+
+// Whether a release ignored this key, and so started with any value of it. An invalid value of such
+// a key is a warning, never an error.
+bool WasIgnoredByARelease(std::string_view name);
+
 // log.cleaner.io.max.bytes.per.second as CleanerSettings has it.
 int64_t CleanerRate(std::string_view bytes_per_second);
 

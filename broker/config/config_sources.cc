@@ -30,10 +30,18 @@ constexpr std::array<std::string_view, 13> kForeignVariables = {
     "KAFKA_PORT",     "KAFKA_VERSION", "KAFKA_HOME",
 };
 
-// Kafka's limits for the connections of a single listener.
-bool IsLimitOfOneListener(std::string_view key) {
-  return key.starts_with("listener.name.") &&
-         (key.ends_with(".max.connections") || key.ends_with(".max.connection.creation.rate"));
+absl::Status CheckSetting(const std::string& key, ConfigOption option, const std::string& value) {
+  // A path is bytes, and the directory that it names may hold data.
+  if (key != "log.dirs" && key != "log.dir") {
+    if (absl::Status status = CheckUtf8(value); !status.ok()) return ErrorAt(key + ": ", status);
+  }
+  // As in Kafka, a key that is set to nothing is as good as not set.
+  if (ConfigTrim(value).empty()) return absl::OkStatus();
+  option.name = key;
+  RETURN_IF_ERROR(CheckConfigValue(option, value));
+  if (key != "max.connections.per.ip.overrides") return absl::OkStatus();
+  const absl::Status status = ParseAddressCounts(value).status();
+  return status.ok() ? status : ErrorAt(key + ": ", status);
 }
 
 std::string Text(std::string_view text) { return std::string(text); }
@@ -55,6 +63,7 @@ class Merger {
   absl::Status TakeFlags();
   void ListenWhereAdvertised();
   absl::Status Take(std::string key, ConfigSetting setting);
+  void Ignore(std::string key, ConfigSetting setting);
   absl::Status Unknown(const std::string& key, const std::string& where) const;
 
   const ConfigSources& sources_;
@@ -126,38 +135,38 @@ absl::Status Merger::TakeFlags() {
 }
 
 absl::Status Merger::Take(std::string key, ConfigSetting setting) {
-  if (absl::Status status = CheckUtf8(setting.value); !status.ok()) {
-    return ErrorAt(absl::StrCat(setting.where, ": ", key, ": "), status);
+  const ConfigOption* option = FindListenerLimit(key);
+  if (option != nullptr) {
+    absl::AsciiStrToLower(&key);  // Listener names ignore case.
+  } else {
+    option = FindBrokerOption(key);
   }
-  const ConfigOption* option = FindBrokerOption(key);
   if (option == nullptr) {
     if (!IsForeignKafkaKey(key)) return Unknown(key, setting.where);
-    if (IsLimitOfOneListener(key)) {
-      return MakeError(Errc::kInvalidConfig,
-                       absl::StrCat(setting.where, ": ", key,
-                                    ": connections are counted over all listeners: set ",
-                                    "max.connections or max.connection.creation.rate instead"));
-    }
-    merged_.notes.push_back(absl::StrCat(
-        setting.where, ": ", key, " has no meaning here and is ignored",
-        key == "zookeeper.connect" ? "; brokers find each other by controller.quorum.voters" : ""));
-    // But for being shown, as what can be set for a running broker.
-    const ConfigOption* running = FindRunningOption(key);
-    if (running != nullptr && CheckConfigValue(*running, setting.value).ok()) {
-      merged_.settings.Set(std::move(key), std::move(setting));
-    }
+    Ignore(std::move(key), std::move(setting));
     return absl::OkStatus();
   }
-  // As in Kafka, a key that is set to nothing is as good as not set.
-  if (!ConfigTrim(setting.value).empty()) {
-    ConfigOption named = *option;
-    named.name = key;
-    if (absl::Status status = CheckConfigValue(named, setting.value); !status.ok()) {
-      return MakeError(Errc::kInvalidConfig, absl::StrCat(setting.where, ": ", status.message()));
-    }
+  const absl::Status status = CheckSetting(key, *option, setting.value);
+  if (status.ok()) {
+    merged_.settings.Set(std::move(key), std::move(setting));
+  } else if (WasIgnoredByARelease(key)) {
+    merged_.warnings.push_back(
+        absl::StrCat(setting.where, ": ", status.message(), "; this value is not in force"));
+  } else {
+    return ErrorAt(setting.where + ": ", status);
   }
-  merged_.settings.Set(std::move(key), std::move(setting));
   return absl::OkStatus();
+}
+
+void Merger::Ignore(std::string key, ConfigSetting setting) {
+  merged_.notes.push_back(absl::StrCat(
+      setting.where, ": ", key, " has no meaning here and is ignored",
+      key == "zookeeper.connect" ? "; brokers find each other by controller.quorum.voters" : ""));
+  // But for being shown, as what can be set for a running broker.
+  const ConfigOption* running = FindRunningOption(key);
+  if (running != nullptr && CheckSetting(key, *running, setting.value).ok()) {
+    merged_.settings.Set(std::move(key), std::move(setting));
+  }
 }
 
 absl::Status Merger::Unknown(const std::string& key, const std::string& where) const {
@@ -218,11 +227,14 @@ std::vector<std::string> ConfigSettings::List(std::string_view key) const {
   return ConfigList(Text(key));
 }
 
-absl::Status ConfigSettings::Error(std::string_view key, std::string_view what) const {
+std::string ConfigSettings::Message(std::string_view key, std::string_view what) const {
   const ConfigSetting* setting = Find(key);
-  return MakeError(Errc::kInvalidConfig,
-                   absl::StrCat(setting == nullptr ? "" : setting->where + ": ", std::string(key),
-                                ": ", std::string(what)));
+  return absl::StrCat(setting == nullptr ? "" : setting->where + ": ", std::string(key), ": ",
+                      std::string(what));
+}
+
+absl::Status ConfigSettings::Error(std::string_view key, std::string_view what) const {
+  return MakeError(Errc::kInvalidConfig, Message(key, what));
 }
 
 void ConfigSettings::Set(std::string key, ConfigSetting setting) {

@@ -38,10 +38,13 @@ class ConfigSettings {
   std::optional<int64_t> Int(std::string_view key) const;
   bool Bool(std::string_view key) const;
   std::vector<std::string> List(std::string_view key) const;
-  // An error about `key` that says where it was set.
+  // A line about `key` that says where it was set, and the same as an error.
+  std::string Message(std::string_view key, std::string_view what) const;
   absl::Status Error(std::string_view key, std::string_view what) const;
 
   void Set(std::string key, ConfigSetting setting);
+  // The key has its default again.
+  void Unset(const std::string& key) { settings_.erase(key); }
 
  private:
   std::map<std::string, ConfigSetting, std::less<>> settings_;
@@ -49,7 +52,8 @@ class ConfigSettings {
 
 struct MergedConfig {
   ConfigSettings settings{};
-  std::vector<std::string> notes{};  // One for each key that is ignored.
+  std::vector<std::string> notes{};     // One for each key that is ignored.
+  std::vector<std::string> warnings{};  // One for each invalid value that is no error.
 };
 
 // kInvalidConfig naming an unknown key's nearest, or what is wrong with a value.

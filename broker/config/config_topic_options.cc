@@ -64,10 +64,11 @@ constexpr std::array kTopicOptions = {
                  kUnlimited, "compact, delete"},
                 "log.cleanup.policy",
                 SetCleanupPolicy},
-    TopicOption{{"compression.gzip.level", kInt, "-1", "How hard compression.type=gzip tries", 1, 9,
-                 "", -1},
-                "compression.gzip.level",
-                SetInt<&TopicConfig::gzip_level>},
+    // Kafka refuses level 0 (no compression); release 729dd57 accepted and stored it.
+    TopicOption{
+        {"compression.gzip.level", kInt, "-1", "How hard compression.type=gzip tries", -1, 9},
+        "compression.gzip.level",
+        SetInt<&TopicConfig::gzip_level>},
     TopicOption{{"compression.lz4.level", kInt, "9", "How hard compression.type=lz4 tries", 1, 17},
                 "compression.lz4.level",
                 SetInt<&TopicConfig::lz4_level>},

@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "broker/config/config_listeners.h"
+#include "broker/config/config_registry.h"
 #include "broker/gateway/dispatch.h"
 #include "broker/quota/quota_manager.h"
 #include "common/executor.h"
@@ -76,6 +76,16 @@ std::string GivenOr(const BrokerConfig& config, const std::string& key, std::str
   return given == config.given.end() ? std::move(otherwise) : given->second;
 }
 
+// Kafka's limits on connections are unlimited by default.
+int64_t ConnectionLimit(const BrokerConfig& config, const std::string& key) {
+  return ConfigInt(GivenOr(config, key, "2147483647"));
+}
+
+TokenBucket::Shape CreationShape(const BrokerConfig& config, const std::string& key) {
+  const auto rate = static_cast<double>(ConnectionLimit(config, key));
+  return {.per_second = rate, .most = rate};
+}
+
 ConnectionLimits::Most LimitsOf(const BrokerConfig& config, boost::asio::io_context& context) {
   ConnectionLimits::Most most{.total = static_cast<size_t>(config.max_connections),
                               .per_address = static_cast<size_t>(config.max_connections_per_ip),
@@ -133,10 +143,13 @@ Gateway::Gateway(Broker& broker, std::vector<ShardLoop*> loops)
     shards_.push_back(std::make_unique<Shard>(Shard{loops[i], std::move(services), {}}));
   }
   held_back_ = std::make_unique<HeldBack>(*loops[0]);
-  for (const Listener& listener : broker.config().listeners) open_[listener.name] = 0;
-  if (!absl::SimpleAtod(GivenOr(broker.config(), "max.connection.creation.rate", "0"),
-                        &creation_rate_)) {
-    creation_rate_ = 0;
+  constexpr char kRateKey[] = "max.connection.creation.rate";
+  const BrokerConfig& config = broker.config();
+  rate_.shape = CreationShape(config, kRateKey);
+  for (const Listener& listener : config.listeners) {
+    ListenerLoad& load = loads_[listener.name];
+    load.open_max = ConnectionLimit(config, ListenerKey(listener.name, "max.connections"));
+    load.rate.shape = CreationShape(config, ListenerKey(listener.name, kRateKey));
   }
 }
 
@@ -147,7 +160,7 @@ absl::Status Gateway::Start() {
   for (const Listener& listener : config.listeners) {
     auto door = std::make_unique<TcpListener>(
         *shards_[0]->loop, listener.name, [this, name = listener.name](TcpSocket& socket) {
-          const TcpListener::Delay delay = DelayNext(socket.native_handle());
+          const TcpListener::Delay delay = DelayNext(socket.native_handle(), loads_.at(name));
           if (delay.time == Duration::zero()) Adopt(std::move(socket), name);
           return delay;
         });
@@ -173,27 +186,31 @@ void Gateway::CollectMetrics(MetricSink& sink) {
   for (const auto& shard : shards_) counts.push_back(&shard->services->counts);
   requests_.Collect(counts, broker_.clock().Mono(), sink);
   sink.Add(kConnections, limits_.total());
-  for (const auto& [listener, open] : open_) {
-    sink.Add(kConnectionsToo, {{"listener", listener}}, open.load(std::memory_order_relaxed));
+  for (const auto& [listener, load] : loads_) {
+    sink.Add(kConnectionsToo, {{"listener", listener}}, load.open.load(std::memory_order_relaxed));
   }
   sink.Add(kConnectionsOpened, opened_.value());
 }
 
-TcpListener::Delay Gateway::DelayNext(int descriptor) {
+TcpListener::Delay Gateway::DelayNext(int descriptor, ListenerLoad& listener) {
   if (!limits_.HasRoom(FreeDescriptors(descriptor))) {
     return {kRoomRetry, "clients have as many as they may (max.connections, ulimit -n)"};
   }
-  if (creation_rate_ == 0) return {};
-  const TokenBucket::Shape shape{.per_second = creation_rate_, .most = creation_rate_};
+  if (listener.open.load(std::memory_order_relaxed) >= listener.open_max) {
+    return {kRoomRetry, "the listener is at its limit (listener.name.*.max.connections)"};
+  }
   const MonoTime now = broker_.clock().Mono();
-  const Duration owed = created_.Owed(shape, now);
-  if (owed == Duration::zero()) created_.Take(shape, 1, now);
-  return {owed};
+  const Duration owed = std::max(rate_.bucket.Owed(rate_.shape, now),
+                                 listener.rate.bucket.Owed(listener.rate.shape, now));
+  if (owed > Duration::zero()) return {owed};
+  for (CreationRate* rate : {&rate_, &listener.rate}) rate->bucket.Take(rate->shape, 1, now);
+  return {};
 }
 
 void Gateway::Leave(const std::string& address, const std::string& listener) {
-  open_.at(listener).fetch_sub(1, std::memory_order_relaxed);
-  if (!limits_.Leave(address)) return;
+  ListenerLoad& load = loads_.at(listener);
+  const bool was_full = load.open.fetch_sub(1, std::memory_order_relaxed) >= load.open_max;
+  if (!limits_.Leave(address) && !was_full) return;
   shards_[0]->loop->Post([this] {
     for (const auto& door : listeners_) door->Retry();
   });
@@ -210,7 +227,7 @@ void Gateway::Adopt(TcpSocket socket, const std::string& listener) {
     return;
   }
   opened_.Add();
-  open_.at(listener).fetch_add(1, std::memory_order_relaxed);
+  loads_.at(listener).open.fetch_add(1, std::memory_order_relaxed);
   const MonoTime now = broker_.clock().Mono();
   if (const Duration wait = broker_.quotas().Connect(address, now); wait > Duration::zero()) {
     return held_back_->Hold(std::move(socket), now + wait,

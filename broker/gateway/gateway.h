@@ -54,9 +54,21 @@ class Gateway {
     absl::flat_hash_set<std::shared_ptr<Connection>> connections;
   };
 
+  // A limit on new connections a second. Shard 0's.
+  struct CreationRate {
+    TokenBucket::Shape shape;
+    TokenBucket bucket;
+  };
+  // The connections of one listener, and its own limits.
+  struct ListenerLoad {
+    std::atomic<int64_t> open = 0;
+    int64_t open_max = 0;
+    CreationRate rate;
+  };
+
   // Whether the next connection has to wait for others to go, or for its time. `descriptor` is any
   // open one. On shard 0, as is the next.
-  TcpListener::Delay DelayNext(int descriptor);
+  TcpListener::Delay DelayNext(int descriptor, ListenerLoad& listener);
   void Adopt(TcpSocket socket, const std::string& listener);
   // A connection from `address` has gone. Any thread.
   void Leave(const std::string& address, const std::string& listener);
@@ -65,11 +77,10 @@ class Gateway {
   std::vector<std::unique_ptr<Shard>> shards_;
   RequestMetrics requests_;
   ConnectionLimits limits_;
-  Counter opened_;                                    // Connections.
-  std::map<std::string, std::atomic<int64_t>> open_;  // By listener: all are there from the start.
+  Counter opened_;                             // Connections.
+  std::map<std::string, ListenerLoad> loads_;  // By listener: all are there from the start.
   std::unique_ptr<HeldBack> held_back_;
-  double creation_rate_ = 0;  // Connections a second; 0: any.
-  TokenBucket created_;       // Shard 0's.
+  CreationRate rate_;  // Of all listeners together.
   std::vector<std::unique_ptr<TcpListener>> listeners_;
   size_t next_shard_ = 0;  // Shard 0's.
   bool stopped_ = false;

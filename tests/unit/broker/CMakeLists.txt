@@ -16,9 +16,11 @@ garam_test(broker_parts_test
 
 garam_test(broker_config_test
   SOURCES command_line_test.cc config_listeners_test.cc config_load_test.cc config_registry_test.cc
-          config_sources_test.cc config_topic_test.cc config_view_test.cc
+          config_sources_test.cc config_topic_test.cc config_view_test.cc released_settings_test.cc
           ${CMAKE_SOURCE_DIR}/broker/app/command_line.cc
   DEPS garam_config)
+target_compile_definitions(broker_config_test PRIVATE
+  GARAM_RELEASED_SETTINGS_DIR="${CMAKE_SOURCE_DIR}/tests/released_settings")
 
 add_subdirectory(http)
 

@@ -1,4 +1,5 @@
 // What LoadBrokerConfig makes of keys that are not about addresses.
+#include "common/testing/status_matchers.h"
 #include "tests/unit/broker/config_fixture.h"
 
 namespace garam {
@@ -9,7 +10,15 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Pair;
 
-class ConfigLoadTest : public ConfigFixture {};
+class ConfigLoadTest : public ConfigFixture {
+ protected:
+  std::vector<std::string> Warnings(const std::string& file) {
+    sources_.file_bytes = file;
+    const absl::StatusOr<LoadedConfig> loaded = Load();
+    EXPECT_THAT(loaded, IsOk());
+    return loaded.ok() ? loaded->warnings : std::vector<std::string>();
+  }
+};
 
 TEST_F(ConfigLoadTest, WithoutConfigurationItIsAClusterOfOneInTheWorkingDirectory) {
   const BrokerConfig config = Config("");
@@ -114,14 +123,44 @@ TEST_F(ConfigLoadTest, AnAuthorizerIsNotSilentlyIgnored) {
   EXPECT_EQ(Config("authorizer.class.name=").node_id, NodeId(1));
 }
 
-TEST_F(ConfigLoadTest, WhatWouldBeAGuardIsNotSilentlyIgnored) {
-  EXPECT_THAT(Refusal("create.topic.policy.class.name=a.B"), HasSubstr("policies"));
-  EXPECT_THAT(Refusal("alter.config.policy.class.name=a.B"), HasSubstr("policies"));
-  EXPECT_THAT(Refusal("client.quota.callback.class=a.B"), HasSubstr("kafka-configs"));
-  EXPECT_THAT(Refusal("cordoned.log.dirs=/data"), HasSubstr("cordoned.log.dirs"));
-  EXPECT_THAT(Refusal("security.inter.broker.protocol=SSL"), HasSubstr("PLAINTEXT only"));
-  EXPECT_THAT(Refusal("listener.name.outside.max.connections=5"), HasSubstr("all listeners"));
-  EXPECT_EQ(Config("security.inter.broker.protocol=PLAINTEXT").node_id, NodeId(1));
+TEST_F(ConfigLoadTest, AGuardThatIsNotInForceIsAWarning) {
+  for (const std::string key :
+       {"create.topic.policy.class.name", "alter.config.policy.class.name",
+        "client.quota.callback.class", "cordoned.log.dirs", "security.inter.broker.protocol"}) {
+    EXPECT_THAT(Warnings(key + "=SSL"),
+                ElementsAre(HasSubstr("line 1: " + key + ": this guard is not in force")));
+  }
+  EXPECT_THAT(Warnings("security.inter.broker.protocol=plaintext\ncordoned.log.dirs="), IsEmpty());
+}
+
+TEST_F(ConfigLoadTest, TheLimitsOfAListenerAreKeptForTheGateway) {
+  const std::string file = "listener.name.PlainText.max.connections=5";
+  EXPECT_THAT(Config(file).given,
+              ElementsAre(Pair("listener.name.plaintext.max.connections", "5")));
+  EXPECT_THAT(Warnings(file), IsEmpty());
+  EXPECT_THAT(Warnings("listener.name.outside.max.connection.creation.rate=5"),
+              ElementsAre(HasSubstr("no listener for clients has that name")));
+}
+
+TEST_F(ConfigLoadTest, AnInvalidValueOfAKeyThatAReleaseIgnoredIsAWarning) {
+  for (const std::string file :
+       {"max.connection.creation.rate=0", "transaction.state.log.replication.factor=-1",
+        "listener.name.plaintext.max.connections=many", "max.connections.per.ip.overrides=a"}) {
+    EXPECT_THAT(Config(file).given, IsEmpty()) << file;
+    EXPECT_THAT(Warnings(file), ElementsAre(HasSubstr("this value is not in force"))) << file;
+  }
+  EXPECT_EQ(Config("transactional.id.expiration.ms=2592000000").transactions.limits.id_expiration,
+            std::chrono::days(30));
+}
+
+TEST_F(ConfigLoadTest, StreamsTimesThatContradictEachOtherAreWarnings) {
+  const std::string brief = "group.streams.session.timeout.ms=10000";
+  EXPECT_EQ(Config(brief).groups.limits.streams.session_timeout, Millis(10'000));
+  EXPECT_THAT(Warnings(brief), ElementsAre(HasSubstr("group.streams.min.session.timeout.ms")));
+  const std::string below_heartbeat = "group.streams.session.timeout.ms=1000";
+  EXPECT_EQ(Config(below_heartbeat).groups.limits.streams.session_timeout, Millis(45'000));
+  EXPECT_THAT(Config(below_heartbeat).given, IsEmpty());
+  EXPECT_THAT(Warnings(below_heartbeat), ElementsAre(HasSubstr("the defaults of both are used")));
 }
 
 TEST_F(ConfigLoadTest, TimingsThatCannotWorkAreRefused) {

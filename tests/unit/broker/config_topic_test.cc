@@ -108,9 +108,9 @@ TEST(ConfigTopicTest, CompressionIsOfTheTopicOrTheProducer) {
       Parse({{"compression.type", "zstd"}, {"compression.zstd.level", "-7"}}).config;
   EXPECT_EQ(config.compression, Compression::kZstd);
   EXPECT_EQ(config.zstd_level, -7);
-  EXPECT_EQ(Refusal({{"compression.gzip.level", "0"}}),
-            "Invalid value 0 for configuration compression.gzip.level: Value must be between 1 and "
-            "9 or equal to -1");
+  EXPECT_EQ(Refusal({{"compression.gzip.level", "-2"}}),
+            "Invalid value -2 for configuration compression.gzip.level: Value must be at least -1");
+  EXPECT_EQ(Parse({{"compression.gzip.level", "0"}}).config.gzip_level, 0);
   EXPECT_EQ(Parse({{"compression.gzip.level", "-1"}}).config.gzip_level, -1);
 }
 

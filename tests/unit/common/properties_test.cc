@@ -2,6 +2,9 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <fstream>
 
 #include "common/status.h"
 
@@ -66,8 +69,12 @@ TEST(PropertiesTest, AContinuedLineBeginsBehindItsBlanksAndMayLookLikeAComment) 
 TEST(PropertiesTest, TextOfAnotherCodePageMattersOutsideComments) {
   const std::string korean = "\xBC\xAD\xBF\xEF";  // "Seoul" as Windows saves it in Korea.
   EXPECT_THAT(Parse("# " + korean + "\na=1"), ElementsAre(Pair("a", "1")));
-  EXPECT_EQ(ParseRefusal("# " + korean + "\nbroker.rack=" + korean),
-            "line 2: broker.rack: the byte 0xbc is not UTF-8: save it as UTF-8");
+  EXPECT_THAT(Parse("a=" + korean), ElementsAre(Pair("a", korean))) << "the caller checks values";
+  const std::string path = testing::TempDir() + std::to_string(getpid()) + ".properties";
+  std::ofstream(path) << "# " << korean << "\nclient.id=" << korean;
+  EXPECT_EQ(ReadProperties(path).status().message(),
+            path + " line 2: client.id: the byte 0xbc is not UTF-8: save it as UTF-8");
+  unlink(path.c_str());
   EXPECT_EQ(ParseRefusal(korean + "=1"), "line 1: the byte 0xbc is not UTF-8: save it as UTF-8");
 }
 

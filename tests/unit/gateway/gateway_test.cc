@@ -475,6 +475,25 @@ TEST_P(GatewayTest, AConnectionTooManyWaitsUntilOneCloses) {
   EXPECT_EQ(third->ReadCorrelation(), 3);
 }
 
+TEST_P(GatewayTest, AFullListenerDelaysOnlyItsOwnConnections) {
+  broker_->config_.listeners = {{"OUTSIDE", {"127.0.0.1", 0}}, {"INSIDE", {"127.0.0.1", 0}}};
+  broker_->config_.given["listener.name.outside.max.connections"] = "1";
+  Open();
+  auto first = Connect();
+  ASSERT_TRUE(first->Write(VersionsBytes(1)));
+  EXPECT_EQ(first->ReadCorrelation(), 1);
+  auto second = Connect();
+  ASSERT_TRUE(second->Write(VersionsBytes(2)));
+  Client inside[] = {Client(gateway_->port(1)), Client(gateway_->port(1))};
+  for (Client& client : inside) {
+    ASSERT_TRUE(client.Write(VersionsBytes(3)));
+    EXPECT_EQ(client.ReadCorrelation(), 3);
+  }
+  EXPECT_FALSE(second->HasAnswer());
+  first.reset();
+  EXPECT_EQ(second->ReadCorrelation(), 2);
+}
+
 TEST_P(GatewayTest, AnAddressWithTooManyConnectionsIsRefused) {
   broker_->config_.max_connections_per_ip = 0;
   broker_->config_.given["max.connections.per.ip.overrides"] = "127.0.0.1:1";
@@ -487,17 +506,20 @@ TEST_P(GatewayTest, AnAddressWithTooManyConnectionsIsRefused) {
 }
 
 TEST_P(GatewayTest, NewConnectionsComeAtTheirRate) {
-  broker_->config_.given["max.connection.creation.rate"] = "20";
-  Open();
-  const auto begun = std::chrono::steady_clock::now();
-  std::vector<std::unique_ptr<Client>> clients;
-  for (int i = 0; i < 30; ++i) {
-    clients.push_back(Connect());
-    ASSERT_TRUE(clients.back()->Write(VersionsBytes(i)));
-    ASSERT_EQ(clients.back()->ReadCorrelation(), i);
+  broker_->config_.listeners = {{"OUTSIDE", {"127.0.0.1", 0}}};
+  for (const std::string prefix : {"", "listener.name.outside."}) {
+    broker_->config_.given = {{prefix + "max.connection.creation.rate", "20"}};
+    Open();
+    const auto begun = std::chrono::steady_clock::now();
+    std::vector<std::unique_ptr<Client>> clients;
+    for (int i = 0; i < 30; ++i) {
+      clients.push_back(Connect());
+      ASSERT_TRUE(clients.back()->Write(VersionsBytes(i)));
+      ASSERT_EQ(clients.back()->ReadCorrelation(), i);
+    }
+    // Twenty at once, and then one every 50 ms, but for the last.
+    EXPECT_GE(std::chrono::steady_clock::now() - begun, Millis(440)) << prefix;
   }
-  // Twenty at once, and then one every 50 ms, but for the last.
-  EXPECT_GE(std::chrono::steady_clock::now() - begun, Millis(440));
 }
 
 TEST_P(GatewayTest, AnnouncedRequestsHoldNobodyUp) {
