@@ -3,6 +3,8 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
+#include "common/escape.h"
+
 namespace garam {
 namespace {
 
@@ -40,7 +42,9 @@ void SetLogLevel(LogLevel level) { Logger().set_level(LevelOf(level)); }
 bool LogEnabled(LogLevel level) { return Logger().should_log(LevelOf(level)); }
 
 void LogLine(LogLevel level, std::string_view line) {
-  Logger().log(LevelOf(level), spdlog::string_view_t(line.data(), line.size()));
+  // Lines quote what clients have sent, which must not forge a line or control a terminal.
+  const std::string escaped = EscapeControls(line);
+  Logger().log(LevelOf(level), spdlog::string_view_t(escaped.data(), escaped.size()));
 }
 
 }  // namespace garam

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "common/escape.h"
 
 namespace garam {
 namespace {
@@ -117,7 +118,8 @@ class Page final : public MetricSink {
     prometheus::ClientMetric& metric = page.metric.emplace_back();
     metric.label.reserve(labels.size());
     for (const auto& [name, value] : labels) {
-      metric.label.push_back({std::string(name), std::string(value)});
+      // Prometheus drops the whole scrape for one label that is not UTF-8.
+      metric.label.push_back({std::string(name), EscapeInvalidUtf8(value)});
     }
     return &metric;
   }

@@ -122,5 +122,15 @@ TEST(RecentTest, ComparesWithOneToTwoMinutesBefore) {
   EXPECT_EQ(recent.Before({at(180), 18}).total, 12);
 }
 
+TEST_F(MetricsTest, LabelsInAnotherCodePageAreEscapedAndStayApart) {
+  metrics_.AddSource([](MetricSink& sink) {
+    for (const char* kind : {"\xC1\xD6", "\xC1\xD7", "주"}) sink.Add(kThings, {{"kind", kind}}, 1);
+  });
+  EXPECT_THAT(Scrape(), HasSubstr(R"(garam_things_total{kind="\\xc1\\xd6"} 1
+garam_things_total{kind="\\xc1\\xd7"} 1
+garam_things_total{kind="주"} 1
+)"));
+}
+
 }  // namespace
 }  // namespace garam
