@@ -5,32 +5,15 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/stream_parser.hpp>
-#include <limits>
+#include <utility>
 
+#include "common/escape.h"
 #include "common/status.h"
 #include "common/text_file.h"
 
 namespace garam::cli {
-namespace {
 
 namespace json = boost::json;
-
-absl::Status Unexpected(std::string_view wanted, const json::value& found) {
-  return absl::InvalidArgumentError(
-      fmt::format("Expected {}, received {}", wanted, json::serialize(found)));
-}
-
-template <class Number>
-absl::StatusOr<Number> AsNumber(const json::value& value, std::string_view name) {
-  const int64_t* const number = value.if_int64();
-  if (number == nullptr || *number < std::numeric_limits<Number>::min() ||
-      *number > std::numeric_limits<Number>::max()) {
-    return Unexpected(fmt::format("`{}` value", name), value);
-  }
-  return static_cast<Number>(*number);
-}
-
-}  // namespace
 
 absl::StatusOr<json::value> ReadJsonFile(const std::string& path) {
   ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
@@ -47,43 +30,93 @@ absl::StatusOr<json::value> ReadJsonFile(const std::string& path) {
                   error ? error.message() : "something stands behind its end"));
 }
 
-absl::StatusOr<const json::object*> JsonObject(const json::value& value) {
-  if (const json::object* object = value.if_object()) return object;
-  return Unexpected("JSON object", value);
+struct JsonNode::File {
+  std::string path;
+  json::value content;
+};
+
+JsonNode::JsonNode(std::shared_ptr<const File> file, const json::value& value, std::string place)
+    : file_(std::move(file)), value_(&value), place_(std::move(place)) {}
+
+absl::StatusOr<JsonNode> JsonNode::ReadObject(const std::string& path) {
+  const auto file = std::make_shared<File>();
+  file->path = path;
+  ASSIGN_OR_RETURN(file->content, ReadJsonFile(path));
+  JsonNode whole(file, file->content, "");
+  if (!file->content.is_object()) return whole.Unexpected("JSON object");
+  return whole;
 }
 
-absl::StatusOr<const json::array*> JsonArray(const json::value& value) {
-  if (const json::array* array = value.if_array()) return array;
-  return Unexpected("JSON array", value);
+absl::Status JsonNode::Error(std::string_view what) const {
+  return absl::InvalidArgumentError(
+      fmt::format("{}: {}{}{}", file_->path, place_, place_.empty() ? "" : ": ", what));
 }
 
-absl::StatusOr<const json::value*> JsonField(const json::object& object, std::string_view name) {
-  if (const json::value* field = object.if_contains(name)) return field;
-  return absl::InvalidArgumentError(fmt::format("No such field exists: `{}`", name));
+absl::Status JsonNode::Unexpected(std::string_view wanted) const {
+  // The precision counts characters: the value may be as large as the file.
+  return Error(fmt::format("Expected {}, received {:.200}", wanted, json::serialize(*value_)));
 }
 
-absl::StatusOr<std::string> AsText(const json::value& value) {
-  if (const json::string* text = value.if_string()) return std::string(*text);
-  return Unexpected("`String` value", value);
+bool JsonNode::Has(std::string_view name) const {
+  return value_->is_object() && value_->get_object().contains(name);
 }
 
-absl::StatusOr<int32_t> AsInteger(const json::value& value) {
-  return AsNumber<int32_t>(value, "Integer");
+absl::StatusOr<JsonNode> JsonNode::Field(std::string_view name) const {
+  if (!value_->is_object()) return Unexpected("JSON object");
+  const json::value* const field = value_->get_object().if_contains(name);
+  if (field == nullptr) return Error(fmt::format("No such field exists: `{}`", name));
+  return JsonNode(file_, *field, fmt::format("{}{}{}", place_, place_.empty() ? "" : ".", name));
 }
 
-absl::StatusOr<std::string> JsonText(const json::object& object, std::string_view name) {
-  ASSIGN_OR_RETURN(const json::value* const field, JsonField(object, name));
-  return AsText(*field);
+absl::StatusOr<std::vector<JsonNode>> JsonNode::Items(std::string_view name) const {
+  ASSIGN_OR_RETURN(const JsonNode field, Field(name));
+  if (!field.value_->is_array()) return field.Unexpected("JSON array");
+  std::vector<JsonNode> items;
+  for (const json::value& value : field.value_->get_array()) {
+    JsonNode item(file_, value, fmt::format("{}[{}]", field.place_, items.size()));
+    items.push_back(std::move(item));
+  }
+  return items;
 }
 
-absl::StatusOr<int32_t> JsonInteger(const json::object& object, std::string_view name) {
-  ASSIGN_OR_RETURN(const json::value* const field, JsonField(object, name));
-  return AsInteger(*field);
+template <class Number>
+absl::StatusOr<Number> JsonNode::AsNumber(std::string_view type) const {
+  const int64_t* const number = value_->if_int64();
+  if (number != nullptr && std::in_range<Number>(*number)) return static_cast<Number>(*number);
+  return Unexpected(fmt::format("`{}` value", type));
 }
 
-absl::StatusOr<int64_t> JsonLong(const json::object& object, std::string_view name) {
-  ASSIGN_OR_RETURN(const json::value* const field, JsonField(object, name));
-  return AsNumber<int64_t>(*field, "Long");
+absl::StatusOr<std::string> JsonNode::AsText() const {
+  if (const json::string* text = value_->if_string()) return std::string(*text);
+  return Unexpected("`String` value");
+}
+
+absl::StatusOr<int32_t> JsonNode::AsInteger() const { return AsNumber<int32_t>("Integer"); }
+
+absl::StatusOr<std::string> JsonNode::Text(std::string_view name) const {
+  ASSIGN_OR_RETURN(const JsonNode field, Field(name));
+  return field.AsText();
+}
+
+absl::StatusOr<int32_t> JsonNode::Integer(std::string_view name) const {
+  ASSIGN_OR_RETURN(const JsonNode field, Field(name));
+  return field.AsInteger();
+}
+
+absl::StatusOr<int64_t> JsonNode::Long(std::string_view name) const {
+  ASSIGN_OR_RETURN(const JsonNode field, Field(name));
+  return field.AsNumber<int64_t>("Long");
+}
+
+absl::Status CheckJsonVersion(const JsonNode& file) {
+  if (!file.Has("version")) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const int32_t version, file.Integer("version"));
+  if (version == 1) return absl::OkStatus();
+  return file.Error(fmt::format("Not supported version field value {}", version));
+}
+
+std::string JsonLine(const json::value& value) {
+  return EscapeSerializedJson(json::serialize(value)) + "\n";
 }
 
 }  // namespace garam::cli

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <atomic>
-#include <boost/json/serialize.hpp>
 #include <csignal>
 #include <map>
 #include <memory>
@@ -19,6 +18,7 @@
 #include "cli/garam/record_json.h"
 #include "cli/garam/session.h"
 #include "cli/group_offsets.h"
+#include "cli/json.h"
 #include "cli/record_printer.h"
 #include "cli/records/consumer.h"
 #include "cli/stop_signal.h"
@@ -123,7 +123,7 @@ std::string TimeText(int64_t time_ms) {
 }
 
 std::string LineOf(const Session& session, const records::Record& record) {
-  if (session.wants_json()) return boost::json::serialize(ToJson(record)) + "\n";
+  if (session.wants_json()) return JsonLine(ToJson(record));
   constexpr std::string_view kNull = "null";
   std::string line;
   if (session.options().Has("verbose")) {

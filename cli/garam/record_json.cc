@@ -49,7 +49,7 @@ absl::StatusOr<std::optional<std::string>> BytesOf(const json::object& from, con
 json::object ToJson(const records::Record& record) {
   json::array headers;
   for (const records::Header& header : record.headers) {
-    headers.push_back(json::object{{"key", header.key}, {"value", ValueOf(header.value)}});
+    headers.push_back(json::object{{"key", ValueOf(header.key)}, {"value", ValueOf(header.value)}});
   }
   return {{"topic", record.topic},        {"partition", record.partition},
           {"offset", record.offset},      {"timestamp", record.timestamp_ms},

@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <boost/json/array.hpp>
-#include <boost/json/serialize.hpp>
 #include <ostream>
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "cli/garam/advice.h"
+#include "cli/json.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -90,7 +90,7 @@ void Session::ShowWarning(std::string_view line) {
 
 void Session::Print(const Table& table, std::string_view if_empty) {
   if (wants_json()) {
-    invocation_.out << boost::json::serialize(table.Json()) << "\n";
+    invocation_.out << JsonLine(table.Json());
   } else if (table.is_empty() && !if_empty.empty()) {
     invocation_.err << if_empty << "\n";
   } else {
@@ -100,7 +100,7 @@ void Session::Print(const Table& table, std::string_view if_empty) {
 
 void Session::Print(std::string_view text, const boost::json::value& value) {
   if (wants_json()) {
-    invocation_.out << boost::json::serialize(value) << "\n";
+    invocation_.out << JsonLine(value);
   } else {
     invocation_.out << text << (text.ends_with('\n') ? "" : "\n");
   }

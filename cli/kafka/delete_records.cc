@@ -33,24 +33,17 @@ constexpr Syntax kDeleteRecordsSyntax{"Deletes the records of partitions before 
                                       kDeleteRecordsOptions};
 
 absl::StatusOr<Offsets> ReadOffsets(const std::string& path) {
-  ASSIGN_OR_RETURN(const boost::json::value file, ReadJsonFile(path));
-  ASSIGN_OR_RETURN(const auto* const whole, JsonObject(file));
-  if (whole->contains("version")) {
-    ASSIGN_OR_RETURN(const int32_t version, JsonInteger(*whole, "version"));
-    if (version != 1)
-      return absl::InvalidArgumentError(
-          fmt::format("Not supported version field value {}", version));
-  }
-  if (!whole->contains("partitions")) return absl::InvalidArgumentError("Missing partitions field");
-  ASSIGN_OR_RETURN(const auto* const rows, JsonArray(whole->at("partitions")));
+  ASSIGN_OR_RETURN(const JsonNode file, JsonNode::ReadObject(path));
+  RETURN_IF_ERROR(CheckJsonVersion(file));
+  if (!file.Has("partitions")) return file.Error("Missing partitions field");
+  ASSIGN_OR_RETURN(const std::vector<JsonNode> rows, file.Items("partitions"));
   Offsets offsets;
   std::set<std::string> twice;
-  for (const boost::json::value& row : *rows) {
-    ASSIGN_OR_RETURN(const auto* const object, JsonObject(row));
+  for (const JsonNode& row : rows) {
     TopicPartition partition;
-    ASSIGN_OR_RETURN(partition.topic, JsonText(*object, "topic"));
-    ASSIGN_OR_RETURN(partition.partition, JsonInteger(*object, "partition"));
-    ASSIGN_OR_RETURN(const int64_t offset, JsonLong(*object, "offset"));
+    ASSIGN_OR_RETURN(partition.topic, row.Text("topic"));
+    ASSIGN_OR_RETURN(partition.partition, row.Integer("partition"));
+    ASSIGN_OR_RETURN(const int64_t offset, row.Long("offset"));
     if (!offsets.emplace(partition, offset).second) twice.insert(partition.ToString());
   }
   if (twice.empty()) return offsets;

@@ -68,19 +68,17 @@ absl::Status CheckGiven(const Options& options) {
 }
 
 absl::StatusOr<Partitions> ReadPartitionsFile(const std::string& path) {
-  ASSIGN_OR_RETURN(const boost::json::value file, ReadJsonFile(path));
-  ASSIGN_OR_RETURN(const auto* const whole, JsonObject(file));
-  if (!whole->contains("partitions")) {
-    return absl::InvalidArgumentError("Replica election data is missing \"partitions\" field");
+  ASSIGN_OR_RETURN(const JsonNode file, JsonNode::ReadObject(path));
+  if (!file.Has("partitions")) {
+    return file.Error("Replica election data is missing \"partitions\" field");
   }
-  ASSIGN_OR_RETURN(const auto* const rows, JsonArray(whole->at("partitions")));
+  ASSIGN_OR_RETURN(const std::vector<JsonNode> rows, file.Items("partitions"));
   Partitions partitions;
   std::set<std::string> twice;
-  for (const boost::json::value& row : *rows) {
-    ASSIGN_OR_RETURN(const auto* const object, JsonObject(row));
+  for (const JsonNode& row : rows) {
     TopicPartition partition;
-    ASSIGN_OR_RETURN(partition.topic, JsonText(*object, "topic"));
-    ASSIGN_OR_RETURN(partition.partition, JsonInteger(*object, "partition"));
+    ASSIGN_OR_RETURN(partition.topic, row.Text("topic"));
+    ASSIGN_OR_RETURN(partition.partition, row.Integer("partition"));
     if (!partitions.insert(partition).second) twice.insert(partition.ToString());
   }
   if (twice.empty()) return partitions;

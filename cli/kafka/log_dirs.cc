@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_split.h"
 #include "cli/client/numbers.h"
+#include "cli/json.h"
 #include "cli/kafka/commands.h"
 #include "proto/kafka/describe_log_dirs.h"
 
@@ -93,7 +94,7 @@ absl::Status DescribeLogDirs(client::Client& client, const Options& options, std
     brokers.push_back({{"broker", node}, {"logDirs", std::move(folders)}});
   }
   out << fmt::format("Received log directory information from brokers {}\n", fmt::join(nodes, ","))
-      << boost::json::value{{"brokers", std::move(brokers)}, {"version", 1}} << "\n";
+      << JsonLine({{"brokers", std::move(brokers)}, {"version", 1}});
   return absl::OkStatus();
 }
 

@@ -15,18 +15,11 @@ using client::TopicPartition;
 constexpr std::string_view kAnyFolder = "any";
 
 // The rows of a field that may be missing, of a file of version 1.
-absl::StatusOr<boost::json::array> ReadRows(const std::string& path, std::string_view field) {
-  ASSIGN_OR_RETURN(const boost::json::value file, ReadJsonFile(path));
-  ASSIGN_OR_RETURN(const auto* const whole, JsonObject(file));
-  if (whole->contains("version")) {
-    ASSIGN_OR_RETURN(const int32_t version, JsonInteger(*whole, "version"));
-    if (version != 1)
-      return absl::InvalidArgumentError(
-          fmt::format("Not supported version field value {}", version));
-  }
-  if (!whole->contains(field)) return boost::json::array();
-  ASSIGN_OR_RETURN(const auto* const rows, JsonArray(whole->at(field)));
-  return *rows;
+absl::StatusOr<std::vector<JsonNode>> ReadRows(const std::string& path, std::string_view field) {
+  ASSIGN_OR_RETURN(const JsonNode file, JsonNode::ReadObject(path));
+  RETURN_IF_ERROR(CheckJsonVersion(file));
+  if (!file.Has(field)) return std::vector<JsonNode>();
+  return file.Items(field);
 }
 
 struct PlanRow {
@@ -35,28 +28,26 @@ struct PlanRow {
   std::vector<std::string> folders;
 };
 
-absl::StatusOr<PlanRow> ParseRow(const boost::json::value& value) {
-  ASSIGN_OR_RETURN(const auto* const object, JsonObject(value));
+absl::StatusOr<PlanRow> ParseRow(const JsonNode& value) {
   PlanRow row;
-  ASSIGN_OR_RETURN(row.partition.topic, JsonText(*object, "topic"));
-  ASSIGN_OR_RETURN(row.partition.partition, JsonInteger(*object, "partition"));
-  ASSIGN_OR_RETURN(const auto* const replicas, JsonField(*object, "replicas"));
-  ASSIGN_OR_RETURN(const auto* const nodes, JsonArray(*replicas));
-  for (const boost::json::value& node : *nodes) {
-    ASSIGN_OR_RETURN(const int32_t id, AsInteger(node));
+  ASSIGN_OR_RETURN(row.partition.topic, value.Text("topic"));
+  ASSIGN_OR_RETURN(row.partition.partition, value.Integer("partition"));
+  ASSIGN_OR_RETURN(const std::vector<JsonNode> nodes, value.Items("replicas"));
+  for (const JsonNode& node : nodes) {
+    ASSIGN_OR_RETURN(const int32_t id, node.AsInteger());
     row.nodes.push_back(id);
   }
-  if (!object->contains("log_dirs")) {
+  if (!value.Has("log_dirs")) {
     row.folders.assign(row.nodes.size(), std::string(kAnyFolder));
     return row;
   }
-  ASSIGN_OR_RETURN(const auto* const folders, JsonArray(object->at("log_dirs")));
-  for (const boost::json::value& folder : *folders) {
-    ASSIGN_OR_RETURN(std::string path, AsText(folder));
+  ASSIGN_OR_RETURN(const std::vector<JsonNode> folders, value.Items("log_dirs"));
+  for (const JsonNode& folder : folders) {
+    ASSIGN_OR_RETURN(std::string path, folder.AsText());
     row.folders.push_back(std::move(path));
   }
   if (row.folders.size() == row.nodes.size()) return row;
-  return absl::InvalidArgumentError(fmt::format(
+  return value.Error(fmt::format(
       "Size of replicas list [{}] is different from size of log dirs list [{}] for "
       "partition {}",
       fmt::join(row.nodes, ", "), fmt::join(row.folders, ", "), row.partition.ToString()));
@@ -98,9 +89,9 @@ absl::Status CheckRows(const std::vector<PlanRow>& rows) {
 }  // namespace
 
 absl::StatusOr<Plan> ReadPlan(const std::string& path, bool is_to_run) {
-  ASSIGN_OR_RETURN(const boost::json::array values, ReadRows(path, "partitions"));
+  ASSIGN_OR_RETURN(const std::vector<JsonNode> values, ReadRows(path, "partitions"));
   std::vector<PlanRow> rows;
-  for (const boost::json::value& value : values) {
+  for (const JsonNode& value : values) {
     ASSIGN_OR_RETURN(PlanRow row, ParseRow(value));
     rows.push_back(std::move(row));
   }
@@ -118,13 +109,12 @@ absl::StatusOr<Plan> ReadPlan(const std::string& path, bool is_to_run) {
 }
 
 absl::StatusOr<std::vector<std::string>> ReadTopicsToMove(const std::string& path) {
-  ASSIGN_OR_RETURN(const boost::json::array rows, ReadRows(path, "topics"));
+  ASSIGN_OR_RETURN(const std::vector<JsonNode> rows, ReadRows(path, "topics"));
   std::vector<std::string> topics;
   std::set<std::string> seen;
   std::set<std::string> twice;
-  for (const boost::json::value& row : rows) {
-    ASSIGN_OR_RETURN(const auto* const object, JsonObject(row));
-    ASSIGN_OR_RETURN(const std::string topic, JsonText(*object, "topic"));
+  for (const JsonNode& row : rows) {
+    ASSIGN_OR_RETURN(const std::string topic, row.Text("topic"));
     topics.push_back(topic);
     if (!seen.insert(topic).second) twice.insert(topic);
   }

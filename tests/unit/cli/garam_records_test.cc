@@ -31,6 +31,14 @@ TEST(RecordJson, ComesBackAsItWas) {
   EXPECT_EQ(parsed->Get().partition, -1);
 }
 
+TEST(RecordJson, KeepsAHeaderKeyThatIsNotUtf8) {
+  records::Record record;
+  record.headers = {{"\xC1\xD6", "v"}};
+  const auto parsed = ParsedRecord::Parse(boost::json::serialize(ToJson(record)));
+  ASSERT_TRUE(parsed.ok()) << parsed.status();
+  EXPECT_EQ(parsed->Get().headers, record.headers);
+}
+
 TEST(RecordJson, TakesValuesThatAreJson) {
   const auto parsed = ParsedRecord::Parse(R"({"key":5,"value":{"pears":[1,2]}})");
   ASSERT_TRUE(parsed.ok()) << parsed.status();

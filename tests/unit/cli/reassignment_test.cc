@@ -34,6 +34,19 @@ TEST_F(PlanFile, NamesTheLineOfAnError) {
   EXPECT_THAT(std::string(plan.status().message()), HasSubstr("plan.json line 3: syntax error"));
 }
 
+TEST_F(PlanFile, NamesTheFileAndThePlaceOfAWrongType) {
+  const auto error = [&](const std::string& second_row) {
+    const std::string text =
+        R"({"partitions": [{"topic": "a", "partition": 0, "replicas": [1]}, )" + second_row + "]}";
+    return std::string(ReadPlan(Write(text), true).status().message());
+  };
+  EXPECT_EQ(error(R"({"topic": "a", "partition": 1, "replicas": [1, "2"]})"),
+            path_ + R"(: partitions[1].replicas[1]: Expected `Integer` value, received "2")");
+  EXPECT_EQ(error("{}"), path_ + ": partitions[1]: No such field exists: `topic`");
+  EXPECT_EQ(error("7"), path_ + ": partitions[1]: Expected JSON object, received 7");
+  EXPECT_LT(error('"' + std::string(100'000, 'x') + '"').size(), 1000U);
+}
+
 TEST(Propose, SpreadsLeadersAndRacks) {
   Assignment current;
   for (int partition = 0; partition < 8; ++partition) current[{"a", partition}] = {1, 2};
