@@ -3,8 +3,10 @@
 
 #include <cstdlib>
 #include <iostream>
+#include <optional>
 
 #include "cli/commands.h"
+#include "cli/escaped_output.h"
 #include "cli/garam/run.h"
 
 namespace garam::cli {
@@ -27,6 +29,10 @@ int Main(int count, char** values) {
                         client::TcpNetwork()};
   int code = 0;
   if (command != nullptr) {
+    std::optional<EscapedOutput> out;
+    std::optional<EscapedOutput> err;
+    if (isatty(STDOUT_FILENO) != 0) out.emplace(std::cout);
+    if (isatty(STDERR_FILENO) != 0) err.emplace(std::cerr);
     code = command->run(invocation);
   } else {
     const char* const brokers = std::getenv("GARAM_BROKERS");

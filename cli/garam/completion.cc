@@ -8,6 +8,7 @@
 #include "cli/garam/commands.h"
 #include "cli/garam/completion_words.h"
 #include "cli/garam/session.h"
+#include "common/escape.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -95,7 +96,8 @@ absl::StatusOr<int> Complete(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, named.Connect());
   ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesOf(completion.names, *client));
   for (const std::string& name : names) {
-    if (name.starts_with(typed)) out << name << "\n";
+    // The shell shows these names and types them into its command line.
+    if (name.starts_with(typed) && EscapeControls(name) == name) out << name << "\n";
   }
   return 0;
 }

@@ -125,19 +125,17 @@ std::string TimeText(int64_t time_ms) {
 std::string LineOf(const Session& session, const records::Record& record) {
   if (session.wants_json()) return JsonLine(ToJson(record));
   constexpr std::string_view kNull = "null";
-  std::string line;
-  if (session.options().Has("verbose")) {
-    const Terminal& terminal = session.terminal();
-    std::string where = fmt::format("{}-{} {} {}", record.topic, record.partition, record.offset,
-                                    TimeText(record.timestamp_ms));
-    for (const records::Header& header : record.headers) {
-      where += fmt::format(" {}={}", header.key, header.value.value_or(kNull));
-    }
-    line = fmt::format("{} {} ", terminal.Paint(where, Colour::kFaint),
-                       terminal.Paint(record.key.value_or(kNull), Colour::kBold));
+  const Terminal& terminal = session.terminal();
+  const std::string_view value = record.value.value_or(kNull);
+  if (!session.options().Has("verbose")) return terminal.Escape(value, "\t\n") + "\n";
+  std::string where = fmt::format("{}-{} {} {}", record.topic, record.partition, record.offset,
+                                  TimeText(record.timestamp_ms));
+  for (const records::Header& header : record.headers) {
+    where += fmt::format(" {}={}", header.key, header.value.value_or(kNull));
   }
-  line += record.value.value_or(kNull);
-  return line + "\n";
+  return fmt::format("{} {} {}\n", terminal.Paint(terminal.Escape(where), Colour::kFaint),
+                     terminal.Paint(terminal.Escape(record.key.value_or(kNull)), Colour::kBold),
+                     terminal.Escape(value, "\t"));
 }
 
 absl::StatusOr<client::Properties> ConsumerProperties(const Session& session,

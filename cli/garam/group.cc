@@ -59,8 +59,9 @@ absl::Status DescribeGroup(Session& session, client::Client& client, const std::
   const Table partitions = PartitionsOfGroup(progress);
   const Terminal& terminal = session.terminal();
   std::string text = fmt::format(
-      "{}  {}{}, coordinated by broker {}\n", terminal.Paint(name, Colour::kBold), group.state,
-      group.assignor.empty() ? "" : ", " + group.assignor, group.coordinator);
+      "{}  {}{}, coordinated by broker {}\n", terminal.Paint(terminal.Escape(name), Colour::kBold),
+      terminal.Escape(group.state),
+      group.assignor.empty() ? "" : ", " + terminal.Escape(group.assignor), group.coordinator);
   if (!group.members.empty()) text += "\n" + members.Text(terminal);
   if (!progress.empty()) text += "\n" + partitions.Text(terminal);
   session.PrintParagraph(text, {{"group", name},
@@ -84,7 +85,8 @@ absl::StatusOr<int> DeleteGroups(Session& session) {
   return session.ForEach(session.words(), [&](const std::string& name) {
     const absl::Status status = client::DeleteGroup(*client, name);
     if (status.ok()) {
-      session.Print(fmt::format("Deleted group {}.", name), {{"group", name}, {"deleted", true}});
+      session.Print(fmt::format("Deleted group {}.", session.terminal().Escape(name)),
+                    {{"group", name}, {"deleted", true}});
     }
     return status;
   });

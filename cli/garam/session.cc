@@ -85,7 +85,7 @@ absl::StatusOr<client::Client*> Session::Connect() {
 }
 
 void Session::ShowWarning(std::string_view line) {
-  if (!IsOfGivenAddress(line)) invocation_.err << line << "\n";
+  if (!IsOfGivenAddress(line)) invocation_.err << surroundings_.err.Escape(line) << "\n";
 }
 
 void Session::Print(const Table& table, std::string_view if_empty) {
@@ -114,7 +114,8 @@ void Session::PrintParagraph(std::string_view text, const boost::json::value& va
 void Session::ShowProgress(std::string_view text) {
   const Terminal& terminal = surroundings_.err;
   if (terminal.columns > 0) {
-    invocation_.err << "\r\x1b[K" << Shorten(text, terminal.columns - 1) << std::flush;
+    invocation_.err << "\r\x1b[K" << Shorten(terminal.Escape(text), terminal.columns - 1)
+                    << std::flush;
     has_progress_ = true;
   } else if (const client::Time now = invocation_.network.Now(); now >= next_progress_) {
     invocation_.err << text << std::endl;
@@ -140,8 +141,9 @@ void Session::PrintError(const absl::Status& status, std::string_view about) {
         unreachable_);
   }
   const Terminal& terminal = surroundings_.err;
-  invocation_.err << terminal.Paint("error:", Colour::kBad) << " " << text << "\n"
-                  << terminal.Paint("hint:", Colour::kWarning) << " " << advice << "\n";
+  invocation_.err << terminal.Paint("error:", Colour::kBad) << " " << terminal.Escape(text) << "\n"
+                  << terminal.Paint("hint:", Colour::kWarning) << " " << terminal.Escape(advice)
+                  << "\n";
 }
 
 int Session::ForEach(const std::vector<std::string>& names,

@@ -77,7 +77,7 @@ std::string Table::Text(const Terminal& terminal) const {
   for (const std::string& column : columns_) texts[0].push_back(Heading(column));
   for (const std::vector<Cell>& row : rows_) {
     std::vector<std::string>& cells = texts.emplace_back();
-    for (const Cell& cell : row) cells.push_back(TextOf(cell.value));
+    for (const Cell& cell : row) cells.push_back(terminal.Escape(TextOf(cell.value)));
   }
   const std::vector<size_t> widths = Widths(texts, terminal);
   std::string all;

@@ -9,6 +9,8 @@
 #include <cstdlib>
 #include <cwchar>
 
+#include "common/escape.h"
+
 namespace garam::cli {
 namespace {
 
@@ -63,6 +65,10 @@ std::string_view CodeOf(Colour colour) {
 }
 
 }  // namespace
+
+std::string Terminal::Escape(std::string_view text, std::string_view kept) const {
+  return columns == 0 ? std::string(text) : EscapeControls(text, kept);
+}
 
 std::string Terminal::Paint(std::string_view text, Colour colour) const {
   if (!has_colour || colour == Colour::kNone || text.empty()) return std::string(text);

@@ -15,6 +15,9 @@ struct Terminal {
   size_t columns = 0;  // 0: none, lines are as long as they are.
   bool has_colour = false;
 
+  // Text from the cluster, with escapes for the control characters that are not in `kept`
+  // (common/escape.h). A file or a pipe gets the exact bytes.
+  std::string Escape(std::string_view text, std::string_view kept = {}) const;
   std::string Paint(std::string_view text, Colour colour) const;
 };
 

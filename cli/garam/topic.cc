@@ -133,7 +133,8 @@ absl::Status DescribeTopic(Session& session, client::Client& client, const Topic
   for (const client::Config& setting : settings) {
     if (setting.config_source != kOfTopic) continue;
     own[setting.name] = setting.value.value_or("");
-    text += fmt::format("{}={}\n", setting.name, setting.value.value_or(""));
+    text +=
+        fmt::format("{}={}\n", setting.name, session.terminal().Escape(setting.value.value_or("")));
   }
   session.PrintParagraph(text + table.Text(session.terminal()), {{"topic", *topic.name},
                                                                  {"id", topic.topic_id.ToString()},

@@ -53,6 +53,27 @@ def test_words_lines_and_files_become_records(healthy, tmp_path):
     assert [r["headers"] for r in records if r["value"] == "두 개"] == [[{"key": "source", "value": "shop"}]]
 
 
+def on_a_terminal(*arguments: str) -> bytes:
+    """What a terminal receives of a command that prints little."""
+    ours, theirs = pty.openpty()
+    with os.fdopen(ours, "rb", 0) as terminal, os.fdopen(theirs, "wb", 0) as output:
+        subprocess.run([garam_tools.program(), *arguments], stdout=output, check=True, timeout=3 * WAIT,
+                       env={**os.environ, "NO_COLOR": "1"})
+        output.write(b"\0")
+        return b"".join(iter(lambda: terminal.read(1), b"\0"))
+
+
+def test_records_do_not_control_a_terminal(healthy):
+    healthy.create_topic("escapes", 1)
+    garam(healthy, "produce", "escapes", "--key", "k\x1b[1A", "-H", "h=\a", "a\x1b[2J\nb")
+    assert garam(healthy, "consume", "escapes", "--end") == "a\x1b[2J\nb\n"
+    consume = ("consume", "escapes", "--end", "--brokers", healthy.bootstrap())
+    assert on_a_terminal(*consume) == b"a\\x1b[2J\r\nb\r\n"
+    assert on_a_terminal(*consume, "--verbose").endswith(b" h=\\x07 k\\x1b[1A a\\x1b[2J\\nb\r\n")
+    assert on_a_terminal("kafka-console-consumer", "--bootstrap-server", healthy.bootstrap(), "--topic", "escapes",
+                         "--partition", "0", "--offset", "0", "--max-messages", "1") == b"a\\x1b[2J\r\nb\r\n"
+
+
 def test_what_is_printed_as_json_can_be_sent_again(healthy):
     for topic in ("letters", "corrected"):
         healthy.create_topic(topic, 1)

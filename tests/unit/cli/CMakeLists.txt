@@ -12,6 +12,7 @@ garam_test(cli_test TOOLS
     garam_move_plan_test.cc
     garam_records_test.cc
     garam_table_test.cc
+    garam_text_test.cc
     garam_topic_test.cc
     groups_test.cc
     offset_reset_test.cc

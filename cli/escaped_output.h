@@ -1,0 +1,41 @@
+// While it lives, a stream shows control characters other than tab and line feed as escapes
+// (common/escape.h). Kafka's commands write to a terminal through it: they print names and records
+// in many places, and no control sequences of their own.
+//
+// Threads:   as the stream. Each write must hold whole UTF-8 characters.
+// Ownership: the stream outlives it.
+#pragma once
+
+#include <ostream>
+#include <streambuf>
+#include <string>
+
+#include "common/escape.h"
+
+namespace garam::cli {
+
+class EscapedOutput final : public std::streambuf {
+ public:
+  explicit EscapedOutput(std::ostream& stream) : stream_(stream), target_(*stream.rdbuf(this)) {}
+  ~EscapedOutput() override { stream_.rdbuf(&target_); }
+  EscapedOutput(const EscapedOutput&) = delete;
+  EscapedOutput& operator=(const EscapedOutput&) = delete;
+
+ protected:
+  std::streamsize xsputn(const char* text, std::streamsize size) override {
+    const std::string escaped = EscapeControls({text, static_cast<size_t>(size)}, "\t\n");
+    return target_.sputn(escaped.data(), std::ssize(escaped)) == std::ssize(escaped) ? size : 0;
+  }
+  int_type overflow(int_type character) override {
+    if (character == traits_type::eof()) return traits_type::not_eof(character);
+    const char byte = traits_type::to_char_type(character);
+    return xsputn(&byte, 1) == 1 ? character : traits_type::eof();
+  }
+  int sync() override { return target_.pubsync(); }
+
+ private:
+  std::ostream& stream_;
+  std::streambuf& target_;
+};
+
+}  // namespace garam::cli
