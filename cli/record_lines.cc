@@ -2,9 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <iterator>
+#include <utility>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "common/status.h"
+#include "common/text_file.h"
 
 namespace garam::cli {
 namespace {
@@ -23,13 +27,34 @@ std::vector<string_view> Split(string_view text, string_view separator) {
 
 }  // namespace
 
+absl::Status LineSplitter::ReadByteOrderMark() {
+  using Traits = std::streambuf::traits_type;
+  for (const string_view mark : {kUtf8Mark, kUtf16LittleMark, kUtf16BigMark}) {
+    // Byte by byte: at a prompt, a first line may be shorter than a mark.
+    for (const char byte : mark) {
+      if (in_->sgetc() != Traits::to_int_type(byte)) break;
+      line_start_ += Traits::to_char_type(in_->sbumpc());
+    }
+    if (!line_start_.empty()) break;
+  }
+  if (line_start_ == kUtf8Mark) line_start_.clear();
+  if (line_start_ != kUtf16LittleMark && line_start_ != kUtf16BigMark) return absl::OkStatus();
+  std::string bytes = std::exchange(line_start_, {});
+  bytes.append(std::istreambuf_iterator<char>(in_), std::istreambuf_iterator<char>());
+  ASSIGN_OR_RETURN(std::string text, DecodeText(bytes));
+  decoded_.str(std::move(text));
+  in_ = &decoded_;
+  return absl::OkStatus();
+}
+
 bool LineSplitter::Next(std::string& line) {
   constexpr int kEnd = std::streambuf::traits_type::eof();
-  line.clear();
-  int next = in_.sbumpc();
-  if (std::exchange(was_return_, false) && next == '\n') next = in_.sbumpc();
-  if (next == kEnd) return false;
-  for (; next != kEnd && next != '\n'; next = in_.sbumpc()) {
+  line.assign(line_start_);
+  line_start_.clear();
+  int next = in_->sbumpc();
+  if (std::exchange(was_return_, false) && next == '\n') next = in_->sbumpc();
+  if (next == kEnd) return !line.empty();
+  for (; next != kEnd && next != '\n'; next = in_->sbumpc()) {
     if (next == '\r') {
       // Not looking further: at a prompt nothing may follow for long.
       was_return_ = true;

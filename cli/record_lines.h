@@ -6,6 +6,7 @@
 
 #include <istream>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <string_view>
 
@@ -18,13 +19,21 @@ namespace garam::cli {
 // Takes lines that end in LF, CR LF or CR, whatever else their bytes are.
 class LineSplitter {
  public:
-  explicit LineSplitter(std::istream& in) : in_(*in.rdbuf()) {}
+  explicit LineSplitter(std::istream& in) : in_(in.rdbuf()) {}
+  LineSplitter(const LineSplitter&) = delete;
+  LineSplitter& operator=(const LineSplitter&) = delete;
+
+  // Before the first line: drops a byte-order mark. Input with the mark of UTF-16 is read to its
+  // end and decoded as common/text_file.h does. Without a mark, bytes stay as they are.
+  absl::Status ReadByteOrderMark();
 
   // False at the end of the input.
   bool Next(std::string& line);
 
  private:
-  std::streambuf& in_;
+  std::streambuf* in_;
+  std::stringbuf decoded_;  // What `in_` points to for UTF-16.
+  std::string line_start_;  // Bytes that began like a mark.
   bool was_return_ = false;
 };
 

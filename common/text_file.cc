@@ -18,9 +18,6 @@ namespace {
 
 namespace utf = boost::locale::utf;
 
-constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
-constexpr std::string_view kUtf16LittleMark = "\xFF\xFE";
-constexpr std::string_view kUtf16BigMark = "\xFE\xFF";
 constexpr std::string_view kHalf = "half a character of UTF-16: save the file as UTF-8";
 
 absl::Status Refuse(std::string_view what) { return MakeError(Errc::kInvalidConfig, what); }

@@ -15,6 +15,11 @@
 
 namespace garam {
 
+// Byte-order marks.
+inline constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
+inline constexpr std::string_view kUtf16LittleMark = "\xFF\xFE";
+inline constexpr std::string_view kUtf16BigMark = "\xFE\xFF";
+
 // The whole text of a file, for JSON, CSV and lists; common/properties.h reads those files. Errors
 // say "cannot read moves.json: …" or "moves.json line 3: …".
 absl::StatusOr<std::string> ReadTextFile(const std::string& path);

@@ -108,16 +108,16 @@ class Outcome {
 
 using Send = std::function<void(records::Record record)>;
 
-absl::Status SendJsonLines(std::istream& in, const Send& send) {
-  LineSplitter lines(in);
+absl::Status SendJsonLines(LineSplitter& lines, const std::string& source, const Send& send) {
   int64_t number = 0;
   for (std::string line; lines.Next(line);) {
     ++number;
     if (absl::StripAsciiWhitespace(line).empty()) continue;
     const absl::StatusOr<ParsedRecord> parsed = ParsedRecord::Parse(line);
     if (!parsed.ok()) {
-      return Refuse(fmt::format("line {}: {}", number, std::string(parsed.status().message())),
-                    AdviceFor(parsed.status()));
+      return Refuse(
+          fmt::format("{} line {}: {}", source, number, std::string(parsed.status().message())),
+          AdviceFor(parsed.status()));
     }
     send(parsed->Get());
   }
@@ -125,13 +125,19 @@ absl::Status SendJsonLines(std::istream& in, const Send& send) {
 }
 
 absl::Status SendLines(const Options& options, std::istream& in, const Send& send) {
-  if (options.Has("from-json")) return SendJsonLines(in, send);
+  const std::string source = options.Text("file").value_or("standard input");
+  LineSplitter lines(in);
+  if (const absl::Status status = lines.ReadByteOrderMark(); !status.ok()) {
+    return Advise(ErrorAt(source + " ", status),
+                  "The input begins with the byte-order mark of UTF-16. Write binary values with "
+                  "--from-json.");
+  }
+  if (options.Has("from-json")) return SendJsonLines(lines, source, send);
   client::Properties properties;
   std::string separator = options.Text("key-separator").value_or("");
   if (separator == "\\t") separator = "\t";
   if (!separator.empty()) properties = {{"parse.key", "true"}, {"key.separator", separator}};
   ASSIGN_OR_RETURN(LineParser parser, LineParser::Make(properties));
-  LineSplitter lines(in);
   for (std::string line; lines.Next(line);) {
     const absl::StatusOr<records::Record> record = parser.Parse(line);
     if (!record.ok()) {

@@ -53,6 +53,13 @@ def test_words_lines_and_files_become_records(healthy, tmp_path):
     assert [r["headers"] for r in records if r["value"] == "두 개"] == [[{"key": "source", "value": "shop"}]]
 
 
+def test_standard_input_may_begin_with_a_byte_order_mark(healthy):
+    healthy.create_topic("marked", 1)
+    garam(healthy, "produce", "marked", "--key-separator", ":", data="k:하나\r\n".encode("utf-16"))
+    garam(healthy, "produce", "marked", "--from-json", data='{"key":"k","value":"둘"}\r\n'.encode("utf-8-sig"))
+    assert [(r["key"], r["value"]) for r in consumed(healthy, "marked")] == [("k", "하나"), ("k", "둘")]
+
+
 def on_a_terminal(*arguments: str) -> bytes:
     """What a terminal receives of a command that prints little."""
     ours, theirs = pty.openpty()

@@ -6,6 +6,8 @@
 #include <list>
 #include <sstream>
 
+#include "common/testing/status_matchers.h"
+
 namespace garam::cli {
 namespace {
 
@@ -31,6 +33,34 @@ TEST(LineSplitter, KnowsEachEndOfALine) {
 TEST(LineSplitter, KeepsAllOtherBytes) {
   const std::string bytes("\0\xff\x80 한글\x1a", 10);
   EXPECT_THAT(Split(bytes + "\n"), ElementsAre(bytes));
+}
+
+absl::StatusOr<std::vector<std::string>> SplitAfterMark(const std::string& bytes) {
+  std::istringstream in(bytes);
+  LineSplitter splitter(in);
+  RETURN_IF_ERROR(splitter.ReadByteOrderMark());
+  std::vector<std::string> lines;
+  for (std::string line; splitter.Next(line);) lines.push_back(line);
+  return lines;
+}
+
+TEST(LineSplitter, ReadsWhatAByteOrderMarkAnnounces) {
+  // U+0A0D holds the bytes of both line ends in UTF-16.
+  for (const std::string& bytes :
+       {std::string("\xEF\xBB\xBFk\r\n\u0A0D"), std::string("\xFF\xFEk\0\r\0\n\0\r\n", 10),
+        std::string("\xFE\xFF\0k\0\n\n\r", 8)}) {
+    EXPECT_THAT(SplitAfterMark(bytes).value(), ElementsAre("k", "\u0A0D"));
+  }
+  EXPECT_THAT(SplitAfterMark("\xEF\xBB\xBF").value(), IsEmpty());
+  EXPECT_THAT(SplitAfterMark("\xFF\xFEk"), FailsWith(Errc::kInvalidConfig));
+}
+
+TEST(LineSplitter, KeepsBytesThatOnlyBeginLikeAMark) {
+  for (const std::string& line : {std::string("\xEF\xBB"), std::string("\xEF\xBC\x81"),
+                                  std::string("\xFF"), std::string("\0k", 2)}) {
+    EXPECT_THAT(SplitAfterMark(line).value(), ElementsAre(line));
+    EXPECT_THAT(SplitAfterMark(line + "\n" + line).value(), ElementsAre(line, line));
+  }
 }
 
 TEST(LineSplitter, DoesNotWaitForWhatMayFollowAReturn) {
