@@ -135,11 +135,28 @@ std::vector<std::string> SplitRow(std::string_view line) {
   return values;
 }
 
-// Whether a row says nothing: it is empty, or has the names of the columns.
-bool IsWithoutOffsets(const std::vector<std::string>& values) {
-  const bool is_empty =
-      std::all_of(values.begin(), values.end(), [](const auto& value) { return value.empty(); });
-  return is_empty || absl::EndsWithIgnoreCase(values.back(), "offset");
+// The first row is a heading, in any language, where the columns of the partition and the offset
+// hold words. Joined files repeat an English heading further down.
+bool IsHeading(const std::vector<std::string>& values, bool is_first_row) {
+  const auto is_word = [](const std::string& value) {
+    return !value.empty() && std::none_of(value.begin(), value.end(), IsDigit);
+  };
+  return absl::EndsWithIgnoreCase(values.back(), "offset") ||
+         (is_first_row && values.size() >= 3 &&
+          std::all_of(values.end() - 2, values.end(), is_word));
+}
+
+// Rows are read by position, so an English heading must not announce other columns.
+bool HasColumnsInOrder(const std::vector<std::string>& heading) {
+  if (heading.size() < 3) return true;
+  const auto names = [&](size_t from_end, const char* word) {
+    return absl::StrContains(absl::AsciiStrToLower(heading[heading.size() - from_end]), word);
+  };
+  const auto is_other = [&](size_t from_end, const char* own, const char* other) {
+    return names(from_end, other) && !names(from_end, own);
+  };
+  return !is_other(1, "offset", "partition") && !is_other(1, "offset", "lag") &&
+         !is_other(2, "partition", "offset") && !is_other(3, "topic", "group");
 }
 
 }  // namespace
@@ -222,10 +239,13 @@ absl::StatusOr<OffsetFile> ParseOffsetFile(std::string_view text,
                                            const std::optional<std::string>& only_group) {
   OffsetFile file;
   int line_number = 0;
+  bool is_first_row = true;
   for (const auto line : absl::StrSplit(absl::string_view(text.data(), text.size()), '\n')) {
     ++line_number;
     std::vector<std::string> values = SplitRow({line.data(), line.size()});
-    if (IsWithoutOffsets(values)) continue;
+    if (std::ranges::all_of(values, [](const auto& value) { return value.empty(); })) continue;
+    const bool is_heading = IsHeading(values, std::exchange(is_first_row, false));
+    if (is_heading && HasColumnsInOrder(values)) continue;
     if (values.size() == 3 && only_group) values.insert(values.begin(), *only_group);
     client::TopicPartition partition;
     int64_t offset = 0;

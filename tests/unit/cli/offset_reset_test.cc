@@ -126,6 +126,24 @@ TEST(OffsetFile, IsTakenAsSpreadsheetsSaveIt) {
   }
 }
 
+TEST(OffsetFile, MayHaveAHeadingInAnyWords) {
+  for (const std::string heading :
+       {"토픽,파티션,오프셋", "\nTopic;Partition;Offset (new)", "group,topic,partition,position"}) {
+    const auto file = ParseOffsetFile(heading + "\norders,0,7", "g");
+    ASSERT_TRUE(file.ok()) << heading << file.status();
+    EXPECT_THAT(*file, ElementsAre(Pair("g", ElementsAre(Pair(TopicPartition{"orders", 0}, 7)))));
+  }
+}
+
+TEST(OffsetFile, RefusesOtherColumnsAndMistypedRows) {
+  for (const std::string first : {"topic,offset,partition", "topic,partition,lag",
+                                  "topic,group,partition,offset", "orders,0,latest", "orders,,"}) {
+    EXPECT_EQ(ParseOffsetFile(first + "\norders,7,0", "g").status().message(),
+              "line 1: expected topic,partition,offset: " + first);
+  }
+  EXPECT_FALSE(ParseOffsetFile("orders,0,7\norders,all,latest", "g").ok());
+}
+
 TEST(OffsetFile, KeepsMarksWithinAName) {
   const auto file = ParseOffsetFile("a\"b\"c,orders,0,7", std::nullopt);
   ASSERT_TRUE(file.ok()) << file.status();
