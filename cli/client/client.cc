@@ -76,6 +76,11 @@ absl::Status AsKafkaError(const absl::Status& status) {
 
 }  // namespace
 
+absl::Status IncompleteResponse() {
+  return KafkaError(ErrorCode::kUnknownServerError,
+                    "The broker's response leaves out something that the request asked for.");
+}
+
 Client::Client(ClientSettings settings, Network& network, Warn warn)
     : settings_(std::move(settings)), network_(network), warn_(std::move(warn)) {}
 
@@ -89,7 +94,14 @@ absl::StatusOr<kafka::MetadataResponse> Client::Metadata(const std::vector<std::
   } else {
     for (const std::string& topic : *topics) request.topics->push_back({{}, topic});
   }
-  return Send<kafka::MetadataResponse>(Target::Any(), request);
+  const size_t asked = topics == nullptr ? 0 : std::set(topics->begin(), topics->end()).size();
+  return Send<kafka::MetadataResponse>(Target::Any(), request, [asked](const auto& response) {
+    RETURN_IF_ERROR(ErrorOf(response));
+    const auto has_name = [](const auto& topic) { return topic.name.has_value(); };
+    const bool is_whole =
+        response.topics.size() >= asked && std::ranges::all_of(response.topics, has_name);
+    return is_whole ? absl::OkStatus() : IncompleteResponse();
+  });
 }
 
 absl::StatusOr<kafka::MetadataResponse> Client::Cluster() {
@@ -160,10 +172,13 @@ Client::Outcomes Client::AskLeaders(const std::vector<TopicPartition>& partition
     for (const auto& [node, theirs] : *by_leader) {
       // By one of its partitions, so that a retry goes to whoever leads then.
       const Target leader = Target::Leader(theirs.front().topic, theirs.front().partition);
-      absl::StatusOr<Outcomes> answered = ask(leader, theirs);
-      if (!answered.ok()) all(theirs, answered.status());
-      if (answered.ok())
-        for (auto& [partition, status] : *answered) outcomes[partition] = status;
+      const absl::StatusOr<Outcomes> answered = ask(leader, theirs);
+      all(theirs, answered.ok() ? IncompleteResponse() : answered.status());
+      if (!answered.ok()) continue;
+      for (const TopicPartition& each : theirs) {
+        const auto found = answered->find(each);
+        if (found != answered->end()) outcomes[each] = found->second;
+      }
     }
     std::erase_if(
         open, [&](const TopicPartition& each) { return !IsWorthRetrying(outcomes[each], begin); });

@@ -69,11 +69,26 @@ absl::Status ErrorOf(const Response& response) {
   }
 }
 
-// The first error of an answer's rows.
+// The error for a response that leaves out something that the request named.
+absl::Status IncompleteResponse();
+
+// The first error of an answer's rows, of which the request asked for at least `asked`. An answer
+// without them is not a success.
 template <class Row>
-absl::Status FirstError(const std::vector<Row>& rows) {
+absl::Status FirstError(const std::vector<Row>& rows, size_t asked = 1) {
   for (const Row& row : rows) RETURN_IF_ERROR(ErrorOf(row));
-  return absl::OkStatus();
+  return rows.size() < asked ? IncompleteResponse() : absl::OkStatus();
+}
+
+// The same for the partitions of an answer's topics.
+template <class Topic>
+absl::Status FirstPartitionError(const std::vector<Topic>& topics, size_t asked) {
+  size_t answered = 0;
+  for (const Topic& topic : topics) {
+    RETURN_IF_ERROR(FirstError(topic.partitions, 0));
+    answered += topic.partitions.size();
+  }
+  return answered < asked ? IncompleteResponse() : absl::OkStatus();
 }
 
 class Client {
@@ -109,10 +124,12 @@ class Client {
   using AskLeader = absl::FunctionRef<absl::StatusOr<Outcomes>(
       const Target& leader, const std::vector<TopicPartition>& partitions)>;
 
-  // Calls `ask` for each leader of `partitions`, and again for those with a retriable error.
+  // Calls `ask` for each leader of `partitions`, and again for those with a retriable error. The
+  // result has exactly `partitions`, whichever the leaders mention.
   Outcomes AskLeaders(const std::vector<TopicPartition>& partitions, AskLeader ask);
 
-  // The named topics, or all of them for null; none is created. A topic's own error is in its row.
+  // The named topics, or all of them for null; none is created. A topic's own error is in its row,
+  // and every row has a name.
   absl::StatusOr<kafka::MetadataResponse> Metadata(const std::vector<std::string>* topics);
   // The same without topics, remembered until something fails.
   absl::StatusOr<kafka::MetadataResponse> Cluster();

@@ -27,7 +27,6 @@ absl::StatusOr<std::vector<Config>> DescribeConfigs(Client& client,
   ASSIGN_OR_RETURN(auto answer, client.Send<kafka::DescribeConfigsResponse>(
                                     TargetOf(resource), request,
                                     [](const auto& each) { return FirstError(each.results); }));
-  if (answer.results.empty()) return KafkaError(kafka::ErrorCode::kUnknownServerError);
   return std::move(answer.results[0].configs);
 }
 

@@ -98,7 +98,6 @@ absl::Status Describe(Client& client, const Request& request, GroupDescription& 
   ASSIGN_OR_RETURN(const Response answer,
                    client.Send<Response>(Target::Group(description.id), request,
                                          [](const auto& each) { return FirstError(each.groups); }));
-  if (answer.groups.empty()) return KafkaError(ErrorCode::kGroupIdNotFound);
   RETURN_IF_ERROR(CheckConsumers(answer.groups.front()));
   Fill(description, answer.groups.front());
   return absl::OkStatus();
@@ -207,7 +206,6 @@ absl::StatusOr<GroupDescription> DescribeStreamsGroup(Client& client, const std:
                                           Target::Group(group), request, [](const auto& each) {
                                             return FirstError(each.groups);
                                           }));
-  if (answer.groups.empty()) return KafkaError(ErrorCode::kGroupIdNotFound);
   const StreamsGroup& found = answer.groups.front();
   ASSIGN_OR_RETURN(const InputsBySubtopology inputs, ReadInputs(client, found));
   GroupDescription description;
@@ -313,13 +311,9 @@ absl::Status CommitOffsets(Client& client, const std::string& group,
                                                                           offset, -1, ""});
   }
   return client
-      .Send<kafka::OffsetCommitResponse>(Target::Group(group), request,
-                                         [](const auto& answer) {
-                                           for (const auto& topic : answer.topics) {
-                                             RETURN_IF_ERROR(FirstError(topic.partitions));
-                                           }
-                                           return absl::OkStatus();
-                                         })
+      .Send<kafka::OffsetCommitResponse>(
+          Target::Group(group), request,
+          [&](const auto& answer) { return FirstPartitionError(answer.topics, offsets.size()); })
       .status();
 }
 
@@ -337,7 +331,7 @@ absl::StatusOr<Client::Outcomes> DeleteOffsets(Client& client, const std::string
                    client.Send<kafka::OffsetDeleteResponse>(Target::Group(group), request));
   Client::Outcomes outcomes;
   for (const TopicPartition& each : sorted) {
-    outcomes[each] = KafkaError(ErrorCode::kUnknownServerError);
+    outcomes[each] = IncompleteResponse();
   }
   for (const auto& topic : answer.topics) {
     for (const auto& partition : topic.partitions) {

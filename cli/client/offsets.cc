@@ -24,7 +24,7 @@ OffsetsAt ListOffsets(Client& client, const std::vector<TopicPartition>& partiti
       for (const auto& partition : topic.partitions) {
         const TopicPartition each{topic.name, partition.partition_index};
         outcomes[each] = KafkaError(partition.error_code);
-        offsets.insert_or_assign(each, partition.offset);
+        if (offsets.contains(each)) offsets.insert_or_assign(each, partition.offset);
       }
     }
     return outcomes;

@@ -8,9 +8,7 @@ absl::StatusOr<kafka::DescribeQuorumResponse> DescribeMetadataQuorum(Client& cli
   kafka::DescribeQuorumRequest request;
   request.topics.push_back({"__cluster_metadata", {{0}}});
   ASSIGN_OR_RETURN(auto answer, client.Send<kafka::DescribeQuorumResponse>(Target::Any(), request));
-  if (answer.topics.empty() || answer.topics[0].partitions.empty()) {
-    return KafkaError(kafka::ErrorCode::kUnknownServerError);
-  }
+  if (answer.topics.empty()) return IncompleteResponse();
   RETURN_IF_ERROR(FirstError(answer.topics[0].partitions));
   return answer;
 }

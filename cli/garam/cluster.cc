@@ -101,6 +101,8 @@ absl::StatusOr<Results> ElectPreferred(client::Client& client,
   }
   ASSIGN_OR_RETURN(auto response,
                    client.Send<kafka::ElectLeadersResponse>(client::Target::Controller(), request));
+  if (!names.empty() && response.replica_election_results.empty())
+    return client::IncompleteResponse();
   return std::move(response.replica_election_results);
 }
 

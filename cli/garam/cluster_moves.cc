@@ -55,12 +55,9 @@ absl::Status Begin(client::Client& client, const std::vector<Placement>& moves) 
   return client
       .Send<kafka::AlterPartitionReassignmentsResponse>(
           client::Target::Controller(), request,
-          [](const kafka::AlterPartitionReassignmentsResponse& answer) {
+          [&](const kafka::AlterPartitionReassignmentsResponse& answer) {
             RETURN_IF_ERROR(client::ErrorOf(answer));
-            for (const auto& topic : answer.responses) {
-              RETURN_IF_ERROR(client::FirstError(topic.partitions));
-            }
-            return absl::OkStatus();
+            return client::FirstPartitionError(answer.responses, moves.size());
           })
       .status();
 }

@@ -149,6 +149,8 @@ class Planner {
 
 absl::StatusOr<std::vector<Placement>> PlanMoves(std::vector<Placement> placements,
                                                  const MoveGoal& goal) {
+  // A partition for which the broker lists no replica has nothing to move.
+  std::erase_if(placements, [](const Placement& each) { return each.replicas.empty(); });
   const std::vector<Placement> before = placements;
   Planner planner(placements, goal);
   for (Placement& placement : placements) {

@@ -65,7 +65,7 @@ absl::Status CreateOne(Session& session, client::Client& client,
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(response.status());
-  const auto& made = response->topics.at(0);
+  const auto& made = response->topics.front();
   session.Print(fmt::format("Created topic {}: {}, {}.", name,
                             Counted(static_cast<size_t>(made.num_partitions), "partition"),
                             Counted(static_cast<size_t>(made.replication_factor), "replica")),

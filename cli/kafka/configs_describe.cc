@@ -142,6 +142,8 @@ absl::Status DescribeResources(client::Client& client, const EntityType& type, c
 
 // As Java writes it: 1024.0, 1.0E7.
 std::string JavaDouble(double value) {
+  if (std::isnan(value)) return "NaN";
+  if (std::isinf(value)) return value > 0 ? "Infinity" : "-Infinity";
   const double size = std::abs(value);
   if (value == 0 || (size >= 1e-3 && size < 1e7)) {
     const std::string text = fmt::format("{}", value);

@@ -145,6 +145,9 @@ absl::Status Elect(client::Client& client, const std::optional<Partitions>& part
     return absl::InvalidArgumentError("Timeout waiting for election results");
   }
   RETURN_IF_ERROR(answer.status());
+  if (partitions && !partitions->empty() && answer->replica_election_results.empty()) {
+    return client::IncompleteResponse();
+  }
   return ReportElections(*answer, type, out);
 }
 

@@ -84,13 +84,13 @@ absl::StatusOr<bool> MoveToFolder(client::Client& client, const Replica& replica
   for (const auto& topic : answer.results) {
     for (const auto& each : topic.partitions) {
       if (each.error_code == kafka::ErrorCode::kReplicaNotAvailable) return false;
-      if (each.error_code == kafka::ErrorCode::kNone) continue;
+      if (each.error_code == kafka::ErrorCode::kNone) return true;
       return absl::InvalidArgumentError(
           fmt::format("Failed to alter dir for {}: {}", replica.ToString(),
                       ErrorText(client::KafkaError(each.error_code))));
     }
   }
-  return true;
+  return client::IncompleteResponse();
 }
 
 }  // namespace

@@ -46,12 +46,15 @@ absl::StatusOr<MoveErrors> AlterMoves(client::Client& client, const Assignment& 
   ASSIGN_OR_RETURN(const auto answer, client.Send<kafka::AlterPartitionReassignmentsResponse>(
                                           Target::Controller(), request));
   MoveErrors errors;
+  size_t answered = 0;
   for (const auto& topic : answer.responses) {
+    answered += topic.partitions.size();
     for (const auto& each : topic.partitions) {
       const absl::Status status = client::ErrorOf(each);
       if (!status.ok()) errors[{topic.name, each.partition_index}] = std::string(status.message());
     }
   }
+  if (answered < assignment.size()) return client::IncompleteResponse();
   return errors;
 }
 

@@ -235,7 +235,7 @@ absl::Status CreateTopic(client::Client& client, const Options& options, Invocat
   if (exists && options.Has("if-not-exists")) return absl::OkStatus();
   RETURN_IF_ERROR(response.status());
   out << "Created topic " << name << ".\n";
-  const int made = response->topics.at(0).replication_factor;
+  const int made = response->topics.front().replication_factor;
   const std::string warning = FewBrokersWarning(client, name, made);
   if (!warning.empty()) invocation.err << "WARNING: " << warning << "\n";
   return absl::OkStatus();
@@ -285,7 +285,7 @@ absl::Status AlterTopics(client::Client& client, const Options& options) {
   return client
       .Send<kafka::CreatePartitionsResponse>(
           client::Target::Controller(), request,
-          [](const auto& answer) { return client::FirstError(answer.results); })
+          [&](const auto& answer) { return client::FirstError(answer.results, topics.size()); })
       .status();
 }
 
@@ -298,7 +298,7 @@ absl::Status DeleteTopics(client::Client& client, const Options& options) {
   return client
       .Send<kafka::DeleteTopicsResponse>(
           client::Target::Controller(), request,
-          [](const auto& answer) { return client::FirstError(answer.responses); })
+          [&](const auto& answer) { return client::FirstError(answer.responses, topics.size()); })
       .status();
 }
 

@@ -6,7 +6,9 @@
 #include <map>
 #include <ostream>
 #include <set>
+#include <tuple>
 
+#include "cli/client/numbers.h"
 #include "cli/kafka/reassignment.h"
 #include "cli/kafka/topics.h"
 #include "common/uuid.h"
@@ -43,6 +45,7 @@ absl::StatusOr<std::vector<Topic>> DescribeByName(client::Client& client,
                      client.Send<kafka::DescribeTopicPartitionsResponse>(Target::Any(), request));
     RETURN_IF_ERROR(client::FirstError(answer.topics));
     for (Topic& topic : answer.topics) {
+      if (!topic.name) return client::IncompleteResponse();
       if (!topics.empty() && topics.back().name == topic.name) {
         std::move(topic.partitions.begin(), topic.partitions.end(),
                   std::back_inserter(topics.back().partitions));
@@ -50,8 +53,16 @@ absl::StatusOr<std::vector<Topic>> DescribeByName(client::Client& client,
         topics.push_back(std::move(topic));
       }
     }
+    const auto& cursor = answer.next_cursor;
+    if (next && cursor &&
+        std::tie(cursor->topic_name, cursor->partition_index) <=
+            std::tie(next->topic_name, next->partition_index)) {
+      return client::KafkaError(kafka::ErrorCode::kUnknownServerError,
+                                "The broker's responses repeat: their cursor does not advance.");
+    }
     next = std::move(answer.next_cursor);
   } while (next);
+  if (topics.size() < names.size()) return client::IncompleteResponse();
   return topics;
 }
 
@@ -110,6 +121,9 @@ absl::StatusOr<Configs> ConfigsOf(client::Client& client, const std::vector<Topi
                                     }));
   Configs configs;
   for (auto& result : answer.results) configs[result.resource_name] = std::move(result.configs);
+  for (const Topic& topic : topics) {
+    if (!configs.contains(*topic.name)) return client::IncompleteResponse();
+  }
   return configs;
 }
 
@@ -167,7 +181,10 @@ class TopicsReport {
 
   size_t MinInSync(const Topic& topic) const {
     for (const Config& config : configs_.at(*topic.name)) {
-      if (config.name == "min.insync.replicas") return std::stoul(config.value.value_or("1"));
+      size_t count = 0;
+      if (config.name == "min.insync.replicas" &&
+          client::ParseNumber(config.value.value_or(""), count))
+        return count;
     }
     return 1;
   }

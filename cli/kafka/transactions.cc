@@ -212,10 +212,8 @@ absl::Status Abort(client::Client& client, const Options& options) {
   kafka::WriteTxnMarkersRequest request;
   request.markers.push_back(std::move(marker));
   const auto check = [](const kafka::WriteTxnMarkersResponse& answer) {
-    for (const auto& each : answer.markers) {
-      for (const auto& topic : each.topics) RETURN_IF_ERROR(client::FirstError(topic.partitions));
-    }
-    return absl::OkStatus();
+    if (answer.markers.empty()) return client::IncompleteResponse();
+    return client::FirstPartitionError(answer.markers.front().topics, 1);
   };
   const absl::Status status =
       client
@@ -280,6 +278,9 @@ absl::StatusOr<Producers> DescribeProducers(client::Client& client,
     outcomes = client.AskLeaders(partitions, ask);
   }
   for (const auto& [partition, status] : outcomes) RETURN_IF_ERROR(status);
+  for (const TopicPartition& each : partitions) {
+    if (!producers.contains(each)) return client::IncompleteResponse();
+  }
   return producers;
 }
 
@@ -289,9 +290,6 @@ absl::StatusOr<Transaction> DescribeTransaction(client::Client& client, const st
   const auto check = [](const auto& each) { return client::FirstError(each.transaction_states); };
   ASSIGN_OR_RETURN(auto answer, client.Send<kafka::DescribeTransactionsResponse>(
                                     Target::Transaction(id), request, check));
-  if (answer.transaction_states.empty()) {
-    return client::KafkaError(kafka::ErrorCode::kTransactionalIdNotFound);
-  }
   return std::move(answer.transaction_states[0]);
 }
 

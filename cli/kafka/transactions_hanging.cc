@@ -29,7 +29,7 @@ absl::StatusOr<std::vector<TopicPartition>> PartitionsToSearch(client::Client& c
   if (topic) names.push_back(*topic);
   ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata,
                    client.Metadata(topic ? &names : nullptr));
-  RETURN_IF_ERROR(client::FirstError(metadata.topics));
+  RETURN_IF_ERROR(client::FirstError(metadata.topics, names.size()));
   const std::optional<int64_t> broker = options.Number("broker-id");
   std::vector<TopicPartition> partitions;
   for (const auto& each : metadata.topics) {

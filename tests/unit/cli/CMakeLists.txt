@@ -15,6 +15,7 @@ garam_test(cli_test TOOLS
     garam_text_test.cc
     garam_topic_test.cc
     groups_test.cc
+    incomplete_responses_test.cc
     offset_reset_test.cc
     options_test.cc
     perf_stats_test.cc

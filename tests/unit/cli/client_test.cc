@@ -145,8 +145,9 @@ class CoordinatorTest : public ClientTest {
         return KafkaError(ErrorCode::kNetworkException);
       }
       kafka::DescribeGroupsResponse response;
+      response.groups.emplace_back();
       if (request.to.host != "b" + std::to_string(coordinator_)) {
-        response.groups.emplace_back().error_code = ErrorCode::kNotCoordinator;
+        response.groups.back().error_code = ErrorCode::kNotCoordinator;
       }
       return FakeNetwork::Reply(request, response);
     };

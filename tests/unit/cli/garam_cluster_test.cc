@@ -44,10 +44,12 @@ class GaramClusterTest : public GaramTest {
     }
     if (request.api == ApiKey::kAlterPartitionReassignments) {
       const auto asked = request.As<kafka::AlterPartitionReassignmentsRequest>();
+      kafka::AlterPartitionReassignmentsResponse response;
       for (const auto& topic : asked.topics) {
         for (const auto& partition : topic.partitions) moved_.push_back(*partition.replicas);
+        response.responses.emplace_back().partitions.resize(topic.partitions.size());
       }
-      return FakeNetwork::Reply(request, kafka::AlterPartitionReassignmentsResponse{});
+      return FakeNetwork::Reply(request, response);
     }
     if (request.api == ApiKey::kListPartitionReassignments) {
       kafka::ListPartitionReassignmentsResponse response;

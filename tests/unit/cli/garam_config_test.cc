@@ -22,7 +22,9 @@ class GaramConfigTest : public GaramTest {
           changes_ += fmt::format("{} {} {}\n", config.config_operation, config.name,
                                   config.value.value_or("-"));
         }
-        return FakeNetwork::Reply(request, kafka::IncrementalAlterConfigsResponse{});
+        kafka::IncrementalAlterConfigsResponse done;
+        done.responses.emplace_back();
+        return FakeNetwork::Reply(request, done);
       }
       kafka::DescribeConfigsResponse response;
       auto& result = response.results.emplace_back();

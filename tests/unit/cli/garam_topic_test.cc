@@ -129,7 +129,9 @@ TEST_F(GaramTopicTest, GoesOnBehindATopicThatFails) {
   AddTopic("orders", {1});
   network_.answer = [](const Request& request) {
     if (request.api == kafka::ApiKey::kDeleteTopics) {
-      return FakeNetwork::Reply(request, kafka::DeleteTopicsResponse{});
+      kafka::DeleteTopicsResponse done;
+      done.responses.emplace_back();
+      return FakeNetwork::Reply(request, done);
     }
     const auto asked = request.As<kafka::CreateTopicsRequest>();
     kafka::CreateTopicsResponse response;
@@ -154,11 +156,15 @@ TEST_F(GaramTopicTest, AltersSettingsAndPartitions) {
     asked.push_back(request.api);
     if (request.api == kafka::ApiKey::kCreatePartitions) {
       EXPECT_EQ(request.As<kafka::CreatePartitionsRequest>().topics.at(0).count, 9);
-      return FakeNetwork::Reply(request, kafka::CreatePartitionsResponse{});
+      kafka::CreatePartitionsResponse done;
+      done.results.emplace_back();
+      return FakeNetwork::Reply(request, done);
     }
     const auto alter = request.As<kafka::IncrementalAlterConfigsRequest>();
     EXPECT_EQ(alter.resources.at(0).configs.size(), 2u);
-    return FakeNetwork::Reply(request, kafka::IncrementalAlterConfigsResponse{});
+    kafka::IncrementalAlterConfigsResponse done;
+    done.responses.emplace_back();
+    return FakeNetwork::Reply(request, done);
   };
   EXPECT_EQ(Run("topic alter orders -p 9 --set a=1 --unset b"), 0) << err_.str();
   EXPECT_THAT(asked, testing::ElementsAre(kafka::ApiKey::kIncrementalAlterConfigs,
