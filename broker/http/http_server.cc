@@ -3,6 +3,7 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <boost/asio/write.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http.hpp>
@@ -24,6 +25,8 @@ namespace beast = boost::beast;
 namespace http = boost::beast::http;
 
 constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
+constexpr std::string_view kNotHttp =
+    "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
 constexpr size_t kConnectionsMax = 64;
 constexpr uint32_t kHeaderBytesMax = 8192;
 constexpr uint64_t kBodyBytesMax = 4096;
@@ -128,6 +131,10 @@ asio::awaitable<void> HttpServer::Serve(TcpSocket socket) {
     silent_.push_back(&stream);
     auto [read_error, read] = co_await http::async_read(stream, buffer, parser, kAwait);
     silent_.remove(&stream);
+    if (read_error == http::error::bad_method) {
+      // A Kafka client at the wrong port learns from this what the port speaks.
+      co_await asio::async_write(stream, asio::buffer(kNotHttp), kAwait);
+    }
     if (read_error) break;
     const Request request = parser.release();
     HttpResponse answer = kNotAllowed;

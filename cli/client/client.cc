@@ -14,6 +14,9 @@ namespace {
 using kafka::ErrorCode;
 
 constexpr int32_t kBootstrapNode = -1;
+// The correlation id of a connection's first request is "\r\n\r\n". An HTTP server then responds at
+// once, where it would otherwise wait for the end of a line.
+constexpr int32_t kLineEnds = 0x0D0A0D0A;
 constexpr milliseconds kPatienceWithNewTopics{1'000};
 
 // As Kafka's AdminClient names the call in its errors.
@@ -263,13 +266,14 @@ absl::StatusOr<int32_t> Client::NodeOf(const Target& target, Time deadline) {
 
 absl::StatusOr<Client::Link*> Client::AnyLink(Time deadline) {
   if (!links_.empty()) return &links_.begin()->second;
-  absl::Status last = KafkaError(ErrorCode::kNetworkException);
+  absl::Status error;
   for (const Endpoint& endpoint : settings_.bootstrap) {
     const absl::StatusOr<Link*> link = LinkToEndpoint(endpoint, kBootstrapNode, deadline);
     if (link.ok()) return link;
-    last = link.status();
+    // A broker that is starting is waited for, even if another address is no broker.
+    if (error.ok() || !kafka::IsRetriable(CodeOf(error))) error = link.status();
   }
-  return last;
+  return error.ok() ? KafkaError(ErrorCode::kNetworkException) : error;
 }
 
 absl::StatusOr<Client::Link*> Client::LinkToEndpoint(const Endpoint& endpoint, int32_t node,
@@ -297,7 +301,7 @@ template <class Response, class Request>
 absl::StatusOr<Response> Client::Ask(Link& link, const Request& request, Time deadline) {
   Response response;
   const auto encode = [&](int16_t version) {
-    return kafka::EncodeRequest(request, version, 0, settings_.client_id);
+    return kafka::EncodeRequest(request, version, kLineEnds, settings_.client_id);
   };
   const auto decode = [&](kafka::Reader& reader, int16_t version) -> absl::Status {
     ASSIGN_OR_RETURN(response, Response::Decode(reader, version));

@@ -1,7 +1,8 @@
 // Connections and time as the client sees them: the seam for tests.
 //
 // Threads: one. Errors: KafkaError, kNetworkException where a connection fails or ends,
-// kRequestTimedOut where the deadline passes first.
+// kRequestTimedOut where the deadline passes first, kUnsupportedVersion where the peer's first
+// response is of another protocol.
 #pragma once
 
 #include <chrono>

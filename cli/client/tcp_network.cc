@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <cstring>
 #include <thread>
+#include <utility>
 
 #include "cli/client/errors.h"
 #include "cli/client/network.h"
@@ -39,9 +40,21 @@ absl::Status Disconnected(std::string_view why) {
   return KafkaError(kafka::ErrorCode::kNetworkException, why);
 }
 
+// The error for a peer whose first four bytes are not the length of a response. It is not
+// retriable.
+absl::Status NotABroker(const Endpoint& peer, std::string_view first_bytes) {
+  constexpr std::string_view kTlsAlert = "\x15\x03";
+  const std::string_view protocol = first_bytes == "HTTP"                ? "HTTP"
+                                    : first_bytes.starts_with(kTlsAlert) ? "TLS"
+                                                                         : "another protocol";
+  return KafkaError(kafka::ErrorCode::kUnsupportedVersion,
+                    fmt::format("{} speaks {}: it is not a broker's PLAINTEXT listener",
+                                peer.ToString(), protocol));
+}
+
 class Socket final : public Connection {
  public:
-  explicit Socket(int descriptor) : descriptor_(descriptor) {}
+  Socket(int descriptor, Endpoint peer) : descriptor_(descriptor), peer_(std::move(peer)) {}
   ~Socket() override { close(descriptor_); }
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
@@ -61,7 +74,9 @@ class Socket final : public Connection {
     char length[4];
     RETURN_IF_ERROR(Receive(length, sizeof(length), deadline));
     const auto size_bytes = LoadBigEndian<int32_t>(length);
+    const bool is_first = !std::exchange(has_responded_, true);
     if (size_bytes < 4 || size_bytes > kFrameBytesMax) {
+      if (is_first) return NotABroker(peer_, {length, sizeof(length)});
       return Disconnected("the peer does not speak Kafka's protocol");
     }
     std::string answer(static_cast<size_t>(size_bytes), '\0');
@@ -113,6 +128,8 @@ class Socket final : public Connection {
   }
 
   int descriptor_;
+  const Endpoint peer_;
+  bool has_responded_ = false;
 };
 
 class Machine final : public Network {
@@ -125,7 +142,7 @@ class Machine final : public Network {
     for (const addrinfo* at = addresses.get(); at != nullptr; at = at->ai_next) {
       const int descriptor = socket(at->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
       if (descriptor < 0) continue;
-      auto made = std::make_unique<Socket>(descriptor);
+      auto made = std::make_unique<Socket>(descriptor, to);
       const int on = 1;
       setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
       last = made->Connect(*at, deadline);

@@ -66,8 +66,9 @@ TEST_F(HttpServerTest, SeveralRequestsShareAConnection) {
   for (int i = 0; i < 3; ++i) EXPECT_EQ(client.Get("/hello").body, "hello");
 }
 
-TEST_F(HttpServerTest, GarbageClosesTheConnectionAndNothingElse) {
-  EXPECT_THAT(HttpClient(server_.port()).Raw("\x01\x02 garbage\r\n\r\n"), IsEmpty());
+TEST_F(HttpServerTest, GarbageIsRefusedAndClosesOnlyItsConnection) {
+  EXPECT_THAT(HttpClient(server_.port()).Raw("\x01\x02 garbage\r\n\r\n"),
+              testing::StartsWith("HTTP/1.1 400 "));
   EXPECT_EQ(HttpClient(server_.port()).Get("/hello").status, 200u);
 }
 
