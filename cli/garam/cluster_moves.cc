@@ -210,10 +210,9 @@ absl::StatusOr<int> ReassignTopics(Session& session) {
     std::erase_if(goal.brokers, [&](const auto& each) { return !wanted.contains(each.first); });
   }
   std::vector<Placement> placements = PlacementsOf(view.topics, moving);
-  const std::vector<std::string>& names = session.words();
+  const std::set<std::string> names(session.words().begin(), session.words().end());
   for (Placement& placement : placements) {
-    placement.may_move =
-        names.empty() || std::find(names.begin(), names.end(), placement.topic) != names.end();
+    placement.may_move = names.empty() || names.contains(placement.topic);
   }
   ASSIGN_OR_RETURN(const std::vector<Placement> moves, PlanMoves(std::move(placements), goal));
   return CarryOut(session, view, moves, {}, "The topics are spread evenly.");

@@ -18,11 +18,12 @@ absl::StatusOr<std::vector<Topic>> ReadTopics(client::Client& client) {
 }
 
 absl::StatusOr<Topic> FindTopic(const std::vector<Topic>& topics, const std::string& name) {
+  const auto found = std::partition_point(topics.begin(), topics.end(),
+                                          [&](const Topic& each) { return each.name < name; });
+  if (found != topics.end() && found->name == name) return *found;
   std::vector<std::string_view> others;
-  for (const Topic& each : topics) {
-    if (each.name == name) return each;
-    others.push_back(*each.name);
-  }
+  others.reserve(topics.size());
+  for (const Topic& each : topics) others.push_back(*each.name);
   const std::string_view meant = Nearest(name, others);
   return Refuse(fmt::format("there is no topic '{}'", name),
                 meant.empty() ? "`garam topic list` shows the topics that there are, and `garam "

@@ -20,7 +20,7 @@ using Topic = kafka::MetadataResponse::MetadataResponseTopic;
 
 // All topics, by name.
 absl::StatusOr<std::vector<Topic>> ReadTopics(client::Client& client);
-// An error where there is no topic `name` names one like it.
+// `topics` are sorted by name. An error where there is no topic `name` names one like it.
 absl::StatusOr<Topic> FindTopic(const std::vector<Topic>& topics, const std::string& name);
 // The named ones in that order. The error is FindTopic's.
 absl::StatusOr<std::vector<Topic>> FindTopics(client::Client& client,

@@ -96,16 +96,18 @@ Table LagTable(const std::vector<TopicLag>& now, const std::vector<TopicLag>* be
                milliseconds elapsed) {
   std::vector<std::string> columns = {"group", "topic", "partitions", "lag"};
   if (before != nullptr) columns.insert(columns.end(), {"read_per_s", "written_per_s"});
+  std::map<std::pair<std::string_view, std::string_view>, const TopicLag*> earlier;
+  if (before != nullptr) {
+    for (const TopicLag& each : *before) earlier[{each.group, each.topic}] = &each;
+  }
   Table table(columns);
   for (const TopicLag& each : now) {
     const auto topic = each.topic.empty() ? boost::json::value() : boost::json::value(each.topic);
     std::vector<Cell> row = {each.group, topic, each.partitions, OrNull(each.lag)};
     if (before != nullptr) {
-      const auto last = std::find_if(before->begin(), before->end(), [&](const TopicLag& one) {
-        return one.group == each.group && one.topic == each.topic;
-      });
+      const TopicLag* const last = earlier[{each.group, each.topic}];
       // A first commit jumps from nothing to where the log is.
-      const bool is_known = last != before->end() && last->partitions == each.partitions &&
+      const bool is_known = last != nullptr && last->partitions == each.partitions &&
                             last->committed == each.committed && elapsed.count() > 0;
       const auto add = [&](int64_t TopicLag::*count) {
         row.emplace_back(

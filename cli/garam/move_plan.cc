@@ -46,7 +46,7 @@ class Planner {
     return absl::OkStatus();
   }
 
-  // Moves one replica from the broker with most to one with less; false when nothing is to gain.
+  // Moves replicas from the brokers with most to those with less; false when nothing is to gain.
   bool EvenOutReplicas() {
     return EvenOut(load_, [this](const std::vector<int32_t>& replicas, int32_t from, int32_t to) {
       std::vector<int32_t> moved;
@@ -71,6 +71,8 @@ class Planner {
 
  private:
   using Counts = std::map<int32_t, int64_t>;
+  // The next placement to look at, by the broker that gives and the broker that takes.
+  using Cursors = std::map<std::pair<int32_t, int32_t>, size_t>;
 
   void Count(const Placement& placement, int64_t by) {
     for (const int32_t broker : placement.replicas) load_[broker] += by;
@@ -113,10 +115,19 @@ class Planner {
                                     [&](int32_t a, int32_t b) { return led_[a] < led_[b]; }));
   }
 
+  // One pass, in which each pair of brokers looks at each placement once. False if nothing moved.
+  template <class Shift>
+  bool EvenOut(const Counts& counts, Shift shift) {
+    Cursors cursors;
+    bool has_moved = false;
+    while (MoveOne(counts, shift, cursors)) has_moved = true;
+    return has_moved;
+  }
+
   // `shift` says what replicas become when one of what `counts` has goes from a broker to another;
   // empty where that cannot be.
   template <class Shift>
-  bool EvenOut(const Counts& counts, Shift shift) {
+  bool MoveOne(const Counts& counts, Shift shift, Cursors& cursors) {
     std::vector<std::pair<int64_t, int32_t>> order;
     for (const auto& [broker, home] : goal_.brokers) {
       if (home.is_up) order.emplace_back(counts.at(broker), broker);
@@ -125,7 +136,9 @@ class Planner {
     for (auto most = order.rbegin(); most != order.rend(); ++most) {
       for (const auto& least : order) {
         if (most->first - least.first < 2) break;
-        for (Placement& placement : placements_) {
+        size_t& next = cursors[{most->second, least.second}];
+        while (next < placements_.size()) {
+          Placement& placement = placements_[next++];
           if (!placement.may_move) continue;
           std::vector<int32_t> moved = shift(placement.replicas, most->second, least.second);
           if (moved.empty()) continue;

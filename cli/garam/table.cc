@@ -52,6 +52,7 @@ bool Table::IsNumeric(size_t column) const {
 }
 
 std::vector<size_t> Table::Widths(const std::vector<std::vector<std::string>>& texts,
+                                  const std::vector<bool>& is_numeric,
                                   const Terminal& terminal) const {
   std::vector<size_t> widths(columns_.size());
   for (const auto& row : texts) {
@@ -62,7 +63,7 @@ std::vector<size_t> Table::Widths(const std::vector<std::vector<std::string>>& t
   while (total > terminal.columns) {
     size_t widest = widths.size();
     for (size_t i = 0; i < widths.size(); ++i) {
-      if (IsNumeric(i) || widths[i] <= kNarrowest) continue;
+      if (is_numeric[i] || widths[i] <= kNarrowest) continue;
       if (widest == widths.size() || widths[i] > widths[widest]) widest = i;
     }
     if (widest == widths.size()) break;
@@ -79,7 +80,9 @@ std::string Table::Text(const Terminal& terminal) const {
     std::vector<std::string>& cells = texts.emplace_back();
     for (const Cell& cell : row) cells.push_back(terminal.Escape(TextOf(cell.value)));
   }
-  const std::vector<size_t> widths = Widths(texts, terminal);
+  std::vector<bool> is_numeric(columns_.size());
+  for (size_t i = 0; i < columns_.size(); ++i) is_numeric[i] = IsNumeric(i);
+  const std::vector<size_t> widths = Widths(texts, is_numeric, terminal);
   std::string all;
   for (size_t row = 0; row < texts.size(); ++row) {
     std::string line;
@@ -89,7 +92,7 @@ std::string Table::Text(const Terminal& terminal) const {
       const Colour colour = row == 0 ? Colour::kBold : rows_[row - 1][i].colour;
       const std::string painted = terminal.Paint(text, colour);
       const bool is_last = i + 1 == columns_.size();
-      line += IsNumeric(i) ? padding + painted : painted + (is_last ? "" : padding);
+      line += is_numeric[i] ? padding + painted : painted + (is_last ? "" : padding);
       if (!is_last) line += std::string(kGap, ' ');
     }
     all += line + "\n";

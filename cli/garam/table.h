@@ -50,7 +50,7 @@ class Table {
 
  private:
   std::vector<size_t> Widths(const std::vector<std::vector<std::string>>& texts,
-                             const Terminal& terminal) const;
+                             const std::vector<bool>& is_numeric, const Terminal& terminal) const;
   bool IsNumeric(size_t column) const;
 
   const std::vector<std::string> columns_;

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <cmath>
 #include <ostream>
+#include <set>
 
 #include "cli/kafka/configs.h"
 #include "proto/kafka/describe_client_quotas.h"
@@ -50,15 +51,14 @@ absl::StatusOr<Names> Configured(client::Client& client, ResourceType type) {
 
 absl::StatusOr<Names> Groups(client::Client& client) {
   ASSIGN_OR_RETURN(Names names, Configured(client, ResourceType::kGroup));
+  std::set<std::string> seen(names.begin(), names.end());
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
   for (const auto& broker : cluster.brokers) {
     ASSIGN_OR_RETURN(const auto answer,
                      client.Send<kafka::ListGroupsResponse>(Target::Node(broker.node_id),
                                                             kafka::ListGroupsRequest()));
     for (const auto& group : answer.groups) {
-      if (std::find(names.begin(), names.end(), group.group_id) == names.end()) {
-        names.push_back(group.group_id);
-      }
+      if (seen.insert(group.group_id).second) names.push_back(group.group_id);
     }
   }
   return names;
