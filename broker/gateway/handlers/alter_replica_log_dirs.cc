@@ -32,6 +32,12 @@ WantedFolders WantedBy(const AlterReplicaLogDirsRequest& message) {
   return wanted;
 }
 
+// kafka-reassign-partitions waits for a new replica on REPLICA_NOT_AVAILABLE, and on no other code.
+ErrorCode ErrorOfReplica(const absl::Status& found) {
+  const ErrorCode code = ToErrorCode(found);
+  return code == ErrorCode::kNotLeaderOrFollower ? ErrorCode::kReplicaNotAvailable : code;
+}
+
 void AnswerFor(Request& request, const WantedFolders& wanted,
                const absl::StatusOr<LogFolder>& folder) {
   AlterReplicaLogDirsResponse response;
@@ -46,7 +52,7 @@ void AnswerFor(Request& request, const WantedFolders& wanted,
       } else if (path != folder->path) {
         partition.error_code = ErrorCode::kLogDirNotFound;
       } else {
-        partition.error_code = ToErrorCode(request.broker().Find(name, index).status());
+        partition.error_code = ErrorOfReplica(request.broker().Find(name, index).status());
       }
     }
   }

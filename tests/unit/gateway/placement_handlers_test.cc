@@ -248,7 +248,7 @@ TEST_F(PlacementHandlersTest, AReplicaMayBeWantedWhereItIs) {
       }
     }
     EXPECT_THAT(codes["t"], ElementsAre(ErrorCode::kNone, ErrorCode::kUnknownTopicOrPartition));
-    EXPECT_THAT(codes["far"], ElementsAre(ErrorCode::kNotLeaderOrFollower));
+    EXPECT_THAT(codes["far"], ElementsAre(ErrorCode::kReplicaNotAvailable));
     EXPECT_THAT(codes["moved"], ElementsAre(ErrorCode::kLogDirNotFound)) << "the last one counts";
   }
 }
