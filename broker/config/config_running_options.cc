@@ -110,7 +110,8 @@ const ConfigOption* FindRunningOption(std::string_view name) {
 }
 
 bool IsOfOneBroker(std::string_view name) {
-  return name.starts_with("sasl.") || name.starts_with("ssl.");
+  return name.starts_with("sasl.") || name.starts_with("ssl.") ||
+         name.starts_with("listener.name.");
 }
 
 }  // namespace garam

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -58,6 +59,23 @@ ShownConfig ShowRunning(const ConfigOption& option, const MetadataImage& image,
   std::optional<std::string> value;
   if (!synonyms.empty()) value = synonyms.front().value;
   return Shown(option, option.name, std::move(value), std::move(synonyms));
+}
+
+// The type of an unknown key is unknown too. It may be a password, so Kafka never shows its value.
+constexpr ConfigOption kUnknownOption{.name = {}, .type = ConfigType::kPassword};
+
+void AddUnknownKeys(const MetadataImage& image, const BrokerConfig& config,
+                    std::vector<ShownConfig>& all) {
+  std::set<std::string_view> keys;
+  for (const NodeId node : {config.node_id, kNoNode}) {
+    for (const auto& [key, value] : image.BrokerConfigs(node)) {
+      if (FindRunningOption(key) == nullptr) keys.insert(key);
+    }
+  }
+  for (const std::string_view key : keys) {
+    all.push_back(
+        Shown(kUnknownOption, key, std::nullopt, BrokerSynonyms({key}, nullptr, image, config)));
+  }
 }
 
 // A key that is read at the start only.
@@ -128,6 +146,7 @@ std::vector<ShownConfig> ShowBrokerConfigs(const MetadataImage& image, const Bro
     all.push_back(Shown(topic.option, topic.broker_key, std::move(value),
                         BrokerSynonyms(BrokerKeysOf(topic), topic.option.fallback, image, config)));
   }
+  AddUnknownKeys(image, config, all);
   SortByName(all);
   return all;
 }
@@ -136,7 +155,7 @@ std::vector<ShownConfig> ShowDefaultBrokerConfigs(const MetadataImage& image) {
   std::vector<ShownConfig> all;
   for (const auto& [key, value] : image.BrokerConfigs(kNoNode)) {
     const ConfigOption* option = FindRunningOption(key);
-    if (option == nullptr) continue;
+    if (option == nullptr) option = &kUnknownOption;
     all.push_back(Shown(*option, key, value, {{key, value, ConfigSource::kDynamicDefaultBroker}}));
   }
   return all;

@@ -14,7 +14,9 @@ namespace garam {
 namespace {
 
 absl::Status TakeBrokerValue(const std::string& key, std::string& value) {
-  ConfigOption named = *FindRunningOption(key);
+  const ConfigOption* const option = FindRunningOption(key);
+  if (option == nullptr) return absl::OkStatus();  // A plugin's key is kept as it is.
+  ConfigOption named = *option;
   named.name = key;
   if (absl::Status status = CheckConfigValue(named, value); !status.ok()) {
     return MakeError(Errc::kInvalidRequest, std::string(status.message()));
@@ -40,6 +42,37 @@ absl::Status RefuseKeys(const ConfigMap& configs, std::string_view why, Refused 
   if (keys.empty()) return absl::OkStatus();
   return MakeError(Errc::kInvalidRequest,
                    absl::StrCat(std::string(why), ": [", absl::StrJoin(keys, ", "), "]"));
+}
+
+// Kafka keeps the keys that it does not know, for its plugins. A key that is known here and would
+// have no effect is refused: one that is read at the start only, or one of topics.
+bool CannotBeUpdated(std::string_view key) {
+  if (FindRunningOption(key) != nullptr) return false;
+  return FindBrokerOption(key) != nullptr || FindListenerLimit(key) != nullptr ||
+         FindTopicOption(key) != nullptr || key.starts_with("garam.") ||
+         std::ranges::binary_search(ForeignKafkaKeys(), key);
+}
+
+// Every broker holds them in memory, and each change writes all of them to the metadata log.
+absl::Status CheckUnknownKeys(const ConfigMap& configs) {
+  constexpr size_t kKeysMax = 256;
+  constexpr size_t kKeyBytesMax = 255;
+  constexpr size_t kValueBytesMax = 256 << 10;  // Of all values together.
+  size_t keys = 0;
+  size_t value_bytes = 0;
+  for (const auto& [key, value] : configs) {
+    if (FindRunningOption(key) != nullptr) continue;
+    if (key.empty() || key.size() > kKeyBytesMax) {
+      return MakeError(Errc::kInvalidRequest,
+                       absl::StrCat("A config name has 1 to ", kKeyBytesMax, " bytes."));
+    }
+    ++keys;
+    value_bytes += value.size();
+  }
+  if (keys <= kKeysMax && value_bytes <= kValueBytesMax) return absl::OkStatus();
+  return MakeError(Errc::kInvalidRequest,
+                   absl::StrCat("At most ", kKeysMax, " unknown configs with ", kValueBytesMax,
+                                " bytes of values are kept for a broker."));
 }
 
 // Where keys and certificates are, and their passwords.
@@ -175,9 +208,8 @@ absl::Status TakeResourceConfigs(ConfiguredKind kind, const BrokerConfig& broker
 }
 
 absl::Status TakeBrokerConfigs(NodeId node, const BrokerConfig& broker, ConfigMap& configs) {
-  RETURN_IF_ERROR(
-      RefuseKeys(configs, "Cannot update these configs dynamically",
-                 [](std::string_view key) { return FindRunningOption(key) == nullptr; }));
+  RETURN_IF_ERROR(RefuseKeys(configs, "Cannot update these configs dynamically", CannotBeUpdated));
+  RETURN_IF_ERROR(CheckUnknownKeys(configs));
   RETURN_IF_ERROR(RefuseKeys(configs,
                              "These security configs can be dynamically updated only per-listener "
                              "using the listener prefix",

@@ -2,6 +2,7 @@
 #include "broker/config/config_view.h"
 
 #include "broker/config/dynamic_config.h"
+#include "common/testing/status_matchers.h"
 #include "proto/metadata.pb.h"
 #include "tests/unit/broker/config_fixture.h"
 
@@ -230,6 +231,37 @@ TEST_F(ConfigViewTest, OnlyWhatKafkaChangesAtRunTimeIsSetWhileABrokerRuns) {
             MakeError(Errc::kInvalidRequest,
                       "group.consumer.assignment.interval.ms must be less than or equal to "
                       "group.consumer.max.assignment.interval.ms"));
+}
+
+TEST_F(ConfigViewTest, UnknownKeysAreKeptWithinBounds) {
+  const auto take = [this](ConfigMap configs, NodeId node = kNoNode) {
+    return TakeBrokerConfigs(node, config_, configs);
+  };
+  EXPECT_THAT(take({{"acme.period", "5"}, {"confluent.any", ""}}), IsOk());
+  EXPECT_THAT(take({{"listener.name.a.ssl.key.password", "x"}}, NodeId(1)), IsOk());
+  EXPECT_THAT(take({{"listener.name.a.ssl.key.password", "x"}}), FailsWith(Errc::kInvalidRequest));
+  for (const std::string& key :
+       std::vector<std::string>{"queued.max.requests", "garam.future",
+                                "listener.name.a.max.connections", "", std::string(256, 'k')}) {
+    EXPECT_THAT(take({{key, "5"}}, NodeId(1)), FailsWith(Errc::kInvalidRequest)) << key;
+  }
+  ConfigMap many;
+  for (int i = 0; i < 256; ++i) many["acme." + std::to_string(i)] = std::string(1024, 'v');
+  EXPECT_THAT(take(many), IsOk());
+  many["acme.0"] += 'v';
+  EXPECT_THAT(take(many), FailsWith(Errc::kInvalidRequest));
+  many["acme.0"] = many["acme.256"] = "";
+  EXPECT_THAT(take(many), FailsWith(Errc::kInvalidRequest));
+}
+
+TEST_F(ConfigViewTest, UnknownKeysAreShownAsSensitive) {
+  SetForBroker(-1, {{"acme.token", "of all"}});
+  SetForBroker(1, {{"acme.token", "own"}});
+  EXPECT_TRUE(Find(ShowDefaultBrokerConfigs(*image_), "acme.token").config.sensitive);
+  const ShownConfig shown = OfBroker("acme.token");
+  EXPECT_TRUE(shown.config.sensitive);
+  EXPECT_EQ(shown.config.source, ConfigSource::kDynamicBroker);
+  EXPECT_EQ(shown.synonyms.size(), 2U);
 }
 
 TEST_F(ConfigViewTest, WhatIsSetForATopicIsStoredInItsPlainestForm) {
