@@ -94,7 +94,7 @@ Shown Show(const Broker& broker, const MetadataImage& image, const Resource& res
 void Put(ShownConfig shown, const DescribeConfigsRequest& message, ResourceAnswer& result) {
   auto& config = result.configs.emplace_back();
   config.name = std::move(shown.config.name);
-  if (!shown.config.sensitive) config.value = std::move(shown.config.value);
+  config.value = shown.config.sensitive ? std::nullopt : std::move(shown.config.value);
   config.read_only = shown.config.read_only;
   config.config_source = static_cast<int8_t>(shown.config.source);
   config.is_sensitive = shown.config.sensitive;
@@ -105,7 +105,7 @@ void Put(ShownConfig shown, const DescribeConfigsRequest& message, ResourceAnswe
   for (ConfigSynonym& from : shown.synonyms) {
     auto& synonym = config.synonyms.emplace_back();
     synonym.name = std::move(from.name);
-    if (!shown.config.sensitive) synonym.value = std::move(from.value);
+    synonym.value = shown.config.sensitive ? std::nullopt : std::move(from.value);
     synonym.source = static_cast<int8_t>(from.source);
   }
 }

@@ -76,6 +76,18 @@ class ConfigHandlersTest : public HandlerFixture {
 
 // ---- DescribeConfigs -------------------------------------------------------------------------
 
+TEST_F(ConfigHandlersTest, TheValueOfASensitiveConfigIsNull) {
+  broker_.config_.given["ssl.key.password"] = "secret";
+  DescribeConfigsRequest message = About(kBroker, "1");
+  message.resources[0].configuration_keys.emplace().push_back("ssl.key.password");
+  message.include_synonyms = true;
+  const auto result = Describe(message);
+  ASSERT_THAT(result.configs, SizeIs(1));
+  EXPECT_EQ(result.configs[0].value, std::nullopt);
+  ASSERT_THAT(result.configs[0].synonyms, SizeIs(1));
+  EXPECT_EQ(result.configs[0].synonyms[0].value, std::nullopt);
+}
+
 TEST_F(ConfigHandlersTest, DescribesATopicOnEveryVersion) {
   for (int16_t version = 1; version <= 4; ++version) {
     DescribeConfigsRequest message = About(kTopic, "t");
