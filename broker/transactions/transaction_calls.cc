@@ -16,6 +16,8 @@ constexpr Duration kAgainAfter = Millis(20);
 // A call that keeps being refused pauses for this part of its age, up to the maximum.
 constexpr int kBackoffPart = 8;
 constexpr Duration kBackoffMax = Millis(200);
+// A call that is held up for less than this only missed its message's response.
+constexpr Duration kSlowAfter = Millis(100);
 // A producer that begins its next transaction may be ahead of the last one's markers by that much;
 // then it is the client's turn to wait.
 constexpr Duration kLastOneEnds = Millis(100);
@@ -212,12 +214,17 @@ void TransactionCalls::OnAnswers(LaneId from, const std::vector<uint64_t>& ids,
       PlaceLater(ids[i]);
       continue;
     }
-    NoteSpeed(waiting.call, answer.front());
+    const MonoTime now = env_.clock.Mono();
+    const bool young = now - waiting.since < kSlowAfter;
+    if (!young || answer.front().ok()) NoteSpeed(waiting.call, answer.front());
     if (IsFinal(waiting, answer)) {
       Finish(ids[i], std::move(answer));
       continue;
     }
-    const MonoTime now = env_.clock.Mono();
+    if (young && !answer.front().ok() && ErrcOf(answer.front()) == Errc::kTimedOut) {
+      Place(ids[i]);
+      continue;
+    }
     const Duration backoff = std::min((now - waiting.since) / kBackoffPart, kBackoffMax);
     if (backoff > kAgainAfter) waiting.not_before = now + backoff;
     PlaceLater(ids[i]);

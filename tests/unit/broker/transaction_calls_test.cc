@@ -247,6 +247,9 @@ TEST_F(TransactionCallsTest, ProducersThatWaitDoNotUseUpTheMessagesOfOthers) {
 TEST_F(TransactionCallsTest, MarkersOfASlowPartitionTravelSeparatelyUntilItRecovers) {
   Mark({{"a", 0}});
   Answer(MakeError(Errc::kTimedOut, ""));
+  ASSERT_THAT(sent_, SizeIs(1)) << "it only missed the response, and is repeated at once";
+  executor_.RunFor(Millis(100));
+  Answer(MakeError(Errc::kTimedOut, ""));
   Mark({{"a", 0}, {"a", 1}});
   EXPECT_THAT(sent_, SizeIs(2));
   Answer(absl::OkStatus());
