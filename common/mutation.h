@@ -48,6 +48,7 @@ enum class Mutation : uint8_t {
   kNamesNotSynced,         // A new segment's name is not synced.
   kRecoveredTailUnsynced,  // Recovery calls durable what only the page cache has.
   kStaleOffsets,           // Offsets of what was truncated are not given out again.
+  kIsrAssumed,             // A new leader puts replicas in the ISR before they have responded.
   kMinIsrIgnored,          // Acknowledged by fewer than min.insync.replicas.
   kReadUncommitted,        // Fetches see what is not committed.
   kRowNotAwaited,          // A log start drops what producers have sent before their row is stored.

@@ -1,6 +1,9 @@
 #include "raft/isr.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "common/mutation.h"
 
 namespace garam::raft {
 
@@ -10,16 +13,32 @@ IsrTracker::IsrTracker(NodeId self, Duration lag_max, Duration own_pause)
 void IsrTracker::Start(const std::vector<NodeId>& replicas, LogIndex last, MonoTime now) {
   replicas_.clear();
   last_ = last;
+  commit_ = last;  // Nobody joins before the no-op is committed.
+  inherited_ = last - 1;
   confirmed_ = false;
+  settle_by_.reset();
   for (NodeId node : replicas) {
-    replicas_[node] = {Eligible(node), LogIndex(0), now, last, now};
+    // No follower lacks anything of an empty log.
+    const bool has_log =
+        node == self_ || inherited_ <= LogIndex(0) || Mutated(Mutation::kIsrAssumed);
+    replicas_[node] = {
+        Eligible(node) && has_log, Eligible(node) && !has_log, LogIndex(0), now, last, now, {}};
   }
   ++version_;
 }
 
 void IsrTracker::Confirm(MonoTime now) {
   confirmed_ = true;
+  settle_by_ = now + kPromptly;
   for (auto& [node, replica] : replicas_) replica.caught_up_at = now;
+  SettleIfNobodyIsAwaited();
+}
+
+void IsrTracker::SettleIfNobodyIsAwaited() {
+  if (settle_by_ && std::none_of(replicas_.begin(), replicas_.end(),
+                                 [](const auto& replica) { return replica.second.awaited; })) {
+    settle_by_.reset();
+  }
 }
 
 void IsrTracker::SetReplicas(const std::vector<NodeId>& replicas, MonoTime now) {
@@ -27,8 +46,8 @@ void IsrTracker::SetReplicas(const std::vector<NodeId>& replicas, MonoTime now) 
   bool changed = false;
   for (NodeId node : replicas) {
     auto found = replicas_.find(node);
-    kept[node] =
-        found != replicas_.end() ? found->second : Replica{false, LogIndex(0), now, last_, now};
+    kept[node] = found != replicas_.end() ? found->second
+                                          : Replica{false, false, LogIndex(0), now, last_, now, {}};
   }
   for (const auto& [node, replica] : replicas_) {
     changed = changed || (replica.in_sync && !kept.contains(node));
@@ -47,7 +66,7 @@ void IsrTracker::OnLeaderEnd(LogIndex last, MonoTime now) {
 }
 
 void IsrTracker::OnCommit(LogIndex commit, MonoTime now) {
-  commit_ = commit;
+  commit_ = std::max(commit_, commit);
   for (auto& [node, replica] : replicas_) Reconsider(node, replica, now);
 }
 
@@ -55,14 +74,22 @@ void IsrTracker::OnMatch(NodeId node, LogIndex match, MonoTime now) {
   auto found = replicas_.find(node);
   if (found == replicas_.end()) return;
   Replica& replica = found->second;
-  replica.match = match;
-  if (CaughtUp(replica)) {
-    replica.caught_up_at = now;
-  } else if (match >= replica.end_at_last_answer) {
-    replica.caught_up_at = std::max(replica.caught_up_at, replica.last_answer_at);
+  const LogIndex before = std::exchange(replica.match, match);
+  if (match < before) {
+    replica.goal = before;
+    replica.goal_at = replica.caught_up_at;
+    replica.caught_up_at = std::min(replica.caught_up_at, now - lag_max_ + kPromptly);
+    if (match == LogIndex(0)) replica.match_before_reset = before;
+  } else if (match >= replica.goal || CaughtUp(replica)) {
+    replica.caught_up_at =
+        CaughtUp(replica) ? now : std::max(replica.caught_up_at, replica.goal_at);
+    replica.goal = last_;
+    replica.goal_at = now;
   }
-  replica.end_at_last_answer = last_;
-  replica.last_answer_at = now;
+  // Less than before the reset: the replica has lost entries that it had acknowledged.
+  if (match > LogIndex(0) && match < std::exchange(replica.match_before_reset, LogIndex(0))) {
+    Remove(replica);
+  }
   Reconsider(node, replica, now);
 }
 
@@ -103,14 +130,28 @@ std::optional<MonoTime> IsrTracker::UnreachableSince(NodeId node) const {
 }
 
 void IsrTracker::Reconsider(NodeId node, Replica& replica, MonoTime now) {
-  if (replica.in_sync && !Eligible(node)) {
-    replica.in_sync = false;
-    ++version_;
-  } else if (!replica.in_sync && confirmed_ && Eligible(node) && replica.match >= commit_) {
-    replica.in_sync = true;
-    replica.caught_up_at = now;
-    ++version_;
+  if (!Eligible(node)) {
+    Remove(replica);
+  } else if (!replica.in_sync && confirmed_) {
+    if (replica.match >= (replica.awaited ? inherited_ : commit_)) {
+      // An awaited replica has shown only that it was caught up at the election.
+      if (!std::exchange(replica.awaited, false)) replica.caught_up_at = now;
+      replica.in_sync = true;
+      ++version_;
+    } else if (settled() && replica.match > LogIndex(0)) {
+      replica.awaited = false;
+    }
   }
+  SettleIfNobodyIsAwaited();
+}
+
+void IsrTracker::Remove(Replica& replica) {
+  replica.awaited = false;
+  if (std::exchange(replica.in_sync, false)) ++version_;
+}
+
+bool IsrTracker::MayExpire(NodeId node, const Replica& replica) const {
+  return node != self_ && (replica.in_sync || replica.awaited) && !CaughtUp(replica);
 }
 
 void IsrTracker::Tick(MonoTime now) {
@@ -122,21 +163,20 @@ void IsrTracker::Tick(MonoTime now) {
     for (auto& [node, replica] : replicas_) {
       replica.caught_up_at = std::min(now, replica.caught_up_at + late + own_pause_);
     }
+    if (settle_by_) *settle_by_ += late + own_pause_;
     return;
   }
+  if (settle_by_ && now >= *settle_by_) settle_by_.reset();
   for (auto& [node, replica] : replicas_) {
-    if (node == self_ || !replica.in_sync || CaughtUp(replica)) continue;
-    if (now - replica.caught_up_at < lag_max_) continue;
-    replica.in_sync = false;
-    ++version_;
+    if (MayExpire(node, replica) && now - replica.caught_up_at >= lag_max_) Remove(replica);
   }
 }
 
 std::optional<MonoTime> IsrTracker::NextDeadline() const {
-  std::optional<MonoTime> deadline;
+  std::optional<MonoTime> deadline = settle_by_;
   if (!confirmed_) return deadline;
   for (const auto& [node, replica] : replicas_) {
-    if (node == self_ || !replica.in_sync || CaughtUp(replica)) continue;
+    if (!MayExpire(node, replica)) continue;
     const MonoTime at = replica.caught_up_at + lag_max_;
     deadline = deadline ? std::min(*deadline, at) : at;
   }
@@ -156,7 +196,18 @@ bool IsrTracker::Contains(NodeId node) const {
   return found != replicas_.end() && found->second.in_sync;
 }
 
-size_t IsrTracker::size() const { return Members().size(); }
+bool IsrTracker::Awaits(NodeId node) const {
+  auto found = replicas_.find(node);
+  return found != replicas_.end() && found->second.awaited;
+}
+
+size_t IsrTracker::expected_size() const {
+  size_t count = 0;
+  for (const auto& [node, replica] : replicas_) {
+    if (replica.in_sync || replica.awaited) ++count;
+  }
+  return count;
+}
 
 size_t IsrTracker::CountHaving(LogIndex index) const {
   size_t count = 0;

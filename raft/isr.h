@@ -6,6 +6,10 @@
 // and at once when its node is suspect or down or it says that it cannot append; it returns when
 // its match has reached the commit. The leader's own pause counts against nobody.
 //
+// A match of 0 means that the leader does not know the replica's log. So a new leader awaits its
+// followers: each joins the ISR when it has shown that it has the log as of the election. A member
+// whose match is reset (a new connection or process) must show its former match again promptly.
+//
 // Threads: its owner's. Time: passed in, never going back.
 #pragma once
 
@@ -23,11 +27,15 @@ namespace garam::raft {
 
 class IsrTracker {
  public:
+  // How long a healthy replica may take to show what it has after an election or a reset.
+  static constexpr Duration kPromptly = Millis(1000);
+
   // `own_pause`: a Tick that comes later than this was our own pause.
   IsrTracker(NodeId self, Duration lag_max, Duration own_pause);
 
-  // A new leadership with these replicas (self among them), all given credit as of `now`. Replicas
-  // whose node is not up, or that cannot append, are out at once. The version goes on rising.
+  // A new leadership with these replicas (self among them), whose no-op has the index `last`.
+  // Followers are awaited, unless their node is not up or they cannot append. The version goes on
+  // rising.
   void Start(const std::vector<NodeId>& replicas, LogIndex last, MonoTime now);
   // The no-op of this leadership is committed: from now on lag is judged.
   void Confirm(MonoTime now);
@@ -50,9 +58,15 @@ class IsrTracker {
   // Ascending.
   std::vector<NodeId> Members() const;
   bool Contains(NodeId node) const;
+  // Whether `node` is not a member yet, and has not shown since the election that it lags.
+  bool Awaits(NodeId node) const;
+  // The members and the awaited replicas: the size that the ISR is expected to have.
+  size_t expected_size() const;
+  // Whether the members are worth announcing: the leadership is confirmed, and the awaited replicas
+  // have responded or have had kPromptly to do so.
+  bool settled() const { return confirmed_ && !settle_by_; }
   bool CanAppend(NodeId node) const;
   std::optional<MonoTime> UnreachableSince(NodeId node) const;
-  size_t size() const;
   // Rises at each change of the members.
   uint64_t version() const { return version_; }
   // The members whose match has reached `index`.
@@ -61,16 +75,21 @@ class IsrTracker {
  private:
   struct Replica {
     bool in_sync = false;
+    bool awaited = false;
     LogIndex match;
     MonoTime caught_up_at;
-    LogIndex end_at_last_answer;
-    MonoTime last_answer_at;
+    // When its match reaches `goal`, it counts as caught up at `goal_at`.
+    LogIndex goal;
+    MonoTime goal_at;
+    LogIndex match_before_reset;  // 0 unless its match is 0 and was higher.
   };
 
   bool Eligible(NodeId node) const;
   bool CaughtUp(const Replica& replica) const { return replica.match >= last_; }
+  bool MayExpire(NodeId node, const Replica& replica) const;
   void Reconsider(NodeId node, Replica& replica, MonoTime now);
-  void Expire(MonoTime now);
+  void Remove(Replica& replica);
+  void SettleIfNobodyIsAwaited();
 
   NodeId self_;
   Duration lag_max_;
@@ -81,7 +100,9 @@ class IsrTracker {
   std::set<NodeId> not_counted_;
   LogIndex last_;
   LogIndex commit_;
+  LogIndex inherited_;  // The end of the log before this leadership's no-op.
   bool confirmed_ = false;
+  std::optional<MonoTime> settle_by_;
   uint64_t version_ = 0;
 };
 

@@ -89,6 +89,7 @@ class DataPartition final : public Partition,
   void GiveCopy(std::optional<CopyRequest::Piece> piece, CopyDone done);
 
   const Replica& replica() const { return context_.replica; }
+  const Leadership& leadership() const { return leadership_; }
   const ProducerKeeper& producers() const { return producers_; }
   Offset start_offset() const { return context_.replica.log().start_offset(); }
   Offset high_watermark() const { return context_.offsets.high_watermark(); }

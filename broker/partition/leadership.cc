@@ -60,7 +60,7 @@ void Leadership::Close() {
 }
 
 bool Leadership::HasMinimum() const {
-  return isr_.size() >= static_cast<size_t>(context_.config->min_insync_replicas);
+  return isr_.expected_size() >= static_cast<size_t>(context_.config->min_insync_replicas);
 }
 
 bool Leadership::MinimumHas(LogIndex index) const {
@@ -147,6 +147,7 @@ void Leadership::SayLacking() {
 
 void Leadership::End() {
   confirmed_ = false;
+  preferred_awaited_ = false;
   isr_alarm_.Cancel();
   events_.ended();
 }
@@ -173,12 +174,12 @@ bool Leadership::OnProgress() {
   for (NodeId node : replicas_) isr_.OnMatch(node, core.MatchOf(node), now);
   isr_.OnCommit(core.commit_index(), now);
   if (confirmed_) AnnounceState();
+  if (preferred_awaited_) LetPreferredLead();
   ArmIsr();
   return confirmed_now;
 }
 
 void Leadership::ArmIsr() {
-  if (isr_alarm_.set()) return;
   if (const std::optional<MonoTime> next = isr_.NextDeadline()) isr_alarm_.RingBy(*next);
 }
 
@@ -205,7 +206,9 @@ bool Leadership::SetWanted(raft::WantedMembers wanted, NodeId preferred) {
 }
 
 void Leadership::LetPreferredLead() {
-  if (!context_.open || !confirmed_ || !isr_.Contains(preferred_)) return;
+  if (!context_.open || !confirmed_) return;
+  preferred_awaited_ = isr_.Awaits(preferred_);
+  if (!isr_.Contains(preferred_)) return;
   if (preferred_ != context_.shard.self()) context_.replica.HandOver(preferred_);
 }
 
@@ -260,8 +263,8 @@ void Leadership::AnnounceState() {
   state.term = core.term();
   state.leader = core.leader();
   state.unclean = core.is_leader() && core.elected_uncleanly();
-  // 0: a leader whose first entry has not committed. It may be tried, but judges nobody yet.
-  if (core.is_leader() && confirmed_) state.isr_version = isr_.version() + 1;
+  // 0: a leader that does not know its ISR yet. Clients may use it, and see the previous ISR.
+  if (core.is_leader() && confirmed_ && isr_.settled()) state.isr_version = isr_.version() + 1;
   if (state.term == announced_.term && state.leader == announced_.leader &&
       state.isr_version == announced_.isr_version) {
     return;

@@ -45,7 +45,8 @@ class Leadership {
   // The term of the confirmed leadership; 0 if there is none here.
   Term confirmed_term() const { return confirmed_ && context_.open ? term_ : Term(0); }
   const raft::IsrTracker& isr() const { return isr_; }
-  // Whether the ISR has min.insync.replicas members.
+  // Whether the ISR has min.insync.replicas members, or will if the replicas that a new leader
+  // awaits are in sync.
   bool HasMinimum() const;
   // Whether so many members have everything up to `index`.
   bool MinimumHas(LogIndex index) const;
@@ -63,7 +64,7 @@ class Leadership {
   // Who is to belong to the group (no voters: whoever does), and who is to lead it. False: only the
   // witness is another, which is no reason for another leader.
   bool SetWanted(raft::WantedMembers wanted, NodeId preferred);
-  // Hands the leadership to the preferred replica if that one is in sync.
+  // Hands the leadership to the preferred replica if that one is in sync, or turns out to be.
   void LetPreferredLead();
   // A node that cannot append here leaves the ISR at once.
   void SetCanAppend(NodeId node, bool can_append);
@@ -101,7 +102,8 @@ class Leadership {
 
   raft::WantedMembers wanted_;  // Without voters unless the group is being moved.
   NodeId preferred_ = kNoNode;
-  bool members_told_ = false;  // Of this leadership and these wanted members.
+  bool preferred_awaited_ = false;  // It is to lead once it has joined the ISR.
+  bool members_told_ = false;       // Of this leadership and these wanted members.
 };
 
 }  // namespace garam

@@ -82,7 +82,7 @@ class Replica final : public storage::LogObserver {
               bool noted = false);
 
   RaftGroupId group() const { return group_; }
-  ReplicaEvents& events() { return events_; }
+  ReplicaEvents& events() const { return events_; }
   // Whether Attach has been called: there is a core and a log.
   bool attached() const { return core_ != nullptr; }
   raft::Core& core() { return *core_; }

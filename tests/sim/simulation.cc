@@ -12,6 +12,7 @@
 #include "raft/witness.h"
 #include "storage/hard_state_store.h"
 #include "tests/sim/group_workload.h"
+#include "tests/sim/isr_check.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/network.h"
 #include "tests/sim/node.h"
@@ -108,6 +109,7 @@ class Simulation {
       open_groups_.push_back(replica.group());
       // What it still writes while it closes its logs counts, too.
       if (!world_.failed()) oracle_.Check(node.id(), replica);
+      isr_check_.Check(node.id(), replica, node.core().config().replica_lag_time_max);
       if (!world_.failed() && node.running() && replica.leads()) {
         CheckSuccessor(node, replica.core());
       }
@@ -482,6 +484,7 @@ class Simulation {
   TransactionWorkload transactions_;
   StaleMetadata stale_metadata_{world_, network_, workload_, nodes_};
   Nemesis nemesis_;
+  IsrCheck isr_check_{world_, options_.has(Fault::kPause)};
   // By node and shard: of which life.
   std::map<std::pair<NodeId, size_t>, std::pair<uint64_t, std::vector<RaftGroupId>>> groups_;
   std::vector<RaftGroupId> open_groups_;                     // Of the shard at hand.

@@ -1,6 +1,8 @@
 // Whole brokers on fakes: leaderships that go to others while their leader is alive.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/testing/status_matchers.h"
 #include "tests/unit/broker/test_cluster.h"
 
 namespace garam {
@@ -37,6 +39,17 @@ class LeadersClusterTest : public ::testing::Test {
     return !gap;
   }
 
+  bool HandOver(NodeId to) {
+    const auto leader = cluster_.PartitionOn(cluster_.LeaderOf("t"), "t");
+    dynamic_cast<DataPartition&>(*leader).SetWanted({}, to);
+    return cluster_.RunUntil([&] { return cluster_.LeaderOf("t") == to; });
+  }
+  bool Write() {
+    std::optional<Offset> acked;
+    return cluster_.Produce("t", "value", &acked) &&
+           cluster_.RunUntil([&] { return acked.has_value(); });
+  }
+
   TestCluster cluster_{3};
 };
 
@@ -48,6 +61,37 @@ TEST_F(LeadersClusterTest, ALeaderThatHandsOverIsNamedUntilTheNextOneLeads) {
   partition->SetWanted({}, other);
   EXPECT_TRUE(NoGapUntilAnotherLeads(leader));
   EXPECT_EQ(cluster_.LeaderOf("t"), other);
+}
+
+TEST_F(LeadersClusterTest, ANewLeaderLeavesAReplicaThatLacksRecordsOutOfTheIsr) {
+  const NodeId leader = cluster_.LeaderOf("t");
+  const NodeId next(leader.value() % 3 + 1);
+  const NodeId slow(next.value() % 3 + 1);
+  cluster_.StallDisk(slow, cluster_.clock().Mono() + Millis(5000));
+  ASSERT_TRUE(Write());
+  ASSERT_TRUE(HandOver(next));
+  EXPECT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t").size() == 2; }, 1100));
+  EXPECT_THAT(cluster_.IsrOf("t"), ::testing::UnorderedElementsAre(leader, next));
+  EXPECT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t").size() == 3; }));
+}
+
+TEST_F(LeadersClusterTest, AHandOverAmongReplicasInSyncNeverShowsASmallerIsr) {
+  ASSERT_TRUE(Write());
+  const NodeId next(cluster_.LeaderOf("t").value() % 3 + 1);
+  cluster_.StallDisk(NodeId(next.value() % 3 + 1), cluster_.clock().Mono() + Millis(100));
+  ASSERT_TRUE(HandOver(next));
+  EXPECT_FALSE(cluster_.RunUntil([&] { return cluster_.IsrOf("t").size() < 3; }, 2000));
+}
+
+TEST_F(LeadersClusterTest, AcksAllWaitsForAReplicaThatHasNotRespondedToTheNewLeader) {
+  ASSERT_THAT(
+      cluster_.Alter({.topic = "t", .edits = {{"min.insync.replicas", ConfigOp::kSet, "3"}}}),
+      IsOk());
+  ASSERT_TRUE(Write());
+  const NodeId next(cluster_.LeaderOf("t").value() % 3 + 1);
+  cluster_.StallDisk(NodeId(next.value() % 3 + 1), cluster_.clock().Mono() + Millis(3000));
+  ASSERT_TRUE(HandOver(next));
+  EXPECT_TRUE(Write());
 }
 
 TEST_F(LeadersClusterTest, ABrokerThatStopsIsNamedUntilOthersLead) {

@@ -23,6 +23,15 @@ class IsrTest : public ::testing::Test {
   }
   void Answer(NodeId node, int match) { isr_.OnMatch(node, LogIndex(match), now_); }
   void Append(int last) { isr_.OnLeaderEnd(LogIndex(last), now_); }
+  // A is elected again with 20 entries, and commits its no-op with B.
+  void Elect() {
+    isr_.Start({kA, kB, kC}, LogIndex(21), now_);
+    isr_.Confirm(now_);
+    Answer(kA, 21);
+    Answer(kB, 21);
+    Answer(kC, 0);
+    isr_.OnCommit(LogIndex(21), now_);
+  }
   void Pass(Duration time) {
     const MonoTime until = now_ + time;
     while (isr_.NextDeadline() && *isr_.NextDeadline() <= until) {
@@ -36,7 +45,82 @@ class IsrTest : public ::testing::Test {
   IsrTracker isr_{kA, Millis(30000), Millis(200)};
 };
 
-TEST_F(IsrTest, StartsWithEveryReplica) { EXPECT_THAT(isr_.Members(), ElementsAre(kA, kB, kC)); }
+TEST_F(IsrTest, ANewPartitionStartsWithEveryReplica) {
+  isr_.Start({kA, kB, kC}, LogIndex(1), now_);
+  isr_.Confirm(now_);
+  EXPECT_THAT(isr_.Members(), ElementsAre(kA, kB, kC));
+  EXPECT_TRUE(isr_.settled());
+}
+
+TEST_F(IsrTest, AFollowerOfANewLeaderJoinsWhenItHasTheLogAsOfTheElection) {
+  Elect();
+  EXPECT_THAT(isr_.Members(), ElementsAre(kA, kB));
+  EXPECT_EQ(isr_.expected_size(), 3u);
+  EXPECT_FALSE(isr_.settled());
+  Append(30);
+  isr_.OnCommit(LogIndex(30), now_);
+  Answer(kC, 19);
+  EXPECT_FALSE(isr_.Contains(kC));
+  Answer(kC, 20);
+  EXPECT_TRUE(isr_.Contains(kC));
+  EXPECT_TRUE(isr_.settled());
+}
+
+TEST_F(IsrTest, AFollowerFarBehindANewLeaderJoinsOnlyWhenItHasWhatIsCommitted) {
+  Elect();
+  Answer(kC, 2);
+  Pass(IsrTracker::kPromptly);
+  EXPECT_TRUE(isr_.settled());
+  Answer(kC, 3);
+  Append(30);
+  isr_.OnCommit(LogIndex(30), now_);
+  Answer(kC, 25);
+  EXPECT_THAT(isr_.Members(), ElementsAre(kA, kB));
+  EXPECT_EQ(isr_.expected_size(), 2u);
+  Answer(kC, 30);
+  EXPECT_TRUE(isr_.Contains(kC));
+}
+
+TEST_F(IsrTest, TheCommitIndexOfAnEarlierLeadershipAdmitsNobody) {
+  isr_.OnCommit(LogIndex(10), now_);
+  isr_.SetReachable(kC, false, now_);
+  isr_.Start({kA, kB, kC}, LogIndex(21), now_);
+  isr_.SetReachable(kC, true, now_);
+  isr_.Confirm(now_);
+  Answer(kC, 10);
+  EXPECT_FALSE(isr_.Contains(kC));
+}
+
+TEST_F(IsrTest, AMemberStaysWhenItShowsItsMatchAgainAfterAReset) {
+  Append(20);
+  const uint64_t before = isr_.version();
+  Answer(kB, 0);
+  Pass(IsrTracker::kPromptly / 2);
+  Answer(kB, 10);
+  Pass(Millis(20000));
+  EXPECT_EQ(isr_.version(), before);
+}
+
+TEST_F(IsrTest, AMemberLeavesWhenItShowsLessOrNothingAfterAReset) {
+  isr_.OnCommit(LogIndex(10), now_);
+  Answer(kB, 0);
+  Answer(kC, 0);
+  Answer(kB, 1);
+  EXPECT_THAT(isr_.Members(), ElementsAre(kA, kC));
+  Pass(IsrTracker::kPromptly);
+  EXPECT_THAT(isr_.Members(), ElementsAre(kA));
+}
+
+TEST_F(IsrTest, AReplicaThatIsAlwaysAFewAppendsBehindStays) {
+  for (int last = 15; last < 80; ++last) {
+    Append(last);
+    Answer(kC, last);
+    isr_.OnCommit(LogIndex(last), now_);
+    Answer(kB, last - 5);
+    Pass(Millis(1000));
+  }
+  EXPECT_TRUE(isr_.Contains(kB));
+}
 
 TEST_F(IsrTest, AReplicaThatStopsAnsweringLeavesAfterTheLagTime) {
   Append(11);
@@ -113,14 +197,15 @@ TEST_F(IsrTest, AReplicaThatCannotAppendLeavesAtOnceTheLeaderToo) {
 TEST_F(IsrTest, ANewLeaderKnowsWhoIsUnreachableAndJudgesLagOnlyOnceConfirmed) {
   isr_.SetReachable(kB, false, now_);
   isr_.Start({kA, kB, kC}, LogIndex(20), now_);
-  EXPECT_THAT(isr_.Members(), ElementsAre(kA, kC));
+  EXPECT_FALSE(isr_.Awaits(kB));
   Pass(std::chrono::hours(1));
-  EXPECT_THAT(isr_.Members(), ElementsAre(kA, kC));
+  EXPECT_TRUE(isr_.Awaits(kC));
   isr_.Confirm(now_);
   Pass(Millis(29999));
-  EXPECT_TRUE(isr_.Contains(kC)) << "lag counts from the confirmation";
-  Pass(Millis(1));
+  EXPECT_TRUE(isr_.Awaits(kC)) << "lag counts from the confirmation";
   EXPECT_THAT(isr_.Members(), ElementsAre(kA));
+  Pass(Millis(1));
+  EXPECT_EQ(isr_.expected_size(), 1u);
 }
 
 TEST_F(IsrTest, OurOwnPauseCountsAgainstNobody) {
