@@ -152,12 +152,13 @@ Incarnation NodeManager::IncarnationOf(NodeId node) const {
   return found == reached_.end() ? Incarnation(0) : found->second.incarnation;
 }
 
-void NodeManager::SetReached(NodeId node, const NodeIdentity& peer) {
+void NodeManager::SetReached(NodeId node, const NodeIdentity& peer, MonoTime asked_at) {
   std::lock_guard lock(mutex_);
   NoteTold(node, peer.control_address);
   Reached& reached = reached_[node];
   if (reached.incarnation == peer.incarnation) {
-    reached.still_there = true;
+    // A response may arrive after its process has ended and the successor has made contact.
+    if (asked_at > reached.stranger_since) reached.still_there = true;
   } else {
     reached = {.incarnation = peer.incarnation};
   }
@@ -187,6 +188,7 @@ absl::Status NodeManager::Admit(const NodeIdentity& peer) {
   if (reached.stranger != peer.incarnation) {
     // The node may have lost its disk, and its last process a moment ago: the next beat asks.
     reached.stranger = peer.incarnation;
+    reached.stranger_since = options_.clock.Mono();
     reached.still_there = false;
   }
   if (reached.still_there) {
@@ -320,7 +322,7 @@ void NodeManager::OnProbed(NodeId node, const HostPort& where, MonoTime asked_at
     case HandshakeOutcome::kDone:
       SetInDoubt(node, false);
       rejected_by_.erase(node);
-      SetReached(node, result.peer);
+      SetReached(node, result.peer, asked_at);
       if (result.stream_port != 0) {
         peer.port_known = true;
         if (peer.dialled.stream_port != result.stream_port) {

@@ -141,8 +141,10 @@ class NodeManager final : public PeerEvents {
   // Who answers at a peer's address.
   struct Reached {
     Incarnation incarnation{0};
-    // Who called itself that node too, and whether the other one has answered since.
+    // Who called itself that node too, since when, and whether the other one has answered a
+    // handshake that began after that.
     Incarnation stranger{0};
+    MonoTime stranger_since{};
     bool still_there = false;
   };
 
@@ -171,7 +173,7 @@ class NodeManager final : public PeerEvents {
   void SetLive(NodeId node, bool live);
   void CountSilence(NodeId node);
   void SetInDoubt(NodeId node, bool in_doubt);
-  void SetReached(NodeId node, const NodeIdentity& peer);
+  void SetReached(NodeId node, const NodeIdentity& peer, MonoTime asked_at);
   void ForgetReached(NodeId node);
   bool Questioned(NodeId node) const;
 

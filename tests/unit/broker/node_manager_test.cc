@@ -10,6 +10,7 @@
 #include "common/status.h"
 #include "common/testing/fake_executor.h"
 #include "common/testing/scraped_page.h"
+#include "common/testing/status_matchers.h"
 #include "tests/unit/broker/no_peers.h"
 
 namespace garam {
@@ -228,6 +229,20 @@ TEST_F(NodeManagerTest, ABrokerThatHasLostItsDiskIsAdmittedOnceItAnswersAtItsAdd
   executor_.RunFor(Millis(200));
   EXPECT_TRUE(nodes_.Admit(after).ok());
   EXPECT_EQ(ErrcOf(nodes_.Admit(before)), Errc::kTimedOut);
+}
+
+TEST_F(NodeManagerTest, ALateResponseOfAProcessThatHasEndedDoesNotRefuseItsSuccessor) {
+  const NodeIdentity before{.node = NodeId(2), .incarnation = Incarnation(7)};
+  const NodeIdentity after{.node = NodeId(2), .incarnation = Incarnation(8)};
+  network_.results[NodeId(2)] = {HandshakeOutcome::kDone, before, 1, ""};
+  StartWithPeers({NodeId(2)});
+  nodes_.AskAround();  // The old process responds, and the response is still on its way.
+  network_.results[NodeId(2)] = {HandshakeOutcome::kDone, after, 1, ""};
+  EXPECT_THAT(nodes_.Admit(after), FailsWith(Errc::kTimedOut));
+  executor_.RunReady();
+  EXPECT_THAT(nodes_.Admit(after), FailsWith(Errc::kTimedOut));
+  executor_.RunFor(Millis(200));
+  EXPECT_THAT(nodes_.Admit(after), IsOk());
 }
 
 TEST_F(NodeManagerTest, NobodyIsTakenForABrokerThatIsDown) {
