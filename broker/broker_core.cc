@@ -291,7 +291,13 @@ PartitionState BrokerCore::StateOf(const TopicImage& topic, int32_t partition) c
     state.replicas.push_back(replica.node);
     if (!live.contains(replica.node)) state.offline.push_back(replica.node);
   }
+  // In the order of the replicas, as Kafka shows it. Members that this image lacks come last.
   state.isr = known.isr;
+  const auto place = [&state](NodeId node) {
+    return std::pair(std::find(state.replicas.begin(), state.replicas.end(), node), node);
+  };
+  std::sort(state.isr.begin(), state.isr.end(),
+            [&place](NodeId a, NodeId b) { return place(a) < place(b); });
   return state;
 }
 

@@ -94,6 +94,12 @@ TEST_F(LeadersClusterTest, AcksAllWaitsForAReplicaThatHasNotRespondedToTheNewLea
   EXPECT_TRUE(Write());
 }
 
+TEST_F(LeadersClusterTest, TheIsrIsInTheOrderOfTheReplicas) {
+  const std::vector<NodeId> replicas = {NodeId(3), NodeId(1), NodeId(2)};
+  ASSERT_TRUE(cluster_.Move("t", replicas));
+  EXPECT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t") == replicas; }));
+}
+
 TEST_F(LeadersClusterTest, ABrokerThatStopsIsNamedUntilOthersLead) {
   const NodeId leader = cluster_.LeaderOf("t");
   bool handed_over = false;
