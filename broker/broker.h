@@ -69,6 +69,10 @@ class Broker {
   // Leader, epoch, ISR and offline replicas as known here. Any thread.
   virtual PartitionState StateOf(const TopicImage& topic, int32_t partition) const = 0;
 
+  // Has the live replicas of these partitions elect a leader, even one that lacks committed
+  // records (raft::Core::RequestUncleanElection). StateOf shows the outcome. Any thread.
+  virtual void RequestUncleanElections(std::vector<RaftGroupId> groups) = 0;
+
   // The partition here. kUnknownTopic / kUnknownTopicId when the image has none, kNotLeader when it
   // lives on other brokers only. Any thread; use the result on its shard.
   virtual absl::StatusOr<std::shared_ptr<Partition>> Find(std::string_view topic,

@@ -274,6 +274,12 @@ void BrokerCore::OnCopyAsked(const CopyRequest& request, CopyDone done) {
       });
 }
 
+void BrokerCore::RequestUncleanElections(std::vector<RaftGroupId> groups) {
+  env_.executors[0]->Post([this, groups = std::move(groups)] {
+    if (!stopping_) cluster_.RequestUncleanElections(groups);
+  });
+}
+
 PartitionState BrokerCore::StateOf(const TopicImage& topic, int32_t partition) const {
   const PartitionImage& image = *topic.Find(partition);
   const LeaderState known = cluster_.StateOf(image.group);

@@ -98,6 +98,7 @@ class BrokerCore final : public Broker {
   std::set<NodeId> listed_brokers() const override { return cluster_.listed_brokers(); }
   NodeId controller() const override { return cluster_.controller(); }
   PartitionState StateOf(const TopicImage& topic, int32_t partition) const override;
+  void RequestUncleanElections(std::vector<RaftGroupId> groups) override;
   absl::StatusOr<std::shared_ptr<Partition>> Find(std::string_view topic,
                                                   int32_t partition) const override;
   absl::StatusOr<std::shared_ptr<Partition>> Find(const TopicId& topic,

@@ -42,6 +42,7 @@ Core::Core(CoreOptions options, InitialState state, Random& random, MonoTime now
 
 void Core::Step(NodeId from, Message message, MonoTime now) {
   if (from == self()) return;
+  ExpireUncleanRequest(now);
   if (auto* request = std::get_if<VoteRequest>(&message)) {
     StepVoteRequest(from, *request, now);
   } else if (auto* vote = std::get_if<VoteReply>(&message)) {
@@ -60,6 +61,7 @@ void Core::Step(NodeId from, Message message, MonoTime now) {
 }
 
 void Core::Tick(MonoTime now) {
+  ExpireUncleanRequest(now);
   if (is_leader()) {
     TickLeader(now);
   } else {

@@ -85,6 +85,9 @@ class Core {
   void SetStanding(Standing standing, MonoTime now);
   void SetStage(Stage stage, MonoTime now);
   void SetUncleanElection(bool unclean) { options_.unclean_election = unclean; }
+  // An operator's request: the next election may be unclean. Ends as soon as a leader is known, and
+  // after kUncleanRequestLasts. Ignored while a leader is known.
+  void RequestUncleanElection(MonoTime now);
   // Where there is a witness, a leader keeps its replication set without voters that it cannot
   // reach. These are others: `node` cannot append now, or has lagged for too long. The latter comes
   // back when it has caught up.
@@ -217,6 +220,8 @@ class Core {
   bool MayStand() const;
   bool MayVote() const;
   bool MayHelpOut() const;
+  bool UncleanIsAllowed() const { return options_.unclean_election || unclean_until_.has_value(); }
+  void ExpireUncleanRequest(MonoTime now);
   bool LeaderSticks(NodeId candidate) const;
   bool LogIsUpToDate(const VoteRequest& request) const;
   void ArmElection(Duration base, Duration jitter, MonoTime now);
@@ -313,6 +318,7 @@ class Core {
   Ballot ballot_;
   bool lacks_records_ = false;
   bool elected_uncleanly_ = false;
+  std::optional<MonoTime> unclean_until_;  // See RequestUncleanElection.
 
   // Leading.
   std::map<NodeId, Progress> progress_;

@@ -6,6 +6,7 @@
 
 #include "common/mutation.h"
 #include "common/status.h"
+#include "common/unclean_election.h"
 #include "raft/core.h"
 #include "raft/digest.h"
 
@@ -38,7 +39,15 @@ bool Core::MayVote() const {
 }
 
 // Whether, in doubt, it has a vote of last resort to give.
-bool Core::MayHelpOut() const { return !options_.damaged || options_.unclean_election; }
+bool Core::MayHelpOut() const { return !options_.damaged || UncleanIsAllowed(); }
+
+void Core::RequestUncleanElection(MonoTime now) {
+  if (leader_ == kNoNode) unclean_until_ = now + kUncleanRequestLasts;
+}
+
+void Core::ExpireUncleanRequest(MonoTime now) {
+  if (unclean_until_ && now >= *unclean_until_) unclean_until_.reset();
+}
 
 bool Core::LeaderSticks(NodeId candidate) const {
   if (is_leader()) return QuorumAmong(NodeState::kUp);
@@ -223,7 +232,7 @@ bool Core::LastResortIsOpen() const {
 // Whether every voter is in `nodes`; with unclean elections, every one that is not down.
 bool Core::EverybodyIn(const std::set<NodeId>& nodes) const {
   for (NodeId voter : configuration().VoterNodes()) {
-    const bool wanted = !options_.unclean_election || StateOf(voter) != NodeState::kDown;
+    const bool wanted = !UncleanIsAllowed() || StateOf(voter) != NodeState::kDown;
     if (wanted && !nodes.contains(voter)) return false;
   }
   return true;
@@ -248,6 +257,7 @@ void Core::BecomeLeader(MonoTime now) {
   }
   term_start_ = Mutated(Mutation::kNoNoop) ? commit_ : last_index();
   elected_uncleanly_ = IsUnclean();
+  unclean_until_.reset();
   lacks_records_ = false;
   FitReplicationSet(now);
   CheckQuorum(now);

@@ -59,6 +59,7 @@ void Core::StepAppend(NodeId from, Append message, MonoTime now) {
 void Core::HeardLeader(MonoTime now) {
   pause_credited_ = false;
   lacks_records_ = false;
+  unclean_until_.reset();
   if (StateOf(leader_) == NodeState::kUp) {
     election_at_.reset();
   } else {

@@ -71,7 +71,7 @@ VoteResult Core::CountWithWitnesses() const {
 }
 
 bool Core::MayElectUncleanly() const {
-  if (!options_.unclean_election) return false;
+  if (!UncleanIsAllowed()) return false;
   const std::vector<NodeId> voters = configuration().VoterNodes();
   return std::all_of(voters.begin(), voters.end(), [this](NodeId voter) {
     return votes_.contains(voter) || StateOf(voter) == NodeState::kDown;

@@ -155,6 +155,7 @@ NodeManager::Options Cluster::NodeOptions() {
         formation_->OnOffer(std::move(proposal), std::move(done));
       },
       [this](CopyRequest request, CopyDone done) { OnCopyAsked(request, std::move(done)); },
+      [this](const std::vector<RaftGroupId>& groups) { OnUncleanElectionsRequested(groups); },
       env_.on_survey_asked,
       env_.on_transactions_asked};
 }
@@ -497,6 +498,23 @@ void Cluster::Deliver(NodeId from, size_t shard, std::vector<GroupMessage> messa
     }
     target->executor().Post([target, from, mine = std::move(by_shard[to])]() mutable {
       target->Deliver(from, std::move(mine));
+    });
+  }
+}
+
+void Cluster::RequestUncleanElections(const std::vector<RaftGroupId>& groups) {
+  for (NodeId node : nodes_->live()) {
+    if (node != self_) env_.shards[0]->control().RequestUncleanElections(node, groups);
+  }
+  OnUncleanElectionsRequested(groups);
+}
+
+void Cluster::OnUncleanElectionsRequested(const std::vector<RaftGroupId>& groups) {
+  for (const RaftGroupId group : groups) {
+    if (group == kMetadataGroup) continue;
+    Shard* shard = env_.shards[ShardOfGroup(group)].get();
+    shard->executor().Post([shard, group] {
+      if (Replica* replica = shard->Find(group)) replica->RequestUncleanElection();
     });
   }
 }

@@ -70,6 +70,8 @@ class Cluster {
   PeerEvents& events() { return *nodes_; }
 
   void Start(PeerControl& control, PeerStreams& streams);
+  // As Broker::RequestUncleanElections.
+  void RequestUncleanElections(const std::vector<RaftGroupId>& groups);
   // Leaderships are being handed over: changes are followed no more.
   void BeginStop() { stopping_ = true; }
   // Speaks with no other broker any more. Calls under way end with kShuttingDown.
@@ -135,6 +137,7 @@ class Cluster {
   void OnNodeEvent(NodeId node, NodeEvent event);
   size_t ShardOfGroup(RaftGroupId group) const;
   void Deliver(NodeId from, size_t shard, std::vector<GroupMessage> messages);
+  void OnUncleanElectionsRequested(const std::vector<RaftGroupId>& groups);
   void OnNotLeading(NodeId node, const std::vector<LeaderState>& states);
 
   const BrokerConfig& config_;

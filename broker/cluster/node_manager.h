@@ -55,6 +55,7 @@ class NodeManager final : public PeerEvents {
     std::function<void(FormationProposal, absl::AnyInvocable<void(absl::Status) &&>)>
         on_formation_offered;
     std::function<void(CopyRequest, CopyDone)> on_copy_asked;
+    std::function<void(std::vector<RaftGroupId>)> on_unclean_elections_requested;
     std::function<void(SurveyQuestion, SurveyDone)> on_survey_asked;
     std::function<void(std::vector<TransactionCall>, TransactionsDone)> on_transactions_asked;
   };
@@ -118,6 +119,9 @@ class NodeManager final : public PeerEvents {
   void OnFormationOffered(FormationProposal proposal,
                           absl::AnyInvocable<void(absl::Status) &&> done) override;
   void OnCopyAsked(CopyRequest request, CopyDone done) override;
+  void OnUncleanElectionsRequested(std::vector<RaftGroupId> groups) override {
+    options_.on_unclean_elections_requested(std::move(groups));
+  }
   void OnSurveyAsked(SurveyQuestion question, SurveyDone done) override {
     options_.on_survey_asked(std::move(question), std::move(done));
   }

@@ -141,7 +141,7 @@ void Leadership::SayLacking() {
   LogWarn(
       "partition {}-{} has no leader: this replica lacks records that were written while it was "
       "out of sync. Start the broker that has them{}{}, or give them up with "
-      "unclean.leader.election.enable=true",
+      "kafka-leader-election --election-type unclean, or unclean.leader.election.enable=true",
       context_.identity.topic, context_.identity.index, missing.empty() ? "" : "; down:", missing);
 }
 

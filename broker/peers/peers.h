@@ -146,6 +146,8 @@ class PeerControl {
                               absl::AnyInvocable<void(absl::Status) &&> done) = 0;
   // On a connection of its own, so that nothing else waits for it.
   virtual void CopyLog(NodeId node, CopyRequest request, CopyDone done) = 0;
+  // Passes on an operator's request to the replicas on `node`. An older release ignores it.
+  virtual void RequestUncleanElections(NodeId node, std::vector<RaftGroupId> groups) = 0;
   // For monitors. A broker of an older release does not understand it: any error.
   virtual void AskSurvey(NodeId node, SurveyQuestion question, SurveyDone done) = 0;
   // A broker of an older release does not understand it: any error.
@@ -191,6 +193,7 @@ class PeerEvents {
   virtual void OnFormationOffered(FormationProposal proposal,
                                   absl::AnyInvocable<void(absl::Status) &&> done) = 0;
   virtual void OnCopyAsked(CopyRequest request, CopyDone done) = 0;
+  virtual void OnUncleanElectionsRequested(std::vector<RaftGroupId> groups) = 0;
   virtual void OnSurveyAsked(SurveyQuestion question, SurveyDone done) = 0;
   virtual void OnTransactionsAsked(std::vector<TransactionCall> calls, TransactionsDone done) = 0;
   // Called on the executor of the shard whose loop read the messages; the core hands them on to

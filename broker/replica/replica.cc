@@ -77,6 +77,12 @@ void Replica::HandOver(NodeId target) {
   if (core_->Transfer(target, shard_.now()).ok()) MarkDirty();
 }
 
+void Replica::RequestUncleanElection() {
+  if (closed_ || core_->leader() != kNoNode) return;
+  LogWarn("group {}: an unclean election was requested; records may be lost", group_.value());
+  core_->RequestUncleanElection(shard_.now());
+}
+
 void Replica::Step(NodeId from, raft::Message message) {
   if (closed_ || installing_) return;  // As if it were lost: it is sent again.
   core_->Step(from, std::move(message), shard_.now());

@@ -114,6 +114,8 @@ class Replica final : public storage::LogObserver {
   absl::StatusOr<uint64_t> AskStillLeader();
   // Hands the leadership to `target`, kNoNode: to the best one, when it is here to be given.
   void HandOver(NodeId target);
+  // As raft::Core::RequestUncleanElection.
+  void RequestUncleanElection();
 
   // A message of this group from `from`; the Ready it makes is carried out by EndTurn.
   void Step(NodeId from, raft::Message message);

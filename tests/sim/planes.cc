@@ -123,6 +123,12 @@ void Planes::CopyLog(NodeId node, CopyRequest request, CopyDone done) {
       std::move(done));
 }
 
+void Planes::RequestUncleanElections(NodeId node, std::vector<RaftGroupId> groups) {
+  Tell(node, kControlChannel, [groups = std::move(groups)](PeerEvents& events) {
+    events.OnUncleanElectionsRequested(groups);
+  });
+}
+
 void Planes::AskSurvey(NodeId node, SurveyQuestion question, SurveyDone done) {
   Ask(
       node, kCallTimeout,

@@ -1,6 +1,7 @@
-// ElectLeaders: leaderships to the preferred replicas now. The controller writes down the wish,
-// each leader follows it, and the answer waits until this broker has heard of the new leaders. An
-// unclean election does not exist where a quorum elects: it is never what is missing.
+// ElectLeaders. Preferred: the controller writes down the wish, and each leader follows it.
+// Unclean: the live replicas of a partition without a leader may elect one that lacks committed
+// records; they still need a majority of the votes. The response waits until this broker has heard
+// of the new leaders.
 #include <algorithm>
 #include <memory>
 #include <set>
@@ -9,6 +10,7 @@
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/leader_wait.h"
+#include "common/unclean_election.h"
 #include "proto/kafka/elect_leaders.h"
 
 namespace garam {
@@ -20,6 +22,8 @@ using kafka::ErrorCode;
 
 constexpr int8_t kPreferred = 0;
 constexpr int8_t kUnclean = 1;
+// An election that has begun ends within this time, and this broker hears of it.
+constexpr Duration kElectionMax = Millis(1000);
 
 struct Wanted {
   std::string topic;
@@ -32,6 +36,7 @@ struct Wanted {
 struct Election {
   RequestPtr request;
   MonoTime deadline;
+  bool unclean = false;
   bool all = false;  // Everything was asked for: what needs no election is not worth a line.
   std::vector<Wanted> wanted{};
 };
@@ -40,6 +45,14 @@ using ElectionPtr = std::shared_ptr<Election>;
 void Refuse(Wanted& wanted, ErrorCode error, std::string message) {
   wanted.error = error;
   wanted.message = std::move(message);
+}
+
+// Whether the live replicas and the witness are a majority, and not the witness alone.
+bool MajorityIsLive(const PartitionImage& partition, const std::set<NodeId>& live) {
+  size_t votes = 0;
+  for (const ReplicaImage& replica : partition.replicas) votes += live.count(replica.node);
+  if (votes > 0 && partition.witness) votes += live.count(partition.witness->node);
+  return 2 * votes > partition.replicas.size();
 }
 
 // What can be said before anybody is asked.
@@ -58,6 +71,8 @@ void Judge(const Broker& broker, const MetadataImage& image, int8_t type, Wanted
   const PartitionState state = broker.StateOf(*topic, wanted.partition);
   if (type == kUnclean) {
     if (state.leader != kNoNode) return Refuse(wanted, ErrorCode::kElectionNotNeeded, "");
+    wanted.pending = MajorityIsLive(*partition, broker.live_brokers());
+    if (wanted.pending) return;
     return Refuse(wanted, ErrorCode::kEligibleLeadersNotAvailable,
                   "a majority of the replicas elects a leader: start the missing brokers");
   }
@@ -89,35 +104,52 @@ void Answer(const Election& election) {
   election.request->Answer(response);
 }
 
-bool PreferredLeads(const Broker& broker, const MetadataImage& image, const Wanted& wanted) {
+bool IsElected(const Election& election, const MetadataImage& image, const Wanted& wanted) {
   const std::shared_ptr<const TopicImage> topic = image.FindTopic(wanted.topic);
   const PartitionImage* partition = topic == nullptr ? nullptr : topic->Find(wanted.partition);
   if (partition == nullptr) return true;  // Deleted meanwhile.
-  return broker.StateOf(*topic, wanted.partition).leader == partition->replicas.front().node;
+  const NodeId leader = election.request->broker().StateOf(*topic, wanted.partition).leader;
+  return election.unclean ? leader != kNoNode : leader == partition->replicas.front().node;
 }
 
 bool NothingPending(Election& election) {
-  const Broker& broker = election.request->broker();
-  const std::shared_ptr<const MetadataImage> image = broker.image();
+  const std::shared_ptr<const MetadataImage> image = election.request->broker().image();
   bool pending = false;
   for (Wanted& wanted : election.wanted) {
-    wanted.pending = wanted.pending && !PreferredLeads(broker, *image, wanted);
+    wanted.pending = wanted.pending && !IsElected(election, *image, wanted);
     pending |= wanted.pending;
   }
   return !pending;
 }
 
-void AnswerWhenDone(const ElectionPtr& election) {
+// Partitions that are not elected by the deadline get `error`.
+void AnswerWhenDone(const ElectionPtr& election, ErrorCode error, const char* message) {
   WhenHolds(
       election->request, election->deadline, [election] { return NothingPending(*election); },
-      [election] {
+      [election, error, message] {
         for (Wanted& wanted : election->wanted) {
-          if (!wanted.pending) continue;
-          Refuse(wanted, ErrorCode::kRequestTimedOut,
-                 "the preferred replica does not lead in time");
+          if (wanted.pending) Refuse(wanted, error, message);
         }
         Answer(*election);
       });
+}
+
+void AskReplicas(const ElectionPtr& election, const MetadataImage& image) {
+  std::vector<RaftGroupId> groups;
+  for (const Wanted& wanted : election->wanted) {
+    if (wanted.pending)
+      groups.push_back(image.FindTopic(wanted.topic)->Find(wanted.partition)->group);
+  }
+  if (groups.empty()) return Answer(*election);
+  Broker& broker = election->request->broker();
+  broker.RequestUncleanElections(std::move(groups));
+  const MonoTime given_up = broker.clock().Mono() + kUncleanRequestLasts + kElectionMax;
+  if (election->deadline < given_up) {
+    return AnswerWhenDone(election, ErrorCode::kRequestTimedOut, "no replica was elected in time");
+  }
+  election->deadline = given_up;
+  AnswerWhenDone(election, ErrorCode::kEligibleLeadersNotAvailable,
+                 "the live replicas did not elect a leader: see their brokers' logs");
 }
 
 void Ask(const ElectionPtr& election) {
@@ -140,7 +172,8 @@ void Ask(const ElectionPtr& election) {
           wanted.pending = false;
           Refuse(wanted, ToErrorCode(results[i]), std::string(results[i].message()));
         }
-        AnswerWhenDone(election);
+        AnswerWhenDone(election, ErrorCode::kRequestTimedOut,
+                       "the preferred replica does not lead in time");
       });
 }
 
@@ -153,6 +186,7 @@ void HandleElectLeaders(RequestPtr request) {
   auto election = std::make_shared<Election>();
   election->request = request;
   election->deadline = broker.clock().Mono() + Millis(std::max(message->timeout_ms, 0));
+  election->unclean = message->election_type == kUnclean;
   election->all = !message->topic_partitions.has_value();
   const std::shared_ptr<const MetadataImage> image = broker.image();
   if (election->all) {
@@ -171,6 +205,7 @@ void HandleElectLeaders(RequestPtr request) {
     }
   }
   for (Wanted& wanted : election->wanted) Judge(broker, *image, message->election_type, wanted);
+  if (election->unclean) return AskReplicas(election, *image);
   Ask(election);
 }
 

@@ -293,6 +293,20 @@ void ControlPlane::CopyLog(NodeId node, CopyRequest request, CopyDone done) {
       &ControlPeer::copy_stub);
 }
 
+void ControlPlane::RequestUncleanElections(NodeId node, std::vector<RaftGroupId> groups) {
+  using Reply = control::UncleanElectionReply;
+  control::UncleanElectionRequest message;
+  for (const RaftGroupId group : groups) message.add_groups(group.value());
+  Call<control::UncleanElectionRequest, Reply>(
+      node, options_.call_timeout, std::move(message),
+      [](auto* async, auto... args) { async->ElectUncleanly(args...); },
+      [node](const absl::Status& status, const Reply&) {
+        if (status.ok()) return;
+        LogWarn("broker {} did not take the request for an unclean election: {}", node.value(),
+                status.ToString());
+      });
+}
+
 void ControlPlane::AskSurvey(NodeId node, SurveyQuestion question, SurveyDone done) {
   using Reply = control::SurveyReply;
   control::SurveyRequest message;

@@ -62,6 +62,7 @@ class ControlPlane final : public PeerControl {
   void OfferFormation(NodeId node, FormationProposal proposal,
                       absl::AnyInvocable<void(absl::Status) &&> done) override;
   void CopyLog(NodeId node, CopyRequest request, CopyDone done) override;
+  void RequestUncleanElections(NodeId node, std::vector<RaftGroupId> groups) override;
   void AskSurvey(NodeId node, SurveyQuestion question, SurveyDone done) override;
   void AskTransactions(NodeId node, std::vector<TransactionCall> calls,
                        TransactionsDone done) override;

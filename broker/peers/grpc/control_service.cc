@@ -1,6 +1,7 @@
 #include "broker/peers/grpc/control_service.h"
 
 #include <utility>
+#include <vector>
 
 #include "broker/peers/grpc/control_convert.h"
 #include "broker/peers/grpc/pair_receiver.h"
@@ -98,6 +99,19 @@ grpc::ServerUnaryReactor* ControlService::CopyLog(grpc::CallbackServerContext* /
                 to.set_snapshot(std::move(result->snapshot));
               });
             });
+      });
+  return reactor;
+}
+
+grpc::ServerUnaryReactor* ControlService::ElectUncleanly(
+    grpc::CallbackServerContext* /*call*/, const control::UncleanElectionRequest* request,
+    control::UncleanElectionReply* reply) {
+  auto [answer, reactor] = UnaryAnswer<control::UncleanElectionReply>::Make(reply);
+  std::vector<RaftGroupId> groups(request->groups().begin(), request->groups().end());
+  context_->executor.Post(
+      [context = context_, groups = std::move(groups), kept = std::move(answer)]() mutable {
+        context->events.OnUncleanElectionsRequested(std::move(groups));
+        kept.Finish(absl::OkStatus());
       });
   return reactor;
 }

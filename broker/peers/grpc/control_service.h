@@ -57,6 +57,9 @@ class ControlService final : public control::Control::CallbackService {
   grpc::ServerUnaryReactor* CopyLog(grpc::CallbackServerContext* call,
                                     const control::CopyRequest* request,
                                     control::CopyReply* reply) override;
+  grpc::ServerUnaryReactor* ElectUncleanly(grpc::CallbackServerContext* call,
+                                           const control::UncleanElectionRequest* request,
+                                           control::UncleanElectionReply* reply) override;
   grpc::ServerUnaryReactor* Survey(grpc::CallbackServerContext* call,
                                    const control::SurveyRequest* request,
                                    control::SurveyReply* reply) override;

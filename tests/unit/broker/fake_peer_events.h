@@ -80,6 +80,9 @@ class FakePeerEvents final : public PeerEvents {
     Note<void>([&] { copies_asked.push_back(request); });
     std::move(done)(Get(copy_answer));
   }
+  void OnUncleanElectionsRequested(std::vector<RaftGroupId> groups) override {
+    Note<void>([&] { unclean_elections = std::move(groups); });
+  }
   void OnSurveyAsked(SurveyQuestion question, SurveyDone done) override {
     Note<void>([&] { surveys_asked.push_back(std::move(question)); });
     std::move(done)(Get(survey_answer));
@@ -128,6 +131,7 @@ class FakePeerEvents final : public PeerEvents {
   // What was told.
   int peers_refused = 0;
   std::vector<CopyRequest> copies_asked;
+  std::vector<RaftGroupId> unclean_elections;
   std::vector<SurveyQuestion> surveys_asked;
   std::vector<std::vector<TransactionCall>> transactions_asked;
   std::vector<NodeId> handshakes;

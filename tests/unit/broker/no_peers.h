@@ -27,6 +27,7 @@ class NoPeers : public PeerControl, public PeerStreams {
   void OfferFormation(NodeId, FormationProposal,
                       absl::AnyInvocable<void(absl::Status) &&>) override {}
   void CopyLog(NodeId, CopyRequest, CopyDone) override {}
+  void RequestUncleanElections(NodeId, std::vector<RaftGroupId>) override {}
   void AskSurvey(NodeId, SurveyQuestion, SurveyDone) override {}
   void AskTransactions(NodeId, std::vector<TransactionCall>, TransactionsDone) override {}
   bool Send(NodeId, size_t, std::vector<GroupMessage>) override { return false; }

@@ -94,6 +94,7 @@ class NodeManagerTest : public ::testing::Test {
             [] { return FormationStatus(); },
             [](FormationProposal, auto) {},
             [](CopyRequest, CopyDone) {},
+            [](const std::vector<RaftGroupId>&) {},
             [](SurveyQuestion, SurveyDone) {},
             [](std::vector<TransactionCall>, TransactionsDone) {}};
   }

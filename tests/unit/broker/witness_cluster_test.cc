@@ -52,6 +52,31 @@ TEST_F(WitnessClusterTest, TwoReplicasSurviveTheLossOfEither) {
   }
 }
 
+TEST_F(WitnessClusterTest, ARequestedUncleanElectionElectsTheReplicaThatIsLeftOnce) {
+  TestCluster cluster(3);
+  const NodeId witness = Start(cluster);
+  const RaftGroupId group = cluster.PartitionOn(NodeId(1), "t")->group();
+  const auto leave_only_the_laggard = [&] {
+    const NodeId leader = cluster.LeaderOf("t");
+    cluster.Kill(Other(leader));
+    EXPECT_TRUE(Writes(cluster));
+    cluster.Kill(leader);
+    cluster.Start(Other(leader));
+    return Other(leader);
+  };
+  ASSERT_TRUE(Writes(cluster));
+  const NodeId laggard = leave_only_the_laggard();
+  ASSERT_FALSE(Writes(cluster));
+  cluster.core(witness).RequestUncleanElections({group});
+  ASSERT_TRUE(Writes(cluster));
+  EXPECT_EQ(cluster.LeaderOf("t"), laggard);
+  cluster.StartAll();
+  ASSERT_TRUE(cluster.RunUntil([&] { return cluster.IsrOf("t").size() == 2; }));
+  EXPECT_EQ(cluster.ReadAll("t").size(), 2u) << "the record that it lacked is given up";
+  leave_only_the_laggard();
+  EXPECT_FALSE(Writes(cluster));
+}
+
 // Whoever goes on alone with a witness that has died must not wait for it when it is replaced.
 TEST_F(WitnessClusterTest, ADeadWitnessIsReplacedWithoutAGap) {
   TestCluster cluster(5);

@@ -283,6 +283,9 @@ class FakeBroker final : public Broker {
     return listed;
   }
   NodeId controller() const override { return controller_node; }
+  void RequestUncleanElections(std::vector<RaftGroupId> groups) override {
+    unclean_elections = std::move(groups);
+  }
   PartitionState StateOf(const TopicImage& topic, int32_t partition) const override {
     auto found = states.find({topic.name, partition});
     return found == states.end() ? PartitionState{} : found->second;
@@ -331,6 +334,7 @@ class FakeBroker final : public Broker {
   std::set<NodeId> live;
   std::set<NodeId> just_gone;  // Not alive, but still listed.
   NodeId controller_node = kNoNode;
+  std::vector<RaftGroupId> unclean_elections;  // Requested last.
   absl::StatusOr<int64_t> new_producer_id = 4000;
   std::map<std::pair<std::string, int32_t>, PartitionState> states;
   std::vector<TransactionJoin> joins;  // Asked for.

@@ -166,7 +166,25 @@ TEST_F(PlacementHandlersTest, WhatNeedsNoElectionOrCannotHaveOneIsSaid) {
   EXPECT_THAT(broker_.moved, IsEmpty());
 }
 
-TEST_F(PlacementHandlersTest, AnUncleanElectionIsNeverWhatIsMissing) {
+TEST_F(PlacementHandlersTest, AnUncleanElectionIsAnsweredWhenAnyReplicaLeadsOrNoneWill) {
+  broker_.live = {NodeId(2), NodeId(3)};
+  for (int32_t i = 0; i < 2; ++i) SetLeader(i, kNoNode);
+  auto message = Elect({0, 1});
+  message.election_type = 1;
+  Send(message, 2);
+  Settle();
+  EXPECT_THAT(broker_.unclean_elections,
+              ElementsAre(topic_->partitions[0].group, topic_->partitions[1].group));
+  SetLeader(0, NodeId(3));
+  clock_.Advance(Millis(6000));
+  const auto response = Answer<kafka::ElectLeadersResponse>(2);
+  const auto& results = response.replica_election_results[0].partition_result;
+  EXPECT_EQ(results[0].error_code, ErrorCode::kNone);
+  EXPECT_EQ(results[1].error_code, ErrorCode::kEligibleLeadersNotAvailable);
+}
+
+TEST_F(PlacementHandlersTest, AnUncleanElectionNeedsAPartitionWithoutLeaderAndALiveMajority) {
+  broker_.live = {NodeId(3), NodeId(4)};
   broker_.states[{"t", 1}].leader = kNoNode;
   auto message = Elect({0, 1});
   message.election_type = 1;
@@ -174,6 +192,7 @@ TEST_F(PlacementHandlersTest, AnUncleanElectionIsNeverWhatIsMissing) {
   const auto& results = response.replica_election_results[0].partition_result;
   EXPECT_EQ(results[0].error_code, ErrorCode::kElectionNotNeeded);
   EXPECT_EQ(results[1].error_code, ErrorCode::kEligibleLeadersNotAvailable);
+  EXPECT_THAT(broker_.unclean_elections, IsEmpty());
 }
 
 TEST_F(PlacementHandlersTest, OfEverythingOnlyWhatIsElectedIsShown) {

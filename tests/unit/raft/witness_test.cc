@@ -1,6 +1,7 @@
 // Groups with a witness: raft/witness.h and what a core does beside one.
 #include "raft/witness.h"
 
+#include "common/unclean_election.h"
 #include "tests/unit/raft/core_fixture.h"
 
 namespace garam::raft {
@@ -183,6 +184,18 @@ TEST_F(WithWitnessTest, AnUncleanElectionTakesWhoIsThere) {
   EXPECT_TRUE(core(kB).elected_uncleanly());
   EXPECT_FALSE(cluster().oracle().violations().empty()) << "what only A had is given up";
   cluster_.reset();
+}
+
+TEST_F(WithWitnessTest, ARequestForAnUncleanElectionThatFailedDoesNotTakeEffectLater) {
+  MakeTwo();
+  Kill(kB);
+  Kill(kA);
+  Revive(kB);
+  cluster().Do(kB, [this](Core& core) { core.RequestUncleanElection(cluster().now()); });
+  cluster().RunFor(kUncleanRequestLasts);
+  cluster().AnnounceDown(kA);
+  cluster().RunFor(Millis(1500));
+  EXPECT_FALSE(core(kB).is_leader());
 }
 
 TEST_F(WithWitnessTest, OneThatLagsIsLeftOutUntilItHasCaughtUp) {

@@ -45,6 +45,7 @@ class FakeBroker final : public Broker {
   void NewProducerId(size_t, absl::AnyInvocable<void(absl::StatusOr<int64_t>) &&> done) override {
     std::move(done)(0);
   }
+  void RequestUncleanElections(std::vector<RaftGroupId>) override {}
   void JoinTransaction(TransactionJoin, MonoTime, size_t, EachDone) override {}
   // Drains ask for nothing else.
   void CallController(ControllerRequest request, MonoTime, size_t, ControllerDone done) override {

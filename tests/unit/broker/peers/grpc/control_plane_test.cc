@@ -434,6 +434,15 @@ TEST(ControlPlaneTest, ASurveyIsAnsweredWhole) {
       [&] { return two.core.surveys_asked == std::vector<SurveyQuestion>{question}; }));
 }
 
+TEST(ControlPlaneTest, ARequestForUncleanElectionsReachesThePeer) {
+  Node one(Identity(1, 11));
+  Node two(Identity(2, 22));
+  const std::vector<RaftGroupId> groups{RaftGroupId(5), RaftGroupId(6)};
+  one.plane->SetPeer(two.address());
+  one.plane->RequestUncleanElections(NodeId(2), groups);
+  EXPECT_TRUE(two.core.WaitUntil([&] { return two.core.unclean_elections == groups; }));
+}
+
 TEST(ControlPlaneTest, CallsForTransactionsAreAnsweredOneByOne) {
   Node one(Identity(1, 11));
   Node two(Identity(2, 22));
