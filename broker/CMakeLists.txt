@@ -40,7 +40,7 @@ garam_library(garam_broker
     replica/batch_cache.cc replica/batch_writer.cc replica/counted_pool.cc
     replica/hard_state_writer.cc replica/initial_state.cc replica/limited_pool.cc
     replica/log_copy.cc replica/replica.cc replica/replication_throttle.cc replica/shard.cc
-    replica/witnesses.cc
+    replica/witnesses.cc replica/catch_up_windows.cc replica/tail_memory.cc
     survey/answer.cc survey/cluster_page.cc survey/group_metrics.cc survey/partition_metrics.cc
     survey/survey.cc survey/transaction_metrics.cc
     transactions/transaction_calls.cc transactions/transaction_server.cc

@@ -60,7 +60,9 @@ const MetricFamily kDiskTotal{
 constexpr Duration kProducerIdsTimeout = std::chrono::seconds(5);
 
 // The share of the memory budget that recent batches may hold.
-constexpr int64_t kBatchCacheShare = 4;
+constexpr int64_t kRecentBatchesShare = 4;
+// Of that, the share of written entries that are kept for followers. The rest is the batch cache.
+constexpr size_t kWrittenTailsShare = 4;
 constexpr int64_t kCoordinatorsShare = 4;
 constexpr int64_t kCoordinatorsBytesMin = int64_t{64} << 20;
 
@@ -154,15 +156,18 @@ PartitionSet::Options BrokerCore::SetOptions() {
 }
 
 void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
-  size_t cache =
-      static_cast<size_t>(config_.memory_budget_bytes / kBatchCacheShare) / env_.executors.size();
+  const size_t recent = static_cast<size_t>(config_.memory_budget_bytes / kRecentBatchesShare) /
+                        env_.executors.size();
+  const size_t cache = recent - recent / kWrittenTailsShare;
+  // Unwritten entries are the most recent batches, so they share their buffers with the cache.
+  const TailMemory::Limits tails{.written_bytes_max = recent - cache, .unwritten_bytes_max = cache};
   for (size_t id = 0; id < env_.executors.size(); ++id) {
     shards_.push_back(std::make_unique<Shard>(
         ShardEnv{id, config_.node_id, *env_.executors[id], pool_, env_.clock, env_.files, env_.kv,
                  streams, control, throttle_, env_.random.Next(), env_.boot_id, cache,
                  config_.copy_bytes_per_second, env_.on_fatal, env_.folder.identity().incarnation,
                  [this](RaftGroupId group) { return image()->FindGroup(group) != nullptr; },
-                 config_.transactions.of_partition}));
+                 config_.transactions.of_partition, tails}));
     shards_.back()->SetProducerExpiration(config_.producer_expiration);
   }
 }

@@ -221,8 +221,9 @@ void Core::SetHardState(HardState state) {
 void Core::MoveCommit(LogIndex to, MonoTime now) {
   if (to <= commit_) return;
   assert(to <= last_index());
-  for (LogIndex index = commit_ + 1; is_leader() && index <= to; ++index) {
-    if (tail().Has(index)) uncommitted_bytes_ -= tail().At(index).bytes.size();
+  while (!uncommitted_.empty() && uncommitted_.front().first <= to) {
+    uncommitted_bytes_ -= uncommitted_.front().second;
+    uncommitted_.pop_front();
   }
   commit_ = to;
   commit_moved_at_ = now;
@@ -242,6 +243,13 @@ void Core::AppendToLog(LogEntry entry) {
     if (decoded.ok()) configurations_.push_back({entry.index, *std::move(decoded)});
   }
   log_.Append(std::move(entry));
+}
+
+// As leader: the entries at the end of the log have `bytes`, and wait for a quorum.
+void Core::CountUncommitted(size_t bytes) {
+  if (bytes == 0) return;
+  uncommitted_bytes_ += bytes;
+  uncommitted_.emplace_back(last_index(), bytes);
 }
 
 void Core::TruncateLog(LogIndex from) {

@@ -126,6 +126,8 @@ class Core {
   // Drops written, committed entries from memory, oldest first, until `bytes_max` are left: a slow
   // follower is then served from the disk.
   void TrimTail(size_t bytes_max);
+  // Drops all written entries up to `limit` from memory, committed or not.
+  void EvictTail(LogIndex limit) { log_.EvictTail(limit); }
   // The log now starts at `first_index` (retention); at most commit_index() + 1.
   void DropPrefix(LogIndex first_index);
 
@@ -200,6 +202,7 @@ class Core {
   RoleChange CurrentRole() const { return {role_, term(), leader_}; }
   void MoveCommit(LogIndex to, MonoTime now);
   void AppendToLog(LogEntry entry);
+  void CountUncommitted(size_t bytes);
   void TruncateLog(LogIndex from);
   void RebuildProgress(MonoTime now);
   void AfterLogMoved(MonoTime now);
@@ -328,6 +331,7 @@ class Core {
   uint64_t last_round_ = 0;    // Of questions whether we still lead.
   uint64_t confirmed_round_ = 0;
   size_t uncommitted_bytes_ = 0;
+  std::deque<std::pair<LogIndex, size_t>> uncommitted_;  // Each proposal's last index and bytes.
   MonoTime commit_moved_at_{};
   std::optional<MonoTime> quorum_lost_at_;  // When we step down unless a quorum is back.
   std::set<NodeId> cannot_append_;

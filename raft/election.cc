@@ -136,6 +136,7 @@ void Core::BecomeFollower(Term new_term, NodeId leader, MonoTime now) {
   progress_.clear();
   reads_.clear();
   uncommitted_bytes_ = 0;
+  uncommitted_.clear();
   transferee_ = kNoNode;
   transfer_until_.reset();
   quorum_lost_at_.reset();
@@ -244,10 +245,7 @@ void Core::BecomeLeader(MonoTime now) {
   options_.in_doubt = false;  // Elected by all: what is lost is lost, this log is the group's.
   election_at_.reset();
   pause_credited_ = false;
-  uncommitted_bytes_ = 0;
-  for (LogIndex index = commit_ + 1; index <= last_index(); ++index) {
-    if (tail().Has(index)) uncommitted_bytes_ += tail().At(index).bytes.size();
-  }
+  CountUncommitted(tail().BytesFrom(std::max(commit_ + 1, tail().first())));
   progress_.clear();
   commit_moved_at_ = now;
   RebuildProgress(now);

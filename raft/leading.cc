@@ -43,12 +43,12 @@ absl::StatusOr<LogIndex> Core::Propose(Term expected_term, std::vector<LogEntry>
     new_members = true;
   }
   const LogIndex first = last_index() + 1;
-  uncommitted_bytes_ += bytes;
   for (LogEntry& entry : entries) {
     entry.index = last_index() + 1;
     entry.term = term();
     AppendToLog(std::move(entry));
   }
+  CountUncommitted(bytes);
   if (new_members) {
     RebuildProgress(now);
     ForgetTold();

@@ -6,21 +6,24 @@
 namespace garam::raft {
 
 void LogTail::Append(LogEntry entry) {
-  bytes_ += entry.bytes.size();
-  entries_.push_back(std::move(entry));
+  const size_t position = std::exchange(end_, end_ + entry.bytes.size());
+  entries_.push_back({std::move(entry), position});
 }
 
 void LogTail::TruncateFrom(LogIndex from) {
-  while (!entries_.empty() && entries_.back().index >= from) {
-    bytes_ -= entries_.back().bytes.size();
+  while (!entries_.empty() && last() >= from) {
+    end_ = entries_.back().position;
     entries_.pop_back();
   }
   if (entries_.empty()) first_ = std::min(first_, from);
 }
 
 void LogTail::Trim(size_t bytes_max, LogIndex limit) {
-  while (!entries_.empty() && bytes_ > bytes_max && first_ <= limit) {
-    bytes_ -= entries_.front().bytes.size();
+  while (bytes() > bytes_max && first_ <= limit) DropThrough(first_);
+}
+
+void LogTail::DropThrough(LogIndex limit) {
+  while (!entries_.empty() && first_ <= limit) {
     entries_.pop_front();
     ++first_;
   }

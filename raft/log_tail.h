@@ -20,25 +20,36 @@ class LogTail {
   bool empty() const { return entries_.empty(); }
   LogIndex first() const { return first_; }  // The next index to be appended when empty.
   LogIndex last() const { return first_ + static_cast<int64_t>(entries_.size()) - 1; }
-  size_t bytes() const { return bytes_; }
+  size_t bytes() const { return BytesFrom(first_); }
+  // Of the entries from `from` on, which is first() or later.
+  size_t BytesFrom(LogIndex from) const { return Has(from) ? end_ - HeldAt(from).position : 0; }
 
   bool Has(LogIndex index) const { return index >= first_ && index <= last(); }
   // `index` must be held.
-  const LogEntry& At(LogIndex index) const { return entries_[static_cast<size_t>(index - first_)]; }
+  const LogEntry& At(LogIndex index) const { return HeldAt(index).entry; }
 
   // `entry.index` must be last() + 1.
   void Append(LogEntry entry);
   void TruncateFrom(LogIndex from);
   // Drops the oldest entries, none above `limit`, until at most `bytes_max` are left.
   void Trim(size_t bytes_max, LogIndex limit);
+  // Drops every entry up to `limit`.
+  void DropThrough(LogIndex limit);
 
   // Entries from `from` (held) on: at least one, then up to `bytes_max`.
   std::vector<LogEntry> Copy(LogIndex from, size_t bytes_max) const;
 
  private:
+  struct Held {
+    LogEntry entry;
+    size_t position;  // The bytes of all entries that were appended before it.
+  };
+
+  const Held& HeldAt(LogIndex index) const { return entries_[static_cast<size_t>(index - first_)]; }
+
   LogIndex first_;
-  std::deque<LogEntry> entries_;
-  size_t bytes_ = 0;
+  std::deque<Held> entries_;
+  size_t end_ = 0;  // The position of the next entry.
 };
 
 }  // namespace garam::raft

@@ -65,6 +65,8 @@ void RaftLog::TrimTail(size_t bytes_max, LogIndex commit) {
   tail_.Trim(bytes_max, std::min(written_index_, commit));
 }
 
+void RaftLog::EvictTail(LogIndex limit) { tail_.DropThrough(std::min(written_index_, limit)); }
+
 void RaftLog::TakeWrite(uint64_t seq, std::optional<LogIndex>* truncate_from,
                         std::vector<LogEntry>* entries) {
   *truncate_from = std::exchange(pending_truncate_, std::nullopt);

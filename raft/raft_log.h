@@ -44,6 +44,7 @@ class RaftLog {
   void TruncateFrom(LogIndex from);
   void DropPrefix(LogIndex first_index);
   void TrimTail(size_t bytes_max, LogIndex commit);
+  void EvictTail(LogIndex limit);
 
   bool has_write() const { return pending_truncate_.has_value() || !pending_.empty(); }
   // Moves what is to be persisted out, to be done as `seq`.

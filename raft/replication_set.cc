@@ -145,9 +145,9 @@ void Core::FitReplicationSet(MonoTime now) {
   Configuration next = members;
   if (next.witness) next.witness->excluded = incoming;
   if (next.outgoing_witness) next.outgoing_witness->excluded = outgoing;
-  Bytes encoded = Bytes::Take(next.Encode());
-  uncommitted_bytes_ += encoded.size();
-  AppendToLog({last_index() + 1, term(), EntryKind::kConfiguration, std::move(encoded)});
+  const Bytes encoded = Bytes::Take(next.Encode());
+  AppendToLog({last_index() + 1, term(), EntryKind::kConfiguration, encoded});
+  CountUncommitted(encoded.size());
   ForgetTold();
   CheckQuorum(now);  // A witness that is away counted only for what it was told.
   SendToAll(now);

@@ -24,6 +24,7 @@ void LogCopy::Start(NodeId from) {
 
 void LogCopy::Stop(Task quiet) {
   stopped_ = true;
+  ReleaseSlot();
   quiet_ = std::move(quiet);
   if (!busy_) NotBusy();
 }
@@ -85,7 +86,12 @@ void LogCopy::OnBegun(absl::StatusOr<InstallPtr> install) {
   Next();
 }
 
+void LogCopy::ReleaseSlot() {
+  if (std::exchange(has_slot_, false)) shard_.copy_slots().Release(from_);
+}
+
 void LogCopy::Next() {
+  ReleaseSlot();
   if (const MonoTime at = replica_.events().CopyAgainAt(from_, 0); at > shard_.now()) {
     shard_.executor().PostAt(at, [self = shared_from_this()] {
       if (!self->stopped_) self->Next();
@@ -94,11 +100,18 @@ void LogCopy::Next() {
   }
   const std::optional<storage::SegmentInstall::Piece> piece = install_->Next();
   if (!piece) return Install();
-  const size_t bytes = std::min(piece->bytes, kPieceBytesMax);
+  shard_.copy_slots().Acquire(from_, [self = shared_from_this(), piece = *piece] {
+    self->has_slot_ = true;
+    if (self->stopped_) return self->ReleaseSlot();
+    self->AskForPiece(piece);
+  });
+}
+
+void LogCopy::AskForPiece(const storage::SegmentInstall::Piece& piece) {
+  const size_t bytes = std::min(piece.bytes, kPieceBytesMax);
   shard_.executor().PostAt(
       shard_.copy_pacer().Reserve(bytes, shard_.now()),
-      [self = shared_from_this(), bytes, base_index = piece->base_index,
-       position = piece->position] {
+      [self = shared_from_this(), bytes, base_index = piece.base_index, position = piece.position] {
         if (self->stopped_) return;
         self->Ask(
             CopyRequest::Piece{base_index, position, static_cast<uint32_t>(bytes)},
@@ -127,6 +140,7 @@ void LogCopy::Install() {
 }
 
 void LogCopy::End(const absl::Status& status) {
+  ReleaseSlot();
   under_way_ = false;
   install_ = nullptr;
   snapshot_.clear();

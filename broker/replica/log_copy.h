@@ -45,6 +45,8 @@ class LogCopy final : public std::enable_shared_from_this<LogCopy> {
   void OnManifest(absl::StatusOr<CopyReply> reply);
   void OnBegun(absl::StatusOr<InstallPtr> install);
   void Next();
+  void AskForPiece(const storage::SegmentInstall::Piece& piece);
+  void ReleaseSlot();
   void OnPiece(absl::StatusOr<CopyReply> reply);
   void Install();
   void End(const absl::Status& status);
@@ -54,7 +56,8 @@ class LogCopy final : public std::enable_shared_from_this<LogCopy> {
   Replica& replica_;
   NodeId from_ = kNoNode;
   bool under_way_ = false;
-  bool busy_ = false;  // The pool or the log works for this.
+  bool busy_ = false;      // The pool or the log works for this.
+  bool has_slot_ = false;  // Of the shard's CopySlots.
   bool stopped_ = false;
   Task quiet_;
   std::string snapshot_;

@@ -18,6 +18,9 @@ namespace {
 // What stays in memory for followers that are a little behind; slower ones are served from files.
 constexpr size_t kTailBytesMax = size_t{1} << 20;
 
+// What an entry in memory takes beside its payload, more or less.
+constexpr size_t kTailEntryBytes = 128;
+
 // How often a damaged replica looks whether it can be done without.
 constexpr Duration kAskForReplacement = Millis(200);
 
@@ -27,6 +30,11 @@ bool BeginsReplicationSet(const LogEntry& entry) {
 }
 
 }  // namespace
+
+bool HasBatch(const std::vector<LogEntry>& entries) {
+  return std::any_of(entries.begin(), entries.end(),
+                     [](const LogEntry& entry) { return entry.kind == EntryKind::kBatch; });
+}
 
 absl::StatusOr<std::string> ReplicaEvents::SnapshotForCopy() const { return ""; }
 
@@ -61,8 +69,13 @@ void Replica::Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<storage::
 absl::StatusOr<LogIndex> Replica::Propose(Term term, std::vector<LogEntry> entries) {
   if (failed_) return MakeError(Errc::kStorage, "the partition's log failed; see the broker's log");
   if (held_) return MakeError(Errc::kStorage, "the broker cannot write now; see its log");
+  if (leads() && HasBatch(entries) && !shard_.tail_memory().AdmitProposal(group_, MeasureTail())) {
+    return MakeError(Errc::kThrottled, "too many records wait for the disk or for a quorum");
+  }
   absl::StatusOr<LogIndex> index = core_->Propose(term, std::move(entries), shard_.now());
-  if (index.ok()) MarkDirty();
+  if (!index.ok()) return index;
+  ReportTail();
+  MarkDirty();
   return index;
 }
 
@@ -85,13 +98,73 @@ void Replica::RequestUncleanElection() {
 
 void Replica::Step(NodeId from, raft::Message message) {
   if (closed_ || installing_) return;  // As if it were lost: it is sent again.
+  auto* const append = std::get_if<raft::Append>(&message);
+  if (append != nullptr && Postpone(from, *append)) return;
   core_->Step(from, std::move(message), shard_.now());
+  ReportTail();
   if (core_->diverged() && !std::exchange(replaceable_, true)) {
     LogWarn("group {}: an unclean election has given up records of this replica: it begins anew",
             group_.value());
     events_.OnReplaceable();
   }
   MarkDirty();
+}
+
+// Drops the leader's batches while they could not be written. Resume then gives the core an empty
+// append that follows them. The core rejects it, and the leader sends the batches again at once.
+bool Replica::Postpone(NodeId from, raft::Append& append) {
+  if (append.term != core_->term() || from != core_->leader()) return false;
+  const bool follows_dropped = postponed_ && append.prev_index > core_->last_index();
+  if (!follows_dropped && !HasBatch(append.entries)) return false;
+  if (!failed_ && !held_ && shard_.tail_memory().AdmitAppend(group_)) return false;
+  if (!append.entries.empty()) {
+    append.prev_index = append.entries.back().index;
+    append.prev_term = append.entries.back().term;
+    append.entries.clear();
+  }
+  postponed_.emplace(from, std::move(append));
+  return true;
+}
+
+void Replica::Resume() {
+  if (auto postponed = std::exchange(postponed_, std::nullopt)) {
+    Step(postponed->first, std::move(postponed->second));
+  }
+  MarkDirty();
+}
+
+TailMemory::Usage Replica::MeasureTail() const {
+  const raft::LogTail& tail = core_->tail();
+  const auto bytes_from = [&tail](LogIndex from) {
+    from = std::clamp(from, tail.first(), tail.last() + 1);
+    return tail.BytesFrom(from) + static_cast<size_t>(tail.last() + 1 - from) * kTailEntryBytes;
+  };
+  const size_t unwritten = bytes_from(core_->written_index() + 1);
+  TailMemory::Usage usage{.written_bytes = bytes_from(tail.first()) - unwritten};
+  // A log that takes no writes gets no more batches, and must not make the other logs wait.
+  if (failed_ || held_) return usage;
+  (leads() ? usage.proposed_bytes : usage.received_bytes) = unwritten;
+  if (leads()) {
+    usage.uncommitted_entries = static_cast<size_t>(core_->last_index() - core_->commit_index());
+  }
+  return usage;
+}
+
+void Replica::ReportTail() {
+  const TailMemory::Usage usage = closed_ ? TailMemory::Usage() : MeasureTail();
+  shard_.tail_memory().Update(group_, std::exchange(reported_, usage), usage);
+}
+
+void Replica::EvictTail(LogIndex limit) {
+  core_->EvictTail(limit);
+  ReportTail();
+}
+
+// This replica writes and sends no more.
+void Replica::ReleaseMemory() {
+  ReportTail();
+  shard_.catch_up_windows().Release(group_, {}, shard_.now());
+  shard_.ScheduleTurnEnd();
 }
 
 void Replica::MarkDirty() {
@@ -108,6 +181,8 @@ void Replica::Drain() {
   events_.OnProgress();
   if (closed_) return;
   core_->TrimTail(kTailBytesMax);
+  ReportTail();
+  shard_.catch_up_windows().Release(group_, core_->progress(), shard_.now());
   shard_.Touch(group_);
 }
 
@@ -134,7 +209,7 @@ void Replica::Carry(raft::Ready ready) {
     DropPrefix();
     events_.OnCommitted(*ready.commit);
   }
-  for (const raft::ReadRequest& request : ready.reads) ServeRead(request);
+  for (const raft::ReadRequest& request : ready.reads) QueueRead(request);
   if (ready.copy_from) copy_->Start(*ready.copy_from);
   if (ready.confirmed_round) events_.OnStillLeader(*ready.confirmed_round);
 }
@@ -322,15 +397,31 @@ Offset Replica::OffsetBefore(const std::vector<LogEntry>& entries) const {
   return log_->next_offset();
 }
 
-void Replica::ServeRead(const raft::ReadRequest& request) {
-  log_->ReadEntries(request.from, log_->written_index(), request.bytes_max,
-                    [this, weak = std::weak_ptr<Replica*>(alive_),
-                     request](absl::StatusOr<std::vector<LogEntry>> entries) {
-                      if (weak.expired()) return;
-                      core_->OnEntriesRead(request.peer, request.from, std::move(entries),
-                                           shard_.now());
-                      MarkDirty();
-                    });
+void Replica::QueueRead(const raft::ReadRequest& request) {
+  using enum CatchUpWindows::Priority;
+  const bool urgent = group_ == kMetadataGroup || request.from > core_->commit_index();
+  shard_.catch_up_windows().Enqueue({group_, request}, urgent ? kUrgent : kNormal);
+}
+
+bool Replica::ServeRead(const raft::ReadRequest& request) {
+  const auto follower = core_->progress().find(request.peer);
+  if (follower == core_->progress().end() || follower->second.reading != request.from) return false;
+  log_->ReadEntries(
+      request.from, log_->written_index(), request.bytes_max,
+      [this, &shard = shard_, weak = std::weak_ptr<Replica*>(alive_),
+       read =
+           CatchUpWindows::Read{group_, request}](absl::StatusOr<std::vector<LogEntry>> entries) {
+        CatchUpWindows& windows = shard.catch_up_windows();
+        windows.EndRead(read);
+        if (weak.expired()) return shard.ScheduleTurnEnd();
+        if (entries.ok() && !entries->empty()) {
+          const size_t bytes = PayloadBytes(*entries) + entries->size() * kTailEntryBytes;
+          windows.OnSent(read, entries->back().index, bytes, shard.now());
+        }
+        core_->OnEntriesRead(read.request.peer, read.request.from, std::move(entries), shard.now());
+        MarkDirty();
+      });
+  return true;
 }
 
 void Replica::ReadEntries(LogIndex from, LogIndex last, size_t bytes_max,
@@ -353,6 +444,7 @@ void Replica::ReadEntries(LogIndex from, LogIndex last, size_t bytes_max,
 void Replica::Close(Task closed) {
   closed_ = true;
   shard_.Remove(this);
+  ReleaseMemory();
   shard_.executor().Cancel(std::exchange(replacement_timer_, kNoTimer));
   alive_.reset();
   copy_->Stop([this, closed = std::move(closed)]() mutable { CloseLog(std::move(closed)); });
@@ -394,6 +486,7 @@ void Replica::OnFailed(const absl::Status& status) {
     if (last.role) events_.OnRole();
   }
   shard_.Touch(group_);
+  ReleaseMemory();
   events_.OnStorageFailed(status);
 }
 
@@ -413,7 +506,7 @@ void Replica::OnWritesResumed() {
   LogInfo("group {}: it takes writes again", group_.value());
   held_ = false;
   core_->SetStanding(raft::Standing::kFull, shard_.now());
-  MarkDirty();
+  Resume();
   events_.OnStorageFree();
 }
 

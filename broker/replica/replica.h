@@ -18,6 +18,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "broker/peers/peers.h"
+#include "broker/replica/tail_memory.h"
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/log_entry.h"
@@ -28,6 +29,9 @@ namespace garam {
 
 class LogCopy;
 class Shard;
+
+// Whether any of `entries` holds records.
+bool HasBatch(const std::vector<LogEntry>& entries);
 
 // What a replica tells its owner. Called on the shard; an event may propose, but must not destroy
 // the replica.
@@ -124,6 +128,14 @@ class Replica final : public storage::LogObserver {
   // Asks the shard to call Drain at the end of this turn.
   void MarkDirty();
 
+  // For the shard, which bounds the memory of all its replicas. Reads entries for a follower, and
+  // ends the read in CatchUpWindows. False, without that, if the core no longer wants them.
+  bool ServeRead(const raft::ReadRequest& request);
+  // TailMemory has room for what it refused.
+  void Resume();
+  // As raft::Core::EvictTail.
+  void EvictTail(LogIndex limit);
+
   // What compaction has made of sealed segments takes their place; as storage::Log::Replace. What
   // is gone from them, followers get no more as entries.
   absl::Status ReplaceSegments(storage::CleanedSegment cleaned);
@@ -167,7 +179,11 @@ class Replica final : public storage::LogObserver {
   void AfterDoubt();
   void AskForReplacement();
   bool OthersHaveEverything() const;
-  void ServeRead(const raft::ReadRequest& request);
+  bool Postpone(NodeId from, raft::Append& append);
+  void QueueRead(const raft::ReadRequest& request);
+  TailMemory::Usage MeasureTail() const;
+  void ReportTail();
+  void ReleaseMemory();
   void DropPrefix();
   void ReplaceLog(std::unique_ptr<storage::SegmentInstall> install, storage::Log::InstallDone done);
   absl::Status TakeInstalled();
@@ -186,6 +202,9 @@ class Replica final : public storage::LogObserver {
   bool replaceable_ = false;  // The owner knows that another replica is to take this one's place.
   bool installing_ = false;   // The log is being replaced: the core must not change it.
   std::shared_ptr<LogCopy> copy_;
+  TailMemory::Usage reported_;
+  // The last append for which there was no room, without its entries, and its sender.
+  std::optional<std::pair<NodeId, raft::Append>> postponed_;
   // Before the first answer that counts what is only written, a row says that the log is not
   // flushed. After a loss of power it tells this replica that it is in doubt.
   enum class Note { kNone, kUnderWay, kDurable };

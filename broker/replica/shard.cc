@@ -14,6 +14,12 @@ namespace {
 constexpr Duration kEarlyMax = Millis(2000);
 constexpr size_t kEarlyCountMax = 4096;
 
+// A follower with the same limits takes full windows from several leaders without refusing any.
+size_t CatchUpWindowBytes(const TailMemory::Limits& limits) {
+  constexpr size_t kWindowBytesMax = size_t{8} << 20;
+  return std::min(limits.unwritten_bytes_max / 4, kWindowBytesMax);
+}
+
 size_t EntryBytes(const raft::Message& message) {
   const auto* const append = std::get_if<raft::Append>(&message);
   return append == nullptr ? 0 : PayloadBytes(append->entries);
@@ -26,6 +32,8 @@ Shard::Shard(ShardEnv env)
       random_(env_.random_seed),
       batch_cache_(env_.batch_cache_bytes),
       copy_pacer_(env_.copy_bytes_per_second),
+      tail_memory_(env_.tail_limits),
+      catch_up_windows_(CatchUpWindowBytes(env_.tail_limits)),
       hard_state_store_(env_.kv),
       hard_states_(
           env_.executor, env_.pool, env_.clock,
@@ -132,17 +140,54 @@ void Shard::ScheduleTurnEnd() {
 void Shard::EndTurn() {
   if (ending_turn_) return;
   ending_turn_ = true;
-  while (!dirty_.empty()) {
-    Replica* replica = dirty_.back();
-    dirty_.pop_back();
-    replica->Drain();
-    if (handing_over_) GiveAway(*replica);
-  }
+  do {
+    while (!dirty_.empty()) {
+      Replica* replica = dirty_.back();
+      dirty_.pop_back();
+      replica->Drain();
+      if (handing_over_) GiveAway(*replica);
+    }
+  } while (ResumeNextWaiting());
+  if (tail_memory_.NeedsEviction()) ScheduleEviction();
   Flush();
   if (handed_over_ != nullptr && still_led_.empty()) std::exchange(handed_over_, nullptr)();
   ending_turn_ = false;
   if (!dirty_.empty()) ScheduleTurnEnd();
   ArmTimer();
+}
+
+// False if nothing waits for which there is room.
+bool Shard::ResumeNextWaiting() {
+  if (const std::optional<CatchUpWindows::Read> read = catch_up_windows_.BeginRead()) {
+    Replica* replica = Find(read->group);
+    if (replica == nullptr || !replica->ServeRead(read->request)) catch_up_windows_.EndRead(*read);
+    return true;
+  }
+  const std::optional<RaftGroupId> group = tail_memory_.TakeNextWaiting();
+  if (!group) return false;
+  if (Replica* replica = Find(*group)) replica->Resume();
+  return true;
+}
+
+// In a task of its own, so that this turn's messages leave first.
+void Shard::ScheduleEviction() {
+  if (std::exchange(eviction_scheduled_, true)) return;
+  env_.executor.Post([this, weak = std::weak_ptr<bool>(alive_)] {
+    if (weak.expired()) return;
+    eviction_scheduled_ = false;
+    EvictTails();
+  });
+}
+
+// Committed entries go first: followers that keep up do not need them.
+void Shard::EvictTails() {
+  for (const auto limit : {&raft::Core::commit_index, &raft::Core::last_index}) {
+    const std::set<RaftGroupId> holders = tail_memory_.holders();
+    for (const RaftGroupId group : holders) {
+      if (Replica* replica = Find(group)) replica->EvictTail((replica->core().*limit)());
+    }
+    if (tail_memory_.HasEvictedEnough()) return;
+  }
 }
 
 void Shard::Flush() {
@@ -196,6 +241,9 @@ void Shard::Deliver(NodeId from, std::vector<GroupMessage> messages) {
 }
 
 void Shard::KeepEarly(NodeId from, GroupMessage message) {
+  // Batches may be large, and their leader sends them again.
+  const auto* const append = std::get_if<raft::Append>(&message.message);
+  if (append != nullptr && HasBatch(append->entries)) return;
   if (early_.size() >= kEarlyCountMax) {
     MonoTime at = now();
     std::erase_if(early_, [at](const Early& early) { return early.until <= at; });

@@ -20,11 +20,14 @@
 #include "absl/container/btree_map.h"
 #include "broker/peers/peers.h"
 #include "broker/replica/batch_cache.h"
+#include "broker/replica/catch_up_windows.h"
 #include "broker/replica/copy_pacer.h"
+#include "broker/replica/copy_slots.h"
 #include "broker/replica/hard_state_writer.h"
 #include "broker/replica/limited_pool.h"
 #include "broker/replica/replica.h"
 #include "broker/replica/replication_throttle.h"
+#include "broker/replica/tail_memory.h"
 #include "broker/replica/witnesses.h"
 #include "common/clock.h"
 #include "common/executor.h"
@@ -59,6 +62,7 @@ struct ShardEnv {
   // Whether the metadata here have the group. Any thread.
   std::function<bool(RaftGroupId)> exists{};
   TransactionLimits transaction_limits{};
+  TailMemory::Limits tail_limits{};
 };
 
 class Shard {
@@ -83,6 +87,10 @@ class Shard {
   const std::string& boot_id() const { return env_.boot_id; }
   BatchCache& batch_cache() { return batch_cache_; }
   CopyPacer& copy_pacer() { return copy_pacer_; }
+  CopySlots& copy_slots() { return copy_slots_; }
+  // Whoever makes room in these two must have the turn end: it resumes what waits.
+  TailMemory& tail_memory() { return tail_memory_; }
+  CatchUpWindows& catch_up_windows() { return catch_up_windows_; }
   ReplicationThrottle& throttle() { return env_.throttle; }
   // producer.id.expiration.ms, which may change while this runs.
   Duration producer_expiration() const { return producer_expiration_; }
@@ -94,6 +102,7 @@ class Shard {
   void Add(Replica* replica);
   void Remove(Replica* replica);
 
+  void ScheduleTurnEnd();
   // Asks for a Drain at the end of this turn.
   void MarkDirty(Replica* replica);
   // Makes `state` durable with the others of this turn.
@@ -161,8 +170,10 @@ class Shard {
   };
 
   absl::Status Store(const HardStateWriter::Records& records);
-  void ScheduleTurnEnd();
   void EndTurn();
+  bool ResumeNextWaiting();
+  void ScheduleEviction();
+  void EvictTails();
   void Flush();
   void ArmTimer();
   void OnTimer();
@@ -176,6 +187,9 @@ class Shard {
   SeededRandom random_;
   BatchCache batch_cache_;
   CopyPacer copy_pacer_;
+  CopySlots copy_slots_{env_.executor};
+  TailMemory tail_memory_;
+  CatchUpWindows catch_up_windows_;
   storage::HardStateStore hard_state_store_;
   HardStateWriter hard_states_;
   absl::btree_map<RaftGroupId, Replica*> replicas_;  // Ordered: walks over it show outside.
@@ -188,6 +202,7 @@ class Shard {
   MonoTime timer_for_;
   bool turn_end_scheduled_ = false;
   bool ending_turn_ = false;
+  bool eviction_scheduled_ = false;
   std::optional<MonoTime> written_at_;
   bool handing_over_ = false;
   Task handed_over_;                 // Runs when the next is empty.

@@ -43,7 +43,7 @@ BrokerConfig SimNode::Config() const {
   BrokerConfig config;
   config.node_id = id_;
   config.shards = env_.options.shards;
-  config.memory_budget_bytes = 16 << 20;
+  config.memory_budget_bytes = env_.options.memory_budget_bytes;
   auto address_of = [](int node) { return HostPort{"host", static_cast<uint16_t>(19000 + node)}; };
   for (int i = 1; i <= env_.options.founders(); ++i) {
     config.voters.push_back({NodeId(i), address_of(i)});

@@ -250,12 +250,18 @@ void LosingPowerUnflushed(Options& options) {
   options.produce_every = Millis(20);
 }
 
+// Entries are evicted before they are committed, and batches wait for room.
+void ShortOfMemory(Options& options) {
+  options.memory_budget_bytes = int64_t{4} * options.value_bytes_max;
+}
+
 struct Profile {
   std::string_view name;
   void (*bend)(Options&);
 };
 
 constexpr std::array kProfiles = {
+    Profile{"memory", ShortOfMemory},
     Profile{"hectic", Hectic},
     Profile{"pairs", Pairs},
     Profile{"power", LosingPower},
@@ -383,6 +389,7 @@ Options Options::Draw(uint64_t seed) {
     options.nodes = std::max(options.nodes, 4);
   }
   DrawTheLater(random, options);
+  if (seed % 8 == 4) ShortOfMemory(options);
   return options;
 }
 
@@ -419,6 +426,7 @@ std::string Options::ToString() const {
   if (has(Fault::kRetention)) {
     absl::StrAppend(&text, " (", retention_ms, " ms and ", retention_bytes, " bytes kept)");
   }
+  absl::StrAppend(&text, " (", memory_budget_bytes, " bytes of memory)");
   if (producer_expiration > Duration(0)) {
     absl::StrAppend(&text, " (producers kept for ", ms(producer_expiration), " ms)");
   }

@@ -74,6 +74,7 @@ struct Options {
   Duration segment_age = Duration(0);  // 0: the default. By the wall clock, which may jump.
   size_t append_bytes_max = 1 << 20;   // As raft::CoreOptions has them.
   size_t inflight_bytes_max = 8 << 20;
+  int64_t memory_budget_bytes = 16 << 20;
   Duration leader_settle = Millis(5000);
   int64_t retention_ms = -1;     // In force under kRetention, as the next; -1: none.
   int64_t retention_bytes = -1;  // The same.

@@ -8,7 +8,7 @@ garam_test(broker_parts_test
           joining_producers_test.cc leader_balancer_test.cc witnesses_test.cc
           leader_history_test.cc leader_table_test.cc leadership_test.cc limited_pool_test.cc log_offsets_test.cc
           lost_rows_test.cc metadata_snapshot_test.cc node_manager_test.cc partition_writer_test.cc
-          peer_addresses_test.cc
+          peer_addresses_test.cc replication_memory_test.cc
           produce_waiters_test.cc producer_state_model_test.cc producer_state_test.cc
           replication_throttle_test.cc retention_test.cc scrub_schedule_test.cc topic_traffic_test.cc
           transaction_calls_test.cc transaction_index_test.cc chunked_queue_test.cc
@@ -32,6 +32,7 @@ garam_test(fetch_test
 garam_test(cluster_test
   SOURCES admin_cluster_test.cc cluster_test.cc compaction_cluster_test.cc config_cluster_test.cc
           copy_cluster_test.cc disk_test.cc leaders_cluster_test.cc nearby_reads_test.cc
+          memory_cluster_test.cc
           producers_cluster_test.cc retention_cluster_test.cc survey_cluster_test.cc
           test_cluster.cc transaction_calls_cluster_test.cc transactional_ids_cluster_test.cc
           transactions_cluster_test.cc witness_cluster_test.cc ${CMAKE_SOURCE_DIR}/tests/sim/planes.cc

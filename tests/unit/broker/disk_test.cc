@@ -325,31 +325,29 @@ storage::FakeFileSystem::FaultPlan NoSpaceIn(std::string part) {
 // What others have stored is committed, and the leader shows where it ends; it must not send away
 // who asks for it, for that one would look for another offset.
 TEST_F(DiskTest, ALeaderThatHasNotWrittenWhatIsCommittedHasNothingYet) {
-  // Of what comes, a cache keeps one record.
-  adjust_ = [](BrokerConfig& config) { config.memory_budget_bytes = 4 * 300'000; };
+  // Of what comes, the cache keeps one record, and two may be unwritten.
+  adjust_ = [](BrokerConfig& config) { config.memory_budget_bytes = 1'600'000; };
   Fill(3);
   const NodeId leader = cluster().LeaderOf("t");
   cluster().StallDisk(leader, cluster().clock().Mono() + Millis(400));
   const Offset first(kRecords);
-  for (int i = 0; i < 3; ++i) ASSERT_TRUE(Produce());
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(Produce());
   const auto partition = cluster().PartitionOn(leader, "t");
-  for (const Offset from : {first, first + 1}) {
-    ReadSpec spec;
-    spec.from = from;
-    spec.bytes_max = 1 << 20;
-    std::optional<absl::StatusOr<ReadResult>> found;
-    partition->Read(spec, [&](auto result) { found = std::move(result); });
-    ASSERT_TRUE(found.has_value());
-    ASSERT_TRUE(found->ok()) << found->status();
-    EXPECT_THAT((*found)->batches, IsEmpty());
-    EXPECT_EQ((*found)->high_watermark, first + 3);
-  }
+  ReadSpec spec;
+  spec.from = first;
+  spec.bytes_max = 1 << 20;
+  std::optional<absl::StatusOr<ReadResult>> found;
+  partition->Read(spec, [&](auto result) { found = std::move(result); });
+  ASSERT_TRUE(found.has_value());
+  ASSERT_TRUE(found->ok()) << found->status();
+  EXPECT_THAT((*found)->batches, IsEmpty());
+  EXPECT_EQ((*found)->high_watermark, first + 2);
   std::optional<absl::StatusOr<FoundOffset>> newest;
   partition->FindByTimestamp(std::numeric_limits<int64_t>::max(), Isolation::kReadUncommitted,
                              std::nullopt, [&](auto result) { newest = std::move(result); });
   ASSERT_TRUE(cluster().RunUntil([&] { return newest.has_value(); }, 300));
   EXPECT_EQ(ErrcOf(newest->status()), Errc::kLeaderNotReady);
-  EXPECT_TRUE(cluster().RunUntil([&] { return cluster().ReadAll("t").size() == kRecords + 3; }));
+  EXPECT_TRUE(cluster().RunUntil([&] { return cluster().ReadAll("t").size() == kRecords + 2; }));
 }
 
 TEST_F(DiskTest, AReplicaThatFindsTheDiskFullIsOpenedOnceItHasSpace) {
