@@ -36,6 +36,16 @@ const MetricFamily kFailedReplicas{
      "Replicas of this broker that cannot write, as with a full or failed disk",
      "sum(kafka_server_replicamanager_offlinereplicacount) > 0"}};
 
+// Whether `request` registers a new data directory under a node.id whose last process has neither
+// responded since nor been found down. That process counts as live for a while after it has ended.
+bool AwaitsPredecessor(NodeManager& nodes, const std::string& request) {
+  const absl::StatusOr<ControllerRequest> decoded = DecodeControllerRequest(request);
+  const auto* const registration = decoded.ok() ? std::get_if<RegisterBroker>(&*decoded) : nullptr;
+  if (registration == nullptr) return false;
+  const BrokerImage& broker = registration->broker;
+  return ErrcOf(nodes.Admit({broker.node, broker.incarnation})) == Errc::kTimedOut;
+}
+
 }  // namespace
 
 Cluster::Cluster(const BrokerConfig& config, Env env)
@@ -351,6 +361,11 @@ void Cluster::OnControllerCall(std::string request, ControllerAnswers::Done done
   if (metadata == nullptr) {
     std::move(done)(EncodeControllerReply(MakeError(Errc::kNoController, "no controller here")));
     return;
+  }
+  if (AwaitsPredecessor(*nodes_, request)) {
+    // The caller tries again after this error.
+    return std::move(done)(EncodeControllerReply(
+        MakeError(Errc::kNoController, "finding out whether the node.id is still in use")));
   }
   metadata->Handle(std::move(request), std::move(done));
 }

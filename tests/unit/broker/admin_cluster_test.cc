@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/quota/quota_manager.h"
+#include "common/testing/status_matchers.h"
 #include "tests/unit/broker/test_cluster.h"
 
 namespace garam {
@@ -141,6 +142,28 @@ TEST_F(AdminClusterTest, QuotasHoldAfterARestart) {
   cluster_.PowerLoss();
   cluster_.StartAll();
   EXPECT_TRUE(cluster_.RunUntil([this] { return AllHaveTheQuota(); }));
+}
+
+// The last process may have ended a moment ago, unnoticed, and the new one may be its successor.
+TEST_F(AdminClusterTest, ANodeIdIsRefusedOnlyOnceItsBrokerHasRespondedAgain) {
+  ASSERT_TRUE(cluster_.CreateTopic("t"));
+  BrokerCore& controller = cluster_.core(cluster_.core(NodeId(1)).controller());
+  BrokerImage second =
+      *controller.image()->FindBroker(NodeId(controller.config().node_id.value() % 3 + 1));
+  second.incarnation = Incarnation(77);
+  const auto try_to_register = [&] {
+    std::optional<absl::StatusOr<ControllerReply>> reply;
+    controller.events().OnControllerCall(
+        EncodeControllerRequest(RegisterBroker{controller.identity().cluster_id, second}),
+        [&reply](const absl::StatusOr<std::string>& bytes) {
+          reply = DecodeControllerReply(*bytes);
+        });
+    EXPECT_TRUE(cluster_.RunUntil([&] { return reply.has_value(); }));
+    return reply ? reply->status() : absl::OkStatus();
+  };
+  EXPECT_THAT(try_to_register(), FailsWith(Errc::kNoController));
+  cluster_.RunUntil([] { return false; }, 250);
+  EXPECT_THAT(try_to_register(), FailsWith(Errc::kInvalidRequest));
 }
 
 TEST_F(AdminClusterTest, FeaturesAreUpdatedThroughAnyBroker) {
