@@ -70,7 +70,7 @@ const std::vector<Row>& Rows() {
       {Mutation::kNamesNotSynced, "names not synced", 500, "power"},
       {Mutation::kRecoveredTailUnsynced, "recovered tail unsynced", 4000, "blackouts"},
       {Mutation::kStaleOffsets, "stale offsets", 500, "hectic"},
-      {Mutation::kIsrAssumed, "a new leader assumes its ISR"},
+      {Mutation::kIsrAssumed, "a new leader assumes its ISR", 500, "hectic"},
       {Mutation::kMinIsrIgnored, "min.insync ignored"},
       {Mutation::kReadUncommitted, "reads uncommitted"},
       {Mutation::kRetentionAboveCommit, "retention above the high watermark", 500, "retention"},
