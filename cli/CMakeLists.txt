@@ -1,5 +1,5 @@
 # Commands wait for the cluster: optimizing them further would only take time.
-add_compile_options(-O1)
+add_compile_options($<$<CONFIG:Release>:-O1>)
 
 # The client that commands and measurements ask clusters with.
 garam_library(garam_client

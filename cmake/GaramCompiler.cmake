@@ -13,6 +13,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-fpch-preprocess)  # For ccache.
   # GCC 12 reports these falsely inside inlined library code at -O2.
   add_compile_options(-Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow)
+else()
+  add_compile_options("SHELL:-Xclang -fno-pch-timestamp")  # For ccache.
 endif()
 if(GARAM_ASAN)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all)

@@ -7,4 +7,4 @@ set_target_properties(garam_http PROPERTIES UNITY_BUILD OFF)
 # Under the sanitizers GCC 12 inlines Asio's new of a coroutine frame but not its delete.
 target_compile_options(garam_http PRIVATE -Wno-mismatched-new-delete)
 # Boost.Beast takes long to optimize, and few requests come here.
-target_compile_options(garam_http PRIVATE -O1)
+target_compile_options(garam_http PRIVATE $<$<CONFIG:Release>:-O1>)

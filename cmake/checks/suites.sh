@@ -153,11 +153,11 @@ cmd_test() {
     named_tests "$@"
     return
   fi
-  need_test_packages "${FORMAT_PACKAGES[@]}" "${LINT_PACKAGES[@]}"
+  need_test_packages "${FORMAT_PACKAGES[@]}" "${LINT_PACKAGES[@]}" "${CLANG_PACKAGES[@]}"
   in_background stage "download of clients and frameworks" prepare_clients
   required_stage "static checks" static_checks
-  required_stage "build with ASan and UBSan" compile asan unit_tests
-  required_stage "unit tests under ASan and UBSan" short_unit_tests asan unit
+  required_stage "build with ASan and UBSan" compile asan-quick unit_tests
+  required_stage "unit tests under ASan and UBSan" short_unit_tests asan-quick unit
   required_stage "release build" compile release packaged tools_tests nemesis_clients stepped_clock
   required_stage "unit tests of the commands and tools" unit_tests release tools
   in_background when_idle stages_without_clusters
@@ -286,7 +286,7 @@ soak_stage() {
 
 cmd_soak() {
   local WANTED=("$@")
-  need_test_packages "${FUZZ_PACKAGES[@]}"
+  need_test_packages "${CLANG_PACKAGES[@]}"
   required_stage "release build" compile release
   soak_stage "headers compile without precompiled ones" check_headers --bare
   soak_stage "unit tests under TSan" thread_unit_tests
