@@ -171,7 +171,10 @@ void TransactionCalls::SendSoon() {
   });
 }
 
+// Markers and joins never share a message. A join may wait at the coordinator for the response to a
+// marker, and that response would wait for the join.
 void TransactionCalls::SendTo(LaneId to, Lane& lane) {
+  std::vector<uint64_t> other_kind;
   std::vector<uint64_t> ids;
   std::vector<TransactionCall> calls;
   size_t text = 0;
@@ -180,10 +183,15 @@ void TransactionCalls::SendTo(LaneId to, Lane& lane) {
     lane.queue.pop_front();
     const auto waiting = waiting_.find(id);
     if (waiting == waiting_.end()) continue;  // Its time was up.
+    if (!calls.empty() && calls.front().what.index() != waiting->second->call.what.index()) {
+      other_kind.push_back(id);
+      continue;
+    }
     text += TextOf(waiting->second->call);
     calls.push_back(waiting->second->call);
     ids.push_back(id);
   }
+  lane.queue.insert(lane.queue.begin(), other_kind.begin(), other_kind.end());
   if (ids.empty()) return;
   ++lane.under_way;
   TransactionsDone take = [this, weak = std::weak_ptr<bool>(alive_), to,

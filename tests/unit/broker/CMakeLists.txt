@@ -37,4 +37,5 @@ garam_test(cluster_test
           test_cluster.cc transaction_calls_cluster_test.cc transactional_ids_cluster_test.cc
           transactions_cluster_test.cc witness_cluster_test.cc ${CMAKE_SOURCE_DIR}/tests/sim/planes.cc
           producer_keeper_cluster_test.cc
+          waiting_producers_test.cc
   DEPS garam_broker garam_storage_fakes garam_testing)
