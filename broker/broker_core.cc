@@ -144,8 +144,8 @@ PartitionSet::Options BrokerCore::SetOptions() {
            [this](size_t shard, auto done) { CatchUpMetadata(*this, shard, std::move(done)); }},
           [this](const LeaderState& state) { cluster_.Announce(state); },
           [this](RaftGroupId group) { cluster_.Forget(group); },
-          [this] {
-            if (!stopping_) partitions_->Reconcile(*image());
+          [this](RaftGroupId group) {
+            if (!stopping_) partitions_->Reconcile(group);
           },
           [this](RaftGroupId group, LogIndex wish) {
             env_.executors[0]->Post([this, group, wish] { cluster_.TellMembers(group, wish); });
@@ -200,11 +200,15 @@ void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
 }
 
 // A witness's row stays when the group has another one, and goes with the topic.
-void BrokerCore::ForgetWitnesses(const TopicImage& deleted) {
+// The topics that were deleted in one turn share one job of the pool.
+void BrokerCore::ForgetWitnesses() {
   std::vector<std::vector<RaftGroupId>> groups(shards_.size());
-  for (size_t i = 0; i < deleted.partitions.size(); ++i) {
-    const size_t shard = PartitionSet::ShardOf(deleted.id, static_cast<int32_t>(i), shards_.size());
-    groups[shard].push_back(deleted.partitions[i].group);
+  for (const std::shared_ptr<const TopicImage>& topic : std::exchange(deleted_, {})) {
+    for (size_t i = 0; i < topic->partitions.size(); ++i) {
+      const size_t shard =
+          PartitionSet::ShardOf(topic->id, static_cast<int32_t>(i), shards_.size());
+      groups[shard].push_back(topic->partitions[i].group);
+    }
   }
   for (size_t shard = 0; shard < groups.size(); ++shard) {
     if (groups[shard].empty()) continue;
@@ -219,9 +223,13 @@ void BrokerCore::DropOffsets(const MetadataImage::Applied& applied) {
   for (const TopicId& id : applied.changed_topics) {
     const std::shared_ptr<const TopicImage> topic = seen_->FindTopic(id);
     if (topic == nullptr || applied.image->FindTopic(id) != nullptr) continue;
-    ForgetWitnesses(*topic);
-    for (const std::shared_ptr<DataPartition>& partition : partitions_->All()) {
-      if (partition->topic() != kOffsetsTopic) continue;
+    if (deleted_.empty()) executor(0).Post([this] { ForgetWitnesses(); });
+    deleted_.push_back(topic);
+    const std::shared_ptr<const TopicImage> offsets = applied.image->FindTopic(kOffsetsTopic);
+    if (offsets == nullptr) continue;
+    for (const PartitionImage& coordinator : offsets->partitions) {
+      const std::shared_ptr<DataPartition> partition = partitions_->Find(coordinator.group);
+      if (partition == nullptr) continue;
       executor(partition->shard()).Post([partition, topic] {
         partition->WithGroups(
             [&](GroupCoordinator& groups) { groups.DropTopic(topic->name, topic->id); });
@@ -233,15 +241,13 @@ void BrokerCore::DropOffsets(const MetadataImage::Applied& applied) {
 void BrokerCore::OnOpened(std::shared_ptr<const MetadataImage> image) {
   seen_ = std::move(image);
   quotas_.SetQuotas(*seen_->client_quotas());
-  partitions_->Reconcile(*seen_);
+  partitions_->Start(seen_);
 }
 
 void BrokerCore::OnApplied(const MetadataImage::Applied& applied) {
   DropOffsets(applied);
   seen_ = applied.image;
-  if (!applied.changed_topics.empty() || applied.broker_configs_changed) {
-    partitions_->Reconcile(*applied.image);
-  }
+  partitions_->Follow(applied);
   if (applied.brokers_changed || applied.broker_configs_changed) FollowSettings(*applied.image);
   if (applied.client_quotas_changed) quotas_.SetQuotas(*applied.image->client_quotas());
 }
@@ -259,9 +265,13 @@ void BrokerCore::FollowSettings(const MetadataImage& image) {
 }
 
 void BrokerCore::OnFailedList(NodeId node) {
-  std::set<RaftGroupId> failed = cluster_.leaders().FailedOf(node);
-  for (const std::shared_ptr<DataPartition>& partition : partitions_->All()) {
-    bool can_append = !failed.contains(partition->group());
+  const std::set<RaftGroupId> failed = cluster_.leaders().FailedOf(node);
+  std::set<RaftGroupId> affected = std::exchange(failed_replicas_[node], failed);
+  affected.insert(failed.begin(), failed.end());
+  for (RaftGroupId group : affected) {
+    const std::shared_ptr<DataPartition> partition = partitions_->Find(group);
+    if (partition == nullptr) continue;
+    const bool can_append = !failed.contains(group);
     executor(partition->shard()).Post([partition, node, can_append] {
       partition->SetCanAppend(node, can_append);
     });
@@ -347,7 +357,7 @@ void BrokerCore::CallController(ControllerRequest request, MonoTime deadline, si
   env_.executors[0]->Post(
       [this, request = std::move(request), deadline, shard, done = std::move(done)]() mutable {
         cluster_.Call(
-            request, deadline,
+            std::move(request), deadline,
             [this, shard, done = std::move(done)](absl::StatusOr<ControllerResult> result) mutable {
               executor(shard).Post([done = std::move(done), result = std::move(result)]() mutable {
                 std::move(done)(std::move(result));

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -122,7 +123,7 @@ class BrokerCore final : public Broker {
   void OnApplied(const MetadataImage::Applied& applied);
   void FollowSettings(const MetadataImage& image);
   void DropOffsets(const MetadataImage::Applied& applied);
-  void ForgetWitnesses(const TopicImage& deleted);
+  void ForgetWitnesses();
   void OnFailedList(NodeId node);
   void OnCopyAsked(const CopyRequest& request, CopyDone done);
   // For those that this broker's replicas lead.
@@ -151,6 +152,8 @@ class BrokerCore final : public Broker {
 
   // Executor 0.
   std::shared_ptr<const MetadataImage> seen_ = MetadataImage::Empty();  // By OnApplied.
+  std::vector<std::shared_ptr<const TopicImage>> deleted_;              // For ForgetWitnesses.
+  std::map<NodeId, std::set<RaftGroupId>> failed_replicas_;             // By OnFailedList.
   bool stopping_ = false;
   Task handed_over_;  // Runs once its leaderships are others', or time is up.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

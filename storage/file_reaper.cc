@@ -100,7 +100,7 @@ void FileReaper::OnPiece(Victim victim, bool gone) {
 }
 
 bool FileReaper::IsBehind(MonoTime now) const {
-  return std::distance(waiting_.begin(), waiting_.upper_bound(now)) > kDueMax;
+  return std::ssize(waiting_) > kDueMax && std::next(waiting_.begin(), kDueMax)->first <= now;
 }
 
 void FileReaper::Stop(Task stopped) {

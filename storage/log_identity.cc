@@ -1,6 +1,7 @@
 #include "storage/log_identity.h"
 
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/numbers.h"
@@ -54,6 +55,20 @@ absl::StatusOr<LogIdentity> ReadLogIdentity(FileSystem& fs, const std::string& d
   identity.topic = values["topic"];
   identity.topic_id = *topic_id;
   return identity;
+}
+
+absl::StatusOr<std::vector<LogIdentity>> FindLogs(FileSystem& fs, const std::string& data_dir,
+                                                  absl::FunctionRef<bool(RaftGroupId)> wanted) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, fs.List(data_dir));
+  std::vector<LogIdentity> logs;
+  for (const std::string& name : names) {
+    uint64_t group = 0;
+    if (!absl::SimpleAtoi(name.substr(name.rfind('.') + 1), &group)) continue;
+    if (!wanted(RaftGroupId(group))) continue;
+    absl::StatusOr<LogIdentity> identity = ReadLogIdentity(fs, absl::StrCat(data_dir, "/", name));
+    if (identity.ok() && LogFolderName(*identity) == name) logs.push_back(*std::move(identity));
+  }
+  return logs;
 }
 
 }  // namespace garam::storage

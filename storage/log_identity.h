@@ -6,7 +6,9 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/ids.h"
@@ -32,5 +34,10 @@ absl::Status WriteLogIdentity(FileSystem& fs, const std::string& dir, const LogI
 
 // kNotFound when `dir` has no such file: a folder whose making was cut short.
 absl::StatusOr<LogIdentity> ReadLogIdentity(FileSystem& fs, const std::string& dir);
+
+// The logs in `data_dir` whose groups are `wanted`. A directory counts only if its name agrees with
+// the identity in it.
+absl::StatusOr<std::vector<LogIdentity>> FindLogs(FileSystem& fs, const std::string& data_dir,
+                                                  absl::FunctionRef<bool(RaftGroupId)> wanted);
 
 }  // namespace garam::storage

@@ -53,7 +53,7 @@ Cluster::Cluster(const BrokerConfig& config, Env env)
       env_(std::move(env)),
       self_(config.node_id),
       start_id_(env_.random.Next() | 1),
-      snapshots_(env_.kv, env_.pool, env_.executor),
+      snapshots_(env_.kv, env_.pool, env_.executor, env_.clock),
       history_(self_) {
   const StoredIdentity& stored = env_.folder.identity();
   if (stored.proposal) cluster_id_ = stored.proposal->cluster_id;
@@ -91,6 +91,7 @@ void Cluster::Disconnect() {
 void Cluster::Close(Task done) {
   const std::shared_ptr<MetadataGroup> metadata = MetadataHere();
   if (metadata == nullptr) return std::move(done)();
+  snapshots_.StopPausing();
   metadata->Stop([metadata, done = std::move(done)]() mutable { std::move(done)(); });
 }
 
@@ -370,6 +371,27 @@ void Cluster::OnControllerCall(std::string request, ControllerAnswers::Done done
   metadata->Handle(std::move(request), std::move(done));
 }
 
+void Cluster::Call(ControllerRequest request, MonoTime deadline, ControllerClient::Done done) {
+  CallNextPart(std::make_unique<RequestParts>(std::move(request)), deadline, std::move(done));
+}
+
+void Cluster::CallNextPart(std::unique_ptr<RequestParts> parts, MonoTime deadline,
+                           ControllerClient::Done done) {
+  const ControllerRequest part = parts->Next();
+  controller_->Call(part, deadline,
+                    [this, parts = std::move(parts), deadline,
+                     done = std::move(done)](absl::StatusOr<ControllerResult> reply) mutable {
+                      if (auto whole = parts->Add(std::move(reply)))
+                        return std::move(done)(*std::move(whole));
+                      // In another turn: a controller on this broker may reply within the turn of
+                      // the call.
+                      env_.executor.Post([this, parts = std::move(parts), deadline,
+                                          done = std::move(done)]() mutable {
+                        CallNextPart(std::move(parts), deadline, std::move(done));
+                      });
+                    });
+}
+
 // --- This broker in it ---
 
 BrokerImage Cluster::OwnImage() const {
@@ -535,7 +557,13 @@ void Cluster::OnUncleanElectionsRequested(const std::vector<RaftGroupId>& groups
 }
 
 void Cluster::OnNotLeading(NodeId node, const std::vector<LeaderState>& states) {
+  const std::shared_ptr<const MetadataImage> now = image();
   for (const LeaderState& state : states) {
+    // A replica of a deleted topic that is still open here needs no new leader.
+    if (now->IsDeleted(state.group)) {
+      leaders_.Forget(state.group);
+      continue;
+    }
     Shard* shard = env_.shards[ShardOfGroup(state.group)].get();
     shard->executor().Post([shard, node, group = state.group, term = state.term] {
       shard->LeaderLost(node, group, term);

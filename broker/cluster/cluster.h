@@ -27,6 +27,7 @@
 #include "broker/cluster/snapshot_keeper.h"
 #include "broker/config/broker_config.h"
 #include "broker/replica/shard.h"
+#include "coordinator/metadata/request_parts.h"
 #include "storage/file_system.h"
 #include "storage/kv_store.h"
 
@@ -79,10 +80,8 @@ class Cluster {
   // Closes the metadata's log.
   void Close(Task done);
 
-  // The controller does it, wherever it is; see ControllerClient.
-  void Call(const ControllerRequest& request, MonoTime deadline, ControllerClient::Done done) {
-    controller_->Call(request, deadline, std::move(done));
-  }
+  // The controller does it, wherever it is; see ControllerClient and RequestParts.
+  void Call(ControllerRequest request, MonoTime deadline, ControllerClient::Done done);
   // Whether the metadata has been as new as the controller's since this process started.
   bool caught_up_once() const { return caught_up_once_; }
   // The members of `group` are what `wish` wanted: tells the controller until it has heard.
@@ -126,6 +125,8 @@ class Cluster {
   std::set<NodeId> FitForReplicas() const;
   void OnCopyAsked(const CopyRequest& request, CopyDone done);
   void OnControllerCall(std::string request, ControllerAnswers::Done done);
+  void CallNextPart(std::unique_ptr<RequestParts> parts, MonoTime deadline,
+                    ControllerClient::Done done);
 
   BrokerImage OwnImage() const;
   bool Registered() const;

@@ -15,7 +15,9 @@
 namespace garam {
 namespace {
 
-constexpr size_t kApplyBytesMax = size_t{1} << 20;
+constexpr size_t kApplyBytesMax = size_t{64} << 10;
+// Applying lets other work of the event loop run after so many commands and changed partitions.
+constexpr size_t kApplyCostMax = 256;
 // One that is being written, and one for members that are a little behind.
 constexpr size_t kSegmentsMax = 3;
 
@@ -28,6 +30,16 @@ bool IsSeen(const ControllerRequest& request) {
   return !std::holds_alternative<RegisterBroker>(request) &&
          !std::holds_alternative<MembersReached>(request) &&
          !std::holds_alternative<AllocateProducerIds>(request);
+}
+
+size_t ChangedPartitions(const MetadataImage& before, const MetadataImage::Applied& applied) {
+  size_t partitions = 0;
+  for (const TopicId& id : applied.changed_topics) {
+    std::shared_ptr<const TopicImage> topic = applied.image->FindTopic(id);
+    if (topic == nullptr) topic = before.FindTopic(id);
+    partitions += topic->partitions.size();
+  }
+  return partitions;
 }
 
 raft::WantedMembers WantedBy(const MetadataImage& image) {
@@ -116,7 +128,7 @@ void MetadataGroup::OnReplaceable() {
 
 void MetadataGroup::ApplyNext() {
   LogIndex commit = replica_.core().commit_index();
-  if (applying_ || !open_ || applied_ >= commit) {
+  if (applying_ || apply_timer_ != kNoTimer || !open_ || applied_ >= commit) {
     MaybeTakeControl();
     Reconfigure();
     return;
@@ -133,27 +145,36 @@ void MetadataGroup::ApplyNext() {
 void MetadataGroup::ApplyEntries(absl::StatusOr<std::vector<LogEntry>> entries) {
   if (storage::IsPassing(entries.status())) {
     LogWarn("the metadata log is read again later: {}", entries.status().ToString());
-    shard_.executor().Cancel(apply_timer_);
-    apply_timer_ = shard_.executor().PostAt(shard_.now() + storage::kPassingErrorRetry, [this] {
-      apply_timer_ = kNoTimer;
-      ApplyNext();
-    });
-    return;
+    return ApplyAt(shard_.now() + storage::kPassingErrorRetry);
   }
   if (!entries.ok() || entries->empty()) {
     options_.on_fatal(entries.ok() ? MakeError(Errc::kStorage, "a committed metadata entry is gone")
                                    : entries.status());
     return;
   }
-  for (const LogEntry& entry : *entries) {
-    if (!ApplyOne(entry)) return;
+  size_t cost = 0;
+  for (auto entry = entries->begin(); entry != entries->end() && cost < kApplyCostMax; ++entry) {
+    const std::optional<size_t> partitions = ApplyOne(*entry);
+    if (!partitions) return;
+    cost += 1 + *partitions;
   }
+  if (applied_ < replica_.core().commit_index()) ApplyAt(shard_.now());
   GiveAnswers();
   MaybeDropPrefix();
   ApplyNext();
 }
 
-bool MetadataGroup::ApplyOne(const LogEntry& entry) {
+void MetadataGroup::ApplyAt(MonoTime when) {
+  shard_.executor().Cancel(apply_timer_);
+  apply_timer_ = shard_.executor().PostAt(when, [this] {
+    apply_timer_ = kNoTimer;
+    ApplyNext();
+  });
+}
+
+// The number of partitions in the topics that it has changed; nothing when the broker must not go
+// on.
+std::optional<size_t> MetadataGroup::ApplyOne(const LogEntry& entry) {
   std::shared_ptr<const MetadataImage> before = image();
   MetadataImage::Applied applied;
   if (entry.kind == EntryKind::kCommand) {
@@ -161,7 +182,7 @@ bool MetadataGroup::ApplyOne(const LogEntry& entry) {
         before->ApplyBytes(entry.index, entry.bytes.view());
     if (!outcome.ok()) {
       options_.on_fatal(outcome.status());
-      return false;
+      return std::nullopt;
     }
     applied = *std::move(outcome);
   } else {
@@ -172,7 +193,7 @@ bool MetadataGroup::ApplyOne(const LogEntry& entry) {
     options_.on_applied(applied);
     options_.save_snapshot({applied.image, entry.term});
   }
-  return true;
+  return ChangedPartitions(*before, applied);
 }
 
 void MetadataGroup::Publish(std::shared_ptr<const MetadataImage> image, LogIndex index, Term term) {
@@ -220,12 +241,16 @@ void MetadataGroup::OnInstalled() {
   MetadataImage::Applied applied;
   applied.image = copied.image;
   applied.brokers_changed = true;
+  applied.broker_configs_changed = true;
   applied.client_quotas_changed = true;
-  for (const auto& either : {image(), copied.image}) {
-    either->ForEachTopic([&applied](const std::shared_ptr<const TopicImage>& topic) {
-      applied.changed_topics.push_back(topic->id);
-    });
-  }
+  const std::shared_ptr<const MetadataImage> before = image();
+  before->ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
+    if (copied.image->FindTopic(topic->id) == nullptr) applied.changed_topics.push_back(topic->id);
+  });
+  copied.image->ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
+    const std::shared_ptr<const TopicImage> known = before->FindTopic(topic->id);
+    if (known == nullptr || *known != *topic) applied.changed_topics.push_back(topic->id);
+  });
   Publish(copied.image, copied.image->applied_index(), copied.term);
   options_.on_applied(applied);
 }

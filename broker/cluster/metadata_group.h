@@ -104,7 +104,8 @@ class MetadataGroup final : public ReplicaEvents {
  private:
   void ApplyNext();
   void ApplyEntries(absl::StatusOr<std::vector<LogEntry>> entries);
-  bool ApplyOne(const LogEntry& entry);
+  void ApplyAt(MonoTime when);
+  std::optional<size_t> ApplyOne(const LogEntry& entry);
   void GiveAnswers();
   bool LiveMembersKnow(LogIndex index, absl::FunctionRef<bool(NodeId)> asked) const;
   void MaybeDropPrefix();
@@ -128,7 +129,7 @@ class MetadataGroup final : public ReplicaEvents {
   LogIndex applied_;
   Term applied_term_;
   bool applying_ = false;
-  TimerId apply_timer_ = kNoTimer;  // Of the next attempt to read what is to be applied.
+  TimerId apply_timer_ = kNoTimer;  // Applying goes on when it is due, and not before.
   uint64_t installs_ = 0;           // What was being read when the log was replaced is not applied.
   std::optional<MetadataSnapshot> copied_;  // Kept, and of the log that is about to be ours.
   bool dropping_ = false;

@@ -5,6 +5,12 @@
 #include "common/logging.h"
 
 namespace garam {
+namespace {
+
+// Writing a partition takes a few microseconds.
+constexpr size_t kPartitionsPerPauseMs = 10;
+
+}  // namespace
 
 void SnapshotKeeper::Note(const MetadataSnapshot& snapshot) {
   if (newest_ && snapshot.image->applied_index() < newest_->image->applied_index()) return;
@@ -24,8 +30,18 @@ void SnapshotKeeper::Keep(const MetadataSnapshot& snapshot, Done done) {
   MaybeWrite();
 }
 
+void SnapshotKeeper::StopPausing() {
+  pauses_ = false;
+  MaybeWrite();
+}
+
 void SnapshotKeeper::MaybeWrite() {
-  if (writing_ || !std::exchange(unwritten_, false)) return;
+  if (writing_ || !unwritten_) return;
+  if (pauses_ && waiting_.empty() && clock_.Mono() < paused_until_) {
+    return pause_end_.RingBy(paused_until_);
+  }
+  pause_end_.Cancel();
+  unwritten_ = false;
   writing_ = true;
   pool_.Submit([this, weak = std::weak_ptr<bool>(alive_), &kv = kv_, &home = home_,
                 snapshot = *newest_, waiting = std::exchange(waiting_, {})]() mutable {
@@ -34,6 +50,8 @@ void SnapshotKeeper::MaybeWrite() {
     home.Post([this, weak, saved, waiting = std::move(waiting)]() mutable {
       if (weak.expired()) return;
       writing_ = false;
+      const size_t pause_ms = newest_->image->partition_count() / kPartitionsPerPauseMs;
+      paused_until_ = clock_.Mono() + Millis(static_cast<int64_t>(pause_ms));
       for (Done& done : waiting) std::move(done)(saved);
       MaybeWrite();
     });

@@ -88,7 +88,9 @@ PartitionSet::PartitionSet(Options options)
               options_.shards[0]->executor(), options_.shards[0]->clock()) {}
 
 PartitionSet::~PartitionSet() {
-  for (auto& [group, entry] : entries_) entry.partition->Abandon();
+  for (auto& [group, entry] : entries_) {
+    if (entry.partition != nullptr) entry.partition->Abandon();
+  }
 }
 
 size_t PartitionSet::ShardOf(const TopicId& topic, int32_t partition, size_t shards) {
@@ -100,48 +102,98 @@ std::string PartitionSet::FolderOf(const storage::LogIdentity& identity) const {
   return options_.data_dir + "/" + storage::LogFolderName(identity);
 }
 
-void PartitionSet::Reconcile(const MetadataImage& image) {
+void PartitionSet::Start(std::shared_ptr<const MetadataImage> image) {
   if (stopped_) return;
-  ForgetLeft(image);
-  std::set<RaftGroupId> wanted;
-  const std::map<std::string, std::string> before =
-      std::exchange(topic_defaults_, options_.topic_defaults(image));
-  const bool same_defaults = before == topic_defaults_;
-  image.ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
+  image_ = std::move(image);
+  topic_defaults_ = options_.topic_defaults(*image_);
+  ReconcileAll();
+  FindLeftBehind();
+}
+
+void PartitionSet::Follow(const MetadataImage::Applied& applied) {
+  if (stopped_) return;
+  const std::shared_ptr<const MetadataImage> before = std::exchange(image_, applied.image);
+  bool new_defaults = false;
+  if (applied.broker_configs_changed) {
+    const auto defaults = std::exchange(topic_defaults_, options_.topic_defaults(*image_));
+    new_defaults = defaults != topic_defaults_;
+  }
+  for (const TopicId& id : applied.changed_topics) {
+    ReconcileTopic(before->FindTopic(id).get(), image_->FindTopic(id).get());
+  }
+  if (new_defaults) ReconcileAll();
+}
+
+void PartitionSet::Reconcile(RaftGroupId group) {
+  const GroupPlace* place = image_->FindGroup(group);
+  if (stopped_ || place == nullptr) return;
+  ReconcilePartition(*place->topic, place->partition, ConfigOf(*place->topic));
+}
+
+void PartitionSet::ReconcileAll() {
+  // Most topics have the same settings, and parsing them costs more than all the rest.
+  std::map<ConfigMap, std::shared_ptr<const TopicConfig>> parsed;
+  image_->ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
+    std::shared_ptr<const TopicConfig>& config = parsed[topic->configs];
+    if (config == nullptr) config = ConfigOf(*topic);
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
-      const PartitionImage& partition = topic->partitions[i];
-      const ReplicaImage* here = partition.Find(options_.self, options_.incarnation);
-      if (here == nullptr || IsAnother(partition.group, *here)) continue;
-      wanted.insert(partition.group);
-      if (Redirect(partition)) {
-        Configure(topic, partition.group, same_defaults);
-      } else {
-        OpenPartition(topic, static_cast<int32_t>(i), *here);
-      }
+      ReconcilePartition(*topic, static_cast<int32_t>(i), config);
     }
   });
-  std::vector<RaftGroupId> gone;
-  {
-    std::lock_guard lock(mutex_);
-    for (auto& [group, entry] : entries_) {
-      if (wanted.contains(group)) continue;
-      entry.why = image.FindGroup(group) != nullptr ? Leave::kMoved : Leave::kDeleted;
-      if (!std::exchange(entry.leaving, true) && entry.open) gone.push_back(group);
+}
+
+void PartitionSet::ReconcileTopic(const TopicImage* before, const TopicImage* topic) {
+  if (topic == nullptr) {
+    if (before == nullptr) return;
+    for (const PartitionImage& partition : before->partitions) {
+      ForgetLeft(partition.group, nullptr);
+      GiveUp(partition.group, Leave::kDeleted);
+    }
+    return;
+  }
+  const std::shared_ptr<const TopicConfig> config = ConfigOf(*topic);
+  const bool same_configs = before != nullptr && before->configs == topic->configs;
+  for (size_t i = 0; i < topic->partitions.size(); ++i) {
+    const auto index = static_cast<int32_t>(i);
+    const PartitionImage* known = same_configs ? before->Find(index) : nullptr;
+    if (known == nullptr || *known != topic->partitions[i]) {
+      ReconcilePartition(*topic, index, config);
     }
   }
-  for (RaftGroupId group : gone) Close(group);
+}
+
+void PartitionSet::ReconcilePartition(const TopicImage& topic, int32_t index,
+                                      const std::shared_ptr<const TopicConfig>& config) {
+  const PartitionImage& partition = *topic.Find(index);
+  const ReplicaImage* here = partition.Find(options_.self, options_.incarnation);
+  ForgetLeft(partition.group, here);
+  if (here == nullptr || IsAnother(partition.group, *here)) {
+    GiveUp(partition.group, Leave::kMoved);
+  } else if (Redirect(partition)) {
+    Configure(partition.group, config);
+  } else {
+    AddPartition(topic, index, *here, config);
+  }
+}
+
+// A replica that is not open yet is closed once it is.
+void PartitionSet::GiveUp(RaftGroupId group, Leave why) {
+  {
+    std::lock_guard lock(mutex_);
+    auto found = entries_.find(group);
+    if (found == entries_.end()) return;
+    found->second.why = why;
+    if (std::exchange(found->second.leaving, true) || !found->second.open) return;
+  }
+  Close(group);
 }
 
 // What an older image took for a replica of this broker, another than a newer one may have here.
-void PartitionSet::ForgetLeft(const MetadataImage& image) {
+void PartitionSet::ForgetLeft(RaftGroupId group, const ReplicaImage* here) {
   std::lock_guard lock(mutex_);
-  for (auto entry = entries_.begin(); entry != entries_.end();) {
-    const GroupPlace* place = image.FindGroup(entry->first);
-    const ReplicaImage* here =
-        place == nullptr ? nullptr : place->image().Find(options_.self, options_.incarnation);
-    const bool same = here != nullptr && here->since == entry->second.since;
-    entry = entry->second.left && !same ? entries_.erase(entry) : std::next(entry);
-  }
+  auto found = entries_.find(group);
+  if (found == entries_.end() || !found->second.left) return;
+  if (here == nullptr || here->since != found->second.since) entries_.erase(found);
 }
 
 bool PartitionSet::IsAnother(RaftGroupId group, const ReplicaImage& here) const {
@@ -159,7 +211,7 @@ bool PartitionSet::Redirect(const PartitionImage& image) {
   if (entry.wanted == wanted) return true;
   entry.wanted = wanted;
   entry.preferred = image.replicas.front().node;
-  Tell(entry);
+  if (entry.partition != nullptr) Tell(entry);
   return true;
 }
 
@@ -175,15 +227,11 @@ std::shared_ptr<const TopicConfig> PartitionSet::ConfigOf(const TopicImage& topi
 }
 
 // One that is being opened takes the newest config once it is open.
-void PartitionSet::Configure(const std::shared_ptr<const TopicImage>& topic, RaftGroupId group,
-                             bool same_defaults) {
+void PartitionSet::Configure(RaftGroupId group, const std::shared_ptr<const TopicConfig>& config) {
   std::lock_guard lock(mutex_);
   Entry& entry = entries_.at(group);
-  const std::shared_ptr<const TopicImage> before = std::exchange(entry.topic, topic);
-  if (same_defaults && (before == topic || before->configs == topic->configs)) return;
-  std::shared_ptr<const TopicConfig> config = ConfigOf(*topic);
   if (*config == *entry.config) return;
-  entry.config = std::move(config);
+  entry.config = config;
   if (entry.open) TellConfig(entry);
 }
 
@@ -192,48 +240,56 @@ void PartitionSet::TellConfig(const Entry& entry) {
       [partition = entry.partition, config = entry.config] { partition->SetConfig(config); });
 }
 
-void PartitionSet::OpenPartition(const std::shared_ptr<const TopicImage>& of, int32_t index,
-                                 const ReplicaImage& here) {
-  const TopicImage& topic = *of;
-  const PartitionImage& image = topic.partitions[static_cast<size_t>(index)];
-  const std::shared_ptr<const TopicConfig> config = ConfigOf(topic);
-  Shard& shard = *options_.shards[ShardOf(topic.id, index, options_.shards.size())];
+void PartitionSet::AddPartition(const TopicImage& topic, int32_t index, const ReplicaImage& here,
+                                const std::shared_ptr<const TopicConfig>& config) {
+  const PartitionImage& image = *topic.Find(index);
   Opening opening;
   opening.identity = {image.group, topic.name, index, topic.id};
   opening.folder = FolderOf(opening.identity);
   opening.config = config;
   opening.image = image;
   opening.here = here;
-  std::shared_ptr<DataPartition> partition;
   {
     std::lock_guard lock(mutex_);
-    auto [found, added] = entries_.try_emplace(image.group);
-    if (!added) return;
-    partition = std::make_shared<DataPartition>(
-        shard, PartitionIdentity{topic.id, topic.name, index, image.group, traffic_.Of(topic.name)},
-        config, NodesOf(image.replicas), options_.replica_lag_max, EventsOf());
-    if (topic.name == kOffsetsTopic) {
-      partition->CoordinateGroups(options_.groups, options_.outside.image,
-                                  options_.outside.catch_up, times_);
-    }
-    if (topic.name == kTransactionsTopic) {
-      partition->CoordinateTransactions(options_.transactions, options_.outside, times_);
-    }
-    found->second.partition = partition;
-    found->second.identity = opening.identity;
-    found->second.topic = of;
-    found->second.config = config;
-    found->second.since = here.since;
-    found->second.wanted = WantedBy(image);
-    found->second.preferred = image.replicas.front().node;
+    Entry& entry = entries_[image.group];
+    entry.identity = opening.identity;
+    entry.config = config;
+    entry.since = here.since;
+    entry.wanted = WantedBy(image);
+    entry.preferred = image.replicas.front().node;
     opening.life = lives_[image.group];
-    Tell(found->second);
   }
-  TryOpen(std::move(partition), std::move(opening));
+  QueueOpen(std::move(opening));
 }
 
-void PartitionSet::TryOpen(std::shared_ptr<DataPartition> partition, Opening opening) {
+void PartitionSet::QueueOpen(Opening opening) {
+  opens_.Add([this, opening = std::move(opening)]() mutable { TryOpen(std::move(opening)); });
+}
+
+// Made at the first attempt to open it.
+std::shared_ptr<DataPartition> PartitionSet::PartitionFor(const Opening& opening) {
+  const storage::LogIdentity& log = opening.identity;
+  std::lock_guard lock(mutex_);
+  Entry& entry = entries_.at(log.group);
+  if (entry.partition != nullptr) return entry.partition;
+  entry.partition = std::make_shared<DataPartition>(
+      *options_.shards[ShardOf(log.topic_id, log.partition, options_.shards.size())],
+      PartitionIdentity{log.topic_id, log.topic, log.partition, log.group, traffic_.Of(log.topic)},
+      opening.config, NodesOf(opening.image.replicas), options_.replica_lag_max, EventsOf());
+  if (log.topic == kOffsetsTopic) {
+    entry.partition->CoordinateGroups(options_.groups, options_.outside.image,
+                                      options_.outside.catch_up, times_);
+  }
+  if (log.topic == kTransactionsTopic) {
+    entry.partition->CoordinateTransactions(options_.transactions, options_.outside, times_);
+  }
+  Tell(entry);
+  return entry.partition;
+}
+
+void PartitionSet::TryOpen(Opening opening) {
   ++busy_;
+  const std::shared_ptr<DataPartition> partition = PartitionFor(opening);
   Shard& shard = *options_.shards[partition->shard()];
   shard.pool().Submit([this, &shard, partition, opening = std::move(opening)] {
     auto found = std::make_shared<absl::StatusOr<Found>>(
@@ -242,8 +298,9 @@ void PartitionSet::TryOpen(std::shared_ptr<DataPartition> partition, Opening ope
       const bool again =
           storage::IsPassing(found->status()) && !Mutated(Mutation::kUnopenedForgotten);
       OnOpened(partition, opening, std::move(*found));
-      options_.shards[0]->executor().Post([this, partition, opening, again] {
-        if (again) OpenLater(partition, opening);
+      options_.shards[0]->executor().Post([this, opening, again] {
+        if (again) OpenLater(opening);
+        opens_.Done();
         OnTried(opening.identity.group);
       });
     });
@@ -252,16 +309,14 @@ void PartitionSet::TryOpen(std::shared_ptr<DataPartition> partition, Opening ope
 
 // A full disk may have space again, and descriptors come back. Whoever is to leave meanwhile is
 // opened as well, and closed then with all that it leaves behind.
-void PartitionSet::OpenLater(std::shared_ptr<DataPartition> partition, Opening opening) {
+void PartitionSet::OpenLater(Opening opening) {
   if (stopped_) return;
-  unopened_.emplace_back(std::move(partition), std::move(opening));
+  unopened_.push_back(std::move(opening));
   if (reopen_timer_ != kNoTimer) return;
   reopen_timer_ = options_.shards[0]->executor().PostAt(
       options_.shards[0]->now() + storage::kPassingErrorRetry, [this] {
         reopen_timer_ = kNoTimer;
-        for (auto& [unopened, as] : std::exchange(unopened_, {})) {
-          TryOpen(std::move(unopened), std::move(as));
-        }
+        for (Opening& again : std::exchange(unopened_, {})) QueueOpen(std::move(again));
       });
 }
 
@@ -289,6 +344,41 @@ absl::Status PartitionSet::RemoveRows(const storage::LogEnv& env, RaftGroupId gr
 
 void PartitionSet::FinishDeletions(std::vector<std::string> paths) {
   for (std::string& path : paths) reaper_.Reap(std::move(path), Duration(0));
+}
+
+// An earlier process may have ended after it stored an image without a topic, and before it had
+// removed the topic's logs.
+void PartitionSet::FindLeftBehind() {
+  ++busy_;
+  Shard& shard = *options_.shards[0];
+  shard.pool().Submit([this, &shard, image = image_] {
+    absl::StatusOr<std::vector<storage::LogIdentity>> logs =
+        storage::FindLogs(shard.log_env().fs, options_.data_dir,
+                          [&image](RaftGroupId group) { return image->IsDeleted(group); });
+    shard.executor().Post([this, logs = std::move(logs)] {
+      --busy_;
+      if (stopped_) return MaybeStopped();
+      if (!logs.ok())
+        return LogWarn("logs of deleted topics may stay: {}", logs.status().ToString());
+      for (const storage::LogIdentity& log : *logs) RemoveLeftBehind(log);
+    });
+  });
+}
+
+void PartitionSet::RemoveLeftBehind(const storage::LogIdentity& identity) {
+  ++busy_;
+  closes_.Add([this, &shard = *options_.shards[0], identity] {
+    shard.pool().Submit([this, &shard, identity] {
+      const bool removed =
+          !stopped_ && RemoveFiles(shard.log_env(), identity, LogIndex(0), Leave::kDeleted).ok();
+      shard.executor().Post([this, identity, removed] {
+        if (removed) reaper_.Reap(storage::GivenUpPath(FolderOf(identity)), Duration(0));
+        --busy_;
+        closes_.Done();
+        MaybeStopped();
+      });
+    });
+  });
 }
 
 absl::Status PartitionSet::SetAside(const storage::LogEnv& env, RaftGroupId group,
@@ -405,9 +495,11 @@ void PartitionSet::OnTried(RaftGroupId group) {
   --busy_;
   std::shared_ptr<DataPartition> opened;
   bool leaving = false;
+  bool left = false;
   {
     std::lock_guard lock(mutex_);
     auto entry = entries_.find(group);
+    left = entry != entries_.end() && entry->second.left;
     leaving = entry != entries_.end() && entry->second.leaving;
     if (entry != entries_.end() && entry->second.open) opened = entry->second.partition;
   }
@@ -415,6 +507,10 @@ void PartitionSet::OnTried(RaftGroupId group) {
     StopOne(opened);
   } else if (opened != nullptr && leaving) {
     Close(group);
+  } else if (left && leaving && !stopped_) {
+    // The image has moved on while the replica was being opened.
+    ForgetLeft(group, nullptr);
+    options_.on_left(group);
   }
   MaybeStopped();
 }
@@ -432,21 +528,30 @@ void PartitionSet::Replace(RaftGroupId group) {
 }
 
 void PartitionSet::Close(RaftGroupId group) {
+  if (stopped_) return;
+  {
+    std::lock_guard lock(mutex_);
+    auto found = entries_.find(group);
+    if (found == entries_.end() || std::exchange(found->second.closing, true)) return;
+  }
+  ++busy_;
+  closes_.Add([this, group] { StartClose(group); });
+}
+
+// Only the end of this removes the entry of a replica that has been open.
+void PartitionSet::StartClose(RaftGroupId group) {
   std::shared_ptr<DataPartition> partition;
   storage::LogIdentity identity;
   LogIndex since;
   Leave why;
   {
     std::lock_guard lock(mutex_);
-    auto found = entries_.find(group);
-    if (found == entries_.end()) return;
-    partition = found->second.partition;
-    identity = found->second.identity;
-    since = found->second.since;
-    why = found->second.why;
+    const Entry& entry = entries_.at(group);
+    partition = entry.partition;
+    identity = entry.identity;
+    since = entry.since;
+    why = entry.why;
   }
-  if (stopped_) return;
-  ++busy_;
   Shard& shard = *options_.shards[partition->shard()];
   shard.executor().Post([this, &shard, partition, identity, since, why] {
     absl::Status reason = why == Leave::kDeleted
@@ -488,11 +593,13 @@ absl::Status PartitionSet::RemoveFiles(const storage::LogEnv& env,
 
 void PartitionSet::OnClosed(RaftGroupId group, Leave why, const absl::Status& removed) {
   --busy_;
+  closes_.Done();
   if (stopped_) return MaybeStopped();
   {
     std::lock_guard lock(mutex_);
     auto found = entries_.find(group);
     if (found == entries_.end()) return;
+    found->second.closing = false;
     // A disk that cannot be written takes no other replica either.
     if (why == Leave::kDamaged && !removed.ok()) return;
     if (why != Leave::kDamaged) {
@@ -510,7 +617,7 @@ void PartitionSet::OnClosed(RaftGroupId group, Leave why, const absl::Status& re
   if (why == Leave::kDeleted) {
     options_.on_deleted(group);
   } else {
-    options_.on_left();
+    options_.on_left(group);
   }
 }
 
@@ -536,6 +643,8 @@ void PartitionSet::Stop(Task closed) {
   stopped_ = true;
   on_stopped_ = std::move(closed);
   options_.shards[0]->executor().Cancel(std::exchange(reopen_timer_, kNoTimer));
+  opens_.DropWaiting();
+  closes_.RemoveLimit();
   ++busy_;
   reaper_.Stop([this] {
     --busy_;
@@ -550,6 +659,14 @@ std::shared_ptr<DataPartition> PartitionSet::Find(RaftGroupId group) const {
   auto found = entries_.find(group);
   if (found == entries_.end() || !found->second.open || found->second.leaving) return nullptr;
   return found->second.partition;
+}
+
+std::shared_ptr<DataPartition> PartitionSet::FindFrom(RaftGroupId group) const {
+  std::lock_guard lock(mutex_);
+  for (auto at = entries_.lower_bound(group); at != entries_.end(); ++at) {
+    if (at->second.open && !at->second.leaving) return at->second.partition;
+  }
+  return nullptr;
 }
 
 std::vector<std::shared_ptr<DataPartition>> PartitionSet::All() const {

@@ -1,7 +1,11 @@
 // The partitions that live on this broker, kept equal to what the metadata says (level-triggered
 // and idempotent): opens the logs of new ones, closes and deletes what is gone.
 //
-// Threads:   Reconcile, Stop and the other changes on executor 0; Find, All and Count from any.
+// A change costs work in proportion to the topics that it touches. Only a few logs are opened or
+// removed at a time: each takes several syncs, on the pool that also writes all other logs.
+//
+// Threads:   Start, Follow, Stop and the other changes on executor 0; Find, FindFrom and All from
+//            any.
 // Ownership: the shards and what Options refers to outlive it.
 #pragma once
 
@@ -16,6 +20,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/status/statusor.h"
+#include "broker/partition/bounded_starts.h"
 #include "broker/partition/data_partition.h"
 #include "broker/replica/shard.h"
 #include "common/ids.h"
@@ -27,6 +32,9 @@ namespace garam {
 
 class PartitionSet {
  public:
+  // Logs that are being opened at once, and logs that are being removed at once.
+  static constexpr size_t kAtOnceMax = 4;
+
   struct Options {
     std::vector<Shard*> shards;
     std::string data_dir;
@@ -45,7 +53,7 @@ class PartitionSet {
     std::function<void(const LeaderState&)> announce;
     std::function<void(RaftGroupId)> on_deleted;
     // A group that goes on without this broker is gone from here; it may be wanted here again.
-    std::function<void()> on_left;
+    std::function<void(RaftGroupId)> on_left;
     // As DataPartition::Events says, on the partition's shard.
     std::function<void(RaftGroupId, LogIndex wish)> on_members;
     // A replica here cannot be opened, or cannot append (any thread); ok: it can again.
@@ -57,8 +65,12 @@ class PartitionSet {
   PartitionSet(const PartitionSet&) = delete;
   PartitionSet& operator=(const PartitionSet&) = delete;
 
-  // Makes the set what `image` says.
-  void Reconcile(const MetadataImage& image);
+  // Opens what `image` has on this broker, and removes the logs of topics that it has deleted.
+  void Start(std::shared_ptr<const MetadataImage> image);
+  // Follows each later change, in order.
+  void Follow(const MetadataImage::Applied& applied);
+  // Opens, updates or closes the group's replica, as the newest image says.
+  void Reconcile(RaftGroupId group);
   // What an earlier process gave up and did not come to delete.
   void FinishDeletions(std::vector<std::string> paths);
   // Closes every partition; `closed` runs on executor 0 when all is quiet.
@@ -66,6 +78,8 @@ class PartitionSet {
 
   // Null while the partition is not here or not open yet.
   std::shared_ptr<DataPartition> Find(RaftGroupId group) const;
+  // The open partition with the lowest group id that is not below `group`; null when there is none.
+  std::shared_ptr<DataPartition> FindFrom(RaftGroupId group) const;
   std::vector<std::shared_ptr<DataPartition>> All() const;
 
   // Any thread.
@@ -84,26 +98,32 @@ class PartitionSet {
     kDamaged,  // The same, and another replica takes this one's place here.
   };
   struct Entry {
-    std::shared_ptr<DataPartition> partition;
+    std::shared_ptr<DataPartition> partition;  // Null until its opening starts.
     storage::LogIdentity identity;
-    std::shared_ptr<const TopicImage> topic;    // As reconciled last.
-    std::shared_ptr<const TopicConfig> config;  // What that comes to.
+    std::shared_ptr<const TopicConfig> config;  // As reconciled last.
     LogIndex since;                             // Which of this node's replicas of the group it is.
     raft::WantedMembers wanted;                 // As the partition was told.
     NodeId preferred = kNoNode;                 // The same.
     bool open = false;
     bool leaving = false;
-    bool left = false;  // By an older image it is here; nothing is open.
+    bool closing = false;  // Its close waits or is under way.
+    bool left = false;     // By an older image it is here; nothing is open.
     Leave why = Leave::kDeleted;
   };
 
-  void OpenPartition(const std::shared_ptr<const TopicImage>& of, int32_t index,
-                     const ReplicaImage& here);
+  void ReconcileAll();
+  // Either may be null: the topic is new, or deleted.
+  void ReconcileTopic(const TopicImage* before, const TopicImage* topic);
+  void ReconcilePartition(const TopicImage& topic, int32_t index,
+                          const std::shared_ptr<const TopicConfig>& config);
+  void GiveUp(RaftGroupId group, Leave why);
+  void AddPartition(const TopicImage& topic, int32_t index, const ReplicaImage& here,
+                    const std::shared_ptr<const TopicConfig>& config);
   std::shared_ptr<const TopicConfig> ConfigOf(const TopicImage& topic) const;
-  void Configure(const std::shared_ptr<const TopicImage>& topic, RaftGroupId group,
-                 bool same_defaults);
+  void Configure(RaftGroupId group, const std::shared_ptr<const TopicConfig>& config);
   void TellConfig(const Entry& entry);
-  void ForgetLeft(const MetadataImage& image);
+  // `here`: the replica that the newest image has on this broker, or null.
+  void ForgetLeft(RaftGroupId group, const ReplicaImage* here);
   // Whether what is open of the group is a replica that has left since.
   bool IsAnother(RaftGroupId group, const ReplicaImage& here) const;
   // Tells a partition that is here where it is to go; false when it is not here.
@@ -131,8 +151,10 @@ class PartitionSet {
   // Keeps a damaged log's files aside, having noted durably that its promises may be forgotten.
   static absl::Status SetAside(const storage::LogEnv& env, RaftGroupId group,
                                const std::string& folder);
-  void TryOpen(std::shared_ptr<DataPartition> partition, Opening opening);
-  void OpenLater(std::shared_ptr<DataPartition> partition, Opening opening);
+  void QueueOpen(Opening opening);
+  std::shared_ptr<DataPartition> PartitionFor(const Opening& opening);
+  void TryOpen(Opening opening);
+  void OpenLater(Opening opening);
   void OnOpened(std::shared_ptr<DataPartition> partition, const Opening& opening,
                 absl::StatusOr<Found> found);
   void CannotOpen(RaftGroupId group, const absl::Status& status) const;
@@ -143,8 +165,11 @@ class PartitionSet {
   static absl::Status RemoveRows(const storage::LogEnv& env, RaftGroupId group);
   absl::Status RemoveFiles(const storage::LogEnv& env, const storage::LogIdentity& identity,
                            LogIndex since, Leave why) const;
+  void FindLeftBehind();
+  void RemoveLeftBehind(const storage::LogIdentity& identity);
   void Replace(RaftGroupId group);
   void Close(RaftGroupId group);
+  void StartClose(RaftGroupId group);
   // An opening has ended, one way or the other.
   void OnTried(RaftGroupId group);
   void StopOne(std::shared_ptr<DataPartition> partition);
@@ -161,9 +186,12 @@ class PartitionSet {
   size_t busy_ = 0;  // Replicas that are being opened, closed or stopped. Executor 0, as the next.
   Task on_stopped_;
   // Those that met an error that passes. Executor 0, as the timer.
-  std::vector<std::pair<std::shared_ptr<DataPartition>, Opening>> unopened_;
+  std::vector<Opening> unopened_;
   TimerId reopen_timer_ = kNoTimer;
-  std::map<std::string, std::string> topic_defaults_;  // By the last image. Executor 0.
+  BoundedStarts opens_{kAtOnceMax};  // Executor 0, as the next three.
+  BoundedStarts closes_{kAtOnceMax};
+  std::shared_ptr<const MetadataImage> image_ = MetadataImage::Empty();  // The newest.
+  std::map<std::string, std::string> topic_defaults_;                    // By that image.
   mutable std::mutex mutex_;
   absl::btree_map<RaftGroupId, Entry> entries_;  // Guarded by mutex_.
   std::map<RaftGroupId, uint32_t> lives_;        // See Opening::life. Guarded by mutex_.

@@ -71,18 +71,18 @@ void Cleaner::OnOffer(const Sweep::PartitionPtr& partition,
     counts_.dirt[partition->group()] = {partition->topic(), choice->dirty_ratio};
   }
   if (choice && choice->due) offered_.push_back({partition, *choice});
-  if (--unheard_ == 0) Choose();
-}
-
-void Cleaner::Choose() {
+  if (--unheard_ > 0) return;
   std::stable_sort(offered_.begin(), offered_.end(),
                    [](const Offered& a, const Offered& b) { return Sooner(a.choice, b.choice); });
-  for (const Offered& offered : std::exchange(offered_, {})) {
-    if (under_way_.size() >= settings_.threads) break;
-    under_way_.insert(offered.partition->group());
-    Clean(offered.partition);
+  CleanOffered();
+}
+
+void Cleaner::CleanOffered() {
+  for (; !offered_.empty() && under_way_.size() < settings_.threads; offered_.pop_front()) {
+    under_way_.insert(offered_.front().partition->group());
+    Clean(offered_.front().partition);
   }
-  // Whichever pass ends first looks again. Until then other partitions may become due.
+  // Other partitions may become due meanwhile.
   Rest();
 }
 
@@ -106,6 +106,8 @@ void Cleaner::Clean(const Sweep::PartitionPtr& partition) {
 void Cleaner::OnCleaned(RaftGroupId group, const std::string& name,
                         const absl::StatusOr<CompactionDone>& done) {
   under_way_.erase(group);
+  // A look asks every partition, so the next one waits until these are done or a rest is over.
+  const bool more_offered = unheard_ == 0 && !offered_.empty();
   if (done.ok()) {
     ++counts_.passes;
     counts_.bytes_read += static_cast<uint64_t>(done->bytes_read);
@@ -113,14 +115,14 @@ void Cleaner::OnCleaned(RaftGroupId group, const std::string& name,
     counts_.records_dropped += done->records_dropped;
     LogInfo("{}: compacted: {} bytes read, {} written, {} records dropped", name, done->bytes_read,
             done->bytes_written, done->records_dropped);
-    return Look();
+    return more_offered ? CleanOffered() : Look();
   }
   if (!absl::IsAborted(done.status())) {
     ++counts_.failures;
     LogWarn("{}: not compacted: {}", name, done.status().ToString());
     held_back_[group] = sweep_.now() + kHeldBackRests * settings_.backoff;
   }
-  Rest();
+  return more_offered ? CleanOffered() : Rest();
 }
 
 }  // namespace garam

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -60,7 +61,7 @@ class Cleaner {
   void ForgetDirt(const std::vector<Sweep::PartitionPtr>& partitions);
   void OnOffer(const Sweep::PartitionPtr& partition,
                const std::optional<storage::CleaningChoice>& choice);
-  void Choose();
+  void CleanOffered();
   void Clean(const Sweep::PartitionPtr& partition);
   void OnCleaned(RaftGroupId group, const std::string& name,
                  const absl::StatusOr<CompactionDone>& done);
@@ -68,8 +69,8 @@ class Cleaner {
   CleanerSettings settings_;
   Random& random_;
   CleanerCounts& counts_;
-  size_t unheard_ = 0;  // Partitions that have been asked and did not answer yet.
-  std::vector<Offered> offered_;
+  size_t unheard_ = 0;           // Partitions that have been asked and did not answer yet.
+  std::deque<Offered> offered_;  // Due at the last look, and not begun yet.
   std::set<RaftGroupId> under_way_;
   std::map<RaftGroupId, MonoTime> held_back_;  // After an error, until then.
   Sweep sweep_;

@@ -1,25 +1,22 @@
 #include "broker/upkeep/scrub_schedule.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace garam {
 
-std::optional<ScrubSchedule::Step> ScrubSchedule::Next(const std::vector<RaftGroupId>& groups,
-                                                       MonoTime now) {
+std::optional<ScrubSchedule::Step> ScrubSchedule::Next(GroupFrom group_from, MonoTime now) {
   if (!group_) walk_began_ = now;
-  auto at = groups.begin();
-  if (group_) at = std::lower_bound(groups.begin(), groups.end(), *group_);
-  // One that is here no longer is done.
-  const bool same = group_ && at != groups.end() && *at == *group_;
-  if (same && group_done_) ++at;
-  if (!same || group_done_) from_ = LogIndex(1);
+  RaftGroupId lowest(0);
+  if (group_) lowest = group_done_ ? *group_ + 1 : *group_;
+  // A group that is here no longer is done.
+  const std::optional<RaftGroupId> before = std::exchange(group_, group_from(lowest));
+  if (group_ != before) from_ = LogIndex(1);
   group_done_ = false;
-  if (at == groups.end()) {
-    group_.reset();
+  if (!group_) {
     due_ = std::max(now + kBetweenGroups, walk_began_ + options_.walk);
     return std::nullopt;
   }
-  group_ = *at;
   return Step{*group_, from_, options_.step_bytes};
 }
 

@@ -7,8 +7,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "common/clock.h"
 #include "common/ids.h"
 
@@ -32,8 +32,11 @@ class ScrubSchedule {
 
   // When the next step may be taken; only after the end of the one before.
   MonoTime due() const { return due_; }
-  // The next step over `groups`, in ascending order; nothing: a walk has ended, ask again when due.
-  std::optional<Step> Next(const std::vector<RaftGroupId>& groups, MonoTime now);
+  // The lowest group on this broker that is not below the given one, if there is any.
+  using GroupFrom = absl::FunctionRef<std::optional<RaftGroupId>(RaftGroupId)>;
+  // The next step, in the group that `group_from` has returned; nothing: a walk has ended, ask
+  // again when due.
+  std::optional<Step> Next(GroupFrom group_from, MonoTime now);
   // The step has ended: `bytes` were read, the group goes on at `next`.
   void Read(LogIndex next, size_t bytes, MonoTime now);
   // There is nothing (more) to be read in that group.

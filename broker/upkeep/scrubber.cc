@@ -1,7 +1,7 @@
 #include "broker/upkeep/scrubber.h"
 
 #include <optional>
-#include <vector>
+#include <utility>
 
 namespace garam {
 
@@ -11,19 +11,17 @@ Scrubber::Scrubber(const Sweep::Env& env, const ScrubSchedule::Options& schedule
 }
 
 void Scrubber::Step() {
-  const std::vector<Sweep::PartitionPtr> partitions = sweep_.partitions();
-  std::vector<RaftGroupId> groups;
-  groups.reserve(partitions.size());
-  for (const auto& partition : partitions) groups.push_back(partition->group());
-  const std::optional<ScrubSchedule::Step> step = schedule_.Next(groups, sweep_.now());
+  Sweep::PartitionPtr partition;
+  const auto group_from = [&](RaftGroupId lowest) {
+    partition = sweep_.PartitionFrom(lowest);
+    return partition == nullptr ? std::nullopt : std::optional(partition->group());
+  };
+  const std::optional<ScrubSchedule::Step> step = schedule_.Next(group_from, sweep_.now());
   if (!step) return sweep_.StepAt(schedule_.due());
-  for (const auto& partition : partitions) {
-    if (partition->group() != step->group) continue;
-    auto done = sweep_.AtHome([this](const auto& check) { OnChecked(check); });
-    return sweep_.Visit(partition, [step, done = std::move(done)](DataPartition& here) mutable {
-      here.Check(step->from, step->bytes_max, std::move(done));
-    });
-  }
+  auto done = sweep_.AtHome([this](const auto& check) { OnChecked(check); });
+  sweep_.Visit(partition, [step = *step, done = std::move(done)](DataPartition& here) mutable {
+    here.Check(step.from, step.bytes_max, std::move(done));
+  });
 }
 
 void Scrubber::OnChecked(const absl::StatusOr<storage::LogCheck>& check) {

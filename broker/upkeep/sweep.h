@@ -34,6 +34,8 @@ class Sweep {
   MonoTime now() const { return env_.clock.Mono(); }
   // Those that are open here, by group.
   std::vector<PartitionPtr> partitions() const { return env_.partitions.All(); }
+  // The first of them from `group` on; null when there is none.
+  PartitionPtr PartitionFrom(RaftGroupId group) const { return env_.partitions.FindFrom(group); }
 
   // Takes the next step once `when` has come. A step that is already planned stays the next one.
   void StepAt(MonoTime when) {

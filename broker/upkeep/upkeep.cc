@@ -79,6 +79,9 @@ void Upkeep::Follow(const MetadataImage& image) {
 void Upkeep::Balance() {
   const std::shared_ptr<const MetadataImage> image = env_.image();
   const std::set<NodeId> live = env_.live_brokers();
+  balance_->StepAt(balance_->now() + kBalanceEvery);
+  const BalanceInput input{image->applied_index(), env_.leaders.DigestsOf(config_.node_id), live};
+  if (balanced_ == input) return;
   std::vector<LeaderBalancer::Stray> strays;
   for (const LeaderState& state : env_.leaders.LedBy(config_.node_id)) {
     const GroupPlace* place = image->FindGroup(state.group);
@@ -97,7 +100,7 @@ void Upkeep::Balance() {
     if (partition == nullptr) continue;
     balance_->Visit(partition, [](DataPartition& here) { here.LetPreferredLead(); });
   }
-  balance_->StepAt(balance_->now() + kBalanceEvery);
+  balanced_ = strays.empty() ? std::optional(input) : std::nullopt;
 }
 
 void Upkeep::CollectMetrics(MetricSink& sink) const {

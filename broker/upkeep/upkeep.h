@@ -49,11 +49,20 @@ class Upkeep {
   void CollectMetrics(MetricSink& sink) const;
 
  private:
+  // All that decides which leaderships are away from their preferred replicas.
+  struct BalanceInput {
+    LogIndex image;
+    HeartbeatDigests led;
+    std::set<NodeId> live;
+    friend bool operator==(const BalanceInput&, const BalanceInput&) = default;
+  };
+
   void Balance();
 
   const BrokerConfig& config_;
   const Env env_;
   LeaderBalancer balancer_;
+  std::optional<BalanceInput> balanced_;  // Of the last look, if it found nothing to return.
   CleanerCounts cleaner_counts_;
   // Set between Start and Stop, where the configuration asks for it.
   std::optional<Sweep> balance_;

@@ -1,6 +1,7 @@
 #include "coordinator/groups/group_coordinator.h"
 
 #include <algorithm>
+#include <limits>
 #include <type_traits>
 
 #include "absl/strings/str_cat.h"
@@ -535,9 +536,9 @@ void GroupCoordinator::DropTopic(const std::string& topic, const TopicId& id) {
   if (!leads_) return;
   std::vector<GroupRecord> records;
   for (const auto& [name, stored] : store_.groups()) {
-    for (const auto& [partition, offset] : stored.offsets) {
-      if (partition.first == topic && offset.IsOf(id))
-        records.push_back(OffsetTombstone(name, partition));
+    auto at = stored.offsets.lower_bound({topic, std::numeric_limits<int32_t>::min()});
+    for (; at != stored.offsets.end() && at->first.first == topic; ++at) {
+      if (at->second.IsOf(id)) records.push_back(OffsetTombstone(name, at->first));
     }
   }
   AppendInParts(std::move(records), [](absl::Status) {});

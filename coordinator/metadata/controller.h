@@ -151,7 +151,7 @@ struct CreateTopicsPlan {
 CreateTopicsPlan PlanCreateTopics(const std::shared_ptr<const MetadataImage>& image,
                                   const std::set<NodeId>& live, const ControllerDefaults& defaults,
                                   const std::vector<TopicSpec>& specs, bool validate_only,
-                                  Random& random);
+                                  Random& random, int64_t partitions_before = 0);
 
 // The command for each topic. kUnknownTopicId when the image has none, kInvalidRequest when the
 // request names it twice, kTopicDeletionDisabled.

@@ -43,6 +43,8 @@ struct CreateTopics {
   static constexpr int kNumber = 2;
   std::vector<TopicSpec> topics{};
   bool validate_only = false;
+  // Created by earlier parts of the same client request; they count against its limit.
+  uint32_t partitions_before = 0;
 
   size_t size() const { return topics.size(); }
   absl::StatusOr<Reply> Plan(ControllerTurn& turn) const;

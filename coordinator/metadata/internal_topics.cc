@@ -49,8 +49,9 @@ std::vector<MoveSpec> PlanRaise(const MetadataImage& image, const std::set<NodeI
                                 int32_t wanted, Random& random) {
   size_t under_way = 0;
   std::vector<MoveSpec> moves;
-  image.ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
-    if (!topic->internal()) return;
+  for (const std::string_view name : {kOffsetsTopic, kTransactionsTopic}) {
+    const std::shared_ptr<const TopicImage> topic = image.FindTopic(name);
+    if (topic == nullptr) continue;
     std::optional<Placement> placement;
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const PartitionImage& partition = topic->partitions[i];
@@ -64,7 +65,7 @@ std::vector<MoveSpec> PlanRaise(const MetadataImage& image, const std::set<NodeI
                        .partition = static_cast<int32_t>(i),
                        .replicas = placement->Grow(replicas, size)});
     }
-  });
+  }
   return moves;
 }
 

@@ -415,15 +415,45 @@ bool MetadataImage::IsNew(const TopicImage& topic) const {
       });
 }
 
+// Replaces the topic of the same id, if there is one. A partition never changes its group.
 void MetadataImage::AddTopic(std::shared_ptr<const TopicImage> topic) {
+  const std::shared_ptr<const TopicImage> before = FindTopic(topic->id);
+  auto places = std::make_shared<std::vector<GroupPlace>>();
+  places->reserve(topic->partitions.size());
+  for (size_t i = 0; i < topic->partitions.size(); ++i) {
+    const auto index = static_cast<int32_t>(i);
+    places->push_back({.topic = topic, .partition = index});
+    const PartitionImage& partition = topic->partitions[i];
+    const PartitionImage* replaced = before == nullptr ? nullptr : before->Find(index);
+    if (replaced != nullptr && *replaced == partition) continue;
+    if (replaced != nullptr) {
+      Count(*replaced, -1);
+    } else {
+      groups_ = groups_.Set(partition.group, {topic->id, i});
+      next_group_ = std::max(next_group_, partition.group + 1);
+    }
+    Count(partition, 1);
+  }
   topics_by_name_ = topics_by_name_.Set(topic->name, topic);
   topics_by_folded_name_ = topics_by_folded_name_.Set(Folded(topic->name), topic);
-  topics_by_id_ = topics_by_id_.Set(topic->id, topic);
-  int32_t partition = 0;
-  for (const PartitionImage& image : topic->partitions) {
-    groups_ = groups_.Set(image.group, GroupPlace{.topic = topic, .partition = partition++});
-    next_group_ = std::max(next_group_, image.group + 1);
+  const TopicId id = topic->id;
+  topics_by_id_ = topics_by_id_.Set(id, {std::move(topic), std::move(places)});
+}
+
+void MetadataImage::Count(const PartitionImage& partition, int64_t sign) {
+  const std::vector<ReplicaImage>& replicas = partition.destination();
+  const bool even = replicas.size() % 2 == 0;
+  const bool lacks_witness = even && !partition.witness;
+  for (size_t i = 0; i < replicas.size(); ++i) {
+    AssignedCounts& counts = assigned_[replicas[i].node];
+    counts.replicas += sign;
+    if (i == 0) counts.preferred_leaders += sign;
+    if (lacks_witness) counts.replicas_without_witness += sign;
   }
+  if (even && partition.witness) assigned_[partition.witness->node].witnesses += sign;
+  if (!lacks_witness) return;
+  without_witness_ = sign > 0 ? without_witness_.Set(partition.group, {})
+                              : without_witness_.Erase(partition.group);
 }
 
 absl::Status MetadataImage::Delete(const TopicId& id) {
@@ -436,6 +466,7 @@ absl::Status MetadataImage::Delete(const TopicId& id) {
   topics_by_id_ = topics_by_id_.Erase(id);
   for (const PartitionImage& partition : topic->partitions) {
     groups_ = groups_.Erase(partition.group);
+    Count(partition, -1);
   }
   return absl::OkStatus();
 }
@@ -521,11 +552,25 @@ std::shared_ptr<const TopicImage> MetadataImage::FindTopic(std::string_view name
 }
 
 std::shared_ptr<const TopicImage> MetadataImage::FindTopic(const TopicId& id) const {
-  const auto* found = topics_by_id_.Find(id);
-  return found == nullptr ? nullptr : *found;
+  const TopicEntry* found = topics_by_id_.Find(id);
+  return found == nullptr ? nullptr : found->topic;
 }
 
-const GroupPlace* MetadataImage::FindGroup(RaftGroupId group) const { return groups_.Find(group); }
+const GroupPlace* MetadataImage::FindGroup(RaftGroupId group) const {
+  const auto* found = groups_.Find(group);
+  if (found == nullptr) return nullptr;
+  const auto& [topic, partition] = *found;
+  return &(*topics_by_id_.Find(topic)->places)[partition];
+}
+
+bool MetadataImage::IsDeleted(RaftGroupId group) const {
+  return group != kMetadataGroup && group < next_group_ && groups_.Find(group) == nullptr;
+}
+
+AssignedCounts MetadataImage::AssignedTo(NodeId node) const {
+  const auto found = assigned_.find(node);
+  return found == assigned_.end() ? AssignedCounts() : found->second;
+}
 
 std::shared_ptr<const TopicImage> MetadataImage::FindColliding(std::string_view name) const {
   const auto* found = topics_by_folded_name_.Find(Folded(name));

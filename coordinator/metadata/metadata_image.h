@@ -14,6 +14,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -130,6 +132,15 @@ struct GroupPlace {
   const PartitionImage& image() const { return *topic->Find(partition); }
 };
 
+// What is assigned to one broker. A partition that is being moved counts at its destination.
+struct AssignedCounts {
+  int64_t replicas = 0;
+  int64_t preferred_leaders = 0;
+  int64_t witnesses = 0;
+  int64_t replicas_without_witness = 0;  // Of MetadataImage::without_witness().
+  friend bool operator==(const AssignedCounts&, const AssignedCounts&) = default;
+};
+
 // What has configs besides topics and brokers. The numbers are on disk.
 enum class ConfiguredKind : int32_t { kGroup = 1, kClientMetrics = 2 };
 
@@ -207,13 +218,29 @@ class MetadataImage {
   std::shared_ptr<const TopicImage> FindTopic(std::string_view name) const;
   std::shared_ptr<const TopicImage> FindTopic(const TopicId& id) const;
   const GroupPlace* FindGroup(RaftGroupId group) const;
+  // Whether the group's topic has been deleted. False for a group that this image is too old for.
+  bool IsDeleted(RaftGroupId group) const;
   // A topic whose name equals `name` when every '.' is read as '_'; null when there is none.
   std::shared_ptr<const TopicImage> FindColliding(std::string_view name) const;
   // In the order of the names.
   void ForEachTopic(
       absl::FunctionRef<void(const std::shared_ptr<const TopicImage>& topic)> visit) const;
 
+  // Totals that each command keeps up to date, so that planning need not visit every partition.
+  // Unregistered brokers are included; a broker that never had anything may be missing.
+  const std::map<NodeId, AssignedCounts>& assigned() const { return assigned_; }
+  AssignedCounts AssignedTo(NodeId node) const;
+  // The partitions with an even number of replicas and no witness.
+  const PersistentMap<RaftGroupId, std::monostate>& without_witness() const {
+    return without_witness_;
+  }
+
  private:
+  struct TopicEntry {
+    std::shared_ptr<const TopicImage> topic;
+    std::shared_ptr<const std::vector<GroupPlace>> places;  // By partition.
+  };
+
   absl::Status Form(const metadata::FormCluster& command);
   absl::Status Register(const metadata::RegisterBroker& command, Applied& applied);
   void Replace(NodeId node, Incarnation incarnation, Applied& applied);
@@ -236,6 +263,8 @@ class MetadataImage {
   // Whether nothing of it is here yet: no such name or id, none of its groups.
   bool IsNew(const TopicImage& topic) const;
   void AddTopic(std::shared_ptr<const TopicImage> topic);
+  // Adds the partition to the totals (`sign` is 1), or subtracts it (-1).
+  void Count(const PartitionImage& partition, int64_t sign);
 
   LogIndex applied_index_;
   std::string cluster_id_;
@@ -251,8 +280,11 @@ class MetadataImage {
   std::map<std::string, int16_t> feature_levels_;
   PersistentMap<std::string, std::shared_ptr<const TopicImage>> topics_by_name_;
   PersistentMap<std::string, std::shared_ptr<const TopicImage>> topics_by_folded_name_;
-  PersistentMap<TopicId, std::shared_ptr<const TopicImage>> topics_by_id_;
-  PersistentMap<RaftGroupId, GroupPlace> groups_;
+  PersistentMap<TopicId, TopicEntry> topics_by_id_;
+  // By topic id and partition, so that a change to one partition leaves the others' entries alone.
+  PersistentMap<RaftGroupId, std::pair<TopicId, size_t>> groups_;
+  std::map<NodeId, AssignedCounts> assigned_;
+  PersistentMap<RaftGroupId, std::monostate> without_witness_;
 };
 
 }  // namespace garam

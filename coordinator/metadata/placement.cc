@@ -24,22 +24,14 @@ size_t TakersOf(const MetadataImage& image, const std::set<NodeId>& live,
 
 Placement::Placement(const MetadataImage& image, const std::set<NodeId>& live, Random& random) {
   for (const auto& [node, broker] : image.brokers()) {
-    brokers_.push_back(
-        {.node = node, .rack = broker->rack, .alive = live.contains(node), .tie = random.Next()});
+    const AssignedCounts assigned = image.AssignedTo(node);
+    brokers_.push_back({.node = node,
+                        .rack = broker->rack,
+                        .alive = live.contains(node),
+                        .tie = random.Next(),
+                        .leaders = assigned.preferred_leaders,
+                        .replicas = assigned.replicas});
   }
-  std::map<NodeId, Candidate*> by_node;
-  for (Candidate& candidate : brokers_) by_node[candidate.node] = &candidate;
-  image.ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
-    for (const PartitionImage& partition : topic->partitions) {
-      const std::vector<ReplicaImage>& replicas = partition.destination();
-      for (size_t i = 0; i < replicas.size(); ++i) {
-        const auto found = by_node.find(replicas[i].node);
-        if (found == by_node.end()) continue;  // Unregistered since.
-        ++found->second->replicas;
-        if (i == 0) ++found->second->leaders;
-      }
-    }
-  });
 }
 
 std::vector<std::vector<NodeId>> Placement::Place(int32_t partitions, int32_t replicas) {

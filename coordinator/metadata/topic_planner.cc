@@ -26,13 +26,15 @@ using Replicas = std::vector<std::vector<NodeId>>;  // Of each partition.
 class TopicPlanner {
  public:
   TopicPlanner(std::shared_ptr<const MetadataImage> image, const std::set<NodeId>& live,
-               const ControllerDefaults& defaults, bool validate_only, Random& random)
+               const ControllerDefaults& defaults, bool validate_only, Random& random,
+               int64_t partitions_before)
       : image_(std::move(image)),
         live_(live),
         defaults_(defaults),
         validate_only_(validate_only),
         random_(random),
-        placement_(*image_, live, random) {}
+        placement_(*image_, live, random),
+        planned_partitions_(partitions_before) {}
 
   absl::StatusOr<PlannedTopic> Plan(const TopicSpec& spec);
   std::shared_ptr<const MetadataImage> image() const { return image_; }
@@ -52,7 +54,7 @@ class TopicPlanner {
   const bool validate_only_;
   Random& random_;
   Placement placement_;
-  int64_t planned_partitions_ = 0;
+  int64_t planned_partitions_;
 };
 
 absl::StatusOr<PlannedTopic> TopicPlanner::Plan(const TopicSpec& spec) {
@@ -229,10 +231,10 @@ absl::Status TopicPlanner::CheckLimits(int64_t partitions) const {
 CreateTopicsPlan PlanCreateTopics(const std::shared_ptr<const MetadataImage>& image,
                                   const std::set<NodeId>& live, const ControllerDefaults& defaults,
                                   const std::vector<TopicSpec>& specs, bool validate_only,
-                                  Random& random) {
+                                  Random& random, int64_t partitions_before) {
   std::map<std::string, int> times;
   for (const TopicSpec& spec : specs) ++times[spec.name];
-  TopicPlanner planner(image, live, defaults, validate_only, random);
+  TopicPlanner planner(image, live, defaults, validate_only, random, partitions_before);
   CreateTopicsPlan plan;
   plan.topics.reserve(specs.size());
   for (const TopicSpec& spec : specs) {
@@ -247,8 +249,8 @@ CreateTopicsPlan PlanCreateTopics(const std::shared_ptr<const MetadataImage>& im
 }
 
 absl::StatusOr<CreateTopics::Reply> CreateTopics::Plan(ControllerTurn& turn) const {
-  CreateTopicsPlan plan =
-      PlanCreateTopics(turn.image, turn.live, turn.defaults, topics, validate_only, turn.random);
+  CreateTopicsPlan plan = PlanCreateTopics(turn.image, turn.live, turn.defaults, topics,
+                                           validate_only, turn.random, partitions_before);
   Reply reply;
   for (absl::StatusOr<PlannedTopic>& topic : plan.topics) {
     if (!topic.ok()) {
@@ -265,6 +267,7 @@ absl::StatusOr<CreateTopics::Reply> CreateTopics::Plan(ControllerTurn& turn) con
 void CreateTopics::Write(controller::Request& to) const {
   controller::CreateTopics& create = *to.mutable_create_topics();
   create.set_validate_only(validate_only);
+  create.set_partitions_before(partitions_before);
   for (const TopicSpec& spec : topics) {
     controller::TopicSpec& topic = *create.add_topics();
     topic.set_name(spec.name);
@@ -285,7 +288,8 @@ void CreateTopics::Write(controller::Request& to) const {
 
 absl::StatusOr<CreateTopics> CreateTopics::Read(const controller::Request& proto) {
   const controller::CreateTopics& create = proto.create_topics();
-  CreateTopics request{.validate_only = create.validate_only()};
+  CreateTopics request{.validate_only = create.validate_only(),
+                       .partitions_before = create.partitions_before()};
   for (const controller::TopicSpec& topic : create.topics()) {
     TopicSpec& spec = request.topics.emplace_back();
     spec.name = topic.name();

@@ -63,28 +63,41 @@ Takers::value_type* TakerOf(const MetadataImage& image, const PartitionImage& pa
   return best;
 }
 
-// The partitions that need another witness, or are better off with one. Fills in what the takers
-// have.
+// The brokers whose witnesses should go elsewhere: unregistered, dead or drained ones. A broker
+// that is only away keeps them, because it may be back soon.
+std::set<NodeId> UnfitWitnesses(const MetadataImage& image, const std::set<NodeId>& dead,
+                                const Takers& takers) {
+  std::set<NodeId> unfit;
+  for (const auto& [node, assigned] : image.assigned()) {
+    const bool drained = takers.contains(node) && assigned.replicas == 0;
+    const bool gone = dead.contains(node) || image.FindBroker(node) == nullptr;
+    if (assigned.witnesses > 0 && (drained || gone)) unfit.insert(node);
+  }
+  return unfit;
+}
+
+// The partitions that need another witness, or are better off with one. Only the replacement of
+// witnesses visits all partitions.
 std::vector<const PartitionImage*> FindOpen(const MetadataImage& image,
-                                            const std::set<NodeId>& dead, Takers& takers) {
-  std::vector<const PartitionImage*> even;
+                                            const std::set<NodeId>& dead, const Takers& takers) {
+  std::vector<const PartitionImage*> open;
+  // A broker with a replica of each of them can take none, as in a cluster of two.
+  const auto lacking = static_cast<int64_t>(image.without_witness().size());
+  if (std::any_of(takers.begin(), takers.end(), [&](const Takers::value_type& taker) {
+        return image.AssignedTo(taker.first).replicas_without_witness < lacking;
+      })) {
+    image.without_witness().ForEach([&](const RaftGroupId& group, const std::monostate&) {
+      open.push_back(&image.FindGroup(group)->image());
+    });
+  }
+  const std::set<NodeId> unfit = UnfitWitnesses(image, dead, takers);
+  if (unfit.empty()) return open;
   image.ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
     for (const PartitionImage& partition : topic->partitions) {
-      for (const ReplicaImage& replica : partition.destination()) {
-        const auto taker = takers.find(replica.node);
-        if (taker != takers.end()) taker->second.is_empty = false;
-      }
-      if (partition.destination().size() % 2 == 0) even.push_back(&partition);
+      if (partition.witness && unfit.contains(partition.witness->node)) open.push_back(&partition);
     }
   });
-  std::erase_if(even, [&](const PartitionImage* partition) {
-    if (!HasWitness(image, *partition, dead)) return false;
-    const auto taker = takers.find(partition->witness->node);
-    if (taker == takers.end()) return true;  // Away, and may be back soon.
-    ++taker->second.witness_of;
-    return !taker->second.is_empty;
-  });
-  return even;
+  return open;
 }
 
 }  // namespace
@@ -94,7 +107,10 @@ std::string PlanWitnesses(const MetadataImage& image, const std::set<NodeId>& li
   if (!RequireLevel(image, kWitnessLevel, "witnesses").ok()) return std::string();
   Takers takers;
   for (const auto& [node, broker] : image.brokers()) {
-    if (live.contains(node)) takers.emplace(node, Taker());
+    if (!live.contains(node)) continue;
+    const AssignedCounts assigned = image.AssignedTo(node);
+    takers.emplace(node, Taker{.is_empty = assigned.replicas == 0,
+                               .witness_of = static_cast<size_t>(assigned.witnesses)});
   }
   const std::vector<const PartitionImage*> open = FindOpen(image, dead, takers);
   metadata::Command command = NewCommand(kWitnessLevel);

@@ -39,8 +39,8 @@ void WhenLeadersStand(RequestPtr request, std::vector<std::string> topics, Task 
   const MonoTime deadline = broker.clock().Mono() + kWaitMax;
   auto holds = [&broker, topics = std::move(topics)]() mutable {
     const std::shared_ptr<const MetadataImage> image = broker.image();
-    std::erase_if(topics,
-                  [&](const std::string& name) { return HasLeaders(broker, *image, name); });
+    // Stops at the first topic without leaders, so that a poll does not visit all that remain.
+    while (!topics.empty() && HasLeaders(broker, *image, topics.back())) topics.pop_back();
     return topics.empty();
   };
   WhenHolds(std::move(request), deadline, std::move(holds), std::move(then));

@@ -39,3 +39,8 @@ garam_test(cluster_test
           producer_keeper_cluster_test.cc
           waiting_producers_test.cc
   DEPS garam_broker garam_storage_fakes garam_testing)
+
+# A program of its own, because it replaces operator new.
+garam_test(topic_cost_test
+  SOURCES test_cluster.cc topic_cost_test.cc ${CMAKE_SOURCE_DIR}/tests/sim/planes.cc
+  DEPS garam_broker garam_storage_fakes garam_testing)

@@ -55,7 +55,7 @@ class SnapshotKeeperTest : public ::testing::Test {
   FakeClock clock_;
   FakeExecutor home_{clock_};
   FakeBlockingPool pool_;
-  SnapshotKeeper keeper_{kv_, pool_, home_};
+  SnapshotKeeper keeper_{kv_, pool_, home_, clock_};
 };
 
 TEST_F(SnapshotKeeperTest, AnOlderSnapshotDoesNotReplaceANewerOne) {

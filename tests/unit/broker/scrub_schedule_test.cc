@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <set>
 
 namespace garam {
 namespace {
@@ -17,7 +18,11 @@ class ScrubScheduleTest : public ::testing::Test {
   // read: {group, first entry}, or nothing at the end of a walk.
   std::optional<std::pair<uint64_t, int64_t>> Take() {
     now_ = std::max(now_, schedule_.due());
-    const auto step = schedule_.Next(groups_, now_);
+    const auto group_from = [this](RaftGroupId lowest) {
+      const auto found = groups_.lower_bound(lowest);
+      return found == groups_.end() ? std::nullopt : std::optional(*found);
+    };
+    const auto step = schedule_.Next(group_from, now_);
     if (!step) return std::nullopt;
     const int64_t left = entries_[step->group] - step->from.value() + 1;
     const auto taken = std::min<int64_t>(left, static_cast<int64_t>(step->bytes_max) / 25);
@@ -30,7 +35,7 @@ class ScrubScheduleTest : public ::testing::Test {
   }
 
   MonoTime now_{std::chrono::seconds(100)};
-  std::vector<RaftGroupId> groups_{RaftGroupId(3), RaftGroupId(5)};
+  std::set<RaftGroupId> groups_{RaftGroupId(3), RaftGroupId(5)};
   std::map<RaftGroupId, int64_t> entries_{{RaftGroupId(3), 6}, {RaftGroupId(5), 3}};
   ScrubSchedule schedule_{{.bytes_per_second = 1000, .step_bytes = 100, .walk = Millis(60'000)},
                           now_};

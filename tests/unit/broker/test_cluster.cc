@@ -55,6 +55,8 @@ BrokerCore& TestCluster::core(NodeId node) { return *at(node).core; }
 storage::FakeFileSystem& TestCluster::files(NodeId node) { return at(node).files; }
 storage::FakeKvStore& TestCluster::rows(NodeId node) { return at(node).kv; }
 
+size_t TestCluster::WaitingJobs(NodeId node) { return at(node).pool.pending(); }
+
 void TestCluster::LoseRows(NodeId node) { at(node).kv.Wipe(); }
 
 void TestCluster::StallDisk(NodeId node, MonoTime until) { at(node).stalled_until = until; }
@@ -189,14 +191,16 @@ void TestCluster::LosePower(Node& node) {
   ++node.boots;
 }
 
-void TestCluster::Step() {
+TestCluster::Stepped TestCluster::Step() {
   for (size_t tried = 0; tried < nodes_.size(); ++tried) {
     Node& node = *nodes_[turn_++ % nodes_.size()];
     if (node.core == nullptr) continue;
     const bool stalled = clock_.Mono() < node.stalled_until;
-    if (node.executor.RunOne() || (!stalled && node.pool.RunOne())) return;
+    if (node.executor.RunOne()) return Stepped::kTask;
+    if (!stalled && node.pool.RunOne()) return Stepped::kJob;
   }
   clock_.Advance(Millis(1));
+  return Stepped::kClock;
 }
 
 bool TestCluster::RunUntil(const std::function<bool()>& condition, int virtual_ms) {

@@ -34,7 +34,8 @@ class TestCluster : private sim::Links {
   void PowerLoss(NodeId node);
 
   // Runs one task of one node, or moves the clock on by a millisecond when nobody has one.
-  void Step();
+  enum class Stepped { kTask, kJob, kClock };  // Of an executor, of a pool, or neither.
+  Stepped Step();
   // Steps until `condition` holds; false when it does not within `virtual_ms`.
   bool RunUntil(const std::function<bool()>& condition, int virtual_ms = 20000);
 
@@ -47,6 +48,8 @@ class TestCluster : private sim::Links {
   storage::FakeFileSystem& files(NodeId node);
   storage::FakeKvStore& rows(NodeId node);
   bool running(NodeId node) const;
+  // Jobs that wait for the node's pool.
+  size_t WaitingJobs(NodeId node);
   FakeClock& clock() { return clock_; }
 
   // A topic with one partition on every node.

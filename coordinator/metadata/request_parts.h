@@ -1,0 +1,35 @@
+// Splits a request with many items into parts that are sent to the controller one after the other,
+// and joins their replies. The controller plans a request in one turn of its event loop, so the
+// size of a part bounds how long heartbeats and other partitions wait for it.
+//
+// Threads: one at a time. Pure.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+
+#include "absl/status/statusor.h"
+#include "coordinator/metadata/controller_messages.h"
+
+namespace garam {
+
+class RequestParts {
+ public:
+  static constexpr size_t kItemsMax = 100;
+
+  explicit RequestParts(ControllerRequest request);
+
+  // The next part to send, once Add has the reply to the one before.
+  ControllerRequest Next();
+  // Takes the reply to the last part. Returns the reply to the whole request when it is complete.
+  // When a later part fails, its items and all after it get that error, and the earlier items keep
+  // their results.
+  std::optional<absl::StatusOr<ControllerResult>> Add(absl::StatusOr<ControllerResult> reply);
+
+ private:
+  ControllerRequest request_;  // Its items that have been sent are moved from.
+  size_t sent_ = 0;
+  ControllerResult joined_;
+};
+
+}  // namespace garam
