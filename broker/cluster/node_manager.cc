@@ -15,6 +15,9 @@ namespace {
 
 // A push on its way makes the digests differ for a moment: only a difference that lasts is a loss.
 constexpr int kMismatchesMax = 2;
+// While leaderships keep changing, some push is always on its way, and a full exchange costs work
+// for every partition. It then waits one more heartbeat for so many partitions that the peer leads.
+constexpr uint64_t kLedPerHeartbeat = 100;
 
 // As long as Kafka lists a broker that is silent (broker.session.timeout.ms).
 constexpr Duration kStaysListed = Millis(9000);
@@ -375,11 +378,15 @@ void NodeManager::FlushPushes() {
 void NodeManager::CompareDigests(NodeId from, const HeartbeatDigests& digests) {
   auto found = peers_.find(from);
   if (found == peers_.end()) return;
-  if (options_.leaders.DigestsOf(from) == digests || Mutated(Mutation::kDigestsIgnored)) {
-    found->second.digest_mismatches = 0;
-  } else if (++found->second.digest_mismatches >= kMismatchesMax) {
-    FetchFull(from);
+  Peer& peer = found->second;
+  const std::pair compared(digests, options_.leaders.DigestsOf(from));
+  const bool changing = std::exchange(peer.compared, compared) != compared;
+  if (compared.first == compared.second || Mutated(Mutation::kDigestsIgnored)) {
+    peer.digest_mismatches = 0;
+    return;
   }
+  const uint64_t patience = kMismatchesMax + (changing ? digests.led_count / kLedPerHeartbeat : 0);
+  if (std::cmp_greater_equal(++peer.digest_mismatches, patience)) FetchFull(from);
 }
 
 void NodeManager::FetchFull(NodeId node) {

@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/cluster/leader_table.h"
@@ -139,6 +140,8 @@ class NodeManager final : public PeerEvents {
     bool handshaking = false;
     bool fetching = false;
     int digest_mismatches = 0;
+    // At its last heartbeat: what it said, and what the table had of it.
+    std::pair<HeartbeatDigests, HeartbeatDigests> compared;
     std::optional<StartId> started{};  // Whose start `on_started` has told.
   };
 

@@ -32,6 +32,7 @@ class FakeNetwork final : public NoPeers {
   std::map<NodeId, FullState> states;
   std::map<NodeId, std::vector<uint32_t>> unheard;  // As our heartbeats said.
   std::vector<NodeId> redialled;
+  int full_states_fetched = 0;
   std::map<NodeId, std::string> hosts;
 
   void SetPeer(PeerAddress address) override { hosts[address.node] = address.host; }
@@ -46,6 +47,7 @@ class FakeNetwork final : public NoPeers {
   }
   void FetchFullState(NodeId node,
                       absl::AnyInvocable<void(absl::StatusOr<FullState>) &&> done) override {
+    ++full_states_fetched;
     executor_.Post(
         [done = std::move(done), state = states[node]]() mutable { std::move(done)(state); });
   }
@@ -120,6 +122,21 @@ TEST_F(NodeManagerTest, MostPeersThatDoNotTakeUsDecide) {
   RejectFrom(NodeId(3));
   StartWithPeers({NodeId(2), NodeId(3), NodeId(4)});
   EXPECT_THAT(rejected_, ElementsAre("another cluster"));
+}
+
+TEST_F(NodeManagerTest, DigestsThatKeepChangingCauseFewFullExchangesInALargeCluster) {
+  StartWithPeers({NodeId(2)});
+  const auto fetches_after = [this](uint64_t led_count) {
+    const int before = network_.full_states_fetched;
+    nodes_.OnHeartbeat(NodeId(2), StartId(22), {{.led_count = led_count}});
+    executor_.RunFor(Millis(100));
+    return network_.full_states_fetched - before;
+  };
+  fetches_after(0);
+  int fetches = 0;
+  for (uint64_t led = 5000; led < 5060; ++led) fetches += fetches_after(led);
+  EXPECT_EQ(fetches, 1);
+  EXPECT_EQ(fetches_after(5059), 1) << "a difference that stays the same is a lost push";
 }
 
 TEST_F(NodeManagerTest, HeartbeatsSayHowLongThePeerHasNotBeenHeard) {
