@@ -77,6 +77,7 @@ std::shared_ptr<MemoryBudget> CoordinatorsMemory(const BrokerConfig& config) {
 BrokerCore::BrokerCore(BrokerConfig config, Env env)
     : config_(std::move(config)),
       env_(std::move(env)),
+      files_(env_.files, env_.log_descriptors_max),
       pool_(env_.pool),
       cluster_(config_, ClusterEnv()),
       producer_ids_([this](uint32_t count, ProducerIds::Done done) {
@@ -92,7 +93,7 @@ Cluster::Env BrokerCore::ClusterEnv() {
       pool_,
       env_.clock,
       env_.random,
-      env_.files,
+      files_,
       env_.kv,
       env_.folder,
       shards_,
@@ -163,7 +164,7 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
   const TailMemory::Limits tails{.written_bytes_max = recent - cache, .unwritten_bytes_max = cache};
   for (size_t id = 0; id < env_.executors.size(); ++id) {
     shards_.push_back(std::make_unique<Shard>(
-        ShardEnv{id, config_.node_id, *env_.executors[id], pool_, env_.clock, env_.files, env_.kv,
+        ShardEnv{id, config_.node_id, *env_.executors[id], pool_, env_.clock, files_, env_.kv,
                  streams, control, throttle_, env_.random.Next(), env_.boot_id, cache,
                  config_.copy_bytes_per_second, env_.on_fatal, env_.folder.identity().incarnation,
                  [this](RaftGroupId group) { return image()->FindGroup(group) != nullptr; },

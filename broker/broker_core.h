@@ -9,6 +9,7 @@
 #pragma once
 
 #include <functional>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -32,6 +33,7 @@
 #include "common/metrics.h"
 #include "common/topic_partition.h"
 #include "common/transaction.h"
+#include "storage/descriptor_cache.h"
 #include "storage/file_system.h"
 #include "storage/kv_store.h"
 
@@ -51,6 +53,8 @@ class BrokerCore final : public Broker {
     std::function<void()> on_ready;  // Once, on executor 0.
     // The process may not go on; any thread, perhaps more than once.
     std::function<void(absl::Status)> on_fatal;
+    // How many descriptors the files of all logs may have now; any thread.
+    std::function<size_t()> log_descriptors_max = [] { return std::numeric_limits<size_t>::max(); };
   };
 
   BrokerCore(BrokerConfig config, Env env);
@@ -138,6 +142,7 @@ class BrokerCore final : public Broker {
 
   const BrokerConfig config_;
   Env env_;
+  storage::DescriptorCache files_;  // Over env_.files.
   CountedPool pool_;
   ReplicationThrottle throttle_;
   std::vector<std::unique_ptr<Shard>> shards_;

@@ -2,7 +2,7 @@
 // unsynced bytes, tear writes and fail calls.
 //
 // Threads:   any; one File may be used by several threads at once. All calls may block, but for
-//            TryRead.
+//            TryRead and IsOpen.
 // Errors:    Errc::kStorage. The code tells apart what a caller may treat differently:
 //            kResourceExhausted: no space or quota left, nothing else is wrong (IsDiskFull);
 //            kUnavailable: no descriptor or memory left, the same (IsPassing holds for both);
@@ -53,6 +53,9 @@ class File {
   virtual absl::StatusOr<int64_t> Size() = 0;
   // When it was last written, wall time.
   virtual absl::StatusOr<int64_t> ModifiedMs() = 0;
+  // False when the next call would have to open the file again (storage/descriptor_cache.h).
+  // Another thread may change that at any time, so it is only a hint.
+  virtual bool IsOpen() { return true; }
 };
 
 // Holds a lock of another process out; released by its destructor, or when the process ends.

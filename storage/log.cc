@@ -301,7 +301,9 @@ bool Log::MayWriteInline() const {
   if (ModeF() || installing_ || !held_.ok() || (flight_ && flight_->writes)) return false;
   if (ops_.empty()) return true;
   const WriteOp& op = ops_.front();
-  return ops_.size() == 1 && op.kind == WriteOp::Kind::kAppend && op.file->GetIfOpen() != nullptr &&
+  if (ops_.size() != 1 || op.kind != WriteOp::Kind::kAppend) return false;
+  const std::shared_ptr<File> file = op.file->GetIfOpen();
+  return file != nullptr && file->IsOpen() &&
          op.file->Reserved(op.position + static_cast<int64_t>(op.bytes)) &&
          dirty_bytes_ <= options_.inline_dirty_bytes_max;
 }

@@ -36,10 +36,10 @@ absl::Status WriteJob::Append(WriteOp& op) {
 absl::Status WriteJob::TakeName(const std::shared_ptr<SegmentFile>& from,
                                 absl::FunctionRef<absl::Status()> take) {
   std::shared_ptr<File> file = from->Get().value_or(nullptr);
+  // First, because this gives the file a descriptor, which it cannot get without a name.
+  const bool large = file != nullptr && file->Size().value_or(0) > FileReaper::kPieceBytes;
   RETURN_IF_ERROR(take());
-  if (file != nullptr && file->Size().value_or(0) > FileReaper::kPieceBytes) {
-    given_up.push_back({"", std::move(file), from});
-  }
+  if (large) given_up.push_back({"", std::move(file), from});
   return absl::OkStatus();
 }
 

@@ -1,5 +1,8 @@
 #include "broker/app/broker_process.h"
 
+#include <sys/resource.h>
+
+#include <algorithm>
 #include <fstream>
 #include <functional>
 #include <future>
@@ -101,12 +104,23 @@ absl::Status BrokerProcess::Start() {
                       *folder_,
                       BootId(random_),
                       [this] { events_.Ready(); },
-                      [this](absl::Status reason) { events_.Fatal(reason); }};
+                      [this](absl::Status reason) { events_.Fatal(reason); },
+                      [this] { return LogDescriptorsMax(); }};
   core_ = std::make_unique<BrokerCore>(config_, std::move(env));
   for (const auto& loop : loops_) loop->Start();
   RETURN_IF_ERROR(ListenToPeers());
   core_->Start(*control_, *streams_);
   return ListenToMonitors();
+}
+
+// Half of what clients leave. The rest is for further clients, peers, monitors, directories and the
+// key-value store.
+size_t BrokerProcess::LogDescriptorsMax() const {
+  rlimit limit{};
+  getrlimit(RLIMIT_NOFILE, &limit);
+  const auto all = static_cast<size_t>(limit.rlim_cur);
+  Gateway* const gateway = serving_;
+  return (all - std::min(all, gateway == nullptr ? 0 : gateway->connections())) / 2;
 }
 
 absl::Status BrokerProcess::ListenToMonitors() {
@@ -158,6 +172,7 @@ absl::Status BrokerProcess::Serve() {
   std::vector<ShardLoop*> loops;
   for (const auto& loop : loops_) loops.push_back(loop.get());
   gateway_ = std::make_unique<Gateway>(*core_, loops);
+  serving_ = gateway_.get();
   RETURN_IF_ERROR(gateway_->Start());
   metrics_.AddSource([this](MetricSink& sink) { gateway_->CollectMetrics(sink); });
   LogInfo("{}", ReadyLine());

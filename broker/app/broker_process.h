@@ -3,6 +3,7 @@
 // Threads: the process's main one. Errors: one line each, for the person who started it.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -49,6 +50,7 @@ class BrokerProcess {
  private:
   absl::Status ListenToPeers();
   absl::Status ListenToMonitors();
+  size_t LogDescriptorsMax() const;
   void CloseDoors();
   void EndThreads();
   std::string ReadyLine() const;
@@ -66,7 +68,8 @@ class BrokerProcess {
   std::unique_ptr<ControlPlane> control_;
   std::unique_ptr<ReplicationPlane> streams_;
   std::unique_ptr<Gateway> gateway_;
-  std::unique_ptr<IdleMetrics> idle_;  // Unset without garam.http.listener, as http_.
+  std::atomic<Gateway*> serving_{nullptr};  // The same, for other threads.
+  std::unique_ptr<IdleMetrics> idle_;       // Unset without garam.http.listener, as http_.
   Metrics metrics_;
   Metrics cluster_metrics_;
   std::unique_ptr<HttpServer> http_;

@@ -42,6 +42,9 @@ class Gateway {
   // Requests, bytes and connections so far. Any thread, between construction and destruction.
   void CollectMetrics(MetricSink& sink);
 
+  // Connections of clients that are open. Any thread.
+  size_t connections() { return limits_.total(); }
+
   // The port that listener number `listener` has: the configured one, or what 0 became.
   uint16_t port(size_t listener) const { return listeners_[listener]->port(); }
 

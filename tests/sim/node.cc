@@ -130,6 +130,8 @@ void SimNode::Start() {
       absl::StrCat("boot-", boots_),
       [this] { life_->ready = true; },
       [this, number = life_number_](absl::Status reason) { OnFatal(reason, number); }};
+  // Not in every run: the syncs of a small cache would hide syncs that the logs omit.
+  if (env_.options.seed % 4 == 3) core_env.log_descriptors_max = [] { return size_t{2}; };
   life_->core = std::make_unique<BrokerCore>(Config(), std::move(core_env));
   life_->core->Start(*life_->planes, *life_->planes);
   env_.network.Started(id_);

@@ -4,6 +4,9 @@ garam_test(storage_test THREADS
           log_recovery_test.cc log_roll_test.cc log_write_test.cc posix_disk_test.cc posix_test.cc
           segment_index_test.cc segment_info_test.cc
   DEPS garam_storage garam_storage_fakes garam_testing)
+garam_test(descriptor_cache_test THREADS
+  SOURCES descriptor_cache_test.cc
+  DEPS garam_storage garam_storage_fakes garam_testing)
 garam_test(compaction_test
   SOURCES compaction/batch_cleaner_test.cc compaction/cleaning_choice_test.cc
           compaction/log_compaction_test.cc compaction/offset_map_test.cc
