@@ -16,7 +16,7 @@ END_TO_END = {
     "broker/app/": "addresses start stop two_shards",
     "broker/asio/": "bad_input small_requests two_shards",
     "broker/cluster/": "addresses failover membership metadata upgrade",
-    "broker/config/": "configs start",
+    "broker/config/": "configs released_settings start",
     "broker/gateway/": "bad_input clients compression epochs small_requests",
     "broker/gateway/handlers/": "admin beginners_errors clients commands transaction_errors uis",
     "broker/http/": "metrics",
@@ -28,6 +28,7 @@ END_TO_END = {
     "broker/transactions/": "bank decided_transactions transactions",
     "broker/upkeep/": "compaction disks retention",
     "cli/": "command_parity garam",
+    "cli/client/": "garam wrong_port",
     "cli/experiment/": "experiment",
     "cli/garam/": "beginners_errors garam garam_group garam_records",
     "cli/kafka/": "command_parity commands console",
@@ -48,6 +49,7 @@ END_TO_END = {
     "tests/e2e/commands/": "commands",
     "tests/e2e/labs/": "labs",
     "tests/e2e/parity/": "command_parity",
+    "tests/released_settings/": "released_settings",
     "tests/stored/": "upgrade",
 }
 
