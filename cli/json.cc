@@ -112,7 +112,7 @@ absl::Status CheckJsonVersion(const JsonNode& file) {
   if (!file.Has("version")) return absl::OkStatus();
   ASSIGN_OR_RETURN(const int32_t version, file.Integer("version"));
   if (version == 1) return absl::OkStatus();
-  return file.Error(fmt::format("Not supported version field value {}", version));
+  return absl::InvalidArgumentError(fmt::format("Not supported version field value {}", version));
 }
 
 std::string JsonLine(const json::value& value) {

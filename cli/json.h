@@ -1,7 +1,7 @@
 // JSON that people hand over in files, and JSON that commands print.
 //
-// Errors are kInvalidArgument. They name the file and the place in it, and then use the words of
-// Kafka's commands where those have some.
+// Errors are kInvalidArgument. A missing field or a wrong type is reported with the file and the
+// place in it. Other errors have the words of Kafka's commands.
 // Threads: any.
 #pragma once
 
@@ -37,9 +37,6 @@ class JsonNode {
   absl::StatusOr<std::string> AsText() const;
   absl::StatusOr<int32_t> AsInteger() const;
 
-  // "moves.json: partitions[2].replicas: " and `what`.
-  absl::Status Error(std::string_view what) const;
-
  private:
   struct File;
 
@@ -48,6 +45,8 @@ class JsonNode {
   absl::StatusOr<JsonNode> Field(std::string_view name) const;
   template <class Number>
   absl::StatusOr<Number> AsNumber(std::string_view type) const;
+  // "moves.json: partitions[2].replicas: " and `what`.
+  absl::Status Error(std::string_view what) const;
   absl::Status Unexpected(std::string_view wanted) const;
 
   std::shared_ptr<const File> file_;

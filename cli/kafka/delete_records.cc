@@ -35,7 +35,7 @@ constexpr Syntax kDeleteRecordsSyntax{"Deletes the records of partitions before 
 absl::StatusOr<Offsets> ReadOffsets(const std::string& path) {
   ASSIGN_OR_RETURN(const JsonNode file, JsonNode::ReadObject(path));
   RETURN_IF_ERROR(CheckJsonVersion(file));
-  if (!file.Has("partitions")) return file.Error("Missing partitions field");
+  if (!file.Has("partitions")) return absl::InvalidArgumentError("Missing partitions field");
   ASSIGN_OR_RETURN(const std::vector<JsonNode> rows, file.Items("partitions"));
   Offsets offsets;
   std::set<std::string> twice;

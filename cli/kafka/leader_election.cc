@@ -70,7 +70,7 @@ absl::Status CheckGiven(const Options& options) {
 absl::StatusOr<Partitions> ReadPartitionsFile(const std::string& path) {
   ASSIGN_OR_RETURN(const JsonNode file, JsonNode::ReadObject(path));
   if (!file.Has("partitions")) {
-    return file.Error("Replica election data is missing \"partitions\" field");
+    return absl::InvalidArgumentError("Replica election data is missing \"partitions\" field");
   }
   ASSIGN_OR_RETURN(const std::vector<JsonNode> rows, file.Items("partitions"));
   Partitions partitions;

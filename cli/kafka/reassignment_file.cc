@@ -47,7 +47,7 @@ absl::StatusOr<PlanRow> ParseRow(const JsonNode& value) {
     row.folders.push_back(std::move(path));
   }
   if (row.folders.size() == row.nodes.size()) return row;
-  return value.Error(fmt::format(
+  return absl::InvalidArgumentError(fmt::format(
       "Size of replicas list [{}] is different from size of log dirs list [{}] for "
       "partition {}",
       fmt::join(row.nodes, ", "), fmt::join(row.folders, ", "), row.partition.ToString()));
