@@ -186,17 +186,16 @@ void GroupClients::Commit(size_t number) {
     absl::Status status;
     Term term;
   };
-  auto done =
-      Ask<Answer>(number, [this, offset, last = stopped_](Client& heard, const Answer& answer) {
-        if (answer.status.ok()) {
-          heard.acked = offset;
-          heard.acked_in = answer.term;
-          heard.done = last;
-        }
-        // Anything else may still be in the log some day.
-        if (answer.status.ok() || SendsBack(answer.status)) heard.unsure.erase(offset);
-        Follow(heard, answer.status);
-      });
+  auto done = Ask<Answer>(number, [offset, last = stopped_](Client& heard, const Answer& answer) {
+    if (answer.status.ok()) {
+      heard.acked = offset;
+      heard.acked_in = answer.term;
+      heard.done = last;
+    }
+    // Anything else may still be in the log some day.
+    if (answer.status.ok() || SendsBack(answer.status)) heard.unsure.erase(offset);
+    Follow(heard, answer.status);
+  });
   options_.reach([group = options_.group, commit, done](GroupCoordinator& groups, Term term) {
     groups.CommitOffsets(group, commit, [done, term](absl::Status status) {
       done({std::move(status), term});

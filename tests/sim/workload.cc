@@ -249,7 +249,7 @@ std::shared_ptr<DataPartition> Workload::LeaderOf(const Target& target, SimNode*
 void Workload::OnPartition(SimNode& node, const Target& target,
                            std::function<void(SimNode&, std::shared_ptr<Partition>)> task) {
   const Duration way = Micros(10) + world_.Around(options_.link_delay);
-  world_.After(way, [this, &node, life = node.life(), target, task = std::move(task)] {
+  world_.After(way, [&node, life = node.life(), target, task = std::move(task)] {
     if (!node.running() || node.life() != life) return;
     absl::StatusOr<std::shared_ptr<Partition>> partition =
         node.core().Find(target.topic, target.partition);

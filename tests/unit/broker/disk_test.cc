@@ -296,7 +296,6 @@ TEST_F(DiskTest, AFullDiskRefusesAndIsUsedAgainWhenItHasSpace) {
     cluster().files(NodeId(i)).SetQuota(used + 100'000);
   }
   std::optional<Offset> acked;
-  std::optional<Errc> refused;
   Errc failure = Errc::kUnknown;
   ASSERT_TRUE(cluster().Produce("t", Value(0), &acked, &failure));
   ASSERT_TRUE(cluster().RunUntil([&] { return failure != Errc::kUnknown; }));
