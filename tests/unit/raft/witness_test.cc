@@ -100,6 +100,10 @@ class WithWitnessTest : public CoreTest {
     cluster().RunFor(Millis(50));
     return index.value_or(LogIndex(0));
   }
+  bool CommitsAWrite(NodeId node) {
+    const LogIndex written = Write(node);
+    return core(node).commit_index() == written;
+  }
   size_t ToWitness() {
     return static_cast<size_t>(
         std::count_if(cluster().sent().begin(), cluster().sent().end(),
@@ -109,7 +113,7 @@ class WithWitnessTest : public CoreTest {
 
 TEST_F(WithWitnessTest, HearsNothingWhileBothReplicasAreThere) {
   MakeTwo();
-  for (int i = 0; i < 20; ++i) EXPECT_EQ(core(kA).commit_index(), Write(kA));
+  for (int i = 0; i < 20; ++i) EXPECT_TRUE(CommitsAWrite(kA));
   EXPECT_EQ(ToWitness(), 0U);
 }
 
@@ -118,7 +122,7 @@ TEST_F(WithWitnessTest, TheFollowerDiesAndTheLeaderGoesOn) {
   Kill(kB);
   EXPECT_FALSE(core(kA).InReplicationSet(kB));
   cluster().ClearSent();
-  EXPECT_EQ(core(kA).commit_index(), Write(kA));
+  EXPECT_TRUE(CommitsAWrite(kA));
   EXPECT_EQ(ToWitness(), 0U) << "told once is enough";
 }
 
@@ -127,7 +131,7 @@ TEST_F(WithWitnessTest, TheLeaderDiesAndTheFollowerGoesOn) {
   Write(kA);
   Kill(kA);
   ASSERT_TRUE(core(kB).is_leader());
-  EXPECT_EQ(core(kB).commit_index(), Write(kB));
+  EXPECT_TRUE(CommitsAWrite(kB));
 }
 
 TEST_F(WithWitnessTest, WhoLacksRecordsIsNotElected) {
@@ -161,7 +165,7 @@ TEST_F(WithWitnessTest, OnceToldItNeedNotBeThere) {
   cluster().AnnounceDown(cluster().witness());
   cluster().RunFor(Millis(2000));
   ASSERT_TRUE(core(kA).is_leader());
-  EXPECT_EQ(core(kA).commit_index(), Write(kA));
+  EXPECT_TRUE(CommitsAWrite(kA));
 }
 
 TEST_F(WithWitnessTest, WhoHasEverythingIsElectedCleanlyWhereItNeedNotBe) {
@@ -221,7 +225,7 @@ TEST_F(WithWitnessTest, FourReplicasSurviveTwo) {
   Kill(kA);
   const NodeId leader = cluster().Leader();
   ASSERT_NE(leader, kNoNode);
-  EXPECT_EQ(core(leader).commit_index(), Write(leader));
+  EXPECT_TRUE(CommitsAWrite(leader));
 }
 
 }  // namespace
