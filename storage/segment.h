@@ -37,7 +37,7 @@ class SegmentFile {
 
   // Makes room for bytes up to `end`. With `zeroed`, zeros are written ahead: a sync that finds its
   // blocks written already needs no journal commit of the file system
-  // (bench/README.md#syncs-with-zeros-ahead). Else blocks are only reserved. On a disk that is
+  // (docs/design/storage.md#writes). Else blocks are only reserved. On a disk that is
   // nearly full it is just for `end`, and then an error.
   absl::Status Reserve(int64_t end, bool zeroed);
   // Whether bytes up to `end` need no Reserve.
