@@ -17,10 +17,13 @@ garam_precompiled(garam_headers
           <absl/status/statusor.h> <absl/strings/str_cat.h> <fmt/format.h>
   DEPS absl::any_invocable absl::flat_hash_map absl::statusor absl::strings fmt::fmt)
 
-# Compiles the sources of a target a dozen at a time, which takes a third as long. So names in
-# unnamed namespaces are unique in their library.
+# Larger batches compile faster from scratch, and slower after a change to one source.
+set(GARAM_BATCH_SIZE 12 CACHE STRING "How many sources of a target are compiled together")
+
+# Compiles the sources of a target in batches, which takes a third as long. So names in unnamed
+# namespaces are unique in their library.
 function(garam_compile_together name)
-  set_target_properties(${name} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 12)
+  set_target_properties(${name} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${GARAM_BATCH_SIZE})
   target_precompile_headers(${name} REUSE_FROM ${GARAM_PRECOMPILED})
   # It is refused where a macro is missing that it was compiled with.
   target_compile_definitions(${name} PRIVATE $<TARGET_PROPERTY:${GARAM_PRECOMPILED},COMPILE_DEFINITIONS>)
@@ -47,7 +50,7 @@ function(garam_mutated name)
   target_compile_definitions(${name}_mutated PUBLIC GARAM_MUTATIONS)
   target_link_libraries(${name}_mutated PUBLIC ${ARG_DEPS})
   garam_compile_together(${name}_mutated)
-  set_target_properties(${name}_mutated PROPERTIES UNITY_BUILD_BATCH_SIZE 12)
+  set_target_properties(${name}_mutated PROPERTIES UNITY_BUILD_BATCH_SIZE 40)
 endfunction()
 
 # Of a test program: for what hangs, not for what is slow.
@@ -60,10 +63,11 @@ add_custom_target(tools_tests)
 # The same for those with threads, which TSan looks at: `ctest -L threads`.
 add_custom_target(threads_tests)
 
-# garam_test(name [THREADS] [TOOLS] SOURCES… DEPS…): one gtest program, registered with ctest under its own
-# name, and built by unit_tests alone. THREADS: it starts some. TOOLS: it is one of tools_tests instead.
+# garam_test(name [THREADS] [TOOLS] [SLOW] SOURCES… DEPS…): one gtest program, registered with ctest under its
+# own name, and built by unit_tests alone. THREADS: it starts some. TOOLS: it is one of tools_tests instead.
+# SLOW: ctest starts it before the others.
 function(garam_test name)
-  cmake_parse_arguments(ARG "THREADS;TOOLS" "" "SOURCES;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "THREADS;TOOLS;SLOW" "" "SOURCES;DEPS" ${ARGN})
   add_executable(${name} EXCLUDE_FROM_ALL ${ARG_SOURCES})
   target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gmock GTest::gtest_main)
@@ -80,6 +84,9 @@ function(garam_test name)
   list(TRANSFORM ARG_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ REGEX "^[^/]")
   set_tests_properties(${name} PROPERTIES
     TIMEOUT ${GARAM_TEST_TIMEOUT_S} LABELS "${labels}" REQUIRED_FILES "${ARG_SOURCES}")
+  if(ARG_SLOW)
+    set_tests_properties(${name} PROPERTIES COST 100)
+  endif()
   foreach(label ${labels})
     add_dependencies(${label}_tests ${name})
   endforeach()

@@ -3,9 +3,10 @@
 
 usage: check_headers.py [--bare] BUILD_DIR [ROOT]
 
-Each header becomes a file of two includes, compiled with the flags that BUILD_DIR's
-compile_commands.json gives a source of the same folder (or of the nearest one), as many at a time
-as there are cores. A header is skipped while nothing it includes is newer than its last success.
+Each chain of headers (header_chains.py) becomes a file that includes each header twice, compiled with
+the flags that BUILD_DIR's compile_commands.json gives a source of the last header's folder (or of the
+nearest one), as many at a time as there are cores. A chain is skipped while nothing it includes is
+newer than its last success.
 --bare leaves the build's precompiled header out: slower, and shows what leans on that.
 """
 import argparse
@@ -16,6 +17,8 @@ import pathlib
 import shlex
 import subprocess
 import sys
+
+import header_chains
 
 SKIPPED = ("build",)
 # Options with a value that a header's own command has otherwise, or not.
@@ -75,22 +78,22 @@ def up_to_date(stamp, depfile, command):
         return False
 
 
-def check(header, root, flags, work):
+def check(chain, root, flags, work):
     """Returns "" or what the compiler said."""
-    name = header.relative_to(root).as_posix()
-    base = work / name.replace("/", "__")
+    names = [header.relative_to(root).as_posix() for header in chain]
+    base = work / names[-1].replace("/", "__")
     source, stamp, depfile = (base.with_name(base.name + end) for end in (".cc", ".ok", ".d"))
     words = [*flags, "-fsyntax-only", "-MD", "-MF", str(depfile), "-MT", "x", str(source)]
-    command = shlex.join(words)
+    command = shlex.join(words + names)
     if up_to_date(stamp, depfile, command):
         return ""
-    text = f'#include "{name}"\n#include "{name}"\n'
+    text = "".join(f'#include "{name}"\n' * 2 for name in names)
     if not source.exists() or source.read_text() != text:
         source.write_text(text)
     stamp.unlink(missing_ok=True)
     run = subprocess.run(words, capture_output=True, text=True, check=False)
     if run.returncode != 0:
-        return f"{name}: does not compile alone\n{run.stderr}"
+        return f"one of {', '.join(names)} does not compile alone\n{run.stderr}"
     stamp.write_text(command)
     return ""
 
@@ -107,10 +110,10 @@ def check_tree(build, root, bare=False):
     work.mkdir(exist_ok=True)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         results = pool.map(
-            lambda header: check(
-                header, root, flags_of(header.parent.relative_to(root).as_posix(), flags), work
+            lambda chain: check(
+                chain, root, flags_of(chain[-1].parent.relative_to(root).as_posix(), flags), work
             ),
-            headers,
+            header_chains.chains_of(root, headers),
         )
         return len(headers), [result for result in results if result]
 

@@ -80,7 +80,7 @@ def groups_of(sources: list[str]) -> list[list[str]]:
 
 
 def lint_sources(root: pathlib.Path, build: pathlib.Path, sources: list[str], judged: list[str]) -> str:
-    together = build / "lint" / (sources[0].replace("/", "__"))
+    together = build / "lint" / f"{sources[0].replace('/', '__')}.cc"
     together.write_text("".join(f'#include "{root / source}"\n' for source in sources))
     lines = json.dumps([{"name": name} for name in judged])
     found = complaints(root, "clang-tidy-16", "--quiet", f"--line-filter={lines}", str(together), "--", "-std=c++20",

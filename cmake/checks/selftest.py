@@ -166,6 +166,11 @@ class Headers(Tree):
     def test_refuses_a_header_that_leans_on_another(self):
         self.assertEqual(1, len(self.complaints(a="#pragma once\nstd::string F();\n")))
 
+    def test_refuses_a_header_that_needs_what_its_includer_includes(self):
+        self.assertEqual(1, len(self.complaints(
+            a='#pragma once\n#include "common/b.h"\n#include "common/c.h"\n',
+            b="#pragma once\nstruct B {};\n", c="#pragma once\nB F();\n")))
+
     def test_refuses_a_header_without_a_guard(self):
         self.assertEqual(1, len(self.complaints(a="struct A {};\n")))
 

@@ -19,9 +19,7 @@ garam_library(garam_kafka_ops
   SOURCES filler.cc ${sources}
   DEPS garam_kafka)
 
-set_target_properties(garam_kafka_ops PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
-
-garam_test(golden_test
+garam_test(golden_test SLOW
   SOURCES golden_test.cc golden_file.cc group_records_test.cc
   DEPS garam_kafka_ops)
 target_compile_definitions(golden_test PRIVATE

@@ -26,4 +26,6 @@ add_executable(sim_mutations EXCLUDE_FROM_ALL
   mutations_main.cc $<TARGET_OBJECTS:garam_sim> $<TARGET_OBJECTS:garam_storage_fakes>)
 target_link_libraries(sim_mutations PRIVATE garam_broker_mutated CLI11::CLI11 ${GARAM_TCMALLOC})
 
-garam_test(sim_test SOURCES sim_test.cc DEPS garam_sim)
+garam_test(sim_test SLOW SOURCES sim_test.cc DEPS garam_sim)
+# A seed takes 50 times as long without optimization, so ./dev test runs these in the release build.
+garam_test(fixed_seeds_test TOOLS SOURCES fixed_seeds_test.cc DEPS garam_sim)

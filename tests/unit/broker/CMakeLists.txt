@@ -29,7 +29,7 @@ garam_test(fetch_test
           record_reader_test.cc
   DEPS garam_fetch garam_metadata garam_testing)
 
-garam_test(cluster_test
+garam_test(cluster_test SLOW
   SOURCES admin_cluster_test.cc cluster_test.cc compaction_cluster_test.cc config_cluster_test.cc
           copy_cluster_test.cc disk_test.cc leaders_cluster_test.cc nearby_reads_test.cc
           memory_cluster_test.cc

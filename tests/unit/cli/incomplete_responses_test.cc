@@ -94,6 +94,7 @@ class IncompleteResponsesTest : public GaramTest {
 TEST_F(IncompleteResponsesTest, AnEmptyResponseIsAnError) {
   const std::string plan = testing::TempDir() + "/incomplete-plan.json";
   std::ofstream(plan) << R"({"partitions":[{"topic":"t","partition":0,"replicas":[1]}]})";
+  const std::string abort = "kafka-transactions abort --topic t --partition 0 ";
   for (const std::string& line : std::vector<std::string>{
            "topic create u",
            "topic delete t",
@@ -115,9 +116,8 @@ TEST_F(IncompleteResponsesTest, AnEmptyResponseIsAnError) {
            "kafka-transactions describe --transactional-id a",
            "kafka-transactions describe-producers --topic t --partition 0",
            "kafka-transactions describe-producers --topic t --partition 0 --broker-id 1",
-           "kafka-transactions abort --topic t --partition 0 --start-offset 0",
-           "kafka-transactions abort --topic t --partition 0 --producer-id 1 --producer-epoch 0 "
-           "--coordinator-epoch 0"}) {
+           abort + "--start-offset 0",
+           abort + "--producer-id 1 --producer-epoch 0 --coordinator-epoch 0"}) {
     EXPECT_THAT(Transcript(line), testing::AllOf(HasSubstr("exit 1"), HasSubstr("leaves out")))
         << line;
   }

@@ -8,4 +8,4 @@ garam_test(raft_parts_test
   SOURCES configuration_test.cc group_table_test.cc isr_test.cc liveness_test.cc patience_test.cc
           raft_log_test.cc
   DEPS garam_raft_testing)
-garam_test(raft_random_runs_test SOURCES random_runs_test.cc DEPS garam_raft_testing)
+garam_test(raft_random_runs_test SLOW SOURCES random_runs_test.cc DEPS garam_raft_testing)

@@ -139,7 +139,7 @@ void GroupClients::Join(Client& client) {
   request.needs_known_id = !client.name.instance_id && host_.OneIn(2);
   request.may_skip_assignment = host_.OneIn(2);
   auto done = [this, &client, offered = request.protocols,
-               id = Begin("JoinGroup", client, 0)](JoinAnswer answer) {
+               id = Begin("JoinGroup", client, 0)](const JoinAnswer& answer) {
     host_.Complete(id, answer.status);
     EXPECT_LE(answer.member_id.size(), kWireStringBytesMax);
     if (HasErrorCode(answer.status, Errc::kMemberIdRequired)) {
