@@ -42,7 +42,7 @@ class Simulation {
         oracle_(world_, OracleOptions(options)),
         workload_(world_, options_, oracle_, nodes_),
         client_groups_(world_, oracle_, workload_, nodes_, options_),
-        transactions_(world_, oracle_, workload_, nodes_, options_),
+        transactions_(world_, oracle_, workload_, options_),
         nemesis_(world_, options_, network_, workload_, nodes_,
                  [this](NodeId node, RaftGroupId group) { oracle_.OnRotten(node, group); }) {
     world_.SetTracing(trace);

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "tests/sim/committed_reader.h"
-#include "tests/sim/node.h"
 #include "tests/sim/options.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/transaction_door.h"
@@ -23,12 +22,10 @@ namespace garam::sim {
 
 class TransactionWorkload {
  public:
-  TransactionWorkload(World& world, Oracle& oracle, Workload& workload,
-                      const std::vector<std::unique_ptr<SimNode>>& nodes, const Options& options)
+  TransactionWorkload(World& world, Oracle& oracle, Workload& workload, const Options& options)
       : world_(world),
         oracle_(oracle),
         workload_(workload),
-        nodes_(nodes),
         options_(options),
         door_(world, workload) {}
 
@@ -58,7 +55,6 @@ class TransactionWorkload {
   World& world_;
   Oracle& oracle_;
   Workload& workload_;
-  const std::vector<std::unique_ptr<SimNode>>& nodes_;
   const Options& options_;
   TransactionDoor door_;
   TransactionLedger ledger_;

@@ -18,24 +18,20 @@ using kafka::ConsumerGroupHeartbeatResponse;
 
 constexpr int16_t kFirstVersionWithOwnIds = 1;
 
-std::optional<std::string> ToString(const std::optional<std::string_view>& text) {
-  return text ? std::optional(std::string(*text)) : std::nullopt;
-}
-
 ConsumerHeartbeat ToHeartbeat(const Request& request,
                               const ConsumerGroupHeartbeatRequest& message) {
   ConsumerHeartbeat heartbeat;
   heartbeat.member_id = message.member_id;
   heartbeat.epoch = message.member_epoch;
-  heartbeat.instance_id = ToString(message.instance_id);
-  heartbeat.rack = ToString(message.rack_id);
+  heartbeat.instance_id = message.instance_id;
+  heartbeat.rack = message.rack_id;
   heartbeat.rebalance_timeout_ms = message.rebalance_timeout_ms;
   if (message.subscribed_topic_names) {
     heartbeat.topics.emplace(message.subscribed_topic_names->begin(),
                              message.subscribed_topic_names->end());
   }
-  heartbeat.topic_regex = ToString(message.subscribed_topic_regex);
-  heartbeat.assignor = ToString(message.server_assignor);
+  heartbeat.topic_regex = message.subscribed_topic_regex;
+  heartbeat.assignor = message.server_assignor;
   if (message.topic_partitions) {
     heartbeat.owned.emplace();
     for (const auto& topic : *message.topic_partitions) {

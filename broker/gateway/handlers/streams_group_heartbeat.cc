@@ -32,10 +32,6 @@ constexpr int32_t kTaskOffsetIntervalMs = 60'000;
 constexpr int32_t kAcceptableRecoveryLag = 10'000;
 constexpr int16_t kFirstVersionWithLongLag = 1;
 
-std::optional<std::string> ToString(const std::optional<std::string_view>& text) {
-  return text ? std::optional(std::string(*text)) : std::nullopt;
-}
-
 std::vector<std::string> ToStrings(const std::vector<std::string_view>& texts) {
   return {texts.begin(), texts.end()};
 }
@@ -131,11 +127,11 @@ absl::StatusOr<StreamsHeartbeat> ToHeartbeat(const Request& request,
   ASSIGN_OR_RETURN(heartbeat.owned, ToOwned(message));
   heartbeat.member_id = message.member_id;
   heartbeat.epoch = message.member_epoch;
-  heartbeat.instance_id = ToString(message.instance_id);
-  heartbeat.rack = ToString(message.rack_id);
+  heartbeat.instance_id = message.instance_id;
+  heartbeat.rack = message.rack_id;
   heartbeat.rebalance_timeout_ms = message.rebalance_timeout_ms;
   if (message.topology) heartbeat.topology = ToTopology(*message.topology);
-  heartbeat.process_id = ToString(message.process_id);
+  heartbeat.process_id = message.process_id;
   if (message.user_endpoint) {
     heartbeat.endpoint = {std::string(message.user_endpoint->host), message.user_endpoint->port};
   }
@@ -195,7 +191,7 @@ void Fill(StreamsGroupHeartbeatResponse& response, StreamsAnswer answer, int16_t
   }
 }
 
-void AnswerWith(Request& request, absl::StatusOr<StreamsAnswer> answer) {
+void RespondToStreamsMember(Request& request, absl::StatusOr<StreamsAnswer> answer) {
   StreamsGroupHeartbeatResponse response;
   if (answer.ok()) {
     Fill(response, *std::move(answer), request.version());
@@ -237,7 +233,7 @@ void AddFailures(const std::vector<absl::StatusOr<CreatedTopic>>& results, Strea
 // The member is answered after that: its next heartbeat finds the topics.
 void MakeMissingTopics(const RequestPtr& request, absl::StatusOr<StreamsAnswer> answer) {
   if (!answer.ok() || answer->missing_topics.empty()) {
-    return AnswerWith(*request, std::move(answer));
+    return RespondToStreamsMember(*request, std::move(answer));
   }
   Broker& broker = request->broker();
   std::vector<TopicSpec> specs = ToSpecs(answer->missing_topics);
@@ -246,7 +242,7 @@ void MakeMissingTopics(const RequestPtr& request, absl::StatusOr<StreamsAnswer> 
                        [request, answer = *std::move(answer)](
                            const std::vector<absl::StatusOr<CreatedTopic>>& results) mutable {
                          AddFailures(results, answer);
-                         AnswerWith(*request, std::move(answer));
+                         RespondToStreamsMember(*request, std::move(answer));
                        });
 }
 
@@ -272,7 +268,8 @@ void WhenClusterLevelInForce(const RequestPtr& request, int16_t version, Task th
   const std::shared_ptr<const MetadataImage> image = broker.image();
   if (ClusterLevelOf(*image) >= kTransactionsLevel) return std::move(then)();
   const auto refuse = [request](const absl::Status& why) {
-    AnswerWith(*request, MakeError(Errc::kCoordinatorNotAvailable, std::string(why.message())));
+    RespondToStreamsMember(*request,
+                           MakeError(Errc::kCoordinatorNotAvailable, std::string(why.message())));
   };
   const absl::Status understood = RequireLevel(*image, kTransactionsLevel, "streams groups");
   if (!understood.ok()) return refuse(understood);
@@ -294,14 +291,15 @@ void HandleStreamsGroupHeartbeat(RequestPtr request) {
   if (!message.has_value()) return;
   const int16_t version = FeatureLevelOf(*request->broker().image(), kStreamsVersionFeature);
   if (version < 1) {
-    return AnswerWith(*request, MakeError(Errc::kUnsupportedVersion,
-                                          "the feature streams.version is at 0: raise it to 1, or "
-                                          "set group.protocol=classic"));
+    return RespondToStreamsMember(
+        *request, MakeError(Errc::kUnsupportedVersion,
+                            "the feature streams.version is at 0: raise it to 1, or "
+                            "set group.protocol=classic"));
   }
   absl::StatusOr<StreamsHeartbeat> heartbeat = ToHeartbeat(*request, *message);
-  if (!heartbeat.ok()) return AnswerWith(*request, heartbeat.status());
+  if (!heartbeat.ok()) return RespondToStreamsMember(*request, heartbeat.status());
   if (absl::Status status = CheckHeartbeat(message->group_id, *heartbeat); !status.ok()) {
-    return AnswerWith(*request, std::move(status));
+    return RespondToStreamsMember(*request, std::move(status));
   }
   WhenClusterLevelInForce(request, version,
                           [request, group = std::string(message->group_id),
