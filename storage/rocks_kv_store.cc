@@ -175,6 +175,10 @@ rocksdb::ColumnFamilyOptions SmallFamily(const std::shared_ptr<rocksdb::Cache>& 
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = cache;
   table.cache_index_and_filter_blocks = true;
+  // A row may have megabytes and not fit in the cache. It gets a block of its own, and the filter
+  // keeps the search for a missing row from reading that block.
+  table.block_size_deviation = 99;
+  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(/*bits_per_key=*/10));
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return options;
 }

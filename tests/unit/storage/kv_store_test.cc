@@ -4,6 +4,7 @@
 
 #include <cerrno>
 #include <filesystem>
+#include <fstream>
 #include <functional>
 
 #include "common/status.h"
@@ -166,6 +167,32 @@ TEST(FakeKvStoreTest, ACrashLosesWhatCameAfterTheLastSync) {
   kv.Crash();
   EXPECT_EQ(*kv.Get(KvFamily::kPartition, "mark"), std::nullopt);
   EXPECT_TRUE((*store.Load(RaftGroupId(1))).has_value());
+}
+
+int64_t BytesReadByThisProcess() {
+  std::string label;
+  int64_t bytes = -1;
+  std::ifstream("/proc/self/io") >> label >> bytes;
+  EXPECT_EQ(label, "rchar:");
+  return bytes;
+}
+
+// The metadata snapshot of a large cluster is such a row, and every log that opens reads beside it.
+TEST(RocksKvStoreTest, ReadsBesideALargeRowDoNotReadThatRow) {
+  constexpr int64_t kLargeBytes = 5 << 20;
+  const TemporaryFolder folder;
+  const std::string path = folder.path() + "/kv";
+  KvBatch batch;
+  batch.Put(KvFamily::kPartition, "c1", std::string(100, 'c'));
+  batch.Put(KvFamily::kPartition, "image", std::string(kLargeBytes, 'i'));
+  batch.Put(KvFamily::kPartition, "m1", "m");
+  ASSERT_TRUE(OpenRocksKvStore(path).value()->Write(batch, false).ok());
+  const std::unique_ptr<KvStore> kv = OpenRocksKvStore(path).value();
+  const int64_t before = BytesReadByThisProcess();
+  EXPECT_EQ(*kv->Get(KvFamily::kPartition, "c1"), std::string(100, 'c'));
+  EXPECT_EQ(*kv->Get(KvFamily::kPartition, "c2"), std::nullopt);
+  EXPECT_EQ(*kv->Get(KvFamily::kPartition, "h"), std::nullopt);
+  EXPECT_LT(BytesReadByThisProcess() - before, kLargeBytes / 10);
 }
 
 TEST(FakeKvStoreTest, AFailedSyncedWriteIsFinal) {
