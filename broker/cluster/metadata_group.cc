@@ -17,7 +17,7 @@ namespace {
 
 constexpr size_t kApplyBytesMax = size_t{64} << 10;
 // Applying lets other work of the event loop run after so many commands and changed partitions.
-constexpr size_t kApplyCostMax = 256;
+constexpr size_t kApplyCostMax = 64;
 // One that is being written, and one for members that are a little behind.
 constexpr size_t kSegmentsMax = 3;
 

@@ -15,7 +15,7 @@ namespace garam {
 
 class RequestParts {
  public:
-  static constexpr size_t kItemsMax = 100;
+  static constexpr size_t kItemsMax = 25;
 
   explicit RequestParts(ControllerRequest request);
 
