@@ -111,6 +111,15 @@ std::vector<LeaderState> LeaderTable::LedBy(NodeId node) const {
   return led;
 }
 
+std::vector<LeaderState> LeaderTable::StatesFrom(RaftGroupId first, size_t count) const {
+  std::lock_guard lock(mutex_);
+  std::vector<LeaderState> states;
+  for (auto at = records_.lower_bound(first); at != records_.end() && states.size() < count; ++at) {
+    states.push_back(at->second.state);
+  }
+  return states;
+}
+
 HeartbeatDigests LeaderTable::DigestsOf(NodeId node) const {
   std::lock_guard lock(mutex_);
   auto found = nodes_.find(node);

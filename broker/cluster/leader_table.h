@@ -47,6 +47,8 @@ class LeaderTable {
 
   LeaderState Get(RaftGroupId group) const;
   std::vector<LeaderState> LedBy(NodeId node) const;
+  // At most `count` states, in the order of their groups from `first` on.
+  std::vector<LeaderState> StatesFrom(RaftGroupId first, size_t count) const;
 
   // The digests that a heartbeat of `node` should carry if this table is right about it.
   HeartbeatDigests DigestsOf(NodeId node) const;

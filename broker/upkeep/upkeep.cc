@@ -43,6 +43,7 @@ const MetricFamily kDirtyRatio{
      "max by (topic) (garam_compaction_dirty_ratio)"}};
 
 constexpr Duration kBalanceEvery = Millis(1000);
+constexpr size_t kSearchedPerTurn = 128;  // Partitions.
 
 }  // namespace
 
@@ -77,30 +78,41 @@ void Upkeep::Follow(const MetadataImage& image) {
 
 // Each broker returns the leaderships that it has itself; see LeaderBalancer.
 void Upkeep::Balance() {
-  const std::shared_ptr<const MetadataImage> image = env_.image();
-  const std::set<NodeId> live = env_.live_brokers();
+  if (!search_) {
+    BalanceInput input{env_.image()->applied_index(), env_.leaders.DigestsOf(config_.node_id),
+                       env_.live_brokers()};
+    if (balanced_ == input) return balance_->StepAt(balance_->now() + kBalanceEvery);
+    search_ = {.input = std::move(input)};
+  }
+  if (!ContinueSearch(*search_)) return balance_->StepAt(balance_->now());
   balance_->StepAt(balance_->now() + kBalanceEvery);
-  const BalanceInput input{image->applied_index(), env_.leaders.DigestsOf(config_.node_id), live};
-  if (balanced_ == input) return;
-  std::vector<LeaderBalancer::Stray> strays;
-  for (const LeaderState& state : env_.leaders.LedBy(config_.node_id)) {
+  const StraySearch search = *std::exchange(search_, std::nullopt);
+  for (RaftGroupId group : balancer_.Pick(search.strays, balance_->now())) {
+    const Sweep::PartitionPtr partition = env_.sweep.partitions.Find(group);
+    if (partition == nullptr) continue;
+    balance_->Visit(partition, [](DataPartition& here) { here.LetPreferredLead(); });
+  }
+  balanced_ = search.strays.empty() ? std::optional(search.input) : std::nullopt;
+}
+
+bool Upkeep::ContinueSearch(StraySearch& search) const {
+  const std::shared_ptr<const MetadataImage> image = env_.image();
+  const std::vector<LeaderState> states = env_.leaders.StatesFrom(search.next, kSearchedPerTurn);
+  for (const LeaderState& state : states) {
+    search.next = RaftGroupId(state.group.value() + 1);
+    if (state.leader != config_.node_id) continue;
     const GroupPlace* place = image->FindGroup(state.group);
     if (place == nullptr) continue;
     const PartitionImage& partition = place->image();
     const NodeId preferred = partition.replicas.front().node;
     const bool in_sync =
         std::find(state.isr.begin(), state.isr.end(), preferred) != state.isr.end() &&
-        live.contains(preferred);
+        search.input.live.contains(preferred);
     if (preferred != config_.node_id && partition.target.empty() && in_sync) {
-      strays.push_back({state.group, preferred});
+      search.strays.push_back({state.group, preferred});
     }
   }
-  for (RaftGroupId group : balancer_.Pick(strays, balance_->now())) {
-    const Sweep::PartitionPtr partition = env_.sweep.partitions.Find(group);
-    if (partition == nullptr) continue;
-    balance_->Visit(partition, [](DataPartition& here) { here.LetPreferredLead(); });
-  }
-  balanced_ = strays.empty() ? std::optional(input) : std::nullopt;
+  return states.size() < kSearchedPerTurn;
 }
 
 void Upkeep::CollectMetrics(MetricSink& sink) const {

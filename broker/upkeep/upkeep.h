@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <vector>
 
 #include "broker/cluster/leader_table.h"
 #include "broker/config/broker_config.h"
@@ -57,12 +58,22 @@ class Upkeep {
     friend bool operator==(const BalanceInput&, const BalanceInput&) = default;
   };
 
+  // A search for such leaderships, which takes several turns of the event loop in a large cluster.
+  struct StraySearch {
+    BalanceInput input;  // At its start.
+    RaftGroupId next{0};
+    std::vector<LeaderBalancer::Stray> strays{};
+  };
+
   void Balance();
+  // Returns whether the search is complete.
+  bool ContinueSearch(StraySearch& search) const;
 
   const BrokerConfig& config_;
   const Env env_;
   LeaderBalancer balancer_;
   std::optional<BalanceInput> balanced_;  // Of the last look, if it found nothing to return.
+  std::optional<StraySearch> search_;
   CleanerCounts cleaner_counts_;
   // Set between Start and Stop, where the configuration asks for it.
   std::optional<Sweep> balance_;

@@ -137,6 +137,17 @@ TEST_F(TopicCostTest, TopicsCostTheSameBesideManyPartitions) {
   EXPECT_LT(deleted_beside.bytes, deleted_alone.bytes * 3 / 2);
 }
 
+TEST_F(TopicCostTest, TheLeaderBalancerWorksInShortTasks) {
+  const auto after_creating = [this](const std::string& name, int32_t partitions) {
+    Create(name, 1, partitions);
+    const MonoTime balanced = In(1500);
+    return Measure([&] { return cluster_.clock().Mono() >= balanced; });
+  };
+  const Work among_some = after_creating("some", 130);
+  const Work among_many = after_creating("many", 400);
+  EXPECT_LT(among_many.task_bytes_max, 2 * among_some.task_bytes_max);
+}
+
 TEST_F(TopicCostTest, ALargeRequestIsDoneInShortTasksAndFewJobsAtATime) {
   constexpr int kSome = RequestParts::kItemsMax;
   const Work created_some = Create("a", kSome);

@@ -8,8 +8,7 @@
 namespace garam {
 namespace {
 
-constexpr auto kCommit = TransactionResult::kCommit;
-constexpr auto kAbort = TransactionResult::kAbort;
+using enum TransactionResult;
 
 class PendingOffsetsTest : public GroupTest {
  protected:
