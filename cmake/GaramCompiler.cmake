@@ -11,6 +11,8 @@ add_compile_options(-Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtu
                     -fno-omit-frame-pointer -pthread)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-fpch-preprocess)  # For ccache.
+  # GCC compiles a tenth faster when it does not collect its garbage below this size (KiB).
+  add_compile_options(--param=ggc-min-heapsize=786432)
   # GCC 12 reports these falsely inside inlined library code at -O2.
   add_compile_options(-Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow)
 else()

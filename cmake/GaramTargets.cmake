@@ -18,7 +18,7 @@ garam_precompiled(garam_headers
   DEPS absl::any_invocable absl::flat_hash_map absl::statusor absl::strings fmt::fmt)
 
 # Larger batches compile faster from scratch, and slower after a change to one source.
-set(GARAM_BATCH_SIZE 12 CACHE STRING "How many sources of a target are compiled together")
+set(GARAM_BATCH_SIZE 24 CACHE STRING "How many sources of a target are compiled together")
 
 # Compiles the sources of a target in batches, which takes a third as long. So names in unnamed
 # namespaces are unique in their library.
@@ -50,7 +50,9 @@ function(garam_mutated name)
   target_compile_definitions(${name}_mutated PUBLIC GARAM_MUTATIONS)
   target_link_libraries(${name}_mutated PUBLIC ${ARG_DEPS})
   garam_compile_together(${name}_mutated)
-  set_target_properties(${name}_mutated PROPERTIES UNITY_BUILD_BATCH_SIZE 40)
+  # These run for a few seconds only, so the time to compile them counts most.
+  set_target_properties(${name}_mutated PROPERTIES UNITY_BUILD_BATCH_SIZE 100)
+  target_compile_options(${name}_mutated PRIVATE $<$<CONFIG:Release>:-O1>)
 endfunction()
 
 # Of a test program: for what hangs, not for what is slow.

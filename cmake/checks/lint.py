@@ -58,7 +58,7 @@ def lint_scripts(root: pathlib.Path, names: list[str]) -> Iterator[str]:
     if typed:
         yield complaints(root, sys.executable, "-m", "mypy", f"--config-file={SETTINGS / 'mypy.ini'}", *typed)
     if shell:
-        yield complaints(root, "shellcheck", *shell)
+        yield complaints(root, "shellcheck", "--external-sources", *shell)
 
 
 def flags_of(build: pathlib.Path) -> list[str]:

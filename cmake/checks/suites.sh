@@ -23,7 +23,7 @@ static_checks() {
 }
 
 lint() { "$VENV/bin/python" cmake/checks/lint.py build/release "$@"; }
-check_headers() { python cmake/checks/check_headers.py "$@" build/release; }
+check_headers() { python cmake/checks/check_headers.py "$@"; }
 select_tests() { python cmake/checks/select_tests.py "$@"; }
 
 # Each commit explores other seeds. The seed depends on the contents only, so a rebase or a new
@@ -100,7 +100,7 @@ cmd_check() {
   required_stage "static checks" static_checks
   required_stage "release build" compile release all unit_tests tools_tests
   required_stage "unit tests" short_unit_tests release "unit|tools"
-  required_stage "headers compile alone" check_headers
+  required_stage "headers compile alone" check_headers build/release
   required_stage "linters, on changed files" lint --only "${changed[@]}"
   required_stage "simulator, $SHORT_SIMULATOR_SEEDS seeds from $(seed_of_commit)" \
     simulator --seeds "$SHORT_SIMULATOR_SEEDS"
@@ -141,7 +141,7 @@ named_tests() {
 
 # These need the processor only. They run while the tests of real clusters wait.
 stages_without_clusters() {
-  stage "headers compile alone" check_headers
+  stage "headers compile alone" check_headers build/asan-quick  # Clang needs 2/3 of GCC's time.
   stage "linters" lint
   required_stage "simulator build" compile release all sim_mutations
   stage "simulator, $SIMULATOR_SEEDS seeds from $(seed_of_commit)" simulator --seeds "$SIMULATOR_SEEDS"
@@ -288,7 +288,7 @@ cmd_soak() {
   local WANTED=("$@")
   need_test_packages "${CLANG_PACKAGES[@]}"
   required_stage "release build" compile release
-  soak_stage "headers compile without precompiled ones" check_headers --bare
+  soak_stage "headers compile without precompiled ones" check_headers --bare build/release
   soak_stage "unit tests under TSan" thread_unit_tests
   soak_stage "end-to-end tests with a TSan broker" thread_end_to_end_tests
   soak_stage "unit tests under ASan and UBSan" sanitized_unit_tests

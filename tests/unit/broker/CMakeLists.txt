@@ -13,8 +13,6 @@ garam_test(broker_parts_test
           replication_throttle_test.cc retention_test.cc scrub_schedule_test.cc topic_traffic_test.cc
           transaction_calls_test.cc transaction_index_test.cc chunked_queue_test.cc
   DEPS garam_broker garam_storage_fakes garam_testing)
-# Its first and its last sources have helper functions of the same names.
-set_target_properties(broker_parts_test PROPERTIES UNITY_BUILD_BATCH_SIZE 12)
 
 garam_test(broker_config_test
   SOURCES command_line_test.cc config_listeners_test.cc config_load_test.cc config_registry_test.cc

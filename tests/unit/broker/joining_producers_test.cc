@@ -5,7 +5,7 @@
 namespace garam {
 namespace {
 
-ProducerBatch Marker(int64_t producer, int16_t epoch, bool raises_epoch) {
+ProducerBatch AbortMarker(int64_t producer, int16_t epoch, bool raises_epoch) {
   ProducerBatch marker;
   marker.producer_id = producer;
   marker.epoch = epoch;
@@ -20,14 +20,14 @@ TEST(JoiningProducersTest, AMarkerEndsWhatItsEpochSays) {
   const uint64_t ticket = joining.Begin({7, 2});
   EXPECT_EQ(joining.TicketOf({7, 2}), ticket);
   EXPECT_FALSE(joining.TicketOf({7, 1}));
-  joining.OnMarker(Marker(8, 2, false));
-  joining.OnMarker(Marker(7, 1, false));
-  joining.OnMarker(Marker(7, 2, /*raises_epoch=*/true));
+  joining.OnMarker(AbortMarker(8, 2, false));
+  joining.OnMarker(AbortMarker(7, 1, false));
+  joining.OnMarker(AbortMarker(7, 2, /*raises_epoch=*/true));
   EXPECT_EQ(joining.TicketOf({7, 2}), ticket) << "those are of other transactions";
-  joining.OnMarker(Marker(7, 2, false));
+  joining.OnMarker(AbortMarker(7, 2, false));
   EXPECT_FALSE(joining.TicketOf({7, 2}));
   joining.Begin({7, 2});
-  joining.OnMarker(Marker(7, 3, true));
+  joining.OnMarker(AbortMarker(7, 3, true));
   EXPECT_FALSE(joining.TicketOf({7, 2}));
 }
 
@@ -35,7 +35,7 @@ TEST(JoiningProducersTest, RequestsShareATicketOnlyBetweenTwoMarkers) {
   JoiningProducers joining;
   const uint64_t first = joining.Begin({7, 2});
   EXPECT_EQ(joining.Begin({7, 2}), first);
-  joining.OnMarker(Marker(7, 2, false));
+  joining.OnMarker(AbortMarker(7, 2, false));
   const uint64_t second = joining.Begin({7, 2});
   EXPECT_NE(second, first);
   joining.Clear();
