@@ -159,7 +159,12 @@ void Network::Redial(NodeId from, NodeId to) {
   if (At(pair, kControlChannel).open) Close(pair, kControlChannel);
 }
 
-void Network::Cut(NodeId from, NodeId to) { cut_.insert({from, to}); }
+void Network::Cut(NodeId from, NodeId to) { cut_.try_emplace({from, to}, world_.now()); }
+
+bool Network::IsCutSince(NodeId from, NodeId to, MonoTime time) const {
+  const auto cut = cut_.find({from, to});
+  return cut != cut_.end() && cut->second <= time;
+}
 
 void Network::Heal(NodeId from, NodeId to) {
   if (cut_.erase({from, to}) == 0) return;
@@ -171,8 +176,7 @@ void Network::Heal(NodeId from, NodeId to) {
 }
 
 void Network::HealAll() {
-  const std::set<Pair> cut = cut_;
-  for (const auto& [from, to] : cut) Heal(from, to);
+  for (const auto& [link, since] : std::map(cut_)) Heal(link.first, link.second);
 }
 
 void Network::Reset(NodeId a, NodeId b) {

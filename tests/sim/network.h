@@ -68,7 +68,8 @@ class Network final : public Links {
   // So often messages between replicas arrive twice: whoever sends asks, and sends once more.
   void SetDuplicates(double probability) { duplicates_ = probability; }
   bool Duplicates() { return duplicates_ > 0 && world_.Chance(duplicates_); }
-  bool IsCut(NodeId from, NodeId to) const { return cut_.contains({from, to}); }
+  // Whether the link has been cut without interruption since `time`.
+  bool IsCutSince(NodeId from, NodeId to, MonoTime time) const;
 
  private:
   using Pair = std::pair<NodeId, NodeId>;  // Ascending.
@@ -98,7 +99,7 @@ class Network final : public Links {
   double duplicates_ = 0;
   std::map<NodeId, Endpoint*> endpoints_;
   std::map<std::pair<Pair, size_t>, Connection> connections_;
-  std::set<Pair> cut_;  // (from, to).
+  std::map<Pair, MonoTime> cut_;  // By (from, to): since when.
 };
 
 }  // namespace garam::sim

@@ -34,6 +34,8 @@ class SimNode final : public Endpoint {
     const Options& options;
     std::function<SimNode&(NodeId)> peer;
     std::function<void(SimNode&, size_t shard)> after_turn;
+    // Called only where entries may be appended and evicted within one turn.
+    std::function<void(SimNode&, size_t shard)> between_tasks;
     std::function<void(NodeId, bool power)> on_ended;
     std::function<void(NodeId)> on_wiped;
     SentHook on_send;

@@ -104,6 +104,16 @@ void Oracle::Check(NodeId node, const Replica& replica) {
   view.configuration_index = core.configuration_index();
 }
 
+void Oracle::KeepNewEntries(NodeId node, const Replica& replica) {
+  const raft::Core& core = replica.core();
+  if (!core.is_leader() || deleted_.contains(replica.group())) return;
+  const LogIndex checked = views_[{node, replica.group()}].last();
+  for (LogIndex i = core.last_index(); i > checked && core.tail().Has(i); i = i - 1) {
+    const LogEntry& entry = core.tail().At(i);
+    truth_[replica.group()].kept.try_emplace(Key(i, entry.term), entry);
+  }
+}
+
 // What a log no longer has is committed; it may have been only in this turn.
 Term Oracle::TermOf(const raft::Core& core, const Truth& truth, const View& view, LogIndex index) {
   if (index >= core.first_index() - 1) return core.terms().TermAt(index);
@@ -162,14 +172,16 @@ void Oracle::CheckLog(NodeId node, RaftGroupId group, const raft::Core& core, Vi
   view.terms.resize(static_cast<size_t>(last.value()));
   for (const auto& [index, term] : changed) {
     view.terms[static_cast<size_t>(index.value() - 1)] = term;
-    if (!core.tail().Has(index)) continue;
-    const Entry entry = Describe(core.tail().At(index));
+    const auto kept = truth.kept.extract(Key(index, term));
+    if (!core.tail().Has(index) && kept.empty()) continue;
+    const Entry entry = Describe(kept.empty() ? core.tail().At(index) : kept.mapped());
     auto [found, added] = truth.seen.try_emplace(Key(index, term), entry);
     if (!added && found->second.hash != entry.hash) {
       Fail(node, group,
            absl::StrCat("entry ", index.value(), " of term ", term.value(),
                         " differs from another node's"));
     }
+    if (!core.tail().Has(index)) continue;
     if (entry.kind == EntryKind::kConfiguration) CheckConfiguration(node, group, core, index);
     if (added && entry.kind == EntryKind::kSetLogStart) asked_.push_back(index);
   }

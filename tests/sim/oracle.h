@@ -64,6 +64,8 @@ class Oracle {
 
   // After a turn of `node`, for each of its open replicas.
   void Check(NodeId node, const Replica& replica);
+  // Keeps a leader's entries for the next Check, by which they may have been evicted.
+  void KeepNewEntries(NodeId node, const Replica& replica);
   // A message of `node` leaves; `kv` is its store.
   void OnSend(NodeId node, const GroupMessage& message, storage::KvStore& kv);
   // The process of `node` has ended; `power`: and so has its machine.
@@ -161,6 +163,7 @@ class Oracle {
     std::map<Term, NodeId> leaders;
     std::map<std::tuple<NodeId, uint64_t, Term>, NodeId> votes;  // By voter, its disk, and term.
     std::unordered_map<uint64_t, Entry> seen;                    // By index and term.
+    std::unordered_map<uint64_t, LogEntry> kept;                 // The same, until the next Check.
     std::map<Offset, uint64_t> acked;
     std::map<Offset, size_t> index_of;  // Into `committed`, by base offset.
     std::map<int64_t, Sender> senders;  // By producer.

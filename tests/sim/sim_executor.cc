@@ -76,6 +76,7 @@ void SimExecutor::Turn() {
   const TimerId newest = timers_.newest();
   size_t ran = turn.size();
   for (Task& task : turn) {
+    if (between_tasks_ && &task != &turn.front()) between_tasks_();
     std::move(task)();
     if (dropped_) return;
   }

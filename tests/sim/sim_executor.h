@@ -51,6 +51,7 @@ class SimExecutor final : public Executor, public std::enable_shared_from_this<S
   TimerId PostAt(MonoTime when, Task task) override;
   void Cancel(TimerId timer) override;
 
+  void SetBetweenTasks(std::function<void()> call) { between_tasks_ = std::move(call); }
   // As a stopped process: nothing runs before `until`, and then all of it.
   void PauseUntil(MonoTime until) { busy_until_ = std::max(busy_until_, until); }
   // The process is gone, and with it whatever it still wanted to do.
@@ -64,6 +65,7 @@ class SimExecutor final : public Executor, public std::enable_shared_from_this<S
   World& world_;
   const SimClock& clock_;
   std::function<void()> after_turn_;
+  std::function<void()> between_tasks_;
   std::vector<Task> posted_;
   std::vector<Task> spare_;  // Empty; for its memory.
   TimerQueue timers_;

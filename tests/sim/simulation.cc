@@ -91,6 +91,7 @@ class Simulation {
                      options_,
                      [this](NodeId node) -> SimNode& { return At(node); },
                      [this](SimNode& node, size_t shard) { AfterTurn(node, shard); },
+                     [this](SimNode& node, size_t shard) { BetweenTasks(node, shard); },
                      [this](NodeId node, bool power) { oracle_.OnEnded(node, power); },
                      [this](NodeId node) { oracle_.OnWiped(node); },
                      [this](NodeId from, const GroupMessage& message) { OnSend(from, message); }};
@@ -99,6 +100,11 @@ class Simulation {
   }
 
   SimNode& At(NodeId node) { return *nodes_[static_cast<size_t>(node.value() - 1)]; }
+
+  void BetweenTasks(SimNode& node, size_t shard) {
+    node.ForEachReplica(
+        shard, [&](const Replica& replica) { oracle_.KeepNewEntries(node.id(), replica); });
+  }
 
   void AfterTurn(SimNode& node, size_t shard) {
     world_.Note(static_cast<uint64_t>(world_.now_us()));
@@ -244,7 +250,10 @@ class Simulation {
   void WatchQuorum(const SimNode& node, const raft::Core& core) {
     std::set<NodeId> heard{node.id()};
     for (const auto& other : nodes_) {
-      if (other->running() && !network_.IsCut(other->id(), node.id())) heard.insert(other->id());
+      // A moment between two looks is enough for a leader to hear the other node.
+      const MonoTime last_look = world_.now() - kWatch;
+      const bool ran = other->running() || other->ended_at() > last_look;
+      if (ran && !network_.IsCutSince(other->id(), node.id(), last_look)) heard.insert(other->id());
     }
     // Where a replica is left out, the witness may have said all that it has to say.
     raft::WitnessVotes witnesses{heard, {}};
@@ -258,6 +267,7 @@ class Simulation {
     int& looks = alone_for_[{node.id(), core.group()}];
     looks = alone ? looks + 1 : 0;
     if (looks * kWatch > kAloneMax) {
+      TraceState();
       world_.Fail(absl::StrCat("node ", node.id().value(), ", group ", core.group().value(),
                                ": leads for seconds without a quorum that it could hear"));
     }

@@ -56,9 +56,12 @@ void StaleMetadata::End() {
 void StaleMetadata::UseOnceCreated(const std::string& topic) {
   if (stopped_) return;
   for (const auto& node : nodes_) {
-    if (node->running() && node->core().image()->FindTopic(topic) != nullptr) {
-      return workload_.AddTarget({topic, 0});
-    }
+    const auto created = node->running() ? node->core().image()->FindTopic(topic) : nullptr;
+    if (created == nullptr) continue;
+    // Until its first leader has seated the witness, it does not survive the loss of a disk.
+    const bool needs_witness = created->partitions[0].replicas.size() % 2 == 0;
+    if (needs_witness && workload_.LeaderOf({topic, 0}) == nullptr) break;
+    return workload_.AddTarget({topic, 0});
   }
   world_.After(kTopicLook, [this, topic] { UseOnceCreated(topic); });
 }

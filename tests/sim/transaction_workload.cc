@@ -88,6 +88,18 @@ std::string TransactionWorkload::OpenAt(const std::string& id) const {
   return open;
 }
 
+// A group coordinator applies a committed marker later, if it must read it from the disk first.
+bool TransactionWorkload::HasPendingOffsets(const std::string& id) const {
+  const auto leader = workload_.LeaderOf(TransactionDoor::GroupCoordinatorOf(id));
+  if (leader == nullptr || oracle_.may_lose(leader->group())) return false;
+  bool pending = false;
+  leader->WithGroups([&](GroupCoordinator& groups) {
+    const GroupStore::Group* const kept = groups.store().Find(id);
+    pending = kept != nullptr && !kept->pending.empty();
+  });
+  return pending;
+}
+
 std::string TransactionWorkload::Waiting() const {
   for (const Line& line : lines_) {
     for (const auto& client : line.clients) {
@@ -95,6 +107,7 @@ std::string TransactionWorkload::Waiting() const {
     }
     std::string open = OpenAt(line.options.id);
     if (!open.empty()) return open;
+    if (HasPendingOffsets(line.options.id)) return line.options.id + " has pending offsets";
   }
   for (const auto& reader : readers_) {
     if (!reader->settled()) return reader->ToString();

@@ -51,6 +51,7 @@ class TransactionWorkload {
   void Replace(size_t line);
   void KeepReplacing(size_t line);
   std::string OpenAt(const std::string& id) const;
+  bool HasPendingOffsets(const std::string& id) const;
 
   World& world_;
   Oracle& oracle_;
