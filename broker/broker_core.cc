@@ -313,8 +313,12 @@ PartitionState BrokerCore::StateOf(const TopicImage& topic, int32_t partition) c
     state.replicas.push_back(replica.node);
     if (!live.contains(replica.node)) state.offline.push_back(replica.node);
   }
-  // In the order of the replicas, as Kafka shows it. Members that this image lacks come last.
   state.isr = known.isr;
+  // Until a new or restarted leader reports its ISR, the previous one is known, which may be old.
+  if (state.leader != kNoNode) {
+    std::erase_if(state.isr, [&live](NodeId node) { return !live.contains(node); });
+  }
+  // In the order of the replicas, as Kafka shows it. Members that this image lacks come last.
   const auto place = [&state](NodeId node) {
     return std::pair(std::find(state.replicas.begin(), state.replicas.end(), node), node);
   };

@@ -341,10 +341,18 @@ void Cluster::WatchBrokers() {
                        });
 }
 
-// Who is most likely dead gets nothing new: a topic that it is given would wait for it.
+// Who is most likely dead gets nothing new: a topic that it is given would wait for it. The same
+// holds for a broker that has lost its disk and has not registered the new one yet.
 std::set<NodeId> Cluster::FitForReplicas() const {
+  const std::shared_ptr<const MetadataImage> now = image();
   std::set<NodeId> fit = nodes_->live();
-  std::erase_if(fit, [this](NodeId node) { return !nodes_->IsThere(node); });
+  std::erase_if(fit, [&](NodeId node) {
+    const BrokerImage* const registered = now->FindBroker(node);
+    const Incarnation running = nodes_->IncarnationOf(node);
+    const bool has_new_disk =
+        registered != nullptr && running != Incarnation(0) && running != registered->incarnation;
+    return has_new_disk || !nodes_->IsThere(node);
+  });
   return fit;
 }
 

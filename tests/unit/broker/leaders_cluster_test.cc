@@ -137,5 +137,39 @@ TEST_F(LeadersClusterTest, WhoHasJustComeBackLeadsNothingNewWhereAnotherCan) {
   EXPECT_EQ(cluster_.LeaderOf("t"), old);
 }
 
+TEST_F(LeadersClusterTest, ANewLeaderDoesNotShowALongDeadReplicaInTheIsrOfItsPredecessor) {
+  const NodeId leader = cluster_.LeaderOf("t");
+  const NodeId dead(leader.value() % 3 + 1);
+  BrokerCore& survivor = cluster_.core(NodeId(dead.value() % 3 + 1));
+  const auto shown = [&] { return survivor.StateOf(*survivor.image()->FindTopic("t"), 0); };
+  ASSERT_TRUE(cluster_.RunUntil([&] { return shown().isr.size() == 3; }));
+  cluster_.Kill(leader);
+  cluster_.Kill(dead);
+  ASSERT_TRUE(cluster_.RunUntil([&] { return survivor.live_brokers().size() == 1; }));
+  cluster_.Start(leader);
+  ASSERT_TRUE(cluster_.RunUntil([&] { return shown().leader != kNoNode; }));
+  EXPECT_THAT(shown().isr, ::testing::Not(::testing::Contains(dead)));
+}
+
+TEST_F(LeadersClusterTest, NoReplicaIsPlacedOnADiskThatIsKnownToBeLost) {
+  const NodeId controller = cluster_.core(NodeId(1)).controller();
+  const NodeId emptied(controller.value() % 3 + 1);
+  BrokerCore& core = cluster_.core(controller);
+  cluster_.Kill(emptied);
+  ASSERT_TRUE(cluster_.RunUntil([&] { return !core.live_brokers().contains(emptied); }));
+  cluster_.LoseRows(emptied);
+  // It responds to the others, but cannot open its metadata and register.
+  cluster_.StallDisk(emptied, cluster_.clock().Mono() + std::chrono::minutes(1));
+  cluster_.Start(emptied);
+  cluster_.RunUntil([] { return false; }, 2000);
+  ASSERT_TRUE(core.live_brokers().contains(emptied));
+
+  core.AskController(
+      CreateTopics{{{.name = "pairs", .num_partitions = 6, .replication_factor = 2}}},
+      cluster_.clock().Mono() + Millis(10000), 0, [](const auto&) {});
+  ASSERT_TRUE(cluster_.RunUntil([&] { return core.image()->FindTopic("pairs") != nullptr; }));
+  EXPECT_EQ(core.image()->AssignedTo(emptied).replicas, 1) << "of the first topic";
+}
+
 }  // namespace
 }  // namespace garam
