@@ -303,17 +303,22 @@ PartitionState BrokerCore::StateOf(const TopicImage& topic, int32_t partition) c
   PartitionState state;
   if (live.contains(known.leader)) state.leader = known.leader;
   state.leader_epoch = known.term;
+  state.isr = known.isr;
   std::vector<ReplicaImage> replicas = image.replicas;
   for (const ReplicaImage& newcomer : image.target) {
-    if (std::find(replicas.begin(), replicas.end(), newcomer) == replicas.end()) {
+    const auto present = std::ranges::find(replicas, newcomer.node, &ReplicaImage::node);
+    if (present == replicas.end()) {
       replicas.push_back(newcomer);
+    } else if (present->incarnation != newcomer.incarnation && newcomer.node != state.leader) {
+      // The broker has lost its disk. It is listed once, and is not in sync until its new replica
+      // has replaced the old one.
+      std::erase(state.isr, newcomer.node);
     }
   }
   for (const ReplicaImage& replica : replicas) {
     state.replicas.push_back(replica.node);
     if (!live.contains(replica.node)) state.offline.push_back(replica.node);
   }
-  state.isr = known.isr;
   // Until a new or restarted leader reports its ISR, the previous one is known, which may be old.
   if (state.leader != kNoNode) {
     std::erase_if(state.isr, [&live](NodeId node) { return !live.contains(node); });

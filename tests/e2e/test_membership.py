@@ -4,6 +4,7 @@ import time
 
 import kafka
 
+import garam_tools
 import kafka_tools
 import ledger
 from cluster import HOST, eventually, free_ports
@@ -35,6 +36,27 @@ def test_a_broker_that_lost_its_disk_learns_everything_again(three, tmp_path):
         print(f"{len(writers.acks())} acknowledged and found, {extra} more in the log")
     finally:
         writers.close()
+
+
+def test_a_lost_partition_lists_its_broker_once(three):
+    three.create_topic("lost", 3, 1)
+    partition = three.replicas("lost").index([2])
+    three[2].kill()
+    three[2].wipe()
+    three[2].start()
+    three.wait_ready()
+
+    def moves():
+        return garam_tools.call("kafka-reassign-partitions", three.bootstrap(), "--list").out
+
+    eventually(lambda: "lost-" in moves(), what="broker 2 gets a new replica")
+    assert f"lost-{partition}: replicas: 2. adding: 2.\n" in moves()
+
+    def shown():
+        found = three.metadata(["lost"], node=1).topics["lost"].partitions[partition]
+        return found.leader, list(found.replicas), list(found.isr)
+
+    eventually(lambda: shown() == (-1, [2], []), what="no leader, one replica and none in sync")
 
 
 def test_a_broker_joins_and_takes_partitions(three, tmp_path):

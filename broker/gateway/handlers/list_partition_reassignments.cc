@@ -27,7 +27,8 @@ void AddIfMoving(const PartitionImage& image, int32_t index, MovingTopic& to) {
     if (!Has(image.replicas, replica)) partition.adding_replicas.push_back(replica.node.value());
   }
   for (const ReplicaImage& replica : image.replicas) {
-    if (Has(image.target, replica)) continue;
+    // A broker that gets a new replica in place of a lost one is listed once, as being added.
+    if (std::ranges::count(image.target, replica.node, &ReplicaImage::node) > 0) continue;
     partition.replicas.push_back(replica.node.value());
     partition.removing_replicas.push_back(replica.node.value());
   }
