@@ -12,13 +12,14 @@ garam_library(garam_client
     client/quorum.cc
     client/settings.cc
     client/tcp_network.cc
+    client/times.cc
   DEPS garam_common garam_kafka fmt::fmt)
 
 # Producing and consuming by librdkafka, for the commands that do.
 garam_library(garam_records
   SOURCES
     records/consumer.cc records/handle.cc records/partitioner.cc records/producer.cc records/settings.cc
-    records/trouble.cc
+    records/start_offsets.cc records/subscription.cc records/trouble.cc
   DEPS garam_client)
 target_link_libraries(garam_records PRIVATE PkgConfig::RDKAFKA)
 
@@ -63,6 +64,18 @@ garam_library(garam_cli
 target_compile_definitions(garam_cli PUBLIC GARAM_VERSION="${PROJECT_VERSION}")
 target_link_libraries(garam_cli PRIVATE PkgConfig::PCRE2)
 
+# The records of the internal topics as JSON, for the console consumer's formatters.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+set(GARAM_RECORD_JSON ${GARAM_GENERATED_DIR}/cli/kafka/console_record_json.h)
+set(GARAM_RECORD_SCHEMAS group_records.txt transaction_records.txt)
+list(TRANSFORM GARAM_RECORD_SCHEMAS PREPEND ${CMAKE_SOURCE_DIR}/proto/kafka/schemas/)
+add_custom_command(
+  OUTPUT ${GARAM_RECORD_JSON}
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/kafka/console_record_json.py ${GARAM_RECORD_JSON}
+          ${GARAM_RECORD_SCHEMAS}
+  DEPENDS kafka/console_record_json.py ${GARAM_KAFKA_GENERATOR} ${GARAM_RECORD_SCHEMAS}
+  VERBATIM)
+
 # Kafka's commands, a line each.
 garam_library(garam_kafka_commands
   SOURCES
@@ -72,6 +85,7 @@ garam_library(garam_kafka_commands
     kafka/cluster.cc
     kafka/configs.cc kafka/configs_alter.cc kafka/configs_describe.cc
     kafka/console_consumer.cc kafka/console_deserializers.cc kafka/console_formatter.cc
+    kafka/console_internal_topics.cc ${GARAM_RECORD_JSON}
     kafka/console_producer.cc kafka/console_properties.cc
     kafka/consumer_groups.cc kafka/consumer_groups_delete.cc kafka/consumer_groups_describe.cc
     kafka/consumer_groups_reset.cc

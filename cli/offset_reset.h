@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "cli/client/times.h"
 #include "cli/client/topic_partition.h"
 
 namespace garam::cli {
@@ -48,12 +49,8 @@ struct PlannedOffset {
 // Nothing where an offset is to be shifted that isn't there.
 std::optional<PlannedOffset> PlanOffset(const OffsetReset& reset, const KnownOffsets& known);
 
-// 2023-11-14T22:13:24.500 in ms since 1970: in UTC, or with a zone behind it: +09, +0900, +09:00.
-// The digits behind the point are a number of ms, as for Kafka: .5 is .005.
-absl::StatusOr<int64_t> ParseDateTime(std::string_view text);
-
-// P3DT12H30M1.5S, as java.time.Duration reads it.
-absl::StatusOr<std::chrono::milliseconds> ParseDuration(std::string_view text);
+using client::ParseDateTime;
+using client::ParseDuration;
 
 // The offsets of each group.
 using OffsetFile = std::map<std::string, std::map<client::TopicPartition, int64_t>>;

@@ -11,6 +11,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -99,6 +100,11 @@ class Client {
   Client(ClientSettings settings, Network& network, Warn warn);
   ~Client();
 
+  // Changes ClientSettings::api_timeout for later calls, and returns the previous value.
+  milliseconds SetApiTimeout(milliseconds timeout) {
+    return std::exchange(settings_.api_timeout, timeout);
+  }
+
   // Sends `request` in the newest version that both sides speak. `check` says what an answer is
   // worth: an error that is retriable asks again, another one ends the call.
   template <class Response, class Request>
@@ -170,7 +176,7 @@ class Client {
   absl::StatusOr<Response> Ask(Link& link, const Request& request, Time deadline);
   absl::Status RefreshCluster(Time deadline);
 
-  const ClientSettings settings_;
+  ClientSettings settings_;
   Network& network_;
   const Warn warn_;
   std::map<Endpoint, Link> links_;

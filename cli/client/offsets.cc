@@ -4,7 +4,8 @@
 
 namespace garam::client {
 
-OffsetsAt ListOffsets(Client& client, const std::vector<TopicPartition>& partitions, int64_t time) {
+OffsetsAt ListOffsets(Client& client, const std::vector<TopicPartition>& partitions, int64_t time,
+                      Isolation isolation) {
   OffsetsAt offsets;
   for (const TopicPartition& each : partitions) offsets.try_emplace(each, -1);
   const auto ask =
@@ -12,6 +13,7 @@ OffsetsAt ListOffsets(Client& client, const std::vector<TopicPartition>& partiti
           const std::vector<TopicPartition>& theirs) -> absl::StatusOr<Client::Outcomes> {
     kafka::ListOffsetsRequest request;
     request.replica_id = -1;
+    request.isolation_level = static_cast<int8_t>(isolation);
     for (const TopicPartition& each : theirs) {
       if (request.topics.empty() || request.topics.back().name != each.topic) {
         request.topics.push_back({each.topic, {}});

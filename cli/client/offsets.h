@@ -12,10 +12,14 @@ namespace garam::client {
 inline constexpr int64_t kLatest = -1;
 inline constexpr int64_t kEarliest = -2;
 
+// With kReadCommitted, a partition ends at its first open transaction.
+enum class Isolation : int8_t { kReadUncommitted = 0, kReadCommitted = 1 };
+
 // A partition's offset, -1 where no record is that new, or its error.
 using OffsetsAt = std::map<TopicPartition, absl::StatusOr<int64_t>>;
 
 // `time` is in ms since 1970, or one of the values below 0 that ListOffsets has a meaning for.
-OffsetsAt ListOffsets(Client& client, const std::vector<TopicPartition>& partitions, int64_t time);
+OffsetsAt ListOffsets(Client& client, const std::vector<TopicPartition>& partitions, int64_t time,
+                      Isolation isolation = Isolation::kReadUncommitted);
 
 }  // namespace garam::client

@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "cli/client/numbers.h"
 #include "common/properties.h"
@@ -14,13 +17,14 @@ namespace {
 struct Duration {
   std::string_view key;
   milliseconds ClientSettings::*field;
+  bool is_long = false;  // In Kafka's clients; the others are of type INT.
 };
 constexpr Duration kDurations[] = {
     {"request.timeout.ms", &ClientSettings::request_timeout},
     {"default.api.timeout.ms", &ClientSettings::api_timeout},
-    {"retry.backoff.ms", &ClientSettings::retry_backoff},
-    {"retry.backoff.max.ms", &ClientSettings::retry_backoff_max},
-    {"socket.connection.setup.timeout.ms", &ClientSettings::connection_timeout},
+    {"retry.backoff.ms", &ClientSettings::retry_backoff, true},
+    {"retry.backoff.max.ms", &ClientSettings::retry_backoff_max, true},
+    {"socket.connection.setup.timeout.ms", &ClientSettings::connection_timeout, true},
 };
 
 // host:port, [IPv6 address]:port, each perhaps behind a scheme.
@@ -83,17 +87,18 @@ absl::StatusOr<ClientSettings> SettingsOf(const Properties& properties, Network&
   for (const Duration& duration : kDurations) {
     const auto given = values.find(duration.key);
     if (given == values.end()) continue;
-    int32_t ms = 0;
-    if (!ParseNumber(given->second, ms) || ms < 0) {
+    int64_t ms = 0;
+    if (!ParseNumber(given->second, ms) || ms < 0 || (!duration.is_long && ms > INT32_MAX)) {
       return absl::InvalidArgumentError(
-          fmt::format("Invalid value {} for configuration {}: Not a number of type INT",
-                      given->second, duration.key));
+          fmt::format("Invalid value {} for configuration {}: Not a number of type {}",
+                      given->second, duration.key, duration.is_long ? "LONG" : "INT"));
     }
-    settings.*duration.field = milliseconds(ms);
+    // A longer time would overflow when it is added to the clock.
+    settings.*duration.field = milliseconds(std::min<int64_t>(ms, INT32_MAX));
   }
   if (values.contains("client.id")) settings.client_id = values["client.id"];
   if (const std::string& protocol = values["security.protocol"];
-      !protocol.empty() && protocol != "PLAINTEXT") {
+      !protocol.empty() && !absl::EqualsIgnoreCase(protocol, "PLAINTEXT")) {
     return absl::InvalidArgumentError(fmt::format(
         "security.protocol={} is not there yet: Garam's commands speak PLAINTEXT", protocol));
   }

@@ -153,6 +153,7 @@ absl::StatusOr<client::Properties> ConsumerProperties(const Session& session,
   properties["group.id"] = group.value_or("garam-consume");
   if (!group) properties["enable.auto.commit"] = "false";
   properties["auto.offset.reset"] = begin.to == To::kLatest ? "latest" : "earliest";
+  properties.emplace("allow.auto.create.topics", "false");
   properties.emplace("client.id", "garam");
   return properties;
 }

@@ -9,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "cli/kafka/console_deserializers.h"
+#include "cli/kafka/console_internal_topics.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -157,6 +158,7 @@ class NoFormatter final : public Formatter {
 absl::StatusOr<std::unique_ptr<Formatter>> Formatter::Make(string_view name,
                                                            const Properties& properties,
                                                            const Warn& warn) {
+  if (auto formatter = MakeInternalTopicFormatter(name)) return formatter;
   // Where the classes are now, and where they were before Kafka 4.0.
   string_view plain = name;
   for (const string_view package : {"org.apache.kafka.tools.consumer.", "kafka.tools."}) {
@@ -169,10 +171,14 @@ absl::StatusOr<std::unique_ptr<Formatter>> Formatter::Make(string_view name,
     }
     if (plain == "NoOpMessageFormatter") return std::make_unique<NoFormatter>();
   }
+  // A shell replaces $OffsetsMessageFormatter with nothing.
+  const bool is_cut = name.ends_with(".GroupMetadataManager") || name.ends_with(".TransactionLog");
   return absl::InvalidArgumentError(fmt::format(
       "{} is not there: this command runs no Java classes. It has DefaultMessageFormatter, "
-      "LoggingMessageFormatter and NoOpMessageFormatter of org.apache.kafka.tools.consumer.",
-      name));
+      "LoggingMessageFormatter, NoOpMessageFormatter, OffsetsMessageFormatter, "
+      "GroupMetadataMessageFormatter, ConsumerGroupMessageFormatter and "
+      "TransactionLogMessageFormatter of org.apache.kafka.tools.consumer.{}",
+      name, is_cut ? " Put a class name that contains $ in single quotes." : ""));
 }
 
 }  // namespace garam::cli

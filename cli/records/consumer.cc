@@ -1,34 +1,31 @@
 #include "cli/records/consumer.h"
 
-#include <algorithm>
+#include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include "cli/client/errors.h"
 #include "cli/records/handle.h"
+#include "cli/records/start_offsets.h"
+#include "cli/records/subscription.h"
+#include "common/clock.h"
 #include "common/status.h"
 
 namespace garam::records {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::steady_clock;
 
-// How soon a new topic of a subscription by expression is noticed.
-constexpr milliseconds kTopicsAgain{5000};
-constexpr milliseconds kFirstTopicsAgain{500};
-// What all brokers take to hear of a new topic, and more.
-constexpr milliseconds kTopicsSettle{200};
-constexpr milliseconds kTopicsPatience{1000};
-constexpr std::string_view kInternalTopics[] = {"__consumer_offsets", "__share_group_state",
-                                                "__transaction_state"};
+// A request to the leaders delays the other partitions while one of them has no leader.
+constexpr milliseconds kLookupTimeout{2000};
+constexpr milliseconds kCommittedTimeout{10'000};
 
-struct DestroyList {
-  void operator()(rd_kafka_topic_partition_list_t* list) const {
-    rd_kafka_topic_partition_list_destroy(list);
-  }
-};
-using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t, DestroyList>;
+static_assert(kFromBeginning == RD_KAFKA_OFFSET_BEGINNING && kFromBeginning == client::kEarliest);
+
+std::span<rd_kafka_topic_partition_t> ElementsOf(const rd_kafka_topic_partition_list_t& list) {
+  return {list.elems, static_cast<size_t>(list.cnt)};
+}
 
 struct DestroyMessage {
   void operator()(rd_kafka_message_t* message) const { rd_kafka_message_destroy(message); }
@@ -69,46 +66,62 @@ class NativeConsumer final : public Consumer, private Owner {
         at_end_(std::move(events.at_end)) {}
 
   ~NativeConsumer() override {
+    if (subscription_) {
+      is_closing_ = true;
+      if (settings_.commits) StorePositionsAfterMarkers();
+    }
     message_.reset();
     if (handle_ != nullptr) rd_kafka_consumer_close(handle_.get());
   }
 
   absl::Status Start(const client::Properties& properties, client::Network& network) {
     ASSIGN_OR_RETURN(handle_, MakeHandle(Role::kConsumer, properties, network, *this));
-    return StatusOf(rd_kafka_poll_set_consumer(handle_.get()));
+    RETURN_IF_ERROR(StatusOf(rd_kafka_poll_set_consumer(handle_.get())));
+    ASSIGN_OR_RETURN(const Translation translation, Translate(Role::kConsumer, properties));
+    settings_ = translation.consumer;
+    ASSIGN_OR_RETURN(client::ClientSettings lookups, client::SettingsOf(properties, network));
+    lookups.request_timeout = lookups.api_timeout = kLookupTimeout;
+    lookups.retry_backoff = lookups.retry_backoff_max = milliseconds(100);
+    // librdkafka warns about the same connections.
+    client_.emplace(std::move(lookups), network, [](std::string_view) {});
+    starts_.emplace(settings_, *client_, clock_);
+    subscription_.emplace(settings_, *handle_, static_cast<Owner&>(*this), *client_);
+    return absl::OkStatus();
   }
 
   absl::Status Subscribe(const std::vector<std::string>& topics) override {
-    const PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(topics.size())));
-    for (const std::string& topic : topics) {
-      rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), RD_KAFKA_PARTITION_UA);
-    }
-    return StatusOf(rd_kafka_subscribe(handle_.get(), list.get()));
+    return subscription_->Subscribe(topics);
   }
 
   absl::Status SubscribeMatching(TopicMatcher matches) override {
-    matches_ = std::move(matches);
+    subscription_->SubscribeMatching(std::move(matches));
     return absl::OkStatus();
   }
 
   absl::Status Assign(const std::vector<Position>& positions) override {
     const PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(positions.size())));
-    for (const Position& position : positions) {
-      rd_kafka_topic_partition_list_add(list.get(), position.topic.c_str(), position.partition)
-          ->offset = NativeOffset(position.offset);
+    StartOffsets::Offsets given;
+    for (const auto& [topic, partition, offset] : positions) {
+      rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition)->offset =
+          NativeOffset(offset);
+      if (offset >= 0) given[{topic, partition}] = offset;
     }
+    SetOffsets(starts_->Find(given), *list);  // For those that are out of range.
     return StatusOf(rd_kafka_assign(handle_.get(), list.get()));
   }
 
   absl::StatusOr<const Record*> Poll(milliseconds patience) override {
-    if (matches_ && steady_clock::now() >= next_look_) RETURN_IF_ERROR(LookForTopics());
+    RETURN_IF_ERROR(subscription_->Refresh());
     message_.reset(rd_kafka_consumer_poll(handle_.get(), static_cast<int>(patience.count())));
+    RETURN_IF_ERROR(failure_);
     if (message_ == nullptr) return nullptr;
     if (message_->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
       Read(*message_);
-      return &record_;
+      StorePosition(message_->offset + 1);
+      return starts_->IsTooOld(record_) ? nullptr : &record_;
     }
     if (message_->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
+      StorePosition(message_->offset);
       if (at_end_) {
         at_end_(rd_kafka_topic_name(message_->rkt), message_->partition, message_->offset);
       }
@@ -116,6 +129,10 @@ class NativeConsumer final : public Consumer, private Owner {
     }
     const char* const reason = rd_kafka_message_errstr(message_.get());
     if (!MayPass(message_->err)) return StatusOf(message_->err, reason);
+    if (message_->err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART && message_->rkt != nullptr) {
+      const std::string topic = rd_kafka_topic_name(message_->rkt);
+      if (subscription_->OnMissing(topic)) starts_->AddNewTopic(topic);
+    }
     OnTrouble(message_->err, reason);
     return nullptr;
   }
@@ -146,37 +163,70 @@ class NativeConsumer final : public Consumer, private Owner {
     }
   }
 
-  // librdkafka's own expressions are others than Java's.
-  absl::Status LookForTopics() {
-    next_look_ = steady_clock::now() + (topics_.empty() ? kFirstTopicsAgain : kTopicsAgain);
-    const rd_kafka_metadata_t* metadata = nullptr;
-    if (rd_kafka_metadata(handle_.get(), 1, nullptr, &metadata, kTopicsPatience.count()) !=
-        RD_KAFKA_RESP_ERR_NO_ERROR) {
-      return absl::OkStatus();  // Why is a warning of its own.
+  // Of the partition of message_. librdkafka commits what is stored: periodically, before a
+  // rebalance and when it closes. It refuses only if the partition is no longer assigned.
+  void StorePosition(int64_t position) {
+    if (!settings_.commits) return;
+    rd_kafka_offset_store(message_->rkt, message_->partition, position - 1);  // It adds 1.
+  }
+
+  // Transaction markers after the last record count as read. A poll passes over them.
+  void StorePositionsAfterMarkers() {
+    rd_kafka_topic_partition_list_t* assigned = nullptr;
+    message_.reset(rd_kafka_consumer_poll(handle_.get(), 0));
+    if (rd_kafka_assignment(handle_.get(), &assigned) != RD_KAFKA_RESP_ERR_NO_ERROR) return;
+    const PartitionList positions(assigned);
+    rd_kafka_position(handle_.get(), positions.get());
+    if (message_ != nullptr && message_->rkt != nullptr &&
+        message_->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
+      // Nobody has seen this record.
+      rd_kafka_topic_partition_list_del(positions.get(), rd_kafka_topic_name(message_->rkt),
+                                        message_->partition);
     }
-    std::vector<std::string> topics;
-    for (int i = 0; i < metadata->topic_cnt; ++i) {
-      const std::string topic = metadata->topics[i].topic;
-      const bool is_internal = std::find(std::begin(kInternalTopics), std::end(kInternalTopics),
-                                         topic) != std::end(kInternalTopics);
-      if (!is_internal && matches_(topic)) topics.push_back(topic);
+    StorePositions(*positions);
+  }
+
+  // Those that are known.
+  void StorePositions(const rd_kafka_topic_partition_list_t& positions) {
+    const PartitionList known(rd_kafka_topic_partition_list_new(positions.cnt));
+    for (const auto& each : ElementsOf(positions)) {
+      if (each.offset < 0) continue;
+      rd_kafka_topic_partition_list_add(known.get(), each.topic, each.partition)->offset =
+          each.offset;
     }
-    rd_kafka_metadata_destroy(metadata);
-    std::sort(topics.begin(), topics.end());
-    if (topics == topics_ || topics.empty()) return absl::OkStatus();
-    // The group's coordinator may not know a new topic yet: librdkafka would take it for one
-    // without partitions, and not ask again for minutes.
-    if (topics != std::exchange(found_, topics)) {
-      next_look_ = steady_clock::now() + kTopicsSettle;
-      return absl::OkStatus();
+    rd_kafka_offsets_store(handle_.get(), known.get());
+  }
+
+  static void SetOffsets(const StartOffsets::Offsets& offsets,
+                         rd_kafka_topic_partition_list_t& partitions) {
+    for (auto& each : ElementsOf(partitions)) {
+      const auto found = offsets.find({each.topic, each.partition});
+      if (found != offsets.end()) each.offset = found->second;
     }
-    topics_ = topics;
-    return Subscribe(topics);
+  }
+
+  // Sets the offsets of the newly assigned partitions that have no committed offset.
+  void ResetOffsets(rd_kafka_topic_partition_list_t& partitions) {
+    const PartitionList fetched(rd_kafka_topic_partition_list_copy(&partitions));
+    rd_kafka_resp_err_t error =
+        rd_kafka_committed(handle_.get(), fetched.get(), kCommittedTimeout.count());
+    StartOffsets::Offsets committed;
+    for (const auto& each : ElementsOf(*fetched)) {
+      if (each.err != RD_KAFKA_RESP_ERR_NO_ERROR) error = each.err;
+      committed[{each.topic, each.partition}] = each.offset;
+    }
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR)
+      return SetOffsets(starts_->Find(committed), partitions);
+    // librdkafka tries again and applies the other strategies itself.
+    if (settings_.reset == ConsumerSettings::Reset::kByDuration) failure_ = StatusOf(error);
   }
 
   void OnRebalance(rd_kafka_t* handle, rd_kafka_resp_err_t kind,
                    rd_kafka_topic_partition_list_t* partitions) override {
     const bool comes = kind == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
+    if (comes && partitions->cnt > 0 && !is_closing_ && starts_->AreNeeded()) {
+      ResetOffsets(*partitions);
+    }
     if (std::string_view(rd_kafka_rebalance_protocol(handle)) == "COOPERATIVE") {
       rd_kafka_error_t* const error = comes ? rd_kafka_incremental_assign(handle, partitions)
                                             : rd_kafka_incremental_unassign(handle, partitions);
@@ -184,6 +234,7 @@ class NativeConsumer final : public Consumer, private Owner {
     } else {
       rd_kafka_assign(handle, comes ? partitions : nullptr);
     }
+    if (comes && settings_.commits) StorePositions(*partitions);
     if (!rebalanced_) return;
     rd_kafka_topic_partition_list_t* assigned = nullptr;
     if (rd_kafka_assignment(handle, &assigned) != RD_KAFKA_RESP_ERR_NO_ERROR) return;
@@ -199,10 +250,13 @@ class NativeConsumer final : public Consumer, private Owner {
   Handle handle_;
   std::unique_ptr<rd_kafka_message_t, DestroyMessage> message_;
   Record record_;
-  TopicMatcher matches_;
-  std::vector<std::string> topics_;  // Of the subscription by expression.
-  std::vector<std::string> found_;   // At the last look that found others.
-  steady_clock::time_point next_look_{};
+  ConsumerSettings settings_;
+  const SystemClock clock_{};
+  std::optional<client::Client> client_;  // For what librdkafka does not ask.
+  std::optional<StartOffsets> starts_;
+  std::optional<Subscription> subscription_;
+  absl::Status failure_;  // Of a rebalance.
+  bool is_closing_ = false;
 };
 
 }  // namespace

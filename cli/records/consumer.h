@@ -42,10 +42,12 @@ class Consumer {
   // `properties` have the names of Kafka's consumer. Errors as it has them when it is made.
   static absl::StatusOr<std::unique_ptr<Consumer>> Make(const client::Properties& properties,
                                                         client::Network& network, Events events);
-  // Leaves the group; commits first where enable.auto.commit says so.
+  // Leaves the group. With enable.auto.commit, it first commits its position in every assigned
+  // partition: the offset after the last record that Poll returned, or the one where it started.
   virtual ~Consumer() = default;
 
-  // One of these, once. The topics that match are looked up again now and then.
+  // One of these, once. Subscribe creates missing topics if allow.auto.create.topics and the
+  // brokers allow it. The topics that match are looked up again now and then.
   virtual absl::Status Subscribe(const std::vector<std::string>& topics) = 0;
   virtual absl::Status SubscribeMatching(TopicMatcher matches) = 0;
   virtual absl::Status Assign(const std::vector<Position>& positions) = 0;

@@ -22,6 +22,13 @@ struct DestroyHandle {
 };
 using Handle = std::unique_ptr<rd_kafka_t, DestroyHandle>;
 
+struct DestroyList {
+  void operator()(rd_kafka_topic_partition_list_t* list) const {
+    rd_kafka_topic_partition_list_destroy(list);
+  }
+};
+using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t, DestroyList>;
+
 // The owner of an instance, as its callbacks know it. They come from whichever thread polls.
 class Owner {
  public:

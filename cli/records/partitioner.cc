@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "cli/client/numbers.h"
 
@@ -13,18 +14,23 @@ absl::StatusOr<Partitioner::Settings> Partitioner::Read(const client::Properties
   Settings settings;
   const auto value = [&](std::string_view name) {
     const auto found = properties.find(name);
-    return found == properties.end() ? std::string() : found->second;
+    return found == properties.end() ? std::string()
+                                     : std::string(absl::StripAsciiWhitespace(found->second));
   };
   const std::string name = value("partitioner.class");
+  settings.ignores_keys = absl::EqualsIgnoreCase(value("partitioner.ignore.keys"), "true");
+  // Kafka 4.0 removed UniformStickyPartitioner and DefaultPartitioner.
   if (name == "org.apache.kafka.clients.producer.RoundRobinPartitioner") {
     settings.kind = Kind::kRoundRobin;
-  } else if (!name.empty()) {
+  } else if (name == "org.apache.kafka.clients.producer.UniformStickyPartitioner") {
+    settings.ignores_keys = true;
+  } else if (!name.empty() &&
+             name != "org.apache.kafka.clients.producer.internals.DefaultPartitioner") {
     return absl::InvalidArgumentError(fmt::format(
         "Invalid value {0} for configuration partitioner.class: Class {0} could not be found. "
         "There is org.apache.kafka.clients.producer.RoundRobinPartitioner.",
         name));
   }
-  settings.ignores_keys = absl::EqualsIgnoreCase(value("partitioner.ignore.keys"), "true");
   size_t bytes = 0;
   if (client::ParseNumber(value("batch.size"), bytes)) settings.batch_bytes = bytes;
   return settings;

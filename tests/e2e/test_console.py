@@ -1,5 +1,6 @@
 """kafka-console-producer and -consumer of garam: what they store and print, beside Apache Kafka's own."""
 import os
+import pathlib
 import pty
 import re
 import signal
@@ -254,6 +255,182 @@ def test_topics_may_come_later(healthy):
     assert run("kafka-console-producer", healthy, "--topic", "later", data=b"1\n")[0] == 0
     for consumer in consumers:
         assert consumer.communicate(timeout=WAIT * PATIENCE)[0] == b"1\n"
+
+
+def committed(cluster, group, topic, partitions=3):
+    consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap(), "group.id": group})
+    asked = [confluent_kafka.TopicPartition(topic, partition) for partition in range(partitions)]
+    offsets = [each.offset for each in consumer.committed(asked, WAIT * PATIENCE)]
+    consumer.close()
+    return offsets
+
+
+def write(cluster, topic, records, **settings):
+    """`records` are the keyword arguments of each. With a transactional.id they form one transaction."""
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap(), **settings})
+    if "transactional.id" in settings:
+        producer.init_transactions(WAIT * PATIENCE)
+        producer.begin_transaction()
+    for record in records:
+        producer.produce(topic, **record)
+    assert producer.flush(WAIT * PATIENCE) == 0
+    if "transactional.id" in settings:
+        producer.commit_transaction(WAIT * PATIENCE)
+
+
+def one_in_each(value):
+    return [{"value": value, "partition": partition} for partition in range(3)]
+
+
+def properties(settings):
+    return [word for setting in settings for word in ("--command-property", setting)]
+
+
+def test_a_consumer_that_starts_first_creates_its_topic_and_prints_the_first_records(healthy):
+    consumer = start("kafka-console-consumer", healthy, "--topic", "made-by-reader", "--max-messages", 2)
+    eventually(lambda: "made-by-reader" in healthy.metadata().topics, WAIT, "the consumer creates its topic")
+    assert run("kafka-console-producer", healthy, "--topic", "made-by-reader", data=b"1\n2\n")[0] == 0
+    assert consumer.communicate(timeout=WAIT * PATIENCE)[0] == b"1\n2\n"
+
+
+def test_a_consumer_that_must_not_create_its_topic_waits_for_it(healthy):
+    consumer = start("kafka-console-consumer", healthy, "--topic", "awaited", "--max-messages", 1,
+                     *properties(["allow.auto.create.topics=FALSE"]))
+    assert b"not available: awaited" in consumer.stderr.readline()
+    healthy.create_topic("awaited", 1)  # It would fail if the topic existed.
+    write(healthy, "awaited", [{"value": "1"}])
+    assert consumer.communicate(timeout=WAIT * PATIENCE)[0] == b"1\n"
+
+
+def test_a_consumer_does_not_wait_for_a_topic_that_cannot_exist(healthy):
+    assert "InvalidTopicException: Invalid topics: [a b]" in run("kafka-console-consumer", healthy, "--topic", "a b")[2]
+
+
+def test_a_group_commits_where_it_has_read_nothing(healthy):
+    healthy.create_topic("idle", 3)
+    write(healthy, "idle", [{"value": "old", "partition": 1}])
+    arguments = ("kafka-console-consumer", healthy, "--topic", "idle", "--group", "idle")
+    first = start(*arguments, *properties(["auto.commit.interval.ms=0"]))
+    eventually(lambda: committed(healthy, "idle", "idle") == [0, 1, 0], WAIT, "a commit in every partition")
+    first.send_signal(signal.SIGINT)
+    assert first.communicate(timeout=WAIT * PATIENCE)[0] == b""
+    write(healthy, "idle", one_in_each("new"))
+    assert run(*arguments, "--max-messages", 3)[1] == 3 * b"new\n"
+
+
+def test_a_group_commits_what_it_has_printed_and_no_more(healthy):
+    healthy.create_topic("counted", 3)
+    write(healthy, "counted", 2 * one_in_each("x"), **{"transactional.id": "counted"})
+    arguments = ("kafka-console-consumer", healthy, "--topic", "counted", "--group", "counted", "--from-beginning")
+    assert run(*arguments, "--max-messages", 1)[1] == b"x\n"
+    assert sorted(committed(healthy, "counted", "counted")) == [0, 0, 1]
+    eventually(lambda: garam_tools.call("kafka-get-offsets", healthy.bootstrap(), "--topic", "counted")
+               .out.count(":3\n") == 3, WAIT, "the transaction's markers")
+    assert run(*arguments, "--max-messages", 5)[1] == 5 * b"x\n"
+    assert committed(healthy, "counted", "counted") == [3, 3, 3]  # After the markers.
+
+
+@pytest.mark.parametrize("assignor", ["RangeAssignor", "StickyAssignor"])
+def test_a_rebalance_neither_skips_nor_repeats_records(healthy, assignor):
+    topic = f"shared-{assignor}"
+    healthy.create_topic(topic, 3)
+    write(healthy, topic, one_in_each("old"))
+    settings = properties([f"partition.assignment.strategy=org.apache.kafka.clients.consumer.{assignor}",
+                           "heartbeat.interval.ms=100", "auto.commit.interval.ms=100"])
+    arguments = ("kafka-console-consumer", healthy, "--topic", topic, "--group", topic, *settings)
+    first = start(*arguments)
+    eventually(lambda: committed(healthy, topic, topic) == [1, 1, 1], WAIT, "the first member's positions")
+    second = start(*arguments, "--max-messages", 1)
+    rounds = []
+
+    def write_until_the_second_has_left():
+        rounds.append(str(len(rounds)))
+        write(healthy, topic, one_in_each(rounds[-1]))
+        return second.poll() is not None
+
+    eventually(write_until_the_second_has_left, WAIT, "the second member reads a record", pause=0.05)
+    eventually(lambda: committed(healthy, topic, topic) == 3 * [1 + len(rounds)], WAIT, "everything is read")
+    first.send_signal(signal.SIGINT)
+    printed = b"".join(member.communicate(timeout=WAIT * PATIENCE)[0] for member in (first, second))
+    assert sorted(printed.decode().split()) == sorted(3 * rounds)
+
+
+def test_a_consumer_goes_back_by_a_duration(healthy):
+    healthy.create_topic("aged", 1)
+    now_ms = int(time.time() * 1000)
+    write(healthy, "aged", [{"value": str(hours), "timestamp": now_ms - hours * 3_600_000} for hours in (5, 3, 1)])
+    for where in ([], ["--partition", 0, "--offset", 99]):
+        assert run("kafka-console-consumer", healthy, "--topic", "aged", *where, "--max-messages", 1,
+                   *properties(["auto.offset.reset=by_duration:PT4H"]))[1] == b"3\n"
+
+
+INT_MAX, LONG_MAX = 2**31 - 1, 2**63 - 1
+# Values at the ends of the ranges that Kafka's clients accept and can work with.
+LARGEST = [*(f"{name}={INT_MAX}" for name in ("request.timeout.ms", "send.buffer.bytes", "receive.buffer.bytes")),
+           *(f"{name}={LONG_MAX}" for name in (
+               "connections.max.idle.ms", "metadata.max.age.ms", "reconnect.backoff.max.ms", "retry.backoff.max.ms",
+               "socket.connection.setup.timeout.ms"))]
+SMALLEST = ["connections.max.idle.ms=-1", "metadata.max.age.ms=0", "reconnect.backoff.max.ms=0", "retry.backoff.ms=0",
+            "send.buffer.bytes=-1", "socket.connection.setup.timeout.ms=999", "security.protocol=plaintext"]
+
+
+@pytest.mark.parametrize("producer, consumer", [
+    pytest.param(
+        [*LARGEST, f"max.request.size={INT_MAX}", f"max.block.ms={LONG_MAX}", f"buffer.memory={LONG_MAX}",
+         f"batch.size={INT_MAX}", f"linger.ms={LONG_MAX}", "compression.type=zstd", "compression.zstd.level=22"],
+        [*LARGEST, "session.timeout.ms=1800000", *(f"{name}={INT_MAX}" for name in (
+            "max.poll.interval.ms", "fetch.max.bytes", "max.partition.fetch.bytes", "fetch.max.wait.ms",
+            "auto.commit.interval.ms"))], id="largest"),
+    pytest.param(
+        [*SMALLEST, "max.request.size=200", "batch.size=0", "compression.type=zstd", "compression.zstd.level=-131072"],
+        [*SMALLEST, "max.poll.interval.ms=30000", "fetch.max.bytes=0", "max.partition.fetch.bytes=0",
+         "fetch.min.bytes=0", "auto.commit.interval.ms=0"], id="smallest"),
+])
+def test_values_that_kafkas_clients_accept_are_accepted(healthy, request, producer, consumer):
+    topic = request.node.callspec.id
+    healthy.create_topic(topic, 1)
+    assert run("kafka-console-producer", healthy, "--topic", topic, *properties(producer), data=b"1\n") == (0, b"", "")
+    assert run("kafka-console-consumer", healthy, "--topic", topic, "--group", topic, "--from-beginning",
+               "--max-messages", 1, *properties(consumer)) == (0, b"1\n", "Processed a total of 1 messages\n")
+
+
+GOLDEN = pathlib.Path(__file__).resolve().parents[1] / "golden" / "data"
+FORMATTERS = "org.apache.kafka.tools.consumer"
+
+
+@pytest.mark.parametrize("formatter, schemas, message, kind", [
+    ("OffsetsMessageFormatter", "group_records", "OffsetCommit", 1),
+    ("GroupMetadataMessageFormatter", "group_records", "GroupMetadata", 2),
+    ("TransactionLogMessageFormatter", "transaction_records", "TransactionLog", 0),
+])
+def test_internal_records_are_printed_as_kafkas_formatters_do(healthy, formatter, schemas, message, kind):
+    """Every version and variant of the golden bytes, a tombstone, and records to skip."""
+    rows = [line.split() for line in (GOLDEN / f"{schemas}.txt").read_text().splitlines()]
+    key = next(bytes.fromhex(f"{kind:04x}{row[3]}") for row in rows if row[:3] == [f"{message}Key", "0", "full"])
+    values = [bytes.fromhex(f"{int(row[1]):04x}{row[3]}") for row in rows if row[0] == f"{message}Value"]
+    records = [{"key": b"\x7f\x7f", "value": b"?"}, {"value": b"?"}, {"key": key, "value": b"\0"},
+               *({"key": key, "value": value} for value in [*values, None])]
+    healthy.create_topic(formatter, 1)
+    write(healthy, formatter, records)
+    kafka, garam = (tool.call("kafka-console-consumer", healthy.bootstrap(), "--topic", formatter, "--partition", 0,
+                              "--from-beginning", "--max-messages", len(records), "--skip-message-on-error",
+                              "--formatter", f"{FORMATTERS}.{formatter}") for tool in (kafka_tools, garam_tools))
+    assert kafka.out.count('{"key":') == len(values) + 1
+    assert (garam.code, garam.out) == (kafka.code, kafka.out)
+    assert "Could not read record at offset 2" in garam.err
+
+
+def test_a_commit_is_found_in_the_offsets_topic(healthy):
+    healthy.create_topic("looked-up", 1)
+    write(healthy, "looked-up", [{"value": "1"}])
+    run("kafka-console-consumer", healthy, "--topic", "looked-up", "--group", "looked-up", "--from-beginning",
+        "--max-messages", 1)
+    consumer = start("kafka-console-consumer", healthy, "--include", "__consumer_.*", "--from-beginning",
+                     *properties(["exclude.internal.topics=false"]), "--timeout-ms", int(WAIT * PATIENCE * 1000),
+                     "--formatter", "kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter")
+    assert any(line.startswith(b"[looked-up,looked-up,0]::OffsetAndMetadata(offset=1, ") for line in consumer.stdout)
+    consumer.terminate()
+    consumer.communicate(timeout=WAIT * PATIENCE)
 
 
 def test_a_file_has_settings_however_it_was_saved(healthy, tmp_path):

@@ -24,6 +24,7 @@ garam_test(cli_test TOOLS
     records_test.cc
     server_commands_test.cc
     settings_test.cc
+    start_offsets_test.cc
     storage_test.cc
     subcommands_test.cc
     topic_filter_test.cc

@@ -4,6 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "cli/kafka/console_deserializers.h"
+#include "proto/kafka/group_records.h"
+#include "proto/kafka/record_part.h"
+#include "proto/kafka/transaction_records.h"
 
 namespace garam::cli {
 namespace {
@@ -89,6 +92,105 @@ TEST(Formatter, GoesByTheNamesOfKafka) {
   EXPECT_EQ(Print({}, SomeRecord(), "org.apache.kafka.tools.consumer.NoOpMessageFormatter"), "");
   EXPECT_THAT(Print({}, SomeRecord(), "DefaultMessageFormatter"), HasSubstr("is not there"));
   EXPECT_THAT(Print({}, SomeRecord(), "com.example.Mine"), HasSubstr("is not there"));
+}
+
+// The expected texts are those of Kafka 4.4.0 and, for the old class names, 3.9.1.
+class InternalTopicFormatterTest : public testing::Test {
+ protected:
+  static std::string Format(const std::string& name, const Bytes& key,
+                            const std::optional<Bytes>& value) {
+    Record record = SomeRecord();
+    record.key = key.view();
+    record.value = value ? std::optional(value->view()) : std::nullopt;
+    return Print({}, record, name);
+  }
+  static Bytes OffsetKey(const std::string& group) {
+    return kafka::EncodeRecordPart(1, kafka::OffsetCommitKey{group, "t", 3}, 0);
+  }
+  template <class Value>
+  static Bytes ValueOf(const Value& value, int16_t version) {
+    return kafka::EncodeRecordPart(version, value, version);
+  }
+
+  const std::string tools_ = "org.apache.kafka.tools.consumer.";
+  const std::string old_groups_ = "kafka.coordinator.group.GroupMetadataManager$";
+  const std::string offsets_ = tools_ + "OffsetsMessageFormatter";
+  const Bytes group_key_ = kafka::EncodeRecordPart(2, kafka::GroupMetadataKey{"g"}, 0);
+  const Bytes commit_ = ValueOf(kafka::OffsetCommitValue{42, 7, "note", 5, -1, {}}, 4);
+};
+
+TEST_F(InternalTopicFormatterTest, PrintsOffsetCommits) {
+  const std::string key = R"({"key":{"type":1,"data":{"group":"g","topic":"t","partition":3}},)";
+  EXPECT_EQ(Format(offsets_, OffsetKey("g"), commit_),
+            key + R"("value":{"version":4,"data":{"offset":42,"leaderEpoch":7,"metadata":"note",)"
+                  R"("commitTimestamp":5}}})");
+  EXPECT_EQ(Format(offsets_, OffsetKey("g"), std::nullopt), key + R"("value":null})");
+  const std::string old = old_groups_ + "OffsetsMessageFormatter";
+  EXPECT_EQ(Format(old, OffsetKey("g"), commit_),
+            "[g,t,3]::OffsetAndMetadata(offset=42, leaderEpoch=Optional[7], metadata=note, "
+            "commitTimestamp=5, expireTimestamp=None)\n");
+  EXPECT_EQ(Format(old, OffsetKey("g"), std::nullopt), "[g,t,3]::NULL\n");
+}
+
+TEST_F(InternalTopicFormatterTest, PrintsGroupsInTheOldFormat) {
+  const kafka::GroupMetadataValue group{
+      "consumer", 4, "range", "m", -1, {{"m", std::nullopt, "c", "/h", -1, 8, {}, {}}}};
+  EXPECT_EQ(Format(old_groups_ + "GroupMetadataMessageFormatter", group_key_, ValueOf(group, 0)),
+            "g::GroupMetadata(groupId=g, generation=4, protocolType=Some(consumer), "
+            "currentState=Stable, members=HashMap(m -> MemberMetadata(memberId=m, "
+            "groupInstanceId=None, clientId=c, clientHost=/h, sessionTimeoutMs=8, "
+            "rebalanceTimeoutMs=8, supportedProtocols=List(range))))\n");
+}
+
+TEST_F(InternalTopicFormatterTest, NamesTheStatusOfATransaction) {
+  const Bytes key = kafka::EncodeRecordPart(0, kafka::TransactionLogKey{"t"}, 0);
+  kafka::TransactionLogValue value;
+  value.transaction_status = 1;
+  value.transaction_partitions->push_back({"a", {0}});
+  EXPECT_EQ(Format("kafka.coordinator.transaction.TransactionLog$TransactionLogMessageFormatter",
+                   key, ValueOf(value, 0)),
+            "t::TransactionMetadata(transactionalId=t, producerId=0, producerEpoch=0, "
+            "txnTimeoutMs=0, state=Ongoing, pendingState=None, topicPartitions=HashSet(a-0), "
+            "txnStartTimestamp=0, txnLastUpdateTimestamp=0)\n");
+  value.transaction_status = -1;
+  EXPECT_THAT(Format(tools_ + "TransactionLogMessageFormatter", key, ValueOf(value, 1)),
+              HasSubstr(R"("transactionStatus":"-1")"));
+}
+
+TEST_F(InternalTopicFormatterTest, PrintsGroupsOfTheConsumerProtocol) {
+  EXPECT_EQ(
+      Format(tools_ + "ConsumerGroupMessageFormatter",
+             kafka::EncodeRecordPart(3, kafka::ConsumerGroupMetadataKey{"g"}, 0),
+             ValueOf(kafka::ConsumerGroupMetadataValue{2, 0}, 0)),
+      R"({"key":{"type":3,"data":{"groupId":"g"}},"value":{"version":0,"data":{"epoch":2}}})");
+}
+
+TEST_F(InternalTopicFormatterTest, SkipsRecordsOfOtherTypes) {
+  EXPECT_EQ(Format(offsets_, group_key_, std::nullopt), "");
+  EXPECT_EQ(Format(offsets_, Bytes::Copy("text"), commit_), "");
+  EXPECT_EQ(Print({}, Record{}, offsets_), "");
+}
+
+TEST_F(InternalTopicFormatterTest, NamesADamagedRecord) {
+  const auto fails = HasSubstr("Could not read record at offset 7 of t-2: ");
+  const Bytes key = OffsetKey("g");
+  for (size_t size = 0; size < key.size(); ++size) {
+    EXPECT_THAT(Format(offsets_, Bytes::Copy(key.view().substr(0, size)), commit_), fails) << size;
+  }
+  for (size_t size = 0; size < commit_.size(); ++size) {
+    EXPECT_THAT(Format(offsets_, key, commit_.Slice(0, size)), fails) << size;
+  }
+  EXPECT_THAT(Format(offsets_, key, Bytes::Copy("\0\x09"s)), fails) << "an unknown version";
+}
+
+TEST_F(InternalTopicFormatterTest, PrintsValidJsonForAnyName) {
+  EXPECT_THAT(Format(offsets_, OffsetKey("a\xc1\"\n"), commit_),
+              HasSubstr(R"("group":"a\\xc1\"\n")"));
+}
+
+TEST_F(InternalTopicFormatterTest, ExplainsANameThatTheShellHasCut) {
+  EXPECT_THAT(Print({}, Record{}, "kafka.coordinator.group.GroupMetadataManager"),
+              HasSubstr("single quotes"));
 }
 
 std::string Read(const std::string& name, const std::string& bytes) {

@@ -57,6 +57,11 @@ TEST(Translate, KnowsKafkasAssignors) {
             "roundrobin,range");
   EXPECT_EQ(strategy(package + "CooperativeStickyAssignor"), "cooperative-sticky");
   EXPECT_EQ(strategy(package + "RangeAssignor," + package + "CooperativeStickyAssignor"), "range");
+  EXPECT_EQ(strategy(package + "StickyAssignor," + package + "CooperativeStickyAssignor"),
+            "cooperative-sticky");
+  EXPECT_EQ(strategy(package + "RangeAssignor," + package + "StickyAssignor," + package +
+                     "RoundRobinAssignor"),
+            "range,roundrobin");
   EXPECT_THAT(strategy("com.example.Mine"),
               HasSubstr("Invalid value com.example.Mine for configuration partition.assignment"));
 }
@@ -69,6 +74,51 @@ TEST(Translate, EndsDeliveriesWithTheirTransaction) {
   EXPECT_EQ(delivery({}), "60000");
   EXPECT_EQ(delivery({{"transaction.timeout.ms", "9000"}}), "9000");
   EXPECT_EQ(delivery({{"delivery.timeout.ms", "5000"}}), "5000");
+}
+
+TEST(Translate, MovesValuesThatKafkaAcceptsIntoLibrdkafkasRange) {
+  const auto consumer = [](const std::string& key, const std::string& value) {
+    return Value(Role::kConsumer, {{key, value}}, key);
+  };
+  EXPECT_EQ(consumer("max.poll.interval.ms", "2147483647"), "86400000");
+  EXPECT_EQ(consumer("connections.max.idle.ms", "-1"), "0");
+  EXPECT_EQ(consumer("fetch.min.bytes", "0"), "1");
+  EXPECT_EQ(consumer("auto.commit.interval.ms", "0"), "10") << "0 would never commit";
+  EXPECT_EQ(consumer("fetch.min.bytes", "010"), "10") << "librdkafka would read it as octal";
+  // librdkafka rejects what Kafka rejects.
+  EXPECT_EQ(consumer("fetch.min.bytes", "-1"), "-1");
+  EXPECT_EQ(consumer("fetch.min.bytes", "many"), "many");
+  EXPECT_EQ(Value(Role::kProducer, {{"compression.type", "zstd"}, {"compression.zstd.level", "-7"}},
+                  "compression.level"),
+            "1");
+}
+
+TEST(Translate, ReconcilesSettingsThatDependOnEachOther) {
+  EXPECT_EQ(Value(Role::kConsumer, {{"session.timeout.ms", "600000"}}, "max.poll.interval.ms"),
+            "600000");
+  EXPECT_EQ(Value(Role::kConsumer, {{"fetch.max.bytes", "5000"}}, "message.max.bytes"), "5000");
+  EXPECT_EQ(Value(Role::kConsumer, {{"reconnect.backoff.ms", "5000"}}, "reconnect.backoff.max.ms"),
+            "5000");
+  EXPECT_EQ(Value(Role::kConsumer, {{"reconnect.backoff.max.ms", "7"}}, "reconnect.backoff.ms"),
+            "7");
+  EXPECT_EQ(Value(Role::kProducer, {{"linger.ms", "200000"}}, "delivery.timeout.ms"), "230000");
+  EXPECT_EQ(Value(Role::kProducer, {{"buffer.memory", "2048"}}, "message.max.bytes"), "2048");
+  EXPECT_EQ(Value(Role::kProducer, {{"acks", " all "}}, "enable.idempotence"), "true");
+  const client::Properties transactional = {
+      {"transactional.id", "t"}, {"linger.ms", "90000"}, {"request.timeout.ms", "90000"}};
+  EXPECT_EQ(Value(Role::kProducer, transactional, "socket.timeout.ms"), "60000");
+  EXPECT_EQ(Value(Role::kProducer, transactional, "linger.ms"), "30000");
+}
+
+TEST(Translate, ReadsTheDurationOfAnOffsetReset) {
+  const auto translation = Translate(Role::kConsumer, {{"auto.offset.reset", "by_duration:PT1H"}});
+  ASSERT_TRUE(translation.ok()) << translation.status();
+  EXPECT_EQ(translation->consumer.reset, ConsumerSettings::Reset::kByDuration);
+  EXPECT_EQ(translation->consumer.reset_duration, std::chrono::hours(1));
+  for (const std::string value : {"by_duration:", "by_duration:1h", "by_duration:-PT1H"}) {
+    EXPECT_THAT(Value(Role::kConsumer, {{"auto.offset.reset", value}}, ""),
+                HasSubstr("Invalid value " + value + " for configuration auto.offset.reset"));
+  }
 }
 
 TEST(Translate, WarnsOfWhatNobodyKnows) {
@@ -144,6 +194,13 @@ TEST(Partitioner, IsWhatKafkasSettingsSay) {
   EXPECT_FALSE(Partitioner(*Partitioner::Read({}), 1).NeedsKeyOf(false));
   EXPECT_FALSE(
       Partitioner(*Partitioner::Read({{"partitioner.ignore.keys", "true"}}), 1).NeedsKeyOf(true));
+  const auto ignores_keys = [](const std::string& name) {
+    return Partitioner::Read({{"partitioner.class", "org.apache.kafka.clients.producer." + name}})
+        .value()
+        .ignores_keys;
+  };
+  EXPECT_TRUE(ignores_keys("UniformStickyPartitioner "));
+  EXPECT_FALSE(ignores_keys("internals.DefaultPartitioner"));
   EXPECT_THAT(std::string(Partitioner::Read({{"partitioner.class", "a.B"}}).status().message()),
               HasSubstr("Class a.B could not be found"));
 }

@@ -38,10 +38,13 @@ TEST(ClientSettings, ReadTimes) {
   ASSERT_TRUE(settings.ok()) << settings.status();
   EXPECT_EQ(settings->request_timeout, milliseconds(7));
   EXPECT_FALSE(Read("a:1", {{"retry.backoff.ms", "soon"}}).ok());
+  EXPECT_TRUE(Read("a:1", {{"retry.backoff.max.ms", "9223372036854775807"}}).ok());
+  EXPECT_FALSE(Read("a:1", {{"request.timeout.ms", "2147483648"}}).ok());
 }
 
 TEST(ClientSettings, RefuseWhatIsNotSpoken) {
   EXPECT_TRUE(Read("a:1", {{"security.protocol", "PLAINTEXT"}}).ok());
+  EXPECT_TRUE(Read("a:1", {{"security.protocol", "plaintext"}}).ok());
   EXPECT_FALSE(Read("a:1", {{"security.protocol", "SASL_SSL"}}).ok());
 }
 
