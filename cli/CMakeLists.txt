@@ -123,9 +123,10 @@ garam_library(garam_own_commands
     garam/cluster.cc garam/cluster_moves.cc garam/cluster_view.cc garam/move_plan.cc
     garam/completion.cc garam/completion_words.cc
     garam/config.cc
+    garam/controller.cc
     garam/experiment.cc garam/experiment_report.cc
     garam/consume.cc
-    garam/group.cc garam/group_lag.cc garam/group_reset.cc
+    garam/group.cc garam/group_lag.cc garam/group_list.cc garam/group_reset.cc
     garam/health.cc
     garam/help.cc
     garam/line.cc

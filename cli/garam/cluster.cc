@@ -10,6 +10,7 @@
 #include "cli/garam/cluster_moves.h"
 #include "cli/garam/cluster_view.h"
 #include "cli/garam/commands.h"
+#include "cli/garam/controller.h"
 #include "cli/garam/session.h"
 #include "common/status.h"
 #include "proto/kafka/elect_leaders.h"
@@ -25,42 +26,45 @@ absl::StatusOr<int> Status(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const ClusterView view, ReadCluster(*client));
   ASSIGN_OR_RETURN(const size_t moving, CountMoving(*client));
+  const std::optional<int32_t> controller = ConfirmController(session, *client, view.controller);
   const PartitionCounts counts = view.Counts();
   const std::vector<int32_t> down = view.BrokerIds(false);
   const auto painted = [&](size_t count, Colour colour) {
     return session.terminal().Paint(std::to_string(count), count == 0 ? Colour::kNone : colour);
   };
-  session.Print(fmt::format("Cluster           {}\n"
-                            "Brokers up        {}\n"
-                            "Brokers down      {}\n"
-                            "Controller        {}\n"
-                            "Topics            {}\n"
-                            "Partitions        {}\n"
-                            "Leaderless        {}\n"
-                            "Under-replicated  {}\n"
-                            "Moving            {}\n",
-                            view.id, fmt::join(view.BrokerIds(true), ", "),
-                            session.terminal().Paint(
-                                down.empty() ? "none" : fmt::format("{}", fmt::join(down, ", ")),
-                                down.empty() ? Colour::kNone : Colour::kBad),
-                            view.controller, view.topics.size(), counts.partitions,
-                            painted(counts.leaderless, Colour::kBad),
-                            painted(counts.under_replicated, Colour::kWarning), moving),
-                {{"cluster", view.id},
-                 {"brokers_up", ListOf(view.BrokerIds(true))},
-                 {"brokers_down", ListOf(down)},
-                 {"controller", view.controller},
-                 {"topics", view.topics.size()},
-                 {"partitions", counts.partitions},
-                 {"leaderless", counts.leaderless},
-                 {"under_replicated", counts.under_replicated},
-                 {"moving", moving}});
+  session.Print(
+      fmt::format(
+          "Cluster           {}\n"
+          "Brokers up        {}\n"
+          "Brokers down      {}\n"
+          "Controller        {}\n"
+          "Topics            {}\n"
+          "Partitions        {}\n"
+          "Leaderless        {}\n"
+          "Under-replicated  {}\n"
+          "Moving            {}\n",
+          view.id, fmt::join(view.BrokerIds(true), ", "),
+          session.terminal().Paint(down.empty() ? "none" : fmt::format("{}", fmt::join(down, ", ")),
+                                   down.empty() ? Colour::kNone : Colour::kBad),
+          controller ? std::to_string(*controller) : session.terminal().Paint("none", Colour::kBad),
+          view.topics.size(), counts.partitions, painted(counts.leaderless, Colour::kBad),
+          painted(counts.under_replicated, Colour::kWarning), moving),
+      {{"cluster", view.id},
+       {"brokers_up", ListOf(view.BrokerIds(true))},
+       {"brokers_down", ListOf(down)},
+       {"controller", OrNull(controller)},
+       {"topics", view.topics.size()},
+       {"partitions", counts.partitions},
+       {"leaderless", counts.leaderless},
+       {"under_replicated", counts.under_replicated},
+       {"moving", moving}});
   return 0;
 }
 
 absl::StatusOr<int> Brokers(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const ClusterView view, ReadCluster(*client));
+  const std::optional<int32_t> controller = ConfirmController(session, *client, view.controller);
   std::map<int32_t, size_t> leads;
   std::map<int32_t, size_t> keeps;
   for (const Topic& topic : view.topics) {
@@ -74,7 +78,7 @@ absl::StatusOr<int> Brokers(Session& session) {
     const int32_t id = broker.broker_id;
     table.Add({id, fmt::format("{}:{}", broker.host, broker.port), OrNull(broker.rack),
                broker.is_fenced ? Cell("down", Colour::kBad) : Cell("up", Colour::kGood),
-               id == view.controller, leads[id], keeps[id]});
+               id == controller, leads[id], keeps[id]});
   }
   session.Print(table);
   return 0;

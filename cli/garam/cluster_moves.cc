@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <map>
+#include <ostream>
 #include <set>
 
 #include "absl/strings/str_split.h"
@@ -163,6 +164,25 @@ absl::StatusOr<std::set<int32_t>> BrokersIn(const std::string& list, const Clust
   return brokers;
 }
 
+// A drained broker stays a member of the cluster, and counts as down once it is stopped.
+void PrintUnregisterHint(Session& session, const ClusterView& view,
+                         const std::set<int32_t>& drained) {
+  const auto other = std::ranges::find_if(view.brokers, [&](const auto& broker) {
+    return !broker.is_fenced && !drained.contains(broker.broker_id);
+  });
+  if (other == view.brokers.end()) return;
+  const client::Endpoint address{other->host, static_cast<uint16_t>(other->port)};
+  const Terminal& terminal = session.surroundings().err;
+  for (const int32_t broker : drained) {
+    session.invocation().err << fmt::format(
+        "{0} To remove broker {1} from the cluster{2}, stop it and run `kafka-cluster unregister "
+        "--bootstrap-server {3} --id {1}`.\n",
+        terminal.Paint("hint:", Colour::kWarning), broker,
+        session.options().Has("no-wait") ? " after the moves" : "",
+        terminal.Escape(address.ToString()));
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<size_t> CountMoving(client::Client& client) {
@@ -189,8 +209,10 @@ absl::StatusOr<int> DrainBroker(Session& session) {
   for (const auto& [partition, removing] : moving) {
     if (has_drained(removing)) leaving.insert(partition);
   }
-  return CarryOut(session, view, moves, std::move(leaving),
-                  fmt::format("Broker {} has nothing left.", name));
+  ASSIGN_OR_RETURN(const int code, CarryOut(session, view, moves, std::move(leaving),
+                                            fmt::format("Broker {} has nothing left.", name)));
+  if (!session.options().Has("dry-run")) PrintUnregisterHint(session, view, drained);
+  return code;
 }
 
 absl::StatusOr<int> ReassignTopics(Session& session) {

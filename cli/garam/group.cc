@@ -7,6 +7,7 @@
 #include "cli/client/groups.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/group_lag.h"
+#include "cli/garam/group_list.h"
 #include "cli/garam/group_reset.h"
 #include "cli/garam/session.h"
 
@@ -22,7 +23,7 @@ Cell StateCell(const std::string& state) {
 
 absl::StatusOr<int> ListGroups(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const auto groups, client::ListGroups(*client));
+  ASSIGN_OR_RETURN(const auto groups, ListAllGroups(*client, session.invocation().network));
   Table table({"group", "type", "state"});
   for (const auto& group : groups) table.Add({group.id, group.type, StateCell(group.state)});
   session.Print(table, kNoGroups);

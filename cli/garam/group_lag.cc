@@ -7,6 +7,7 @@
 #include <ostream>
 
 #include "cli/garam/advice.h"
+#include "cli/garam/group_list.h"
 
 namespace garam::cli {
 namespace {
@@ -35,7 +36,7 @@ absl::StatusOr<int> ReadLags(Session& session, client::Client& client,
   std::vector<std::string> groups = session.words();
   const bool are_all = groups.empty();
   if (are_all) {
-    ASSIGN_OR_RETURN(const auto listings, client::ListGroups(client));
+    ASSIGN_OR_RETURN(const auto listings, ListAllGroups(client, session.invocation().network));
     for (const auto& listing : listings) groups.push_back(listing.id);
   }
   return session.ForEach(groups, [&](const std::string& group) {

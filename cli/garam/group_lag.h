@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -15,9 +14,6 @@
 #include "cli/garam/session.h"
 
 namespace garam::cli {
-
-inline constexpr std::string_view kNoGroups =
-    "There are no groups yet. A group comes with its first consumer.";
 
 // What a group has of a topic, all partitions together.
 struct TopicLag {

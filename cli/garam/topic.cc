@@ -11,6 +11,7 @@
 #include "cli/garam/advice.h"
 #include "cli/garam/cluster_view.h"
 #include "cli/garam/commands.h"
+#include "cli/garam/controller.h"
 #include "cli/garam/session.h"
 #include "cli/garam/settings.h"
 #include "common/status.h"
@@ -41,7 +42,11 @@ absl::StatusOr<int> ListTopics(Session& session) {
                {counts.under_replicated,
                 counts.under_replicated > 0 ? Colour::kWarning : Colour::kNone}});
   }
-  session.Print(table, "There are no topics yet. `garam topic create TOPIC` makes one.");
+  // A broker that is cut off from the majority misses new topics, and sees no leaders.
+  const bool may_be_cut_off = table.is_empty() || !PartitionsWithoutLeader(topics, {}).empty();
+  const bool is_current = !may_be_cut_off || ConfirmController(session, *client, -1).has_value();
+  session.Print(table, is_current ? "There are no topics yet. `garam topic create TOPIC` makes one."
+                                  : "This broker knows no topics.");
   return 0;
 }
 

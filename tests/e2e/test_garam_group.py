@@ -53,3 +53,14 @@ def test_who_reads_is_named_and_left_alone(three):
     consumer.close()
     looks = [json.loads(line) for line in waiting.stdout]
     assert looks[-1][0]["lag"] == 0 and "read_per_s" in looks[-1][0]
+
+
+@pytest.mark.long
+def test_without_a_majority_there_is_no_list_of_groups_and_no_controller(three):
+    test_commands.idle_group(three)
+    for node in (2, 3):
+        three[node].kill()
+    eventually(lambda: set(three.leaders("__consumer_offsets", node=1).values()) == {-1}, what="no leaders")
+    assert "error: cannot list all groups" in run("group list", three.bootstrap(), 1).stderr
+    status = run("cluster status --json", three.bootstrap())
+    assert json.loads(status.stdout)["controller"] is None and "no controller responds" in status.stderr

@@ -2,7 +2,6 @@
 
 #include "proto/kafka/alter_partition_reassignments.h"
 #include "proto/kafka/describe_cluster.h"
-#include "proto/kafka/describe_quorum.h"
 #include "proto/kafka/elect_leaders.h"
 #include "proto/kafka/list_partition_reassignments.h"
 #include "tests/unit/cli/garam_test.h"
@@ -35,13 +34,7 @@ class GaramClusterTest : public GaramTest {
       }
       return FakeNetwork::Reply(request, response);
     }
-    if (request.api == ApiKey::kDescribeQuorum) {
-      kafka::DescribeQuorumResponse response;
-      auto& quorum = response.topics.emplace_back().partitions.emplace_back();
-      for (int32_t id = 1; id <= voters_; ++id)
-        quorum.current_voters.emplace_back().replica_id = id;
-      return FakeNetwork::Reply(request, response);
-    }
+    if (request.api == ApiKey::kDescribeQuorum) return ReplyQuorum(request, voters_);
     if (request.api == ApiKey::kAlterPartitionReassignments) {
       const auto asked = request.As<kafka::AlterPartitionReassignmentsRequest>();
       kafka::AlterPartitionReassignmentsResponse response;
@@ -92,6 +85,18 @@ TEST_F(GaramClusterTest, StatusCountsWhatIsWrong) {
                         R"("leaderless":1,"under_replicated":1,"moving":0})"));
 }
 
+TEST_F(GaramClusterTest, AControllerThatDoesNotRespondIsNotNamed) {
+  controller_ = -1;
+  EXPECT_EQ(Run("cluster status"), 0);
+  EXPECT_THAT(out_.str(), HasSubstr("Controller        none\n"));
+  EXPECT_THAT(err_.str(), HasSubstr("warning: no controller responds"));
+  EXPECT_LE(network_.now, client::Time{} + std::chrono::seconds(3));
+  EXPECT_EQ(Run("cluster status --json"), 0);
+  EXPECT_THAT(out_.str(), HasSubstr(R"("controller":null)"));
+  EXPECT_EQ(Run("cluster brokers"), 0);
+  EXPECT_THAT(out_.str(), testing::Not(HasSubstr("yes")));
+}
+
 TEST_F(GaramClusterTest, BrokersShowWhatEachHas) {
   AddTopic("orders", {1, 1, 2});
   EXPECT_EQ(Run("cluster brokers"), 0) << err_.str();
@@ -109,7 +114,10 @@ TEST_F(GaramClusterTest, ADrainWaitsUntilAllHasMoved) {
   EXPECT_THAT(moved_, ElementsAre(ElementsAre(1, 2, 4)));
   EXPECT_EQ(looks_, 0);
   EXPECT_EQ(out_.str(), "1 partition moved. Broker 3 has nothing left.\n");
-  EXPECT_EQ(err_.str(), "0 of 1 partitions have moved\n");
+  EXPECT_EQ(err_.str(),
+            "0 of 1 partitions have moved\n"
+            "hint: To remove broker 3 from the cluster, stop it and run `kafka-cluster unregister "
+            "--bootstrap-server b1:9092 --id 3`.\n");
 }
 
 TEST_F(GaramClusterTest, ADryRunMovesNothing) {
@@ -120,6 +128,7 @@ TEST_F(GaramClusterTest, ADryRunMovesNothing) {
             "TOPIC   PARTITION  REPLICAS  NEW-REPLICAS\n"
             "orders          0  1,2,3     1,2,4\n");
   EXPECT_TRUE(moved_.empty());
+  EXPECT_EQ(err_.str(), "");
 }
 
 TEST_F(GaramClusterTest, ADrainNeedsBrokersToGoTo) {

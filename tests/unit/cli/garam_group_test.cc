@@ -5,6 +5,7 @@
 #include "proto/kafka/consumer_group_describe.h"
 #include "proto/kafka/delete_groups.h"
 #include "proto/kafka/find_coordinator.h"
+#include "proto/kafka/list_groups.h"
 #include "proto/kafka/list_offsets.h"
 #include "proto/kafka/offset_fetch.h"
 #include "tests/unit/cli/garam_test.h"
@@ -158,6 +159,28 @@ TEST_F(GaramGroupTest, GoesOnBehindAGroupThatFails) {
     EXPECT_EQ(Run("group " + command + " busy g"), 1);
     EXPECT_THAT(out_.str(), HasSubstr("orders"));
     EXPECT_THAT(err_.str(), MatchesRegex("error: busy: .*\nhint: .*\n"));
+  }
+}
+
+TEST_F(GaramGroupTest, ListsNoGroupsWhileACoordinatorIsMissing) {
+  int32_t leader = 2;  // Of a partition of the offsets topic, once a broker has listed its groups.
+  network_.answer = [&](const Request& request) {
+    network_.topics.back().partitions.back().leader_id = leader;
+    return FakeNetwork::Reply(request, kafka::ListGroupsResponse());
+  };
+  for (const std::string command : {"group list", "group lag"}) {
+    EXPECT_EQ(Run(command), 0) << "the first group creates the topic";
+    EXPECT_THAT(err_.str(), HasSubstr("There are no groups yet"));
+  }
+  AddTopic("__consumer_offsets", {1, 2});
+  EXPECT_EQ(Run("group list"), 0);
+  leader = -1;
+  for (const std::string command : {"group list", "group lag", "group list --json"}) {
+    EXPECT_EQ(Run(command), 1);
+    EXPECT_EQ(out_.str(), "");
+    EXPECT_THAT(
+        err_.str(),
+        HasSubstr("error: cannot list all groups: there is no leader for 1 of the 2 partitions"));
   }
 }
 

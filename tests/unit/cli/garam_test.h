@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_split.h"
 #include "cli/garam/run.h"
+#include "proto/kafka/describe_quorum.h"
 #include "tests/unit/cli/fake_network.h"
 
 namespace garam::cli {
@@ -16,6 +17,21 @@ namespace garam::cli {
 class GaramTest : public testing::Test {
  protected:
   using Request = client::FakeNetwork::Request;
+
+  GaramTest() {
+    network_.answer = [this](const Request& request) { return ReplyQuorum(request); };
+  }
+
+  // Brokers 1 to `voters` keep the metadata. Without a controller, the request times out.
+  client::FakeNetwork::Answer ReplyQuorum(const Request& request, int32_t voters = 3) const {
+    EXPECT_EQ(request.api, kafka::ApiKey::kDescribeQuorum);
+    if (controller_ < 0) return client::KafkaError(kafka::ErrorCode::kRequestTimedOut);
+    kafka::DescribeQuorumResponse response;
+    auto& quorum = response.topics.emplace_back().partitions.emplace_back();
+    quorum.leader_id = controller_;
+    for (int32_t id = 1; id <= voters; ++id) quorum.current_voters.emplace_back().replica_id = id;
+    return client::FakeNetwork::Reply(request, response);
+  }
 
   // The words of a command line, split at spaces; returns the exit code.
   int Run(const std::string& line) {
@@ -42,6 +58,7 @@ class GaramTest : public testing::Test {
   }
 
   client::FakeNetwork network_{3};
+  int32_t controller_ = 3;
   Surroundings surroundings_{.brokers = "b1:9092"};
   std::istringstream in_;
   std::ostringstream out_;

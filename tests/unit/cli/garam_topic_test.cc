@@ -30,6 +30,18 @@ TEST_F(GaramTopicTest, ListsWhatIsThere) {
   EXPECT_THAT(out_.str(), HasSubstr(R"({"topic":"__consumer_offsets","partitions":1,)"));
 }
 
+TEST_F(GaramTopicTest, WarnsThatAListWithoutAControllerMayBeOutOfDate) {
+  EXPECT_EQ(Run("topic list"), 0);
+  EXPECT_THAT(err_.str(), StartsWith("There are no topics yet."));
+  controller_ = -1;
+  EXPECT_EQ(Run("topic list"), 0);
+  EXPECT_THAT(err_.str(), testing::MatchesRegex("warning: no controller.*knows no topics.\n"));
+  AddTopic("orders", {-1});
+  EXPECT_EQ(Run("topic list"), 0);
+  EXPECT_THAT(out_.str(), HasSubstr("orders"));
+  EXPECT_THAT(err_.str(), StartsWith("warning: no controller responds"));
+}
+
 TEST_F(GaramTopicTest, CreatesWithWhatIsAskedFor) {
   network_.answer = [&](const Request& request) {
     const auto asked = request.As<kafka::CreateTopicsRequest>();
