@@ -39,6 +39,7 @@ garam_library(garam_experiment
     experiment/lanes.cc
     experiment/ledger.cc
     experiment/poller.cc
+    experiment/probe.cc
     experiment/requests.cc
     experiment/traffic.cc
   DEPS garam_client garam_records)

@@ -20,6 +20,8 @@ class Brokers {
   virtual ~Brokers() = default;
   // `signal` is SIGKILL, SIGTERM or SIGSTOP.
   virtual absl::Status End(int32_t broker, int signal) = 0;
+  // Whether the broker has got the signal when End returns.
+  virtual bool SignalsAtOnce() const = 0;
   // True once what End was to do is done.
   virtual absl::StatusOr<bool> HasEnded() = 0;
   virtual absl::Status BringBack() = 0;
@@ -48,6 +50,7 @@ class LocalBrokers final : public Brokers {
   void KeepFolder() { keeps_folder_ = true; }
 
   absl::Status End(int32_t broker, int signal) override;
+  bool SignalsAtOnce() const override { return true; }
   absl::StatusOr<bool> HasEnded() override;
   absl::Status BringBack() override;
   absl::Status Check() override;
@@ -77,6 +80,7 @@ class CommandedBrokers final : public Brokers {
       : kill_(std::move(kill)), start_(std::move(start)) {}
 
   absl::Status End(int32_t broker, int signal) override;
+  bool SignalsAtOnce() const override { return false; }
   absl::StatusOr<bool> HasEnded() override;
   absl::Status BringBack() override;
   absl::Status Check() override;

@@ -96,6 +96,7 @@ class Failover {
     traffic_.Cut();
     round.ended_ns = NowNs();
     RETURN_IF_ERROR(brokers_.End(round.broker, plan_.signal));
+    if (!brokers_.SignalsAtOnce()) RETURN_IF_ERROR(AwaitSignal(round));
     RETURN_IF_ERROR(Await("the others have not taken over", [&]() -> absl::StatusOr<bool> {
       if (NowNs() < round.ended_ns + plan_.away_ns || !HaveAllGoneOn(round)) return false;
       return brokers_.HasEnded();
@@ -115,6 +116,24 @@ class Failover {
       round.partitions[i].gaps = gaps.partitions[i];
     }
     return absl::OkStatus();
+  }
+
+  // A command such as `docker kill` takes time to start. The signal has arrived by the earliest of
+  // the command's exit, the broker's last response, and its first loss of a leadership.
+  absl::Status AwaitSignal(Round& round) {
+    traffic_.StartProbe(round.broker);
+    const absl::Status status =
+        Await("the kill command has not exited", [&] { return brokers_.HasEnded(); });
+    int64_t signal_ns = traffic_.StopProbe();
+    for (size_t i = 0; i < round.partitions.size(); ++i) {
+      if (!round.partitions[i].was_led) continue;
+      for (const Traffic::Change& change : traffic_.partitions()[i].changes) {
+        if (change.at_ns <= round.ended_ns || change.leader == round.broker) continue;
+        signal_ns = std::min(signal_ns, change.at_ns - 1);
+      }
+    }
+    round.ended_ns = std::max(round.ended_ns, signal_ns);
+    return status;
   }
 
   // What was under way when the broker went may still be acknowledged: so the second one counts.

@@ -39,7 +39,7 @@ struct Round {
   };
 
   int32_t broker = -1;
-  int64_t ended_ns = 0;    // When it got the signal.
+  int64_t ended_ns = 0;    // When it got the signal; estimated if a command sent that.
   int64_t back_ns = 0;     // When it was started again.
   int64_t in_sync_ns = 0;  // When every replica was in sync again.
   std::vector<Partition> partitions;

@@ -214,7 +214,8 @@ bool Traffic::RunUntil(int64_t deadline_ns, absl::FunctionRef<bool()> is_done) {
     const int64_t now = NowNs();
     if (now >= deadline_ns) return false;
     const int64_t due = application_ == nullptr ? deadline_ns : application_->Turn(now);
-    lanes_->Turn(std::min({deadline_ns, due, now + kLookNs}));
+    const int64_t probe_due = probe_ == nullptr ? deadline_ns : probe_->Turn(now);
+    lanes_->Turn(std::min({deadline_ns, due, probe_due, now + kLookNs}));
   }
   return true;
 }
@@ -228,6 +229,17 @@ bool Traffic::IsWholeWith(int32_t broker) const {
 }
 
 int32_t Traffic::coordinator() { return lanes_->leader(committing_lane_).broker; }
+
+void Traffic::StartProbe(int32_t broker) {
+  const auto found = cluster_.brokers.find(broker);
+  if (found == cluster_.brokers.end()) return;
+  probe_ = std::make_unique<Probe>(poller_, found->second, options_.topic);
+}
+
+int64_t Traffic::StopProbe() {
+  const std::unique_ptr<Probe> probe = std::move(probe_);
+  return probe == nullptr ? 0 : probe->responded_ns();
+}
 
 Traffic::Gaps Traffic::Cut() {
   const int64_t now = NowNs();

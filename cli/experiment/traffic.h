@@ -15,6 +15,7 @@
 #include "cli/experiment/batch.h"
 #include "cli/experiment/lanes.h"
 #include "cli/experiment/ledger.h"
+#include "cli/experiment/probe.h"
 
 namespace garam::experiment {
 
@@ -67,6 +68,10 @@ class Traffic {
   // Asks others than this broker how the cluster is; -1: anyone.
   void LookElsewhereThan(int32_t broker) { lanes_->LookElsewhereThan(broker); }
 
+  // Probes a broker until StopProbe, which returns the time of its last response.
+  void StartProbe(int32_t broker);
+  int64_t StopProbe();
+
   // The longest silences since the last call.
   Gaps Cut();
 
@@ -92,6 +97,7 @@ class Traffic {
   std::unique_ptr<Committer> committer_;
   std::unique_ptr<Application> application_;  // Null where the writers write.
   std::unique_ptr<Lanes> lanes_;
+  std::unique_ptr<Probe> probe_;
   size_t committing_lane_ = 0;
 };
 

@@ -43,15 +43,18 @@ def test_a_cluster_of_its_own(tmp_path):
     assert {path.name for path in tmp_path.iterdir()} == {"report.json", "report.html"}
 
 
-@pytest.mark.parametrize("role", ["controller", "coordinator"])
-def test_a_cluster_that_is_there(healthy, tmp_path, role):
+@pytest.mark.parametrize("role, start_up_s", [("controller", 0), ("coordinator", 1)])
+def test_a_cluster_that_is_there(healthy, tmp_path, role, start_up_s):
+    """The kill command may take time to start, as `docker kill` does."""
     for broker in healthy.brokers.values():
         (tmp_path / f"{broker.node}.pid").write_text(str(broker.process.pid))
     _, report = experiment(
         tmp_path, "--kill", role, "--signal", "STOP", "--bootstrap", healthy.bootstrap(),
-        "--kill-command", f"kill -{{signal}} $(cat {tmp_path}/{{node}}.pid)",
+        "--kill-command", f"sleep {start_up_s}; kill -{{signal}} $(cat {tmp_path}/{{node}}.pid)",
         "--start-command", f"kill -CONT $(cat {tmp_path}/{{node}}.pid)")
     check(report, 1)
+    quiet_ms = 500
+    assert report["rounds"][0]["ended_ms"] > quiet_ms + 1000 * start_up_s / 2
     assert report["topic"] not in healthy.metadata().topics
 
 

@@ -1,0 +1,29 @@
+#include "cli/experiment/probe.h"
+
+#include <limits>
+#include <utility>
+
+namespace garam::experiment {
+
+Probe::Probe(Poller& poller, const Endpoint& broker, const std::string& topic)
+    : request_(MetadataRequest(topic)), responded_ns_(NowNs()) {
+  absl::StatusOr<std::unique_ptr<Connection>> opened = Connection::Open(poller, broker, this);
+  if (opened.ok()) connection_ = *std::move(opened);
+}
+
+int64_t Probe::Turn(int64_t now_ns) {
+  constexpr int64_t kProbeEveryNs = 2 * kNsPerMs;
+  if (connection_ != nullptr && !is_waiting_) {
+    if (now_ns < responded_ns_ + kProbeEveryNs) return responded_ns_ + kProbeEveryNs;
+    is_waiting_ = true;
+    connection_->SendOwned(request_, 0);
+  }
+  return std::numeric_limits<int64_t>::max();
+}
+
+void Probe::OnAnswer(Connection& /*connection*/, int64_t /*cookie*/, std::string_view /*body*/) {
+  responded_ns_ = NowNs();
+  is_waiting_ = false;
+}
+
+}  // namespace garam::experiment

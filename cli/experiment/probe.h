@@ -1,0 +1,39 @@
+// Finds out when a broker stops responding, by sending it one small request after another.
+//
+// Threads:   the poller's.
+// Ownership: the poller must outlive it. Do not destroy it from within the poller.
+// Errors:    none. After its connection has failed, it sends nothing more.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "cli/experiment/connection.h"
+#include "cli/experiment/poller.h"
+#include "cli/experiment/requests.h"
+
+namespace garam::experiment {
+
+class Probe final : public Connection::Listener {
+ public:
+  // It asks for the metadata of `topic`.
+  Probe(Poller& poller, const Endpoint& broker, const std::string& topic);
+
+  // Sends a request if one is due, and returns when to call it again at the latest.
+  int64_t Turn(int64_t now_ns);
+  // When the last response arrived; when the probe was made, if none has.
+  int64_t responded_ns() const { return responded_ns_; }
+
+  void OnAnswer(Connection& connection, int64_t cookie, std::string_view body) override;
+  void OnClosed(Connection& /*connection*/) override { is_waiting_ = true; }
+
+ private:
+  const std::string request_;
+  std::unique_ptr<Connection> connection_;
+  int64_t responded_ns_;
+  bool is_waiting_ = false;
+};
+
+}  // namespace garam::experiment
