@@ -13,6 +13,7 @@ garam_library(garam_client
     client/settings.cc
     client/tcp_network.cc
     client/times.cc
+    client/topics.cc
   DEPS garam_common garam_kafka fmt::fmt)
 
 # Producing and consuming by librdkafka, for the commands that do.
@@ -55,6 +56,7 @@ garam_library(garam_cli
     group_offsets.cc
     json.cc
     offset_reset.cc
+    old_options.cc
     options.cc
     record_lines.cc
     record_printer.cc
@@ -92,19 +94,28 @@ garam_library(garam_kafka_commands
     kafka/consumer_groups_reset.cc
     kafka/consumer_perf.cc kafka/perf_stats.cc kafka/producer_perf.cc
     kafka/delete_records.cc
+    kafka/dump_log.cc kafka/dump_log_segment.cc
     kafka/features.cc kafka/feature_levels.cc
     kafka/get_offsets.cc
+    kafka/groups.cc
     kafka/leader_election.cc
     kafka/log_dirs.cc
     kafka/metadata_quorum.cc
     kafka/reassign_partitions.cc kafka/reassignment_execute.cc kafka/reassignment_file.cc
     kafka/reassignment_proposal.cc kafka/reassignment_state.cc kafka/reassignment_throttles.cc
     kafka/reassignment_verify.cc
+    kafka/run_class.cc
     kafka/server_processes.cc kafka/server_start.cc kafka/server_stop.cc
     kafka/storage.cc
+    kafka/streams_application_reset.cc kafka/streams_groups.cc kafka/streams_groups_describe.cc
+    kafka/streams_topics.cc
     kafka/table.cc
     kafka/topics.cc kafka/topics_describe.cc
     kafka/transactions.cc kafka/transactions_hanging.cc
+    kafka/verifiable.cc kafka/verifiable_assignors.cc kafka/verifiable_consumer.cc
+    kafka/verifiable_membership.cc kafka/verifiable_producer.cc kafka/verifiable_sender.cc
+    # For kafka-dump-log. Linking garam_storage would put RocksDB into `garam`.
+    ../storage/frame.cc
   DEPS garam_cli)
 
 # The page of an experiment's report, as a string.

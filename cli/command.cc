@@ -7,6 +7,7 @@
 #include <ctime>
 #include <ostream>
 
+#include "cli/old_options.h"
 #include "proto/kafka/describe_cluster.h"
 
 namespace garam::cli {
@@ -71,6 +72,7 @@ std::string ErrorText(const absl::Status& status) {
 
 int RunWithOptions(Invocation& invocation, const Syntax& syntax,
                    absl::FunctionRef<absl::StatusOr<int>(const Options& options)> run) {
+  if (!ReplaceOldOptions(invocation, syntax.options)) return 1;
   const absl::StatusOr<Options> options = Options::Parse(syntax, invocation.arguments);
   if (!options.ok() && syntax.explains_unknown) {
     return PrintUsage(invocation, std::string(options.status().message()), syntax);
@@ -94,6 +96,11 @@ int RunWithOptions(Invocation& invocation, const Syntax& syntax,
 
 int RunWithSubcommands(Invocation& invocation, const SubcommandSyntax& syntax,
                        absl::FunctionRef<absl::StatusOr<int>(const Options& options)> run) {
+  std::vector<Option> all(syntax.options.begin(), syntax.options.end());
+  for (const Subcommand& each : syntax.subcommands) {
+    all.insert(all.end(), each.options.begin(), each.options.end());
+  }
+  if (!ReplaceOldOptions(invocation, all)) return 1;
   const absl::StatusOr<Options> options = ParseSubcommand(syntax, invocation.arguments);
   if (options.ok() && options->Has("help")) {
     const bool is_whole = options->words().empty();

@@ -10,11 +10,11 @@
 #include "proto/kafka/consumer_protocol.h"
 #include "proto/kafka/delete_groups.h"
 #include "proto/kafka/describe_groups.h"
+#include "proto/kafka/leave_group.h"
 #include "proto/kafka/list_groups.h"
 #include "proto/kafka/offset_commit.h"
 #include "proto/kafka/offset_delete.h"
 #include "proto/kafka/offset_fetch.h"
-#include "proto/kafka/streams_group_describe.h"
 
 namespace garam::client {
 namespace {
@@ -22,7 +22,6 @@ namespace {
 using kafka::ErrorCode;
 using ClassicGroup = kafka::DescribeGroupsResponse::DescribedGroup;
 using ConsumerGroup = kafka::ConsumerGroupDescribeResponse::DescribedGroup;
-using StreamsGroup = kafka::StreamsGroupDescribeResponse::DescribedGroup;
 
 // Requests have each topic once: partitions come sorted by it.
 template <class Topics, class Partition>
@@ -157,9 +156,9 @@ absl::StatusOr<GroupDescription> WithCoordinator(Client& client, GroupDescriptio
 
 }  // namespace
 
-absl::StatusOr<std::vector<GroupListing>> ListGroups(Client& client,
-                                                     const std::vector<std::string>& types,
-                                                     const std::vector<std::string>& states) {
+absl::StatusOr<std::vector<GroupListing>> ListAllGroups(Client& client,
+                                                        const std::vector<std::string>& types,
+                                                        const std::vector<std::string>& states) {
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
   kafka::ListGroupsRequest request;
   request.types_filter.assign(types.begin(), types.end());
@@ -169,16 +168,27 @@ absl::StatusOr<std::vector<GroupListing>> ListGroups(Client& client,
     ASSIGN_OR_RETURN(const auto answer,
                      client.Send<kafka::ListGroupsResponse>(Target::Node(broker.node_id), request));
     for (const auto& group : answer.groups) {
-      const bool is_of_streams = group.protocol_type == kStreamsProtocolType;
-      if (!is_of_streams && !IsOfConsumers(group.protocol_type)) continue;
       // Brokers write types small.
       std::string type = group.group_type;
       if (!type.empty()) type[0] = static_cast<char>(std::toupper(type[0]));
-      listings.push_back({group.group_id, std::move(type), group.group_state});
+      listings.push_back({group.group_id, std::move(type), group.group_state, group.protocol_type});
     }
   }
   std::sort(listings.begin(), listings.end(),
             [](const auto& a, const auto& b) { return a.id < b.id; });
+  // Two brokers can list a group whose coordinator moves between the requests.
+  const auto same_id = [](const auto& a, const auto& b) { return a.id == b.id; };
+  listings.erase(std::unique(listings.begin(), listings.end(), same_id), listings.end());
+  return listings;
+}
+
+absl::StatusOr<std::vector<GroupListing>> ListGroups(Client& client,
+                                                     const std::vector<std::string>& types,
+                                                     const std::vector<std::string>& states) {
+  ASSIGN_OR_RETURN(std::vector<GroupListing> listings, ListAllGroups(client, types, states));
+  std::erase_if(listings, [](const GroupListing& group) {
+    return group.protocol != kStreamsProtocolType && !IsOfConsumers(group.protocol);
+  });
   return listings;
 }
 
@@ -199,22 +209,34 @@ absl::StatusOr<GroupDescription> DescribeConsumerGroup(Client& client, const std
   return WithCoordinator(client, std::move(description));
 }
 
-absl::StatusOr<GroupDescription> DescribeStreamsGroup(Client& client, const std::string& group) {
+absl::StatusOr<StreamsGroup> ReadStreamsGroup(Client& client, const std::string& group,
+                                              bool with_topology_description) {
   kafka::StreamsGroupDescribeRequest request;
+  request.include_topology_description = with_topology_description;
   request.group_ids.push_back(group);
   ASSIGN_OR_RETURN(const auto answer, client.Send<kafka::StreamsGroupDescribeResponse>(
                                           Target::Group(group), request, [](const auto& each) {
                                             return FirstError(each.groups);
                                           }));
-  const StreamsGroup& found = answer.groups.front();
-  ASSIGN_OR_RETURN(const InputsBySubtopology inputs, ReadInputs(client, found));
+  StreamsGroup found = answer.groups.front();
+  found.group_id = group;
+  return found;
+}
+
+absl::StatusOr<GroupDescription> DescribeStreamsGroup(Client& client, const std::string& group) {
+  ASSIGN_OR_RETURN(const StreamsGroup found, ReadStreamsGroup(client, group));
+  return DescriptionOf(client, found);
+}
+
+absl::StatusOr<GroupDescription> DescriptionOf(Client& client, const StreamsGroup& group) {
+  ASSIGN_OR_RETURN(const InputsBySubtopology inputs, ReadInputs(client, group));
   GroupDescription description;
-  description.id = group;
-  description.state = found.group_state;
-  description.assignor = found.assignor_name.value_or("");
-  description.epoch = found.group_epoch;
-  description.target_epoch = found.assignment_epoch;
-  for (const auto& member : found.members) {
+  description.id = group.group_id;
+  description.state = group.group_state;
+  description.assignor = group.assignor_name.value_or("");
+  description.epoch = group.group_epoch;
+  description.target_epoch = group.assignment_epoch;
+  for (const auto& member : group.members) {
     GroupMember& one = description.members.emplace_back(
         GroupMember{member.member_id, member.instance_id.value_or(""), member.client_id,
                     member.client_host, PartitionsOf(member.assignment.active_tasks, inputs)});
@@ -301,10 +323,14 @@ absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
 }
 
 absl::Status CommitOffsets(Client& client, const std::string& group,
-                           const std::map<TopicPartition, int64_t>& offsets) {
+                           const std::map<TopicPartition, int64_t>& offsets,
+                           const MemberIdentity& member) {
   if (offsets.empty()) return absl::OkStatus();
   kafka::OffsetCommitRequest request;
   request.group_id = group;
+  request.member_id = member.id;
+  request.group_instance_id = member.instance_id;
+  request.generation_id_or_member_epoch = member.epoch;
   for (const auto& [partition, offset] : offsets) {
     AddPartition(request.topics, partition.topic,
                  kafka::OffsetCommitRequest::OffsetCommitRequestPartition{partition.partition,
@@ -315,6 +341,22 @@ absl::Status CommitOffsets(Client& client, const std::string& group,
           Target::Group(group), request,
           [&](const auto& answer) { return FirstPartitionError(answer.topics, offsets.size()); })
       .status();
+}
+
+absl::Status RemoveMembers(Client& client, const std::string& group,
+                           const std::vector<MemberIdentity>& members) {
+  kafka::LeaveGroupRequest request;
+  request.group_id = group;
+  for (const MemberIdentity& member : members) {
+    auto& row = request.members.emplace_back();
+    row.member_id = member.id;
+    row.group_instance_id = member.instance_id;
+  }
+  const auto check = [&](const kafka::LeaveGroupResponse& response) {
+    RETURN_IF_ERROR(ErrorOf(response));
+    return FirstError(response.members, members.size());
+  };
+  return client.Send<kafka::LeaveGroupResponse>(Target::Group(group), request, check).status();
 }
 
 absl::StatusOr<Client::Outcomes> DeleteOffsets(Client& client, const std::string& group,

@@ -12,17 +12,24 @@
 #include "absl/status/statusor.h"
 #include "cli/client/client.h"
 #include "cli/client/offsets.h"
+#include "proto/kafka/streams_group_describe.h"
 
 namespace garam::client {
 
 struct GroupListing {
   std::string id;
-  std::string type;   // Classic, Consumer, Streams
-  std::string state;  // Stable, Empty …
+  std::string type;        // Classic, Consumer, Streams
+  std::string state;       // Stable, Empty …
+  std::string protocol{};  // consumer, streams, connect …; empty for committed offsets alone.
 };
 
-// The groups on all brokers, by id, but for those of other programs. Those of one of the types and
-// in one of the states, where any are named.
+// The groups on all brokers, by id. Those of one of the types and in one of the states, where any
+// are named.
+absl::StatusOr<std::vector<GroupListing>> ListAllGroups(
+    Client& client, const std::vector<std::string>& types = {},
+    const std::vector<std::string>& states = {});
+
+// The same without the groups of other programs, such as Kafka Connect.
 absl::StatusOr<std::vector<GroupListing>> ListGroups(Client& client,
                                                      const std::vector<std::string>& types = {},
                                                      const std::vector<std::string>& states = {});
@@ -55,6 +62,11 @@ struct GroupDescription {
 absl::StatusOr<GroupDescription> DescribeConsumerGroup(Client& client, const std::string& group);
 // Its members are threads, which read what their active tasks do.
 absl::StatusOr<GroupDescription> DescribeStreamsGroup(Client& client, const std::string& group);
+// The coordinator's whole response for a streams group, and the description that follows from it.
+using StreamsGroup = kafka::StreamsGroupDescribeResponse::DescribedGroup;
+absl::StatusOr<StreamsGroup> ReadStreamsGroup(Client& client, const std::string& group,
+                                              bool with_topology_description = false);
+absl::StatusOr<GroupDescription> DescriptionOf(Client& client, const StreamsGroup& group);
 // Of either kind.
 absl::StatusOr<GroupDescription> DescribeGroup(Client& client, const std::string& group);
 
@@ -86,9 +98,20 @@ struct GroupProgress {
 absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
                                                         const GroupDescription& group);
 
-// The group must have no members.
+// How a member identifies itself to its coordinator.
+struct MemberIdentity {
+  std::string id{};
+  std::optional<std::string> instance_id{};
+  int32_t epoch = -1;  // The generation, in a classic group.
+};
+
+// Without `member`, the group must have no members.
 absl::Status CommitOffsets(Client& client, const std::string& group,
-                           const std::map<TopicPartition, int64_t>& offsets);
+                           const std::map<TopicPartition, int64_t>& offsets,
+                           const MemberIdentity& member = {});
+
+absl::Status RemoveMembers(Client& client, const std::string& group,
+                           const std::vector<MemberIdentity>& members);
 
 // What became of each partition. The group may have members, but not such as read these topics.
 absl::StatusOr<Client::Outcomes> DeleteOffsets(Client& client, const std::string& group,

@@ -14,17 +14,24 @@ int RunKafkaConsoleProducer(Invocation& invocation);
 int RunKafkaConsumerGroups(Invocation& invocation);
 int RunKafkaConsumerPerfTest(Invocation& invocation);
 int RunKafkaDeleteRecords(Invocation& invocation);
+int RunKafkaDumpLog(Invocation& invocation);
 int RunKafkaFeatures(Invocation& invocation);
 int RunKafkaGetOffsets(Invocation& invocation);
+int RunKafkaGroups(Invocation& invocation);
 int RunKafkaLeaderElection(Invocation& invocation);
 int RunKafkaLogDirs(Invocation& invocation);
 int RunKafkaMetadataQuorum(Invocation& invocation);
 int RunKafkaProducerPerfTest(Invocation& invocation);
 int RunKafkaReassignPartitions(Invocation& invocation);
+int RunKafkaRunClass(Invocation& invocation);
 int RunKafkaServerStart(Invocation& invocation);
 int RunKafkaServerStop(Invocation& invocation);
 int RunKafkaStorage(Invocation& invocation);
+int RunKafkaStreamsApplicationReset(Invocation& invocation);
+int RunKafkaStreamsGroups(Invocation& invocation);
 int RunKafkaTopics(Invocation& invocation);
 int RunKafkaTransactions(Invocation& invocation);
+int RunKafkaVerifiableConsumer(Invocation& invocation);
+int RunKafkaVerifiableProducer(Invocation& invocation);
 
 }  // namespace garam::cli

@@ -83,43 +83,11 @@ constexpr std::string_view kResets[] = {"to-offset", "to-datetime", "by-duration
                                         "to-latest", "to-current",  "shift-by",    "from-file"};
 constexpr std::pair<std::string_view, std::string_view> kExcluded[] = {
     {"group", "all-groups"}, {"group", "list"}, {"topic", "list"}, {"topic", "describe"}};
-constexpr std::string_view kViews[] = {"members", "offsets", "state"};
 
 template <class Names>
 int64_t CountGiven(const Options& options, const Names& names) {
   return std::count_if(std::begin(names), std::end(names),
                        [&](std::string_view name) { return options.Has(name); });
-}
-
-// Options that have no meaning without --describe, or --list.
-absl::Status CheckAvailable(const Options& options) {
-  const bool describes = options.Has("describe");
-  const bool lists = options.Has("list");
-  const std::pair<std::string_view, bool> places[] = {{"members", describes},
-                                                      {"offsets", describes},
-                                                      {"state", describes || lists},
-                                                      {"type", lists},
-                                                      {"verbose", describes}};
-  std::vector<std::string_view> wrong;
-  for (const auto& [name, is_available] : places) {
-    if (options.Has(name) && !is_available) wrong.push_back(name);
-  }
-  if (wrong.empty()) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      fmt::format("Option(s) [{}] are unavailable given other options on the command line",
-                  fmt::join(wrong, ", ")));
-}
-
-absl::Status CheckDescribeGroups(const Options& options) {
-  if (CountGiven(options, kViews) > 1) {
-    return UsageError(
-        "Option [describe] takes at most one of these options: [members], [offsets], "
-        "[state]");
-  }
-  if (options.Text("state")) {
-    return UsageError("Option [describe] does not take a value for [state]");
-  }
-  return absl::OkStatus();
 }
 
 absl::Status CheckReset(const Options& options, std::ostream& err) {
@@ -138,7 +106,9 @@ absl::Status CheckReset(const Options& options, std::ostream& err) {
 absl::Status CheckConsumerGroupsOptions(const Options& options, std::ostream& err) {
   RETURN_IF_ERROR(CheckAvailable(options));
   if (!options.Has("validate-regex")) RETURN_IF_ERROR(CheckRequired(options, {"bootstrap-server"}));
-  if (options.Has("describe")) RETURN_IF_ERROR(CheckDescribeGroups(options));
+  if (options.Has("describe")) {
+    RETURN_IF_ERROR(CheckDescribeGroups(options, {"members", "offsets", "state"}));
+  }
   if (options.Has("reset-offsets")) RETURN_IF_ERROR(CheckReset(options, err));
   for (const std::string_view action : {"describe", "delete", "reset-offsets"}) {
     if (options.Has(action) && !options.Has("group") && !options.Has("all-groups")) {
@@ -153,12 +123,7 @@ absl::Status CheckConsumerGroupsOptions(const Options& options, std::ostream& er
   if (options.Has("delete-offsets") && (!options.Has("group") || !options.Has("topic"))) {
     return UsageError("Option [delete-offsets] takes the following options: [group], [topic]");
   }
-  for (const std::string_view one : kResets) {
-    for (const std::string_view other : kResets) {
-      const bool has_both = one != other && options.Has(one) && options.Has(other);
-      if (options.Has("reset-offsets") && has_both) return NotTogether(one, other);
-    }
-  }
+  if (options.Has("reset-offsets")) RETURN_IF_ERROR(CheckOneReset(options));
   for (const auto& [one, other] : kExcluded) {
     if (options.Has(one) && options.Has(other)) return NotTogether(one, other);
   }
@@ -167,26 +132,6 @@ absl::Status CheckConsumerGroupsOptions(const Options& options, std::ostream& er
                                   fmt::join(kConsumerGroupsActions, ", --")));
   }
   return absl::OkStatus();
-}
-
-// The names of an option's list, spelt as `valid` has them.
-absl::StatusOr<std::vector<std::string>> ParseNames(const std::optional<std::string>& list,
-                                                    std::string_view what,
-                                                    std::initializer_list<std::string_view> valid) {
-  std::vector<std::string> names;
-  if (!list || list->empty()) return names;
-  for (const auto part : absl::StrSplit(*list, ',')) {
-    const std::string name = absl::AsciiStrToLower(absl::StripAsciiWhitespace(part));
-    const auto* const found = std::find_if(valid.begin(), valid.end(), [&](std::string_view each) {
-      return absl::AsciiStrToLower(absl::string_view(each.data(), each.size())) == name;
-    });
-    if (found == valid.end()) {
-      return UsageError(fmt::format("Invalid {} list '{}'. Valid {} are: {}", what, *list,
-                                    what == "state" ? "states" : what, fmt::join(valid, ", ")));
-    }
-    names.emplace_back(*found);
-  }
-  return names;
 }
 
 absl::StatusOr<std::vector<client::GroupListing>> ReadGroups(
@@ -254,6 +199,69 @@ absl::Status ActOnGroups(const Options& options, Invocation& invocation) {
 
 }  // namespace
 
+std::vector<Option> WithGroupOptions(std::span<const Option> own,
+                                     std::initializer_list<std::string_view> names) {
+  std::vector<Option> options(own.begin(), own.end());
+  for (const std::string_view name : names) options.push_back(*kConsumerGroupsSyntax.Find(name));
+  return options;
+}
+
+absl::Status CheckAvailable(const Options& options) {
+  const bool describes = options.Has("describe");
+  const bool lists = options.Has("list");
+  const std::pair<std::string_view, bool> places[] = {
+      {"members", describes}, {"offsets", describes},  {"state", describes || lists},
+      {"type", lists},        {"topology", describes}, {"verbose", describes}};
+  std::vector<std::string_view> wrong;
+  for (const auto& [name, is_available] : places) {
+    if (options.Has(name) && !is_available) wrong.push_back(name);
+  }
+  if (wrong.empty()) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      fmt::format("Option(s) [{}] are unavailable given other options on the command line",
+                  fmt::join(wrong, ", ")));
+}
+
+absl::Status CheckDescribeGroups(const Options& options,
+                                 std::initializer_list<std::string_view> views) {
+  if (CountGiven(options, views) > 1) {
+    return UsageError(fmt::format("Option [describe] takes at most one of these options: [{}]",
+                                  fmt::join(views, "], [")));
+  }
+  if (options.Text("state")) {
+    return UsageError("Option [describe] does not take a value for [state]");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckOneReset(const Options& options) {
+  for (const std::string_view one : kResets) {
+    for (const std::string_view other : kResets) {
+      if (one != other && options.Has(one) && options.Has(other)) return NotTogether(one, other);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<std::string>> ParseNames(const std::optional<std::string>& list,
+                                                    std::string_view what,
+                                                    std::initializer_list<std::string_view> valid) {
+  std::vector<std::string> names;
+  if (!list || list->empty()) return names;
+  for (const auto part : absl::StrSplit(*list, ',')) {
+    const std::string name = absl::AsciiStrToLower(absl::StripAsciiWhitespace(part));
+    const auto* const found = std::find_if(valid.begin(), valid.end(), [&](std::string_view each) {
+      return absl::AsciiStrToLower(absl::string_view(each.data(), each.size())) == name;
+    });
+    if (found == valid.end()) {
+      return UsageError(fmt::format("Invalid {} list '{}'. Valid {} are: {}", what, *list,
+                                    what == "state" ? "states" : what, fmt::join(valid, ", ")));
+    }
+    names.emplace_back(*found);
+  }
+  return names;
+}
+
 absl::Status Thrown(const absl::Status& status) {
   return absl::InvalidArgumentError(ErrorText(status));
 }
@@ -267,6 +275,12 @@ void PrintError(std::ostream& out, std::string_view text) { out << "\nError: " <
 
 void PrintColumns(const std::vector<Column>& columns,
                   const std::vector<std::vector<std::string>>& rows, std::ostream& out) {
+  out << "\n";
+  PrintAligned(columns, rows, out);
+}
+
+void PrintAligned(const std::vector<Column>& columns, const std::vector<Row>& rows,
+                  std::ostream& out) {
   std::vector<size_t> widths;
   std::vector<std::string> names;
   for (size_t i = 0; i < columns.size(); ++i) {
@@ -281,7 +295,6 @@ void PrintColumns(const std::vector<Column>& columns,
     }
     out << "\n";
   };
-  out << "\n";
   print(names);
   for (const auto& row : rows) print(row);
 }

@@ -69,10 +69,14 @@ absl::Status DeleteOffsets(client::Client& client, const Options& options, std::
     return absl::InvalidArgumentError(
         "Found multiple arguments for option group, but you asked for only one");
   }
-  const std::string group = *options.Text("group");
+  return DeleteOffsetsOf(client, *options.Text("group"), options.Texts("topic"), out);
+}
+
+absl::Status DeleteOffsetsOf(client::Client& client, const std::string& group,
+                             const std::vector<std::string>& topics, std::ostream& out) {
   std::vector<TopicPartition> partitions;
   std::vector<std::string> whole;  // Topics of which all partitions are meant.
-  for (const std::string& topic : options.Texts("topic")) {
+  for (const std::string& topic : topics) {
     if (topic.find(':') == std::string::npos) {
       whole.push_back(topic);
       continue;

@@ -13,7 +13,6 @@ namespace {
 using client::GroupDescription;
 using client::GroupMember;
 using client::TopicPartition;
-using Row = std::vector<std::string>;
 
 constexpr char kNone[] = "-";
 

@@ -19,30 +19,6 @@ using kafka::ErrorCode;
 using Offsets = std::map<TopicPartition, int64_t>;
 using To = OffsetReset::To;
 
-// What the command line asks for, the same for each partition.
-absl::StatusOr<OffsetReset> ParseReset(const Options& options) {
-  if (const auto offset = options.Number("to-offset")) return OffsetReset{To::kOffset, *offset};
-  if (const auto shift = options.Number("shift-by")) return OffsetReset{To::kShifted, *shift};
-  if (options.Has("to-earliest")) return OffsetReset{To::kEarliest};
-  if (options.Has("to-latest")) return OffsetReset{To::kLatest};
-  if (options.Has("to-current")) return OffsetReset{To::kCurrent};
-  if (const auto text = options.Text("to-datetime")) {
-    const absl::StatusOr<int64_t> time = ParseDateTime(*text);
-    if (time.ok()) return OffsetReset{To::kTime, *time};
-    return absl::InvalidArgumentError(
-        fmt::format("java.text.ParseException: {}\nA time is written as 2030-01-31T23:59:59.999",
-                    std::string(time.status().message())));
-  }
-  if (const auto text = options.Text("by-duration")) {
-    ASSIGN_OR_RETURN(const std::chrono::milliseconds duration, ParseDuration(*text));
-    return OffsetReset{To::kTime, NowForAges() - duration.count()};
-  }
-  return UsageError(
-      "Option '[reset-offsets]' requires one of the following scenarios: [[to-offset], "
-      "[to-datetime], [by-duration], [to-earliest], [to-latest], [to-current], [shift-by], "
-      "[from-file]]");
-}
-
 absl::StatusOr<OffsetFile> ReadOffsets(const Options& options) {
   const std::string path = *options.Text("from-file");
   const std::vector<std::string> groups = options.Texts("group");
@@ -90,24 +66,6 @@ absl::StatusOr<std::set<TopicPartition>> ReadPartitions(client::Client& client,
       partitions.insert({*topic.name, each.partition_index});
     }
   }
-  return partitions;
-}
-
-// Those that arguments name, as topic or as topic:0,1.
-absl::StatusOr<std::set<TopicPartition>> ReadNamedPartitions(
-    client::Client& client, const std::vector<std::string>& arguments) {
-  std::set<TopicPartition> named;
-  std::vector<std::string> topics;
-  for (const std::string& argument : arguments) {
-    if (argument.find(':') == std::string::npos) {
-      topics.push_back(argument);
-      continue;
-    }
-    ASSIGN_OR_RETURN(const std::vector<TopicPartition> some, ParsePartitions(argument));
-    named.insert(some.begin(), some.end());
-  }
-  ASSIGN_OR_RETURN(std::set<TopicPartition> partitions, ReadPartitions(client, topics));
-  partitions.merge(named);
   return partitions;
 }
 
@@ -165,12 +123,12 @@ absl::StatusOr<Offsets> PlanResets(client::Client& client, const OffsetResets& r
 class Resetter {
  public:
   // `file` is what --from-file names.
-  Resetter(client::Client& client, const Options& options, const OffsetFile& file,
-           Invocation& invocation)
-      : client_(client), options_(options), file_(file), invocation_(invocation) {}
+  Resetter(client::Client& client, const ResetSteps& steps, const Options& options,
+           const OffsetFile& file, Invocation& invocation)
+      : client_(client), steps_(steps), options_(options), file_(file), invocation_(invocation) {}
 
   absl::StatusOr<Offsets> Reset(const std::string& group) {
-    const auto description = client::DescribeConsumerGroup(client_, group);
+    const auto description = steps_.describe(client_, group);
     if (!description.ok() && client::CodeOf(description.status()) != ErrorCode::kGroupIdNotFound) {
       return ThrownAgain(description.status());
     }
@@ -185,7 +143,9 @@ class Resetter {
     if (!committed.ok()) return ThrownAgain(committed.status());
     ASSIGN_OR_RETURN(const OffsetResets resets, Asked(group, *committed));
     ASSIGN_OR_RETURN(Offsets offsets, PlanResets(client_, resets, *committed, invocation_));
-    if (options_.Has("execute")) RETURN_IF_ERROR(client::CommitOffsets(client_, group, offsets));
+    if (!options_.Has("execute")) return offsets;
+    RETURN_IF_ERROR(client::CommitOffsets(client_, group, offsets));
+    if (description.ok() && steps_.after_reset) RETURN_IF_ERROR(steps_.after_reset(group));
     return offsets;
   }
 
@@ -194,7 +154,7 @@ class Resetter {
                                      const client::CommittedOffsets& committed) {
     OffsetResets resets;
     if (!options_.Has("from-file")) {
-      ASSIGN_OR_RETURN(const auto partitions, ChosenPartitions(client_, committed, options_));
+      ASSIGN_OR_RETURN(const auto partitions, steps_.choose_partitions(group, committed));
       ASSIGN_OR_RETURN(const OffsetReset reset, ParseReset(options_));
       for (const TopicPartition& each : partitions) resets[each] = reset;
       return resets;
@@ -209,6 +169,7 @@ class Resetter {
   }
 
   client::Client& client_;
+  const ResetSteps& steps_;
   const Options& options_;
   const OffsetFile& file_;
   Invocation& invocation_;
@@ -216,13 +177,63 @@ class Resetter {
 
 }  // namespace
 
+absl::StatusOr<OffsetReset> ParseReset(const Options& options) {
+  if (const auto offset = options.Number("to-offset")) return OffsetReset{To::kOffset, *offset};
+  if (const auto shift = options.Number("shift-by")) return OffsetReset{To::kShifted, *shift};
+  if (options.Has("to-earliest")) return OffsetReset{To::kEarliest};
+  if (options.Has("to-latest")) return OffsetReset{To::kLatest};
+  if (options.Has("to-current")) return OffsetReset{To::kCurrent};
+  if (const auto text = options.Text("to-datetime")) {
+    const absl::StatusOr<int64_t> time = ParseDateTime(*text);
+    if (time.ok()) return OffsetReset{To::kTime, *time};
+    return absl::InvalidArgumentError(
+        fmt::format("java.text.ParseException: {}\nA time is written as 2030-01-31T23:59:59.999",
+                    std::string(time.status().message())));
+  }
+  if (const auto text = options.Text("by-duration")) {
+    ASSIGN_OR_RETURN(const std::chrono::milliseconds duration, ParseDuration(*text));
+    return OffsetReset{To::kTime, NowForAges() - duration.count()};
+  }
+  return UsageError(
+      "Option '[reset-offsets]' requires one of the following scenarios: [[to-offset], "
+      "[to-datetime], [by-duration], [to-earliest], [to-latest], [to-current], [shift-by], "
+      "[from-file]]");
+}
+
+absl::StatusOr<std::set<TopicPartition>> ReadNamedPartitions(
+    client::Client& client, const std::vector<std::string>& arguments) {
+  std::set<TopicPartition> named;
+  std::vector<std::string> topics;
+  for (const std::string& argument : arguments) {
+    if (argument.find(':') == std::string::npos) {
+      topics.push_back(argument);
+      continue;
+    }
+    ASSIGN_OR_RETURN(const std::vector<TopicPartition> some, ParsePartitions(argument));
+    named.insert(some.begin(), some.end());
+  }
+  ASSIGN_OR_RETURN(std::set<TopicPartition> partitions, ReadPartitions(client, topics));
+  partitions.merge(named);
+  return partitions;
+}
+
 absl::Status ResetOffsets(client::Client& client, const Options& options, Invocation& invocation) {
   ASSIGN_OR_RETURN(const std::set<std::string> groups, ChosenGroups(client, options));
+  const auto choose = [&](const std::string&, const client::CommittedOffsets& committed) {
+    return ChosenPartitions(client, committed, options);
+  };
+  return ResetOffsetsOf(client, groups, {client::DescribeConsumerGroup, choose}, options,
+                        invocation);
+}
+
+absl::Status ResetOffsetsOf(client::Client& client, const std::set<std::string>& groups,
+                            const ResetSteps& steps, const Options& options,
+                            Invocation& invocation) {
   OffsetFile file;
   if (options.Has("from-file")) {
     ASSIGN_OR_RETURN(file, ReadOffsets(options));
   }
-  Resetter resetter(client, options, file, invocation);
+  Resetter resetter(client, steps, options, file, invocation);
   std::vector<std::vector<std::string>> rows;
   for (const std::string& group : groups) {
     ASSIGN_OR_RETURN(const Offsets offsets, resetter.Reset(group));

@@ -11,12 +11,12 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
 #include "cli/client/numbers.h"
+#include "cli/client/topics.h"
 #include "cli/few_brokers.h"
 #include "cli/kafka/commands.h"
 #include "cli/topic_filter.h"
 #include "proto/kafka/create_partitions.h"
 #include "proto/kafka/create_topics.h"
-#include "proto/kafka/delete_topics.h"
 
 namespace garam::cli {
 namespace {
@@ -291,15 +291,7 @@ absl::Status AlterTopics(client::Client& client, const Options& options) {
 
 absl::Status DeleteTopics(client::Client& client, const Options& options) {
   ASSIGN_OR_RETURN(const std::vector<std::string> topics, ChosenTopics(client, options));
-  if (topics.empty()) return absl::OkStatus();
-  kafka::DeleteTopicsRequest request;
-  request.timeout_ms = kTopicsTimeoutMs;
-  for (const std::string& topic : topics) request.topics.push_back({topic, {}});
-  return client
-      .Send<kafka::DeleteTopicsResponse>(
-          client::Target::Controller(), request,
-          [&](const auto& answer) { return client::FirstError(answer.responses, topics.size()); })
-      .status();
+  return client::DeleteTopics(client, topics);
 }
 
 absl::Status ActOnTopics(client::Client& client, const Options& options, Invocation& invocation) {

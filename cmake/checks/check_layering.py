@@ -75,7 +75,7 @@ LAYERS = {
     "cli/experiment": ["common", "cli/client", "cli/records", "proto/kafka"],
     "cli/garam": ["common", "cli", "cli/client", "cli/experiment", "cli/records", "proto/kafka"],
     "cli/kafka": [
-        "common", "cli", "cli/client", "cli/records", "coordinator/groups", "proto/kafka",
+        "common", "cli", "cli/client", "cli/records", "coordinator/groups", "proto/kafka", "storage",
     ],
     "cli/records": ["common", "cli/client", "proto/kafka"],
     "bench": [

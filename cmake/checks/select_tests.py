@@ -31,7 +31,7 @@ END_TO_END = {
     "cli/client/": "garam wrong_port",
     "cli/experiment/": "experiment",
     "cli/garam/": "beginners_errors garam garam_group garam_records",
-    "cli/kafka/": "command_parity commands console",
+    "cli/kafka/": "command_parity commands console script_commands",
     "cli/records/": "console garam_records",
     "common/": "clients compression",
     "coordinator/groups/": "consumer_groups_848 group_clients groups labs streams_groups",

@@ -24,13 +24,14 @@ import pytest
 import garam_tools
 import kafka_tools
 import test_commands
-from cluster import lasting
+from cluster import eventually, lasting
+from streams_member import StreamsMember, Subtopology
 
 CASES = pathlib.Path(__file__).parent / "parity"
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "commands.md"
 WAIT = 20
-# Scripts around Kafka's broker: there is nothing to run beside them. test_garam.py types them.
-SCRIPTS = {"kafka-server-start", "kafka-server-stop"}
+# Shell scripts in Kafka: there is nothing to run beside them. test_garam.py and test_script_commands.py type them.
+SCRIPTS = {"kafka-run-class", "kafka-server-start", "kafka-server-stop"}
 # What differs by itself: times, and names and ids of what each side made for itself.
 ANY = [(r"-[kg]\b", "-@"), (r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}", "TIME"), (r"TopicId: \S{22}", "TopicId: ID"),
        (r"\b\d{13}\b", "MS"), (r"\b\d+ ms ago", "AGO"),
@@ -82,9 +83,9 @@ def plain(text: str) -> list[str]:
 
 def options(text: str) -> list[str] | None:
     """Those of a usage text; None where there is none."""
-    if not re.search("^(Option  |usage: )", text, re.MULTILINE):
+    if not re.search(r"^(Option  |Option \(\* = required\)|usage: )", text, re.MULTILINE):
         return None
-    return sorted(set(re.findall(r"^ {0,2}(?:-\w, )?--([\w.-]+)", text, re.MULTILINE)))
+    return sorted(set(re.findall(r"^(?:\* | {0,2})(?:-\w, )?--(\w[\w.-]*)", text, re.MULTILINE)))
 
 
 def cause(text: str) -> str:
@@ -139,7 +140,8 @@ def run_both(command: str, bootstrap: str, case: str, folder: pathlib.Path) -> l
 @pytest.fixture(scope="module")
 def broker_settings():
     """The records are of 2023, and stay."""
-    return {"log.retention.ms": "-1"}
+    return {"log.retention.ms": "-1", "group.streams.initial.rebalance.delay.ms": 0,
+            "group.streams.assignment.interval.ms": 0}
 
 
 @pytest.fixture(scope="module")
@@ -156,8 +158,38 @@ def filled(shared):
         assert producer.flush(WAIT) == 0
 
 
-@pytest.mark.parametrize("command", sorted(path.stem for path in CASES.glob("*.txt")))
+def commit(cluster, group):
+    ended = garam_tools.call("kafka-consumer-groups", cluster.bootstrap(), "--reset-offsets", "--group", group,
+                             "--topic", "orders", "--to-offset", 3, "--execute")
+    assert ended.code == 0 and "Error" not in ended.out, ended
+
+
+def old_applications(cluster):
+    for group in "old-k", "old-g":
+        commit(cluster, group)
+        cluster.create_topic(f"{group}-a-changelog", 1)
+
+
+def streams_groups(cluster):
+    for group in "left-k", "left-g", "gone-k", "gone-g", "running":
+        commit(cluster, group)
+        member = StreamsMember(cluster, group, "a", Subtopology("orders", f"{group}-a-changelog"))
+        eventually(lambda one=member: one.send().active == {"0": [0, 1, 2]}, WAIT, "it has its tasks")
+        if group != "running":
+            assert member.send(epoch=-1).error == 0
+
+
+# What the cases of a command need beside `filled`.
+PREPARATIONS = {"kafka-streams-application-reset": old_applications, "kafka-streams-groups": streams_groups}
+# Each case of these costs a new JVM.
+LONG = {"kafka-verifiable-consumer", "kafka-verifiable-producer"}
+
+
+@pytest.mark.parametrize("command", [pytest.param(name, marks=[pytest.mark.long] if name in LONG else [])
+                                     for name in sorted(path.stem for path in CASES.glob("*.txt"))])
 def test_garams_commands_answer_as_kafkas(healthy, filled, tmp_path, command):
+    if command in PREPARATIONS:
+        PREPARATIONS[command](healthy)
     differences = []
     for case in filter(None, map(str.strip, (CASES / f"{command}.txt").read_text().splitlines())):
         if case.startswith("#"):

@@ -29,3 +29,11 @@ garam_test(cli_test TOOLS
     subcommands_test.cc
     topic_filter_test.cc
   DEPS garam_own_commands)
+
+garam_test(kafka_commands_test TOOLS
+  SOURCES
+    dump_log_test.cc
+    old_options_test.cc
+    streams_commands_test.cc
+    verifiable_test.cc
+  DEPS garam_kafka_commands)

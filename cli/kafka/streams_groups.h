@@ -1,0 +1,17 @@
+// The part of kafka-streams-groups that has a file of its own.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "cli/command.h"
+
+namespace garam::cli {
+
+// --describe. Returns the exit code.
+absl::StatusOr<int> DescribeStreamsGroups(client::Client& client,
+                                          const std::set<std::string>& groups,
+                                          const Options& options, std::ostream& out);
+
+}  // namespace garam::cli

@@ -1,0 +1,71 @@
+#include "cli/kafka/verifiable.h"
+
+#include <fmt/format.h>
+
+#include <ostream>
+
+#include "absl/strings/ascii.h"
+#include "cli/client/numbers.h"
+#include "cli/json.h"
+#include "cli/stop_signal.h"
+#include "common/clock.h"
+
+namespace garam::cli {
+
+void PrintEvent(std::ostream& out, std::string_view name, std::string_view fields) {
+  out << fmt::format("{{\"timestamp\":{},\"name\":\"{}\"{}{}}}\n", SystemClock().WallMs(), name,
+                     fields.empty() ? "" : ",", fields)
+      << std::flush;
+}
+
+std::string JsonText(std::optional<std::string_view> text) {
+  if (!text) return "null";
+  std::string line = JsonLine(boost::json::string_view(text->data(), text->size()));
+  line.pop_back();
+  return line;
+}
+
+absl::StatusOr<client::Properties> VerifiableProperties(const Options& options,
+                                                        std::string_view old_option,
+                                                        std::ostream& out) {
+  if (!options.Has(old_option)) return FileProperties(options, "command-config");
+  if (options.Has("command-config")) {
+    return UsageError(
+        fmt::format("Options --{} and --command-config are mutually exclusive.", old_option));
+  }
+  out << "Option --" << old_option
+      << " has been deprecated and will be removed in a future version. Use --command-config "
+         "instead.\n";
+  return FileProperties(options, old_option);
+}
+
+std::string TextProperty(const client::Properties& properties, std::string_view key,
+                         std::string_view otherwise) {
+  const auto found = properties.find(key);
+  if (found == properties.end()) return std::string(otherwise);
+  return std::string(absl::StripAsciiWhitespace(found->second));
+}
+
+absl::StatusOr<int32_t> CountProperty(const client::Properties& properties, std::string_view key,
+                                      int32_t otherwise) {
+  const std::string text = TextProperty(properties, key, std::to_string(otherwise));
+  int32_t count = 0;
+  if (client::ParseNumber(text, count) && count >= 0) return count;
+  return absl::InvalidArgumentError(fmt::format(
+      "Invalid value {} for configuration {}: Not a number from 0 to {}", text, key, INT32_MAX));
+}
+
+int RunVerifiable(Invocation& invocation, const SubcommandSyntax& syntax, VerifiableFunction run) {
+  if (invocation.arguments.empty()) {
+    invocation.out << syntax.Help(nullptr);
+    return 0;
+  }
+  return RunWithSubcommands(invocation, syntax, [&](const Options& options) -> absl::StatusOr<int> {
+    std::atomic<int> signal_code = 0;
+    const StopSignal signal([&](int code) { signal_code = code; });
+    RETURN_IF_ERROR(run(invocation, options, signal_code));
+    return invocation.out ? signal_code.load() : 1;
+  });
+}
+
+}  // namespace garam::cli
