@@ -3,7 +3,8 @@ add_subdirectory(asio)
 # The registry of configuration keys and what is made of it.
 garam_library(garam_config
   SOURCES
-    config/broker_config.cc config/config_broker_options.cc config/config_foreign_keys.cc
+    config/broker_config.cc config/config_broker_options.cc config/config_cluster.cc
+    config/config_foreign_keys.cc
     config/config_group_options.cc config/config_listeners.cc config/config_option.cc
     config/config_registry.cc config/config_running_options.cc config/config_sources.cc
     config/config_topic_options.cc config/config_view.cc config/dynamic_config.cc
@@ -23,6 +24,7 @@ garam_library(garam_fetch
 garam_library(garam_broker
   SOURCES
     broker_core.cc broker_core_stop.cc quorum_metrics.cc cluster/cluster.cc
+    cluster/change_log.cc cluster/cluster_joining.cc cluster/cluster_leaders.cc cluster/node_finder.cc
     cluster/controller_answers.cc cluster/controller_client.cc cluster/data_folder.cc
     cluster/formation_driver.cc cluster/leader_history.cc cluster/leader_table.cc cluster/lost_rows.cc
     cluster/metadata_group.cc cluster/metadata_snapshot.cc cluster/node_manager.cc

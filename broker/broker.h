@@ -66,6 +66,9 @@ class Broker {
   virtual std::set<NodeId> listed_brokers() const = 0;
   // The leader of group 0; kNoNode while there is none. Any thread.
   virtual NodeId controller() const = 0;
+  // What is wrong with the cluster although its brokers and partitions look well, in one line;
+  // empty if nothing is. Any thread.
+  virtual std::string cluster_problem() const = 0;
   // Leader, epoch, ISR and offline replicas as known here. Any thread.
   virtual PartitionState StateOf(const TopicImage& topic, int32_t partition) const = 0;
 

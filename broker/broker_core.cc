@@ -113,7 +113,8 @@ Cluster::Env BrokerCore::ClusterEnv() {
         AnswerTransactions(std::move(calls), std::move(done));
       },
       env_.on_ready,
-      env_.on_fatal};
+      env_.on_fatal,
+      env_.meeting_point};
 }
 
 PartitionSet::Options BrokerCore::SetOptions() {

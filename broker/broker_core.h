@@ -55,6 +55,7 @@ class BrokerCore final : public Broker {
     std::function<void(absl::Status)> on_fatal;
     // How many descriptors the files of all logs may have now; any thread.
     std::function<size_t()> log_descriptors_max = [] { return std::numeric_limits<size_t>::max(); };
+    MeetingPoint* meeting_point = nullptr;  // Set if and only if BrokerConfig::zookeeper is.
   };
 
   BrokerCore(BrokerConfig config, Env env);
@@ -102,6 +103,7 @@ class BrokerCore final : public Broker {
   std::set<NodeId> live_brokers() const override { return cluster_.live_brokers(); }
   std::set<NodeId> listed_brokers() const override { return cluster_.listed_brokers(); }
   NodeId controller() const override { return cluster_.controller(); }
+  std::string cluster_problem() const override { return cluster_.Problem(); }
   PartitionState StateOf(const TopicImage& topic, int32_t partition) const override;
   void RequestUncleanElections(std::vector<RaftGroupId> groups) override;
   absl::StatusOr<std::shared_ptr<Partition>> Find(std::string_view topic,

@@ -136,7 +136,7 @@ absl::Status BrokerIsReady(const Broker& broker) {
   if (image->cluster_id().empty()) {
     return MakeError(Errc::kNoController, "not in a cluster yet");
   }
-  if (image->FindBroker(broker.config().node_id) == nullptr) {
+  if (image->FindNode(broker.config().node_id) == nullptr) {
     return MakeError(Errc::kBrokerIdNotRegistered, "not registered yet");
   }
   if (broker.controller() == kNoNode) {

@@ -7,6 +7,7 @@
 #include <functional>
 #include <future>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -18,6 +19,7 @@
 #include "broker/app/process_events.h"
 #include "broker/cluster/lost_rows.h"
 #include "broker/http/admin_routes.h"
+#include "broker/peers/wire/stream_codec.h"
 #include "broker/replica/shard.h"
 #include "common/logging.h"
 #include "common/status.h"
@@ -47,6 +49,17 @@ std::string BootId(Random& random) {
   std::ifstream file("/proc/sys/kernel/random/boot_id");
   if (std::getline(file, id) && !id.empty()) return id;
   return absl::StrCat("unknown-", random.Next());
+}
+
+// For clients of a shared listener that connect before the broker is ready.
+constexpr Duration kNotReadyRetry = Millis(50);
+
+// Where the other nodes connect; nothing in a cluster of one.
+std::optional<Listener> PeerListenerOf(const BrokerConfig& config) {
+  if (config.control_listener) return Listener{"CONTROLLER", *config.control_listener};
+  const auto shared = std::ranges::find(config.listeners, config.shared_listener, &Listener::name);
+  if (shared == config.listeners.end()) return std::nullopt;
+  return *shared;
 }
 
 // `docker stop` kills after ten seconds: with the default of garam.shutdown.max.ms, four seconds,
@@ -106,8 +119,13 @@ absl::Status BrokerProcess::Start() {
                       [this] { events_.Ready(); },
                       [this](absl::Status reason) { events_.Fatal(reason); },
                       [this] { return LogDescriptorsMax(); }};
+  if (config_.zookeeper) {
+    zookeeper_ = std::make_unique<ZooKeeperMeetingPoint>(*config_.zookeeper, *loops_[0]);
+    env.meeting_point = zookeeper_.get();
+  }
   core_ = std::make_unique<BrokerCore>(config_, std::move(env));
   for (const auto& loop : loops_) loop->Start();
+  MakePlanes();
   RETURN_IF_ERROR(ListenToPeers());
   core_->Start(*control_, *streams_);
   return ListenToMonitors();
@@ -140,10 +158,11 @@ absl::Status BrokerProcess::ListenToMonitors() {
   return http_->Start();
 }
 
-absl::Status BrokerProcess::ListenToPeers() {
+void BrokerProcess::MakePlanes() {
   ReplicationOptions stream_options;
-  // Where the others reach the one plane they look for the other.
-  if (config_.control_listener) stream_options.listen_host = config_.control_listener->host;
+  if (const std::optional<Listener> listener = PeerListenerOf(config_)) {
+    stream_options.listen_host = listener->address.host;
+  }
   stream_options.listen_port = config_.stream_port;
   stream_options.self = [this] { return core_->identity(); };
   std::vector<ShardLoop*> loops;
@@ -152,47 +171,87 @@ absl::Status BrokerProcess::ListenToPeers() {
 
   ControlOptions control_options;
   control_options.self = [this] { return core_->identity(); };
-  control_options.stream_port = [this] { return streams_->port(); };
-  if (config_.control_listener) {
-    if (!config_.control_listener->host.empty()) {
-      control_options.listen_host = config_.control_listener->host;
-    }
-    control_options.listen_port = config_.control_listener->port;
-  }
+  control_options.stream_port = [this] {
+    return config_.stream_port == 0 ? config_.control_address.port : config_.stream_port;
+  };
   control_ =
       std::make_unique<ControlPlane>(std::move(control_options), *loops_[0], core_->events());
-  // A cluster of one has no peers to listen to.
-  if (!config_.control_listener) return absl::OkStatus();
-  RETURN_IF_ERROR(streams_->Listen());
-  streams_->Start();
-  return control_->Listen();
 }
 
-absl::Status BrokerProcess::Serve() {
-  std::vector<ShardLoop*> loops;
-  for (const auto& loop : loops_) loops.push_back(loop.get());
-  gateway_ = std::make_unique<Gateway>(*core_, loops);
-  serving_ = gateway_.get();
-  RETURN_IF_ERROR(gateway_->Start());
-  metrics_.AddSource([this](MetricSink& sink) { gateway_->CollectMetrics(sink); });
-  LogInfo("{}", ReadyLine());
+absl::Status BrokerProcess::ListenToPeers() {
+  const std::optional<Listener> listener = PeerListenerOf(config_);
+  if (!listener) return absl::OkStatus();
+  peer_port_ = std::make_unique<SharedPort>(
+      *loops_[0], listener->name, [this](std::string_view first_bytes, TcpSocket& socket) {
+        return Route(first_bytes, socket);
+      });
+  const absl::Status status =
+      peer_port_->Listen({.host = listener->address.host, .port = listener->address.port});
+  if (!status.ok()) return CannotListen(*listener, status);
+  if (config_.stream_port != 0 && config_.stream_port != peer_port_->port()) {
+    RETURN_IF_ERROR(streams_->Listen());
+  }
+  streams_->Start();
+  control_->Start();
+  peer_port_->Start();
   return absl::OkStatus();
 }
 
-std::string BrokerProcess::ReadyLine() const {
+// A Kafka request begins with its size, which would exceed a gigabyte if it began as a peer does.
+TcpListener::Delay BrokerProcess::Route(std::string_view first_bytes, TcpSocket& socket) {
+  boost::system::error_code error;
+  if (BeginsFrame(first_bytes)) {
+    streams_->Adopt(std::move(socket));
+  } else if (ControlPlane::IsPreface(first_bytes) || config_.shared_listener.empty()) {
+    const int descriptor = socket.release(error);
+    if (!error) control_->Adopt(descriptor);
+  } else if (Gateway* const gateway = serving_) {
+    if (config_.socket_receive_buffer_bytes >= 0) {
+      socket.set_option(TcpSocket::receive_buffer_size(config_.socket_receive_buffer_bytes), error);
+    }
+    return gateway->Offer(socket, config_.shared_listener);
+  } else {
+    return {kNotReadyRetry};
+  }
+  return {};
+}
+
+absl::Status BrokerProcess::Serve() {
+  if (!config_.controller_only) {
+    std::vector<ShardLoop*> loops;
+    for (const auto& loop : loops_) loops.push_back(loop.get());
+    gateway_ = std::make_unique<Gateway>(*core_, loops);
+    serving_ = gateway_.get();
+    RETURN_IF_ERROR(gateway_->Start());
+    metrics_.AddSource([this](MetricSink& sink) { gateway_->CollectMetrics(sink); });
+  }
+  LogReady();
+  return absl::OkStatus();
+}
+
+void BrokerProcess::LogReady() const {
   std::vector<std::string> addresses;
   for (const Listener& listener : config_.advertised_listeners) {
     addresses.push_back(listener.address.ToString());
   }
-  return absl::StrCat("garamd ready: broker ", config_.node_id.value(), " of cluster ",
-                      core_->identity().cluster_id, " at ", absl::StrJoin(addresses, ", "));
+  if (config_.controller_only) addresses.push_back(config_.control_address.ToString());
+  LogInfo("garamd ready: {} {} of cluster {} at {}",
+          config_.controller_only ? "controller" : "broker", config_.node_id.value(),
+          core_->identity().cluster_id, absl::StrJoin(addresses, ", "));
+  LogInfo(
+      "for tools that wait for Kafka's log: [KafkaServer id={}] started "
+      "(kafka.server.KafkaServer); "
+      "Transitioning from RECOVERY to RUNNING; Kafka Server started; Kafka startTimeMs: {}",
+      config_.node_id.value(), clock_.WallMs());
 }
 
 void BrokerProcess::CloseDoors() {
+  if (peer_port_ != nullptr) peer_port_->Close();
   if (gateway_ != nullptr) gateway_->Stop();
   streams_->Stop();
   control_->Stop();
   if (http_ != nullptr) http_->Stop();
+  if (zookeeper_ != nullptr) zookeeper_->Stop();
 }
 
 void BrokerProcess::EndThreads() {

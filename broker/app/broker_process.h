@@ -6,11 +6,13 @@
 #include <atomic>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "broker/app/idle_metrics.h"
 #include "broker/asio/asio_executor.h"
+#include "broker/asio/shared_port.h"
 #include "broker/broker_core.h"
 #include "broker/cluster/data_folder.h"
 #include "broker/config/broker_config.h"
@@ -18,6 +20,7 @@
 #include "broker/http/http_server.h"
 #include "broker/peers/grpc/control_plane.h"
 #include "broker/peers/streams/replication_plane.h"
+#include "broker/peers/zookeeper/zookeeper_meeting_point.h"
 #include "common/clock.h"
 #include "common/metrics.h"
 #include "common/random.h"
@@ -48,12 +51,14 @@ class BrokerProcess {
   Stopped Stop();
 
  private:
+  void MakePlanes();
   absl::Status ListenToPeers();
+  TcpListener::Delay Route(std::string_view first_bytes, TcpSocket& socket);
   absl::Status ListenToMonitors();
   size_t LogDescriptorsMax() const;
   void CloseDoors();
   void EndThreads();
-  std::string ReadyLine() const;
+  void LogReady() const;
 
   const BrokerConfig config_;
   ProcessEvents& events_;
@@ -64,11 +69,13 @@ class BrokerProcess {
   std::unique_ptr<storage::KvStore> kv_;
   ThreadPool pool_;
   std::vector<std::unique_ptr<ShardLoop>> loops_;
+  std::unique_ptr<ZooKeeperMeetingPoint> zookeeper_;  // May be null.
   std::unique_ptr<BrokerCore> core_;
   std::unique_ptr<ControlPlane> control_;
   std::unique_ptr<ReplicationPlane> streams_;
   std::unique_ptr<Gateway> gateway_;
   std::atomic<Gateway*> serving_{nullptr};  // The same, for other threads.
+  std::unique_ptr<SharedPort> peer_port_;   // Null in a cluster of one.
   std::unique_ptr<IdleMetrics> idle_;       // Unset without garam.http.listener, as http_.
   Metrics metrics_;
   Metrics cluster_metrics_;

@@ -42,6 +42,10 @@ absl::StatusOr<LoadedConfig> Load(const CommandLine& command_line) {
   sources.environment = Environment();
   sources.sets = command_line.sets;
   sources.machine = AskMachine();
+  ASSIGN_OR_RETURN(LoadedConfig loaded, LoadBrokerConfig(sources));
+  // kafka-storage format may have said who forms the cluster.
+  sources.meta_properties = ReadFileBytes(loaded.config.data_dir + "/meta.properties").value_or("");
+  if (sources.meta_properties.empty()) return loaded;
   return LoadBrokerConfig(sources);
 }
 

@@ -18,23 +18,9 @@ namespace garam {
 namespace {
 
 constexpr Duration kTellAgain = Millis(500);
-constexpr Duration kRegisterTimeout = Millis(2000);
 // Group 0 grows by size only.
 constexpr int64_t kMetadataSegmentMs = int64_t{1} << 60;
 constexpr Duration kWatchBrokersEvery = Millis(1000);
-// As Kafka's tools call group 0.
-constexpr char kMetadataTopic[] = "__cluster_metadata";
-
-const MetricFamily kFailedFolders{
-    MetricKind::kGauge,
-    {"kafka_log_logmanager_offlinelogdirectorycount", "folders",
-     "1 while some replica of this broker cannot write to the data folder",
-     "sum(kafka_log_logmanager_offlinelogdirectorycount) > 0"}};
-const MetricFamily kFailedReplicas{
-    MetricKind::kGauge,
-    {"kafka_server_replicamanager_offlinereplicacount", "replicas",
-     "Replicas of this broker that cannot write, as with a full or failed disk",
-     "sum(kafka_server_replicamanager_offlinereplicacount) > 0"}};
 
 // Whether `request` registers a new data directory under a node.id whose last process has neither
 // responded since nor been found down. That process counts as live for a while after it has ended.
@@ -59,6 +45,7 @@ Cluster::Cluster(const BrokerConfig& config, Env env)
   if (stored.proposal) cluster_id_ = stored.proposal->cluster_id;
   nodes_ = std::make_unique<NodeManager>(NodeOptions());
   formation_ = std::make_unique<FormationDriver>(FormationOptions(), MakeFormation());
+  finder_ = std::make_unique<NodeFinder>(FinderOptions());
   ControllerClient::Options client{env_.executor,
                                    env_.clock,
                                    self_,
@@ -77,12 +64,15 @@ void Cluster::Start(PeerControl& control, PeerStreams& streams) {
     nodes_->SetPeer(voter.node, voter.address, AddressSource::kConfiguration);
   }
   formation_->Start(control);
+  finder_->Start(control);
   WatchBrokers();
 }
 
 void Cluster::Disconnect() {
   stopping_ = true;
   alive_.reset();
+  WriteChanges();
+  finder_->Stop();
   formation_->Stop();
   nodes_->Stop();
   controller_->Stop();
@@ -129,6 +119,12 @@ const Replica* Cluster::metadata_replica() const {
   return &metadata_->replica();
 }
 
+std::set<NodeId> Cluster::WithoutControllers(std::set<NodeId> nodes) const {
+  const std::shared_ptr<const MetadataImage> now = image();
+  for (const auto& [node, controller] : now->controllers()) nodes.erase(node);
+  return nodes;
+}
+
 // A leader that is most likely dead is none.
 LeaderState Cluster::StateOf(RaftGroupId group) const {
   LeaderState known = leaders_.Get(group);
@@ -171,26 +167,6 @@ NodeManager::Options Cluster::NodeOptions() {
       env_.on_transactions_asked};
 }
 
-FormationDriver::Options Cluster::FormationOptions() {
-  return {env_.executor,
-          env_.pool,
-          env_.clock,
-          [this](const FormationProposal& proposal) { return env_.folder.StoreProposal(proposal); },
-          [this](const FormationProposal& proposal, bool founder) { OnAdopted(proposal, founder); },
-          [this](absl::Status reason) { env_.on_fatal(std::move(reason)); }};
-}
-
-Formation Cluster::MakeFormation() const {
-  std::vector<Formation::Listed> listed;
-  for (const VoterAddress& voter : config_.voters) {
-    listed.push_back({voter.node, voter.address.ToString()});
-  }
-  NodeIdentity self{self_, env_.folder.identity().incarnation, start_id_,
-                    env_.folder.wanted_cluster()};
-  return Formation(self, config_.control_address.ToString(), std::move(listed),
-                   env_.folder.identity().proposal, env_.random);
-}
-
 ControllerDefaults Cluster::Defaults() const {
   ControllerDefaults defaults;
   defaults.num_partitions = config_.num_partitions;
@@ -214,21 +190,6 @@ ControllerDefaults Cluster::Defaults() const {
 }
 
 // --- The metadata ---
-
-void Cluster::OnAdopted(const FormationProposal& proposal, bool founder) {
-  {
-    std::lock_guard lock(mutex_);
-    cluster_id_ = proposal.cluster_id;
-  }
-  nodes_->SetClusterId(proposal.cluster_id);
-  raft::Configuration founders;  // Any other node waits for its leader to tell it.
-  if (founder) {
-    founders.voters = VotersOf(proposal.voters);
-  } else {
-    LogInfo("joining cluster {}", proposal.cluster_id);
-  }
-  OpenMetadata(proposal, founders);
-}
 
 // Opens group 0's log on the pool, and joins the group.
 void Cluster::OpenMetadata(const FormationProposal& proposal, const raft::Configuration& founders) {
@@ -254,7 +215,9 @@ void Cluster::OpenMetadata(const FormationProposal& proposal, const raft::Config
         [this] { ForgetStrangers(*image()); },
         [this](auto snapshot) { snapshots_.Save(snapshot); },
         [this](auto snapshot, auto done) { snapshots_.Keep(snapshot, std::move(done)); },
-        env_.on_fatal};
+        env_.on_fatal,
+        OwnImage(),
+        config_.zookeeper.has_value()};
     auto group = std::make_shared<MetadataGroup>(shard, std::move(options));
     std::string folder = env_.folder.path() + "/" + storage::LogFolderName(identity);
     auto log = std::make_shared<absl::StatusOr<std::unique_ptr<storage::Log>>>(storage::Log::Open(
@@ -323,7 +286,7 @@ void Cluster::OnApplied(const MetadataImage::Applied& applied) {
   if (stopping_) return;
   env_.on_applied(applied);
   if (applied.brokers_changed) SetPeersFromImage(*applied.image);
-  const bool registered = applied.image->FindBroker(self_) != nullptr;
+  const bool registered = applied.image->FindNode(self_) != nullptr;
   if (std::exchange(was_registered_, registered) && !registered) {
     LogWarn("this broker has been unregistered: it serves nobody until it is started again");
   }
@@ -335,6 +298,7 @@ void Cluster::OnApplied(const MetadataImage::Applied& applied) {
 void Cluster::WatchBrokers() {
   std::shared_ptr<MetadataGroup> metadata = MetadataHere();
   if (metadata != nullptr) metadata->WatchBrokers();
+  LogOutages();
   env_.executor.PostAt(env_.clock.Mono() + kWatchBrokersEvery,
                        [this, weak = std::weak_ptr<bool>(alive_)] {
                          if (!weak.expired() && !stopping_) WatchBrokers();
@@ -400,54 +364,6 @@ void Cluster::CallNextPart(std::unique_ptr<RequestParts> parts, MonoTime deadlin
                     });
 }
 
-// --- This broker in it ---
-
-BrokerImage Cluster::OwnImage() const {
-  BrokerImage own;
-  own.node = self_;
-  own.incarnation = env_.folder.identity().incarnation;
-  for (const Listener& listener : config_.advertised_listeners) {
-    own.endpoints.push_back({listener.name, listener.address.host, listener.address.port});
-  }
-  own.rack = config_.rack;
-  own.control_address = config_.control_address.ToString();
-  own.format_max = kClusterLevelMax;
-  return own;
-}
-
-bool Cluster::Registered() const {
-  const BrokerImage* registered = image()->FindBroker(self_);
-  return registered != nullptr && *registered == OwnImage();
-}
-
-// At every start: what the image says may be from before this broker was unregistered.
-void Cluster::Register() {
-  MaybeReady();
-  if (registering_ || stopping_) return;
-  registering_ = true;
-  controller_->Call(RegisterBroker{identity().cluster_id, OwnImage()},
-                    env_.clock.Mono() + kRegisterTimeout,
-                    [this](const absl::StatusOr<ControllerResult>& reply) {
-                      registering_ = false;
-                      caught_up_once_ = caught_up_once_ || reply.ok();
-                      if (reply.ok() || stopping_) return MaybeReady();
-                      Errc errc = ErrcOf(reply.status());
-                      if (errc != Errc::kTimedOut && errc != Errc::kShuttingDown) {
-                        env_.on_fatal(reply.status());
-                        return;
-                      }
-                      LogInfo("waiting for a controller to register with");
-                      nodes_->AskAround();  // There may be another one by now.
-                      Register();
-                    });
-}
-
-void Cluster::MaybeReady() {
-  if (ready_ || stopping_ || !Registered()) return;
-  ready_ = true;
-  env_.on_ready();
-}
-
 // Until the controller has heard it, or there is another wish. Of a partition that is not being
 // moved it need not hear.
 void Cluster::TellMembers(RaftGroupId group, LogIndex wish) {
@@ -455,7 +371,7 @@ void Cluster::TellMembers(RaftGroupId group, LogIndex wish) {
   const GroupPlace* place = now->FindGroup(group);
   if (stopping_ || place == nullptr) return;
   if (place->image().wish != wish || place->image().target.empty()) return;
-  controller_->Call(MembersReached{group, wish}, env_.clock.Mono() + kRegisterTimeout,
+  controller_->Call(MembersReached{group, wish}, env_.clock.Mono() + kControllerCallTimeout,
                     [this, weak = std::weak_ptr<bool>(alive_), group,
                      wish](const absl::StatusOr<ControllerResult>& reply) {
                       if (weak.expired() || reply.ok()) return;
@@ -469,7 +385,7 @@ void Cluster::TellMembers(RaftGroupId group, LogIndex wish) {
 // --- The other brokers ---
 
 void Cluster::SetPeersFromImage(const MetadataImage& image) {
-  for (const auto& [node, broker] : image.brokers()) {
+  for (const auto& [node, broker] : image.nodes()) {
     const absl::StatusOr<HostPort> at = ParseHostPort(broker->control_address);
     if (at.ok()) nodes_->SetPeer(node, *at, AddressSource::kMetadata);
   }
@@ -487,7 +403,7 @@ void Cluster::ForgetStrangers(const MetadataImage& image) {
       for (const ReplicaImage& replica : partition.replicas) strangers.insert(replica.node);
     }
   });
-  for (const auto& [node, broker] : image.brokers()) strangers.erase(node);
+  for (const auto& [node, broker] : image.nodes()) strangers.erase(node);
   // Founders that have not come to register yet.
   for (const FormationVoter& voter : image.voters()) strangers.erase(voter.node);
   strangers.erase(self_);
@@ -577,37 +493,6 @@ void Cluster::OnNotLeading(NodeId node, const std::vector<LeaderState>& states) 
       shard->LeaderLost(node, group, term);
     });
   }
-}
-
-// From any shard: what a replica here has learnt of its group's leadership.
-void Cluster::Announce(const LeaderState& state) {
-  const std::shared_ptr<const MetadataImage> now = image();
-  const GroupPlace* const place = now->FindGroup(state.group);
-  if (place != nullptr || state.group == kMetadataGroup) {
-    history_.Heard(state, place == nullptr ? kMetadataTopic : place->topic->name,
-                   leaders_.Get(state.group).isr, env_.clock.Mono());
-  }
-  // A leader that lost its majority steps down within its term.
-  if (state.leader != self_) leaders_.Resign(self_, state.group, state.term);
-  if (!leaders_.Merge(state) || state.leader != self_) return;
-  env_.executor.Post([this, state] { nodes_->Push(state); });
-}
-
-void Cluster::Forget(RaftGroupId group) {
-  leaders_.Forget(group);
-  history_.Forget(group);
-}
-
-void Cluster::CollectMetrics(MetricSink& sink) {
-  const std::shared_ptr<const MetadataImage> now = image();
-  const auto exists = [&now](const std::string& topic) {
-    return topic == kMetadataTopic || now->FindTopic(topic) != nullptr;
-  };
-  history_.CollectMetrics(exists, sink);
-  nodes_->CollectMetrics(sink);
-  const size_t failed = leaders_.FailedOf(self_).size();
-  sink.Add(kFailedReplicas, failed);
-  sink.Add(kFailedFolders, failed > 0);
 }
 
 }  // namespace garam

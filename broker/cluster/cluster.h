@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/cluster/change_log.h"
 #include "broker/cluster/controller_answers.h"
 #include "broker/cluster/controller_client.h"
 #include "broker/cluster/data_folder.h"
@@ -23,10 +24,12 @@
 #include "broker/cluster/leader_history.h"
 #include "broker/cluster/leader_table.h"
 #include "broker/cluster/metadata_group.h"
+#include "broker/cluster/node_finder.h"
 #include "broker/cluster/node_manager.h"
 #include "broker/cluster/snapshot_keeper.h"
 #include "broker/config/broker_config.h"
 #include "broker/replica/shard.h"
+#include "common/alarm.h"
 #include "coordinator/metadata/request_parts.h"
 #include "storage/file_system.h"
 #include "storage/kv_store.h"
@@ -63,6 +66,7 @@ class Cluster {
     std::function<void()> on_ready;  // Once.
     // Any thread, perhaps more than once.
     std::function<void(absl::Status)> on_fatal;
+    MeetingPoint* meeting_point = nullptr;
   };
 
   Cluster(const BrokerConfig& config, Env env);
@@ -93,8 +97,9 @@ class Cluster {
   raft::Timing timing() const;
   std::shared_ptr<const MetadataImage> image() const;
   // See Broker's functions of these names.
-  std::set<NodeId> live_brokers() const { return nodes_->serving(); }
-  std::set<NodeId> listed_brokers() const { return nodes_->listed(); }
+  std::set<NodeId> live_brokers() const { return WithoutControllers(nodes_->serving()); }
+  std::set<NodeId> listed_brokers() const { return WithoutControllers(nodes_->listed()); }
+  std::string Problem() const;  // Broker::cluster_problem.
   NodeId controller() const { return StateOf(kMetadataGroup).leader; }
   // Who leads the group, if its leader is there.
   LeaderState StateOf(RaftGroupId group) const;
@@ -108,12 +113,32 @@ class Cluster {
   const Replica* metadata_replica() const;
 
  private:
+  static constexpr Duration kControllerCallTimeout = Millis(2000);
+  static constexpr char kMetadataTopic[] = "__cluster_metadata";  // Kafka's name for group 0.
+
   NodeManager::Options NodeOptions();
+  ControllerDefaults Defaults() const;
+  std::set<NodeId> WithoutControllers(std::set<NodeId> nodes) const;
+
+  // cluster_leaders.cc
+  void LogChanges(const GroupPlace& place, const LeaderHistory::Changes& changes);  // Any thread.
+  void LogChange(const GroupPlace& place, std::string change);                      // Any thread.
+  void WriteChanges();
+  void LogOutages();
+
+  // cluster_joining.cc
   FormationDriver::Options FormationOptions();
   Formation MakeFormation() const;
-  ControllerDefaults Defaults() const;
-
+  NodeFinder::Options FinderOptions();
+  void SetPeers(const std::vector<ListedNode>& nodes, AddressSource source);
   void OnAdopted(const FormationProposal& proposal, bool founder);
+  BrokerImage OwnImage() const;
+  bool Registered() const;
+  void Register();
+  void MaybeReady();
+  bool HasOnlyRunAlone() const;
+  void CheckLoneStart();
+
   void OpenMetadata(const FormationProposal& proposal, const raft::Configuration& founders);
   storage::LogOptions MetadataLogOptions() const;
   void JoinMetadata(Shard& shard, const std::shared_ptr<MetadataGroup>& group,
@@ -127,11 +152,6 @@ class Cluster {
   void OnControllerCall(std::string request, ControllerAnswers::Done done);
   void CallNextPart(std::unique_ptr<RequestParts> parts, MonoTime deadline,
                     ControllerClient::Done done);
-
-  BrokerImage OwnImage() const;
-  bool Registered() const;
-  void Register();
-  void MaybeReady();
 
   void SetPeersFromImage(const MetadataImage& image);
   void ForgetStrangers(const MetadataImage& image);
@@ -148,19 +168,25 @@ class Cluster {
   SnapshotKeeper snapshots_;
   LeaderTable leaders_;
   LeaderHistory history_;
+  ChangeLog changes_;
+  Alarm write_changes_{env_.executor, [this] { WriteChanges(); }};
   std::unique_ptr<NodeManager> nodes_;
   std::unique_ptr<FormationDriver> formation_;
+  std::unique_ptr<NodeFinder> finder_;
   std::unique_ptr<ControllerClient> controller_;
 
   mutable std::mutex mutex_;
   std::string cluster_id_;                   // Guarded by mutex_.
+  bool founded_alone_ = false;               // Guarded by mutex_.
   std::shared_ptr<MetadataGroup> metadata_;  // Guarded by mutex_.
 
   // Executor 0.
   bool ready_ = false;
   bool stopping_ = false;
   bool caught_up_once_ = false;
+  bool has_majority_ = true;  // As logged last.
   bool registering_ = false;
+  enum class LoneCheck { kNotBegun, kRunning, kPassed } lone_check_ = LoneCheck::kNotBegun;
   bool was_registered_ = false;  // As the image had it last.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

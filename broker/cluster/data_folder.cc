@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "common/mutation.h"
 #include "common/properties.h"
@@ -24,12 +23,31 @@ std::string WhyNotWritten(const absl::Status& why) {
                       ", who must own the folder");
 }
 
+// Kafka writes these files when it runs; `kafka-storage format` alone does not. A directory in
+// which a release of Garam has run remains Garam's.
+absl::Status CheckNotKafkas(storage::FileSystem& files, const std::string& path) {
+  const auto has = [&](const std::string& directory, std::string_view name) {
+    const absl::StatusOr<std::vector<std::string>> names = files.List(directory);
+    return names.ok() && std::ranges::count(*names, name) > 0;
+  };
+  if (has(path, kNodeIdentityFile)) return absl::OkStatus();
+  if (!has(path, "recovery-point-offset-checkpoint") &&
+      !has(path + "/__cluster_metadata-0", "quorum-state")) {
+    return absl::OkStatus();
+  }
+  return MakeError(Errc::kInvalidConfig,
+                   absl::StrCat("log.dirs: ", path,
+                                " contains data of Apache Kafka, which Garam cannot read and has "
+                                "not changed: use an empty directory or a new volume"));
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(storage::FileSystem& files,
                                                              std::string path, NodeId node,
                                                              Random& random) {
   std::unique_ptr<DataFolder> folder(new DataFolder(files, std::move(path)));
+  RETURN_IF_ERROR(CheckNotKafkas(files, folder->path_));
   if (absl::Status made = folder->MakeParents(); !made.ok()) {
     return MakeError(Errc::kInvalidConfig,
                      absl::StrCat("log.dirs: the data folder ", folder->path_,
@@ -76,9 +94,7 @@ absl::Status DataFolder::LoadIdentity(NodeId node, Random& random) {
   return TakeNewIncarnation(random);
 }
 
-// What is in the file goes into the identity file and into answers: text that fits there.
 absl::Status DataFolder::LoadWantedCluster() {
-  constexpr size_t kLongest = 100;
   if (identity_.proposal) return absl::OkStatus();
   const std::string file = absl::StrCat(path_, "/", kMetaProperties);
   const absl::StatusOr<std::string> bytes = storage::ReadWholeFile(files_, file);
@@ -89,9 +105,7 @@ absl::Status DataFolder::LoadWantedCluster() {
   for (const Property& property : *properties) {
     if (property.key == "cluster.id") wanted_cluster_ = property.value;
   }
-  const bool is_plain = std::all_of(wanted_cluster_.begin(), wanted_cluster_.end(),
-                                    [](char each) { return absl::ascii_isgraph(each); });
-  if (is_plain && wanted_cluster_.size() <= kLongest) return absl::OkStatus();
+  if (wanted_cluster_.empty() || IsClusterId(wanted_cluster_)) return absl::OkStatus();
   return MakeError(
       Errc::kInvalidConfig,
       absl::StrCat(file, ": cluster.id is no id; kafka-storage random-uuid makes one"));

@@ -18,6 +18,11 @@ void FormationDriver::Stop() {
   options_.executor.Cancel(std::exchange(timer_, kNoTimer));
 }
 
+void FormationDriver::Relist(const std::vector<ListedNode>& listed, NodeId proposer) {
+  formation_.Relist(listed, proposer);
+  CarryOut();
+}
+
 void FormationDriver::OnOffer(FormationProposal proposal, Formation::OfferDone done) {
   formation_.OnOffer(std::move(proposal), std::move(done));
   CarryOut();

@@ -33,6 +33,7 @@ class FormationDriver {
   void Stop();
 
   FormationStatus Status() const { return formation_.Status(); }
+  void Relist(const std::vector<ListedNode>& listed, NodeId proposer);
   void OnOffer(FormationProposal proposal, Formation::OfferDone done);
 
  private:

@@ -23,7 +23,7 @@ const MetricFamily kElectionSeconds{
 const MetricFamily kUnavailable{
     kCounter,
     {"garam_partition_unavailable_seconds_total", "seconds",
-     "Time from missing a partition's leader until the next one could commit; counted when it ends",
+     "Time from missing a partition's leader until the next one could commit",
      "sum by (topic) (increase(garam_partition_unavailable_seconds_total[5m]))"}};
 const MetricFamily kUncleanElections{
     kCounter,
@@ -42,48 +42,72 @@ const MetricFamily kIsrExpands{
      "Times that replicas of partitions led by this broker came back in sync",
      "sum(rate(kafka_server_replicamanager_isrexpands_total[5m]))"}};
 
-bool HasAll(const std::vector<NodeId>& nodes, const std::vector<NodeId>& wanted) {
-  return std::all_of(wanted.begin(), wanted.end(), [&](NodeId node) {
-    return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
-  });
+constexpr Duration kLongOutage = std::chrono::seconds(1);
+
+std::vector<NodeId> NodesMissingIn(const std::vector<NodeId>& nodes, std::vector<NodeId> wanted) {
+  std::erase_if(wanted, [&](NodeId node) { return std::ranges::count(nodes, node) > 0; });
+  return wanted;
 }
 
 }  // namespace
 
-void LeaderHistory::Heard(const LeaderState& state, const std::string& topic,
-                          const std::vector<NodeId>& isr, MonoTime now) {
+LeaderHistory::Changes LeaderHistory::Heard(const LeaderState& state, const std::string& topic,
+                                            const std::vector<NodeId>& isr, MonoTime now) {
   std::lock_guard lock(mutex_);
   Group& group = groups_[state.group];
   if (state.leader == kNoNode) {
-    if (group.leader != kNoNode && !group.lost_at) group.lost_at = now;
-    return;
+    if (group.leader != kNoNode) outages_.try_emplace(state.group, Outage{topic, now, now});
+    return {};
   }
   if (state.leader != self_) {
-    group = Group();
-    group.leader = state.leader;
-    return;
+    group = {.leader = state.leader};
+    outages_.erase(state.group);
+    return {};
   }
+  Changes changes{.previous_leader = group.leader};
+  const auto outage = outages_.find(state.group);
   if (group.leader != self_ || group.term != state.term) {
-    const char* const reason = state.unclean             ? "unclean"
-                               : group.leader == kNoNode ? "start"
-                               : group.lost_at           ? "timeout"
-                                                         : "transfer";
-    ++topics_[topic].changes[reason];
+    changes.elected = state.unclean              ? "unclean"
+                      : group.leader == kNoNode  ? "start"
+                      : outage != outages_.end() ? "timeout"
+                                                 : "transfer";
+    ++topics_[topic].changes[std::string(changes.elected)];
     unclean_elections_ += state.unclean;
-    if (group.lost_at) elections_.Observe(now - *group.lost_at);
-    group.leader = self_;
-    group.term = state.term;
+    if (outage != outages_.end()) elections_.Observe(now - outage->second.since);
+    group = {self_, state.term};
   }
-  if (state.isr_version == 0) return;  // It cannot commit yet.
-  if (group.lost_at) topics_[topic].unavailable += now - *std::exchange(group.lost_at, {});
-  if (isr.empty()) return;
-  if (!HasAll(state.isr, isr)) ++isr_shrinks_;
-  if (!HasAll(isr, state.isr)) ++isr_expands_;
+  if (state.isr_version == 0) return changes;  // It cannot commit yet.
+  if (outage != outages_.end()) {
+    topics_[topic].unavailable += now - std::min(now, outage->second.counted_until);
+    outages_.erase(outage);
+  }
+  if (isr.empty()) return changes;
+  changes.left_isr = NodesMissingIn(state.isr, isr);
+  changes.joined_isr = NodesMissingIn(isr, state.isr);
+  isr_shrinks_ += !changes.left_isr.empty();
+  isr_expands_ += !changes.joined_isr.empty();
+  return changes;
 }
 
 void LeaderHistory::Forget(RaftGroupId group) {
   std::lock_guard lock(mutex_);
   groups_.erase(group);
+  outages_.erase(group);
+}
+
+std::vector<RaftGroupId> LeaderHistory::CountOutages(
+    MonoTime now, absl::FunctionRef<bool(RaftGroupId)> counts_here) {
+  std::lock_guard lock(mutex_);
+  std::vector<RaftGroupId> first_counted;
+  for (auto& [group, outage] : outages_) {
+    if (now - outage.since < kLongOutage) continue;
+    const Duration uncounted = now - std::exchange(outage.counted_until, now);
+    if (!counts_here(group)) continue;
+    topics_[outage.topic].unavailable += uncounted;
+    if (!std::exchange(outage.returned, true)) first_counted.push_back(group);
+  }
+  std::ranges::sort(first_counted);
+  return first_counted;
 }
 
 void LeaderHistory::CollectMetrics(absl::FunctionRef<bool(const std::string& topic)> exists,

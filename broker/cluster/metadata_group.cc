@@ -20,6 +20,8 @@ constexpr size_t kApplyBytesMax = size_t{64} << 10;
 constexpr size_t kApplyCostMax = 64;
 // One that is being written, and one for members that are a little behind.
 constexpr size_t kSegmentsMax = 3;
+// For how long after one node has joined another one is expected.
+constexpr Duration kNextBrokerWait = std::chrono::seconds(10);
 
 absl::Status MovedAway() {
   return MakeError(Errc::kNoController, "the controller has moved; try again");
@@ -47,7 +49,7 @@ raft::WantedMembers WantedBy(const MetadataImage& image) {
       static_cast<uint64_t>(image.members_index().value()), VotersOf(image.voters()), {}};
   std::set<NodeId> voters;
   for (const raft::Member& voter : wanted.voters) voters.insert(voter.node);
-  for (const auto& [node, broker] : image.brokers()) {
+  for (const auto& [node, broker] : image.nodes()) {
     if (voters.contains(node)) continue;
     wanted.learners.push_back({node, broker->incarnation, raft::MemberRole::kLearner});
   }
@@ -298,9 +300,15 @@ void MetadataGroup::MaybeTakeControl() {
   if (applied_ < replica_.core().last_index()) return;
   planned_ = image();
   LogInfo("this broker is the controller, term {}", replica_.core().term().value());
-  if (!planned_->cluster_id().empty()) return;
-  absl::Status proposed = Propose(FormClusterCommand(options_.formed));
-  if (proposed.ok()) proposed = Propose(FirstFeatureLevels());
+  absl::Status proposed;
+  if (planned_->cluster_id().empty()) {
+    proposed = Propose(FormClusterCommand(options_.formed));
+    if (proposed.ok()) proposed = Propose(FirstFeatureLevels());
+  }
+  // Before any broker registers: brokers become voters only where there is no dedicated controller.
+  if (proposed.ok() && options_.self.controller_only && planned_->nodes().empty()) {
+    proposed = Plan(RegisterBroker{planned_->cluster_id(), options_.self}).status();
+  }
   if (!proposed.ok()) planned_.reset();
 }
 
@@ -339,8 +347,8 @@ void MetadataGroup::SayVoters() {
 
 // Whoever is to leave hears why first: from then on nothing is sent to it.
 bool MetadataGroup::LeaversWereTold() const {
-  const auto brokers = image()->brokers();
-  return LiveMembersKnow(applied_, [&](NodeId node) { return !brokers.contains(node); });
+  const std::shared_ptr<const MetadataImage> now = image();
+  return LiveMembersKnow(applied_, [&](NodeId node) { return now->FindNode(node) == nullptr; });
 }
 
 bool MetadataGroup::LetsGo(NodeId node) const {
@@ -398,6 +406,11 @@ void MetadataGroup::Handle(std::string request,
     const absl::Status refused = decoded.ok() ? MovedAway() : decoded.status();
     return std::move(done)(EncodeControllerReply(refused));
   }
+  if (AwaitsBrokers(*decoded)) {
+    // The caller tries again after this error.
+    return std::move(done)(
+        EncodeControllerReply(MakeError(Errc::kNoController, "brokers are still joining")));
+  }
   const LogIndex before = replica_.core().last_index();
   const absl::StatusOr<ControllerReply> reply = Plan(*decoded);
   // What was proposed is committed by a leader only. What was refused, or is so already, must not
@@ -416,7 +429,20 @@ void MetadataGroup::Handle(std::string request,
   GiveAnswers();
 }
 
+// Whether a topic needs more brokers than have registered, while more may be about to.
+bool MetadataGroup::AwaitsBrokers(const ControllerRequest& request) const {
+  const auto* const create = std::get_if<CreateTopics>(&request);
+  if (create == nullptr || shard_.now() >= joining_until_) return false;
+  const bool any_number = options_.brokers_are_unlisted || !planned_->controllers().empty();
+  return std::ranges::any_of(create->topics, [&](const TopicSpec& spec) {
+    const int32_t replicas = ReplicasWanted(*planned_, options_.defaults, spec);
+    return std::cmp_greater(replicas, planned_->brokers().size()) &&
+           (any_number || std::cmp_less_equal(replicas, planned_->ExpectedBrokers()));
+  });
+}
+
 absl::StatusOr<ControllerReply> MetadataGroup::Plan(const ControllerRequest& request) {
+  const size_t nodes_before = planned_->nodes().size();
   ControllerTurn turn{planned_,
                       options_.live(),
                       options_.defaults,
@@ -425,6 +451,7 @@ absl::StatusOr<ControllerReply> MetadataGroup::Plan(const ControllerRequest& req
                       options_.incarnation,
                       [this] { return TellQuorum(); }};
   absl::StatusOr<ControllerReply> reply = PlanRequest(request, turn);
+  if (planned_->nodes().size() > nodes_before) joining_until_ = shard_.now() + kNextBrokerWait;
   for (const std::string& warning : turn.warnings) LogWarn("{}", warning);
   if (reply.ok()) reply->index = replica_.core().last_index();
   return reply;

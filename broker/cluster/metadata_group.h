@@ -58,6 +58,9 @@ class MetadataGroup final : public ReplicaEvents {
     std::function<void(MetadataSnapshot, absl::AnyInvocable<void(const absl::Status&) &&> done)>
         keep_snapshot;
     std::function<void(absl::Status)> on_fatal;
+    BrokerImage self{};
+    // The configuration does not say how many brokers the cluster is to have.
+    bool brokers_are_unlisted = false;
   };
 
   MetadataGroup(Shard& shard, Options options);
@@ -115,6 +118,7 @@ class MetadataGroup final : public ReplicaEvents {
   void Reconfigure();
   bool LeaversWereTold() const;
   void SayVoters();
+  bool AwaitsBrokers(const ControllerRequest& request) const;
   absl::StatusOr<ControllerReply> Plan(const ControllerRequest& request);
   void RaiseLevel();
   void RaiseInternalTopics();
@@ -138,6 +142,7 @@ class MetadataGroup final : public ReplicaEvents {
   TimerId answers_timer_ = kNoTimer;
   // As controller: the image with every own command, committed or not. Null: not the controller.
   std::shared_ptr<const MetadataImage> planned_;
+  MonoTime joining_until_{};
   VoterWatch voter_watch_;
   WitnessWatch witness_watch_;
   QuorumWatch quorum_watch_;

@@ -74,7 +74,7 @@ void NodeManager::SetPeer(NodeId node, const HostPort& address, AddressSource so
   TakeLivenessNews();
 }
 
-// Has the planes look for the peer where it is most likely to be.
+// Has the control plane look for the peer where it is most likely to be.
 void NodeManager::Dial(NodeId node, Peer& peer) {
   const HostPort& address = peer.addresses.current();
   if (peer.dialled.host == address.host && peer.dialled.control_port == address.port) return;
@@ -328,9 +328,9 @@ void NodeManager::OnProbed(NodeId node, const HostPort& where, MonoTime asked_at
       SetReached(node, result.peer, asked_at);
       if (result.stream_port != 0) {
         peer.port_known = true;
-        if (peer.dialled.stream_port != result.stream_port) {
-          peer.dialled.stream_port = result.stream_port;
-          streams_->SetPeer(peer.dialled);
+        const HostPort streams{result.ip_address, result.stream_port};
+        if (std::exchange(peer.streams, streams) != streams) {
+          streams_->SetPeer({node, streams.host, where.port, streams.port});
         }
       }
       liveness_.HandshakeDone(node, result.peer.start_id, asked_at, now);

@@ -1,16 +1,13 @@
 #include "broker/config/broker_config.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
-#include <array>
 #include <set>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "broker/config/config_listeners.h"
+#include "broker/config/config_cluster.h"
 #include "broker/config/config_registry.h"
 #include "broker/config/config_sources.h"
 #include "broker/config/topic_config_parse.h"
@@ -27,25 +24,6 @@ constexpr size_t kCoresPerShard = 4;
 // The most of the machine's memory that keys under compaction take, unless it is set.
 constexpr int64_t kDedupeShare = 8;
 
-bool IsLoopback(const std::string& host) {
-  return host == "localhost" || host == "::1" || host.starts_with("127.");
-}
-
-bool IsEverywhere(const std::string& host) {
-  return host.empty() || host == "0.0.0.0" || host == "::";
-}
-
-// As MachineFacts has it, when it is a literal address.
-std::string PlainAddress(const std::string& host) {
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  for (const int family : {AF_INET, AF_INET6}) {
-    in6_addr address;
-    if (inet_pton(family, host.c_str(), &address) != 1) continue;
-    return inet_ntop(family, &address, text.data(), text.size());
-  }
-  return host;
-}
-
 class Loader {
  public:
   explicit Loader(const ConfigSources& sources) : sources_(sources) {}
@@ -57,12 +35,6 @@ class Loader {
   void CheckListenerLimits();
   absl::Status LoadNode();
   void LoadReplicaSelector();
-  absl::Status LoadVoters();
-  absl::Status LoadBootstrapServers();
-  absl::Status LoadListeners();
-  absl::Status LoadAdvertised();
-  absl::Status LoadControl();
-  absl::Status LoadHttp();
   absl::Status LoadTopics();
   absl::Status LoadGroups();
   // Returns the errors of times that contradict each other.
@@ -77,20 +49,6 @@ class Loader {
   absl::Status LoadCoarse(const char* topic_key, const char* exact, const char* coarse,
                           int64_t unit_ms);
 
-  absl::Status CheckProtocol(const std::string& listener,
-                             const std::map<std::string, std::string>& protocols,
-                             bool controller) const;
-  absl::StatusOr<std::optional<HostPort>> Address(const char* key) const;
-  // Whether the others reach this very address of the machine at `host`. A name may mean another
-  // one to them, and an address may be that of a router.
-  bool IsHere(const std::string& host) const {
-    const std::vector<std::string>& own = sources_.machine.addresses;
-    return IsLoopback(host) || std::find(own.begin(), own.end(), PlainAddress(host)) != own.end();
-  }
-  // `status` with the key and where it was set in front.
-  absl::Status At(const char* key, const absl::Status& status) const {
-    return settings_.Error(key, std::string_view(status.message().data(), status.message().size()));
-  }
   void Warn(std::string_view key, std::string_view what) {
     warnings_.push_back(settings_.Message(key, what));
   }
@@ -101,7 +59,6 @@ class Loader {
   BrokerConfig config_;
   std::vector<std::string> notes_;
   std::vector<std::string> warnings_;
-  std::optional<HostPort> controller_listener_;
 };
 
 absl::StatusOr<LoadedConfig> Loader::Load() {
@@ -111,13 +68,8 @@ absl::StatusOr<LoadedConfig> Loader::Load() {
   warnings_ = std::move(merged.warnings);
   RETURN_IF_ERROR(CheckGuards());
   RETURN_IF_ERROR(LoadNode());
-  RETURN_IF_ERROR(LoadVoters());
-  RETURN_IF_ERROR(LoadListeners());
+  RETURN_IF_ERROR(LoadClusterConfig(settings_, sources_.machine, config_, warnings_));
   CheckListenerLimits();
-  RETURN_IF_ERROR(LoadAdvertised());
-  RETURN_IF_ERROR(LoadControl());
-  RETURN_IF_ERROR(LoadBootstrapServers());
-  RETURN_IF_ERROR(LoadHttp());
   RETURN_IF_ERROR(LoadTopics());
   RETURN_IF_ERROR(LoadGroups());
   LoadTransactions();
@@ -186,9 +138,7 @@ absl::Status Loader::LoadNode() {
   config_.node_id = NodeId(static_cast<int32_t>(node.value_or(broker.value_or(1))));
 
   const std::vector<std::string> roles = settings_.List("process.roles");
-  if (!roles.empty() && std::find(roles.begin(), roles.end(), "broker") == roles.end()) {
-    return settings_.Error("process.roles", "every node is a broker here: add broker");
-  }
+  config_.controller_only = !roles.empty() && std::ranges::count(roles, "broker") == 0;
   std::vector<std::string> folders = settings_.List("log.dirs");
   if (folders.empty()) folders.push_back(settings_.Text("log.dir"));
   if (folders.size() > 1) {
@@ -212,135 +162,6 @@ void Loader::LoadReplicaSelector() {
   }
   notes_.push_back(absl::StrCat("replica.selector.class: ", selector,
                                 " is not available: consumers read from leaders"));
-}
-
-absl::Status Loader::LoadVoters() {
-  auto voters = ParseVoters(settings_.List("controller.quorum.voters"));
-  if (!voters.ok()) return At("controller.quorum.voters", voters.status());
-  config_.voters = *std::move(voters);
-  return absl::OkStatus();
-}
-
-// Kafka 4 writes this key into the configuration of a cluster of one, where it names the broker
-// itself. Anything else means a cluster that must not silently fall apart into clusters of one.
-absl::Status Loader::LoadBootstrapServers() {
-  const std::vector<std::string> servers = settings_.List("controller.quorum.bootstrap.servers");
-  if (servers.empty() || !config_.voters.empty()) return absl::OkStatus();
-  const auto address = ParseHostPort(servers[0]);
-  const bool itself = servers.size() == 1 && address.ok() && controller_listener_.has_value() &&
-                      address->port == controller_listener_->port &&
-                      (IsLoopback(address->host) || address->host == controller_listener_->host ||
-                       address->host == sources_.machine.host_name);
-  if (itself) return absl::OkStatus();
-  return settings_.Error("controller.quorum.bootstrap.servers",
-                         "list all brokers in controller.quorum.voters instead, as id@host:port");
-}
-
-absl::Status Loader::CheckProtocol(const std::string& listener,
-                                   const std::map<std::string, std::string>& protocols,
-                                   bool controller) const {
-  const auto found = protocols.find(listener);
-  if (found == protocols.end()) {
-    if (controller) return absl::OkStatus();
-    return settings_.Error("listeners",
-                           absl::StrCat(listener, " is not in listener.security.protocol.map"));
-  }
-  if (found->second == kPlaintext) return absl::OkStatus();
-  return settings_.Error("listeners", absl::StrCat(listener, " asks for ", found->second,
-                                                   ", but only PLAINTEXT is available"));
-}
-
-absl::Status Loader::LoadListeners() {
-  auto listeners = ParseListeners(settings_.List("listeners"));
-  if (!listeners.ok()) return At("listeners", listeners.status());
-  auto protocols = ParseProtocolMap(settings_.List("listener.security.protocol.map"));
-  if (!protocols.ok()) return At("listener.security.protocol.map", protocols.status());
-  // Names of protocols need no entry of their own.
-  for (const char* name : {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}) {
-    protocols->emplace(name, name);
-  }
-  const std::vector<std::string> controllers = settings_.List("controller.listener.names");
-  for (Listener& listener : *listeners) {
-    const bool controller = std::any_of(
-        controllers.begin(), controllers.end(),
-        [&](const std::string& name) { return absl::EqualsIgnoreCase(name, listener.name); });
-    RETURN_IF_ERROR(CheckProtocol(listener.name, *protocols, controller));
-    if (!controller) {
-      config_.listeners.push_back(std::move(listener));
-    } else if (!controller_listener_.has_value()) {
-      controller_listener_ = std::move(listener.address);
-    }
-  }
-  if (config_.listeners.empty()) return settings_.Error("listeners", "none is left for clients");
-  return absl::OkStatus();
-}
-
-absl::Status Loader::LoadAdvertised() {
-  auto advertised = ParseListeners(settings_.List("advertised.listeners"));
-  if (!advertised.ok()) return At("advertised.listeners", advertised.status());
-  for (const Listener& listener : config_.listeners) {
-    const auto named =
-        std::find_if(advertised->begin(), advertised->end(),
-                     [&](const Listener& other) { return other.name == listener.name; });
-    Listener result = named == advertised->end() ? listener : *named;
-    if (IsEverywhere(result.address.host)) {
-      if (named == advertised->end()) {
-        // A broker that is alone is somebody's first try, on the machine it runs on.
-        result.address.host = config_.voters.empty() ? "localhost" : sources_.machine.host_name;
-      } else if (result.address.host.empty()) {
-        result.address.host = sources_.machine.host_name;
-      } else {
-        return settings_.Error("advertised.listeners",
-                               absl::StrCat(result.name, " needs a host that clients can reach"));
-      }
-    }
-    config_.advertised_listeners.push_back(std::move(result));
-  }
-  for (const Listener& listener : *advertised) {
-    const bool known =
-        std::any_of(config_.listeners.begin(), config_.listeners.end(),
-                    [&](const Listener& other) { return other.name == listener.name; });
-    if (!known && !absl::StrContains(settings_.Text("controller.listener.names"), listener.name)) {
-      return settings_.Error("advertised.listeners",
-                             absl::StrCat(listener.name, " is not among the listeners"));
-    }
-  }
-  return absl::OkStatus();
-}
-
-absl::Status Loader::LoadControl() {
-  config_.stream_port = static_cast<uint16_t>(*settings_.Int("garam.stream.port"));
-  ASSIGN_OR_RETURN(config_.control_listener, Address("garam.control.listener"));
-  if (!config_.control_listener.has_value()) config_.control_listener = controller_listener_;
-  const auto own =
-      std::find_if(config_.voters.begin(), config_.voters.end(),
-                   [&](const VoterAddress& voter) { return voter.node == config_.node_id; });
-  if (own != config_.voters.end()) {
-    config_.control_address = own->address;
-    if (!config_.control_listener.has_value()) {
-      config_.control_listener = own->address;
-      if (!IsHere(own->address.host)) config_.control_listener->host.clear();
-    }
-  } else if (config_.control_listener.has_value()) {
-    config_.control_address = *config_.control_listener;
-    if (IsEverywhere(config_.control_address.host)) {
-      config_.control_address.host = config_.advertised_listeners.front().address.host;
-    }
-  }
-  return absl::OkStatus();
-}
-
-absl::Status Loader::LoadHttp() {
-  ASSIGN_OR_RETURN(config_.http_listener, Address("garam.http.listener"));
-  return absl::OkStatus();
-}
-
-absl::StatusOr<std::optional<HostPort>> Loader::Address(const char* key) const {
-  const std::string text = settings_.Text(key);
-  if (text.empty()) return std::optional<HostPort>();
-  auto address = ParseHostPort(text);
-  if (!address.ok()) return At(key, address.status());
-  return std::optional<HostPort>(*std::move(address));
 }
 
 absl::Status Loader::LoadTopics() {

@@ -20,6 +20,7 @@
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/logging.h"
+#include "coordinator/metadata/discovery.h"
 
 namespace garam {
 
@@ -43,12 +44,22 @@ struct VoterAddress {
   friend bool operator==(const VoterAddress&, const VoterAddress&) = default;
 };
 
+// zookeeper.connect, where it is the only way to find the other brokers.
+struct ZooKeeperSettings {
+  std::vector<HostPort> servers{};
+  std::string chroot{};   // Empty, or a path without a slash at its end.
+  bool is_local = false;  // All servers are on the loopback interface.
+  // The key that shows that this broker is one of several; empty if none does.
+  std::string several_brokers_key{};
+};
+
 struct BrokerConfig {
   // Every key that was set to something, as it was written.
   std::map<std::string, std::string> given{};
 
   NodeId node_id{1};
-  std::string data_dir{};  // The first of log.dirs.
+  bool controller_only = false;  // It has no partitions, clients or Kafka listeners.
+  std::string data_dir{};        // The first of log.dirs.
   std::optional<std::string> rack{};
   bool rack_aware_reads = false;  // Leaders send consumers to a replica in their rack (KIP-392).
 
@@ -56,13 +67,21 @@ struct BrokerConfig {
   std::vector<Listener> listeners{};
   std::vector<Listener> advertised_listeners{};
 
-  // The gRPC plane: where to listen (unset: this is a cluster of one), and what to tell peers.
+  // Other nodes connect to `control_listener`, or else to the Kafka listener `shared_listener`.
+  // With neither, this is a cluster of one.
   std::optional<HostPort> control_listener{};
-  HostPort control_address{};
-  uint16_t stream_port = 0;                 // 0: any free port; peers learn it in the handshake.
+  std::string shared_listener{};
+  HostPort control_address{};               // What they are told.
+  uint16_t stream_port = 0;                 // 0: entry streams use the same port.
   std::optional<HostPort> http_listener{};  // Unset: no metrics and health endpoint.
   size_t metrics_series_max = 10'000;       // Of one metric.
-  std::vector<VoterAddress> voters{};       // Empty: form a cluster of one.
+
+  // How a new node finds its cluster. At most one of the three is set; with none it starts alone.
+  std::vector<VoterAddress> voters{};
+  std::vector<HostPort> bootstrap_servers{};
+  std::optional<ZooKeeperSettings> zookeeper{};
+  Founders founders = Founders::kAllServers;
+  std::string cluster_id{};  // For a cluster that this node forms; empty: a random one.
 
   // Topics.
   int32_t num_partitions = 1;
@@ -131,6 +150,7 @@ struct ConfigSources {
   std::string file_bytes{};  // server.properties as it was saved; empty when there is none.
   std::vector<std::pair<std::string, std::string>> environment{};  // All of it; others are ignored.
   std::vector<std::string> sets{};                                 // --set key=value
+  std::string meta_properties{};  // That file of the data directory; empty when there is none.
   MachineFacts machine{};
 };
 

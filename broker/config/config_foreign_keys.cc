@@ -7,10 +7,8 @@
 namespace garam {
 namespace {
 
-constexpr std::array<std::string_view, 279> kKeys = {
+constexpr std::array<std::string_view, 275> kKeys = {
     "add.partitions.to.txn.retry.backoff.ms",
-    "advertised.host.name",
-    "advertised.port",
     "allow.everyone.if.no.acl.found",
     "alter.log.dirs.replication.quota.window.num",
     "alter.log.dirs.replication.quota.window.size.seconds",
@@ -93,7 +91,6 @@ constexpr std::array<std::string_view, 279> kKeys = {
     "group.streams.topology.description.plugin.class",
     "host.name",
     "initial.broker.registration.timeout.ms",
-    "inter.broker.listener.name",
     "inter.broker.protocol.version",
     "internal.metadata.delete.delay.millis",
     "internal.metadata.log.segment.bytes",
@@ -139,7 +136,6 @@ constexpr std::array<std::string_view, 279> kKeys = {
     "password.encoder.keyfactory.algorithm",
     "password.encoder.old.secret",
     "password.encoder.secret",
-    "port",
     "principal.builder.class",
     "producer.id.expiration.check.interval.ms",
     "producer.purgatory.purge.interval.requests",

@@ -21,10 +21,13 @@ constexpr char kListenerPrefix[] = "listener.name.";
 // A key that leaves ForeignKafkaKeys() because it gets a meaning is added here.
 constexpr std::string_view kFormerlyIgnoredKeys[] = {
     "add.partitions.to.txn.retry.backoff.max.ms",
+    "advertised.host.name",
+    "advertised.port",
     "alter.config.policy.class.name",
     "client.quota.callback.class",
     "cordoned.log.dirs",
     "create.topic.policy.class.name",
+    "garam.cluster.id",  // As CLUSTER_ID.
     "group.streams.assignment.interval.ms",
     "group.streams.heartbeat.interval.ms",
     "group.streams.initial.rebalance.delay.ms",
@@ -38,8 +41,10 @@ constexpr std::string_view kFormerlyIgnoredKeys[] = {
     "group.streams.min.session.timeout.ms",
     "group.streams.num.standby.replicas",
     "group.streams.session.timeout.ms",
+    "inter.broker.listener.name",
     "max.connection.creation.rate",
     "max.connections.per.ip.overrides",
+    "port",
     "replica.selector.class",
     "security.inter.broker.protocol",
     "transaction.abort.timed.out.transaction.cleanup.interval.ms",

@@ -17,6 +17,7 @@
 namespace garam {
 namespace {
 
+constexpr char kFlag[] = "--set";
 constexpr std::string_view kVariablePrefix = "KAFKA_";
 constexpr std::string_view kBitnamiPrefix = "KAFKA_CFG_";
 // A variable this near to a key is a slip of the pen; others belong to scripts, JVMs, Kubernetes.
@@ -29,6 +30,35 @@ constexpr std::array<std::string_view, 13> kForeignVariables = {
     "KAFKA_LOG4J_",   "KAFKA_TOOLS_",  "KAFKA_CLASSPATH", "KAFKA_DEBUG", "KAFKA_SERVICE_",
     "KAFKA_PORT",     "KAFKA_VERSION", "KAFKA_HOME",
 };
+
+// Variables of Kafka's images that have no key in Kafka.
+constexpr std::pair<std::string_view, std::string_view> kImageVariables[] = {
+    {"CLUSTER_ID", "garam.cluster.id"},
+    {"KAFKA_CLUSTER_ID", "garam.cluster.id"},
+    {"KAFKA_KRAFT_CLUSTER_ID", "garam.cluster.id"},
+    {"KAFKA_INITIAL_CONTROLLERS", "garam.initial.controllers"},
+};
+
+// With a misspelling of one of these, a broker would run unprotected or store its data elsewhere.
+constexpr std::string_view kCriticalPrefixes[] = {
+    "log.dir",
+    "ssl.",
+    "sasl.",
+    "security.",
+    "authorizer.",
+    "super.users",
+    "allow.everyone.",
+    "listener.security.",
+    "principal.builder.",
+};
+
+bool LooksCritical(std::string_view key, const NearestKey& nearest) {
+  if (key.starts_with("log.dir") || key.starts_with("logs.dir")) return true;
+  return nearest.distance <= kSlipDistance &&
+         std::ranges::any_of(kCriticalPrefixes, [&](std::string_view prefix) {
+           return nearest.name.starts_with(prefix);
+         });
+}
 
 absl::Status CheckSetting(const std::string& key, ConfigOption option, const std::string& value) {
   // A path is bytes, and the directory that it names may hold data.
@@ -51,6 +81,7 @@ class Merger {
   explicit Merger(const ConfigSources& sources) : sources_(sources) {}
 
   absl::StatusOr<MergedConfig> Merge() {
+    RETURN_IF_ERROR(TakeFormat());
     RETURN_IF_ERROR(TakeFile());
     RETURN_IF_ERROR(TakeEnvironment());
     RETURN_IF_ERROR(TakeFlags());
@@ -58,17 +89,29 @@ class Merger {
   }
 
  private:
+  absl::Status TakeFormat();
   absl::Status TakeFile();
   absl::Status TakeEnvironment();
   absl::Status TakeFlags();
   void ListenWhereAdvertised();
   absl::Status Take(std::string key, ConfigSetting setting);
   void Ignore(std::string key, ConfigSetting setting);
-  absl::Status Unknown(const std::string& key, const std::string& where) const;
+  absl::Status Unknown(const std::string& key, const std::string& where);
 
   const ConfigSources& sources_;
   MergedConfig merged_;
 };
+
+// DataFolder reports a damaged file, where it matters.
+absl::Status Merger::TakeFormat() {
+  for (Property& property :
+       ParseProperties(sources_.meta_properties).value_or(std::vector<Property>())) {
+    if (property.key != "garam.initial.controllers") continue;
+    RETURN_IF_ERROR(Take(std::move(property.key),
+                         {.value = std::move(property.value), .where = "meta.properties"}));
+  }
+  return absl::OkStatus();
+}
 
 absl::Status Merger::TakeFile() {
   auto properties = ParseProperties(sources_.file_bytes);
@@ -85,6 +128,8 @@ absl::Status Merger::TakeEnvironment() {
   for (const auto& [variable, value] : sources_.environment) {
     std::optional<std::string> key = ConfigKeyOfVariable(variable);
     if (!key.has_value()) continue;
+    // Kubernetes and `docker run --link` set this variable for a service named kafka.
+    if (variable == "KAFKA_PORT" && value.starts_with("tcp:")) continue;
     if (FindBrokerOption(*key) == nullptr && !IsForeignKafkaKey(*key)) {
       const bool foreign =
           std::any_of(kForeignVariables.begin(), kForeignVariables.end(),
@@ -129,7 +174,7 @@ absl::Status Merger::TakeFlags() {
                        absl::StrCat("--set ", flag, ": write it as --set key=value"));
     }
     RETURN_IF_ERROR(
-        Take(flag.substr(0, equals), {.value = flag.substr(equals + 1), .where = "--set"}));
+        Take(flag.substr(0, equals), {.value = flag.substr(equals + 1), .where = kFlag}));
   }
   return absl::OkStatus();
 }
@@ -159,9 +204,8 @@ absl::Status Merger::Take(std::string key, ConfigSetting setting) {
 }
 
 void Merger::Ignore(std::string key, ConfigSetting setting) {
-  merged_.notes.push_back(absl::StrCat(
-      setting.where, ": ", key, " has no meaning here and is ignored",
-      key == "zookeeper.connect" ? "; brokers find each other by controller.quorum.voters" : ""));
+  merged_.notes.push_back(
+      absl::StrCat(setting.where, ": ", key, " has no meaning here and is ignored"));
   // But for being shown, as what can be set for a running broker.
   const ConfigOption* running = FindRunningOption(key);
   if (running != nullptr && CheckSetting(key, *running, setting.value).ok()) {
@@ -169,21 +213,30 @@ void Merger::Ignore(std::string key, ConfigSetting setting) {
   }
 }
 
-absl::Status Merger::Unknown(const std::string& key, const std::string& where) const {
+// Kafka starts with keys that it does not know.
+absl::Status Merger::Unknown(const std::string& key, const std::string& where) {
+  const NearestKey nearest = NearestBrokerKey(key);
+  std::string message =
+      absl::StrCat(where, ": unknown key ", key, ", did you mean ", nearest.name, "?");
   if (const TopicOption* topic = FindTopicOption(key);
       topic != nullptr && !topic->broker_key.empty()) {
-    return MakeError(Errc::kInvalidConfig,
-                     absl::StrCat(where, ": ", key, " is a topic's setting; its default for all ",
-                                  "topics is ", Text(topic->broker_key)));
+    message =
+        absl::StrCat(where, ": ", key, " is a topic's setting; its default for all topics is ",
+                     Text(topic->broker_key), ".");
   }
-  return MakeError(Errc::kInvalidConfig,
-                   absl::StrCat(where, ": unknown key ", key, ", did you mean ",
-                                NearestBrokerKey(key).name, "?"));
+  if (where == kFlag || LooksCritical(key, nearest)) {
+    return MakeError(Errc::kInvalidConfig, message);
+  }
+  merged_.warnings.push_back(absl::StrCat(message, " The key is ignored."));
+  return absl::OkStatus();
 }
 
 }  // namespace
 
 std::optional<std::string> ConfigKeyOfVariable(std::string_view variable) {
+  for (const auto& [name, key] : kImageVariables) {
+    if (variable == name) return std::string(key);
+  }
   if (!variable.starts_with(kVariablePrefix)) return std::nullopt;
   variable.remove_prefix(variable.starts_with(kBitnamiPrefix) ? kBitnamiPrefix.size()
                                                               : kVariablePrefix.size());

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "broker/config/config_registry.h"
 #include "broker/config/dynamic_config.h"
 
@@ -78,6 +79,46 @@ void AddUnknownKeys(const MetadataImage& image, const BrokerConfig& config,
   }
 }
 
+std::string TopicDefault(const char* topic_key, const Configs& topic_defaults) {
+  const auto set = topic_defaults.find(topic_key);
+  if (set == topic_defaults.end()) return FindTopicOption(topic_key)->option.fallback;
+  return std::string(ConfigTrim(set->second));
+}
+
+// A default of topics in a coarser unit, rounded up.
+std::string InUnitsOf(Duration unit, const char* topic_key, const Configs& topic_defaults) {
+  const int64_t ms = ConfigInt(TopicDefault(topic_key, topic_defaults));
+  const int64_t unit_ms = std::chrono::duration_cast<Millis>(unit).count();
+  return absl::StrCat(ms <= 0 ? ms : std::min<int64_t>((ms - 1) / unit_ms + 1, INT32_MAX));
+}
+
+// The values in force of keys whose defaults depend on other keys, the machine or the cluster.
+Configs ComputedDefaults(const MetadataImage& image, const BrokerConfig& config,
+                         const Configs& topic_defaults) {
+  using std::chrono::hours;
+  const std::string replicas =
+      absl::StrCat(config.default_replication_factor.value_or(image.DefaultReplicationFactor()));
+  std::vector<std::string> advertised;
+  for (const Listener& listener : config.advertised_listeners) {
+    advertised.push_back(absl::StrCat(listener.name, "://", listener.address.ToString()));
+  }
+  return {
+      {"advertised.listeners", absl::StrJoin(advertised, ",")},
+      {"broker.id", absl::StrCat(config.node_id.value())},
+      {"default.replication.factor", replicas},
+      {"garam.shards", absl::StrCat(config.shards)},
+      {"log.dirs", config.data_dir},
+      {"log.retention.hours", InUnitsOf(hours(1), "retention.ms", topic_defaults)},
+      {"log.retention.minutes", InUnitsOf(std::chrono::minutes(1), "retention.ms", topic_defaults)},
+      {"log.roll.hours", InUnitsOf(hours(1), "segment.ms", topic_defaults)},
+      {"log.roll.jitter.hours", InUnitsOf(hours(1), "segment.jitter.ms", topic_defaults)},
+      {"node.id", absl::StrCat(config.node_id.value())},
+      {"offsets.topic.replication.factor", replicas},
+      {"transaction.state.log.min.isr", TopicDefault("min.insync.replicas", topic_defaults)},
+      {"transaction.state.log.replication.factor", replicas},
+  };
+}
+
 // A key that is read at the start only.
 ShownConfig ShowStatic(const ConfigOption& option, const BrokerConfig& config) {
   std::vector<ConfigSynonym> synonyms;
@@ -87,10 +128,6 @@ ShownConfig ShowStatic(const ConfigOption& option, const BrokerConfig& config) {
   }
   std::optional<std::string> value;
   if (!synonyms.empty()) value = synonyms.front().value;
-  // Whichever of the two was set, or none.
-  if (option.name == "node.id" || option.name == "broker.id") {
-    value = std::to_string(config.node_id.value());
-  }
   ShownConfig shown = Shown(option, option.name, std::move(value), std::move(synonyms));
   shown.config.read_only = true;
   return shown;
@@ -131,10 +168,14 @@ std::vector<ShownConfig> ShowTopicConfigs(const TopicImage& topic, const Metadat
 
 std::vector<ShownConfig> ShowBrokerConfigs(const MetadataImage& image, const BrokerConfig& config) {
   const Configs defaults = TopicDefaultsOf(image, config);
+  const Configs computed = ComputedDefaults(image, config, defaults);
   std::vector<ShownConfig> all;
   for (const ConfigOption& option : BrokerOptions()) {
     all.push_back(FindRunningOption(option.name) == nullptr ? ShowStatic(option, config)
                                                             : ShowRunning(option, image, config));
+    const auto found = computed.find(std::string(option.name));
+    if (found != computed.end() && !all.back().config.value)
+      all.back().config.value = found->second;
   }
   for (const ConfigOption& option : RunningOptions()) {
     all.push_back(ShowRunning(option, image, config));

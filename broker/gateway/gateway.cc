@@ -155,30 +155,37 @@ Gateway::Gateway(Broker& broker, std::vector<ShardLoop*> loops)
 
 Gateway::~Gateway() { Stop(); }
 
+absl::Status CannotListen(const Listener& listener, const absl::Status& why) {
+  return MakeError(
+      Errc::kInvalidConfig,
+      absl::StrCat("cannot listen on ", listener.name, "://", listener.address.ToString(), ": ",
+                   why.message(), "; is another process using it?"));
+}
+
 absl::Status Gateway::Start() {
   const BrokerConfig& config = broker_.config();
+  started_ = true;
   for (const Listener& listener : config.listeners) {
+    if (listener.name == config.shared_listener) continue;
     auto door = std::make_unique<TcpListener>(
-        *shards_[0]->loop, listener.name, [this, name = listener.name](TcpSocket& socket) {
-          const TcpListener::Delay delay = DelayNext(socket.native_handle(), loads_.at(name));
-          if (delay.time == Duration::zero()) Adopt(std::move(socket), name);
-          return delay;
-        });
+        *shards_[0]->loop, listener.name,
+        [this, name = listener.name](TcpSocket& socket) { return Offer(socket, name); });
     const absl::Status status =
         door->Listen({.host = listener.address.host,
                       .port = listener.address.port,
                       .backlog = config.socket_listen_backlog,
                       .receive_buffer_bytes = config.socket_receive_buffer_bytes});
-    if (!status.ok()) {
-      return MakeError(
-          Errc::kInvalidConfig,
-          absl::StrCat("cannot listen on ", listener.name, "://", listener.address.ToString(), ": ",
-                       status.message(), "; is another process using it?"));
-    }
+    if (!status.ok()) return CannotListen(listener, status);
     listeners_.push_back(std::move(door));
   }
   for (const auto& listener : listeners_) listener->Start();
   return absl::OkStatus();
+}
+
+TcpListener::Delay Gateway::Offer(TcpSocket& socket, const std::string& listener) {
+  const TcpListener::Delay delay = DelayNext(socket.native_handle(), loads_.at(listener));
+  if (delay.time == Duration::zero()) Adopt(std::move(socket), listener);
+  return delay;
 }
 
 void Gateway::CollectMetrics(MetricSink& sink) {
@@ -250,8 +257,7 @@ void Gateway::Adopt(TcpSocket socket, const std::string& listener) {
 }
 
 void Gateway::Stop() {
-  if (std::exchange(stopped_, true)) return;
-  if (listeners_.empty()) return;
+  if (std::exchange(stopped_, true) || !started_) return;
   for (const auto& listener : listeners_) listener->Close();
   shards_[0]->loop->RunAndWait([this] { held_back_->Close(); });
   // Every connection that was accepted has been posted to its shard before this.

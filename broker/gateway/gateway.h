@@ -26,6 +26,9 @@
 
 namespace garam {
 
+// The error for a listener whose address cannot be bound.
+absl::Status CannotListen(const Listener& listener, const absl::Status& why);
+
 class Gateway {
  public:
   // `loops[i]` is broker.executor(i).
@@ -34,8 +37,10 @@ class Gateway {
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
 
-  // Binds every listener, then accepts on all.
+  // Binds every listener but BrokerConfig::shared_listener, then accepts on all.
   absl::Status Start();
+  // Takes a connection of that listener, or delays it. On shard 0, between Start and Stop.
+  TcpListener::Delay Offer(TcpSocket& socket, const std::string& listener);
   // Closes the listeners and every connection; what is under way is dropped. Idempotent.
   void Stop();
 
@@ -86,6 +91,7 @@ class Gateway {
   CreationRate rate_;  // Of all listeners together.
   std::vector<std::unique_ptr<TcpListener>> listeners_;
   size_t next_shard_ = 0;  // Shard 0's.
+  bool started_ = false;
   bool stopped_ = false;
 };
 

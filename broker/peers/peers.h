@@ -112,6 +112,7 @@ struct HandshakeResult {
   NodeIdentity peer;         // kDone only.
   uint16_t stream_port = 0;  // kDone only.
   std::string reason;        // kRejected: one line for the log.
+  std::string ip_address{};  // kDone only: where the peer's name has led.
 };
 
 // The gRPC plane, as the core uses it. Threads: any. Completions run on executor 0 (the cluster's).
@@ -141,6 +142,10 @@ class PeerControl {
                               absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) = 0;
   virtual void FetchFormation(
       NodeId node, absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) = 0;
+  // The same from whichever node is at this address, which need not be a peer.
+  virtual void FetchFormationAt(
+      std::string host, uint16_t port,
+      absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) = 0;
   // Offers a proposal to a blank node; ok once that node has it on stable storage.
   virtual void OfferFormation(NodeId node, FormationProposal proposal,
                               absl::AnyInvocable<void(absl::Status) &&> done) = 0;
@@ -160,6 +165,7 @@ class PeerControl {
 class PeerStreams {
  public:
   virtual ~PeerStreams() = default;
+  // `address.host` is an IP address.
   virtual void SetPeer(PeerAddress address) = 0;
   virtual void RemovePeer(NodeId node) = 0;
   // Queues Append and AppendReply messages; what one turn of the loop queues leaves together.

@@ -36,14 +36,18 @@ std::vector<std::string> ProblemsOf(const ClusterView& view) {
   return problems;
 }
 
-// Those who keep the metadata, and have not come since the cluster was formed.
-absl::StatusOr<std::vector<std::string>> AwaitedIn(const ClusterView& view,
-                                                   client::Client& client) {
+// What the broker itself reports, and the voters that have not come since the cluster was formed.
+absl::StatusOr<std::vector<std::string>> QuorumProblemsOf(const ClusterView& view,
+                                                          client::Client& client) {
   ASSIGN_OR_RETURN(const auto quorum, client::DescribeMetadataQuorum(client));
   std::vector<std::string> awaited;
+  if (!quorum.error_message.value_or("").empty()) awaited.emplace_back(*quorum.error_message);
   for (const auto& voter : quorum.topics[0].partitions[0].current_voters) {
     const auto is_it = [&](const auto& broker) { return broker.broker_id == voter.replica_id; };
     if (std::any_of(view.brokers.begin(), view.brokers.end(), is_it)) continue;
+    // A dedicated controller is among the nodes only.
+    const auto is_node = [&](const auto& node) { return node.node_id == voter.replica_id; };
+    if (std::ranges::any_of(quorum.nodes, is_node)) continue;
     awaited.push_back(fmt::format("broker {} has not joined the cluster yet", voter.replica_id));
   }
   return awaited;
@@ -61,7 +65,7 @@ absl::StatusOr<Finding> Look(Session& session) {
   finding.problems = ProblemsOf(finding.cluster);
   // Where brokers are down there may be no controller, and its answer would take long to fail.
   if (finding.problems.empty()) {
-    ASSIGN_OR_RETURN(finding.problems, AwaitedIn(finding.cluster, *client));
+    ASSIGN_OR_RETURN(finding.problems, QuorumProblemsOf(finding.cluster, *client));
   }
   return finding;
 }

@@ -4,11 +4,14 @@
 // written here, as Kafka's do.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <ostream>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "cli/client/settings.h"
 #include "cli/kafka/commands.h"
@@ -42,6 +45,10 @@ constexpr Option kFormat[] = {
     kStorageConfig,
     {.name = "ignore-formatted", .help = "No error when the folder is formatted.", .letter = 'g'},
     {.name = "standalone", .help = "For a cluster of this broker alone.", .letter = 's'},
+    {.name = "initial-controllers",
+     .help = "The controllers that form the cluster, as id@host:port:directory-id,...",
+     .type = Type::kText,
+     .letter = 'I'},
     {.name = "no-initial-controllers", .help = "For a broker that joins a cluster.", .letter = 'N'},
 };
 constexpr Option kStorageMapping[] = {
@@ -137,30 +144,55 @@ absl::StatusOr<int> Info(const std::string& folder, std::ostream& out) {
   return 0;
 }
 
-absl::Status CheckQuorum(const Values& config, const Options& options) {
+bool IsInitialController(const std::string& item) {
+  const std::pair<std::string, std::string> parts = absl::StrSplit(item, '@');
+  uint32_t node = 0;
+  return absl::SimpleAtoi(parts.first, &node) && absl::StrContains(parts.second, ':') &&
+         std::ranges::all_of(item, absl::ascii_isgraph);
+}
+
+// The value of the broker's key garam.initial.controllers; empty if no option sets it.
+absl::StatusOr<std::string> InitialControllersOf(const Values& config, const Options& options) {
+  const int given = int{options.Has("standalone")} + int{options.Has("initial-controllers")} +
+                    int{options.Has("no-initial-controllers")};
+  if (given > 1) {
+    return absl::InvalidArgumentError(
+        "Give only one of --standalone, --initial-controllers and --no-initial-controllers.");
+  }
   const auto voters = config.find("controller.quorum.voters");
   const bool has_voters = voters != config.end() && !voters->second.empty();
-  if (has_voters && options.Has("standalone")) {
+  if (has_voters && (options.Has("standalone") || options.Has("initial-controllers"))) {
     return absl::InvalidArgumentError(
         "You cannot specify controller.quorum.voters and format the node with "
         "--initial-controllers or --standalone. If you want to use dynamic quorum, please remove "
         "controller.quorum.voters and specify controller.quorum.bootstrap.servers instead.");
   }
-  if (has_voters || options.Has("standalone") || options.Has("no-initial-controllers")) {
-    return absl::OkStatus();
+  if (options.Has("standalone")) return "standalone";
+  if (options.Has("no-initial-controllers")) return "none";
+  if (const std::optional<std::string> list = options.Text("initial-controllers")) {
+    const std::vector<std::string> items = absl::StrSplit(*list, ',');
+    if (std::ranges::all_of(items, IsInitialController)) return *list;
+    return absl::InvalidArgumentError(
+        "--initial-controllers takes id@host:port:directory-id for each controller, with commas.");
   }
+  const auto roles = config.find("process.roles");
+  if (has_voters || (roles != config.end() && roles->second == "broker")) return "";
   return absl::InvalidArgumentError(
       "Because controller.quorum.voters is not set on this controller, you must specify one of the "
       "following: --standalone, --initial-controllers, or --no-initial-controllers.");
 }
 
-absl::Status Write(const std::string& folder, const std::string& cluster, const Values& config) {
+absl::Status Write(const std::string& folder, const std::string& cluster, const Values& config,
+                   const std::string& initial_controllers) {
   std::error_code error;
   fs::create_directories(folder, error);
   const auto node = config.find("node.id");
   std::ofstream file(folder + "/" + kMetaProperties);
   file << fmt::format("cluster.id={}\ndirectory.id={}\nnode.id={}\nversion=1\n", cluster, NewId(),
                       node == config.end() ? "1" : node->second);
+  if (!initial_controllers.empty()) {
+    file << "garam.initial.controllers=" << initial_controllers << "\n";
+  }
   file.close();
   if (file) return absl::OkStatus();
   return absl::InvalidArgumentError(fmt::format(
@@ -171,14 +203,15 @@ absl::Status Write(const std::string& folder, const std::string& cluster, const 
 absl::StatusOr<int> Format(const Options& options, const Values& config, const std::string& folder,
                            std::ostream& out) {
   const std::string cluster = *options.Text("cluster-id");
-  RETURN_IF_ERROR(CheckQuorum(config, options));
+  ASSIGN_OR_RETURN(const std::string initial_controllers, InitialControllersOf(config, options));
   ASSIGN_OR_RETURN(const Found found, Look(folder));
   if (found.file.empty()) {
-    RETURN_IF_ERROR(Write(folder, cluster, config));
-    out << fmt::format(
-        "Formatting {} {} with metadata.version {}.\n",
-        options.Has("standalone") ? "dynamic metadata voter directory" : "metadata directory",
-        folder, kMetadataVersion);
+    RETURN_IF_ERROR(Write(folder, cluster, config, initial_controllers));
+    out << fmt::format("Formatting {} {} with metadata.version {}.\n",
+                       options.Has("standalone") || options.Has("initial-controllers")
+                           ? "dynamic metadata voter directory"
+                           : "metadata directory",
+                       folder, kMetadataVersion);
     return 0;
   }
   if (!options.Has("ignore-formatted")) {

@@ -33,6 +33,7 @@ LAYERS = {
     "broker/peers/wire": ["common", "raft", "broker/peers"],
     "broker/peers/grpc": ["common", "proto", "broker/peers", "broker/peers/wire"],
     "broker/peers/streams": ["common", "raft", "broker/asio", "broker/peers", "broker/peers/wire"],
+    "broker/peers/zookeeper": ["common", "coordinator/metadata", "broker/config", "broker/peers"],
     "broker/replica": ["common", "raft", "storage", "coordinator/metadata", "broker/config", "broker/peers"],
     "broker/partition": [
         "common", "raft", "storage", "storage/compaction", "coordinator/metadata", "coordinator/groups",
@@ -68,7 +69,7 @@ LAYERS = {
     "broker/http": ["common", "coordinator/metadata", "broker", "broker/asio", "broker/config"],
     "broker/app": [
         "common", "storage", "broker", "broker/asio", "broker/config", "broker/replica", "broker/cluster",
-        "broker/peers/grpc", "broker/peers/streams", "broker/gateway", "broker/http",
+        "broker/peers/grpc", "broker/peers/streams", "broker/peers/wire", "broker/peers/zookeeper", "broker/gateway", "broker/http",
     ],
     "cli": ["common", "cli/client", "cli/garam", "cli/kafka", "cli/records", "proto/kafka"],
     "cli/client": ["common", "proto/kafka"],
@@ -91,6 +92,7 @@ ASIO_ROOMS = ["broker/asio", "broker/gateway", "broker/peers/streams", "broker/h
 ROOMS = [
     ("gRPC", re.compile(r"^grpc(pp|\+\+)?/|\.grpc\.pb\.h$"), ["broker/peers/grpc"], None),
     ("RocksDB", re.compile(r"^rocksdb/"), ["storage"], 1),
+    ("ZooKeeper", re.compile(r"^zookeeper/"), ["broker/peers/zookeeper"], 1),
     ("Asio", re.compile(r"^boost/(asio|beast)(/|\.hpp)"), ASIO_ROOMS, None),
     ("librdkafka", re.compile(r"^librdkafka/"), ["cli/records"], None),
     ("RE2", re.compile(r"^re2/"), ["coordinator/groups/topic_regex"], 1),

@@ -14,7 +14,7 @@ uint32_t ClusterLevelOf(const MetadataImage& image) {
 }
 
 absl::Status RequireLevel(const MetadataImage& image, uint32_t level, std::string_view what) {
-  for (const auto& [node, broker] : image.brokers()) {
+  for (const auto& [node, broker] : image.nodes()) {
     if (broker->format_max >= level) continue;
     return MakeError(
         Errc::kUnsupportedVersion,

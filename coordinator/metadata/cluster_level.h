@@ -10,6 +10,7 @@
 //   2      more settings of topics (coordinator/metadata/config_level.h)
 //   3      witnesses (coordinator/metadata/witnesses.h)
 //   4      transactions: __transaction_state, and what they write to partitions; streams groups
+//   5      dedicated controllers
 //
 // To add something that the last release would not understand, or would lose:
 //
@@ -39,10 +40,13 @@
 namespace garam {
 
 // The highest level that this build understands; kMetadataFormatMin is the lowest.
-inline constexpr uint32_t kClusterLevelMax = 4;
+inline constexpr uint32_t kClusterLevelMax = 5;
 
 // An older leader would take no markers, and its readers would see what was aborted.
 inline constexpr uint32_t kTransactionsLevel = 4;
+
+// An older broker would take a dedicated controller for a damaged registration.
+inline constexpr uint32_t kControllersLevel = 5;
 
 // What the controller puts in force as soon as every broker understands it. There is no way back to
 // an older build after that, so it is raised only for what is used without anybody's asking.

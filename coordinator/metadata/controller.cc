@@ -12,6 +12,17 @@
 #include "proto/metadata.pb.h"
 
 namespace garam {
+namespace {
+
+absl::Status CheckDedicatedController(const MetadataImage& image, NodeId node) {
+  RETURN_IF_ERROR(RequireLevel(image, kControllersLevel, "dedicated controllers"));
+  if (image.AssignedTo(node).replicas == 0) return absl::OkStatus();
+  return MakeError(Errc::kInvalidRequest,
+                   absl::StrCat("node ", node.value(), " has partitions: add broker to ",
+                                "process.roles, and drain it before it becomes a controller only"));
+}
+
+}  // namespace
 
 std::vector<absl::StatusOr<std::string>> PlanDeleteTopics(const MetadataImage& image,
                                                           const ControllerDefaults& defaults,
@@ -45,10 +56,10 @@ absl::StatusOr<std::string> PlanRegisterBroker(const MetadataImage& image,
                                   ", but this is cluster ", image.cluster_id()));
   }
   RETURN_IF_ERROR(CheckUnderstands(broker, ClusterLevelOf(image)));
-  if (broker.node < NodeId(0) || broker.endpoints.empty()) {
+  if (broker.node < NodeId(0) || broker.endpoints.empty() != broker.controller_only) {
     return MakeError(Errc::kInvalidRequest, "a registration needs a node id and an endpoint");
   }
-  if (const BrokerImage* known = image.FindBroker(broker.node); known != nullptr) {
+  if (const BrokerImage* known = image.FindNode(broker.node); known != nullptr) {
     if (*known == broker) return std::string();
     // Otherwise it has lost its disk, and starts anew with another one.
     if (known->incarnation != broker.incarnation && live.contains(broker.node)) {
@@ -58,19 +69,20 @@ absl::StatusOr<std::string> PlanRegisterBroker(const MetadataImage& image,
                        known->control_address, ": give this one a node.id of its own"));
     }
   }
-  metadata::Command command = NewCommand();
+  if (broker.controller_only) RETURN_IF_ERROR(CheckDedicatedController(image, broker.node));
+  metadata::Command command = broker.controller_only ? NewCommand(kControllersLevel) : NewCommand();
   *command.mutable_register_broker() = ToProto(broker);
   return command.SerializeAsString();
 }
 
 absl::StatusOr<std::string> PlanUnregisterBroker(const MetadataImage& image,
                                                  const std::set<NodeId>& live, NodeId node) {
-  const BrokerImage* known = image.FindBroker(node);
+  const BrokerImage* known = image.FindNode(node);
   if (known == nullptr) {
     return MakeError(Errc::kBrokerIdNotRegistered,
                      absl::StrCat("Broker ID ", node.value(), " is not currently registered"));
   }
-  if (image.brokers().size() == 1) {
+  if (image.nodes().size() == 1 || (!known->controller_only && image.brokers().size() == 1)) {
     return MakeError(Errc::kInvalidRequest,
                      absl::StrCat("broker ", node.value(), " is the only one of the cluster"));
   }

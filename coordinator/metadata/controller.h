@@ -148,6 +148,10 @@ struct CreateTopicsPlan {
   std::shared_ptr<const MetadataImage> after{};
 };
 
+// The replication factor that `spec` asks for, or else the default.
+int32_t ReplicasWanted(const MetadataImage& image, const ControllerDefaults& defaults,
+                       const TopicSpec& spec);
+
 CreateTopicsPlan PlanCreateTopics(const std::shared_ptr<const MetadataImage>& image,
                                   const std::set<NodeId>& live, const ControllerDefaults& defaults,
                                   const std::vector<TopicSpec>& specs, bool validate_only,

@@ -30,20 +30,35 @@ absl::Status CheckProposal(const FormationProposal& proposal) {
 
 }  // namespace
 
-Formation::Formation(NodeIdentity self, std::string control_address, std::vector<Listed> listed,
-                     std::optional<FormationProposal> stored, Random& random)
+Formation::Formation(NodeIdentity self, std::string control_address, std::vector<ListedNode> listed,
+                     std::optional<FormationProposal> stored, Random& random, FormationRules rules)
     : self_(std::move(self)),
       control_address_(std::move(control_address)),
+      rules_(std::move(rules)),
       held_(std::move(stored)),
       random_(random) {
-  for (Listed& entry : listed) listed_[entry.node] = std::move(entry.control_address);
+  if (rules_.awaits_list) return;
+  for (ListedNode& entry : listed) listed_[entry.node] = std::move(entry.control_address);
   if (listed.empty()) listed_[self_.node] = control_address_;
+  proposing_node_ = listed_.begin()->first;
 }
 
 void Formation::Start() {
   if (held_.has_value()) {
     return Adopted(*held_);
   }
+  AskAll();
+  Decide();
+}
+
+void Formation::Relist(const std::vector<ListedNode>& listed, NodeId proposer) {
+  std::map<NodeId, std::string> addresses;
+  for (const ListedNode& entry : listed) addresses[entry.node] = entry.control_address;
+  if (phase_ != Phase::kAsking || (addresses == listed_ && proposer == proposing_node_)) return;
+  listed_ = std::move(addresses);
+  proposing_node_ = proposer;
+  std::erase_if(answers_, [this](const auto& answer) { return !listed_.contains(answer.first); });
+  std::erase_if(heard_, [this](NodeId node) { return !listed_.contains(node); });
   AskAll();
   Decide();
 }
@@ -63,7 +78,7 @@ void Formation::AskAll() {
 
 void Formation::OnStatus(NodeId node, const absl::StatusOr<FormationStatus>& status) {
   asked_.erase(node);
-  if (phase_ != Phase::kAsking) return;
+  if (phase_ != Phase::kAsking || !listed_.contains(node)) return;
   heard_.insert(node);
   if (status.ok() && status->self.node == node) {
     answers_[node] = *status;
@@ -71,9 +86,8 @@ void Formation::OnStatus(NodeId node, const absl::StatusOr<FormationStatus>& sta
     answers_.erase(node);
   }
   if (status.ok() && status->self.node != node) {
-    Say(absl::StrCat("the address of node.id ", node.value(),
-                     " in controller.quorum.voters is that of node.id ",
-                     status->self.node.value()));
+    Say(absl::StrCat("the address of node.id ", node.value(), " in ", rules_.source,
+                     " is that of node.id ", status->self.node.value()));
   }
   Decide();
 }
@@ -94,12 +108,13 @@ void Formation::Decide() {
   }
   const size_t others = listed_.size() - listed_.count(self_.node);
   if (stranger != nullptr && heard_.size() >= others) return Take(*stranger);
-  if (blank == others && listed_.begin()->first == self_.node) Propose();
+  if (blank == others && proposing_node_ == self_.node) Propose();
 }
 
 void Formation::Propose() {
-  FormationProposal proposal{.cluster_id = self_.cluster_id.empty() ? NewClusterId(random_)
-                                                                    : self_.cluster_id};
+  FormationProposal proposal{.cluster_id = self_.cluster_id};
+  if (proposal.cluster_id.empty()) proposal.cluster_id = rules_.preferred_cluster_id;
+  if (proposal.cluster_id.empty()) proposal.cluster_id = NewClusterId(random_);
   for (const auto& [node, address] : listed_) {
     const bool own = node == self_.node;
     proposal.voters.push_back(
@@ -205,15 +220,15 @@ std::string Formation::WaitingFor() const {
     if (node != self_.node && !answers_.contains(node)) missing.push_back(node.value());
   }
   if (!missing.empty()) {
-    return absl::StrCat("waiting for node.id ", absl::StrJoin(missing, ", "),
-                        " of controller.quorum.voters to form a cluster");
+    return absl::StrCat("waiting for node.id ", absl::StrJoin(missing, ", "), " of ", rules_.source,
+                        " to form a cluster", rules_.advice);
   }
-  return absl::StrCat("waiting for node.id ", listed_.begin()->first.value(),
-                      " to propose a cluster");
+  if (proposing_node_ == kNoNode) return "";
+  return absl::StrCat("waiting for node.id ", proposing_node_.value(), " to propose a cluster");
 }
 
 void Formation::Say(std::string line) {
-  if (line == said_) return;
+  if (line.empty() || line == said_) return;
   said_ = line;
   actions_.push_back(Note{std::move(line)});
 }

@@ -27,15 +27,19 @@
 
 namespace garam {
 
+struct FormationRules {
+  // For messages: where the list of nodes comes from, and what to do about a node that is missing.
+  std::string source = "controller.quorum.voters";
+  std::string advice{};
+  // The id of a cluster that this node proposes, unless it was formatted for another.
+  std::string preferred_cluster_id{};
+  // The list of nodes comes from Relist.
+  bool awaits_list = false;
+};
+
 class Formation {
  public:
   static constexpr Duration kRoundInterval = Millis(100);
-
-  // One entry of controller.quorum.voters.
-  struct Listed {
-    NodeId node;
-    std::string control_address;
-  };
 
   struct Ask {  // PeerControl::FetchFormation; the answer, also a failure, goes to OnStatus.
     NodeId node;
@@ -66,10 +70,13 @@ class Formation {
   // `self.cluster_id` is the id that a new cluster is to have, and the only one that a blank node
   // joins; empty: any. `stored` says whether this node is blank. `listed` empty means a
   // cluster of this node alone, at `control_address`. `random` must outlive the machine.
-  Formation(NodeIdentity self, std::string control_address, std::vector<Listed> listed,
-            std::optional<FormationProposal> stored, Random& random);
+  Formation(NodeIdentity self, std::string control_address, std::vector<ListedNode> listed,
+            std::optional<FormationProposal> stored, Random& random, FormationRules rules = {});
 
   void Start();
+  // Replaces the list. `proposer` forms a cluster once all listed nodes are blank; with kNoNode
+  // this node can only join one. All nodes that are given a proposer must be given the same one.
+  void Relist(const std::vector<ListedNode>& listed, NodeId proposer);
   // Asks again whom it is not asking already, while no outcome stands.
   void Tick();
   void OnStatus(NodeId node, const absl::StatusOr<FormationStatus>& status);
@@ -104,7 +111,9 @@ class Formation {
 
   const NodeIdentity self_;
   const std::string control_address_;
+  const FormationRules rules_;
   std::map<NodeId, std::string> listed_;  // With this node.
+  NodeId proposing_node_ = kNoNode;
   std::optional<FormationProposal> held_;
   Random& random_;
 

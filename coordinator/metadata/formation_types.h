@@ -1,12 +1,21 @@
 // Who a node is, and what nodes tell each other before they belong to a cluster.
 #pragma once
 
+#include <algorithm>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/ids.h"
 
 namespace garam {
+
+// Whether the text fits into the identity file and into responses.
+inline bool IsClusterId(std::string_view text) {
+  constexpr size_t kLongest = 100;
+  return !text.empty() && text.size() <= kLongest &&
+         std::ranges::all_of(text, [](char each) { return each > ' ' && each <= '~'; });
+}
 
 // Who a process is. `incarnation` changes with the data folder, `start_id` with every start.
 struct NodeIdentity {
@@ -28,6 +37,12 @@ struct FormationProposal {
   std::string cluster_id{};
   std::vector<FormationVoter> voters{};
   friend bool operator==(const FormationProposal&, const FormationProposal&) = default;
+};
+// A node that a blank node asks for the cluster, and that may form one with it.
+struct ListedNode {
+  NodeId node{};
+  std::string control_address{};
+  friend bool operator==(const ListedNode&, const ListedNode&) = default;
 };
 struct FormationStatus {
   NodeIdentity self{};

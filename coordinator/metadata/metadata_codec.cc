@@ -46,6 +46,7 @@ metadata::RegisterBroker ToProto(const BrokerImage& broker) {
   proto.set_stream_port(broker.stream_port);
   proto.set_format_min(broker.format_min);
   proto.set_format_max(broker.format_max);
+  proto.set_controller_only(broker.controller_only);
   return proto;
 }
 
@@ -54,12 +55,13 @@ absl::StatusOr<BrokerImage> FromProto(const metadata::RegisterBroker& broker) {
                     .incarnation = Incarnation(broker.incarnation()),
                     .control_address = broker.control_address(),
                     .format_min = broker.format_min(),
-                    .format_max = broker.format_max()};
+                    .format_max = broker.format_max(),
+                    .controller_only = broker.controller_only()};
   for (const metadata::Endpoint& from : broker.endpoints()) {
     ASSIGN_OR_RETURN(const uint16_t port, Port(from.port()));
     image.endpoints.push_back({.listener = from.listener(), .host = from.host(), .port = port});
   }
-  if (image.endpoints.empty()) {
+  if (image.endpoints.empty() && !image.controller_only) {
     return MakeError(Errc::kCorruptRecord, "a broker without endpoints in the metadata");
   }
   if (broker.has_rack()) image.rack = broker.rack();

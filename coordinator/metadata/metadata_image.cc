@@ -222,7 +222,7 @@ absl::Status MetadataImage::Form(const metadata::FormCluster& command) {
 // The controller has made sure that nobody else is there under this number.
 absl::Status MetadataImage::Register(const metadata::RegisterBroker& command, Applied& applied) {
   ASSIGN_OR_RETURN(BrokerImage broker, FromProto(command));
-  const BrokerImage* known = FindBroker(broker.node);
+  const BrokerImage* known = FindNode(broker.node);
   const NodeId node = broker.node;
   if (known == nullptr || known->incarnation != broker.incarnation) {
     members_index_ = applied_index_;
@@ -234,9 +234,20 @@ absl::Status MetadataImage::Register(const metadata::RegisterBroker& command, Ap
   for (FormationVoter& voter : voters_) {
     if (voter.node == node) voter.control_address = broker.control_address;
   }
-  brokers_[node] = std::make_shared<const BrokerImage>(std::move(broker));
+  PutNode(std::move(broker));
   FillVoters();
   return absl::OkStatus();
+}
+
+void MetadataImage::PutNode(BrokerImage node) {
+  const auto put = std::make_shared<const BrokerImage>(std::move(node));
+  EraseNode(put->node);
+  nodes_[put->node] = put;
+  (put->controller_only ? controllers_ : brokers_)[put->node] = put;
+}
+
+void MetadataImage::EraseNode(NodeId node) {
+  for (NodeImages* const some : {&nodes_, &brokers_, &controllers_}) some->erase(node);
 }
 
 // A node that comes with another data folder is a new replica of all that it had: it learns, and
@@ -275,8 +286,8 @@ void MetadataImage::Replace(NodeId node, Incarnation incarnation, Applied& appli
 }
 
 void MetadataImage::FillVoters() {
-  const size_t wanted = brokers_.size() >= 5 ? 5 : brokers_.size() >= 3 ? 3 : 1;
-  for (const auto& [node, broker] : brokers_) {
+  const size_t wanted = candidates().size() >= 5 ? 5 : candidates().size() >= 3 ? 3 : 1;
+  for (const auto& [node, broker] : candidates()) {
     if (voters_.size() >= wanted) return;
     const bool votes = std::any_of(voters_.begin(), voters_.end(),
                                    [node = node](const auto& voter) { return voter.node == node; });
@@ -287,12 +298,12 @@ void MetadataImage::FillVoters() {
 }
 
 absl::Status MetadataImage::Unregister(NodeId node, Incarnation incarnation) {
-  const BrokerImage* known = FindBroker(node);
+  const BrokerImage* known = FindNode(node);
   if (known == nullptr || known->incarnation != incarnation) {
     return MakeError(Errc::kBrokerIdNotRegistered,
                      absl::StrCat("broker ", node.value(), " is not registered"));
   }
-  brokers_.erase(node);
+  EraseNode(node);
   std::erase_if(voters_, [node](const FormationVoter& voter) { return voter.node == node; });
   members_index_ = applied_index_;
   FillVoters();
@@ -300,7 +311,7 @@ absl::Status MetadataImage::Unregister(NodeId node, Incarnation incarnation) {
 }
 
 absl::Status MetadataImage::Replace(const metadata::ReplaceVoter& command) {
-  const BrokerImage* successor = FindBroker(NodeId(command.successor()));
+  const BrokerImage* successor = FindNode(NodeId(command.successor()));
   if (successor == nullptr ||
       successor->incarnation != Incarnation(command.successor_incarnation())) {
     return MakeError(Errc::kBrokerIdNotRegistered,
@@ -518,6 +529,20 @@ void MetadataImage::Change(const metadata::SetWitnesses& command, Applied& appli
   }
 }
 
+const BrokerImage* MetadataImage::FindNode(NodeId node) const {
+  const auto found = nodes_.find(node);
+  return found == nodes_.end() ? nullptr : found->second.get();
+}
+
+size_t MetadataImage::ExpectedBrokers() const {
+  return controllers_.empty() ? std::max(brokers_.size(), voters_.size()) : brokers_.size();
+}
+
+// A topic that is created in the first moments of a cluster must not stay with one replica.
+int32_t MetadataImage::DefaultReplicationFactor() const {
+  return static_cast<int32_t>(std::clamp<size_t>(ExpectedBrokers(), 1, 3));
+}
+
 const BrokerImage* MetadataImage::FindBroker(NodeId node) const {
   const auto found = brokers_.find(node);
   return found == brokers_.end() ? nullptr : found->second.get();
@@ -592,7 +617,7 @@ std::string MetadataImage::EncodeSnapshot() const {
   snapshot.set_members_index(static_cast<uint64_t>(members_index_.value()));
   snapshot.set_next_group(next_group_.value());
   snapshot.set_next_producer_id(static_cast<uint64_t>(next_producer_id_));
-  for (const auto& [node, broker] : brokers_) *snapshot.add_brokers() = ToProto(*broker);
+  for (const auto& [node, broker] : nodes_) *snapshot.add_brokers() = ToProto(*broker);
   for (const auto& [node, configs] : broker_configs_) {
     metadata::SetBrokerConfigs& to = *snapshot.add_broker_configs();
     to.set_node(node.value());
@@ -633,7 +658,7 @@ absl::StatusOr<std::shared_ptr<const MetadataImage>> MetadataImage::DecodeSnapsh
   }
   for (const metadata::RegisterBroker& from : snapshot.brokers()) {
     ASSIGN_OR_RETURN(BrokerImage broker, FromProto(from));
-    image->brokers_[broker.node] = std::make_shared<const BrokerImage>(std::move(broker));
+    image->PutNode(std::move(broker));
   }
   for (const metadata::SetBrokerConfigs& from : snapshot.broker_configs()) image->Change(from);
   for (const metadata::SetClientQuotas& from : snapshot.client_quotas()) image->Change(from);

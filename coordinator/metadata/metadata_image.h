@@ -59,12 +59,13 @@ struct BrokerEndpoint {
 struct BrokerImage {
   NodeId node{};
   Incarnation incarnation{};
-  std::vector<BrokerEndpoint> endpoints{};  // Never empty.
+  std::vector<BrokerEndpoint> endpoints{};  // Empty only with `controller_only`.
   std::optional<std::string> rack{};
   std::string control_address{};  // host:port of the gRPC plane.
   uint16_t stream_port = 0;
   uint32_t format_min = kMetadataFormatMin;
   uint32_t format_max = kMetadataFormatMax;
+  bool controller_only = false;
 
   // Where a client that came in by `listener` finds this broker: the endpoint of that name, or the
   // first one.
@@ -152,6 +153,8 @@ using QuotaEntity = std::map<std::string, std::optional<std::string>>;
 using QuotaValues = std::map<std::string, double>;
 using QuotaTable = std::map<QuotaEntity, QuotaValues>;
 
+using NodeImages = std::map<NodeId, std::shared_ptr<const BrokerImage>>;
+
 class MetadataImage {
  public:
   // What one committed command did.
@@ -185,8 +188,8 @@ class MetadataImage {
   // Empty until the cluster's first command.
   const std::string& cluster_id() const { return cluster_id_; }
   // Who is to vote in group 0: as formed, less those that have been unregistered or dead for
-  // long, and as many others as it takes for three, or five from five brokers on. Every other
-  // broker learns.
+  // long, and as many others as it takes for three, or five from five candidates on. Every other
+  // node learns.
   const std::vector<FormationVoter>& voters() const { return voters_; }
   // Of the command that last changed who belongs to group 0.
   LogIndex members_index() const { return members_index_; }
@@ -195,9 +198,19 @@ class MetadataImage {
   // The producer id that is given out next; none is ever given out twice.
   int64_t next_producer_id() const { return next_producer_id_; }
 
-  const std::map<NodeId, std::shared_ptr<const BrokerImage>>& brokers() const { return brokers_; }
+  // The registered nodes are the brokers and the dedicated controllers.
+  const NodeImages& nodes() const { return nodes_; }
+  const NodeImages& brokers() const { return brokers_; }
+  const NodeImages& controllers() const { return controllers_; }
+  // Who may become a voter.
+  const NodeImages& candidates() const { return controllers_.empty() ? brokers_ : controllers_; }
   // Null when there is none.
+  const BrokerImage* FindNode(NodeId node) const;
   const BrokerImage* FindBroker(NodeId node) const;
+  // The brokers, with the founders that have yet to register.
+  size_t ExpectedBrokers() const;
+  // Where default.replication.factor is not set.
+  int32_t DefaultReplicationFactor() const;
 
   // What is set for a broker while it runs, by the broker's key; kNoNode: for every broker.
   const std::map<std::string, std::string>& BrokerConfigs(NodeId node) const;
@@ -244,6 +257,8 @@ class MetadataImage {
   absl::Status Form(const metadata::FormCluster& command);
   absl::Status Register(const metadata::RegisterBroker& command, Applied& applied);
   void Replace(NodeId node, Incarnation incarnation, Applied& applied);
+  void PutNode(BrokerImage node);
+  void EraseNode(NodeId node);
   void FillVoters();
   absl::Status Unregister(NodeId node, Incarnation incarnation);
   absl::Status Replace(const metadata::ReplaceVoter& command);
@@ -272,7 +287,9 @@ class MetadataImage {
   LogIndex members_index_;
   RaftGroupId next_group_{kMetadataGroup + 1};
   int64_t next_producer_id_ = 0;
-  std::map<NodeId, std::shared_ptr<const BrokerImage>> brokers_;
+  NodeImages nodes_;
+  NodeImages brokers_;
+  NodeImages controllers_;
   std::map<NodeId, std::map<std::string, std::string>> broker_configs_;  // None of them is empty.
   // None of them is empty.
   std::map<ConfiguredKind, PersistentMap<std::string, ConfigMap>> resource_configs_;

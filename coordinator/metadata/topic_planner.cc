@@ -19,7 +19,6 @@ namespace garam {
 namespace {
 
 constexpr char kMetadataTopic[] = "__cluster_metadata";
-constexpr int32_t kUnsetReplicationFactor = 3;  // Where there are as many brokers.
 
 using Replicas = std::vector<std::vector<NodeId>>;  // Of each partition.
 
@@ -196,15 +195,7 @@ absl::StatusOr<Replicas> TopicPlanner::Place(const TopicSpec& spec) {
       spec.num_partitions == -1 ? defaults_.num_partitions : spec.num_partitions;
   RETURN_IF_ERROR(CheckLimits(partitions));
   const auto brokers = static_cast<int32_t>(placement_.broker_count());
-  int32_t replicas = spec.replication_factor;
-  if (replicas == -1) {
-    // A cluster that has just formed counts those of its voters that have yet to register: a topic
-    // made in its first moments must not stay with one replica. At least 1, so that a cluster
-    // without brokers gets the message below.
-    const auto formed = static_cast<int32_t>(image_->voters().size());
-    replicas = defaults_.replication_factor.value_or(
-        std::clamp(std::max(brokers, formed), 1, kUnsetReplicationFactor));
-  }
+  const int32_t replicas = ReplicasWanted(*image_, defaults_, spec);
   const auto unable = [&](std::string_view why) {
     return MakeError(Errc::kInvalidReplicationFactor,
                      absl::StrCat("Unable to replicate the partition ", replicas,
@@ -227,6 +218,13 @@ absl::Status TopicPlanner::CheckLimits(int64_t partitions) const {
 }
 
 }  // namespace
+
+int32_t ReplicasWanted(const MetadataImage& image, const ControllerDefaults& defaults,
+                       const TopicSpec& spec) {
+  if (!spec.assignments.empty()) return static_cast<int32_t>(spec.assignments[0].replicas.size());
+  if (spec.replication_factor != -1) return spec.replication_factor;
+  return defaults.replication_factor.value_or(image.DefaultReplicationFactor());
+}
 
 CreateTopicsPlan PlanCreateTopics(const std::shared_ptr<const MetadataImage>& image,
                                   const std::set<NodeId>& live, const ControllerDefaults& defaults,

@@ -15,7 +15,7 @@ bool Votes(const MetadataImage& image, NodeId node) {
 }
 
 const BrokerImage* FindSuccessor(const MetadataImage& image, const std::set<NodeId>& live) {
-  for (const auto& [node, broker] : image.brokers()) {
+  for (const auto& [node, broker] : image.candidates()) {
     if (live.contains(node) && !Votes(image, node)) return broker.get();
   }
   return nullptr;

@@ -136,3 +136,22 @@ def test_a_cluster_stopped_and_started_has_what_it_had(three):
     three.wait_whole("kept", 3)
     assert len(before) == 1000
     assert sorted(kcat.consume(three.bootstrap(), "kept")) == before
+
+
+def test_the_log_explains_changes_of_leaders_isrs_and_the_majority(three):
+    def await_line(broker, text):
+        eventually(lambda: text in broker.log_text(), what=f"broker {broker.node} logs {text!r}")
+
+    three.create_topic("orders", 1)
+    first = three[three.leaders("orders")[0]]
+    first.kill()
+    second = three[eventually(lambda: {three.leaders("orders")[0]} - {first.node, -1}).pop()]
+    await_line(second, f"this broker became the leader, because broker {first.node} was lost: orders-0")
+    await_line(second, f"broker {first.node} left the ISR, because it is unreachable: orders-0")
+    (third,) = (broker for broker in three.running() if broker is not second)
+    third.kill()
+    await_line(second, "no leader, with 1 of 3 replicas reachable: orders-0")
+    await_line(second, "only 1 of 3 metadata voters are reachable")
+    first.start()
+    await_line(second, "a majority of the metadata voters is reachable again")
+    eventually(lambda: any("caught up and joined the ISR: orders-0" in broker.log_text() for broker in three.running()))

@@ -70,5 +70,15 @@ TEST(FixedSeedsTest, WhatWasFoundStaysMended) {
   }
 }
 
+TEST(FixedSeedsTest, EachWayToFindTheOthersFormsOneCluster) {
+  SetLogLevel(LogLevel::kOff);
+  for (const std::string_view profile : {"zookeeper", "bootstrap", "controllers"}) {
+    for (uint64_t seed = 1; seed <= 20; ++seed) {
+      EXPECT_EQ(sim::Run(*Options::Draw(seed, profile), false).failure, "")
+          << "./dev sim --profile " << profile << " --seed " << seed;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace garam::sim

@@ -23,6 +23,7 @@ struct SimNode::Life {
   SimPool pool;
   std::unique_ptr<DataFolder> folder;
   std::unique_ptr<Planes> planes;
+  std::unique_ptr<MeetingPoint> meeting_point;
   std::unique_ptr<BrokerCore> core;
   bool ready = false;
 };
@@ -39,17 +40,30 @@ SimNode::~SimNode() {
   life_->core.reset();
 }
 
+void SimNode::ConfigureDiscovery(BrokerConfig& config) const {
+  const Options& options = env_.options;
+  config.control_address = ControlAddressOf(id_);
+  config.controller_only = id_.value() <= options.controllers;
+  if (!config.controller_only) config.advertised_listeners.push_back({"PLAINTEXT", {"host", 9092}});
+  if (options.discovery == Discovery::kZooKeeper) {
+    config.zookeeper = {.several_brokers_key = "default.replication.factor"};
+    return;
+  }
+  for (NodeId node(1); node <= NodeId(options.listed()); ++node) {
+    if (options.discovery == Discovery::kVoters) {
+      config.voters.push_back({node, ControlAddressOf(node)});
+    } else {
+      config.bootstrap_servers.push_back(ControlAddressOf(node));
+    }
+  }
+}
+
 BrokerConfig SimNode::Config() const {
   BrokerConfig config;
   config.node_id = id_;
   config.shards = env_.options.shards;
   config.memory_budget_bytes = env_.options.memory_budget_bytes;
-  auto address_of = [](int node) { return HostPort{"host", static_cast<uint16_t>(19000 + node)}; };
-  for (int i = 1; i <= env_.options.founders(); ++i) {
-    config.voters.push_back({NodeId(i), address_of(i)});
-  }
-  config.control_address = address_of(id_.value());
-  config.advertised_listeners.push_back({"PLAINTEXT", {"host", 9092}});
+  ConfigureDiscovery(config);
   config.replica_lag_time_max = Millis(1500);
   config.groups.limits.session_timeout_min = Millis(500);
   config.groups.limits.initial_rebalance_delay = Millis(100);
@@ -135,6 +149,10 @@ void SimNode::Start() {
       [this, number = life_number_](absl::Status reason) { OnFatal(reason, number); }};
   // Not in every run: the syncs of a small cache would hide syncs that the logs omit.
   if (env_.options.seed % 4 == 3) core_env.log_descriptors_max = [] { return size_t{2}; };
+  if (env_.options.discovery == Discovery::kZooKeeper) {
+    life_->meeting_point = env_.meeting_place.Connect(*this);
+    core_env.meeting_point = life_->meeting_point.get();
+  }
   life_->core = std::make_unique<BrokerCore>(Config(), std::move(core_env));
   life_->core->Start(*life_->planes, *life_->planes);
   env_.network.Started(id_);

@@ -16,6 +16,7 @@
 #include "common/random.h"
 #include "storage/fake_file_system.h"
 #include "storage/fake_kv_store.h"
+#include "tests/sim/meeting_place.h"
 #include "tests/sim/network.h"
 #include "tests/sim/options.h"
 #include "tests/sim/sim_executor.h"
@@ -39,6 +40,7 @@ class SimNode final : public Endpoint {
     std::function<void(NodeId, bool power)> on_ended;
     std::function<void(NodeId)> on_wiped;
     SentHook on_send;
+    MeetingPlace& meeting_place;
   };
 
   SimNode(Env env, NodeId id);
@@ -97,6 +99,7 @@ class SimNode final : public Endpoint {
   void End(bool silent);
   void RunJobsIntoTheEnd();
   BrokerConfig Config() const;
+  void ConfigureDiscovery(BrokerConfig& config) const;
 
   Env env_;
   const NodeId id_;

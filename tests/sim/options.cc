@@ -255,6 +255,32 @@ void ShortOfMemory(Options& options) {
   options.memory_budget_bytes = int64_t{4} * options.value_bytes_max;
 }
 
+// Nodes start at different times, and fail while they form their cluster.
+void Forming(Options& options) {
+  const bool late_node = options.has(Fault::kJoin);
+  Only(options, {Fault::kKill, Fault::kPowerLoss, Fault::kCut, Fault::kPause, Fault::kWipe});
+  options.faults[static_cast<size_t>(Fault::kJoin)] = late_node;
+  options.unflushed = false;
+  options.start_within = Millis(options.seed % 2 == 0 ? 50 : 4000);
+}
+
+void ThroughZooKeeper(Options& options) {
+  Forming(options);
+  options.discovery = Discovery::kZooKeeper;
+}
+
+void ThroughBootstrapServers(Options& options) {
+  Forming(options);
+  options.discovery = Discovery::kBootstrapServers;
+}
+
+void DedicatedControllers(Options& options) {
+  Forming(options);
+  options.controllers = options.seed % 3 == 0 ? 1 : 3;
+  options.nodes += options.controllers;
+  if (options.seed % 5 < 2) options.discovery = Discovery::kBootstrapServers;
+}
+
 struct Profile {
   std::string_view name;
   void (*bend)(Options&);
@@ -287,6 +313,9 @@ constexpr std::array kProfiles = {
     Profile{"retention", Retention},
     Profile{"compaction", Compacted},
     Profile{"full", Full},
+    Profile{"zookeeper", ThroughZooKeeper},
+    Profile{"bootstrap", ThroughBootstrapServers},
+    Profile{"controllers", DedicatedControllers},
 };
 
 // What came later is drawn later, so that seeds keep what they had.

@@ -50,12 +50,18 @@ inline constexpr size_t kEvents =
 std::string_view NameOf(Fault fault);
 absl::StatusOr<Fault> FaultOf(std::string_view name);
 
+// How the nodes find each other.
+enum class Discovery { kVoters, kBootstrapServers, kZooKeeper };
+
 struct Options {
   uint64_t seed = 1;
   std::string_view profile;                    // One of Profiles(), or "".
   Duration length = std::chrono::seconds(20);  // Until everything is healed.
 
   int nodes = 3;
+  int controllers = 0;  // So many of the nodes, the first ones, are dedicated controllers.
+  Discovery discovery = Discovery::kVoters;
+  Duration start_within = Millis(50);  // Of the founders.
   size_t shards = 1;
   int topics = 1;
   int partitions = 2;      // Of each topic.
@@ -89,6 +95,8 @@ struct Options {
 
   bool has(Fault fault) const { return faults[static_cast<size_t>(fault)]; }
   int founders() const { return has(Fault::kJoin) ? nodes - 1 : nodes; }
+  // The nodes that the configuration lists.
+  int listed() const { return controllers > 0 ? controllers : founders(); }
   std::string ToString() const;
 
   // As the seed has it, then bent by the profile where one is named. kInvalidArgument: there is

@@ -8,6 +8,7 @@
 namespace garam::sim {
 namespace {
 
+constexpr int kPortOfNodeZero = 19000;
 constexpr Duration kCallTimeout = std::chrono::seconds(1);
 // No peer answers with this one.
 constexpr Errc kRefused = Errc::kNoController;
@@ -24,6 +25,10 @@ HandshakeResult ResultOf(const absl::StatusOr<NodeIdentity>& peer) {
 }
 
 }  // namespace
+
+HostPort ControlAddressOf(NodeId node) {
+  return {"host", static_cast<uint16_t>(kPortOfNodeZero + node.value())};
+}
 
 template <class Result, class Call>
 void Planes::Ask(NodeId node, Duration timeout, Call call,
@@ -106,6 +111,11 @@ void Planes::FetchFormation(NodeId node,
   Ask(
       node, kCallTimeout, [](PeerEvents& events, auto reply) { reply(events.OnFormationAsked()); },
       std::move(done));
+}
+
+void Planes::FetchFormationAt(std::string /*host*/, uint16_t port,
+                              absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) {
+  FetchFormation(NodeId(port - kPortOfNodeZero), std::move(done));
 }
 
 void Planes::OfferFormation(NodeId node, FormationProposal proposal,

@@ -21,6 +21,9 @@ namespace garam::sim {
 // Channel 0 is the control plane; 1 + s are the entries of shard s.
 inline constexpr size_t kControlChannel = 0;
 
+// Where the simulated node listens for the others.
+HostPort ControlAddressOf(NodeId node);
+
 class Links {
  public:
   // Runs a task at the caller, unless its process has ended.
@@ -72,6 +75,8 @@ class Planes final : public PeerControl, public PeerStreams {
                       absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) override;
   void FetchFormation(NodeId node,
                       absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) override;
+  void FetchFormationAt(std::string host, uint16_t port,
+                        absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) override;
   void OfferFormation(NodeId node, FormationProposal proposal,
                       absl::AnyInvocable<void(absl::Status) &&> done) override;
   void CopyLog(NodeId node, CopyRequest request, CopyDone done) override;

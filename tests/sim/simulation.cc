@@ -53,11 +53,12 @@ class Simulation {
     world_.Trace(options_.ToString());
     for (const auto& node : nodes_) {
       const bool late = node->id().value() > options_.founders();
-      const Duration wait =
-          late ? world_.Between(kJoinLeast, kJoinMost) : world_.Between(Millis(0), Millis(50));
+      const Duration wait = late ? world_.Between(kJoinLeast, kJoinMost)
+                                 : world_.Between(Millis(0), options_.start_within);
       world_.After(wait, [&node] { node->Start(); });
     }
     if (options_.has(Fault::kDuplicate)) network_.SetDuplicates(0.05);
+    if (options_.discovery == Discovery::kZooKeeper) meeting_place_.Start();
     nemesis_.Start();
     workload_.Start();
     if (options_.has(Fault::kGroups)) client_groups_.Start();
@@ -94,7 +95,8 @@ class Simulation {
                      [this](SimNode& node, size_t shard) { BetweenTasks(node, shard); },
                      [this](NodeId node, bool power) { oracle_.OnEnded(node, power); },
                      [this](NodeId node) { oracle_.OnWiped(node); },
-                     [this](NodeId from, const GroupMessage& message) { OnSend(from, message); }};
+                     [this](NodeId from, const GroupMessage& message) { OnSend(from, message); },
+                     meeting_place_};
     nodes_.push_back(std::make_unique<SimNode>(std::move(env), id));
     network_.Add(id, *nodes_.back());
   }
@@ -110,6 +112,7 @@ class Simulation {
     world_.Note(static_cast<uint64_t>(world_.now_us()));
     world_.Note(static_cast<uint64_t>(node.id().value()));
     if (node.down()) return;
+    if (!node.ready()) WatchClusterId(node);
     open_groups_.clear();
     node.ForEachReplica(shard, [&](const Replica& replica) {
       open_groups_.push_back(replica.group());
@@ -239,7 +242,6 @@ class Simulation {
         node->ForEachReplica([&](const Replica& replica) { WatchQuorum(*node, replica.core()); });
       }
       for (const Workload::Target& target : AllTargets()) WatchIsr(target);
-      WatchClusterId();
       if (std::string wrong = client_groups_.WrongAtCoordinators(); !wrong.empty()) {
         world_.Fail(std::move(wrong));
       }
@@ -274,15 +276,12 @@ class Simulation {
   }
 
   // What was formed once is never formed again.
-  void WatchClusterId() {
-    for (const auto& node : nodes_) {
-      if (!node->running()) continue;
-      const std::string id = node->core().identity().cluster_id;
-      if (cluster_id_.empty()) cluster_id_ = id;
-      if (id.empty() || id == cluster_id_) continue;
-      world_.Fail(absl::StrCat("node ", node->id().value(), " is in cluster ", id, ", ",
-                               cluster_id_, " was formed before"));
-    }
+  void WatchClusterId(const SimNode& node) {
+    const std::string id = node.core().identity().cluster_id;
+    if (cluster_id_.empty()) cluster_id_ = id;
+    if (id.empty() || id == cluster_id_) return;
+    world_.Fail(absl::StrCat("node ", node.id().value(), " is in cluster ", id, ", ", cluster_id_,
+                             " was formed before"));
   }
 
   void WatchIsr(const Workload::Target& target) {
@@ -324,6 +323,7 @@ class Simulation {
     client_groups_.Stop();
     transactions_.Stop();
     stale_metadata_.Stop();
+    meeting_place_.Heal();
     nemesis_.StopAndHeal();
     const auto ended = [this] {
       if (!options_.has(Fault::kTransactions)) return true;
@@ -487,6 +487,7 @@ class Simulation {
   Options options_;
   World world_;
   Network network_;
+  MeetingPlace meeting_place_{world_};
   Oracle oracle_;
   std::vector<std::unique_ptr<SimNode>> nodes_;
   Workload workload_;

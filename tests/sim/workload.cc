@@ -133,7 +133,11 @@ void Workload::CreateTopic(const std::string& name, int partitions) {
   TopicSpec spec;
   spec.name = name;
   spec.num_partitions = partitions;
-  if (options_.replicas != 3) spec.replication_factor = static_cast<int16_t>(options_.replicas);
+  // The default counts the brokers that are known, which only a list of voters names in advance.
+  const bool all_are_known =
+      options_.discovery != Discovery::kZooKeeper && options_.controllers == 0;
+  if (options_.replicas != 3 || !all_are_known)
+    spec.replication_factor = static_cast<int16_t>(options_.replicas);
   if (options_.unflushed) {
     spec.configs.push_back({"flush.messages", "9223372036854775807"});
     spec.configs.push_back({"flush.ms", "300"});

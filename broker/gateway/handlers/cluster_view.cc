@@ -17,8 +17,11 @@ std::vector<BrokerRow> BrokerRows(const Broker& broker, const MetadataImage& ima
 
 int32_t ControllerId(const Broker& broker) {
   const NodeId controller = broker.controller();
-  const bool there = broker.live_brokers().contains(controller);
-  return (there ? controller : broker.config().node_id).value();
+  const std::set<NodeId> live = broker.live_brokers();
+  if (live.contains(controller)) return controller.value();
+  // Clients cannot reach a dedicated controller. Any broker forwards their requests.
+  const bool is_dedicated = broker.image()->controllers().contains(controller) && !live.empty();
+  return (is_dedicated ? *live.begin() : broker.config().node_id).value();
 }
 
 std::vector<int32_t> Numbers(const std::vector<NodeId>& nodes) {

@@ -67,7 +67,7 @@ DescribeQuorumResponse::ReplicaState StateOf(const QuorumMember& member, int16_t
 void ListNodes(const QuorumState& quorum, const MetadataImage& image,
                DescribeQuorumResponse& response) {
   for (const QuorumMember& member : quorum.members) {
-    const BrokerImage* broker = image.FindBroker(member.node);
+    const BrokerImage* broker = image.FindNode(member.node);
     if (!member.votes || broker == nullptr) continue;
     const absl::StatusOr<HostPort> at = ParseHostPort(broker->control_address);
     if (!at.ok()) continue;
@@ -108,11 +108,17 @@ void HandleDescribeQuorum(RequestPtr request) {
   if (!message.has_value()) return;
   if (!AsksForMetadata(*message)) return request->Answer(Refusal(*message));
   Broker& broker = request->broker();
-  broker.AskController(
-      DescribeQuorum{}, broker.clock().Mono() + kTimeLimit, request->services().shard,
-      [request](const absl::StatusOr<QuorumState>& quorum) {
-        request->Answer(AnswerOf(quorum, *request->broker().image(), request->version()));
-      });
+  broker.AskController(DescribeQuorum{}, broker.clock().Mono() + kTimeLimit,
+                       request->services().shard,
+                       [request](const absl::StatusOr<QuorumState>& quorum) {
+                         DescribeQuorumResponse response =
+                             AnswerOf(quorum, *request->broker().image(), request->version());
+                         // Kafka's clients ignore a message without an error code; `garam health`
+                         // reports it.
+                         const std::string problem = request->broker().cluster_problem();
+                         if (quorum.ok() && !problem.empty()) response.error_message = problem;
+                         request->Answer(response);
+                       });
 }
 
 }  // namespace garam

@@ -190,7 +190,8 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
       case Errc::kInvalidReplicationFactor: {
         // Brokers that have formed this cluster a moment ago are still on their way into it.
         const std::shared_ptr<const MetadataImage> image = request_->broker().image();
-        if (image->brokers().size() < image->voters().size()) return ErrorCode::kLeaderNotAvailable;
+        if (image->brokers().size() < image->ExpectedBrokers())
+          return ErrorCode::kLeaderNotAvailable;
         return ToErrorCode(status);
       }
       case Errc::kInvalidTopicName:

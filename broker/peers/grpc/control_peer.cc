@@ -9,6 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "broker/peers/grpc/control_convert.h"
 #include "broker/peers/grpc/grpc_deadline.h"
 #include "broker/peers/grpc/status_map.h"
@@ -23,15 +24,20 @@ namespace {
 constexpr int kAnswerBytesMax = 512 << 20;
 
 // A literal address needs no resolver.
-std::string TargetOf(const PeerAddress& address) {
+std::string TargetOf(const std::string& host, uint16_t port) {
   in6_addr parsed;
-  if (inet_pton(AF_INET, address.host.c_str(), &parsed) == 1) {
-    return absl::StrCat("ipv4:", address.host, ":", address.control_port);
+  if (inet_pton(AF_INET, host.c_str(), &parsed) == 1) return absl::StrCat("ipv4:", host, ":", port);
+  if (inet_pton(AF_INET6, host.c_str(), &parsed) == 1) {
+    return absl::StrCat("ipv6:[", host, "]:", port);
   }
-  if (inet_pton(AF_INET6, address.host.c_str(), &parsed) == 1) {
-    return absl::StrCat("ipv6:[", address.host, "]:", address.control_port);
-  }
-  return absl::StrCat("dns:///", address.host, ":", address.control_port);
+  return absl::StrCat("dns:///", host, ":", port);
+}
+
+// Of a URI such as ipv4:10.0.0.1:9093 or ipv6:%5B::1%5D:9093.
+std::string IpAddressIn(const std::string& uri) {
+  const size_t begin = uri.find(':') + 1;
+  return absl::StrReplaceAll(uri.substr(begin, uri.rfind(':') - begin),
+                             {{"%5B", ""}, {"%5D", ""}, {"[", ""}, {"]", ""}, {"%25", "%"}});
 }
 
 int ToMillis(Duration duration) {
@@ -43,6 +49,7 @@ int ToMillis(Duration duration) {
 struct ControlPeer::Attempt {
   MonoTime deadline;
   HandshakeFn done;
+  std::string host;  // The name, or the last IP address.
   int dials = 0;
   std::shared_ptr<grpc::Channel> channel;
   std::shared_ptr<Stub> stub;
@@ -53,12 +60,12 @@ struct ControlPeer::Attempt {
 
 ControlPeer::ControlPeer(PeerAddress address, const Context& context)
     : address_(std::move(address)), context_(context), backoff_(context.backoff_min) {
-  copy_stub_ = control::Control::NewStub(NewChannel());
-  channel_ = NewChannel();  // Connects when it is first used.
+  copy_stub_ = control::Control::NewStub(NewChannel(address_.host));
+  channel_ = NewChannel(address_.host);  // Connects when it is first used.
   stub_ = control::Control::NewStub(channel_);
 }
 
-std::shared_ptr<grpc::Channel> ControlPeer::NewChannel() const {
+std::shared_ptr<grpc::Channel> ControlPeer::NewChannel(const std::string& host) const {
   grpc::ChannelArguments args;
   // One peer's failures and back-off are its own; sharing would also undo dialling anew.
   args.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
@@ -77,7 +84,8 @@ std::shared_ptr<grpc::Channel> ControlPeer::NewChannel() const {
   args.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   args.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
   args.SetMaxReceiveMessageSize(kAnswerBytesMax);
-  return grpc::CreateCustomChannel(TargetOf(address_), grpc::InsecureChannelCredentials(), args);
+  return grpc::CreateCustomChannel(TargetOf(host, address_.control_port),
+                                   grpc::InsecureChannelCredentials(), args);
 }
 
 std::shared_ptr<PairStream> ControlPeer::stream() const {
@@ -102,7 +110,7 @@ void ControlPeer::Close() {
 }
 
 void ControlPeer::Redial() {
-  if (!closed_) MoveTo(NewChannel());
+  if (!closed_) MoveTo(NewChannel(address_.host));
 }
 
 // Takes `channel` for the pair's, and opens the stream over it.
@@ -203,12 +211,13 @@ void ControlPeer::Handshake(Duration timeout, HandshakeFn done) {
   auto attempt = std::make_shared<Attempt>();
   attempt->deadline = MonoTime::clock::now() + timeout;
   attempt->done = std::move(done);
+  attempt->host = name_timed_out_ && !last_ip_address_.empty() ? last_ip_address_ : address_.host;
   Dial(std::move(attempt));
 }
 
 void ControlPeer::Dial(std::shared_ptr<Attempt> attempt) {
   ++attempt->dials;
-  attempt->channel = NewChannel();
+  attempt->channel = NewChannel(attempt->host);
   attempt->stub = control::Control::NewStub(attempt->channel);
   attempt->context = std::make_unique<grpc::ClientContext>();
   attempt->context->set_deadline(GrpcDeadline(attempt->deadline - MonoTime::clock::now()));
@@ -236,6 +245,7 @@ void ControlPeer::Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& s
     }
     result.outcome = check.ok() ? HandshakeOutcome::kDone : HandshakeOutcome::kRejected;
     result.reason = std::string(check.message());
+    if (check.ok()) last_ip_address_ = result.ip_address = IpAddressIn(attempt->context->peer());
     if (check.ok() && !closed_ && NeedsChannelTo(result.peer.start_id)) MoveTo(attempt->channel);
   } else if (status.error_code() == grpc::StatusCode::UNAVAILABLE) {
     const bool refused = absl::StrContains(status.error_message(), "refused");
@@ -249,6 +259,10 @@ void ControlPeer::Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& s
     result.outcome = HandshakeOutcome::kRejected;
     result.reason = status.error_message();
   }
+  const bool by_name = attempt->host == address_.host;
+  name_timed_out_ = by_name && result.outcome == HandshakeOutcome::kTimedOut;
+  // A failure at the last address says nothing about a peer that may have moved.
+  if (!by_name && result.outcome != HandshakeOutcome::kDone) result = HandshakeResult();
   std::move(attempt->done)(std::move(result));
 }
 

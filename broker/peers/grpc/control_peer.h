@@ -4,6 +4,9 @@
 // dials anew, so that its outcome is of now and not of a cached failure; one that succeeds lends
 // its connection to the pair when the pair has none, or has one to a process that is no more.
 //
+// Each channel resolves the peer's name by itself, so a slow lookup delays no other peer. After a
+// handshake has timed out, the next one tries the IP address at which the peer responded last.
+//
 // Threads:   Send* and the calls from any; the rest on executor 0. Completions run there.
 // Ownership: shared with its calls; `events` and the executor outlive those.
 #pragma once
@@ -65,7 +68,7 @@ class ControlPeer final : public std::enable_shared_from_this<ControlPeer> {
   void Dial(std::shared_ptr<Attempt> attempt);
   bool NeedsChannelTo(StartId start_id) const;
   void Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& status);
-  std::shared_ptr<grpc::Channel> NewChannel() const;
+  std::shared_ptr<grpc::Channel> NewChannel(const std::string& host) const;
 
   const PeerAddress address_;
   const Context context_;
@@ -81,6 +84,8 @@ class ControlPeer final : public std::enable_shared_from_this<ControlPeer> {
   Duration backoff_;
   TimerId timer_ = kNoTimer;
   std::string last_reason_;
+  std::string last_ip_address_;  // Of the last handshake that succeeded.
+  bool name_timed_out_ = false;  // The last handshake used the name, and timed out.
 
   mutable std::mutex mutex_;  // Guards the two below, which executor 0 alone changes.
   std::shared_ptr<Stub> stub_;

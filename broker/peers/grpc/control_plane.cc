@@ -1,9 +1,13 @@
 #include "broker/peers/grpc/control_plane.h"
 
+#include <fcntl.h>
 #include <grpc/support/log.h>
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/server_builder.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <map>
@@ -97,7 +101,7 @@ ControlPlane::ControlPlane(ControlOptions options, Executor& executor, PeerEvent
 
 ControlPlane::~ControlPlane() { Stop(); }
 
-absl::Status ControlPlane::Listen() {
+void ControlPlane::Start() {
   KeepGrpcThreads();
   auto on_peer = [peers = peers_](const NodeIdentity& identity) {
     if (auto peer = peers->Find(identity.node)) peer->Wake(identity.start_id);
@@ -105,28 +109,25 @@ absl::Status ControlPlane::Listen() {
   service_ = std::make_unique<ControlService>(std::make_shared<const ControlService::Context>(
       executor_, events_, options_.self, options_.stream_port, on_peer));
   grpc::ServerBuilder builder;
-  int port = 0;
-  const bool v6 = options_.listen_host.find(':') != std::string::npos;
-  builder.AddListeningPort(
-      absl::StrCat(v6 ? "[" : "", options_.listen_host, v6 ? "]:" : ":", options_.listen_port),
-      grpc::InsecureServerCredentials(), &port);
-  // Two brokers on one port must be an error, not a lottery.
-  builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
+  acceptor_ = builder.experimental().AddExternalConnectionAcceptor(
+      grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
+      grpc::InsecureServerCredentials());
   builder.AddChannelArgument(GRPC_ARG_HTTP2_BDP_PROBE, 0);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 1000);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
   builder.SetMaxReceiveMessageSize(kRequestBytesMax);
   builder.RegisterService(service_.get());
   server_ = builder.BuildAndStart();
-  if (server_ == nullptr || port == 0) {
-    return MakeError(
-        Errc::kInvalidConfig,
-        absl::StrCat("cannot listen on ", options_.listen_host, ":", options_.listen_port,
-                     " for the control plane: the port is taken or the address is "
-                     "not of this machine"));
-  }
-  port_ = static_cast<uint16_t>(port);
-  return absl::OkStatus();
+}
+
+void ControlPlane::Adopt(int descriptor) {
+  // gRPC sets these only on the sockets that it accepts itself.
+  const int on = 1;
+  setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  fcntl(descriptor, F_SETFL, fcntl(descriptor, F_GETFL) | O_NONBLOCK);
+  grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
+  connection.fd = descriptor;
+  acceptor_->HandleNewConnection(&connection);
 }
 
 void ControlPlane::Stop() {
@@ -138,17 +139,21 @@ void ControlPlane::Stop() {
   if (server_ != nullptr) server_->Shutdown(GrpcDeadline(Duration::zero()));
 }
 
+std::shared_ptr<ControlPeer> ControlPlane::MakePeer(PeerAddress address) const {
+  KeepGrpcThreads();  // Not before there is a peer: a cluster of one has no use for them.
+  return std::make_shared<ControlPeer>(
+      std::move(address), ControlPeer::Context{executor_, events_, options_.self,
+                                               options_.backoff_min, options_.backoff_max, calls_});
+}
+
 void ControlPlane::SetPeer(PeerAddress address) {
   std::shared_ptr<ControlPeer> old = peers_->Find(address.node);
   if (stopped_ || (old != nullptr && old->address().host == address.host &&
                    old->address().control_port == address.control_port)) {
     return;
   }
-  KeepGrpcThreads();  // Not before there is a peer: a cluster of one has no use for them.
   const NodeId node = address.node;
-  auto peer = std::make_shared<ControlPeer>(
-      std::move(address), ControlPeer::Context{executor_, events_, options_.self,
-                                               options_.backoff_min, options_.backoff_max, calls_});
+  auto peer = MakePeer(std::move(address));
   old = peers_->Exchange(node, peer);
   executor_.Post([old = std::move(old), peer = std::move(peer)] {
     if (old != nullptr) old->Close();
@@ -198,19 +203,18 @@ void ControlPlane::PushLeaderStates(NodeId node, std::vector<LeaderState> states
 
 // One unary call over the pair's channel, or another of `stub_of`. `start(async, context, request,
 // reply, callback)` makes it; `done(status, reply)` runs on executor 0.
-template <class Request, class Reply, class Start, class Done>
-void ControlPlane::Call(NodeId node, Duration timeout, Request request, Start start, Done done,
-                        StubOf stub_of) {
+template <class Request, class Reply, class Begin, class Done>
+void ControlPlane::Call(const std::shared_ptr<ControlPeer>& peer, Duration timeout, Request request,
+                        Begin start, Done done, StubOf stub_of) {
   auto call = std::make_shared<UnaryCall<Request, Reply>>();
   auto shared_done = std::make_shared<Done>(std::move(done));
   const auto finish = [&executor = executor_, call, shared_done](const absl::Status& status) {
     executor.Post([call, shared_done, status] { (*shared_done)(status, call->reply); });
   };
-  if (auto peer = peers_->Find(node)) call->stub = ((*peer).*stub_of)();
-  if (call->stub == nullptr) {
-    return finish(MakeError(Errc::kBrokerIdNotRegistered,
-                            absl::StrCat("broker ", node.value(), " is no peer of this one")));
+  if (peer == nullptr) {
+    return finish(MakeError(Errc::kBrokerIdNotRegistered, "that broker is no peer of this one"));
   }
+  call->stub = ((*peer).*stub_of)();
   call->request = std::move(request);
   call->context.set_deadline(GrpcDeadline(timeout));
   if (!calls_->Add(&call->context)) {
@@ -227,7 +231,7 @@ void ControlPlane::FetchFullState(NodeId node,
                                   absl::AnyInvocable<void(absl::StatusOr<FullState>) &&> done) {
   using Reply = control::FullStateReply;
   Call<control::FullStateRequest, Reply>(
-      node, options_.call_timeout, {},
+      peers_->Find(node), options_.call_timeout, {},
       [](auto* async, auto... args) { async->FetchFullState(args...); },
       [done = std::move(done)](const absl::Status& status, const Reply& reply) mutable {
         if (!status.ok()) return std::move(done)(status);
@@ -241,7 +245,7 @@ void ControlPlane::CallController(NodeId node, std::string request, Duration tim
   control::ControllerRequest message;
   message.set_request(std::move(request));
   Call<control::ControllerRequest, Reply>(
-      node, timeout, std::move(message),
+      peers_->Find(node), timeout, std::move(message),
       [](auto* async, auto... args) { async->CallController(args...); },
       [done = std::move(done)](const absl::Status& status, Reply& reply) mutable {
         if (status.ok()) return std::move(done)(std::move(*reply.mutable_reply()));
@@ -255,9 +259,21 @@ void ControlPlane::CallController(NodeId node, std::string request, Duration tim
 
 void ControlPlane::FetchFormation(
     NodeId node, absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) {
+  FetchFormation(peers_->Find(node), std::move(done));
+}
+
+void ControlPlane::FetchFormationAt(
+    std::string host, uint16_t port,
+    absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) {
+  FetchFormation(MakePeer({kNoNode, std::move(host), port}), std::move(done));
+}
+
+void ControlPlane::FetchFormation(
+    const std::shared_ptr<ControlPeer>& peer,
+    absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) {
   using Reply = control::FormationReply;
   Call<control::FormationRequest, Reply>(
-      node, options_.call_timeout, {},
+      peer, options_.call_timeout, {},
       [](auto* async, auto... args) { async->FetchFormation(args...); },
       [done = std::move(done)](const absl::Status& status, const Reply& reply) mutable {
         if (!status.ok()) return std::move(done)(status);
@@ -271,7 +287,7 @@ void ControlPlane::OfferFormation(NodeId node, FormationProposal proposal,
   control::FormationOffer offer;
   ToProto(proposal, *offer.mutable_proposal());
   Call<control::FormationOffer, Reply>(
-      node, options_.call_timeout, std::move(offer),
+      peers_->Find(node), options_.call_timeout, std::move(offer),
       [](auto* async, auto... args) { async->OfferFormation(args...); },
       [done = std::move(done)](const absl::Status& status, const Reply&) mutable {
         std::move(done)(status);
@@ -283,7 +299,7 @@ void ControlPlane::CopyLog(NodeId node, CopyRequest request, CopyDone done) {
   control::CopyRequest message;
   ToProto(request, message);
   Call<control::CopyRequest, Reply>(
-      node, kCopyTimeout, std::move(message),
+      peers_->Find(node), kCopyTimeout, std::move(message),
       [](auto* async, auto... args) { async->CopyLog(args...); },
       [done = std::move(done)](const absl::Status& status, Reply& reply) mutable {
         if (!status.ok()) return std::move(done)(status);
@@ -298,7 +314,7 @@ void ControlPlane::RequestUncleanElections(NodeId node, std::vector<RaftGroupId>
   control::UncleanElectionRequest message;
   for (const RaftGroupId group : groups) message.add_groups(group.value());
   Call<control::UncleanElectionRequest, Reply>(
-      node, options_.call_timeout, std::move(message),
+      peers_->Find(node), options_.call_timeout, std::move(message),
       [](auto* async, auto... args) { async->ElectUncleanly(args...); },
       [node](const absl::Status& status, const Reply&) {
         if (status.ok()) return;
@@ -312,7 +328,7 @@ void ControlPlane::AskSurvey(NodeId node, SurveyQuestion question, SurveyDone do
   control::SurveyRequest message;
   ToProto(question, message);
   Call<control::SurveyRequest, Reply>(
-      node, options_.call_timeout, std::move(message),
+      peers_->Find(node), options_.call_timeout, std::move(message),
       [](auto* async, auto... args) { async->Survey(args...); },
       [done = std::move(done)](const absl::Status& status, const Reply& reply) mutable {
         if (!status.ok()) return std::move(done)(status);
@@ -326,7 +342,7 @@ void ControlPlane::AskTransactions(NodeId node, std::vector<TransactionCall> cal
   control::TransactionsRequest message;
   ToProto(calls, message);
   Call<control::TransactionsRequest, Reply>(
-      node, options_.call_timeout, std::move(message),
+      peers_->Find(node), options_.call_timeout, std::move(message),
       [](auto* async, auto... args) { async->Transactions(args...); },
       [done = std::move(done)](const absl::Status& status, const Reply& reply) mutable {
         if (!status.ok()) return std::move(done)(status);

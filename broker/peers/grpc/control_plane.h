@@ -1,14 +1,16 @@
 // The gRPC plane between brokers: PeerControl, and the server that peers call.
 //
-// Threads:   as PeerControl says; Listen and Stop on the owner's thread.
+// Threads:   as PeerControl says; Start and Stop on the owner's thread.
 // Ownership: the executor and `events` outlive the plane and what executor 0 has queued for it.
 #pragma once
 
 #include <grpcpp/server.h>
+#include <grpcpp/server_builder.h>
 
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -21,8 +23,6 @@
 namespace garam {
 
 struct ControlOptions {
-  std::string listen_host = "0.0.0.0";
-  uint16_t listen_port = 0;  // 0: any free one.
   Duration backoff_min = Millis(50);
   Duration backoff_max = Millis(500);
   Duration call_timeout = Millis(2000);  // Of calls that name none.
@@ -38,9 +38,12 @@ class ControlPlane final : public PeerControl {
   ControlPlane(ControlOptions options, Executor& executor, PeerEvents& events);
   ~ControlPlane() override;
 
-  // Takes the port and serves from now on; kInvalidConfig when it is taken or not ours.
-  absl::Status Listen();
-  uint16_t port() const { return port_; }
+  // Starts the server. It has no port of its own, because it shares one with other protocols.
+  void Start();
+  // Whether a connection that begins with these bytes is for this plane.
+  static bool IsPreface(std::string_view bytes) { return bytes.starts_with("PRI"); }
+  // Serves a connected socket, and closes it later. Any thread, between Start and Stop.
+  void Adopt(int descriptor);
   // Cancels what is under way, in and out, and waits until it has ended. Executor 0 may go on and
   // be told of ends that were already queued. Idempotent.
   void Stop();
@@ -59,6 +62,8 @@ class ControlPlane final : public PeerControl {
                       absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) override;
   void FetchFormation(NodeId node,
                       absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) override;
+  void FetchFormationAt(std::string host, uint16_t port,
+                        absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) override;
   void OfferFormation(NodeId node, FormationProposal proposal,
                       absl::AnyInvocable<void(absl::Status) &&> done) override;
   void CopyLog(NodeId node, CopyRequest request, CopyDone done) override;
@@ -71,18 +76,21 @@ class ControlPlane final : public PeerControl {
   class Peers;
 
   std::shared_ptr<PairStream> StreamTo(NodeId node) const;
+  std::shared_ptr<ControlPeer> MakePeer(PeerAddress address) const;
+  void FetchFormation(const std::shared_ptr<ControlPeer>& peer,
+                      absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done);
   using StubOf = std::shared_ptr<ControlPeer::Stub> (ControlPeer::*)() const;
-  template <class Request, class Reply, class Start, class Done>
-  void Call(NodeId node, Duration timeout, Request request, Start start, Done done,
-            StubOf stub_of = &ControlPeer::stub);
+  template <class Request, class Reply, class Begin, class Done>
+  void Call(const std::shared_ptr<ControlPeer>& peer, Duration timeout, Request request,
+            Begin start, Done done, StubOf stub_of = &ControlPeer::stub);
 
   const ControlOptions options_;
   Executor& executor_;
   PeerEvents& events_;
   const std::shared_ptr<ClientCalls> calls_;
-  uint16_t port_ = 0;
   bool stopped_ = false;
   std::unique_ptr<ControlService> service_;
+  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
   std::unique_ptr<grpc::Server> server_;
   const std::shared_ptr<Peers> peers_;
 };

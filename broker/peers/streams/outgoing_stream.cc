@@ -15,8 +15,7 @@ OutgoingStream::OutgoingStream(ShardLoop& loop, size_t shard, PeerAddress addres
       address_(std::move(address)),
       options_(options),
       events_(std::move(events)),
-      backoff_(options.backoff_min),
-      resolver_(loop.context()) {}
+      backoff_(options.backoff_min) {}
 
 OutgoingStream::~OutgoingStream() = default;
 
@@ -57,7 +56,6 @@ void OutgoingStream::Abandon() {
   open_ = false;
   trying_ = false;
   loop_.Cancel(std::exchange(timer_, kNoTimer));
-  resolver_.cancel();
   socket_.reset();
   if (connection_ != nullptr) std::exchange(connection_, nullptr)->Close();
 }
@@ -73,27 +71,10 @@ void OutgoingStream::Attempt() {
                           self->timer_ = kNoTimer;
                           self->Broken(absl::DeadlineExceededError("no answer"));
                         });
-  // A literal address spares the thread that Asio resolves names on.
   boost::system::error_code not_literal;
   const auto literal = boost::asio::ip::make_address(address_.host, not_literal);
-  if (not_literal) return Resolve(attempt);
-  Connect(attempt, Tcp::endpoint(literal, address_.stream_port));
-}
-
-void OutgoingStream::Resolve(uint64_t attempt) {
-  resolver_.async_resolve(
-      address_.host, std::to_string(address_.stream_port),
-      [self = shared_from_this(), attempt](const boost::system::error_code& error,
-                                           const Resolver::results_type& results) {
-        if (attempt != self->attempt_) return;
-        if (error || results.empty()) {
-          return self->Broken(absl::UnavailableError(absl::StrCat("resolving: ", error.message())));
-        }
-        // One address an attempt, in turn: the names of a cluster have one as a rule.
-        auto pick = results.begin();
-        std::advance(pick, static_cast<ptrdiff_t>(attempt % results.size()));
-        self->Connect(attempt, pick->endpoint());
-      });
+  // The attempt of a host that is no IP address times out.
+  if (!not_literal) Connect(attempt, Tcp::endpoint(literal, address_.stream_port));
 }
 
 void OutgoingStream::Connect(uint64_t attempt, Tcp::endpoint endpoint) {

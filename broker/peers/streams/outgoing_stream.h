@@ -1,5 +1,5 @@
-// The connection of one shard of ours to one peer: resolves, connects, shakes hands, and does so
-// again, with a back-off, whenever it breaks.
+// The connection of one shard of ours to one peer: connects, shakes hands, and does so again, with
+// a back-off, whenever it breaks. It resolves no names: the control plane reports the IP address.
 //
 // Threads:   one loop.
 // Ownership: shared with its pending operations; Close ends them and drops the events.
@@ -50,10 +50,8 @@ class OutgoingStream final : public std::enable_shared_from_this<OutgoingStream>
 
  private:
   using Tcp = boost::asio::ip::tcp;
-  using Resolver = Tcp::resolver;
 
   void Attempt();
-  void Resolve(uint64_t attempt);
   void Connect(uint64_t attempt, Tcp::endpoint endpoint);
   void Connected(uint64_t attempt);
   void OnWelcome(const StreamHello& welcome);
@@ -71,8 +69,7 @@ class OutgoingStream final : public std::enable_shared_from_this<OutgoingStream>
   bool open_ = false;
   bool closed_ = false;
   Duration backoff_;
-  TimerId timer_ = kNoTimer;  // Of the back-off, or of the attempt's end.
-  Resolver resolver_;
+  TimerId timer_ = kNoTimer;           // Of the back-off, or of the attempt's end.
   std::unique_ptr<TcpSocket> socket_;  // While connecting.
   std::shared_ptr<StreamConnection> connection_;
   std::string last_reason_;  // Of the last failure logged.

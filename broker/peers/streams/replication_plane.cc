@@ -20,11 +20,12 @@ ReplicationPlane::ReplicationPlane(ReplicationOptions options, std::vector<Shard
     shards_.push_back(
         std::make_shared<StreamShard>(shard, *loops_[shard], *loops_[0], events, stream));
   }
+  listener_ = MakeListener();
 }
 
 ReplicationPlane::~ReplicationPlane() { Stop(); }
 
-absl::Status ReplicationPlane::Listen() {
+std::unique_ptr<StreamListener> ReplicationPlane::MakeListener() {
   StreamListener::Options options;
   options.host = options_.listen_host;
   options.port = options_.listen_port;
@@ -37,7 +38,12 @@ absl::Status ReplicationPlane::Listen() {
     loops_[shard]->Post([to = shards_[shard], socket = std::move(socket), hello,
                          welcome]() mutable { to->Adopt(std::move(socket), hello, welcome); });
   };
-  listener_ = std::make_unique<StreamListener>(*loops_[0], std::move(options), accepted);
+  return std::make_unique<StreamListener>(*loops_[0], std::move(options), accepted);
+}
+
+void ReplicationPlane::Adopt(TcpSocket socket) { listener_->Adopt(std::move(socket)); }
+
+absl::Status ReplicationPlane::Listen() {
   RETURN_IF_ERROR(listener_->Listen());
   port_ = listener_->port();
   return absl::OkStatus();

@@ -41,12 +41,15 @@ class ReplicationPlane final : public PeerStreams {
   ReplicationPlane(ReplicationOptions options, std::vector<ShardLoop*> loops, PeerEvents& events);
   ~ReplicationPlane() override;
 
-  // Takes the port; kInvalidConfig when it is taken or the address is not ours.
+  // Takes a port of its own, which is optional; kInvalidConfig when it is taken or the address is
+  // not ours.
   absl::Status Listen();
   // The port that peers connect to; after Listen.
   uint16_t port() const { return port_; }
-  // Begins to accept; after Listen, with the loops running. Peers are set after this.
+  // Begins to accept; with the loops running. Peers are set after this.
   void Start();
+  // Takes a connection of a shared port. On loop 0, between Start and Stop.
+  void Adopt(TcpSocket socket);
   // Closes every connection; returns when no loop will call `events` for this plane. Idempotent.
   void Stop();
 
@@ -55,6 +58,8 @@ class ReplicationPlane final : public PeerStreams {
   bool Send(NodeId to, size_t shard, std::vector<GroupMessage> messages) override;
 
  private:
+  std::unique_ptr<StreamListener> MakeListener();
+
   const ReplicationOptions options_;
   const std::vector<ShardLoop*> loops_;
   PeerEvents& events_;

@@ -31,9 +31,13 @@ StreamListener::StreamListener(ShardLoop& loop, Options options, AcceptedFn acce
       accepted_(std::move(accepted)),
       tasks_(loop),
       listener_(loop, "the replication port", [this](TcpSocket& socket) {
-        tasks_.Spawn("greeting a replication stream", Greet(std::move(socket)));
+        Adopt(std::move(socket));
         return TcpListener::Delay{};
       }) {}
+
+void StreamListener::Adopt(TcpSocket socket) {
+  tasks_.Spawn("greeting a replication stream", Greet(std::move(socket)));
+}
 
 absl::Status StreamListener::Listen() {
   const absl::Status status = listener_.Listen({.host = options_.host, .port = options_.port});

@@ -39,6 +39,8 @@ class StreamListener {
   absl::Status Listen();
   uint16_t port() const { return listener_.port(); }
   void Start() { listener_.Start(); }
+  // Takes a connection that another listener has accepted. On the loop, before Stop.
+  void Adopt(TcpSocket socket);
   // Accepts no more, ends what is under way and waits for it.
   void Stop();
 

@@ -43,6 +43,10 @@ void CloseFrame(size_t at, size_t entry_bytes, std::string& out) {
   StoreBigEndian(header + kCrcAt, crc);
 }
 
+bool BeginsFrame(std::string_view bytes) {
+  return bytes.size() >= sizeof(kMagic) && LoadBigEndian<uint16_t>(bytes.data()) == kMagic;
+}
+
 uint16_t ProtocolOf(std::string_view frame) { return static_cast<uint8_t>(frame[kProtocolAt]); }
 
 absl::StatusOr<std::string_view> CheckedHead(std::string_view frame, FrameKind kind) {

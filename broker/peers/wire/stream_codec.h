@@ -82,4 +82,7 @@ absl::StatusOr<std::vector<GroupMessage>> DecodeMessages(std::string_view frames
 bool IsAnswer(const GroupMessage& message);
 void ForEachEntry(const GroupMessage& message, absl::FunctionRef<void(const LogEntry&)> visit);
 
+// Whether a connection that begins with these bytes is an entry stream.
+bool BeginsFrame(std::string_view bytes);
+
 }  // namespace garam

@@ -3,7 +3,7 @@ add_subdirectory(asio)
 add_subdirectory(peers)
 
 garam_test(broker_parts_test
-  SOURCES batch_cache_test.cc controller_answers_test.cc counted_pool_test.cc data_folder_test.cc
+  SOURCES batch_cache_test.cc change_log_test.cc controller_answers_test.cc counted_pool_test.cc data_folder_test.cc
           controller_client_test.cc coordinator_host_test.cc hard_state_writer_test.cc
           joining_producers_test.cc leader_balancer_test.cc witnesses_test.cc
           leader_history_test.cc leader_table_test.cc leadership_test.cc limited_pool_test.cc log_offsets_test.cc
@@ -15,7 +15,7 @@ garam_test(broker_parts_test
   DEPS garam_broker garam_storage_fakes garam_testing)
 
 garam_test(broker_config_test
-  SOURCES command_line_test.cc config_listeners_test.cc config_load_test.cc config_registry_test.cc
+  SOURCES command_line_test.cc config_cluster_keys_test.cc config_listeners_test.cc config_load_test.cc config_registry_test.cc
           config_sources_test.cc config_topic_test.cc config_view_test.cc released_settings_test.cc
           ${CMAKE_SOURCE_DIR}/broker/app/command_line.cc
   DEPS garam_config)
@@ -31,7 +31,7 @@ garam_test(fetch_test
 
 garam_test(cluster_test SLOW
   SOURCES admin_cluster_test.cc cluster_test.cc compaction_cluster_test.cc config_cluster_test.cc
-          copy_cluster_test.cc disk_test.cc leaders_cluster_test.cc nearby_reads_test.cc
+          controllers_cluster_test.cc copy_cluster_test.cc disk_test.cc leaders_cluster_test.cc nearby_reads_test.cc
           memory_cluster_test.cc
           producers_cluster_test.cc retention_cluster_test.cc survey_cluster_test.cc
           test_cluster.cc transaction_calls_cluster_test.cc transactional_ids_cluster_test.cc

@@ -55,15 +55,8 @@ TEST_F(ConfigListenersTest, TheConfigurationThatKafkaShipsIsUnderstood) {
       "log.retention.check.interval.ms=300000\n");
   EXPECT_EQ(config.data_dir, "/var/lib/kafka");
   EXPECT_TRUE(config.voters.empty());
+  EXPECT_TRUE(config.bootstrap_servers.empty());
   EXPECT_THAT(config.advertised_listeners, ElementsAre(Listener{"PLAINTEXT", {"localhost", 9092}}));
-}
-
-TEST_F(ConfigListenersTest, AClusterDescribedByBootstrapServersIsRefused) {
-  EXPECT_THAT(Refusal("node.id=2\ncontroller.quorum.bootstrap.servers=a:9093,b:9093\n"),
-              HasSubstr("controller.quorum.voters"));
-  EXPECT_THAT(Refusal("node.id=2\ncontroller.quorum.bootstrap.servers=a:9093\n"
-                      "listeners=PLAINTEXT://:9092,C://:9093\ncontroller.listener.names=C\n"),
-              HasSubstr("controller.quorum.voters"));
 }
 
 TEST_F(ConfigListenersTest, SeveralListenersAreAdvertisedByName) {

@@ -68,8 +68,7 @@ TEST_F(ConfigLoadTest, TheOlderNameOfTheNodesIdIsUnderstood) {
   EXPECT_THAT(Refusal("broker.id=-1"), HasSubstr("set node.id"));
 }
 
-TEST_F(ConfigLoadTest, ANodeThatIsOnlyAControllerIsRefused) {
-  EXPECT_THAT(Refusal("process.roles=controller"), HasSubstr("every node is a broker"));
+TEST_F(ConfigLoadTest, AnUnknownRoleIsRefused) {
   EXPECT_THAT(Refusal("process.roles=king"), HasSubstr("broker, controller"));
 }
 

@@ -29,13 +29,29 @@ TEST_F(ConfigSourcesTest, AFlagWinsOverTheEnvironmentAndThatOverTheFile) {
   EXPECT_EQ(loaded->config.rack, "file");
 }
 
-TEST_F(ConfigSourcesTest, AnUnknownKeyIsAnErrorThatNamesTheNearest) {
-  EXPECT_EQ(Refusal("num.partition=3"),
-            "server.properties line 1: unknown key num.partition, did you mean num.partitions?");
+TEST_F(ConfigSourcesTest, AnUnknownKeyIsAWarningThatNamesTheNearest) {
+  EXPECT_EQ(Config("num.partition=3").num_partitions, 1);
+  EXPECT_THAT(Load()->warnings, ElementsAre("server.properties line 1: unknown key num.partition, "
+                                            "did you mean num.partitions? The key is ignored."));
 }
 
-TEST_F(ConfigSourcesTest, ATopicsKeyIsAnErrorThatNamesTheBrokersKey) {
-  EXPECT_THAT(Refusal("max.message.bytes=3"), HasSubstr("message.max.bytes"));
+TEST_F(ConfigSourcesTest, ATopicsKeyIsAWarningThatNamesTheBrokersKey) {
+  Config("max.message.bytes=3");
+  EXPECT_THAT(Load()->warnings, ElementsAre(HasSubstr("message.max.bytes")));
+}
+
+TEST_F(ConfigSourcesTest, AnUnknownKeyOnTheCommandLineIsAnError) {
+  sources_.sets = {"num.partition=3"};
+  EXPECT_EQ(Refusal(""), "--set: unknown key num.partition, did you mean num.partitions?");
+}
+
+TEST_F(ConfigSourcesTest, AMisspeltKeyForSecurityOrDataIsAnError) {
+  for (const std::string key : {"log.dirz", "logs.dirs", "log.directory", "authoriser.class.name",
+                                "ssl.keystore.locaton", "listeners.security.protocol.map"}) {
+    EXPECT_THAT(Refusal(key + "=x"), HasSubstr("unknown key " + key));
+  }
+  sources_.environment = {{"KAFKA_LOGS_DIRS", "/data"}};
+  EXPECT_THAT(Refusal(""), HasSubstr("did you mean log.dirs?"));
 }
 
 TEST_F(ConfigSourcesTest, AnIllTypedValueIsAnErrorThatSaysWhereItIs) {
@@ -62,14 +78,12 @@ TEST_F(ConfigSourcesTest, AValueInAnotherCodePageIsAnErrorWhereverItIsSet) {
 }
 
 TEST_F(ConfigSourcesTest, AKeyThatMeansNothingHereIsAcceptedAndNotedOnce) {
-  sources_.file_bytes = "zookeeper.connect=z:2181\nnum.io.threads=8\n";
+  sources_.file_bytes = "num.io.threads=8\n";
   const auto loaded = Load();
   ASSERT_TRUE(loaded.ok()) << loaded.status();
-  EXPECT_THAT(loaded->notes, ElementsAre("server.properties line 1: zookeeper.connect has no "
-                                         "meaning here and is ignored; brokers find each other by "
-                                         "controller.quorum.voters",
-                                         "server.properties line 2: num.io.threads has no meaning "
-                                         "here and is ignored"));
+  EXPECT_THAT(
+      loaded->notes,
+      ElementsAre("server.properties line 1: num.io.threads has no meaning here and is ignored"));
 }
 
 TEST_F(ConfigSourcesTest, VariablesOfScriptsAndOrchestratorsAreIgnored) {
@@ -125,9 +139,9 @@ TEST_F(ConfigSourcesTest, AContainerThatIsOnlyToldWhereClientsFindItListensThere
       << "Bitnami's image keeps its own";
 }
 
-TEST_F(ConfigSourcesTest, AMistypedVariableIsAnError) {
+TEST_F(ConfigSourcesTest, AMistypedVariableIsAWarning) {
   sources_.environment = {{"KAFKA_NUM_PARTITION", "3"}};
-  EXPECT_THAT(Refusal(""), HasSubstr("did you mean num.partitions?"));
+  EXPECT_THAT(Load()->warnings, ElementsAre(HasSubstr("did you mean num.partitions?")));
 }
 
 TEST_F(ConfigSourcesTest, OwnKeysCanBeSetByTheEnvironment) {

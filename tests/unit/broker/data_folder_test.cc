@@ -53,5 +53,18 @@ TEST_F(DataFolderTest, AnIdThatWouldBreakOtherFilesIsRefused) {
   }
 }
 
+TEST_F(DataFolderTest, ADirectoryOfKafkaIsRefusedUntouched) {
+  ASSERT_TRUE(storage::ReplaceFile(files_, "/data/recovery-point-offset-checkpoint", "0\n").ok());
+  const absl::Status status = DataFolder::Open(files_, "/data", NodeId(1), random_).status();
+  EXPECT_THAT(std::string(status.message()), HasSubstr("/data contains data of Apache Kafka"));
+  EXPECT_THAT(*files_.List("/data"), testing::ElementsAre("recovery-point-offset-checkpoint"));
+}
+
+TEST_F(DataFolderTest, ADirectoryOfKafkaInWhichAReleaseHasRunStillOpens) {
+  ASSERT_TRUE(DataFolder::Open(files_, "/data", NodeId(1), random_).ok());
+  ASSERT_TRUE(storage::ReplaceFile(files_, "/data/recovery-point-offset-checkpoint", "0\n").ok());
+  EXPECT_TRUE(DataFolder::Open(files_, "/data", NodeId(1), random_).ok());
+}
+
 }  // namespace
 }  // namespace garam

@@ -100,5 +100,20 @@ TEST_F(LeaderHistoryTest, OthersAndTopicsThatAreGoneDoNotCount) {
   EXPECT_THAT(Scrape(), Not(HasSubstr("topic=\"t\"")));
 }
 
+TEST_F(LeaderHistoryTest, ALongOutageIsCountedWhileItLastsAndOnlyOnce) {
+  const auto count_at = [this](int64_t ms, bool here) {
+    return history_.CountOutages(MonoTime(Millis(ms)), [here](RaftGroupId) { return here; });
+  };
+  Hear(0, 1, kOther);
+  Hear(1000, 1, kNoNode);
+  EXPECT_THAT(count_at(1500, true), testing::IsEmpty());
+  EXPECT_THAT(count_at(3000, true), testing::ElementsAre(kGroup));
+  EXPECT_THAT(Scrape(), HasSubstr("garam_partition_unavailable_seconds_total{topic=\"t\"} 2\n"));
+  EXPECT_THAT(count_at(4000, true), testing::IsEmpty());
+  count_at(9000, false);  // Another replica counts these seconds.
+  Hear(9500, 2, kSelf, {kSelf});
+  EXPECT_THAT(Scrape(), HasSubstr("garam_partition_unavailable_seconds_total{topic=\"t\"} 3.5\n"));
+}
+
 }  // namespace
 }  // namespace garam

@@ -24,6 +24,8 @@ class NoPeers : public PeerControl, public PeerStreams {
                       absl::AnyInvocable<void(absl::StatusOr<std::string>) &&>) override {}
   void FetchFormation(NodeId,
                       absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&>) override {}
+  void FetchFormationAt(std::string, uint16_t,
+                        absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&>) override {}
   void OfferFormation(NodeId, FormationProposal,
                       absl::AnyInvocable<void(absl::Status) &&>) override {}
   void CopyLog(NodeId, CopyRequest, CopyDone) override {}

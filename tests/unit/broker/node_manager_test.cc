@@ -35,7 +35,9 @@ class FakeNetwork final : public NoPeers {
   int full_states_fetched = 0;
   std::map<NodeId, std::string> hosts;
 
-  void SetPeer(PeerAddress address) override { hosts[address.node] = address.host; }
+  void SetPeer(PeerAddress address) override {
+    if (address.stream_port == 0) hosts[address.node] = address.host;  // Of the control plane.
+  }
   void Handshake(NodeId node, Duration,
                  absl::AnyInvocable<void(HandshakeResult) &&> done) override {
     executor_.Post(

@@ -117,7 +117,7 @@ void TestCluster::Start(NodeId id) {
   config.node_id = id;
   config.memory_budget_bytes = 16 << 20;
   for (const auto& other : nodes_) {
-    HostPort address{"host", static_cast<uint16_t>(19000 + other->id.value())};
+    const HostPort address = sim::ControlAddressOf(other->id);
     config.voters.push_back({other->id, address});
     if (other->id == id) config.control_address = address;
   }

@@ -30,7 +30,7 @@ class FormationTest : public testing::Test {
   void Boot(int32_t id) {
     Node& node = nodes_[id];
     if (node.incarnation == Incarnation(0)) node.incarnation = Incarnation(100 * id);
-    std::vector<Formation::Listed> listed;
+    std::vector<ListedNode> listed;
     for (int32_t other : listed_) listed.push_back({NodeId(other), Address(other)});
     node.machine = std::make_unique<Formation>(
         NodeIdentity{

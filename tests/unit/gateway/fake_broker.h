@@ -277,6 +277,7 @@ class FakeBroker final : public Broker {
 
   std::shared_ptr<const MetadataImage> image() const override { return image_; }
   std::set<NodeId> live_brokers() const override { return live; }
+  std::string cluster_problem() const override { return ""; }
   std::set<NodeId> listed_brokers() const override {
     std::set<NodeId> listed = live;
     listed.insert(just_gone.begin(), just_gone.end());

@@ -26,6 +26,7 @@ class FakeBroker final : public Broker {
   BlockingPool& heavy_pool(size_t) override { return pool_; }
   std::shared_ptr<const MetadataImage> image() const override { return image_; }
   std::set<NodeId> live_brokers() const override { return live_; }
+  std::string cluster_problem() const override { return ""; }
   std::set<NodeId> listed_brokers() const override { return live_; }
   NodeId controller() const override { return controller_; }
   PartitionState StateOf(const TopicImage&, int32_t partition) const override {

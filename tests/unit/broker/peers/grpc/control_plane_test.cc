@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "broker/asio/asio_executor.h"
+#include "broker/asio/shared_port.h"
 #include "tests/unit/broker/fake_peer_events.h"
 
 namespace garam {
@@ -51,19 +52,20 @@ struct Node {
   explicit Node(NodeIdentity identity, uint16_t port = 0) : core(std::move(identity)) {
     loop.Start();
     ControlOptions options;
-    options.listen_host = "127.0.0.1";
-    options.listen_port = port;
     options.backoff_max = kTestDeadline / 4;  // What a connection is given, too.
     options.self = [this] { return core.self(); };
     options.stream_port = [] { return uint16_t{4711}; };
     plane.emplace(options, loop, core);
-    EXPECT_TRUE(plane->Listen().ok());
+    plane->Start();
+    EXPECT_TRUE(listener.Listen({.host = "127.0.0.1", .port = port}).ok());
+    listener.Start();
   }
   ~Node() {
+    listener.Close();
     plane->Stop();
     loop.Stop();
   }
-  PeerAddress address() const { return {core.self().node, "127.0.0.1", plane->port(), 0}; }
+  PeerAddress address() const { return {core.self().node, "127.0.0.1", listener.port(), 0}; }
 
   HandshakeResult Handshake(NodeId node, Duration timeout = Millis(2000)) {
     return Await<HandshakeResult>(
@@ -81,6 +83,10 @@ struct Node {
   FakePeerEvents core;
   ShardLoop loop{"shard-0"};
   std::optional<ControlPlane> plane;
+  SharedPort listener{loop, "control", [this](std::string_view, TcpSocket& socket) {
+                        plane->Adopt(socket.release());
+                        return TcpListener::Delay{};
+                      }};
 };
 
 // A socket of 127.0.0.1 on a port of its own: deaf until Listen, and silent always, as the kernel
@@ -302,7 +308,7 @@ TEST(ControlPlaneTest, WhomTheCoreDoesNotAdmitGetsNoStream) {
 TEST(ControlPlaneTest, TheEndOfAPeerIsToldAtOnceAndItsReturnOpensTheStreamAgain) {
   Node one(Identity(1, 11));
   auto two = std::make_unique<Node>(Identity(2, 22));
-  const uint16_t port = two->plane->port();
+  const uint16_t port = two->listener.port();
   one.plane->SetPeer(two->address());
   ASSERT_TRUE(one.StreamIs(NodeId(2), {true}));
   two.reset();
@@ -329,7 +335,7 @@ TEST(ControlPlaneTest, AnInboundHelloOfANewProcessReplacesTheStreamToTheOldOne) 
 TEST(ControlPlaneTest, AStreamThatIsStuckOneWayIsReplacedByDiallingAnew) {
   Node one(Identity(1, 11));
   Node two(Identity(2, 22));
-  Relay relay(two.plane->port());
+  Relay relay(two.listener.port());
   one.plane->SetPeer(relay.address(2));
   ASSERT_TRUE(one.StreamIs(NodeId(2), {true}));
   relay.Swallow();
@@ -549,16 +555,22 @@ TEST(ControlPlaneTest, NothingRunsOnAfterStopWhateverWasUnderWay) {
   }
 }
 
-TEST(ControlPlaneTest, ATakenPortIsOneClearError) {
+TEST(ControlPlaneTest, AHandshakeByNameReportsTheIpAddress) {
   Node one(Identity(1, 11));
-  ShardLoop loop("shard-0");
-  ControlOptions options;
-  options.listen_host = "127.0.0.1";
-  options.listen_port = one.plane->port();
-  ControlPlane second(options, loop, one.core);
-  const absl::Status status = second.Listen();
-  EXPECT_EQ(ErrcOf(status), Errc::kInvalidConfig);
-  EXPECT_THAT(std::string(status.message()), HasSubstr("the port is taken"));
+  Node two(Identity(2, 22));
+  one.plane->SetPeer({NodeId(2), "localhost", two.listener.port()});
+  EXPECT_EQ(one.Handshake(NodeId(2)).ip_address, "127.0.0.1");
+}
+
+TEST(ControlPlaneTest, ANodeThatIsNoPeerIsAskedByItsAddress) {
+  Node one(Identity(1, 11));
+  Node two(Identity(2, 22));
+  two.core.Set([&] { two.core.formation.self = Identity(2, 22); });
+  const auto status = Await<absl::StatusOr<FormationStatus>>([&](auto done) {
+    one.plane->FetchFormationAt("127.0.0.1", two.listener.port(), std::move(done));
+  });
+  ASSERT_TRUE(status.ok()) << status.status();
+  EXPECT_EQ(status->self.node, NodeId(2));
 }
 
 }  // namespace

@@ -1,0 +1,101 @@
+#include "broker/peers/zookeeper/zookeeper_meeting_point.h"
+
+#include <condition_variable>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include "broker/peers/zookeeper/zookeeper_roster.h"
+#include "broker/peers/zookeeper/zookeeper_session.h"
+#include "common/status.h"
+
+namespace garam {
+
+class ZooKeeperMeetingPoint::Visitor {
+ public:
+  Visitor(ZooKeeperSettings settings, Executor& executor)
+      : settings_(std::move(settings)), executor_(executor) {}
+
+  void Request(NodeIdentity self, Done done) {
+    std::lock_guard lock(mutex_);
+    self_ = std::move(self);
+    done_ = std::move(done);
+    changed_.notify_all();
+  }
+
+  // Whether the thread has ended.
+  bool Stop() {
+    constexpr Duration kCloseMax = Millis(200);
+    std::unique_lock lock(mutex_);
+    stopping_ = true;
+    done_ = nullptr;
+    changed_.notify_all();
+    return changed_.wait_for(lock, kCloseMax, [this] { return ended_; });
+  }
+
+  void Run() {
+    while (const std::optional<NodeIdentity> self = NextRequest()) Finish(VisitAs(*self));
+    session_.reset();
+    std::lock_guard lock(mutex_);
+    ended_ = true;
+    changed_.notify_all();
+  }
+
+ private:
+  std::optional<NodeIdentity> NextRequest() {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [this] { return stopping_ || self_.has_value(); });
+    return stopping_ ? std::nullopt : std::exchange(self_, std::nullopt);
+  }
+
+  // Any failure ends the session: a ZooKeeper that has lost its data never accepts an old one.
+  absl::StatusOr<Roster> VisitAs(const NodeIdentity& self) {
+    if (session_ == nullptr) {
+      ASSIGN_OR_RETURN(session_, ZooKeeperSession::Open(settings_.servers));
+    }
+    absl::StatusOr<Roster> roster = RegisterAndRead(*session_, settings_.chroot, self);
+    if (roster.ok()) return roster;
+    session_.reset();
+    return absl::UnavailableError(roster.status().message());
+  }
+
+  void Finish(absl::StatusOr<Roster> roster) {
+    std::lock_guard lock(mutex_);
+    if (stopping_) return;
+    executor_.Post([done = std::move(done_), roster = std::move(roster)]() mutable {
+      std::move(done)(std::move(roster));
+    });
+  }
+
+  const ZooKeeperSettings settings_;
+  Executor& executor_;
+  std::unique_ptr<ZooKeeperSession> session_;  // The thread's.
+
+  std::mutex mutex_;  // Guards the rest.
+  std::condition_variable changed_;
+  std::optional<NodeIdentity> self_;
+  Done done_;
+  bool stopping_ = false;
+  bool ended_ = false;
+};
+
+ZooKeeperMeetingPoint::ZooKeeperMeetingPoint(ZooKeeperSettings settings, Executor& executor)
+    : visitor_(std::make_shared<Visitor>(std::move(settings), executor)),
+      thread_([visitor = visitor_] { visitor->Run(); }) {}
+
+ZooKeeperMeetingPoint::~ZooKeeperMeetingPoint() { Stop(); }
+
+void ZooKeeperMeetingPoint::Visit(NodeIdentity self, Done done) {
+  visitor_->Request(std::move(self), std::move(done));
+}
+
+void ZooKeeperMeetingPoint::Stop() {
+  if (!thread_.joinable()) return;
+  if (visitor_->Stop()) {
+    thread_.join();
+  } else {
+    thread_.detach();
+  }
+}
+
+}  // namespace garam

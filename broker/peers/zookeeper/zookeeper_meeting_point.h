@@ -1,0 +1,34 @@
+// ZooKeeper as the meeting point of brokers. Its client blocks, so the visits have their own
+// thread.
+//
+// Threads:   Visit on executor 0; the rest on the owner's thread.
+// Ownership: the executor is used until Stop.
+#pragma once
+
+#include <memory>
+#include <thread>
+
+#include "broker/config/broker_config.h"
+#include "broker/peers/meeting_point.h"
+#include "common/executor.h"
+
+namespace garam {
+
+class ZooKeeperMeetingPoint final : public MeetingPoint {
+ public:
+  ZooKeeperMeetingPoint(ZooKeeperSettings settings, Executor& executor);
+  ~ZooKeeperMeetingPoint() override;
+
+  void Visit(NodeIdentity self, Done done) override;
+  // Ends the session. It does not wait for a thread that is connecting or looking up a name; no
+  // completion is posted afterwards. Idempotent.
+  void Stop();
+
+ private:
+  class Visitor;
+
+  const std::shared_ptr<Visitor> visitor_;  // Shared with the thread.
+  std::thread thread_;
+};
+
+}  // namespace garam
