@@ -216,6 +216,8 @@ absl::Status CheckJournals(const std::string& dir) {
 absl::StatusOr<std::unique_ptr<Database>> OpenDatabase(const std::string& dir) {
   RETURN_IF_ERROR(CheckSpace(dir));
   RETURN_IF_ERROR(CheckJournals(dir));
+  // RocksDB would create it too, but only after it has logged an error.
+  RETURN_IF_ERROR(PosixFileSystem().MakeDirectory(dir));
   auto cache = rocksdb::NewLRUCache(kBlockCacheBytes, /*num_shard_bits=*/0);
   const rocksdb::DBOptions options = SmallDatabase(cache);
   const rocksdb::ColumnFamilyOptions family = SmallFamily(cache);

@@ -127,6 +127,7 @@ def test_a_single_broker_starts_without_its_zookeeper(make_cluster):
     for line in ("Transitioning from RECOVERY to RUNNING", "Kafka Server started", "[KafkaServer id=1] started"):
         await_line(cluster[1], line)
     assert cluster[1].terminate() == 0
+    assert not re.search(r"^\S+ [WE] ", cluster[1].log_text(), re.MULTILINE), "a first start has no warnings"
 
 
 @pytest.mark.parametrize("key", ["controller.quorum.voters", "controller.quorum.bootstrap.servers"])
