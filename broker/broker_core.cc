@@ -321,7 +321,8 @@ PartitionState BrokerCore::StateOf(const TopicImage& topic, int32_t partition) c
     if (!live.contains(replica.node)) state.offline.push_back(replica.node);
   }
   // Until a new or restarted leader reports its ISR, the previous one is known, which may be old.
-  if (state.leader != kNoNode) {
+  const bool is_own_report = state.leader == config_.node_id && known.isr_version > 0;
+  if (state.leader != kNoNode && !is_own_report) {
     std::erase_if(state.isr, [&live](NodeId node) { return !live.contains(node); });
   }
   // In the order of the replicas, as Kafka shows it. Members that this image lacks come last.
