@@ -60,8 +60,13 @@ Cluster::Cluster(const BrokerConfig& config, Env env)
 void Cluster::Start(PeerControl& control, PeerStreams& streams) {
   controller_->Start(control);
   nodes_->Start(control, streams);
-  for (const VoterAddress& voter : config_.voters) {
-    nodes_->SetPeer(voter.node, voter.address, AddressSource::kConfiguration);
+  // A node that began alone may share its cluster id with voters that belong to another cluster. It
+  // connects only to those that its metadata lists.
+  const std::optional<FormationProposal>& stored = env_.folder.identity().proposal;
+  if (!stored || stored->voters.size() != 1 || stored->voters.front().node != self_) {
+    for (const VoterAddress& voter : config_.voters) {
+      nodes_->SetPeer(voter.node, voter.address, AddressSource::kConfiguration);
+    }
   }
   formation_->Start(control);
   finder_->Start(control);
@@ -385,6 +390,10 @@ void Cluster::TellMembers(RaftGroupId group, LogIndex wish) {
 // --- The other brokers ---
 
 void Cluster::SetPeersFromImage(const MetadataImage& image) {
+  for (const VoterAddress& voter : config_.voters) {
+    if (image.FindNode(voter.node) == nullptr) continue;
+    nodes_->SetPeer(voter.node, voter.address, AddressSource::kConfiguration);
+  }
   for (const auto& [node, broker] : image.nodes()) {
     const absl::StatusOr<HostPort> at = ParseHostPort(broker->control_address);
     if (at.ok()) nodes_->SetPeer(node, *at, AddressSource::kMetadata);

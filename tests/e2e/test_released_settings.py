@@ -11,7 +11,7 @@ ANY_VALUE = ["0", "9223372036854775807", "-1", "1", "a.B"]
 # Addresses and directories are the test's own.
 OWN = {"listeners", "advertised.listeners", "listener.security.protocol.map", "controller.listener.names",
        "controller.quorum.voters", "controller.quorum.bootstrap.servers", "garam.control.listener",
-       "garam.http.listener", "garam.stream.port", "log.dirs", "log.dir"}
+       "garam.http.listener", "garam.stream.port", "log.dirs", "log.dir", "zookeeper.connect"}
 
 
 def columns(table: pathlib.Path) -> list[dict[str, str]]:
