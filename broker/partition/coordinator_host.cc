@@ -191,21 +191,33 @@ void CoordinatorHost::Append(const std::vector<KeyedRecord>& records, StatusDone
     });
   }
   const auto count = static_cast<int64_t>(records.size());
+  const uint64_t number = *appending_.insert(++appends_).first;
   parts_.writer.Produce(
       WriteBatch(records, shard.clock().WallMs(), producer), Acks::kAll,
       shard.now() + options_.append_timeout,
-      [this, count, done = std::move(done)](absl::StatusOr<ProduceResult> result) mutable {
+      [this, count, number, done = std::move(done)](absl::StatusOr<ProduceResult> result) mutable {
         if (result.ok()) {
           FinishLater(result->base_offset + count, absl::OkStatus(), std::move(done));
         } else {
           FinishLater(Offset(0), ForClients(result.status()), std::move(done));
         }
+        appending_.erase(number);
+        ContinueDrains();
       },
       permit);
 }
 
 void CoordinatorHost::Drain(StatusDone done) {
-  FinishLater(parts_.context.offsets.next(), absl::OkStatus(), std::move(done));
+  drains_.emplace(appends_, std::move(done));
+  ContinueDrains();
+}
+
+// A failed append may be in the log all the same, so a drain also waits for the end of the log.
+void CoordinatorHost::ContinueDrains() {
+  while (!drains_.empty() && (appending_.empty() || *appending_.begin() > drains_.begin()->first)) {
+    FinishLater(parts_.context.offsets.next(), absl::OkStatus(),
+                std::move(drains_.extract(drains_.begin()).mapped()));
+  }
 }
 
 // Calls `done` once everything below `end` is applied, and never inside the coordinator's own call.

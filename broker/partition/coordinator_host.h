@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -70,6 +71,7 @@ class CoordinatorHost {
   void Apply(const Bytes& batch);
   void FollowRole();
   void FinishLater(Offset end, absl::Status status, StatusDone done);
+  void ContinueDrains();
   void RunApplied();
   void FailWaiting();
   void Expire();
@@ -87,6 +89,10 @@ class CoordinatorHost {
   bool outdated_ = false;  // What was applied is not what the log says.
   Term leading_in_;        // The term in which the coordinator leads; 0: it does not.
   std::multimap<Offset, StatusDone> waiting_;  // For everything below the offset to be applied.
+  // Appends without a result, by number. Such an append may still wait for its place in the log.
+  std::set<uint64_t> appending_;
+  uint64_t appends_ = 0;
+  std::multimap<uint64_t, StatusDone> drains_;  // By the number of the last append before them.
   Alarm deadline_;
   Alarm read_again_;
   Alarm expiry_;

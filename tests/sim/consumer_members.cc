@@ -112,6 +112,11 @@ void ConsumerMembers::Take(size_t number, uint64_t request, const Answer& answer
   Member& member = members_[number];
   if (member.request != request || !member.waits) return;
   member.waits = false;
+  if (world_.tracing() && (!answer.result.ok() || answer.result->epoch != member.epoch)) {
+    world_.Trace(absl::StrCat(member.id, " in epoch ", member.epoch, ": ",
+                              answer.result.ok() ? absl::StrCat("epoch ", answer.result->epoch)
+                                                 : answer.result.status().ToString()));
+  }
   if (!answer.result.ok()) {
     const Errc error = ErrcOf(answer.result.status());
     const bool gone = error == Errc::kUnknownMemberId || error == Errc::kFencedMemberEpoch;

@@ -62,6 +62,17 @@ TEST_F(CoordinatorHostTest, LeadsAndHearsOfItsRecordsBeforeTheyAreAnswered) {
   EXPECT_THAT(coordinator_.told, ElementsAre("lead", "a", "b", "a kept", "b kept"));
 }
 
+TEST_F(CoordinatorHostTest, ADrainWaitsForAppendsThatHaveNoPlaceInTheLogYet) {
+  core_options_.uncommitted_bytes_max = 1;
+  Lead();
+  host_.Start();
+  Append("a");
+  Append("b");
+  host_.Drain([this](const absl::Status&) { coordinator_.told.emplace_back("drained"); });
+  Settle(home_, pool_);
+  EXPECT_THAT(coordinator_.told, ElementsAre("lead", "a", "a kept", "b", "b kept", "drained"));
+}
+
 TEST_F(CoordinatorHostTest, TicksAtTheDeadlineThatACallHasLeft) {
   Lead();
   host_.Start();
