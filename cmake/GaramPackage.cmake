@@ -17,7 +17,8 @@ install(FILES deploy/debian/garamd.service DESTINATION lib/systemd/system)
 install(FILES LICENSE DESTINATION share/doc/garam RENAME copyright)
 # The licences of what is linked in ask to be shipped with it.
 foreach(package libabsl-dev libbz2-dev libc-ares-dev libgflags-dev libgrpc-dev liblz4-dev
-                libprotobuf-dev libre2-dev librocksdb-dev libsnappy-dev libzstd-dev zlib1g-dev)
+                libprotobuf-dev libre2-dev librocksdb-dev libsnappy-dev libzookeeper-mt-dev libzstd-dev
+                zlib1g-dev)
   install(FILES /usr/share/doc/${package}/copyright DESTINATION share/doc/garam/libraries/${package})
 endforeach()
 

@@ -111,7 +111,7 @@ void NodeFinder::Report() {
 }
 
 void NodeFinder::CheckNamedNodes(const FormationProposal& own,
-                                 std::function<void(absl::Status)> done) {
+                                 const std::function<void(absl::Status)>& done) {
   std::vector<HostPort> named = options_.config.bootstrap_servers;
   for (const VoterAddress& voter : options_.config.voters) {
     if (voter.node != options_.config.node_id) named.push_back(voter.address);

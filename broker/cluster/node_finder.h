@@ -41,7 +41,7 @@ class NodeFinder {
 
   // Asks each voter and bootstrap server of the configuration once, and fails if one of them
   // belongs to another cluster than `own`.
-  void CheckNamedNodes(const FormationProposal& own, std::function<void(absl::Status)> done);
+  void CheckNamedNodes(const FormationProposal& own, const std::function<void(absl::Status)>& done);
 
   // As ConflictIn, at the last visit. Any thread.
   std::string conflict() const;

@@ -21,7 +21,7 @@ END_TO_END = {
     "broker/gateway/handlers/": "admin beginners_errors clients commands transaction_errors uis",
     "broker/http/": "metrics",
     "broker/partition/": "compaction hanging_transactions idempotence log_start nearby_reads transactions upgrade",
-    "broker/peers/": "addresses failover layouts",
+    "broker/peers/": "addresses failover layouts slow_dns",
     "broker/quota/": "admin",
     "broker/replica/": "disks durability_trace failover log_start",
     "broker/survey/": "metrics monitoring",
