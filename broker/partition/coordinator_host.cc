@@ -26,6 +26,11 @@ absl::Status NotCoordinatorHere() {
   return MakeError(Errc::kNotCoordinator, "another broker coordinates this: look it up anew");
 }
 
+absl::Status ReplicasTooSlow() {
+  return MakeError(Errc::kCoordinatorNotAvailable,
+                   "the replicas of the internal topic did not take it in time: try again");
+}
+
 // What became of an append, as the coordinator's clients are to hear it.
 absl::Status ForClients(const absl::Status& status) {
   switch (ErrcOf(status)) {
@@ -37,8 +42,7 @@ absl::Status ForClients(const absl::Status& status) {
     case Errc::kNotEnoughReplicas:
     case Errc::kNotEnoughReplicasAfterAppend:
     case Errc::kThrottled:
-      return MakeError(Errc::kCoordinatorNotAvailable,
-                       "the replicas of the internal topic did not take it in time: try again");
+      return ReplicasTooSlow();
     default:
       return status;
   }
@@ -185,6 +189,7 @@ void CoordinatorHost::Append(const std::vector<KeyedRecord>& records, StatusDone
     return FinishLater(Offset(0), MakeError(Errc::kRecordTooLarge, "too much to be kept at once"),
                        std::move(done));
   }
+  if (unreported_failures_ > 0) return FinishLater(Offset(0), ReplicasTooSlow(), std::move(done));
   if (Mutated(Mutation::kGroupsAnswerEarly)) {
     shard.executor().Post([done = std::exchange(done, [](const absl::Status&) {})]() mutable {
       std::move(done)(absl::OkStatus());
@@ -195,9 +200,12 @@ void CoordinatorHost::Append(const std::vector<KeyedRecord>& records, StatusDone
   parts_.writer.Produce(
       WriteBatch(records, shard.clock().WallMs(), producer), Acks::kAll,
       shard.now() + options_.append_timeout,
-      [this, count, number, done = std::move(done)](absl::StatusOr<ProduceResult> result) mutable {
+      [this, count, number, is_transactional = producer.id >= 0,
+       done = std::move(done)](absl::StatusOr<ProduceResult> result) mutable {
         if (result.ok()) {
           FinishLater(result->base_offset + count, absl::OkStatus(), std::move(done));
+        } else if (!is_transactional) {
+          FailWithLaterAppends(result.status(), std::move(done));
         } else {
           FinishLater(Offset(0), ForClients(result.status()), std::move(done));
         }
@@ -205,6 +213,18 @@ void CoordinatorHost::Append(const std::vector<KeyedRecord>& records, StatusDone
         ContinueDrains();
       },
       permit);
+}
+
+// Until the coordinator learns of a failure, it derives its records from the ones that failed. Such
+// records must not enter the log alone. No record is derived from a transaction's offsets.
+void CoordinatorHost::FailWithLaterAppends(const absl::Status& reason, StatusDone done) {
+  ++unreported_failures_;
+  FinishLater(Offset(0), ForClients(reason),
+              [this, done = std::move(done)](absl::Status status) mutable {
+                --unreported_failures_;
+                std::move(done)(std::move(status));
+              });
+  if (ErrcOf(reason) == Errc::kTimedOut) parts_.writer.FailOffered(reason);
 }
 
 void CoordinatorHost::Drain(StatusDone done) {

@@ -71,6 +71,7 @@ class CoordinatorHost {
   void Apply(const Bytes& batch);
   void FollowRole();
   void FinishLater(Offset end, absl::Status status, StatusDone done);
+  void FailWithLaterAppends(const absl::Status& reason, StatusDone done);
   void ContinueDrains();
   void RunApplied();
   void FailWaiting();
@@ -92,6 +93,7 @@ class CoordinatorHost {
   // Appends without a result, by number. Such an append may still wait for its place in the log.
   std::set<uint64_t> appending_;
   uint64_t appends_ = 0;
+  int unreported_failures_ = 0;  // Failed appends whose `done` has not been called yet.
   std::multimap<uint64_t, StatusDone> drains_;  // By the number of the last append before them.
   Alarm deadline_;
   Alarm read_again_;

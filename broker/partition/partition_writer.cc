@@ -269,10 +269,14 @@ void PartitionWriter::Expire() {
   for (const Unsure& unsure : unsure_) deadline_.RingBy(unsure.deadline);
 }
 
+void PartitionWriter::FailOffered(const absl::Status& reason) {
+  for (Offered& offered : std::exchange(offered_, {})) std::move(offered.done)(reason);
+}
+
 void PartitionWriter::Fail(const absl::Status& reason) {
   deadline_.Cancel();
   waiters_.FailEverything(reason);
-  for (Offered& offered : std::exchange(offered_, {})) std::move(offered.done)(reason);
+  FailOffered(reason);
   for (Unsure& unsure : std::exchange(unsure_, {})) std::move(unsure.done)(reason);
 }
 

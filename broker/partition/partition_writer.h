@@ -49,6 +49,8 @@ class PartitionWriter {
   void ProposeOffered();
   // As ReplicaEvents says.
   void OnStillLeader(uint64_t round);
+  // Fails the batches that have no place in the log yet with `reason`.
+  void FailOffered(const absl::Status& reason);
   // Ends everything that waits with `reason`.
   void Fail(const absl::Status& reason);
   // The leadership has ended: forgets what only a leader plans.

@@ -6,6 +6,7 @@ namespace garam {
 namespace {
 
 using ::testing::ElementsAre;
+using ::testing::UnorderedElementsAre;
 
 // Notes what its host tells it.
 class FakeCoordinator final : public HostedCoordinator {
@@ -71,6 +72,34 @@ TEST_F(CoordinatorHostTest, ADrainWaitsForAppendsThatHaveNoPlaceInTheLogYet) {
   host_.Drain([this](const absl::Status&) { coordinator_.told.emplace_back("drained"); });
   Settle(home_, pool_);
   EXPECT_THAT(coordinator_.told, ElementsAre("lead", "a", "a kept", "b", "b kept", "drained"));
+}
+
+TEST_F(CoordinatorHostTest, AnAppendThatTimesOutFailsTheQueuedAppendsBehindIt) {
+  core_options_.uncommitted_bytes_max = 1;
+  Lead();
+  host_.Start();
+  Append("a");
+  Append("b");
+  home_.RunFor(Millis(1000));  // The disk writes nothing until Settle.
+  Append("c");
+  home_.RunFor(Millis(4500));
+  Settle(home_, pool_);
+  EXPECT_THAT(coordinator_.told, UnorderedElementsAre("lead", "a lost", "b lost", "c lost", "a"));
+}
+
+TEST_F(CoordinatorHostTest, AppendsAreRefusedUntilTheCoordinatorHasLearnedOfAFailure) {
+  core_options_.uncommitted_bytes_max = 1;
+  Lead();
+  host_.Start();
+  Append("a");
+  Append("b");
+  writer_.FailOffered(MakeError(Errc::kNotEnoughReplicas, "a follower is down"));
+  Append("c");
+  Settle(home_, pool_);
+  Append("d");
+  Settle(home_, pool_);
+  EXPECT_THAT(coordinator_.told,
+              ElementsAre("lead", "b lost", "c lost", "a", "a kept", "d", "d kept"));
 }
 
 TEST_F(CoordinatorHostTest, TicksAtTheDeadlineThatACallHasLeft) {
