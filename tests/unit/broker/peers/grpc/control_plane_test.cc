@@ -575,3 +575,7 @@ TEST(ControlPlaneTest, ANodeThatIsNoPeerIsAskedByItsAddress) {
 
 }  // namespace
 }  // namespace garam
+
+// c-ares 1.18, gRPC's resolver, leaks a copy of the name in each lookup of localhost.
+// NOLINTNEXTLINE(bugprone-reserved-identifier): LeakSanitizer defines the name.
+extern "C" const char* __lsan_default_suppressions() { return "leak:libcares.so"; }
