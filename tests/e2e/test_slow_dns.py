@@ -24,7 +24,8 @@ def enter(tmp_path, hosts):
     """The words that run a command in a network whose only DNS server is the silent one."""
     resolver = tmp_path / "resolv.conf"
     resolver.write_text(f"nameserver {silent_dns.ADDRESS}\noptions timeout:30 attempts:5\n")
-    command = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", *([] if AS_ROOT else ["--map-root-user"]),
+    command = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount",
+               *([] if AS_ROOT else ["--map-root-user"]),
                "sh", "-c", 'ip link set lo up && mount --bind "$0" /etc/resolv.conf && exec "$@"', resolver,
                sys.executable, pathlib.Path(silent_dns.__file__), hosts]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server:
