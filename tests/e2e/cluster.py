@@ -233,14 +233,19 @@ class Cluster:
         return [p.replicas for p in sorted(shown.partitions, key=lambda p: p.index)]
 
     def leads_most(self, topic):
-        led = list(self.leaders(topic).values())
+        led = [self.leader(topic, partition).node for partition in self.leaders(topic)]
         return self[max(self.brokers, key=led.count)]
 
-    def connect_leader(self, topic, partition=0):
-        def leader():
-            return max(self.leaders(topic)[partition], 0)
+    def leader(self, topic, partition=0):
+        """The running broker that leads the partition. Waits while there is none."""
+        def running_leader():
+            broker = self.brokers.get(self.leaders(topic)[partition])
+            return broker if broker and broker.is_running() else None
 
-        return self[eventually(leader, what=f"a leader of {topic}-{partition}")].connect()
+        return eventually(running_leader, what=f"a leader of {topic}-{partition}")
+
+    def connect_leader(self, topic, partition=0):
+        return self.leader(topic, partition).connect()
 
     def coordinator(self, key: str, kind: int) -> int:
         """The running broker that coordinates a group (wire.GROUP) or a transactional id (wire.TRANSACTION)."""

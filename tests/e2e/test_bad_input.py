@@ -122,7 +122,7 @@ def test_acks_of_a_wrong_number_are_refused(healthy, topic):
 
 
 def test_produce_to_what_does_not_exist_or_is_led_elsewhere_says_so(healthy, topic):
-    leader = healthy.leaders(topic)[0]
+    leader = healthy.leader(topic).node
     with healthy[leader].connect() as connection:
         missing = connection.produce("no-such-topic", 0, wire.batch([b"a"]))
         assert missing.error == wire.UNKNOWN_TOPIC_OR_PARTITION

@@ -188,7 +188,7 @@ def test_who_was_away_while_others_compacted_catches_up(make_cluster):
     cluster.create_topic("away", 1, configs=TOPIC)
     writer = Writer(cluster, "away", 200)
     writer.update(10_000)
-    away = cluster[cluster.leaders("away")[0] % 3 + 1]
+    away = cluster[cluster.leader("away").node % 3 + 1]
     away.kill()
     writer.update(20_000)
     writer.end_segment()

@@ -68,7 +68,7 @@ def test_kafka_configs_alters_a_topic_that_is_being_written(healthy):
     topic = "altered"
     healthy.create_topic(topic, 1)
     write(healthy, topic, 2, 600_000)
-    leader = healthy[healthy.leaders(topic)[0]]
+    leader = healthy.leader(topic)
     assert len(segments(leader, topic)) == 1
     of_topic = ("--entity-type", "topics", "--entity-name", topic)
     shown = configs(healthy, *of_topic, "--alter", "--add-config",

@@ -42,7 +42,7 @@ def commit_without_markers(cluster: Cluster, leader: Broker, name: str) -> None:
 @pytest.mark.parametrize("dies", ["the coordinator", "all brokers"])
 def test_a_decided_transaction_is_read_after(three: Cluster, dies: str) -> None:
     three.create_topic(TOPIC, 1, 1)
-    leader = three[three.leaders(TOPIC)[0]]
+    leader = three.leader(TOPIC)
     names = (f"decides-{number}" for number in itertools.count())
     coordinators = ((name, three.coordinator(name, wire.TRANSACTION)) for name in names)
     name, coordinator = next((name, node) for name, node in coordinators if node != leader.node)

@@ -166,13 +166,13 @@ def produce(cluster, partition, number):
 def test_a_sync_that_fails_is_final_and_the_isr_goes_on_without_it(three, trace):
     fill(three)
     victim = three[VICTIM]
-    partition = next(i for i in range(PARTITIONS) if three.leaders(TOPIC)[i] != VICTIM)
+    partition = next(i for i in range(PARTITIONS) if three.leader(TOPIC, i) is not victim)
     failing = trace(victim, sync_error="EIO", path=segments(victim, partition)[-1],
                     calls=syscalls.SYNCS)
     produce(three, partition, RECORDS)
 
     def is_out_of_the_isr():
-        shown = three.metadata([TOPIC], node=three.leaders(TOPIC)[partition]).topics[TOPIC]
+        shown = three.metadata([TOPIC], node=three.leader(TOPIC, partition).node).topics[TOPIC]
         return VICTIM not in next(p.isr for p in shown.partitions if p.index == partition)
 
     eventually(is_out_of_the_isr, 5, "out of the ISR, long before replica.lag.time.max.ms")

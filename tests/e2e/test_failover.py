@@ -143,7 +143,7 @@ def test_the_log_explains_changes_of_leaders_isrs_and_the_majority(three):
         eventually(lambda: text in broker.log_text(), what=f"broker {broker.node} logs {text!r}")
 
     three.create_topic("orders", 1)
-    first = three[three.leaders("orders")[0]]
+    first = three.leader("orders")
     first.kill()
     second = three[eventually(lambda: {three.leaders("orders")[0]} - {first.node, -1}).pop()]
     await_line(second, f"this broker became the leader, because broker {first.node} was lost: orders-0")

@@ -73,7 +73,7 @@ def test_the_next_leader_and_the_next_start_know_the_producer(three):
     producer = Producer(three, "known")
     assert producer.send(0, [b"a"]) == (wire.NONE, 0)
     assert producer.send(1, [b"b"]) == (wire.NONE, 1)
-    leader = three.leaders("known")[0]
+    leader = three.leader("known").node
     three[leader].kill()
     assert producer.send(1, [b"b"]) == (wire.NONE, 1)
     assert producer.send(3, [b"d"])[0] == OUT_OF_ORDER_SEQUENCE
@@ -99,7 +99,7 @@ def test_librdkafka_stores_each_record_once_while_leaders_are_killed(three):
             wanted.append(b"%d" % len(wanted))
             producer.produce("exactly", wanted[-1], on_delivery=lambda e, _: e and failed.append(e))
             producer.poll(0)
-        leader = three.leaders("exactly")[0]
+        leader = three.leader("exactly").node
         three[leader].kill()
         assert producer.flush(WAIT) == 0
         three[leader].start()

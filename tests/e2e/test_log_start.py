@@ -42,7 +42,7 @@ def segments(broker, topic):
 def test_who_was_away_while_the_log_start_moved_copies_segments(three, tmp_path):
     three.create_topic("trimmed", 1, configs={"segment.bytes": str(SEGMENT)})
     write(three, "trimmed", range(10))
-    leader = three.leaders("trimmed")[0]
+    leader = three.leader("trimmed").node
     away = three[leader % 3 + 1]
     away.kill()
     write(three, "trimmed", range(10, 60))
@@ -89,7 +89,7 @@ def test_a_log_start_inside_a_batch_leaves_the_rest_of_it_under_a_new_leader(thr
     with three.connect_leader("halved") as connection:
         made = wire.batch([b"%d" % n for n in range(10)], timestamp=1_700_000_000_000)
         assert connection.produce("halved", 0, made).error == wire.NONE
-    gone = three[three.leaders("halved")[0]]
+    gone = three.leader("halved")
     gone.kill()
     eventually(lambda: three.leaders("halved")[0] not in (-1, gone.node), what="another leads")
     delete_before(three, "halved", 4, tmp_path)

@@ -83,7 +83,7 @@ def test_lag_is_what_kafkas_tool_says(scraped):
 
 
 def test_a_new_leader_counts_the_gap(scraped):
-    dead = scraped.leaders(TOPIC)[0]
+    dead = scraped.leader(TOPIC).node
     scraped[dead].kill()
 
     def gaps():

@@ -56,7 +56,7 @@ def write(cluster: Cluster, first: int, count: int) -> None:
 
 
 def test_a_consumer_reads_from_the_replica_in_its_rack_while_there_is_one(racks):
-    leader = racks.leaders(TOPIC)[0]
+    leader = racks.leader(TOPIC).node
     follower = next(node for node in racks.brokers if node != leader)
     reader = Reader(racks, follower)
     try:

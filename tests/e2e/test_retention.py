@@ -142,7 +142,7 @@ def test_segments_end_by_the_time_of_their_records(healthy):
     begin = now_ms() - HOUR_MS
     for at in (0, 60_000, 60_001, 61_000):
         produce_at(healthy, topic, begin + at)
-    leader = healthy[healthy.leaders(topic)[0]]
+    leader = healthy.leader(topic)
     assert len(files(leader, topic)) == 2
     alter(healthy, topic, segment_ms=100)
 
@@ -219,7 +219,7 @@ def test_a_deleted_topic_frees_the_disk_after_its_delay_also_across_a_restart(th
     topic = "deleted"
     three.create_topic(topic, 1, configs={"file.delete.delay.ms": "2000"})
     write(three, topic, 10)
-    away = three[three.leaders(topic)[0] % 3 + 1]
+    away = three[three.leader(topic).node % 3 + 1]
     with three.running()[0].connect() as connection:
         assert connection.delete_topic(topic) == wire.NONE
     for broker in three.running():

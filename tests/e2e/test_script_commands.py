@@ -219,7 +219,7 @@ def test_no_acknowledged_record_is_missed_when_a_broker_is_killed(make_cluster, 
     consumer = start(*of_garam("kafka-verifiable-consumer"), *address, "--group-id", "g", "--verbose")
     producer = start(*of_garam("kafka-verifiable-producer"), *address, "--throughput", 100)
     eventually(lambda: consumer.events("offsets_committed"), WAIT, "records flow")
-    cluster[cluster.leaders("survives")[0]].kill()
+    cluster.leader("survives").kill()
     before = len(producer.events("producer_send_success"))
     eventually(lambda: len(producer.events("producer_send_success")) > before + 30, WAIT, "writes continue")
     producer.stop()
@@ -309,7 +309,7 @@ def test_dump_log_prints_a_running_brokers_segment_as_kafka_would(healthy, tmp_p
         producer.produce("dumped", "no key")
         assert producer.flush(WAIT) == 0
     producer.abort_transaction(WAIT)
-    (segment,) = healthy[healthy.leaders("dumped")[0]].data.rglob("dumped-0.*/*.log")
+    (segment,) = healthy.leader("dumped").data.rglob("dumped-0.*/*.log")
 
     def dump(tool, path, *words):
         ended = tool.run_words("kafka-dump-log", ["--files", str(path), *words])

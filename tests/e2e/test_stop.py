@@ -21,7 +21,7 @@ def stop_in_time(broker):
 
 def test_a_broker_stops_in_time_while_all_others_are_frozen(three):
     three.create_topic("kept", 6)
-    leader = three[three.leaders("kept")[0]]
+    leader = three.leader("kept")
     others = [broker for broker in three.running() if broker != leader]
     for broker in others:
         broker.signal(signal.SIGSTOP)
@@ -39,7 +39,7 @@ def test_a_broker_stops_in_time_while_all_others_are_frozen(three):
 
 def test_clients_that_do_not_read_keep_no_broker_from_stopping(three):
     three.create_topic("unread", 1)
-    leader = three[three.leaders("unread")[0]]
+    leader = three.leader("unread")
     with leader.connect() as connection:
         batch = wire.batch([b"." * 500_000])
         for _ in range(16):

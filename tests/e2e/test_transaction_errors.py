@@ -105,7 +105,7 @@ def test_the_java_producer_hears_that_its_id_has_expired(make_cluster: Callable[
 def test_nothing_begins_while_the_last_transaction_is_ending(make_cluster: Callable[..., Cluster]) -> None:
     cluster = make_cluster(3).start()
     cluster.create_topic(TOPIC, 1, 1)
-    leader = cluster[cluster.leaders(TOPIC)[0]]
+    leader = cluster.leader(TOPIC)
     producers = (Producer(cluster, TOPIC, NEW_EPOCHS) for _ in itertools.count())
     producer = next(one for one in producers if cluster.coordinator(one.name, TRANSACTION) != leader.node).began()
     leader.kill()  # The only replica: it takes no marker.

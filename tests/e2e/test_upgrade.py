@@ -111,7 +111,7 @@ def test_what_a_release_has_stored_opens_whole(make_cluster, release, end):
     write_on(cluster, "orders", wanted["records"]["orders"])
     if release != FIRST_RELEASE:
         check_transactions(cluster, wanted["transactions"])
-        cluster[cluster.leaders("pair")[0]].kill()  # The witness lets the other replica go on.
+        cluster.leader("pair").kill()  # The witness lets the other replica go on.
         write_on(cluster, "pair", wanted["records"]["pair"])
 
 
