@@ -63,6 +63,14 @@ PlannedTransaction StepTo(TransactionState next) {
   return step;
 }
 
+// The plan for a request that `state` already satisfies. Before version 2, the epoch does not tell
+// one transaction from the next, so a deposed coordinator would take the request for a repeated
+// one. The unchanged state is therefore logged again, which only the current coordinator can do.
+PlannedTransaction Unchanged(const TransactionState& state, int16_t client_version) {
+  if (client_version < kVersionWithNewEpochs) return StepTo(state);
+  return PlannedTransaction{.producer = ClientOf(state)};
+}
+
 PlannedTransaction NeedsProducerId() {
   PlannedTransaction step;
   step.needs_producer_id = true;
@@ -151,7 +159,7 @@ TransactionPlan PlanAdd(const TransactionState* state, const ProducerIdentity& p
   const bool has_all =
       std::all_of(partitions.begin(), partitions.end(),
                   [&](const TopicPartition& one) { return state->partitions.contains(one); });
-  if (ongoing && has_all) return PlannedTransaction{.producer = producer};
+  if (ongoing && has_all) return Unchanged(*state, client_version);
   TransactionState next = *state;
   next.partitions.insert(partitions.begin(), partitions.end());
   if (next.partitions.size() > partitions_max) {
@@ -182,7 +190,7 @@ TransactionPlan PlanEnd(const TransactionState* state, const ProducerIdentity& p
   }
   if (repeated && result != state->result()) return WrongState();
   if (state->ending()) return StillEnding();
-  if (repeated) return PlannedTransaction{.producer = client};
+  if (repeated) return Unchanged(*state, client_version);
   // A client of the new generation does not know whether its records made a transaction: it may
   // abort what there is not.
   const bool may_be_empty = new_epochs && result == TransactionResult::kAbort;

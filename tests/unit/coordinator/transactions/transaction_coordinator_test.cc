@@ -217,6 +217,25 @@ TEST_F(TransactionTest, AnEndThatCannotBeLoggedIsLoggedLater) {
   EXPECT_EQ(Status(), TransactionStatus::kCompleteCommit);
 }
 
+// The replicas follow a newer coordinator, at which the producer has begun its next transaction.
+TEST_F(TransactionTest, ADeposedCoordinatorDoesNotConfirmThatAnOldClientsPartitionsAreAdded) {
+  const ProducerIdentity producer = Open2();
+  const Done added = Add(producer, {{"a", 0}});
+  ASSERT_FALSE(added->has_value());
+  std::move(appends_.front().second)(MakeError(Errc::kNotCoordinator, "deposed"));
+  EXPECT_EQ(ErrcOf(StatusOf(added)), Errc::kNotCoordinator);
+}
+
+TEST_F(TransactionTest, ADeposedCoordinatorDoesNotConfirmAnOldClientsCommit) {
+  const ProducerIdentity producer = Open2();
+  End(producer, TransactionResult::kCommit);
+  Finish();
+  const Produced ended = End(producer, TransactionResult::kCommit);
+  ASSERT_FALSE(ended->has_value());
+  std::move(appends_.front().second)(MakeError(Errc::kNotCoordinator, "deposed"));
+  EXPECT_EQ(ErrcOf(StatusOf(ended)), Errc::kNotCoordinator);
+}
+
 TEST_F(TransactionTest, OnlyTheLeaderAnswers) {
   const ProducerIdentity producer = Open2();
   End(producer, kCommit);

@@ -165,7 +165,8 @@ TEST(TransactionRules, EndTxnIsAnsweredAsByKafka) {
       EXPECT_EQ(plan->producer, (ProducerIdentity{kId, epoch}));
     } else if (std::holds_alternative<Unchanged>(row.outcome)) {
       ASSERT_TRUE(plan.ok()) << plan.status();
-      EXPECT_FALSE(plan->next);
+      // For an old client, the same state is logged again.
+      EXPECT_EQ(plan->next, row.version == 2 ? std::nullopt : std::optional(state));
       EXPECT_EQ(plan->producer, kProducer);
     } else {
       ASSERT_FALSE(plan.ok());
