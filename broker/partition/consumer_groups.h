@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <memory>
+#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "broker/config/group_settings.h"
@@ -31,6 +32,7 @@ class ConsumerGroups {
   void Start() { host_.Start(); }
   void Stop() { host_.Stop(); }
   void OnReplaced(Offset end) { host_.OnReplaced(end); }
+  void Await(CoordinatorHost::StatusDone done) { host_.Await(std::move(done)); }
   void With(absl::FunctionRef<void(GroupCoordinator&)> work) {
     host_.Run([&] { work(coordinator_); });
   }

@@ -19,11 +19,18 @@ constexpr size_t kReadBytes = 1 << 20;
 
 constexpr Duration kReadAgain = Millis(20);
 
+// A takeover normally needs one round of replication, and after a start one pass over the log.
+constexpr Duration kTakeoverWaitMax = Millis(500);
+
 // Of records that are appended together: followers have to take them in one piece.
 constexpr size_t kAppendBytesMax = 16 << 20;
 
 absl::Status NotCoordinatorHere() {
   return MakeError(Errc::kNotCoordinator, "another broker coordinates this: look it up anew");
+}
+
+absl::Status StillLoading() {
+  return MakeError(Errc::kCoordinatorLoading, "the coordinator is still loading: try again");
 }
 
 absl::Status ReplicasTooSlow() {
@@ -55,6 +62,7 @@ CoordinatorHost::CoordinatorHost(const Parts& parts, HostedCoordinator& coordina
     : parts_(parts),
       coordinator_(coordinator),
       options_(options),
+      takeover_late_(parts.context.shard.executor(), [this] { ResumeRequests(StillLoading()); }),
       deadline_(parts.context.shard.executor(), [this] { Run([this] { coordinator_.Tick(); }); }),
       read_again_(parts.context.shard.executor(), [this] { Pump(); }),
       expiry_(parts.context.shard.executor(), [this] {
@@ -75,6 +83,7 @@ void CoordinatorHost::Stop() {
   for (Alarm* alarm : {&deadline_, &read_again_, &expiry_}) alarm->Cancel();
   coordinator_.Resign();
   FailWaiting();
+  ResumeRequests(NotCoordinatorHere());
 }
 
 void CoordinatorHost::OnReplaced(Offset end) { outdated_ = outdated_ || applied_ < end; }
@@ -82,6 +91,27 @@ void CoordinatorHost::OnReplaced(Offset end) { outdated_ = outdated_ || applied_
 void CoordinatorHost::Run(absl::FunctionRef<void()> work) {
   work();
   ArmTimer();
+}
+
+void CoordinatorHost::Await(StatusDone done) {
+  if (requests_.empty() && !IsTakingOver()) return std::move(done)(absl::OkStatus());
+  requests_.push_back(std::move(done));
+  takeover_late_.RingBy(parts_.context.shard.now() + kTakeoverWaitMax);
+}
+
+// Clients are sent to a replica as soon as it is elected, which is before its coordinator leads.
+bool CoordinatorHost::IsTakingOver() const {
+  return running_ && parts_.leadership.leading() &&
+         leading_in_ != parts_.context.replica.core().term();
+}
+
+void CoordinatorHost::ResumeRequests(const absl::Status& status) {
+  while (!requests_.empty()) {
+    StatusDone done = std::move(requests_.front());
+    requests_.pop_front();
+    std::move(done)(status);
+  }
+  takeover_late_.Cancel();
 }
 
 // Applies what is committed and not applied yet, then sees whether this replica coordinates.
@@ -104,6 +134,7 @@ bool CoordinatorHost::Step() {
   if (Mutated(Mutation::kGroupsNotFollowed) && leading_in_ == Term(0)) applied_ = high_watermark;
   if (applied_ >= high_watermark) {
     FollowRole();
+    if (!requests_.empty() && !IsTakingOver()) ResumeRequests(absl::OkStatus());
     return false;
   }
   reading_ = stepping_ = true;

@@ -5,6 +5,7 @@
 // Ownership: a part of DataPartition; what it refers to outlives it.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -56,6 +57,9 @@ class CoordinatorHost {
   // Every call into the coordinator is made inside `work`: its next deadline may have changed.
   void Run(absl::FunctionRef<void()> work);
 
+  // As Partition::AwaitCoordinator.
+  void Await(StatusDone done);
+
   // For the coordinator. `done` is called later, once the records are committed and applied here,
   // or will not be: kNotCoordinator, kCoordinatorNotAvailable, kRecordTooLarge. Appends are applied
   // in the order of the calls. With a producer they belong to its transaction, and need a permit.
@@ -70,6 +74,8 @@ class CoordinatorHost {
   void Take(absl::StatusOr<std::vector<Bytes>> batches);
   void Apply(const Bytes& batch);
   void FollowRole();
+  bool IsTakingOver() const;
+  void ResumeRequests(const absl::Status& status);
   void FinishLater(Offset end, absl::Status status, StatusDone done);
   void FailWithLaterAppends(const absl::Status& reason, StatusDone done);
   void ContinueDrains();
@@ -95,6 +101,8 @@ class CoordinatorHost {
   uint64_t appends_ = 0;
   int unreported_failures_ = 0;  // Failed appends whose `done` has not been called yet.
   std::multimap<uint64_t, StatusDone> drains_;  // By the number of the last append before them.
+  std::deque<StatusDone> requests_;             // They wait for the coordinator to take over.
+  Alarm takeover_late_;
   Alarm deadline_;
   Alarm read_again_;
   Alarm expiry_;

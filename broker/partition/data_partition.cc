@@ -247,6 +247,12 @@ void DataPartition::ApplyRetention() {
   if (context_.open && groups_ == nullptr && transactions_ == nullptr) writer_.ApplyRetention();
 }
 
+void DataPartition::AwaitCoordinator(absl::AnyInvocable<void(absl::Status) &&> done) {
+  if (groups_ != nullptr) return groups_->Await(std::move(done));
+  if (transactions_ != nullptr) return transactions_->Await(std::move(done));
+  std::move(done)(absl::OkStatus());
+}
+
 bool DataPartition::WithGroups(const std::function<void(GroupCoordinator&)>& work) {
   if (groups_ != nullptr) groups_->With(work);
   return groups_ != nullptr;

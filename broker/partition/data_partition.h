@@ -104,6 +104,7 @@ class DataPartition final : public Partition,
   RaftGroupId group() const override { return context_.identity.group; }
   size_t shard() const override;
   std::shared_ptr<const TopicConfig> config() const override;
+  void AwaitCoordinator(absl::AnyInvocable<void(absl::Status) &&> done) override;
   bool WithGroups(const std::function<void(GroupCoordinator&)>& work) override;
   bool WithTransactions(const std::function<void(TransactionCoordinator&)>& work) override;
   void Produce(Bytes batch, Acks acks, MonoTime deadline, ProduceDone done) override {

@@ -137,6 +137,11 @@ class Partition {
   // A snapshot; any thread.
   virtual std::shared_ptr<const TopicConfig> config() const = 0;
 
+  // Calls `done` at once, unless this replica has been elected and its coordinator does not lead
+  // yet. Such calls wait in their order, and fail with kCoordinatorLoading if that takes long.
+  virtual void AwaitCoordinator(absl::AnyInvocable<void(absl::Status) &&> done) {
+    std::move(done)(absl::OkStatus());
+  }
   // Lets `work` use the coordinator of the groups whose names hash to this partition. False if this
   // is no partition of __consumer_offsets.
   virtual bool WithGroups(const std::function<void(GroupCoordinator&)>& /*work*/) { return false; }

@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -40,6 +41,7 @@ class Transactions {
   void Start() { host_.Start(); }
   void Stop() { host_.Stop(); }
   void OnReplaced(Offset end) { host_.OnReplaced(end); }
+  void Await(CoordinatorHost::StatusDone done) { host_.Await(std::move(done)); }
   void With(absl::FunctionRef<void(TransactionCoordinator&)> work) {
     host_.Run([&] { work(coordinator_); });
   }

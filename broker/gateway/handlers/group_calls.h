@@ -50,26 +50,34 @@ absl::StatusOr<std::shared_ptr<Partition>> FindCoordinatorHere(Broker& broker,
 template <class T, class Call>
 inline constexpr bool kCallsGroups = std::is_invocable_v<Call&, GroupCoordinator&, DoneWith<T>>;
 
+// Runs `call(coordinator, answer)` with the coordinator on `partition`, on that partition's shard.
+template <class T, class Call>
+void CallHosted(Partition& partition, Call& call, DoneWith<T> answer) {
+  bool here = false;
+  const auto with = [&](auto& coordinator) { call(coordinator, std::move(answer)); };
+  if constexpr (kCallsGroups<T, Call>) {
+    here = partition.WithGroups(with);
+  } else {
+    here = partition.WithTransactions(with);
+  }
+  if (!here) {
+    std::move(answer)(MakeError(Errc::kNotCoordinator, "this broker coordinates nothing there"));
+  }
+}
+
 // Runs `call(coordinator, done)` on the shard of `partition`, one of the internal topic; `done`
 // runs on the request's, with an absl::StatusOr<T>.
 template <class T, class Call, class Done>
 void CallCoordinatorOf(Request& request, std::shared_ptr<Partition> partition, Call call,
                        Done done) {
-  using Result = absl::StatusOr<T>;
-  CallPartition<Result>(
+  CallPartition<absl::StatusOr<T>>(
       request.services(), std::move(partition),
-      [call = std::move(call)](Partition& at, absl::AnyInvocable<void(Result) &&> answer) mutable {
-        bool here = false;
-        const auto with = [&](auto& coordinator) { call(coordinator, std::move(answer)); };
-        if constexpr (kCallsGroups<T, Call>) {
-          here = at.WithGroups(with);
-        } else {
-          here = at.WithTransactions(with);
-        }
-        if (!here) {
-          std::move(answer)(
-              MakeError(Errc::kNotCoordinator, "this broker coordinates nothing there"));
-        }
+      [call = std::move(call)](Partition& at, DoneWith<T> answer) mutable {
+        at.AwaitCoordinator([&at, call = std::move(call),
+                             answer = std::move(answer)](const absl::Status& ready) mutable {
+          if (!ready.ok()) return std::move(answer)(ready);
+          CallHosted<T>(at, call, std::move(answer));
+        });
       },
       std::move(done));
 }

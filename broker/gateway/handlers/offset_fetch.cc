@@ -194,11 +194,16 @@ class OffsetFetchOperation : public std::enable_shared_from_this<OffsetFetchOper
     CallPartition<absl::Status>(
         request_->services(), *found,
         [deadline](Partition& at, absl::AnyInvocable<void(absl::Status) &&> answer) {
-          at.ConfirmLeader(deadline, std::move(answer));
+          at.AwaitCoordinator(
+              [&at, deadline, answer = std::move(answer)](const absl::Status& ready) mutable {
+                if (!ready.ok()) return std::move(answer)(ready);
+                at.ConfirmLeader(deadline, std::move(answer));
+              });
         },
         [self = shared_from_this(), partition = *found, question,
          done = std::move(done)](const absl::Status& leads) mutable {
           if (leads.ok()) return self->FetchFrom(std::move(partition), question, std::move(done));
+          if (ErrcOf(leads) == Errc::kCoordinatorLoading) return std::move(done)(leads);
           std::move(done)(
               MakeError(Errc::kNotCoordinator, "another broker may coordinate the group by now"));
         });

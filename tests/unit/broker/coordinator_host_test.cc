@@ -44,6 +44,21 @@ class CoordinatorHostTest : public PartitionFixture {
     });
   }
 
+  void Await(const std::string& request) {
+    host_.Await([this, request](absl::Status status) {
+      coordinator_.told.push_back(request + (status.ok() ? " served" : " refused"));
+      last_ = std::move(status);
+    });
+  }
+
+  // The replica leads, but the first entry of its term is not committed yet.
+  void StartBeforeTheFirstCommit() {
+    Campaign();
+    host_.Start();
+    while (!leadership_.leading()) ASSERT_TRUE(home_.RunOne() || pool_.RunOne());
+    ASSERT_FALSE(leadership_.confirmed());
+  }
+
   ProducerKeeper producers_{shard_, context_.replica, {[] {}, [](LogIndex) {}}};
   PartitionWriter writer_{context_, leadership_, producers_};
   PartitionReader reader_{context_, leadership_, producers_};
@@ -61,6 +76,30 @@ TEST_F(CoordinatorHostTest, LeadsAndHearsOfItsRecordsBeforeTheyAreAnswered) {
   EXPECT_THAT(coordinator_.told, ElementsAre("lead"));
   Settle(home_, pool_);
   EXPECT_THAT(coordinator_.told, ElementsAre("lead", "a", "b", "a kept", "b kept"));
+}
+
+TEST_F(CoordinatorHostTest, RequestsWaitInOrderForTheCoordinatorOfANewLeader) {
+  StartBeforeTheFirstCommit();
+  Await("first");
+  Await("second");
+  EXPECT_THAT(coordinator_.told, ElementsAre());
+  Settle(home_, pool_);
+  Await("third");
+  EXPECT_THAT(coordinator_.told,
+              ElementsAre("lead", "first served", "second served", "third served"));
+}
+
+TEST_F(CoordinatorHostTest, RequestsAreRefusedIfTheCoordinatorLoadsForLong) {
+  StartBeforeTheFirstCommit();
+  Await("first");
+  home_.RunFor(Millis(500));  // The disk writes nothing until Settle.
+  EXPECT_THAT(coordinator_.told, ElementsAre("first refused"));
+  EXPECT_EQ(ErrcOf(last_), Errc::kCoordinatorLoading);
+  Await("second");
+  host_.Stop();
+  EXPECT_THAT(coordinator_.told, ElementsAre("first refused", "resign", "second refused"));
+  EXPECT_EQ(ErrcOf(last_), Errc::kNotCoordinator);
+  Settle(home_, pool_);
 }
 
 TEST_F(CoordinatorHostTest, ADrainWaitsForAppendsThatHaveNoPlaceInTheLogYet) {

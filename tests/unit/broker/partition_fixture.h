@@ -40,6 +40,12 @@ class PartitionFixture : public ::testing::Test, protected ReplicaEvents {
 
   // Opens an empty log, and has the replica elected.
   void Lead() {
+    Campaign();
+    Settle(home_, pool_);
+  }
+
+  // The same, but the election has only begun.
+  void Campaign() {
     const storage::LogIdentity identity{core_options_.group, "t", 0, TopicId{{1, 2, 3}}};
     auto log = storage::Log::Open(shard_.log_env(), identity, "data/t-0",
                                   LogOptionsOf(*context_.config), context_.replica);
@@ -55,7 +61,6 @@ class PartitionFixture : public ::testing::Test, protected ReplicaEvents {
     context_.offsets.Open(Offset(0), LogIndex(0), Offset(0));
     leadership_.Open();
     context_.replica.Attach(std::move(core), *std::move(log));
-    Settle(home_, pool_);
   }
 
   // What DataPartition does with the leadership and the offsets. Tests of other parts add those.
