@@ -135,4 +135,11 @@ bool ReplaceOldOptions(Invocation& invocation, std::span<const Option> options) 
   return false;
 }
 
+void PrintDeprecatedOption(std::string_view old_name, std::string_view name, std::ostream& out) {
+  out << fmt::format(
+      "Option --{} has been deprecated and will be removed in a future version. Use --{} "
+      "instead.\n",
+      old_name, name);
+}
+
 }  // namespace garam::cli

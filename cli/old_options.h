@@ -3,7 +3,9 @@
 // Threads: any.
 #pragma once
 
+#include <ostream>
 #include <span>
+#include <string_view>
 
 #include "cli/command.h"
 
@@ -13,5 +15,8 @@ namespace garam::cli {
 // each. `options` are the command's own, which are never changed. Returns false if the command must
 // not run because it was given ZooKeeper's address; standard error then has the line to use.
 bool ReplaceOldOptions(Invocation& invocation, std::span<const Option> options);
+
+// Prints the line with which most of Kafka's commands accept an option under its old name.
+void PrintDeprecatedOption(std::string_view old_name, std::string_view name, std::ostream& out);
 
 }  // namespace garam::cli

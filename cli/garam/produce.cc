@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "cli/codec_names.h"
 #include "cli/flush_on_signal.h"
 #include "cli/garam/advice.h"
 #include "cli/garam/cluster_view.h"
@@ -188,9 +189,7 @@ absl::Status CheckProduceOptions(const Options& options) {
                   "Give --key for a value behind the topic.");
   }
   const std::string compression = options.Text("compression").value_or("none");
-  constexpr std::string_view kCompressions[] = {"none", "gzip", "snappy", "lz4", "zstd"};
-  if (std::find(std::begin(kCompressions), std::end(kCompressions), compression) ==
-      std::end(kCompressions)) {
+  if (!CodecNamed(compression)) {
     return Refuse(fmt::format("there is no compression '{}'", compression),
                   "Write gzip, snappy, lz4 or zstd.");
   }

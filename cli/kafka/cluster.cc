@@ -6,6 +6,7 @@
 
 #include "cli/kafka/api_versions.h"
 #include "cli/kafka/commands.h"
+#include "cli/old_options.h"
 #include "proto/kafka/describe_cluster.h"
 #include "proto/kafka/unregister_broker.h"
 
@@ -107,11 +108,7 @@ absl::Status ActOnCluster(Invocation& invocation, const Options& options) {
     return absl::InvalidArgumentError(
         "--config and --command-config cannot be specified together.");
   }
-  if (is_old) {
-    invocation.out
-        << "Option --config has been deprecated and will be removed in a future version. "
-           "Use --command-config instead.\n";
-  }
+  if (is_old) PrintDeprecatedOption("config", "command-config", invocation.out);
   ASSIGN_OR_RETURN(const auto client,
                    MakeClient(invocation, options, is_old ? "config" : "command-config"));
   const std::string& action = options.words()[0];

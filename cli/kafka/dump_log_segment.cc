@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <ostream>
 
+#include "cli/codec_names.h"
 #include "common/crc32c.h"
 #include "common/record_cursor.h"
 #include "common/status.h"
@@ -30,8 +31,7 @@ std::string_view TimestampTypeOf(const RecordBatchView& batch) {
 
 std::string BatchLine(const RecordBatchView& batch, int64_t position) {
   constexpr uint16_t kDeleteHorizonBit = 0x40;
-  constexpr std::string_view kCodecNames[] = {"none", "gzip",    "snappy",  "lz4",
-                                              "zstd", "unknown", "unknown", "unknown"};
+  const auto codec = static_cast<size_t>(batch.codec_bits());
   const std::string horizon = (batch.attributes() & kDeleteHorizonBit) != 0
                                   ? fmt::format("OptionalLong[{}]", batch.base_timestamp_ms())
                                   : "OptionalLong.empty";
@@ -45,7 +45,8 @@ std::string BatchLine(const RecordBatchView& batch, int64_t position) {
       batch.base_sequence(), SequenceAt(batch, batch.last_offset_delta()), batch.producer_id(),
       batch.producer_epoch(), batch.leader_epoch().value(), batch.transactional(), batch.control(),
       horizon, position, TimestampTypeOf(batch), batch.max_timestamp_ms(), batch.size_bytes(),
-      kCodecNames[batch.codec_bits()], batch.crc(), batch.crc() == Crc32c(batch.checked_bytes()));
+      codec < kCodecNames.size() ? kCodecNames[codec] : "unknown", batch.crc(),
+      batch.crc() == Crc32c(batch.checked_bytes()));
 }
 
 // RecordCursor has checked all lengths in the record.

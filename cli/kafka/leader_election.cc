@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "cli/json.h"
 #include "cli/kafka/commands.h"
+#include "cli/old_options.h"
 #include "proto/kafka/elect_leaders.h"
 
 namespace garam::cli {
@@ -166,10 +167,7 @@ int RunKafkaLeaderElection(Invocation& invocation) {
         RETURN_IF_ERROR(options.Check());
         ASSIGN_OR_RETURN(const std::optional<Partitions> partitions, PartitionsToElect(options));
         const bool is_old = options.Has("admin.config");
-        if (is_old) {
-          invocation.out << "Option --admin.config has been deprecated and will be removed in a "
-                            "future version. Use --command-config instead.\n";
-        }
+        if (is_old) PrintDeprecatedOption("admin.config", "command-config", invocation.out);
         ASSIGN_OR_RETURN(const auto client, MakeClient(invocation, options,
                                                        is_old ? "admin.config" : "command-config"));
         RETURN_IF_ERROR(Elect(*client, partitions, type, invocation.out));

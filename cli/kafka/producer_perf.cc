@@ -12,6 +12,7 @@
 #include "cli/kafka/commands.h"
 #include "cli/kafka/console_properties.h"
 #include "cli/kafka/perf_stats.h"
+#include "cli/old_options.h"
 #include "cli/records/producer.h"
 #include "common/clock.h"
 #include "common/status.h"
@@ -138,10 +139,7 @@ absl::Status CheckProducerPerfOptions(const Options& options, std::ostream& out)
       return UsageError(fmt::format("--{} and --{} cannot be specified together.", renamed.name,
                                     renamed.old_name));
     }
-    out << fmt::format(
-        "Option --{} has been deprecated and will be removed in a future version. Use --{} "
-        "instead.\n",
-        renamed.old_name, renamed.name);
+    PrintDeprecatedOption(renamed.old_name, renamed.name, out);
   }
   return absl::OkStatus();
 }

@@ -11,6 +11,7 @@
 #include "cli/kafka/commands.h"
 #include "cli/kafka/consumer_groups.h"
 #include "cli/kafka/streams_topics.h"
+#include "cli/old_options.h"
 #include "common/saturated.h"
 #include "common/text_file.h"
 
@@ -274,8 +275,7 @@ absl::StatusOr<int> ResetApplication(Invocation& invocation, const Options& opti
   const bool has_old_name = options.Has("config-file");
   if (has_old_name) {
     if (options.Has("command-config")) return NotTogether("config-file", "command-config");
-    invocation.out << "Option --config-file has been deprecated and will be removed in a future "
-                      "version. Use --command-config instead.\n";
+    PrintDeprecatedOption("config-file", "command-config", invocation.out);
   }
   ASSIGN_OR_RETURN(const auto client,
                    MakeClient(invocation, options, has_old_name ? "config-file" : "command-config",

@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "cli/client/numbers.h"
 #include "cli/json.h"
+#include "cli/old_options.h"
 #include "cli/stop_signal.h"
 #include "common/clock.h"
 
@@ -33,9 +34,7 @@ absl::StatusOr<client::Properties> VerifiableProperties(const Options& options,
     return UsageError(
         fmt::format("Options --{} and --command-config are mutually exclusive.", old_option));
   }
-  out << "Option --" << old_option
-      << " has been deprecated and will be removed in a future version. Use --command-config "
-         "instead.\n";
+  PrintDeprecatedOption(old_option, "command-config", out);
   return FileProperties(options, old_option);
 }
 

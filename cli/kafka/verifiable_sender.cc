@@ -6,7 +6,9 @@
 #include <random>
 
 #include "cli/client/topics.h"
+#include "cli/codec_names.h"
 #include "cli/kafka/verifiable.h"
+#include "cli/records/partitioner.h"
 #include "common/compression.h"
 #include "proto/kafka/init_producer_id.h"
 
@@ -25,30 +27,7 @@ absl::Status InvalidSenderValue(std::string_view key, std::string_view value,
       fmt::format("Invalid value {} for configuration {}: {}", value, key, reason));
 }
 
-// MurmurHash2 with Kafka's seed.
-uint32_t Murmur2(std::string_view bytes) {
-  constexpr uint32_t kFactor = 0x5bd1e995;
-  const auto little_endian = [](std::string_view some) {
-    uint32_t word = 0;
-    for (size_t i = 0; i < some.size(); ++i)
-      word |= uint32_t{static_cast<uint8_t>(some[i])} << 8 * i;
-    return word;
-  };
-  uint32_t hash = 0x9747b28c ^ static_cast<uint32_t>(bytes.size());
-  for (; bytes.size() >= 4; bytes.remove_prefix(4)) {
-    const uint32_t word = little_endian(bytes.substr(0, 4)) * kFactor;
-    hash = (hash * kFactor) ^ ((word ^ (word >> 24)) * kFactor);
-  }
-  if (!bytes.empty()) hash = (hash ^ little_endian(bytes)) * kFactor;
-  hash = (hash ^ (hash >> 13)) * kFactor;
-  return hash ^ (hash >> 15);
-}
-
 }  // namespace
-
-int32_t PartitionOfKey(std::string_view key, size_t partition_count) {
-  return static_cast<int32_t>((Murmur2(key) & INT32_MAX) % partition_count);
-}
 
 absl::StatusOr<VerifiableSender::Settings> VerifiableSender::ReadSettings(
     const client::Properties& properties, client::Network& network) {
@@ -72,14 +51,13 @@ absl::StatusOr<VerifiableSender::Settings> VerifiableSender::ReadSettings(
     return InvalidSenderValue("enable.idempotence", idempotence,
                               "it is false, or true with acks=all and retries above 0");
   }
-  constexpr std::string_view kCodecs[] = {"none", "gzip", "snappy", "lz4", "zstd"};
   const std::string codec = TextProperty(properties, "compression.type", "none");
-  const auto* const found = std::ranges::find(kCodecs, codec);
-  if (found == std::end(kCodecs)) {
+  const std::optional<Compression> found = CodecNamed(codec);
+  if (!found) {
     return InvalidSenderValue("compression.type", codec,
                               "String must be one of: none, gzip, snappy, lz4, zstd");
   }
-  settings.codec = static_cast<Compression>(found - std::begin(kCodecs));
+  settings.codec = *found;
   for (const std::string_view key : {"transactional.id", "partitioner.class"}) {
     const std::string value = TextProperty(properties, key, "");
     if (!value.empty()) return InvalidSenderValue(key, value, "this command does not support it");
@@ -239,8 +217,8 @@ void VerifiableSender::Send(std::vector<Record>& records, int64_t timestamp_ms) 
   const int32_t keyless = NextPartition();
   std::map<int32_t, std::vector<Record*>> batches;
   for (Record& record : records) {
-    const size_t count = metadata_->topics.front().partitions.size();
-    record.partition = record.key ? PartitionOfKey(*record.key, count) : keyless;
+    const auto count = static_cast<int32_t>(metadata_->topics.front().partitions.size());
+    record.partition = record.key ? garam::records::PartitionOfKey(*record.key, count) : keyless;
     batches[record.partition].push_back(&record);
   }
   for (const auto& [partition, batch] : batches) {

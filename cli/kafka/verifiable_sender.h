@@ -22,9 +22,6 @@
 
 namespace garam::cli {
 
-// The partition that Kafka's producer chooses for a key.
-int32_t PartitionOfKey(std::string_view key, size_t partition_count);
-
 class VerifiableSender {
  public:
   struct Record {

@@ -1,6 +1,7 @@
 #include "cli/records/partitioner.h"
 
 #include <fmt/format.h>
+#include <librdkafka/rdkafka.h>
 
 #include <vector>
 
@@ -9,6 +10,10 @@
 #include "cli/client/numbers.h"
 
 namespace garam::records {
+
+int32_t PartitionOfKey(std::string_view key, int32_t count) {
+  return rd_kafka_msg_partitioner_murmur2(nullptr, key.data(), key.size(), count, nullptr, nullptr);
+}
 
 absl::StatusOr<Partitioner::Settings> Partitioner::Read(const client::Properties& properties) {
   Settings settings;

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <mutex>
 #include <random>
+#include <string_view>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
@@ -15,6 +16,8 @@
 #include "cli/records/settings.h"
 
 namespace garam::records {
+
+int32_t PartitionOfKey(std::string_view key, int32_t count);
 
 class Partitioner {
  public:

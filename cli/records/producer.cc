@@ -190,7 +190,7 @@ class NativeProducer final : public Producer, private Owner {
   int32_t PartitionOf(const rd_kafka_topic_t* topic, const void* key, size_t key_bytes,
                       int32_t count, size_t bytes) {
     if (partitioner_.NeedsKeyOf(key != nullptr)) {
-      return rd_kafka_msg_partitioner_murmur2(topic, key, key_bytes, count, nullptr, nullptr);
+      return PartitionOfKey({static_cast<const char*>(key), key_bytes}, count);
     }
     return partitioner_.Choose(bytes, count, [&](int32_t partition) {
       return rd_kafka_topic_partition_available(topic, partition) != 0;
