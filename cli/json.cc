@@ -115,8 +115,10 @@ absl::Status CheckJsonVersion(const JsonNode& file) {
   return absl::InvalidArgumentError(fmt::format("Not supported version field value {}", version));
 }
 
-std::string JsonLine(const json::value& value) {
-  return EscapeSerializedJson(json::serialize(value)) + "\n";
+std::string SerializeJson(const json::value& value) {
+  return EscapeSerializedJson(json::serialize(value));
 }
+
+std::string JsonLine(const json::value& value) { return SerializeJson(value) + "\n"; }
 
 }  // namespace garam::cli

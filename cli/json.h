@@ -57,7 +57,9 @@ class JsonNode {
 // Kafka's JSON files may have a field "version", which must be 1.
 absl::Status CheckJsonVersion(const JsonNode& file);
 
-// `value` as a line of valid JSON, whatever bytes its strings hold (common/escape.h).
+// `value` as valid JSON, whatever bytes its strings hold (common/escape.h).
+std::string SerializeJson(const boost::json::value& value);
+// The same with a line break at its end.
 std::string JsonLine(const boost::json::value& value);
 
 }  // namespace garam::cli

@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "cli/client/numbers.h"
+#include "common/saturated.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -22,13 +23,6 @@ PlannedOffset WithinLog(int64_t asked, const KnownOffsets& known) {
   if (asked > known.end) return {known.end, asked, Note::kAboveEnd};
   if (asked < known.begin) return {known.begin, asked, Note::kBelowBegin};
   return {asked};
-}
-
-// A sum that does not overflow.
-int64_t Add(int64_t a, int64_t b) {
-  int64_t sum = 0;
-  if (!__builtin_add_overflow(a, b, &sum)) return sum;
-  return b > 0 ? INT64_MAX : INT64_MIN;
 }
 
 // The values of a line; those in quotation marks may hold separators, and marks written twice.
@@ -109,7 +103,7 @@ std::optional<PlannedOffset> PlanOffset(const OffsetReset& reset, const KnownOff
       return WithinLog(reset.number, known);
     case To::kShifted:
       if (!known.committed) return std::nullopt;
-      return WithinLog(Add(*known.committed, reset.number), known);
+      return WithinLog(SaturatedSum(*known.committed, reset.number), known);
     case To::kTime:
       if (known.at_time) return PlannedOffset{*known.at_time};
       return PlannedOffset{known.end, 0, Note::kNothingThatNew};

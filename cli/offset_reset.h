@@ -13,7 +13,6 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "cli/client/times.h"
 #include "cli/client/topic_partition.h"
 
 namespace garam::cli {
@@ -48,9 +47,6 @@ struct PlannedOffset {
 
 // Nothing where an offset is to be shifted that isn't there.
 std::optional<PlannedOffset> PlanOffset(const OffsetReset& reset, const KnownOffsets& known);
-
-using client::ParseDateTime;
-using client::ParseDuration;
 
 // The offsets of each group.
 using OffsetFile = std::map<std::string, std::map<client::TopicPartition, int64_t>>;

@@ -106,4 +106,11 @@ absl::StatusOr<ClientSettings> SettingsOf(const Properties& properties, Network&
   return settings;
 }
 
+std::string TextProperty(const Properties& properties, std::string_view key,
+                         std::string_view otherwise) {
+  const auto found = properties.find(key);
+  if (found == properties.end()) return std::string(otherwise);
+  return std::string(absl::StripAsciiWhitespace(found->second));
+}
+
 }  // namespace garam::client

@@ -20,4 +20,8 @@ absl::StatusOr<Properties> ReadPropertyMap(const std::string& path);
 // PLAINTEXT.
 absl::StatusOr<ClientSettings> SettingsOf(const Properties& properties, Network& network);
 
+// The value of `key` without the white space around it, or `otherwise` if it is not set.
+std::string TextProperty(const Properties& properties, std::string_view key,
+                         std::string_view otherwise = "");
+
 }  // namespace garam::client

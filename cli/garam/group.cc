@@ -23,7 +23,7 @@ Cell StateCell(const std::string& state) {
 
 absl::StatusOr<int> ListGroups(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const auto groups, ListAllGroups(*client, session.invocation().network));
+  ASSIGN_OR_RETURN(const auto groups, CompleteGroupList(*client, session.invocation().network));
   Table table({"group", "type", "state"});
   for (const auto& group : groups) table.Add({group.id, group.type, StateCell(group.state)});
   session.Print(table, kNoGroups);

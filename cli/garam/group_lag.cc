@@ -36,7 +36,7 @@ absl::StatusOr<int> ReadLags(Session& session, client::Client& client,
   std::vector<std::string> groups = session.words();
   const bool are_all = groups.empty();
   if (are_all) {
-    ASSIGN_OR_RETURN(const auto listings, ListAllGroups(client, session.invocation().network));
+    ASSIGN_OR_RETURN(const auto listings, CompleteGroupList(client, session.invocation().network));
     for (const auto& listing : listings) groups.push_back(listing.id);
   }
   return session.ForEach(groups, [&](const std::string& group) {

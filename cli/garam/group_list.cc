@@ -28,8 +28,8 @@ absl::Status AwaitGroupCoordinators(client::Client& client, client::Network& net
 
 }  // namespace
 
-absl::StatusOr<std::vector<client::GroupListing>> ListAllGroups(client::Client& client,
-                                                                client::Network& network) {
+absl::StatusOr<std::vector<client::GroupListing>> CompleteGroupList(client::Client& client,
+                                                                    client::Network& network) {
   RETURN_IF_ERROR(AwaitGroupCoordinators(client, network));
   ASSIGN_OR_RETURN(auto groups, client::ListGroups(client));
   RETURN_IF_ERROR(AwaitGroupCoordinators(client, network));  // A broker may have failed meanwhile.

@@ -16,7 +16,7 @@ inline constexpr std::string_view kNoGroups =
 
 // All groups. Fails while a partition of __consumer_offsets has no leader, because no broker lists
 // its groups then.
-absl::StatusOr<std::vector<client::GroupListing>> ListAllGroups(client::Client& client,
-                                                                client::Network& network);
+absl::StatusOr<std::vector<client::GroupListing>> CompleteGroupList(client::Client& client,
+                                                                    client::Network& network);
 
 }  // namespace garam::cli

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "cli/client/numbers.h"
+#include "cli/client/times.h"
 #include "cli/garam/advice.h"
 #include "cli/garam/cluster_view.h"
 #include "cli/group_offsets.h"
@@ -123,7 +124,7 @@ absl::StatusOr<OffsetReset> ParseTarget(const std::string& text) {
   if (text == "latest") return OffsetReset{To::kLatest};
   int64_t offset = 0;
   if (client::ParseNumber(text, offset) && offset >= 0) return OffsetReset{To::kOffset, offset};
-  const absl::StatusOr<int64_t> time = ParseDateTime(WholeTime(text));
+  const absl::StatusOr<int64_t> time = client::ParseDateTime(WholeTime(text));
   if (time.ok()) return OffsetReset{To::kTime, *time};
   return Refuse(fmt::format("'{}' is no place to go to", text),
                 "Give earliest, latest, an offset, or a time like 2030-01-31T12:00 (UTC) or "
@@ -134,7 +135,8 @@ absl::StatusOr<OffsetReset> ParseAge(const std::string& text, int64_t now_ms) {
   const size_t days = text.find_first_of("dD");
   const size_t clock = days == std::string::npos ? 0 : days + 1;
   const std::string rest = text.substr(clock);
-  const auto age = ParseDuration("P" + text.substr(0, clock) + (rest.empty() ? "" : "T" + rest));
+  const auto age =
+      client::ParseDuration("P" + text.substr(0, clock) + (rest.empty() ? "" : "T" + rest));
   if (age.ok()) return OffsetReset{To::kTime, now_ms - age->count()};
   return Refuse(fmt::format("'{}' is no length of time", text),
                 "Write it as 90s, 10m, 1h30m or 3d.");

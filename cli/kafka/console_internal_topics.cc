@@ -61,8 +61,7 @@ absl::Status WriteInternalJson(const records::Record& record, std::string& out) 
     }
     json["value"] = {{"version", decoded.version}, {"data", std::move(data)}};
   }
-  out += JsonLine(json);
-  out.pop_back();
+  out += SerializeJson(json);
   return absl::OkStatus();
 }
 

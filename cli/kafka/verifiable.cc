@@ -4,7 +4,6 @@
 
 #include <ostream>
 
-#include "absl/strings/ascii.h"
 #include "cli/client/numbers.h"
 #include "cli/json.h"
 #include "cli/old_options.h"
@@ -21,9 +20,7 @@ void PrintEvent(std::ostream& out, std::string_view name, std::string_view field
 
 std::string JsonText(std::optional<std::string_view> text) {
   if (!text) return "null";
-  std::string line = JsonLine(boost::json::string_view(text->data(), text->size()));
-  line.pop_back();
-  return line;
+  return SerializeJson(boost::json::string_view(text->data(), text->size()));
 }
 
 absl::StatusOr<client::Properties> VerifiableProperties(const Options& options,
@@ -38,16 +35,9 @@ absl::StatusOr<client::Properties> VerifiableProperties(const Options& options,
   return FileProperties(options, old_option);
 }
 
-std::string TextProperty(const client::Properties& properties, std::string_view key,
-                         std::string_view otherwise) {
-  const auto found = properties.find(key);
-  if (found == properties.end()) return std::string(otherwise);
-  return std::string(absl::StripAsciiWhitespace(found->second));
-}
-
 absl::StatusOr<int32_t> CountProperty(const client::Properties& properties, std::string_view key,
                                       int32_t otherwise) {
-  const std::string text = TextProperty(properties, key, std::to_string(otherwise));
+  const std::string text = client::TextProperty(properties, key, std::to_string(otherwise));
   int32_t count = 0;
   if (client::ParseNumber(text, count) && count >= 0) return count;
   return absl::InvalidArgumentError(fmt::format(

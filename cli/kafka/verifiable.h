@@ -28,8 +28,6 @@ absl::StatusOr<client::Properties> VerifiableProperties(const Options& options,
 // A configuration value that is not negative.
 absl::StatusOr<int32_t> CountProperty(const client::Properties& properties, std::string_view key,
                                       int32_t otherwise);
-std::string TextProperty(const client::Properties& properties, std::string_view key,
-                         std::string_view otherwise);
 
 // Runs `run` as Kafka runs these commands: without arguments they print their help, and they exit
 // with 128 plus the number of a signal that stops them. `run` returns soon after `signal_code` has

@@ -93,12 +93,13 @@ absl::StatusOr<GroupMembership::Settings> MembershipSettingsOf(const Options& op
   }
   settings.uses_consumer_protocol = protocol == "consumer";
   const auto text = [&](std::string_view option, std::string_view key) {
-    const std::string value = options.Text(option).value_or(TextProperty(file, key, ""));
+    const std::string value = options.Text(option).value_or(client::TextProperty(file, key, ""));
     return value.empty() ? std::nullopt : std::optional(value);
   };
   settings.instance_id = text("group-instance-id", "group.instance.id");
   settings.remote_assignor = text("group-remote-assignor", "group.remote.assignor");
-  settings.may_create_topic = TextProperty(file, "allow.auto.create.topics", "true") != "false";
+  settings.may_create_topic =
+      client::TextProperty(file, "allow.auto.create.topics", "true") != "false";
   ASSIGN_OR_RETURN(settings.rebalance_timeout_ms,
                    CountProperty(file, "max.poll.interval.ms", 300'000));
   if (settings.uses_consumer_protocol) {
@@ -159,7 +160,7 @@ class VerifiableConsumer {
         topic_(settings_.membership.topic),
         topic_json_(JsonText(topic_)),
         warn_([this](std::string_view line) { LogWarning(invocation_, line); }),
-        client_(std::make_unique<client::Client>(settings_.client, invocation.network, warn_)),
+        client_(settings_.client, invocation.network, warn_),
         membership_(GroupMembership::Make(settings_.membership, invocation.network,
                                           {[this](const auto& added) { OnAssigned(added); },
                                            [this](const auto& gone) { OnRevoked(gone); }})) {
@@ -177,10 +178,8 @@ class VerifiableConsumer {
       invocation_.network.Pause(settings_.client.retry_backoff);
     }
     if (signal_code != 0) PrintEvent(invocation_.out, "shutdown_requested");
-    client::ClientSettings closing = settings_.client;
-    closing.api_timeout = client::milliseconds(options_.Number("close-timeout").value_or(30'000));
-    client_ = std::make_unique<client::Client>(closing, invocation_.network, warn_);
-    if (const absl::Status left = membership_->Leave(*client_); !left.ok()) {
+    client_.SetApiTimeout(client::milliseconds(options_.Number("close-timeout").value_or(30'000)));
+    if (const absl::Status left = membership_->Leave(client_); !left.ok()) {
       warn_("Could not leave the group: " + ErrorText(left));
     }
     PrintEvent(invocation_.out, "shutdown_complete");
@@ -220,7 +219,7 @@ class VerifiableConsumer {
   }
 
   absl::Status Commit(const Positions& offsets) {
-    return client::CommitOffsets(*client_, settings_.membership.group, offsets,
+    return client::CommitOffsets(client_, settings_.membership.group, offsets,
                                  membership_->identity());
   }
 
@@ -236,7 +235,7 @@ class VerifiableConsumer {
   // A new partition starts at its committed offset, or where the reset policy says.
   absl::Status FindPositions() {
     ASSIGN_OR_RETURN(const auto committed,
-                     client::FetchOffsets(*client_, settings_.membership.group));
+                     client::FetchOffsets(client_, settings_.membership.group));
     std::vector<client::TopicPartition> uncommitted;
     for (auto& [partition, position] : positions_) {
       if (position != kUnknownPosition) continue;
@@ -251,7 +250,7 @@ class VerifiableConsumer {
                                            uncommitted.front().ToString());
     }
     const int64_t time = settings_.reset_policy == "latest" ? client::kLatest : client::kEarliest;
-    for (const auto& [partition, offset] : client::ListOffsets(*client_, uncommitted, time)) {
+    for (const auto& [partition, offset] : client::ListOffsets(client_, uncommitted, time)) {
       ASSIGN_OR_RETURN(positions_[partition], offset);
     }
     return absl::OkStatus();
@@ -317,7 +316,7 @@ class VerifiableConsumer {
   }
 
   absl::Status Step() {
-    RETURN_IF_ERROR(membership_->Poll(*client_));
+    RETURN_IF_ERROR(membership_->Poll(client_));
     if (positions_.empty()) {
       invocation_.network.Pause(client::milliseconds(10));
       return absl::OkStatus();
@@ -339,7 +338,7 @@ class VerifiableConsumer {
   const std::string topic_;
   const std::string topic_json_;
   const client::Client::Warn warn_;
-  std::unique_ptr<client::Client> client_;
+  client::Client client_;
   const std::unique_ptr<GroupMembership> membership_;
   Positions positions_;                        // The next offset of each assigned partition.
   std::unique_ptr<records::Consumer> reader_;  // Made again after each change of the assignment.

@@ -37,7 +37,7 @@ absl::StatusOr<VerifiableSender::Settings> VerifiableSender::ReadSettings(
   ASSIGN_OR_RETURN(settings.retries, CountProperty(properties, "retries", 0));
   ASSIGN_OR_RETURN(settings.block_ms, CountProperty(properties, "max.block.ms", 60'000));
   ASSIGN_OR_RETURN(settings.delivery_ms, CountProperty(properties, "delivery.timeout.ms", 120'000));
-  const std::string acks = TextProperty(properties, "acks", "all");
+  const std::string acks = client::TextProperty(properties, "acks", "all");
   if (acks == "0" || acks == "1") {
     settings.acks = acks == "1" ? 1 : 0;
   } else if (acks != "all" && acks != "-1") {
@@ -45,13 +45,13 @@ absl::StatusOr<VerifiableSender::Settings> VerifiableSender::ReadSettings(
   }
   const bool may_be_idempotent = settings.acks == -1 && settings.retries > 0;
   const std::string idempotence =
-      TextProperty(properties, "enable.idempotence", may_be_idempotent ? "true" : "false");
+      client::TextProperty(properties, "enable.idempotence", may_be_idempotent ? "true" : "false");
   settings.is_idempotent = idempotence == "true";
   if (idempotence != "false" && !(settings.is_idempotent && may_be_idempotent)) {
     return InvalidSenderValue("enable.idempotence", idempotence,
                               "it is false, or true with acks=all and retries above 0");
   }
-  const std::string codec = TextProperty(properties, "compression.type", "none");
+  const std::string codec = client::TextProperty(properties, "compression.type", "none");
   const std::optional<Compression> found = CodecNamed(codec);
   if (!found) {
     return InvalidSenderValue("compression.type", codec,
@@ -59,7 +59,7 @@ absl::StatusOr<VerifiableSender::Settings> VerifiableSender::ReadSettings(
   }
   settings.codec = *found;
   for (const std::string_view key : {"transactional.id", "partitioner.class"}) {
-    const std::string value = TextProperty(properties, key, "");
+    const std::string value = client::TextProperty(properties, key, "");
     if (!value.empty()) return InvalidSenderValue(key, value, "this command does not support it");
   }
   return settings;

@@ -5,7 +5,6 @@
 
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "cli/client/numbers.h"
 
@@ -17,13 +16,9 @@ int32_t PartitionOfKey(std::string_view key, int32_t count) {
 
 absl::StatusOr<Partitioner::Settings> Partitioner::Read(const client::Properties& properties) {
   Settings settings;
-  const auto value = [&](std::string_view name) {
-    const auto found = properties.find(name);
-    return found == properties.end() ? std::string()
-                                     : std::string(absl::StripAsciiWhitespace(found->second));
-  };
-  const std::string name = value("partitioner.class");
-  settings.ignores_keys = absl::EqualsIgnoreCase(value("partitioner.ignore.keys"), "true");
+  const std::string name = client::TextProperty(properties, "partitioner.class");
+  settings.ignores_keys =
+      absl::EqualsIgnoreCase(client::TextProperty(properties, "partitioner.ignore.keys"), "true");
   // Kafka 4.0 removed UniformStickyPartitioner and DefaultPartitioner.
   if (name == "org.apache.kafka.clients.producer.RoundRobinPartitioner") {
     settings.kind = Kind::kRoundRobin;
@@ -37,7 +32,8 @@ absl::StatusOr<Partitioner::Settings> Partitioner::Read(const client::Properties
         name));
   }
   size_t bytes = 0;
-  if (client::ParseNumber(value("batch.size"), bytes)) settings.batch_bytes = bytes;
+  if (client::ParseNumber(client::TextProperty(properties, "batch.size"), bytes))
+    settings.batch_bytes = bytes;
   return settings;
 }
 

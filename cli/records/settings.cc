@@ -211,21 +211,17 @@ Properties DefaultsOf(Role role) {
           {"reconnect.backoff.ms", "50"}};
 }
 
-std::string TextIn(const Properties& properties, std::string_view name) {
-  const auto found = properties.find(name);
-  return found == properties.end() ? "" : found->second;
-}
-
 std::optional<int64_t> NumberIn(const Properties& properties, std::string_view name) {
   int64_t number = 0;
-  if (!client::ParseNumber(TextIn(properties, name), number)) return std::nullopt;
+  if (!client::ParseNumber(client::TextProperty(properties, name), number)) return std::nullopt;
   return number;
 }
 
 // In any case, as Kafka's clients read Booleans and librdkafka reads all names.
 bool IsOneOf(const Properties& properties, std::string_view name,
              std::initializer_list<std::string_view> values) {
-  return std::ranges::count(values, absl::AsciiStrToLower(TextIn(properties, name))) > 0;
+  return std::ranges::count(values, absl::AsciiStrToLower(client::TextProperty(properties, name))) >
+         0;
 }
 
 // Kafka's producer is idempotent unless it is told otherwise, or another setting rules it out.
@@ -290,7 +286,8 @@ void ReconcileProducer(Properties& native) {
 
 // Kafka has a level for each kind of compression, librdkafka one for the kind that is used.
 void AddCompressionLevel(const Properties& properties, Properties& native) {
-  const std::string type = absl::AsciiStrToLower(TextIn(properties, "compression.type"));
+  const std::string type =
+      absl::AsciiStrToLower(client::TextProperty(properties, "compression.type"));
   const auto level = properties.find(fmt::format("compression.{}.level", type));
   if (level == properties.end()) return;
   // The fastest levels of zstd are negative. For librdkafka, -1 and 0 are its default level.
@@ -303,14 +300,14 @@ ConsumerSettings ConsumerSettingsOf(const Properties& properties) {
   const auto is_on = [&](std::string_view name) {
     return !IsOneOf(properties, name, {"false", "f", "0"});
   };
-  ConsumerSettings settings{.group = TextIn(properties, "group.id"),
+  ConsumerSettings settings{.group = client::TextProperty(properties, "group.id"),
                             .commits = is_on("enable.auto.commit"),
                             .creates_topics = is_on("allow.auto.create.topics"),
                             .excludes_internal_topics = is_on("exclude.internal.topics")};
   if (IsOneOf(properties, "isolation.level", {"read_committed"})) {
     settings.isolation = client::Isolation::kReadCommitted;
   }
-  const std::string reset = TextIn(properties, "auto.offset.reset");
+  const std::string reset = client::TextProperty(properties, "auto.offset.reset");
   if (reset.starts_with(kByDurationPrefix)) {
     settings.reset = Reset::kByDuration;
     settings.reset_duration = *ResetDuration(reset);
@@ -334,7 +331,8 @@ std::vector<std::string> Warnings(const Properties& properties,
         "This command's client does not support group.protocol=consumer, and uses the classic "
         "protocol.");
   }
-  const auto assignors = ClassNames(TextIn(properties, "partition.assignment.strategy"));
+  const auto assignors =
+      ClassNames(client::TextProperty(properties, "partition.assignment.strategy"));
   if (!assignors.empty() && assignors[0] == "StickyAssignor") {
     warnings.emplace_back(
         "This command's client does not have StickyAssignor, and uses CooperativeStickyAssignor.");
