@@ -66,8 +66,8 @@ class Broker {
   virtual std::set<NodeId> listed_brokers() const = 0;
   // The leader of group 0; kNoNode while there is none. Any thread.
   virtual NodeId controller() const = 0;
-  // What is wrong with the cluster although its brokers and partitions look well, in one line;
-  // empty if nothing is. Any thread.
+  // Describes, in one line, a cluster problem that the state of brokers and partitions does not
+  // show. Empty if there is none. Any thread.
   virtual std::string cluster_problem() const = 0;
   // Leader, epoch, ISR and offline replicas as known here. Any thread.
   virtual PartitionState StateOf(const TopicImage& topic, int32_t partition) const = 0;

@@ -310,7 +310,7 @@ void Cluster::WatchBrokers() {
                        });
 }
 
-// Who is most likely dead gets nothing new: a topic that it is given would wait for it. The same
+// A broker that is probably down gets no new replicas, because topics would wait for it. The same
 // holds for a broker that has lost its disk and has not registered the new one yet.
 std::set<NodeId> Cluster::FitForReplicas() const {
   const std::shared_ptr<const MetadataImage> now = image();

@@ -23,7 +23,7 @@ namespace garam {
 
 class LeaderHistory {
  public:
-  // What has changed about a partition that this broker leads.
+  // The changes to a partition that this broker leads.
   struct Changes {
     std::string_view elected{};  // The reason, as the metric has it; empty: it led before.
     NodeId previous_leader = kNoNode;

@@ -20,7 +20,7 @@ constexpr size_t kApplyBytesMax = size_t{64} << 10;
 constexpr size_t kApplyCostMax = 64;
 // One that is being written, and one for members that are a little behind.
 constexpr size_t kSegmentsMax = 3;
-// For how long after one node has joined another one is expected.
+// After a node has joined, the controller expects another one for this long.
 constexpr Duration kNextBrokerWait = std::chrono::seconds(10);
 
 absl::Status MovedAway() {

@@ -134,8 +134,8 @@ class NodeManager final : public PeerEvents {
  private:
   struct Peer {
     PeerAddresses addresses;
-    PeerAddress dialled;      // What the control plane knows.
-    HostPort streams{};       // What the entry streams know, from the last handshake.
+    PeerAddress dialled;      // The address that the control plane uses.
+    HostPort streams{};       // The entry streams' address, from the last handshake.
     bool port_known = false;  // Of the process that answers now.
     HostPort stranger{};      // Where somebody else was met last.
     bool handshaking = false;

@@ -71,7 +71,7 @@ struct BrokerConfig {
   // With neither, this is a cluster of one.
   std::optional<HostPort> control_listener{};
   std::string shared_listener{};
-  HostPort control_address{};               // What they are told.
+  HostPort control_address{};               // The address that other nodes are given.
   uint16_t stream_port = 0;                 // 0: entry streams use the same port.
   std::optional<HostPort> http_listener{};  // Unset: no metrics and health endpoint.
   size_t metrics_series_max = 10'000;       // Of one metric.
@@ -81,7 +81,7 @@ struct BrokerConfig {
   std::vector<HostPort> bootstrap_servers{};
   std::optional<ZooKeeperSettings> zookeeper{};
   Founders founders = Founders::kAllServers;
-  std::string cluster_id{};  // For a cluster that this node forms; empty: a random one.
+  std::string cluster_id{};  // The id of a new cluster; empty: a random id.
 
   // Topics.
   int32_t num_partitions = 1;

@@ -277,7 +277,7 @@ absl::Status ClusterLoader::LoadAdvertised() {
         return settings_.Error(kKey,
                                absl::StrCat(result.name, " needs a host that clients can reach"));
       }
-      // A broker that is alone is somebody's first try, on the machine it runs on.
+      // A single broker usually has its clients on the same machine.
       result.address.host = named != nullptr || MayHavePeers() ? machine_.host_name : "localhost";
     }
     config_.advertised_listeners.push_back(std::move(result));

@@ -36,7 +36,7 @@ std::vector<std::string> ProblemsOf(const ClusterView& view) {
   return problems;
 }
 
-// What the broker itself reports, and the voters that have not come since the cluster was formed.
+// Lists the problems that the broker reports, and the voters that have never joined.
 absl::StatusOr<std::vector<std::string>> QuorumProblemsOf(const ClusterView& view,
                                                           client::Client& client) {
   ASSIGN_OR_RETURN(const auto quorum, client::DescribeMetadataQuorum(client));

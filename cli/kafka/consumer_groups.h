@@ -23,7 +23,7 @@ std::vector<Option> WithGroupOptions(std::span<const Option> own,
 
 // Fails for options that have no meaning without --describe or --list.
 absl::Status CheckAvailable(const Options& options);
-// Of --describe, which takes at most one of `views`.
+// Checks the options of --describe, which takes at most one of `views`.
 absl::Status CheckDescribeGroups(const Options& options,
                                  std::initializer_list<std::string_view> views);
 // Fails for two options that say where offsets are reset to.

@@ -24,7 +24,7 @@ struct DumpSettings {
   bool skips_record_metadata = false;
   Decoder key_decoder = Decoder::kString;
   Decoder value_decoder = Decoder::kString;
-  std::optional<int64_t> batch_bytes_max{};  // Of all batches together.
+  std::optional<int64_t> batch_bytes_max{};  // The limit for all batches of a file.
 };
 
 struct SegmentFile {

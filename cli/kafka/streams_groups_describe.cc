@@ -84,7 +84,7 @@ void AddStreamsState(const client::GroupDescription& group, StreamsTable& table)
   table.Add("#MEMBERS", 0, std::to_string(group.members.size()));
 }
 
-// Of the partitions that active tasks read.
+// Adds a row for each partition that an active task reads.
 absl::Status AddStreamsOffsets(client::Client& client, const client::GroupDescription& group,
                                StreamsTable& table) {
   ASSIGN_OR_RETURN(std::vector<client::GroupProgress> progress,

@@ -1,4 +1,4 @@
-// What kafka-verifiable-producer and kafka-verifiable-consumer share.
+// Functions that kafka-verifiable-producer and kafka-verifiable-consumer share.
 //
 // Threads: one.
 #pragma once

@@ -17,7 +17,7 @@ namespace {
 
 using kafka::ErrorCode;
 
-// What both protocols do.
+// The base class for both group protocols.
 class BasicMembership : public GroupMembership {
  public:
   BasicMembership(Settings settings, client::Network& network, Events events)
@@ -187,7 +187,7 @@ class ClassicMembership final : public BasicMembership {
   }
 
   bool has_joined_ = false;
-  PartitionCounts assigned_counts_;  // What this member has divided as the leader.
+  PartitionCounts assigned_counts_;  // Set only while this member leads the group.
 };
 
 class ConsumerProtocolMembership final : public BasicMembership {

@@ -29,8 +29,8 @@ class GroupMembership {
     bool may_create_topic = true;
     int32_t rebalance_timeout_ms = 0;
     bool uses_consumer_protocol = false;
-    std::optional<std::string> remote_assignor{};  // Of the consumer protocol.
-    // Of the classic protocol.
+    std::optional<std::string> remote_assignor{};  // Only the consumer protocol uses it.
+    // Only the classic protocol uses these settings.
     std::vector<std::string_view> assignors{};
     int32_t session_timeout_ms = 0;
     int32_t heartbeat_interval_ms = 0;

@@ -84,7 +84,7 @@ class VerifiableSender {
   std::map<int32_t, std::unique_ptr<client::Connection>> connections_;  // By broker.
   ProducerStamp producer_;
   std::map<int32_t, int32_t> sequences_;  // The next of each partition.
-  size_t turn_;                           // Of the partition for records without a key.
+  size_t turn_;                           // Selects the partition for records without a key.
 };
 
 }  // namespace garam::cli

@@ -163,8 +163,9 @@ class NativeConsumer final : public Consumer, private Owner {
     }
   }
 
-  // Of the partition of message_. librdkafka commits what is stored: periodically, before a
-  // rebalance and when it closes. It refuses only if the partition is no longer assigned.
+  // Stores the position in the partition of message_. librdkafka commits what is stored:
+  // periodically, before a rebalance and when it closes. It refuses only if the partition is no
+  // longer assigned.
   void StorePosition(int64_t position) {
     if (!settings_.commits) return;
     rd_kafka_offset_store(message_->rkt, message_->partition, position - 1);  // It adds 1.
@@ -186,7 +187,7 @@ class NativeConsumer final : public Consumer, private Owner {
     StorePositions(*positions);
   }
 
-  // Those that are known.
+  // Stores the positions that are known.
   void StorePositions(const rd_kafka_topic_partition_list_t& positions) {
     const PartitionList known(rd_kafka_topic_partition_list_new(positions.cnt));
     for (const auto& each : ElementsOf(positions)) {
@@ -252,10 +253,10 @@ class NativeConsumer final : public Consumer, private Owner {
   Record record_;
   ConsumerSettings settings_;
   const SystemClock clock_{};
-  std::optional<client::Client> client_;  // For what librdkafka does not ask.
+  std::optional<client::Client> client_;  // Sends the requests that librdkafka does not.
   std::optional<StartOffsets> starts_;
   std::optional<Subscription> subscription_;
-  absl::Status failure_;  // Of a rebalance.
+  absl::Status failure_;  // Poll returns this error from a rebalance.
   bool is_closing_ = false;
 };
 

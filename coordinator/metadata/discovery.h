@@ -26,7 +26,7 @@ struct Discovered {
 
 // --- controller.quorum.bootstrap.servers ---
 
-// Who forms the cluster of a node that has bootstrap servers.
+// The nodes that form the cluster if the configuration has bootstrap servers.
 enum class Founders {
   kAllServers,  // The bootstrap servers together.
   kThisNode,    // kafka-storage format --standalone
@@ -43,7 +43,7 @@ Discovered DiscoverByBootstrap(const std::vector<BootstrapServer>& servers, cons
 
 // --- zookeeper.connect ---
 
-// What a meeting point says about the brokers that use it. The broker that asks is included.
+// The brokers that are registered at a meeting point, including this one.
 struct Roster {
   std::vector<ListedNode> registered{};  // Running or not, in the order of their first visits.
   std::vector<NodeIdentity> running{};   // With node, incarnation and cluster id.

@@ -202,7 +202,7 @@ class MetadataImage {
   const NodeImages& nodes() const { return nodes_; }
   const NodeImages& brokers() const { return brokers_; }
   const NodeImages& controllers() const { return controllers_; }
-  // Who may become a voter.
+  // The nodes that may become voters.
   const NodeImages& candidates() const { return controllers_.empty() ? brokers_ : controllers_; }
   // Null when there is none.
   const BrokerImage* FindNode(NodeId node) const;

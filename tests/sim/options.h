@@ -61,7 +61,7 @@ struct Options {
   int nodes = 3;
   int controllers = 0;  // So many of the nodes, the first ones, are dedicated controllers.
   Discovery discovery = Discovery::kVoters;
-  Duration start_within = Millis(50);  // Of the founders.
+  Duration start_within = Millis(50);  // The founders start within this time.
   size_t shards = 1;
   int topics = 1;
   int partitions = 2;      // Of each topic.

@@ -33,7 +33,7 @@ std::string TargetOf(const std::string& host, uint16_t port) {
   return absl::StrCat("dns:///", host, ":", port);
 }
 
-// Of a URI such as ipv4:10.0.0.1:9093 or ipv6:%5B::1%5D:9093.
+// Extracts the address from a URI such as ipv4:10.0.0.1:9093 or ipv6:%5B::1%5D:9093.
 std::string IpAddressIn(const std::string& uri) {
   const size_t begin = uri.find(':') + 1;
   return absl::StrReplaceAll(uri.substr(begin, uri.rfind(':') - begin),

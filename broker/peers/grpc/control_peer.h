@@ -84,7 +84,7 @@ class ControlPeer final : public std::enable_shared_from_this<ControlPeer> {
   Duration backoff_;
   TimerId timer_ = kNoTimer;
   std::string last_reason_;
-  std::string last_ip_address_;  // Of the last handshake that succeeded.
+  std::string last_ip_address_;  // The last successful handshake used this address.
   bool name_timed_out_ = false;  // The last handshake used the name, and timed out.
 
   mutable std::mutex mutex_;  // Guards the two below, which executor 0 alone changes.

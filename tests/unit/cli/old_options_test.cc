@@ -1,4 +1,4 @@
-// What scripts for older releases of Kafka type: old options, and kafka-run-class.
+// Tests the old options and kafka-run-class, which scripts for older Kafka releases use.
 #include "cli/old_options.h"
 
 #include <gmock/gmock.h>

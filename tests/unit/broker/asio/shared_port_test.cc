@@ -48,7 +48,7 @@ class SharedPortTest : public testing::Test {
 
   boost::asio::io_context context_;
   ShardLoop loop_{"shares"};
-  // Of the loop.
+  // Only the loop uses these members.
   std::string delayed_ = "wait";
   Duration delay_ = std::chrono::hours(1);
   std::vector<std::string> routed_;
