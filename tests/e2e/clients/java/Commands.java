@@ -24,6 +24,7 @@ import org.apache.kafka.common.utils.internals.Exit;
  */
 public final class Commands {
   private static final ObjectMapper JSON = new ObjectMapper();
+  private static final long HOOK_TIMEOUT_MS = 20_000;
 
   /** A command wants to end its process. */
   private static final class Exited extends RuntimeException {}
@@ -62,18 +63,27 @@ public final class Commands {
       ERR.reset();
       answer = null;
       run(JSON.readTree(line));
-      print(answers);
-      // They close clients, which would go on to ask for their topics, also of a later cluster at the
-      // same ports. One may wait for ever when its command was cut short: nobody waits for it.
-      for (Runnable hook : hooks) {
-        Thread thread = new Thread(hook);
-        thread.setUncaughtExceptionHandler((where, what) -> {});
-        thread.setDaemon(true);
-        thread.start();
-      }
+      runHooks(hooks, answer.get("code").equals(0));
       hooks.clear();
+      print(answers);
     }
     Runtime.getRuntime().halt(0);
+  }
+
+  /**
+   * The hooks close clients, and the console producer sends its last records only then. The hook of a
+   * command that failed may never return.
+   */
+  private static void runHooks(List<Runnable> hooks, boolean waits) throws InterruptedException {
+    for (Runnable hook : hooks) {
+      Thread thread = new Thread(hook);
+      thread.setUncaughtExceptionHandler((where, what) -> {});
+      thread.setDaemon(true);
+      thread.start();
+      if (waits) {
+        thread.join(HOOK_TIMEOUT_MS);
+      }
+    }
   }
 
   private static void print(PrintStream answers) {
