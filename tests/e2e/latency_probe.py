@@ -6,6 +6,7 @@ import confluent_kafka
 
 RECORD_BYTES = 1024
 EVERY_SECONDS = 0.005
+SAMPLES_MIN = 20
 
 
 class LatencyProbe:
@@ -39,8 +40,11 @@ class LatencyProbe:
         self._stop.set()
         self._thread.join(150)
 
+    def has_enough_since(self, since):
+        return sum(began >= since for began, _ in self.samples) >= SAMPLES_MIN
+
     def milliseconds(self, share, since, until):
         """The quantile of those sent in [since, until)."""
         taken = sorted(took for began, took in self.samples if since <= began < until)
-        assert len(taken) >= 20, "too few samples to say anything"
+        assert len(taken) >= SAMPLES_MIN, "too few samples to say anything"
         return taken[min(len(taken) - 1, int(share * len(taken)))] * 1000

@@ -111,11 +111,12 @@ class Faults:
             self.dead = None
 
 
-def order_for(seconds: int, cluster: Cluster, chance: random.Random, meanwhile: Callable[[], None]) -> int:
-    """Writes orders at a steady rate; returns how many."""
+def order_until(enough: Callable[[float], bool], cluster: Cluster, chance: random.Random,
+                meanwhile: Callable[[], None]) -> int:
+    """Writes orders at a steady rate until `enough(elapsed seconds)` is true; returns their number."""
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap(), "enable.idempotence": True})
     number, began = 0, time.monotonic()
-    while time.monotonic() < began + seconds:
+    while not enough(time.monotonic() - began):
         while number < (time.monotonic() - began) * ORDERS_A_SECOND:
             giver, taker = chance.sample(range(100), 2)
             producer.produce(ORDERS, f"{number} {giver} {taker} {chance.randint(1, 999)}",
@@ -137,6 +138,11 @@ def test_no_transfer_is_lost_doubled_or_seen_in_part(three: Cluster, seconds: in
     auditor = Auditor(three)
     auditor.start()
 
+    def audited_enough(elapsed: float) -> bool:
+        """The faults continue until the audits have run: the workers need longer to start on a busy machine."""
+        assert elapsed < seconds + WAIT, f"only {auditor.audits} audits ran during the faults"
+        return elapsed > seconds and auditor.audits > seconds
+
     def all_booked() -> bool:
         for worker in workers:
             worker.keep()
@@ -144,7 +150,7 @@ def test_no_transfer_is_lost_doubled_or_seen_in_part(three: Cluster, seconds: in
         return len(auditor.receipts) == ordered and auditor.entries_read >= 2 * ordered
 
     try:
-        ordered = order_for(seconds, three, chance, faults.go_on)
+        ordered = order_until(audited_enough, three, chance, faults.go_on)
         faults.heal()
         eventually(all_booked, CATCH_UP_S, f"{ordered} transfers are booked")
     finally:
@@ -156,4 +162,3 @@ def test_no_transfer_is_lost_doubled_or_seen_in_part(three: Cluster, seconds: in
     assert not auditor.wrong, auditor.wrong[:5]
     assert set(auditor.receipts.values()) == {1}
     assert len(auditor.entries) == ordered and set(auditor.entries.values()) == {2}
-    assert auditor.audits > seconds

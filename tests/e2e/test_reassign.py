@@ -61,7 +61,8 @@ def test_a_topic_moves_under_writers_and_nothing_is_lost(make_cluster, tmp_path,
         took = time.monotonic() - at
         four.wait_whole("moved", PARTITIONS)
         writers.wait_acks(time.monotonic(), 100)
-        eventually(lambda: probe.samples[-1][0] > at + SECONDS_SEEN_MIN, what="the probe has seen it")
+        eventually(lambda: probe.samples[-1][0] > at + SECONDS_SEEN_MIN and probe.has_enough_since(at),
+                   what="the probe has seen it")
         until = time.monotonic()
         probe.stop()
         writers.stop()
