@@ -243,21 +243,29 @@ class Checker {
   }
 
   void Learn(const Call& call) {
-    int32_t epoch = call.epoch;
-    int64_t end = call.high;
-    if (call.is_write()) {
-      const Run& run = call.runs.front();
-      epoch = At(run.offset).epoch;
-      end = run.offset + run.count;
-      if (epoch < 0) return;  // Nobody ever saw it again: the check for losses speaks of that.
-    }
+    if (call.is_write()) return LearnFromAcknowledgement(call);
     if (call.kind != Call::Kind::kRead) {
-      confirmed_.insert(epoch);
-    } else if (end <= call.offset) {
+      confirmed_.insert(call.epoch);
+    } else if (call.high <= call.offset) {
       return;  // May be no more than what was asked for.
     }
+    RaiseKnown(call.epoch, {call.high, call.end_ns});
+  }
+
+  // A later leader acknowledges an idempotent retry with the offset of the first attempt. The
+  // leader that stored the batch may never have learned of the commit, and the later leader may not
+  // have committed in its own epoch yet.
+  void LearnFromAcknowledgement(const Call& write) {
+    const Run& run = write.runs.front();
+    const int32_t stored_in = At(run.offset).epoch;
+    if (stored_in < 0) return;  // The record is missing, which CheckAcknowledged reports.
+    if (stored_in >= write.epoch) confirmed_.insert(stored_in);
+    RaiseKnown(std::max(stored_in, write.epoch), {run.offset + run.count, write.end_ns});
+  }
+
+  void RaiseKnown(int32_t epoch, const Known& shown) {
     Known& known = known_[epoch];
-    if (end > known.end) known = {end, call.end_ns};
+    if (shown.end > known.end) known = shown;
   }
 
   // Of the epochs from `first` to `last`.

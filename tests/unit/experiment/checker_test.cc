@@ -233,6 +233,18 @@ TEST(CheckerTest, ADeposedLeaderMayBeBehindButIsCounted) {
   EXPECT_THAT(KindsOf(calls, true), ElementsAre(kDeposed));
 }
 
+TEST(CheckerTest, AnAcknowledgedRetryBindsTheLeaderThatAcknowledgedIt) {
+  Call retry = Once(Write(1, 11, 15, 0));
+  retry.epoch = 2;
+  const auto judge = [&](const Call& read) {
+    return Check({Once(Unknown(1, 0, 10)), retry, read, Final({1}, {1})});
+  };
+  Judgement deposed = judge(Read(0, 0, 20, {}, 1));
+  EXPECT_TRUE(deposed.breaches.empty());
+  EXPECT_EQ(deposed.counts[kDeposed], 1);
+  EXPECT_TRUE(judge(Read(0, 0, 20, {}, 2)).breaches.contains(kStaleEnd));
+}
+
 TEST(CheckerTest, ListOffsetsOfANewLeaderIsNeverBehind) {
   EXPECT_THAT(KindsOf({Write(1, 0, 10, 0), End(0, 20, 2), Final({1})}), ElementsAre(kStaleEnd));
   Call refused = End(-1, 20, 2);
