@@ -108,6 +108,10 @@ def await_alerts(watcher, expected):
     eventually(lambda: watcher.firing() == expected, 30, f"{expected} fire", pause=0.1)
 
 
+def await_one_series(watcher, query):
+    eventually(lambda: len(watcher.query(query)) == 1, what=query, pause=0.1)
+
+
 def test_the_files_are_in_order():
     boards = prometheus.MONITORING / "boards.py"
     subprocess.run([sys.executable, boards, "--check"], check=True)
@@ -179,10 +183,11 @@ def test_a_group_sleeps_and_catches_up(situation):
     began = time.monotonic()
     await_alerts(watcher, {"GroupFallsBehind"})
     assert watcher.fired_since(began) == {"GroupFallsBehind"}
-    ((_, lag),) = watcher.query('garam_group_lag_records{group="sleeper"}')
-    ((_, late),) = watcher.query('garam_group_lag_seconds{group="sleeper"}')
-    ((_, exported),) = watcher.query('kafka_consumergroup_lag{consumergroup="sleeper"}')
-    assert lag == exported == 100 and 600 < late < 700
+    # After a group has moved, Prometheus has the series of both coordinators until its next scrape.
+    for query in ('garam_group_lag_records{group="sleeper"} == 100',
+                  'garam_group_lag_seconds{group="sleeper"} > 600 < 700',
+                  'kafka_consumergroup_lag{consumergroup="sleeper"} == 100'):
+        await_one_series(watcher, query)
     read(cluster, "sleeper", "slow", 60)
     catching_up = prometheus.panels()["Lag", "Time until all is read"]
     eventually(lambda: watcher.query(*catching_up), what="the time until all is read")
