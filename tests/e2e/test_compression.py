@@ -9,7 +9,6 @@ import confluent_kafka
 import pytest
 
 import kafka_wire as wire
-from cluster import PATIENCE
 
 ONE_MIB = 1 << 20
 CODES = {"uncompressed": 0, "gzip": 1, "snappy": 2, "lz4": 3, "zstd": 4}
@@ -103,4 +102,4 @@ def test_nobody_waits_while_much_is_unpacked(shared):
             slowest = max(slowest, time.monotonic() - begun)
     sender.join()
     assert answers == [wire.NONE] * (2 * len(led))
-    assert slowest < PATIENCE, "others waited"
+    assert slowest < 1, "others waited"

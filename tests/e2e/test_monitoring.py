@@ -108,8 +108,14 @@ def await_alerts(watcher, expected):
     eventually(lambda: watcher.firing() == expected, 30, f"{expected} fire", pause=0.1)
 
 
-def await_one_series(watcher, query):
-    eventually(lambda: len(watcher.query(query)) == 1, what=query, pause=0.1)
+def await_only_value(watcher, query):
+    """Waits until the query has exactly one series, and returns its value."""
+    def one_series():
+        series = watcher.query(query)
+        return len(series) == 1 and series
+
+    ((_, value),) = eventually(one_series, what=f"one series of {query}", pause=0.1)
+    return value
 
 
 def test_the_files_are_in_order():
@@ -184,10 +190,10 @@ def test_a_group_sleeps_and_catches_up(situation):
     await_alerts(watcher, {"GroupFallsBehind"})
     assert watcher.fired_since(began) == {"GroupFallsBehind"}
     # After a group has moved, Prometheus has the series of both coordinators until its next scrape.
-    for query in ('garam_group_lag_records{group="sleeper"} == 100',
-                  'garam_group_lag_seconds{group="sleeper"} > 600 < 700',
-                  'kafka_consumergroup_lag{consumergroup="sleeper"} == 100'):
-        await_one_series(watcher, query)
+    lag = await_only_value(watcher, 'garam_group_lag_records{group="sleeper"}')
+    late = await_only_value(watcher, 'garam_group_lag_seconds{group="sleeper"}')
+    exported = await_only_value(watcher, 'kafka_consumergroup_lag{consumergroup="sleeper"}')
+    assert lag == exported == 100 and 600 < late < 700
     read(cluster, "sleeper", "slow", 60)
     catching_up = prometheus.panels()["Lag", "Time until all is read"]
     eventually(lambda: watcher.query(*catching_up), what="the time until all is read")
