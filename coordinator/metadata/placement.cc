@@ -48,7 +48,9 @@ std::vector<std::vector<NodeId>> Placement::PlaceMore(const TopicImage& topic, i
 std::vector<std::vector<NodeId>> Placement::PlaceInTopic(int32_t partitions, int32_t replicas) {
   std::vector<std::vector<NodeId>> placed;
   placed.reserve(partitions);
+  const int32_t round = std::max<int32_t>(1, std::ranges::count(brokers_, true, &Candidate::alive));
   for (int32_t partition = 0; partition < partitions; ++partition) {
+    if (partition > 0 && partition % round == 0) StartRound(partitions - partition >= round);
     std::vector<NodeId>& chosen = placed.emplace_back();
     std::vector<std::string> racks;
     for (int32_t replica = 0; replica < replicas; ++replica) {
@@ -63,7 +65,15 @@ std::vector<std::vector<NodeId>> Placement::PlaceInTopic(int32_t partitions, int
       racks.push_back(RackOf(candidate));
     }
   }
+  whole_round_ = false;
   return placed;
+}
+
+// In a round, each live broker becomes the leader of one partition. Rounds in the same order would
+// give all partitions of a leader the same followers, which alone would take over when it fails.
+void Placement::StartRound(bool whole) {
+  whole_round_ = whole;
+  for (Candidate& candidate : brokers_) candidate.tie = SeededRandom(candidate.tie).Next();
 }
 
 void Placement::Count(const std::vector<std::vector<NodeId>>& partitions) {
@@ -142,12 +152,10 @@ Placement::Candidate* Placement::Find(NodeId node) {
 }
 
 Placement::Candidate& Placement::Leader() {
-  return *std::min_element(
-      brokers_.begin(), brokers_.end(), [](const Candidate& a, const Candidate& b) {
-        return std::tuple(!a.alive, a.topic_leaders, a.leaders, a.topic_replicas, a.replicas,
-                          a.tie) < std::tuple(!b.alive, b.topic_leaders, b.leaders,
-                                              b.topic_replicas, b.replicas, b.tie);
-      });
+  return *std::ranges::min_element(brokers_, {}, [this](const Candidate& c) {
+    return std::tuple(!c.alive, c.topic_leaders, whole_round_ ? 0 : c.leaders, c.topic_replicas,
+                      whole_round_ ? 0 : c.replicas, c.tie);
+  });
 }
 
 Placement::Candidate& Placement::Follower(const std::vector<NodeId>& chosen,
@@ -157,11 +165,9 @@ Placement::Candidate& Placement::Follower(const std::vector<NodeId>& chosen,
   };
   const auto rank = [&](const Candidate& c) {
     return std::tuple(used(chosen, c.node), !c.alive, used(racks, RackOf(c)), c.topic_replicas,
-                      c.replicas, c.tie);
+                      whole_round_ ? 0 : c.replicas, c.tie);
   };
-  return *std::min_element(
-      brokers_.begin(), brokers_.end(),
-      [&](const Candidate& a, const Candidate& b) { return rank(a) < rank(b); });
+  return *std::ranges::min_element(brokers_, {}, rank);
 }
 
 // A broker without a rack stands in one of its own.

@@ -62,6 +62,7 @@ class Placement {
   };
 
   std::vector<std::vector<NodeId>> PlaceInTopic(int32_t partitions, int32_t replicas);
+  void StartRound(bool whole);
   NodeId Take(const std::vector<NodeId>& replicas, NodeId leaving);
   std::vector<NodeId> WithLeader(std::vector<NodeId> replicas);
   Candidate* Find(NodeId node);
@@ -70,6 +71,8 @@ class Placement {
   static std::string RackOf(const Candidate& candidate);
 
   std::vector<Candidate> brokers_;
+  // A whole round gives every broker the same share, so the load of other topics is ignored in it.
+  bool whole_round_ = false;
 };
 
 }  // namespace garam

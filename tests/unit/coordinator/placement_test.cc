@@ -69,6 +69,27 @@ TEST_F(PlacementTest, ReplicasOfAPartitionAreOnDistinctBrokers) {
   }
 }
 
+TEST_F(PlacementTest, EveryOtherBrokerFollowsSomePartitionOfALeader) {
+  StartCluster(1);
+  for (int32_t node = 2; node <= 6; ++node) {  // Each broker gets a different load.
+    Create({.name = "old" + std::to_string(node), .num_partitions = 60, .replication_factor = 1});
+    Register(BrokerOf(node));
+  }
+  const auto topic = Create({.name = "t", .num_partitions = 180, .replication_factor = 3});
+  std::map<NodeId, std::set<NodeId>> sharing;
+  std::map<NodeId, int> replicas;
+  for (const PartitionImage& partition : topic->partitions) {
+    for (const ReplicaImage& replica : partition.replicas) {
+      sharing[partition.replicas[0].node].insert(replica.node);
+      ++replicas[replica.node];
+    }
+  }
+  for (const auto& [node, broker] : image_->brokers()) {
+    EXPECT_EQ(sharing[node].size(), 6u) << node;
+    EXPECT_THAT(replicas[node], AllOf(Ge(89), Le(91))) << node;
+  }
+}
+
 TEST_F(PlacementTest, ReplicasAreSpreadOverRacks) {
   Form();
   for (int32_t node = 1; node <= 6; ++node) {
