@@ -236,9 +236,11 @@ void NodeManager::Beat() {
   for (const auto& [node, peer] : peers_) {
     control_->SendHeartbeat(node, {digests, liveness_.Beat(node), uptime});
     // It reached us first, or is another process by now: its stream port is to be asked for.
-    if ((!peer.port_known && liveness_.StateOf(node) == raft::NodeState::kUp) || Questioned(node)) {
-      Probe(node);
-    }
+    const bool lacks_port = !peer.port_known && liveness_.StateOf(node) == raft::NodeState::kUp;
+    // Only handshakes move on to the next address. Liveness asks for none while any stream is open,
+    // but an entry stream may be open while the control stream tries a wrong address.
+    const bool is_searched = !peer.control_open && peer.addresses.HasAlternatives();
+    if (lacks_port || is_searched || Questioned(node)) Probe(node);
   }
   TakeLivenessNews();
   beat_timer_ = options_.executor.PostAt(options_.clock.Mono() + options_.timing.heartbeat,
@@ -468,7 +470,9 @@ void NodeManager::LearnStart(NodeId node, StartId start_id, Duration uptime) {
 }
 
 void NodeManager::OnControlStream(NodeId peer, bool open) {
-  if (!peers_.contains(peer)) return;
+  const auto found = peers_.find(peer);
+  if (found == peers_.end()) return;
+  found->second.control_open = open;
   OnStream(peer, kControlStreamId, open);
 }
 

@@ -138,6 +138,7 @@ class NodeManager final : public PeerEvents {
     HostPort streams{};       // The entry streams' address, from the last handshake.
     bool port_known = false;  // Of the process that answers now.
     HostPort stranger{};      // Where somebody else was met last.
+    bool control_open = false;
     bool handshaking = false;
     bool fetching = false;
     int digest_mismatches = 0;

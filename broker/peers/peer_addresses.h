@@ -28,6 +28,7 @@ class PeerAddresses {
 
   // Where to ask next; after the first Set.
   const HostPort& current() const { return current_; }
+  bool HasAlternatives() const { return Places().size() > 1; }
   // Whether the peer has to be there, if this broker is configured right. At a place that was only
   // remembered there may be a stranger by now.
   bool IsCertain(const HostPort& address) const;

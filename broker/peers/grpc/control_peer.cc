@@ -109,6 +109,11 @@ void ControlPeer::Close() {
   stream_ = nullptr;
 }
 
+void ControlPeer::CloseAsReplaced() {
+  Close();
+  if (std::exchange(open_, false)) context_.events.OnControlStream(address_.node, false);
+}
+
 void ControlPeer::Redial() {
   if (!closed_) MoveTo(NewChannel(address_.host));
 }

@@ -44,6 +44,8 @@ class ControlPeer final : public std::enable_shared_from_this<ControlPeer> {
   // Opens the stream, and keeps it open until Close. Once.
   void Open();
   void Close();
+  // Closes, and reports the end of an open stream. Another address of the peer is used instead.
+  void CloseAsReplaced();
   // The peer gave a sign of life under this start id: forgets the back-off, and a stream to an
   // earlier process.
   void Wake(StartId start_id);

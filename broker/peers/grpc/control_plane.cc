@@ -156,7 +156,7 @@ void ControlPlane::SetPeer(PeerAddress address) {
   auto peer = MakePeer(std::move(address));
   old = peers_->Exchange(node, peer);
   executor_.Post([old = std::move(old), peer = std::move(peer)] {
-    if (old != nullptr) old->Close();
+    if (old != nullptr) old->CloseAsReplaced();
     peer->Open();
   });
 }

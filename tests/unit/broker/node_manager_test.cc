@@ -318,6 +318,19 @@ TEST_F(NodeManagerTest, AddressesAreTriedInTurnUntilOneAnswers) {
 }
 
 // All brokers have moved by one port: at the places that are remembered others answer.
+TEST_F(NodeManagerTest, AddressesAreTriedInTurnWhileOnlyAnEntryStreamIsOpen) {
+  network_.results[NodeId(2)].outcome = HandshakeOutcome::kRefused;
+  StartWithPeers({NodeId(2)});
+  nodes_.OnEntryStream(NodeId(2), 0, true);
+  nodes_.SetPeer(NodeId(2), {"old", 9}, AddressSource::kMetadata);
+  executor_.RunFor(Millis(2000));
+  EXPECT_THAT(HostsTried(), ElementsAre("host", "old"));
+
+  nodes_.OnControlStream(NodeId(2), true);
+  executor_.RunFor(Millis(2000));
+  EXPECT_EQ(HostsTried().size(), 1u);
+}
+
 TEST_F(NodeManagerTest, AStrangerAtARememberedAddressDecidesNothing) {
   network_.results[NodeId(2)] = {HandshakeOutcome::kRefused, {}, 0, ""};
   nodes_.Start(network_, network_);

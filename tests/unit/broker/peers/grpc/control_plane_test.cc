@@ -350,6 +350,18 @@ TEST(ControlPlaneTest, AStreamThatIsStuckOneWayIsReplacedByDiallingAnew) {
   });
 }
 
+TEST(ControlPlaneTest, AChangeOfAddressReportsTheEndOfTheOpenStream) {
+  Node one(Identity(1, 11));
+  Node two(Identity(2, 22));
+  Node three(Identity(3, 33));
+  one.plane->SetPeer(two.address());
+  ASSERT_TRUE(one.StreamIs(NodeId(2), {true}));
+  PeerAddress wrong = three.address();
+  wrong.node = NodeId(2);
+  one.plane->SetPeer(wrong);
+  EXPECT_TRUE(one.StreamIs(NodeId(2), {true, false}));
+}
+
 TEST(ControlPlaneTest, ARemovedPeerIsSilent) {
   Node one(Identity(1, 11));
   Node two(Identity(2, 22));
