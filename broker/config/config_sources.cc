@@ -152,7 +152,7 @@ absl::Status Merger::TakeEnvironment() {
 // Who configures a container by its environment may say only where clients find it: Kafka's images
 // then listen on those ports.
 void Merger::ListenWhereAdvertised() {
-  if (merged_.settings.Find("listeners") != nullptr) return;
+  if (merged_.settings.Given().contains("listeners")) return;
   for (const auto& [variable, value] : sources_.environment) {
     if (variable != "KAFKA_ADVERTISED_LISTENERS") continue;
     const auto advertised = ParseListeners(ConfigList(value));

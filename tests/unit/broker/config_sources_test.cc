@@ -134,6 +134,9 @@ TEST_F(ConfigSourcesTest, AContainerThatIsOnlyToldWhereClientsFindItListensThere
               ElementsAre(Listener{"PLAINTEXT", {"", 29092}}, Listener{"HOST", {"", 9093}}));
   EXPECT_THAT(Config("listeners=PLAINTEXT://:1,HOST://:2").listeners,
               ElementsAre(Listener{"PLAINTEXT", {"", 1}}, Listener{"HOST", {"", 2}}));
+  sources_.environment.emplace_back("KAFKA_LISTENERS", "");
+  EXPECT_THAT(Config("").listeners,
+              ElementsAre(Listener{"PLAINTEXT", {"", 29092}}, Listener{"HOST", {"", 9093}}));
   sources_.environment = {{"KAFKA_CFG_ADVERTISED_LISTENERS", "PLAINTEXT://localhost:9093"}};
   EXPECT_THAT(Config("").listeners, ElementsAre(Listener{"PLAINTEXT", {"", 9092}}))
       << "Bitnami's image keeps its own";
