@@ -81,6 +81,7 @@ class Oracle {
   void OnLeft(NodeId node, RaftGroupId group);
   // The group is deleted.
   void Forget(RaftGroupId group) { deleted_.insert(group); }
+  bool IsDeleted(RaftGroupId group) const { return deleted_.contains(group); }
 
   // A produce was acknowledged: its record has this offset for ever.
   void OnAcked(RaftGroupId group, Offset offset, uint64_t value, int min_isr);

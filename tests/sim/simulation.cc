@@ -129,6 +129,8 @@ class Simulation {
   // While both replicas of two are in the ISR, the one that does not lead can take over with the
   // witness's vote.
   void CheckSuccessor(const SimNode& leader, const raft::Core& core) {
+    // Restarted nodes open a deleted group again, empty, until they have replayed the deletion.
+    if (oracle_.IsDeleted(core.group())) return;
     const raft::Configuration& members = core.configuration();
     if (!members.witness || members.joint() || members.voters.size() != 2 || !core.confirmed()) {
       return;
@@ -178,6 +180,7 @@ class Simulation {
       for (RaftGroupId group : before) {
         if (std::find(now.begin(), now.end(), group) != now.end()) continue;
         if (node.core().image()->FindGroup(group) == nullptr) {
+          world_.Trace(absl::StrCat("node ", node.id().value(), " deletes group ", group.value()));
           oracle_.Forget(group);
         } else {
           oracle_.OnLeft(node.id(), group);
