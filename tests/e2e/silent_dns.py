@@ -1,6 +1,6 @@
 """A DNS server that responds only for the names that it knows, as Docker's does on a machine that is offline.
 
-usage: silent_dns.py DIRECTORY
+usage: silent_dns.py DIRECTORY [ADDRESS]
 Each file of DIRECTORY is a host name, and contains its IPv4 address.
 """
 import pathlib
@@ -26,7 +26,7 @@ def response_to(query: bytes, hosts: pathlib.Path) -> bytes | None:
 
 def main() -> None:
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as server:
-        server.bind((ADDRESS, 53))
+        server.bind((sys.argv[2] if sys.argv[2:] else ADDRESS, 53))
         print("ready", flush=True)
         while True:
             query, client = server.recvfrom(512)

@@ -2,6 +2,7 @@
 from clocks import WallClock
 from cluster import HOST, Broker, Cluster, free_ports
 from disks import Disk
+from names import Names, name
 from network import Network, address
 
 CLIENT_PORT, CONTROL_PORT = 29092, 29093  # In namespaces where nobody else is.
@@ -16,10 +17,11 @@ class NemesisCluster(Cluster):
         self.folder = folder
         nodes = range(1, count + 1)
         self.network = Network(nodes) if means.links else None
+        self.names = Names(folder, nodes) if means.links else None
         self.disks, self.clocks = {}, {}
         places = self._places(nodes)
         self.founders = tuple(nodes)[:-1]
-        voters = ",".join(f"{n}@{places[n][0]}:{places[n][2]}" for n in self.founders)
+        voters = ",".join(f"{n}@{name(n) if self.names else places[n][0]}:{places[n][2]}" for n in self.founders)
         self.brokers = {}
         for node, (host, port, control) in places.items():
             data = folder / f"broker-{node}"
@@ -58,4 +60,5 @@ class NemesisCluster(Cluster):
     def close(self):
         super().close()
         if self.network:
+            self.names.close()
             self.network.close()

@@ -76,6 +76,8 @@ class Nemesis:
         elif fault.kind == "full-disk":
             disk = self.cluster.disks[fault.nodes[0]]
             disk.fill() if begins else disk.free()
+        elif fault.kind == "dns":
+            self._resolve(fault.nodes, not begins)
         elif fault.kind == "clock":
             self.cluster.clocks[fault.nodes[0]].set_step(fault.step_ms if begins else 0)
         elif fault.kind in ("pause", "pause-all"):
@@ -87,6 +89,11 @@ class Nemesis:
             if fault.kind == "lose-disk":
                 self._wipe(fault.nodes[0])
             self._start_brokers(fault.nodes)
+
+    def _resolve(self, nodes, resolves):
+        names = self.cluster.names
+        for node in nodes if names else ():
+            names.publish(node) if resolves else names.withdraw(node)
 
     def _wipe(self, node):
         self.cluster[node].process.wait(STOP_SECONDS)
@@ -110,10 +117,12 @@ class Nemesis:
     def _end_brokers(self, fault):
         brokers = [self.cluster[node] for node in fault.nodes]
         self.down |= set(fault.nodes)
+        self._resolve(fault.nodes, False)
         for broker in brokers:
             broker.signal(signal.SIGTERM if fault.kind == "stop" else signal.SIGKILL)
 
     def _start_brokers(self, nodes):
+        self._resolve(nodes, True)
         for node in nodes:
             broker = self.cluster[node]
             try:

@@ -22,11 +22,12 @@ KINDS = {  # Weight, then the shortest and the longest seconds that it lasts.
     "lose-disk": (2, 0.0, 3.0),
     "move": (6, 0.0, 6.0),
     "clock": (2, 0.1, 6.0),
+    "dns": (2, 1.0, 8.0),
 }
 OF_LINKS = {"cut", "part", "isolate", "flap"}
 OF_ALL = {"kill-all", "pause-all"}
 OF_PROCESSES = {"kill", "crash-loop", "stop", "pause", "full-disk", "lose-disk",
-                "clock"} | OF_ALL
+                "clock", "dns"} | OF_ALL
 ALONE = {"lose-disk"}  # In a round of their own.
 REPLICAS_MAX = 3
 REPEATED = {"crash-loop": (0.02, 0.8), "flap": (0.02, 0.5)}  # Seconds that each part of it lasts.
@@ -60,7 +61,7 @@ class Planned(typing.NamedTuple):
 def kinds_allowed(means):
     """The kinds that the machine allows."""
     return [kind for kind in KINDS
-            if (kind not in OF_LINKS or means.links) and (kind != "slow" or means.slow)
+            if (kind not in OF_LINKS | {"dns"} or means.links) and (kind != "slow" or means.slow)
             and (kind != "full-disk" or means.disks) and (kind != "clock" or means.clocks)]
 
 
