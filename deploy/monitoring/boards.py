@@ -54,14 +54,17 @@ def grown(counter: str, window: str) -> str:
 
 
 CHOSEN = '{group=~"$group", topic=~"$topic"}'
-LAG = f"sum by (group, topic) (garam_group_lag_records{CHOSEN})"
+# When a group moves, Prometheus has the series of both coordinators until it has scraped the old one again.
+PARTITION_LAG = f"max by (group, topic, partition) (garam_group_lag_records{CHOSEN})"
+LAG = f"sum by (group, topic) ({PARTITION_LAG})"
 
 LAG_BOARD = Board("Lag", "How far consumer groups are behind", [
     [
-        stat("Records not read yet", "Of all chosen groups and topics.", f"sum(garam_group_lag_records{CHOSEN})"),
+        stat("Records not read yet", "Of all chosen groups and topics.", f"sum({PARTITION_LAG})"),
         stat("Age of the oldest of them", "How late the slowest group is.", f"max(garam_group_lag_seconds{CHOSEN})",
              unit="s", red_from=30),
-        stat("Members", "Consumers in the chosen groups.", 'sum(garam_group_members{group=~"$group"})'),
+        stat("Members", "Consumers in the chosen groups.",
+             'sum(max by (group) (garam_group_members{group=~"$group"}))'),
         stat("Rebalances", "How often partitions were dealt out anew, within the time that is shown.",
              'sum(increase(garam_group_rebalances_total{group=~"$group"}[$__range]))'),
     ],
@@ -73,7 +76,7 @@ LAG_BOARD = Board("Lag", "How far consumer groups are behind", [
     ],
     [
         Panel("Records not read yet, by partition", "One curve above the others: a slow consumer, or a key with "
-              "very many records.", {"{{group}}: {{topic}}-{{partition}}": f"garam_group_lag_records{CHOSEN}"}),
+              "very many records.", {"{{group}}: {{topic}}-{{partition}}": PARTITION_LAG}),
         Panel("Time until all is read", "If the group goes on as in the last minute. No curve: it does not catch up.",
               {"{{group}}: {{topic}}":
                f"{LAG} / (sum by (group, topic) (-deriv(garam_group_lag_records{CHOSEN}[1m])) > 0)"}, unit="s"),
