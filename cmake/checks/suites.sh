@@ -176,6 +176,9 @@ cmd_test() {
 
 # --- soak -------------------------------------------------------------------------------------
 
+# Sanitized brokers need more of the processor, so fewer files run at once.
+SANITIZED_END_TO_END=(tests/e2e -q -m "not long" --numprocesses 2 --dist loadfile)
+
 # Without address randomisation: GCC 12's TSan cannot place its shadow under some kernels' default.
 without_aslr() {
   if setarch -R true 2>/dev/null; then setarch -R "$@"; else "$@"; fi
@@ -198,13 +201,13 @@ thread_unit_tests() {
 thread_end_to_end_tests() {
   compile tsan garamd
   GARAMD="$ROOT/build/tsan/broker/app/garamd" GARAM_E2E_PATIENCE=10 \
-    thread_sanitized without_aslr "$VENV/bin/python" -m pytest tests/e2e -q -m "not long"
+    thread_sanitized without_aslr "$VENV/bin/python" -m pytest "${SANITIZED_END_TO_END[@]}"
 }
 
 address_end_to_end_tests() {
   compile asan garamd
   GARAMD="$ROOT/build/asan/broker/app/garamd" GARAM_E2E_PATIENCE=5 \
-    "$VENV/bin/python" -m pytest tests/e2e -q -m "not long"
+    "$VENV/bin/python" -m pytest "${SANITIZED_END_TO_END[@]}"
 }
 
 sanitized_unit_tests() {

@@ -3,6 +3,7 @@ import signal
 
 import pytest
 
+import kafka_tools
 from cluster import Cluster
 
 # Jobs in the background of a shell ignore it, and so would every client that is started here.
@@ -20,6 +21,14 @@ def pytest_runtest_makereport(item):
             lines = broker.log_text().splitlines()[-40:]
             state = "running" if broker.is_running() else "not running"
             report.sections.append((f"broker {broker.node} ({state})", "\n".join(lines)))
+
+
+@pytest.fixture(scope="module", autouse=True)
+def end_leaked_clients():
+    """Some of Kafka's commands leave an admin client open. It would use the processor for the rest of the run."""
+    yield
+    if kafka_tools.MACHINE.has_leaked:
+        kafka_tools.MACHINE.close()
 
 
 @pytest.fixture(scope="module")

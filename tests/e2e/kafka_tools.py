@@ -49,6 +49,7 @@ class Machine:
 
     def __init__(self):
         self.process = None
+        self.has_leaked = False
 
     def call(self, name, arguments, text="", seconds=60):
         if self.process is None or self.process.poll() is not None:
@@ -64,6 +65,7 @@ class Machine:
             self.close()
             raise AssertionError(f"{name} {arguments} did not end within {seconds} s")
         answer = json.loads(line)
+        self.has_leaked = answer.get("leaked", False)
         code = self.process.wait(seconds) if answer["code"] is None else answer["code"]
         return Ended(code, answer["out"], answer["err"])
 

@@ -7,6 +7,8 @@ closed after the test, and returns when the worst has been asked for.
 import contextlib
 import gzip
 import os
+import pathlib
+import re
 import resource
 import socket
 import struct
@@ -186,7 +188,9 @@ def small(tmp_path_factory):
             for _ in range(60):
                 assert connection.produce("old", 0, OLD_BATCH).error == wire.NONE
         process = made[1].process.pid
-        resource.prlimit(process, resource.RLIMIT_DATA, (MEMORY, MEMORY))
+        # A sanitizer maps terabytes, which count towards this limit.
+        if not re.search(r"/lib[at]san\.so", pathlib.Path(f"/proc/{process}/maps").read_text()):
+            resource.prlimit(process, resource.RLIMIT_DATA, (MEMORY, MEMORY))
         resource.prlimit(process, resource.RLIMIT_NOFILE, (DESCRIPTORS, DESCRIPTORS))
         yield made
     finally:

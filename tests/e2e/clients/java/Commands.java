@@ -20,7 +20,8 @@ import org.apache.kafka.common.utils.internals.Exit;
  *
  * <p>In, a line each: {"class": name, "arguments": [texts], "input": text}. Out, for each:
  * {"code": exit code, "out": text, "err": text}. Ends with its input, or with a command that ends the
- * process by itself: "code" is null then, and the process has the exit code.
+ * process by itself: "code" is null then, and the process has the exit code. "leaked" is true if a
+ * command has not closed its admin client.
  */
 public final class Commands {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -65,6 +66,8 @@ public final class Commands {
       run(JSON.readTree(line));
       runHooks(hooks, answer.get("code").equals(0));
       hooks.clear();
+      answer.put("leaked", Thread.getAllStackTraces().keySet().stream()
+          .anyMatch(thread -> thread.getName().startsWith("kafka-admin-client-thread")));
       print(answers);
     }
     Runtime.getRuntime().halt(0);
