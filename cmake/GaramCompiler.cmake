@@ -7,8 +7,12 @@ if(CCACHE_PROGRAM)
 endif()
 
 # -pthread everywhere: a precompiled header serves only those with its own options.
-add_compile_options(-Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Werror
-                    -fno-omit-frame-pointer -pthread)
+add_compile_options(-Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual)
+# Only with the compilers that CI uses: a new warning of another one must not stop a user's build.
+if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 16)\\.")
+  add_compile_options(-Werror)
+endif()
+add_compile_options(-fno-omit-frame-pointer -pthread)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-fpch-preprocess)  # For ccache.
   # GCC compiles a tenth faster when it does not collect its garbage below this size (KiB).

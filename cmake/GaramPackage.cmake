@@ -11,14 +11,20 @@ add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/bin.made
   DEPENDS garamd garam cmake/link_programs.cmake VERBATIM)
 add_custom_target(packaged ALL DEPENDS ${CMAKE_BINARY_DIR}/bin.made)
 install(TARGETS garamd garam DESTINATION bin)
+# The names of these libraries' packages change with each release of Debian, so the package has its
+# own copies. The tarball keeps further libraries in the same directory. Unlike RUNPATH, RPATH also
+# applies to the libraries that those need.
+install(IMPORTED_RUNTIME_ARTIFACTS fmt::fmt prometheus-cpp::core spdlog::spdlog LIBRARY DESTINATION lib/garam)
+set_target_properties(garamd garam PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/garam")
+set_property(TARGET garamd garam APPEND PROPERTY LINK_OPTIONS LINKER:--disable-new-dtags)
 install(DIRECTORY ${bin}/ DESTINATION bin FILES_MATCHING PATTERN "kafka-*")
 install(FILES deploy/debian/server.properties DESTINATION /etc/garam)
 install(FILES deploy/debian/garamd.service DESTINATION lib/systemd/system)
 install(FILES LICENSE DESTINATION share/doc/garam RENAME copyright)
 # The licences of what is linked in ask to be shipped with it.
-foreach(package libabsl-dev libbz2-dev libc-ares-dev libgflags-dev libgrpc-dev liblz4-dev
-                libprotobuf-dev libre2-dev librocksdb-dev libsnappy-dev libzookeeper-mt-dev libzstd-dev
-                zlib1g-dev)
+foreach(package libabsl-dev libbz2-dev libc-ares-dev libfmt-dev libgflags-dev libgrpc-dev liblz4-dev
+                libprotobuf-dev libre2-dev librocksdb-dev libsnappy-dev libspdlog-dev libzookeeper-mt-dev
+                libzstd-dev prometheus-cpp-dev zlib1g-dev)
   install(FILES /usr/share/doc/${package}/copyright DESTINATION share/doc/garam/libraries/${package})
 endforeach()
 
@@ -39,5 +45,5 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
   ${CMAKE_SOURCE_DIR}/deploy/debian/conffiles ${CMAKE_SOURCE_DIR}/deploy/debian/postinst
   ${CMAKE_SOURCE_DIR}/deploy/debian/prerm)
-set(CPACK_POST_BUILD_SCRIPTS ${CMAKE_SOURCE_DIR}/cmake/true_size.cmake)
+set(CPACK_POST_BUILD_SCRIPTS ${CMAKE_SOURCE_DIR}/cmake/correct_control.cmake)
 include(CPack)

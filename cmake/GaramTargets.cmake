@@ -10,12 +10,16 @@ function(garam_precompiled name)
   set(GARAM_PRECOMPILED ${name} PARENT_SCOPE)
 endfunction()
 
-garam_precompiled(garam_headers
+set(GARAM_COMMON_HEADERS
   HEADERS <algorithm> <array> <atomic> <chrono> <cstdint> <deque> <functional> <limits> <map> <memory> <mutex>
           <optional> <set> <span> <string> <string_view> <utility> <variant> <vector>
           <absl/container/flat_hash_map.h> <absl/functional/any_invocable.h>
           <absl/status/statusor.h> <absl/strings/str_cat.h> <fmt/format.h>
   DEPS absl::any_invocable absl::flat_hash_map absl::statusor absl::strings fmt::fmt)
+# GCC 13 and later refuse a header that was precompiled at another optimization level.
+garam_precompiled(garam_o1_headers ${GARAM_COMMON_HEADERS})
+target_compile_options(garam_o1_headers PRIVATE $<$<CONFIG:Release>:-O1>)
+garam_precompiled(garam_headers ${GARAM_COMMON_HEADERS})
 
 # Larger batches compile faster from scratch, and slower after a change to one source.
 set(GARAM_BATCH_SIZE 24 CACHE STRING "How many sources of a target are compiled together")
@@ -49,6 +53,7 @@ function(garam_mutated name)
   target_include_directories(${name}_mutated PUBLIC ${CMAKE_SOURCE_DIR})
   target_compile_definitions(${name}_mutated PUBLIC GARAM_MUTATIONS)
   target_link_libraries(${name}_mutated PUBLIC ${ARG_DEPS})
+  set(GARAM_PRECOMPILED garam_o1_headers)
   garam_compile_together(${name}_mutated)
   # These run for a few seconds only, so the time to compile them counts most.
   set_target_properties(${name}_mutated PROPERTIES UNITY_BUILD_BATCH_SIZE 100)

@@ -1,4 +1,5 @@
 # The HTTP door: metrics, health.
+set(GARAM_PRECOMPILED garam_o1_headers)
 garam_library(garam_http
   SOURCES admin_routes.cc http_server.cc origin_check.cc
   DEPS garam_asio garam_common garam_config garam_metadata garam_fetch garam_metrics absl::cleanup absl::strings)

@@ -5,8 +5,9 @@ import typing
 import pytest
 
 import clone
+import debian
 from cluster import eventually
-from conftest import ROOT
+from conftest import BASE, ROOT
 from engine import Engine
 
 DOCKERFILE = """
@@ -70,10 +71,36 @@ def test_it_is_installed_and_serves_and_is_upgraded(
     assert system("ls /var/lib/garam"), "records are kept"
 
 
+def test_the_tarball_runs_without_other_packages(bare_engine: Engine, package: pathlib.Path) -> None:
+    (tarball,) = package.parent.glob("garam-*.tar.gz")
+    typed = f"""
+        cd /tmp; tar -xf /{tarball.name}; cd garam-*
+        bin/kafka-server-start.sh config/server.properties &
+        bin/garam health --wait 30 >&2
+        echo pears | bin/kafka-console-producer.sh --bootstrap-server localhost:9092 --topic orders
+        bin/garam consume orders --end
+        ldd bin/garam bin/garamd | grep '=> /lib' | cut -d ' ' -f 1 | sort --unique"""
+    printed = bare_engine.docker("run", "--rm", "--user", "nobody", "--volume", f"{tarball}:/{tarball.name}", BASE,
+                                 "bash", "-e", "-c", typed)
+    assert printed.split() == ["pears", "libc.so.6", "libm.so.6"]
+
+
+def test_it_starts_after_a_corrected_typo(
+        system: typing.Callable[[str], str], bare_engine: Engine, package: pathlib.Path) -> None:
+    install(bare_engine, system, package)
+    system("echo num.partitions=many >>/etc/garam/server.properties && systemctl start garamd")
+    # By default, systemd refuses to start a service after five attempts.
+    eventually(lambda: int(system("systemctl show --property NRestarts --value garamd")) >= 5, 30,
+               "the broker has failed five times", 0.2)
+    system("sed --in-place s/=many/=3/ /etc/garam/server.properties && systemctl restart garamd")
+    start(system)
+
+
 @pytest.mark.long
 def test_a_clone_makes_one_that_serves(
         system: typing.Callable[[str], str], bare_engine: Engine, tmp_path: pathlib.Path) -> None:
-    install(bare_engine, system, clone.package(ROOT, tmp_path))
+    clone.run(ROOT, debian.SUITE, tmp_path, "./dev package; cp build/package/*.deb /shared")
+    install(bare_engine, system, *tmp_path.glob("*.deb"))
     start(system)
     system("garam topic create numbers --partitions 3")
     system("seq 1 100000 | garam produce numbers")

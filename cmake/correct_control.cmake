@@ -1,5 +1,6 @@
-# CPack runs this on the package that it has made. It counts a link to a program as one more program;
-# this writes the package again with what it takes on a disk.
+# CPack runs this on the package that it has made. It corrects two fields of the control file.
+# CPack counts a link to a program as one more program. And it makes the package depend on libfmt for
+# the sake of libspdlog, although the package has copies of both.
 foreach(package ${CPACK_PACKAGE_FILES})
   set(tree ${package}.tree)
   execute_process(COMMAND dpkg-deb --raw-extract ${package} ${tree} COMMAND_ERROR_IS_FATAL ANY)
@@ -8,6 +9,7 @@ foreach(package ${CPACK_PACKAGE_FILES})
   string(REGEX MATCH "^[0-9]+" used "${used}")
   file(READ ${tree}/DEBIAN/control control)
   string(REGEX REPLACE "Installed-Size: [0-9]+" "Installed-Size: ${used}" control "${control}")
+  string(REGEX REPLACE ", libfmt[0-9]+ \\([^)]*\\)" "" control "${control}")
   file(WRITE ${tree}/DEBIAN/control "${control}")
   execute_process(COMMAND dpkg-deb -Zzstd --root-owner-group --build ${tree} ${package}
                   COMMAND_ERROR_IS_FATAL ANY)
