@@ -1,5 +1,6 @@
 # Commands wait for the cluster: optimizing them further would only take time.
 add_compile_options($<$<CONFIG:Release>:-O1>)
+set(GARAM_PRECOMPILED garam_o1_headers)
 
 # The client that commands and measurements ask clusters with.
 garam_library(garam_client
@@ -37,6 +38,7 @@ garam_library(garam_experiment
     experiment/connection.cc
     experiment/failover.cc
     experiment/history.cc
+    experiment/host_addresses.cc
     experiment/lanes.cc
     experiment/ledger.cc
     experiment/poller.cc

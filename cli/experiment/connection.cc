@@ -1,7 +1,6 @@
 #include "cli/experiment/connection.h"
 
 #include <arpa/inet.h>
-#include <netdb.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -14,6 +13,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "cli/experiment/host_addresses.h"
 #include "common/endian.h"
 
 namespace garam::experiment {
@@ -25,18 +25,15 @@ constexpr size_t kPiecesMax = 32;
 constexpr int32_t kAnswerBytesMax = 256 << 20;
 
 absl::StatusOr<int> ConnectTo(const Endpoint& endpoint) {
-  addrinfo hints{};
-  hints.ai_family = AF_INET;
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  const std::string port = absl::StrCat(endpoint.port);
-  if (getaddrinfo(endpoint.host.c_str(), port.c_str(), &hints, &found) != 0 || found == nullptr) {
-    return MakeError(Errc::kInvalidRequest, absl::StrCat("no such host: ", endpoint.host));
-  }
+  const std::optional<in_addr> host = HostAddresses::OfProcess().Find(endpoint.host);
+  if (!host) return MakeError(Errc::kInvalidRequest, absl::StrCat("no such host: ", endpoint.host));
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(static_cast<uint16_t>(endpoint.port));
+  address.sin_addr = *host;
   const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  const int failed = connect(fd, found->ai_addr, found->ai_addrlen);
+  const int failed = connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address));
   const int reason = errno;
-  freeaddrinfo(found);
   if (failed == 0 || reason == EINPROGRESS) return fd;
   close(fd);
   return MakeError(Errc::kTimedOut, absl::StrCat("cannot connect to ", endpoint.host, ":",

@@ -80,12 +80,18 @@ absl::Status AwaitOwn(const Subject& subject, const std::atomic<int>& stopped) {
   }
 }
 
+// The environment overrides a broker's file. In a container it has the settings of another broker.
+std::string OwnBrokerCommand() {
+  return fmt::format(
+      "unset CLUSTER_ID $(env | sed -n 's/^\\(KAFKA_[A-Za-z0-9_]*\\)=.*/\\1/p'); "
+      "exec '{}' --config '{{config}}'",
+      BrokerProgram());
+}
+
 absl::StatusOr<Subject> OwnCluster(Session& session, const std::atomic<int>& stopped) {
   session.ShowProgress("starting three brokers");
   const Options& options = session.options();
-  const std::string command =
-      options.Text("broker-command")
-          .value_or(fmt::format("exec '{}' --config '{{config}}'", BrokerProgram()));
+  const std::string command = options.Text("broker-command").value_or(OwnBrokerCommand());
   ASSIGN_OR_RETURN(auto own,
                    LocalBrokers::Start(
                        {.command = command, .count = kOwnBrokers, .lines = options.Texts("set")}));

@@ -1,0 +1,48 @@
+// Resolves the host names of brokers without delaying a measurement.
+//
+// Docker forwards the name of a killed container to the network's DNS server, which may take
+// seconds to answer. So only the first lookup of a name blocks. Later ones return the last address,
+// and refresh it in the background.
+//
+// Threads: any.
+#pragma once
+
+#include <netinet/in.h>
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+namespace garam::experiment {
+
+class HostAddresses {
+ public:
+  // May block, and may still be running when this object is gone.
+  using Lookup = std::function<std::optional<in_addr>(const std::string& host)>;
+
+  explicit HostAddresses(Lookup lookup) : lookup_(std::move(lookup)) {}
+  // Uses the system's resolver.
+  static HostAddresses& OfProcess();
+
+  std::optional<in_addr> Find(const std::string& host);
+
+ private:
+  struct Host {
+    in_addr address{};
+    bool is_refreshing = false;
+  };
+  struct Known {
+    std::mutex mutex;
+    std::map<std::string, Host> hosts;
+  };
+
+  std::optional<in_addr> FindAndRefresh(const std::string& host);
+
+  const Lookup lookup_;
+  const std::shared_ptr<Known> known_ = std::make_shared<Known>();
+};
+
+}  // namespace garam::experiment
