@@ -17,20 +17,22 @@ FROM debian:bookworm-slim
 RUN --mount=type=bind,from=package,source=/garam/build/package,target=/package \
     useradd --uid 1000 --user-group --home-dir /var/lib/kafka --no-create-home garam && \
     apt-get update && \
-    apt-get install --yes --no-install-recommends /package/*.deb && \
+    apt-get install --yes --no-install-recommends /package/*.deb netcat-openbsd && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* /var/lib/garam
 COPY deploy/container/ /usr/lib/garam/
 # The paths of the images of Apache, Confluent and Bitnami. A file of settings mounted at any of them
-# is in /etc/kafka.
+# is in /etc/kafka. Test harnesses edit the scripts in /etc/confluent/docker as the broker's user.
 RUN install --directory --owner garam --group root --mode 775 \
-      /var/lib/kafka /var/lib/kafka/data /bitnami /bitnami/kafka /bitnami/kafka/data && \
-    mkdir --parents /etc/kafka/docker /etc/confluent/docker /opt/kafka /opt/bitnami/kafka \
-      /opt/bitnami/scripts/kafka /mnt/shared && \
+      /var/lib/kafka /var/lib/kafka/data /bitnami /bitnami/kafka /bitnami/kafka/data \
+      /etc/kafka /etc/confluent/docker && \
+    install --owner garam --group root --mode 775 /usr/lib/garam/confluent/* /etc/confluent/docker && \
+    mkdir --parents /etc/kafka/docker /opt/kafka /opt/bitnami/kafka /opt/bitnami/scripts/kafka /mnt/shared && \
+    ln -s /usr/lib/garam/cub /usr/bin/cub && \
     ln -s /usr/bin /opt/kafka/bin && ln -s /usr/bin /opt/bitnami/kafka/bin && \
     for folder in /opt/kafka /opt/bitnami/kafka /bitnami/kafka /mnt/shared; do \
       ln -s /etc/kafka "$folder/config"; \
     done && \
-    for start in /etc/kafka/docker/run /etc/confluent/docker/run /opt/bitnami/scripts/kafka/run.sh; do \
+    for start in /etc/kafka/docker/run /etc/confluent/docker/launch /opt/bitnami/scripts/kafka/run.sh; do \
       ln -s /usr/lib/garam/run "$start"; \
     done
 

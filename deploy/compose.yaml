@@ -5,7 +5,9 @@
 #   docker exec -it kafka1 kafka-topics --bootstrap-server localhost:9092 --list
 #
 # With --profile tools come kafka-ui (localhost:8081), Redpanda Console (8989) and AKHQ (8082), with
-# --profile monitoring Grafana (localhost:3000) and Prometheus (9090).
+# --profile monitoring Grafana (localhost:3000) and Prometheus (9090). To stop them all:
+#
+#   docker compose --file deploy/compose.yaml --profile tools --profile monitoring down
 
 x-broker: &broker
   image: garam
@@ -23,7 +25,7 @@ x-settings: &settings
 
 x-tool: &tool
   profiles: [tools]
-  depends_on:
+  depends_on: &brokers
     kafka1: {condition: service_healthy}
     kafka2: {condition: service_healthy}
     kafka3: {condition: service_healthy}
@@ -69,7 +71,7 @@ services:
 
   kafka-ui:
     <<: *tool
-    image: ghcr.io/kafbat/kafka-ui
+    image: ghcr.io/kafbat/kafka-ui:v1.5.0
     ports: ["127.0.0.1:8081:8080"]
     environment:
       KAFKA_CLUSTERS_0_NAME: garam
@@ -77,14 +79,14 @@ services:
 
   redpanda-console:
     <<: *tool
-    image: docker.redpanda.com/redpandadata/console
+    image: docker.redpanda.com/redpandadata/console:v3.8.0
     ports: ["127.0.0.1:8989:8080"]
     environment:
       KAFKA_BROKERS: kafka1:9092,kafka2:9092,kafka3:9092
 
   akhq:
     <<: *tool
-    image: tchiotludo/akhq
+    image: tchiotludo/akhq:0.26.0
     ports: ["127.0.0.1:8082:8080"]
     environment:
       AKHQ_CONFIGURATION: |
@@ -96,21 +98,38 @@ services:
 
   prometheus:
     profiles: [monitoring]
-    image: prom/prometheus
+    image: prom/prometheus:v3.5.0
     ports: ["127.0.0.1:9090:9090"]
     volumes: ["./monitoring/prometheus:/etc/prometheus:ro", "prometheus:/prometheus"]
 
   grafana:
     profiles: [monitoring]
-    image: grafana/grafana
+    image: grafana/grafana:12.3.1
     ports: ["127.0.0.1:3000:3000"]
     volumes: ["./monitoring/grafana:/etc/grafana/provisioning:ro"]
     environment:
-      # Nobody has to log in: only programs on this machine get in.
+      # Viewing needs no login. To edit or import a dashboard, sign in as admin with the password admin.
       GF_AUTH_ANONYMOUS_ENABLED: "true"
-      GF_AUTH_ANONYMOUS_ORG_ROLE: Editor
-      GF_AUTH_DISABLE_LOGIN_FORM: "true"
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/provisioning/dashboards/failover.json
+
+  # Kills the brokers under load, and writes failover.html into the repository's directory:
+  #   docker compose --file deploy/compose.yaml run --rm experiment [--rounds 20 ...]
+  experiment:
+    profiles: [experiment]
+    image: garam
+    pull_policy: never
+    depends_on: *brokers
+    healthcheck: {disable: true}
+    user: root  # For Docker's socket, through which it stops and starts the brokers.
+    volumes: ["/var/run/docker.sock:/var/run/docker.sock", "..:/report"]
+    entrypoint:
+      - garam
+      - experiment
+      - failover
+      - --bootstrap=kafka1:9092,kafka2:9092,kafka3:9092
+      - --kill-command=/usr/lib/garam/container kill kafka{node} {signal}
+      - --start-command=/usr/lib/garam/container start kafka{node}
+      - --html=/report/failover.html
 
 volumes:
   kafka1:

@@ -2,7 +2,7 @@
 #
 #   kubectl apply --filename deploy/kubernetes/garam.yaml
 #
-# Needs Kubernetes 1.28 (a pod knows its number) and the image `garam` where the nodes can pull it.
+# Needs Kubernetes 1.28 (a pod knows its number) and the image `garam` on the nodes or in a registry.
 apiVersion: v1
 kind: Service
 metadata:
@@ -26,6 +26,7 @@ spec:
   ports:
   - {name: kafka, port: 9092}
   - {name: brokers, port: 9190}
+  - {name: metrics, port: 9644}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -51,6 +52,7 @@ spec:
   template:
     metadata:
       labels: {app: garam}
+      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "9644"}
     spec:
       # Within it the other brokers catch up (preStop), then this one hands over what it leads.
       terminationGracePeriodSeconds: 90
@@ -70,13 +72,18 @@ spec:
       containers:
       - name: garam
         image: garam
+        imagePullPolicy: IfNotPresent
         ports:
         - {name: kafka, containerPort: 9092}
         - {name: brokers, containerPort: 9190}
+        - {name: metrics, containerPort: 9644}
         env:
         - name: POD_NAME
           valueFrom:
             fieldRef: {fieldPath: metadata.name}
+        - name: POD_NAMESPACE
+          valueFrom:
+            fieldRef: {fieldPath: metadata.namespace}
         - name: KAFKA_NODE_ID
           valueFrom:
             fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
@@ -87,8 +94,11 @@ spec:
           value: CONTROLLER
         - name: KAFKA_LISTENERS
           value: PLAINTEXT://:9092,CONTROLLER://:9190
+        # Pods of every namespace can resolve this name, whatever the cluster's domain is.
         - name: KAFKA_ADVERTISED_LISTENERS
-          value: PLAINTEXT://$(POD_NAME).garam:9092
+          value: PLAINTEXT://$(POD_NAME).garam.$(POD_NAMESPACE).svc:9092
+        - name: KAFKA_GARAM_HTTP_LISTENER
+          value: ":9644"
         - name: KAFKA_GARAM_SHUTDOWN_MAX_MS
           value: "20000"
         resources:

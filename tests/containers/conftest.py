@@ -10,8 +10,16 @@ from engine import Engine
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 WORK = ROOT / "build" / "containers"
 BASE = "debian:bookworm-slim"
-# The image that course files start beside the broker, and that does nothing here.
+# Course files start this image beside the brokers. Here it has Debian's ZooKeeper.
 ZOOKEEPER = "confluentinc/cp-zookeeper:7.5.1"
+ZOOKEEPER_IMAGE = f"""
+FROM {BASE}
+RUN mkdir --parents /usr/share/man/man1 && \\
+    apt-get install --yes --no-install-recommends default-jre-headless libzookeeper-java
+STOPSIGNAL SIGKILL
+CMD ["java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-Dzookeeper.admin.enableServer=false", \\
+     "-cp", "/usr/share/java/zookeeper.jar", "org.apache.zookeeper.server.ZooKeeperServerMain", "2181", "/data"]
+"""
 # What the last lines say of each failure.
 SHOWN_LINES = 12
 SHOWN_COLUMNS = 200
@@ -43,9 +51,6 @@ def bare_engine(package: pathlib.Path) -> typing.Iterator[Engine]:
     try:
         engine.start()
         engine.docker("import", archive, BASE)
-        # As the first process of a container, sleep does not hear SIGTERM.
-        engine.docker("build", "--tag", ZOOKEEPER, "-",
-                      text=f'FROM {BASE}\nSTOPSIGNAL SIGKILL\nCMD ["sleep", "infinity"]\n')
         yield engine
     finally:
         engine.close()
@@ -53,7 +58,8 @@ def bare_engine(package: pathlib.Path) -> typing.Iterator[Engine]:
 
 @pytest.fixture(scope="session")
 def built_engine(bare_engine: Engine) -> Engine:
-    """And the image `garam`, built as a user builds it."""
+    """And ZooKeeper's image, and the image `garam`, built as a user builds it."""
+    bare_engine.docker("build", "--network", "none", "--tag", ZOOKEEPER, "-", text=ZOOKEEPER_IMAGE)
     bare_engine.run(ROOT / "dev", "image", "--network", "none")
     return bare_engine
 

@@ -7,8 +7,8 @@ import pathlib
 import subprocess
 
 SUITE = "bookworm"
-# For the package's own test, which has a whole system in a container.
-INSTALLED_LATER = ("systemd", "systemd-sysv", "kcat")
+# For the image, for the package's test, which has a whole system in a container, and for ZooKeeper.
+INSTALLED_LATER = ("netcat-openbsd", "systemd", "systemd-sysv", "kcat", "libzookeeper-java", "default-jre-headless")
 # As in the image: no manuals, no translations, and no waiting for the disk.
 DPKG_OPTIONS = ("force-unsafe-io", "path-exclude=/usr/share/doc/*", "path-include=/usr/share/doc/*/copyright",
                 "path-exclude=/usr/share/man/*", "path-exclude=/usr/share/locale/*")

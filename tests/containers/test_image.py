@@ -2,6 +2,7 @@
 import json
 import pathlib
 import time
+import typing
 
 import pytest
 
@@ -15,9 +16,9 @@ SIZE_MAX = 60 << 20
 STOP_SECONDS = 8
 
 
-def start(engine: Engine, *options: object) -> None:
+def start(engine: Engine, *options: object, command: typing.Sequence[str] = ()) -> None:
     """A container named kafka, healthy."""
-    engine.docker("run", "--detach", "--name", "kafka", *options, "garam")
+    engine.docker("run", "--detach", "--name", "kafka", *options, "garam", *command)
     wait_healthy(engine, "kafka")
 
 

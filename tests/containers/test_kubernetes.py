@@ -25,7 +25,8 @@ def test_the_manifest_is_in_order() -> None:
 
 def environment(container: dict[str, typing.Any], pod: str) -> dict[str, str]:
     """As Kubernetes sets it for the pod."""
-    fields = {"metadata.name": pod, "metadata.labels['apps.kubernetes.io/pod-index']": pod.rsplit("-", 1)[1]}
+    fields = {"metadata.name": pod, "metadata.namespace": "shop",
+              "metadata.labels['apps.kubernetes.io/pod-index']": pod.rsplit("-", 1)[1]}
     made: dict[str, str] = {}
     for variable in container["env"]:
         value = variable.get("value") or fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
@@ -43,8 +44,9 @@ def test_its_pods_form_a_cluster_and_stop_when_the_others_have_all(engine: Engin
     engine.docker("network", "create", "pods")
     for pod in pods:
         variables = [f"--env={name}={value}" for name, value in environment(container, pod).items()]
-        engine.docker("run", "--detach", "--name", pod, "--hostname", pod, "--network", "pods", "--network-alias",
-                      f"{pod}.{service}", "--read-only", "--cap-drop", "ALL", *variables, container["image"])
+        engine.docker("run", "--detach", "--name", pod, "--hostname", pod, "--network", "pods",
+                      "--network-alias", f"{pod}.{service}", "--network-alias", f"{pod}.{service}.shop.svc",
+                      "--read-only", "--cap-drop", "ALL", *variables, container["image"])
     for pod in pods:
         wait_healthy(engine, pod)
         for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
@@ -52,6 +54,11 @@ def test_its_pods_form_a_cluster_and_stop_when_the_others_have_all(engine: Engin
 
     topics = ("exec", pods[0], "kafka-topics", "--bootstrap-server", f"{pods[1]}.{service}:9092")
     engine.docker(*topics, "--create", "--topic", "orders", "--replication-factor", len(pods))
+    listed = engine.docker("exec", pods[0], "kafka-broker-api-versions", "--bootstrap-server", "localhost:9092")
+    assert f"{pods[1]}.{service}.shop.svc:9092" in listed
+    port = workload["spec"]["template"]["metadata"]["annotations"]["prometheus.io/port"]
+    assert "garam_build_info" in engine.docker("exec", "--interactive", pods[0], "nc", f"{pods[1]}.{service}", port,
+                                               text="GET /metrics HTTP/1.0\r\n\r\n")
     before_stop = ("exec", pods[0], *container["lifecycle"]["preStop"]["exec"]["command"])
     assert engine.docker(*before_stop) == "", "all are in sync"
     engine.docker("kill", pods[2])

@@ -1,6 +1,7 @@
 """What people type, line by line on a real engine: the files of deploy/, and the labs of courses whose
 compose file has another image's name, and no other line changed."""
 import pathlib
+import re
 import shutil
 import sys
 
@@ -37,6 +38,12 @@ def test_one_service_builds_the_image(file: str) -> None:
     """Engines with containerd's image store refuse a name that another build takes at the same time."""
     services = yaml.safe_load((ROOT / "deploy" / file).read_text())["services"].values()
     assert [service["image"] for service in services if "build" in service] == ["garam"]
+
+
+def test_other_images_have_versions() -> None:
+    services = yaml.safe_load((ROOT / "deploy" / "compose.yaml").read_text())["services"].values()
+    for image in {service["image"] for service in services} - {"garam"}:
+        assert re.search(r":v?\d+\.\d+\.\d+$", image)
 
 
 def test_the_tools_beside_them(engine: Engine) -> None:
