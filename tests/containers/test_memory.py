@@ -25,7 +25,8 @@ def test_fast_producers(engine: Engine, tmp_path: pathlib.Path, limit: str, acks
     def produce(_: int) -> str:
         return engine.docker("run", "--rm", "--network", "test_default", "garam", "kafka-producer-perf-test",
                              "--topic", "load", "--num-records", RECORDS, "--record-size", 1000, "--throughput", -1,
-                             "--producer-props", "bootstrap.servers=kafka1:9092", f"acks={acks}")
+                             "--producer-props", "bootstrap.servers=kafka1:9092", f"acks={acks}",
+                             "enable.idempotence=false")
 
     with concurrent.futures.ThreadPoolExecutor(PRODUCERS) as pool:
         summaries = list(pool.map(produce, range(PRODUCERS)))
