@@ -205,7 +205,7 @@ absl::Status Loader::LoadGroups() {
   groups.limits.offset_metadata_length_max =
       static_cast<size_t>(*settings_.Int("offset.metadata.max.bytes"));
   groups.limits.offsets_retention =
-      std::chrono::minutes(*settings_.Int("offsets.retention.minutes"));
+      BoundedMillis(*settings_.Int("offsets.retention.minutes") * 60'000);
   groups.expiry_check_every = MillisOf("offsets.retention.check.interval.ms");
   groups.commit_timeout = MillisOf("offsets.commit.timeout.ms");
   groups.topic.partitions = static_cast<int32_t>(*settings_.Int("offsets.topic.num.partitions"));

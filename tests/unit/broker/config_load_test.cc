@@ -59,6 +59,8 @@ TEST_F(ConfigLoadTest, ATimeWithoutEndIsForever) {
   EXPECT_EQ(Config("connections.max.idle.ms=-1").connections_max_idle, kForever);
   EXPECT_EQ(Config("connections.max.idle.ms=9223372036854775807").connections_max_idle, kForever);
   EXPECT_EQ(Config("replica.lag.time.max.ms=9223372036854775807").replica_lag_time_max, kForever);
+  EXPECT_EQ(Config("offsets.retention.minutes=2147483647").groups.limits.offsets_retention,
+            kForever);
 }
 
 TEST_F(ConfigLoadTest, TheOlderNameOfTheNodesIdIsUnderstood) {
