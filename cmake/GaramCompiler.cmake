@@ -8,8 +8,9 @@ endif()
 
 # -pthread everywhere: a precompiled header serves only those with its own options.
 add_compile_options(-Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual)
-# Only with the compilers that CI uses: a new warning of another one must not stop a user's build.
-if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 16)\\.")
+# Only with the compilers and the processor that CI uses: a warning of another must not stop a user's build.
+if("${CMAKE_SYSTEM_PROCESSOR} ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}"
+   MATCHES "^x86_64 (GNU 12|Clang 16)\\.")
   add_compile_options(-Werror)
 endif()
 add_compile_options(-fno-omit-frame-pointer -pthread)

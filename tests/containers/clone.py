@@ -17,7 +17,9 @@ def run(repository: pathlib.Path, suite: str, folder: pathlib.Path, typed: str, 
     subprocess.run(["git", "clone", "--quiet", "--bare", repository, folder / "garam.git"], check=True)
     typed = f"git clone --quiet file:///shared/garam.git {repository}; cd {repository}\n{typed}"
     # The mounts end with the shell, before the system is removed: the cache must not go with it.
-    script = (f'mount --mkdir --bind {cache} "$1{cache}" && mount --mkdir --bind {folder} "$1/shared" && '
+    # The root becomes a mount point, which unshare needs inside it.
+    script = (f'mount --rbind "$1" "$1" && mount --mkdir --bind {cache} "$1{cache}" && '
+              f'mount --mkdir --bind {folder} "$1/shared" && '
               f'CCACHE_DIR={cache} chroot "$1" bash -e -o pipefail -c {shlex.quote(typed)}')
     subprocess.run([
         "mmdebstrap", "--quiet", "--variant=minbase", "--include=ca-certificates,git", *options,
