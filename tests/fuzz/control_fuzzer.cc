@@ -58,6 +58,7 @@ void Take(const control::FormationOffer& offer) { CheckConversion(offer.proposal
 
 template <class Message>
 void FeedAs(std::string_view bytes) {
+  Message::descriptor();  // The first use builds the descriptors, which is no cost of the input.
   const AllocationLimit limit(bytes.size(), kFactor, FixedBytesOf<Message>(bytes));
   Message message;
   if (message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) Take(message);
