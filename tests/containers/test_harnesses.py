@@ -63,7 +63,7 @@ def test_testcontainers_for_go(engine: Engine) -> None:
 @pytest.mark.parametrize("passes, fails", [
     ("nc -z localhost 9092", "nc -z localhost 9093"),
     ("cub kafka-ready -b localhost:9092 1 20", "cub kafka-ready -b localhost:9092 2 1"),
-    ("cub kafka-ready 1 20 -b nowhere.invalid:1,localhost:9092", "cub kafka-ready -b localhost:9093 1 1"),
+    ("cub kafka-ready 1 20 -b localhost:1,localhost:9092", "cub kafka-ready -b localhost:9093 1 1"),
     ("cub zk-ready localhost:2181,localhost:9092/chroot 20", "cub zk-ready localhost 1"),
 ])
 def test_health_checks(engine: Engine, passes: str, fails: str) -> None:
