@@ -16,7 +16,7 @@ set(GARAM_COMMON_HEADERS
           <absl/container/flat_hash_map.h> <absl/functional/any_invocable.h>
           <absl/status/statusor.h> <absl/strings/str_cat.h> <fmt/format.h>
   DEPS absl::any_invocable absl::flat_hash_map absl::statusor absl::strings fmt::fmt)
-# GCC 13 and later refuse a header that was precompiled at another optimization level.
+# GCC 14 refuses a header that was precompiled at another optimization level.
 garam_precompiled(garam_o1_headers ${GARAM_COMMON_HEADERS})
 target_compile_options(garam_o1_headers PRIVATE $<$<CONFIG:Release>:-O1>)
 garam_precompiled(garam_headers ${GARAM_COMMON_HEADERS})
