@@ -43,11 +43,11 @@ garam_library(garam_broker
     replica/hard_state_writer.cc replica/initial_state.cc replica/limited_pool.cc
     replica/log_copy.cc replica/replica.cc replica/replication_throttle.cc replica/shard.cc
     replica/witnesses.cc replica/catch_up_windows.cc replica/tail_memory.cc
-    survey/answer.cc survey/cluster_page.cc survey/group_metrics.cc survey/partition_metrics.cc
-    survey/survey.cc survey/transaction_metrics.cc
+    cluster_metrics/local_report.cc cluster_metrics/cluster_page.cc cluster_metrics/group_metrics.cc cluster_metrics/partition_metrics.cc
+    cluster_metrics/collector.cc cluster_metrics/transaction_metrics.cc
     transactions/transaction_calls.cc transactions/transaction_server.cc
     upkeep/cleaner.cc upkeep/leader_balancer.cc upkeep/retention_sweep.cc
-    upkeep/scrub_schedule.cc upkeep/scrubber.cc upkeep/sweep.cc upkeep/upkeep.cc
+    upkeep/scrub_schedule.cc upkeep/scrubber.cc upkeep/sweep.cc upkeep/background_tasks.cc
   DEPS garam_compaction garam_config garam_metadata garam_fetch garam_groups garam_metrics garam_raft
        garam_storage garam_transactions garam_common
        absl::btree absl::flat_hash_map absl::function_ref)

@@ -103,11 +103,11 @@ Cluster::Env BrokerCore::ClusterEnv() {
       [this](auto folders) { partitions_->FinishDeletions(std::move(folders)); },
       [this](auto image) { OnOpened(std::move(image)); },
       [this](const MetadataImage::Applied& applied) { OnApplied(applied); },
-      [this](NodeId node) { upkeep_->NodeDown(node); },
+      [this](NodeId node) { background_tasks_->NodeDown(node); },
       [this](NodeId node) { OnFailedList(node); },
       [this](const CopyRequest& request, CopyDone done) { OnCopyAsked(request, std::move(done)); },
-      [this](SurveyQuestion question, SurveyDone done) {
-        survey_->Answer(std::move(question), std::move(done));
+      [this](MetricsRequest question, MetricsDone done) {
+        metrics_collector_->Answer(std::move(question), std::move(done));
       },
       [this](std::vector<TransactionCall> calls, TransactionsDone done) {
         AnswerTransactions(std::move(calls), std::move(done));
@@ -177,13 +177,13 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
 void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
   MakeShards(control, streams);
   partitions_ = std::make_unique<PartitionSet>(SetOptions());
-  Upkeep::Env upkeep{{env_.executors, env_.clock, *partitions_},
-                     env_.random,
-                     cluster_.leaders(),
-                     [this] { return live_brokers(); },
-                     [this] { return image(); }};
-  upkeep_ = std::make_unique<Upkeep>(config_, std::move(upkeep));
-  survey_ = std::make_unique<Survey>(Survey::Env{
+  BackgroundTasks::Env upkeep{{env_.executors, env_.clock, *partitions_},
+                              env_.random,
+                              cluster_.leaders(),
+                              [this] { return live_brokers(); },
+                              [this] { return image(); }};
+  background_tasks_ = std::make_unique<BackgroundTasks>(config_, std::move(upkeep));
+  metrics_collector_ = std::make_unique<ClusterMetricsCollector>(ClusterMetricsCollector::Env{
       env_.executors, env_.clock, *partitions_, control, config_.node_id,
       [this] { return image(); }, [this](RaftGroupId group) { return cluster_.StateOf(group); },
       [this] { return live_brokers(); }});
@@ -197,7 +197,7 @@ void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
       [this] { return cluster_.caught_up_once(); }});
   env_.executors[0]->Post([this, &control, &streams] {
     cluster_.Start(control, streams);
-    upkeep_->Start();
+    background_tasks_->Start();
   });
 }
 
@@ -257,7 +257,7 @@ void BrokerCore::OnApplied(const MetadataImage::Applied& applied) {
 // What can be changed of a broker while it runs, beside the defaults of topics.
 void BrokerCore::FollowSettings(const MetadataImage& image) {
   throttle_.Follow(image);
-  upkeep_->Follow(image);
+  background_tasks_->Follow(image);
   const auto set = SetWhileRunning(image, config_.node_id, "producer.id.expiration.ms");
   const Duration expiration = set ? Millis(ConfigInt(*set)) : config_.producer_expiration;
   for (const auto& shard : shards_) {
@@ -468,19 +468,21 @@ void BrokerCore::AddMetrics(Metrics& own, Metrics& cluster) {
     sink.Add(kAppendSeconds, {}, append_times);
     cluster_.CollectMetrics(sink);
     partitions_->CollectMetrics(sink);
-    upkeep_->CollectMetrics(sink);
+    background_tasks_->CollectMetrics(sink);
     const absl::StatusOr<storage::FileSystem::Space> space = env_.files.SpaceOf(env_.folder.path());
     if (!space.ok()) return;
     sink.Add(kDiskFree, {{"path", env_.folder.path()}}, space->usable_bytes);
     sink.Add(kDiskTotal, {{"path", env_.folder.path()}}, space->total_bytes);
   });
-  own.AddGatherer([this](Metrics::Gathered done) { survey_->GatherOwn(std::move(done)); });
+  own.AddGatherer(
+      [this](Metrics::Gathered done) { metrics_collector_->GatherOwn(std::move(done)); });
   own.AddGatherer([this](Metrics::Gathered done) {
     env_.executors[0]->Post([this, done = std::move(done)]() mutable {
       std::move(done)(quorum_metrics_.Gather(metadata_replica(), env_.clock.Mono()));
     });
   });
-  cluster.AddGatherer([this](Metrics::Gathered done) { survey_->GatherCluster(std::move(done)); });
+  cluster.AddGatherer(
+      [this](Metrics::Gathered done) { metrics_collector_->GatherCluster(std::move(done)); });
 }
 
 }  // namespace garam

@@ -20,6 +20,7 @@
 
 #include "broker/broker.h"
 #include "broker/cluster/cluster.h"
+#include "broker/cluster_metrics/collector.h"
 #include "broker/partition/partition_set.h"
 #include "broker/partition/producer_ids.h"
 #include "broker/quorum_metrics.h"
@@ -27,9 +28,8 @@
 #include "broker/replica/counted_pool.h"
 #include "broker/replica/replication_throttle.h"
 #include "broker/replica/shard.h"
-#include "broker/survey/survey.h"
 #include "broker/transactions/transaction_calls.h"
-#include "broker/upkeep/upkeep.h"
+#include "broker/upkeep/background_tasks.h"
 #include "common/metrics.h"
 #include "common/topic_partition.h"
 #include "common/transaction.h"
@@ -153,8 +153,8 @@ class BrokerCore final : public Broker {
   QuorumMetrics quorum_metrics_;  // Executor 0.
   QuotaManager quotas_;
   std::unique_ptr<PartitionSet> partitions_;
-  std::unique_ptr<Upkeep> upkeep_;
-  std::unique_ptr<Survey> survey_;
+  std::unique_ptr<BackgroundTasks> background_tasks_;
+  std::unique_ptr<ClusterMetricsCollector> metrics_collector_;
   std::unique_ptr<TransactionCalls> transactions_;  // Executor 0.
 
   // Executor 0.

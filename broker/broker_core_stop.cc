@@ -16,7 +16,7 @@ void BrokerCore::HandOver(MonoTime deadline, Task done) {
   env_.executors[0]->Post([this, deadline, done = std::move(done)]() mutable {
     stopping_ = true;
     cluster_.BeginStop();
-    upkeep_->Stop();
+    background_tasks_->Stop();
     handed_over_ = std::move(done);
     env_.executors[0]->PostAt(deadline, [this, weak = std::weak_ptr<bool>(alive_)] {
       if (!weak.expired()) FinishHandOver();
@@ -47,7 +47,7 @@ void BrokerCore::Stop(Task done) {
   env_.executors[0]->Post([this, done = std::move(done)]() mutable {
     stopping_ = true;
     alive_.reset();
-    upkeep_->Stop();
+    background_tasks_->Stop();
     cluster_.Disconnect();
     transactions_->Stop();
     for (const auto& shard : shards_) {

@@ -143,7 +143,7 @@ garam_library(garam_own_commands
     garam/group.cc garam/group_lag.cc garam/group_list.cc garam/group_reset.cc
     garam/health.cc
     garam/help.cc
-    garam/line.cc
+    garam/arguments.cc
     garam/produce.cc
     garam/record_json.cc
     garam/run.cc

@@ -20,7 +20,7 @@ class Alarm {
   Alarm(const Alarm&) = delete;
   Alarm& operator=(const Alarm&) = delete;
 
-  void RingBy(MonoTime when) {
+  void ArmNoLaterThan(MonoTime when) {
     if (set() && when_ <= when) return;
     Cancel();
     when_ = when;

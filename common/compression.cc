@@ -213,7 +213,7 @@ Packing DefaultPacking(Compression codec) {
 
 absl::Status DecompressInto(Compression codec, std::string_view packed, size_t bytes_max,
                             std::string& out) {
-  const std::unique_ptr<Unpacker> from = NewUnpacker(codec, packed, bytes_max);
+  const std::unique_ptr<Decompressor> from = NewDecompressor(codec, packed, bytes_max);
   out.resize(std::min(bytes_max + 1, std::max(packed.size() * 4, kFirstOutputBytes)));
   size_t used = 0;
   while (true) {
@@ -246,7 +246,7 @@ std::string Compress(Compression codec, std::string_view raw) {
   return out;
 }
 
-absl::Status Repack(Unpacker& from, size_t plain_bytes, const Packing& packing,
+absl::Status Repack(Decompressor& from, size_t plain_bytes, const Packing& packing,
                     size_t out_bytes_max, std::string& out) {
   const std::unique_ptr<Packer> packer = NewPacker(packing, plain_bytes, out);
   const auto piece = std::make_unique_for_overwrite<char[]>(kPieceBytes);

@@ -1,5 +1,5 @@
 // The four codecs of record batches: whole buffers, and what one codec packed given to another.
-// common/unpacker.h unpacks piece by piece.
+// common/decompressor.h unpacks piece by piece.
 //
 // Threads: any; no state.
 #pragma once
@@ -10,8 +10,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/decompressor.h"
 #include "common/record_batch.h"
-#include "common/unpacker.h"
 
 namespace garam {
 
@@ -27,7 +27,7 @@ struct Packing {
 // At Kafka's default level.
 Packing DefaultPacking(Compression codec);
 
-// What `packed` holds. Errors as Unpacker::Read's.
+// What `packed` holds. Errors as Decompressor::Read's.
 absl::StatusOr<std::string> Decompress(Compression codec, std::string_view packed,
                                        size_t bytes_max);
 
@@ -41,7 +41,7 @@ std::string Compress(Compression codec, std::string_view raw);
 
 // Appends to `out` what `from` has, `plain_bytes` in all, packed anew. kRecordTooLarge as soon as
 // `out` has more than `out_bytes_max`; errors of `from`.
-absl::Status Repack(Unpacker& from, size_t plain_bytes, const Packing& packing,
+absl::Status Repack(Decompressor& from, size_t plain_bytes, const Packing& packing,
                     size_t out_bytes_max, std::string& out);
 
 // Snappy without frames, as librdkafka sends it.

@@ -17,7 +17,7 @@ constexpr size_t kWholeBytesMax = kBufferBytes / 2;
 
 }  // namespace
 
-RecordStream::RecordStream(std::unique_ptr<Unpacker> from)
+RecordStream::RecordStream(std::unique_ptr<Decompressor> from)
     : from_(std::move(from)), piece_(std::make_unique_for_overwrite<char[]>(kBufferBytes)) {}
 
 void RecordStream::Fill(size_t count) {
@@ -111,8 +111,9 @@ absl::Status ForEachRecordHead(std::string_view batch,
   const RecordBatchView header(batch.data());
   if (header.codec_bits() > static_cast<uint8_t>(Compression::kZstd))
     return MakeError(Errc::kCorruptRecord, "an unknown compression codec");
-  RecordStream records(NewUnpacker(static_cast<Compression>(header.codec_bits()), header.records(),
-                                   std::max(kDecompressedBytesMax, header.records().size())));
+  RecordStream records(NewDecompressor(static_cast<Compression>(header.codec_bits()),
+                                       header.records(),
+                                       std::max(kDecompressedBytesMax, header.records().size())));
   RecordHead record;
   for (int32_t i = header.record_count(); i > 0; --i) {
     if (!records.Next(record)) {

@@ -10,14 +10,14 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "common/decompressor.h"
 #include "common/record_cursor.h"
-#include "common/unpacker.h"
 
 namespace garam {
 
 class RecordStream {
  public:
-  explicit RecordStream(std::unique_ptr<Unpacker> from);
+  explicit RecordStream(std::unique_ptr<Decompressor> from);
 
   // False when the next record does not add up, or cannot be unpacked: status() is not ok then.
   bool Next(RecordHead& record);
@@ -38,7 +38,7 @@ class RecordStream {
   bool TakeBlob(bool nullable, int64_t& length);
   bool Skip(int64_t count);
 
-  const std::unique_ptr<Unpacker> from_;
+  const std::unique_ptr<Decompressor> from_;
   const std::unique_ptr<char[]> piece_;
   size_t at_ = 0;
   size_t end_ = 0;

@@ -1,7 +1,8 @@
 // Whether the other nodes are alive, as seen from this one: one small machine for each pair.
 //
 //   up       heartbeats come, or a handshake succeeded.
-//   suspect  silent for longer than `Patience` allows, but something may still be open: the normal
+//   suspect  silent for longer than `AdaptiveTimeout` allows, but something may still be open: the
+//   normal
 //            election timeouts run.
 //   down     all streams of the pair are closed AND a handshake made after that was refused or not
 //            answered within `handshake_wait`. Never on one reset alone.
@@ -26,7 +27,7 @@
 
 #include "common/clock.h"
 #include "common/ids.h"
-#include "raft/patience.h"
+#include "raft/adaptive_timeout.h"
 #include "raft/types.h"
 
 namespace garam::raft {
@@ -91,7 +92,7 @@ class Liveness {
     MonoTime known_since{};                    // The start id.
     std::optional<StartId> previous_start_id;  // Its last words may still come in.
     std::set<uint64_t> streams;
-    Patience patience;
+    AdaptiveTimeout patience;
     std::optional<MonoTime> beat_at;     // Its last heartbeat came; of this process.
     std::optional<MonoTime> silence_at;  // Becomes suspect then.
     bool pause_credited = false;         // Since it was last heard.

@@ -16,8 +16,8 @@ garam_precompiled(garam_test_headers
           <absl/status/statusor.h> <absl/strings/str_cat.h>
   DEPS GTest::gmock absl::any_invocable absl::flat_hash_map absl::statusor absl::strings)
 add_compile_definitions(GTEST_HAS_PTHREAD=1)  # As that header has it, for libraries without GoogleTest.
-foreach(room common codec storage raft coordinator broker gateway cli experiment bench)
-  add_subdirectory(unit/${room} EXCLUDE_FROM_ALL)
+foreach(module common proto/kafka storage raft coordinator broker cli bench)
+  add_subdirectory(unit/${module} EXCLUDE_FROM_ALL)
 endforeach()
 add_subdirectory(golden EXCLUDE_FROM_ALL)
 add_subdirectory(nemesis)

@@ -168,7 +168,7 @@ NodeManager::Options Cluster::NodeOptions() {
       },
       [this](CopyRequest request, CopyDone done) { OnCopyAsked(request, std::move(done)); },
       [this](const std::vector<RaftGroupId>& groups) { OnUncleanElectionsRequested(groups); },
-      env_.on_survey_asked,
+      env_.on_metrics_request,
       env_.on_transactions_asked};
 }
 

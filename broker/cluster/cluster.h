@@ -60,7 +60,7 @@ class Cluster {
     // A peer lacks a part of a partition's log.
     std::function<void(const CopyRequest&, CopyDone)> on_copy_asked;
     // A peer asks for its monitors.
-    std::function<void(SurveyQuestion, SurveyDone)> on_survey_asked;
+    std::function<void(MetricsRequest, MetricsDone)> on_metrics_request;
     // A peer asks for what transactions need of partitions here.
     std::function<void(std::vector<TransactionCall>, TransactionsDone)> on_transactions_asked;
     std::function<void()> on_ready;  // Once.

@@ -88,7 +88,8 @@ void Cluster::LogChange(const GroupPlace& place, std::string change) {
   if (!LogEnabled(LogLevel::kInfo)) return;
   if (!changes_.Add(std::move(change), absl::StrCat(place.topic->name, "-", place.partition)))
     return;
-  env_.executor.Post([this] { write_changes_.RingBy(env_.clock.Mono() + kChangesGatherFor); });
+  env_.executor.Post(
+      [this] { write_changes_.ArmNoLaterThan(env_.clock.Mono() + kChangesGatherFor); });
 }
 
 void Cluster::WriteChanges() {

@@ -45,7 +45,7 @@ void NodeFinder::Round() {
   if (!meeting_ && (servers_.empty() || !IsBlank())) return;
   const MonoTime now = options_.clock.Mono();
   const bool often = IsBlank() || now - started_at_ < kFindOftenFor;
-  next_round_.RingBy(now + (often ? kFindEvery : kVisitLaterEvery));
+  next_round_.ArmNoLaterThan(now + (often ? kFindEvery : kVisitLaterEvery));
   if (meeting_) Visit();
   AskBootstrapServers();
   Report();

@@ -57,7 +57,7 @@ class NodeManager final : public PeerEvents {
         on_formation_offered;
     std::function<void(CopyRequest, CopyDone)> on_copy_asked;
     std::function<void(std::vector<RaftGroupId>)> on_unclean_elections_requested;
-    std::function<void(SurveyQuestion, SurveyDone)> on_survey_asked;
+    std::function<void(MetricsRequest, MetricsDone)> on_metrics_request;
     std::function<void(std::vector<TransactionCall>, TransactionsDone)> on_transactions_asked;
   };
 
@@ -123,8 +123,8 @@ class NodeManager final : public PeerEvents {
   void OnUncleanElectionsRequested(std::vector<RaftGroupId> groups) override {
     options_.on_unclean_elections_requested(std::move(groups));
   }
-  void OnSurveyAsked(SurveyQuestion question, SurveyDone done) override {
-    options_.on_survey_asked(std::move(question), std::move(done));
+  void OnMetricsRequest(MetricsRequest question, MetricsDone done) override {
+    options_.on_metrics_request(std::move(question), std::move(done));
   }
   void OnTransactionsAsked(std::vector<TransactionCall> calls, TransactionsDone done) override {
     options_.on_transactions_asked(std::move(calls), std::move(done));

@@ -38,7 +38,7 @@ void SnapshotKeeper::StopPausing() {
 void SnapshotKeeper::MaybeWrite() {
   if (writing_ || !unwritten_) return;
   if (pauses_ && waiting_.empty() && clock_.Mono() < paused_until_) {
-    return pause_end_.RingBy(paused_until_);
+    return pause_end_.ArmNoLaterThan(paused_until_);
   }
   pause_end_.Cancel();
   unwritten_ = false;

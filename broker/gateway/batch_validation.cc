@@ -202,7 +202,7 @@ absl::StatusOr<Bytes> Repacked(const RecordBatchView& batch, size_t plain_bytes,
                                const TopicConfig& topic) {
   const std::string_view records = batch.records();
   std::string out(records.data() - RecordBatchView::kHeaderBytes, RecordBatchView::kHeaderBytes);
-  const std::unique_ptr<Unpacker> from = NewUnpacker(CodecOf(batch), records, plain_bytes);
+  const std::unique_ptr<Decompressor> from = NewDecompressor(CodecOf(batch), records, plain_bytes);
   const absl::Status status = Repack(*from, plain_bytes, PackingOf(*topic.compression, topic),
                                      static_cast<size_t>(topic.max_message_bytes), out);
   if (!status.ok() && ErrcOf(status) == Errc::kRecordTooLarge) {
@@ -247,7 +247,7 @@ BatchVerdict ValidateBatch(const Bytes& batch, const BatchRules& rules) {
     RecordCursor records(view.records());
     verdict.status = check.Run<RecordFields>(records);
   } else {
-    RecordStream records(NewUnpacker(CodecOf(view), view.records(), kDecompressedBytesMax));
+    RecordStream records(NewDecompressor(CodecOf(view), view.records(), kDecompressedBytesMax));
     verdict.status = check.Run<RecordHead>(records);
     if (!records.status().ok()) verdict.status = records.status();
     plain_bytes = records.plain_bytes();

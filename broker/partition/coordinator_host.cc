@@ -67,13 +67,13 @@ CoordinatorHost::CoordinatorHost(const Parts& parts, HostedCoordinator& coordina
       read_again_(parts.context.shard.executor(), [this] { Pump(); }),
       expiry_(parts.context.shard.executor(), [this] {
         Expire();
-        expiry_.RingBy(parts_.context.shard.now() + options_.expire_every);
+        expiry_.ArmNoLaterThan(parts_.context.shard.now() + options_.expire_every);
       }) {}
 
 void CoordinatorHost::Start() {
   running_ = true;
   watch_ = parts_.reader.Watch([this](size_t) { Pump(); });
-  expiry_.RingBy(parts_.context.shard.now() + options_.expire_every);
+  expiry_.ArmNoLaterThan(parts_.context.shard.now() + options_.expire_every);
   Pump();
 }
 
@@ -96,7 +96,7 @@ void CoordinatorHost::Run(absl::FunctionRef<void()> work) {
 void CoordinatorHost::Await(StatusDone done) {
   if (requests_.empty() && !IsTakingOver()) return std::move(done)(absl::OkStatus());
   requests_.push_back(std::move(done));
-  takeover_late_.RingBy(parts_.context.shard.now() + kTakeoverWaitMax);
+  takeover_late_.ArmNoLaterThan(parts_.context.shard.now() + kTakeoverWaitMax);
 }
 
 // Clients are sent to a replica as soon as it is elected, which is before its coordinator leads.
@@ -157,7 +157,7 @@ void CoordinatorHost::Take(absl::StatusOr<std::vector<Bytes>> batches) {
             batches.status().ToString());
   }
   // Others may have committed what the disk here does not have yet.
-  if (failed_) return read_again_.RingBy(parts_.context.shard.now() + kReadAgain);
+  if (failed_) return read_again_.ArmNoLaterThan(parts_.context.shard.now() + kReadAgain);
   for (const Bytes& batch : *batches) Apply(batch);
   RunApplied();
   if (!stepping_) Pump();
@@ -302,7 +302,7 @@ void CoordinatorHost::Expire() {
 void CoordinatorHost::ArmTimer() {
   const std::optional<MonoTime> next = running_ ? coordinator_.NextDeadline() : std::nullopt;
   if (next) {
-    deadline_.RingBy(*next);
+    deadline_.ArmNoLaterThan(*next);
   } else {
     deadline_.Cancel();
   }

@@ -180,7 +180,7 @@ bool Leadership::OnProgress() {
 }
 
 void Leadership::ArmIsr() {
-  if (const std::optional<MonoTime> next = isr_.NextDeadline()) isr_alarm_.RingBy(*next);
+  if (const std::optional<MonoTime> next = isr_.NextDeadline()) isr_alarm_.ArmNoLaterThan(*next);
 }
 
 // A configuration is in force from the moment it is in the log.
@@ -248,7 +248,7 @@ bool Leadership::AwaitsSuccessor() {
   }
   if (!successor_due_) {
     successor_due_ = context_.shard.now() + kSuccessionMax;
-    successor_alarm_.RingBy(*successor_due_);
+    successor_alarm_.ArmNoLaterThan(*successor_due_);
   }
   return context_.shard.now() < *successor_due_;
 }

@@ -75,7 +75,7 @@ void PartitionWriter::EndTransaction(const TransactionMarker& marker, MonoTime d
 // Nobody overtakes a batch that waits for the followers to catch up.
 void PartitionWriter::Offer(Offered offered) {
   if (offered_.empty() && Propose(offered)) return;
-  deadline_.RingBy(offered.deadline);
+  deadline_.ArmNoLaterThan(offered.deadline);
   offered_.push_back(std::move(offered));
 }
 
@@ -142,7 +142,7 @@ void PartitionWriter::ConfirmLeader(MonoTime deadline,
   const absl::StatusOr<uint64_t> round = context_.replica.AskStillLeader();
   if (!round.ok()) return std::move(done)(NotLeader());
   unsure_.push_back({*round, deadline, std::move(done)});
-  deadline_.RingBy(deadline);
+  deadline_.ArmNoLaterThan(deadline);
 }
 
 void PartitionWriter::OnStillLeader(uint64_t round) {
@@ -227,7 +227,7 @@ void PartitionWriter::ProposeOffered() {
 }
 
 void PartitionWriter::Park(Acks acks, ProduceWaiters::Waiter waiter) {
-  deadline_.RingBy(waiter.deadline);
+  deadline_.ArmNoLaterThan(waiter.deadline);
   if (acks == Acks::kAll) {
     waiters_.AddAll(std::move(waiter));
   } else {
@@ -264,9 +264,9 @@ void PartitionWriter::Expire() {
   for (Unsure& late : TakeExpired(unsure_, now)) {
     std::move(late.done)(MakeError(Errc::kTimedOut, "the other replicas do not answer"));
   }
-  if (const std::optional<MonoTime> next = waiters_.NextDeadline()) deadline_.RingBy(*next);
-  for (const Offered& offered : offered_) deadline_.RingBy(offered.deadline);
-  for (const Unsure& unsure : unsure_) deadline_.RingBy(unsure.deadline);
+  if (const std::optional<MonoTime> next = waiters_.NextDeadline()) deadline_.ArmNoLaterThan(*next);
+  for (const Offered& offered : offered_) deadline_.ArmNoLaterThan(offered.deadline);
+  for (const Unsure& unsure : unsure_) deadline_.ArmNoLaterThan(unsure.deadline);
 }
 
 void PartitionWriter::FailOffered(const absl::Status& reason) {

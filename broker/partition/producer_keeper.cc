@@ -471,8 +471,8 @@ void ProducerKeeper::MaybeExpire() {
   while (marks_.size() > 1 && now - marks_[1].last_ms >= kept) marks_.pop_front();
   const std::optional<LogIndex> oldest = state_.oldest_index();
   if (ready_ && !oldest) return;
-  expiry_.RingBy(shard_.now() + std::clamp(shard_.producer_expiration() / kLooksToExpiry,
-                                           kLookEveryMin, kLookEveryMax));
+  expiry_.ArmNoLaterThan(shard_.now() + std::clamp(shard_.producer_expiration() / kLooksToExpiry,
+                                                   kLookEveryMin, kLookEveryMax));
   const Mark& mark = marks_.front();
   const bool due = ready_ && now - mark.last_ms >= kept;
   if (due && oldest && *oldest <= mark.commit) events_.expire(mark.commit + 1);

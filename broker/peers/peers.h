@@ -14,7 +14,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "broker/peers/survey.h"
+#include "broker/peers/metrics_report.h"
 #include "broker/peers/transactions.h"
 #include "common/clock.h"
 #include "common/ids.h"
@@ -154,7 +154,7 @@ class PeerControl {
   // Passes on an operator's request to the replicas on `node`. An older release ignores it.
   virtual void RequestUncleanElections(NodeId node, std::vector<RaftGroupId> groups) = 0;
   // For monitors. A broker of an older release does not understand it: any error.
-  virtual void AskSurvey(NodeId node, SurveyQuestion question, SurveyDone done) = 0;
+  virtual void RequestMetrics(NodeId node, MetricsRequest question, MetricsDone done) = 0;
   // A broker of an older release does not understand it: any error.
   virtual void AskTransactions(NodeId node, std::vector<TransactionCall> calls,
                                TransactionsDone done) = 0;
@@ -200,7 +200,7 @@ class PeerEvents {
                                   absl::AnyInvocable<void(absl::Status) &&> done) = 0;
   virtual void OnCopyAsked(CopyRequest request, CopyDone done) = 0;
   virtual void OnUncleanElectionsRequested(std::vector<RaftGroupId> groups) = 0;
-  virtual void OnSurveyAsked(SurveyQuestion question, SurveyDone done) = 0;
+  virtual void OnMetricsRequest(MetricsRequest question, MetricsDone done) = 0;
   virtual void OnTransactionsAsked(std::vector<TransactionCall> calls, TransactionsDone done) = 0;
   // Called on the executor of the shard whose loop read the messages; the core hands them on to
   // the groups' own shards.

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "common/mutation.h"
-#include "common/partial_answers.h"
+#include "common/partial_responses.h"
 #include "common/status.h"
 #include "coordinator/groups/group_partition.h"
 
@@ -61,13 +61,13 @@ void TransactionCalls::WriteMarkers(const TransactionMarker& marker,
                                     const std::vector<TopicPartition>& partitions,
                                     MonoTime deadline, Done done) {
   const auto answer = std::make_shared<TransactionAnswer>(partitions.size());
-  PartialAnswers parts(
+  PartialResponses parts(
       [answer, done = std::move(done)]() mutable { std::move(done)(std::move(*answer)); });
   for (size_t i = 0; i < partitions.size(); ++i) {
     Add(partitions[i], {RaftGroupId(0), marker}, deadline,
         parts.Expect([answer, i](const TransactionAnswer& one) { (*answer)[i] = one.front(); }));
   }
-  parts.AllAsked();
+  parts.AllRequested();
 }
 
 void TransactionCalls::Join(TransactionJoin join, MonoTime deadline, Done done) {
@@ -157,7 +157,7 @@ void TransactionCalls::OnMissing(uint64_t id, const Waiting& waiting) {
 
 void TransactionCalls::PlaceLater(uint64_t id) {
   later_.push_back(id);
-  again_.RingBy(env_.clock.Mono() + kAgainAfter);
+  again_.ArmNoLaterThan(env_.clock.Mono() + kAgainAfter);
 }
 
 void TransactionCalls::SendSoon() {

@@ -39,7 +39,7 @@ class Sweep {
 
   // Takes the next step once `when` has come. A step that is already planned stays the next one.
   void StepAt(MonoTime when) {
-    if (!next_.set()) next_.RingBy(when);
+    if (!next_.set()) next_.ArmNoLaterThan(when);
   }
 
   // Runs `work` on the partition's shard.

@@ -8,7 +8,7 @@
 namespace garam::experiment {
 namespace {
 
-class Auditor final : public Cargo {
+class Auditor final : public RequestSource {
  public:
   Auditor(std::string topic, int32_t partition) : topic_(std::move(topic)), partition_(partition) {}
 

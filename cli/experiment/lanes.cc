@@ -35,7 +35,7 @@ Lanes::~Lanes() {
   }
 }
 
-size_t Lanes::Add(int32_t partition, Cargo& cargo) {
+size_t Lanes::Add(int32_t partition, RequestSource& cargo) {
   auto lane = std::make_unique<Lane>();
   lane->cargo = &cargo;
   lane->partition = partition;
@@ -71,7 +71,7 @@ void Lanes::Turn(int64_t until_ns) {
 
 int64_t Lanes::SendDue(size_t number, int64_t now_ns) {
   Lane& lane = *lanes_[number];
-  int64_t stuck = Cargo::kNever;
+  int64_t stuck = RequestSource::kNever;
   if (lane.waiting > 0) {
     stuck = lane.waiting_since_ns + (patience_ns_ > 0 ? patience_ns_ : kStuckNs);
     if (now_ns >= stuck) return OnStuck(lane, now_ns);
@@ -187,7 +187,8 @@ void Lanes::OnClosed(Connection& connection) {
 int64_t Lanes::look_ns() const {
   if (is_metadata_waiting_) return metadata_asked_ns_ + metadata_timeout_ns_;
   if (is_metadata_wanted_) return metadata_asked_ns_ + std::min(kMetadataEveryNs, watch_every_ns_);
-  return watch_every_ns_ == Cargo::kNever ? Cargo::kNever : metadata_asked_ns_ + watch_every_ns_;
+  return watch_every_ns_ == RequestSource::kNever ? RequestSource::kNever
+                                                  : metadata_asked_ns_ + watch_every_ns_;
 }
 
 void Lanes::Look(int64_t now_ns) {

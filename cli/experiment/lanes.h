@@ -41,11 +41,11 @@ struct Verdict {
 };
 
 // The requests of one lane.
-class Cargo {
+class RequestSource {
  public:
   static constexpr int64_t kNever = std::numeric_limits<int64_t>::max();
 
-  virtual ~Cargo() = default;
+  virtual ~RequestSource() = default;
   // When the next request is to leave.
   virtual int64_t due_ns() const = 0;
   // So many may be under way at once.
@@ -70,7 +70,7 @@ class Lanes final : public Connection::Listener {
   ~Lanes() override;
 
   // Returns the lane's number.
-  size_t Add(int32_t partition, Cargo& cargo);
+  size_t Add(int32_t partition, RequestSource& cargo);
   // Where it goes.
   const Leader& leader(size_t lane) const { return lanes_[lane]->leader; }
 
@@ -87,7 +87,7 @@ class Lanes final : public Connection::Listener {
 
  private:
   struct Lane {
-    Cargo* cargo = nullptr;
+    RequestSource* cargo = nullptr;
     int32_t partition = kAnyBroker;
     Leader leader;
     std::vector<int32_t> replicas;
@@ -128,7 +128,7 @@ class Lanes final : public Connection::Listener {
   int64_t metadata_asked_ns_ = 0;
   int64_t metadata_timeout_ns_;
   size_t metadata_turn_ = 0;
-  int64_t watch_every_ns_ = Cargo::kNever;
+  int64_t watch_every_ns_ = RequestSource::kNever;
   Seen seen_;
   int32_t avoided_ = -1;
 };

@@ -29,7 +29,7 @@ bool HasForgotten(ErrorCode error) {
 }  // namespace
 
 // One record at a time, or all that have become due while none could be written.
-class Traffic::Writer final : public Cargo {
+class Traffic::Writer final : public RequestSource {
  public:
   Writer(const TrafficOptions& options, int32_t partition, int64_t start_ns, int64_t interval_ns,
          Ledger& ledger)
@@ -91,7 +91,7 @@ class Traffic::Writer final : public Cargo {
 };
 
 // Reads a partition from its beginning on, and waits at its end.
-class Traffic::Reader final : public Cargo {
+class Traffic::Reader final : public RequestSource {
  public:
   Reader(std::string topic, int32_t partition, Ledger& ledger)
       : topic_(std::move(topic)), partition_(partition), ledger_(ledger) {}
@@ -123,7 +123,7 @@ class Traffic::Reader final : public Cargo {
 };
 
 // Commits again and again how far the readers are.
-class Traffic::Committer final : public Cargo {
+class Traffic::Committer final : public RequestSource {
  public:
   Committer(const TrafficOptions& options, const std::vector<std::unique_ptr<Reader>>& readers,
             int64_t now_ns)

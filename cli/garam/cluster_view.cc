@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "cli/garam/advice.h"
-#include "cli/garam/line.h"
+#include "cli/garam/arguments.h"
 #include "common/status.h"
 
 namespace garam::cli {

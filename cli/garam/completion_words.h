@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "cli/garam/action.h"
-#include "cli/garam/line.h"
+#include "cli/garam/arguments.h"
 
 namespace garam::cli {
 

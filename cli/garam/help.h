@@ -6,7 +6,7 @@
 #include <string>
 
 #include "cli/garam/action.h"
-#include "cli/garam/line.h"
+#include "cli/garam/arguments.h"
 
 namespace garam::cli {
 

@@ -3,8 +3,8 @@
 #include <ostream>
 
 #include "cli/garam/action.h"
+#include "cli/garam/arguments.h"
 #include "cli/garam/help.h"
-#include "cli/garam/line.h"
 
 namespace garam::cli {
 

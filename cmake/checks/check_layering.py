@@ -24,7 +24,18 @@ LAYERS = {
     "storage/testing": ["common", "common/testing", "storage"],
     "raft": ["common"],
     "coordinator/metadata": ["common", "raft", "proto", "proto/kafka"],
-    "coordinator/groups": ["common", "proto/kafka"],
+    "coordinator/groups": [
+        "common", "proto/kafka", "coordinator/groups/assignors", "coordinator/groups/classic",
+        "coordinator/groups/consumer", "coordinator/groups/streams",
+    ],
+    "coordinator/groups/assignors": ["common", "coordinator/groups", "coordinator/groups/streams"],
+    "coordinator/groups/classic": ["common", "proto/kafka", "coordinator/groups"],
+    "coordinator/groups/consumer": [
+        "common", "proto/kafka", "coordinator/groups", "coordinator/groups/assignors", "coordinator/groups/classic",
+    ],
+    "coordinator/groups/streams": [
+        "common", "proto/kafka", "coordinator/groups", "coordinator/groups/assignors", "coordinator/groups/consumer",
+    ],
     "coordinator/transactions": ["common", "proto/kafka"],
     "broker/asio": ["common"],
     "broker/config": ["common", "coordinator/metadata", "coordinator/groups", "coordinator/transactions"],
@@ -45,7 +56,7 @@ LAYERS = {
     "broker/upkeep": [
         "common", "storage", "coordinator/metadata", "broker/config", "broker/partition", "broker/cluster",
     ],
-    "broker/survey": [
+    "broker/cluster_metrics": [
         "common", "raft", "storage", "coordinator/metadata", "coordinator/groups", "coordinator/transactions",
         "broker/peers", "broker/partition",
     ],
@@ -55,15 +66,15 @@ LAYERS = {
     ],
     "broker": [
         "common", "storage", "coordinator/metadata", "broker/config", "broker/quota", "broker/replica",
-        "broker/partition", "broker/cluster", "broker/survey", "broker/transactions", "broker/upkeep",
+        "broker/partition", "broker/cluster", "broker/cluster_metrics", "broker/transactions", "broker/upkeep",
     ],
     "broker/gateway": [
         "common", "broker", "broker/asio", "broker/config", "broker/partition", "broker/quota",
         "broker/gateway/handlers", "proto/kafka",
     ],
     "broker/gateway/handlers": [
-        "common", "coordinator/metadata", "coordinator/groups", "coordinator/transactions", "broker",
-        "broker/config", "broker/partition",
+        "common", "coordinator/metadata", "coordinator/groups", "coordinator/groups/streams",
+        "coordinator/transactions", "broker", "broker/config", "broker/partition",
         "broker/quota", "broker/gateway", "proto/kafka",
     ],
     "broker/http": ["common", "coordinator/metadata", "broker", "broker/asio", "broker/config"],

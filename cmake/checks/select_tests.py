@@ -24,7 +24,7 @@ END_TO_END = {
     "broker/peers/": "addresses failover layouts slow_dns",
     "broker/quota/": "admin",
     "broker/replica/": "disks durability_trace failover log_start",
-    "broker/survey/": "metrics monitoring",
+    "broker/cluster_metrics/": "metrics monitoring",
     "broker/transactions/": "bank decided_transactions transactions",
     "broker/upkeep/": "compaction disks retention",
     "cli/": "command_parity garam",

@@ -56,7 +56,7 @@ prepare_clients() { "$VENV/bin/python" tests/frameworks/prepare.py; }
 framework_tests() { run_pytest --numprocesses 2 --dist loadfile tests/frameworks "$@"; }
 
 nemesis_unit_tests() {
-  build/release/tests/unit/experiment/experiment_test --gtest_brief=1 --gtest_filter='CheckerTest.*' &&
+  build/release/tests/unit/cli/experiment/experiment_test --gtest_brief=1 --gtest_filter='CheckerTest.*' &&
     GARAMD="$(tested_broker)" "$VENV/bin/python" -m pytest tests/nemesis -q
 }
 

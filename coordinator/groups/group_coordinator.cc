@@ -8,7 +8,7 @@
 #include "common/status.h"
 #include "common/utf8_prefix.h"
 #include "common/uuid.h"
-#include "coordinator/groups/consumer_records.h"
+#include "coordinator/groups/consumer/consumer_records.h"
 #include "coordinator/groups/group_errors.h"
 #include "coordinator/groups/group_memory.h"
 #include "proto/kafka/consumer_protocol.h"

@@ -25,11 +25,11 @@
 #include "common/memory_budget.h"
 #include "common/random.h"
 #include "common/transaction_permit.h"
-#include "coordinator/groups/classic_group.h"
-#include "coordinator/groups/consumer_group.h"
+#include "coordinator/groups/classic/classic_group.h"
+#include "coordinator/groups/consumer/consumer_group.h"
 #include "coordinator/groups/group_store.h"
 #include "coordinator/groups/group_types.h"
-#include "coordinator/groups/streams_group.h"
+#include "coordinator/groups/streams/streams_group.h"
 
 namespace garam {
 

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
 #include "common/uuid.h"
-#include "coordinator/groups/consumer_records.h"
+#include "coordinator/groups/consumer/consumer_records.h"
 #include "coordinator/groups/group_coordinator.h"
 #include "coordinator/groups/group_errors.h"
 #include "proto/kafka/consumer_protocol.h"

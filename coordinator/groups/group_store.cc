@@ -5,9 +5,9 @@
 
 #include "absl/hash/hash.h"
 #include "common/status.h"
-#include "coordinator/groups/consumer_records.h"
+#include "coordinator/groups/consumer/consumer_records.h"
 #include "coordinator/groups/group_memory.h"
-#include "coordinator/groups/streams_records.h"
+#include "coordinator/groups/streams/streams_records.h"
 
 namespace garam {
 

@@ -16,10 +16,10 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "common/transaction.h"
-#include "coordinator/groups/consumer_types.h"
+#include "coordinator/groups/consumer/consumer_types.h"
 #include "coordinator/groups/group_records.h"
 #include "coordinator/groups/group_types.h"
-#include "coordinator/groups/streams_types.h"
+#include "coordinator/groups/streams/streams_types.h"
 
 namespace garam {
 

@@ -8,7 +8,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "common/uuid.h"
-#include "coordinator/groups/assignor.h"
+#include "coordinator/groups/assignors/assignor.h"
 
 namespace garam {
 

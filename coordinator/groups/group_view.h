@@ -12,7 +12,7 @@
 
 #include "absl/hash/hash.h"
 #include "absl/status/statusor.h"
-#include "coordinator/groups/assignor.h"
+#include "coordinator/groups/assignors/assignor.h"
 
 namespace garam {
 

@@ -1,6 +1,6 @@
 // Holds the records of consumer groups against those that Kafka's group coordinator writes. The
 // values are those of tests/golden/java, GroupRecords.java.
-#include "coordinator/groups/consumer_records.h"
+#include "coordinator/groups/consumer/consumer_records.h"
 
 #include <gtest/gtest.h>
 

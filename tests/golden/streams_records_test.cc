@@ -1,6 +1,6 @@
 // Holds the records of streams groups against those that Kafka's group coordinator writes. The
 // values are those of tests/golden/java, StreamsRecords.java.
-#include "coordinator/groups/streams_records.h"
+#include "coordinator/groups/streams/streams_records.h"
 
 #include <gtest/gtest.h>
 

@@ -51,7 +51,7 @@ struct Post {
   int64_t patience_ns;
 };
 
-class Caller : public Cargo {
+class Caller : public RequestSource {
  public:
   int64_t due_ns() const final { return due_ns_; }
 
@@ -223,7 +223,7 @@ class Reader final : public Caller {
   int64_t position_ = 0;
 };
 
-std::unique_ptr<Cargo> CargoOf(const Post& post) {
+std::unique_ptr<RequestSource> CargoOf(const Post& post) {
   if (post.role == Role::kFollower || post.role == Role::kProber) {
     return std::make_unique<Reader>(post);
   }
@@ -247,7 +247,7 @@ void Clients::RunOne(int32_t client, const std::stop_token& stopping) {
   const auto turn = plan_.seed + static_cast<uint32_t>(client);
   const int64_t patience_ns = kPatienceNs[turn % std::size(kPatienceNs)];
   Poller poller;
-  std::vector<std::unique_ptr<Cargo>> cargos;
+  std::vector<std::unique_ptr<RequestSource>> cargos;
   Lanes lanes(poller, plan_.topic, plan_.state, patience_ns);
   for (int32_t partition = 0; partition < static_cast<int32_t>(boards_.size()); ++partition) {
     cargos.push_back(CargoOf({plan_, journal_, boards_[static_cast<size_t>(partition)],

@@ -1,4 +1,4 @@
-"""That a kept history is read and judged; tests/unit/experiment/checker_test.cc has each kind of violation."""
+"""That a kept history is read and judged; tests/unit/cli/experiment/checker_test.cc has each kind of violation."""
 import clients
 
 WRITTEN = "write synced-0 1 2 3 10 20 0 -1 -1 0 -1 7 1\n"

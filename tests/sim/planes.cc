@@ -139,10 +139,10 @@ void Planes::RequestUncleanElections(NodeId node, std::vector<RaftGroupId> group
   });
 }
 
-void Planes::AskSurvey(NodeId node, SurveyQuestion question, SurveyDone done) {
+void Planes::RequestMetrics(NodeId node, MetricsRequest question, MetricsDone done) {
   Ask(
       node, kCallTimeout,
-      [question](PeerEvents& events, auto reply) { events.OnSurveyAsked(question, reply); },
+      [question](PeerEvents& events, auto reply) { events.OnMetricsRequest(question, reply); },
       std::move(done));
 }
 

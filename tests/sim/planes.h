@@ -81,7 +81,7 @@ class Planes final : public PeerControl, public PeerStreams {
                       absl::AnyInvocable<void(absl::Status) &&> done) override;
   void CopyLog(NodeId node, CopyRequest request, CopyDone done) override;
   void RequestUncleanElections(NodeId node, std::vector<RaftGroupId> groups) override;
-  void AskSurvey(NodeId node, SurveyQuestion question, SurveyDone done) override;
+  void RequestMetrics(NodeId node, MetricsRequest question, MetricsDone done) override;
   void AskTransactions(NodeId node, std::vector<TransactionCall> calls,
                        TransactionsDone done) override;
 

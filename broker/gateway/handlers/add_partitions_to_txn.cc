@@ -11,7 +11,7 @@
 #include "broker/gateway/handlers/group_calls.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/transaction_errors.h"
-#include "common/partial_answers.h"
+#include "common/partial_responses.h"
 
 namespace garam {
 namespace {
@@ -68,7 +68,7 @@ bool RefuseUnknown(const MetadataImage& image, const std::vector<TopicPartition>
 }
 
 void JoinOne(const RequestPtr& request, TransactionJoin join, TopicResults& results,
-             PartialAnswers& parts) {
+             PartialResponses& parts) {
   if (RefuseUnknown(*request->broker().image(), join.partitions, results)) return;
   // Only brokers ask for many, on behalf of clients of the new generation.
   const int16_t client_version =
@@ -98,7 +98,7 @@ void HandleAddPartitionsToTxn(RequestPtr request) {
   const auto message = request->Decode<AddPartitionsToTxnRequest>();
   if (!message.has_value()) return;
   auto response = std::make_shared<AddPartitionsToTxnResponse>();
-  PartialAnswers parts([request, response] { request->Answer(*response); });
+  PartialResponses parts([request, response] { request->Answer(*response); });
   if (request->version() < kFirstAddOfMany) {
     JoinOne(request,
             ToJoin({message->v3_and_below_transactional_id, message->v3_and_below_producer_id,
@@ -111,7 +111,7 @@ void HandleAddPartitionsToTxn(RequestPtr request) {
     result.transactional_id = transaction.transactional_id;
     JoinOne(request, ToJoin(transaction), result.topic_results, parts);
   }
-  parts.AllAsked();
+  parts.AllRequested();
 }
 
 }  // namespace garam

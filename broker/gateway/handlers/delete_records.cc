@@ -7,7 +7,7 @@
 #include "broker/gateway/handlers/each_partition.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/partition_calls.h"
-#include "common/partial_answers.h"
+#include "common/partial_responses.h"
 #include "proto/kafka/delete_records.h"
 
 namespace garam {
@@ -50,7 +50,7 @@ void HandleDeleteRecords(RequestPtr request) {
   const MonoTime deadline =
       request->broker().clock().Mono() + std::max<Duration>(Millis(message->timeout_ms), kWaitMin);
   auto response = std::make_shared<DeleteRecordsResponse>();
-  PartialAnswers parts([request, response] { request->Answer(*response); });
+  PartialResponses parts([request, response] { request->Answer(*response); });
   for (const auto& each : LayOutAnswers(*message, *response)) {
     DeleteBefore(*request, each.topic, *each.asked, deadline,
                  parts.Expect([answer = each.answer](const absl::StatusOr<Offset>& start) {
@@ -58,7 +58,7 @@ void HandleDeleteRecords(RequestPtr request) {
                    answer->error_code = ToErrorCode(start.status());
                  }));
   }
-  parts.AllAsked();
+  parts.AllRequested();
 }
 
 }  // namespace garam

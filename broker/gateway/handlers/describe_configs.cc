@@ -10,7 +10,7 @@
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/config_resources.h"
 #include "broker/gateway/handlers/handlers.h"
-#include "broker/gateway/handlers/large_answer.h"
+#include "broker/gateway/handlers/large_response.h"
 #include "broker/gateway/handlers/logger_configs.h"
 #include "proto/kafka/describe_configs.h"
 

@@ -8,10 +8,10 @@
 
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/handlers.h"
-#include "broker/gateway/handlers/large_answer.h"
+#include "broker/gateway/handlers/large_response.h"
 #include "broker/gateway/handlers/leader_wait.h"
 #include "broker/gateway/handlers/partition_calls.h"
-#include "common/partial_answers.h"
+#include "common/partial_responses.h"
 #include "proto/kafka/describe_log_dirs.h"
 
 namespace garam {
@@ -70,7 +70,7 @@ class LogDirsOperation : public std::enable_shared_from_this<LogDirsOperation> {
       Look(wanted_[next_].first, wanted_[next_].second);
     }
     if (next_ < wanted_.size()) return true;
-    parts_.AllAsked();
+    parts_.AllRequested();
     return false;
   }
 
@@ -137,7 +137,7 @@ class LogDirsOperation : public std::enable_shared_from_this<LogDirsOperation> {
   bool waits_ = true;  // For replicas that are not open yet; until one wait has been in vain.
   absl::StatusOr<LogFolder> folder_;
   std::map<std::string, std::map<int32_t, LogSize>> sizes_;
-  PartialAnswers parts_{[this] { Answer(); }};
+  PartialResponses parts_{[this] { Answer(); }};
 };
 
 }  // namespace

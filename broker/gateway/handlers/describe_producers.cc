@@ -7,7 +7,7 @@
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/partition_calls.h"
-#include "common/partial_answers.h"
+#include "common/partial_responses.h"
 #include "proto/kafka/describe_producers.h"
 
 namespace garam {
@@ -54,7 +54,7 @@ void HandleDescribeProducers(RequestPtr request) {
   const auto message = request->Decode<DescribeProducersRequest>();
   if (!message.has_value()) return;
   auto response = std::make_shared<DescribeProducersResponse>();
-  PartialAnswers parts([request, response] { request->Answer(*response); });
+  PartialResponses parts([request, response] { request->Answer(*response); });
   response->topics.reserve(message->topics.size());  // Answers are written in place.
   // A partition that is named again is left out: it may have very many producers.
   std::set<std::pair<std::string_view, int32_t>> seen;
@@ -71,7 +71,7 @@ void HandleDescribeProducers(RequestPtr request) {
           parts.Expect([&answer](const absl::StatusOr<Producers>& found) { Fill(found, answer); }));
     }
   }
-  parts.AllAsked();
+  parts.AllRequested();
 }
 
 }  // namespace garam

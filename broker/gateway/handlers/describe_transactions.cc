@@ -39,7 +39,7 @@ void HandleDescribeTransactions(RequestPtr request) {
   const std::vector<std::string> ids = EachOnce(message->transactional_ids);
   auto response = std::make_shared<DescribeTransactionsResponse>();
   response->transaction_states.resize(ids.size());
-  PartialAnswers parts([request, response] { request->Answer(*response); });
+  PartialResponses parts([request, response] { request->Answer(*response); });
   for (size_t i = 0; i < ids.size(); ++i) {
     DescribeTransactionsResponse::TransactionState& answer = response->transaction_states[i];
     answer.transactional_id = ids[i];
@@ -54,7 +54,7 @@ void HandleDescribeTransactions(RequestPtr request) {
           FillTransaction(found, answer);
         }));
   }
-  parts.AllAsked();
+  parts.AllRequested();
 }
 
 }  // namespace garam

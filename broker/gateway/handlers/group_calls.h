@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "broker/gateway/handlers/partition_calls.h"
 #include "broker/gateway/request.h"
-#include "common/partial_answers.h"
+#include "common/partial_responses.h"
 #include "common/status.h"
 #include "coordinator/groups/group_coordinator.h"
 #include "coordinator/groups/group_partition.h"
@@ -99,7 +99,7 @@ void AnswerEachGroup(const RequestPtr& request, const std::vector<std::string_vi
   const std::vector<std::string> groups = EachOnce(names);
   auto response = std::make_shared<Response>();
   ((*response).*answers).resize(groups.size());
-  PartialAnswers parts([request, response] { request->Answer(*response); });
+  PartialResponses parts([request, response] { request->Answer(*response); });
   for (size_t i = 0; i < groups.size(); ++i) {
     Answer& answer = ((*response).*answers)[i];
     answer.group_id = groups[i];
@@ -111,7 +111,7 @@ void AnswerEachGroup(const RequestPtr& request, const std::vector<std::string_vi
         parts.Expect(
             [&answer, fill](absl::StatusOr<T> result) { fill(answer, std::move(result)); }));
   }
-  parts.AllAsked();
+  parts.AllRequested();
 }
 
 }  // namespace garam

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "broker/gateway/handlers/partition_calls.h"
-#include "common/partial_answers.h"
+#include "common/partial_responses.h"
 #include "common/status.h"
 
 namespace garam {
@@ -37,8 +37,8 @@ void JoinTransactionOnce(const RequestPtr& request, TransactionJoin join, JoinMo
   joining->permits.resize(partitions.size());
   const ProducerIdentity producer = join.producer;
   join.verify_only = mode != JoinMode::kAdd;
-  PartialAnswers parts([request, joining, join = std::move(join), mode, again, partitions, deadline,
-                        done = std::move(done)]() mutable {
+  PartialResponses parts([request, joining, join = std::move(join), mode, again, partitions,
+                          deadline, done = std::move(done)]() mutable {
     if (joining->missing.empty()) return std::move(done)(std::move(joining->permits));
     for (const size_t i : joining->missing) {
       const Partition& partition = *partitions[i].partition;
@@ -68,7 +68,7 @@ void JoinTransactionOnce(const RequestPtr& request, TransactionJoin join, JoinMo
           joining->permits[i] = permit;
         }));
   }
-  parts.AllAsked();
+  parts.AllRequested();
 }
 
 }  // namespace garam

@@ -11,7 +11,7 @@
 #include "broker/gateway/handlers/each_partition.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/partition_calls.h"
-#include "common/partial_answers.h"
+#include "common/partial_responses.h"
 #include "proto/kafka/list_offsets.h"
 
 namespace garam {
@@ -113,7 +113,7 @@ void HandleListOffsets(RequestPtr request) {
   const MonoTime deadline = request->broker().clock().Mono() + kPatience;
   const Isolation isolation = IsolationOf(message->isolation_level);
   auto response = std::make_shared<ListOffsetsResponse>();
-  PartialAnswers parts([request, response] { request->Answer(*response); });
+  PartialResponses parts([request, response] { request->Answer(*response); });
   for (const auto& each : LayOutAnswers(*message, *response)) {
     DoneWith<FoundOffset> done = parts.Expect(
         [answer = each.answer, version = request->version()](
@@ -124,7 +124,7 @@ void HandleListOffsets(RequestPtr request) {
       Look({request, deadline, isolation, each.topic, *each.asked}, std::move(done));
     }
   }
-  parts.AllAsked();
+  parts.AllRequested();
 }
 
 }  // namespace garam

@@ -9,7 +9,7 @@
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/cluster_view.h"
 #include "broker/gateway/handlers/handlers.h"
-#include "broker/gateway/handlers/large_answer.h"
+#include "broker/gateway/handlers/large_response.h"
 #include "broker/gateway/handlers/leader_wait.h"
 #include "coordinator/metadata/controller.h"
 #include "proto/kafka/metadata.h"

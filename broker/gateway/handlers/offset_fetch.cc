@@ -14,7 +14,7 @@
 #include "broker/gateway/handlers/group_calls.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/metadata_catch_up.h"
-#include "common/partial_answers.h"
+#include "common/partial_responses.h"
 
 namespace garam {
 namespace {
@@ -125,7 +125,7 @@ class OffsetFetchOperation : public std::enable_shared_from_this<OffsetFetchOper
 
   void Start() {
     request_->version() < kFirstVersionWithGroups ? FetchOne() : FetchGroups();
-    parts_.AllAsked();
+    parts_.AllRequested();
   }
 
  private:
@@ -328,7 +328,7 @@ class OffsetFetchOperation : public std::enable_shared_from_this<OffsetFetchOper
   OffsetFetchRequest message_;
   const std::shared_ptr<const MetadataImage> image_;
   OffsetFetchResponse response_;
-  PartialAnswers parts_{[this] { request_->Answer(response_); }};
+  PartialResponses parts_{[this] { request_->Answer(response_); }};
 };
 
 }  // namespace

@@ -6,7 +6,7 @@
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/partition_calls.h"
-#include "common/partial_answers.h"
+#include "common/partial_responses.h"
 #include "proto/kafka/offset_for_leader_epoch.h"
 
 namespace garam {
@@ -37,7 +37,7 @@ void HandleOffsetForLeaderEpoch(RequestPtr request) {
   const auto message = request->Decode<OffsetForLeaderEpochRequest>();
   if (!message.has_value()) return;
   auto response = std::make_shared<OffsetForLeaderEpochResponse>();
-  PartialAnswers parts([request, response] { request->Answer(*response); });
+  PartialResponses parts([request, response] { request->Answer(*response); });
   response->topics.reserve(message->topics.size());  // Answers are written in place.
   for (const auto& topic : message->topics) {
     auto& answers = response->topics.emplace_back();
@@ -55,7 +55,7 @@ void HandleOffsetForLeaderEpoch(RequestPtr request) {
               }));
     }
   }
-  parts.AllAsked();
+  parts.AllRequested();
 }
 
 }  // namespace garam

@@ -22,7 +22,7 @@
 #include "broker/gateway/handlers/leader_hints.h"
 #include "broker/gateway/handlers/partition_calls.h"
 #include "common/crc32c.h"
-#include "common/partial_answers.h"
+#include "common/partial_responses.h"
 #include "proto/kafka/produce.h"
 
 namespace garam {
@@ -234,7 +234,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
     }
     topics_.clear();
     if (std::exchange(blocks_, false)) request_->BlockNext(false);
-    parts_.AllAsked();
+    parts_.AllRequested();
   }
 
   // False when that goes on later.
@@ -389,7 +389,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
   bool blocks_ = false;                 // The connection's next request waits.
   std::atomic<bool> cancelled_{false};  // The client has gone.
   ProduceResponse response_;
-  PartialAnswers parts_{[this] { Answer(); }};
+  PartialResponses parts_{[this] { Answer(); }};
   std::string first_error_;
 };
 

@@ -8,7 +8,7 @@
 #include "broker/gateway/handlers/cluster_view.h"
 #include "broker/gateway/handlers/group_calls.h"
 #include "broker/gateway/handlers/handlers.h"
-#include "coordinator/groups/task_rows.h"
+#include "coordinator/groups/streams/task_rows.h"
 
 namespace garam {
 namespace {

@@ -12,7 +12,7 @@
 #include "broker/gateway/handlers/group_calls.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "common/status.h"
-#include "coordinator/groups/task_rows.h"
+#include "coordinator/groups/streams/task_rows.h"
 #include "coordinator/metadata/cluster_level.h"
 #include "coordinator/metadata/controller.h"
 #include "coordinator/metadata/features.h"

@@ -6,7 +6,7 @@
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/partition_calls.h"
-#include "common/partial_answers.h"
+#include "common/partial_responses.h"
 #include "common/status.h"
 #include "proto/kafka/write_txn_markers.h"
 
@@ -49,7 +49,7 @@ void HandleWriteTxnMarkers(RequestPtr request) {
   const auto message = request->Decode<WriteTxnMarkersRequest>();
   if (!message.has_value()) return;
   auto response = std::make_shared<WriteTxnMarkersResponse>();
-  PartialAnswers parts([request, response] { request->Answer(*response); });
+  PartialResponses parts([request, response] { request->Answer(*response); });
   response->markers.reserve(message->markers.size());  // Answers are written in place.
   for (const auto& asked : message->markers) {
     auto& marker = response->markers.emplace_back();
@@ -69,7 +69,7 @@ void HandleWriteTxnMarkers(RequestPtr request) {
       }
     }
   }
-  parts.AllAsked();
+  parts.AllRequested();
 }
 
 }  // namespace garam

@@ -162,9 +162,9 @@ CopyRequest FromProto(const control::CopyRequest& from) {
   return request;
 }
 
-void ToProto(const SurveyQuestion& from, control::SurveyRequest& to) {
+void ToProto(const MetricsRequest& from, control::SurveyRequest& to) {
   to.set_report(from.report);
-  for (const SurveyQuestion::Position& position : from.positions) {
+  for (const MetricsRequest::Position& position : from.positions) {
     control::SurveyRequest::Position& added = *to.add_positions();
     added.set_partition(position.partition.value());
     added.set_offset(position.offset.value());
@@ -172,8 +172,8 @@ void ToProto(const SurveyQuestion& from, control::SurveyRequest& to) {
   }
 }
 
-SurveyQuestion FromProto(const control::SurveyRequest& from) {
-  SurveyQuestion to{.report = from.report()};
+MetricsRequest FromProto(const control::SurveyRequest& from) {
+  MetricsRequest to{.report = from.report()};
   to.positions.reserve(static_cast<size_t>(from.positions_size()));
   for (const auto& position : from.positions()) {
     to.positions.push_back(
@@ -182,7 +182,7 @@ SurveyQuestion FromProto(const control::SurveyRequest& from) {
   return to;
 }
 
-void ToProto(const SurveyAnswer& from, control::SurveyReply& to) {
+void ToProto(const MetricsResponse& from, control::SurveyReply& to) {
   for (const LedPartition& partition : from.report.led) {
     control::SurveyReply::Partition& added = *to.add_led();
     added.set_id(partition.id.value());
@@ -212,15 +212,15 @@ void ToProto(const SurveyAnswer& from, control::SurveyReply& to) {
       committed.set_offset(offset.value());
     }
   }
-  for (const SurveyAnswer::Unread& unread : from.unread) {
+  for (const MetricsResponse::Unread& unread : from.unread) {
     control::SurveyReply::Unread& added = *to.add_unread();
     added.set_end(unread.end.value());
     added.set_timestamp_ms(unread.timestamp_ms);
   }
 }
 
-SurveyAnswer FromProto(const control::SurveyReply& from) {
-  SurveyAnswer to;
+MetricsResponse FromProto(const control::SurveyReply& from) {
+  MetricsResponse to;
   for (const auto& partition : from.led()) {
     LedPartition& added = to.report.led.emplace_back(
         LedPartition{RaftGroupId(partition.id()), Offset(partition.start()),

@@ -49,11 +49,11 @@ FormationProposal FromProto(const control::FormationProposal& from);
 void ToProto(const CopyRequest& from, control::CopyRequest& to);
 CopyRequest FromProto(const control::CopyRequest& from);
 
-void ToProto(const SurveyQuestion& from, control::SurveyRequest& to);
-SurveyQuestion FromProto(const control::SurveyRequest& from);
+void ToProto(const MetricsRequest& from, control::SurveyRequest& to);
+MetricsRequest FromProto(const control::SurveyRequest& from);
 
-void ToProto(const SurveyAnswer& from, control::SurveyReply& to);
-SurveyAnswer FromProto(const control::SurveyReply& from);
+void ToProto(const MetricsResponse& from, control::SurveyReply& to);
+MetricsResponse FromProto(const control::SurveyReply& from);
 
 void ToProto(const std::vector<TransactionCall>& from, control::TransactionsRequest& to);
 std::vector<TransactionCall> FromProto(const control::TransactionsRequest& from);

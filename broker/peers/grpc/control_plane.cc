@@ -323,7 +323,7 @@ void ControlPlane::RequestUncleanElections(NodeId node, std::vector<RaftGroupId>
       });
 }
 
-void ControlPlane::AskSurvey(NodeId node, SurveyQuestion question, SurveyDone done) {
+void ControlPlane::RequestMetrics(NodeId node, MetricsRequest question, MetricsDone done) {
   using Reply = control::SurveyReply;
   control::SurveyRequest message;
   ToProto(question, message);

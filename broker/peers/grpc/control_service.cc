@@ -122,9 +122,9 @@ grpc::ServerUnaryReactor* ControlService::Survey(grpc::CallbackServerContext* /*
   auto [answer, reactor] = UnaryAnswer<control::SurveyReply>::Make(reply);
   context_->executor.Post(
       [context = context_, question = FromProto(*request), kept = std::move(answer)]() mutable {
-        context->events.OnSurveyAsked(
+        context->events.OnMetricsRequest(
             std::move(question),
-            [kept = std::move(kept)](const absl::StatusOr<SurveyAnswer>& result) mutable {
+            [kept = std::move(kept)](const absl::StatusOr<MetricsResponse>& result) mutable {
               kept.Finish(result.status(), [&](control::SurveyReply& to) { ToProto(*result, to); });
             });
       });

@@ -1,22 +1,23 @@
 # Unit tests of broker.
 add_subdirectory(asio)
+add_subdirectory(gateway)
 add_subdirectory(peers)
 
 garam_test(broker_parts_test
-  SOURCES batch_cache_test.cc change_log_test.cc controller_answers_test.cc counted_pool_test.cc data_folder_test.cc
-          controller_client_test.cc coordinator_host_test.cc hard_state_writer_test.cc
-          joining_producers_test.cc leader_balancer_test.cc witnesses_test.cc
-          leader_history_test.cc leader_table_test.cc leadership_test.cc limited_pool_test.cc log_offsets_test.cc
-          lost_rows_test.cc metadata_snapshot_test.cc node_manager_test.cc partition_writer_test.cc
-          peer_addresses_test.cc replication_memory_test.cc
-          produce_waiters_test.cc producer_state_model_test.cc producer_state_test.cc
-          replication_throttle_test.cc retention_test.cc scrub_schedule_test.cc topic_traffic_test.cc
-          transaction_calls_test.cc transaction_index_test.cc chunked_queue_test.cc
+  SOURCES replica/batch_cache_test.cc cluster/change_log_test.cc cluster/controller_answers_test.cc replica/counted_pool_test.cc cluster/data_folder_test.cc
+          cluster/controller_client_test.cc partition/coordinator_host_test.cc replica/hard_state_writer_test.cc
+          partition/joining_producers_test.cc upkeep/leader_balancer_test.cc replica/witnesses_test.cc
+          cluster/leader_history_test.cc cluster/leader_table_test.cc partition/leadership_test.cc replica/limited_pool_test.cc partition/log_offsets_test.cc
+          cluster/lost_rows_test.cc cluster/metadata_snapshot_test.cc cluster/node_manager_test.cc partition/partition_writer_test.cc
+          peers/peer_addresses_test.cc replica/replication_memory_test.cc
+          partition/produce_waiters_test.cc partition/producer_state_model_test.cc partition/producer_state_test.cc
+          replica/replication_throttle_test.cc partition/retention_test.cc upkeep/scrub_schedule_test.cc partition/topic_traffic_test.cc
+          transactions/transaction_calls_test.cc partition/transaction_index_test.cc partition/chunked_queue_test.cc
   DEPS garam_broker garam_storage_fakes garam_testing)
 
 garam_test(broker_config_test
-  SOURCES command_line_test.cc config_cluster_keys_test.cc config_listeners_test.cc config_load_test.cc config_registry_test.cc
-          config_sources_test.cc config_topic_test.cc config_view_test.cc released_settings_test.cc
+  SOURCES app/command_line_test.cc config/config_cluster_keys_test.cc config/config_listeners_test.cc config/config_load_test.cc config/config_registry_test.cc
+          config/config_sources_test.cc config/config_topic_test.cc config/config_view_test.cc config/released_settings_test.cc
           ${CMAKE_SOURCE_DIR}/broker/app/command_line.cc
   DEPS garam_config)
 target_compile_definitions(broker_config_test PRIVATE
@@ -25,15 +26,15 @@ target_compile_definitions(broker_config_test PRIVATE
 add_subdirectory(http)
 
 garam_test(fetch_test
-  SOURCES batch_validation_test.cc fetch_sessions_test.cc fetch_test.cc quota_manager_test.cc
-          record_reader_test.cc
+  SOURCES gateway/batch_validation_test.cc gateway/fetch_sessions_test.cc gateway/fetch_test.cc quota/quota_manager_test.cc
+          partition/record_reader_test.cc
   DEPS garam_fetch garam_metadata garam_testing)
 
 garam_test(cluster_test SLOW
   SOURCES admin_cluster_test.cc cluster_test.cc compaction_cluster_test.cc config_cluster_test.cc
           controllers_cluster_test.cc copy_cluster_test.cc disk_test.cc leaders_cluster_test.cc nearby_reads_test.cc
           memory_cluster_test.cc
-          producers_cluster_test.cc retention_cluster_test.cc survey_cluster_test.cc
+          producers_cluster_test.cc retention_cluster_test.cc cluster_metrics_test.cc
           test_cluster.cc transaction_calls_cluster_test.cc transactional_ids_cluster_test.cc
           transactions_cluster_test.cc witness_cluster_test.cc ${CMAKE_SOURCE_DIR}/tests/sim/planes.cc
           producer_keeper_cluster_test.cc

@@ -23,7 +23,7 @@
 #include "proto/kafka/list_partition_reassignments.h"
 #include "proto/kafka/offset_fetch.h"
 #include "proto/kafka/write_txn_markers.h"
-#include "tests/unit/cli/garam_test.h"
+#include "tests/unit/cli/garam/garam_test.h"
 
 namespace garam::cli {
 namespace {

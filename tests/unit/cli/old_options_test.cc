@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-#include "tests/unit/cli/kafka_command_test.h"
+#include "tests/unit/cli/kafka/kafka_command_test.h"
 
 namespace garam::cli {
 namespace {

@@ -15,9 +15,9 @@ TEST(Alarm, RingsOnceAtTheEarliestTime) {
   int rings = 0;
   Alarm alarm(executor, [&rings] { ++rings; });
   const MonoTime start = clock.Mono();
-  alarm.RingBy(start + Millis(30));
-  alarm.RingBy(start + Millis(10));
-  alarm.RingBy(start + Millis(20));
+  alarm.ArmNoLaterThan(start + Millis(30));
+  alarm.ArmNoLaterThan(start + Millis(10));
+  alarm.ArmNoLaterThan(start + Millis(20));
   executor.RunFor(Millis(9));
   EXPECT_EQ(rings, 0);
   executor.RunFor(Millis(1));
@@ -33,10 +33,10 @@ TEST(Alarm, IsSilentWhenCancelledOrGone) {
   int rings = 0;
   std::optional<Alarm> alarm;
   alarm.emplace(executor, [&rings] { ++rings; });
-  alarm->RingBy(clock.Mono() + Millis(10));
+  alarm->ArmNoLaterThan(clock.Mono() + Millis(10));
   alarm->Cancel();
   executor.RunFor(Millis(10));
-  alarm->RingBy(clock.Mono() + Millis(10));
+  alarm->ArmNoLaterThan(clock.Mono() + Millis(10));
   alarm.reset();
   executor.RunFor(Millis(10));
   EXPECT_EQ(rings, 0);

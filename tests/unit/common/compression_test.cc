@@ -94,7 +94,7 @@ TEST(CompressionTest, UnpacksPieceByPieceOfAnySize) {
   for (const Compression codec : kAll) {
     const std::string packed = Compress(codec, text);
     for (const size_t room : {size_t{1000}, size_t{70'000}, size_t{1} << 20}) {
-      const std::unique_ptr<Unpacker> from = NewUnpacker(codec, packed, text.size());
+      const std::unique_ptr<Decompressor> from = NewDecompressor(codec, packed, text.size());
       std::string back;
       std::string piece(room, '\0');
       for (size_t count = 1; count > 0;) {
@@ -117,7 +117,7 @@ TEST(CompressionTest, PacksAnewAtEveryLevel) {
                                 Packing{Compression::kLz4, 9}, Packing{Compression::kLz4, 17},
                                 Packing{Compression::kZstd, -5}, Packing{Compression::kZstd, 19}}) {
     std::string out = "head";
-    const auto from = NewUnpacker(Compression::kSnappy, packed, text.size());
+    const auto from = NewDecompressor(Compression::kSnappy, packed, text.size());
     ASSERT_TRUE(Repack(*from, text.size(), packing, 1 << 20, out).ok());
     const std::string_view anew = std::string_view(out).substr(4);
     if (packing.codec == Compression::kNone) {
@@ -133,7 +133,7 @@ TEST(CompressionTest, PacksAnewAtEveryLevel) {
 
 TEST(CompressionTest, StopsWhenWhatIsPackedAnewIsTooLarge) {
   const std::string packed = Compress(Compression::kZstd, std::string(10 << 20, '\0'));
-  const auto from = NewUnpacker(Compression::kZstd, packed, 10 << 20);
+  const auto from = NewDecompressor(Compression::kZstd, packed, 10 << 20);
   std::string out;
   const absl::Status status = Repack(*from, 10 << 20, {Compression::kNone}, 100'000, out);
   EXPECT_EQ(ErrcOf(status), Errc::kRecordTooLarge);

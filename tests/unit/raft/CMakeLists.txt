@@ -5,7 +5,7 @@ garam_test(raft_core_test
           succession_test.cc witness_test.cc
   DEPS garam_raft_testing)
 garam_test(raft_parts_test
-  SOURCES configuration_test.cc group_table_test.cc isr_test.cc liveness_test.cc patience_test.cc
+  SOURCES configuration_test.cc group_table_test.cc isr_test.cc liveness_test.cc adaptive_timeout_test.cc
           raft_log_test.cc
   DEPS garam_raft_testing)
 garam_test(raft_random_runs_test SLOW SOURCES random_runs_test.cc DEPS garam_raft_testing)

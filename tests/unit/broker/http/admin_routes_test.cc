@@ -8,7 +8,7 @@
 #include "common/testing/fake_executor.h"
 #include "common/thread_pool.h"
 #include "tests/unit/broker/http/http_client.h"
-#include "tests/unit/coordinator/cluster_fixture.h"
+#include "tests/unit/coordinator/metadata/cluster_fixture.h"
 
 namespace garam {
 namespace {

@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/testing/seeds.h"
 #include "common/testing/status_matchers.h"
-#include "coordinator/groups/consumer_records.h"
-#include "coordinator/groups/streams_records.h"
+#include "coordinator/groups/consumer/consumer_records.h"
+#include "coordinator/groups/streams/streams_records.h"
 #include "tests/unit/coordinator/fuzz/group_clients.h"
 
 namespace garam {

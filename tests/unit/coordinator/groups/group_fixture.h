@@ -18,7 +18,7 @@
 #include "common/testing/status_matchers.h"
 #include "coordinator/groups/group_coordinator.h"
 #include "tests/unit/coordinator/groups/fake_topics.h"
-#include "tests/unit/coordinator/pass_time.h"
+#include "tests/unit/coordinator/metadata/pass_time.h"
 
 namespace garam {
 

@@ -16,7 +16,7 @@
 #include "common/status.h"
 #include "common/testing/status_matchers.h"
 #include "coordinator/transactions/transaction_coordinator.h"
-#include "tests/unit/coordinator/pass_time.h"
+#include "tests/unit/coordinator/metadata/pass_time.h"
 
 namespace garam {
 

@@ -17,7 +17,7 @@
 
 #include "broker/asio/asio_executor.h"
 #include "broker/asio/shared_port.h"
-#include "tests/unit/broker/fake_peer_events.h"
+#include "tests/unit/broker/peers/fake_peer_events.h"
 
 namespace garam {
 namespace {
@@ -432,24 +432,24 @@ TEST(ControlPlaneTest, PiecesOfLogsTravelWhole) {
 TEST(ControlPlaneTest, ASurveyIsAnsweredWhole) {
   Node one(Identity(1, 11));
   Node two(Identity(2, 22));
-  const SurveyQuestion question{
+  const MetricsRequest question{
       .report = true,
       .positions = {{RaftGroupId(5), Offset(7), true}, {RaftGroupId(6), Offset(0), false}}};
-  SurveyAnswer answer;
+  MetricsResponse answer;
   answer.report.led.push_back(
       {RaftGroupId(5), Offset(1), Offset(9), Offset(10), 4096, 2, 3, {{NodeId(3), 12}}});
   // Names of groups may be any bytes.
   answer.report.groups.push_back(
       {"g\xff", "Stable", 2, 4, 1'700'000'000'000, {{RaftGroupId(5), Offset(7)}}, 8});
   answer.unread = {{Offset(9), 1'600'000'000'000}, {}};
-  two.core.Set([&] { two.core.survey_answer = answer; });
+  two.core.Set([&] { two.core.metrics_response = answer; });
   one.plane->SetPeer(two.address());
-  const auto reply = Await<absl::StatusOr<SurveyAnswer>>(
-      [&](auto done) { one.plane->AskSurvey(NodeId(2), question, std::move(done)); });
+  const auto reply = Await<absl::StatusOr<MetricsResponse>>(
+      [&](auto done) { one.plane->RequestMetrics(NodeId(2), question, std::move(done)); });
   ASSERT_TRUE(reply.ok()) << reply.status();
   EXPECT_EQ(*reply, answer);
   EXPECT_TRUE(two.core.WaitUntil(
-      [&] { return two.core.surveys_asked == std::vector<SurveyQuestion>{question}; }));
+      [&] { return two.core.metrics_requests == std::vector<MetricsRequest>{question}; }));
 }
 
 TEST(ControlPlaneTest, ARequestForUncleanElectionsReachesThePeer) {

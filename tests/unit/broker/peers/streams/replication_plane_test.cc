@@ -11,7 +11,7 @@
 #include <optional>
 
 #include "raft/messages.h"
-#include "tests/unit/broker/fake_peer_events.h"
+#include "tests/unit/broker/peers/fake_peer_events.h"
 
 namespace garam {
 namespace {

@@ -1,0 +1,124 @@
+#include <algorithm>
+#include <iterator>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "broker/cluster_metrics/pages.h"
+
+namespace garam {
+namespace {
+
+using enum MetricKind;
+
+const MetricFamily kLagRecords{kGauge,
+                               {"garam_group_lag_records", "records",
+                                "Records of a partition that a group has not read, by its commits",
+                                "sum by (group, topic) (garam_group_lag_records)"}};
+const MetricFamily kLagSeconds{
+    kGauge,
+    {"garam_group_lag_seconds", "seconds",
+     "Age of the first record of a partition that a group has not read; 0: it has read them all",
+     "max by (group) (garam_group_lag_seconds)"}};
+const MetricFamily kState{kGauge,
+                          {"garam_group_state", "", "1 for the state that a group is in",
+                           "garam_group_state{state=\"PreparingRebalance\"}"}};
+const MetricFamily kMembers{
+    kGauge, {"garam_group_members", "members", "Members of a group", "garam_group_members"}};
+const MetricFamily kRebalances{kCounter,
+                               {"garam_group_rebalances_total", "rebalances",
+                                "Rebalances since a group was made: its generation, or epoch",
+                                "sum by (group) (increase(garam_group_rebalances_total[5m])) > 3"}};
+const MetricFamily kCommits{kCounter,
+                            {"garam_group_offset_commits_total", "commits",
+                             "Requests of a group that have committed offsets, by its coordinator",
+                             "sum by (group) (rate(garam_group_offset_commits_total[5m]))"}};
+const MetricFamily kLastCommit{kGauge,
+                               {"garam_group_last_commit_timestamp_seconds", "seconds",
+                                "When a group committed last, since 1970",
+                                "time() - garam_group_last_commit_timestamp_seconds"}};
+const MetricFamily kGroups{kGauge,
+                           {"kafka_coordinator_group_groupmetadatamanager_numgroups", "groups",
+                            "Groups that this broker coordinates",
+                            "sum(kafka_coordinator_group_groupmetadatamanager_numgroups)"}};
+const MetricFamily kOffsets{kGauge,
+                            {"kafka_coordinator_group_groupmetadatamanager_numoffsets", "offsets",
+                             "Committed offsets that this broker coordinates",
+                             "sum(kafka_coordinator_group_groupmetadatamanager_numoffsets)"}};
+const MetricFamily kGroupsStable{
+    kGauge,
+    {"kafka_coordinator_group_groupmetadatamanager_numgroupsstable", "groups",
+     "Those of them in which every member has its partitions",
+     "sum(kafka_coordinator_group_groupmetadatamanager_numgroupsstable)"}};
+const MetricFamily kGroupsEmpty{
+    kGauge,
+    {"kafka_coordinator_group_groupmetadatamanager_numgroupsempty", "groups",
+     "Those of them without members",
+     "sum(kafka_coordinator_group_groupmetadatamanager_numgroupsempty)"}};
+const MetricFamily kGroupsPreparing{
+    kGauge,
+    {"kafka_coordinator_group_groupmetadatamanager_numgroupspreparingrebalance", "groups",
+     "Those of them that wait for members to join",
+     "sum(kafka_coordinator_group_groupmetadatamanager_numgroupspreparingrebalance)"}};
+const MetricFamily kGroupsCompleting{
+    kGauge,
+    {"kafka_coordinator_group_groupmetadatamanager_numgroupscompletingrebalance", "groups",
+     "Those of them that wait for an assignment",
+     "sum(kafka_coordinator_group_groupmetadatamanager_numgroupscompletingrebalance)"}};
+
+void WriteLag(const MetadataImage& image, const GroupReport& group, const UnreadMap& unread,
+              int64_t now_ms, MetricSink& sink) {
+  constexpr double kMillisASecond = 1000;
+  for (const auto& position : group.committed) {
+    const GroupPlace* const place = image.FindGroup(position.first);
+    const auto known = unread.find(position);
+    if (place == nullptr || known == unread.end()) continue;
+    const auto& [end, timestamp_ms] = known->second.unread;
+    if (end < Offset(0)) continue;  // Its leader has not said it yet.
+    const int64_t lag = std::max<int64_t>(end - position.second, 0);
+    const std::string index = absl::StrCat(place->partition);
+    const auto gauge = [&](const MetricFamily& family, auto value) {
+      sink.Add(family, {{"group", group.name}, {"topic", place->topic->name}, {"partition", index}},
+               value);
+    };
+    gauge(kLagRecords, lag);
+    if (lag > 0 && timestamp_ms < 0) continue;  // Records without a time.
+    const int64_t age_ms = lag > 0 ? std::max<int64_t>(now_ms - timestamp_ms, 0) : 0;
+    gauge(kLagSeconds, static_cast<double>(age_ms) / kMillisASecond);
+  }
+}
+
+void WriteCounts(const std::vector<GroupReport>& groups, MetricSink& sink) {
+  const auto in_state = [&](std::string_view state) {
+    return std::count_if(groups.begin(), groups.end(),
+                         [&](const GroupReport& group) { return group.state == state; });
+  };
+  size_t offsets = 0;
+  for (const GroupReport& group : groups) offsets += group.committed.size();
+  sink.Add(kGroups, groups.size());
+  sink.Add(kOffsets, offsets);
+  sink.Add(kGroupsStable, in_state("Stable"));
+  sink.Add(kGroupsEmpty, in_state("Empty"));
+  sink.Add(kGroupsPreparing, in_state("PreparingRebalance"));
+  sink.Add(kGroupsCompleting, in_state("CompletingRebalance"));
+}
+
+}  // namespace
+
+void WriteGroups(const MetadataImage& image, const std::vector<GroupReport>& groups,
+                 const UnreadMap& unread, int64_t now_ms, MetricSink& sink) {
+  constexpr double kMillisASecond = 1000;
+  for (const GroupReport& group : groups) {
+    sink.Add(kState, {{"group", group.name}, {"state", group.state}}, 1);
+    sink.Add(kMembers, {{"group", group.name}}, group.members);
+    sink.Add(kRebalances, {{"group", group.name}}, group.generation);
+    sink.Add(kCommits, {{"group", group.name}}, group.offset_commits);
+    if (group.last_commit_ms >= 0) {
+      sink.Add(kLastCommit, {{"group", group.name}},
+               static_cast<double>(group.last_commit_ms) / kMillisASecond);
+    }
+    WriteLag(image, group, unread, now_ms, sink);
+  }
+  WriteCounts(groups, sink);
+}
+
+}  // namespace garam

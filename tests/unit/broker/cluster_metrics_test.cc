@@ -1,0 +1,187 @@
+// What whole brokers tell monitors of groups and partitions that no broker knows alone.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <set>
+
+#include "common/status.h"
+#include "coordinator/groups/group_coordinator.h"
+#include "tests/unit/broker/batch_builder.h"
+#include "tests/unit/broker/test_cluster.h"
+
+namespace garam {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class ClusterMetricsTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    cluster_.StartAll();
+    ASSERT_TRUE(cluster_.CreateTopic(kGroupsTopic));
+    for (const std::string& topic : kTopics) {
+      ASSERT_TRUE(cluster_.CreateTopic(topic));
+      Fill(topic);
+    }
+  }
+
+  // Three records, a minute, 50 and 40 seconds old.
+  void Fill(const std::string& topic) {
+    BatchBuilder batch;
+    batch.records = {{}, {.timestamp_delta_ms = 10'000}, {.timestamp_delta_ms = 20'000}};
+    batch.base_timestamp_ms = cluster_.clock().WallMs() - 60'000;
+    auto stored = std::make_shared<bool>(false);
+    ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.LeaderOf(topic) != kNoNode; }));
+    cluster_.PartitionOn(cluster_.LeaderOf(topic), topic)
+        ->Produce(batch.Build(), Acks::kAll, cluster_.clock().Mono() + Millis(30'000),
+                  [stored](const absl::StatusOr<ProduceResult>& result) { *stored = result.ok(); });
+    ASSERT_TRUE(cluster_.RunUntil([&] { return *stored; }));
+  }
+
+  void Commit(int64_t offset) {
+    auto committed = std::make_shared<bool>(false);
+    bool asked = false;
+    ASSERT_TRUE(cluster_.RunUntil([&] {
+      const NodeId leader = cluster_.LeaderOf(kGroupsTopic);
+      if (leader == kNoNode) return false;
+      cluster_.PartitionOn(leader, kGroupsTopic)->WithGroups([&](GroupCoordinator& groups) {
+        if (!groups.leads()) return;
+        GroupCoordinator::OffsetCommit commit;
+        CommittedOffset row;
+        row.offset = Offset(offset);
+        row.commit_timestamp_ms = cluster_.clock().WallMs();
+        for (const std::string& topic : kTopics) commit.offsets.push_back({{topic, 0}, row});
+        groups.CommitOffsets("g", std::move(commit),
+                             [committed](const absl::Status& status) { *committed = status.ok(); });
+        asked = true;
+      });
+      return asked;
+    }));
+    ASSERT_TRUE(cluster_.RunUntil([&] { return *committed; }));
+  }
+
+  enum class Page { kOwn, kCluster };
+  std::string Scrape(NodeId node, Page which) {
+    Metrics own;
+    Metrics whole;
+    cluster_.core(node).AddMetrics(own, whole);
+    FakeBlockingPool pool;
+    std::optional<std::string> page;
+    (which == Page::kOwn ? own : whole).Scrape(pool, [&](std::string text) {
+      page = std::move(text);
+    });
+    EXPECT_TRUE(cluster_.RunUntil([&] { return pool.RunAll() > 0 || page.has_value(); }));
+    return page.value_or("");
+  }
+  // The value of a series; nothing when the page does not have it.
+  static std::optional<double> ValueOf(const std::string& page, const std::string& series) {
+    const size_t at = page.find("\n" + series + " ");
+    if (at == std::string::npos) return std::nullopt;
+    return std::stod(page.substr(at + series.size() + 2));
+  }
+  static std::string Lag(const std::string& unit, const std::string& topic) {
+    return "garam_group_lag_" + unit + "{group=\"g\",topic=\"" + topic + "\",partition=\"0\"}";
+  }
+
+  const std::string kGroupsTopic{kOffsetsTopic};
+  const std::vector<std::string> kTopics{"a", "b", "c"};
+  TestCluster cluster_{3};
+};
+
+TEST_F(ClusterMetricsTest, TheCoordinatorKnowsTheLagOfPartitionsThatOthersLead) {
+  Commit(1);
+  const NodeId coordinator = cluster_.LeaderOf(kGroupsTopic);
+  std::set<NodeId> leaders;
+  for (const std::string& topic : kTopics) leaders.insert(cluster_.LeaderOf(topic));
+  ASSERT_GT(leaders.size(), 1u) << "or this test shows nothing";
+  for (int scrape = 0; scrape < 2; ++scrape) {  // The second one has some of it from the first.
+    const std::string page = Scrape(coordinator, Page::kOwn);
+    for (const std::string& topic : kTopics) {
+      EXPECT_EQ(ValueOf(page, Lag("records", topic)), 2);
+      EXPECT_NEAR(ValueOf(page, Lag("seconds", topic)).value_or(0), 50, 5);
+    }
+    EXPECT_THAT(page, HasSubstr("garam_group_state{group=\"g\",state=\"Empty\"} 1\n"));
+    EXPECT_THAT(page, HasSubstr("garam_group_members{group=\"g\"} 0\n"));
+  }
+  const NodeId other(coordinator.value() % 3 + 1);
+  EXPECT_THAT(Scrape(other, Page::kOwn), Not(HasSubstr("group=\"g\"")));
+}
+
+TEST_F(ClusterMetricsTest, TheCoordinatorCountsCommits) {
+  Commit(1);
+  Commit(2);
+  EXPECT_EQ(ValueOf(Scrape(cluster_.LeaderOf(kGroupsTopic), Page::kOwn),
+                    "garam_group_offset_commits_total{group=\"g\"}"),
+            2);
+}
+
+TEST_F(ClusterMetricsTest, AppendsAreTimedByLeadersAndTheirBytesCountedByEverybody) {
+  double timed = 0;
+  for (int node = 1; node <= 3; ++node) {
+    const std::string page = Scrape(NodeId(node), Page::kOwn);
+    EXPECT_GT(ValueOf(page, "garam_log_append_bytes_total").value_or(0), 100);
+    timed += ValueOf(page, "garam_raft_append_duration_seconds_count").value_or(0);
+  }
+  EXPECT_GE(timed, static_cast<double>(kTopics.size()));
+}
+
+TEST_F(ClusterMetricsTest, WhoeverHasReadEverythingHasNoLag) {
+  Commit(3);
+  std::string page = Scrape(cluster_.LeaderOf(kGroupsTopic), Page::kOwn);
+  EXPECT_EQ(ValueOf(page, Lag("records", "a")), 0);
+  EXPECT_EQ(ValueOf(page, Lag("seconds", "a")), 0);
+  Fill("a");
+  page = Scrape(cluster_.LeaderOf(kGroupsTopic), Page::kOwn);
+  EXPECT_EQ(ValueOf(page, Lag("records", "a")), 3);
+  EXPECT_NEAR(ValueOf(page, Lag("seconds", "a")).value_or(0), 60, 5);
+  Commit(100);  // Beyond the end, as after a topic was made anew.
+  page = Scrape(cluster_.LeaderOf(kGroupsTopic), Page::kOwn);
+  EXPECT_EQ(ValueOf(page, Lag("records", "a")), 0);
+}
+
+TEST_F(ClusterMetricsTest, EveryBrokerTellsOfTheWholeCluster) {
+  Commit(1);
+  for (int node = 1; node <= 3; ++node) {
+    const std::string page = Scrape(NodeId(node), Page::kCluster);
+    EXPECT_EQ(ValueOf(page, "kafka_brokers"), 3);
+    EXPECT_EQ(ValueOf(page, "garam_cluster_scrape_partial"), 0);
+    for (const std::string& topic : kTopics) {
+      const std::string where = "topic=\"" + topic + "\",partition=\"0\"}";
+      EXPECT_EQ(ValueOf(page, "kafka_topic_partition_current_offset{" + where), 3);
+      EXPECT_EQ(ValueOf(page, "kafka_topic_partition_in_sync_replica{" + where), 3);
+      EXPECT_EQ(ValueOf(page, "kafka_consumergroup_lag{consumergroup=\"g\"," + where), 2);
+      EXPECT_EQ(
+          ValueOf(page, "kafka_consumergroup_lag_sum{consumergroup=\"g\",topic=\"" + topic + "\"}"),
+          2);
+    }
+  }
+}
+
+TEST_F(ClusterMetricsTest, EveryBrokerTellsOfItsPartInTheMetadatasGroup) {
+  for (int node = 1; node <= 3; ++node) {
+    const std::string page = Scrape(NodeId(node), Page::kOwn);
+    const NodeId controller = cluster_.core(NodeId(node)).controller();
+    EXPECT_EQ(ValueOf(page, "kafka_server_raftmetrics_current_leader"), controller.value());
+    const std::string state = controller == NodeId(node) ? "leader" : "follower";
+    const std::string series = "kafka_server_raftmetrics_current_state{current_state=\"";
+    EXPECT_EQ(ValueOf(page, series + state + "\"}"), 1);
+    EXPECT_GT(ValueOf(page, "kafka_server_raftmetrics_high_watermark").value_or(0), 0);
+    EXPECT_TRUE(ValueOf(page, "kafka_server_raftmetrics_current_vote"));
+  }
+}
+
+TEST_F(ClusterMetricsTest, WithoutOneBrokerTheOthersStillTell) {
+  Commit(1);
+  const NodeId dead = cluster_.LeaderOf("a");
+  cluster_.Kill(dead);
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.LeaderOf("a") != kNoNode; }));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.LeaderOf(kGroupsTopic) != kNoNode; }));
+  const std::string page = Scrape(NodeId(dead.value() % 3 + 1), Page::kCluster);
+  EXPECT_EQ(ValueOf(page, "garam_cluster_scrape_partial"), 1);
+  EXPECT_EQ(ValueOf(page, "kafka_brokers"), 2);
+  EXPECT_EQ(ValueOf(page, "kafka_topic_partition_current_offset{topic=\"a\",partition=\"0\"}"), 3);
+}
+
+}  // namespace
+}  // namespace garam

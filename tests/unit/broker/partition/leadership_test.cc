@@ -1,0 +1,51 @@
+#include "broker/partition/leadership.h"
+
+#include "tests/unit/broker/partition/partition_fixture.h"
+
+namespace garam {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+class LeadershipTest : public PartitionFixture {
+ protected:
+  raft::WantedMembers Wanted(uint64_t version) {
+    return {version, {{kSelf, core_options_.incarnation, raft::MemberRole::kVoter}}};
+  }
+};
+
+TEST_F(LeadershipTest, AnnouncesTheIsrOnceItsFirstEntryIsCommitted) {
+  Lead();
+  ASSERT_FALSE(announced_.empty());
+  EXPECT_EQ(announced_.front().isr_version, 0U);
+  EXPECT_EQ(announced_.back().leader, kSelf);
+  EXPECT_GT(announced_.back().isr_version, 0U);
+  EXPECT_THAT(announced_.back().isr, ElementsAre(kSelf));
+  EXPECT_EQ(leadership_.confirmed_term(), context_.replica.core().term());
+}
+
+TEST_F(LeadershipTest, TellsOnceThatTheMembersAreTheWantedOnes) {
+  Lead();
+  EXPECT_THAT(members_told_, IsEmpty());
+  leadership_.SetWanted(Wanted(5), kSelf);
+  for (int turn = 0; turn < 3; ++turn) {
+    context_.replica.MarkDirty();
+    Settle(home_, pool_);
+  }
+  EXPECT_THAT(members_told_, ElementsAre(LogIndex(5)));
+}
+
+TEST_F(LeadershipTest, ALeaderThatCannotAppendLeavesTheIsr) {
+  Lead();
+  EXPECT_TRUE(leadership_.HasMinimum());
+  const uint64_t version = announced_.back().isr_version;
+  leadership_.SetCanAppend(kSelf, false);
+  OnProgress();
+  EXPECT_FALSE(leadership_.HasMinimum());
+  EXPECT_GT(announced_.back().isr_version, version);
+  EXPECT_THAT(announced_.back().isr, IsEmpty());
+}
+
+}  // namespace
+}  // namespace garam

@@ -1,0 +1,121 @@
+// One replica of a partition, the only one of its group, on a shard of fakes. For tests of the
+// parts that a partition is joined from.
+#pragma once
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/partition/leadership.h"
+#include "broker/partition/log_settings.h"
+#include "broker/partition/partition_context.h"
+#include "broker/replica/initial_state.h"
+#include "broker/replica/shard.h"
+#include "common/status.h"
+#include "common/testing/fake_executor.h"
+#include "storage/fake_file_system.h"
+#include "storage/fake_kv_store.h"
+#include "tests/unit/broker/peers/no_peers.h"
+
+namespace garam {
+
+class PartitionFixture : public ::testing::Test, protected ReplicaEvents {
+ protected:
+  static constexpr NodeId kSelf{1};
+
+  PartitionFixture() {
+    EXPECT_TRUE(fs_.MakeDirectory("data").ok());
+    core_options_.group = RaftGroupId(7);
+    core_options_.self = kSelf;
+    core_options_.incarnation = Incarnation(11);
+  }
+  ~PartitionFixture() override {
+    pool_.Drop();
+    home_.Drop();
+  }
+
+  // Opens an empty log, and has the replica elected.
+  void Lead() {
+    Campaign();
+    Settle(home_, pool_);
+  }
+
+  // The same, but the election has only begun.
+  void Campaign() {
+    const storage::LogIdentity identity{core_options_.group, "t", 0, TopicId{{1, 2, 3}}};
+    auto log = storage::Log::Open(shard_.log_env(), identity, "data/t-0",
+                                  LogOptionsOf(*context_.config), context_.replica);
+    ASSERT_TRUE(log.ok()) << log.status();
+    raft::Configuration founders;
+    founders.voters = {{kSelf, core_options_.incarnation, raft::MemberRole::kVoter}};
+    auto state = InitialStateOf(**log, HardState(), founders, LogIndex(0));
+    ASSERT_TRUE(state.ok()) << state.status();
+    auto core = std::make_unique<raft::Core>(core_options_, *std::move(state), shard_.random(),
+                                             clock_.Mono());
+    core->Campaign(clock_.Mono());
+    context_.open = true;
+    context_.offsets.Open(Offset(0), LogIndex(0), Offset(0));
+    leadership_.Open();
+    context_.replica.Attach(std::move(core), *std::move(log));
+  }
+
+  // What DataPartition does with the leadership and the offsets. Tests of other parts add those.
+  void OnRole() override { leadership_.OnRole(); }
+  void OnAppended(const std::vector<LogEntry>& entries) override {
+    context_.offsets.OnAppended(entries);
+  }
+  void OnTruncated(LogIndex from, Offset next) override {
+    context_.offsets.OnTruncated(from, next);
+  }
+  void OnCommitted(LogIndex commit) override { context_.offsets.OnCommitted(commit); }
+  void OnProgress() override {
+    if (!leadership_.leading()) return;
+    leadership_.OnProgress();
+    leadership_.Reconfigure();
+  }
+  void OnStorageFailed(const absl::Status&) override {}
+  void OnStorageFree() override {}
+  void OnReplaceable() override {}
+  void OnNode(NodeId, bool) override {}
+  void OnInstalled() override {}
+
+  FakeClock clock_;
+  FakeExecutor home_{clock_};
+  FakeBlockingPool pool_;
+  storage::FakeFileSystem fs_;
+  storage::FakeKvStore kv_;
+  NoPeers peers_;
+  ReplicationThrottle throttle_;
+  Shard shard_{{.self = kSelf,
+                .executor = home_,
+                .pool = pool_,
+                .clock = clock_,
+                .files = fs_,
+                .kv = kv_,
+                .streams = peers_,
+                .control = peers_,
+                .throttle = throttle_,
+                .random_seed = 1,
+                .boot_id = "boot",
+                .batch_cache_bytes = 1 << 20,
+                .on_fatal = [](const absl::Status& status) { ADD_FAILURE() << status; }}};
+  raft::CoreOptions core_options_;
+  std::vector<LeaderState> announced_;
+  std::vector<LogIndex> members_told_;
+  PartitionContext context_{shard_, PartitionIdentity{TopicId{{1, 2, 3}}, "t", 0, RaftGroupId(7)},
+                            std::make_shared<TopicConfig>(), *this};
+  Leadership leadership_{
+      context_,
+      {kSelf},
+      Millis(10'000),
+      {.announce = [this](const LeaderState& state) { announced_.push_back(state); },
+       .members = [this](RaftGroupId, LogIndex wish) { members_told_.push_back(wish); },
+       .ended = [] {},
+       .isr_changed = [this] { OnProgress(); }}};
+};
+
+}  // namespace garam

@@ -1,0 +1,88 @@
+#include "broker/partition/partition_writer.h"
+
+#include "tests/unit/broker/batch_builder.h"
+#include "tests/unit/broker/partition/partition_fixture.h"
+
+namespace garam {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+class PartitionWriterTest : public PartitionFixture {
+ protected:
+  void OnProgress() override {
+    PartitionFixture::OnProgress();
+    if (leadership_.leading()) writer_.OnProgress();
+  }
+
+  void Produce(Acks acks, int64_t timeout_ms = 30'000) {
+    writer_.Produce(BatchBuilder().Build(), acks, clock_.Mono() + Millis(timeout_ms),
+                    [this](absl::StatusOr<ProduceResult> result) {
+                      if (result.ok()) {
+                        offsets_.push_back(result->base_offset.value());
+                      } else {
+                        failures_.push_back(ErrcOf(result.status()));
+                      }
+                    });
+  }
+
+  ProducerKeeper producers_{shard_, context_.replica, {[] {}, [](LogIndex) {}}};
+  PartitionWriter writer_{context_, leadership_, producers_};
+  std::vector<int64_t> offsets_;
+  std::vector<Errc> failures_;
+};
+
+TEST_F(PartitionWriterTest, AnswersWhenTheRecordIsOnTheDisk) {
+  Lead();
+  Produce(Acks::kAll);
+  Produce(Acks::kLeader);
+  home_.RunReady();
+  EXPECT_THAT(offsets_, IsEmpty());
+  Settle(home_, pool_);
+  EXPECT_THAT(offsets_, ::testing::UnorderedElementsAre(0, 1));
+}
+
+TEST_F(PartitionWriterTest, ABatchWithoutAPlaceInTheLogTimesOutAndLeavesNoTrace) {
+  core_options_.uncommitted_bytes_max = 1;
+  Lead();
+  Produce(Acks::kAll);
+  Produce(Acks::kAll, 1000);  // It waits, for the disk does not take the first one.
+  home_.RunFor(Millis(1000));
+  EXPECT_THAT(failures_, ElementsAre(Errc::kTimedOut));
+  Settle(home_, pool_);
+  EXPECT_THAT(offsets_, ElementsAre(0));
+  EXPECT_EQ(context_.offsets.next(), Offset(1));
+}
+
+TEST_F(PartitionWriterTest, TakesBatchesInOrderOnceThereIsRoom) {
+  core_options_.uncommitted_bytes_max = 1;
+  Lead();
+  for (int i = 0; i < 3; ++i) Produce(Acks::kAll);
+  Settle(home_, pool_);
+  EXPECT_THAT(offsets_, ElementsAre(0, 1, 2));
+}
+
+TEST_F(PartitionWriterTest, RefusesAcksAllWithTooFewInSync) {
+  TopicConfig config;
+  config.min_insync_replicas = 2;
+  context_.config = std::make_shared<TopicConfig>(config);
+  Lead();
+  Produce(Acks::kAll);
+  EXPECT_THAT(failures_, ElementsAre(Errc::kNotEnoughReplicas));
+  Produce(Acks::kLeader);
+  Settle(home_, pool_);
+  EXPECT_THAT(offsets_, ElementsAre(0));
+}
+
+TEST_F(PartitionWriterTest, WhoeverWaitsHearsOfTheEnd) {
+  core_options_.uncommitted_bytes_max = 1;
+  Lead();
+  Produce(Acks::kLeader);
+  Produce(Acks::kAll);
+  writer_.Fail(NotLeader());
+  EXPECT_THAT(failures_, ElementsAre(Errc::kNotLeader, Errc::kNotLeader));
+}
+
+}  // namespace
+}  // namespace garam

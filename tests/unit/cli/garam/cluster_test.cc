@@ -1,0 +1,195 @@
+#include <gmock/gmock.h>
+
+#include "proto/kafka/alter_partition_reassignments.h"
+#include "proto/kafka/describe_cluster.h"
+#include "proto/kafka/elect_leaders.h"
+#include "proto/kafka/list_partition_reassignments.h"
+#include "tests/unit/cli/garam/garam_test.h"
+
+namespace garam::cli {
+namespace {
+
+using client::FakeNetwork;
+using kafka::ApiKey;
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+class GaramClusterTest : public GaramTest {
+ protected:
+  GaramClusterTest() {
+    network_.answer = [this](const Request& request) { return Answer(request); };
+  }
+
+  FakeNetwork::Answer Answer(const Request& request) {
+    if (request.api == ApiKey::kDescribeCluster) {
+      kafka::DescribeClusterResponse response;
+      response.cluster_id = "the-id";
+      response.controller_id = 3;
+      for (int32_t id = 1; id <= brokers_; ++id) {
+        auto& broker = response.brokers.emplace_back();
+        broker.broker_id = id;
+        broker.host = "b" + std::to_string(id);
+        broker.port = 9092;
+        broker.is_fenced = id == down_;
+      }
+      return FakeNetwork::Reply(request, response);
+    }
+    if (request.api == ApiKey::kDescribeQuorum) return ReplyQuorum(request, voters_);
+    if (request.api == ApiKey::kAlterPartitionReassignments) {
+      const auto asked = request.As<kafka::AlterPartitionReassignmentsRequest>();
+      kafka::AlterPartitionReassignmentsResponse response;
+      for (const auto& topic : asked.topics) {
+        for (const auto& partition : topic.partitions) moved_.push_back(*partition.replicas);
+        response.responses.emplace_back().partitions.resize(topic.partitions.size());
+      }
+      return FakeNetwork::Reply(request, response);
+    }
+    if (request.api == ApiKey::kListPartitionReassignments) {
+      kafka::ListPartitionReassignmentsResponse response;
+      if (!moved_.empty() && looks_ > 0) {
+        --looks_;
+        response.topics.emplace_back().name = "orders";
+        response.topics.back().partitions.emplace_back();
+      }
+      return FakeNetwork::Reply(request, response);
+    }
+    kafka::ElectLeadersResponse response;
+    auto& topic = response.replica_election_results.emplace_back();
+    topic.topic = "orders";
+    topic.partition_result.resize(3);
+    topic.partition_result[1].error_code = kafka::ErrorCode::kElectionNotNeeded;
+    topic.partition_result[2].partition_id = 2;
+    topic.partition_result[2].error_code = election_error_;
+    return FakeNetwork::Reply(request, response);
+  }
+
+  int32_t brokers_ = 3;
+  int32_t voters_ = 3;
+  int32_t down_ = 0;
+  int looks_ = 3;  // How often moves are still under way.
+  kafka::ErrorCode election_error_ = kafka::ErrorCode::kNone;
+  std::vector<std::vector<int32_t>> moved_;
+};
+
+TEST_F(GaramClusterTest, StatusCountsWhatIsWrong) {
+  AddTopic("orders", {1, -1, 2});
+  down_ = 2;
+  EXPECT_EQ(Run("cluster status"), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr("Cluster           the-id\n"
+                                    "Brokers up        1, 3\n"
+                                    "Brokers down      2\n"
+                                    "Controller        3\n"));
+  EXPECT_EQ(Run("cluster status --json"), 0);
+  EXPECT_THAT(out_.str(),
+              HasSubstr(R"("brokers_down":[2],"controller":3,"topics":1,"partitions":3,)"
+                        R"("leaderless":1,"under_replicated":1,"moving":0})"));
+}
+
+TEST_F(GaramClusterTest, AControllerThatDoesNotRespondIsNotNamed) {
+  controller_ = -1;
+  EXPECT_EQ(Run("cluster status"), 0);
+  EXPECT_THAT(out_.str(), HasSubstr("Controller        none\n"));
+  EXPECT_THAT(err_.str(), HasSubstr("warning: no controller responds"));
+  EXPECT_LE(network_.now, client::Time{} + std::chrono::seconds(3));
+  EXPECT_EQ(Run("cluster status --json"), 0);
+  EXPECT_THAT(out_.str(), HasSubstr(R"("controller":null)"));
+  EXPECT_EQ(Run("cluster brokers"), 0);
+  EXPECT_THAT(out_.str(), testing::Not(HasSubstr("yes")));
+}
+
+TEST_F(GaramClusterTest, BrokersShowWhatEachHas) {
+  AddTopic("orders", {1, 1, 2});
+  EXPECT_EQ(Run("cluster brokers"), 0) << err_.str();
+  EXPECT_EQ(out_.str(),
+            "BROKER  ADDRESS  RACK  STATE  CONTROLLER  LEADS  REPLICAS\n"
+            "     1  b1:9092  -     up     no              2         3\n"
+            "     2  b2:9092  -     up     no              1         3\n"
+            "     3  b3:9092  -     up     yes             0         3\n");
+}
+
+TEST_F(GaramClusterTest, ADrainWaitsUntilAllHasMoved) {
+  brokers_ = 4;
+  AddTopic("orders", {1});
+  EXPECT_EQ(Run("cluster drain 3"), 0) << err_.str();
+  EXPECT_THAT(moved_, ElementsAre(ElementsAre(1, 2, 4)));
+  EXPECT_EQ(looks_, 0);
+  EXPECT_EQ(out_.str(), "1 partition moved. Broker 3 has nothing left.\n");
+  EXPECT_EQ(err_.str(),
+            "0 of 1 partitions have moved\n"
+            "hint: To remove broker 3 from the cluster, stop it and run `kafka-cluster unregister "
+            "--bootstrap-server b1:9092 --id 3`.\n");
+}
+
+TEST_F(GaramClusterTest, ADryRunMovesNothing) {
+  brokers_ = 4;
+  AddTopic("orders", {1});
+  EXPECT_EQ(Run("cluster drain 3 --dry-run"), 0) << err_.str();
+  EXPECT_EQ(out_.str(),
+            "TOPIC   PARTITION  REPLICAS  NEW-REPLICAS\n"
+            "orders          0  1,2,3     1,2,4\n");
+  EXPECT_TRUE(moved_.empty());
+  EXPECT_EQ(err_.str(), "");
+}
+
+TEST_F(GaramClusterTest, ADrainNeedsBrokersToGoTo) {
+  AddTopic("orders", {1});
+  EXPECT_EQ(Run("cluster drain 3"), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("error: partition 0 of topic orders needs 3 brokers"));
+  EXPECT_EQ(Run("cluster drain 9"), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("error: there is no broker '9'"));
+}
+
+TEST_F(GaramClusterTest, ReassignChangesTheNumberOfReplicas) {
+  AddTopic("orders", {1});
+  AddTopic("events", {1});
+  EXPECT_EQ(Run("cluster reassign orders --replicas 1 --no-wait"), 0) << err_.str();
+  EXPECT_THAT(moved_, ElementsAre(testing::SizeIs(1)));
+  EXPECT_EQ(looks_, 3);
+  EXPECT_THAT(out_.str(), HasSubstr("1 partition to move;"));
+}
+
+TEST_F(GaramClusterTest, AnElectionSaysWhatCouldNotBe) {
+  AddTopic("orders", {1, 2, 3});
+  EXPECT_EQ(Run("cluster elect orders"), 0) << err_.str();
+  EXPECT_EQ(out_.str(), "2 partitions have a new leader.\n");
+  election_error_ = kafka::ErrorCode::kPreferredLeaderNotAvailable;
+  EXPECT_EQ(Run("cluster elect"), 1);
+  EXPECT_EQ(out_.str(),
+            "1 partition has a new leader.\n"
+            "TOPIC   PARTITION  REASON\n"
+            "orders          2  The preferred leader was not available.\n");
+}
+
+TEST_F(GaramClusterTest, HealthIsTheExitCode) {
+  AddTopic("orders", {1});
+  network_.topics[0].partitions[0].isr_nodes = {1, 2, 3};
+  EXPECT_EQ(Run("health"), 0) << err_.str();
+  EXPECT_EQ(out_.str(), "healthy: 3 brokers, 1 partition\n");
+  down_ = 2;
+  network_.topics[0].partitions[0].leader_id = -1;
+  EXPECT_EQ(Run("health"), 1);
+  EXPECT_EQ(out_.str(),
+            "unhealthy: broker 2 is down\n"
+            "           1 partition without a leader: nobody can read or write there\n");
+  EXPECT_EQ(Run("health --json"), 1);
+  EXPECT_THAT(out_.str(), HasSubstr(R"({"healthy":false,"problems":["broker 2 is down",)"));
+}
+
+TEST_F(GaramClusterTest, AVoterThatHasNotJoinedYetIsMissed) {
+  brokers_ = 2;
+  EXPECT_EQ(Run("health"), 1);
+  EXPECT_EQ(out_.str(), "unhealthy: broker 3 has not joined the cluster yet\n");
+  brokers_ = 4;
+  EXPECT_EQ(Run("health"), 0) << out_.str();
+}
+
+TEST_F(GaramClusterTest, HealthWaitsForBrokersThatAreNotThereYet) {
+  network_.down = {"b1"};
+  EXPECT_EQ(Run("health --wait 5"), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("error: no broker answers at b1:9092"));
+  EXPECT_GE(network_.now, client::Time{} + std::chrono::seconds(4));
+  EXPECT_LE(network_.now, client::Time{} + std::chrono::seconds(5));
+}
+
+}  // namespace
+}  // namespace garam::cli

@@ -1,0 +1,81 @@
+#include <gmock/gmock.h>
+
+#include "proto/kafka/describe_cluster.h"
+#include "proto/kafka/list_groups.h"
+#include "tests/unit/cli/garam/garam_test.h"
+
+namespace garam::cli {
+namespace {
+
+using client::FakeNetwork;
+using testing::HasSubstr;
+using testing::StartsWith;
+
+class GaramCompletionTest : public GaramTest {
+ protected:
+  GaramCompletionTest() {
+    AddTopic("orders", {1});
+    AddTopic("events", {1});
+    network_.answer = [](const Request& request) {
+      if (request.api == kafka::ApiKey::kListGroups) {
+        kafka::ListGroupsResponse response;
+        response.groups.emplace_back().group_id = "readers-" + request.to.host;
+        return FakeNetwork::Reply(request, response);
+      }
+      kafka::DescribeClusterResponse response;
+      response.brokers.emplace_back().broker_id = 7;
+      return FakeNetwork::Reply(request, response);
+    };
+  }
+
+  // What may follow; a trailing space begins a new word.
+  std::string After(const std::string& line) {
+    EXPECT_EQ(Run("completion bash -- " + line), 0) << err_.str();
+    return out_.str();
+  }
+};
+
+TEST_F(GaramCompletionTest, CompletesCommands) {
+  EXPECT_EQ(After("to"), "topic\n");
+  EXPECT_EQ(After("kafka-top"), "kafka-topics\n");
+  EXPECT_EQ(After("topic de"), "describe\ndelete\n");
+  EXPECT_THAT(After("topic "), StartsWith("list\ncreate\n"));
+}
+
+TEST_F(GaramCompletionTest, CompletesOptions) {
+  EXPECT_EQ(After("topic create orders --pa"), "--partitions\n");
+  EXPECT_EQ(After("topic create --js"), "--json\n");
+}
+
+TEST_F(GaramCompletionTest, CompletesNamesOfTheClusterThatTheLineNames) {
+  EXPECT_EQ(After("topic describe o"), "orders\n");
+  EXPECT_EQ(After("topic describe orders ev"), "events\n");
+  EXPECT_EQ(After("-b b2:9092 config list --topic "), "events\norders\n");
+  EXPECT_THAT(network_.connected, testing::Contains("b2:9092"));
+  EXPECT_EQ(After("config list -g r"), "readers-b1\nreaders-b2\nreaders-b3\n");
+  EXPECT_EQ(After("cluster drain "), "7\n");
+}
+
+TEST_F(GaramCompletionTest, WhatIsUnknownHasNoCompletion) {
+  EXPECT_EQ(After("nonsense "), "");
+  EXPECT_EQ(After("topic create --command-config "), "");
+}
+
+TEST_F(GaramCompletionTest, OtherShellsShowWhatWordsMean) {
+  EXPECT_EQ(Run("completion zsh -- health"), 0);
+  EXPECT_EQ(out_.str(), "health:say whether the cluster is well\n");
+  EXPECT_EQ(Run("completion fish -- health"), 0);
+  EXPECT_EQ(out_.str(), "health\tsay whether the cluster is well\n");
+}
+
+TEST_F(GaramCompletionTest, AShellsScriptAsksForWords) {
+  for (const std::string shell : {"bash", "zsh", "fish"}) {
+    EXPECT_EQ(Run("completion " + shell), 0);
+    EXPECT_THAT(out_.str(), HasSubstr("garam completion " + shell + " -- "));
+  }
+  EXPECT_EQ(Run("completion tcsh"), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("hint: Choose bash, zsh or fish.\n"));
+}
+
+}  // namespace
+}  // namespace garam::cli

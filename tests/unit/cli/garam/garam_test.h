@@ -1,0 +1,68 @@
+// Runs Garam's own commands against a cluster in memory.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_split.h"
+#include "cli/garam/run.h"
+#include "proto/kafka/describe_quorum.h"
+#include "tests/unit/cli/client/fake_network.h"
+
+namespace garam::cli {
+
+class GaramTest : public testing::Test {
+ protected:
+  using Request = client::FakeNetwork::Request;
+
+  GaramTest() {
+    network_.answer = [this](const Request& request) { return ReplyQuorum(request); };
+  }
+
+  // Brokers 1 to `voters` keep the metadata. Without a controller, the request times out.
+  client::FakeNetwork::Answer ReplyQuorum(const Request& request, int32_t voters = 3) const {
+    EXPECT_EQ(request.api, kafka::ApiKey::kDescribeQuorum);
+    if (controller_ < 0) return client::KafkaError(kafka::ErrorCode::kRequestTimedOut);
+    kafka::DescribeQuorumResponse response;
+    auto& quorum = response.topics.emplace_back().partitions.emplace_back();
+    quorum.leader_id = controller_;
+    for (int32_t id = 1; id <= voters; ++id) quorum.current_voters.emplace_back().replica_id = id;
+    return client::FakeNetwork::Reply(request, response);
+  }
+
+  // The words of a command line, split at spaces; returns the exit code.
+  int Run(const std::string& line) {
+    out_.str({});
+    err_.str({});
+    Invocation invocation{"garam", absl::StrSplit(line, ' '), in_, out_, err_, network_};
+    return RunGaram(invocation, surroundings_);
+  }
+
+  // A partition for each leader; -1 for none. Replicas on brokers 1 to 3, in sync but for the last
+  // partition's.
+  void AddTopic(const std::string& name, const std::vector<int32_t>& leaders) {
+    auto& topic = network_.topics.emplace_back();
+    topic.name = name;
+    topic.is_internal = name.starts_with("__");
+    for (const int32_t leader : leaders) {
+      auto& partition = topic.partitions.emplace_back();
+      partition.partition_index = static_cast<int32_t>(topic.partitions.size()) - 1;
+      partition.leader_id = leader;
+      partition.replica_nodes = {1, 2, 3};
+      partition.isr_nodes = {1, 2, 3};
+    }
+    topic.partitions.back().isr_nodes = {2};
+  }
+
+  client::FakeNetwork network_{3};
+  int32_t controller_ = 3;
+  Surroundings surroundings_{.brokers = "b1:9092"};
+  std::istringstream in_;
+  std::ostringstream out_;
+  std::ostringstream err_;
+};
+
+}  // namespace garam::cli

@@ -1,0 +1,97 @@
+#include <gmock/gmock.h>
+
+#include <boost/json/serialize.hpp>
+
+#include "cli/garam/record_json.h"
+#include "tests/unit/cli/garam/garam_test.h"
+
+namespace garam::cli {
+namespace {
+
+using testing::HasSubstr;
+using testing::StartsWith;
+
+TEST(RecordJson, ComesBackAsItWas) {
+  records::Record record{.topic = "orders",
+                         .partition = 2,
+                         .offset = 7,
+                         .timestamp_ms = 1'700'000'000'000,
+                         .key = "열쇠",
+                         .value = "\xff\x01",
+                         .headers = {{"h", "v"}, {"none", std::nullopt}}};
+  const std::string line = boost::json::serialize(ToJson(record));
+  EXPECT_EQ(line, R"({"topic":"orders","partition":2,"offset":7,"timestamp":1700000000000,)"
+                  R"("key":"열쇠","value":{"base64":"/wE="},)"
+                  R"("headers":[{"key":"h","value":"v"},{"key":"none","value":null}]})");
+  const auto parsed = ParsedRecord::Parse(line);
+  ASSERT_TRUE(parsed.ok()) << parsed.status();
+  EXPECT_EQ(parsed->Get().key, record.key);
+  EXPECT_EQ(parsed->Get().value, record.value);
+  EXPECT_EQ(parsed->Get().headers, record.headers);
+  EXPECT_EQ(parsed->Get().partition, -1);
+}
+
+TEST(RecordJson, KeepsAHeaderKeyThatIsNotUtf8) {
+  records::Record record;
+  record.headers = {{"\xC1\xD6", "v"}};
+  const auto parsed = ParsedRecord::Parse(boost::json::serialize(ToJson(record)));
+  ASSERT_TRUE(parsed.ok()) << parsed.status();
+  EXPECT_EQ(parsed->Get().headers, record.headers);
+}
+
+TEST(RecordJson, TakesValuesThatAreJson) {
+  const auto parsed = ParsedRecord::Parse(R"({"key":5,"value":{"pears":[1,2]}})");
+  ASSERT_TRUE(parsed.ok()) << parsed.status();
+  EXPECT_EQ(parsed->Get().key, "5");
+  EXPECT_EQ(parsed->Get().value, R"({"pears":[1,2]})");
+  EXPECT_EQ(ParsedRecord::Parse(R"({"value":null})")->Get().value, std::nullopt);
+}
+
+TEST(RecordJson, RefusesWhatIsNoRecord) {
+  for (const std::string line :
+       {"two pears", "[]", "{}", R"({"value":"a")", R"({"value":{"base64":"?"}})",
+        R"({"value":"a","headers":{}})", R"({"value":"a","headers":["h"]})"}) {
+    EXPECT_FALSE(ParsedRecord::Parse(line).ok()) << line;
+  }
+}
+
+using GaramRecordsTest = GaramTest;
+
+struct Mistake {
+  const char* line;
+  const char* error;
+  const char* hint;
+};
+
+TEST_F(GaramRecordsTest, SaysWhatIsWrongBeforeAnythingIsSent) {
+  AddTopic("orders", {1, 2, 3});
+  AddTopic("headless", {1, -1, -1});
+  constexpr Mistake kMistakes[] = {
+      {"produce orders --delete", "--delete needs a key", "--key KEY --delete"},
+      {"produce orders a --file b", "one place", "--file"},
+      {"produce orders a --key-separator :", "are for lines", "--key"},
+      {"produce orders a --compression lz5", "no compression 'lz5'", "gzip"},
+      {"produce orders a --header b", "'b' is no header", "NAME=VALUE"},
+      {"produce orders a --partition 3", "orders has no partition 3", "topic describe orders"},
+      {"produce ordres a", "no topic 'ordres'", "Did you mean 'orders'?"},
+      {"produce payments a", "no topic 'payments'", "garam topic create"},
+      {"consume orders --from yesterday", "'yesterday' is no place", "earliest"},
+      {"consume orders --count -1", "--count is below 0", "Leave it out"},
+      {"consume headless --end", "nobody leads headless-1, headless-2", "garam health"},
+      {"consume headless --last 1 -p 2", "nobody leads headless-2, ", "--partition"},
+      {"consume orders --from latest --last 5", "no --from beside it", "--last 10"},
+      {"consume orders --partition -1", "orders has no partition -1", "topic describe orders"},
+      {"consume orders --group a --from 5", "goes on where it was", "garam group reset"},
+      {"consume orders --group a --partition 0", "shares out the partitions", "--partition"},
+  };
+  for (const Mistake& mistake : kMistakes) {
+    EXPECT_EQ(Run(mistake.line), 1) << mistake.line;
+    EXPECT_THAT(err_.str(), StartsWith("error: "));
+    EXPECT_THAT(err_.str(), HasSubstr(mistake.error));
+    EXPECT_THAT(err_.str().substr(err_.str().find("hint: ")), HasSubstr(mistake.hint));
+    EXPECT_EQ(out_.str(), "");
+  }
+}
+
+}  // namespace
+}  // namespace garam::cli

@@ -1,0 +1,41 @@
+// Runs Kafka's commands against a cluster in memory.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_split.h"
+#include "cli/commands.h"
+#include "tests/unit/cli/client/fake_network.h"
+
+namespace garam::cli {
+
+class KafkaCommandTest : public testing::Test {
+ protected:
+  using FakeNetwork = client::FakeNetwork;
+
+  // The words of a command line, split at spaces; returns the exit code.
+  int Run(const std::string& line) {
+    out_.str({});
+    err_.str({});
+    const std::vector<std::string> words = absl::StrSplit(line, ' ');
+    Invocation invocation{words[0], {words.begin() + 1, words.end()}, in_, out_, err_, network_};
+    return FindCommand(words[0])->run(invocation);
+  }
+
+  // With one partition, which broker 1 leads.
+  void AddTopicOnFirstBroker(const std::string& name) {
+    network_.topics.emplace_back().name = name;
+    network_.topics.back().partitions.emplace_back().leader_id = 1;
+  }
+
+  FakeNetwork network_{2};
+  std::istringstream in_;
+  std::ostringstream out_;
+  std::ostringstream err_;
+};
+
+}  // namespace garam::cli

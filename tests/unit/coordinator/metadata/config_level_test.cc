@@ -1,0 +1,51 @@
+#include "coordinator/metadata/config_level.h"
+
+#include "coordinator/metadata/cluster_level.h"
+#include "tests/unit/coordinator/metadata/cluster_fixture.h"
+
+namespace garam {
+namespace {
+
+using ::testing::HasSubstr;
+
+class ConfigLevelTest : public ClusterFixture {
+ protected:
+  ConfigLevelTest() {
+    Form();
+    for (const int32_t node : {1, 2}) Register(NewBroker(node));
+  }
+  absl::Status Refusal(const ConfigMap& configs) {
+    return LevelOfTopicConfigs(*image_, configs).status();
+  }
+};
+
+TEST_F(ConfigLevelTest, WhatTheFirstReleaseTakesIsForEveryBroker) {
+  Register(BrokerOf(3));
+  for (const ConfigMap& configs :
+       {ConfigMap{}, ConfigMap{{"compression.type", "producer"}, {"retention.ms", "5"}}}) {
+    EXPECT_EQ(LevelOfTopicConfigs(*image_, configs).value(), 1u);
+  }
+}
+
+TEST_F(ConfigLevelTest, WhatAnOlderBrokerDoesNotTakeWaitsUntilItIsUpgraded) {
+  Register(BrokerOf(3));
+  for (const ConfigMap& configs : {ConfigMap{{"compression.type", "zstd"}},
+                                   ConfigMap{{"max.decompressed.message.bytes", "5"}}}) {
+    EXPECT_THAT(Refusal(configs), HasErrc(Errc::kUnsupportedVersion));
+    EXPECT_THAT(std::string(Refusal(configs).message()), HasSubstr(configs.begin()->first));
+  }
+  Register(NewBroker(3));
+  EXPECT_EQ(LevelOfTopicConfigs(*image_, {{"compression.type", "zstd"}}).value(), 2u);
+}
+
+TEST_F(ConfigLevelTest, ATopicThatHasOneKeepsOlderBrokersOut) {
+  Create({.name = "t",
+          .num_partitions = 1,
+          .replication_factor = 1,
+          .assignments = {},
+          .configs = {{"compression.type", "zstd"}}});
+  EXPECT_EQ(ClusterLevelOf(*image_), 2u);
+}
+
+}  // namespace
+}  // namespace garam
