@@ -6,6 +6,7 @@
 #include <ostream>
 
 #include "cli/client/quorum.h"
+#include "cli/json.h"
 #include "cli/kafka/commands.h"
 #include "cli/kafka/table.h"
 #include "common/clock.h"
@@ -15,22 +16,25 @@ namespace garam::cli {
 namespace {
 
 using Type = Option::Type;
-using Answer = kafka::DescribeQuorumResponse;
-using QuorumReplica = Answer::ReplicaState;
-using Quorum = Answer::PartitionData;
+using QuorumResponse = kafka::DescribeQuorumResponse;
+using QuorumReplica = QuorumResponse::ReplicaState;
+using Quorum = QuorumResponse::PartitionData;
 
 constexpr Option kMetadataQuorumOptions[] = {
-    {"command-config", "A properties file with settings of the client.", Type::kText},
-    {"bootstrap-server", "host:port of brokers to begin with, separated by commas.", Type::kText},
-    {"bootstrap-controller", "host:port of controllers that speak Kafka; Garam's do not.",
+    {"command-config", "A properties file with the client's configuration.", Type::kText},
+    {"bootstrap-server", "The brokers to connect to, as host:port, separated by commas.",
+     Type::kText},
+    {"bootstrap-controller",
+     "The KRaft controllers to connect to. Garam's controllers do not serve the Kafka protocol: "
+     "use --bootstrap-server.",
      Type::kText},
 };
 constexpr Option kMetadataQuorumDescribe[] = {
-    {"status", "Who leads, and how far the others are behind."},
-    {"replication", "How far each replica of the metadata is."},
-    {"human-readable", "With --replication: times as how long ago."},
+    {"status", "Show the leader, the voters and the maximum follower lag."},
+    {"replication", "Show the log end offset and the lag of each replica."},
+    {"human-readable", "With --replication: print times relative to now."},
 };
-constexpr Option kAdd[] = {{"dry-run", "Only say what would be done."}};
+constexpr Option kAdd[] = {{"dry-run", "Print what would be done, and change nothing."}};
 constexpr Option kRemove[] = {
     {.name = "controller-id",
      .help = "The controller to remove.",
@@ -38,22 +42,22 @@ constexpr Option kRemove[] = {
      .is_required = true,
      .letter = 'i'},
     {.name = "controller-directory-id",
-     .help = "The id of its folder.",
+     .help = "The controller's directory ID.",
      .type = Type::kText,
      .is_required = true,
      .letter = 'd'},
     kAdd[0],
-    {"unregister", "Forget the controller, too."},
+    {"unregister", "Also unregister the controller."},
 };
 constexpr Subcommand kMetadataQuorumSubcommands[] = {
-    {"describe", "Show the state of the cluster's metadata.", kMetadataQuorumDescribe},
-    {"add-controller", "Add a controller. Garam's are those of controller.quorum.voters.", kAdd},
-    {"remove-controller", "Remove a controller. Garam's are those of controller.quorum.voters.",
+    {"describe", "Show the state of the metadata quorum.", kMetadataQuorumDescribe},
+    {"add-controller", "Add a controller to the quorum. Garam does not support this.", kAdd},
+    {"remove-controller", "Remove a controller from the quorum. Garam does not support this.",
      kRemove},
 };
 constexpr SubcommandSyntax kMetadataQuorumSyntax{
-    "kafka-metadata-quorum", "Shows who keeps the cluster's metadata.", kMetadataQuorumOptions,
-    kMetadataQuorumSubcommands};
+    "kafka-metadata-quorum", "Describes the quorum that replicates the cluster metadata.",
+    kMetadataQuorumOptions, kMetadataQuorumSubcommands};
 
 const QuorumReplica* Leader(const Quorum& quorum) {
   const auto found =
@@ -62,52 +66,71 @@ const QuorumReplica* Leader(const Quorum& quorum) {
   return found == quorum.current_voters.end() ? nullptr : &*found;
 }
 
-std::string ListOf(const Answer& answer, const std::vector<QuorumReplica>& replicas) {
-  std::vector<std::string> texts;
-  for (const QuorumReplica& replica : replicas) {
-    std::string text = fmt::format("{{\"id\": {}", replica.replica_id);
-    if (!replica.replica_directory_id.IsZero()) {
-      text += fmt::format(", \"directoryId\": \"{}\"", replica.replica_directory_id.ToString());
-    }
-    for (const auto& node : answer.nodes) {
-      if (node.node_id != replica.replica_id || node.listeners.empty()) continue;
-      std::vector<std::string> endpoints;
-      for (const auto& at : node.listeners) {
-        const client::Endpoint address{at.host, at.port};
-        endpoints.push_back(fmt::format("\"{}://{}\"", at.name, address.ToString()));
-      }
-      text += fmt::format(", \"endpoints\": [{}]", fmt::join(endpoints, ", "));
-    }
-    texts.push_back(text + "}");
+// Kafka's tool puts a space after each comma and colon, which Boost.JSON has no option for.
+std::string SerializeWithSpaces(const boost::json::value& value) {
+  std::vector<std::string> parts;
+  if (const boost::json::array* items = value.if_array()) {
+    for (const boost::json::value& item : *items) parts.push_back(SerializeWithSpaces(item));
+    return fmt::format("[{}]", fmt::join(parts, ", "));
   }
-  return fmt::format("[{}]", fmt::join(texts, ", "));
+  if (const boost::json::object* fields = value.if_object()) {
+    for (const auto& field : *fields) {
+      parts.push_back(SerializeJson(field.key()) + ": " + SerializeWithSpaces(field.value()));
+    }
+    return fmt::format("{{{}}}", fmt::join(parts, ", "));
+  }
+  return SerializeJson(value);
 }
 
-absl::Status PrintStatus(client::Client& client, const Answer& answer, std::ostream& out) {
+std::string ReplicasJson(const QuorumResponse& response,
+                         const std::vector<QuorumReplica>& replicas) {
+  boost::json::array list;
+  for (const QuorumReplica& replica : replicas) {
+    boost::json::object fields;
+    fields["id"] = replica.replica_id;
+    if (!replica.replica_directory_id.IsZero()) {
+      fields["directoryId"] = replica.replica_directory_id.ToString();
+    }
+    for (const auto& node : response.nodes) {
+      if (node.node_id != replica.replica_id || node.listeners.empty()) continue;
+      boost::json::array& endpoints = fields["endpoints"].emplace_array();
+      for (const auto& listener : node.listeners) {
+        const client::Endpoint address{listener.host, listener.port};
+        endpoints.emplace_back(fmt::format("{}://{}", listener.name, address.ToString()));
+      }
+    }
+    list.push_back(std::move(fields));
+  }
+  return SerializeWithSpaces(std::move(list));
+}
+
+absl::Status PrintStatus(client::Client& client, const QuorumResponse& response,
+                         std::ostream& out) {
   ASSIGN_OR_RETURN(const auto cluster, client.Send<kafka::DescribeClusterResponse>(
                                            client::Target::Any(), kafka::DescribeClusterRequest()));
-  const Quorum& quorum = answer.topics[0].partitions[0];
+  const Quorum& quorum = response.topics[0].partitions[0];
   const QuorumReplica* const leader = Leader(quorum);
   if (leader == nullptr)
-    return absl::InvalidArgumentError("No value present: the metadata has no leader just now");
-  const QuorumReplica& last =
+    return absl::InvalidArgumentError(
+        "No value present: the metadata quorum currently has no leader");
+  const QuorumReplica& slowest =
       *std::min_element(quorum.current_voters.begin(), quorum.current_voters.end(),
                         [](auto& a, auto& b) { return a.log_end_offset < b.log_end_offset; });
   int64_t lag_ms = -1;
-  if (last.replica_id == leader->replica_id) {
+  if (slowest.replica_id == leader->replica_id) {
     lag_ms = 0;
-  } else if (leader->last_caught_up_timestamp >= 0 && last.last_caught_up_timestamp >= 0) {
-    lag_ms = leader->last_caught_up_timestamp - last.last_caught_up_timestamp;
+  } else if (leader->last_caught_up_timestamp >= 0 && slowest.last_caught_up_timestamp >= 0) {
+    lag_ms = leader->last_caught_up_timestamp - slowest.last_caught_up_timestamp;
   }
   const std::pair<std::string_view, std::string> rows[] = {
       {"ClusterId", cluster.cluster_id},
       {"LeaderId", std::to_string(quorum.leader_id)},
       {"LeaderEpoch", std::to_string(quorum.leader_epoch)},
       {"HighWatermark", std::to_string(quorum.high_watermark)},
-      {"MaxFollowerLag", std::to_string(leader->log_end_offset - last.log_end_offset)},
+      {"MaxFollowerLag", std::to_string(leader->log_end_offset - slowest.log_end_offset)},
       {"MaxFollowerLagTimeMs", std::to_string(lag_ms)},
-      {"CurrentVoters", ListOf(answer, quorum.current_voters)},
-      {"CurrentObservers", ListOf(answer, quorum.observers)},
+      {"CurrentVoters", ReplicasJson(response, quorum.current_voters)},
+      {"CurrentObservers", ReplicasJson(response, quorum.observers)},
   };
   for (const auto& [name, value] : rows) {
     out << fmt::format("{:<24}{}\n", fmt::format("{}:", name), value);
@@ -121,11 +144,12 @@ std::string TimeText(int64_t time_ms, bool is_relative) {
   return fmt::format("{} ms ago", std::max<int64_t>(0, now_ms - time_ms));
 }
 
-absl::Status PrintReplication(const Answer& answer, bool is_relative, std::ostream& out) {
-  const Quorum& quorum = answer.topics[0].partitions[0];
+absl::Status PrintReplication(const QuorumResponse& response, bool is_relative, std::ostream& out) {
+  const Quorum& quorum = response.topics[0].partitions[0];
   const QuorumReplica* const leader = Leader(quorum);
   if (leader == nullptr)
-    return absl::InvalidArgumentError("No value present: the metadata has no leader just now");
+    return absl::InvalidArgumentError(
+        "No value present: the metadata quorum currently has no leader");
   std::vector<Row> rows;
   const auto add = [&](const QuorumReplica& replica, const std::string& role) {
     rows.push_back({std::to_string(replica.replica_id), replica.replica_directory_id.ToString(),
@@ -158,12 +182,12 @@ absl::Status RunDescribe(client::Client& client, const Options& options, std::os
     return absl::InvalidArgumentError(
         "The option --human-readable is only supported along with --replication");
   }
-  ASSIGN_OR_RETURN(const Answer answer, client::DescribeMetadataQuorum(client));
-  return options.Has("status") ? PrintStatus(client, answer, out)
-                               : PrintReplication(answer, options.Has("human-readable"), out);
+  ASSIGN_OR_RETURN(const QuorumResponse response, client::DescribeMetadataQuorum(client));
+  return options.Has("status") ? PrintStatus(client, response, out)
+                               : PrintReplication(response, options.Has("human-readable"), out);
 }
 
-// Garam's controllers are those of its configuration.
+// Garam's brokers do not implement AddRaftVoter and RemoveRaftVoter.
 absl::Status Unsupported(std::string_view api) {
   return client::KafkaError(kafka::ErrorCode::kUnsupportedVersion,
                             fmt::format("The node does not support {}", api));
@@ -173,13 +197,14 @@ absl::Status Remove(const Options& options, std::ostream& out) {
   const int64_t id = *options.Number("controller-id");
   if (id < 0)
     return absl::InvalidArgumentError(fmt::format("Invalid negative --controller-id: {}", id));
-  const std::string folder = *options.Text("controller-directory-id");
-  if (!Uuid::Parse(folder)) {
-    return absl::InvalidArgumentError(
-        fmt::format("Failed to parse --controller-directory-id: {} is no id", folder));
+  const std::string directory_id = *options.Text("controller-directory-id");
+  if (!Uuid::Parse(directory_id)) {
+    return absl::InvalidArgumentError(fmt::format(
+        "Failed to parse --controller-directory-id: {} is not a valid UUID", directory_id));
   }
   if (!options.Has("dry-run")) return Unsupported("REMOVE_RAFT_VOTER");
-  out << fmt::format("DRY RUN of removing KRaft controller {} with directory id {}\n", id, folder);
+  out << fmt::format("DRY RUN of removing KRaft controller {} with directory id {}\n", id,
+                     directory_id);
   if (options.Has("unregister")) {
     out << fmt::format("DRY RUN of unregistering KRaft controller {}\n", id);
   }

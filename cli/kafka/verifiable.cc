@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <ostream>
+#include <utility>
 
 #include "cli/client/numbers.h"
 #include "cli/json.h"
@@ -12,15 +13,19 @@
 
 namespace garam::cli {
 
-void PrintEvent(std::ostream& out, std::string_view name, std::string_view fields) {
-  out << fmt::format("{{\"timestamp\":{},\"name\":\"{}\"{}{}}}\n", SystemClock().WallMs(), name,
-                     fields.empty() ? "" : ",", fields)
-      << std::flush;
+std::string SerializeEvent(std::string_view name, const boost::json::object& fields) {
+  boost::json::object event{{"timestamp", SystemClock().WallMs()}, {"name", name}};
+  for (const auto& field : fields) event.emplace(field.key(), field.value());
+  return SerializeJson(std::move(event));
 }
 
-std::string JsonText(std::optional<std::string_view> text) {
-  if (!text) return "null";
-  return SerializeJson(boost::json::string_view(text->data(), text->size()));
+void PrintEvent(std::ostream& out, std::string_view name, const boost::json::object& fields) {
+  out << SerializeEvent(name, fields) + "\n" << std::flush;
+}
+
+boost::json::value JsonStringOrNull(std::optional<std::string_view> text) {
+  if (!text) return nullptr;
+  return boost::json::string(*text);
 }
 
 absl::StatusOr<client::Properties> VerifiableProperties(const Options& options,

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <boost/json/value.hpp>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -14,24 +15,25 @@
 
 namespace garam::cli {
 
-// One line of JSON. `fields` are members of an object without its braces, and may be empty.
-void PrintEvent(std::ostream& out, std::string_view name, std::string_view fields = {});
+// An event as JSON: the current time, `name`, and then `fields` in their order.
+std::string SerializeEvent(std::string_view name, const boost::json::object& fields);
+// Prints an event on one line, and flushes `out`.
+void PrintEvent(std::ostream& out, std::string_view name, const boost::json::object& fields = {});
 
-// A JSON string, or null.
-std::string JsonText(std::optional<std::string_view> text);
+boost::json::value JsonStringOrNull(std::optional<std::string_view> text);
 
-// The file that --command-config or its old name `old_option` gives.
+// Reads the file given by --command-config or by its deprecated name `old_option`.
 absl::StatusOr<client::Properties> VerifiableProperties(const Options& options,
                                                         std::string_view old_option,
                                                         std::ostream& out);
 
-// A configuration value that is not negative.
+// Reads a non-negative integer property. Returns `otherwise` if it is not set.
 absl::StatusOr<int32_t> CountProperty(const client::Properties& properties, std::string_view key,
                                       int32_t otherwise);
 
-// Runs `run` as Kafka runs these commands: without arguments they print their help, and they exit
-// with 128 plus the number of a signal that stops them. `run` returns soon after `signal_code` has
-// become other than 0.
+// Calls `run` with the conventions of Kafka's tools: print the help if there are no arguments, and
+// exit with 128 plus the signal number after a signal. `run` must return soon after `signal_code`
+// becomes nonzero.
 using VerifiableFunction = absl::Status (*)(Invocation&, const Options&,
                                             const std::atomic<int>& signal_code);
 int RunVerifiable(Invocation& invocation, const SubcommandSyntax& syntax, VerifiableFunction run);

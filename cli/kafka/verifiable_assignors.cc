@@ -14,7 +14,7 @@ std::map<std::string, kafka::PartitionsByName> AssignPartitions(
   });
   std::map<std::string, kafka::PartitionsByName> assignments;
   for (const Subscriber& member : members) assignments.try_emplace(member.id);
-  size_t turn = 0;
+  size_t cursor = 0;
   for (const auto& [topic, count] : partition_counts) {
     std::vector<const Subscriber*> readers;
     for (const Subscriber& member : members) {
@@ -22,8 +22,8 @@ std::map<std::string, kafka::PartitionsByName> AssignPartitions(
     }
     if (readers.empty()) continue;
     if (assignor == kRoundRobinAssignor) {
-      for (int32_t partition = 0; partition < count; ++turn) {
-        const Subscriber& member = members[turn % members.size()];
+      for (int32_t partition = 0; partition < count; ++cursor) {
+        const Subscriber& member = members[cursor % members.size()];
         if (member.topics.contains(topic)) assignments[member.id][topic].push_back(partition++);
       }
       continue;

@@ -1,6 +1,5 @@
 // kafka-verifiable-consumer.
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <ostream>
@@ -19,7 +18,7 @@ namespace {
 
 constexpr Option kVerifiableConsumerOptions[] = {
     {.name = "bootstrap-server",
-     .help = "host:port of brokers, separated by commas.",
+     .help = "The brokers to connect to, as host:port, separated by commas.",
      .type = Option::Type::kText,
      .is_required = true},
     {.name = "topic",
@@ -43,10 +42,11 @@ constexpr Option kVerifiableConsumerOptions[] = {
     {"close-timeout", "How long to try to leave the group, in ms. The default is 30000.",
      Option::Type::kInteger},
     {"verbose", "Print each record."},
-    {"enable-autocommit", "Commit at intervals and without an event, not after each poll."},
+    {"enable-autocommit",
+     "Commit periodically instead of after each poll, and print no commit events."},
     {"reset-policy", "Where to start without an offset: earliest (the default), latest or none.",
      Option::Type::kText},
-    {"command-config", "A properties file with settings of the consumer.", Option::Type::kText},
+    {"command-config", "A properties file with the consumer's configuration.", Option::Type::kText},
     {"consumer.config", "The old name of --command-config.", Option::Type::kText},
 };
 constexpr SubcommandSyntax kVerifiableConsumerSyntax{
@@ -158,7 +158,6 @@ class VerifiableConsumer {
         options_(options),
         settings_(std::move(settings)),
         topic_(settings_.membership.topic),
-        topic_json_(JsonText(topic_)),
         warn_([this](std::string_view line) { LogWarning(invocation_, line); }),
         client_(settings_.client, invocation.network, warn_),
         membership_(GroupMembership::Make(settings_.membership, invocation.network,
@@ -196,14 +195,14 @@ class VerifiableConsumer {
     int64_t last = 0;
   };
 
-  std::string PartitionJson(int32_t partition, std::string_view more = {}) const {
-    return fmt::format(R"({{"topic":{},"partition":{}{}}})", topic_json_, partition, more);
-  }
-
   void PrintPartitions(std::string_view event, const GroupMembership::Partitions& partitions) {
-    std::vector<std::string> rows;
-    for (const int32_t partition : partitions) rows.push_back(PartitionJson(partition));
-    PrintEvent(invocation_.out, event, fmt::format(R"("partitions":[{}])", fmt::join(rows, ",")));
+    boost::json::array list;
+    for (const int32_t partition : partitions) {
+      list.push_back({{"topic", topic_}, {"partition", partition}});
+    }
+    boost::json::object fields;
+    fields["partitions"] = std::move(list);
+    PrintEvent(invocation_.out, event, fields);
     reader_.reset();
   }
 
@@ -268,7 +267,7 @@ class VerifiableConsumer {
     return absl::OkStatus();
   }
 
-  // Adds what is available to `ranges`, also if it then fails.
+  // Adds the available records to `ranges`. Records read before an error are still added.
   absl::Status Read(std::map<int32_t, Range>& ranges) {
     for (int32_t count = 0; count < settings_.poll_records_max && records_left_ > 0; ++count) {
       ASSIGN_OR_RETURN(const records::Record* const record,
@@ -281,37 +280,41 @@ class VerifiableConsumer {
       positions_[{topic_, record->partition}] = record->offset + 1;
       if (!options_.Has("verbose")) continue;
       PrintEvent(invocation_.out, "record_data",
-                 fmt::format(R"("key":{},"value":{},"topic":{},"partition":{},"offset":{})",
-                             JsonText(record->key), JsonText(record->value), topic_json_,
-                             record->partition, record->offset));
+                 {{"key", JsonStringOrNull(record->key)},
+                  {"value", JsonStringOrNull(record->value)},
+                  {"topic", topic_},
+                  {"partition", record->partition},
+                  {"offset", record->offset}});
     }
     return absl::OkStatus();
   }
 
-  // Prints what was read, and commits it.
+  // Prints the consumed ranges and, without auto-commit, commits their offsets.
   absl::Status Report(const std::map<int32_t, Range>& ranges) {
     int64_t count = 0;
     Positions offsets;
-    std::vector<std::string> read;
-    std::vector<std::string> commits;
+    boost::json::array consumed;
+    boost::json::array commits;
     for (const auto& [partition, range] : ranges) {
       count += range.count;
       offsets[{topic_, partition}] = range.last + 1;
-      read.push_back(
-          PartitionJson(partition, fmt::format(R"(,"count":{},"minOffset":{},"maxOffset":{})",
-                                               range.count, range.first, range.last)));
-      commits.push_back(PartitionJson(partition, fmt::format(R"(,"offset":{})", range.last + 1)));
+      consumed.push_back({{"topic", topic_},
+                          {"partition", partition},
+                          {"count", range.count},
+                          {"minOffset", range.first},
+                          {"maxOffset", range.last}});
+      commits.push_back({{"topic", topic_}, {"partition", partition}, {"offset", range.last + 1}});
     }
     PrintEvent(invocation_.out, "records_consumed",
-               fmt::format(R"("count":{},"partitions":[{}])", count, fmt::join(read, ",")));
+               {{"count", count}, {"partitions", std::move(consumed)}});
     if (settings_.auto_commit_interval) return absl::OkStatus();
     absl::Status status = Commit(offsets);
     if (client::CodeOf(status) == kafka::ErrorCode::kFencedInstanceId) return status;
-    const std::string error =
-        status.ok() ? "" : R"("error":)" + JsonText(std::string(status.message())) + ",";
-    PrintEvent(invocation_.out, "offsets_committed",
-               fmt::format(R"("offsets":[{}],{}"success":{})", fmt::join(commits, ","), error,
-                           status.ok()));
+    boost::json::object fields;
+    fields["offsets"] = std::move(commits);
+    if (!status.ok()) fields["error"] = std::string(status.message());
+    fields["success"] = status.ok();
+    PrintEvent(invocation_.out, "offsets_committed", fields);
     return absl::OkStatus();
   }
 
@@ -336,12 +339,11 @@ class VerifiableConsumer {
   const Options& options_;
   const VerifiableConsumerSettings settings_;
   const std::string topic_;
-  const std::string topic_json_;
   const client::Client::Warn warn_;
   client::Client client_;
   const std::unique_ptr<GroupMembership> membership_;
   Positions positions_;                        // The next offset of each assigned partition.
-  std::unique_ptr<records::Consumer> reader_;  // Made again after each change of the assignment.
+  std::unique_ptr<records::Consumer> reader_;  // Recreated after each assignment change.
   int64_t records_left_ = 0;
   client::Time last_auto_commit_{};
 };

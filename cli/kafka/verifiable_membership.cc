@@ -27,11 +27,11 @@ class BasicMembership : public GroupMembership {
 
   absl::Status Poll(client::Client& client) final {
     if (network_.Now() < next_heartbeat_) return absl::OkStatus();
-    if (!has_asked_for_topic_ && settings_.may_create_topic) {
-      // A topic that stays missing is no error: the member waits for it.
+    if (!has_looked_up_topic_ && settings_.may_create_topic) {
+      // A missing topic is not an error: the member waits until it exists.
       const absl::Status status = client::LookUpTopic(client, settings_.topic, true).status();
       if (client::CodeOf(status) != ErrorCode::kUnknownTopicOrPartition) RETURN_IF_ERROR(status);
-      has_asked_for_topic_ = true;
+      has_looked_up_topic_ = true;
     }
     ASSIGN_OR_RETURN(const int32_t wait_ms, Heartbeat(client));
     next_heartbeat_ = network_.Now() + client::milliseconds(wait_ms);
@@ -73,7 +73,7 @@ class BasicMembership : public GroupMembership {
   client::Network& network_;
   const Events events_;
   client::Time next_heartbeat_{};
-  bool has_asked_for_topic_ = false;
+  bool has_looked_up_topic_ = false;
 };
 
 class ClassicMembership final : public BasicMembership {
@@ -157,7 +157,7 @@ class ClassicMembership final : public BasicMembership {
   }
 
   absl::Status Sync(client::Client& client, const kafka::JoinGroupResponse& joined) {
-    // Only the leader is told the members.
+    // Only the group leader receives the member list.
     std::vector<Subscriber> members;
     assigned_counts_.clear();
     for (const auto& member : joined.members) {

@@ -2,7 +2,7 @@
 // consumer protocol (KIP-848). The command has to print each assignment and each commit, so it
 // takes part in the group itself.
 //
-// Threads: one. Errors: the client's. After a retriable one, Poll can be called again.
+// Threads: one. Errors: those of the client. Poll may be called again after a retriable error.
 #pragma once
 
 #include <cstdint>
@@ -35,14 +35,14 @@ class GroupMembership {
     int32_t session_timeout_ms = 0;
     int32_t heartbeat_interval_ms = 0;
   };
-  // Called from Poll and Leave. During `revoked`, identity() is still good for a commit, unless
+  // Called from Poll and Leave. During `revoked`, identity() is still valid for a commit, unless
   // the coordinator has removed the member.
   struct Events {
     std::function<void(const Partitions&)> assigned;
     std::function<void(const Partitions&)> revoked;
   };
 
-  // `network` is the clock, and outlives the membership.
+  // `network` provides the clock, and must outlive the membership.
   static std::unique_ptr<GroupMembership> Make(Settings settings, client::Network& network,
                                                Events events);
   virtual ~GroupMembership() = default;

@@ -19,7 +19,7 @@ constexpr Option kVerifiableProducerOptions[] = {
      .type = Option::Type::kText,
      .is_required = true},
     {.name = "bootstrap-server",
-     .help = "host:port of brokers, separated by commas.",
+     .help = "The brokers to connect to, as host:port, separated by commas.",
      .type = Option::Type::kText,
      .is_required = true},
     {"max-messages", "How many records to write. The default, -1, sets no limit.",
@@ -30,17 +30,17 @@ constexpr Option kVerifiableProducerOptions[] = {
     {"value-prefix", "A number that each value begins with, before a dot.", Option::Type::kInteger},
     {"repeating-keys", "Use the keys 0, 1 and so on, and start again after this many.",
      Option::Type::kInteger},
-    {"command-config", "A properties file with settings of the producer.", Option::Type::kText},
+    {"command-config", "A properties file with the producer's configuration.", Option::Type::kText},
     {"producer.config", "The old name of --command-config.", Option::Type::kText},
 };
 constexpr SubcommandSyntax kVerifiableProducerSyntax{
     .program = "verifiable-producer",
-    .summary = "Writes the numbers from 0 to a topic, and prints the result of each as JSON.",
+    .summary = "Writes increasing numbers to a topic, and prints the result of each send as JSON.",
     .options = kVerifiableProducerOptions,
     .subcommands = {},
     .help_code = 1};
 
-// Such a batch stays below the default batch.size of Kafka's producer.
+// A batch of this many records stays below the default batch.size of Kafka's producer.
 constexpr int64_t kVerifiableRecordsPerSend = 400;
 
 absl::StatusOr<client::Properties> VerifiableProducerProperties(const Options& options,
@@ -75,21 +75,32 @@ std::vector<VerifiableSender::Record> NumberedRecords(const Options& options, in
   return records;
 }
 
-void PrintSendResult(const VerifiableSender::Record& record, const std::string& topic_json,
+void PrintSendResult(const VerifiableSender::Record& record, const std::string& topic,
                      std::ostream& out) {
-  const std::string fields = fmt::format(R"("key":{},"value":"{}","topic":{})",
-                                         JsonText(record.key), record.value, topic_json);
+  boost::json::object fields{
+      {"key", JsonStringOrNull(record.key)}, {"value", record.value}, {"topic", topic}};
   if (record.status.ok()) {
-    PrintEvent(
-        out, "producer_send_success",
-        fmt::format(R"({},"partition":{},"offset":{})", fields, record.partition, record.offset));
+    fields["partition"] = record.partition;
+    fields["offset"] = record.offset;
+    PrintEvent(out, "producer_send_success", fields);
     return;
   }
   const std::string name = client::ExceptionName(record.status);
-  PrintEvent(out, "producer_send_error",
-             fmt::format(R"({},"exception":"class {}","message":{})", fields,
-                         name.empty() ? "org.apache.kafka.common.KafkaException" : name,
-                         JsonText(std::string(record.status.message()))));
+  fields["exception"] = "class " + (name.empty() ? "org.apache.kafka.common.KafkaException" : name);
+  fields["message"] = std::string(record.status.message());
+  PrintEvent(out, "producer_send_error", fields);
+}
+
+void PrintToolData(int64_t sent, int64_t acknowledged, int64_t target_throughput,
+                   int64_t elapsed_ms, std::ostream& out) {
+  std::string event = SerializeEvent(
+      "tool_data",
+      {{"sent", sent}, {"acked", acknowledged}, {"target_throughput", target_throughput}});
+  // Boost.JSON can write a double only with an exponent (1.5E2); Kafka's tool writes 150.0.
+  const double seconds = static_cast<double>(std::max<int64_t>(1, elapsed_ms)) / 1000;
+  event.insert(event.size() - 1, fmt::format(R"(,"avg_throughput":{:.3f})",
+                                             static_cast<double>(acknowledged) / seconds));
+  out << event + "\n" << std::flush;
 }
 
 absl::Status ProduceVerifiably(Invocation& invocation, const Options& options,
@@ -106,7 +117,6 @@ absl::Status ProduceVerifiably(Invocation& invocation, const Options& options,
   const int64_t limit = options.Number("max-messages").value_or(-1);
   const int64_t throughput = options.Number("throughput").value_or(-1);
   const int64_t create_time = options.Number("message-create-time").value_or(-1);
-  const std::string topic_json = JsonText(topic);
   const auto elapsed_ms = [&, begin = network.Now()] {
     return std::chrono::duration_cast<milliseconds>(network.Now() - begin).count();
   };
@@ -128,17 +138,13 @@ absl::Status ProduceVerifiably(Invocation& invocation, const Options& options,
                               ? SystemClock().WallMs()
                               : SaturatedSum(create_time, sent == 0 ? 0 : elapsed_ms()));
     for (const auto& record : records) {
-      PrintSendResult(record, topic_json, out);
+      PrintSendResult(record, topic, out);
       if (record.status.ok()) ++acknowledged;
     }
     sent = end;
   }
   PrintEvent(out, "shutdown_complete");
-  const double seconds = static_cast<double>(std::max<int64_t>(1, elapsed_ms())) / 1000;
-  PrintEvent(
-      out, "tool_data",
-      fmt::format(R"("sent":{},"acked":{},"target_throughput":{},"avg_throughput":{:.3f})", sent,
-                  acknowledged, throughput, static_cast<double>(acknowledged) / seconds));
+  PrintToolData(sent, acknowledged, throughput, elapsed_ms(), out);
   return absl::OkStatus();
 }
 

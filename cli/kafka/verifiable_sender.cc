@@ -49,7 +49,7 @@ absl::StatusOr<VerifiableSender::Settings> VerifiableSender::ReadSettings(
   settings.is_idempotent = idempotence == "true";
   if (idempotence != "false" && !(settings.is_idempotent && may_be_idempotent)) {
     return InvalidSenderValue("enable.idempotence", idempotence,
-                              "it is false, or true with acks=all and retries above 0");
+                              "it must be false, or true with acks=all and retries above 0");
   }
   const std::string codec = client::TextProperty(properties, "compression.type", "none");
   const std::optional<Compression> found = CodecNamed(codec);
@@ -80,7 +80,7 @@ VerifiableSender::VerifiableSender(Settings settings, std::string topic, client:
       network_(network),
       events_(std::move(events)),
       client_(settings_.client, network, events_.warn),
-      turn_(std::random_device()()) {}
+      partition_cursor_(std::random_device()()) {}
 
 absl::Status VerifiableSender::Repeat(client::Time deadline,
                                       absl::FunctionRef<absl::Status()> step) {
@@ -116,9 +116,9 @@ absl::Status VerifiableSender::Prepare() {
 int32_t VerifiableSender::NextPartition() {
   const auto& partitions = metadata_->topics.front().partitions;
   for (size_t tried = 0; tried < partitions.size(); ++tried) {
-    if (partitions[++turn_ % partitions.size()].leader_id >= 0) break;
+    if (partitions[++partition_cursor_ % partitions.size()].leader_id >= 0) break;
   }
-  return partitions[turn_ % partitions.size()].partition_index;
+  return partitions[partition_cursor_ % partitions.size()].partition_index;
 }
 
 absl::StatusOr<client::Connection*> VerifiableSender::ConnectToLeader(int32_t partition) {
@@ -170,7 +170,8 @@ absl::StatusOr<int64_t> VerifiableSender::Produce(client::Connection& leader, in
   ASSIGN_OR_RETURN(std::vector<Bytes> frames,
                    kafka::EncodeRequest(request, kSenderProduceVersion, 0, id));
   if (settings_.acks == 0) {
-    // Produce gets no response then, and Connection::Call waits for one.
+    // With acks=0 there is no Produce response, but Connection::Call waits for one. Add an
+    // ApiVersions request to get a response.
     ASSIGN_OR_RETURN(const auto more, kafka::EncodeRequest(kafka::ApiVersionsRequest(), 0, 1, id));
     frames.insert(frames.end(), more.begin(), more.end());
   }

@@ -1,4 +1,4 @@
-// Sends the records of kafka-verifiable-producer and tells what became of each.
+// Sends the records of kafka-verifiable-producer and reports the result of each.
 //
 // One request is in flight at a time, and a request is repeated only as often as `retries` allows.
 // So a record whose outcome is an error may or may not be in the log, but is never there twice
@@ -34,11 +34,11 @@ class VerifiableSender {
   };
   struct Events {
     client::Client::Warn warn;
-    // Asked between attempts: true ends the waiting for a broker.
+    // Checked between attempts. Returning true stops the retries.
     std::function<bool()> is_stopping;
   };
 
-  // `properties` have the names of Kafka's producer.
+  // `properties` uses the configuration keys of Kafka's producer.
   static absl::StatusOr<std::unique_ptr<VerifiableSender>> Make(
       const client::Properties& properties, std::string topic, client::Network& network,
       Events events);
@@ -63,7 +63,7 @@ class VerifiableSender {
 
   // Repeats `step` while it fails with a retriable error, until `deadline`.
   absl::Status Repeat(client::Time deadline, absl::FunctionRef<absl::Status()> step);
-  // Asks for the leaders and the producer ID, unless they are known.
+  // Refreshes stale metadata, and requests a producer ID if one is needed.
   absl::Status Prepare();
   int32_t NextPartition();
   absl::StatusOr<client::Connection*> ConnectToLeader(int32_t partition);
@@ -83,8 +83,8 @@ class VerifiableSender {
   client::Time metadata_time_{};
   std::map<int32_t, std::unique_ptr<client::Connection>> connections_;  // By broker.
   ProducerStamp producer_;
-  std::map<int32_t, int32_t> sequences_;  // The next of each partition.
-  size_t turn_;                           // Selects the partition for records without a key.
+  std::map<int32_t, int32_t> sequences_;  // The next sequence number of each partition.
+  size_t partition_cursor_;               // Selects the partition for records without a key.
 };
 
 }  // namespace garam::cli

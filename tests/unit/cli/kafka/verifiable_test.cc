@@ -68,7 +68,7 @@ TEST_F(VerifiableTest, ProducerReportsALostResponseAndDoesNotSendAgain) {
   EXPECT_THAT(out_.str(), HasSubstr(R"("sent":401,"acked":1,)"));
 }
 
-TEST_F(VerifiableTest, ProducerTakesNeitherAnEmptyResponseNorADownLeaderForSuccess) {
+TEST_F(VerifiableTest, ProducerFailsOnAnEmptyResponseOrADownLeader) {
   omits_partition_ = true;
   Run(producer_ + "--max-messages 2");
   EXPECT_THAT(out_.str(), HasSubstr(R"("sent":2,"acked":0,)"));
@@ -78,9 +78,11 @@ TEST_F(VerifiableTest, ProducerTakesNeitherAnEmptyResponseNorADownLeaderForSucce
   EXPECT_THAT(out_.str(), HasSubstr(R"("sent":2,"acked":0,)"));
 }
 
-TEST_F(VerifiableTest, ProducerKeepsToItsThroughput) {
+TEST_F(VerifiableTest, ProducerLimitsItsThroughput) {
   Run(producer_ + "--max-messages 21 --throughput 10");
   EXPECT_EQ(batches_.size(), 21);
+  EXPECT_THAT(out_.str(),
+              testing::EndsWith("\"target_throughput\":10,\"avg_throughput\":10.500}\n"));
   EXPECT_EQ(network_.now - client::Time(), std::chrono::seconds(2));
 }
 
@@ -128,7 +130,7 @@ TEST_F(VerifiableTest, AMemberReportsOnlyChangesAndJoinsAgainWhenFenced) {
   EXPECT_THAT(events, ElementsAre("join", "+01", "-0", "+2", "-12", "join", "+3"));
 }
 
-TEST(VerifiableAssignorsTest, DivideAsKafkasWithStaticMembersFirst) {
+TEST(VerifiableAssignorsTest, MatchKafkaWithStaticMembersFirst) {
   using Partitions = kafka::PartitionsByName;
   const std::vector<Subscriber> members = {
       {"a", {}, {"t", "u"}}, {"b", "i", {"t"}}, {"c", {}, {"x"}}};
@@ -143,8 +145,9 @@ TEST(VerifiableAssignorsTest, DivideAsKafkasWithStaticMembersFirst) {
 }
 
 TEST(VerifiableJsonTest, AnyBytesGiveValidJson) {
-  EXPECT_EQ(JsonText("a\"\n\xff"), R"("a\"\n\\xff")");
-  EXPECT_EQ(JsonText(std::nullopt), "null");
+  EXPECT_THAT(SerializeEvent("e", {{"key", JsonStringOrNull(std::nullopt)},
+                                   {"value", JsonStringOrNull("a\"\n\xff")}}),
+              testing::EndsWith(R"(,"name":"e","key":null,"value":"a\"\n\\xff"})"));
 }
 
 }  // namespace
