@@ -1,4 +1,4 @@
-// kafka-acls: reads its options, and says what the cluster says. Garam has no ACLs.
+// kafka-acls: validates the options and prints the cluster's error, since Garam has no ACLs.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -15,36 +15,41 @@ using Type = Option::Type;
 constexpr int8_t kAny = 1;
 
 constexpr Option kAclsOptions[] = {
-    {"bootstrap-server", "host:port of brokers to begin with, separated by commas.", Type::kText,
-     "server to connect to"},
-    {"bootstrap-controller", "host:port of controllers that speak Kafka; Garam's do not.",
+    {"bootstrap-server", "The brokers to connect to, as host:port, separated by commas.",
+     Type::kText, "server to connect to"},
+    {"bootstrap-controller",
+     "The KRaft controllers to connect to. Garam's controllers do not serve the Kafka protocol: "
+     "use --bootstrap-server.",
      Type::kText, "controller to connect to"},
-    {"command-config", "A properties file with settings of the client.", Type::kText,
+    {"command-config", "A properties file with the client's configuration.", Type::kText,
      "command-config"},
     {"list", "Show ACLs."},
     {"add", "Add ACLs."},
     {"remove", "Remove ACLs."},
-    {"topic", "Of this topic.", Type::kText, "topic", true},
-    {"group", "Of this group.", Type::kText, "group", true},
-    {"cluster", "Of the cluster."},
-    {"transactional-id", "Of this transactional id.", Type::kText, "transactional-id", true},
-    {"delegation-token", "Of this token.", Type::kText, "delegation-token", true},
-    {"user-principal", "Of this user.", Type::kText, "user-principal", true},
+    {"topic", "The topic that the ACLs apply to.", Type::kText, "topic", true},
+    {"group", "The group that the ACLs apply to.", Type::kText, "group", true},
+    {"cluster", "The ACLs apply to the cluster."},
+    {"transactional-id", "The transactional ID that the ACLs apply to.", Type::kText,
+     "transactional-id", true},
+    {"delegation-token", "The delegation token that the ACLs apply to.", Type::kText,
+     "delegation-token", true},
+    {"user-principal", "The user that the ACLs apply to.", Type::kText, "user-principal", true},
     {"resource-pattern-type", "LITERAL, PREFIXED, ANY or MATCH.", Type::kText, "type"},
-    {"operation", "What is allowed or denied: Read, Write, All and so on.", Type::kText, "String",
+    {"operation", "The operation to allow or deny: Read, Write, All and so on.", Type::kText,
+     "String", true},
+    {"producer", "All ACLs that a producer needs."},
+    {"consumer", "All ACLs that a consumer needs."},
+    {"idempotent", "With --producer: also the ACL for idempotent writes."},
+    {"principal", "With --list: show only the ACLs of this principal.", Type::kText, "principal",
      true},
-    {"producer", "All that a producer needs."},
-    {"consumer", "All that a consumer needs."},
-    {"idempotent", "With --producer: an idempotent one."},
-    {"principal", "With --list: whose.", Type::kText, "principal", true},
-    {"allow-principal", "Who is allowed to.", Type::kText, "allow-principal", true},
-    {"allow-host", "From where.", Type::kText, "allow-host", true},
-    {"deny-principal", "Who is not allowed to.", Type::kText, "deny-principal", true},
-    {"deny-host", "From where.", Type::kText, "deny-host", true},
-    {"force", "Do not ask whether to remove them."},
+    {"allow-principal", "The principal to allow.", Type::kText, "allow-principal", true},
+    {"allow-host", "The host to allow the principal from.", Type::kText, "allow-host", true},
+    {"deny-principal", "The principal to deny.", Type::kText, "deny-principal", true},
+    {"deny-host", "The host to deny the principal from.", Type::kText, "deny-host", true},
+    {"force", "Do not ask for confirmation."},
 };
 constexpr Syntax kAclsSyntax{
-    "Shows and changes who may do what. Garam has no ACLs yet: its brokers refuse all of this.",
+    "Lists and changes ACLs. Garam does not support ACLs, so its brokers reject these requests.",
     kAclsOptions};
 
 constexpr std::string_view kAclsActions[] = {"list", "add", "remove"};
@@ -62,13 +67,12 @@ absl::Status CheckAclsOptions(const Options& options) {
   if (has("add") && std::none_of(std::begin(kResources), std::end(kResources), has)) {
     return UsageError(
         "You must provide at least one resource: --topic <topic> or --cluster or --group <group> "
-        "or "
-        "--delegation-token <Delegation Token ID>");
+        "or --delegation-token <Delegation Token ID>");
   }
   return options.Check();
 }
 
-absl::Status Ask(Invocation& invocation, const Options& options) {
+absl::Status SendDescribeAcls(Invocation& invocation, const Options& options) {
   ASSIGN_OR_RETURN(const auto client, MakeClient(invocation, options, "command-config"));
   kafka::DescribeAclsRequest request;
   request.resource_type_filter = kAny;
@@ -80,19 +84,20 @@ absl::Status Ask(Invocation& invocation, const Options& options) {
   request.host_filter.reset();
   RETURN_IF_ERROR(
       client->Send<kafka::DescribeAclsResponse>(client::Target::Any(), request).status());
-  return absl::UnimplementedError("this cluster has ACLs, which garam does not know yet");
+  return absl::UnimplementedError(
+      "this cluster supports ACLs, but Garam's kafka-acls cannot manage them");
 }
 
 }  // namespace
 
 int RunKafkaAcls(Invocation& invocation) {
-  return RunWithOptions(invocation, kAclsSyntax,
-                        [&](const Options& options) -> absl::StatusOr<int> {
-                          RETURN_IF_ERROR(CheckAclsOptions(options));
-                          invocation.out << "Error while executing ACL command: "
-                                         << ErrorText(Ask(invocation, options)) << "\n";
-                          return 1;
-                        });
+  return RunWithOptions(
+      invocation, kAclsSyntax, [&](const Options& options) -> absl::StatusOr<int> {
+        RETURN_IF_ERROR(CheckAclsOptions(options));
+        invocation.out << "Error while executing ACL command: "
+                       << ErrorText(SendDescribeAcls(invocation, options)) << "\n";
+        return 1;
+      });
 }
 
 }  // namespace garam::cli

@@ -1,4 +1,4 @@
-// What a broker speaks, as Kafka's commands print it.
+// Formats the API versions of a broker as Kafka's commands print them.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,8 @@ struct BrokerName {
   bool is_fenced = false;
 };
 
-// A line for each API, with the newest version that both sides have; or why there is no answer.
+// Returns a line for each API with the newest version that both sides support, or the error in
+// `versions`.
 std::string DescribeApis(const BrokerName& broker,
                          const absl::StatusOr<kafka::ApiVersionsResponse>& versions);
 

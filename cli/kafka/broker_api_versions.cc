@@ -15,15 +15,15 @@ namespace {
 using Type = Option::Type;
 
 constexpr Option kBrokerApiVersionsOptions[] = {
-    {"bootstrap-server", "REQUIRED: host:port of brokers to begin with, separated by commas.",
+    {"bootstrap-server", "REQUIRED: The brokers to connect to, as host:port, separated by commas.",
      Type::kText, "server(s) to use for bootstrapping"},
-    {"command-config", "A properties file with settings of the client.", Type::kText,
+    {"command-config", "A properties file with the client's configuration.", Type::kText,
      "command config property file"},
 };
-constexpr Syntax kBrokerApiVersionsSyntax{
-    "Shows which requests brokers understand, and in which versions.", kBrokerApiVersionsOptions};
+constexpr Syntax kBrokerApiVersionsSyntax{"Shows the API versions that each broker supports.",
+                                          kBrokerApiVersionsOptions};
 
-// Those of Kafka that the codec has no messages of.
+// The names of Kafka APIs that may be missing from the codec's table, by API key.
 const std::map<int16_t, std::string_view> kOtherApis = {
     {38, "CreateDelegationToken"},
     {39, "RenewDelegationToken"},

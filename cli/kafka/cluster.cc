@@ -16,22 +16,27 @@ namespace {
 using client::Target;
 using Type = Option::Type;
 
-constexpr Option kClusterServer{.name = "bootstrap-server",
-                                .help = "host:port of brokers to begin with, separated by commas.",
-                                .type = Type::kText,
-                                .letter = 'b'};
-constexpr Option kClusterController{
-    .name = "bootstrap-controller",
-    .help = "host:port of controllers that speak Kafka; Garam's do not.",
+constexpr Option kClusterServer{
+    .name = "bootstrap-server",
+    .help = "The brokers to connect to, as host:port, separated by commas.",
     .type = Type::kText,
-    .letter = 'C'};
+    .letter = 'b'};
+constexpr Option kClusterController{.name = "bootstrap-controller",
+                                    .help =
+                                        "The KRaft controllers to connect to. Garam's controllers "
+                                        "do not serve the Kafka protocol: use --bootstrap-server.",
+                                    .type = Type::kText,
+                                    .letter = 'C'};
 constexpr Option kOldConfig{"config", "The old name of --command-config.", Type::kText};
 constexpr Option kClusterConfig{.name = "command-config",
-                                .help = "A properties file with settings of the client.",
+                                .help = "A properties file with the client's configuration.",
                                 .type = Type::kText,
                                 .letter = 'c'};
-constexpr Option kId{
-    .name = "id", .help = "Which one.", .type = Type::kInteger, .is_required = true, .letter = 'i'};
+constexpr Option kId{.name = "id",
+                     .help = "The node ID.",
+                     .type = Type::kInteger,
+                     .is_required = true,
+                     .letter = 'i'};
 
 constexpr Option kPlain[] = {kClusterServer, kClusterController, kOldConfig, kClusterConfig};
 constexpr Option kWithId[] = {kClusterServer, kClusterController, kOldConfig, kClusterConfig, kId};
@@ -39,20 +44,20 @@ constexpr Option kEndpoints[] = {kClusterServer,
                                  kClusterController,
                                  kOldConfig,
                                  kClusterConfig,
-                                 {"include-fenced-brokers", "Brokers, too, that are not up."}};
+                                 {"include-fenced-brokers", "Also list fenced brokers."}};
 constexpr Subcommand kClusterSubcommands[] = {
-    {"cluster-id", "Show the cluster's id.", kPlain},
-    {"unregister", "Forget a broker that is gone for good.", kWithId},
-    {"unregister-controller", "Forget a controller. Garam's are those of controller.quorum.voters.",
-     kWithId},
-    {"list-endpoints", "Show where brokers are.", kEndpoints},
-    {"api-versions", "Show which requests brokers understand.", kPlain},
+    {"cluster-id", "Show the cluster ID.", kPlain},
+    {"unregister", "Unregister a broker that has been shut down permanently.", kWithId},
+    {"unregister-controller", "Unregister a controller. Garam does not support this.", kWithId},
+    {"list-endpoints", "List the endpoints of the brokers.", kEndpoints},
+    {"api-versions", "Show the API versions that each broker supports.", kPlain},
 };
-constexpr SubcommandSyntax kClusterSyntax{.program = "kafka-cluster",
-                                          .summary = "Shows what the cluster consists of.",
-                                          .options = {},
-                                          .subcommands = kClusterSubcommands,
-                                          .help_code = 1};
+constexpr SubcommandSyntax kClusterSyntax{
+    .program = "kafka-cluster",
+    .summary = "Shows the cluster's ID and brokers, and unregisters brokers.",
+    .options = {},
+    .subcommands = kClusterSubcommands,
+    .help_code = 1};
 
 absl::StatusOr<kafka::DescribeClusterResponse> DescribeCluster(client::Client& client,
                                                                bool with_fenced) {

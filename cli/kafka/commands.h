@@ -1,4 +1,4 @@
-// The commands of Apache Kafka: one function each, in a file of its own.
+// The entry points of the kafka-* commands. Each returns the exit code.
 #pragma once
 
 #include "cli/command.h"

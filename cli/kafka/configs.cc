@@ -30,47 +30,48 @@ constexpr EntityType kEntityTypes[] = {
     {"client-metrics", "client-metrics", "", ResourceType::kClientMetrics, 7},
     {"groups", "group", "", ResourceType::kGroup, 8},
 };
-// As Kafka lists them.
+// In the order of Kafka's error message.
 constexpr std::string_view kEntityTypeNames =
     "broker-loggers, topics, clients, users, brokers, ips, client-metrics, groups";
 
 constexpr Option kConfigsOptions[] = {
-    {"bootstrap-server", "host:port of brokers to begin with, separated by commas.", Type::kText,
-     "server to connect to"},
-    {"bootstrap-controller", "host:port of controllers that speak Kafka; Garam's do not.",
+    {"bootstrap-server", "The brokers to connect to, as host:port, separated by commas.",
+     Type::kText, "server to connect to"},
+    {"bootstrap-controller",
+     "The KRaft controllers to connect to. Garam's controllers do not serve the Kafka protocol: "
+     "use --bootstrap-server.",
      Type::kText, "controller to connect to"},
-    {"command-config", "A properties file with settings of the client.", Type::kText,
+    {"command-config", "A properties file with the client's configuration.", Type::kText,
      "command config property file"},
-    {"alter", "Change settings."},
-    {"describe", "Show settings."},
-    {"all", "With --describe: also what nobody has changed."},
+    {"alter", "Change configurations."},
+    {"describe", "Show configurations."},
+    {"all", "With --describe: also show static and default values."},
     {"entity-type",
-     "topics, clients, users, brokers, broker-loggers, ips, client-metrics or groups. The options "
-     "below, such as --topic, are shorter.",
+     "topics, clients, users, brokers, broker-loggers, ips, client-metrics or groups. Options such "
+     "as --topic give the type and the name at once.",
      Type::kText, "type", true},
-    {"entity-name", "The name of an --entity-type.", Type::kText, "name", true},
-    {"entity-default", "All clients, users, brokers or ips without settings of their own."},
+    {"entity-name", "The name of the entity.", Type::kText, "name", true},
+    {"entity-default", "The defaults for clients, users, brokers or ips."},
     {"add-config",
-     "Settings and their values: a=1,b=[x,y]. docs/topic-configs.md lists those of topics.",
+     "The keys and values to set: a=1,b=[x,y]. docs/topic-configs.md lists the keys for topics.",
      Type::kText, "settings"},
-    {"add-config-file", "A properties file with settings to add.", Type::kText, "file"},
-    {"delete-config", "Settings that are to be as they are by themselves: a,b", Type::kText,
-     "names", true},
+    {"add-config-file", "A properties file with the keys and values to set.", Type::kText, "file"},
+    {"delete-config", "The keys to reset to their defaults: a,b", Type::kText, "names", true},
     {"topic", "A topic.", Type::kText, "name"},
     {"client", "The clients with this client.id.", Type::kText, "id"},
-    {"client-defaults", "All clients."},
+    {"client-defaults", "The defaults for all clients."},
     {"user", "A user.", Type::kText, "name"},
-    {"user-defaults", "All users."},
+    {"user-defaults", "The defaults for all users."},
     {"broker", "A broker.", Type::kText, "id"},
-    {"broker-defaults", "All brokers."},
+    {"broker-defaults", "The defaults for all brokers."},
     {"broker-logger", "The loggers of a broker.", Type::kText, "id"},
     {"ip", "Connections from this address.", Type::kText, "address"},
-    {"ip-defaults", "Connections from any address."},
+    {"ip-defaults", "The defaults for all addresses."},
     {"group", "A consumer group.", Type::kText, "id"},
-    {"client-metrics", "A subscription to metrics of clients.", Type::kText, "name"},
+    {"client-metrics", "A client metrics subscription.", Type::kText, "name"},
 };
-constexpr Syntax kConfigsSyntax{"Shows and changes settings and quotas while the cluster runs.",
-                                kConfigsOptions};
+constexpr Syntax kConfigsSyntax{
+    "Shows and changes the configurations and quotas of a running cluster.", kConfigsOptions};
 
 absl::Status CheckActions(const Options& options) {
   if (options.Has("alter") == options.Has("describe")) {
@@ -82,7 +83,8 @@ absl::Status CheckActions(const Options& options) {
   return absl::OkStatus();
 }
 
-// --entity-type first, then the options with their own names, then those of defaults.
+// Returns the types from --entity-type, then from options such as --topic, then from options such
+// as --broker-defaults. EntityNames uses the same order.
 std::vector<std::string> TypeNames(const Options& options) {
   std::vector<std::string> names = options.Texts("entity-type");
   for (const EntityType& type : kEntityTypes) {
@@ -126,8 +128,8 @@ absl::StatusOr<std::vector<const EntityType*>> ParseTypes(const std::vector<std:
   }
   if (types.empty())
     return absl::InvalidArgumentError("At least one entity type must be specified");
-  const std::set<std::string> both(names.begin(), names.end());
-  if (types.size() > 1 && both != std::set<std::string>{"users", "clients"}) {
+  const std::set<std::string> distinct(names.begin(), names.end());
+  if (types.size() > 1 && distinct != std::set<std::string>{"users", "clients"}) {
     return absl::InvalidArgumentError(
         "Only 'users' and 'clients' entity types may be specified together");
   }
@@ -137,13 +139,13 @@ absl::StatusOr<std::vector<const EntityType*>> ParseTypes(const std::vector<std:
 absl::StatusOr<std::vector<const EntityType*>> ChosenTypes(const Options& options) {
   const std::vector<std::string> names = TypeNames(options);
   std::set<std::string> seen;
-  std::set<std::string> twice;
+  std::set<std::string> duplicates;
   for (const std::string& name : names) {
-    if (!seen.insert(name).second) twice.insert(name);
+    if (!seen.insert(name).second) duplicates.insert(name);
   }
-  if (!twice.empty()) {
+  if (!duplicates.empty()) {
     return absl::InvalidArgumentError(
-        fmt::format("Duplicate entity type(s) specified: {}", fmt::join(twice, ",")));
+        fmt::format("Duplicate entity type(s) specified: {}", fmt::join(duplicates, ",")));
   }
   const bool has_server = options.Has("bootstrap-server");
   if (!has_server && !options.Has("bootstrap-controller")) {
@@ -151,13 +153,14 @@ absl::StatusOr<std::vector<const EntityType*>> ChosenTypes(const Options& option
         "Either --bootstrap-server or --bootstrap-controller must be specified.");
   }
   ASSIGN_OR_RETURN(std::vector<const EntityType*> types, ParseTypes(names));
-  const auto is_own = [&](const EntityType& type) {
+  const auto has_specific_option = [&](const EntityType& type) {
     return options.Has(type.option) ||
            (!type.default_option.empty() && options.Has(type.default_option));
   };
   const bool is_general =
       options.Has("entity-type") || options.Has("entity-name") || options.Has("entity-default");
-  if (is_general && std::any_of(std::begin(kEntityTypes), std::end(kEntityTypes), is_own)) {
+  if (is_general &&
+      std::any_of(std::begin(kEntityTypes), std::end(kEntityTypes), has_specific_option)) {
     return absl::InvalidArgumentError(
         "--entity-{type,name,default} should not be used in conjunction with specific entity "
         "flags");
@@ -203,8 +206,7 @@ absl::Status CheckAlter(const Options& options, const Entities& entities, bool h
   if (!type.default_option.empty() && entities.names.empty()) {
     return absl::InvalidArgumentError(
         "An entity-name or default entity must be specified with --alter of users, clients, "
-        "brokers "
-        "or ips");
+        "brokers or ips");
   }
   if (type.default_option.empty() && !has_name) {
     return absl::InvalidArgumentError(
@@ -218,8 +220,7 @@ absl::Status CheckAlter(const Options& options, const Entities& entities, bool h
   if (!options.Has("add-config") && !has_file && !options.Has("delete-config")) {
     return absl::InvalidArgumentError(
         "At least one of --add-config, --add-config-file, or --delete-config must be specified "
-        "with "
-        "--alter");
+        "with --alter");
   }
   if (entities.types.size() != entities.names.size()) {
     return absl::InvalidArgumentError("An entity name must be specified for every entity type");
@@ -242,8 +243,6 @@ absl::StatusOr<Entities> ChosenEntities(const Options& options, client::Network&
 }
 
 }  // namespace
-
-std::span<const EntityType> EntityTypes() { return kEntityTypes; }
 
 const EntityType* FindEntityType(std::string_view name) {
   const auto* found = std::find_if(std::begin(kEntityTypes), std::end(kEntityTypes),

@@ -1,8 +1,7 @@
-// What the actions of kafka-configs share.
+// Types and functions that the actions of kafka-configs share.
 #pragma once
 
 #include <iosfwd>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,23 +12,22 @@
 
 namespace garam::cli {
 
-// A kind of thing that has settings.
+// A type of entity that has a configuration or quotas.
 struct EntityType {
-  std::string_view name;              // Of --entity-type.
+  std::string_view name;              // The value of --entity-type.
   std::string_view option;            // --topic NAME
   std::string_view default_option{};  // --broker-defaults
-  // What the cluster calls it: a resource with settings, or the subject of quotas.
+  // A type is either a configuration resource or, if `quota_entity` is set, a quota entity.
   client::ResourceType resource{};
-  int8_t dynamic_source = 0;  // config_source of what was set for it alone.
+  int8_t dynamic_source = 0;  // The config_source of the entity's own overrides.
   std::string_view quota_entity{};
 };
 
-// In the order in which options with their own names count.
-std::span<const EntityType> EntityTypes();
+// Null if `name` is not a value of --entity-type.
 const EntityType* FindEntityType(std::string_view name);
 
-// What a command is for. One type, or users and clients; a name that is empty stands for all that
-// have none of their own.
+// The entities that a command applies to: one type, or users and clients together. An empty name
+// means the default entity.
 struct Entities {
   std::vector<const EntityType*> types;
   std::vector<std::string> names;
@@ -40,11 +38,12 @@ absl::Status DescribeEntities(client::Client& client, const Options& options,
 absl::Status AlterEntities(client::Client& client, const Options& options, const Entities& entities,
                            std::ostream& out);
 
-// The quotas of the entities, by their names; of all of a type where it has no name.
+// The quota values of one entity.
 struct Quota {
   std::vector<std::pair<std::string, std::string>> entity;  // Type and name, empty for the default.
   std::map<std::string, double> values;
 };
+// A type without a name in `entities` matches all entities of that type.
 absl::StatusOr<std::vector<Quota>> DescribeQuotas(client::Client& client, const Entities& entities);
 
 }  // namespace garam::cli

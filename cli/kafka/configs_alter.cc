@@ -42,7 +42,7 @@ Names SplitOutside(const std::string& text, char separator) {
   return parts;
 }
 
-// a=1,b=[x,y]
+// Parses "a=1,b=[x,y]".
 absl::StatusOr<Added> ParseAdded(const std::string& text) {
   Names pairs = SplitOutside(text, ',');
   while (pairs.size() > 1 && pairs.back().empty()) pairs.pop_back();
@@ -94,12 +94,12 @@ absl::Status AlterResource(client::Client& client, const client::ConfigResource&
   if (resource.type == client::ResourceType::kBrokerLogger) {
     ASSIGN_OR_RETURN(const auto loggers, client::DescribeConfigs(client, resource));
     Names unknown;
-    const auto look_at = [&](const std::string& name) {
-      const auto is_it = [&](const client::Config& config) { return config.name == name; };
-      if (std::none_of(loggers.begin(), loggers.end(), is_it)) unknown.push_back(name);
+    const auto check_name = [&](const std::string& name) {
+      const auto has_name = [&](const client::Config& config) { return config.name == name; };
+      if (std::none_of(loggers.begin(), loggers.end(), has_name)) unknown.push_back(name);
     };
-    for (const std::string& name : deleted) look_at(name);
-    for (const auto& [name, value] : added) look_at(name);
+    for (const std::string& name : deleted) check_name(name);
+    for (const auto& [name, value] : added) check_name(name);
     if (!unknown.empty()) {
       return absl::InvalidArgumentError(
           fmt::format("Invalid broker logger(s): {}", fmt::join(unknown, ",")));
@@ -119,7 +119,7 @@ bool IsCredential(const std::string& name) {
   return name == "SCRAM-SHA-256" || name == "SCRAM-SHA-512";
 }
 
-// iterations=8192,password=x
+// Validates a value such as "iterations=8192,password=x".
 absl::Status CheckCredential(const std::string& mechanism, const std::string& text) {
   constexpr std::string_view kIterations = "iterations=";
   std::string_view rest = text;
@@ -141,14 +141,14 @@ absl::Status CheckCredential(const std::string& mechanism, const std::string& te
                   kIterationsMin, mechanism));
 }
 
-struct Kinds {
+struct ConfigKinds {
   Names quotas;
   Names credentials;
   Names others;
 };
 
-Kinds KindsOf(const Names& names) {
-  Kinds kinds;
+ConfigKinds KindsOf(const Names& names) {
+  ConfigKinds kinds;
   for (const std::string& name : names) {
     Names& kind = IsQuota(name)        ? kinds.quotas
                   : IsCredential(name) ? kinds.credentials
@@ -158,17 +158,17 @@ Kinds KindsOf(const Names& names) {
   return kinds;
 }
 
-// Quotas belong to clients and users, passwords to users alone.
-absl::Status CheckKinds(const Kinds& kinds, bool has_clients, std::string_view done) {
-  Names wrong = kinds.others;
+// Quotas apply to clients and users; SCRAM credentials apply only to users.
+absl::Status CheckKinds(const ConfigKinds& kinds, bool has_clients, std::string_view verb) {
+  Names unexpected = kinds.others;
   if (has_clients) {
-    wrong.insert(wrong.end(), kinds.credentials.begin(), kinds.credentials.end());
+    unexpected.insert(unexpected.end(), kinds.credentials.begin(), kinds.credentials.end());
   }
-  if (wrong.empty()) return absl::OkStatus();
+  if (unexpected.empty()) return absl::OkStatus();
   return absl::InvalidArgumentError(fmt::format(
       "Only {} configs can be {} for '{}' using --bootstrap-server. Unexpected config names: {}",
-      has_clients ? "quota" : "quota and SCRAM credential", done, has_clients ? "clients" : "users",
-      fmt::join(wrong, ",")));
+      has_clients ? "quota" : "quota and SCRAM credential", verb, has_clients ? "clients" : "users",
+      fmt::join(unexpected, ",")));
 }
 
 absl::Status AlterQuotas(client::Client& client, const Entities& entities, const Added& added,
@@ -203,7 +203,7 @@ absl::Status AlterQuotas(client::Client& client, const Entities& entities, const
   return client
       .Send<kafka::AlterClientQuotasResponse>(
           client::Target::Any(), request,
-          [](const auto& answer) { return client::FirstError(answer.entries); })
+          [](const auto& response) { return client::FirstError(response.entries); })
       .status();
 }
 
@@ -211,8 +211,8 @@ absl::Status AlterClients(client::Client& client, const Entities& entities, cons
                           const Names& deleted) {
   Names names;
   for (const auto& [name, value] : added) names.push_back(name);
-  const Kinds adding = KindsOf(names);
-  const Kinds deleting = KindsOf(deleted);
+  const ConfigKinds adding = KindsOf(names);
+  const ConfigKinds deleting = KindsOf(deleted);
   const bool has_clients = entities.types.size() == 2 || entities.types[0]->name == "clients";
   RETURN_IF_ERROR(CheckKinds(adding, has_clients, "added"));
   RETURN_IF_ERROR(CheckKinds(deleting, has_clients, "deleted"));
@@ -237,11 +237,11 @@ absl::Status AlterClients(client::Client& client, const Entities& entities, cons
 absl::Status AlterAddress(client::Client& client, const Entities& entities, const Added& added,
                           const Names& deleted) {
   Names unknown;
-  const auto look_at = [&](const std::string& name) {
+  const auto check_name = [&](const std::string& name) {
     if (name != kConnectionQuota) unknown.push_back(name);
   };
-  for (const auto& [name, value] : added) look_at(name);
-  for (const std::string& name : deleted) look_at(name);
+  for (const auto& [name, value] : added) check_name(name);
+  for (const std::string& name : deleted) check_name(name);
   if (unknown.empty()) return AlterQuotas(client, entities, added, deleted);
   return absl::InvalidArgumentError(
       fmt::format("Only connection quota configs can be added for 'ips' using --bootstrap-server. "

@@ -38,14 +38,14 @@ std::string SourceName(int8_t source) {
   return std::string(kSources[is_known ? source : 0]);
 }
 
-// What has settings without being in the list of its kind: groups that nobody has joined yet.
+// Lists the resources that have a configuration. This includes groups that no member has joined.
 absl::StatusOr<Names> Configured(client::Client& client, ResourceType type) {
   kafka::ListConfigResourcesRequest request;
   request.resource_types.push_back(static_cast<int8_t>(type));
-  ASSIGN_OR_RETURN(const auto answer,
+  ASSIGN_OR_RETURN(const auto response,
                    client.Send<kafka::ListConfigResourcesResponse>(Target::Any(), request));
   Names names;
-  for (const auto& each : answer.config_resources) names.push_back(each.resource_name);
+  for (const auto& each : response.config_resources) names.push_back(each.resource_name);
   return names;
 }
 
@@ -54,10 +54,10 @@ absl::StatusOr<Names> Groups(client::Client& client) {
   std::set<std::string> seen(names.begin(), names.end());
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
   for (const auto& broker : cluster.brokers) {
-    ASSIGN_OR_RETURN(const auto answer,
+    ASSIGN_OR_RETURN(const auto response,
                      client.Send<kafka::ListGroupsResponse>(Target::Node(broker.node_id),
                                                             kafka::ListGroupsRequest()));
-    for (const auto& group : answer.groups) {
+    for (const auto& group : response.groups) {
       if (seen.insert(group.group_id).second) names.push_back(group.group_id);
     }
   }
@@ -104,17 +104,17 @@ std::string Line(const Config& config) {
 
 absl::Status Print(client::Client& client, const EntityType& type, const std::string& name,
                    bool with_all, std::ostream& out) {
-  const std::string_view one = type.name.substr(0, type.name.size() - 1);
+  const std::string_view singular = type.name.substr(0, type.name.size() - 1);
   out << (name.empty() ? fmt::format("Default configs for {} in the cluster are:\n", type.name)
                        : fmt::format("{} configs for {} {} are:\n", with_all ? "All" : "Dynamic",
-                                     one, name));
+                                     singular, name));
   ASSIGN_OR_RETURN(std::vector<Config> configs,
                    client::DescribeConfigs(client, {type.resource, name}));
   std::sort(configs.begin(), configs.end(),
             [](const Config& a, const Config& b) { return a.name < b.name; });
-  const int8_t own = name.empty() ? kDynamicDefaultBroker : type.dynamic_source;
+  const int8_t dynamic_source = name.empty() ? kDynamicDefaultBroker : type.dynamic_source;
   for (const Config& config : configs) {
-    if (with_all || config.config_source == own) out << Line(config);
+    if (with_all || config.config_source == dynamic_source) out << Line(config);
   }
   return absl::OkStatus();
 }
@@ -140,7 +140,7 @@ absl::Status DescribeResources(client::Client& client, const EntityType& type, c
   return absl::OkStatus();
 }
 
-// As Java writes it: 1024.0, 1.0E7.
+// Formats `value` as Java's Double.toString does: 1024.0, 1.0E7.
 std::string JavaDouble(double value) {
   if (std::isnan(value)) return "NaN";
   if (std::isinf(value)) return value > 0 ? "Infinity" : "-Infinity";
@@ -177,9 +177,9 @@ absl::Status DescribeCredentials(client::Client& client, const Names& users, std
   kafka::DescribeUserScramCredentialsRequest request;
   if (users.empty()) request.users.reset();
   for (const std::string& user : users) request.users->push_back({user});
-  ASSIGN_OR_RETURN(const auto answer, client.Send<kafka::DescribeUserScramCredentialsResponse>(
-                                          Target::Any(), request));
-  for (const auto& user : answer.results) {
+  ASSIGN_OR_RETURN(const auto response, client.Send<kafka::DescribeUserScramCredentialsResponse>(
+                                            Target::Any(), request));
+  for (const auto& user : response.results) {
     std::vector<std::string> parts;
     for (const auto& each : user.credential_infos) {
       parts.push_back(fmt::format("SCRAM-SHA-{}=iterations={}", each.mechanism == 1 ? 256 : 512,
@@ -207,11 +207,11 @@ absl::StatusOr<std::vector<Quota>> DescribeQuotas(client::Client& client,
     component.match_type = entities.names[i].empty() ? 1 : 0;
     if (!entities.names[i].empty()) component.match = entities.names[i];
   }
-  ASSIGN_OR_RETURN(const auto answer,
+  ASSIGN_OR_RETURN(const auto response,
                    client.Send<kafka::DescribeClientQuotasResponse>(Target::Any(), request));
   std::vector<Quota> quotas;
-  if (!answer.entries) return quotas;
-  for (const auto& entry : *answer.entries) {
+  if (!response.entries) return quotas;
+  for (const auto& entry : *response.entries) {
     Quota& quota = quotas.emplace_back();
     for (const auto& each : entry.entity) {
       quota.entity.emplace_back(each.entity_type, each.entity_name.value_or(""));

@@ -24,42 +24,44 @@ namespace {
 using Type = Option::Type;
 
 constexpr std::string_view kFormatterProperties =
-    "What is printed, key=value: print.value=false, and print.key, print.timestamp, "
-    "print.partition, print.offset, print.headers, print.epoch, print.delivery with true; "
-    "key.separator=, line.separator=, headers.separator=, null.literal=; key.deserializer=, "
-    "value.deserializer= and headers.deserializer= with the class of Kafka's.";
+    "A formatter property, as key=value. Set to true or false: print.value, print.key, "
+    "print.timestamp, print.partition, print.offset, print.headers, print.epoch, print.delivery. "
+    "Set to a string: key.separator, line.separator, headers.separator, null.literal. Set to one "
+    "of Kafka's classes: key.deserializer, value.deserializer, headers.deserializer.";
 
 constexpr Option kConsoleConsumerOptions[] = {
     {"topic", "The topic to read.", Type::kText, "topic"},
-    {"include", "Read all topics whose names this expression matches.", Type::kText,
+    {"include", "Read all topics that match this regular expression.", Type::kText,
      "Java regex (String)"},
-    {"partition", "Read this partition alone, from its end unless --offset says otherwise.",
+    {"partition", "Read only this partition, from its end unless --offset is given.",
      Type::kInteger, "partition"},
-    {"offset", "Where to begin: a number, 'earliest' or 'latest'.", Type::kText, "consume offset"},
+    {"offset", "The offset to start at: a number, 'earliest' or 'latest'.", Type::kText,
+     "consume offset"},
     {"consumer-property", "(DEPRECATED) Use --command-property.", Type::kText, "consumer_prop",
      true},
-    {"command-property", "A setting of the consumer, key=value.", Type::kText, "consumer_prop",
-     true},
+    {"command-property", "A consumer property, as key=value.", Type::kText, "consumer_prop", true},
     {"consumer.config", "(DEPRECATED) Use --command-config.", Type::kText, "config file"},
-    {"command-config", "A properties file with settings of the consumer.", Type::kText,
+    {"command-config", "A properties file with the consumer's configuration.", Type::kText,
      "config file"},
-    {"formatter", "The class that prints records: one of Kafka's.", Type::kText, "class"},
+    {"formatter", "The formatter class. Only Kafka's own formatters are built in.", Type::kText,
+     "class"},
     {"property", "(DEPRECATED) Use --formatter-property.", Type::kText, "prop", true},
     {"formatter-property", kFormatterProperties, Type::kText, "prop", true},
-    {"formatter-config", "A properties file with the same.", Type::kText, "config file"},
-    {"from-beginning", "Begin with the oldest record where the group has read nothing yet."},
-    {"max-messages", "End after this many records.", Type::kInteger, "num_messages"},
-    {"timeout-ms", "End when no record has come for so long.", Type::kLong, "timeout_ms"},
-    {"skip-message-on-error", "Go on after a record that cannot be printed."},
-    {"bootstrap-server", "REQUIRED: host:port of brokers to begin with, separated by commas.",
+    {"formatter-config", "A properties file with formatter properties.", Type::kText,
+     "config file"},
+    {"from-beginning", "Start at the earliest record if the group has no committed offset."},
+    {"max-messages", "Exit after this many records.", Type::kInteger, "num_messages"},
+    {"timeout-ms", "Exit if no record arrives for this many ms.", Type::kLong, "timeout_ms"},
+    {"skip-message-on-error", "Skip a record that cannot be formatted, instead of exiting."},
+    {"bootstrap-server", "REQUIRED: The brokers to connect to, as host:port, separated by commas.",
      Type::kText, "server to connect to"},
-    {"key-deserializer", "The class that keys are read by.", Type::kText, "deserializer for keys"},
-    {"value-deserializer", "The class that values are read by.", Type::kText,
+    {"key-deserializer", "The deserializer class for keys.", Type::kText, "deserializer for keys"},
+    {"value-deserializer", "The deserializer class for values.", Type::kText,
      "deserializer for values"},
-    {"enable-systest-events", "Say when the consumer has ended."},
-    {"isolation-level", "'read_committed' leaves out what open and aborted transactions wrote.",
+    {"enable-systest-events", "Print shutdown_complete when the consumer has closed."},
+    {"isolation-level", "'read_committed' omits the records of open and aborted transactions.",
      Type::kText, "level"},
-    {"group", "The consumer group to read as a member of.", Type::kText, "consumer group id"},
+    {"group", "The consumer group to join.", Type::kText, "consumer group id"},
 };
 constexpr Syntax kConsoleConsumerSyntax{
     .summary = "This tool helps to read data from Kafka topics and outputs it to standard output.",
@@ -103,12 +105,12 @@ absl::Status CheckConsoleConsumerOptions(const Options& options, std::ostream& o
   return options.Check();
 }
 
-// The group that --group and the properties agree on; empty where none is given.
-absl::StatusOr<std::string> GroupOf(const Options& options, const client::Properties& of_file,
-                                    const client::Properties& of_pairs) {
+// Returns the group ID from --group and the properties, which must agree. Empty if none is given.
+absl::StatusOr<std::string> GroupOf(const Options& options, const client::Properties& from_file,
+                                    const client::Properties& from_pairs) {
   std::set<std::string> groups;
   if (const auto group = options.Text("group")) groups.insert(*group);
-  for (const client::Properties* properties : {&of_file, &of_pairs}) {
+  for (const client::Properties* properties : {&from_file, &from_pairs}) {
     const auto found = properties->find("group.id");
     if (found != properties->end()) groups.insert(found->second);
   }
@@ -195,7 +197,7 @@ absl::StatusOr<std::unique_ptr<Formatter>> MakeFormatter(Invocation& invocation,
 }
 
 absl::Status Subscribe(const Options& options, int64_t offset, records::Consumer& consumer) {
-  if (!options.Has("partition")) return SubscribeAsAsked(options, consumer);
+  if (!options.Has("partition")) return SubscribeFromOptions(options, consumer);
   const auto partition = static_cast<int32_t>(*options.Number("partition"));
   return consumer.Assign({{*options.Text("topic"), partition, offset}});
 }
@@ -209,7 +211,7 @@ RecordPrinter::Limits LimitsOf(const Options& options, const std::atomic<int>& s
   return limits;
 }
 
-// A record that cannot be printed fails the command, with kDataLoss, unless such are skipped.
+// A record that cannot be formatted causes kDataLoss, unless --skip-message-on-error is given.
 absl::Status Print(Invocation& invocation, const Options& options, Formatter& formatter,
                    RecordPrinter& printer) {
   return printer.Run([&](const records::Record& record, std::string& out) {
@@ -223,8 +225,8 @@ absl::Status Print(Invocation& invocation, const Options& options, Formatter& fo
   });
 }
 
-// Returns the exit code.
-int ReportCount(Invocation& invocation, const absl::Status& status) {
+// Logs the error that stopped the consumer, if any. Returns the exit code.
+int ReportConsumerError(Invocation& invocation, const absl::Status& status) {
   const auto log = [&](std::string_view what) {
     LogError(invocation, absl::UnknownError(fmt::format("{}\n{}", what, ErrorText(status))));
   };
@@ -245,18 +247,18 @@ absl::StatusOr<int> Consume(Invocation& invocation, const Options& options) {
   ASSIGN_OR_RETURN(const int64_t offset, OffsetOf(options));
   ASSIGN_OR_RETURN(const std::unique_ptr<Formatter> formatter, MakeFormatter(invocation, options));
 
-  std::signal(SIGPIPE, SIG_IGN);  // `| head` ends it as any other end does.
+  std::signal(SIGPIPE, SIG_IGN);  // With `| head`, still close the consumer cleanly.
   std::atomic<int> stopped = 0;
   const StopSignal stop([&stopped](int exit_code) { stopped = exit_code; });
   absl::StatusOr<std::unique_ptr<records::Consumer>> consumer =
       records::Consumer::Make(properties, invocation.network,
                               {[&](std::string_view line) { LogWarning(invocation, line); }, {}});
   if (!consumer.ok())
-    return ReportCount(invocation, absl::DataLossError(consumer.status().message()));
+    return ReportConsumerError(invocation, absl::DataLossError(consumer.status().message()));
   RecordPrinter printer(**consumer, invocation.out, LimitsOf(options, stopped));
   absl::Status status = Subscribe(options, offset, **consumer);
   if (status.ok()) status = Print(invocation, options, *formatter, printer);
-  const int code = ReportCount(invocation, status);
+  const int code = ReportConsumerError(invocation, status);
   consumer->reset();  // Leaves the group.
   invocation.err << fmt::format("Processed a total of {} messages\n", printer.count());
   if (options.Has("enable-systest-events")) invocation.out << "shutdown_complete\n";

@@ -24,7 +24,7 @@ absl::Status WrongSize(string_view name, size_t size) {
 }
 
 template <class Number>
-Text WholeNumber(string_view bytes) {
+Text IntegerText(string_view bytes) {
   if (bytes.size() != sizeof(Number)) {
     return WrongSize(sizeof(Number) == 8   ? "Long"
                      : sizeof(Number) == 4 ? "Integer"
@@ -34,7 +34,7 @@ Text WholeNumber(string_view bytes) {
   return std::to_string(LoadBigEndian<Number>(bytes.data()));
 }
 
-// As Java writes it: the fewest digits that mean this number, 1.0, 1.0E10.
+// Formats `number` as Java does, with the fewest digits that identify it: 1.0, 1.0E10.
 template <class Real>
 std::string JavaText(Real number) {
   if (std::isnan(number)) return "NaN";
@@ -56,7 +56,7 @@ std::string JavaText(Real number) {
 }
 
 template <class Real, class Bits>
-Text RealNumber(string_view bytes) {
+Text FloatText(string_view bytes) {
   if (bytes.size() != sizeof(Real)) {
     return WrongSize(sizeof(Real) == 8 ? "Double" : "Float", sizeof(Real));
   }
@@ -72,7 +72,7 @@ Text Boolean(string_view bytes) {
   return bytes[0] == 1 ? "true" : "false";
 }
 
-// Visible ASCII as it is, everything else as \xHH.
+// Keeps printable ASCII except the backslash, and writes other bytes as \xHH.
 Text Escaped(string_view bytes) {
   std::string text;
   for (const char each : bytes) {
@@ -85,23 +85,23 @@ Text Escaped(string_view bytes) {
   return text;
 }
 
-Text AsItIs(string_view bytes) { return std::string(bytes); }
+Text RawBytes(string_view bytes) { return std::string(bytes); }
 
-struct Named {
+struct NamedDeserializer {
   string_view name;
   Deserializer deserializer;
 };
-constexpr Named kDeserializers[] = {
+constexpr NamedDeserializer kDeserializers[] = {
     {"BooleanDeserializer", Boolean},
-    {"ByteArrayDeserializer", AsItIs},
+    {"ByteArrayDeserializer", RawBytes},
     {"BytesDeserializer", Escaped},
-    {"DoubleDeserializer", RealNumber<double, uint64_t>},
-    {"FloatDeserializer", RealNumber<float, uint32_t>},
-    {"IntegerDeserializer", WholeNumber<int32_t>},
-    {"LongDeserializer", WholeNumber<int64_t>},
-    {"ShortDeserializer", WholeNumber<int16_t>},
-    {"StringDeserializer", AsItIs},
-    {"UUIDDeserializer", AsItIs},
+    {"DoubleDeserializer", FloatText<double, uint64_t>},
+    {"FloatDeserializer", FloatText<float, uint32_t>},
+    {"IntegerDeserializer", IntegerText<int32_t>},
+    {"LongDeserializer", IntegerText<int64_t>},
+    {"ShortDeserializer", IntegerText<int16_t>},
+    {"StringDeserializer", RawBytes},
+    {"UUIDDeserializer", RawBytes},
 };
 
 }  // namespace
@@ -109,8 +109,9 @@ constexpr Named kDeserializers[] = {
 Deserializer FindDeserializer(string_view class_name) {
   if (!class_name.starts_with(kConsoleDeserializersPackage)) return nullptr;
   class_name.remove_prefix(kConsoleDeserializersPackage.size());
-  const auto* found = std::find_if(std::begin(kDeserializers), std::end(kDeserializers),
-                                   [&](const Named& each) { return each.name == class_name; });
+  const auto* found =
+      std::find_if(std::begin(kDeserializers), std::end(kDeserializers),
+                   [&](const NamedDeserializer& each) { return each.name == class_name; });
   return found == std::end(kDeserializers) ? nullptr : found->deserializer;
 }
 

@@ -1,4 +1,4 @@
-// The text of a key, a value or a header by the name of Kafka's deserializer.
+// Equivalents of Kafka's deserializers, which convert a key, value or header to text.
 //
 // Threads: any.
 #pragma once
@@ -12,7 +12,8 @@ namespace garam::cli {
 
 using Deserializer = absl::StatusOr<std::string> (*)(std::string_view bytes);
 
-// org.apache.kafka.common.serialization.LongDeserializer and its like; null for others.
+// `class_name` is a full name such as org.apache.kafka.common.serialization.LongDeserializer.
+// Returns null if the class is not built in.
 Deserializer FindDeserializer(std::string_view class_name);
 
 }  // namespace garam::cli

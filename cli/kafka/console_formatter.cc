@@ -38,15 +38,15 @@ class DefaultFormatter final : public Formatter {
       this->*field = FindDeserializer(found->second);
       if (this->*field == nullptr) {
         warn(
-            fmt::format("Unable to instantiate a deserializer from {}: there are only Kafka's own "
-                        "for numbers and text. Its bytes are printed as they are.",
+            fmt::format("Unable to instantiate a deserializer from {}: only Kafka's deserializers "
+                        "for numbers and text are built in. The raw bytes are printed instead.",
                         found->second));
       }
     }
   }
 
   absl::Status Write(const records::Record& record, std::string& out) override {
-    // All columns but the value end in the separator, whatever follows; the last one in the line's.
+    // key.separator goes between the columns, and line.separator after the last one.
     std::vector<std::string> columns;
     if (timestamp_) columns.push_back(Timestamp(record));
     if (partition_) columns.push_back(fmt::format("Partition:{}", record.partition));
@@ -91,7 +91,7 @@ class DefaultFormatter final : public Formatter {
     return "NO_TIMESTAMP";
   }
 
-  // What is null is the literal's text, for a deserializer too.
+  // A null is replaced by null.literal before the deserializer runs.
   absl::StatusOr<std::string> Text(const std::optional<string_view>& bytes,
                                    Deserializer deserializer) const {
     const string_view text = bytes.value_or(null_literal_);
@@ -148,7 +148,7 @@ const DefaultFormatter::Property<Deserializer> DefaultFormatter::kDeserializers[
     {"headers.deserializer", &DefaultFormatter::headers_deserializer_},
 };
 
-class NoFormatter final : public Formatter {
+class NoOpFormatter final : public Formatter {
  public:
   absl::Status Write(const records::Record&, std::string&) override { return absl::OkStatus(); }
 };
@@ -159,7 +159,7 @@ absl::StatusOr<std::unique_ptr<Formatter>> Formatter::Make(string_view name,
                                                            const Properties& properties,
                                                            const Warn& warn) {
   if (auto formatter = MakeInternalTopicFormatter(name)) return formatter;
-  // Where the classes are now, and where they were before Kafka 4.0.
+  // The package since Kafka 4.0, and the package before it.
   string_view plain = name;
   for (const string_view package : {"org.apache.kafka.tools.consumer.", "kafka.tools."}) {
     if (plain.starts_with(package)) plain.remove_prefix(package.size());
@@ -169,16 +169,17 @@ absl::StatusOr<std::unique_ptr<Formatter>> Formatter::Make(string_view name,
     if (plain == "DefaultMessageFormatter" || plain == "LoggingMessageFormatter") {
       return std::make_unique<DefaultFormatter>(properties, warn);
     }
-    if (plain == "NoOpMessageFormatter") return std::make_unique<NoFormatter>();
+    if (plain == "NoOpMessageFormatter") return std::make_unique<NoOpFormatter>();
   }
   // A shell replaces $OffsetsMessageFormatter with nothing.
-  const bool is_cut = name.ends_with(".GroupMetadataManager") || name.ends_with(".TransactionLog");
+  const bool is_truncated =
+      name.ends_with(".GroupMetadataManager") || name.ends_with(".TransactionLog");
   return absl::InvalidArgumentError(fmt::format(
-      "{} is not there: this command runs no Java classes. It has DefaultMessageFormatter, "
-      "LoggingMessageFormatter, NoOpMessageFormatter, OffsetsMessageFormatter, "
-      "GroupMetadataMessageFormatter, ConsumerGroupMessageFormatter and "
-      "TransactionLogMessageFormatter of org.apache.kafka.tools.consumer.{}",
-      name, is_cut ? " Put a class name that contains $ in single quotes." : ""));
+      "{} is not available: this command cannot load Java classes. The built-in formatters are "
+      "DefaultMessageFormatter, LoggingMessageFormatter, NoOpMessageFormatter, "
+      "OffsetsMessageFormatter, GroupMetadataMessageFormatter, ConsumerGroupMessageFormatter and "
+      "TransactionLogMessageFormatter in org.apache.kafka.tools.consumer.{}",
+      name, is_truncated ? " Put a class name that contains $ in single quotes." : ""));
 }
 
 }  // namespace garam::cli

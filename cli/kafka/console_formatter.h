@@ -1,4 +1,4 @@
-// Records as text, as kafka-console-consumer prints them.
+// Formats records as kafka-console-consumer prints them.
 //
 // Threads: one.
 #pragma once
@@ -16,15 +16,15 @@ namespace garam::cli {
 
 class Formatter {
  public:
-  // `name` is the class that Kafka's --formatter takes, `properties` are what it reads: print.key,
-  // key.separator and so on. Fails for a class that is not here; a deserializer that isn't is a
-  // warning, and the bytes are printed as they are.
+  // `name` is the class given to --formatter, and `properties` configure it (print.key,
+  // key.separator and so on). Fails if the class is not built in. An unknown deserializer only
+  // causes a warning, and the raw bytes are printed.
   static absl::StatusOr<std::unique_ptr<Formatter>> Make(
       std::string_view name, const client::Properties& properties,
       const std::function<void(std::string_view)>& warn);
   virtual ~Formatter() = default;
 
-  // Adds the record's text to `out`. An error is one of this record alone.
+  // Appends the record's text to `out`. An error affects only this record.
   virtual absl::Status Write(const records::Record& record, std::string& out) = 0;
 };
 

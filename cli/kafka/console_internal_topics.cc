@@ -17,13 +17,13 @@
 namespace garam::cli {
 namespace {
 
-// A key is its type and a message; a value is its version and a message.
+// A key consists of a type and a message, and a value of a version and a message.
 template <class Key, class Value>
 struct InternalRecord {
   int16_t type = 0;
   Key key;
   int16_t version = 0;
-  std::optional<Value> value{};  // None in a tombstone.
+  std::optional<Value> value{};  // Absent in a tombstone.
 };
 
 template <class Key, class Value>

@@ -19,53 +19,51 @@ namespace {
 using Type = Option::Type;
 
 constexpr std::string_view kReaderProperties =
-    "How lines are read, key=value: parse.key=true, key.separator=, (a tab where there is none), "
-    "parse.headers=true, headers.delimiter=, headers.separator=, headers.key.separator=, "
-    "null.marker= and ignore.error=true. With keys and headers a line is "
+    "A line reader property, as key=value: parse.key, key.separator (a tab by default), "
+    "parse.headers, headers.delimiter, headers.separator, headers.key.separator, null.marker or "
+    "ignore.error. With parse.key=true and parse.headers=true, a line is "
     "\"h1:v1,h2:v2<tab>key<tab>value\".";
 
 constexpr Option kConsoleProducerOptions[] = {
     {"topic", "REQUIRED: The topic to write to.", Type::kText, "topic"},
-    {"bootstrap-server", "REQUIRED: host:port of brokers to begin with, separated by commas.",
+    {"bootstrap-server", "REQUIRED: The brokers to connect to, as host:port, separated by commas.",
      Type::kText, "server to connect to"},
-    {"sync", "Wait for each record before the next one is sent."},
+    {"sync", "Wait for the acknowledgement of each record before sending the next."},
     {.name = "compression-codec",
-     .help = "'none', 'gzip', 'snappy', 'lz4' or 'zstd'; 'gzip' where no value is given.",
+     .help = "'none', 'gzip', 'snappy', 'lz4' or 'zstd'. Without a value, 'gzip'.",
      .type = Type::kText,
      .value = "compression-codec",
      .is_value_optional = true},
-    {"batch-size", "Bytes of a batch of records: batch.size of the producer.", Type::kInteger,
-     "size"},
-    {"message-send-max-retries", "How often a record is tried again: retries of the producer.",
-     Type::kInteger, "count"},
-    {"retry-backoff-ms", "Pause before it is tried again: retry.backoff.ms of the producer.",
-     Type::kLong, "ms"},
-    {"timeout", "How long a record waits for others to go with: linger.ms of the producer.",
-     Type::kLong, "timeout_ms"},
-    {"request-required-acks", "acks of the producer: 'all', '1' or '0'.", Type::kText,
+    {"batch-size", "The size of a batch in bytes (batch.size).", Type::kInteger, "size"},
+    {"message-send-max-retries", "How many times to retry a failed send (retries).", Type::kInteger,
+     "count"},
+    {"retry-backoff-ms", "How long to wait before a retry (retry.backoff.ms).", Type::kLong, "ms"},
+    {"timeout", "How long to wait for more records to fill a batch (linger.ms).", Type::kLong,
+     "timeout_ms"},
+    {"request-required-acks", "The producer's acks: 'all', '1' or '0'.", Type::kText,
      "request required acks"},
-    {"request-timeout-ms", "How long a broker may take: request.timeout.ms of the producer.",
-     Type::kInteger, "request timeout ms"},
-    {"metadata-expiry-ms", "metadata.max.age.ms of the producer.", Type::kLong,
+    {"request-timeout-ms", "How long to wait for a response (request.timeout.ms).", Type::kInteger,
+     "request timeout ms"},
+    {"metadata-expiry-ms", "How often to refresh the metadata (metadata.max.age.ms).", Type::kLong,
      "metadata expiration interval"},
-    {"max-block-ms",
-     "How long to wait for a topic that is not there: max.block.ms of the producer.", Type::kLong,
-     "max block on send"},
-    {"max-memory-bytes", "buffer.memory of the producer.", Type::kLong, "total memory in bytes"},
+    {"max-block-ms", "How long to wait for a topic that does not exist (max.block.ms).",
+     Type::kLong, "max block on send"},
+    {"max-memory-bytes", "The memory for unsent records, in bytes (buffer.memory).", Type::kLong,
+     "total memory in bytes"},
     {"max-partition-memory-bytes", "(DEPRECATED) Use --batch-size.", Type::kInteger,
      "memory in bytes per partition"},
-    {"line-reader", "The class that reads lines. There is Kafka's LineMessageReader.", Type::kText,
-     "reader_class"},
-    {"socket-buffer-size", "send.buffer.bytes of the producer.", Type::kInteger, "size"},
+    {"line-reader", "The line reader class. Only Kafka's LineMessageReader is built in.",
+     Type::kText, "reader_class"},
+    {"socket-buffer-size", "The size of the socket's send buffer (send.buffer.bytes).",
+     Type::kInteger, "size"},
     {"property", "(DEPRECATED) Use --reader-property.", Type::kText, "prop", true},
     {"reader-property", kReaderProperties, Type::kText, "prop", true},
-    {"reader-config", "A properties file with the same.", Type::kText, "config file"},
+    {"reader-config", "A properties file with line reader properties.", Type::kText, "config file"},
     {"producer-property", "(DEPRECATED) Use --command-property.", Type::kText, "producer_prop",
      true},
-    {"command-property", "A setting of the producer, key=value.", Type::kText, "producer_prop",
-     true},
+    {"command-property", "A producer property, as key=value.", Type::kText, "producer_prop", true},
     {"producer.config", "(DEPRECATED) Use --command-config.", Type::kText, "config file"},
-    {"command-config", "A properties file with settings of the producer.", Type::kText,
+    {"command-config", "A properties file with the producer's configuration.", Type::kText,
      "config file"},
 };
 constexpr Syntax kConsoleProducerSyntax{
@@ -77,7 +75,7 @@ constexpr Renamed kConsoleProducerConfig{"producer.config", "command-config"};
 constexpr Renamed kConsoleProducerProperty{"producer-property", "command-property"};
 constexpr Renamed kReaderProperty{"property", "reader-property"};
 
-// Options that are settings of the producer under another name.
+// Options that set a producer property, and the name of that property.
 constexpr std::pair<std::string_view, std::string_view> kSettings[] = {
     {"timeout", "linger.ms"},
     {"request-required-acks", "acks"},
@@ -107,8 +105,7 @@ absl::Status CheckConsoleProducerOptions(const Options& options, std::ostream& o
   }
   if (options.Has("max-partition-memory-bytes")) {
     out << "Warning: --max-partition-memory-bytes is deprecated and will be removed in Apache "
-           "Kafka "
-           "5.0. Use --batch-size instead.\n";
+           "Kafka 5.0. Use --batch-size instead.\n";
   }
   RETURN_IF_ERROR(options.Check({"bootstrap-server"}));
   RETURN_IF_ERROR(CheckAddresses(options));
@@ -119,8 +116,8 @@ absl::StatusOr<LineParser> MakeParser(const Options& options) {
   const std::string reader = options.Text("line-reader").value_or("LineMessageReader");
   if (!reader.ends_with("LineMessageReader")) {
     return absl::InvalidArgumentError(
-        fmt::format("{}: this command runs no Java classes. It has "
-                    "org.apache.kafka.tools.LineMessageReader.",
+        fmt::format("{} is not available: this command cannot load Java classes. Only "
+                    "org.apache.kafka.tools.LineMessageReader is built in.",
                     reader));
   }
   ASSIGN_OR_RETURN(const client::Properties properties,
@@ -156,7 +153,7 @@ void LogFailure(Invocation& invocation, const std::string& topic,
                            ErrorText(delivery.status))));
 }
 
-// Sends each line; what is sent already is delivered, whatever comes then.
+// Sends each input line. Flushes the records already sent even if a later line fails.
 absl::Status SendLines(Invocation& invocation, LineParser& parser, records::Producer& producer,
                        const std::function<absl::Status(const records::Record&)>& send) {
   const bool prompts = isatty(STDIN_FILENO) != 0 && isatty(STDOUT_FILENO) != 0;

@@ -37,7 +37,7 @@ absl::StatusOr<client::Properties> ReadPropertiesOf(const Options& options,
   return properties;
 }
 
-absl::Status SubscribeAsAsked(const Options& options, records::Consumer& consumer) {
+absl::Status SubscribeFromOptions(const Options& options, records::Consumer& consumer) {
   if (const auto topic = options.Text("topic")) return consumer.Subscribe({*topic});
   ASSIGN_OR_RETURN(const TopicFilter filter, TopicFilter::CompilePattern(*options.Text("include")));
   return consumer.SubscribeMatching(

@@ -1,4 +1,4 @@
-// How the console commands and the perf tests come to the settings of their client.
+// Builds the client configuration of the console commands and the perf tests from their options.
 #pragma once
 
 #include <string>
@@ -12,31 +12,31 @@
 
 namespace garam::cli {
 
-// A pair of options of which the first is the old name of the second.
+// An option that has a deprecated name and a current name.
 struct Renamed {
   std::string_view old_name;
   std::string_view name;
 };
 
-// Fails where both options are given.
+// Fails if both options are given.
 absl::Status CheckNotTogether(const Options& options, std::string_view one, std::string_view other);
 
-// The name that is given, or the new one.
+// Returns the old name if the command line uses it, and otherwise the current name.
 std::string_view GivenName(const Options& options, const Renamed& renamed);
 
-// --command-property and its like: key=value, with an empty value where there is none.
+// Adds key=value pairs, as given to --command-property. A pair without '=' has an empty value.
 void AddPairs(const std::vector<std::string>& pairs, client::Properties& properties);
 
-// The properties of the file that the option names, and above them those of `pairs`.
+// Reads the file named by `file_option`, and overrides it with the values of `pairs_option`.
 absl::StatusOr<client::Properties> ReadPropertiesOf(const Options& options,
                                                     std::string_view file_option,
                                                     std::string_view pairs_option);
 
-// As --topic or --include say.
-absl::Status SubscribeAsAsked(const Options& options, records::Consumer& consumer);
+// Subscribes to --topic, or to the topics that match --include.
+absl::Status SubscribeFromOptions(const Options& options, records::Consumer& consumer);
 
-// The usage text follows an error. Kafka's console commands look at the form of the addresses
-// before they begin.
+// Returns a usage error unless --bootstrap-server is a list of host:port. Kafka's console commands
+// check this before they connect.
 absl::Status CheckAddresses(const Options& options);
 
 }  // namespace garam::cli

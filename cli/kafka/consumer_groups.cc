@@ -19,58 +19,60 @@ using Type = Option::Type;
 
 constexpr Option kConsumerGroupsOptions[] = {
     {"bootstrap-server",
-     "host:port of brokers to begin with, separated by commas. REQUIRED by all but "
+     "The brokers to connect to, as host:port, separated by commas. REQUIRED except with "
      "--validate-regex.",
      Type::kText, "server to connect to"},
-    {"command-config", "A properties file with settings of the client.", Type::kText,
+    {"command-config", "A properties file with the client's configuration.", Type::kText,
      "command config property file"},
-    {"timeout", "How long each request to the cluster may take; 30000 by itself.", Type::kLong,
+    {"timeout", "The timeout of each request, in ms. The default is 30000.", Type::kLong,
      "timeout (ms)"},
     {"list", "List the groups."},
-    {"describe", "Show what groups have read, and how far they are behind."},
+    {"describe", "Show the committed offsets and the lag of groups."},
     {"delete", "Delete groups without members, with their offsets."},
     {"reset-offsets",
-     "Put the offsets of a group without members somewhere else: of all that it has read, or of "
-     "--topic. Shows what would be; --execute does it."},
-    {"delete-offsets", "Delete a group's offsets of topics."},
-    {"validate-regex", "Say whether consumers may subscribe to topics by this expression.",
+     "Reset the offsets of a group without members, for --all-topics or for --topic. Only prints "
+     "the new offsets unless --execute is given."},
+    {"delete-offsets", "Delete a group's offsets for the given topics."},
+    {"validate-regex", "Check whether this regular expression is valid in a subscription.",
      Type::kText, "regex"},
     {"group", "The group.", Type::kText, "group id", true},
     {"all-groups", "All groups."},
     {"topic",
-     "The topic whose offsets are reset or deleted; of some partitions only: orders:0,2. May be "
+     "A topic whose offsets are reset or deleted, or some of its partitions: orders:0,2. May be "
      "given several times.",
      Type::kText, "topic", true},
-    {"all-topics", "All topics that the group has offsets of."},
+    {"all-topics", "All topics in which the group has offsets."},
     {"members", "Describe members."},
-    {"offsets", "Describe offsets. --describe does that by itself."},
+    {"offsets", "Describe offsets. This is the default for --describe."},
     {.name = "state",
-     .help =
-         "Describe states. With --list: show them, of groups in these states only where any are "
-         "given.",
+     .help = "Describe the group's state. With --list: show each group's state; a value lists only "
+             "the groups in those states.",
      .type = Type::kText,
      .value = "stable,empty,...",
      .is_value_optional = true},
     {.name = "type",
-     .help = "With --list: show types, of groups of these types only where any are given.",
+     .help = "With --list: show each group's type; a value lists only the groups of those types.",
      .type = Type::kText,
      .value = "classic,consumer",
      .is_value_optional = true},
-    {"verbose", "Describe more: epochs, and what members have and are to have."},
+    {"verbose", "Also describe epochs, and the members' current and target assignments."},
     {"dry-run", "Show which offsets --reset-offsets would set."},
-    {"execute", "Set them."},
-    {"export", "Print them as lines that --from-file reads."},
+    {"execute", "Apply the offsets of --reset-offsets."},
+    {"export", "Print the new offsets as CSV, in the format of --from-file."},
     {"to-offset", "Reset to this offset.", Type::kLong, "offset"},
-    {"to-datetime", "Reset to the first record as new as this: 2030-01-31T23:59:59.999 (UTC).",
-     Type::kText, "datetime"},
+    {"to-datetime",
+     "Reset to the first record at or after this time: 2030-01-31T23:59:59.999 (UTC).", Type::kText,
+     "datetime"},
     {"by-duration", "Reset to the first record that is not older than this: P1DT12H30M.",
      Type::kText, "duration"},
-    {"to-earliest", "Reset to the first record."},
-    {"to-latest", "Reset behind the last record."},
-    {"to-current", "Reset to where the group is."},
-    {"shift-by", "Move by so many records; back where it is negative.", Type::kLong,
+    {"to-earliest", "Reset to the earliest offset."},
+    {"to-latest", "Reset to the latest offset."},
+    {"to-current", "Reset to the current committed offset."},
+    {"shift-by", "Shift the committed offset by this number, which may be negative.", Type::kLong,
      "number-of-offsets"},
-    {"from-file", "Reset as lines of topic,partition,offset or group,topic,partition,offset say.",
+    {"from-file",
+     "Reset to the offsets in a CSV file with lines of topic,partition,offset or "
+     "group,topic,partition,offset.",
      Type::kText, "path to CSV file"},
 };
 constexpr Syntax kConsumerGroupsSyntax{
@@ -156,7 +158,8 @@ absl::Status ListGroups(client::Client& client, const Options& options, std::ost
                                "Empty", "Assigning", "Reconciling"}));
   const bool is_plain = !options.Has("type") && !options.Has("state");
   const auto groups = ReadGroups(client, types, states);
-  if (!groups.ok()) return is_plain ? ThrownAgain(groups.status()) : Thrown(groups.status());
+  if (!groups.ok())
+    return is_plain ? AsExecutionException(groups.status()) : WithExceptionName(groups.status());
   if (is_plain) {
     for (const auto& group : *groups) out << group.id << "\n";
     return absl::OkStatus();
@@ -209,17 +212,17 @@ std::vector<Option> WithGroupOptions(std::span<const Option> own,
 absl::Status CheckAvailable(const Options& options) {
   const bool describes = options.Has("describe");
   const bool lists = options.Has("list");
-  const std::pair<std::string_view, bool> places[] = {
+  const std::pair<std::string_view, bool> availability[] = {
       {"members", describes}, {"offsets", describes},  {"state", describes || lists},
       {"type", lists},        {"topology", describes}, {"verbose", describes}};
-  std::vector<std::string_view> wrong;
-  for (const auto& [name, is_available] : places) {
-    if (options.Has(name) && !is_available) wrong.push_back(name);
+  std::vector<std::string_view> unavailable;
+  for (const auto& [name, is_available] : availability) {
+    if (options.Has(name) && !is_available) unavailable.push_back(name);
   }
-  if (wrong.empty()) return absl::OkStatus();
+  if (unavailable.empty()) return absl::OkStatus();
   return absl::InvalidArgumentError(
       fmt::format("Option(s) [{}] are unavailable given other options on the command line",
-                  fmt::join(wrong, ", ")));
+                  fmt::join(unavailable, ", ")));
 }
 
 absl::Status CheckDescribeGroups(const Options& options,
@@ -262,11 +265,11 @@ absl::StatusOr<std::vector<std::string>> ParseNames(const std::optional<std::str
   return names;
 }
 
-absl::Status Thrown(const absl::Status& status) {
+absl::Status WithExceptionName(const absl::Status& status) {
   return absl::InvalidArgumentError(ErrorText(status));
 }
 
-absl::Status ThrownAgain(const absl::Status& status) {
+absl::Status AsExecutionException(const absl::Status& status) {
   return absl::InvalidArgumentError("java.util.concurrent.ExecutionException: " +
                                     ErrorText(status));
 }
@@ -304,7 +307,7 @@ absl::StatusOr<std::set<std::string>> ChosenGroups(client::Client& client, const
   std::set<std::string> groups(named.begin(), named.end());
   if (!options.Has("all-groups")) return groups;
   const auto all = ReadGroups(client, {}, {});
-  if (!all.ok()) return ThrownAgain(all.status());
+  if (!all.ok()) return AsExecutionException(all.status());
   for (const auto& group : *all) groups.insert(group.id);
   return groups;
 }

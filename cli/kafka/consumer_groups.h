@@ -1,5 +1,5 @@
-// What the actions of kafka-consumer-groups share, with each other and with the commands for Kafka
-// Streams.
+// Functions that the actions of kafka-consumer-groups share with each other and with the Kafka
+// Streams commands.
 #pragma once
 
 #include <functional>
@@ -17,7 +17,7 @@
 
 namespace garam::cli {
 
-// `own`, and the options of kafka-consumer-groups that have these names.
+// Returns `own` plus the options of kafka-consumer-groups that are listed in `names`.
 std::vector<Option> WithGroupOptions(std::span<const Option> own,
                                      std::initializer_list<std::string_view> names);
 
@@ -26,43 +26,43 @@ absl::Status CheckAvailable(const Options& options);
 // Checks the options of --describe, which takes at most one of `views`.
 absl::Status CheckDescribeGroups(const Options& options,
                                  std::initializer_list<std::string_view> views);
-// Fails for two options that say where offsets are reset to.
+// Fails if more than one reset target (--to-offset, --shift-by and so on) is given.
 absl::Status CheckOneReset(const Options& options);
 
-// The names in an option's list, spelt as in `valid`.
+// Parses a comma-separated list, ignoring case. Returns the names as `valid` spells them.
 absl::StatusOr<std::vector<std::string>> ParseNames(const std::optional<std::string>& list,
                                                     std::string_view what,
                                                     std::initializer_list<std::string_view> valid);
 
-// Errors are printed with their exception before them, and once more where another has wrapped
-// them: people search the web for the whole line.
-absl::Status Thrown(const absl::Status& status);
-absl::Status ThrownAgain(const absl::Status& status);
+// These put the Java exception's name before the message; the second also wraps it in an
+// ExecutionException. The text matches Kafka's because users search the web for the whole line.
+absl::Status WithExceptionName(const absl::Status& status);
+absl::Status AsExecutionException(const absl::Status& status);
 
-// "Error: ", behind an empty line.
+// Prints an empty line, then "Error: " and `text`.
 void PrintError(std::ostream& out, std::string_view text);
 
 struct Column {
   std::string_view name;
-  size_t width = 0;  // At least; no blanks are put behind the last one.
+  size_t width = 0;  // The minimum width. The last column is not padded.
 };
 void PrintAligned(const std::vector<Column>& columns, const std::vector<Row>& rows,
                   std::ostream& out);
-// The same after an empty line.
+// Prints an empty line, then the same table as PrintAligned.
 void PrintColumns(const std::vector<Column>& columns,
                   const std::vector<std::vector<std::string>>& rows, std::ostream& out);
 
-// What --group names, or all of them for --all-groups.
+// The groups given with --group, or all consumer groups with --all-groups.
 absl::StatusOr<std::set<std::string>> ChosenGroups(client::Client& client, const Options& options);
 
-// Where the options say that offsets are reset to, other than by --from-file.
+// Parses the reset target from the options. Does not handle --from-file.
 absl::StatusOr<OffsetReset> ParseReset(const Options& options);
 
-// The partitions that arguments name, as topic or as topic:0,1.
+// Expands arguments of the form topic or topic:0,1 to partitions.
 absl::StatusOr<std::set<client::TopicPartition>> ReadNamedPartitions(
     client::Client& client, const std::vector<std::string>& arguments);
 
-// How --reset-offsets differs between kinds of groups.
+// The steps of --reset-offsets that depend on the type of the group.
 struct ResetSteps {
   absl::StatusOr<client::GroupDescription> (*describe)(client::Client&, const std::string& group);
   std::function<absl::StatusOr<std::set<client::TopicPartition>>(
@@ -71,7 +71,7 @@ struct ResetSteps {
   // Called after --execute has reset a group that exists. May be empty.
   std::function<absl::Status(const std::string& group)> after_reset{};
 };
-// Resets the offsets of `groups` as the options say, and prints them.
+// Computes and prints the new offsets of `groups`, and commits them if --execute is given.
 absl::Status ResetOffsetsOf(client::Client& client, const std::set<std::string>& groups,
                             const ResetSteps& steps, const Options& options,
                             Invocation& invocation);

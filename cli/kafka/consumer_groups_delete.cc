@@ -13,7 +13,7 @@ namespace {
 using client::TopicPartition;
 using kafka::ErrorCode;
 
-// What --delete-offsets says of all partitions together.
+// Prints the overall result of --delete-offsets.
 void PrintOutcome(const std::string& group, const absl::Status& status, std::ostream& out) {
   switch (client::CodeOf(status)) {
     case ErrorCode::kNone:
@@ -75,7 +75,7 @@ absl::Status DeleteOffsets(client::Client& client, const Options& options, std::
 absl::Status DeleteOffsetsOf(client::Client& client, const std::string& group,
                              const std::vector<std::string>& topics, std::ostream& out) {
   std::vector<TopicPartition> partitions;
-  std::vector<std::string> whole;  // Topics of which all partitions are meant.
+  std::vector<std::string> whole;  // Topics given without a list of partitions.
   for (const std::string& topic : topics) {
     if (topic.find(':') == std::string::npos) {
       whole.push_back(topic);
@@ -93,7 +93,7 @@ absl::Status DeleteOffsetsOf(client::Client& client, const std::string& group,
       partitions.push_back({*topic.name, each.partition_index});
     }
   }
-  absl::Status first;  // The first error of what has been asked for.
+  absl::Status first;  // The first error of the deletion.
   if (!partitions.empty()) {
     const auto outcomes = client::DeleteOffsets(client, group, partitions);
     first = outcomes.status();

@@ -21,8 +21,8 @@ std::string TextOf(const std::optional<Number>& number) {
   return number ? std::to_string(*number) : kNone;
 }
 
-// Says what is to be known of a group's state. False where it has nothing to show.
-bool HasMembersOrOffsets(const GroupDescription& group, Invocation& invocation) {
+// Prints a notice unless the group is stable. Returns false if the group does not exist.
+bool ReportGroupState(const GroupDescription& group, Invocation& invocation) {
   if (group.state == "Dead") {
     PrintError(invocation.out, fmt::format("Consumer group '{}' does not exist.", group.id));
     return false;
@@ -35,7 +35,7 @@ bool HasMembersOrOffsets(const GroupDescription& group, Invocation& invocation) 
   return true;
 }
 
-// orders:0,1;payments:2
+// Formats partitions as "orders:0,1;payments:2".
 std::string TextOf(const std::vector<TopicPartition>& partitions) {
   std::string text;
   const TopicPartition* last = nullptr;
@@ -53,10 +53,10 @@ std::string TextOf(const std::vector<TopicPartition>& partitions) {
 absl::Status DescribeOffsets(client::Client& client, const GroupDescription& group, bool is_verbose,
                              Invocation& invocation) {
   const auto progress = client::ReadProgress(client, group);
-  if (!progress.ok()) return ThrownAgain(progress.status());
+  if (!progress.ok()) return AsExecutionException(progress.status());
   std::vector<Row> rows;
   for (const client::GroupProgress& each : *progress) {
-    if (!each.end.ok()) return ThrownAgain(each.end.status());
+    if (!each.end.ok()) return AsExecutionException(each.end.status());
     const auto& committed = each.committed;
     const GroupMember* const member = each.member;
     rows.push_back(
@@ -66,7 +66,7 @@ absl::Status DescribeOffsets(client::Client& client, const GroupDescription& gro
          TextOf(each.Lag()), member == nullptr ? kNone : member->id,
          member == nullptr ? kNone : member->host, member == nullptr ? kNone : member->client_id});
   }
-  if (!HasMembersOrOffsets(group, invocation) || rows.empty()) return absl::OkStatus();
+  if (!ReportGroupState(group, invocation) || rows.empty()) return absl::OkStatus();
   std::vector<Column> columns = {
       {"GROUP", 15},          {"TOPIC", 15},          {"PARTITION", 10}, {"LEADER-EPOCH", 15},
       {"CURRENT-OFFSET", 15}, {"LOG-END-OFFSET", 15}, {"LAG", 15},       {"CONSUMER-ID", 15},
@@ -80,7 +80,7 @@ absl::Status DescribeOffsets(client::Client& client, const GroupDescription& gro
 }
 
 void DescribeMembers(const GroupDescription& group, bool is_verbose, Invocation& invocation) {
-  HasMembersOrOffsets(group, invocation);
+  ReportGroupState(group, invocation);
   const auto any = [&](const auto& is) {
     return std::any_of(group.members.begin(), group.members.end(), is);
   };
@@ -111,7 +111,7 @@ void DescribeMembers(const GroupDescription& group, bool is_verbose, Invocation&
 }
 
 void DescribeState(const GroupDescription& group, bool is_verbose, Invocation& invocation) {
-  if (!HasMembersOrOffsets(group, invocation)) return;
+  if (!ReportGroupState(group, invocation)) return;
   std::vector<Column> columns = {
       {"GROUP", 15}, {"COORDINATOR (ID)", 25}, {"ASSIGNMENT-STRATEGY", 20}, {"STATE", 20}};
   Row row = {group.id, fmt::format("{}  ({})", group.address.ToString(), group.coordinator),
@@ -133,7 +133,7 @@ absl::Status DescribeGroups(client::Client& client, const Options& options,
   std::vector<GroupDescription> groups;
   for (const std::string& name : names) {
     auto group = client::DescribeConsumerGroup(client, name);
-    if (!group.ok()) return Thrown(group.status());
+    if (!group.ok()) return WithExceptionName(group.status());
     groups.push_back(*std::move(group));
   }
   const bool is_verbose = options.Has("verbose");

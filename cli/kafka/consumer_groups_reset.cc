@@ -30,8 +30,8 @@ absl::StatusOr<OffsetFile> ReadOffsets(const Options& options) {
   for (const auto& [_, partitions] : *offsets) {
     for (const auto& [partition, offset] : partitions) {
       if (offset >= 0) continue;
-      return UsageError(fmt::format("Invalid negative offset in {}: {} of {}", path, offset,
-                                    partition.ToString()));
+      return UsageError(fmt::format("Invalid negative offset in {}: {} for partition {}", path,
+                                    offset, partition.ToString()));
     }
   }
   return offsets;
@@ -55,7 +55,7 @@ void PrintNote(const TopicPartition& partition, const PlannedOffset& planned,
   }
 }
 
-// All partitions of topics that must be there.
+// Returns all partitions of `topics`. Fails if a topic does not exist.
 absl::StatusOr<std::set<TopicPartition>> ReadPartitions(client::Client& client,
                                                         const std::vector<std::string>& topics) {
   std::set<TopicPartition> partitions;
@@ -70,7 +70,7 @@ absl::StatusOr<std::set<TopicPartition>> ReadPartitions(client::Client& client,
   return partitions;
 }
 
-// Those of the group, or of --topic.
+// The partitions with a committed offset (--all-topics), or the partitions of --topic.
 absl::StatusOr<std::set<TopicPartition>> ChosenPartitions(client::Client& client,
                                                           const client::CommittedOffsets& committed,
                                                           const Options& options) {
@@ -83,8 +83,9 @@ absl::StatusOr<std::set<TopicPartition>> ChosenPartitions(client::Client& client
   return UsageError("One of the reset scopes should be defined: --all-topics, --topic.");
 }
 
-// Fails for partitions that topics don't have.
-absl::Status CheckThere(const OffsetResets& resets, const std::set<TopicPartition>& partitions) {
+// Fails if a partition in `resets` is not in `partitions`.
+absl::Status CheckPartitionsExist(const OffsetResets& resets,
+                                  const std::set<TopicPartition>& partitions) {
   std::vector<std::string> missing;
   for (const auto& [partition, _] : resets) {
     if (!partitions.contains(partition)) missing.push_back(partition.ToString());
@@ -95,17 +96,17 @@ absl::Status CheckThere(const OffsetResets& resets, const std::set<TopicPartitio
       fmt::format("The partitions \"{}\" do not exist", fmt::join(missing, ",")));
 }
 
-// What the group's offsets are to be.
+// Computes the group's new offsets.
 absl::StatusOr<Offsets> PlanResets(client::Client& client, const OffsetResets& resets,
                                    const client::CommittedOffsets& committed,
                                    Invocation& invocation) {
   std::set<std::string> topics;
   for (const auto& [partition, _] : resets) topics.insert(partition.topic);
-  const auto there = ReadPartitions(client, std::vector(topics.begin(), topics.end()));
-  if (!there.ok()) return ThrownAgain(there.status());
-  RETURN_IF_ERROR(CheckThere(resets, *there));
+  const auto existing = ReadPartitions(client, std::vector(topics.begin(), topics.end()));
+  if (!existing.ok()) return AsExecutionException(existing.status());
+  RETURN_IF_ERROR(CheckPartitionsExist(resets, *existing));
   const auto known = ReadKnownOffsets(client, resets, committed);
-  if (!known.ok()) return ThrownAgain(known.status());
+  if (!known.ok()) return AsExecutionException(known.status());
   Offsets offsets;
   for (const auto& [partition, reset] : resets) {
     const std::optional<PlannedOffset> planned = PlanOffset(reset, known->at(partition));
@@ -123,7 +124,7 @@ absl::StatusOr<Offsets> PlanResets(client::Client& client, const OffsetResets& r
 
 class Resetter {
  public:
-  // `file` is what --from-file names.
+  // `file` holds the contents of --from-file.
   Resetter(client::Client& client, const ResetSteps& steps, const Options& options,
            const OffsetFile& file, Invocation& invocation)
       : client_(client), steps_(steps), options_(options), file_(file), invocation_(invocation) {}
@@ -131,7 +132,7 @@ class Resetter {
   absl::StatusOr<Offsets> Reset(const std::string& group) {
     const auto description = steps_.describe(client_, group);
     if (!description.ok() && client::CodeOf(description.status()) != ErrorCode::kGroupIdNotFound) {
-      return ThrownAgain(description.status());
+      return AsExecutionException(description.status());
     }
     if (description.ok() && description->state != "Empty" && description->state != "Dead") {
       PrintError(invocation_.out,
@@ -141,8 +142,8 @@ class Resetter {
       return Offsets();
     }
     const auto committed = client::FetchOffsets(client_, group);
-    if (!committed.ok()) return ThrownAgain(committed.status());
-    ASSIGN_OR_RETURN(const OffsetResets resets, Asked(group, *committed));
+    if (!committed.ok()) return AsExecutionException(committed.status());
+    ASSIGN_OR_RETURN(const OffsetResets resets, RequestedResets(group, *committed));
     ASSIGN_OR_RETURN(Offsets offsets, PlanResets(client_, resets, *committed, invocation_));
     if (!options_.Has("execute")) return offsets;
     RETURN_IF_ERROR(client::CommitOffsets(client_, group, offsets));
@@ -151,8 +152,8 @@ class Resetter {
   }
 
  private:
-  absl::StatusOr<OffsetResets> Asked(const std::string& group,
-                                     const client::CommittedOffsets& committed) {
+  absl::StatusOr<OffsetResets> RequestedResets(const std::string& group,
+                                               const client::CommittedOffsets& committed) {
     OffsetResets resets;
     if (!options_.Has("from-file")) {
       ASSIGN_OR_RETURN(const auto partitions, steps_.choose_partitions(group, committed));

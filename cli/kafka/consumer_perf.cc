@@ -20,32 +20,34 @@ using std::chrono::milliseconds;
 using Type = Option::Type;
 
 constexpr Option kConsumerPerfOptions[] = {
-    {"bootstrap-server", "REQUIRED: host:port of brokers to begin with, separated by commas.",
+    {"bootstrap-server", "REQUIRED: The brokers to connect to, as host:port, separated by commas.",
      Type::kText, "server to connect to"},
     {"topic", "The topic to read.", Type::kText, "topic"},
-    {"include", "Read all topics whose names this expression matches.", Type::kText,
+    {"include", "Read all topics that match this regular expression.", Type::kText,
      "Java regex (String)"},
-    {"group", "The consumer group to read as a member of.", Type::kText, "gid"},
-    {"fetch-size", "How much of a partition one answer may hold.", Type::kInteger, "size"},
-    {"command-property", "A setting of the consumer, key=value.", Type::kText, "prop1=val1", true},
-    {"from-latest", "Begin with the next record, not with the oldest."},
-    {"socket-buffer-size", "receive.buffer.bytes of the consumer.", Type::kInteger, "size"},
+    {"group", "The consumer group to join.", Type::kText, "gid"},
+    {"fetch-size", "The maximum bytes per partition in a fetch response.", Type::kInteger, "size"},
+    {"command-property", "A consumer property, as key=value.", Type::kText, "prop1=val1", true},
+    {"from-latest", "Start at the latest offset instead of the earliest."},
+    {"socket-buffer-size", "The size of the socket's receive buffer (receive.buffer.bytes).",
+     Type::kInteger, "size"},
     {"consumer.config", "(DEPRECATED) Use --command-config.", Type::kText, "config file"},
-    {"command-config", "A properties file with settings of the consumer.", Type::kText,
+    {"command-config", "A properties file with the consumer's configuration.", Type::kText,
      "config file"},
-    {"print-metrics", "Of Kafka's own client alone; this one has none."},
+    {"print-metrics", "No effect: only Kafka's Java client has these metrics."},
     {"show-detailed-stats", "Print a line for each --reporting-interval."},
     {.name = "timeout",
-     .help = "How long no record may come.",
+     .help = "Exit if no record arrives for this many ms. The default is 10000.",
      .type = Type::kLong,
      .value = "milliseconds",
      .is_value_optional = true},
     {"messages", "(DEPRECATED) Use --num-records.", Type::kLong, "count"},
     {"num-records", "REQUIRED: How many records to read.", Type::kLong, "count"},
-    {"reporting-interval", "5000 where nothing is said.", Type::kLong, "interval_ms"},
-    {"date-format", "How times are printed, as yyyy-MM-dd HH:mm:ss:SSS.", Type::kText,
+    {"reporting-interval", "The interval of --show-detailed-stats, in ms. The default is 5000.",
+     Type::kLong, "interval_ms"},
+    {"date-format", "The format of times. The default is yyyy-MM-dd HH:mm:ss:SSS.", Type::kText,
      "date format"},
-    {"hide-header", "Do not name the columns."},
+    {"hide-header", "Do not print the header line."},
 };
 constexpr Syntax kConsumerPerfSyntax{
     .summary = "This tool is used to verify the consumer performance.",
@@ -56,7 +58,7 @@ constexpr std::string_view kConsumerPerfColumns =
     "data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, "
     "fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec\n";
 constexpr Renamed kConsumerPerfConfig{"consumer.config", "command-config"};
-constexpr milliseconds kPatience{100};
+constexpr milliseconds kConsumerPerfPollTimeout{100};
 
 absl::Status CheckConsumerPerfOptions(const Options& options, std::ostream& out) {
   if (!options.Has("bootstrap-server")) {
@@ -96,17 +98,17 @@ absl::StatusOr<client::Properties> ConsumerPerfProperties(const Options& options
   return properties;
 }
 
-// How long the consumer was without partitions.
+// Measures how long the consumer had no assigned partitions.
 class JoinTime {
  public:
-  explicit JoinTime(int64_t now) : without_since_(now) {}
+  explicit JoinTime(int64_t now) : unassigned_since_(now) {}
 
   void OnRebalance(size_t assigned, int64_t now) {
     if (assigned > 0 && assigned_ == 0) {
-      all_ms += now - without_since_;
-      interval_ms += now - without_since_;
+      all_ms += now - unassigned_since_;
+      interval_ms += now - unassigned_since_;
     }
-    if (assigned == 0) without_since_ = now;
+    if (assigned == 0) unassigned_since_ = now;
     assigned_ = assigned;
   }
 
@@ -114,11 +116,11 @@ class JoinTime {
   int64_t interval_ms = 0;
 
  private:
-  int64_t without_since_;
+  int64_t unassigned_since_;
   size_t assigned_ = 0;
 };
 
-struct Test {
+struct ConsumerPerfSettings {
   int64_t records;
   int64_t timeout_ms;
   int64_t interval_ms;
@@ -126,36 +128,38 @@ struct Test {
   bool has_intervals;
 };
 
-absl::StatusOr<ConsumerRound> Read(records::Consumer& consumer, const Test& test, JoinTime& join,
+absl::StatusOr<ConsumerStats> Read(records::Consumer& consumer,
+                                   const ConsumerPerfSettings& settings, JoinTime& join,
                                    int64_t begin, std::ostream& out) {
-  ConsumerRound all{.begin = begin};
-  ConsumerRound interval = all;
+  ConsumerStats all{.begin = begin};
+  ConsumerStats interval = all;
   int64_t last_record = begin;
-  while (all.records < test.records) {
-    // The clock is read once for all that has come by then.
-    ASSIGN_OR_RETURN(const records::Record* record, consumer.Poll(kPatience));
+  while (all.records < settings.records) {
+    // Read the clock once for up to 500 available records, not once for each.
+    ASSIGN_OR_RETURN(const records::Record* record, consumer.Poll(kConsumerPerfPollTimeout));
     all.end = SystemClock().WallMs();
-    if (record == nullptr && all.end - last_record > test.timeout_ms) {
+    if (record == nullptr && all.end - last_record > settings.timeout_ms) {
       out << fmt::format(
           "WARNING: Exiting before consuming the expected number of records: timeout ({} ms) "
           "exceeded. You can use the --timeout option to increase the timeout.\n",
-          test.timeout_ms);
+          settings.timeout_ms);
       break;
     }
     while (record != nullptr) {
       last_record = all.end;
       const size_t bytes = record->key.value_or("").size() + record->value.value_or("").size();
-      for (ConsumerRound* round : {&all, &interval}) {
-        ++round->records;
-        round->bytes += bytes;
+      for (ConsumerStats* stats : {&all, &interval}) {
+        ++stats->records;
+        stats->bytes += bytes;
       }
-      if (all.records == test.records || all.records % 500 == 0) break;
+      if (all.records == settings.records || all.records % 500 == 0) break;
       ASSIGN_OR_RETURN(record, consumer.Poll(milliseconds(0)));
     }
-    if (all.end - interval.begin < test.interval_ms || interval.records == 0) continue;
+    if (all.end - interval.begin < settings.interval_ms || interval.records == 0) continue;
     interval.end = all.end;
     interval.join_ms = std::exchange(join.interval_ms, 0);
-    if (test.has_intervals) out << ConsumerInterval(all, interval, test.date_format) << std::flush;
+    if (settings.has_intervals)
+      out << ConsumerInterval(all, interval, settings.date_format) << std::flush;
     interval = {.begin = all.end};
   }
   all.end = SystemClock().WallMs();
@@ -166,18 +170,18 @@ absl::StatusOr<ConsumerRound> Read(records::Consumer& consumer, const Test& test
 absl::StatusOr<int> MeasureConsumer(Invocation& invocation, const Options& options) {
   std::ostream& out = invocation.out;
   RETURN_IF_ERROR(CheckConsumerPerfOptions(options, out));
-  const Test test{
+  const ConsumerPerfSettings settings{
       .records = options.Number(options.Has("messages") ? "messages" : "num-records").value_or(0),
       .timeout_ms = options.Number("timeout").value_or(10'000),
       .interval_ms = options.Number("reporting-interval").value_or(5000),
       .date_format = options.Text("date-format").value_or("yyyy-MM-dd HH:mm:ss:SSS"),
       .has_intervals = options.Has("show-detailed-stats")};
-  RETURN_IF_ERROR(FormatDate(test.date_format, 0).status());
+  RETURN_IF_ERROR(FormatDate(settings.date_format, 0).status());
   if (!options.Has("hide-header")) {
-    out << (test.has_intervals ? "time, threadId, " : "start.time, end.time, ")
+    out << (settings.has_intervals ? "time, threadId, " : "start.time, end.time, ")
         << kConsumerPerfColumns;
   }
-  if (test.interval_ms <= 0) {
+  if (settings.interval_ms <= 0) {
     return absl::InvalidArgumentError("Reporting interval must be greater than 0.");
   }
   ASSIGN_OR_RETURN(const client::Properties properties, ConsumerPerfProperties(options));
@@ -190,11 +194,12 @@ absl::StatusOr<int> MeasureConsumer(Invocation& invocation, const Options& optio
   };
   ASSIGN_OR_RETURN(const std::unique_ptr<records::Consumer> consumer,
                    records::Consumer::Make(properties, invocation.network, events));
-  RETURN_IF_ERROR(SubscribeAsAsked(options, *consumer));
-  ASSIGN_OR_RETURN(const ConsumerRound all, Read(*consumer, test, join, begin, out));
-  if (!test.has_intervals) out << ConsumerTotal(all, test.date_format);
+  RETURN_IF_ERROR(SubscribeFromOptions(options, *consumer));
+  ASSIGN_OR_RETURN(const ConsumerStats all, Read(*consumer, settings, join, begin, out));
+  if (!settings.has_intervals) out << ConsumerTotal(all, settings.date_format);
   if (options.Has("print-metrics")) {
-    LogWarning(invocation, "--print-metrics: only Kafka's own client has these metrics.");
+    LogWarning(invocation,
+               "--print-metrics is ignored: only Kafka's Java client has these metrics.");
   }
   return 0;
 }

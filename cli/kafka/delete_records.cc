@@ -20,13 +20,14 @@ using Offsets = std::map<TopicPartition, int64_t>;
 constexpr int32_t kDeleteRecordsTimeoutMs = 30'000;
 
 constexpr Option kDeleteRecordsOptions[] = {
-    {"bootstrap-server", "REQUIRED: host:port of brokers to begin with, separated by commas.",
+    {"bootstrap-server", "REQUIRED: The brokers to connect to, as host:port, separated by commas.",
      Type::kText, "server(s) to use for bootstrapping"},
     {"offset-json-file",
-     "REQUIRED: a file that says before which offset records go; -1 is the end of the partition. "
+     "REQUIRED: A JSON file with an offset for each partition. The records before it are deleted; "
+     "-1 means the end of the partition. Example: "
      R"({"partitions": [{"topic": "a", "partition": 0, "offset": 1}], "version": 1})",
      Type::kText, "Offset json file path"},
-    {"command-config", "A properties file with settings of the client.", Type::kText,
+    {"command-config", "A properties file with the client's configuration.", Type::kText,
      "command config property file path"},
 };
 constexpr Syntax kDeleteRecordsSyntax{"Deletes the records of partitions before an offset.",
@@ -38,45 +39,46 @@ absl::StatusOr<Offsets> ReadOffsets(const std::string& path) {
   if (!file.Has("partitions")) return absl::InvalidArgumentError("Missing partitions field");
   ASSIGN_OR_RETURN(const std::vector<JsonNode> rows, file.Items("partitions"));
   Offsets offsets;
-  std::set<std::string> twice;
+  std::set<std::string> duplicates;
   for (const JsonNode& row : rows) {
     TopicPartition partition;
     ASSIGN_OR_RETURN(partition.topic, row.Text("topic"));
     ASSIGN_OR_RETURN(partition.partition, row.Integer("partition"));
     ASSIGN_OR_RETURN(const int64_t offset, row.Long("offset"));
-    if (!offsets.emplace(partition, offset).second) twice.insert(partition.ToString());
+    if (!offsets.emplace(partition, offset).second) duplicates.insert(partition.ToString());
   }
-  if (twice.empty()) return offsets;
+  if (duplicates.empty()) return offsets;
   return absl::InvalidArgumentError(fmt::format(
-      "Offset json file contains duplicate topic partitions: {}", fmt::join(twice, ",")));
+      "Offset json file contains duplicate topic partitions: {}", fmt::join(duplicates, ",")));
 }
 
 void DeleteRecords(client::Client& client, const Offsets& offsets, std::ostream& out) {
-  Offsets beginnings;  // After it.
-  const auto ask =
+  Offsets low_watermarks;  // The log start offsets after the deletion.
+  const auto send =
       [&](const client::Target& leader,
-          const std::vector<TopicPartition>& theirs) -> absl::StatusOr<client::Client::Outcomes> {
+          const std::vector<TopicPartition>& batch) -> absl::StatusOr<client::Client::Outcomes> {
     kafka::DeleteRecordsRequest request;
     request.timeout_ms = kDeleteRecordsTimeoutMs;
-    for (const TopicPartition& each : theirs) {
+    for (const TopicPartition& each : batch) {
       request.topics.push_back({each.topic, {{each.partition, offsets.at(each)}}});
     }
-    ASSIGN_OR_RETURN(const auto answer, client.Send<kafka::DeleteRecordsResponse>(leader, request));
+    ASSIGN_OR_RETURN(const auto response,
+                     client.Send<kafka::DeleteRecordsResponse>(leader, request));
     client::Client::Outcomes outcomes;
-    for (const auto& topic : answer.topics) {
+    for (const auto& topic : response.topics) {
       for (const auto& partition : topic.partitions) {
         const TopicPartition each{topic.name, partition.partition_index};
         outcomes[each] = client::KafkaError(partition.error_code);
-        beginnings[each] = partition.low_watermark;
+        low_watermarks[each] = partition.low_watermark;
       }
     }
     return outcomes;
   };
   std::vector<TopicPartition> partitions;
   for (const auto& [partition, offset] : offsets) partitions.push_back(partition);
-  for (const auto& [partition, status] : client.AskLeaders(partitions, ask)) {
+  for (const auto& [partition, status] : client.AskLeaders(partitions, send)) {
     out << fmt::format("partition: {}\t{}\n", partition.ToString(),
-                       status.ok() ? fmt::format("low_watermark: {}", beginnings[partition])
+                       status.ok() ? fmt::format("low_watermark: {}", low_watermarks[partition])
                                    : fmt::format("error: {}", ErrorText(status)));
   }
 }

@@ -21,7 +21,7 @@ namespace {
 constexpr std::string_view kDumpNotSupported = "Not supported.";
 constexpr std::string_view kDumpOfIndexes = "No effect, since Garam has no index files.";
 constexpr Option kDumpLogOptions[] = {
-    {"files", "REQUIRED: segment files, separated by commas.", Option::Type::kText,
+    {"files", "REQUIRED: The segment files, separated by commas.", Option::Type::kText,
      "file1, file2, ..."},
     {"deep-iteration", "Print a line for each record, not only for each batch."},
     {"print-data-log", "Print each record with its key and value."},

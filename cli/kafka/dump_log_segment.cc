@@ -106,7 +106,8 @@ class SegmentDump {
     while (position_ < file_.size_bytes && out_) {
       ASSIGN_OR_RETURN(FrameFound found, ReadFrame());
       if (found != FrameFound::kFrame || !storage::FrameChecksOut(frame_)) {
-        // The broker may have been writing here. It writes in order, so look at the rest first.
+        // The broker may have been writing this frame. It writes sequentially, so check the rest of
+        // the file first, and then read the frame again.
         ASSIGN_OR_RETURN(const bool is_end, IsRestZero());
         if (is_end) break;
         ASSIGN_OR_RETURN(found, ReadFrame());
@@ -133,7 +134,7 @@ class SegmentDump {
     ASSIGN_OR_RETURN(bytes_, file_.read(position_, storage::kFramePeekBytes));
     const FrameFound found = storage::PeekFrame(bytes_, /*last=*/false, &frame_);
     if (found != FrameFound::kFrame) return found;
-    // Asking for the last byte keeps a damaged length from allocating a gigabyte.
+    // Read the last byte first, so that a corrupt length cannot cause a huge allocation.
     const int64_t end = position_ + static_cast<int64_t>(frame_.size);
     if (end > file_.size_bytes) {
       ASSIGN_OR_RETURN(const std::string last, file_.read(end - 1, 1));
@@ -220,7 +221,7 @@ class SegmentDump {
   std::string scratch_;
   std::optional<int64_t> last_offset_;
   std::string offset_gaps_;
-  absl::Status damage_;  // The first that was found.
+  absl::Status damage_;  // The first corruption found.
 };
 
 }  // namespace

@@ -9,27 +9,27 @@
 namespace garam::cli {
 namespace {
 
-// From level 7 on.
+// kReleases[i] is the name of metadata.version level kFirstLevel + i.
 constexpr int16_t kFirstLevel = 7;
 constexpr std::string_view kReleases[] = {
     "3.3-IV3", "3.4-IV0", "3.5-IV0", "3.5-IV1", "3.5-IV2", "3.6-IV0", "3.6-IV1",
     "3.6-IV2", "3.7-IV0", "3.7-IV1", "3.7-IV2", "3.7-IV3", "3.7-IV4", "3.8-IV0",
     "3.9-IV0", "4.0-IV0", "4.0-IV1", "4.0-IV2", "4.0-IV3", "4.1-IV0", "4.1-IV1",
     "4.2-IV0", "4.2-IV1", "4.3-IV0", "4.4-IV0", "4.4-IV1", "4.4-IV2", "4.5-IV0"};
-constexpr std::string_view kNewestRelease = "4.4-IV2";  // What comes behind it is not out yet.
+constexpr std::string_view kNewestRelease = "4.4-IV2";  // Later entries are unreleased.
 
-struct Step {
+struct FeatureStep {
   std::string_view feature;
   int16_t level;
-  int16_t since;  // Which metadata.version begins with it.
+  int16_t since;  // The first metadata.version with this level as its default.
 };
-constexpr Step kSteps[] = {
+constexpr FeatureStep kFeatureSteps[] = {
     {"kraft.version", 1, 21},   {"transaction.version", 2, 24},
     {"group.version", 1, 22},   {"eligible.leader.replicas.version", 1, 26},
     {"share.version", 1, 28},   {"share.version", 2, 31},
     {"streams.version", 1, 29},
 };
-constexpr FeatureLevel kNeedOfEligibleLeaders{kMetadataVersion, 23};
+constexpr FeatureLevel kEligibleLeadersDependency{kMetadataVersion, 23};
 
 absl::Status Error(const std::string& message) { return absl::InvalidArgumentError(message); }
 
@@ -42,16 +42,17 @@ std::string MetadataVersionName(int16_t level) {
 }
 
 absl::StatusOr<int16_t> MetadataVersionLevel(const std::string& release) {
-  // 4.4.0 and 4.4 are the last of 4.4-IV…
+  // "4.4.0" and "4.4" mean the last released 4.4-IV version.
   const size_t dot = release.find('.');
   const size_t second_dot = dot == std::string::npos ? dot : release.find('.', dot + 1);
   const std::string line = release.substr(0, second_dot) + "-IV";
   int16_t found = -1;
   for (int16_t level = kFirstLevel; const std::string_view each : kReleases) {
-    const bool is_out = level <= kFirstLevel + (std::find(std::begin(kReleases),
-                                                          std::end(kReleases), kNewestRelease) -
-                                                std::begin(kReleases));
-    if (each == release || (is_out && each.starts_with(line))) found = level;
+    const bool is_released =
+        level <=
+        kFirstLevel + (std::find(std::begin(kReleases), std::end(kReleases), kNewestRelease) -
+                       std::begin(kReleases));
+    if (each == release || (is_released && each.starts_with(line))) found = level;
     ++level;
   }
   if (found >= 0) return found;
@@ -61,7 +62,7 @@ absl::StatusOr<int16_t> MetadataVersionLevel(const std::string& release) {
 
 std::vector<FeatureLevel> LevelsOf(int16_t metadata_version) {
   std::vector<FeatureLevel> levels;
-  for (const Step& step : kSteps) {
+  for (const FeatureStep& step : kFeatureSteps) {
     if (levels.empty() || levels.back().feature != step.feature)
       levels.push_back({step.feature, 0});
     if (metadata_version >= step.since) levels.back().level = step.level;
@@ -69,7 +70,8 @@ std::vector<FeatureLevel> LevelsOf(int16_t metadata_version) {
   return levels;
 }
 
-absl::StatusOr<std::vector<FeatureLevel>> NeedsOf(const std::string& feature, int16_t level) {
+absl::StatusOr<std::vector<FeatureLevel>> FeatureDependencies(const std::string& feature,
+                                                              int16_t level) {
   if (feature == kMetadataVersion) {
     if (MetadataVersionName(level).starts_with("UNKNOWN")) {
       return Error(fmt::format("Unknown metadata.version {}", level));
@@ -77,7 +79,7 @@ absl::StatusOr<std::vector<FeatureLevel>> NeedsOf(const std::string& feature, in
     return std::vector<FeatureLevel>();
   }
   int16_t newest = -1;
-  for (const Step& step : kSteps) {
+  for (const FeatureStep& step : kFeatureSteps) {
     if (step.feature == feature) newest = step.level;
   }
   if (newest < 0) return Error(fmt::format("Unknown feature: {}", feature));
@@ -87,7 +89,7 @@ absl::StatusOr<std::vector<FeatureLevel>> NeedsOf(const std::string& feature, in
   if (feature != "eligible.leader.replicas.version" || level == 0) {
     return std::vector<FeatureLevel>();
   }
-  return std::vector<FeatureLevel>{kNeedOfEligibleLeaders};
+  return std::vector<FeatureLevel>{kEligibleLeadersDependency};
 }
 
 }  // namespace garam::cli

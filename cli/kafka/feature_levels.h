@@ -1,6 +1,6 @@
-// The levels of Kafka's features, by release: what kafka-features knows without a cluster.
+// The feature levels of each Kafka release. kafka-features uses them without a cluster.
 //
-// Threads: any. Errors: kInvalidArgument, in Kafka's words.
+// Threads: any. Errors: kInvalidArgument, with Kafka's messages.
 #pragma once
 
 #include <cstdint>
@@ -19,13 +19,14 @@ struct FeatureLevel {
   int16_t level = 0;
 };
 
-// 4.4-IV2 for 33; UNKNOWN 99.
+// For example, "4.4-IV2" for 33, and "UNKNOWN 99" for 99.
 std::string MetadataVersionName(int16_t level);
-// The level of 4.4-IV2, 4.4 or 4.4.0.
+// Accepts the forms "4.4-IV2", "4.4" and "4.4.0".
 absl::StatusOr<int16_t> MetadataVersionLevel(const std::string& release);
-// What a cluster gets that is formatted with that metadata.version, without that itself.
+// The default levels of the other features in a cluster formatted with `metadata_version`.
 std::vector<FeatureLevel> LevelsOf(int16_t metadata_version);
-// What `feature` needs to be at `level`.
-absl::StatusOr<std::vector<FeatureLevel>> NeedsOf(const std::string& feature, int16_t level);
+// The feature levels that `feature` requires at `level`.
+absl::StatusOr<std::vector<FeatureLevel>> FeatureDependencies(const std::string& feature,
+                                                              int16_t level);
 
 }  // namespace garam::cli

@@ -22,26 +22,28 @@ enum class UpgradeType : int8_t { kUpgrade = 1, kSafeDowngrade = 2, kUnsafeDowng
 constexpr int32_t kFeaturesTimeoutMs = 60'000;
 
 constexpr Option kFeaturesOptions[] = {
-    {"command-config", "A properties file with settings of the client.", Type::kText},
-    {"bootstrap-server", "host:port of brokers to begin with, separated by commas.", Type::kText},
-    {"bootstrap-controller", "host:port of controllers that speak Kafka; Garam's do not.",
+    {"command-config", "A properties file with the client's configuration.", Type::kText},
+    {"bootstrap-server", "The brokers to connect to, as host:port, separated by commas.",
+     Type::kText},
+    {"bootstrap-controller",
+     "The KRaft controllers to connect to. Garam's controllers do not serve the Kafka protocol: "
+     "use --bootstrap-server.",
      Type::kText},
 };
 constexpr Option kFeaturesDescribe[] = {
-    {"node-id", "Ask this broker.", Type::kInteger},
+    {"node-id", "Query this broker.", Type::kInteger},
 };
 constexpr Option kUpgrade[] = {
-    {"metadata", "Old: the release whose metadata.version is to be in force.", Type::kText},
-    {"release-version", "The release whose features are to be in force, for example 4.0.",
-     Type::kText},
+    {"metadata", "(DEPRECATED) The release whose metadata.version to set.", Type::kText},
+    {"release-version", "The release whose feature levels to set, for example 4.0.", Type::kText},
     {.name = "feature",
      .help = "A feature and its new level, for example group.version=1.",
      .type = Type::kText,
      .is_repeatable = true},
-    {"dry-run", "Only say whether it can be done."},
+    {"dry-run", "Validate the change without applying it."},
 };
 constexpr Option kDowngrade[] = {
-    kUpgrade[0], kUpgrade[1], kUpgrade[2], {"unsafe", "Even where metadata may be lost."},
+    kUpgrade[0], kUpgrade[1], kUpgrade[2], {"unsafe", "Proceed even if metadata may be lost."},
     kUpgrade[3],
 };
 constexpr Option kDisable[] = {
@@ -50,7 +52,7 @@ constexpr Option kDisable[] = {
     kUpgrade[3],
 };
 constexpr Option kFeaturesMapping[] = {
-    {"release-version", "The release, for example 4.0; the newest by itself.", Type::kText},
+    {"release-version", "The release, for example 4.0. The default is the latest.", Type::kText},
 };
 constexpr Option kFeaturesDependencies[] = {
     {.name = "feature",
@@ -60,20 +62,19 @@ constexpr Option kFeaturesDependencies[] = {
      .is_required = true},
 };
 constexpr Subcommand kFeaturesSubcommands[] = {
-    {"describe", "Show the features that are in force.", kFeaturesDescribe},
-    {"upgrade", "Raise levels of features.", kUpgrade},
-    {"downgrade", "Lower levels of features.", kDowngrade},
-    {"disable", "Take features out of force.", kDisable},
+    {"describe", "Show the supported and finalized feature levels.", kFeaturesDescribe},
+    {"upgrade", "Raise feature levels.", kUpgrade},
+    {"downgrade", "Lower feature levels.", kDowngrade},
+    {"disable", "Disable features.", kDisable},
     {"version-mapping", "Show the features of a release.", kFeaturesMapping},
-    {"feature-dependencies", "Show what features need.", kFeaturesDependencies},
+    {"feature-dependencies", "Show the dependencies of features.", kFeaturesDependencies},
 };
-constexpr SubcommandSyntax kFeaturesSyntax{
-    "kafka-features",
-    "Shows and changes which features are in force in the cluster.",
-    kFeaturesOptions,
-    kFeaturesSubcommands,
-    false,
-    true};
+constexpr SubcommandSyntax kFeaturesSyntax{"kafka-features",
+                                           "Shows and changes the feature levels of the cluster.",
+                                           kFeaturesOptions,
+                                           kFeaturesSubcommands,
+                                           false,
+                                           true};
 
 absl::StatusOr<std::pair<std::string, int16_t>> ParseLevel(const std::string& text) {
   const size_t equals = text.find('=');
@@ -101,15 +102,15 @@ absl::Status DescribeFeatures(client::Client& client, const Options& options, st
   }
   const auto target =
       node ? client::Target::Node(static_cast<int32_t>(*node)) : client::Target::Any();
-  ASSIGN_OR_RETURN(auto answer, client.ApiVersions(target));
-  std::sort(answer.supported_features.begin(), answer.supported_features.end(),
+  ASSIGN_OR_RETURN(auto response, client.ApiVersions(target));
+  std::sort(response.supported_features.begin(), response.supported_features.end(),
             [](const auto& a, const auto& b) { return a.name < b.name; });
   Levels levels;
-  for (const auto& feature : answer.finalized_features) {
+  for (const auto& feature : response.finalized_features) {
     levels[feature.name] = feature.max_version_level;
   }
-  const int64_t epoch = answer.finalized_features_epoch;
-  for (const auto& feature : answer.supported_features) {
+  const int64_t epoch = response.finalized_features_epoch;
+  for (const auto& feature : response.supported_features) {
     out << fmt::format(
         "Feature: {:<40}  SupportedMinVersion: {:<15}  SupportedMaxVersion: {:<15}  "
         "FinalizedVersionLevel: {:<15}  Epoch: {}\n",
@@ -137,8 +138,8 @@ absl::Status Add(Levels& levels, const std::string& feature, int16_t level, Upgr
       fmt::format("Feature {} was specified more than once.", feature));
 }
 
-// What the options of upgrade, downgrade and disable ask for.
-absl::StatusOr<Levels> Wanted(const Options& options, std::ostream& out) {
+// The feature levels requested by the options of upgrade, downgrade or disable.
+absl::StatusOr<Levels> RequestedLevels(const Options& options, std::ostream& out) {
   const UpgradeType type = TypeOf(options);
   Levels levels;
   if (options.words()[0] == "disable") {
@@ -173,29 +174,29 @@ absl::StatusOr<Levels> Wanted(const Options& options, std::ostream& out) {
 
 absl::Status Update(client::Client& client, const Options& options, std::ostream& out) {
   const std::string& action = options.words()[0];
-  const bool is_try = options.Has("dry-run");
-  ASSIGN_OR_RETURN(const Levels levels, Wanted(options, out));
+  const bool is_dry_run = options.Has("dry-run");
+  ASSIGN_OR_RETURN(const Levels levels, RequestedLevels(options, out));
   if (levels.empty()) {
     return absl::InvalidArgumentError(
         fmt::format("You must specify at least one feature to {}", action));
   }
   kafka::UpdateFeaturesRequest request;
   request.timeout_ms = kFeaturesTimeoutMs;
-  request.validate_only = is_try;
+  request.validate_only = is_dry_run;
   for (const auto& [feature, level] : levels) {
     request.feature_updates.push_back(
         {feature, level, false, static_cast<int8_t>(TypeOf(options))});
   }
-  // All are changed or none.
+  // The update is atomic, so one status applies to all features.
   const absl::Status status =
       client.Send<kafka::UpdateFeaturesResponse>(client::Target::Controller(), request).status();
   for (const auto& [feature, level] : levels) {
     const bool is_disable = action == "disable";
     if (status.ok()) {
-      out << fmt::format("{} {} {}\n", feature, is_try ? "can be" : "was",
+      out << fmt::format("{} {} {}\n", feature, is_dry_run ? "can be" : "was",
                          is_disable ? "disabled." : fmt::format("{}d to {}.", action, level));
     } else {
-      out << fmt::format("{} {} {}{}. {}\n", is_try ? "Can not" : "Could not", action, feature,
+      out << fmt::format("{} {} {}{}. {}\n", is_dry_run ? "Can not" : "Could not", action, feature,
                          is_disable ? "" : fmt::format(" to {}", level),
                          std::string(status.message()));
     }
@@ -224,10 +225,12 @@ absl::Status PrintDependencies(const Options& options, std::ostream& out) {
   for (const std::string& text : options.Texts("feature")) {
     ASSIGN_OR_RETURN(const auto parsed, ParseLevel(text));
     const auto& [feature, level] = parsed;
-    ASSIGN_OR_RETURN(const std::vector<FeatureLevel> needs, NeedsOf(feature, level));
-    out << named(feature, level) << (needs.empty() ? " has no dependencies.\n" : " requires:\n");
-    for (const FeatureLevel& need : needs) {
-      out << "    " << named(need.feature, need.level) << "\n";
+    ASSIGN_OR_RETURN(const std::vector<FeatureLevel> dependencies,
+                     FeatureDependencies(feature, level));
+    out << named(feature, level)
+        << (dependencies.empty() ? " has no dependencies.\n" : " requires:\n");
+    for (const FeatureLevel& dependency : dependencies) {
+      out << "    " << named(dependency.feature, dependency.level) << "\n";
     }
   }
   return absl::OkStatus();

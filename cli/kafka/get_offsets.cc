@@ -18,26 +18,26 @@ using client::TopicPartition;
 using Type = Option::Type;
 
 constexpr Option kGetOffsetsOptions[] = {
-    {"bootstrap-server", "REQUIRED: host:port of brokers to begin with, separated by commas.",
+    {"bootstrap-server", "REQUIRED: The brokers to connect to, as host:port, separated by commas.",
      Type::kText, "host:port,..."},
-    {"command-config", "A properties file with settings of the client.", Type::kText,
+    {"command-config", "A properties file with the client's configuration.", Type::kText,
      "config file"},
     {"topic", "Only topics that this regular expression matches.", Type::kText, "topic"},
     {"partitions", "Only these partitions: 0,2", Type::kText, "partition ids"},
     {"topic-partitions",
-     "Only these partitions of topics by regular expression. From 0 to 2 is 0-3.", Type::kText,
-     "topic1:1,topic2:0-3,topic3,topic4:5-,topic5:-3"},
+     "Only these topics (regular expressions) and partitions. A range excludes its end: 0-3 means "
+     "partitions 0 to 2.",
+     Type::kText, "topic1:1,topic2:0-3,topic3,topic4:5-,topic5:-3"},
     {"time",
-     "The offset of the first record that is as new as this time in ms since 1970; or -1 or "
-     "latest, "
-     "-2 or earliest, -3 or max-timestamp, -4 or earliest-local, -5 or latest-tiered, -6 or "
-     "earliest-pending-upload. latest by itself.",
+     "A timestamp in ms since 1970, for the first offset at or after it; or -1 or latest (the "
+     "default), -2 or earliest, -3 or max-timestamp, -4 or earliest-local, -5 or latest-tiered, -6 "
+     "or earliest-pending-upload.",
      Type::kText, "timestamp or name"},
-    {"exclude-internal-topics", "Without internal topics."},
+    {"exclude-internal-topics", "Omit internal topics."},
 };
 constexpr Syntax kGetOffsetsSyntax{
-    "The offsets of partitions: their ends, beginnings, or at a time.", kGetOffsetsOptions,
-    "Error occurred: "};
+    "Prints the latest or earliest offsets of partitions, or their offsets at a timestamp.",
+    kGetOffsetsOptions, "Error occurred: "};
 
 absl::StatusOr<int64_t> ParseTime(const std::string& text) {
   static const std::map<std::string_view, int64_t> kNames = {
@@ -46,20 +46,19 @@ absl::StatusOr<int64_t> ParseTime(const std::string& text) {
   if (const auto name = kNames.find(text); name != kNames.end()) return name->second;
   int64_t time = 0;
   if (client::ParseNumber(text, time)) return time;
-  return absl::InvalidArgumentError(fmt::format(
-      "Malformed time argument {}. Please use -1 or latest / -2 or earliest / -3 or max-timestamp "
-      "/ "
-      "-4 or earliest-local / -5 or latest-tiered / -6 or earliest-pending-upload, or a specified "
-      "long format timestamp",
-      text));
+  return absl::InvalidArgumentError(
+      fmt::format("Malformed time argument {}. Please use -1 or latest / -2 or earliest / -3 or "
+                  "max-timestamp / -4 or earliest-local / -5 or latest-tiered / -6 or "
+                  "earliest-pending-upload, or a specified long format timestamp",
+                  text));
 }
 
-// Topics, and which of their partitions.
+// Selects topics by pattern, and their partitions by the range [begin, end).
 struct Rule {
   TopicFilter topics;
   int32_t begin = 0;
   int32_t end = INT32_MAX;
-  std::set<int32_t> partitions{};  // Where it isn't empty, only these.
+  std::set<int32_t> partitions{};  // If not empty, only these match.
 
   bool Matches(const TopicPartition& each) const {
     return each.partition >= begin && each.partition < end &&
@@ -68,7 +67,7 @@ struct Rule {
   }
 };
 
-// topic:1, topic:0-3, topic:5-, topic:-3, topic, :1
+// Accepts topic:1, topic:0-3, topic:5-, topic:-3, topic and :1.
 absl::StatusOr<Rule> ParseRule(const std::string& text) {
   const std::vector<std::string> parts = absl::StrSplit(text, absl::MaxSplits(':', 1));
   ASSIGN_OR_RETURN(TopicFilter topics, TopicFilter::Compile(parts[0].empty() ? ".*" : parts[0]));

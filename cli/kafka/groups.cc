@@ -14,9 +14,9 @@ namespace garam::cli {
 namespace {
 
 constexpr Option kGroupsOptions[] = {
-    {"bootstrap-server", "REQUIRED: host:port of brokers, separated by commas.",
+    {"bootstrap-server", "REQUIRED: The brokers to connect to, as host:port, separated by commas.",
      Option::Type::kText, "server to connect to"},
-    {"command-config", "A properties file with settings of the client.", Option::Type::kText,
+    {"command-config", "A properties file with the client's configuration.", Option::Type::kText,
      "command config property file"},
     {"list", "List the groups with their type and protocol."},
     {"group-type", "Only groups of this type: classic, consumer, share or streams.",

@@ -21,29 +21,30 @@ using Type = Option::Type;
 using Partitions = std::set<TopicPartition>;
 
 constexpr int32_t kLeaderElectionTimeoutMs = 30'000;
-constexpr std::string_view kWhich[] = {"topic", "all-topic-partitions", "path-to-json-file"};
+constexpr std::string_view kPartitionSelectors[] = {"topic", "all-topic-partitions",
+                                                    "path-to-json-file"};
 
 constexpr Option kLeaderElectionOptions[] = {
-    {"bootstrap-server", "REQUIRED: host:port of brokers to begin with, separated by commas.",
+    {"bootstrap-server", "REQUIRED: The brokers to connect to, as host:port, separated by commas.",
      Type::kText, "host:port"},
     {"admin.config", "The old name of --command-config.", Type::kText, "config file"},
-    {"command-config", "A properties file with settings of the client.", Type::kText,
+    {"command-config", "A properties file with the client's configuration.", Type::kText,
      "Config file"},
     {"election-type",
-     "REQUIRED: preferred gives partitions back to their first replica; unclean takes any replica "
-     "where there is no leader.",
+     "REQUIRED: 'preferred' elects the partition's first replica; 'unclean' elects any replica if "
+     "the partition has no leader.",
      Type::kText, "election type"},
     {"topic", "The topic of --partition.", Type::kText, "topic name"},
     {"partition", "The partition of --topic.", Type::kInteger, "partition id"},
-    {"all-topic-partitions", "Every partition that needs it."},
+    {"all-topic-partitions", "All partitions that need an election of this type."},
     {"path-to-json-file",
-     R"(The partitions of a file: {"partitions": [{"topic": "a", "partition": 1}]})", Type::kText,
-     "Path to JSON file"},
+     R"(A JSON file that lists the partitions: {"partitions": [{"topic": "a", "partition": 1}]})",
+     Type::kText, "Path to JSON file"},
 };
-constexpr Syntax kLeaderElectionSyntax{"Has leaders of partitions elected.",
+constexpr Syntax kLeaderElectionSyntax{"Triggers leader elections for partitions.",
                                        kLeaderElectionOptions};
 
-absl::Status CheckGiven(const Options& options) {
+absl::Status CheckLeaderElectionOptions(const Options& options) {
   std::vector<std::string_view> missing;
   for (const std::string_view name : {"bootstrap-server", "election-type"}) {
     if (!options.Has(name)) missing.push_back(name);
@@ -56,9 +57,10 @@ absl::Status CheckGiven(const Options& options) {
     return NotTogether("admin.config", "command-config");
   }
   const auto has = [&](std::string_view name) { return options.Has(name); };
-  if (std::count_if(std::begin(kWhich), std::end(kWhich), has) != 1) {
-    return absl::InvalidArgumentError(fmt::format(
-        "One and only one of the following options is required: {}", fmt::join(kWhich, ", ")));
+  if (std::count_if(std::begin(kPartitionSelectors), std::end(kPartitionSelectors), has) != 1) {
+    return absl::InvalidArgumentError(
+        fmt::format("One and only one of the following options is required: {}",
+                    fmt::join(kPartitionSelectors, ", ")));
   }
   if (has("topic") && !has("partition"))
     return absl::InvalidArgumentError("Missing required option(s): partition");
@@ -75,31 +77,31 @@ absl::StatusOr<Partitions> ReadPartitionsFile(const std::string& path) {
   }
   ASSIGN_OR_RETURN(const std::vector<JsonNode> rows, file.Items("partitions"));
   Partitions partitions;
-  std::set<std::string> twice;
+  std::set<std::string> duplicates;
   for (const JsonNode& row : rows) {
     TopicPartition partition;
     ASSIGN_OR_RETURN(partition.topic, row.Text("topic"));
     ASSIGN_OR_RETURN(partition.partition, row.Integer("partition"));
-    if (!partitions.insert(partition).second) twice.insert(partition.ToString());
+    if (!partitions.insert(partition).second) duplicates.insert(partition.ToString());
   }
-  if (twice.empty()) return partitions;
+  if (duplicates.empty()) return partitions;
   return absl::InvalidArgumentError(fmt::format(
-      "Replica election data contains duplicate partitions: [{}]", fmt::join(twice, ", ")));
+      "Replica election data contains duplicate partitions: [{}]", fmt::join(duplicates, ", ")));
 }
 
-// None: all that there are.
+// nullopt means all partitions.
 absl::StatusOr<std::optional<Partitions>> PartitionsToElect(const Options& options) {
   if (const auto path = options.Text("path-to-json-file")) return ReadPartitionsFile(*path);
   if (!options.Has("topic")) return std::nullopt;
   return Partitions{{*options.Text("topic"), static_cast<int32_t>(*options.Number("partition"))}};
 }
 
-absl::Status ReportElections(const kafka::ElectLeadersResponse& answer, const std::string& type,
+absl::Status ReportElections(const kafka::ElectLeadersResponse& response, const std::string& type,
                              std::ostream& out) {
   std::vector<std::string> elected;
   std::vector<std::string> unchanged;
   std::vector<std::string> failed;
-  for (const auto& topic : answer.replica_election_results) {
+  for (const auto& topic : response.replica_election_results) {
     for (const auto& result : topic.partition_result) {
       const std::string partition = TopicPartition{topic.topic, result.partition_id}.ToString();
       if (result.error_code == kafka::ErrorCode::kNone) {
@@ -139,17 +141,17 @@ absl::Status Elect(client::Client& client, const std::optional<Partitions>& part
   } else {
     request.topic_partitions.reset();
   }
-  const auto answer =
+  const auto response =
       client.Send<kafka::ElectLeadersResponse>(client::Target::Controller(), request);
-  if (client::CodeOf(answer.status()) == kafka::ErrorCode::kRequestTimedOut) {
+  if (client::CodeOf(response.status()) == kafka::ErrorCode::kRequestTimedOut) {
     out << "Timeout waiting for election results\n";
     return absl::InvalidArgumentError("Timeout waiting for election results");
   }
-  RETURN_IF_ERROR(answer.status());
-  if (partitions && !partitions->empty() && answer->replica_election_results.empty()) {
+  RETURN_IF_ERROR(response.status());
+  if (partitions && !partitions->empty() && response->replica_election_results.empty()) {
     return client::IncompleteResponse();
   }
-  return ReportElections(*answer, type, out);
+  return ReportElections(*response, type, out);
 }
 
 }  // namespace
@@ -157,7 +159,7 @@ absl::Status Elect(client::Client& client, const std::optional<Partitions>& part
 int RunKafkaLeaderElection(Invocation& invocation) {
   return RunWithOptions(
       invocation, kLeaderElectionSyntax, [&](const Options& options) -> absl::StatusOr<int> {
-        RETURN_IF_ERROR(CheckGiven(options));
+        RETURN_IF_ERROR(CheckLeaderElectionOptions(options));
         const std::string type = absl::AsciiStrToUpper(*options.Text("election-type"));
         if (type != "PREFERRED" && type != "UNCLEAN") {
           return absl::InvalidArgumentError(

@@ -17,24 +17,25 @@ namespace garam::cli {
 namespace {
 
 using Type = Option::Type;
-using Folder = kafka::DescribeLogDirsResponse::DescribeLogDirsResult;
+using LogDirResult = kafka::DescribeLogDirsResponse::DescribeLogDirsResult;
 
 constexpr Option kLogDirsOptions[] = {
-    {"bootstrap-server", "REQUIRED: host:port of brokers to begin with, separated by commas.",
+    {"bootstrap-server", "REQUIRED: The brokers to connect to, as host:port, separated by commas.",
      Type::kText, "The server(s) to use for bootstrapping"},
-    {"command-config", "A properties file with settings of the client.", Type::kText,
+    {"command-config", "A properties file with the client's configuration.", Type::kText,
      "Admin client property file"},
-    {"describe", "REQUIRED: show what the folders hold, and its size in bytes, as JSON."},
+    {"describe",
+     "REQUIRED: Print the partitions in each log directory and their sizes in bytes, as JSON."},
     {"topic-list", "Only these topics: a,b", Type::kText, "Topic list"},
     {"broker-list", "Only these brokers: 1,2", Type::kText, "Broker list"},
 };
-constexpr Syntax kLogDirsSyntax{"Shows what the folders of brokers hold.", kLogDirsOptions};
+constexpr Syntax kLogDirsSyntax{"Describes the log directories of brokers.", kLogDirsOptions};
 
 std::set<std::string> Listed(const Options& options, std::string_view name) {
   return absl::StrSplit(options.Text(name).value_or(""), ',', absl::SkipEmpty());
 }
 
-// All of them where --broker-list names none.
+// The brokers of --broker-list, or all brokers if it is empty.
 absl::StatusOr<std::set<int32_t>> ChosenBrokers(client::Client& client, const Options& options) {
   std::set<int32_t> chosen;
   for (const std::string& text : Listed(options, "broker-list")) {
@@ -59,9 +60,9 @@ absl::StatusOr<std::set<int32_t>> ChosenBrokers(client::Client& client, const Op
   return chosen.empty() ? existing : chosen;
 }
 
-boost::json::value ToJson(const Folder& folder, const std::set<std::string>& topics) {
+boost::json::value ToJson(const LogDirResult& directory, const std::set<std::string>& topics) {
   boost::json::array partitions;
-  for (const auto& topic : folder.topics) {
+  for (const auto& topic : directory.topics) {
     if (!topics.empty() && !topics.contains(topic.name)) continue;
     for (const auto& partition : topic.partitions) {
       partitions.push_back(
@@ -72,11 +73,11 @@ boost::json::value ToJson(const Folder& folder, const std::set<std::string>& top
     }
   }
   boost::json::value error;
-  if (const std::string name = client::ExceptionName(client::KafkaError(folder.error_code));
+  if (const std::string name = client::ExceptionName(client::KafkaError(directory.error_code));
       !name.empty()) {
     error = name;
   }
-  return {{"partitions", std::move(partitions)}, {"error", error}, {"logDir", folder.log_dir}};
+  return {{"partitions", std::move(partitions)}, {"error", error}, {"logDir", directory.log_dir}};
 }
 
 absl::Status DescribeLogDirs(client::Client& client, const Options& options, std::ostream& out) {
@@ -87,11 +88,12 @@ absl::Status DescribeLogDirs(client::Client& client, const Options& options, std
   for (const int32_t node : nodes) {
     kafka::DescribeLogDirsRequest request;
     request.topics.reset();
-    ASSIGN_OR_RETURN(const auto answer, client.Send<kafka::DescribeLogDirsResponse>(
-                                            client::Target::Node(node), request));
-    boost::json::array folders;
-    for (const Folder& folder : answer.results) folders.push_back(ToJson(folder, topics));
-    brokers.push_back({{"broker", node}, {"logDirs", std::move(folders)}});
+    ASSIGN_OR_RETURN(const auto response, client.Send<kafka::DescribeLogDirsResponse>(
+                                              client::Target::Node(node), request));
+    boost::json::array directories;
+    for (const LogDirResult& directory : response.results)
+      directories.push_back(ToJson(directory, topics));
+    brokers.push_back({{"broker", node}, {"logDirs", std::move(directories)}});
   }
   out << fmt::format("Received log directory information from brokers {}\n", fmt::join(nodes, ","))
       << JsonLine({{"brokers", std::move(brokers)}, {"version", 1}});

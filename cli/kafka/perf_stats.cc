@@ -12,15 +12,15 @@ namespace {
 constexpr int64_t kLatenciesMax = 500'000;
 constexpr double kMebibyte = 1 << 20;
 
-// A second.
-double Per(double amount, int64_t ms) {
+// The rate per second.
+double RatePerSecond(double amount, int64_t ms) {
   return amount * 1000 / static_cast<double>(std::max<int64_t>(1, ms));
 }
 
-// Of sorted ones.
-int32_t Percentile(const std::vector<int32_t>& latencies, double part) {
+// `latencies` must be sorted.
+int32_t Percentile(const std::vector<int32_t>& latencies, double quantile) {
   if (latencies.empty()) return 0;
-  return latencies[static_cast<size_t>(part * static_cast<double>(latencies.size()))];
+  return latencies[static_cast<size_t>(quantile * static_cast<double>(latencies.size()))];
 }
 
 std::string Date(const std::string& pattern, int64_t time_ms) {
@@ -37,11 +37,11 @@ void ProducerStats::Sums::Add(int64_t latency, size_t size) {
 }
 
 double ProducerStats::Sums::PerSecond(int64_t now) const {
-  return Per(static_cast<double>(count), now - begin);
+  return RatePerSecond(static_cast<double>(count), now - begin);
 }
 
 double ProducerStats::Sums::MebibytesPerSecond(int64_t now) const {
-  return Per(static_cast<double>(bytes) / kMebibyte, now - begin);
+  return RatePerSecond(static_cast<double>(bytes) / kMebibyte, now - begin);
 }
 
 double ProducerStats::Sums::MeanLatencyMs() const {
@@ -85,18 +85,19 @@ std::string ProducerStats::Total(int64_t now) const {
       Percentile(sorted, 0.999));
 }
 
-std::string ConsumerTotal(const ConsumerRound& all, const std::string& date_format) {
+std::string ConsumerTotal(const ConsumerStats& all, const std::string& date_format) {
   const double mebibytes = static_cast<double>(all.bytes) / kMebibyte;
   const auto records = static_cast<double>(all.records);
   const int64_t ms = all.end - all.begin;
   const int64_t fetch_ms = ms - all.join_ms;
   return fmt::format("{}, {}, {:.4f}, {:.4f}, {}, {:.4f}, {}, {}, {:.4f}, {:.4f}\n",
                      Date(date_format, all.begin), Date(date_format, all.end), mebibytes,
-                     Per(mebibytes, ms), all.records, Per(records, ms), all.join_ms, fetch_ms,
-                     Per(mebibytes, fetch_ms), Per(records, fetch_ms));
+                     RatePerSecond(mebibytes, ms), all.records, RatePerSecond(records, ms),
+                     all.join_ms, fetch_ms, RatePerSecond(mebibytes, fetch_ms),
+                     RatePerSecond(records, fetch_ms));
 }
 
-std::string ConsumerInterval(const ConsumerRound& all, const ConsumerRound& interval,
+std::string ConsumerInterval(const ConsumerStats& all, const ConsumerStats& interval,
                              const std::string& date_format) {
   const double mebibytes = static_cast<double>(interval.bytes) / kMebibyte;
   const auto records = static_cast<double>(interval.records);
@@ -104,9 +105,10 @@ std::string ConsumerInterval(const ConsumerRound& all, const ConsumerRound& inte
   const int64_t fetch_ms = ms - interval.join_ms;
   return fmt::format("{}, 0, {:.4f}, {:.4f}, {}, {:.4f}, {}, {}, {:.4f}, {:.4f}\n",
                      Date(date_format, all.end), static_cast<double>(all.bytes) / kMebibyte,
-                     Per(mebibytes, ms), all.records, Per(records, ms), interval.join_ms, fetch_ms,
-                     fetch_ms <= 0 ? 0 : Per(mebibytes, fetch_ms),
-                     fetch_ms <= 0 ? 0 : Per(records, fetch_ms));
+                     RatePerSecond(mebibytes, ms), all.records, RatePerSecond(records, ms),
+                     interval.join_ms, fetch_ms,
+                     fetch_ms <= 0 ? 0 : RatePerSecond(mebibytes, fetch_ms),
+                     fetch_ms <= 0 ? 0 : RatePerSecond(records, fetch_ms));
 }
 
 absl::StatusOr<std::string> FormatDate(const std::string& pattern, int64_t time_ms) {
@@ -138,7 +140,7 @@ absl::StatusOr<std::string> FormatDate(const std::string& pattern, int64_t time_
   for (size_t at = 0; at < pattern.size();) {
     const char letter = pattern[at];
     const size_t digits = std::min(pattern.find_first_not_of(letter, at), pattern.size()) - at;
-    if (letter == '\'') {  // Two of them are one, that is shown.
+    if (letter == '\'') {  // Two quotes stand for one literal quote.
       text.append(digits / 2, letter);
       if (digits % 2 == 1) is_quoted = !is_quoted;
     } else if (is_quoted || std::isalpha(static_cast<unsigned char>(letter)) == 0) {
@@ -147,7 +149,8 @@ absl::StatusOr<std::string> FormatDate(const std::string& pattern, int64_t time_
       const int64_t value = number(letter, digits);
       if (value < 0 || (letter == 'M' && digits > 2)) {
         return absl::InvalidArgumentError(fmt::format(
-            "Illegal pattern character '{}': a date is made of yyyy MM dd HH mm ss SSS", letter));
+            "Illegal pattern character '{}': only yyyy, MM, dd, HH, mm, ss and SSS are supported",
+            letter));
       }
       text += fmt::format("{:0{}}", value, digits);
     }

@@ -1,4 +1,4 @@
-// What Kafka's perf tests count and print. Times are ms since 1970.
+// The statistics that Kafka's perf tests collect and print. Times are in ms since 1970.
 //
 // Threads: one at a time.
 #pragma once
@@ -14,13 +14,13 @@ namespace garam::cli {
 // The latencies of a producer's records.
 class ProducerStats {
  public:
-  // `is_steady`: of the records after the warm-up.
+  // `is_steady` is true for the statistics of the records after the warm-up.
   ProducerStats(int64_t records, int64_t interval_ms, bool is_steady, int64_t now);
 
-  // Returns what there is to print: nothing, or the line of an interval that is over.
+  // Returns the report of an interval that has just ended, or an empty string.
   std::string Record(int64_t latency_ms, size_t bytes, int64_t now);
   std::string Total(int64_t now) const;
-  // Intervals go on without their lines.
+  // Suppresses the interval reports. Records are still counted.
   void Silence() { is_silent_ = true; }
 
  private:
@@ -39,15 +39,16 @@ class ProducerStats {
 
   const int64_t interval_ms_;
   const bool is_steady_;
-  const int64_t sampling_;  // Every how many-th latency is kept.
+  const int64_t sampling_;  // One in this many latencies is kept for the percentiles.
   bool is_silent_ = false;
   Sums all_;
   Sums interval_;
   std::vector<int32_t> latencies_;
 };
 
-// What a consumer has read in some time, of which it was without partitions for a while.
-struct ConsumerRound {
+// The amount consumed between `begin` and `end`. For `join_ms` of that time, the consumer had no
+// partitions.
+struct ConsumerStats {
   int64_t begin = 0;
   int64_t end = 0;
   int64_t records = 0;
@@ -55,14 +56,14 @@ struct ConsumerRound {
   int64_t join_ms = 0;
 };
 
-// The columns of a whole test, begin and end first.
-std::string ConsumerTotal(const ConsumerRound& all, const std::string& date_format);
-// The columns of an interval; `all` ends with it.
-std::string ConsumerInterval(const ConsumerRound& all, const ConsumerRound& interval,
+// The result line of a whole test.
+std::string ConsumerTotal(const ConsumerStats& all, const std::string& date_format);
+// The result line of one interval. `all` holds the totals up to the end of that interval.
+std::string ConsumerInterval(const ConsumerStats& all, const ConsumerStats& interval,
                              const std::string& date_format);
 
-// A time as java.text.SimpleDateFormat writes it, in this machine's zone. Fails for letters that
-// are not of a date in numbers.
+// Formats a time as java.text.SimpleDateFormat does, in the local time zone. Fails for pattern
+// letters other than the numeric fields y, M, d, H, m, s and S.
 absl::StatusOr<std::string> FormatDate(const std::string& pattern, int64_t time_ms);
 
 }  // namespace garam::cli

@@ -25,16 +25,17 @@ using std::chrono::milliseconds;
 using Type = Option::Type;
 
 constexpr Option kProducerPerfOptions[] = {
-    {"bootstrap-server", "host:port of brokers to begin with, separated by commas.", Type::kText},
+    {"bootstrap-server", "The brokers to connect to, as host:port, separated by commas.",
+     Type::kText},
     {.name = "topic", .help = "The topic to write to.", .type = Type::kText, .is_required = true},
     {.name = "num-records",
      .help = "How many records to send.",
      .type = Type::kLong,
      .is_required = true},
-    {"payload-delimiter", "What stands between the values of --payload-file: a line's end.",
-     Type::kText},
+    {"payload-delimiter",
+     "The delimiter between the values in --payload-file. The default is a newline.", Type::kText},
     {.name = "throughput",
-     .help = "Records a second; -1 for as many as there can be.",
+     .help = "The maximum records per second; -1 sets no limit.",
      .type = Type::kText,
      .is_required = true},
     {.name = "producer-props",
@@ -43,23 +44,26 @@ constexpr Option kProducerPerfOptions[] = {
      .is_repeatable = true,
      .takes_several = true},
     {.name = "command-property",
-     .help = "Settings of the producer: linger.ms=10 batch.size=32768.",
+     .help = "Producer properties, for example linger.ms=10 batch.size=32768.",
      .type = Type::kText,
      .is_repeatable = true,
      .takes_several = true},
     {"producer.config", "(DEPRECATED) Use --command-config.", Type::kText},
-    {"command-config", "A properties file with settings of the producer.", Type::kText},
-    {"print-metrics", "Of Kafka's own client alone; this one has none."},
-    {"transactional-id", "Send in transactions of this id.", Type::kText},
-    {"transaction-duration-ms", "Commit after so long; 3000 where nothing is said.", Type::kLong},
-    {"warmup-records", "Print the records behind so many once more by themselves.", Type::kLong},
-    {"reporting-interval", "Print a line after so many ms; 5000 where nothing is said.",
+    {"command-config", "A properties file with the producer's configuration.", Type::kText},
+    {"print-metrics", "No effect: only Kafka's Java client has these metrics."},
+    {"transactional-id", "Send in transactions with this transactional ID.", Type::kText},
+    {"transaction-duration-ms", "Commit each transaction after this many ms. The default is 3000.",
      Type::kLong},
-    {"record-key-range", "How many keys there are.", Type::kInteger},
-    {"key-distribution", "Keys in turn (range), by chance (random), or none.", Type::kText},
-    {"random-seed", "Another number makes other records.", Type::kLong},
-    {"record-size", "Bytes of a value.", Type::kInteger},
-    {"payload-file", "Take values from this file, by chance.", Type::kText},
+    {"warmup-records",
+     "The number of warm-up records. The records after them get a separate steady-state summary.",
+     Type::kLong},
+    {"reporting-interval", "The interval between progress lines, in ms. The default is 5000.",
+     Type::kLong},
+    {"record-key-range", "The number of distinct keys.", Type::kInteger},
+    {"key-distribution", "How keys are chosen: range (round robin), random or none.", Type::kText},
+    {"random-seed", "The seed for random keys and values. The default is 0.", Type::kLong},
+    {"record-size", "The size of each value in bytes.", Type::kInteger},
+    {"payload-file", "Choose values at random from this file.", Type::kText},
     {"payload-monotonic", "Values are 0, 1, 2 and so on."},
 };
 constexpr SubcommandSyntax kProducerPerfSyntax{
@@ -161,7 +165,7 @@ absl::StatusOr<client::Properties> ProducerPerfProperties(const Options& options
   return properties;
 }
 
-// The values and keys of the test, the same for the same seed.
+// Generates the keys and values. The same seed gives the same records.
 class Payload {
  public:
   static absl::StatusOr<Payload> Make(const Options& options, std::ostream& out) {
@@ -183,7 +187,7 @@ class Payload {
     return payload;
   }
 
-  // Lasts until the next call.
+  // The record's key and value are valid until the next call.
   records::Record Next(int64_t number) {
     records::Record record;
     if (keys_ > 0) {
@@ -214,7 +218,7 @@ class Payload {
     }
   }
 
-  // Letters from A to Z; eight from each number.
+  // Fills value_ with the letters A to Z. Each random number yields eight letters.
   void Fill() {
     uint64_t bits = 0;
     for (size_t i = 0; i < value_.size(); ++i) {
@@ -233,7 +237,7 @@ class Payload {
   bool is_key_random_ = false;
 };
 
-// What the deliveries add up to.
+// Collects and prints the statistics of the delivery reports.
 class Report {
  public:
   Report(Invocation& invocation, const Options& options)
@@ -290,7 +294,8 @@ class Report {
   std::map<std::string, int64_t> failures_;
 };
 
-// Sends all records, not faster than they are wanted, in transactions where `commit_ms` is over 0.
+// Sends `count` records at no more than `throughput` per second. Uses transactions if `commit_ms`
+// is positive.
 absl::Status SendAll(records::Producer& producer, Payload& payload, int64_t count,
                      double throughput, int64_t commit_ms) {
   using std::chrono::steady_clock;
@@ -316,7 +321,7 @@ absl::Status SendAll(records::Producer& producer, Payload& payload, int64_t coun
   return is_open ? producer.CommitTransaction() : absl::OkStatus();
 }
 
-// In records a second; below 0 there is no limit.
+// In records per second. A negative value means no limit.
 absl::StatusOr<double> ThroughputOf(const Options& options) {
   const std::string text = *options.Text("throughput");
   double throughput = 0;
@@ -349,7 +354,8 @@ absl::StatusOr<int> MeasureProducer(Invocation& invocation, const Options& optio
   producer->Flush();
   report.PrintTotal();
   if (options.Has("print-metrics")) {
-    LogWarning(invocation, "--print-metrics: only Kafka's own client has these metrics.");
+    LogWarning(invocation,
+               "--print-metrics is ignored: only Kafka's Java client has these metrics.");
   }
   return 0;
 }

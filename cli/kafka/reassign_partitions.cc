@@ -16,36 +16,41 @@ namespace {
 using Type = Option::Type;
 
 constexpr Option kReassignPartitionsOptions[] = {
-    {"bootstrap-server", "host:port of brokers to begin with, separated by commas.", Type::kText,
-     "Server(s) to use for bootstrapping"},
-    {"bootstrap-controller", "host:port of controllers that speak Kafka; Garam's do not.",
+    {"bootstrap-server", "The brokers to connect to, as host:port, separated by commas.",
+     Type::kText, "Server(s) to use for bootstrapping"},
+    {"bootstrap-controller",
+     "The KRaft controllers to connect to. Garam's controllers do not serve the Kafka protocol: "
+     "use --bootstrap-server.",
      Type::kText, "bootstrap controller to connect to"},
-    {"command-config", "A properties file with settings of the client.", Type::kText,
+    {"command-config", "A properties file with the client's configuration.", Type::kText,
      "Admin client property file"},
-    {"generate", "Propose where the replicas of topics could be. Nothing is moved."},
-    {"execute", "Begin to move replicas."},
-    {"verify", "Show how far that is, and take away its throttles when it is done."},
-    {"cancel", "Leave replicas where they were."},
-    {"list", "Show what is being moved."},
+    {"generate", "Propose a reassignment for topics, without executing it."},
+    {"execute", "Start the reassignment."},
+    {"verify", "Show the status of the reassignment, and remove its throttles if it is complete."},
+    {"cancel", "Cancel the reassignment."},
+    {"list", "List the active reassignments."},
     {"reassignment-json-file",
-     "Where replicas are to be, as --generate prints it: {\"version\": 1, \"partitions\": "
+     "The target assignment, as --generate prints it: {\"version\": 1, \"partitions\": "
      "[{\"topic\": \"a\", \"partition\": 0, \"replicas\": [1, 2, 3]}]}",
      Type::kText, "manual assignment json file path"},
     {"topics-to-move-json-file",
      "Topics for --generate: {\"version\": 1, \"topics\": [{\"topic\": \"a\"}]}", Type::kText,
      "topics to reassign json file path"},
     {"broker-list", "Brokers for --generate: 1,2,3", Type::kText, "brokerlist"},
-    {"disable-rack-aware", "With --generate: brokers' racks do not matter."},
-    {"throttle", "How many bytes a second may be copied between brokers.", Type::kLong, "throttle"},
+    {"disable-rack-aware", "With --generate: ignore the brokers' racks."},
+    {"throttle", "The limit for copying between brokers, in bytes per second.", Type::kLong,
+     "throttle"},
     {"replica-alter-log-dirs-throttle",
-     "How many bytes a second may be copied between folders of a broker.", Type::kLong,
+     "The limit for copying between a broker's log directories, in bytes per second.", Type::kLong,
      "replicaAlterLogDirsThrottle"},
-    {"timeout", "How many ms a move to another folder may take to begin; 10000 by itself.",
+    {"timeout",
+     "How long to wait for moves between log directories to start, in ms. The default is 10000.",
      Type::kLong, "timeout"},
-    {"additional", "Even though something is being moved; also changes --throttle."},
-    {"preserve-throttles", "Leave throttles as they are."},
+    {"additional",
+     "Execute even if another reassignment is active. Can also be used to change the throttle."},
+    {"preserve-throttles", "Do not remove the throttles."},
     {"disallow-replication-factor-change",
-     "Fail where a partition would have more or less replicas."},
+     "Fail if the replication factor of a partition would change."},
 };
 constexpr Syntax kReassignPartitionsSyntax{"Moves replicas of partitions between brokers.",
                                            kReassignPartitionsOptions};
@@ -108,31 +113,33 @@ absl::Status CheckReassignPartitionsOptions(const Options& options, const Reassi
 
 absl::StatusOr<std::set<int32_t>> ParseBrokers(const std::string& list) {
   std::set<int32_t> brokers;
-  std::set<int32_t> twice;
+  std::set<int32_t> duplicates;
   for (const auto part : absl::StrSplit(list, ',')) {
     const std::string_view text(part.data(), part.size());
     int32_t broker = 0;
     if (!client::ParseNumber(text, broker)) {
       return absl::InvalidArgumentError(fmt::format("For input string: \"{}\"", text));
     }
-    if (!brokers.insert(broker).second) twice.insert(broker);
+    if (!brokers.insert(broker).second) duplicates.insert(broker);
   }
-  if (twice.empty()) return brokers;
+  if (duplicates.empty()) return brokers;
   return absl::InvalidArgumentError(
-      fmt::format("Broker list contains duplicate entries: [{}]", fmt::join(twice, ", ")));
+      fmt::format("Broker list contains duplicate entries: [{}]", fmt::join(duplicates, ", ")));
 }
 
-absl::StatusOr<std::vector<Host>> HostsOf(client::Client& client, const std::set<int32_t>& chosen,
-                                          bool with_racks) {
+absl::StatusOr<std::vector<CandidateBroker>> CandidateBrokers(client::Client& client,
+                                                              const std::set<int32_t>& chosen,
+                                                              bool with_racks) {
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
-  std::vector<Host> hosts;
+  std::vector<CandidateBroker> candidates;
   for (const auto& broker : cluster.brokers) {
     if (!chosen.contains(broker.node_id)) continue;
-    hosts.push_back({broker.node_id, with_racks ? broker.rack.value_or("") : ""});
+    candidates.push_back({broker.node_id, with_racks ? broker.rack.value_or("") : ""});
   }
   const auto without =
-      std::count_if(hosts.begin(), hosts.end(), [](const Host& host) { return host.rack.empty(); });
-  if (without == 0 || without == std::ssize(hosts)) return hosts;
+      std::count_if(candidates.begin(), candidates.end(),
+                    [](const CandidateBroker& candidate) { return candidate.rack.empty(); });
+  if (without == 0 || without == std::ssize(candidates)) return candidates;
   return absl::InvalidArgumentError(
       "Not all brokers have rack information. Add --disable-rack-aware in command line to make "
       "replica assignment without rack information.");
@@ -143,15 +150,15 @@ absl::Status Generate(client::Client& client, const Options& options, std::ostre
   ASSIGN_OR_RETURN(const std::vector<std::string> topics,
                    ReadTopicsToMove(*options.Text("topics-to-move-json-file")));
   ASSIGN_OR_RETURN(const Assignment current, ReplicasOf(client, {topics.begin(), topics.end()}));
-  ASSIGN_OR_RETURN(const Places places, PlacesOf(client, current));
-  ASSIGN_OR_RETURN(const std::vector<Host> hosts,
-                   HostsOf(client, brokers, !options.Has("disable-rack-aware")));
+  ASSIGN_OR_RETURN(const ReplicaLogDirs log_dirs, DescribeReplicaLogDirs(client, current));
+  ASSIGN_OR_RETURN(const std::vector<CandidateBroker> candidates,
+                   CandidateBrokers(client, brokers, !options.Has("disable-rack-aware")));
   std::mt19937 random(std::random_device{}());
-  ASSIGN_OR_RETURN(const Assignment proposed, Propose(current, hosts, random));
+  ASSIGN_OR_RETURN(const Assignment proposed, Propose(current, candidates, random));
   out << fmt::format(
       "Current partition replica assignment\n{}\n\nProposed partition reassignment "
       "configuration\n{}\n",
-      PlanText(current, places.current), PlanText(proposed, {}));
+      PlanText(current, log_dirs.current), PlanText(proposed, {}));
   return absl::OkStatus();
 }
 
@@ -189,7 +196,7 @@ int RunKafkaReassignPartitions(Invocation& invocation) {
         RETURN_IF_ERROR(CheckReassignPartitionsOptions(options, *action));
         const absl::Status status = Reassign(invocation, options, action->name);
         if (status.ok()) return 0;
-        // Errors are part of its output, as Kafka's.
+        // Kafka's tool prints its errors to standard output.
         invocation.out << (absl::IsAborted(status) ? "" : "Error: ") << ErrorText(status) << "\n";
         return 1;
       });

@@ -1,5 +1,4 @@
-// What the actions of kafka-reassign-partitions share: where replicas are, and where they are to
-// be.
+// Types and functions that the actions of kafka-reassign-partitions share.
 //
 // Errors that Kafka prints without "Error: " in front are kAborted.
 #pragma once
@@ -29,20 +28,21 @@ struct Replica {
   std::string ToString() const { return partition.ToString() + "-" + std::to_string(broker); }
   friend auto operator<=>(const Replica&, const Replica&) = default;
 };
-using Folders = std::map<Replica, std::string>;
+using LogDirByReplica = std::map<Replica, std::string>;
 
-// A file of reassignments, or of a part of it.
+// The contents of a reassignment JSON file.
 struct Plan {
   Assignment assignment;
-  Folders folders;  // Only of replicas for which it names one.
+  LogDirByReplica directories;  // Omits replicas whose directory is "any".
 };
-// `is_to_run` refuses what cannot be meant: no partitions, or a replica twice.
-absl::StatusOr<Plan> ReadPlan(const std::string& path, bool is_to_run);
+// With `validate`, rejects an empty plan, an empty replica list, and duplicate partitions or
+// replicas.
+absl::StatusOr<Plan> ReadPlan(const std::string& path, bool validate);
 absl::StatusOr<std::vector<std::string>> ReadTopicsToMove(const std::string& path);
-// The text of such a file.
-std::string PlanText(const Assignment& assignment, const Folders& folders);
+// Returns the JSON that ReadPlan reads.
+std::string PlanText(const Assignment& assignment, const LogDirByReplica& directories);
 
-// What is being moved just now.
+// An active reassignment of a partition.
 struct Move {
   Nodes replicas;
   Nodes adding;
@@ -51,46 +51,51 @@ struct Move {
 using Moves = std::map<client::TopicPartition, Move>;
 absl::StatusOr<Moves> ListMoves(client::Client& client);
 
-// The error of a partition, empty where there is none.
+// The error message of each partition that failed.
 using MoveErrors = std::map<client::TopicPartition, std::string>;
-// Begins to move partitions, or ends that where there are no nodes.
+// Starts the reassignments. An empty replica list cancels the partition's reassignment.
 absl::StatusOr<MoveErrors> AlterMoves(client::Client& client, const Assignment& assignment,
                                       bool may_change_count);
 
-// Where the partitions of topics are. Fails for a topic that is not there.
+// The current assignment of `topics`. Fails if a topic does not exist.
 absl::StatusOr<Assignment> ReplicasOf(client::Client& client, const std::set<std::string>& topics);
 
-// In which folder each replica is, or will be after a move within its broker.
-struct Places {
-  Folders current;
-  Folders future;
+// The log directory of each replica and, during a move within its broker, the target directory.
+struct ReplicaLogDirs {
+  LogDirByReplica current;
+  LogDirByReplica future;
 };
-absl::StatusOr<Places> PlacesOf(client::Client& client, const Assignment& assignment);
+absl::StatusOr<ReplicaLogDirs> DescribeReplicaLogDirs(client::Client& client,
+                                                      const Assignment& assignment);
 
-// Limits what `plan` will copy to so many bytes a second.
+// Throttles the replication for the active `moves` and for the change from `current` to `wanted`.
 absl::Status SetThrottle(client::Client& client, const Moves& moves, const Assignment& current,
                          const Assignment& wanted, int64_t bytes_per_second, std::ostream& out);
-absl::Status SetFolderThrottle(client::Client& client, const Folders& folders,
+absl::Status SetLogDirThrottle(client::Client& client, const LogDirByReplica& directories,
                                int64_t bytes_per_second, std::ostream& out);
-// Takes all throttles away that a reassignment of these partitions may have set.
+// Removes all throttles that a reassignment of these partitions may have set.
 absl::Status ClearThrottles(client::Client& client, const Assignment& assignment,
                             std::ostream& out);
 
-// Spreads the partitions of each topic over `brokers`, with as many replicas as before; those of a
-// partition are in different racks where there are enough. A broker without a rack has "".
-struct Host {
+// A broker that --generate may assign replicas to. `rack` is empty if the broker has none.
+struct CandidateBroker {
   int32_t id = 0;
   std::string rack;
 };
-absl::StatusOr<Assignment> Propose(const Assignment& current, const std::vector<Host>& brokers,
+
+// Spreads the partitions of each topic over `brokers` and keeps the replication factor. The
+// replicas of a partition are placed on consecutive brokers of a list that alternates racks.
+absl::StatusOr<Assignment> Propose(const Assignment& current,
+                                   const std::vector<CandidateBroker>& brokers,
                                    std::mt19937& random);
 
 // The actions.
 absl::Status Execute(client::Client& client, const Options& options, Invocation& invocation);
 absl::Status Verify(client::Client& client, const Options& options, std::ostream& out);
 absl::Status Cancel(client::Client& client, const Options& options, Invocation& invocation);
-// Has replicas moved to folders of their brokers, as soon as they are there.
-absl::Status MoveToFolders(client::Client& client, Folders folders, int64_t timeout_ms,
+// Starts to move replicas to the given log directories. Retries for up to `timeout_ms` while a
+// replica does not exist on its broker yet.
+absl::Status MoveToLogDirs(client::Client& client, LogDirByReplica directories, int64_t timeout_ms,
                            Invocation& invocation);
 
 }  // namespace garam::cli

@@ -15,7 +15,7 @@ using client::Target;
 using client::TopicPartition;
 using std::chrono::milliseconds;
 
-constexpr milliseconds kPause{100};
+constexpr milliseconds kLogDirRetryBackoff{100};
 constexpr int64_t kReassignmentExecuteTimeoutMs = 10'000;
 
 std::string ListOf(const Assignment& assignment) {
@@ -45,7 +45,7 @@ absl::Status CheckBrokers(client::Client& client, const Assignment& assignment) 
   return absl::OkStatus();
 }
 
-// Where the partitions of `wanted` are now.
+// The current replicas of the partitions in `wanted`.
 absl::StatusOr<Assignment> CurrentOf(client::Client& client, const Assignment& wanted) {
   std::set<std::string> topics;
   for (const auto& [partition, nodes] : wanted) topics.insert(partition.topic);
@@ -71,17 +71,17 @@ absl::Status SetThrottles(client::Client& client, const Options& options, const 
     RETURN_IF_ERROR(SetThrottle(client, moves, current, plan.assignment, between_brokers, out));
   }
   if (within_broker < 0) return absl::OkStatus();
-  return SetFolderThrottle(client, plan.folders, within_broker, out);
+  return SetLogDirThrottle(client, plan.directories, within_broker, out);
 }
 
-// False where the replica is not there yet.
-absl::StatusOr<bool> MoveToFolder(client::Client& client, const Replica& replica,
-                                  const std::string& folder) {
+// Returns false if the broker does not have the replica yet.
+absl::StatusOr<bool> MoveToLogDir(client::Client& client, const Replica& replica,
+                                  const std::string& directory) {
   kafka::AlterReplicaLogDirsRequest request;
-  request.dirs.push_back({folder, {{replica.partition.topic, {replica.partition.partition}}}});
-  ASSIGN_OR_RETURN(const auto answer, client.Send<kafka::AlterReplicaLogDirsResponse>(
-                                          Target::Node(replica.broker), request));
-  for (const auto& topic : answer.results) {
+  request.dirs.push_back({directory, {{replica.partition.topic, {replica.partition.partition}}}});
+  ASSIGN_OR_RETURN(const auto response, client.Send<kafka::AlterReplicaLogDirsResponse>(
+                                            Target::Node(replica.broker), request));
+  for (const auto& topic : response.results) {
     for (const auto& each : topic.partitions) {
       if (each.error_code == kafka::ErrorCode::kReplicaNotAvailable) return false;
       if (each.error_code == kafka::ErrorCode::kNone) return true;
@@ -95,26 +95,26 @@ absl::StatusOr<bool> MoveToFolder(client::Client& client, const Replica& replica
 
 }  // namespace
 
-absl::Status MoveToFolders(client::Client& client, Folders folders, int64_t timeout_ms,
+absl::Status MoveToLogDirs(client::Client& client, LogDirByReplica directories, int64_t timeout_ms,
                            Invocation& invocation) {
   const client::Time end = invocation.network.Now() + milliseconds(timeout_ms);
   while (true) {
-    for (auto at = folders.begin(); at != folders.end();) {
-      const auto& [replica, folder] = *at;
-      ASSIGN_OR_RETURN(const bool has_begun, MoveToFolder(client, replica, folder));
-      if (has_begun) {
+    for (auto at = directories.begin(); at != directories.end();) {
+      const auto& [replica, directory] = *at;
+      ASSIGN_OR_RETURN(const bool has_started, MoveToLogDir(client, replica, directory));
+      if (has_started) {
         invocation.out << fmt::format(
             "Successfully started moving log directory to {} for replica {} with broker {} \n",
-            folder, replica.partition.ToString(), replica.broker);
+            directory, replica.partition.ToString(), replica.broker);
       }
-      at = has_begun ? folders.erase(at) : std::next(at);
+      at = has_started ? directories.erase(at) : std::next(at);
     }
-    if (folders.empty()) return absl::OkStatus();
+    if (directories.empty()) return absl::OkStatus();
     if (invocation.network.Now() >= end) break;
-    invocation.network.Pause(kPause);
+    invocation.network.Pause(kLogDirRetryBackoff);
   }
   std::vector<std::string> names;
-  for (const auto& [replica, folder] : folders) names.push_back(replica.ToString());
+  for (const auto& [replica, directory] : directories) names.push_back(replica.ToString());
   return absl::AbortedError(
       fmt::format("Timed out before log directory move{} could be started for: {}",
                   names.size() == 1 ? "" : "s", fmt::join(names, ",")));
@@ -132,11 +132,11 @@ absl::Status Execute(client::Client& client, const Options& options, Invocation&
   }
   RETURN_IF_ERROR(CheckBrokers(client, plan.assignment));
   ASSIGN_OR_RETURN(const Assignment current, CurrentOf(client, plan.assignment));
-  ASSIGN_OR_RETURN(const Places places, PlacesOf(client, current));
+  ASSIGN_OR_RETURN(const ReplicaLogDirs log_dirs, DescribeReplicaLogDirs(client, current));
   invocation.out << fmt::format(
       "Current partition replica assignment\n\n{}\n\nSave this to use as the "
       "--reassignment-json-file option during rollback\n",
-      PlanText(current, places.current));
+      PlanText(current, log_dirs.current));
   RETURN_IF_ERROR(SetThrottles(client, options, moves, current, plan, invocation.out));
   ASSIGN_OR_RETURN(
       const MoveErrors errors,
@@ -146,7 +146,7 @@ absl::Status Execute(client::Client& client, const Options& options, Invocation&
   }
   invocation.out << fmt::format("Successfully started partition reassignment{} for {}\n",
                                 plan.assignment.size() == 1 ? "" : "s", ListOf(plan.assignment));
-  return MoveToFolders(client, plan.folders,
+  return MoveToLogDirs(client, plan.directories,
                        options.Number("timeout").value_or(kReassignmentExecuteTimeoutMs),
                        invocation);
 }
@@ -154,7 +154,7 @@ absl::Status Execute(client::Client& client, const Options& options, Invocation&
 absl::Status Cancel(client::Client& client, const Options& options, Invocation& invocation) {
   ASSIGN_OR_RETURN(const Plan plan, ReadPlan(*options.Text("reassignment-json-file"), false));
   ASSIGN_OR_RETURN(const Moves moves, ListMoves(client));
-  Assignment active;  // No nodes: as it was.
+  Assignment active;  // An empty replica list cancels the reassignment.
   for (const auto& [partition, nodes] : plan.assignment) {
     if (moves.contains(partition)) active[partition];
   }
@@ -169,17 +169,17 @@ absl::Status Cancel(client::Client& client, const Options& options, Invocation& 
     invocation.out << fmt::format("Successfully cancelled partition reassignment{} for: {}\n",
                                   active.size() == 1 ? "" : "s", ListOf(active));
   }
-  // Replicas on their way to another folder go back to the one they are in.
-  ASSIGN_OR_RETURN(const Places places, PlacesOf(client, plan.assignment));
-  Folders back;
-  for (const auto& [replica, folder] : plan.folders) {
-    if (places.future.contains(replica) && places.current.contains(replica)) {
-      back[replica] = places.current.at(replica);
+  // Cancel a move between log directories by moving the replica to its current directory.
+  ASSIGN_OR_RETURN(const ReplicaLogDirs log_dirs, DescribeReplicaLogDirs(client, plan.assignment));
+  LogDirByReplica back;
+  for (const auto& [replica, directory] : plan.directories) {
+    if (log_dirs.future.contains(replica) && log_dirs.current.contains(replica)) {
+      back[replica] = log_dirs.current.at(replica);
     }
   }
-  // Without the end of its line, as Kafka's.
+  // Kafka's tool also prints no newline here.
   if (back.empty()) invocation.out << "None of the specified partition moves are active.";
-  RETURN_IF_ERROR(MoveToFolders(
+  RETURN_IF_ERROR(MoveToLogDirs(
       client, back, options.Number("timeout").value_or(kReassignmentExecuteTimeoutMs), invocation));
   return options.Has("preserve-throttles")
              ? absl::OkStatus()

@@ -1,4 +1,4 @@
-// The JSON of kafka-reassign-partitions.
+// Reads and writes the JSON files of kafka-reassign-partitions.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -12,9 +12,9 @@ namespace {
 
 using client::TopicPartition;
 
-constexpr std::string_view kAnyFolder = "any";
+constexpr std::string_view kAnyLogDir = "any";
 
-// The rows of a field that may be missing, of a file of version 1.
+// Returns the items of the array `field`, or none if it is missing. Checks the file's version.
 absl::StatusOr<std::vector<JsonNode>> ReadRows(const std::string& path, std::string_view field) {
   ASSIGN_OR_RETURN(const JsonNode file, JsonNode::ReadObject(path));
   RETURN_IF_ERROR(CheckJsonVersion(file));
@@ -25,7 +25,7 @@ absl::StatusOr<std::vector<JsonNode>> ReadRows(const std::string& path, std::str
 struct PlanRow {
   TopicPartition partition;
   Nodes nodes;
-  std::vector<std::string> folders;
+  std::vector<std::string> directories;
 };
 
 absl::StatusOr<PlanRow> ParseRow(const JsonNode& value) {
@@ -38,48 +38,49 @@ absl::StatusOr<PlanRow> ParseRow(const JsonNode& value) {
     row.nodes.push_back(id);
   }
   if (!value.Has("log_dirs")) {
-    row.folders.assign(row.nodes.size(), std::string(kAnyFolder));
+    row.directories.assign(row.nodes.size(), std::string(kAnyLogDir));
     return row;
   }
-  ASSIGN_OR_RETURN(const std::vector<JsonNode> folders, value.Items("log_dirs"));
-  for (const JsonNode& folder : folders) {
-    ASSIGN_OR_RETURN(std::string path, folder.AsText());
-    row.folders.push_back(std::move(path));
+  ASSIGN_OR_RETURN(const std::vector<JsonNode> directories, value.Items("log_dirs"));
+  for (const JsonNode& directory : directories) {
+    ASSIGN_OR_RETURN(std::string path, directory.AsText());
+    row.directories.push_back(std::move(path));
   }
-  if (row.folders.size() == row.nodes.size()) return row;
+  if (row.directories.size() == row.nodes.size()) return row;
   return absl::InvalidArgumentError(fmt::format(
       "Size of replicas list [{}] is different from size of log dirs list [{}] for "
       "partition {}",
-      fmt::join(row.nodes, ", "), fmt::join(row.folders, ", "), row.partition.ToString()));
+      fmt::join(row.nodes, ", "), fmt::join(row.directories, ", "), row.partition.ToString()));
 }
 
-// " orders-0 contains multiple entries for 1,2", or nothing.
+// Returns "orders-0 contains multiple entries for 1,2", or an empty string.
 std::string Repeated(const PlanRow& row) {
   std::set<int32_t> seen;
-  std::set<int32_t> twice;
+  std::set<int32_t> duplicates;
   for (const int32_t node : row.nodes) {
-    if (!seen.insert(node).second) twice.insert(node);
+    if (!seen.insert(node).second) duplicates.insert(node);
   }
-  if (twice.empty()) return {};
+  if (duplicates.empty()) return {};
   return fmt::format("{} contains multiple entries for {}", row.partition.ToString(),
-                     fmt::join(twice, ","));
+                     fmt::join(duplicates, ","));
 }
 
 absl::Status CheckRows(const std::vector<PlanRow>& rows) {
   if (rows.empty())
     return absl::InvalidArgumentError("Partition reassignment list cannot be empty");
   std::set<TopicPartition> seen;
-  std::set<std::string> twice;
+  std::set<std::string> duplicates;
   std::vector<std::string> repeated;
   for (const PlanRow& row : rows) {
     if (row.nodes.empty())
       return absl::InvalidArgumentError("Partition replica list cannot be empty");
-    if (!seen.insert(row.partition).second) twice.insert(row.partition.ToString());
+    if (!seen.insert(row.partition).second) duplicates.insert(row.partition.ToString());
     if (std::string text = Repeated(row); !text.empty()) repeated.push_back(std::move(text));
   }
-  if (!twice.empty()) {
-    return absl::InvalidArgumentError(fmt::format(
-        "Partition reassignment contains duplicate topic partitions: {}", fmt::join(twice, ",")));
+  if (!duplicates.empty()) {
+    return absl::InvalidArgumentError(
+        fmt::format("Partition reassignment contains duplicate topic partitions: {}",
+                    fmt::join(duplicates, ",")));
   }
   if (repeated.empty()) return absl::OkStatus();
   return absl::InvalidArgumentError(fmt::format(
@@ -88,20 +89,20 @@ absl::Status CheckRows(const std::vector<PlanRow>& rows) {
 
 }  // namespace
 
-absl::StatusOr<Plan> ReadPlan(const std::string& path, bool is_to_run) {
+absl::StatusOr<Plan> ReadPlan(const std::string& path, bool validate) {
   ASSIGN_OR_RETURN(const std::vector<JsonNode> values, ReadRows(path, "partitions"));
   std::vector<PlanRow> rows;
   for (const JsonNode& value : values) {
     ASSIGN_OR_RETURN(PlanRow row, ParseRow(value));
     rows.push_back(std::move(row));
   }
-  if (is_to_run) RETURN_IF_ERROR(CheckRows(rows));
+  if (validate) RETURN_IF_ERROR(CheckRows(rows));
   Plan plan;
   for (const PlanRow& row : rows) {
     plan.assignment[row.partition] = row.nodes;
     for (size_t i = 0; i < row.nodes.size(); ++i) {
-      if (row.folders[i] != kAnyFolder) {
-        plan.folders[{row.nodes[i], row.partition}] = row.folders[i];
+      if (row.directories[i] != kAnyLogDir) {
+        plan.directories[{row.nodes[i], row.partition}] = row.directories[i];
       }
     }
   }
@@ -112,27 +113,27 @@ absl::StatusOr<std::vector<std::string>> ReadTopicsToMove(const std::string& pat
   ASSIGN_OR_RETURN(const std::vector<JsonNode> rows, ReadRows(path, "topics"));
   std::vector<std::string> topics;
   std::set<std::string> seen;
-  std::set<std::string> twice;
+  std::set<std::string> duplicates;
   for (const JsonNode& row : rows) {
     ASSIGN_OR_RETURN(const std::string topic, row.Text("topic"));
     topics.push_back(topic);
-    if (!seen.insert(topic).second) twice.insert(topic);
+    if (!seen.insert(topic).second) duplicates.insert(topic);
   }
-  if (twice.empty()) return topics;
+  if (duplicates.empty()) return topics;
   return absl::InvalidArgumentError(fmt::format(
-      "List of topics to reassign contains duplicate entries: [{}]", fmt::join(twice, ", ")));
+      "List of topics to reassign contains duplicate entries: [{}]", fmt::join(duplicates, ", ")));
 }
 
-std::string PlanText(const Assignment& assignment, const Folders& folders) {
+std::string PlanText(const Assignment& assignment, const LogDirByReplica& directories) {
   boost::json::array partitions;
   for (const auto& [partition, nodes] : assignment) {
     boost::json::array replicas;
     boost::json::array paths;
     for (const int32_t node : nodes) {
-      const auto folder = folders.find({node, partition});
+      const auto directory = directories.find({node, partition});
       replicas.push_back(node);
-      paths.push_back(folder == folders.end() ? boost::json::string(kAnyFolder)
-                                              : boost::json::string(folder->second));
+      paths.push_back(directory == directories.end() ? boost::json::string(kAnyLogDir)
+                                                     : boost::json::string(directory->second));
     }
     partitions.push_back({{"topic", partition.topic},
                           {"partition", partition.partition},

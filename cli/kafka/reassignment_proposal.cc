@@ -1,4 +1,4 @@
-// Where kafka-reassign-partitions --generate would have replicas.
+// Computes the assignment that kafka-reassign-partitions --generate proposes.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -8,10 +8,10 @@
 namespace garam::cli {
 namespace {
 
-// One of each rack in turn, so that neighbours are in different racks.
-Nodes Interleaved(const std::vector<Host>& brokers) {
+// Orders the brokers round robin by rack, so that adjacent brokers are in different racks.
+Nodes Interleaved(const std::vector<CandidateBroker>& brokers) {
   std::map<std::string, Nodes> racks;
-  for (const Host& broker : brokers) racks[broker.rack].push_back(broker.id);
+  for (const CandidateBroker& broker : brokers) racks[broker.rack].push_back(broker.id);
   Nodes order;
   for (size_t i = 0; order.size() < brokers.size(); ++i) {
     for (const auto& [rack, nodes] : racks) {
@@ -23,7 +23,8 @@ Nodes Interleaved(const std::vector<Host>& brokers) {
 
 }  // namespace
 
-absl::StatusOr<Assignment> Propose(const Assignment& current, const std::vector<Host>& brokers,
+absl::StatusOr<Assignment> Propose(const Assignment& current,
+                                   const std::vector<CandidateBroker>& brokers,
                                    std::mt19937& random) {
   const Nodes order = Interleaved(brokers);
   Assignment proposed;
@@ -32,7 +33,7 @@ absl::StatusOr<Assignment> Propose(const Assignment& current, const std::vector<
   size_t count = 0;
   for (const auto& [partition, nodes] : current) {
     if (proposed.empty() || partition.topic != topic) {
-      // Somewhere else for each topic: small ones would all begin with the same broker.
+      // Start each topic at a random broker, so that small topics do not all use the same ones.
       topic = partition.topic;
       first = random();
       count = nodes.size();

@@ -1,4 +1,4 @@
-// Where the cluster has its replicas, and what it moves.
+// The requests that read replica assignments and log directories, and list and alter reassignments.
 #include <fmt/format.h>
 
 #include "cli/kafka/reassignment.h"
@@ -17,11 +17,11 @@ constexpr int32_t kReassignmentStateTimeoutMs = 60'000;
 }  // namespace
 
 absl::StatusOr<Moves> ListMoves(client::Client& client) {
-  ASSIGN_OR_RETURN(const auto answer,
+  ASSIGN_OR_RETURN(const auto response,
                    client.Send<kafka::ListPartitionReassignmentsResponse>(
                        Target::Controller(), kafka::ListPartitionReassignmentsRequest()));
   Moves moves;
-  for (const auto& topic : answer.topics) {
+  for (const auto& topic : response.topics) {
     for (const auto& each : topic.partitions) {
       moves[{topic.name, each.partition_index}] = {each.replicas, each.adding_replicas,
                                                    each.removing_replicas};
@@ -43,18 +43,18 @@ absl::StatusOr<MoveErrors> AlterMoves(client::Client& client, const Assignment& 
     row.partition_index = partition.partition;
     if (!nodes.empty()) row.replicas = nodes;
   }
-  ASSIGN_OR_RETURN(const auto answer, client.Send<kafka::AlterPartitionReassignmentsResponse>(
-                                          Target::Controller(), request));
+  ASSIGN_OR_RETURN(const auto response, client.Send<kafka::AlterPartitionReassignmentsResponse>(
+                                            Target::Controller(), request));
   MoveErrors errors;
-  size_t answered = 0;
-  for (const auto& topic : answer.responses) {
-    answered += topic.partitions.size();
+  size_t result_count = 0;
+  for (const auto& topic : response.responses) {
+    result_count += topic.partitions.size();
     for (const auto& each : topic.partitions) {
       const absl::Status status = client::ErrorOf(each);
       if (!status.ok()) errors[{topic.name, each.partition_index}] = std::string(status.message());
     }
   }
-  if (answered < assignment.size()) return client::IncompleteResponse();
+  if (result_count < assignment.size()) return client::IncompleteResponse();
   return errors;
 }
 
@@ -74,7 +74,8 @@ absl::StatusOr<Assignment> ReplicasOf(client::Client& client, const std::set<std
   return assignment;
 }
 
-absl::StatusOr<Places> PlacesOf(client::Client& client, const Assignment& assignment) {
+absl::StatusOr<ReplicaLogDirs> DescribeReplicaLogDirs(client::Client& client,
+                                                      const Assignment& assignment) {
   std::map<int32_t, kafka::DescribeLogDirsRequest> requests;
   for (const auto& [partition, nodes] : assignment) {
     for (const int32_t node : nodes) {
@@ -82,22 +83,22 @@ absl::StatusOr<Places> PlacesOf(client::Client& client, const Assignment& assign
     }
   }
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
-  Places places;
+  ReplicaLogDirs log_dirs;
   for (const auto& broker : cluster.brokers) {
     const auto request = requests.find(broker.node_id);
     if (request == requests.end()) continue;
-    ASSIGN_OR_RETURN(const auto answer, client.Send<kafka::DescribeLogDirsResponse>(
-                                            Target::Node(broker.node_id), request->second));
-    for (const auto& folder : answer.results) {
-      for (const auto& topic : folder.topics) {
+    ASSIGN_OR_RETURN(const auto response, client.Send<kafka::DescribeLogDirsResponse>(
+                                              Target::Node(broker.node_id), request->second));
+    for (const auto& directory : response.results) {
+      for (const auto& topic : directory.topics) {
         for (const auto& each : topic.partitions) {
-          Folders& folders = each.is_future_key ? places.future : places.current;
-          folders[{broker.node_id, {topic.name, each.partition_index}}] = folder.log_dir;
+          LogDirByReplica& directories = each.is_future_key ? log_dirs.future : log_dirs.current;
+          directories[{broker.node_id, {topic.name, each.partition_index}}] = directory.log_dir;
         }
       }
     }
   }
-  return places;
+  return log_dirs;
 }
 
 }  // namespace garam::cli

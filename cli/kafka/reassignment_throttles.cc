@@ -15,7 +15,7 @@ using client::ResourceType;
 
 constexpr char kLeaderRate[] = "leader.replication.throttled.rate";
 constexpr char kFollowerRate[] = "follower.replication.throttled.rate";
-constexpr char kFolderRate[] = "replica.alter.log.dirs.io.max.bytes.per.second";
+constexpr char kLogDirRate[] = "replica.alter.log.dirs.io.max.bytes.per.second";
 constexpr char kLeaderReplicas[] = "leader.replication.throttled.replicas";
 constexpr char kFollowerReplicas[] = "follower.replication.throttled.replicas";
 
@@ -28,7 +28,7 @@ absl::Status AlterBrokers(client::Client& client, const std::set<int32_t>& broke
   return absl::OkStatus();
 }
 
-// Who has a partition's records, and who is to get them.
+// The brokers that a partition is copied from and to.
 struct Copies {
   std::set<int32_t> sources;
   std::set<int32_t> destinations;
@@ -60,7 +60,7 @@ std::map<client::TopicPartition, Copies> CopiesOf(const Moves& moves, const Assi
 absl::Status SetThrottle(client::Client& client, const Moves& moves, const Assignment& current,
                          const Assignment& wanted, int64_t bytes_per_second, std::ostream& out) {
   std::set<int32_t> brokers;
-  // Partition and broker of each topic: 0:1,1:3
+  // The throttled leader and follower replicas of each topic, as partition:broker.
   std::map<std::string, std::pair<std::set<std::string>, std::set<std::string>>> topics;
   for (const auto& [partition, copies] : CopiesOf(moves, current, wanted)) {
     auto& [leaders, followers] = topics[partition.topic];
@@ -85,12 +85,12 @@ absl::Status SetThrottle(client::Client& client, const Moves& moves, const Assig
   return absl::OkStatus();
 }
 
-absl::Status SetFolderThrottle(client::Client& client, const Folders& folders,
+absl::Status SetLogDirThrottle(client::Client& client, const LogDirByReplica& directories,
                                int64_t bytes_per_second, std::ostream& out) {
   std::set<int32_t> brokers;
-  for (const auto& [replica, folder] : folders) brokers.insert(replica.broker);
+  for (const auto& [replica, directory] : directories) brokers.insert(replica.broker);
   const std::string rate = std::to_string(bytes_per_second);
-  RETURN_IF_ERROR(AlterBrokers(client, brokers, {{kFolderRate, rate}}));
+  RETURN_IF_ERROR(AlterBrokers(client, brokers, {{kLogDirRate, rate}}));
   out << fmt::format("The replica-alter-dir throttle limit was set to {} B/s\n", rate);
   return absl::OkStatus();
 }
@@ -109,7 +109,7 @@ absl::Status ClearThrottles(client::Client& client, const Assignment& assignment
                      brokers.size() == 1 ? "" : "s", fmt::join(brokers, ","));
   RETURN_IF_ERROR(AlterBrokers(
       client, brokers,
-      {{kLeaderRate, std::nullopt}, {kFollowerRate, std::nullopt}, {kFolderRate, std::nullopt}}));
+      {{kLeaderRate, std::nullopt}, {kFollowerRate, std::nullopt}, {kLogDirRate, std::nullopt}}));
   out << fmt::format("Clearing topic-level throttles on topic{} {}\n",
                      topics.size() == 1 ? "" : "s", fmt::join(topics, ","));
   for (const std::string& topic : topics) {

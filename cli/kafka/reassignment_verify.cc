@@ -11,7 +11,7 @@ namespace {
 
 using client::TopicPartition;
 
-// Topics and partitions that are not there have no replicas.
+// The current assignment of the topics in `wanted`. Omits topics that do not exist.
 absl::StatusOr<Assignment> ExistingOf(client::Client& client, const Assignment& wanted) {
   std::vector<std::string> topics;
   for (const auto& [partition, nodes] : wanted) {
@@ -40,21 +40,21 @@ std::string StateOf(const TopicPartition& partition, const Nodes& wanted, const 
       name, fmt::join(now, ","), fmt::join(wanted, ","));
 }
 
-std::string StateOf(const Replica& replica, const std::string& wanted, const Places& places) {
+std::string StateOf(const Replica& replica, const std::string& wanted,
+                    const ReplicaLogDirs& log_dirs) {
   const std::string partition = replica.partition.ToString();
-  const auto now = places.current.find(replica);
-  const auto next = places.future.find(replica);
-  if (now == places.current.end()) {
+  const auto now = log_dirs.current.find(replica);
+  const auto next = log_dirs.future.find(replica);
+  if (now == log_dirs.current.end()) {
     return fmt::format(
         "Partition {} is not found in any live log dir on broker {}. There is likely an offline "
-        "log "
-        "directory on the broker.",
+        "log directory on the broker.",
         partition, replica.broker);
   }
-  if (next != places.future.end() && next->second == wanted) {
+  if (next != log_dirs.future.end() && next->second == wanted) {
     return fmt::format("Reassignment of replica {} is still in progress.", replica.ToString());
   }
-  if (next != places.future.end()) {
+  if (next != log_dirs.future.end()) {
     return fmt::format("Partition {} on broker {} is being moved to log dir {} instead of {}.",
                        partition, replica.broker, next->second, wanted);
   }
@@ -75,19 +75,19 @@ absl::Status Verify(client::Client& client, const Options& options, std::ostream
   for (const auto& [partition, nodes] : plan.assignment) {
     out << StateOf(partition, nodes, moves, existing) << "\n";
   }
-  Assignment with_folders;
-  for (const auto& [replica, folder] : plan.folders) {
-    with_folders[replica.partition].push_back(replica.broker);
+  Assignment with_log_dirs;
+  for (const auto& [replica, directory] : plan.directories) {
+    with_log_dirs[replica.partition].push_back(replica.broker);
   }
-  ASSIGN_OR_RETURN(const Places places, PlacesOf(client, with_folders));
+  ASSIGN_OR_RETURN(const ReplicaLogDirs log_dirs, DescribeReplicaLogDirs(client, with_log_dirs));
   std::vector<std::string> lines;
   bool is_done = moves.empty();
-  for (const auto& [replica, folder] : plan.folders) {
-    lines.push_back(StateOf(replica, folder, places));
-    if (places.future.contains(replica)) is_done = false;
+  for (const auto& [replica, directory] : plan.directories) {
+    lines.push_back(StateOf(replica, directory, log_dirs));
+    if (log_dirs.future.contains(replica)) is_done = false;
   }
   out << fmt::format("{}\n", fmt::join(lines, "\n"));
-  // Other moves may have set throttles, too, so all have to be over.
+  // Other reassignments may use the same throttles, so clear them only when all are complete.
   if (!is_done || options.Has("preserve-throttles")) return absl::OkStatus();
   return ClearThrottles(client, plan.assignment, out);
 }

@@ -105,7 +105,7 @@ int RunKafkaRunClass(Invocation& invocation) {
     } else if (*at == "-name" && at + 1 != words.end()) {
       service = *++at;
     } else if (*at != "-loggc" && !at->starts_with("-D") && !at->starts_with("-X")) {
-      break;  // Those three are for the JVM.
+      break;  // -loggc, -D and -X are JVM options, and are ignored.
     }
   }
   if (at == words.end() || at->starts_with('-')) {

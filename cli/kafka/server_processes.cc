@@ -13,15 +13,15 @@ namespace {
 
 using client::Properties;
 
-std::vector<std::string> WordsOf(const std::string& folder) {
-  const absl::StatusOr<std::string> bytes = ReadFileBytes(folder + "/cmdline");
+std::vector<std::string> CommandLineOf(const std::string& directory) {
+  const absl::StatusOr<std::string> bytes = ReadFileBytes(directory + "/cmdline");
   if (!bytes.ok()) return {};
   return absl::StrSplit(*bytes, '\0', absl::SkipEmpty());
 }
 
-// What --config's file says, and --set over it.
-Properties SettingsOf(const std::string& folder) {
-  const std::vector<std::string> words = WordsOf(folder);
+// The process's configuration: its --config file, overridden by its --set flags.
+Properties SettingsOf(const std::string& directory) {
+  const std::vector<std::string> words = CommandLineOf(directory);
   Properties in_file;
   Properties set;
   for (size_t at = 1; at < words.size(); ++at) {
@@ -39,7 +39,8 @@ Properties SettingsOf(const std::string& folder) {
           value.substr(std::min(value.size(), value.find('=') + 1));
       continue;
     }
-    auto read = client::ReadPropertyMap(value.starts_with('/') ? value : folder + "/cwd/" + value);
+    auto read =
+        client::ReadPropertyMap(value.starts_with('/') ? value : directory + "/cwd/" + value);
     if (read.ok()) in_file = *std::move(read);
   }
   set.merge(in_file);
@@ -50,7 +51,7 @@ Properties SettingsOf(const std::string& folder) {
 
 std::vector<ServerProcess> FindServers(const std::string& proc) {
   std::vector<ServerProcess> servers;
-  std::error_code ignored;  // Processes come and go.
+  std::error_code ignored;  // Processes may exit during the scan.
   for (const auto& entry : std::filesystem::directory_iterator(proc, ignored)) {
     const std::string name = entry.path().filename();
     ServerProcess server;

@@ -1,4 +1,4 @@
-// The brokers that run on this machine.
+// Finds the broker processes on this machine.
 //
 // Threads: any.
 #pragma once
@@ -10,12 +10,12 @@ namespace garam::cli {
 
 struct ServerProcess {
   int pid = 0;
-  // Of the file and the flags that it was started with, as far as they may be read.
+  // From the process's configuration file and flags. Empty if not set or not readable.
   std::string node_id{};
   std::string roles{};
 };
 
-// By pid. `proc` is /proc.
+// Sorted by pid. `proc` is the mount point of procfs.
 std::vector<ServerProcess> FindServers(const std::string& proc);
 
 }  // namespace garam::cli

@@ -1,4 +1,4 @@
-// kafka-server-start: becomes garamd, or starts it in the background.
+// kafka-server-start: replaces this process with garamd, or starts garamd in the background.
 #include "cli/kafka/server_start.h"
 
 #include <fcntl.h>
@@ -23,10 +23,10 @@ namespace garam::cli {
 namespace {
 
 constexpr char kOutput[] = "kafkaServer.out";
-constexpr int kEarlyEndMs = 1000;  // What is wrong with a configuration shows sooner.
+constexpr int kEarlyExitMs = 1000;  // An invalid configuration fails within this time.
 
-// Returns only when that fails.
-void Become(const std::vector<std::string>& arguments) {
+// Returns only if exec fails.
+void ExecBroker(const std::vector<std::string>& arguments) {
   const std::string path = BrokerProgram();
   std::vector<char*> words{const_cast<char*>(path.c_str())};
   for (const std::string& each : arguments) words.push_back(const_cast<char*>(each.c_str()));
@@ -34,14 +34,14 @@ void Become(const std::vector<std::string>& arguments) {
   execvp(path.c_str(), words.data());
 }
 
-int NoBroker(std::ostream& err) {
-  err << fmt::format("{} is neither beside this command nor in PATH: {}\n", kBrokerProgram,
-                     std::strerror(errno));
+int ReportExecFailure(std::ostream& err) {
+  err << fmt::format("cannot run {} from this command's directory or from PATH: {}\n",
+                     kBrokerProgram, std::strerror(errno));
   return 1;
 }
 
-// In the background, out of reach of this terminal; returns only when that fails.
-void BecomeDaemon(const std::vector<std::string>& arguments, const std::string& output) {
+// Detaches from the terminal, redirects the output and executes garamd. Returns only on failure.
+void ExecBrokerAsDaemon(const std::vector<std::string>& arguments, const std::string& output) {
   setsid();
   const int from = open("/dev/null", O_RDONLY | O_CLOEXEC);
   const int to = open(output.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC);
@@ -49,49 +49,50 @@ void BecomeDaemon(const std::vector<std::string>& arguments, const std::string& 
   dup2(from, STDIN_FILENO);
   dup2(to, STDOUT_FILENO);
   dup2(to, STDERR_FILENO);
-  Become(arguments);
+  ExecBroker(arguments);
   std::perror(kBrokerProgram);
 }
 
-// Waits a moment: who cannot start says why in its output at once.
-int ReportEarlyEnd(pid_t child, const std::string& output, std::streamoff from, std::ostream& err) {
+// Waits up to kEarlyExitMs. If the broker exits in that time, prints its output and returns 1.
+int ReportEarlyExit(pid_t child, const std::string& output, std::streamoff from,
+                    std::ostream& err) {
   const int handle = static_cast<int>(syscall(SYS_pidfd_open, child, 0));
   pollfd end{handle, POLLIN, 0};
-  const bool has_ended = handle >= 0 && poll(&end, 1, kEarlyEndMs) > 0;
+  const bool has_exited = handle >= 0 && poll(&end, 1, kEarlyExitMs) > 0;
   if (handle >= 0) close(handle);
-  if (!has_ended) return 0;
+  if (!has_exited) return 0;
   int status = 0;
   waitpid(child, &status, 0);
-  std::ifstream said(output);
-  said.seekg(from);
-  err << said.rdbuf();
-  err << fmt::format("{} has ended; its output is in {}\n", kBrokerProgram, output);
+  std::ifstream log(output);
+  log.seekg(from);
+  err << log.rdbuf();
+  err << fmt::format("{} has exited; its output is in {}\n", kBrokerProgram, output);
   return 1;
 }
 
 int StartDaemon(const std::vector<std::string>& arguments, std::ostream& err) {
   const char* const given = std::getenv("LOG_DIR");
-  const std::string folder = given == nullptr ? "logs" : given;
-  const std::string output = folder + "/" + kOutput;
-  mkdir(folder.c_str(), 0755);
+  const std::string directory = given == nullptr ? "logs" : given;
+  const std::string output = directory + "/" + kOutput;
+  mkdir(directory.c_str(), 0755);
   std::ofstream writable(output, std::ios::app | std::ios::ate);
   if (!writable) {
-    err << fmt::format("cannot write {}: {}; LOG_DIR names another folder\n", output,
+    err << fmt::format("cannot write {}: {}; set LOG_DIR to another directory\n", output,
                        std::strerror(errno));
     return 1;
   }
-  const std::streamoff size = writable.tellp();  // Of earlier starts.
+  const std::streamoff size = writable.tellp();  // The output of earlier runs.
   writable.close();
-  // Where tutorials look.
-  if (symlink(kOutput, (folder + "/server.log").c_str()) != 0 && errno != EEXIST) {
-    err << fmt::format("cannot write {}/server.log: {}\n", folder, std::strerror(errno));
+  // Kafka tutorials refer to server.log.
+  if (symlink(kOutput, (directory + "/server.log").c_str()) != 0 && errno != EEXIST) {
+    err << fmt::format("cannot write {}/server.log: {}\n", directory, std::strerror(errno));
   }
   const pid_t child = fork();
   if (child == 0) {
-    BecomeDaemon(arguments, output);
+    ExecBrokerAsDaemon(arguments, output);
     _exit(127);
   }
-  if (child > 0) return ReportEarlyEnd(child, output, size, err);
+  if (child > 0) return ReportEarlyExit(child, output, size, err);
   err << fmt::format("cannot start {}: {}\n", kBrokerProgram, std::strerror(errno));
   return 1;
 }
@@ -130,8 +131,8 @@ int RunKafkaServerStart(Invocation& invocation) {
     return 1;
   }
   if (start->is_daemon) return StartDaemon(start->arguments, invocation.err);
-  Become(start->arguments);
-  return NoBroker(invocation.err);
+  ExecBroker(start->arguments);
+  return ReportExecFailure(invocation.err);
 }
 
 }  // namespace garam::cli

@@ -1,4 +1,4 @@
-// The command line of kafka-server-start, as garamd's.
+// Translates the command line of kafka-server-start to the command line of garamd.
 #pragma once
 
 #include <optional>
@@ -9,10 +9,10 @@ namespace garam::cli {
 
 struct ServerStart {
   bool is_daemon = false;
-  std::vector<std::string> arguments;  // garamd's.
+  std::vector<std::string> arguments;  // The arguments for garamd.
 };
 
-// `[-daemon] server.properties [--override key=value]…`; nothing where there is no file.
+// Parses `[-daemon] server.properties [--override key=value]…`. Returns nullopt for anything else.
 std::optional<ServerStart> ParseServerStart(const std::vector<std::string>& words);
 
 }  // namespace garam::cli

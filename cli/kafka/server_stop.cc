@@ -1,4 +1,4 @@
-// kafka-server-stop: ends the brokers of this machine, and returns when they have.
+// kafka-server-stop: stops the brokers on this machine, and waits for them to exit.
 #include <fmt/format.h>
 #include <poll.h>
 #include <sys/syscall.h>
@@ -25,37 +25,37 @@ constexpr Option kServerStopOptions[] = {
 };
 constexpr Syntax kServerStopSyntax{"Stops the brokers that run on this machine.",
                                    kServerStopOptions};
-constexpr int kPatienceMs = 60'000;
+constexpr int kServerStopTimeoutMs = 60'000;
 
-// A process that has been told to end.
-class Ending {
+// Sends SIGTERM to a process on construction. Await waits for the process to exit.
+class StoppingProcess {
  public:
-  Ending(int pid, std::ostream& err)
+  StoppingProcess(int pid, std::ostream& err)
       : pid_(pid), handle_(static_cast<int>(syscall(SYS_pidfd_open, pid, 0))) {
     if (syscall(SYS_pidfd_send_signal, handle_, SIGTERM, nullptr, 0) == 0 || errno == ESRCH) return;
     err << fmt::format("cannot stop process {}: {}\n", pid, std::strerror(errno));
-    is_refused_ = true;
+    signal_failed_ = true;
   }
-  ~Ending() {
+  ~StoppingProcess() {
     if (handle_ >= 0) close(handle_);
   }
-  Ending(Ending&& other) noexcept
+  StoppingProcess(StoppingProcess&& other) noexcept
       : pid_(other.pid_),
         handle_(std::exchange(other.handle_, -1)),
-        is_refused_(other.is_refused_) {}
+        signal_failed_(other.signal_failed_) {}
 
   bool Await(std::ostream& err) const {
-    if (is_refused_ || handle_ < 0) return !is_refused_;
+    if (signal_failed_ || handle_ < 0) return !signal_failed_;
     pollfd end{handle_, POLLIN, 0};
-    if (poll(&end, 1, kPatienceMs) > 0) return true;
-    err << fmt::format("process {} has not ended yet\n", pid_);
+    if (poll(&end, 1, kServerStopTimeoutMs) > 0) return true;
+    err << fmt::format("process {} has not exited yet\n", pid_);
     return false;
   }
 
  private:
   int pid_;
   int handle_;
-  bool is_refused_ = false;
+  bool signal_failed_ = false;
 };
 
 int Stop(Invocation& invocation, const Options& options) {
@@ -65,18 +65,18 @@ int Stop(Invocation& invocation, const Options& options) {
     invocation.out << "When both node-id and process-role are provided, the value for node-id "
                       "will take precedence\n";
   }
-  std::vector<Ending> endings;
+  std::vector<StoppingProcess> processes;
   for (const ServerProcess& server : FindServers("/proc")) {
     if (node ? server.node_id != *node : role && server.roles != *role) continue;
-    endings.emplace_back(server.pid, invocation.err);
+    processes.emplace_back(server.pid, invocation.err);
   }
-  if (endings.empty()) {
+  if (processes.empty()) {
     invocation.out << "No kafka server to stop\n";
     return 1;
   }
   int code = 0;
-  for (const Ending& ending : endings) {
-    if (!ending.Await(invocation.err)) code = 1;
+  for (const StoppingProcess& process : processes) {
+    if (!process.Await(invocation.err)) code = 1;
   }
   return code;
 }
@@ -84,7 +84,7 @@ int Stop(Invocation& invocation, const Options& options) {
 }  // namespace
 
 int RunKafkaServerStop(Invocation& invocation) {
-  // Without arguments it acts, where other commands show their usage.
+  // Unlike other commands, this one runs without arguments instead of printing its usage.
   if (invocation.arguments.empty()) return Stop(invocation, {});
   return RunWithOptions(
       invocation, kServerStopSyntax,

@@ -1,7 +1,7 @@
-// kafka-storage: says to which cluster a broker's data folder is to belong.
+// kafka-storage: assigns a broker's data directory to a cluster.
 //
-// Garam's brokers form a cluster without it; they take the id from the meta.properties that is
-// written here, as Kafka's do.
+// Garam's brokers can form a cluster without this command. If it has written a meta.properties,
+// they take the cluster ID from that file, as Kafka's brokers do.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -27,7 +27,7 @@ using Type = Option::Type;
 using Values = client::Properties;
 
 constexpr char kMetaProperties[] = "meta.properties";
-constexpr char kIdentity[] = "node.identity";  // What a broker that has run leaves.
+constexpr char kIdentity[] = "node.identity";  // The broker writes this file.
 constexpr std::string_view kMetadataVersion = "4.4-IV2";
 
 constexpr Option kStorageConfig{.name = "config",
@@ -38,22 +38,26 @@ constexpr Option kStorageConfig{.name = "config",
 constexpr Option kInfo[] = {kStorageConfig};
 constexpr Option kFormat[] = {
     {.name = "cluster-id",
-     .help = "The id that the cluster is to have; random-uuid makes one.",
+     .help = "The cluster ID. random-uuid generates one.",
      .type = Type::kText,
      .is_required = true,
      .letter = 't'},
     kStorageConfig,
-    {.name = "ignore-formatted", .help = "No error when the folder is formatted.", .letter = 'g'},
-    {.name = "standalone", .help = "For a cluster of this broker alone.", .letter = 's'},
+    {.name = "ignore-formatted",
+     .help = "Do not fail if the directory is already formatted.",
+     .letter = 'g'},
+    {.name = "standalone",
+     .help = "Form a new cluster with this broker as its only controller.",
+     .letter = 's'},
     {.name = "initial-controllers",
      .help = "The controllers that form the cluster, as id@host:port:directory-id,...",
      .type = Type::kText,
      .letter = 'I'},
-    {.name = "no-initial-controllers", .help = "For a broker that joins a cluster.", .letter = 'N'},
+    {.name = "no-initial-controllers", .help = "Join an existing cluster.", .letter = 'N'},
 };
 constexpr Option kStorageMapping[] = {
     {.name = "release-version",
-     .help = "The release, for example 4.0; the newest by itself.",
+     .help = "The release, for example 4.0. The default is the latest.",
      .type = Type::kText,
      .letter = 'r'},
 };
@@ -66,11 +70,11 @@ constexpr Option kStorageDependencies[] = {
      .letter = 'f'},
 };
 constexpr Subcommand kStorageSubcommands[] = {
-    {"info", "Show what is known of the data folder.", kInfo},
-    {"format", "Say to which cluster the data folder is to belong.", kFormat},
+    {"info", "Show the cluster ID and node ID of the data directory.", kInfo},
+    {"format", "Write the cluster ID to the data directory.", kFormat},
     {"version-mapping", "Show the features of a release.", kStorageMapping},
-    {"feature-dependencies", "Show what a feature needs.", kStorageDependencies},
-    {"random-uuid", "Print a new id for a cluster."},
+    {"feature-dependencies", "Show the dependencies of features.", kStorageDependencies},
+    {"random-uuid", "Print a random UUID, for use as a cluster ID."},
 };
 constexpr SubcommandSyntax kStorageSyntax{.program = "kafka-storage",
                                           .summary = "The Kafka storage tool.",
@@ -94,44 +98,45 @@ absl::StatusOr<Values> Read(const std::string& file) {
   return values;
 }
 
-// The first folder of log.dirs, which is the one that garamd uses.
-absl::StatusOr<std::string> FolderOf(const Values& config, const std::string& file) {
+// The first directory in log.dirs, which is the one that garamd uses.
+absl::StatusOr<std::string> DataDirectoryOf(const Values& config, const std::string& file) {
   for (const char* key : {"log.dirs", "log.dir"}) {
     const auto given = config.find(key);
     if (given == config.end()) continue;
-    const std::vector<std::string> folders = absl::StrSplit(given->second, ',');
-    return std::string(absl::StripAsciiWhitespace(folders[0]));
+    const std::vector<std::string> directories = absl::StrSplit(given->second, ',');
+    return std::string(absl::StripAsciiWhitespace(directories[0]));
   }
   return absl::InvalidArgumentError(
-      fmt::format("{} names no data folder: add log.dirs=FOLDER", file));
+      fmt::format("{} sets no data directory: add log.dirs=DIRECTORY", file));
 }
 
-// What the folder says of its cluster and node, and the file that says so; no file: nothing does.
-struct Found {
+// The file that holds a directory's cluster ID and node ID, and its contents. `file` is empty if
+// the directory is not formatted.
+struct DirectoryMetadata {
   std::string file;
   Values values;
 };
-absl::StatusOr<Found> Look(const std::string& folder) {
+absl::StatusOr<DirectoryMetadata> ReadDirectoryMetadata(const std::string& directory) {
   for (const char* name : {kIdentity, kMetaProperties}) {
-    const std::string file = folder + "/" + name;
+    const std::string file = directory + "/" + name;
     if (!fs::exists(file)) continue;
     ASSIGN_OR_RETURN(Values values, Read(file));
-    // A broker that has not met the others yet belongs to no cluster.
-    if (values.contains("cluster.id")) return Found{file, std::move(values)};
+    // node.identity has no cluster ID until the broker has formed or joined a cluster.
+    if (values.contains("cluster.id")) return DirectoryMetadata{file, std::move(values)};
   }
-  return Found{};
+  return DirectoryMetadata{};
 }
 
-absl::StatusOr<int> Info(const std::string& folder, std::ostream& out) {
-  if (!fs::is_directory(folder)) {
-    out << fmt::format("Found problem:\n  {} {}\n\n", folder,
-                       fs::exists(folder) ? "is not a directory" : "does not exist");
+absl::StatusOr<int> Info(const std::string& directory, std::ostream& out) {
+  if (!fs::is_directory(directory)) {
+    out << fmt::format("Found problem:\n  {} {}\n\n", directory,
+                       fs::exists(directory) ? "is not a directory" : "does not exist");
     return 1;
   }
-  out << fmt::format("Found log directory:\n  {}\n\n", folder);
-  ASSIGN_OR_RETURN(const Found found, Look(folder));
+  out << fmt::format("Found log directory:\n  {}\n\n", directory);
+  ASSIGN_OR_RETURN(const DirectoryMetadata found, ReadDirectoryMetadata(directory));
   if (found.file.empty()) {
-    out << fmt::format("Found problem:\n  {} is not formatted.\n\n", folder);
+    out << fmt::format("Found problem:\n  {} is not formatted.\n\n", directory);
     return 1;
   }
   std::string text;
@@ -173,7 +178,7 @@ absl::StatusOr<std::string> InitialControllersOf(const Values& config, const Opt
     const std::vector<std::string> items = absl::StrSplit(*list, ',');
     if (std::ranges::all_of(items, IsInitialController)) return *list;
     return absl::InvalidArgumentError(
-        "--initial-controllers takes id@host:port:directory-id for each controller, with commas.");
+        "--initial-controllers takes a comma-separated list of id@host:port:directory-id.");
   }
   const auto roles = config.find("process.roles");
   if (has_voters || (roles != config.end() && roles->second == "broker")) return "";
@@ -182,12 +187,12 @@ absl::StatusOr<std::string> InitialControllersOf(const Values& config, const Opt
       "following: --standalone, --initial-controllers, or --no-initial-controllers.");
 }
 
-absl::Status Write(const std::string& folder, const std::string& cluster, const Values& config,
+absl::Status Write(const std::string& directory, const std::string& cluster, const Values& config,
                    const std::string& initial_controllers) {
   std::error_code error;
-  fs::create_directories(folder, error);
+  fs::create_directories(directory, error);
   const auto node = config.find("node.id");
-  std::ofstream file(folder + "/" + kMetaProperties);
+  std::ofstream file(directory + "/" + kMetaProperties);
   file << fmt::format("cluster.id={}\ndirectory.id={}\nnode.id={}\nversion=1\n", cluster, NewId(),
                       node == config.end() ? "1" : node->second);
   if (!initial_controllers.empty()) {
@@ -196,29 +201,29 @@ absl::Status Write(const std::string& folder, const std::string& cluster, const 
   file.close();
   if (file) return absl::OkStatus();
   return absl::InvalidArgumentError(fmt::format(
-      "Error while writing meta.properties file {}: {}", folder,
-      error ? error.message() : std::string("is there space, and may you write there?")));
+      "Error while writing meta.properties file {}: {}", directory,
+      error ? error.message() : std::string("check the free space and the permissions")));
 }
 
-absl::StatusOr<int> Format(const Options& options, const Values& config, const std::string& folder,
-                           std::ostream& out) {
+absl::StatusOr<int> Format(const Options& options, const Values& config,
+                           const std::string& directory, std::ostream& out) {
   const std::string cluster = *options.Text("cluster-id");
   ASSIGN_OR_RETURN(const std::string initial_controllers, InitialControllersOf(config, options));
-  ASSIGN_OR_RETURN(const Found found, Look(folder));
+  ASSIGN_OR_RETURN(const DirectoryMetadata found, ReadDirectoryMetadata(directory));
   if (found.file.empty()) {
-    RETURN_IF_ERROR(Write(folder, cluster, config, initial_controllers));
+    RETURN_IF_ERROR(Write(directory, cluster, config, initial_controllers));
     out << fmt::format("Formatting {} {} with metadata.version {}.\n",
                        options.Has("standalone") || options.Has("initial-controllers")
                            ? "dynamic metadata voter directory"
                            : "metadata directory",
-                       folder, kMetadataVersion);
+                       directory, kMetadataVersion);
     return 0;
   }
   if (!options.Has("ignore-formatted")) {
     return absl::InvalidArgumentError(
         fmt::format("Log directory {} is already formatted. Use --ignore-formatted to ignore this "
                     "directory and format the others.",
-                    folder));
+                    directory));
   }
   if (found.values.at("cluster.id") != cluster) {
     return absl::InvalidArgumentError(
@@ -229,8 +234,8 @@ absl::StatusOr<int> Format(const Options& options, const Values& config, const s
   return 0;
 }
 
-// kafka-features has these two as well.
-int AskFeatures(Invocation& invocation, const Options& options) {
+// Delegates version-mapping and feature-dependencies to kafka-features.
+int DelegateToFeatures(Invocation& invocation, const Options& options) {
   invocation.arguments = {options.words()[0]};
   for (const std::string_view name : {"release-version", "feature"}) {
     for (const std::string& value : options.Texts(name)) {
@@ -243,19 +248,19 @@ int AskFeatures(Invocation& invocation, const Options& options) {
 }  // namespace
 
 int RunKafkaStorage(Invocation& invocation) {
-  return RunWithSubcommands(invocation, kStorageSyntax,
-                            [&](const Options& options) -> absl::StatusOr<int> {
-                              if (options.words()[0] == "random-uuid") {
-                                invocation.out << NewId() << "\n";
-                                return 0;
-                              }
-                              if (!options.Has("config")) return AskFeatures(invocation, options);
-                              const std::string file = *options.Text("config");
-                              ASSIGN_OR_RETURN(const Values config, Read(file));
-                              ASSIGN_OR_RETURN(const std::string folder, FolderOf(config, file));
-                              if (options.words()[0] == "info") return Info(folder, invocation.out);
-                              return Format(options, config, folder, invocation.out);
-                            });
+  return RunWithSubcommands(
+      invocation, kStorageSyntax, [&](const Options& options) -> absl::StatusOr<int> {
+        if (options.words()[0] == "random-uuid") {
+          invocation.out << NewId() << "\n";
+          return 0;
+        }
+        if (!options.Has("config")) return DelegateToFeatures(invocation, options);
+        const std::string file = *options.Text("config");
+        ASSIGN_OR_RETURN(const Values config, Read(file));
+        ASSIGN_OR_RETURN(const std::string directory, DataDirectoryOf(config, file));
+        if (options.words()[0] == "info") return Info(directory, invocation.out);
+        return Format(options, config, directory, invocation.out);
+      });
 }
 
 }  // namespace garam::cli

@@ -21,9 +21,9 @@ namespace {
 using client::TopicPartition;
 
 constexpr Option kApplicationResetOptions[] = {
-    {"application-id", "REQUIRED: the application's application.id.", Option::Type::kText, "id"},
+    {"application-id", "REQUIRED: The application's application.id.", Option::Type::kText, "id"},
     {"bootstrap-server",
-     "host:port of brokers, separated by commas. The default is localhost:9092.",
+     "The brokers to connect to, as host:port, separated by commas. The default is localhost:9092.",
      Option::Type::kText, "server to connect to"},
     {"config-file", "The old name of --command-config.", Option::Type::kText, "file name"},
     {"input-topics",
@@ -73,13 +73,13 @@ class ApplicationReset {
     }
     RETURN_IF_ERROR(MoveOffsets());
     RETURN_IF_ERROR(DeleteInternalTopics());
-    return misses_topic_ ? 1 : 0;
+    return has_missing_topic_ ? 1 : 0;
   }
 
  private:
   using NewOffsets = std::map<TopicPartition, int64_t>;
 
-  // The topics of an option, each once.
+  // The topics that an option lists, without duplicates.
   std::vector<std::string> List(std::string_view option) const {
     std::vector<std::string> topics;
     for (const std::string& list : options_.Texts(option)) {
@@ -122,7 +122,7 @@ class ApplicationReset {
     return is_dry_run_ ? absl::OkStatus() : client::RemoveMembers(client_, group_, members);
   }
 
-  // Prints the topics that do not exist.
+  // Returns the partitions of the named topics, and prints the topics that do not exist.
   std::set<TopicPartition> PartitionsOf(const std::vector<std::string>& names,
                                         std::string_view kind, std::string_view label) {
     std::set<TopicPartition> partitions;
@@ -136,7 +136,7 @@ class ApplicationReset {
       }
     }
     if (missing.empty()) return partitions;
-    misses_topic_ = true;
+    has_missing_topic_ = true;
     out_ << "Following " << kind << " topics are not found, skipping them\n" << missing;
     return partitions;
   }
@@ -158,7 +158,7 @@ class ApplicationReset {
       return resets;
     }
     absl::StatusOr<OffsetReset> reset = ParseReset(options_);
-    // That error means that no option names a position.
+    // A usage error means that no reset target was given.
     if (IsUsageError(reset.status())) reset = OffsetReset{OffsetReset::To::kEarliest};
     RETURN_IF_ERROR(reset.status());
     for (const TopicPartition& each : partitions) resets[each] = *reset;
@@ -166,7 +166,7 @@ class ApplicationReset {
   }
 
   int64_t PlanInput(const TopicPartition& partition, const OffsetReset& reset, KnownOffsets known) {
-    // As a consumer's position, which is the end if nothing is committed.
+    // Kafka's tool uses a consumer's position, which is the log end if nothing is committed.
     known.committed = known.committed.value_or(known.end);
     const PlannedOffset planned = *PlanOffset(reset, known);
     if (planned.note == PlannedOffset::Note::kNothingThatNew) {
@@ -177,10 +177,10 @@ class ApplicationReset {
     }
     const bool is_shift = reset.to == OffsetReset::To::kShifted;
     if (!is_shift && reset.to != OffsetReset::To::kOffset) return planned.offset;
-    const int64_t asked = SaturatedSum(is_shift ? *known.committed : int64_t{0}, reset.number);
-    if (asked >= known.end || asked <= known.begin) {
-      out_ << fmt::format("New offset ({}) is {} offset. Value will be set to {}\n", asked,
-                          asked >= known.end ? "higher than latest" : "lower than earliest",
+    const int64_t requested = SaturatedSum(is_shift ? *known.committed : int64_t{0}, reset.number);
+    if (requested >= known.end || requested <= known.begin) {
+      out_ << fmt::format("New offset ({}) is {} offset. Value will be set to {}\n", requested,
+                          requested >= known.end ? "higher than latest" : "lower than earliest",
                           planned.offset);
     }
     return planned.offset;
@@ -262,8 +262,8 @@ class ApplicationReset {
   const bool is_dry_run_;
   const std::vector<std::string> inputs_;
   const std::vector<std::string> intermediates_;
-  std::map<std::string, std::set<TopicPartition>> topics_;  // All of the cluster.
-  bool misses_topic_ = false;
+  std::map<std::string, std::set<TopicPartition>> topics_;  // All topics in the cluster.
+  bool has_missing_topic_ = false;
 };
 
 absl::StatusOr<int> ResetApplication(Invocation& invocation, const Options& options) {
@@ -289,15 +289,14 @@ int RunKafkaStreamsApplicationReset(Invocation& invocation) {
   const std::vector<Option> all = WithGroupOptions(
       kApplicationResetOptions, {"command-config", "to-offset", "to-datetime", "by-duration",
                                  "to-earliest", "to-latest", "shift-by", "from-file"});
-  const Syntax syntax{
-      .summary =
-          "Resets the input offsets of a stopped Kafka Streams application and deletes its "
-          "internal "
-          "topics.\nThis cannot be undone, so try --dry-run first. Output topics are kept. Delete "
-          "the application's\nlocal state (state.dir) as well, or its results will be wrong.",
-      .options = all,
-      .error_prefix = "ERROR: ",
-      .explains_unknown = true};
+  const Syntax syntax{.summary =
+                          "Resets the input offsets of a stopped Kafka Streams application and "
+                          "deletes its internal topics.\nThis cannot be undone, so try --dry-run "
+                          "first. Output topics are kept. Delete the application's\nlocal state "
+                          "(state.dir) as well, or its results will be wrong.",
+                      .options = all,
+                      .error_prefix = "ERROR: ",
+                      .explains_unknown = true};
   return RunWithOptions(invocation, syntax, [&](const Options& options) {
     return ResetApplication(invocation, options);
   });

@@ -18,24 +18,22 @@ namespace {
 using client::TopicPartition;
 
 constexpr Option kStreamsGroupsOptions[] = {
-    {"bootstrap-server", "REQUIRED: host:port of brokers, separated by commas.",
+    {"bootstrap-server", "REQUIRED: The brokers to connect to, as host:port, separated by commas.",
      Option::Type::kText, "server to connect to"},
     {"reset-offsets",
      "Reset the offsets of a group without members. Requires --dry-run or --execute."},
     {"input-topic",
      "An input topic whose offsets are reset or deleted, or some of its partitions: orders:0,2. "
-     "May "
-     "be given several times.",
+     "May be given several times.",
      Option::Type::kText, "topic", true},
     {"all-input-topics", "All input topics in which the group has offsets."},
-    {"topology", "Describe the topology. Garam's brokers store no such description."},
+    {"topology", "Describe the topology. Garam's brokers do not store topology descriptions."},
     {"delete-internal-topic",
      "With --reset-offsets --execute: also delete this topic. May be given several times.",
      Option::Type::kText, "topic", true},
     {"delete-all-internal-topics",
      "With --delete or --reset-offsets --execute: also delete the group's changelog and "
-     "repartition "
-     "topics."},
+     "repartition topics."},
 };
 
 absl::Status CheckStreamsDeletions(const Options& options) {

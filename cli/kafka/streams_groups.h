@@ -1,4 +1,4 @@
-// The part of kafka-streams-groups that has a file of its own.
+// kafka-streams-groups --describe.
 #pragma once
 
 #include <set>
@@ -9,7 +9,7 @@
 
 namespace garam::cli {
 
-// --describe. Returns the exit code.
+// Returns the exit code.
 absl::StatusOr<int> DescribeStreamsGroups(client::Client& client,
                                           const std::set<std::string>& groups,
                                           const Options& options, std::ostream& out);

@@ -155,7 +155,7 @@ absl::StatusOr<int> DescribeStreamsGroups(client::Client& client,
                                           const Options& options, std::ostream& out) {
   for (const std::string& name : groups) {
     const absl::Status status = DescribeOneStreamsGroup(client, name, options, out);
-    if (!status.ok()) return Thrown(status);
+    if (!status.ok()) return WithExceptionName(status);
   }
   return options.Has("topology") && !groups.empty() ? 1 : 0;
 }

@@ -16,9 +16,9 @@ bool IsNamedAsInternal(std::string_view topic, std::string_view application);
 
 struct StreamsTopics {
   std::set<std::string> inputs;
-  std::set<std::string> internal;  // Changelogs and repartition topics that are no inputs.
+  std::set<std::string> internal;  // Changelog and repartition topics that are not inputs.
 };
-// Empty if the coordinator has not worked out the group's topology.
+// Empty if the coordinator has not configured the group's topology.
 StreamsTopics TopicsOfTopology(const client::StreamsGroup& group);
 
 }  // namespace garam::cli

@@ -1,4 +1,5 @@
-// Tables as Kafka's commands print them: columns as wide as their widest cell, a tab behind each.
+// Prints tables as Kafka's commands do: each cell is padded to the width of its column and followed
+// by a tab.
 #pragma once
 
 #include <iosfwd>

@@ -22,46 +22,48 @@ namespace garam::cli {
 namespace {
 
 using Type = Option::Type;
-using Replicas = std::vector<std::vector<int32_t>>;  // Of each partition.
+using Replicas = std::vector<std::vector<int32_t>>;  // Indexed by partition.
 
 constexpr int32_t kTopicsTimeoutMs = 30'000;
 
 constexpr Option kTopicsOptions[] = {
-    {"bootstrap-server", "REQUIRED: host:port of brokers to begin with, separated by commas.",
+    {"bootstrap-server", "REQUIRED: The brokers to connect to, as host:port, separated by commas.",
      Type::kText, "server to connect to"},
-    {"command-config", "A properties file with settings of the client.", Type::kText,
+    {"command-config", "A properties file with the client's configuration.", Type::kText,
      "command config property file"},
     {"list", "List the topics."},
     {"create", "Create a topic."},
     {"delete", "Delete topics."},
-    {"alter", "Add partitions to topics. (kafka-configs changes their settings.)"},
+    {"alter", "Add partitions to topics. Use kafka-configs to change their configuration."},
     {"describe", "Show the partitions of topics."},
     {"topic",
      "The topic. All actions but --create take a regular expression, and names separated by "
      "commas.",
      Type::kText, "topic"},
-    {"topic-id", "The id of the topic to describe.", Type::kText, "topic-id"},
-    {"config", "A setting of the topic to create, for example retention.ms=3600000.", Type::kText,
-     "name=value", true},
-    {"delete-config", "Refused since Kafka 4.0: kafka-configs does it.", Type::kText, "name", true},
+    {"topic-id", "The ID of the topic to describe.", Type::kText, "topic-id"},
+    {"config", "A configuration value for the new topic, for example retention.ms=3600000.",
+     Type::kText, "name=value", true},
+    {"delete-config", "Not supported since Kafka 4.0. Use kafka-configs.", Type::kText, "name",
+     true},
     {"partitions",
-     "How many partitions a new topic gets, or an altered one has then. Records of a key go to "
-     "another partition afterwards.",
+     "The number of partitions of the new or altered topic. Adding partitions changes which "
+     "partition a key maps to.",
      Type::kInteger, "# of partitions"},
-    {"replication-factor", "How many copies a new topic has of each partition.", Type::kInteger,
-     "replication factor"},
+    {"replication-factor", "The number of replicas of each partition of the new topic.",
+     Type::kInteger, "replication factor"},
     {"replica-assignment",
-     "The brokers of each partition: 1:2,2:3 puts the first on 1 and 2, the second on 2 and 3.",
+     "The replicas of each partition: 1:2,2:3 puts partition 0 on brokers 1 and 2, and partition 1 "
+     "on brokers 2 and 3.",
      Type::kText, "broker:broker:…,broker:broker:…"},
     {"under-replicated-partitions", "Describe only partitions with replicas out of sync."},
-    {"unavailable-partitions", "Describe only partitions without a living leader."},
+    {"unavailable-partitions", "Describe only partitions whose leader is not available."},
     {"under-min-isr-partitions", "Describe only partitions below min.insync.replicas."},
     {"at-min-isr-partitions", "Describe only partitions with exactly min.insync.replicas."},
-    {"topics-with-overrides", "Describe only topics with settings of their own."},
-    {"if-exists", "No error when the topic to alter, delete or describe is not there."},
-    {"if-not-exists", "No error when the topic to create is there."},
-    {"exclude-internal", "Without internal topics, when listing or describing."},
-    {"partition-size-limit-per-response", "How many partitions one answer may describe.",
+    {"topics-with-overrides", "Describe only topics with configuration overrides."},
+    {"if-exists", "Do not fail if the topic to alter, delete or describe does not exist."},
+    {"if-not-exists", "Do not fail if the topic to create already exists."},
+    {"exclude-internal", "Omit internal topics when listing or describing."},
+    {"partition-size-limit-per-response", "The maximum number of partitions in one response.",
      Type::kInteger, "maximum number of partitions per response"},
 };
 constexpr Syntax kTopicsSyntax{"This tool helps to create, delete, describe, or change a topic.",
@@ -72,14 +74,14 @@ constexpr std::string_view kOnlyPartitions[] = {"under-replicated-partitions",
                                                 "under-min-isr-partitions", "at-min-isr-partitions",
                                                 "unavailable-partitions"};
 
-// Which actions an option belongs to.
-struct Place {
+// The actions that an option may be used with.
+struct OptionScope {
   std::string_view option;
   std::vector<std::string_view> actions;
 };
 
-absl::Status CheckPlaces(const Options& options) {
-  static const Place kPlaces[] = {
+absl::Status CheckOptionScopes(const Options& options) {
+  static const OptionScope kScopes[] = {
       {"config", {"alter", "create"}},
       {"partitions", {"alter", "create"}},
       {"replication-factor", {"create"}},
@@ -93,7 +95,7 @@ absl::Status CheckPlaces(const Options& options) {
       {"if-not-exists", {"create"}},
       {"exclude-internal", {"list", "describe"}},
   };
-  for (const auto& [option, actions] : kPlaces) {
+  for (const auto& [option, actions] : kScopes) {
     if (!options.Has(option)) continue;
     for (const std::string_view action : kTopicsActions) {
       const bool is_allowed = std::find(actions.begin(), actions.end(), action) != actions.end();
@@ -151,10 +153,10 @@ absl::Status CheckTopicsOptions(const Options& options, Invocation& invocation) 
   if (has("alter") && !has("partitions")) {
     return UsageError("Missing required argument \"[partitions]\"");
   }
-  return CheckPlaces(options);
+  return CheckOptionScopes(options);
 }
 
-// 1:2,2:3
+// Parses a replica assignment such as "1:2,2:3".
 absl::StatusOr<Replicas> ParseReplicas(const std::string& text) {
   Replicas partitions;
   if (text.empty()) return partitions;
@@ -209,8 +211,8 @@ absl::Status CreateTopic(client::Client& client, const Options& options, Invocat
     out << "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore "
            "('_') could collide. To avoid issues it is best to use either, but not both.\n";
   }
-  const int64_t copies = options.Number("replication-factor").value_or(1);
-  if (copies < 1 || copies > INT16_MAX) {
+  const int64_t replication_factor = options.Number("replication-factor").value_or(1);
+  if (replication_factor < 1 || replication_factor > INT16_MAX) {
     return absl::InvalidArgumentError(
         "The replication factor must be between 1 and 32767 inclusive");
   }
@@ -230,13 +232,13 @@ absl::Status CreateTopic(client::Client& client, const Options& options, Invocat
   for (const auto& [key, value] : configs) topic.configs.push_back({key, value});
   const auto response = client.Send<kafka::CreateTopicsResponse>(
       client::Target::Controller(), request,
-      [](const auto& answer) { return client::FirstError(answer.topics); });
+      [](const auto& created) { return client::FirstError(created.topics); });
   const bool exists = client::CodeOf(response.status()) == kafka::ErrorCode::kTopicAlreadyExists;
   if (exists && options.Has("if-not-exists")) return absl::OkStatus();
   RETURN_IF_ERROR(response.status());
   out << "Created topic " << name << ".\n";
-  const int made = response->topics.front().replication_factor;
-  const std::string warning = FewBrokersWarning(client, name, made);
+  const int actual_factor = response->topics.front().replication_factor;
+  const std::string warning = FewBrokersWarning(client, name, actual_factor);
   if (!warning.empty()) invocation.err << "WARNING: " << warning << "\n";
   return absl::OkStatus();
 }
@@ -276,7 +278,7 @@ absl::Status AlterTopics(client::Client& client, const Options& options) {
     topic.count = static_cast<int32_t>(*options.Number("partitions"));
     topic.assignments.reset();
     if (replicas.empty()) continue;
-    // The list names the brokers of the partitions that are there, too.
+    // --replica-assignment also lists the existing partitions. Skip them.
     topic.assignments.emplace();
     for (size_t at = counts[i]; at < replicas.size(); ++at) {
       topic.assignments->push_back({replicas[at]});
@@ -285,7 +287,7 @@ absl::Status AlterTopics(client::Client& client, const Options& options) {
   return client
       .Send<kafka::CreatePartitionsResponse>(
           client::Target::Controller(), request,
-          [&](const auto& answer) { return client::FirstError(answer.results, topics.size()); })
+          [&](const auto& response) { return client::FirstError(response.results, topics.size()); })
       .status();
 }
 
@@ -316,8 +318,8 @@ absl::StatusOr<std::vector<std::string>> ChosenTopics(client::Client& client,
   }
   std::vector<std::string> topics;
   for (const auto& topic : metadata.topics) {
-    const bool is_left = topic.is_internal && options.Has("exclude-internal");
-    if (!is_left && (!filter || filter->Matches(*topic.name))) topics.push_back(*topic.name);
+    const bool is_excluded = topic.is_internal && options.Has("exclude-internal");
+    if (!is_excluded && (!filter || filter->Matches(*topic.name))) topics.push_back(*topic.name);
   }
   std::sort(topics.begin(), topics.end());
   const bool must_exist = !options.Has("list") && !options.Has("if-exists");

@@ -1,4 +1,4 @@
-// What the actions of kafka-topics share.
+// Functions that the actions of kafka-topics share.
 #pragma once
 
 #include <optional>
@@ -10,12 +10,12 @@
 
 namespace garam::cli {
 
-// The topics that --topic and --exclude-internal leave, by name. Fails when --topic names none and
-// --if-exists is not given.
+// The sorted names of the topics selected by --topic and --exclude-internal. Fails if --topic
+// matches nothing, except with --list or --if-exists.
 absl::StatusOr<std::vector<std::string>> ChosenTopics(client::Client& client,
                                                       const Options& options);
 
-// --describe, with all that narrows it.
+// Runs --describe with its filter options.
 absl::Status DescribeTopics(client::Client& client, const Options& options, std::ostream& out);
 
 }  // namespace garam::cli

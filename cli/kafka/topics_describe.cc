@@ -26,9 +26,10 @@ using Configs = std::map<std::string, std::vector<Config>>;
 
 constexpr int8_t kTopicResource = 2;
 constexpr int8_t kDefaultSource = 5;
-constexpr int32_t kPartitionsPerAnswer = 2'000;
+constexpr int32_t kPartitionsPerResponse = 2'000;
 
-// With their eligible leaders, as many answers as it takes.
+// Uses DescribeTopicPartitions, which includes the eligible leader replicas, and follows its cursor
+// to the last page.
 absl::StatusOr<std::vector<Topic>> DescribeByName(client::Client& client,
                                                   const std::vector<std::string>& names,
                                                   int32_t limit) {
@@ -41,10 +42,10 @@ absl::StatusOr<std::vector<Topic>> DescribeByName(client::Client& client,
       if (!next || name >= next->topic_name) request.topics.push_back({name});
     }
     if (next) request.cursor = {next->topic_name, next->partition_index};
-    ASSIGN_OR_RETURN(auto answer,
+    ASSIGN_OR_RETURN(auto response,
                      client.Send<kafka::DescribeTopicPartitionsResponse>(Target::Any(), request));
-    RETURN_IF_ERROR(client::FirstError(answer.topics));
-    for (Topic& topic : answer.topics) {
+    RETURN_IF_ERROR(client::FirstError(response.topics));
+    for (Topic& topic : response.topics) {
       if (!topic.name) return client::IncompleteResponse();
       if (!topics.empty() && topics.back().name == topic.name) {
         std::move(topic.partitions.begin(), topic.partitions.end(),
@@ -53,20 +54,20 @@ absl::StatusOr<std::vector<Topic>> DescribeByName(client::Client& client,
         topics.push_back(std::move(topic));
       }
     }
-    const auto& cursor = answer.next_cursor;
+    const auto& cursor = response.next_cursor;
     if (next && cursor &&
         std::tie(cursor->topic_name, cursor->partition_index) <=
             std::tie(next->topic_name, next->partition_index)) {
       return client::KafkaError(kafka::ErrorCode::kUnknownServerError,
                                 "The broker's responses repeat: their cursor does not advance.");
     }
-    next = std::move(answer.next_cursor);
+    next = std::move(response.next_cursor);
   } while (next);
   if (topics.size() < names.size()) return client::IncompleteResponse();
   return topics;
 }
 
-// Without them.
+// Uses Metadata, which does not include the eligible leader replicas.
 absl::StatusOr<std::vector<Topic>> DescribeById(client::Client& client, const Uuid& id) {
   ASSIGN_OR_RETURN(kafka::MetadataResponse metadata, client.Metadata(nullptr));
   std::vector<Topic> topics;
@@ -107,7 +108,7 @@ absl::StatusOr<std::vector<Topic>> TopicsToDescribe(client::Client& client,
   return DescribeByName(
       client, names,
       static_cast<int32_t>(
-          options.Number("partition-size-limit-per-response").value_or(kPartitionsPerAnswer)));
+          options.Number("partition-size-limit-per-response").value_or(kPartitionsPerResponse)));
 }
 
 absl::StatusOr<Configs> ConfigsOf(client::Client& client, const std::vector<Topic>& topics) {
@@ -115,12 +116,12 @@ absl::StatusOr<Configs> ConfigsOf(client::Client& client, const std::vector<Topi
   for (const Topic& topic : topics) {
     request.resources.push_back({kTopicResource, *topic.name, std::nullopt});
   }
-  ASSIGN_OR_RETURN(auto answer, client.Send<kafka::DescribeConfigsResponse>(
-                                    Target::Any(), request, [](const auto& each) {
-                                      return client::FirstError(each.results);
-                                    }));
+  ASSIGN_OR_RETURN(auto response, client.Send<kafka::DescribeConfigsResponse>(
+                                      Target::Any(), request, [](const auto& each) {
+                                        return client::FirstError(each.results);
+                                      }));
   Configs configs;
-  for (auto& result : answer.results) configs[result.resource_name] = std::move(result.configs);
+  for (auto& result : response.results) configs[result.resource_name] = std::move(result.configs);
   for (const Topic& topic : topics) {
     if (!configs.contains(*topic.name)) return client::IncompleteResponse();
   }
@@ -129,10 +130,10 @@ absl::StatusOr<Configs> ConfigsOf(client::Client& client, const std::vector<Topi
 
 class TopicsReport {
  public:
-  TopicsReport(const Options& options, std::set<int32_t> living, Configs configs, Moves moves,
+  TopicsReport(const Options& options, std::set<int32_t> live_brokers, Configs configs, Moves moves,
                std::ostream& out)
       : options_(options),
-        living_(std::move(living)),
+        live_brokers_(std::move(live_brokers)),
         configs_(std::move(configs)),
         moves_(std::move(moves)),
         out_(out) {}
@@ -144,7 +145,7 @@ class TopicsReport {
     if (!has_filter) PrintTopic(topic);
     if (options_.Has("topics-with-overrides")) return;
     for (const Partition& partition : topic.partitions) {
-      if (!has_filter || IsWanted(topic, partition)) PrintPartition(topic, partition);
+      if (!has_filter || MatchesFilter(topic, partition)) PrintPartition(topic, partition);
     }
   }
 
@@ -154,7 +155,7 @@ class TopicsReport {
     return found == moves_.end() ? nullptr : &found->second;
   }
 
-  // What it will be when a reassignment has ended.
+  // During a reassignment, the replicas being added do not count.
   size_t ReplicationFactor(const Topic& topic, const Partition& partition) const {
     const Move* move = MoveOf(topic, partition);
     const auto changes = [&](int32_t node) {
@@ -168,12 +169,13 @@ class TopicsReport {
     return move->replicas.size() - move->adding.size();
   }
 
-  bool IsWanted(const Topic& topic, const Partition& partition) const {
+  bool MatchesFilter(const Topic& topic, const Partition& partition) const {
     const auto in_sync = partition.isr_nodes.size();
     const bool has_leader = partition.leader_id >= 0;
     return (options_.Has("under-replicated-partitions") &&
             ReplicationFactor(topic, partition) > in_sync) ||
-           (options_.Has("unavailable-partitions") && !living_.contains(partition.leader_id)) ||
+           (options_.Has("unavailable-partitions") &&
+            !live_brokers_.contains(partition.leader_id)) ||
            (options_.Has("under-min-isr-partitions") &&
             (!has_leader || in_sync < MinInSync(topic))) ||
            (options_.Has("at-min-isr-partitions") && in_sync == MinInSync(topic));
@@ -190,18 +192,18 @@ class TopicsReport {
   }
 
   void PrintTopic(const Topic& topic) {
-    std::vector<std::string> own;
+    std::vector<std::string> overrides;
     for (const Config& config : configs_.at(*topic.name)) {
       if (config.config_source != kDefaultSource) {
-        own.push_back(fmt::format("{}={}", config.name, config.value.value_or("null")));
+        overrides.push_back(fmt::format("{}={}", config.name, config.value.value_or("null")));
       }
     }
-    if (options_.Has("topics-with-overrides") && own.empty()) return;
+    if (options_.Has("topics-with-overrides") && overrides.empty()) return;
     out_ << fmt::format(
         "Topic: {}\tTopicId: {}\tPartitionCount: {}\tReplicationFactor: {}\tConfigs: {}\n",
         *topic.name, topic.topic_id.ToString(), topic.partitions.size(),
         topic.partitions.empty() ? 0 : ReplicationFactor(topic, topic.partitions.front()),
-        fmt::join(own, ","));
+        fmt::join(overrides, ","));
   }
 
   void PrintPartition(const Topic& topic, const Partition& partition) {
@@ -221,7 +223,7 @@ class TopicsReport {
   }
 
   const Options& options_;
-  const std::set<int32_t> living_;
+  const std::set<int32_t> live_brokers_;
   const Configs configs_;
   const Moves moves_;
   std::ostream& out_;
@@ -235,9 +237,9 @@ absl::Status DescribeTopics(client::Client& client, const Options& options, std:
   ASSIGN_OR_RETURN(Configs configs, ConfigsOf(client, topics));
   ASSIGN_OR_RETURN(Moves moves, ListMoves(client));
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
-  std::set<int32_t> living;
-  for (const auto& broker : cluster.brokers) living.insert(broker.node_id);
-  TopicsReport report(options, std::move(living), std::move(configs), std::move(moves), out);
+  std::set<int32_t> live_brokers;
+  for (const auto& broker : cluster.brokers) live_brokers.insert(broker.node_id);
+  TopicsReport report(options, std::move(live_brokers), std::move(configs), std::move(moves), out);
   for (const Topic& topic : topics) report.Print(topic);
   return absl::OkStatus();
 }

@@ -25,9 +25,9 @@ constexpr int32_t kTransactionsTimeoutMs = 30'000;
 
 constexpr Option kTransactionsOptions[] = {
     {.name = "version", .help = "Display the version.", .letter = 'v'},
-    {"command-config", "A properties file with settings of the client.", Type::kText},
+    {"command-config", "A properties file with the client's configuration.", Type::kText},
     {.name = "bootstrap-server",
-     .help = "host:port of brokers to begin with, separated by commas.",
+     .help = "The brokers to connect to, as host:port, separated by commas.",
      .type = Type::kText,
      .is_required = true},
 };
@@ -37,44 +37,56 @@ constexpr Option kPartition{
     .name = "partition", .help = "The partition.", .type = Type::kInteger, .is_required = true};
 
 constexpr Option kList[] = {
-    {"duration-filter", "Only transactions that have run longer than so many ms.", Type::kLong},
-    {"transactional-id-pattern", "Only ids that this regular expression matches.", Type::kText},
+    {"duration-filter", "Only transactions that have run longer than this many ms.", Type::kLong},
+    {"transactional-id-pattern", "Only transactional IDs that match this regular expression.",
+     Type::kText},
 };
 constexpr Option kTransactionsDescribe[] = {
-    {.name = "transactional-id", .help = "Whose.", .type = Type::kText, .is_required = true},
+    {.name = "transactional-id",
+     .help = "The transactional ID.",
+     .type = Type::kText,
+     .is_required = true},
 };
-constexpr Option kProducers[] = {{"broker-id", "Ask this replica, not the leader.", Type::kInteger},
-                                 kTransactionsTopic,
-                                 kPartition};
+constexpr Option kProducers[] = {
+    {"broker-id", "Query this replica instead of the leader.", Type::kInteger},
+    kTransactionsTopic,
+    kPartition};
 constexpr Option kAbort[] = {
     kTransactionsTopic,
     kPartition,
-    {"start-offset", "Where the transaction begins; the rest is found out.", Type::kLong},
+    {"start-offset",
+     "The first offset of the transaction. The producer ID and the epochs are looked up.",
+     Type::kLong},
     {"producer-id", "For brokers older than 3.0.", Type::kLong},
     {"producer-epoch", "For brokers older than 3.0.", Type::kInteger},
     {"coordinator-epoch", "For brokers older than 3.0.", Type::kInteger},
 };
 constexpr Option kHanging[] = {
-    {"broker-id", "Look at the partitions of this broker.", Type::kInteger},
-    {"max-transaction-timeout", "How many minutes a transaction may take; 15 by itself.",
+    {"broker-id", "Search the partitions of this broker.", Type::kInteger},
+    {"max-transaction-timeout",
+     "Check only transactions without a write for this many minutes. The default is 15.",
      Type::kInteger},
-    {"topic", "Look at this topic.", Type::kText},
-    {"partition", "Look at this partition of --topic.", Type::kInteger},
+    {"topic", "Search this topic.", Type::kText},
+    {"partition", "Search this partition of --topic.", Type::kInteger},
 };
 constexpr Option kTerminate[] = {
-    {.name = "transactionalId", .help = "Whose.", .type = Type::kText, .is_required = true},
+    {.name = "transactionalId",
+     .help = "The transactional ID.",
+     .type = Type::kText,
+     .is_required = true},
 };
 constexpr Subcommand kTransactionsSubcommands[] = {
-    {"list", "Show the transactions that coordinators know.", kList},
-    {"describe", "Show the transaction of an id.", kTransactionsDescribe},
-    {"describe-producers", "Show who writes to a partition.", kProducers},
-    {"abort", "End a transaction that hangs in a partition.", kAbort},
-    {"find-hanging", "Show transactions that nobody will end.", kHanging},
-    {"forceTerminateTransaction", "End the transaction of an id.", kTerminate},
+    {"list", "List the transactions of all coordinators.", kList},
+    {"describe", "Show the transaction state of a transactional ID.", kTransactionsDescribe},
+    {"describe-producers", "Show the active producers of a partition.", kProducers},
+    {"abort", "Abort a hanging transaction in a partition.", kAbort},
+    {"find-hanging", "Find open transactions that no coordinator will complete.", kHanging},
+    {"forceTerminateTransaction",
+     "Abort the open transaction of a transactional ID, and fence its producer.", kTerminate},
 };
 constexpr SubcommandSyntax kTransactionsSyntax{
     .program = "kafka-transactions.sh",
-    .summary = "Shows who writes, and the state of transactions.",
+    .summary = "Shows the state of producers and transactions, and aborts hanging transactions.",
     .options = kTransactionsOptions,
     .subcommands = kTransactionsSubcommands,
     .help_code = 1};
@@ -95,10 +107,10 @@ absl::Status ListTransactions(client::Client& client, const Options& options, st
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
   std::vector<Row> rows;
   for (const auto& broker : cluster.brokers) {
-    const auto answer =
+    const auto response =
         client.Send<kafka::ListTransactionsResponse>(Target::Node(broker.node_id), request);
-    if (!answer.ok()) return TransactionError("list transactions", answer.status());
-    for (const auto& each : answer->transaction_states) {
+    if (!response.ok()) return TransactionError("list transactions", response.status());
+    for (const auto& each : response->transaction_states) {
       rows.push_back({each.transactional_id, std::to_string(broker.node_id),
                       std::to_string(each.producer_id), each.transaction_state});
     }
@@ -114,7 +126,7 @@ absl::Status ShowTransaction(client::Client& client, const Options& options, std
     return TransactionError(fmt::format("describe transaction state of transactional-id `{}`", id),
                             found.status());
   }
-  const bool runs = found->transaction_start_time_ms >= 0;
+  const bool is_open = found->transaction_start_time_ms >= 0;
   const int64_t now_ms = SystemClock().WallMs();
   std::vector<std::string> partitions;
   for (const auto& topic : found->topics) {
@@ -129,8 +141,8 @@ absl::Status ShowTransaction(client::Client& client, const Options& options, std
              {{std::to_string(coordinator.node_id), id, std::to_string(found->producer_id),
                std::to_string(found->producer_epoch), found->transaction_state,
                std::to_string(found->transaction_timeout_ms),
-               runs ? std::to_string(found->transaction_start_time_ms) : "None",
-               runs ? std::to_string(now_ms - found->transaction_start_time_ms) : "None",
+               is_open ? std::to_string(found->transaction_start_time_ms) : "None",
+               is_open ? std::to_string(now_ms - found->transaction_start_time_ms) : "None",
                fmt::format("{}", fmt::join(partitions, ","))}},
              out);
   return absl::OkStatus();
@@ -162,7 +174,7 @@ absl::Status PrintProducers(client::Client& client, const Options& options, std:
   return absl::OkStatus();
 }
 
-// The marker that ends the transaction which the options name.
+// Builds the abort marker for the transaction that the options identify.
 absl::StatusOr<kafka::WriteTxnMarkersRequest::WritableTxnMarker> MarkerOf(
     client::Client& client, const Options& options, const TopicPartition& partition) {
   kafka::WriteTxnMarkersRequest::WritableTxnMarker marker;
@@ -211,9 +223,9 @@ absl::Status Abort(client::Client& client, const Options& options) {
   marker.topics.push_back({partition.topic, {partition.partition}});
   kafka::WriteTxnMarkersRequest request;
   request.markers.push_back(std::move(marker));
-  const auto check = [](const kafka::WriteTxnMarkersResponse& answer) {
-    if (answer.markers.empty()) return client::IncompleteResponse();
-    return client::FirstPartitionError(answer.markers.front().topics, 1);
+  const auto check = [](const kafka::WriteTxnMarkersResponse& response) {
+    if (response.markers.empty()) return client::IncompleteResponse();
+    return client::FirstPartitionError(response.markers.front().topics, 1);
   };
   const absl::Status status =
       client
@@ -223,7 +235,7 @@ absl::Status Abort(client::Client& client, const Options& options) {
   return status.ok() ? status : TransactionError(what, status);
 }
 
-// A new epoch of the id ends what the old one has begun.
+// InitProducerId bumps the producer epoch, which aborts the open transaction.
 absl::Status Terminate(client::Client& client, const Options& options) {
   const std::string id = *options.Text("transactionalId");
   kafka::InitProducerIdRequest request;
@@ -253,16 +265,16 @@ absl::StatusOr<Producers> DescribeProducers(client::Client& client,
                                             const std::vector<TopicPartition>& partitions,
                                             std::optional<int32_t> broker) {
   Producers producers;
-  const auto ask =
-      [&](const Target& whom,
-          const std::vector<TopicPartition>& theirs) -> absl::StatusOr<client::Client::Outcomes> {
+  const auto send =
+      [&](const Target& target,
+          const std::vector<TopicPartition>& batch) -> absl::StatusOr<client::Client::Outcomes> {
     kafka::DescribeProducersRequest request;
-    for (const TopicPartition& each : theirs) {
+    for (const TopicPartition& each : batch) {
       request.topics.push_back({each.topic, {each.partition}});
     }
-    ASSIGN_OR_RETURN(auto answer, client.Send<kafka::DescribeProducersResponse>(whom, request));
+    ASSIGN_OR_RETURN(auto response, client.Send<kafka::DescribeProducersResponse>(target, request));
     client::Client::Outcomes outcomes;
-    for (auto& topic : answer.topics) {
+    for (auto& topic : response.topics) {
       for (auto& partition : topic.partitions) {
         const TopicPartition each{topic.name, partition.partition_index};
         outcomes[each] = client::ErrorOf(partition);
@@ -273,9 +285,9 @@ absl::StatusOr<Producers> DescribeProducers(client::Client& client,
   };
   client::Client::Outcomes outcomes;
   if (broker) {
-    ASSIGN_OR_RETURN(outcomes, ask(Target::Node(*broker), partitions));
+    ASSIGN_OR_RETURN(outcomes, send(Target::Node(*broker), partitions));
   } else {
-    outcomes = client.AskLeaders(partitions, ask);
+    outcomes = client.AskLeaders(partitions, send);
   }
   for (const auto& [partition, status] : outcomes) RETURN_IF_ERROR(status);
   for (const TopicPartition& each : partitions) {
@@ -288,9 +300,9 @@ absl::StatusOr<Transaction> DescribeTransaction(client::Client& client, const st
   kafka::DescribeTransactionsRequest request;
   request.transactional_ids.push_back(id);
   const auto check = [](const auto& each) { return client::FirstError(each.transaction_states); };
-  ASSIGN_OR_RETURN(auto answer, client.Send<kafka::DescribeTransactionsResponse>(
-                                    Target::Transaction(id), request, check));
-  return std::move(answer.transaction_states[0]);
+  ASSIGN_OR_RETURN(auto response, client.Send<kafka::DescribeTransactionsResponse>(
+                                      Target::Transaction(id), request, check));
+  return std::move(response.transaction_states[0]);
 }
 
 absl::Status TransactionError(std::string_view what, const absl::Status& why) {

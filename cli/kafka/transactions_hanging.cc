@@ -13,7 +13,7 @@ namespace garam::cli {
 namespace {
 
 using client::TopicPartition;
-using Open = std::vector<std::pair<TopicPartition, ProducerState>>;
+using OpenTransactions = std::vector<std::pair<TopicPartition, ProducerState>>;
 
 constexpr int64_t kMinuteMs = 60'000;
 constexpr int64_t kTimeoutMinutes = 15;
@@ -43,8 +43,9 @@ absl::StatusOr<std::vector<TopicPartition>> PartitionsToSearch(client::Client& c
   return partitions;
 }
 
-// Whose transactional ids they are.
-absl::StatusOr<std::map<int64_t, std::string>> IdsOf(client::Client& client, const Open& open) {
+// Maps the producer IDs in `open` to their transactional IDs.
+absl::StatusOr<std::map<int64_t, std::string>> IdsOf(client::Client& client,
+                                                     const OpenTransactions& open) {
   kafka::ListTransactionsRequest request;
   for (const auto& [partition, state] : open) {
     request.producer_id_filters.push_back(state.producer_id);
@@ -52,16 +53,17 @@ absl::StatusOr<std::map<int64_t, std::string>> IdsOf(client::Client& client, con
   std::map<int64_t, std::string> ids;
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
   for (const auto& broker : cluster.brokers) {
-    ASSIGN_OR_RETURN(const auto answer, client.Send<kafka::ListTransactionsResponse>(
-                                            client::Target::Node(broker.node_id), request));
-    for (const auto& each : answer.transaction_states) {
+    ASSIGN_OR_RETURN(const auto response, client.Send<kafka::ListTransactionsResponse>(
+                                              client::Target::Node(broker.node_id), request));
+    for (const auto& each : response.transaction_states) {
       ids[each.producer_id] = each.transactional_id;
     }
   }
   return ids;
 }
 
-// Its coordinator knows nothing of the partition, so it will not end it there.
+// A transaction hangs if its coordinator does not list the partition, since the coordinator will
+// then never write a marker there.
 absl::StatusOr<bool> Hangs(client::Client& client, const std::string& id,
                            const TopicPartition& partition) {
   const absl::StatusOr<Transaction> known = DescribeTransaction(client, id);
@@ -96,7 +98,7 @@ absl::Status FindHanging(client::Client& client, const Options& options, std::os
   const int64_t now_ms = SystemClock().WallMs();
   const int64_t allowed_ms =
       options.Number("max-transaction-timeout").value_or(kTimeoutMinutes) * kMinuteMs;
-  Open open;
+  OpenTransactions open;
   for (const auto& [partition, states] : producers) {
     for (const ProducerState& state : states) {
       const bool is_open = state.current_txn_start_offset >= 0;

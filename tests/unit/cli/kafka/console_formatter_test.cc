@@ -46,7 +46,7 @@ TEST(Formatter, PrintsValues) {
   EXPECT_EQ(Print({}, Record{}), "null\n");
 }
 
-TEST(Formatter, PrintsWhatItIsAskedFor) {
+TEST(Formatter, PrintsTheSelectedFields) {
   EXPECT_EQ(Print({{"print.key", "true"}, {"key.separator", " = "}}), "열쇠 = 값\n");
   EXPECT_EQ(Print({{"print.key", "true"}, {"print.value", "false"}}), "열쇠\n");
   EXPECT_EQ(Print({{"print.key", "true"},
@@ -67,7 +67,7 @@ TEST(Formatter, PrintsWhatItIsAskedFor) {
             "h1:v1;h2:-\t값|");
 }
 
-TEST(Formatter, ReadsBytesAsItIsTold) {
+TEST(Formatter, UsesTheConfiguredDeserializer) {
   Record record;
   const std::string bytes = "\0\0\0\0\0\0\1\0"s;
   record.value = bytes;
@@ -76,7 +76,7 @@ TEST(Formatter, ReadsBytesAsItIsTold) {
             "Size of data received by IntegerDeserializer is not 4");
 }
 
-TEST(Formatter, SaysWhichDeserializerIsMissing) {
+TEST(Formatter, WarnsAboutAnUnknownDeserializer) {
   std::vector<std::string> warnings;
   const auto formatter =
       Formatter::Make(kDefault, {{"value.deserializer", "io.confluent.KafkaAvroDeserializer"}},
@@ -87,11 +87,11 @@ TEST(Formatter, SaysWhichDeserializerIsMissing) {
   EXPECT_EQ(text, "값\n");
 }
 
-TEST(Formatter, GoesByTheNamesOfKafka) {
+TEST(Formatter, AcceptsOnlyKafkaClassNames) {
   EXPECT_EQ(Print({}, SomeRecord(), "kafka.tools.DefaultMessageFormatter"), "값\n");
   EXPECT_EQ(Print({}, SomeRecord(), "org.apache.kafka.tools.consumer.NoOpMessageFormatter"), "");
-  EXPECT_THAT(Print({}, SomeRecord(), "DefaultMessageFormatter"), HasSubstr("is not there"));
-  EXPECT_THAT(Print({}, SomeRecord(), "com.example.Mine"), HasSubstr("is not there"));
+  EXPECT_THAT(Print({}, SomeRecord(), "DefaultMessageFormatter"), HasSubstr("is not available"));
+  EXPECT_THAT(Print({}, SomeRecord(), "com.example.Mine"), HasSubstr("is not available"));
 }
 
 // The expected texts are those of Kafka 4.4.0 and, for the old class names, 3.9.1.
@@ -188,7 +188,7 @@ TEST_F(InternalTopicFormatterTest, PrintsValidJsonForAnyName) {
               HasSubstr(R"("group":"a\\xc1\"\n")"));
 }
 
-TEST_F(InternalTopicFormatterTest, ExplainsANameThatTheShellHasCut) {
+TEST_F(InternalTopicFormatterTest, ExplainsANameTruncatedByTheShell) {
   EXPECT_THAT(Print({}, Record{}, "kafka.coordinator.group.GroupMetadataManager"),
               HasSubstr("single quotes"));
 }

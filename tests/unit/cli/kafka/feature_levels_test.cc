@@ -5,7 +5,7 @@
 namespace garam::cli {
 namespace {
 
-TEST(FeatureLevels, ReleasesAreTheLastOfTheirLine) {
+TEST(FeatureLevels, AReleaseMapsToItsLastMetadataVersion) {
   EXPECT_EQ(*MetadataVersionLevel("3.7-IV2"), 17);
   EXPECT_EQ(*MetadataVersionLevel("3.7"), 19);
   EXPECT_EQ(*MetadataVersionLevel("4.0.1"), 25);
@@ -22,7 +22,7 @@ TEST(FeatureLevels, HaveNames) {
   EXPECT_EQ(MetadataVersionName(35), "UNKNOWN 35");
 }
 
-TEST(FeatureLevels, BeginWithARelease) {
+TEST(FeatureLevels, DefaultsDependOnTheMetadataVersion) {
   const auto level = [](int16_t metadata_version, std::string_view feature) {
     for (const FeatureLevel& each : LevelsOf(metadata_version)) {
       if (each.feature == feature) return each.level;
@@ -35,11 +35,11 @@ TEST(FeatureLevels, BeginWithARelease) {
   EXPECT_EQ(LevelsOf(33).size(), 6u);
 }
 
-TEST(FeatureLevels, NeedOthers) {
-  EXPECT_EQ(NeedsOf("eligible.leader.replicas.version", 1)->at(0).level, 23);
-  EXPECT_TRUE(NeedsOf("share.version", 2)->empty());
-  EXPECT_FALSE(NeedsOf("share.version", 3).ok());
-  EXPECT_FALSE(NeedsOf("metadata.version", 99).ok());
+TEST(FeatureLevels, HaveDependencies) {
+  EXPECT_EQ(FeatureDependencies("eligible.leader.replicas.version", 1)->at(0).level, 23);
+  EXPECT_TRUE(FeatureDependencies("share.version", 2)->empty());
+  EXPECT_FALSE(FeatureDependencies("share.version", 3).ok());
+  EXPECT_FALSE(FeatureDependencies("metadata.version", 99).ok());
 }
 
 }  // namespace

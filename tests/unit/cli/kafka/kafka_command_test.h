@@ -17,7 +17,7 @@ class KafkaCommandTest : public testing::Test {
  protected:
   using FakeNetwork = client::FakeNetwork;
 
-  // The words of a command line, split at spaces; returns the exit code.
+  // Runs a command line, split at spaces. Returns the exit code.
   int Run(const std::string& line) {
     out_.str({});
     err_.str({});
@@ -26,7 +26,7 @@ class KafkaCommandTest : public testing::Test {
     return FindCommand(words[0])->run(invocation);
   }
 
-  // With one partition, which broker 1 leads.
+  // Adds a topic with one partition, which broker 1 leads.
   void AddTopicOnFirstBroker(const std::string& name) {
     network_.topics.emplace_back().name = name;
     network_.topics.back().partitions.emplace_back().leader_id = 1;

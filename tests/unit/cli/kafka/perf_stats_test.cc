@@ -27,7 +27,7 @@ TEST(ProducerStats, EndWithPercentiles) {
             "1000.00 ms max latency, 501 ms 50th, 951 ms 95th, 991 ms 99th, 1000 ms 99.9th.\n");
 }
 
-TEST(ProducerStats, SayWhenTheWarmUpIsOver) {
+TEST(ProducerStats, ReportTheSteadyStateOnce) {
   ProducerStats stats(10, 100, true, 0);
   EXPECT_THAT(stats.Record(1, 1, 100), testing::StartsWith("In steady state.\n1 records sent"));
   EXPECT_THAT(stats.Record(1, 1, 200), testing::StartsWith("1 records sent"));
@@ -35,10 +35,10 @@ TEST(ProducerStats, SayWhenTheWarmUpIsOver) {
 }
 
 TEST(ConsumerLines, LeaveOutTheTimeWithoutPartitions) {
-  const ConsumerRound all{.end = 3000, .records = 200, .bytes = 4 * kMebibyte, .join_ms = 1000};
+  const ConsumerStats all{.end = 3000, .records = 200, .bytes = 4 * kMebibyte, .join_ms = 1000};
   EXPECT_EQ(ConsumerTotal(all, "s"),
             "0, 3, 4.0000, 1.3333, 200, 66.6667, 1000, 2000, 2.0000, 100.0000\n");
-  const ConsumerRound interval{.begin = 1000, .end = 3000, .records = 100, .bytes = kMebibyte};
+  const ConsumerStats interval{.begin = 1000, .end = 3000, .records = 100, .bytes = kMebibyte};
   EXPECT_EQ(ConsumerInterval(all, interval, "s"),
             "3, 0, 4.0000, 0.5000, 200, 50.0000, 0, 2000, 0.5000, 50.0000\n");
 }

@@ -22,11 +22,11 @@ class PlanFile : public testing::Test {
 
 TEST_F(PlanFile, ReadsWhatItPrints) {
   const Assignment assignment = {{{"a", 0}, {1, 2}}, {{"a", 1}, {2, 3}}};
-  const Folders folders = {{{2, {"a", 0}}, "/x \"y\""}};
-  const auto plan = ReadPlan(Write(PlanText(assignment, folders)), true);
+  const LogDirByReplica directories = {{{2, {"a", 0}}, "/x \"y\""}};
+  const auto plan = ReadPlan(Write(PlanText(assignment, directories)), true);
   ASSERT_TRUE(plan.ok()) << plan.status();
   EXPECT_EQ(plan->assignment, assignment);
-  EXPECT_EQ(plan->folders, folders);
+  EXPECT_EQ(plan->directories, directories);
 }
 
 TEST_F(PlanFile, NamesTheLineOfAnError) {
@@ -34,7 +34,7 @@ TEST_F(PlanFile, NamesTheLineOfAnError) {
   EXPECT_THAT(std::string(plan.status().message()), HasSubstr("plan.json line 3: syntax error"));
 }
 
-TEST_F(PlanFile, NamesTheFileAndThePlaceOfAWrongType) {
+TEST_F(PlanFile, ReportsTheFileAndPathOfAWrongType) {
   const auto error = [&](const std::string& second_row) {
     const std::string text =
         R"({"partitions": [{"topic": "a", "partition": 0, "replicas": [1]}, )" + second_row + "]}";

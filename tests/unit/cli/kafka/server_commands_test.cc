@@ -12,7 +12,7 @@ namespace {
 
 using testing::ElementsAre;
 
-TEST(ServerStartTest, ReadsAFileAndWhatGoesOverIt) {
+TEST(ServerStartTest, ParsesTheFileAndOverrides) {
   const auto start =
       ParseServerStart({"-daemon", "a.properties", "--override", "b=1", "--override=c=2"});
   ASSERT_TRUE(start);
@@ -22,7 +22,7 @@ TEST(ServerStartTest, ReadsAFileAndWhatGoesOverIt) {
   EXPECT_FALSE(ParseServerStart({"a.properties"})->is_daemon);
 }
 
-TEST(ServerStartTest, RefusesTheRest) {
+TEST(ServerStartTest, RejectsInvalidArguments) {
   EXPECT_FALSE(ParseServerStart({}));
   EXPECT_FALSE(ParseServerStart({"-daemon"}));
   EXPECT_FALSE(ParseServerStart({"--override", "b=1"}));
@@ -30,25 +30,25 @@ TEST(ServerStartTest, RefusesTheRest) {
   EXPECT_FALSE(ParseServerStart({"a.properties", "b=1"}));
 }
 
-// A folder like /proc.
+// Builds a fake /proc directory.
 class ServerProcessesTest : public testing::Test {
  protected:
   ServerProcessesTest() { std::filesystem::remove_all(proc_); }
   ~ServerProcessesTest() override { std::filesystem::remove_all(proc_); }
 
   void Add(int pid, const std::string& program, std::string words) {
-    const std::string folder = proc_ + "/" + std::to_string(pid);
-    std::filesystem::create_directories(folder + "/cwd");
-    std::ofstream(folder + "/comm") << program << "\n";
+    const std::string directory = proc_ + "/" + std::to_string(pid);
+    std::filesystem::create_directories(directory + "/cwd");
+    std::ofstream(directory + "/comm") << program << "\n";
     for (char& each : words) each = each == ' ' ? '\0' : each;
-    std::ofstream(folder + "/cmdline") << words << '\0';
-    std::ofstream(folder + "/cwd/a.properties") << "node.id=7\nprocess.roles=broker\n";
+    std::ofstream(directory + "/cmdline") << words << '\0';
+    std::ofstream(directory + "/cwd/a.properties") << "node.id=7\nprocess.roles=broker\n";
   }
 
   const std::string proc_ = testing::TempDir() + "server_processes_test";
 };
 
-TEST_F(ServerProcessesTest, FindsBrokersAndWhoTheyAre) {
+TEST_F(ServerProcessesTest, FindsBrokersWithTheirIdsAndRoles) {
   Add(30, "garamd", "garamd --config a.properties --set node.id=8");
   Add(4, "garamd", "/usr/bin/garamd --config=a.properties");
   Add(5, "garam", "garam topic list");

@@ -18,11 +18,11 @@ using testing::HasSubstr;
 class StorageTest : public testing::Test {
  protected:
   StorageTest() {
-    std::filesystem::remove_all(folder_);
-    std::filesystem::create_directories(folder_);
+    std::filesystem::remove_all(directory_);
+    std::filesystem::create_directories(directory_);
     std::ofstream(config_) << "node.id=4\nlog.dirs=" << data_ << ",elsewhere\n";
   }
-  ~StorageTest() override { std::filesystem::remove_all(folder_); }
+  ~StorageTest() override { std::filesystem::remove_all(directory_); }
 
   int Run(std::vector<std::string> words) {
     out_.str({});
@@ -37,9 +37,9 @@ class StorageTest : public testing::Test {
     return Run(words);
   }
 
-  const std::string folder_ = testing::TempDir() + "storage_test";
-  const std::string config_ = folder_ + "/server.properties";
-  const std::string data_ = folder_ + "/data";
+  const std::string directory_ = testing::TempDir() + "storage_test";
+  const std::string config_ = directory_ + "/server.properties";
+  const std::string data_ = directory_ + "/data";
   std::istringstream in_;
   std::ostringstream out_;
   std::ostringstream err_;
@@ -59,7 +59,7 @@ TEST_F(StorageTest, FormatsOnce) {
   EXPECT_THAT(err_.str(), HasSubstr("Expected another, but read the-id"));
 }
 
-TEST_F(StorageTest, ABrokerThatHasRunHasFormattedItsFolder) {
+TEST_F(StorageTest, AnIdentityFileWithAClusterIdCountsAsFormatted) {
   std::filesystem::create_directories(data_);
   std::ofstream(data_ + "/node.identity") << "version=1\nnode.id=4\n";
   EXPECT_EQ(Run({"info", "-c", config_}), 1);
@@ -70,7 +70,7 @@ TEST_F(StorageTest, ABrokerThatHasRunHasFormattedItsFolder) {
   EXPECT_EQ(Format("the-id", {"-s"}), 1);
 }
 
-TEST_F(StorageTest, TheQuorumIsSaidOnce) {
+TEST_F(StorageTest, RequiresExactlyOneQuorumSetting) {
   EXPECT_EQ(Format("the-id"), 1);
   EXPECT_THAT(err_.str(), HasSubstr("you must specify one of the following: --standalone"));
   std::ofstream(config_, std::ios::app) << "controller.quorum.voters=4@localhost:9093\n";
@@ -79,7 +79,7 @@ TEST_F(StorageTest, TheQuorumIsSaidOnce) {
   EXPECT_EQ(Format("the-id"), 0) << err_.str();
 }
 
-TEST_F(StorageTest, IdsAreNew) {
+TEST_F(StorageTest, RandomUuidsDiffer) {
   EXPECT_EQ(Run({"random-uuid"}), 0);
   const std::string first = out_.str();
   EXPECT_TRUE(Uuid::Parse(first.substr(0, first.size() - 1)));

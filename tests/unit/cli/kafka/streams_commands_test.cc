@@ -70,7 +70,7 @@ class StreamsCommandsTest : public KafkaCommandTest {
   std::vector<ApiKey> changes_;
 };
 
-TEST_F(StreamsCommandsTest, GroupsListsAGroupOnceThatTwoBrokersReport) {
+TEST_F(StreamsCommandsTest, GroupsDeduplicatesGroupsFromTwoBrokers) {
   EXPECT_EQ(Run("kafka-groups --bootstrap-server b1:9092 --list"), 0);
   const std::vector<std::string> words =
       absl::StrSplit(out_.str(), absl::ByAnyChar(" \n"), absl::SkipEmpty());
