@@ -1,5 +1,4 @@
 // garam-bench: loads a cluster over the Kafka protocol. See README.md beside this file.
-#include <CLI/CLI.hpp>
 #include <cstdio>
 #include <string>
 #include <vector>
@@ -11,6 +10,7 @@
 #include "bench/produce_load.h"
 #include "bench/report.h"
 #include "cli/experiment/cluster.h"
+#include "common/arguments.h"
 #include "common/status.h"
 
 namespace garam::experiment {
@@ -35,6 +35,7 @@ struct Arguments {
   bool consume = false;
   FetchLimits fetch;
   bool again_from_start = false;
+  absl::Status (*run)(const Arguments& arguments) = nullptr;  // The selected subcommand.
 };
 
 void Print(const Arguments& arguments, const std::string& line, const JsonObject& json) {
@@ -45,7 +46,7 @@ absl::StatusOr<int16_t> AcksOf(const std::string& text) {
   if (text == "all" || text == "-1") return int16_t{-1};
   if (text == "1") return int16_t{1};
   if (text == "0") return int16_t{0};
-  return MakeError(Errc::kInvalidAcks, absl::StrCat("acks is 0, 1 or all, not ", text));
+  return MakeError(Errc::kInvalidAcks, absl::StrCat("--acks must be 0, 1 or all, not ", text));
 }
 
 absl::Status RunProduce(const Arguments& arguments) {
@@ -125,7 +126,8 @@ absl::Status RunCreate(const Arguments& arguments) {
   for (const std::string& config : arguments.configs) {
     const size_t equals = config.find('=');
     if (equals == std::string::npos) {
-      return MakeError(Errc::kInvalidConfig, absl::StrCat("not key=value: ", config));
+      return MakeError(Errc::kInvalidConfig,
+                       absl::StrCat("--config must be KEY=VALUE, not ", config));
     }
     spec.configs.emplace_back(config.substr(0, equals), config.substr(equals + 1));
   }
@@ -142,61 +144,66 @@ absl::Status RunReady(const Arguments& arguments) {
   return WaitReady(bootstrap, bootstrap.size(), static_cast<int64_t>(arguments.measure_s * 1000));
 }
 
-void AddLoadOptions(CLI::App* command, Arguments& arguments) {
-  command->add_option("--acks", arguments.acks, "0, 1 or all");
-  command->add_option("--record-bytes", arguments.record_bytes, "bytes of a record's value");
-  command->add_option("--rate", arguments.rate, "requests a second, open loop; 0: closed loop");
-  command->add_option("--warmup", arguments.warmup_s, "seconds not counted");
-  command->add_option("--seconds", arguments.measure_s, "seconds counted");
-  command->add_option("--in-flight", arguments.in_flight, "requests in flight a connection");
+void AddLoadOptions(ArgumentParser& parser, Arguments& arguments) {
+  arguments.run = RunProduce;
+  parser.Bind({"acks", "0|1|all", "The acks setting of the produce requests."}, arguments.acks);
+  parser.Bind({"record-bytes", "BYTES", "Size of a record's value."}, arguments.record_bytes);
+  parser.Bind({"rate", "RATE", "Requests per second (open loop); 0 for a closed loop."},
+              arguments.rate);
+  parser.Bind({"warmup", "SECONDS", "Time before the measurement starts."}, arguments.warmup_s);
+  parser.Bind({"seconds", "SECONDS", "Duration of the measurement."}, arguments.measure_s);
+  parser.Bind({"in-flight", "COUNT", "Requests in flight per connection."}, arguments.in_flight);
 }
 
-void AddLoadCommands(CLI::App& app, Arguments& arguments, absl::Status& status) {
-  CLI::App* rtt = app.add_subcommand("rtt", "S1: one record a request, one in flight by default");
-  AddLoadOptions(rtt, arguments);
-  rtt->preparse_callback([&arguments](size_t) {
+void AddLoadCommands(ArgumentParser& parser, Arguments& arguments) {
+  parser.AddSubcommand("rtt", "Measure latency, with one record per request.", [&] {
     arguments.in_flight = 1;
     arguments.record_bytes = 100;
+    AddLoadOptions(parser, arguments);
+    parser.Bind({"consume", "", "Also measure the end-to-end latency to a consumer."},
+                arguments.consume);
   });
-  rtt->add_flag("--consume", arguments.consume, "time the way to a consumer too");
-  rtt->callback([&] { status = RunProduce(arguments); });
-
-  CLI::App* produce = app.add_subcommand("produce", "S2: batches to all partitions");
-  AddLoadOptions(produce, arguments);
-  produce->preparse_callback([&arguments](size_t) { arguments.batch_bytes = 128 << 10; });
-  produce->add_option("--batch-bytes", arguments.batch_bytes, "bytes of a batch; 0: one record");
-  produce->add_option("--producers", arguments.producers, "each with its own connections");
-  produce->add_option("--partitions-per-request", arguments.partitions_per_request,
-                      "batches to as many partitions go in one request");
-  produce->callback([&] { status = RunProduce(arguments); });
-
-  CLI::App* fetch = app.add_subcommand("fetch", "reads the topic and throws it away");
-  fetch->add_option("--seconds", arguments.measure_s, "at most");
-  fetch->add_option("--max-bytes", arguments.fetch.bytes_max, "of one answer");
-  fetch->add_option("--partition-max-bytes", arguments.fetch.partition_bytes_max,
-                    "of one partition in an answer");
-  fetch->add_flag("--again", arguments.again_from_start, "start over at the end");
-  fetch->callback([&] { status = RunFetch(arguments); });
+  parser.AddSubcommand("produce", "Measure throughput, with batches to all partitions.", [&] {
+    arguments.batch_bytes = 128 << 10;
+    AddLoadOptions(parser, arguments);
+    parser.Bind({"batch-bytes", "BYTES", "Size of a batch; 0 for one record per batch."},
+                arguments.batch_bytes);
+    parser.Bind({"producers", "COUNT", "Number of producers, each with its own connections."},
+                arguments.producers);
+    parser.Bind({"partitions-per-request", "COUNT", "Number of partitions in each request."},
+                arguments.partitions_per_request);
+  });
+  parser.AddSubcommand("fetch", "Read the topic and discard the records.", [&] {
+    arguments.run = RunFetch;
+    parser.Bind({"seconds", "SECONDS", "Maximum duration."}, arguments.measure_s);
+    parser.Bind({"max-bytes", "BYTES", "Maximum size of a response."}, arguments.fetch.bytes_max);
+    parser.Bind({"partition-max-bytes", "BYTES", "Maximum size per partition in a response."},
+                arguments.fetch.partition_bytes_max);
+    parser.Bind({"again", "", "Start over at the end of the topic."}, arguments.again_from_start);
+  });
 }
 
-void AddClusterCommands(CLI::App& app, Arguments& arguments, absl::Status& status) {
-  CLI::App* create = app.add_subcommand("create", "makes a topic and waits until it is ready");
-  create->preparse_callback([&arguments](size_t) { arguments.measure_s = 60; });
-  create->add_option("--partitions", arguments.create.partitions);
-  create->add_option("--replication-factor", arguments.create.replication_factor);
-  create->add_option("--config", arguments.configs, "key=value");
-  create->add_option("--seconds", arguments.measure_s, "to wait at most");
-  create->callback([&] { status = RunCreate(arguments); });
-
-  CLI::App* remove = app.add_subcommand("delete", "deletes the topic");
-  remove->add_option("--seconds", arguments.measure_s, "to wait at most");
-  remove->callback([&] { status = RunDelete(arguments); });
-
-  CLI::App* ready = app.add_subcommand(
-      "ready", "waits until each bootstrap broker lists as many brokers as are named");
-  ready->preparse_callback([&arguments](size_t) { arguments.measure_s = 60; });
-  ready->add_option("--seconds", arguments.measure_s, "to wait at most");
-  ready->callback([&] { status = RunReady(arguments); });
+void AddClusterCommands(ArgumentParser& parser, Arguments& arguments) {
+  static constexpr OptionSpec kTimeout{"seconds", "SECONDS", "Maximum time to wait."};
+  parser.AddSubcommand("create", "Create the topic and wait until it is ready.", [&] {
+    arguments.run = RunCreate;
+    arguments.measure_s = 60;
+    parser.Bind({"partitions", "COUNT", "Number of partitions."}, arguments.create.partitions);
+    parser.Bind({"replication-factor", "COUNT", "Number of replicas per partition."},
+                arguments.create.replication_factor);
+    parser.Bind({"config", "KEY=VALUE...", "Topic configuration; repeatable."}, arguments.configs);
+    parser.Bind(kTimeout, arguments.measure_s);
+  });
+  parser.AddSubcommand("delete", "Delete the topic.", [&] {
+    arguments.run = RunDelete;
+    parser.Bind(kTimeout, arguments.measure_s);
+  });
+  parser.AddSubcommand("ready", "Wait until every broker lists as many brokers as --bootstrap.",
+                       [&] {
+                         arguments.run = RunReady;
+                         arguments.measure_s = 60;
+                         parser.Bind(kTimeout, arguments.measure_s);
+                       });
 }
 
 }  // namespace
@@ -204,16 +211,14 @@ void AddClusterCommands(CLI::App& app, Arguments& arguments, absl::Status& statu
 
 int main(int argc, char** argv) {
   garam::experiment::Arguments arguments;
-  absl::Status status;
-  CLI::App app("Load generator for brokers that speak the Kafka protocol");
-  app.fallthrough();
-  app.require_subcommand(1);
-  app.add_option("--bootstrap", arguments.bootstrap, "host:port,…");
-  app.add_option("--topic", arguments.topic);
-  app.add_flag("--json", arguments.json, "one JSON object instead of a line");
-  garam::experiment::AddLoadCommands(app, arguments, status);
-  garam::experiment::AddClusterCommands(app, arguments, status);
-  CLI11_PARSE(app, argc, argv);
+  garam::ArgumentParser parser("garam-bench", "A load generator for Kafka-compatible brokers.");
+  parser.Bind({"bootstrap", "HOST:PORT,...", "Bootstrap brokers."}, arguments.bootstrap);
+  parser.Bind({"topic", "TOPIC", "The topic to use."}, arguments.topic);
+  parser.Bind({"json", "", "Print the result as a JSON object."}, arguments.json);
+  garam::experiment::AddLoadCommands(parser, arguments);
+  garam::experiment::AddClusterCommands(parser, arguments);
+  if (const auto exit_code = parser.ParseMain(argc, argv)) return *exit_code;
+  const absl::Status status = arguments.run(arguments);
   if (status.ok()) return 0;
   std::fprintf(stderr, "garam-bench: %s\n", std::string(status.message()).c_str());
   return 1;

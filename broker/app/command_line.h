@@ -11,14 +11,14 @@ namespace garam {
 struct CommandLine {
   enum class Action { kRun, kShowHelp, kShowMetrics, kShowVersion };
   Action action = Action::kRun;
-  std::string file;               // server.properties; empty: none.
-  std::vector<std::string> sets;  // key=value
+  std::string file;               // The path of server.properties, or empty.
+  std::vector<std::string> sets;  // The key=value arguments of --set.
 };
 
-// Of main()'s arguments. From one thread: getopt keeps its place in globals.
+// Parses main()'s arguments. An error's message ends with a hint.
 absl::StatusOr<CommandLine> ParseCommandLine(int count, char* const* arguments);
 
-// What --help prints, before the keys of the configuration.
+// The part of --help that precedes the configuration keys.
 std::string CommandLineHelp();
 
 }  // namespace garam

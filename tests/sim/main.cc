@@ -1,11 +1,11 @@
 // The simulator's command: one seed with its trace, or many on all cores.
+#include <fmt/ranges.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -20,6 +20,7 @@
 #include <thread>
 #include <vector>
 
+#include "common/arguments.h"
 #include "common/logging.h"
 #include "tests/sim/options.h"
 #include "tests/sim/shrink.h"
@@ -109,7 +110,7 @@ void TellProgress(const Arguments& arguments, Tally& tally) {
   const auto now_s = static_cast<int64_t>(tally.seconds());
   int64_t told_s = tally.told_s;
   if (now_s - told_s < kEvery_s || !tally.told_s.compare_exchange_strong(told_s, now_s)) return;
-  std::fprintf(stderr, "%7llu seeds after %lld s: %.0f a minute and core, %llu failed\n",
+  std::fprintf(stderr, "%7llu seeds after %lld s: %.0f per minute per core, %llu failed\n",
                static_cast<unsigned long long>(tally.seeds), static_cast<long long>(now_s),
                tally.rate_per_core(arguments.jobs), static_cast<unsigned long long>(tally.failed));
 }
@@ -156,11 +157,11 @@ pid_t ForkShare(const Arguments& arguments, Tally& tally, size_t job) {
 }
 
 void ReportDeath(const Arguments& arguments, uint64_t seed, int status) {
-  const char* how = !WIFSIGNALED(status)          ? "has ended"
-                    : WTERMSIG(status) == SIGPROF ? "does not end"
+  const char* how = !WIFSIGNALED(status)          ? "the process exited"
+                    : WTERMSIG(status) == SIGPROF ? "CPU time limit exceeded"
                                                   : strsignal(WTERMSIG(status));
   const Options options = OptionsOf(arguments, seed);
-  std::printf("seed %llu, or one of those before it in its process: %s\n  replay: %s\n",
+  std::printf("seed %llu, or an earlier seed in the same process: %s\n  replay: %s\n",
               static_cast<unsigned long long>(seed), how, CommandFor(options).c_str());
   std::fflush(stdout);
 }
@@ -185,7 +186,7 @@ int RunMany(const Arguments& arguments) {
     }
   }
   std::printf(
-      "%.0f seeds in %.1f s on %zu cores: %.0f a minute and core, %llu entries committed; %s\n",
+      "%.0f seeds in %.1f s on %zu cores: %.0f per minute per core, %llu entries committed; %s\n",
       static_cast<double>(tally.seeds), tally.seconds(), arguments.jobs,
       tally.rate_per_core(arguments.jobs), static_cast<unsigned long long>(tally.committed),
       died               ? "a process died"
@@ -199,19 +200,27 @@ int RunMany(const Arguments& arguments) {
 
 int main(int argc, char** argv) {
   garam::sim::Arguments arguments;
-  CLI::App app{"Runs whole clusters under bad luck in virtual time, from one seed each."};
-  app.add_option("--seed", arguments.seed, "run this one");
-  app.add_option("--seeds", arguments.seeds, "run so many, on all cores");
-  app.add_option("--seconds", arguments.seconds, "run as many as there is time for");
-  app.add_option("--first", arguments.first, "the first of them");
-  app.add_option("--jobs", arguments.jobs, "processes at once");
-  app.add_option("--ms", arguments.length_ms, "virtual time until everything is healed");
-  app.add_option("--profile", arguments.profile, "bend every seed towards rare bugs")
-      ->check(CLI::IsMember(garam::sim::Profiles()));
-  app.add_option("--without", arguments.without, "a class of faults to leave out");
-  app.add_flag("--trace", arguments.trace, "say what happens");
-  app.add_flag("--logs", arguments.logs, "show the brokers' own log lines");
-  CLI11_PARSE(app, argc, argv);
+  garam::ArgumentParser parser(
+      "sim", "Simulates whole clusters under faults in virtual time. A seed determines each run.");
+  parser.Bind({"seed", "SEED", "Run this seed."}, arguments.seed);
+  parser.Bind({"seeds", "COUNT", "Run this many seeds, on all cores."}, arguments.seeds);
+  parser.Bind({"seconds", "SECONDS", "Run as many seeds as fit in this time."}, arguments.seconds);
+  parser.Bind({"first", "SEED", "The first seed for --seeds and --seconds."}, arguments.first);
+  parser.Bind({"jobs", "COUNT", "Number of parallel processes."}, arguments.jobs);
+  parser.Bind({"ms", "MILLISECONDS", "Virtual time until all faults end."}, arguments.length_ms);
+  const std::vector<std::string_view> profiles = garam::sim::Profiles();
+  const std::string profile_names = fmt::format("{}", fmt::join(profiles, ", "));
+  const std::string profile_help =
+      "Bias every seed towards one kind of rare bug: " + profile_names + ".";
+  parser.Add({"profile", "NAME", profile_help}, [&](const std::string& name) {
+    arguments.profile = name;
+    if (name.empty() || std::ranges::count(profiles, name) > 0) return absl::OkStatus();
+    return absl::OutOfRangeError("expected one of " + profile_names);
+  });
+  parser.Bind({"without", "FAULT...", "Disable these classes of faults."}, arguments.without);
+  parser.Bind({"trace", "", "Print every event."}, arguments.trace);
+  parser.Bind({"logs", "", "Print the brokers' log lines."}, arguments.logs);
+  if (const auto exit_code = parser.ParseMain(argc, argv)) return *exit_code;
   // Faults make brokers complain; that is no news here.
   garam::SetLogLevel(arguments.logs ? garam::LogLevel::kInfo : garam::LogLevel::kOff);
   if (arguments.seeds > 0 || arguments.seconds > 0) return garam::sim::RunMany(arguments);

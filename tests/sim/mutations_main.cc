@@ -5,7 +5,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <csignal>
@@ -18,6 +17,8 @@
 #include <thread>
 #include <vector>
 
+#include "absl/strings/numbers.h"
+#include "common/arguments.h"
 #include "common/logging.h"
 #include "common/mutation.h"
 #include "tests/sim/options.h"
@@ -143,7 +144,7 @@ bool Report(const Row& row, const Progress& progress, int status) {
   const std::string failure = crashed ? strsignal(WTERMSIG(status)) : progress.failure.data();
   const bool caught = !failure.empty() && progress.mutated && (crashed || status == 0);
   if (failure.empty()) {
-    fmt::print("MISSED   {:<34} not up to seed {}\n", row.name, progress.seed);
+    fmt::print("MISSED   {:<34} no failure up to seed {}\n", row.name, progress.seed);
   } else {
     fmt::print("{:<8} {:<34} seed {:>10}  {}\n", caught ? "caught" : "A BUG", row.name,
                progress.seed, failure);
@@ -206,11 +207,16 @@ int main(int argc, char** argv) {
   std::string only;
   uint64_t first = 0;
   size_t jobs = std::max(1U, std::thread::hardware_concurrency());
-  CLI::App app{"Shows that the simulator would notice each bug that it knows of."};
-  app.add_option("--only", only, "those with this in their names");
-  app.add_option("--first", first, "try a few seeds from this one before the fixed ones");
-  app.add_option("--jobs", jobs, "processes at once")->check(CLI::PositiveNumber);
-  CLI11_PARSE(app, argc, argv);
+  garam::ArgumentParser parser(
+      "sim_mutations",
+      "Checks that the simulator detects each deliberate bug in common/mutation.h.");
+  parser.Bind({"only", "TEXT", "Run only the mutations whose names contain this text."}, only);
+  parser.Bind({"first", "SEED", "Try a few seeds from this one before the fixed seeds."}, first);
+  parser.Add({"jobs", "COUNT", "Number of parallel processes."}, [&](const std::string& value) {
+    if (absl::SimpleAtoi(value, &jobs) && jobs > 0) return absl::OkStatus();
+    return absl::OutOfRangeError("expected a positive integer");
+  });
+  if (const auto exit_code = parser.ParseMain(argc, argv)) return *exit_code;
   garam::SetLogLevel(garam::LogLevel::kOff);
   return garam::sim::RunAll(only, first, jobs);
 }

@@ -26,7 +26,7 @@ TEST(CommandLineTest, ReadsTheFileAndTheSettings) {
   EXPECT_THAT(line->sets, ElementsAre("a=1", "b=2", "c=3"));
 }
 
-TEST(CommandLineTest, NothingIsNeeded) {
+TEST(CommandLineTest, AllOptionsAreOptional) {
   const auto line = ParseWords({});
   ASSERT_TRUE(line.ok()) << line.status();
   EXPECT_EQ(line->action, CommandLine::Action::kRun);
@@ -34,22 +34,30 @@ TEST(CommandLineTest, NothingIsNeeded) {
   EXPECT_THAT(line->sets, IsEmpty());
 }
 
-TEST(CommandLineTest, HelpAndVersionWinOverWhatFollows) {
+TEST(CommandLineTest, AcceptsAbbreviations) {
+  const auto line = ParseWords({"--conf=x.properties", "--s", "a=1", "b=2", "--m"});
+  ASSERT_TRUE(line.ok()) << line.status();
+  EXPECT_EQ(line->action, CommandLine::Action::kShowMetrics);
+  EXPECT_EQ(line->file, "x.properties");
+  EXPECT_THAT(line->sets, ElementsAre("a=1", "b=2"));
+}
+
+TEST(CommandLineTest, HelpAndVersionIgnoreLaterArguments) {
   EXPECT_EQ(ParseWords({"-h", "--foo"})->action, CommandLine::Action::kShowHelp);
   EXPECT_EQ(ParseWords({"--help"})->action, CommandLine::Action::kShowHelp);
   EXPECT_EQ(ParseWords({"--version"})->action, CommandLine::Action::kShowVersion);
 }
 
-TEST(CommandLineTest, NamesWhatIsWrong) {
+TEST(CommandLineTest, ErrorsNameTheArgument) {
   const auto error = [](std::vector<std::string> words) {
     return std::string(ParseWords(std::move(words)).status().message());
   };
   EXPECT_THAT(error({"--foo"}), HasSubstr("--foo"));
   EXPECT_THAT(error({"--set", "a=1", "-xh"}), HasSubstr("-x"));
   EXPECT_THAT(error({"server.properties"}), HasSubstr("server.properties"));
-  EXPECT_THAT(error({"--config", "a", "b"}), HasSubstr("Not expected: b"));
-  EXPECT_THAT(error({"--config"}), HasSubstr("A value is missing: --config"));
-  EXPECT_THAT(error({"--", "a"}), HasSubstr("Not expected: a"));
+  EXPECT_THAT(error({"--config", "a", "b"}), HasSubstr("unexpected argument 'b'"));
+  EXPECT_THAT(error({"--config"}), HasSubstr("--config needs a value"));
+  EXPECT_THAT(error({"--", "a"}), HasSubstr("unexpected argument 'a'"));
 }
 
 }  // namespace
