@@ -1,8 +1,8 @@
-# Commands wait for the cluster: optimizing them further would only take time.
+# The commands mostly wait for the cluster, so more optimization would only slow down the build.
 add_compile_options($<$<CONFIG:Release>:-O1>)
 set(GARAM_PRECOMPILED garam_o1_headers)
 
-# The client that commands and measurements ask clusters with.
+# The synchronous Kafka client of the commands and benchmarks.
 garam_library(garam_client
   SOURCES
     client/client.cc
@@ -17,7 +17,7 @@ garam_library(garam_client
     client/topics.cc
   DEPS garam_common garam_kafka fmt::fmt)
 
-# Producing and consuming by librdkafka, for the commands that do.
+# The producer and consumer of the commands, built on librdkafka.
 garam_library(garam_records
   SOURCES
     records/consumer.cc records/handle.cc records/partitioner.cc records/producer.cc records/settings.cc
@@ -25,7 +25,7 @@ garam_library(garam_records
   DEPS garam_client)
 target_link_libraries(garam_records PRIVATE PkgConfig::RDKAFKA)
 
-# What measures a cluster: clients that never wait, a ledger of records, and faults.
+# Experiments on a cluster: non-blocking clients, a ledger of records, and fault injection.
 garam_library(garam_experiment
   SOURCES
     experiment/application.cc
@@ -47,7 +47,7 @@ garam_library(garam_experiment
     experiment/traffic.cc
   DEPS garam_client garam_records)
 
-# What the commands share.
+# Code shared by `garam` and the kafka-* commands.
 garam_library(garam_cli
   SOURCES
     boost_json.cc
@@ -81,7 +81,7 @@ add_custom_command(
   DEPENDS kafka/console_record_json.py ${GARAM_KAFKA_GENERATOR} ${GARAM_RECORD_SCHEMAS}
   VERBATIM)
 
-# Kafka's commands, a line each.
+# The kafka-* commands.
 garam_library(garam_kafka_commands
   SOURCES
     commands.cc
@@ -120,7 +120,7 @@ garam_library(garam_kafka_commands
     ../storage/frame.cc
   DEPS garam_cli)
 
-# The page of an experiment's report, as a string.
+# Embeds the HTML template of an experiment's report as a string.
 set(GARAM_EXPERIMENT_PAGE garam/experiment_page.html)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${GARAM_EXPERIMENT_PAGE})
 file(READ ${GARAM_EXPERIMENT_PAGE} GARAM_EXPERIMENT_PAGE_TEXT)
@@ -133,7 +133,7 @@ inline constexpr char kExperimentPage[] = R"page(@GARAM_EXPERIMENT_PAGE_TEXT@)pa
 garam_library(garam_own_commands
   SOURCES
     garam/advice.cc
-    garam/areas.cc
+    garam/command_groups.cc
     garam/cluster.cc garam/cluster_moves.cc garam/cluster_view.cc garam/move_plan.cc
     garam/completion.cc garam/completion_words.cc
     garam/config.cc
@@ -154,5 +154,5 @@ garam_library(garam_own_commands
     garam/topic.cc
   DEPS garam_kafka_commands garam_experiment)
 
-add_executable(garam main.cc)
+add_executable(garam garam/main.cc)
 target_link_libraries(garam PRIVATE garam_own_commands)

@@ -1,2 +1,2 @@
-// Boost.JSON itself, which Debian has in headers: compiled here, once.
+// Compiles the implementation of Boost.JSON, which Debian ships as headers only.
 #include <boost/json/src.hpp>

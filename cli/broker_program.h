@@ -1,4 +1,4 @@
-// The program of a broker, for the commands that start one.
+// Locates garamd, for the commands that start a broker.
 //
 // Threads: any.
 #pragma once
@@ -9,7 +9,7 @@ namespace garam::cli {
 
 inline constexpr char kBrokerProgram[] = "garamd";
 
-// The one beside this program, else the name alone, which a shell looks for in PATH.
+// The path of the garamd in this program's directory, or else the bare name for a lookup in PATH.
 std::string BrokerProgram();
 
 }  // namespace garam::cli

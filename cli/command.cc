@@ -22,13 +22,14 @@ std::string TimeStamp() {
                      fmt::localtime(std::chrono::system_clock::to_time_t(now)), ms.count() % 1000);
 }
 
-// Garam's controllers do not speak Kafka's protocol, and its brokers say so here.
-absl::Status RefuseControllers(client::Client& client) {
+// Garam has no controller listener. Returns the broker's error for a controller request.
+absl::Status RejectControllerEndpoint(client::Client& client) {
   kafka::DescribeClusterRequest request;
   request.endpoint_type = 2;
   RETURN_IF_ERROR(
       client.Send<kafka::DescribeClusterResponse>(client::Target::Any(), request).status());
-  return absl::UnimplementedError("Garam's commands ask brokers: give --bootstrap-server");
+  return absl::UnimplementedError(
+      "Garam's commands connect only to brokers: use --bootstrap-server");
 }
 
 int PrintUsage(Invocation& invocation, std::string_view message, const Syntax& syntax) {
@@ -162,7 +163,7 @@ absl::StatusOr<std::unique_ptr<client::Client>> MakeClient(Invocation& invocatio
   auto client = std::make_unique<client::Client>(
       *std::move(settings), invocation.network,
       [&invocation](std::string_view line) { LogWarning(invocation, line); });
-  if (controller) RETURN_IF_ERROR(RefuseControllers(*client));
+  if (controller) RETURN_IF_ERROR(RejectControllerEndpoint(*client));
   return client;
 }
 

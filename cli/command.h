@@ -1,4 +1,4 @@
-// What a command is given, and how the commands that read options as Kafka's do begin and end.
+// The inputs and outputs of a command, and the option and error handling of the kafka-* commands.
 #pragma once
 
 #include <functional>
@@ -28,25 +28,25 @@ struct Invocation {
 // Returns the exit code.
 using CommandFunction = int (*)(Invocation& invocation);
 
-// Kafka's release whose commands these are like: what --version begins with.
+// The Kafka release that these commands imitate. The output of --version starts with it.
 inline constexpr std::string_view kKafkaVersion = "4.4.0";
 
-// An error that the usage text follows.
+// An error that is printed with the usage text.
 absl::Status UsageError(std::string_view message);
 bool IsUsageError(const absl::Status& status);
-// Such an error for two options that exclude each other.
+// A usage error for two mutually exclusive options.
 absl::Status NotTogether(std::string_view used, std::string_view other);
-// Such an error for the first of `names` that is not given.
+// A usage error for the first of `names` that is missing, or OK.
 absl::Status CheckRequired(const Options& options, std::initializer_list<std::string_view> names);
 
-// What --version prints; returns 0.
+// Prints the output of --version, and returns 0.
 int PrintVersion(Invocation& invocation);
 
-// What an error says, behind its exception where a broker answered with one.
+// The error's message, prefixed with Kafka's exception name if the error came from a broker.
 std::string ErrorText(const absl::Status& status);
 
-// Reads the options, answers --help and --version, and calls `run` with the rest. What `run`
-// returns as an error is printed to standard error; the exit code is then 1.
+// Parses the options and handles --help and --version; otherwise calls `run`. If `run` fails,
+// prints the error to standard error and returns 1.
 int RunWithOptions(Invocation& invocation, const Syntax& syntax,
                    absl::FunctionRef<absl::StatusOr<int>(const Options& options)> run);
 
@@ -54,16 +54,15 @@ int RunWithOptions(Invocation& invocation, const Syntax& syntax,
 int RunWithSubcommands(Invocation& invocation, const SubcommandSyntax& syntax,
                        absl::FunctionRef<absl::StatusOr<int>(const Options& options)> run);
 
-// A line on standard error as Kafka's commands log it: time, level and text.
+// Logs to standard error in the format of Kafka's commands: time, level and text.
 void LogError(Invocation& invocation, const absl::Status& status);
 void LogWarning(Invocation& invocation, std::string_view text);
 
-// What the file says that `option` names; nothing where that is not given.
+// Reads the properties file that `option` names. Empty if the option is absent.
 absl::StatusOr<client::Properties> FileProperties(const Options& options, std::string_view option);
 
-// The client that --bootstrap-server and a file of properties describe; commands differ in how they
-// call the option that names the file. What `fixed` says wins. Errors as Kafka's AdminClient has
-// them when it is made.
+// Creates a client from --bootstrap-server and the properties file that `file_option` names.
+// `fixed` overrides the file. The errors imitate those of creating Kafka's AdminClient.
 absl::StatusOr<std::unique_ptr<client::Client>> MakeClient(Invocation& invocation,
                                                            const Options& options,
                                                            std::string_view file_option,

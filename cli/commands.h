@@ -1,4 +1,4 @@
-// All commands by the names that people type.
+// The table of the kafka-* commands.
 #pragma once
 
 #include <span>
@@ -14,9 +14,9 @@ struct Command {
   std::string_view summary;
 };
 
-// By name.
+// Sorted by name.
 std::span<const Command> Commands();
-// With and without `.sh`; null where there is none.
+// Accepts the name with or without `.sh`. Returns null if there is no such command.
 const Command* FindCommand(std::string_view name);
 
 }  // namespace garam::cli

@@ -1,9 +1,9 @@
-// While it lives, a stream shows control characters other than tab and line feed as escapes
-// (common/escape.h). Kafka's commands write to a terminal through it: they print names and records
-// in many places, and no control sequences of their own.
+// For its lifetime, makes a stream escape all control characters except tab and line feed
+// (common/escape.h). The kafka-* commands write to a terminal through it, because they print names
+// and records in many places and emit no control sequences of their own.
 //
-// Threads:   as the stream. Each write must hold whole UTF-8 characters.
-// Ownership: the stream outlives it.
+// Threads:   the same as the stream. Each write must hold whole UTF-8 characters.
+// Ownership: the stream must outlive this object.
 #pragma once
 
 #include <ostream>

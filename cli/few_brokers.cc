@@ -9,8 +9,8 @@ std::string FewBrokersWarning(client::Client& client, const std::string& topic, 
   const absl::StatusOr<kafka::MetadataResponse> cluster = client.Cluster();
   if (!cluster.ok() || cluster->brokers.size() > 2) return std::string();
   return fmt::format(
-      "Topic {} stops when either of the two brokers does. With a third broker in the cluster it "
-      "goes on.",
+      "Topic {} becomes unavailable if either of the two brokers fails. Add a third broker to "
+      "tolerate one failure.",
       topic);
 }
 

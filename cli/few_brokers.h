@@ -1,4 +1,4 @@
-// What to tell somebody whose new topic stops when one broker does.
+// The warning for a new topic that has two replicas but cannot survive a broker failure.
 //
 // Threads: one.
 #pragma once
@@ -9,8 +9,8 @@
 
 namespace garam::cli {
 
-// A sentence, without an end of line. Empty unless the topic has two replicas in a cluster of two
-// brokers: from three on, such a topic survives the loss of either.
+// Returns the warning without a line break. Empty unless the topic has two replicas in a cluster of
+// two brokers: with three or more brokers, such a topic survives the loss of either replica.
 std::string FewBrokersWarning(client::Client& client, const std::string& topic, int replicas);
 
 }  // namespace garam::cli

@@ -8,8 +8,8 @@
 namespace garam::cli {
 namespace {
 
-// Less than containers have before they are killed.
-constexpr std::chrono::seconds kLastPatience{5};
+// Shorter than the grace period that container runtimes allow before SIGKILL.
+constexpr std::chrono::seconds kFinalFlushTimeout{5};
 
 }  // namespace
 
@@ -17,7 +17,7 @@ FlushOnSignal::FlushOnSignal(std::function<void(size_t lost)> end)
     : signal_([this, end = std::move(end)](int exit_code) {
         is_ending_ = true;
         records::Producer* const producer = producer_;
-        end(producer == nullptr ? 0 : producer->Flush(kLastPatience));
+        end(producer == nullptr ? 0 : producer->Flush(kFinalFlushTimeout));
         std::_Exit(exit_code);
       }) {}
 

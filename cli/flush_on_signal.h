@@ -1,5 +1,5 @@
-// Ctrl-C of a command that writes: the process ends once what was sent is delivered, whatever its
-// main thread waits for.
+// Handles Ctrl-C in a command that produces: flushes the producer for up to 5 s, and then exits
+// the process, even if the main thread is blocked.
 //
 // Threads: one.
 #pragma once
@@ -15,14 +15,14 @@ namespace garam::cli {
 
 class FlushOnSignal {
  public:
-  // Begin with it, as with StopSignal. `end` hears how many records are lost, just before the
-  // process ends.
+  // Construct it before any thread starts, like StopSignal. `end` is called with the number of
+  // undelivered records just before the process exits.
   explicit FlushOnSignal(std::function<void(size_t lost)> end);
 
-  // The producer outlives this.
+  // The producer must outlive this object.
   void Watch(records::Producer& producer) { producer_ = &producer; }
 
-  // Sends by the watched producer. After a signal it takes no more, and waits for the end.
+  // Sends through the watched producer. After a signal, blocks until the process exits.
   void Send(const records::Record& record);
 
  private:

@@ -46,19 +46,19 @@ absl::StatusOr<std::map<TopicPartition, KnownOffsets>> ReadKnownOffsets(
     const auto found = committed.find(partition);
     if (found != committed.end()) known[partition].committed = found->second.offset;
   }
-  const auto ask = [&](int64_t time, const auto& set) -> absl::Status {
+  const auto fetch = [&](int64_t time, const auto& set) -> absl::Status {
     for (const auto& [partition, offset] : client::ListOffsets(client, partitions, time)) {
       RETURN_IF_ERROR(offset.status());
       set(known[partition], *offset);
     }
     return absl::OkStatus();
   };
-  RETURN_IF_ERROR(ask(client::kEarliest, [](KnownOffsets& of, int64_t at) { of.begin = at; }));
-  RETURN_IF_ERROR(ask(client::kLatest, [](KnownOffsets& of, int64_t at) { of.end = at; }));
+  RETURN_IF_ERROR(fetch(client::kEarliest, [](KnownOffsets& of, int64_t at) { of.begin = at; }));
+  RETURN_IF_ERROR(fetch(client::kLatest, [](KnownOffsets& of, int64_t at) { of.end = at; }));
   if (!resets.empty() && resets.begin()->second.to == OffsetReset::To::kTime) {
-    // Below 0 it would mean something else.
+    // ListOffsets gives negative timestamps a special meaning.
     const int64_t time = std::max<int64_t>(0, resets.begin()->second.number);
-    RETURN_IF_ERROR(ask(time, [](KnownOffsets& of, int64_t at) {
+    RETURN_IF_ERROR(fetch(time, [](KnownOffsets& of, int64_t at) {
       if (at >= 0) of.at_time = at;
     }));
   }

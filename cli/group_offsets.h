@@ -1,6 +1,6 @@
-// What commands that reset a group's offsets ask the cluster first.
+// Helpers for the commands that reset a group's offsets.
 //
-// Threads, errors: the client's.
+// Threads, errors: the same as cli/client/client.h.
 #pragma once
 
 #include <map>
@@ -13,16 +13,16 @@
 
 namespace garam::cli {
 
-// The partitions of topic:0,1. Fails with a UsageError.
+// Parses an argument such as topic:0,1. Fails with a UsageError.
 absl::StatusOr<std::vector<client::TopicPartition>> ParsePartitions(const std::string& argument);
 
-// In ms since 1970, rounded up: no record that is there is newer.
+// The time in ms since 1970, rounded up so that no record produced so far is newer.
 int64_t NowForAges();
 
 using OffsetResets = std::map<client::TopicPartition, OffsetReset>;
 
-// What PlanOffset has to know of each partition. All resets are to the same time, or none is to
-// one.
+// Fetches the input of PlanOffset for each partition. Either all resets are to the same time, or
+// none is to a time.
 absl::StatusOr<std::map<client::TopicPartition, KnownOffsets>> ReadKnownOffsets(
     client::Client& client, const OffsetResets& resets, const client::CommittedOffsets& committed);
 

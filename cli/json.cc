@@ -27,7 +27,7 @@ absl::StatusOr<json::value> ReadJsonFile(const std::string& path) {
   return absl::InvalidArgumentError(
       fmt::format("The input string is not a valid JSON: {} line {}: {}", path,
                   1 + std::count(text.begin(), text.begin() + static_cast<ptrdiff_t>(read), '\n'),
-                  error ? error.message() : "something stands behind its end"));
+                  error ? error.message() : "unexpected text after the JSON value"));
 }
 
 struct JsonNode::File {
@@ -35,8 +35,9 @@ struct JsonNode::File {
   json::value content;
 };
 
-JsonNode::JsonNode(std::shared_ptr<const File> file, const json::value& value, std::string place)
-    : file_(std::move(file)), value_(&value), place_(std::move(place)) {}
+JsonNode::JsonNode(std::shared_ptr<const File> file, const json::value& value,
+                   std::string json_path)
+    : file_(std::move(file)), value_(&value), json_path_(std::move(json_path)) {}
 
 absl::StatusOr<JsonNode> JsonNode::ReadObject(const std::string& path) {
   const auto file = std::make_shared<File>();
@@ -49,7 +50,7 @@ absl::StatusOr<JsonNode> JsonNode::ReadObject(const std::string& path) {
 
 absl::Status JsonNode::Error(std::string_view what) const {
   return absl::InvalidArgumentError(
-      fmt::format("{}: {}{}{}", file_->path, place_, place_.empty() ? "" : ": ", what));
+      fmt::format("{}: {}{}{}", file_->path, json_path_, json_path_.empty() ? "" : ": ", what));
 }
 
 absl::Status JsonNode::Unexpected(std::string_view wanted) const {
@@ -65,7 +66,8 @@ absl::StatusOr<JsonNode> JsonNode::Field(std::string_view name) const {
   if (!value_->is_object()) return Unexpected("JSON object");
   const json::value* const field = value_->get_object().if_contains(name);
   if (field == nullptr) return Error(fmt::format("No such field exists: `{}`", name));
-  return JsonNode(file_, *field, fmt::format("{}{}{}", place_, place_.empty() ? "" : ".", name));
+  return JsonNode(file_, *field,
+                  fmt::format("{}{}{}", json_path_, json_path_.empty() ? "" : ".", name));
 }
 
 absl::StatusOr<std::vector<JsonNode>> JsonNode::Items(std::string_view name) const {
@@ -73,7 +75,7 @@ absl::StatusOr<std::vector<JsonNode>> JsonNode::Items(std::string_view name) con
   if (!field.value_->is_array()) return field.Unexpected("JSON array");
   std::vector<JsonNode> items;
   for (const json::value& value : field.value_->get_array()) {
-    JsonNode item(file_, value, fmt::format("{}[{}]", field.place_, items.size()));
+    JsonNode item(file_, value, fmt::format("{}[{}]", field.json_path_, items.size()));
     items.push_back(std::move(item));
   }
   return items;

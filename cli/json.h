@@ -1,7 +1,7 @@
-// JSON that people hand over in files, and JSON that commands print.
+// Reads JSON input files, and serializes the JSON output of commands.
 //
-// Errors are kInvalidArgument. A missing field or a wrong type is reported with the file and the
-// place in it. Other errors have the words of Kafka's commands.
+// Errors are kInvalidArgument. A missing field or a wrong type is reported with the file name and
+// the JSON path. Other errors use the messages of Kafka's commands.
 // Threads: any.
 #pragma once
 
@@ -16,13 +16,13 @@
 
 namespace garam::cli {
 
-// A file as common/text_file.h reads it. Errors name file and line.
+// Decodes the file like common/text_file.h. Errors name the file and line.
 absl::StatusOr<boost::json::value> ReadJsonFile(const std::string& path);
 
-// One value in a JSON file, with its place there. It keeps the file's content alive.
+// One value in a JSON file, with its path in the document. It keeps the file's content alive.
 class JsonNode {
  public:
-  // The object that a file holds.
+  // Reads a file whose top-level value must be an object.
   static absl::StatusOr<JsonNode> ReadObject(const std::string& path);
 
   // Whether this is an object with such a field.
@@ -40,18 +40,19 @@ class JsonNode {
  private:
   struct File;
 
-  JsonNode(std::shared_ptr<const File> file, const boost::json::value& value, std::string place);
+  JsonNode(std::shared_ptr<const File> file, const boost::json::value& value,
+           std::string json_path);
 
   absl::StatusOr<JsonNode> Field(std::string_view name) const;
   template <class Number>
   absl::StatusOr<Number> AsNumber(std::string_view type) const;
-  // "moves.json: partitions[2].replicas: " and `what`.
+  // Prefixes `what` with the location, as in "moves.json: partitions[2].replicas: ".
   absl::Status Error(std::string_view what) const;
   absl::Status Unexpected(std::string_view wanted) const;
 
   std::shared_ptr<const File> file_;
   const boost::json::value* value_;
-  std::string place_;  // Empty for the whole file.
+  std::string json_path_;  // Empty for the whole file.
 };
 
 // Kafka's JSON files may have a field "version", which must be 1.

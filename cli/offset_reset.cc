@@ -25,7 +25,7 @@ PlannedOffset WithinLog(int64_t asked, const KnownOffsets& known) {
   return {asked};
 }
 
-// The values of a line; those in quotation marks may hold separators, and marks written twice.
+// Splits a CSV line. A quoted value may contain separators and doubled quotation marks.
 std::vector<std::string> SplitCsv(std::string_view line, char separator) {
   std::vector<std::string> values(1);
   bool is_quoted = false;
@@ -53,8 +53,8 @@ std::vector<std::string> SplitCsv(std::string_view line, char separator) {
   return values;
 }
 
-// Spreadsheets write semicolons in countries with a decimal comma, tabs as "Unicode text", and
-// separators behind the last value.
+// Spreadsheets use semicolons in locales with a decimal comma and tabs in "Unicode text" files, and
+// may write trailing separators.
 std::vector<std::string> SplitRow(std::string_view line) {
   std::vector<std::string> values;
   for (const char separator : {',', ';', '\t'}) {
@@ -65,8 +65,8 @@ std::vector<std::string> SplitRow(std::string_view line) {
   return values;
 }
 
-// The first row is a heading, in any language, where the columns of the partition and the offset
-// hold words. Joined files repeat an English heading further down.
+// The first row is a heading, in any language, if its partition and offset columns contain no
+// digits. Concatenated files may also repeat an English heading further down.
 bool IsHeading(const std::vector<std::string>& values, bool is_first_row) {
   const auto is_word = [](const std::string& value) {
     return !value.empty() && std::none_of(value.begin(), value.end(), absl::ascii_isdigit);
@@ -76,7 +76,7 @@ bool IsHeading(const std::vector<std::string>& values, bool is_first_row) {
           std::all_of(values.end() - 2, values.end(), is_word));
 }
 
-// Rows are read by position, so an English heading must not announce other columns.
+// Columns are read by position, so an English heading must not declare a different order.
 bool HasColumnsInOrder(const std::vector<std::string>& heading) {
   if (heading.size() < 3) return true;
   const auto names = [&](size_t from_end, const char* word) {

@@ -1,7 +1,6 @@
-// Where the offsets of a consumer group go when they are reset: what was asked for, and what comes
-// of it. Nothing here asks a cluster.
+// Computes the new offsets when a consumer group is reset. Does no I/O.
 //
-// Errors are kInvalidArgument, in the words of Kafka's commands where those have some.
+// Errors are kInvalidArgument, with the messages of Kafka's commands where those exist.
 // Threads: any.
 #pragma once
 
@@ -19,44 +18,44 @@ namespace garam::cli {
 
 struct OffsetReset {
   enum class To {
-    kEarliest,  // The first record there is.
-    kLatest,    // Behind the last one.
-    kCurrent,   // Where it is; where the group has no offset, behind the last record.
+    kEarliest,  // The log start offset.
+    kLatest,    // The log end offset.
+    kCurrent,   // The committed offset, or the log end offset if there is none.
     kOffset,    // `number`.
-    kShifted,   // `number` further than it is; back where that is negative.
-    kTime,      // The first record that is as new as `number`, in ms since 1970.
+    kShifted,   // The committed offset plus `number`, which may be negative.
+    kTime,      // The first record at or after the time `number`, in ms since 1970.
   };
   To to = To::kCurrent;
   int64_t number = 0;
 };
 
-// What is known of a partition.
+// The current offsets of one partition.
 struct KnownOffsets {
   int64_t begin = 0;
   int64_t end = 0;
   std::optional<int64_t> committed{};
-  std::optional<int64_t> at_time{};  // None where no record is that new.
+  std::optional<int64_t> at_time{};  // Nullopt if no record is at or after the requested time.
 };
 
 struct PlannedOffset {
   enum class Note { kNone, kAboveEnd, kBelowBegin, kNothingThatNew };
   int64_t offset = 0;
-  int64_t asked = 0;  // What would be outside the log.
+  int64_t asked = 0;  // The requested offset, if it was outside the log.
   Note note = Note::kNone;
 };
 
-// Nothing where an offset is to be shifted that isn't there.
+// Returns nullopt for a shift without a committed offset.
 std::optional<PlannedOffset> PlanOffset(const OffsetReset& reset, const KnownOffsets& known);
 
 // The offsets of each group.
 using OffsetFile = std::map<std::string, std::map<client::TopicPartition, int64_t>>;
 
-// Lines of topic,partition,offset for `only_group`, or of group,topic,partition,offset, also with
-// the separators and the heading that spreadsheets give them. Errors name the line.
+// Parses lines of group,topic,partition,offset, or of topic,partition,offset for `only_group`.
+// Accepts the separators and headings that spreadsheets write. Errors name the line.
 absl::StatusOr<OffsetFile> ParseOffsetFile(std::string_view text,
                                            const std::optional<std::string>& only_group);
 
-// One value of such a line: in quotation marks where it needs them.
+// Quotes a CSV value if necessary.
 std::string QuoteCsv(const std::string& value);
 
 }  // namespace garam::cli

@@ -16,7 +16,7 @@ struct OldOption {
   std::string_view replacement;  // Empty: the option has no effect.
   std::string_view command{};    // Empty: every command that has the replacement.
   bool has_value = true;
-  bool names_zookeeper = false;  // Its value is of no use.
+  bool names_zookeeper = false;  // The value is a ZooKeeper address, which cannot be used.
 };
 
 constexpr OldOption kOldOptions[] = {
@@ -35,7 +35,7 @@ constexpr OldOption kOldOptions[] = {
     {"execute", "", "kafka-streams-application-reset", false},
 };
 
-// An option with its value, or a word that is no option.
+// An option with its value, or a positional argument.
 struct Argument {
   std::string name{};
   std::vector<std::string> words{};
@@ -100,7 +100,7 @@ bool ReplaceOldOptions(Invocation& invocation, std::span<const Option> options) 
   for (Argument& argument : arguments) {
     const OldOption* const old = argument.old;
     if (old != nullptr) {
-      // A broker's address counts before ZooKeeper's, wherever it is given.
+      // A broker address takes precedence over a ZooKeeper address, in any order.
       const bool is_overruled = std::ranges::any_of(arguments, [&](const Argument& other) {
         return other.name == old->replacement ||
                (old->names_zookeeper && other.old != nullptr && !other.old->names_zookeeper &&

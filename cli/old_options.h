@@ -13,10 +13,10 @@ namespace garam::cli {
 
 // Renames or drops the old options in `invocation.arguments`, with a note on standard error for
 // each. `options` are the command's own, which are never changed. Returns false if the command must
-// not run because it was given ZooKeeper's address; standard error then has the line to use.
+// not run because it was given a ZooKeeper address; it has then printed the command line to use.
 bool ReplaceOldOptions(Invocation& invocation, std::span<const Option> options);
 
-// Prints the line with which most of Kafka's commands accept an option under its old name.
+// Prints the deprecation warning that most of Kafka's commands print for a renamed option.
 void PrintDeprecatedOption(std::string_view old_name, std::string_view name, std::ostream& out);
 
 }  // namespace garam::cli

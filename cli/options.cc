@@ -42,7 +42,7 @@ std::string Heading(const Option& option) {
   return fmt::format("--{} {}{}: {}{}", option.name, brackets[0], type, option.value, brackets[1]);
 }
 
-// Takes what fits into `columns` from the front of `text`, broken at a space.
+// Removes and returns up to `columns` characters from the front of `text`, breaking at a space.
 std::string_view TakeLine(std::string_view& text, size_t columns) {
   size_t end = text.size();
   if (end > columns) {

@@ -1,4 +1,5 @@
-// Options as Kafka's commands take them: `--name value`, `--name=value`, and both with one dash.
+// The option syntax of most kafka-* commands: `--name value` or `--name=value`, with one or two
+// dashes. Garam's own commands share Option and Options, but are parsed by common/arguments.h.
 //
 // Threads: any.
 #pragma once
@@ -24,27 +25,27 @@ struct Option {
   std::string_view name;
   std::string_view help;
   Type type = Type::kFlag;
-  std::string_view value{};  // What its value is, for the usage text.
+  std::string_view value{};  // The placeholder of the value in the usage text.
   bool is_repeatable = false;
-  // For SubcommandSyntax alone (cli/subcommands.h).
+  // Options::Parse ignores is_required, letter and takes_several (see cli/subcommands.h).
   bool is_required = false;
   char letter = 0;  // -b
   bool is_value_optional = false;
   bool takes_several = false;  // --command-property a=1 b=2
 };
 
-// Rows of a usage text: what it is called, and what it does, broken into lines of 100 columns.
+// Formats a name and its description for a usage text, wrapped at 100 columns.
 std::string UsageRow(std::string_view heading, std::string_view help);
 
-// --help and --version come by themselves.
+// The syntax of a command. --help and --version are added automatically.
 struct Syntax {
   std::string_view summary;
   std::span<const Option> options;
-  std::string_view error_prefix{};  // Before errors that no usage text follows.
-  bool explains_unknown = false;    // The usage text follows an error of Options::Parse.
+  std::string_view error_prefix{};  // Precedes errors that are printed without the usage text.
+  bool explains_unknown = false;    // Print the usage text after an error of Options::Parse.
 
   const Option* Find(std::string_view name) const;
-  // A row for each option, by name.
+  // One row per option, sorted by name.
   std::string Usage() const;
 };
 
@@ -53,7 +54,7 @@ class Options {
   using Values = std::map<std::string, std::vector<std::string>, std::less<>>;
 
   Options() = default;
-  // Of options whose values are known to be good.
+  // For values that another parser has already validated.
   Options(Values given, std::vector<std::string> words)
       : given_(std::move(given)), words_(std::move(words)) {}
 
@@ -62,18 +63,18 @@ class Options {
                                        const std::vector<std::string>& arguments);
 
   bool Has(std::string_view name) const { return given_.contains(name); }
-  // Fails when one of `names`, or any option where none are named, has no number where there must
-  // be one, or has several values and may not.
+  // Checks the options in `names`, or all options if it is empty. Fails for an invalid number, and
+  // for a repeated option that is not repeatable.
   absl::Status Check(std::initializer_list<std::string_view> names = {}) const;
 
-  // Of options that Check has passed.
+  // Only for options that have passed Check.
   std::optional<std::string> Text(std::string_view name) const;
   std::optional<int64_t> Number(std::string_view name) const;
   std::vector<std::string> Texts(std::string_view name) const;
 
-  // The names of options as often as they are given, and in that order.
+  // The option names in command-line order, including repetitions.
   const std::vector<std::string>& order() const { return order_; }
-  // What belongs to no option.
+  // The positional arguments.
   const std::vector<std::string>& words() const { return words_; }
 
  private:

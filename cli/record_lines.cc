@@ -30,7 +30,7 @@ std::vector<string_view> Split(string_view text, string_view separator) {
 absl::Status LineSplitter::ReadByteOrderMark() {
   using Traits = std::streambuf::traits_type;
   for (const string_view mark : {kUtf8Mark, kUtf16LittleMark, kUtf16BigMark}) {
-    // Byte by byte: at a prompt, a first line may be shorter than a mark.
+    // Read byte by byte: the first line of interactive input may be shorter than a mark.
     for (const char byte : mark) {
       if (in_->sgetc() != Traits::to_int_type(byte)) break;
       line_start_ += Traits::to_char_type(in_->sbumpc());
@@ -56,7 +56,7 @@ bool LineSplitter::Next(std::string& line) {
   if (next == kEnd) return !line.empty();
   for (; next != kEnd && next != '\n'; next = in_->sbumpc()) {
     if (next == '\r') {
-      // Not looking further: at a prompt nothing may follow for long.
+      // Do not wait for a line feed: interactive input may block.
       was_return_ = true;
       break;
     }
@@ -124,10 +124,10 @@ absl::StatusOr<records::Record> LineParser::Parse(string_view line) {
   return record;
 }
 
-absl::StatusOr<std::optional<string_view>> LineParser::Take(string_view& line, bool is_there,
+absl::StatusOr<std::optional<string_view>> LineParser::Take(string_view& line, bool is_enabled,
                                                             const std::string& separator,
                                                             string_view name) const {
-  if (!is_there) return std::nullopt;
+  if (!is_enabled) return std::nullopt;
   const size_t end = line.find(separator);
   if (end == string_view::npos) {
     if (ignores_errors_) return std::nullopt;

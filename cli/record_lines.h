@@ -1,5 +1,5 @@
-// Lines of text as records, as kafka-console-producer reads them:
-// "header:value,header:value<tab>key<tab>value", of which only the value is there by default.
+// Parses lines of text into records, like kafka-console-producer. The full format is
+// "header:value,header:value<tab>key<tab>value"; by default the whole line is the value.
 //
 // Threads: one.
 #pragma once
@@ -16,15 +16,15 @@
 
 namespace garam::cli {
 
-// Takes lines that end in LF, CR LF or CR, whatever else their bytes are.
+// Splits input into lines that end in LF, CR LF or CR. All other bytes are preserved.
 class LineSplitter {
  public:
   explicit LineSplitter(std::istream& in) : in_(in.rdbuf()) {}
   LineSplitter(const LineSplitter&) = delete;
   LineSplitter& operator=(const LineSplitter&) = delete;
 
-  // Before the first line: drops a byte-order mark. Input with the mark of UTF-16 is read to its
-  // end and decoded as common/text_file.h does. Without a mark, bytes stay as they are.
+  // Call before the first line. Skips a byte-order mark. Input with a UTF-16 mark is read to its
+  // end and decoded like common/text_file.h. Input without a mark is not converted.
   absl::Status ReadByteOrderMark();
 
   // False at the end of the input.
@@ -32,25 +32,25 @@ class LineSplitter {
 
  private:
   std::streambuf* in_;
-  std::stringbuf decoded_;  // What `in_` points to for UTF-16.
-  std::string line_start_;  // Bytes that began like a mark.
+  std::stringbuf decoded_;  // The decoded UTF-16 input; `in_` then points to it.
+  std::string line_start_;  // Bytes that were read as the prefix of a mark, but are data.
   bool was_return_ = false;
 };
 
 class LineParser {
  public:
-  // By the names of Kafka's LineMessageReader: parse.key, key.separator and so on. Others are
-  // passed over. Fails for separators that cannot be told apart.
+  // Takes the properties of Kafka's LineMessageReader (parse.key, key.separator and so on), and
+  // ignores all others. Fails if two separators are ambiguous.
   static absl::StatusOr<LineParser> Make(const client::Properties& properties);
 
-  // The record is made of pieces of `line`. Lines count from 1 for the errors.
+  // The record points into `line`. Errors number the lines from 1.
   absl::StatusOr<records::Record> Parse(std::string_view line);
 
  private:
   LineParser() = default;
 
-  // What stands before `separator`, taken off `line`; none where the line has no such part.
-  absl::StatusOr<std::optional<std::string_view>> Take(std::string_view& line, bool is_there,
+  // Removes and returns the text before `separator`. Nullopt if the line has no such field.
+  absl::StatusOr<std::optional<std::string_view>> Take(std::string_view& line, bool is_enabled,
                                                        const std::string& separator,
                                                        std::string_view name) const;
   absl::StatusOr<std::vector<records::Header>> ParseHeaders(std::string_view text) const;

@@ -11,11 +11,11 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 constexpr size_t kOutputBytes = 64 << 10;
-constexpr milliseconds kLookAround{100};  // For the end of it all.
+constexpr milliseconds kStopCheckInterval{100};  // How often the stop conditions are checked.
 
 absl::Status CannotWrite() { return absl::CancelledError(); }
 
-bool IsAbandoned(int descriptor) {
+bool IsPipeClosed(int descriptor) {
   pollfd pipe{.fd = descriptor, .events = 0, .revents = 0};
   return poll(&pipe, 1, 0) == 1 && (pipe.revents & POLLERR) != 0;
 }
@@ -49,9 +49,9 @@ absl::StatusOr<const records::Record*> RecordPrinter::Next() {
   if (!text_.empty() && !Print()) return CannotWrite();
   const auto begin = steady_clock::now();
   while (!limits_.is_over()) {
-    ASSIGN_OR_RETURN(record, consumer_.Poll(kLookAround));
+    ASSIGN_OR_RETURN(record, consumer_.Poll(kStopCheckInterval));
     if (record != nullptr) return record;
-    if (IsAbandoned(limits_.out_descriptor)) return CannotWrite();
+    if (IsPipeClosed(limits_.out_descriptor)) return CannotWrite();
     if (limits_.patience && steady_clock::now() - begin > *limits_.patience) {
       return absl::DeadlineExceededError("org.apache.kafka.common.errors.TimeoutException");
     }

@@ -1,4 +1,4 @@
-// Prints what a consumer reads until there is enough of it.
+// Prints a consumer's records until a limit is reached.
 //
 // Threads: one.
 #pragma once
@@ -17,12 +17,11 @@ namespace garam::cli {
 class RecordPrinter {
  public:
   struct Limits {
-    int64_t records = -1;  // -1: none.
+    int64_t records = -1;  // -1 for no limit.
     std::optional<std::chrono::milliseconds> patience{};
-    // After a signal, or at the end of a topic.
+    // Returns true to stop: after a signal, or at the end of a topic.
     std::function<bool()> is_over;
-    // Of the pipe, if it is one, that `out` goes to: that nobody reads it any more is seen even
-    // while nothing comes.
+    // The descriptor behind `out`. It is polled to detect a closed pipe while no records arrive.
     int out_descriptor = -1;
   };
   // Adds a record's text to `out`.
@@ -31,15 +30,14 @@ class RecordPrinter {
   RecordPrinter(records::Consumer& consumer, std::ostream& out, Limits limits)
       : consumer_(consumer), out_(out), limits_(std::move(limits)) {}
 
-  // Records come out as soon as nothing more is there behind them. Ends with an error of the
-  // consumer or of `write`, with kDeadlineExceeded when patience is over, and with kCancelled where
-  // nobody reads `out` any more.
+  // Flushes the output whenever no further record is available. Returns an error of the consumer or
+  // of `write`, kDeadlineExceeded after the idle timeout, or kCancelled if `out` has been closed.
   absl::Status Run(const Write& write);
   int64_t count() const { return count_; }
 
  private:
   bool Print();
-  // Null when it is over.
+  // Returns null when `is_over` is true.
   absl::StatusOr<const records::Record*> Next();
 
   records::Consumer& consumer_;

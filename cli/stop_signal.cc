@@ -6,7 +6,7 @@
 namespace garam::cli {
 namespace {
 
-// Wakes the thread that waits; it does nothing to a process that does not wait for it.
+// Wakes the thread in sigwait. The default action of SIGURG is to ignore it.
 constexpr int kWake = SIGURG;
 
 sigset_t SetOf(std::initializer_list<int> signals) {

@@ -1,4 +1,4 @@
-// Ctrl-C, SIGTERM and a closed terminal, for commands that have something to finish first.
+// Handles SIGINT, SIGTERM and SIGHUP for commands that must finish some work before they exit.
 #pragma once
 
 #include <atomic>
@@ -9,9 +9,9 @@ namespace garam::cli {
 
 class StopSignal {
  public:
-  // Begin with it: threads that are there already would be ended by the signal as ever. `stop` runs
-  // once, in a thread of its own, with what a shell expects as the exit code of a command that a
-  // signal ended. The next signal ends the process at once.
+  // Construct it before any thread starts: an existing thread does not block the signals, so they
+  // would terminate the process. `stop` runs once, on a separate thread, with the conventional exit
+  // code (128 + the signal). A second signal terminates the process immediately.
   explicit StopSignal(std::function<void(int exit_code)> stop);
   ~StopSignal();
   StopSignal(const StopSignal&) = delete;

@@ -53,11 +53,11 @@ absl::Status CheckValue(const Option& option, const std::string& value) {
                   option.name, value, option.type == Type::kLong ? "Long" : "Integer", value));
 }
 
-// Reads the options of one level, up to its end or the first word that is none.
-class Level {
+// Reads the options of the command or of its subcommand, up to the first positional argument.
+class OptionReader {
  public:
-  Level(std::span<const Option> options, const std::vector<std::string>& arguments, size_t& at,
-        Options::Values& given)
+  OptionReader(std::span<const Option> options, const std::vector<std::string>& arguments,
+               size_t& at, Options::Values& given)
       : options_(options), arguments_(arguments), at_(at), given_(given) {}
 
   // False once --help was read.
@@ -117,7 +117,7 @@ class Level {
                               : fmt::format("--{}/-{}", option.name, option.letter);
   }
 
-  // By its letter, its name, or the beginning of its name.
+  // Finds an option by its letter, its name, or a prefix of its name.
   absl::StatusOr<const Option*> Find(const std::string& word) const {
     std::vector<const Option*> found;
     const std::string name = word.substr(std::min<size_t>(2, word.find_first_not_of('-')));
@@ -214,18 +214,18 @@ absl::StatusOr<Options> ParseSubcommand(const SubcommandSyntax& syntax,
                                         const std::vector<std::string>& arguments) {
   Options::Values given;
   size_t at = 0;
-  Level level(syntax.options, arguments, at, given);
-  ASSIGN_OR_RETURN(const bool goes_on, level.Read());
-  if (!goes_on) return Options(given, {});
+  OptionReader level(syntax.options, arguments, at, given);
+  ASSIGN_OR_RETURN(const bool should_continue, level.Read());
+  if (!should_continue) return Options(given, {});
   std::vector<std::string> words;
   if (!syntax.subcommands.empty()) {
     if (at == arguments.size()) return absl::InvalidArgumentError("too few arguments");
     const Subcommand* const subcommand = syntax.Find(arguments[at]);
     if (subcommand == nullptr) return Unknown(syntax, arguments[at]);
     words.push_back(arguments[at++]);
-    Level sublevel(subcommand->options, arguments, at, given);
-    ASSIGN_OR_RETURN(const bool still_goes_on, sublevel.Read());
-    if (!still_goes_on) return Options(given, words);
+    OptionReader sublevel(subcommand->options, arguments, at, given);
+    ASSIGN_OR_RETURN(const bool is_complete, sublevel.Read());
+    if (!is_complete) return Options(given, words);
     RETURN_IF_ERROR(sublevel.CheckRequired(syntax.needs_address));
   }
   if (at < arguments.size()) {

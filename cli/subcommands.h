@@ -1,5 +1,5 @@
-// Command lines with a subcommand, as some of Kafka's commands take them:
-// `kafka-features --bootstrap-server a:1 upgrade --feature b=1`. Long options may be cut short.
+// The option syntax of the kafka-* commands that have subcommands, such as
+// `kafka-features --bootstrap-server a:1 upgrade --feature b=1`. Long options may be abbreviated.
 //
 // Threads: any.
 #pragma once
@@ -20,26 +20,24 @@ struct Subcommand {
   std::span<const Option> options{};
 };
 
-// --help comes by itself. Of --bootstrap-server and --bootstrap-controller one at most may be
-// given.
+// --help is added automatically. --bootstrap-server and --bootstrap-controller exclude each other.
 struct SubcommandSyntax {
   std::string_view program;
   std::string_view summary;
-  std::span<const Option> options;          // They stand before the subcommand.
-  std::span<const Subcommand> subcommands;  // Without any there are only options.
-  bool needs_address = true;                // One of the two must be given.
-  bool is_terse = false;                    // Errors come without a usage text.
-  int help_code = 0;                        // What --help exits with.
+  std::span<const Option> options;          // These precede the subcommand.
+  std::span<const Subcommand> subcommands;  // May be empty.
+  bool needs_address = true;                // One of the two bootstrap options is required.
+  bool is_terse = false;                    // Print errors without the usage text.
+  int help_code = 0;                        // The exit code of --help.
 
   const Subcommand* Find(std::string_view name) const;
-  // One line or more, of the whole command or of a subcommand.
+  // The usage lines of a subcommand, or of the whole command if `subcommand` is null.
   std::string Usage(const Subcommand* subcommand) const;
-  // With a row for each subcommand and option.
+  // The usage lines, followed by a row for each subcommand and option.
   std::string Help(const Subcommand* subcommand) const;
 };
 
-// What is given; words() is the subcommand's name, where there is one. After --help nothing is
-// looked at.
+// The result's words() holds the subcommand's name, if any. Arguments after --help are ignored.
 absl::StatusOr<Options> ParseSubcommand(const SubcommandSyntax& syntax,
                                         const std::vector<std::string>& arguments);
 

@@ -9,8 +9,8 @@ namespace {
 
 PCRE2_SPTR Characters(const std::string& text) { return reinterpret_cast<PCRE2_SPTR>(text.data()); }
 
-// Alternatives by comma, no blanks, no quotation marks around it: as Kafka reads it.
-std::string Plain(const std::string& expression) {
+// Like Kafka: turns commas into alternatives, and removes spaces and surrounding quotation marks.
+std::string NormalizeExpression(const std::string& expression) {
   std::string plain;
   for (const char each : expression) {
     if (each != ' ') plain += each == ',' ? '|' : each;
@@ -23,7 +23,7 @@ std::string Plain(const std::string& expression) {
 }  // namespace
 
 absl::StatusOr<TopicFilter> TopicFilter::Compile(const std::string& expression) {
-  return CompilePattern(Plain(expression));
+  return CompilePattern(NormalizeExpression(expression));
 }
 
 absl::StatusOr<TopicFilter> TopicFilter::CompilePattern(const std::string& pattern) {
@@ -36,7 +36,7 @@ absl::StatusOr<TopicFilter> TopicFilter::CompilePattern(const std::string& patte
     return absl::InvalidArgumentError(fmt::format("{} is an invalid regex.", pattern));
   }
   return TopicFilter(std::shared_ptr<void>(
-      code, [](void* made) { pcre2_code_free(static_cast<pcre2_code*>(made)); }));
+      code, [](void* compiled) { pcre2_code_free(static_cast<pcre2_code*>(compiled)); }));
 }
 
 bool TopicFilter::Matches(const std::string& topic) const {

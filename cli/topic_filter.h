@@ -1,5 +1,5 @@
-// Which topics a command is for: a regular expression as java.util.regex reads it, for the whole
-// name.
+// Selects topics by a regular expression in the syntax of java.util.regex. The expression must
+// match the whole name.
 #pragma once
 
 #include <memory>
@@ -11,9 +11,9 @@ namespace garam::cli {
 
 class TopicFilter {
  public:
-  // Commas separate alternatives, as most of Kafka's commands have it.
+  // Commas separate alternatives, as in most of Kafka's commands.
   static absl::StatusOr<TopicFilter> Compile(const std::string& expression);
-  // The expression as it is: what consumers subscribe to.
+  // Takes the pattern literally as a regular expression, as a consumer's subscription does.
   static absl::StatusOr<TopicFilter> CompilePattern(const std::string& pattern);
 
   bool Matches(const std::string& topic) const;

@@ -1,5 +1,5 @@
-// Garam's own commands as tables: `garam topic create` is the action "create" of the area "topic".
-// Usage, help and completion come from here.
+// The tables that define Garam's own commands. `garam topic create` is the action "create" of the
+// command group "topic". Parsing, help and shell completion all use these tables.
 #pragma once
 
 #include <span>
@@ -13,28 +13,28 @@ namespace garam::cli {
 class Session;
 
 struct Action {
-  std::string_view name;  // Empty where the area is the whole command, as `garam health` is.
-  // The words that it takes, as usage shows them: "TOPIC", "TOPIC...", "[TOPIC...]",
-  // "TOPIC KEY=VALUE...". Names that completion knows: TOPIC, GROUP, BROKER, FILE.
+  std::string_view name;  // Empty if the group has no subcommands, like `garam health`.
+  // The positional arguments, as the usage line shows them: "TOPIC", "TOPIC...", "[TOPIC...]" or
+  // "TOPIC KEY=VALUE...". Shell completion fills in TOPIC, GROUP and BROKER.
   std::string_view words{};
-  std::string_view summary{};   // A line.
-  std::string_view examples{};  // A line each, as they are typed.
+  std::string_view summary{};   // One line.
+  std::string_view examples{};  // One command per line.
   std::span<const Option> options{};
-  // Returns the exit code. Errors are printed with what to do about them (cli/garam/advice.h).
+  // Returns the exit code. An error is printed with a hint (cli/garam/advice.h).
   absl::StatusOr<int> (*run)(Session& session) = nullptr;
-  std::string_view details{};  // What else there is to know, below the options.
+  std::string_view details{};  // Help text that follows the options.
 };
 
-struct Area {
+struct CommandGroup {
   std::string_view name;
   std::string_view summary{};
   std::span<const Action> actions{};
 };
 
-// In the order in which `garam help` has them.
-std::span<const Area> Areas();
+// In the order in which `garam help` lists them.
+std::span<const CommandGroup> CommandGroups();
 
-// What every action takes besides its own.
+// The options that every action accepts.
 std::span<const Option> CommonOptions();
 
 }  // namespace garam::cli

@@ -10,25 +10,24 @@ namespace {
 
 using kafka::ErrorCode;
 
-constexpr char kAdvice[] = "garam/advice";
+constexpr char kHintPayload[] = "garam/hint";
 
-struct Row {
+struct ErrorHint {
   ErrorCode code;
-  std::string_view advice;
+  std::string_view hint;
 };
-constexpr Row kAdviceRows[] = {
-    {ErrorCode::kUnknownTopicOrPartition, "`garam topic list` shows the topics that there are."},
-    {ErrorCode::kUnknownTopicId, "`garam topic list` shows the topics that there are."},
+constexpr ErrorHint kErrorHints[] = {
+    {ErrorCode::kUnknownTopicOrPartition, "`garam topic list` lists the topics."},
+    {ErrorCode::kUnknownTopicId, "`garam topic list` lists the topics."},
     {ErrorCode::kTopicAlreadyExists,
-     "Choose another name, or look at the topic with `garam topic describe`."},
+     "Choose another name, or inspect the topic with `garam topic describe`."},
     {ErrorCode::kInvalidTopicException,
-     "A name has up to 249 letters, digits, dots, underscores and hyphens, all ASCII."},
+     "A topic name consists of up to 249 ASCII letters, digits, dots, underscores and hyphens."},
     {ErrorCode::kInvalidReplicationFactor,
-     "Ask for one replica a broker at most; `garam cluster brokers` shows who is there."},
+     "Use at most one replica per broker; `garam cluster brokers` lists the brokers."},
     {ErrorCode::kInvalidPartitions,
-     "Partitions can be added, never taken away; `garam topic describe` counts them."},
-    {ErrorCode::kInvalidConfig,
-     "`garam config list --topic TOPIC --all` shows the settings that there are."},
+     "The partition count can only increase; `garam topic describe` shows the partitions."},
+    {ErrorCode::kInvalidConfig, "`garam config list --topic TOPIC --all` lists all settings."},
     {ErrorCode::kTopicDeletionDisabled,
      "Set delete.topic.enable=true in the brokers' server.properties and restart them."},
     {ErrorCode::kMessageTooLarge,
@@ -36,45 +35,44 @@ constexpr Row kAdviceRows[] = {
     {ErrorCode::kRecordListTooLarge,
      "Raise the topic's limit: `garam config set --topic TOPIC max.message.bytes=BYTES`."},
     {ErrorCode::kOffsetOutOfRange,
-     "`garam topic describe` shows the first and the last offset that there are."},
+     "`garam topic describe` shows the start and end offset of each partition."},
     {ErrorCode::kNotEnoughReplicas,
-     "Fewer replicas are in sync than min.insync.replicas asks for; `garam health` says where."},
+     "Fewer replicas are in sync than min.insync.replicas requires; run `garam health`."},
     {ErrorCode::kNotEnoughReplicasAfterAppend,
-     "Fewer replicas are in sync than min.insync.replicas asks for; `garam health` says where."},
+     "Fewer replicas are in sync than min.insync.replicas requires; run `garam health`."},
     {ErrorCode::kNonEmptyGroup,
-     "Stop the group's consumers first; `garam group describe` shows where they run. One that was "
-     "killed counts until its session.timeout.ms is over, 45 s by itself."},
+     "Stop the group's consumers first; `garam group describe` shows where they run. A killed "
+     "consumer remains a member until its session.timeout.ms expires (45 s by default)."},
     {ErrorCode::kGroupSubscribedToTopic,
      "Stop the group's consumers first; `garam group describe` shows where they run."},
-    {ErrorCode::kGroupIdNotFound, "`garam group list` shows the groups that there are."},
-    {ErrorCode::kInconsistentGroupProtocol, "`garam group list` shows the groups of consumers."},
+    {ErrorCode::kGroupIdNotFound, "`garam group list` lists the groups."},
+    {ErrorCode::kInconsistentGroupProtocol, "`garam group list` lists the groups and their types."},
     {ErrorCode::kReassignmentInProgress,
-     "Wait until it has ended; `garam cluster status` counts what is left."},
+     "Wait for the reassignment to finish; `garam cluster status` shows its progress."},
     {ErrorCode::kRequestTimedOut,
-     "Try again in a moment; `garam health` shows whether the cluster is well."},
+     "Try again in a moment; `garam health` shows whether the cluster is healthy."},
     {ErrorCode::kUnsupportedVersion,
-     "The broker is older than this command, or no broker of Kafka's protocol."},
+     "The broker is older than this command, or it is not a Kafka-compatible broker."},
 };
 
 }  // namespace
 
-absl::Status Advise(absl::Status status, std::string_view advice) {
-  status.SetPayload(kAdvice, absl::Cord(absl::string_view(advice.data(), advice.size())));
+absl::Status Advise(absl::Status status, std::string_view hint) {
+  status.SetPayload(kHintPayload, absl::Cord(absl::string_view(hint.data(), hint.size())));
   return status;
 }
 
-absl::Status Refuse(std::string_view why, std::string_view advice) {
-  return Advise(absl::InvalidArgumentError({why.data(), why.size()}), advice);
+absl::Status Refuse(std::string_view message, std::string_view hint) {
+  return Advise(absl::InvalidArgumentError({message.data(), message.size()}), hint);
 }
 
 std::string AdviceFor(const absl::Status& status) {
-  if (const auto own = status.GetPayload(kAdvice)) return std::string(*own);
+  if (const auto own = status.GetPayload(kHintPayload)) return std::string(*own);
   const ErrorCode code = client::CodeOf(status);
-  const auto* row = std::find_if(std::begin(kAdviceRows), std::end(kAdviceRows),
-                                 [&](const Row& each) { return each.code == code; });
-  if (row != std::end(kAdviceRows)) return std::string(row->advice);
-  return kafka::IsRetriable(code) ? "Try again in a moment; `garam health` says what is wrong."
-                                  : "--help shows examples of what the command takes.";
+  const auto* const found = std::ranges::find(kErrorHints, code, &ErrorHint::code);
+  if (found != std::end(kErrorHints)) return std::string(found->hint);
+  return kafka::IsRetriable(code) ? "Try again in a moment; `garam health` shows what is wrong."
+                                  : "Run the command with --help for usage and examples.";
 }
 
 }  // namespace garam::cli

@@ -1,4 +1,4 @@
-// What to do about an error, in a sentence.
+// Hints: one sentence that tells the user what to do about an error.
 //
 // Threads: any.
 #pragma once
@@ -10,13 +10,13 @@
 
 namespace garam::cli {
 
-// `status` with its own advice.
-absl::Status Advise(absl::Status status, std::string_view advice);
+// Attaches a hint to `status`.
+absl::Status Advise(absl::Status status, std::string_view hint);
 
-// An error of whoever typed the command, with what to do.
-absl::Status Refuse(std::string_view why, std::string_view advice);
+// A kInvalidArgument error with a hint.
+absl::Status Refuse(std::string_view message, std::string_view hint);
 
-// The own advice of `status`, else what helps with the broker's error that it is.
+// The hint attached to `status`, or else a general hint for its Kafka error code.
 std::string AdviceFor(const absl::Status& status);
 
 }  // namespace garam::cli

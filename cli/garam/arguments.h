@@ -1,6 +1,8 @@
-// Reads a command line of Garam's own commands: `topic create orders -p 3 --brokers b:9092`.
+// Parses the arguments of Garam's own commands, such as `topic create orders -p 3 -b b:9092`, with
+// the parser of common/arguments.h and the tables of cli/garam/action.h.
 //
-// Errors say what to do (cli/garam/advice.h). Threads: any.
+// Threads: any.
+// Errors:  each has a hint (cli/garam/advice.h).
 #pragma once
 
 #include <span>
@@ -9,28 +11,29 @@
 
 #include "absl/status/statusor.h"
 #include "cli/garam/action.h"
+#include "common/arguments.h"
 
 namespace garam::cli {
 
-struct Line {
-  const Area* area = nullptr;      // Null where none is named.
-  const Action* action = nullptr;  // Null where the area has several and none is named.
-  const Option* open = nullptr;    // The words end before its value.
-  Options options;                 // Its words() are those behind the action.
+struct ParsedArgs {
+  const CommandGroup* group = nullptr;  // Null if the arguments name none.
+  const Action* action = nullptr;       // Null if the group has subcommands and none is named.
+  const Option* incomplete_option = nullptr;  // The last argument, if its value is missing.
+  Options options;                            // words() holds the arguments after the action.
 };
 
-// What a line says so far; words may be missing, for completion.
-absl::StatusOr<Line> ReadLine(std::span<const Area> areas,
-                              const std::vector<std::string>& arguments);
+// With --help, missing arguments are not an error.
+absl::StatusOr<ParsedArgs> ParseArgs(std::span<const CommandGroup> groups,
+                                     const std::vector<std::string>& arguments);
 
-// Options may stand anywhere. Nothing else is looked at once --help is there.
-absl::StatusOr<Line> ParseLine(std::span<const Area> areas,
-                               const std::vector<std::string>& arguments);
+// For shell completion: accepts a command line whose end is missing.
+absl::StatusOr<ParsedArgs> ParsePartialArgs(std::span<const CommandGroup> groups,
+                                            const std::vector<std::string>& arguments);
 
-// The option of that name, of the action or of all, null where there is none.
+// Looks among the options of `action`, which may be null, and then among the common options.
+// Returns null if there is no such option.
 const Option* FindOption(const Action* action, std::string_view name);
 
-// The one of `names` that somebody who typed `word` may have meant; empty where none is near.
-std::string_view Nearest(std::string_view word, std::span<const std::string_view> names);
+OptionSpec SpecOf(const Option& option);
 
 }  // namespace garam::cli

@@ -65,12 +65,12 @@ absl::StatusOr<int> Brokers(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const ClusterView view, ReadCluster(*client));
   const std::optional<int32_t> controller = ConfirmController(session, *client, view.controller);
-  std::map<int32_t, size_t> leads;
-  std::map<int32_t, size_t> keeps;
+  std::map<int32_t, size_t> leader_counts;
+  std::map<int32_t, size_t> replica_counts;
   for (const Topic& topic : view.topics) {
     for (const auto& partition : topic.partitions) {
-      ++leads[partition.leader_id];
-      for (const int32_t broker : partition.replica_nodes) ++keeps[broker];
+      ++leader_counts[partition.leader_id];
+      for (const int32_t broker : partition.replica_nodes) ++replica_counts[broker];
     }
   }
   Table table({"broker", "address", "rack", "state", "controller", "leads", "replicas"});
@@ -78,7 +78,7 @@ absl::StatusOr<int> Brokers(Session& session) {
     const int32_t id = broker.broker_id;
     table.Add({id, fmt::format("{}:{}", broker.host, broker.port), OrNull(broker.rack),
                broker.is_fenced ? Cell("down", Colour::kBad) : Cell("up", Colour::kGood),
-               id == controller, leads[id], keeps[id]});
+               id == controller, leader_counts[id], replica_counts[id]});
   }
   session.Print(table);
   return 0;
@@ -86,7 +86,7 @@ absl::StatusOr<int> Brokers(Session& session) {
 
 using Results = std::vector<kafka::ElectLeadersResponse::ReplicaElectionResult>;
 
-// Preferred leaders of the named topics, or of all.
+// Elects the preferred leaders of the named topics, or of all topics if `names` is empty.
 absl::StatusOr<Results> ElectPreferred(client::Client& client,
                                        const std::vector<std::string>& names) {
   kafka::ElectLeadersRequest request;
@@ -96,10 +96,10 @@ absl::StatusOr<Results> ElectPreferred(client::Client& client,
   } else {
     ASSIGN_OR_RETURN(const std::vector<Topic> topics, FindTopics(client, names));
     for (size_t i = 0; i < names.size(); ++i) {
-      auto& asked = request.topic_partitions->emplace_back();
-      asked.topic = names[i];
+      auto& requested = request.topic_partitions->emplace_back();
+      requested.topic = names[i];
       for (const auto& partition : topics[i].partitions) {
-        asked.partitions.push_back(partition.partition_index);
+        requested.partitions.push_back(partition.partition_index);
       }
     }
   }
@@ -134,16 +134,16 @@ absl::StatusOr<int> Elect(Session& session) {
   return failed == 0 ? 0 : 1;
 }
 
-constexpr Option kDryRun{.name = "dry-run", .help = "Only show what would move."};
-constexpr Option kNoWait{.name = "no-wait", .help = "End once the moves have begun."};
+constexpr Option kDryRun{.name = "dry-run", .help = "Show the moves without starting them."};
+constexpr Option kNoWait{.name = "no-wait", .help = "Exit as soon as the moves have started."};
 constexpr Option kDrainOptions[] = {kDryRun, kNoWait};
 constexpr Option kReassignOptions[] = {
     {.name = "to",
-     .help = "The brokers that are to keep the topics; default: all that are up.",
+     .help = "The brokers to place the replicas on; default: all brokers that are up.",
      .type = Type::kText,
      .value = "BROKER,..."},
     {.name = "replicas",
-     .help = "How many brokers are to keep each partition; default: as many as do now.",
+     .help = "The new replication factor; default: unchanged.",
      .type = Type::kInteger,
      .value = "COUNT",
      .letter = 'r'},
@@ -156,25 +156,26 @@ constexpr Option kReassignOptions[] = {
 std::span<const Action> ClusterActions() {
   static constexpr Action kActions[] = {
       {.name = "status",
-       .summary = "Show how the cluster is.",
+       .summary = "Show the status of the cluster.",
        .examples = "garam cluster status",
        .run = Status},
       {.name = "brokers",
-       .summary = "List the brokers, and what each has.",
+       .summary = "List the brokers with their leader and replica counts.",
        .examples = "garam cluster brokers",
        .run = Brokers},
       {.name = "drain",
        .words = "BROKER",
-       .summary = "Move everything that a broker has to the others.",
+       .summary = "Move all replicas off a broker.",
        .examples = "garam cluster drain 3\ngaram cluster drain 3 --dry-run",
        .options = kDrainOptions,
        .run = DrainBroker,
        .details =
-           "The moves are those of kafka-reassign-partitions, asked for by Kafka's protocol; "
-           "no HTTP listener\nis needed. Records are copied before a replica goes, and "
-           "clients notice nothing. Ctrl-C ends the\nwaiting, not the moves. "
-           "`kafka-cluster unregister --id BROKER` then takes the broker out of the "
-           "cluster."},
+           "This starts ordinary partition reassignments over the Kafka protocol, so it needs no "
+           "HTTP\n"
+           "listener. A replica is removed only after its records have been copied, and clients "
+           "keep\n"
+           "working. Ctrl-C stops the wait, not the moves. Afterwards, remove the broker from the\n"
+           "cluster with `kafka-cluster unregister --id BROKER`."},
       {.name = "reassign",
        .words = "[TOPIC...]",
        .summary = "Spread topics evenly over the brokers, with as few moves as possible.",
@@ -183,14 +184,16 @@ std::span<const Action> ClusterActions() {
                    "garam cluster reassign orders --replicas 3 --dry-run",
        .options = kReassignOptions,
        .run = ReassignTopics,
-       .details = "Without a TOPIC all are looked at. Ctrl-C ends the waiting, not the moves; "
-                  "kafka-reassign-partitions\ncancels and throttles them."},
+       .details =
+           "Without a TOPIC, all topics are reassigned. Ctrl-C stops the wait, not the moves. Use\n"
+           "kafka-reassign-partitions to cancel or throttle them."},
       {.name = "elect",
        .words = "[TOPIC...]",
-       .summary = "Give partitions back to their preferred leaders, the first of their replicas.",
+       .summary = "Move the leadership of partitions to their preferred (first) replicas.",
        .examples = "garam cluster elect\ngaram cluster elect orders",
        .run = Elect,
-       .details = "Brokers do so by themselves some seconds after a replica is in sync again."},
+       .details =
+           "Brokers do this automatically a few seconds after the preferred replica is in sync."},
   };
   return kActions;
 }

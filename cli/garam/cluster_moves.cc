@@ -24,9 +24,9 @@ using client::milliseconds;
 using Partition = std::pair<std::string, int32_t>;
 
 constexpr int32_t kClusterMovesTimeoutMs = 10'000;
-constexpr milliseconds kClusterMovesBetweenLooks{500};
+constexpr milliseconds kMovesPollInterval{500};
 
-// The partitions that are on their way, and the brokers that each leaves.
+// The partitions that are being reassigned, each with the replicas that are being removed.
 using Moving = std::map<Partition, std::vector<int32_t>>;
 
 absl::StatusOr<Moving> ReadMoving(client::Client& client) {
@@ -44,7 +44,7 @@ absl::StatusOr<Moving> ReadMoving(client::Client& client) {
   return moving;
 }
 
-absl::Status Begin(client::Client& client, const std::vector<Placement>& moves) {
+absl::Status StartMoves(client::Client& client, const std::vector<Placement>& moves) {
   kafka::AlterPartitionReassignmentsRequest request;
   request.timeout_ms = kClusterMovesTimeoutMs;
   for (const Placement& move : moves) {
@@ -56,21 +56,21 @@ absl::Status Begin(client::Client& client, const std::vector<Placement>& moves) 
   return client
       .Send<kafka::AlterPartitionReassignmentsResponse>(
           client::Target::Controller(), request,
-          [&](const kafka::AlterPartitionReassignmentsResponse& answer) {
-            RETURN_IF_ERROR(client::ErrorOf(answer));
-            return client::FirstPartitionError(answer.responses, moves.size());
+          [&](const kafka::AlterPartitionReassignmentsResponse& response) {
+            RETURN_IF_ERROR(client::ErrorOf(response));
+            return client::FirstPartitionError(response.responses, moves.size());
           })
       .status();
 }
 
-// Returns once none of `partitions` moves.
-absl::Status Await(Session& session, client::Client& client,
-                   const std::set<Partition>& partitions) {
+// Waits until none of `partitions` is being reassigned.
+absl::Status AwaitMoves(Session& session, client::Client& client,
+                        const std::set<Partition>& partitions) {
   while (true) {
     const absl::StatusOr<Moving> moving = ReadMoving(client);
     if (!moving.ok()) {
       return Advise(moving.status(),
-                    "The moves go on without this command; `garam cluster status` counts them.");
+                    "The moves continue without this command; `garam cluster status` counts them.");
     }
     const auto left = std::count_if(partitions.begin(), partitions.end(),
                                     [&](const Partition& each) { return moving->contains(each); });
@@ -78,50 +78,50 @@ absl::Status Await(Session& session, client::Client& client,
     session.ShowProgress(fmt::format("{} of {} partitions have moved",
                                      partitions.size() - static_cast<size_t>(left),
                                      partitions.size()));
-    session.invocation().network.Pause(kClusterMovesBetweenLooks);
+    session.invocation().network.Pause(kMovesPollInterval);
   }
 }
 
 Table TableOf(const ClusterView& view, const std::vector<Placement>& moves) {
-  std::map<Partition, boost::json::array> now;
+  std::map<Partition, boost::json::array> current;
   for (const Topic& topic : view.topics) {
     for (const auto& partition : topic.partitions) {
-      now[{*topic.name, partition.partition_index}] = ListOf(partition.replica_nodes);
+      current[{*topic.name, partition.partition_index}] = ListOf(partition.replica_nodes);
     }
   }
   Table table({"topic", "partition", "replicas", "new_replicas"});
   for (const Placement& move : moves) {
     table.Add(
-        {move.topic, move.partition, now[{move.topic, move.partition}], ListOf(move.replicas)});
+        {move.topic, move.partition, current[{move.topic, move.partition}], ListOf(move.replicas)});
   }
   return table;
 }
 
-// Does or shows the moves, as the options say. `partitions` are those to wait for besides; `done`
-// is what there is to say at the end.
-absl::StatusOr<int> CarryOut(Session& session, const ClusterView& view,
-                             const std::vector<Placement>& moves, std::set<Partition> partitions,
-                             std::string_view done) {
+// Starts the moves and waits for them, subject to --dry-run and --no-wait. Also waits for
+// `partitions`, which are already moving. `done` is printed at the end.
+absl::StatusOr<int> ExecuteMoves(Session& session, const ClusterView& view,
+                                 const std::vector<Placement>& moves,
+                                 std::set<Partition> partitions, std::string_view done) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   if (session.options().Has("dry-run")) {
-    session.Print(TableOf(view, moves), "Nothing is to move.");
+    session.Print(TableOf(view, moves), "No partitions need to move.");
     return 0;
   }
   for (const Placement& move : moves) partitions.emplace(move.topic, move.partition);
   const std::string count = Counted(partitions.size(), "partition");
-  if (!moves.empty()) RETURN_IF_ERROR(Begin(*client, moves));
+  if (!moves.empty()) RETURN_IF_ERROR(StartMoves(*client, moves));
   if (session.options().Has("no-wait")) {
-    session.Print(fmt::format("{} to move; `garam cluster status` counts what is left.", count),
+    session.Print(fmt::format("{} to move; `garam cluster status` shows the progress.", count),
                   {{"moving", partitions.size()}});
     return 0;
   }
-  RETURN_IF_ERROR(Await(session, *client, partitions));
+  RETURN_IF_ERROR(AwaitMoves(session, *client, partitions));
   session.EndProgress();
   session.Print(fmt::format("{} moved. {}", count, done), {{"moved", partitions.size()}});
   return 0;
 }
 
-// As they will be once what moves now has moved.
+// The placements after the reassignments in progress have finished.
 std::vector<Placement> PlacementsOf(const std::vector<Topic>& topics, const Moving& moving) {
   std::vector<Placement> placements;
   for (const Topic& topic : topics) {
@@ -146,18 +146,19 @@ MoveGoal GoalOf(const ClusterView& view) {
   return goal;
 }
 
-// The brokers of a list such as 1,2,3, each of which must be there.
-absl::StatusOr<std::set<int32_t>> BrokersIn(const std::string& list, const ClusterView& view) {
+// Parses a list such as 1,2,3. Every broker in it must exist.
+absl::StatusOr<std::set<int32_t>> ParseBrokerList(const std::string& list,
+                                                  const ClusterView& view) {
   std::set<int32_t> brokers;
   const std::vector<std::string> words = absl::StrSplit(list, ',');
   for (const std::string& word : words) {
     int32_t broker = -1;
-    const bool is_there = client::ParseNumber(word, broker) &&
-                          std::any_of(view.brokers.begin(), view.brokers.end(),
-                                      [&](const auto& each) { return each.broker_id == broker; });
-    if (!is_there) {
-      return Refuse(fmt::format("there is no broker '{}'", word),
-                    "`garam cluster brokers` shows who is there.");
+    const bool exists = client::ParseNumber(word, broker) &&
+                        std::any_of(view.brokers.begin(), view.brokers.end(),
+                                    [&](const auto& each) { return each.broker_id == broker; });
+    if (!exists) {
+      return Refuse(fmt::format("broker '{}' does not exist", word),
+                    "`garam cluster brokers` lists the brokers.");
     }
     brokers.insert(broker);
   }
@@ -172,7 +173,7 @@ void PrintUnregisterHint(Session& session, const ClusterView& view,
   });
   if (other == view.brokers.end()) return;
   const client::Endpoint address{other->host, static_cast<uint16_t>(other->port)};
-  const Terminal& terminal = session.surroundings().err;
+  const Terminal& terminal = session.environment().err;
   for (const int32_t broker : drained) {
     session.invocation().err << fmt::format(
         "{0} To remove broker {1} from the cluster{2}, stop it and run `kafka-cluster unregister "
@@ -195,7 +196,7 @@ absl::StatusOr<int> DrainBroker(Session& session) {
   ASSIGN_OR_RETURN(const ClusterView view, ReadCluster(*client));
   ASSIGN_OR_RETURN(const Moving moving, ReadMoving(*client));
   const std::string& name = session.words()[0];
-  ASSIGN_OR_RETURN(const std::set<int32_t> drained, BrokersIn(name, view));
+  ASSIGN_OR_RETURN(const std::set<int32_t> drained, ParseBrokerList(name, view));
   const auto has_drained = [&](const std::vector<int32_t>& brokers) {
     return std::any_of(brokers.begin(), brokers.end(),
                        [&](int32_t each) { return drained.contains(each); });
@@ -205,12 +206,13 @@ absl::StatusOr<int> DrainBroker(Session& session) {
   std::vector<Placement> placements = PlacementsOf(view.topics, moving);
   for (Placement& placement : placements) placement.may_move = has_drained(placement.replicas);
   ASSIGN_OR_RETURN(const std::vector<Placement> moves, PlanMoves(std::move(placements), goal));
-  std::set<Partition> leaving;  // Since before.
+  std::set<Partition> leaving;  // Already moving off the broker.
   for (const auto& [partition, removing] : moving) {
     if (has_drained(removing)) leaving.insert(partition);
   }
-  ASSIGN_OR_RETURN(const int code, CarryOut(session, view, moves, std::move(leaving),
-                                            fmt::format("Broker {} has nothing left.", name)));
+  ASSIGN_OR_RETURN(const int code,
+                   ExecuteMoves(session, view, moves, std::move(leaving),
+                                fmt::format("Broker {} has no replicas left.", name)));
   if (!session.options().Has("dry-run")) PrintUnregisterHint(session, view, drained);
   return code;
 }
@@ -224,11 +226,11 @@ absl::StatusOr<int> ReassignTopics(Session& session) {
   MoveGoal goal = GoalOf(view);
   goal.is_even = true;
   if (const auto replicas = options.Number("replicas")) {
-    if (*replicas < 1) return Refuse("--replicas is 1 at least", "Write --replicas 3.");
+    if (*replicas < 1) return Refuse("--replicas must be at least 1", "For example: --replicas 3.");
     goal.replicas = static_cast<size_t>(*replicas);
   }
   if (const auto list = options.Text("to")) {
-    ASSIGN_OR_RETURN(const std::set<int32_t> wanted, BrokersIn(*list, view));
+    ASSIGN_OR_RETURN(const std::set<int32_t> wanted, ParseBrokerList(*list, view));
     std::erase_if(goal.brokers, [&](const auto& each) { return !wanted.contains(each.first); });
   }
   std::vector<Placement> placements = PlacementsOf(view.topics, moving);
@@ -237,7 +239,7 @@ absl::StatusOr<int> ReassignTopics(Session& session) {
     placement.may_move = names.empty() || names.contains(placement.topic);
   }
   ASSIGN_OR_RETURN(const std::vector<Placement> moves, PlanMoves(std::move(placements), goal));
-  return CarryOut(session, view, moves, {}, "The topics are spread evenly.");
+  return ExecuteMoves(session, view, moves, {}, "The topics are spread evenly.");
 }
 
 }  // namespace garam::cli

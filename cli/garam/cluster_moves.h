@@ -1,5 +1,5 @@
-// garam cluster drain and reassign: planned here (cli/garam/move_plan.h), carried out by the
-// cluster.
+// `garam cluster drain` and `garam cluster reassign`. The command plans the moves
+// (cli/garam/move_plan.h), and the cluster executes them.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@ namespace garam::cli {
 absl::StatusOr<int> DrainBroker(Session& session);
 absl::StatusOr<int> ReassignTopics(Session& session);
 
-// How many partitions are on their way from some broker to another.
+// The number of partitions that are being reassigned.
 absl::StatusOr<size_t> CountMoving(client::Client& client);
 
 }  // namespace garam::cli

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "cli/garam/advice.h"
-#include "cli/garam/arguments.h"
+#include "common/arguments.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -24,11 +24,11 @@ absl::StatusOr<Topic> FindTopic(const std::vector<Topic>& topics, const std::str
   std::vector<std::string_view> others;
   others.reserve(topics.size());
   for (const Topic& each : topics) others.push_back(*each.name);
-  const std::string_view meant = Nearest(name, others);
-  return Refuse(fmt::format("there is no topic '{}'", name),
-                meant.empty() ? "`garam topic list` shows the topics that there are, and `garam "
-                                "topic create` makes one."
-                              : fmt::format("Did you mean '{}'?", meant));
+  const std::string suggestion = DidYouMean(name, others);
+  return Refuse(fmt::format("topic '{}' does not exist", name),
+                suggestion.empty()
+                    ? "`garam topic list` lists the topics, and `garam topic create` creates one."
+                    : suggestion);
 }
 
 absl::StatusOr<std::vector<Topic>> FindTopics(client::Client& client,
@@ -42,8 +42,8 @@ absl::StatusOr<std::vector<Topic>> FindTopics(client::Client& client,
 }
 
 absl::Status CheckPartition(const Topic& topic, std::optional<int64_t> partition) {
-  const auto is_it = [&](const auto& each) { return each.partition_index == partition; };
-  if (!partition || std::any_of(topic.partitions.begin(), topic.partitions.end(), is_it)) {
+  const auto matches = [&](const auto& each) { return each.partition_index == partition; };
+  if (!partition || std::any_of(topic.partitions.begin(), topic.partitions.end(), matches)) {
     return absl::OkStatus();
   }
   return Refuse(fmt::format("topic {} has no partition {}", *topic.name, *partition),
@@ -68,13 +68,13 @@ absl::StatusOr<std::vector<Topic>> FindTopicsWithLeaders(client::Client& client,
                                                          client::Network& network,
                                                          const std::vector<std::string>& names,
                                                          std::optional<int64_t> partition) {
-  constexpr client::milliseconds kElection{3'000};
-  constexpr client::milliseconds kBetweenMetadata{50};
-  const client::Time end = network.Now() + kElection;
+  constexpr client::milliseconds kElectionWait{3'000};
+  constexpr client::milliseconds kMetadataPollInterval{50};
+  const client::Time end = network.Now() + kElectionWait;
   while (true) {
     ASSIGN_OR_RETURN(std::vector<Topic> topics, FindTopics(client, names));
     if (PartitionsWithoutLeader(topics, partition).empty() || network.Now() > end) return topics;
-    network.Pause(kBetweenMetadata);
+    network.Pause(kMetadataPollInterval);
   }
 }
 

@@ -1,4 +1,4 @@
-// Brokers, topics, and how their partitions are, as the cluster's metadata tells it.
+// The brokers, topics and partitions of a cluster, as its metadata reports them.
 //
 // Threads: one.
 #pragma once
@@ -18,22 +18,22 @@ namespace garam::cli {
 
 using Topic = kafka::MetadataResponse::MetadataResponseTopic;
 
-// All topics, by name.
+// All topics, sorted by name.
 absl::StatusOr<std::vector<Topic>> ReadTopics(client::Client& client);
-// `topics` are sorted by name. An error where there is no topic `name` names one like it.
+// `topics` must be sorted by name. If `name` is not found, the error suggests a similar name.
 absl::StatusOr<Topic> FindTopic(const std::vector<Topic>& topics, const std::string& name);
-// The named ones in that order. The error is FindTopic's.
+// Returns the topics in the order of `names`. Fails like FindTopic.
 absl::StatusOr<std::vector<Topic>> FindTopics(client::Client& client,
                                               const std::vector<std::string>& names);
 
-// Fails where `partition` is named and `topic` has none of that number.
+// Fails if `partition` is set and `topic` has no such partition.
 absl::Status CheckPartition(const Topic& topic, std::optional<int64_t> partition);
 
-// "orders-0, orders-2": the partitions that can be neither read nor written now. Of each topic only
-// `partition` counts where it is named.
+// The leaderless partitions, as in "orders-0, orders-2". If `partition` is set, only that
+// partition of each topic is considered.
 std::string PartitionsWithoutLeader(const std::vector<Topic>& topics,
                                     std::optional<int64_t> partition);
-// FindTopics, once PartitionsWithoutLeader has none, or after the moments that electing one takes.
+// Like FindTopics, but waits up to 3 s for leaderless partitions to elect a leader.
 absl::StatusOr<std::vector<Topic>> FindTopicsWithLeaders(client::Client& client,
                                                          client::Network& network,
                                                          const std::vector<std::string>& names,
@@ -42,7 +42,7 @@ absl::StatusOr<std::vector<Topic>> FindTopicsWithLeaders(client::Client& client,
 struct PartitionCounts {
   size_t partitions = 0;
   size_t leaderless = 0;
-  size_t under_replicated = 0;  // With a leader, and replicas out of sync.
+  size_t under_replicated = 0;  // Partitions that have a leader and an out-of-sync replica.
 
   PartitionCounts& operator+=(const PartitionCounts& other);
 };
@@ -52,9 +52,9 @@ PartitionCounts CountPartitions(const Topic& topic);
 struct ClusterView {
   std::string id;
   int32_t controller = -1;
-  std::vector<kafka::DescribeClusterResponse::DescribeClusterBroker> brokers;  // By id; also those
-                                                                               // that are down.
-  std::vector<Topic> topics;                                                   // By name.
+  // Sorted by ID. Includes the brokers that are down.
+  std::vector<kafka::DescribeClusterResponse::DescribeClusterBroker> brokers;
+  std::vector<Topic> topics;  // Sorted by name.
 
   std::vector<int32_t> BrokerIds(bool are_up) const;
   PartitionCounts Counts() const;

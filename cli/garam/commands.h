@@ -1,4 +1,4 @@
-// The actions of each area, a file each.
+// The actions of each command group. Each function is defined in its group's source file.
 #pragma once
 
 #include <span>

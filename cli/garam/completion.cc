@@ -17,14 +17,14 @@ namespace {
 struct Shell {
   std::string_view name;
   std::string_view script;
-  char separator;  // Between a word and what it means; 0 where the shell shows only words.
+  char separator;  // Between a candidate and its description; 0 if the shell shows none.
 };
 
-// Each asks `garam completion SHELL -- WORD...` what may follow.
+// Each script gets its candidates from `garam completion SHELL -- WORD...`.
 constexpr Shell kShells[] = {
     {"bash",
      R"(_garam() {
-  # Bash would cut the words at colons.
+  # COMP_WORDS is not used, because Bash splits it at colons.
   local line=${COMP_LINE:0:COMP_POINT} words
   read -ra words <<<"$line"
   [[ $line != *' ' ]] || words+=('')
@@ -75,7 +75,7 @@ absl::StatusOr<int> Complete(Session& session) {
   const auto* const shell = std::find_if(std::begin(kShells), std::end(kShells),
                                          [&](const Shell& each) { return each.name == words[0]; });
   if (shell == std::end(kShells)) {
-    return Refuse("there is no completion for " + words[0], "Choose bash, zsh or fish.");
+    return Refuse("unsupported shell '" + words[0] + "'", "Choose bash, zsh or fish.");
   }
   std::ostream& out = session.invocation().out;
   words.erase(words.begin());
@@ -84,16 +84,16 @@ absl::StatusOr<int> Complete(Session& session) {
     return 0;
   }
   const std::string typed = words.back();
-  const Completion completion = CompleteLine(Areas(), std::move(words));
+  const Completion completion = CompleteLine(CommandGroups(), std::move(words));
   for (const Suggestion& each : completion.suggestions) {
     out << each.word;
     if (shell->separator != 0) out << shell->separator << each.summary;
     out << "\n";
   }
   if (completion.names.empty()) return 0;
-  // The cluster that the unfinished line names.
-  Session named(session.invocation(), session.surroundings(), completion.line.options);
-  ASSIGN_OR_RETURN(client::Client* const client, named.Connect());
+  // Connect to the brokers that the command line being completed specifies.
+  Session target(session.invocation(), session.environment(), completion.parsed.options);
+  ASSIGN_OR_RETURN(client::Client* const client, target.Connect());
   ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesOf(completion.names, *client));
   for (const std::string& name : names) {
     // The shell shows these names and types them into its command line.
@@ -108,13 +108,13 @@ std::span<const Action> CompletionActions() {
   static constexpr Action kActions[] = {
       {.name = "",
        .words = "SHELL [WORD...]",
-       .summary =
-           "Print what makes bash, zsh or fish complete garam's commands, topics and groups.",
+       .summary = "Print a bash, zsh or fish script that completes commands, topics and groups.",
        .examples = "echo 'source <(garam completion bash)' >> ~/.bashrc\n"
                    "echo 'source <(garam completion zsh)' >> ~/.zshrc  # below compinit\n"
                    "garam completion fish > ~/.config/fish/completions/garam.fish",
        .run = Complete,
-       .details = "With WORDs it prints what may follow them: that is what the shell asks."},
+       .details =
+           "With WORDs, prints the completions of the last WORD. The scripts use this form."},
   };
   return kActions;
 }

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::string_view kPlaceholders[] = {"TOPIC", "GROUP", "BROKER"};
 
-// TOPIC of "TOPIC...", "[TOPIC...]" and "BROKER,...": what the placeholder stands for.
+// Returns TOPIC for "TOPIC..." or "[TOPIC...]", and so on. Empty if it cannot be completed.
 std::string_view KnownName(std::string_view placeholder) {
   const auto* const known =
       std::find_if(std::begin(kPlaceholders), std::end(kPlaceholders), [&](std::string_view name) {
@@ -19,7 +19,7 @@ std::string_view KnownName(std::string_view placeholder) {
   return known == std::end(kPlaceholders) ? std::string_view() : *known;
 }
 
-// The placeholder of the word at `index`; the last one stands for all that follow.
+// The placeholder of the positional argument at `index`. The last placeholder repeats.
 std::string_view PlaceholderAt(std::string_view words, size_t index) {
   while (index-- > 0 && words.find(' ') != std::string_view::npos) {
     words.remove_prefix(words.find(' ') + 1);
@@ -41,26 +41,27 @@ void Suggest(std::span<const Row> rows, std::string_view dashes, std::string_vie
 
 }  // namespace
 
-Completion CompleteLine(std::span<const Area> areas, std::vector<std::string> words) {
+Completion CompleteLine(std::span<const CommandGroup> groups, std::vector<std::string> words) {
   Completion completion;
   const std::string typed = words.empty() ? "" : words.back();
   if (!words.empty()) words.pop_back();
-  const absl::StatusOr<Line> line = ReadLine(areas, words);
-  if (!line.ok()) return completion;
-  completion.line = *line;
+  const absl::StatusOr<ParsedArgs> parsed = ParsePartialArgs(groups, words);
+  if (!parsed.ok()) return completion;
+  completion.parsed = *parsed;
   std::vector<Suggestion>& suggestions = completion.suggestions;
-  if (line->open != nullptr) {
-    completion.names = KnownName(line->open->value);
+  if (parsed->incomplete_option != nullptr) {
+    completion.names = KnownName(parsed->incomplete_option->value);
   } else if (typed.starts_with('-')) {
-    if (line->action != nullptr) Suggest(line->action->options, "--", typed, suggestions);
+    if (parsed->action != nullptr) Suggest(parsed->action->options, "--", typed, suggestions);
     Suggest(CommonOptions(), "--", typed, suggestions);
-  } else if (line->area == nullptr) {
-    Suggest(areas, "", typed, suggestions);
+  } else if (parsed->group == nullptr) {
+    Suggest(groups, "", typed, suggestions);
     Suggest(Commands(), "", typed, suggestions);
-  } else if (line->action == nullptr) {
-    Suggest(line->area->actions, "", typed, suggestions);
+  } else if (parsed->action == nullptr) {
+    Suggest(parsed->group->actions, "", typed, suggestions);
   } else {
-    completion.names = KnownName(PlaceholderAt(line->action->words, line->options.words().size()));
+    completion.names =
+        KnownName(PlaceholderAt(parsed->action->words, parsed->options.words().size()));
   }
   return completion;
 }

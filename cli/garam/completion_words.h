@@ -1,4 +1,4 @@
-// What may come next on an unfinished command line.
+// Computes the shell completions of a partial command line.
 //
 // Threads: any.
 #pragma once
@@ -19,12 +19,12 @@ struct Suggestion {
 };
 
 struct Completion {
-  std::vector<Suggestion> suggestions;  // Commands and options that begin as the last word does.
-  std::string_view names{};             // Or names of the cluster: TOPIC, GROUP or BROKER.
-  Line line;                            // What stands before the last word.
+  std::vector<Suggestion> suggestions;  // Commands and options that start with the last word.
+  std::string_view names{};  // TOPIC, GROUP or BROKER if the caller must fetch such names.
+  ParsedArgs parsed;         // The arguments before the last word.
 };
 
-// `words` are those behind "garam"; the last one is being typed, and may be empty.
-Completion CompleteLine(std::span<const Area> areas, std::vector<std::string> words);
+// `words` excludes "garam". The last word is the one being typed, and may be empty.
+Completion CompleteLine(std::span<const CommandGroup> groups, std::vector<std::string> words);
 
 }  // namespace garam::cli

@@ -14,7 +14,7 @@ namespace {
 
 using Type = Option::Type;
 
-// Where a value comes from, by Kafka's numbers.
+// `source` is the config_source field of a DescribeConfigs response.
 std::string_view SourceName(int8_t source) {
   switch (source) {
     case 1:
@@ -35,7 +35,7 @@ std::string_view SourceName(int8_t source) {
 }
 constexpr int8_t kDefault = 5;
 
-// What --topic, --broker or --group names; else all brokers.
+// The resource that --topic, --broker or --group selects, or else the default for all brokers.
 absl::StatusOr<client::ConfigResource> ResourceOf(const Options& options) {
   std::vector<client::ConfigResource> named;
   if (const auto name = options.Text("topic"))
@@ -45,8 +45,8 @@ absl::StatusOr<client::ConfigResource> ResourceOf(const Options& options) {
   if (const auto name = options.Text("group"))
     named.push_back({client::ResourceType::kGroup, *name});
   if (named.size() > 1) {
-    return Refuse("settings belong to one thing at a time",
-                  "Give one of --topic, --broker and --group, or none for all brokers.");
+    return Refuse("--topic, --broker and --group are mutually exclusive",
+                  "Use one of --topic, --broker and --group, or none for all brokers.");
   }
   return named.empty() ? client::ConfigResource{client::ResourceType::kBroker} : named.front();
 }
@@ -70,8 +70,8 @@ absl::StatusOr<int> ListConfigs(Session& session) {
                OrNull(setting.value),
                {from, setting.config_source == kDefault ? Colour::kFaint : Colour::kNone}});
   }
-  session.Print(table, keys.empty() ? "Nothing is set. --all shows the defaults."
-                                    : "There is no such setting. --all shows all.");
+  session.Print(table, keys.empty() ? "No settings are overridden. --all shows the defaults."
+                                    : "No such setting. --all lists all settings.");
   return 0;
 }
 
@@ -98,10 +98,11 @@ constexpr Option kConfigTopic{.name = "topic",
                               .type = Type::kText,
                               .value = "TOPIC",
                               .letter = 't'};
-constexpr Option kConfigBroker{.name = "broker",
-                               .help = "Settings of this broker; default: of all brokers.",
-                               .type = Type::kText,
-                               .value = "BROKER"};
+constexpr Option kConfigBroker{
+    .name = "broker",
+    .help = "Settings of this broker; default: those shared by all brokers.",
+    .type = Type::kText,
+    .value = "BROKER"};
 constexpr Option kGroup{.name = "group",
                         .help = "Settings of this consumer group.",
                         .type = Type::kText,
@@ -111,7 +112,7 @@ constexpr Option kConfigListOptions[] = {
     kConfigTopic,
     kConfigBroker,
     kGroup,
-    {.name = "all", .help = "With those that have their default."}};
+    {.name = "all", .help = "Include settings that have their default value."}};
 constexpr Option kChangeOptions[] = {kConfigTopic, kConfigBroker, kGroup};
 
 }  // namespace
@@ -120,7 +121,7 @@ std::span<const Action> ConfigActions() {
   static constexpr Action kActions[] = {
       {.name = "list",
        .words = "[KEY...]",
-       .summary = "List settings that somebody has set, or the named ones.",
+       .summary = "List the overridden settings, or the named ones.",
        .examples = "garam config list --topic orders\n"
                    "garam config list --topic orders --all\n"
                    "garam config list --broker 1 log.retention.hours",
@@ -128,14 +129,14 @@ std::span<const Action> ConfigActions() {
        .run = ListConfigs},
       {.name = "set",
        .words = "KEY=VALUE...",
-       .summary = "Change settings while the cluster runs.",
+       .summary = "Change settings without a restart.",
        .examples = "garam config set --topic orders retention.ms=3600000\n"
                    "garam config set log.retention.ms=86400000",
        .options = kChangeOptions,
        .run = Set},
       {.name = "unset",
        .words = "KEY...",
-       .summary = "Give settings back their default.",
+       .summary = "Reset settings to their defaults.",
        .examples = "garam config unset --topic orders retention.ms",
        .options = kChangeOptions,
        .run = Unset},

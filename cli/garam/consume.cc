@@ -30,20 +30,20 @@ namespace {
 using To = OffsetReset::To;
 using Type = Option::Type;
 
-// Where reading begins. --last counts from the end on.
-absl::StatusOr<OffsetReset> BeginOf(const Options& options) {
+// The position to start reading from. --last is a negative shift from the log end offset.
+absl::StatusOr<OffsetReset> StartPositionOf(const Options& options) {
   const auto last = options.Number("last");
   if (!last) return ParseTarget(options.Text("from").value_or("earliest"));
   if (!options.Has("from") && *last >= 0) return OffsetReset{To::kShifted, -*last};
-  return Refuse("--last takes a number, and no --from beside it", "Write --last 10.");
+  return Refuse("--last must not be negative or combined with --from", "For example: --last 10.");
 }
 
-// Whether it is an offset of its own in each partition.
-bool IsWithin(const OffsetReset& begin) {
+// Whether the start offset must be looked up for each partition.
+bool NeedsOffsetLookup(const OffsetReset& begin) {
   return begin.to != To::kEarliest && begin.to != To::kLatest;
 }
 
-// All partitions of the topics, or of each the one that --partition names.
+// All partitions of the topics, or only partition `only` of each.
 absl::StatusOr<std::vector<client::TopicPartition>> PartitionsOf(const std::vector<Topic>& topics,
                                                                  std::optional<int64_t> only) {
   std::vector<client::TopicPartition> partitions;
@@ -61,7 +61,7 @@ absl::StatusOr<std::vector<records::Position>> PositionsOf(
     client::Client& client, const std::vector<client::TopicPartition>& partitions,
     const OffsetReset& begin) {
   std::vector<records::Position> positions;
-  if (!IsWithin(begin)) {
+  if (!NeedsOffsetLookup(begin)) {
     const int64_t offset = begin.to == To::kLatest ? records::kFromEnd : records::kFromBeginning;
     for (const auto& [topic, partition] : partitions) {
       positions.push_back({topic, partition, offset});
@@ -78,10 +78,10 @@ absl::StatusOr<std::vector<records::Position>> PositionsOf(
   return positions;
 }
 
-// Which partitions have nothing more.
-class Ends {
+// Tracks which partitions have been read to their end.
+class EndTracker {
  public:
-  // Of so many partitions; none while a group has yet to say which.
+  // Sets the number of assigned partitions; nullopt while the group is rebalancing.
   void Expect(std::optional<size_t> partitions) {
     expected_ = partitions;
     reached_.clear();
@@ -98,7 +98,7 @@ class Ends {
   std::map<client::TopicPartition, int64_t> reached_;
 };
 
-std::string Ends::Text() const {
+std::string EndTracker::Text() const {
   std::map<std::string, std::set<int64_t>> topics;
   for (const auto& [at, offset] : reached_) topics[at.topic].insert(offset);
   std::vector<std::string> texts;
@@ -113,7 +113,7 @@ std::string Ends::Text() const {
   return fmt::format("{}", fmt::join(texts, ", "));
 }
 
-// In the zone of this machine, which stands behind it: --from takes it back.
+// Local time with its UTC offset, in a format that --from accepts.
 std::string TimeText(int64_t time_ms) {
   const auto time = std::chrono::milliseconds(time_ms);
   const auto seconds = std::chrono::floor<std::chrono::seconds>(time);
@@ -144,11 +144,15 @@ absl::StatusOr<client::Properties> ConsumerProperties(const Session& session,
   const Options& options = session.options();
   const auto group = options.Text("group");
   if (group && options.Has("partition")) {
-    return Refuse("a group shares out the partitions itself", "Leave out --partition or --group.");
+    return Refuse(
+        "--group cannot be combined with --partition, because the group assigns the partitions",
+        "Omit --partition or --group.");
   }
-  if (group && IsWithin(begin)) {
-    return Refuse("a group goes on where it was",
-                  "Leave out --group; or move the group with `garam group reset` before.");
+  if (group && NeedsOffsetLookup(begin)) {
+    return Refuse(
+        "--group resumes from the committed offsets, so it cannot start at an offset, a time or "
+        "--last",
+        "Omit --group, or change its offsets first with `garam group reset`.");
   }
   properties["group.id"] = group.value_or("garam-consume");
   if (!group) properties["enable.auto.commit"] = "false";
@@ -158,79 +162,80 @@ absl::StatusOr<client::Properties> ConsumerProperties(const Session& session,
   return properties;
 }
 
-// What is to be read.
-struct Reading {
+struct ConsumePlan {
   client::Properties properties;
   std::vector<std::string> topics;
-  std::vector<records::Position> positions;  // Where no group knows them.
+  std::vector<records::Position> positions;  // Empty with --group.
 };
 
-absl::StatusOr<Reading> ReadingOf(Session& session) {
+absl::StatusOr<ConsumePlan> PlanConsume(Session& session) {
   const Options& options = session.options();
   if (options.Number("count").value_or(0) < 0) {
-    return Refuse("--count is below 0", "Leave it out to read all that comes.");
+    return Refuse("--count must not be negative", "Omit --count to read without a limit.");
   }
-  ASSIGN_OR_RETURN(const OffsetReset begin, BeginOf(options));
-  Reading reading;
-  ASSIGN_OR_RETURN(reading.properties, ConsumerProperties(session, begin));
+  ASSIGN_OR_RETURN(const OffsetReset begin, StartPositionOf(options));
+  ConsumePlan plan;
+  ASSIGN_OR_RETURN(plan.properties, ConsumerProperties(session, begin));
   const std::set<std::string> topics(session.words().begin(), session.words().end());
-  reading.topics.assign(topics.begin(), topics.end());
+  plan.topics.assign(topics.begin(), topics.end());
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const std::vector<Topic> found,
-                   FindTopicsWithLeaders(*client, session.invocation().network, reading.topics,
+                   FindTopicsWithLeaders(*client, session.invocation().network, plan.topics,
                                          options.Number("partition")));
   ASSIGN_OR_RETURN(const auto partitions, PartitionsOf(found, options.Number("partition")));
   const std::string missing = PartitionsWithoutLeader(found, options.Number("partition"));
-  if (!missing.empty() && (options.Has("end") || IsWithin(begin))) {
-    return Refuse(fmt::format("nobody leads {}, so its end is not known", missing),
-                  "`garam health` says which broker is away; --partition reads one that is there.");
+  if (!missing.empty() && (options.Has("end") || NeedsOffsetLookup(begin))) {
+    return Refuse(fmt::format("no leader for {}, so the end offset is unknown", missing),
+                  "`garam health` shows which brokers are down; --partition reads one partition.");
   }
   if (!missing.empty()) {
-    session.invocation().err << "Nobody leads " << missing << ": its records come later.\n";
+    session.invocation().err << "No leader for " << missing
+                             << ": records will follow once a leader is elected.\n";
   }
-  if (options.Has("group")) return reading;
-  ASSIGN_OR_RETURN(reading.positions, PositionsOf(*client, partitions, begin));
-  return reading;
+  if (options.Has("group")) return plan;
+  ASSIGN_OR_RETURN(plan.positions, PositionsOf(*client, partitions, begin));
+  return plan;
 }
 
 absl::StatusOr<int> Consume(Session& session) {
-  ASSIGN_OR_RETURN(const Reading reading, ReadingOf(session));
-  std::signal(SIGPIPE, SIG_IGN);  // `| head` ends it as any other end does.
+  ASSIGN_OR_RETURN(const ConsumePlan plan, PlanConsume(session));
+  std::signal(SIGPIPE, SIG_IGN);  // Shut down cleanly when the pipe closes, as with `| head`.
   std::atomic<int> stopped = 0;
   const StopSignal signal([&stopped](int exit_code) { stopped = exit_code; });
   Invocation& invocation = session.invocation();
   const Options& options = session.options();
-  const bool ends_there = options.Has("end");
-  Ends ends;
-  bool waits_unheard = !ends_there;  // Until a record or a line has come.
+  const bool stops_at_end = options.Has("end");
+  EndTracker ends;
+  bool should_announce_wait =
+      !stops_at_end;  // Cleared by the first record, or by the notice itself.
   records::Consumer::Events events;
   events.warn = [&](std::string_view line) { session.ShowWarning(line); };
-  events.rebalanced = [&](size_t assigned, bool is_given) {
-    ends.Expect(is_given ? std::optional(assigned) : std::nullopt);
-    if (is_given && assigned == 0) {
-      invocation.err << "The group's other members read all partitions.\n";
+  events.rebalanced = [&](size_t assigned, bool is_assigned) {
+    ends.Expect(is_assigned ? std::optional(assigned) : std::nullopt);
+    if (is_assigned && assigned == 0) {
+      invocation.err << "All partitions are assigned to other members of the group.\n";
     }
   };
   events.at_end = [&](const std::string& topic, int32_t partition, int64_t offset) {
     ends.Reach(topic, partition, offset);
-    if (!ends.AreAllReached() || !std::exchange(waits_unheard, false)) return;
+    if (!ends.AreAllReached() || !std::exchange(should_announce_wait, false)) return;
     invocation.err << ends.Text() << ": waiting for new records.\n";
   };
   ASSIGN_OR_RETURN(const std::unique_ptr<records::Consumer> consumer,
-                   records::Consumer::Make(reading.properties, invocation.network, events));
-  if (reading.positions.empty()) {
-    RETURN_IF_ERROR(consumer->Subscribe(reading.topics));
+                   records::Consumer::Make(plan.properties, invocation.network, events));
+  if (plan.positions.empty()) {
+    RETURN_IF_ERROR(consumer->Subscribe(plan.topics));
   } else {
-    ends.Expect(reading.positions.size());
-    RETURN_IF_ERROR(consumer->Assign(reading.positions));
+    ends.Expect(plan.positions.size());
+    RETURN_IF_ERROR(consumer->Assign(plan.positions));
   }
   RecordPrinter::Limits limits{
       .records = options.Number("count").value_or(-1),
-      .is_over = [&] { return stopped != 0 || (ends_there && ends.AreAllReached()); },
+      .is_over = [&] { return stopped != 0 || (stops_at_end && ends.AreAllReached()); },
       .out_descriptor = STDOUT_FILENO};
   RecordPrinter printer(*consumer, invocation.out, std::move(limits));
   const absl::Status status = printer.Run([&](const records::Record& record, std::string& out) {
-    waits_unheard = false;
+    should_announce_wait = false;
     out += LineOf(session, record);
     return absl::OkStatus();
   });
@@ -240,32 +245,34 @@ absl::StatusOr<int> Consume(Session& session) {
 
 constexpr Option kConsumeOptions[] = {
     {.name = "from",
-     .help = "Where to begin: earliest, latest, an offset, or a time; default: earliest.",
+     .help = "Where to start: earliest, latest, an offset, or a time; default: earliest.",
      .type = Type::kText,
      .value = "WHERE",
      .letter = 'f'},
     {.name = "last",
-     .help = "Begin with the last so many of each partition.",
+     .help = "Start with the last COUNT records of each partition.",
      .type = Type::kLong,
      .value = "COUNT",
      .letter = 'l'},
     {.name = "count",
-     .help = "End after so many records.",
+     .help = "Exit after COUNT records.",
      .type = Type::kLong,
      .value = "COUNT",
      .letter = 'n'},
-    {.name = "end", .help = "End when nothing more is there, rather than wait.", .letter = 'e'},
+    {.name = "end", .help = "Exit at the end of the partitions instead of waiting.", .letter = 'e'},
     {.name = "partition",
-     .help = "Read this partition alone.",
+     .help = "Read only this partition.",
      .type = Type::kInteger,
      .value = "PARTITION",
      .letter = 'p'},
     {.name = "group",
-     .help = "Read as a member of this consumer group, and go on where it was.",
+     .help = "Join this consumer group, and resume from its committed offsets.",
      .type = Type::kText,
      .value = "GROUP",
      .letter = 'g'},
-    {.name = "verbose", .help = "With partition, offset, time, headers and key.", .letter = 'v'},
+    {.name = "verbose",
+     .help = "Also print the partition, offset, time, headers and key.",
+     .letter = 'v'},
 };
 
 }  // namespace
@@ -274,7 +281,7 @@ std::span<const Action> ConsumeActions() {
   static constexpr Action kActions[] = {
       {.name = "",
        .words = "TOPIC...",
-       .summary = "Print the records of topics, and those that come; Ctrl-C ends.",
+       .summary = "Print the records of topics, and wait for new ones until Ctrl-C.",
        .examples = "garam consume orders\n"
                    "garam consume orders --last 10 --end --verbose\n"
                    "garam consume orders --from 2030-01-31T12:00+09:00\n"

@@ -7,14 +7,14 @@
 namespace garam::cli {
 
 std::optional<int32_t> ConfirmController(Session& session, client::Client& client, int32_t named) {
-  constexpr client::milliseconds kElection{3'000};
-  const client::milliseconds usual = client.SetApiTimeout(kElection);
+  constexpr client::milliseconds kElectionWait{3'000};
+  const client::milliseconds previous_timeout = client.SetApiTimeout(kElectionWait);
   const auto quorum = client::DescribeMetadataQuorum(client);
-  client.SetApiTimeout(usual);
+  client.SetApiTimeout(previous_timeout);
   if (quorum.ok()) return quorum->topics[0].partitions[0].leader_id;
   if (!kafka::IsRetriable(client::CodeOf(quorum.status()))) return named;
   session.invocation().err
-      << session.surroundings().err.Paint("warning:", Colour::kWarning)
+      << session.environment().err.Paint("warning:", Colour::kWarning)
       << " no controller responds, so this is one broker's view and may be out of date. A "
          "controller needs a majority of the brokers.\n";
   return std::nullopt;

@@ -1,5 +1,5 @@
-// Whether the cluster has a controller. A broker that knows none names itself in its metadata, so
-// that clients have somewhere to send their requests, and its metadata may be out of date.
+// Checks whether the cluster has a controller. A broker that knows of none reports itself as the
+// controller, so that clients can send their requests somewhere. Its metadata may be out of date.
 //
 // Threads: one.
 #pragma once
@@ -12,9 +12,9 @@
 
 namespace garam::cli {
 
-// The controller that responds within the time of an election. If none does, prints a warning that
-// the command's output may be out of date. `named` is the controller in the broker's metadata; it
-// is the result if the broker rejects the request.
+// Returns the controller if it responds within 3 s. Otherwise warns that the command's output may
+// be out of date. `named` is the controller in the broker's metadata; it is returned if the request
+// fails with an error that is not retriable.
 std::optional<int32_t> ConfirmController(Session& session, client::Client& client, int32_t named);
 
 }  // namespace garam::cli

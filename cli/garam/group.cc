@@ -33,7 +33,7 @@ absl::StatusOr<int> ListGroups(Session& session) {
 Table MembersOf(const client::GroupDescription& group) {
   Table table({"member", "client", "host", "partitions"});
   for (const client::GroupMember& member : group.members) {
-    // Brokers write /127.0.0.1.
+    // Brokers report the host with a leading slash: /127.0.0.1.
     const std::string host = member.host.substr(member.host.starts_with('/') ? 1 : 0);
     table.Add({member.id, member.client_id, host, member.assigned.size()});
   }
@@ -94,26 +94,26 @@ absl::StatusOr<int> DeleteGroups(Session& session) {
 }
 
 constexpr Option kLagOptions[] = {
-    {.name = "watch", .help = "Look again every 2 s, until Ctrl-C.", .letter = 'w'},
+    {.name = "watch", .help = "Refresh every 2 s until Ctrl-C.", .letter = 'w'},
     {.name = "until",
-     .help = "Watch until all lag together is this or less: a script waits so for its consumers.",
+     .help = "Watch until the total lag is at most RECORDS, then exit.",
      .type = Type::kLong,
      .value = "RECORDS"},
 };
 constexpr Option kResetOptions[] = {
     {.name = "to",
-     .help = "earliest, latest, an offset, or the first record of a time: 2030-01-31T12:00 (UTC).",
+     .help = "Reset to earliest, latest, an offset, or a time such as 2030-01-31T12:00 (UTC).",
      .type = Type::kText,
      .value = "WHERE"},
     {.name = "ago",
-     .help = "The first record that is not older than this: 90s, 1h30m, 3d.",
+     .help = "Reset to the first record that is not older than this: 90s, 1h30m, 3d.",
      .type = Type::kText,
      .value = "TIME"},
     {.name = "shift",
-     .help = "So many records on; back where it is negative.",
+     .help = "Move the offsets forward by RECORDS, or back if it is negative.",
      .type = Type::kLong,
      .value = "RECORDS"},
-    {.name = "dry-run", .help = "Show what would be, change nothing."},
+    {.name = "dry-run", .help = "Show the new offsets without committing them."},
 };
 
 }  // namespace
@@ -122,28 +122,28 @@ std::span<const Action> GroupActions() {
   static constexpr Action kActions[] = {
       {"list",
        "",
-       "List the groups of consumers and of Kafka Streams applications.",
+       "List consumer groups and Kafka Streams groups.",
        "garam group list",
        {},
        ListGroups},
       {"describe",
        "GROUP...",
-       "Show who is in groups, what each member reads, and how far they are.",
+       "Show the members, assignments and offsets of groups.",
        "garam group describe orders-app",
        {},
        DescribeGroups},
-      {"lag", "[GROUP...]", "Show how many records groups have still to read, topic by topic.",
+      {"lag", "[GROUP...]", "Show the lag of groups for each topic.",
        "garam group lag --watch\n"
        "garam group lag orders-app --until 0",
        kLagOptions, ShowLag},
       {"reset", "GROUP [TOPIC...]",
-       "Send a group without running consumers to another place, in all topics or some.",
+       "Reset the offsets of an inactive group, for all its topics or the named ones.",
        "garam group reset orders-app --to earliest\n"
        "garam group reset orders-app orders:0,2 --ago 1h30m --dry-run",
        kResetOptions, ResetGroup},
       {"delete",
        "GROUP...",
-       "Delete groups without running consumers, with their offsets.",
+       "Delete inactive groups and their offsets.",
        "garam group delete orders-app",
        {},
        DeleteGroups},

@@ -14,7 +14,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr milliseconds kGroupLagBetweenLooks{2'000};
+constexpr milliseconds kLagPollInterval{2'000};
 
 absl::Status AddLags(client::Client& client, const std::string& group,
                      std::vector<TopicLag>& lags) {
@@ -22,7 +22,7 @@ absl::Status AddLags(client::Client& client, const std::string& group,
   ASSIGN_OR_RETURN(const auto progress, client::ReadProgress(client, description));
   std::vector<TopicLag> topics = SumByTopic(group, progress);
   if (topics.empty()) {
-    // Members without partitions are about to get some.
+    // The lag is unknown while members are waiting for their assignment.
     const bool is_done = description.members.empty();
     topics.push_back({.group = group, .lag = is_done ? std::optional(0) : std::nullopt});
   }
@@ -30,7 +30,7 @@ absl::Status AddLags(client::Client& client, const std::string& group,
   return absl::OkStatus();
 }
 
-// Of the groups that the words name, or of all. Returns the exit code.
+// Reads the lag of the groups named on the command line, or of all groups. Returns the exit code.
 absl::StatusOr<int> ReadLags(Session& session, client::Client& client,
                              std::vector<TopicLag>& lags) {
   std::vector<std::string> groups = session.words();
@@ -41,14 +41,14 @@ absl::StatusOr<int> ReadLags(Session& session, client::Client& client,
   }
   return session.ForEach(groups, [&](const std::string& group) {
     const absl::Status status = AddLags(client, group, lags);
-    // A group may go while all of them are looked at.
+    // A group may have been deleted since it was listed.
     const bool is_gone = client::CodeOf(status) == kafka::ErrorCode::kGroupIdNotFound;
     return are_all && is_gone ? absl::OkStatus() : status;
   });
 }
 
-// Whether all lag together is `most` or less.
-bool IsWithin(const std::vector<TopicLag>& lags, int64_t most) {
+// Whether the total lag is known and at most `most`.
+bool IsTotalLagAtMost(const std::vector<TopicLag>& lags, int64_t most) {
   int64_t sum = 0;
   for (const TopicLag& each : lags) {
     if (!each.lag) return false;
@@ -57,8 +57,8 @@ bool IsWithin(const std::vector<TopicLag>& lags, int64_t most) {
   return sum <= most;
 }
 
-// Prints over what `shown` has left on a terminal.
-void PrintAgain(Session& session, const Table& table, std::string& shown) {
+// On a terminal, overwrites the previous table, `shown`.
+void RedrawTable(Session& session, const Table& table, std::string& shown) {
   if (session.wants_json() || session.terminal().columns == 0) {
     session.Print(table, kNoGroups);
   } else {
@@ -107,7 +107,7 @@ Table LagTable(const std::vector<TopicLag>& now, const std::vector<TopicLag>* be
     std::vector<Cell> row = {each.group, topic, each.partitions, OrNull(each.lag)};
     if (before != nullptr) {
       const TopicLag* const last = earlier[{each.group, each.topic}];
-      // A first commit jumps from nothing to where the log is.
+      // A partition's first commit would count its whole offset as newly read.
       const bool is_known = last != nullptr && last->partitions == each.partitions &&
                             last->committed == each.committed && elapsed.count() > 0;
       const auto add = [&](int64_t TopicLag::*count) {
@@ -126,28 +126,28 @@ Table LagTable(const std::vector<TopicLag>& now, const std::vector<TopicLag>* be
 absl::StatusOr<int> ShowLag(Session& session) {
   const std::optional<int64_t> most = session.options().Number("until");
   if (most && *most < 0) {
-    return Refuse(fmt::format("no lag is ever down to {}", *most),
-                  "Give --until 0 to wait until everything is read.");
+    return Refuse(fmt::format("--until must not be negative: {}", *most),
+                  "Use --until 0 to wait until all records are consumed.");
   }
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   client::Network& network = session.invocation().network;
   const bool watches = most || session.options().Has("watch");
   std::string shown;
   std::vector<TopicLag> before;
-  client::Time looked_before{};
+  client::Time previous_sampled_at{};
   while (true) {
-    const client::Time looked = network.Now();
+    const client::Time sampled_at = network.Now();
     std::vector<TopicLag> now;
     ASSIGN_OR_RETURN(const int code, ReadLags(session, *client, now));
-    if (code != 0) shown.clear();  // An error stands below it.
-    const auto elapsed = std::chrono::duration_cast<milliseconds>(looked - looked_before);
+    if (code != 0) shown.clear();  // Do not overwrite the error message below the table.
+    const auto elapsed = std::chrono::duration_cast<milliseconds>(sampled_at - previous_sampled_at);
     if (code == 0 || !now.empty()) {
-      PrintAgain(session, LagTable(now, watches ? &before : nullptr, elapsed), shown);
+      RedrawTable(session, LagTable(now, watches ? &before : nullptr, elapsed), shown);
     }
-    if (code != 0 || !watches || (most && IsWithin(now, *most))) return code;
+    if (code != 0 || !watches || (most && IsTotalLagAtMost(now, *most))) return code;
     before = std::move(now);
-    looked_before = looked;
-    network.Pause(kGroupLagBetweenLooks);
+    previous_sampled_at = sampled_at;
+    network.Pause(kLagPollInterval);
   }
 }
 

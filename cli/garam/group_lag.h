@@ -1,4 +1,4 @@
-// How far groups are behind, topic by topic.
+// The lag of consumer groups, per topic.
 //
 // Threads: any; one for ShowLag.
 #pragma once
@@ -15,23 +15,23 @@
 
 namespace garam::cli {
 
-// What a group has of a topic, all partitions together.
+// A group's progress in one topic, summed over the partitions.
 struct TopicLag {
   std::string group;
-  std::string topic{};  // Empty for a group that has nothing to read yet.
+  std::string topic{};  // Empty if the group has neither offsets nor assignments.
   int64_t partitions = 0;
-  int64_t committed = 0;          // How many of them have an offset.
-  std::optional<int64_t> lag{0};  // None while one of them does not tell its offsets.
-  int64_t read = 0;               // All offsets of the group.
-  int64_t written = 0;            // All ends of the log.
+  int64_t committed = 0;          // The number of partitions with a committed offset.
+  std::optional<int64_t> lag{0};  // Nullopt if the offsets of any partition are unavailable.
+  int64_t read = 0;               // The sum of the committed offsets.
+  int64_t written = 0;            // The sum of the log end offsets.
 };
 
-// By topic.
+// The result is sorted by topic.
 std::vector<TopicLag> SumByTopic(const std::string& group,
                                  const std::vector<client::GroupProgress>& progress);
 
-// What there is to see. With `before`, of `elapsed` ago, also how much is read and written a
-// second.
+// If `before`, the sample from `elapsed` ago, is not null, the table also shows the records read
+// and written per second.
 Table LagTable(const std::vector<TopicLag>& now, const std::vector<TopicLag>* before,
                std::chrono::milliseconds elapsed);
 

@@ -11,7 +11,7 @@
 namespace garam::cli {
 namespace {
 
-// Waits for the time of an election.
+// Waits up to 3 s for every partition of __consumer_offsets to have a leader.
 absl::Status AwaitGroupCoordinators(client::Client& client, client::Network& network) {
   const std::vector<std::string> names = {"__consumer_offsets"};
   ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(&names));

@@ -12,7 +12,7 @@
 namespace garam::cli {
 
 inline constexpr std::string_view kNoGroups =
-    "There are no groups yet. A group comes with its first consumer.";
+    "There are no groups yet. A group is created when its first consumer joins.";
 
 // All groups. Fails while a partition of __consumer_offsets has no leader, because no broker lists
 // its groups then.

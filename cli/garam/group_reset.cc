@@ -19,8 +19,8 @@ using client::TopicPartition;
 using kafka::ErrorCode;
 using To = OffsetReset::To;
 
-// With what Kafka's form of a time has besides.
-std::string WholeTime(std::string text) {
+// Fills in the fields that Kafka's date-time format requires and `text` omits.
+std::string CompleteDateTime(std::string text) {
   const size_t space = text.find(' ');
   if (space != std::string::npos) text[space] = 'T';
   const size_t clock = text.find('T');
@@ -32,38 +32,38 @@ std::string WholeTime(std::string text) {
   return text.substr(0, clock) + time + text.substr(zone);
 }
 
-absl::StatusOr<OffsetReset> Asked(const Options& options) {
+absl::StatusOr<OffsetReset> RequestedReset(const Options& options) {
   const std::optional<std::string> target = options.Text("to");
   const std::optional<std::string> age = options.Text("ago");
   const std::optional<int64_t> shift = options.Number("shift");
   const int given = target.has_value() + age.has_value() + shift.has_value();
   if (given != 1) {
-    return Refuse(given == 0 ? "it is not said where the offsets go"
-                             : "the offsets cannot go to more than one place",
-                  "Give one of --to, --ago and --shift, for example --to earliest.");
+    return Refuse(given == 0 ? "no reset target was specified"
+                             : "--to, --ago and --shift are mutually exclusive",
+                  "Use one of --to, --ago and --shift, for example --to earliest.");
   }
   if (target) return ParseTarget(*target);
   if (age) return ParseAge(*age, NowForAges());
   return OffsetReset{To::kShifted, *shift};
 }
 
-// Why an offset is another than the one that was asked for.
+// Explains why an offset differs from the requested one.
 std::string_view Explain(PlannedOffset::Note note) {
   switch (note) {
     case PlannedOffset::Note::kNone:
       break;
     case PlannedOffset::Note::kAboveEnd:
-      return "Where the records end before that, the group goes to their end.\n";
+      return "Offsets beyond the end of a partition are set to its end offset.\n";
     case PlannedOffset::Note::kBelowBegin:
-      return "Where the records begin after that, the group goes to the first one.\n";
+      return "Offsets before the start of a partition are set to its start offset.\n";
     case PlannedOffset::Note::kNothingThatNew:
-      return "Where no record is that new, the group goes to the end.\n";
+      return "Partitions without a record at or after that time are set to their end offset.\n";
   }
   return {};
 }
 
-// A group without members, which need not be there.
-absl::Status CheckIdle(client::Client& client, const std::string& group) {
+// Succeeds if the group has no members or does not exist.
+absl::Status CheckInactive(client::Client& client, const std::string& group) {
   const auto description = client::DescribeGroup(client, group);
   if (client::CodeOf(description.status()) == ErrorCode::kGroupIdNotFound) return absl::OkStatus();
   RETURN_IF_ERROR(description.status());
@@ -73,9 +73,9 @@ absl::Status CheckIdle(client::Client& client, const std::string& group) {
                                         Counted(description->members.size(), "member")));
 }
 
-// The partitions of words like orders and orders:0,2.
-absl::StatusOr<std::set<TopicPartition>> Named(client::Client& client,
-                                               const std::vector<std::string>& words) {
+// Resolves arguments such as orders and orders:0,2 to partitions.
+absl::StatusOr<std::set<TopicPartition>> ResolvePartitions(client::Client& client,
+                                                           const std::vector<std::string>& words) {
   std::vector<std::string> names;
   for (const std::string& word : words) names.push_back(word.substr(0, word.find(':')));
   ASSIGN_OR_RETURN(const std::vector<Topic> topics, FindTopics(client, names));
@@ -88,8 +88,8 @@ absl::StatusOr<std::set<TopicPartition>> Named(client::Client& client,
     }
     const auto some = ParsePartitions(words[i]);
     if (!some.ok()) {
-      return Refuse(fmt::format("'{}' names no partitions", words[i]),
-                    "Write orders for a topic, orders:0,2 for some partitions of it.");
+      return Refuse(fmt::format("invalid partition list '{}'", words[i]),
+                    "Use orders for a whole topic, or orders:0,2 for some of its partitions.");
     }
     for (const TopicPartition& each : *some) {
       if (each.partition >= 0 && static_cast<size_t>(each.partition) < count) {
@@ -103,17 +103,17 @@ absl::StatusOr<std::set<TopicPartition>> Named(client::Client& client,
   return partitions;
 }
 
-// The partitions that `words` name, or else all that the group has offsets of.
-absl::StatusOr<std::set<TopicPartition>> Chosen(client::Client& client, const std::string& group,
-                                                const std::vector<std::string>& words,
-                                                const client::CommittedOffsets& committed) {
-  if (!words.empty()) return Named(client, words);
+// The partitions that `words` name, or else all partitions with a committed offset.
+absl::StatusOr<std::set<TopicPartition>> PartitionsToReset(
+    client::Client& client, const std::string& group, const std::vector<std::string>& words,
+    const client::CommittedOffsets& committed) {
+  if (!words.empty()) return ResolvePartitions(client, words);
   std::set<TopicPartition> partitions;
   for (const auto& [partition, _] : committed) partitions.insert(partition);
   if (!partitions.empty()) return partitions;
   return Refuse(fmt::format("group {} has no offsets", group),
-                fmt::format("Name the topics that it is to read: `garam group reset {} TOPIC …`; "
-                            "`garam group list` shows the groups that there are.",
+                fmt::format("Name the topics to reset: `garam group reset {} TOPIC …`. "
+                            "`garam group list` lists the groups.",
                             group));
 }
 
@@ -124,10 +124,10 @@ absl::StatusOr<OffsetReset> ParseTarget(const std::string& text) {
   if (text == "latest") return OffsetReset{To::kLatest};
   int64_t offset = 0;
   if (client::ParseNumber(text, offset) && offset >= 0) return OffsetReset{To::kOffset, offset};
-  const absl::StatusOr<int64_t> time = client::ParseDateTime(WholeTime(text));
+  const absl::StatusOr<int64_t> time = client::ParseDateTime(CompleteDateTime(text));
   if (time.ok()) return OffsetReset{To::kTime, *time};
-  return Refuse(fmt::format("'{}' is no place to go to", text),
-                "Give earliest, latest, an offset, or a time like 2030-01-31T12:00 (UTC) or "
+  return Refuse(fmt::format("invalid position '{}'", text),
+                "Use earliest, latest, an offset, or a time like 2030-01-31T12:00 (UTC) or "
                 "2030-01-31T12:00+09:00.");
 }
 
@@ -138,18 +138,18 @@ absl::StatusOr<OffsetReset> ParseAge(const std::string& text, int64_t now_ms) {
   const auto age =
       client::ParseDuration("P" + text.substr(0, clock) + (rest.empty() ? "" : "T" + rest));
   if (age.ok()) return OffsetReset{To::kTime, now_ms - age->count()};
-  return Refuse(fmt::format("'{}' is no length of time", text),
-                "Write it as 90s, 10m, 1h30m or 3d.");
+  return Refuse(fmt::format("invalid duration '{}'", text),
+                "Use a duration like 90s, 10m, 1h30m or 3d.");
 }
 
 absl::StatusOr<int> ResetGroup(Session& session) {
   const std::string& group = session.words().front();
   const std::vector<std::string> topics(session.words().begin() + 1, session.words().end());
-  ASSIGN_OR_RETURN(const OffsetReset reset, Asked(session.options()));
+  ASSIGN_OR_RETURN(const OffsetReset reset, RequestedReset(session.options()));
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  RETURN_IF_ERROR(CheckIdle(*client, group));
+  RETURN_IF_ERROR(CheckInactive(*client, group));
   ASSIGN_OR_RETURN(const auto committed, client::FetchOffsets(*client, group));
-  ASSIGN_OR_RETURN(const auto partitions, Chosen(*client, group, topics, committed));
+  ASSIGN_OR_RETURN(const auto partitions, PartitionsToReset(*client, group, topics, committed));
   OffsetResets resets;
   for (const TopicPartition& each : partitions) resets[each] = reset;
   ASSIGN_OR_RETURN(const auto known, ReadKnownOffsets(*client, resets, committed));
@@ -159,7 +159,7 @@ absl::StatusOr<int> ResetGroup(Session& session) {
   for (const auto& [partition, now] : known) {
     const std::optional<PlannedOffset> planned = PlanOffset(reset, now);
     if (!planned) {
-      return Refuse(fmt::format("there is no offset of {} to shift", partition.ToString()),
+      return Refuse(fmt::format("{} has no committed offset to shift", partition.ToString()),
                     "Use --to for partitions that the group has not read yet.");
     }
     offsets[partition] = planned->offset;

@@ -1,6 +1,7 @@
-// Where `garam group reset` is told to put offsets.
+// `garam group reset`, and the parsers of its targets.
 //
-// Errors say what to do. Threads: any.
+// Threads: any.
+// Errors:  each has a hint (cli/garam/advice.h).
 #pragma once
 
 #include <cstdint>
@@ -12,11 +13,11 @@
 
 namespace garam::cli {
 
-// earliest, latest, an offset, or a time of which the end may be missing: 2030-01-31 12:00. In UTC
-// where it names no zone.
+// Parses earliest, latest, an offset, or a time. A time may omit its trailing fields, as in
+// 2030-01-31 12:00, and is in UTC unless it has a zone.
 absl::StatusOr<OffsetReset> ParseTarget(const std::string& text);
 
-// So long before `now_ms`: 90s, 1h30m, 3d.
+// Parses a duration such as 90s, 1h30m or 3d into a reset to that long before `now_ms`.
 absl::StatusOr<OffsetReset> ParseAge(const std::string& text, int64_t now_ms);
 
 absl::StatusOr<int> ResetGroup(Session& session);

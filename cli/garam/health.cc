@@ -14,7 +14,7 @@
 namespace garam::cli {
 namespace {
 
-constexpr client::milliseconds kHealthBetweenLooks{250};
+constexpr client::milliseconds kHealthPollInterval{250};
 
 std::vector<std::string> ProblemsOf(const ClusterView& view) {
   std::vector<std::string> problems;
@@ -27,11 +27,10 @@ std::vector<std::string> ProblemsOf(const ClusterView& view) {
   }
   if (counts.leaderless > 0) {
     problems.push_back(Counted(counts.leaderless, "partition") +
-                       " without a leader: nobody can read or write there");
+                       " without a leader, unavailable for reads and writes");
   }
   if (counts.under_replicated > 0) {
-    problems.push_back(Counted(counts.under_replicated, "partition") +
-                       " with fewer replicas in sync than there are to be");
+    problems.push_back(Counted(counts.under_replicated, "under-replicated partition"));
   }
   return problems;
 }
@@ -40,47 +39,47 @@ std::vector<std::string> ProblemsOf(const ClusterView& view) {
 absl::StatusOr<std::vector<std::string>> QuorumProblemsOf(const ClusterView& view,
                                                           client::Client& client) {
   ASSIGN_OR_RETURN(const auto quorum, client::DescribeMetadataQuorum(client));
-  std::vector<std::string> awaited;
-  if (!quorum.error_message.value_or("").empty()) awaited.emplace_back(*quorum.error_message);
+  std::vector<std::string> problems;
+  if (!quorum.error_message.value_or("").empty()) problems.emplace_back(*quorum.error_message);
   for (const auto& voter : quorum.topics[0].partitions[0].current_voters) {
-    const auto is_it = [&](const auto& broker) { return broker.broker_id == voter.replica_id; };
-    if (std::any_of(view.brokers.begin(), view.brokers.end(), is_it)) continue;
-    // A dedicated controller is among the nodes only.
+    const auto matches = [&](const auto& broker) { return broker.broker_id == voter.replica_id; };
+    if (std::any_of(view.brokers.begin(), view.brokers.end(), matches)) continue;
+    // A dedicated controller is listed in `nodes`, but not as a broker.
     const auto is_node = [&](const auto& node) { return node.node_id == voter.replica_id; };
     if (std::ranges::any_of(quorum.nodes, is_node)) continue;
-    awaited.push_back(fmt::format("broker {} has not joined the cluster yet", voter.replica_id));
+    problems.push_back(fmt::format("broker {} has not joined the cluster yet", voter.replica_id));
   }
-  return awaited;
+  return problems;
 }
 
-struct Finding {
+struct HealthReport {
   ClusterView cluster;
   std::vector<std::string> problems;
 };
 
-absl::StatusOr<Finding> Look(Session& session) {
+absl::StatusOr<HealthReport> CheckHealth(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  Finding finding;
-  ASSIGN_OR_RETURN(finding.cluster, ReadCluster(*client));
-  finding.problems = ProblemsOf(finding.cluster);
-  // Where brokers are down there may be no controller, and its answer would take long to fail.
-  if (finding.problems.empty()) {
-    ASSIGN_OR_RETURN(finding.problems, QuorumProblemsOf(finding.cluster, *client));
+  HealthReport report;
+  ASSIGN_OR_RETURN(report.cluster, ReadCluster(*client));
+  report.problems = ProblemsOf(report.cluster);
+  // If brokers are down there may be no controller, and the request would be slow to fail.
+  if (report.problems.empty()) {
+    ASSIGN_OR_RETURN(report.problems, QuorumProblemsOf(report.cluster, *client));
   }
-  return finding;
+  return report;
 }
 
 absl::StatusOr<int> Health(Session& session) {
   client::Network& network = session.invocation().network;
-  const std::chrono::seconds patience(session.options().Number("wait").value_or(0));
-  const client::Time end = network.Now() + patience;
+  const std::chrono::seconds timeout(session.options().Number("wait").value_or(0));
+  const client::Time end = network.Now() + timeout;
   while (true) {
-    const absl::StatusOr<Finding> finding = Look(session);
+    const absl::StatusOr<HealthReport> report = CheckHealth(session);
     const std::vector<std::string> problems =
-        finding.ok() ? finding->problems
-                     : std::vector<std::string>{std::string(finding.status().message())};
+        report.ok() ? report->problems
+                    : std::vector<std::string>{std::string(report.status().message())};
     if (problems.empty()) {
-      const ClusterView& cluster = finding->cluster;
+      const ClusterView& cluster = report->cluster;
       session.EndProgress();
       session.Print(session.terminal().Paint("healthy", Colour::kGood) +
                         fmt::format(": {}, {}", Counted(cluster.brokers.size(), "broker"),
@@ -88,8 +87,8 @@ absl::StatusOr<int> Health(Session& session) {
                     {{"healthy", true}, {"problems", boost::json::array()}});
       return 0;
     }
-    if (network.Now() + kHealthBetweenLooks > end) {
-      RETURN_IF_ERROR(finding.status());
+    if (network.Now() + kHealthPollInterval > end) {
+      RETURN_IF_ERROR(report.status());
       session.EndProgress();
       session.Print(
           fmt::format("{}: {}\n", session.terminal().Paint("unhealthy", Colour::kBad),
@@ -98,13 +97,13 @@ absl::StatusOr<int> Health(Session& session) {
       return 1;
     }
     session.ShowProgress("waiting: " + problems.front());
-    network.Pause(kHealthBetweenLooks);
+    network.Pause(kHealthPollInterval);
   }
 }
 
 constexpr Option kHealthOptions[] = {
     {.name = "wait",
-     .help = "Wait so long until the cluster is well.",
+     .help = "Wait up to this long for the cluster to become healthy.",
      .type = Option::Type::kInteger,
      .value = "SECONDS",
      .letter = 'w'},
@@ -115,12 +114,13 @@ constexpr Option kHealthOptions[] = {
 std::span<const Action> HealthActions() {
   static constexpr Action kActions[] = {
       {.name = "",
-       .summary = "Say whether the cluster is well, and end with 0 only then.",
+       .summary = "Check the cluster, and exit with 0 only if it is healthy.",
        .examples = "garam health\ngaram health --wait 30 && ./start-my-app",
        .options = kHealthOptions,
        .run = Health,
-       .details = "A cluster is well when every broker has joined and is up, every partition has a "
-                  "leader, and all replicas are in sync."},
+       .details =
+           "A cluster is healthy when every broker has joined and is up, every partition has a\n"
+           "leader, and all replicas are in sync."},
   };
   return kActions;
 }

@@ -9,54 +9,24 @@
 namespace garam::cli {
 namespace {
 
-constexpr size_t kLineColumns = 90;
-
-// `name`, and beside it `text` in lines that end before kLineColumns.
-std::string HelpRow(std::string_view name, std::string_view text, size_t name_columns) {
-  std::string all = fmt::format("  {:{}}  ", name, name_columns);
-  const size_t indent = name_columns + 4;
-  while (indent + text.size() > kLineColumns) {
-    const size_t end = text.rfind(' ', kLineColumns - indent);
-    if (end == std::string_view::npos) break;
-    all += fmt::format("{}\n{:{}}", text.substr(0, end), "", indent);
-    text.remove_prefix(end + 1);
-  }
-  return all + std::string(text) + "\n";
-}
-
-std::string OptionHeading(const Option& option) {
-  const std::string letter = option.letter == 0 ? "    " : fmt::format("-{}, ", option.letter);
-  const std::string value = option.value.empty() ? "" : fmt::format(" {}", option.value);
-  return fmt::format("{}--{}{}", letter, option.name, value);
-}
-
-// Without those that the action has an option of its own for.
+// Omits the common options that `action` redefines.
 std::string OptionRows(std::span<const Option> options, const Action& action) {
-  const auto is_shown = [&](const Option& option) {
-    return FindOption(&action, option.name) == &option;
-  };
-  size_t widest = 0;
+  std::vector<HelpRow> rows;
   for (const Option& option : options) {
-    if (is_shown(option)) widest = std::max(widest, OptionHeading(option).size());
+    if (FindOption(&action, option.name) == &option) rows.push_back(HelpRowOf(SpecOf(option)));
   }
-  std::string rows;
-  for (const Option& option : options) {
-    if (is_shown(option)) rows += HelpRow(OptionHeading(option), option.help, widest);
-  }
-  return rows;
+  return FormatHelpRows(rows);
 }
 
-template <class Named>
-std::string SummaryRows(std::span<const Named> all) {
-  size_t widest = 0;
-  for (const Named& each : all) widest = std::max(widest, each.name.size());
-  std::string rows;
-  for (const Named& each : all) rows += HelpRow(each.name, each.summary, widest);
-  return rows;
+template <class Entry>
+std::string SummaryRows(std::span<const Entry> entries) {
+  std::vector<HelpRow> rows;
+  for (const Entry& entry : entries) rows.emplace_back(entry.name, entry.summary);
+  return FormatHelpRows(rows);
 }
 
-std::string ActionHelp(const Area& area, const Action& action) {
-  std::string command = fmt::format("garam {}", area.name);
+std::string ActionHelp(const CommandGroup& group, const Action& action) {
+  std::string command = fmt::format("garam {}", group.name);
   if (!action.name.empty()) command += fmt::format(" {}", action.name);
   std::string text = fmt::format("{}\n\nUsage: {}{}{} [OPTIONS]\n\nExamples:\n", action.summary,
                                  command, action.words.empty() ? "" : " ", action.words);
@@ -66,7 +36,7 @@ std::string ActionHelp(const Area& area, const Action& action) {
     rest.remove_prefix(std::min(rest.size(), end + 1));
   }
   if (!action.options.empty()) text += "\nOptions:\n" + OptionRows(action.options, action);
-  text += "\nOptions of every command:\n" + OptionRows(CommonOptions(), action);
+  text += "\nCommon options:\n" + OptionRows(CommonOptions(), action);
   return action.details.empty() ? text : fmt::format("{}\n{}\n", text, action.details);
 }
 
@@ -75,18 +45,18 @@ std::string ActionHelp(const Area& area, const Action& action) {
 std::string GeneralHelp() {
   return fmt::format(
       "Usage: garam COMMAND [OPTIONS]\n\n{}\n"
-      "Apache Kafka's commands, with its options and output:\n\n{}\n"
-      "garam COMMAND --help shows more. The brokers are those of --brokers, else of GARAM_BROKERS "
-      "in\nthe environment, else 127.0.0.1:9092.\n",
-      SummaryRows(Areas()), SummaryRows(Commands()));
+      "Apache Kafka's commands, with the same options and output:\n\n{}\n"
+      "Run `garam COMMAND --help` for details. Commands connect to the brokers in --brokers, or\n"
+      "else in the environment variable GARAM_BROKERS, or else to 127.0.0.1:9092.\n",
+      SummaryRows(CommandGroups()), SummaryRows(Commands()));
 }
 
-std::string HelpFor(const Line& line) {
-  if (line.area == nullptr) return GeneralHelp();
-  if (line.action != nullptr) return ActionHelp(*line.area, *line.action);
+std::string HelpFor(const ParsedArgs& parsed) {
+  if (parsed.group == nullptr) return GeneralHelp();
+  if (parsed.action != nullptr) return ActionHelp(*parsed.group, *parsed.action);
   return fmt::format(
-      "Usage: garam {0} COMMAND [OPTIONS]\n\n{1}\ngaram {0} COMMAND --help shows more.\n",
-      line.area->name, SummaryRows(line.area->actions));
+      "Usage: garam {0} COMMAND [OPTIONS]\n\n{1}\nRun `garam {0} COMMAND --help` for details.\n",
+      parsed.group->name, SummaryRows(parsed.group->actions));
 }
 
 }  // namespace garam::cli

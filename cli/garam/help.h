@@ -1,4 +1,4 @@
-// What --help says, made from the tables of cli/garam/action.h.
+// The --help texts, generated from the tables of cli/garam/action.h.
 //
 // Threads: any.
 #pragma once
@@ -10,9 +10,9 @@
 
 namespace garam::cli {
 
-// Of everything: Garam's own commands, and Kafka's.
+// Lists all commands: Garam's own and Kafka's.
 std::string GeneralHelp();
-// Of the action that `line` names, else of its area.
-std::string HelpFor(const Line& line);
+// The help of the selected action, or else of the selected group, or else the general help.
+std::string HelpFor(const ParsedArgs& parsed);
 
 }  // namespace garam::cli

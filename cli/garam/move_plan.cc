@@ -20,70 +20,73 @@ class Planner {
  public:
   Planner(std::vector<Placement>& placements, const MoveGoal& goal)
       : placements_(placements), goal_(goal) {
-    for (const auto& [broker, home] : goal.brokers) load_[broker] = led_[broker] = 0;
+    for (const auto& [broker, target] : goal.brokers)
+      replica_counts_[broker] = leader_counts_[broker] = 0;
     for (const Placement& placement : placements) Count(placement, 1);
   }
 
-  // Replicas go off the brokers that may have none, and there are as many as there are to be.
+  // Removes the replicas from brokers outside the goal, and adjusts their number to the goal's.
   absl::Status Fit(Placement& placement) {
     const size_t wanted = goal_.replicas == 0 ? placement.replicas.size() : goal_.replicas;
     Count(placement, -1);
     const int32_t first = placement.replicas.empty() ? -1 : placement.replicas.front();
     std::erase_if(placement.replicas, [&](int32_t each) { return !goal_.brokers.contains(each); });
     while (placement.replicas.size() > wanted) {
-      // Never the first: it leads.
-      placement.replicas.erase(
-          std::max_element(placement.replicas.begin() + 1, placement.replicas.end(),
-                           [&](int32_t a, int32_t b) { return load_[a] < load_[b]; }));
+      // Keep the first replica: it is the preferred leader.
+      placement.replicas.erase(std::max_element(
+          placement.replicas.begin() + 1, placement.replicas.end(),
+          [&](int32_t a, int32_t b) { return replica_counts_[a] < replica_counts_[b]; }));
     }
     while (placement.replicas.size() < wanted) {
-      const int32_t newcomer = Newcomer(placement.replicas);
-      if (newcomer < 0) return TooFew(placement, wanted);
-      placement.replicas.push_back(newcomer);
+      const int32_t new_broker = ChooseNewBroker(placement.replicas);
+      if (new_broker < 0) return TooFewBrokers(placement, wanted);
+      placement.replicas.push_back(new_broker);
     }
-    if (placement.replicas.front() != first) LeadWhoLeadsLeast(placement);
+    if (placement.replicas.front() != first) ChoosePreferredLeader(placement);
     Count(placement, 1);
     return absl::OkStatus();
   }
 
-  // Moves replicas from the brokers with most to those with less; false when nothing is to gain.
+  // Moves replicas from more loaded to less loaded brokers. Returns false if none moved.
   bool EvenOutReplicas() {
-    return EvenOut(load_, [this](const std::vector<int32_t>& replicas, int32_t from, int32_t to) {
-      std::vector<int32_t> moved;
-      if (!Has(replicas, from) || Has(replicas, to)) return moved;
-      moved = replicas;
-      std::replace(moved.begin(), moved.end(), from, to);
-      if (RacksOf(moved) < RacksOf(replicas)) moved.clear();
-      return moved;
-    });
+    return EvenOut(replica_counts_,
+                   [this](const std::vector<int32_t>& replicas, int32_t from, int32_t to) {
+                     std::vector<int32_t> moved;
+                     if (!Has(replicas, from) || Has(replicas, to)) return moved;
+                     moved = replicas;
+                     std::replace(moved.begin(), moved.end(), from, to);
+                     if (RacksOf(moved) < RacksOf(replicas)) moved.clear();
+                     return moved;
+                   });
   }
 
-  // The same for leaderships, among the replicas that there are.
+  // Balances the preferred leaders by reordering replicas. Returns false if none changed.
   bool EvenOutLeaders() {
-    return EvenOut(led_, [](const std::vector<int32_t>& replicas, int32_t from, int32_t to) {
-      std::vector<int32_t> moved;
-      if (replicas.front() != from || !Has(replicas, to)) return moved;
-      moved = replicas;
-      std::iter_swap(moved.begin(), std::find(moved.begin(), moved.end(), to));
-      return moved;
-    });
+    return EvenOut(leader_counts_,
+                   [](const std::vector<int32_t>& replicas, int32_t from, int32_t to) {
+                     std::vector<int32_t> moved;
+                     if (replicas.front() != from || !Has(replicas, to)) return moved;
+                     moved = replicas;
+                     std::iter_swap(moved.begin(), std::find(moved.begin(), moved.end(), to));
+                     return moved;
+                   });
   }
 
  private:
   using Counts = std::map<int32_t, int64_t>;
-  // The next placement to look at, by the broker that gives and the broker that takes.
+  // The index of the next placement to try, for each pair of source and destination brokers.
   using Cursors = std::map<std::pair<int32_t, int32_t>, size_t>;
 
   void Count(const Placement& placement, int64_t by) {
-    for (const int32_t broker : placement.replicas) load_[broker] += by;
-    if (!placement.replicas.empty()) led_[placement.replicas.front()] += by;
+    for (const int32_t broker : placement.replicas) replica_counts_[broker] += by;
+    if (!placement.replicas.empty()) leader_counts_[placement.replicas.front()] += by;
   }
 
-  static absl::Status TooFew(const Placement& placement, size_t wanted) {
+  static absl::Status TooFewBrokers(const Placement& placement, size_t wanted) {
     return Refuse(
-        fmt::format("partition {} of topic {} needs {} brokers, and there are not so many",
+        fmt::format("partition {} of topic {} needs {} brokers, but fewer are available",
                     placement.partition, placement.topic, wanted),
-        "Start or name more brokers, or ask for fewer replicas: `garam cluster reassign "
+        "Start or specify more brokers, or lower the replication factor: `garam cluster reassign "
         "--replicas COUNT`.");
   }
 
@@ -96,26 +99,28 @@ class Planner {
     return racks.size();
   }
 
-  // -1 where there is none.
-  int32_t Newcomer(const std::vector<int32_t>& replicas) {
+  // Prefers a rack without a replica, then the least loaded broker. -1 if no broker qualifies.
+  int32_t ChooseNewBroker(const std::vector<int32_t>& replicas) {
     std::vector<std::tuple<int64_t, int64_t, int32_t>> choice;
-    for (const auto& [broker, home] : goal_.brokers) {
-      if (!home.is_up || Has(replicas, broker)) continue;
+    for (const auto& [broker, target] : goal_.brokers) {
+      if (!target.is_up || Has(replicas, broker)) continue;
       std::vector<int32_t> with = replicas;
       with.push_back(broker);
-      choice.emplace_back(-static_cast<int64_t>(RacksOf(with)), load_[broker], broker);
+      choice.emplace_back(-static_cast<int64_t>(RacksOf(with)), replica_counts_[broker], broker);
     }
     const auto best = std::min_element(choice.begin(), choice.end());
     return best == choice.end() ? -1 : std::get<int32_t>(*best);
   }
 
-  void LeadWhoLeadsLeast(Placement& placement) {
+  void ChoosePreferredLeader(Placement& placement) {
     std::iter_swap(placement.replicas.begin(),
                    std::min_element(placement.replicas.begin(), placement.replicas.end(),
-                                    [&](int32_t a, int32_t b) { return led_[a] < led_[b]; }));
+                                    [&](int32_t a, int32_t b) {
+                                      return leader_counts_[a] < leader_counts_[b];
+                                    }));
   }
 
-  // One pass, in which each pair of brokers looks at each placement once. False if nothing moved.
+  // One pass, which tries each placement once for each pair of brokers. False if nothing moved.
   template <class Shift>
   bool EvenOut(const Counts& counts, Shift shift) {
     Cursors cursors;
@@ -124,13 +129,13 @@ class Planner {
     return has_moved;
   }
 
-  // `shift` says what replicas become when one of what `counts` has goes from a broker to another;
-  // empty where that cannot be.
+  // `shift(replicas, from, to)` returns the replicas after one unit of `counts` has moved between
+  // the two brokers, or an empty list if that move is impossible.
   template <class Shift>
   bool MoveOne(const Counts& counts, Shift shift, Cursors& cursors) {
     std::vector<std::pair<int64_t, int32_t>> order;
-    for (const auto& [broker, home] : goal_.brokers) {
-      if (home.is_up) order.emplace_back(counts.at(broker), broker);
+    for (const auto& [broker, target] : goal_.brokers) {
+      if (target.is_up) order.emplace_back(counts.at(broker), broker);
     }
     std::sort(order.begin(), order.end());
     for (auto most = order.rbegin(); most != order.rend(); ++most) {
@@ -154,8 +159,8 @@ class Planner {
 
   std::vector<Placement>& placements_;
   const MoveGoal& goal_;
-  Counts load_;
-  Counts led_;
+  Counts replica_counts_;
+  Counts leader_counts_;
 };
 
 }  // namespace

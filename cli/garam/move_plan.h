@@ -1,4 +1,4 @@
-// Which brokers are to keep which partitions, with as few moves as possible.
+// Plans replica assignments with as few moves as possible.
 //
 // Threads: any.
 #pragma once
@@ -16,25 +16,25 @@ namespace garam::cli {
 struct Placement {
   std::string topic;
   int32_t partition = 0;
-  std::vector<int32_t> replicas;  // The first is to lead.
-  bool may_move = true;           // Others only count as load.
+  std::vector<int32_t> replicas;  // The first is the preferred leader.
+  bool may_move = true;           // If false, the partition only counts as load.
 
   friend bool operator==(const Placement&, const Placement&) = default;
 };
 
-struct Home {
+struct TargetBroker {
   std::string rack{};
-  bool is_up = true;  // Who is down keeps what it has, and gets nothing new.
+  bool is_up = true;  // A broker that is down keeps its replicas, but gets no new ones.
 };
 
 struct MoveGoal {
-  std::map<int32_t, Home> brokers;  // Who may have partitions.
-  size_t replicas = 0;              // Of each partition; 0: as many as it has.
-  bool is_even = false;             // Also moves what could stay, so that all have as much.
+  std::map<int32_t, TargetBroker> brokers;  // The brokers that may hold replicas.
+  size_t replicas = 0;                      // The replication factor; 0 leaves it unchanged.
+  bool is_even = false;                     // Also balance replicas and leaders across the brokers.
 };
 
-// The partitions whose replicas change, as they are to be. Replicas go to the racks that have none,
-// and there to the broker with least. An error where there are too few brokers.
+// Returns the new placements of the partitions that change. A new replica goes to a rack that has
+// none yet, and there to the least loaded broker. Fails if there are too few brokers.
 absl::StatusOr<std::vector<Placement>> PlanMoves(std::vector<Placement> placements,
                                                  const MoveGoal& goal);
 

@@ -28,24 +28,24 @@ namespace {
 
 using Type = Option::Type;
 
-// What all records of a call have.
-class Common {
+// The key, headers and partition that the options give to every record.
+class RecordDefaults {
  public:
-  static absl::StatusOr<Common> Read(const Options& options) {
-    Common common;
-    common.key_ = options.Text("key");
-    common.partition_ = static_cast<int32_t>(options.Number("partition").value_or(-1));
+  static absl::StatusOr<RecordDefaults> Read(const Options& options) {
+    RecordDefaults defaults;
+    defaults.key_ = options.Text("key");
+    defaults.partition_ = static_cast<int32_t>(options.Number("partition").value_or(-1));
     for (const std::string& pair : options.Texts("header")) {
       const size_t end = pair.find('=');
       if (end == std::string::npos) {
-        return Refuse(fmt::format("'{}' is no header", pair), "Write --header NAME=VALUE.");
+        return Refuse(fmt::format("invalid header '{}'", pair), "Use --header NAME=VALUE.");
       }
-      common.headers_.emplace_back(pair.substr(0, end), pair.substr(end + 1));
+      defaults.headers_.emplace_back(pair.substr(0, end), pair.substr(end + 1));
     }
-    return common;
+    return defaults;
   }
 
-  // A record's own key comes first.
+  // A record's own key takes precedence over --key.
   void AddTo(records::Record& record) const {
     if (!record.key && key_) record.key = key_;
     record.partition = partition_;
@@ -58,10 +58,11 @@ class Common {
   int32_t partition_ = -1;
 };
 
-// What became of the records. Threads: any.
-class Outcome {
+// Counts and reports the delivery results. Threads: any.
+class DeliveryReport {
  public:
-  Outcome(Session& session, std::string topic) : session_(session), topic_(std::move(topic)) {}
+  DeliveryReport(Session& session, std::string topic)
+      : session_(session), topic_(std::move(topic)) {}
 
   void Add(const records::Delivery& delivery) {
     const std::lock_guard lock(mutex_);
@@ -78,11 +79,11 @@ class Outcome {
     }
   }
 
-  // Says it, once. `waiting` were not delivered and will not be. Returns why records are lost, if
-  // any are.
-  absl::Status Tell(size_t waiting) {
+  // Prints the summary on the first call. `waiting` is the number of records that will never be
+  // delivered. Returns the first delivery error, if any.
+  absl::Status PrintSummary(size_t waiting) {
     const std::lock_guard lock(mutex_);
-    if (std::exchange(is_told_, true)) return error_;
+    if (std::exchange(is_printed_, true)) return error_;
     lost_ += waiting;
     Invocation& invocation = session_.invocation();
     if (!session_.wants_json() && (written_ > 0 || lost_ == 0)) {
@@ -103,8 +104,8 @@ class Outcome {
   size_t written_ = 0;
   size_t lost_ = 0;
   records::Delivery last_;
-  absl::Status error_;  // The first.
-  bool is_told_ = false;
+  absl::Status error_;  // The first delivery error.
+  bool is_printed_ = false;
 };
 
 using Send = std::function<void(records::Record record)>;
@@ -142,9 +143,10 @@ absl::Status SendLines(const Options& options, std::istream& in, const Send& sen
   for (std::string line; lines.Next(line);) {
     const absl::StatusOr<records::Record> record = parser.Parse(line);
     if (!record.ok()) {
-      return Advise(record.status(), fmt::format("Lines are KEY{}VALUE: correct it, and send the "
-                                                 "lines from there on.",
-                                                 separator));
+      return Advise(record.status(),
+                    fmt::format("Each line must be KEY{}VALUE. Correct this line, and "
+                                "resend the input from this line on.",
+                                separator));
     }
     send(*record);
   }
@@ -161,7 +163,7 @@ absl::Status SendAll(Session& session, const std::string& file_text, const Send&
     return SendLines(options, in, send);
   } else if (words.size() == 1) {
     if (isatty(STDIN_FILENO) != 0) {
-      session.invocation().err << "Type a record a line; Ctrl-D ends.\n";
+      session.invocation().err << "Enter one record per line; press Ctrl-D to finish.\n";
     }
     return SendLines(options, session.invocation().in, send);
   }
@@ -173,25 +175,24 @@ absl::Status SendAll(Session& session, const std::string& file_text, const Send&
   return absl::OkStatus();
 }
 
-// Above all there is one place that values come from.
 absl::Status CheckProduceOptions(const Options& options) {
   const bool has_values = options.words().size() > 1;
   if (options.Has("delete") && !options.Has("key")) {
-    return Refuse("--delete needs a key", "Write --key KEY --delete.");
+    return Refuse("--delete needs a key", "Use --key KEY --delete.");
   }
   if (has_values + options.Has("delete") + options.Has("file") > 1) {
-    return Refuse("values come from one place",
-                  "Give them behind the topic, or --file, or --delete, or by standard input.");
+    return Refuse("more than one source of values",
+                  "Use only one of VALUE arguments, --file, --delete and standard input.");
   }
   if ((has_values || options.Has("delete")) &&
       (options.Has("key-separator") || options.Has("from-json"))) {
-    return Refuse("--key-separator and --from-json are for lines",
-                  "Give --key for a value behind the topic.");
+    return Refuse("--key-separator and --from-json apply only to --file and standard input",
+                  "Use --key to set the key of a VALUE argument.");
   }
   const std::string compression = options.Text("compression").value_or("none");
   if (!CodecNamed(compression)) {
-    return Refuse(fmt::format("there is no compression '{}'", compression),
-                  "Write gzip, snappy, lz4 or zstd.");
+    return Refuse(fmt::format("unknown compression type '{}'", compression),
+                  "Use gzip, snappy, lz4 or zstd.");
   }
   return absl::OkStatus();
 }
@@ -199,7 +200,7 @@ absl::Status CheckProduceOptions(const Options& options) {
 absl::StatusOr<int> Produce(Session& session) {
   const Options& options = session.options();
   RETURN_IF_ERROR(CheckProduceOptions(options));
-  ASSIGN_OR_RETURN(const Common common, Common::Read(options));
+  ASSIGN_OR_RETURN(const RecordDefaults defaults, RecordDefaults::Read(options));
   std::string text;
   if (const auto file = options.Text("file")) {
     ASSIGN_OR_RETURN(text, ReadTextFile(*file));
@@ -212,28 +213,29 @@ absl::StatusOr<int> Produce(Session& session) {
   RETURN_IF_ERROR(CheckPartition(topics[0], options.Number("partition")));
   const std::string missing = PartitionsWithoutLeader(topics, options.Number("partition"));
   if (!missing.empty()) {
-    session.invocation().err << "Nobody leads " << missing << ": records for it wait.\n";
+    session.invocation().err << "No leader for " << missing
+                             << ": records will be sent once a leader is elected.\n";
   }
   ASSIGN_OR_RETURN(client::Properties properties, session.ClientProperties());
   properties.emplace("client.id", "garam");
   if (const auto type = options.Text("compression")) properties["compression.type"] = *type;
 
-  std::signal(SIGPIPE, SIG_IGN);  // Records are written though nobody reads what became of them.
-  Outcome outcome(session, topic);
+  std::signal(SIGPIPE, SIG_IGN);  // Keep producing even if standard output is closed.
+  DeliveryReport report(session, topic);
   std::unique_ptr<records::Producer> producer;
-  // Nobody is left to take the error: the process ends then.
-  FlushOnSignal signal([&](size_t lost) { outcome.Tell(lost).IgnoreError(); });
+  // The process exits right after this callback, so the error has no recipient.
+  FlushOnSignal signal([&](size_t lost) { report.PrintSummary(lost).IgnoreError(); });
   records::Producer::Events events;
   events.warn = [&](std::string_view line) { session.ShowWarning(line); };
-  events.delivered = [&](const records::Delivery& delivery) { outcome.Add(delivery); };
+  events.delivered = [&](const records::Delivery& delivery) { report.Add(delivery); };
   ASSIGN_OR_RETURN(
       producer, records::Producer::Make(properties, topic, session.invocation().network, events));
   signal.Watch(*producer);
   const absl::Status status = SendAll(session, text, [&](records::Record record) {
-    common.AddTo(record);
+    defaults.AddTo(record);
     signal.Send(record);
   });
-  const absl::Status lost = outcome.Tell(producer->Flush());
+  const absl::Status lost = report.PrintSummary(producer->Flush());
   RETURN_IF_ERROR(status);
   RETURN_IF_ERROR(lost);
   return 0;
@@ -241,34 +243,36 @@ absl::StatusOr<int> Produce(Session& session) {
 
 constexpr Option kProduceOptions[] = {
     {.name = "key",
-     .help = "The key; records of a key stay in order, in one partition.",
+     .help = "The record key. Records with the same key go to one partition, in order.",
      .type = Type::kText,
      .value = "KEY",
      .letter = 'k'},
     {.name = "header",
-     .help = "A header; repeatable.",
+     .help = "A record header; repeatable.",
      .type = Type::kText,
      .value = "NAME=VALUE",
      .is_repeatable = true,
      .letter = 'H'},
     {.name = "partition",
-     .help = "Write to this partition, whatever the key is.",
+     .help = "Write to this partition, regardless of the key.",
      .type = Type::kInteger,
      .value = "PARTITION",
      .letter = 'p'},
     {.name = "file",
-     .help = "Write the lines of this text file, however an editor saved it.",
+     .help = "Write one record per line of this text file (UTF-8 or UTF-16).",
      .type = Type::kText,
      .value = "FILE",
      .letter = 'f'},
     {.name = "key-separator",
-     .help = "Lines begin with a key, which ends with this; \\t is a tab.",
+     .help = "Split each line into key and value at this text; \\t means a tab.",
      .type = Type::kText,
      .value = "TEXT"},
-    {.name = "from-json", .help = "Lines are records as `garam consume --json` prints them."},
-    {.name = "delete", .help = "Write a record without a value: compaction forgets the key."},
+    {.name = "from-json",
+     .help = "Parse each line as a record in the format of `garam consume --json`."},
+    {.name = "delete",
+     .help = "Write a tombstone (a null value), so that compaction deletes the key."},
     {.name = "compression",
-     .help = "gzip, snappy, lz4 or zstd.",
+     .help = "The compression type: gzip, snappy, lz4 or zstd.",
      .type = Type::kText,
      .value = "TYPE"},
 };
@@ -279,7 +283,7 @@ std::span<const Action> ProduceActions() {
   static constexpr Action kActions[] = {
       {.name = "",
        .words = "TOPIC [VALUE...]",
-       .summary = "Write records: each VALUE, or each line of standard input.",
+       .summary = "Write one record for each VALUE, or for each line of standard input.",
        .examples = "garam produce orders 'two pears' 'a melon'\n"
                    "garam produce orders --key anna --header source=shop 'two pears'\n"
                    "garam produce orders --file orders.txt --key-separator :\n"

@@ -22,7 +22,7 @@ namespace json = boost::json;
 constexpr char kBase64[] = "base64";
 constexpr size_t kShownColumns = 80;
 constexpr std::string_view kExample =
-    R"(A line is an object: {"key":"k","value":"v","headers":[{"key":"h","value":"x"}]}.)";
+    R"(Each line is a JSON object: {"key":"k","value":"v","headers":[{"key":"h","value":"x"}]}.)";
 
 json::value ValueOf(const std::optional<std::string_view>& bytes) {
   if (!bytes) return nullptr;
@@ -41,7 +41,7 @@ absl::StatusOr<std::optional<std::string>> BytesOf(const json::object& from, con
   }
   std::string bytes;
   if (absl::Base64Unescape(std::string(escaped->as_string()), &bytes)) return bytes;
-  return Refuse(fmt::format("\"{}\" is no base64", name), kExample);
+  return Refuse(fmt::format("\"{}\" is not valid base64", name), kExample);
 }
 
 }  // namespace
@@ -62,17 +62,17 @@ absl::StatusOr<ParsedRecord> ParsedRecord::Parse(const std::string& line) {
   const json::value parsed = json::parse(line, error);
   const json::object* const object = parsed.if_object();
   if (error || object == nullptr || !object->contains("value")) {
-    return Refuse(fmt::format("no record: {}", Shorten(line, kShownColumns)), kExample);
+    return Refuse(fmt::format("invalid record: {}", Shorten(line, kShownColumns)), kExample);
   }
   ParsedRecord record;
   ASSIGN_OR_RETURN(record.key_, BytesOf(*object, "key"));
   ASSIGN_OR_RETURN(record.value_, BytesOf(*object, "value"));
   const json::value* const headers = object->if_contains("headers");
   if (headers == nullptr || headers->is_null()) return record;
-  if (!headers->is_array()) return Refuse("\"headers\" is no array", kExample);
+  if (!headers->is_array()) return Refuse("\"headers\" is not an array", kExample);
   for (const json::value& header : headers->as_array()) {
     const json::object* const pair = header.if_object();
-    if (pair == nullptr) return Refuse("a header is no object", kExample);
+    if (pair == nullptr) return Refuse("a header is not an object", kExample);
     ASSIGN_OR_RETURN(const auto name, BytesOf(*pair, "key"));
     ASSIGN_OR_RETURN(auto value, BytesOf(*pair, "value"));
     record.headers_.emplace_back(name.value_or(""), std::move(value));

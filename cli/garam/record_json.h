@@ -1,4 +1,4 @@
-// Records as JSON: what `garam consume --json` prints is what `garam produce --from-json` reads.
+// The JSON form of records: `garam consume --json` writes it, `garam produce --from-json` reads it.
 //
 // Threads: any.
 #pragma once
@@ -12,17 +12,17 @@
 
 namespace garam::cli {
 
-// Bytes that are no UTF-8 stand as {"base64": "..."}.
+// Bytes that are not valid UTF-8 become {"base64": "..."}.
 boost::json::object ToJson(const records::Record& record);
 
-// A record that keeps its own text.
+// A record that owns its bytes.
 class ParsedRecord {
  public:
-  // An object with "value", and perhaps "key" and "headers"; where a record was does not matter.
-  // Values that are no text are taken as the JSON that they are.
+  // Parses an object with "value" and, optionally, "key" and "headers". Other fields are ignored.
+  // A key or value that is not a string, null or {"base64": ...} is stored as its JSON text.
   static absl::StatusOr<ParsedRecord> Parse(const std::string& line);
 
-  // Lasts as long as this does.
+  // The result points into this object.
   records::Record Get() const;
 
  private:

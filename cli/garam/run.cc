@@ -8,29 +8,29 @@
 
 namespace garam::cli {
 
-int RunGaram(Invocation& invocation, const Surroundings& surroundings) {
-  constexpr int kMisused = 2;
+int RunGaram(Invocation& invocation, const Environment& environment) {
+  constexpr int kUsageExitCode = 2;
   std::vector<std::string>& arguments = invocation.arguments;
   if (!arguments.empty() && arguments[0] == "help") {
     arguments.erase(arguments.begin());
     arguments.emplace_back("--help");
   }
-  const absl::StatusOr<Line> line = ParseLine(Areas(), arguments);
-  if (!line.ok()) {
+  const absl::StatusOr<ParsedArgs> parsed = ParseArgs(CommandGroups(), arguments);
+  if (!parsed.ok()) {
     const Options none;
-    Session(invocation, surroundings, none).PrintError(line.status());
-    return kMisused;
+    Session(invocation, environment, none).PrintError(parsed.status());
+    return kUsageExitCode;
   }
-  if (line->options.Has("version")) {
+  if (parsed->options.Has("version")) {
     invocation.out << "garam " << GARAM_VERSION << "\n";
     return 0;
   }
-  if (line->action == nullptr || line->options.Has("help")) {
-    invocation.out << HelpFor(*line);
+  if (parsed->action == nullptr || parsed->options.Has("help")) {
+    invocation.out << HelpFor(*parsed);
     return 0;
   }
-  Session session(invocation, surroundings, line->options);
-  const absl::StatusOr<int> code = line->action->run(session);
+  Session session(invocation, environment, parsed->options);
+  const absl::StatusOr<int> code = parsed->action->run(session);
   session.EndProgress();
   if (code.ok()) return *code;
   session.PrintError(code.status());

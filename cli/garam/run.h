@@ -1,4 +1,4 @@
-// Garam's own commands, from their words to their exit code.
+// The entry point of Garam's own commands.
 #pragma once
 
 #include "cli/command.h"
@@ -6,7 +6,7 @@
 
 namespace garam::cli {
 
-// 0: done; 1: an error, or what the command has to say; 2: the words made no sense.
-int RunGaram(Invocation& invocation, const Surroundings& surroundings);
+// Returns the exit code: 0 for success, 1 for an error or a failed check, 2 for a usage error.
+int RunGaram(Invocation& invocation, const Environment& environment);
 
 }  // namespace garam::cli

@@ -19,12 +19,12 @@ using std::chrono::seconds;
 constexpr std::string_view kDefaultBrokers = "127.0.0.1:9092";
 constexpr std::string_view kDefaultPort = ":9092";
 constexpr seconds kConnectTimeout{3};
-constexpr seconds kBetweenPlainProgress{10};
-constexpr std::string_view kWhereBrokersAre =
-    "Start the cluster, or say where it is: --brokers HOST:PORT, or GARAM_BROKERS in the "
-    "environment.";
+constexpr seconds kProgressLineInterval{10};
+constexpr std::string_view kBrokerAddressHint =
+    "Start the cluster, or specify its address with --brokers HOST:PORT or the environment "
+    "variable GARAM_BROKERS.";
 
-// With Kafka's usual port where one has none.
+// Appends the default port to each address that has no port.
 std::string WithPorts(const std::string& brokers) {
   std::vector<std::string> addresses = absl::StrSplit(brokers, ',', absl::SkipWhitespace());
   for (std::string& address : addresses) {
@@ -35,23 +35,24 @@ std::string WithPorts(const std::string& brokers) {
   return absl::StrJoin(addresses, ",");
 }
 
-// Node -1 is an address that the user gave. That another one answers is known by then.
-bool IsOfGivenAddress(std::string_view warning) {
+// Node -1 is a bootstrap address. Warnings about it are noise once any bootstrap broker is
+// reachable.
+bool IsAboutBootstrapAddress(std::string_view warning) {
   return warning.find("node -1 ") != std::string_view::npos;
 }
 
 }  // namespace
 
-Session::Session(Invocation& invocation, const Surroundings& surroundings, const Options& options)
-    : invocation_(invocation), surroundings_(surroundings), options_(options) {}
+Session::Session(Invocation& invocation, const Environment& environment, const Options& options)
+    : invocation_(invocation), environment_(environment), options_(options) {}
 
 absl::StatusOr<client::Properties> Session::ClientProperties() const {
   ASSIGN_OR_RETURN(client::Properties properties, FileProperties(options_, "command-config"));
-  // A person waits: shorter than Kafka's minute.
+  // Shorter than Kafka's defaults, because these commands are interactive.
   properties.emplace("default.api.timeout.ms", "20000");
   properties.emplace("request.timeout.ms", "15000");
   std::string& servers = properties["bootstrap.servers"];
-  if (!surroundings_.brokers.empty()) servers = surroundings_.brokers;
+  if (!environment_.brokers.empty()) servers = environment_.brokers;
   servers = options_.Text("brokers").value_or(servers);
   servers = WithPorts(servers.empty() ? std::string(kDefaultBrokers) : servers);
   return properties;
@@ -66,8 +67,8 @@ absl::Status Session::CheckReachable(const client::ClientSettings& settings) {
     failures.push_back(
         fmt::format("{} ({})", endpoint.ToString(), std::string(connection.status().message())));
   }
-  return Refuse(fmt::format("no broker answers at {}", absl::StrJoin(failures, ", ")),
-                kWhereBrokersAre);
+  return Refuse(fmt::format("cannot connect to a broker at {}", absl::StrJoin(failures, ", ")),
+                kBrokerAddressHint);
 }
 
 absl::StatusOr<client::Client*> Session::Connect() {
@@ -75,17 +76,17 @@ absl::StatusOr<client::Client*> Session::Connect() {
   ASSIGN_OR_RETURN(const client::Properties properties, ClientProperties());
   absl::StatusOr<client::ClientSettings> settings =
       client::SettingsOf(properties, invocation_.network);
-  if (!settings.ok()) return Advise(settings.status(), kWhereBrokersAre);
+  if (!settings.ok()) return Advise(settings.status(), kBrokerAddressHint);
   RETURN_IF_ERROR(CheckReachable(*settings));
   const auto warn = [this](std::string_view line) {
-    if (!IsOfGivenAddress(line)) unreachable_ = line;
+    if (!IsAboutBootstrapAddress(line)) unreachable_ = line;
   };
   client_ = std::make_unique<client::Client>(*std::move(settings), invocation_.network, warn);
   return client_.get();
 }
 
 void Session::ShowWarning(std::string_view line) {
-  if (!IsOfGivenAddress(line)) invocation_.err << surroundings_.err.Escape(line) << "\n";
+  if (!IsAboutBootstrapAddress(line)) invocation_.err << environment_.err.Escape(line) << "\n";
 }
 
 void Session::Print(const Table& table, std::string_view if_empty) {
@@ -112,14 +113,14 @@ void Session::PrintParagraph(std::string_view text, const boost::json::value& va
 }
 
 void Session::ShowProgress(std::string_view text) {
-  const Terminal& terminal = surroundings_.err;
+  const Terminal& terminal = environment_.err;
   if (terminal.columns > 0) {
     invocation_.err << "\r\x1b[K" << Shorten(terminal.Escape(text), terminal.columns - 1)
                     << std::flush;
     has_progress_ = true;
   } else if (const client::Time now = invocation_.network.Now(); now >= next_progress_) {
     invocation_.err << text << std::endl;
-    next_progress_ = now + kBetweenPlainProgress;
+    next_progress_ = now + kProgressLineInterval;
   }
 }
 
@@ -133,16 +134,15 @@ void Session::PrintError(const absl::Status& status, std::string_view about) {
   if (!about.empty() && text.find(fmt::format("'{}'", about)) == std::string::npos) {
     text = fmt::format("{}: {}", about, text);
   }
-  std::string advice = AdviceFor(status);
+  std::string hint = AdviceFor(status);
   if (!unreachable_.empty() && client::CodeOf(status) == kafka::ErrorCode::kRequestTimedOut) {
-    advice = fmt::format(
-        "{} That is the address that the broker gives to clients: correct its "
-        "advertised.listeners.",
+    hint = fmt::format(
+        "{} The broker advertises this address to clients: correct its advertised.listeners.",
         unreachable_);
   }
-  const Terminal& terminal = surroundings_.err;
+  const Terminal& terminal = environment_.err;
   invocation_.err << terminal.Paint("error:", Colour::kBad) << " " << terminal.Escape(text) << "\n"
-                  << terminal.Paint("hint:", Colour::kWarning) << " " << terminal.Escape(advice)
+                  << terminal.Paint("hint:", Colour::kWarning) << " " << terminal.Escape(hint)
                   << "\n";
 }
 

@@ -1,5 +1,4 @@
-// What an action of Garam's own commands works with: its options, the cluster, and where its
-// findings go.
+// The context of one action of Garam's own commands: its options, its client and its output.
 //
 // Threads: one.
 #pragma once
@@ -20,50 +19,48 @@
 
 namespace garam::cli {
 
-// What the process around a command is like.
-struct Surroundings {
-  std::string brokers{};  // GARAM_BROKERS, empty where it is not set.
+// The properties of the process that a command depends on.
+struct Environment {
+  std::string brokers{};  // The value of GARAM_BROKERS, or empty.
   Terminal out{};         // Standard output.
   Terminal err{};
 };
 
 class Session {
  public:
-  // What is given outlives it.
-  Session(Invocation& invocation, const Surroundings& surroundings, const Options& options);
+  // The arguments must outlive the session.
+  Session(Invocation& invocation, const Environment& environment, const Options& options);
 
   const Options& options() const { return options_; }
-  // What stands behind the command's name and is no option.
+  // The positional arguments after the command's name.
   const std::vector<std::string>& words() const { return options_.words(); }
   Invocation& invocation() { return invocation_; }
-  const Surroundings& surroundings() const { return surroundings_; }
-  const Terminal& terminal() const { return surroundings_.out; }
+  const Environment& environment() const { return environment_; }
+  const Terminal& terminal() const { return environment_.out; }
   bool wants_json() const { return options_.Has("json"); }
 
-  // The settings of a client of Kafka's, bootstrap.servers among them.
+  // The Kafka client settings, including bootstrap.servers.
   absl::StatusOr<client::Properties> ClientProperties() const;
-  // Connected at the first call, which fails at once where no broker answers.
+  // Connects on the first call, and fails without retrying if no bootstrap broker is reachable.
   absl::StatusOr<client::Client*> Connect();
-  // What a client for records says of its connections, once Connect has found a broker.
+  // Prints a warning of a producer or consumer. Call it only after Connect has succeeded.
   void ShowWarning(std::string_view line);
 
-  // The rows, or an array of them with --json. Where there are none, `if_empty` says so on standard
-  // error.
+  // Prints the table, or a JSON array with --json. For an empty table without --json, prints
+  // `if_empty`, if given, to standard error instead.
   void Print(const Table& table, std::string_view if_empty = {});
-  // `text`, whose last line need not end, or `value` in a line with --json.
+  // Prints `text` and ends its last line. With --json, prints `value` on one line instead.
   void Print(std::string_view text, const boost::json::value& value);
-  // The same in paragraphs, an empty line between them.
+  // Like Print, with an empty line between successive texts.
   void PrintParagraph(std::string_view text, const boost::json::value& value);
-  // How far a long work is: a line of standard error that the next one replaces, where that is a
-  // terminal. Elsewhere a line when `seconds_between` have passed.
+  // Prints a progress line to standard error. On a terminal it replaces the previous one; otherwise
+  // at most one line is printed every 10 s.
   void ShowProgress(std::string_view text);
   void EndProgress();
 
-  // Prints an error and what to do about it. `about` stands in front where the error does not name
-  // it.
+  // Prints an error and its hint. The error is prefixed with `about`, unless it already quotes it.
   void PrintError(const absl::Status& status, std::string_view about = {});
-  // Calls `act` for each name, also behind one that failed: its error is printed. Returns the exit
-  // code.
+  // Calls `act` for every name, and prints each error. Returns 1 if any call failed, otherwise 0.
   int ForEach(const std::vector<std::string>& names,
               absl::FunctionRef<absl::Status(const std::string& name)> act);
 
@@ -71,10 +68,10 @@ class Session {
   absl::Status CheckReachable(const client::ClientSettings& settings);
 
   Invocation& invocation_;
-  const Surroundings& surroundings_;
+  const Environment& environment_;
   const Options& options_;
   std::unique_ptr<client::Client> client_;
-  std::string unreachable_;  // The last broker that did not answer where it says it is.
+  std::string unreachable_;  // The last warning about an unreachable advertised address.
   bool has_paragraph_ = false;
   bool has_progress_ = false;
   client::Time next_progress_{};

@@ -12,8 +12,8 @@ absl::StatusOr<std::vector<client::ConfigChange>> ParseChanges(
   for (const std::string& text : set) {
     const size_t equals = text.find('=');
     if (equals == std::string::npos || equals == 0) {
-      return Refuse(fmt::format("'{}' is no setting", text),
-                    "Write KEY=VALUE, for example retention.ms=3600000.");
+      return Refuse(fmt::format("invalid setting '{}'", text),
+                    "Use KEY=VALUE, for example retention.ms=3600000.");
     }
     changes.push_back({text.substr(0, equals), text.substr(equals + 1)});
   }

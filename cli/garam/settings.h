@@ -1,4 +1,4 @@
-// Settings as people type them: key=value.
+// Parses configuration changes given on the command line.
 //
 // Threads: any.
 #pragma once
@@ -11,7 +11,7 @@
 
 namespace garam::cli {
 
-// The keys of `set` get their values, those of `unset` their defaults.
+// `set` holds KEY=VALUE arguments; `unset` holds the keys to reset to their defaults.
 absl::StatusOr<std::vector<client::ConfigChange>> ParseChanges(
     const std::vector<std::string>& set, const std::vector<std::string>& unset);
 

@@ -13,7 +13,7 @@ namespace garam::cli {
 namespace {
 
 constexpr size_t kGap = 2;
-constexpr size_t kNarrowest = 8;  // What a text is shortened to at most.
+constexpr size_t kColumnWidthMin = 8;  // No column is shortened below this width.
 
 std::string Heading(std::string_view name) {
   std::string heading;
@@ -63,7 +63,7 @@ std::vector<size_t> Table::Widths(const std::vector<std::vector<std::string>>& t
   while (total > terminal.columns) {
     size_t widest = widths.size();
     for (size_t i = 0; i < widths.size(); ++i) {
-      if (is_numeric[i] || widths[i] <= kNarrowest) continue;
+      if (is_numeric[i] || widths[i] <= kColumnWidthMin) continue;
       if (widest == widths.size() || widths[i] > widths[widest]) widest = i;
     }
     if (widest == widths.size()) break;

@@ -1,4 +1,4 @@
-// What a command has found, in rows: aligned for people, or as JSON.
+// A command's result as a table, printed in aligned columns or as JSON.
 //
 // Threads: any.
 #pragma once
@@ -22,7 +22,7 @@ struct Cell {
   Colour colour;
 };
 
-// Null for none.
+// Maps nullopt to JSON null.
 template <class Value>
 boost::json::value OrNull(const std::optional<Value>& value) {
   return value ? boost::json::value(*value) : boost::json::value();
@@ -30,20 +30,20 @@ boost::json::value OrNull(const std::optional<Value>& value) {
 
 boost::json::array ListOf(const std::vector<int32_t>& numbers);
 
-// As people read it: null is "-", the parts of an array stand with commas between them.
+// The text of a cell: null is "-", and an array's elements are separated by commas.
 std::string TextOf(const boost::json::value& value);
 
 class Table {
  public:
-  // By the names that JSON has them under: in_sync is headed IN-SYNC.
+  // `columns` are the JSON field names. The heading of in_sync is IN-SYNC.
   explicit Table(std::vector<std::string> columns) : columns_(std::move(columns)) {}
 
-  // As many cells as there are columns.
+  // `row` must have one cell per column.
   void Add(std::vector<Cell> row) { rows_.push_back(std::move(row)); }
 
   bool is_empty() const { return rows_.empty(); }
 
-  // Numbers stand to the right. Where the terminal is narrower, the widest texts are shortened.
+  // Numbers are right-aligned. On a narrow terminal, the widest text columns are truncated.
   std::string Text(const Terminal& terminal) const;
   // An object for each row.
   boost::json::array Json() const;

@@ -16,31 +16,31 @@ namespace {
 
 constexpr std::string_view kEllipsis = "…";
 
-// The locale that knows UTF-8 whatever the user's is; wcwidth has no other way to be told.
+// A UTF-8 locale, independent of the user's. wcwidth takes its encoding from the locale.
 locale_t Utf8() {
   static const locale_t kLocale = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
   return kLocale;
 }
 
-// Takes one letter from the front of `text`; returns its columns. A broken byte takes one.
-size_t TakeLetter(std::string_view& text) {
+// Removes the first character of `text` and returns its width. An invalid byte has width 1.
+size_t TakeCharacter(std::string_view& text) {
   std::mbstate_t state{};
-  wchar_t letter = 0;
-  const size_t size = std::mbrtowc(&letter, text.data(), text.size(), &state);
-  const bool is_broken = size == 0 || size > text.size();
-  text.remove_prefix(is_broken ? 1 : size);
-  return is_broken ? 1 : static_cast<size_t>(std::max(0, wcwidth(letter)));
+  wchar_t character = 0;
+  const size_t size = std::mbrtowc(&character, text.data(), text.size(), &state);
+  const bool is_invalid = size == 0 || size > text.size();
+  text.remove_prefix(is_invalid ? 1 : size);
+  return is_invalid ? 1 : static_cast<size_t>(std::max(0, wcwidth(character)));
 }
 
-// While it lives, this thread reads UTF-8.
-class ReadsUtf8 {
+// Switches the calling thread to the UTF-8 locale for the lifetime of the object.
+class ScopedUtf8Locale {
  public:
-  ReadsUtf8() : before_(Utf8() == nullptr ? nullptr : uselocale(Utf8())) {}
-  ~ReadsUtf8() {
+  ScopedUtf8Locale() : before_(Utf8() == nullptr ? nullptr : uselocale(Utf8())) {}
+  ~ScopedUtf8Locale() {
     if (before_ != nullptr) uselocale(before_);
   }
-  ReadsUtf8(const ReadsUtf8&) = delete;
-  ReadsUtf8& operator=(const ReadsUtf8&) = delete;
+  ScopedUtf8Locale(const ScopedUtf8Locale&) = delete;
+  ScopedUtf8Locale& operator=(const ScopedUtf8Locale&) = delete;
 
  private:
   const locale_t before_;
@@ -81,9 +81,9 @@ Terminal TerminalOf(int descriptor) {
   winsize size{};
   const bool is_known = ioctl(descriptor, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
   terminal.columns = is_known ? size.ws_col : 80;
-  const char* const refused = std::getenv("NO_COLOR");
+  const char* const no_color = std::getenv("NO_COLOR");
   const char* const kind = std::getenv("TERM");
-  terminal.has_colour = (refused == nullptr || *refused == '\0') && kind != nullptr &&
+  terminal.has_colour = (no_color == nullptr || *no_color == '\0') && kind != nullptr &&
                         std::string_view(kind) != "dumb";
   return terminal;
 }
@@ -93,21 +93,21 @@ std::string Counted(size_t count, std::string_view what) {
 }
 
 size_t WidthOf(std::string_view text) {
-  const ReadsUtf8 guard;
+  const ScopedUtf8Locale guard;
   size_t columns = 0;
-  while (!text.empty()) columns += TakeLetter(text);
+  while (!text.empty()) columns += TakeCharacter(text);
   return columns;
 }
 
 std::string Shorten(std::string_view text, size_t columns) {
   if (WidthOf(text) <= columns) return std::string(text);
   if (columns == 0) return {};
-  const ReadsUtf8 guard;
+  const ScopedUtf8Locale guard;
   size_t taken = 0;
   std::string_view rest = text;
   while (true) {
     std::string_view after = rest;
-    taken += TakeLetter(after);
+    taken += TakeCharacter(after);
     if (taken > columns - 1) break;
     rest = after;
   }

@@ -45,8 +45,9 @@ absl::StatusOr<int> ListTopics(Session& session) {
   // A broker that is cut off from the majority misses new topics, and sees no leaders.
   const bool may_be_cut_off = table.is_empty() || !PartitionsWithoutLeader(topics, {}).empty();
   const bool is_current = !may_be_cut_off || ConfirmController(session, *client, -1).has_value();
-  session.Print(table, is_current ? "There are no topics yet. `garam topic create TOPIC` makes one."
-                                  : "This broker knows no topics.");
+  session.Print(table, is_current
+                           ? "There are no topics yet. Create one with `garam topic create TOPIC`."
+                           : "This broker knows no topics.");
   return 0;
 }
 
@@ -63,22 +64,23 @@ absl::Status CreateOne(Session& session, client::Client& client,
   for (const auto& [key, value] : configs) topic.configs.push_back({key, *value});
   const auto response = client.Send<kafka::CreateTopicsResponse>(
       client::Target::Controller(), request,
-      [](const auto& answer) { return client::FirstError(answer.topics); });
+      [](const auto& reply) { return client::FirstError(reply.topics); });
   if (client::CodeOf(response.status()) == kafka::ErrorCode::kTopicAlreadyExists &&
       options.Has("if-not-exists")) {
-    session.Print(fmt::format("Topic {} is there.", name), {{"topic", name}, {"created", false}});
+    session.Print(fmt::format("Topic {} already exists.", name),
+                  {{"topic", name}, {"created", false}});
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(response.status());
-  const auto& made = response->topics.front();
+  const auto& created = response->topics.front();
   session.Print(fmt::format("Created topic {}: {}, {}.", name,
-                            Counted(static_cast<size_t>(made.num_partitions), "partition"),
-                            Counted(static_cast<size_t>(made.replication_factor), "replica")),
+                            Counted(static_cast<size_t>(created.num_partitions), "partition"),
+                            Counted(static_cast<size_t>(created.replication_factor), "replica")),
                 {{"topic", name},
                  {"created", true},
-                 {"partitions", made.num_partitions},
-                 {"replicas", made.replication_factor}});
-  const std::string warning = FewBrokersWarning(client, name, made.replication_factor);
+                 {"partitions", created.num_partitions},
+                 {"replicas", created.replication_factor}});
+  const std::string warning = FewBrokersWarning(client, name, created.replication_factor);
   if (!warning.empty()) session.invocation().err << "hint: " << warning << "\n";
   return absl::OkStatus();
 }
@@ -96,7 +98,7 @@ boost::json::value OrNull(int32_t node) {
   return node < 0 ? boost::json::value() : boost::json::value(node);
 }
 
-// The partitions of `topic`, with the offsets of those that somebody leads.
+// The partitions of `topic`. Only partitions that have a leader show offsets.
 Table PartitionsOfTopic(client::Client& client, const Topic& topic) {
   std::vector<client::TopicPartition> led;
   for (const auto& partition : topic.partitions) {
@@ -115,12 +117,12 @@ Table PartitionsOfTopic(client::Client& client, const Topic& topic) {
   Table table({"partition", "leader", "replicas", "in_sync", "start_offset", "end_offset"});
   for (const auto& partition : partitions) {
     const int32_t index = partition.partition_index;
-    const bool is_whole = partition.isr_nodes.size() == partition.replica_nodes.size();
+    const bool is_in_sync = partition.isr_nodes.size() == partition.replica_nodes.size();
     table.Add(
         {index,
          {OrNull(partition.leader_id), partition.leader_id < 0 ? Colour::kBad : Colour::kNone},
          ListOf(partition.replica_nodes),
-         {ListOf(partition.isr_nodes), is_whole ? Colour::kNone : Colour::kWarning},
+         {ListOf(partition.isr_nodes), is_in_sync ? Colour::kNone : Colour::kWarning},
          offset(starts, index),
          offset(ends, index)});
   }
@@ -128,7 +130,7 @@ Table PartitionsOfTopic(client::Client& client, const Topic& topic) {
 }
 
 absl::Status DescribeTopic(Session& session, client::Client& client, const Topic& topic) {
-  constexpr int8_t kOfTopic = 1;
+  constexpr int8_t kTopicConfigSource = 1;
   ASSIGN_OR_RETURN(const std::vector<client::Config> settings,
                    client::DescribeConfigs(client, {client::ResourceType::kTopic, *topic.name}));
   const Table table = PartitionsOfTopic(client, topic);
@@ -136,7 +138,7 @@ absl::Status DescribeTopic(Session& session, client::Client& client, const Topic
   std::string text = fmt::format("{}  {}\n", session.terminal().Paint(*topic.name, Colour::kBold),
                                  topic.topic_id.ToString());
   for (const client::Config& setting : settings) {
-    if (setting.config_source != kOfTopic) continue;
+    if (setting.config_source != kTopicConfigSource) continue;
     own[setting.name] = setting.value.value_or("");
     text +=
         fmt::format("{}={}\n", setting.name, session.terminal().Escape(setting.value.value_or("")));
@@ -167,7 +169,7 @@ absl::Status AddPartitions(client::Client& client, const std::string& name, int3
   return client
       .Send<kafka::CreatePartitionsResponse>(
           client::Target::Controller(), request,
-          [](const auto& answer) { return client::FirstError(answer.results); })
+          [](const auto& reply) { return client::FirstError(reply.results); })
       .status();
 }
 
@@ -177,7 +179,7 @@ absl::StatusOr<int> Alter(Session& session) {
                    ParseChanges(options.Texts("set"), options.Texts("unset")));
   const auto partitions = options.Number("partitions");
   if (!partitions && changes.empty()) {
-    return Refuse("nothing to change was named", "Add --partitions, --set or --unset.");
+    return Refuse("no change was specified", "Add --partitions, --set or --unset.");
   }
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(*client));
@@ -205,7 +207,7 @@ absl::StatusOr<int> DeleteTopics(Session& session) {
     RETURN_IF_ERROR(client
                         ->Send<kafka::DeleteTopicsResponse>(
                             client::Target::Controller(), request,
-                            [](const auto& answer) { return client::FirstError(answer.responses); })
+                            [](const auto& reply) { return client::FirstError(reply.responses); })
                         .status());
     session.Print(fmt::format("Deleted topic {}.", name), {{"topic", name}, {"deleted", true}});
     return absl::OkStatus();
@@ -213,40 +215,40 @@ absl::StatusOr<int> DeleteTopics(Session& session) {
 }
 
 constexpr Option kTopicListOptions[] = {
-    {.name = "internal", .help = "With the topics that the brokers keep for themselves."},
+    {.name = "internal", .help = "Include internal topics."},
 };
 constexpr Option kCreateOptions[] = {
     {.name = "partitions",
-     .help = "How many partitions; default: the brokers' num.partitions.",
+     .help = "The number of partitions; default: the brokers' num.partitions.",
      .type = Type::kInteger,
      .value = "COUNT",
      .letter = 'p'},
     {.name = "replicas",
-     .help = "How many brokers keep each partition; default: 3, or as many as there are.",
+     .help = "The replication factor; default: 3, or the number of brokers if that is lower.",
      .type = Type::kInteger,
      .value = "COUNT",
      .letter = 'r'},
     {.name = "config",
-     .help = "A setting of the topic; repeatable.",
+     .help = "A topic setting; repeatable.",
      .type = Type::kText,
      .value = "KEY=VALUE",
      .is_repeatable = true,
      .letter = 'c'},
-    {.name = "if-not-exists", .help = "No error when the topic is there."},
+    {.name = "if-not-exists", .help = "Do not fail if the topic already exists."},
 };
 constexpr Option kAlterOptions[] = {
     {.name = "partitions",
-     .help = "How many partitions there are to be then. Keys go to other partitions afterwards.",
+     .help = "The new number of partitions. This changes which partition a key maps to.",
      .type = Type::kInteger,
      .value = "COUNT",
      .letter = 'p'},
     {.name = "set",
-     .help = "A setting; repeatable.",
+     .help = "Change a setting; repeatable.",
      .type = Type::kText,
      .value = "KEY=VALUE",
      .is_repeatable = true},
     {.name = "unset",
-     .help = "A setting that goes back to its default; repeatable.",
+     .help = "Reset a setting to its default; repeatable.",
      .type = Type::kText,
      .value = "KEY",
      .is_repeatable = true},
@@ -264,7 +266,7 @@ std::span<const Action> TopicActions() {
        kCreateOptions, Create},
       {"describe",
        "TOPIC...",
-       "Show where the partitions of topics are, and the topics' settings.",
+       "Show the partitions, replicas and settings of topics.",
        "garam topic describe orders",
        {},
        DescribeTopics},
@@ -274,7 +276,7 @@ std::span<const Action> TopicActions() {
        kAlterOptions, Alter},
       {"delete",
        "TOPIC...",
-       "Delete topics with all that is in them.",
+       "Delete topics and all their records.",
        "garam topic delete orders",
        {},
        DeleteTopics},

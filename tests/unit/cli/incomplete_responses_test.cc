@@ -62,7 +62,7 @@ class IncompleteResponsesTest : public GaramTest {
     network_.answer = EmptyResponse;
   }
 
-  // Runs a command of either kind; returns all that it prints, after its exit code.
+  // Runs a `garam` or kafka-* command. Returns its exit code, followed by all its output.
   std::string Transcript(const std::string& line) {
     std::vector<std::string> words = absl::StrSplit(line, ' ');
     int code = 0;
@@ -78,7 +78,7 @@ class IncompleteResponsesTest : public GaramTest {
     return "exit " + std::to_string(code) + "\n" + out_.str() + err_.str();
   }
 
-  // DescribeTopicPartitions gets topic t, with this cursor.
+  // Responds to DescribeTopicPartitions with topic t and this cursor.
   void DescribeTopicWith(
       const std::optional<kafka::DescribeTopicPartitionsResponseCursor>& cursor) {
     network_.answer = [cursor](const Request& request) {
@@ -123,7 +123,7 @@ TEST_F(IncompleteResponsesTest, AnEmptyResponseIsAnError) {
   }
 }
 
-TEST_F(IncompleteResponsesTest, APartitionThatIsLeftOutGetsAnErrorOfItsOwn) {
+TEST_F(IncompleteResponsesTest, AnOmittedPartitionGetsItsOwnError) {
   const std::string file = testing::TempDir() + "/incomplete-offsets.json";
   std::ofstream(file) << R"({"partitions":[{"topic":"t","partition":0,"offset":1}]})";
   EXPECT_THAT(Transcript("kafka-delete-records --offset-json-file " + file),

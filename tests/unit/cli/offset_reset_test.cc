@@ -20,7 +20,7 @@ int64_t Planned(OffsetReset reset, KnownOffsets known = kKnown) {
   return PlanOffset(reset, known)->offset;
 }
 
-TEST(PlanOffset, GoesWhereItIsSent) {
+TEST(PlanOffset, ResolvesEachTarget) {
   EXPECT_EQ(Planned({To::kEarliest}), 10);
   EXPECT_EQ(Planned({To::kLatest}), 20);
   EXPECT_EQ(Planned({To::kCurrent}), 15);
@@ -49,7 +49,7 @@ TEST(PlanOffset, WithoutAnOffsetThereIsNothingToShift) {
   EXPECT_EQ(Planned({To::kCurrent}, fresh), 20);
 }
 
-TEST(PlanOffset, WithoutARecordThatNewItIsTheEnd) {
+TEST(PlanOffset, ATimeAfterTheLastRecordGivesTheEndOffset) {
   const auto planned = PlanOffset({To::kTime, 1}, kKnown);
   EXPECT_EQ(planned->offset, 20);
   EXPECT_EQ(planned->note, Note::kNothingThatNew);
@@ -67,7 +67,7 @@ TEST(DateTime, IsUtcOrHasAZone) {
   EXPECT_EQ(client::ParseDateTime("1970-1-1T0:0:0.0").value_or(-1), 0);
 }
 
-TEST(DateTime, MustBeWhole) {
+TEST(DateTime, MustBeComplete) {
   for (const std::string text :
        {"2023-11-14T22:13:24", "2023-11-14T22:13:24Z", "2023-13-14T22:13:24.500",
         "2023-02-30T22:13:24.500", "2023-11-14T24:13:24.500", "2023-11-14T22:60:24.500",
@@ -117,7 +117,7 @@ TEST(OffsetFile, HasTheOffsetsOfOneGroupOrOfMany) {
   }
 }
 
-TEST(OffsetFile, IsTakenAsSpreadsheetsSaveIt) {
+TEST(OffsetFile, AcceptsSpreadsheetFormats) {
   for (const std::string text : {"topic;partition;offset\norders;0;7\n;;\n",
                                  "TOPIC\tPARTITION\tNEW-OFFSET\norders\t0\t7\n\t\t\n",
                                  " \"orders\" , \"0\" , \"7\" \n,,\n", "orders,0,7,,\n,,,,\n"}) {
@@ -127,7 +127,7 @@ TEST(OffsetFile, IsTakenAsSpreadsheetsSaveIt) {
   }
 }
 
-TEST(OffsetFile, MayHaveAHeadingInAnyWords) {
+TEST(OffsetFile, MayHaveAHeadingInAnyLanguage) {
   for (const std::string heading :
        {"토픽,파티션,오프셋", "\nTopic;Partition;Offset (new)", "group,topic,partition,position"}) {
     const auto file = ParseOffsetFile(heading + "\norders,0,7", "g");
@@ -145,7 +145,7 @@ TEST(OffsetFile, RefusesOtherColumnsAndMistypedRows) {
   EXPECT_FALSE(ParseOffsetFile("orders,0,7\norders,all,latest", "g").ok());
 }
 
-TEST(OffsetFile, KeepsMarksWithinAName) {
+TEST(OffsetFile, KeepsQuotationMarksWithinAName) {
   const auto file = ParseOffsetFile("a\"b\"c,orders,0,7", std::nullopt);
   ASSERT_TRUE(file.ok()) << file.status();
   EXPECT_EQ(file->begin()->first, "a\"b\"c");
@@ -160,7 +160,7 @@ TEST(OffsetFile, ErrorsNameTheLine) {
             "line 1: expected group,topic,partition,offset: orders,0,7");
 }
 
-TEST(OffsetFile, TakesWhatWasQuoted) {
+TEST(OffsetFile, QuotedValuesRoundTrip) {
   for (const std::string group : {"g", "a,b", "say \"so\"", "\"", " a"}) {
     const auto file = ParseOffsetFile(QuoteCsv(group) + ",orders,0,7", std::nullopt);
     ASSERT_TRUE(file.ok()) << file.status();

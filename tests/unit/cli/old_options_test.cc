@@ -77,7 +77,7 @@ TEST_F(OldOptionsTest, RunClassAcceptsOldAndNewPackagesAndOptionsForTheJvm) {
   }
 }
 
-TEST_F(OldOptionsTest, RunClassListsItsClassesInOneLineAndHasThemAll) {
+TEST_F(OldOptionsTest, RunClassSupportsEveryClassItLists) {
   EXPECT_EQ(Run("kafka-run-class com.example.TopicCommand"), 1);
   const std::string line = err_.str();
   EXPECT_EQ(line.find('\n'), line.size() - 1);

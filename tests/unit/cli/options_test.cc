@@ -41,7 +41,7 @@ TEST(Options, TakeValuesInEachForm) {
   }
 }
 
-TEST(Options, SomeMayHaveAValue) {
+TEST(Options, AValueMayBeOptional) {
   for (const auto& [arguments, value] :
        {std::pair<std::vector<std::string>, std::optional<std::string>>{{"--state", "a"}, "a"},
         {{"--state=a", "--list"}, "a"},
@@ -54,7 +54,7 @@ TEST(Options, SomeMayHaveAValue) {
   }
 }
 
-TEST(Options, WhatBelongsToNoneIsKept) {
+TEST(Options, KeepsPositionalArguments) {
   const auto options = Options::Parse(kSyntax, {"a", "--list", "b", "--", "--topic"});
   ASSERT_TRUE(options.ok());
   EXPECT_THAT(options->words(), ElementsAre("a", "b", "--topic"));
@@ -69,13 +69,13 @@ TEST(Options, OnlySomeMayBeRepeated) {
             "Found multiple arguments for option topic, but you asked for only one");
 }
 
-TEST(Options, RefuseWhatKafkasDo) {
+TEST(Options, ErrorsMatchKafka) {
   EXPECT_EQ(OptionsErrorOf({"--tpoic", "a"}), "tpoic is not a recognized option");
   EXPECT_EQ(OptionsErrorOf({"--top", "a"}), "top is not a recognized option");
   EXPECT_EQ(OptionsErrorOf({"--topic"}), "Option topic requires an argument");
 }
 
-TEST(Options, NumbersAreWhole) {
+TEST(Options, NumbersMustBeIntegers) {
   for (const std::string text : {"x", "", "1.5", "3 ", "2147483648"}) {
     EXPECT_EQ(OptionsErrorOf({"--partitions", text}),
               "Cannot parse argument '" + text + "' of option partitions");
@@ -85,7 +85,7 @@ TEST(Options, NumbersAreWhole) {
   EXPECT_EQ(options->Number("partitions"), 3);
 }
 
-TEST(Options, CheckLooksAtWhatItIsAskedFor) {
+TEST(Options, CheckCoversOnlyTheNamedOptions) {
   const auto options = Options::Parse(kSyntax, {"--partitions", "x", "--topic", "a"});
   EXPECT_TRUE(options->Check({"topic"}).ok());
   EXPECT_FALSE(options->Check({"partitions"}).ok());

@@ -24,7 +24,7 @@ std::vector<std::string> Split(const std::string& text) {
   return lines;
 }
 
-TEST(LineSplitter, KnowsEachEndOfALine) {
+TEST(LineSplitter, AcceptsEveryLineEnding) {
   EXPECT_THAT(Split("a\nb\r\nc\rd"), ElementsAre("a", "b", "c", "d"));
   EXPECT_THAT(Split("\n\r\n\r\r\n"), ElementsAre("", "", "", ""));
   EXPECT_THAT(Split(""), IsEmpty());
@@ -44,7 +44,7 @@ absl::StatusOr<std::vector<std::string>> SplitAfterMark(const std::string& bytes
   return lines;
 }
 
-TEST(LineSplitter, ReadsWhatAByteOrderMarkAnnounces) {
+TEST(LineSplitter, DecodesByTheByteOrderMark) {
   // U+0A0D holds the bytes of both line ends in UTF-16.
   for (const std::string& bytes :
        {std::string("\xEF\xBB\xBFk\r\n\u0A0D"), std::string("\xFF\xFEk\0\r\0\n\0\r\n", 10),
@@ -63,7 +63,7 @@ TEST(LineSplitter, KeepsBytesThatOnlyBeginLikeAMark) {
   }
 }
 
-TEST(LineSplitter, DoesNotWaitForWhatMayFollowAReturn) {
+TEST(LineSplitter, DoesNotReadAheadAfterACarriageReturn) {
   std::stringstream in;
   in << "a\r";
   LineSplitter splitter(in);
@@ -77,7 +77,7 @@ TEST(LineSplitter, DoesNotWaitForWhatMayFollowAReturn) {
 
 class LineParserTest : public testing::Test {
  protected:
-  // Copies that last as long as the test.
+  // The record's bytes remain valid until the test ends.
   Record Parse(const client::Properties& properties, const std::string& line) {
     absl::StatusOr<LineParser> parser = LineParser::Make(properties);
     EXPECT_TRUE(parser.ok()) << parser.status();
@@ -132,7 +132,7 @@ TEST_F(LineParserTest, ReadsAMarkerForNull) {
               testing::HasSubstr("'NIL' as they can't be null"));
 }
 
-TEST_F(LineParserTest, SaysWhereAPartIsMissing) {
+TEST_F(LineParserTest, ReportsAMissingField) {
   EXPECT_EQ(ErrorOf({{"parse.key", "true"}}, "abc"),
             "No key separator found on line number 1: 'abc'");
   EXPECT_EQ(ErrorOf({{"parse.headers", "true"}}, "abc"),
@@ -141,7 +141,7 @@ TEST_F(LineParserTest, SaysWhereAPartIsMissing) {
             "No header key separator found in pair 'a' on line number 1");
 }
 
-TEST_F(LineParserTest, TakesWhatIsThereWhenErrorsAreIgnored) {
+TEST_F(LineParserTest, AcceptsMissingFieldsWhenErrorsAreIgnored) {
   const client::Properties properties = {
       {"parse.key", "true"}, {"parse.headers", "true"}, {"ignore.error", "true"}};
   EXPECT_EQ(Parse(properties, "abc").value, "abc");

@@ -53,7 +53,7 @@ TEST(Subcommands, TakeSeveralValuesWhereAnOptionHasThem) {
   EXPECT_EQ(options->Number("id"), 3);
 }
 
-TEST(Subcommands, AreRefusedAsKafkasAre) {
+TEST(Subcommands, ErrorsMatchKafka) {
   EXPECT_EQ(SubcommandErrorOf({}), "too few arguments");
   EXPECT_EQ(SubcommandErrorOf({"nonsense"}),
             "invalid choice: 'nonsense' (choose from 'list', 'remove')");

@@ -33,7 +33,7 @@ TEST(TopicFilter, LooksAheadAsJava) {
   EXPECT_FALSE(Matches("(?!__).*", "__consumer_offsets"));
 }
 
-TEST(TopicFilter, RefusesWhatIsNoExpression) {
+TEST(TopicFilter, RejectsAnInvalidRegex) {
   EXPECT_EQ(TopicFilter::Compile("(a, b").status().message(), "(a|b is an invalid regex.");
 }
 

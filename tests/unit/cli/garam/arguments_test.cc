@@ -20,83 +20,86 @@ constexpr Action kPots[] = {
     {.name = "move", .words = "POT [PLACE]"},
 };
 constexpr Action kAlone[] = {{.name = ""}};
-constexpr Area kAreas[] = {{.name = "pot", .actions = kPots}, {.name = "look", .actions = kAlone}};
+constexpr CommandGroup kGroups[] = {{.name = "pot", .actions = kPots},
+                                    {.name = "look", .actions = kAlone}};
 
-absl::StatusOr<Line> Parse(const std::vector<std::string>& words) {
-  return ParseLine(kAreas, words);
+absl::StatusOr<ParsedArgs> Parse(const std::vector<std::string>& words) {
+  return ParseArgs(kGroups, words);
 }
 
-// What is wrong, and what to do about it.
+// The error message and its hint.
 std::string ErrorOf(const std::vector<std::string>& words) {
   const absl::Status status = Parse(words).status();
   return std::string(status.message()) + " | " + AdviceFor(status);
 }
 
-TEST(GaramLineTest, OptionsStandAnywhere) {
-  const auto line = Parse({"-b", "x:1", "pot", "fill", "a", "-c", "3", "b", "--json"});
-  ASSERT_TRUE(line.ok()) << line.status();
-  EXPECT_EQ(line->action->name, "fill");
-  EXPECT_THAT(line->options.words(), ElementsAre("a", "b"));
-  EXPECT_EQ(line->options.Text("brokers"), "x:1");
-  EXPECT_EQ(line->options.Number("count"), 3);
-  EXPECT_TRUE(line->options.Has("json"));
+TEST(GaramArgumentsTest, OptionsMayAppearAnywhere) {
+  const auto parsed = Parse({"-b", "x:1", "pot", "fill", "a", "-c", "3", "b", "--json"});
+  ASSERT_TRUE(parsed.ok()) << parsed.status();
+  EXPECT_EQ(parsed->action->name, "fill");
+  EXPECT_THAT(parsed->options.words(), ElementsAre("a", "b"));
+  EXPECT_EQ(parsed->options.Text("brokers"), "x:1");
+  EXPECT_EQ(parsed->options.Number("count"), 3);
+  EXPECT_TRUE(parsed->options.Has("json"));
 }
 
-TEST(GaramLineTest, ValuesStandBehindOrWithin) {
+TEST(GaramArgumentsTest, ValuesMayBeSeparateOrAttached) {
   for (const std::vector<std::string>& words :
        std::vector<std::vector<std::string>>{{"pot", "fill", "a", "--count", "-3"},
                                              {"pot", "fill", "a", "--count=-3"},
                                              {"pot", "fill", "a", "-c-3"},
                                              {"pot", "fill", "a", "-c=-3"}}) {
-    const auto line = Parse(words);
-    ASSERT_TRUE(line.ok()) << line.status();
-    EXPECT_EQ(line->options.Number("count"), -3);
+    const auto parsed = Parse(words);
+    ASSERT_TRUE(parsed.ok()) << parsed.status();
+    EXPECT_EQ(parsed->options.Number("count"), -3);
   }
 }
 
-TEST(GaramLineTest, TheLastValueCountsUnlessAllDo) {
-  const auto line = Parse({"pot", "fill", "a", "-c1", "-c2", "--set=x", "--set=y"});
-  ASSERT_TRUE(line.ok()) << line.status();
-  EXPECT_EQ(line->options.Number("count"), 2);
-  EXPECT_THAT(line->options.Texts("set"), ElementsAre("x", "y"));
+TEST(GaramArgumentsTest, TheLastValueWinsUnlessRepeatable) {
+  const auto parsed = Parse({"pot", "fill", "a", "-c1", "-c2", "--set=x", "--set=y"});
+  ASSERT_TRUE(parsed.ok()) << parsed.status();
+  EXPECT_EQ(parsed->options.Number("count"), 2);
+  EXPECT_THAT(parsed->options.Texts("set"), ElementsAre("x", "y"));
 }
 
-TEST(GaramLineTest, BehindTwoDashesThereAreNoOptions) {
-  const auto line = Parse({"pot", "fill", "--", "--json", "--"});
-  ASSERT_TRUE(line.ok()) << line.status();
-  EXPECT_THAT(line->options.words(), ElementsAre("--json", "--"));
+TEST(GaramArgumentsTest, ArgumentsAfterTwoDashesArePositional) {
+  const auto parsed = Parse({"pot", "fill", "--", "--json", "--"});
+  ASSERT_TRUE(parsed.ok()) << parsed.status();
+  EXPECT_THAT(parsed->options.words(), ElementsAre("--json", "--"));
 }
 
-TEST(GaramLineTest, AnAreaMayBeTheWholeCommand) {
-  const auto line = Parse({"look"});
-  ASSERT_TRUE(line.ok()) << line.status();
-  EXPECT_EQ(line->action, &kAlone[0]);
+TEST(GaramArgumentsTest, AGroupMayHaveNoSubcommands) {
+  const auto parsed = Parse({"look"});
+  ASSERT_TRUE(parsed.ok()) << parsed.status();
+  EXPECT_EQ(parsed->action, &kAlone[0]);
 }
 
-TEST(GaramLineTest, HelpAsksForNoWords) {
+TEST(GaramArgumentsTest, HelpNeedsNoPositionalArguments) {
   EXPECT_TRUE(Parse({"pot", "fill", "--help"}).ok());
   EXPECT_TRUE(Parse({"-h"}).ok());
 }
 
-TEST(GaramLineTest, ErrorsSayWhatToDo) {
-  EXPECT_EQ(ErrorOf({"pto"}), "there is no command 'pto' | Did you mean 'pot'?");
+TEST(GaramArgumentsTest, ErrorsHaveHints) {
+  EXPECT_EQ(ErrorOf({"pto"}), "unknown command 'pto' | Did you mean 'pot'?");
   EXPECT_EQ(ErrorOf({"kafka-topic"}),
-            "there is no command 'kafka-topic' | Did you mean 'kafka-topics'?");
-  EXPECT_EQ(ErrorOf({"pot", "fil"}), "there is no command pot 'fil' | Did you mean 'fill'?");
+            "unknown command 'kafka-topic' | Did you mean 'kafka-topics'?");
+  EXPECT_THAT(ErrorOf({"--json", "kafka-topics", "--list"}),
+              HasSubstr("kafka-topics must be the first argument"));
+  EXPECT_EQ(ErrorOf({"pot", "fil"}), "unknown command 'fil' | Did you mean 'fill'?");
   EXPECT_EQ(ErrorOf({"pot", "empty"}),
-            "there is no command pot 'empty' | `garam pot --help` shows what there is.");
+            "unknown command 'empty' | Run `garam pot --help` for usage.");
   EXPECT_EQ(ErrorOf({"pot", "fill", "a", "--cuont=3"}),
-            "there is no option '--cuont' | Did you mean '--count'?");
-  EXPECT_EQ(ErrorOf({"pot", "fill", "a", "-c"}), "--count needs a value | Write --count COUNT.");
-  EXPECT_THAT(ErrorOf({"pot", "fill", "a", "-c", "x"}), HasSubstr("a whole number, not 'x'"));
+            "unknown option '--cuont' | Did you mean '--count'?");
+  EXPECT_EQ(ErrorOf({"pot", "fill", "a", "-c"}), "--count needs a value | Use --count COUNT.");
+  EXPECT_THAT(ErrorOf({"pot", "fill", "a", "-c", "x"}),
+              HasSubstr("invalid value 'x' for --count: expected an integer"));
 }
 
-TEST(GaramLineTest, WordsAreCounted) {
-  EXPECT_EQ(ErrorOf({"pot", "fill"}),
-            "POT is missing | `garam pot fill --help` shows what there is.");
+TEST(GaramArgumentsTest, ChecksTheNumberOfPositionalArguments) {
+  EXPECT_EQ(ErrorOf({"pot", "fill"}), "POT is missing | Run `garam pot fill --help` for usage.");
   EXPECT_TRUE(Parse({"pot", "move", "a"}).ok());
   EXPECT_TRUE(Parse({"pot", "move", "a", "b"}).ok());
-  EXPECT_THAT(ErrorOf({"pot", "move", "a", "b", "c"}), HasSubstr("more words than"));
+  EXPECT_THAT(ErrorOf({"pot", "move", "a", "b", "c"}), HasSubstr("too many arguments"));
 }
 
 }  // namespace

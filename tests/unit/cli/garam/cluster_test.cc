@@ -17,10 +17,10 @@ using testing::HasSubstr;
 class GaramClusterTest : public GaramTest {
  protected:
   GaramClusterTest() {
-    network_.answer = [this](const Request& request) { return Answer(request); };
+    network_.answer = [this](const Request& request) { return Respond(request); };
   }
 
-  FakeNetwork::Answer Answer(const Request& request) {
+  FakeNetwork::Answer Respond(const Request& request) {
     if (request.api == ApiKey::kDescribeCluster) {
       kafka::DescribeClusterResponse response;
       response.cluster_id = "the-id";
@@ -36,9 +36,9 @@ class GaramClusterTest : public GaramTest {
     }
     if (request.api == ApiKey::kDescribeQuorum) return ReplyQuorum(request, voters_);
     if (request.api == ApiKey::kAlterPartitionReassignments) {
-      const auto asked = request.As<kafka::AlterPartitionReassignmentsRequest>();
+      const auto sent = request.As<kafka::AlterPartitionReassignmentsRequest>();
       kafka::AlterPartitionReassignmentsResponse response;
-      for (const auto& topic : asked.topics) {
+      for (const auto& topic : sent.topics) {
         for (const auto& partition : topic.partitions) moved_.push_back(*partition.replicas);
         response.responses.emplace_back().partitions.resize(topic.partitions.size());
       }
@@ -46,8 +46,8 @@ class GaramClusterTest : public GaramTest {
     }
     if (request.api == ApiKey::kListPartitionReassignments) {
       kafka::ListPartitionReassignmentsResponse response;
-      if (!moved_.empty() && looks_ > 0) {
-        --looks_;
+      if (!moved_.empty() && polls_ > 0) {
+        --polls_;
         response.topics.emplace_back().name = "orders";
         response.topics.back().partitions.emplace_back();
       }
@@ -66,12 +66,12 @@ class GaramClusterTest : public GaramTest {
   int32_t brokers_ = 3;
   int32_t voters_ = 3;
   int32_t down_ = 0;
-  int looks_ = 3;  // How often moves are still under way.
+  int polls_ = 3;  // The number of polls that still report a reassignment.
   kafka::ErrorCode election_error_ = kafka::ErrorCode::kNone;
   std::vector<std::vector<int32_t>> moved_;
 };
 
-TEST_F(GaramClusterTest, StatusCountsWhatIsWrong) {
+TEST_F(GaramClusterTest, StatusCountsProblems) {
   AddTopic("orders", {1, -1, 2});
   down_ = 2;
   EXPECT_EQ(Run("cluster status"), 0) << err_.str();
@@ -97,7 +97,7 @@ TEST_F(GaramClusterTest, AControllerThatDoesNotRespondIsNotNamed) {
   EXPECT_THAT(out_.str(), testing::Not(HasSubstr("yes")));
 }
 
-TEST_F(GaramClusterTest, BrokersShowWhatEachHas) {
+TEST_F(GaramClusterTest, BrokersShowLeaderAndReplicaCounts) {
   AddTopic("orders", {1, 1, 2});
   EXPECT_EQ(Run("cluster brokers"), 0) << err_.str();
   EXPECT_EQ(out_.str(),
@@ -107,13 +107,13 @@ TEST_F(GaramClusterTest, BrokersShowWhatEachHas) {
             "     3  b3:9092  -     up     yes             0         3\n");
 }
 
-TEST_F(GaramClusterTest, ADrainWaitsUntilAllHasMoved) {
+TEST_F(GaramClusterTest, DrainWaitsForAllMoves) {
   brokers_ = 4;
   AddTopic("orders", {1});
   EXPECT_EQ(Run("cluster drain 3"), 0) << err_.str();
   EXPECT_THAT(moved_, ElementsAre(ElementsAre(1, 2, 4)));
-  EXPECT_EQ(looks_, 0);
-  EXPECT_EQ(out_.str(), "1 partition moved. Broker 3 has nothing left.\n");
+  EXPECT_EQ(polls_, 0);
+  EXPECT_EQ(out_.str(), "1 partition moved. Broker 3 has no replicas left.\n");
   EXPECT_EQ(err_.str(),
             "0 of 1 partitions have moved\n"
             "hint: To remove broker 3 from the cluster, stop it and run `kafka-cluster unregister "
@@ -131,12 +131,12 @@ TEST_F(GaramClusterTest, ADryRunMovesNothing) {
   EXPECT_EQ(err_.str(), "");
 }
 
-TEST_F(GaramClusterTest, ADrainNeedsBrokersToGoTo) {
+TEST_F(GaramClusterTest, DrainNeedsEnoughOtherBrokers) {
   AddTopic("orders", {1});
   EXPECT_EQ(Run("cluster drain 3"), 1);
   EXPECT_THAT(err_.str(), HasSubstr("error: partition 0 of topic orders needs 3 brokers"));
   EXPECT_EQ(Run("cluster drain 9"), 1);
-  EXPECT_THAT(err_.str(), HasSubstr("error: there is no broker '9'"));
+  EXPECT_THAT(err_.str(), HasSubstr("error: broker '9' does not exist"));
 }
 
 TEST_F(GaramClusterTest, ReassignChangesTheNumberOfReplicas) {
@@ -144,11 +144,11 @@ TEST_F(GaramClusterTest, ReassignChangesTheNumberOfReplicas) {
   AddTopic("events", {1});
   EXPECT_EQ(Run("cluster reassign orders --replicas 1 --no-wait"), 0) << err_.str();
   EXPECT_THAT(moved_, ElementsAre(testing::SizeIs(1)));
-  EXPECT_EQ(looks_, 3);
+  EXPECT_EQ(polls_, 3);
   EXPECT_THAT(out_.str(), HasSubstr("1 partition to move;"));
 }
 
-TEST_F(GaramClusterTest, AnElectionSaysWhatCouldNotBe) {
+TEST_F(GaramClusterTest, ElectListsFailedPartitions) {
   AddTopic("orders", {1, 2, 3});
   EXPECT_EQ(Run("cluster elect orders"), 0) << err_.str();
   EXPECT_EQ(out_.str(), "2 partitions have a new leader.\n");
@@ -170,12 +170,12 @@ TEST_F(GaramClusterTest, HealthIsTheExitCode) {
   EXPECT_EQ(Run("health"), 1);
   EXPECT_EQ(out_.str(),
             "unhealthy: broker 2 is down\n"
-            "           1 partition without a leader: nobody can read or write there\n");
+            "           1 partition without a leader, unavailable for reads and writes\n");
   EXPECT_EQ(Run("health --json"), 1);
   EXPECT_THAT(out_.str(), HasSubstr(R"({"healthy":false,"problems":["broker 2 is down",)"));
 }
 
-TEST_F(GaramClusterTest, AVoterThatHasNotJoinedYetIsMissed) {
+TEST_F(GaramClusterTest, HealthReportsAVoterThatHasNotJoined) {
   brokers_ = 2;
   EXPECT_EQ(Run("health"), 1);
   EXPECT_EQ(out_.str(), "unhealthy: broker 3 has not joined the cluster yet\n");
@@ -183,10 +183,10 @@ TEST_F(GaramClusterTest, AVoterThatHasNotJoinedYetIsMissed) {
   EXPECT_EQ(Run("health"), 0) << out_.str();
 }
 
-TEST_F(GaramClusterTest, HealthWaitsForBrokersThatAreNotThereYet) {
+TEST_F(GaramClusterTest, HealthWaitsForUnreachableBrokers) {
   network_.down = {"b1"};
   EXPECT_EQ(Run("health --wait 5"), 1);
-  EXPECT_THAT(err_.str(), HasSubstr("error: no broker answers at b1:9092"));
+  EXPECT_THAT(err_.str(), HasSubstr("error: cannot connect to a broker at b1:9092"));
   EXPECT_GE(network_.now, client::Time{} + std::chrono::seconds(4));
   EXPECT_LE(network_.now, client::Time{} + std::chrono::seconds(5));
 }

@@ -28,7 +28,7 @@ class GaramCompletionTest : public GaramTest {
     };
   }
 
-  // What may follow; a trailing space begins a new word.
+  // The completions of `line`. A trailing space starts a new word.
   std::string After(const std::string& line) {
     EXPECT_EQ(Run("completion bash -- " + line), 0) << err_.str();
     return out_.str();
@@ -47,7 +47,7 @@ TEST_F(GaramCompletionTest, CompletesOptions) {
   EXPECT_EQ(After("topic create --js"), "--json\n");
 }
 
-TEST_F(GaramCompletionTest, CompletesNamesOfTheClusterThatTheLineNames) {
+TEST_F(GaramCompletionTest, CompletesNamesFromTheSpecifiedCluster) {
   EXPECT_EQ(After("topic describe o"), "orders\n");
   EXPECT_EQ(After("topic describe orders ev"), "events\n");
   EXPECT_EQ(After("-b b2:9092 config list --topic "), "events\norders\n");
@@ -56,19 +56,19 @@ TEST_F(GaramCompletionTest, CompletesNamesOfTheClusterThatTheLineNames) {
   EXPECT_EQ(After("cluster drain "), "7\n");
 }
 
-TEST_F(GaramCompletionTest, WhatIsUnknownHasNoCompletion) {
+TEST_F(GaramCompletionTest, UnknownArgumentsHaveNoCompletion) {
   EXPECT_EQ(After("nonsense "), "");
   EXPECT_EQ(After("topic create --command-config "), "");
 }
 
-TEST_F(GaramCompletionTest, OtherShellsShowWhatWordsMean) {
+TEST_F(GaramCompletionTest, ZshAndFishShowDescriptions) {
   EXPECT_EQ(Run("completion zsh -- health"), 0);
-  EXPECT_EQ(out_.str(), "health:say whether the cluster is well\n");
+  EXPECT_EQ(out_.str(), "health:check whether the cluster is healthy\n");
   EXPECT_EQ(Run("completion fish -- health"), 0);
-  EXPECT_EQ(out_.str(), "health\tsay whether the cluster is well\n");
+  EXPECT_EQ(out_.str(), "health\tcheck whether the cluster is healthy\n");
 }
 
-TEST_F(GaramCompletionTest, AShellsScriptAsksForWords) {
+TEST_F(GaramCompletionTest, EachScriptCallsGaramCompletion) {
   for (const std::string shell : {"bash", "zsh", "fish"}) {
     EXPECT_EQ(Run("completion " + shell), 0);
     EXPECT_THAT(out_.str(), HasSubstr("garam completion " + shell + " -- "));

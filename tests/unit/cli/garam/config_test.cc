@@ -15,10 +15,10 @@ class GaramConfigTest : public GaramTest {
  protected:
   GaramConfigTest() {
     network_.answer = [this](const Request& request) {
-      asked_ = request.to.host;
+      contacted_ = request.to.host;
       if (request.api == kafka::ApiKey::kIncrementalAlterConfigs) {
-        const auto asked = request.As<kafka::IncrementalAlterConfigsRequest>();
-        for (const auto& config : asked.resources.at(0).configs) {
+        const auto sent = request.As<kafka::IncrementalAlterConfigsRequest>();
+        for (const auto& config : sent.resources.at(0).configs) {
           changes_ += fmt::format("{} {} {}\n", config.config_operation, config.name,
                                   config.value.value_or("-"));
         }
@@ -41,11 +41,11 @@ class GaramConfigTest : public GaramTest {
     };
   }
 
-  std::string asked_;
-  std::string changes_;  // Operation, key and value of each.
+  std::string contacted_;
+  std::string changes_;  // One line per change: operation, key and value.
 };
 
-TEST_F(GaramConfigTest, ListsWhatIsSet) {
+TEST_F(GaramConfigTest, ListsOverriddenSettings) {
   EXPECT_EQ(Run("config list --topic orders"), 0) << err_.str();
   EXPECT_EQ(out_.str(),
             "KEY                VALUE  FROM\n"
@@ -58,9 +58,9 @@ TEST_F(GaramConfigTest, ListsWhatIsSet) {
                         "\n");
 }
 
-TEST_F(GaramConfigTest, ABrokersSettingsAreAskedOfItself) {
+TEST_F(GaramConfigTest, RequestsBrokerSettingsFromThatBroker) {
   EXPECT_EQ(Run("config list --broker 2"), 0) << err_.str();
-  EXPECT_EQ(asked_, "b2");
+  EXPECT_EQ(contacted_, "b2");
 }
 
 TEST_F(GaramConfigTest, SetsAndUnsets) {
@@ -70,13 +70,13 @@ TEST_F(GaramConfigTest, SetsAndUnsets) {
   EXPECT_EQ(changes_, "0 a 1\n0 b x=y\n0 c \n1 a -\n");
 }
 
-TEST_F(GaramConfigTest, RefusesWhatIsNoSetting) {
+TEST_F(GaramConfigTest, RejectsInvalidArguments) {
   EXPECT_EQ(Run("config set retention.ms"), 1);
   EXPECT_EQ(err_.str(),
-            "error: 'retention.ms' is no setting\n"
-            "hint: Write KEY=VALUE, for example retention.ms=3600000.\n");
+            "error: invalid setting 'retention.ms'\n"
+            "hint: Use KEY=VALUE, for example retention.ms=3600000.\n");
   EXPECT_EQ(Run("config list --topic a --broker 1"), 1);
-  EXPECT_THAT(err_.str(), HasSubstr("hint: Give one of --topic, --broker and --group"));
+  EXPECT_THAT(err_.str(), HasSubstr("hint: Use one of --topic, --broker and --group"));
 }
 
 }  // namespace

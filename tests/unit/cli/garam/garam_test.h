@@ -1,4 +1,4 @@
-// Runs Garam's own commands against a cluster in memory.
+// A fixture that runs Garam's own commands against a fake cluster.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -22,7 +22,7 @@ class GaramTest : public testing::Test {
     network_.answer = [this](const Request& request) { return ReplyQuorum(request); };
   }
 
-  // Brokers 1 to `voters` keep the metadata. Without a controller, the request times out.
+  // Brokers 1 to `voters` form the metadata quorum. Without a controller, the request times out.
   client::FakeNetwork::Answer ReplyQuorum(const Request& request, int32_t voters = 3) const {
     EXPECT_EQ(request.api, kafka::ApiKey::kDescribeQuorum);
     if (controller_ < 0) return client::KafkaError(kafka::ErrorCode::kRequestTimedOut);
@@ -33,16 +33,16 @@ class GaramTest : public testing::Test {
     return client::FakeNetwork::Reply(request, response);
   }
 
-  // The words of a command line, split at spaces; returns the exit code.
+  // Splits `line` at spaces and runs it. Returns the exit code.
   int Run(const std::string& line) {
     out_.str({});
     err_.str({});
     Invocation invocation{"garam", absl::StrSplit(line, ' '), in_, out_, err_, network_};
-    return RunGaram(invocation, surroundings_);
+    return RunGaram(invocation, environment_);
   }
 
-  // A partition for each leader; -1 for none. Replicas on brokers 1 to 3, in sync but for the last
-  // partition's.
+  // Adds one partition per entry of `leaders` (-1 for no leader), with replicas on brokers 1 to 3.
+  // Only the last partition has out-of-sync replicas.
   void AddTopic(const std::string& name, const std::vector<int32_t>& leaders) {
     auto& topic = network_.topics.emplace_back();
     topic.name = name;
@@ -59,7 +59,7 @@ class GaramTest : public testing::Test {
 
   client::FakeNetwork network_{3};
   int32_t controller_ = 3;
-  Surroundings surroundings_{.brokers = "b1:9092"};
+  Environment environment_{.brokers = "b1:9092"};
   std::istringstream in_;
   std::ostringstream out_;
   std::ostringstream err_;

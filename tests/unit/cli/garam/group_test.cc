@@ -30,7 +30,7 @@ GroupProgress Progress(const std::string& topic, int32_t partition, std::optiona
   return progress;
 }
 
-TEST(GroupLag, IsThatOfATopicsPartitionsTogether) {
+TEST(GroupLag, IsSummedPerTopic) {
   const auto lags = SumByTopic("g", {Progress("b", 0, 3, 10), Progress("a", 0, 5, 5),
                                      Progress("b", 1, 4, 4), Progress("a", 1, 5, 6)});
   ASSERT_EQ(lags.size(), 2u);
@@ -40,18 +40,18 @@ TEST(GroupLag, IsThatOfATopicsPartitionsTogether) {
   EXPECT_EQ(lags[1].lag, 7);
 }
 
-// Or `lag --until 0` would end before a group has begun with its last partition.
+// Otherwise `lag --until 0` would exit before the group has started on its last partition.
 TEST(GroupLag, CountsAllRecordsWhereNothingIsCommitted) {
   EXPECT_EQ(SumByTopic("g", {Progress("a", 0, 10, 10), Progress("a", 1, {}, 10, 4)})[0].lag, 6);
 }
 
-TEST(GroupLag, IsNotKnownWhileAPartitionIsSilent) {
-  const absl::Status silent = client::KafkaError(kafka::ErrorCode::kLeaderNotAvailable);
-  EXPECT_EQ(SumByTopic("g", {Progress("a", 0, 3, silent), Progress("a", 1, 3, 10)})[0].lag,
+TEST(GroupLag, IsUnknownWhileAPartitionIsUnavailable) {
+  const absl::Status unavailable = client::KafkaError(kafka::ErrorCode::kLeaderNotAvailable);
+  EXPECT_EQ(SumByTopic("g", {Progress("a", 0, 3, unavailable), Progress("a", 1, 3, 10)})[0].lag,
             std::nullopt);
 }
 
-TEST(GroupLag, HasRatesFromTheSecondLookOn) {
+TEST(GroupLag, HasRatesFromTheSecondSample) {
   const auto before = SumByTopic("g", {Progress("a", 0, 10, 100), Progress("b", 0, {}, 100)});
   const auto now = SumByTopic("g", {Progress("a", 0, 50, 120), Progress("b", 0, 100, 100)});
   EXPECT_EQ(LagTable(now, nullptr, milliseconds(0)).Text({}),
@@ -64,7 +64,7 @@ TEST(GroupLag, HasRatesFromTheSecondLookOn) {
             "g      b               1    0           -              -\n");
 }
 
-TEST(GroupReset, GoesToAPlace) {
+TEST(GroupReset, ParsesTargets) {
   EXPECT_EQ(ParseTarget("earliest")->to, To::kEarliest);
   EXPECT_EQ(ParseTarget("latest")->to, To::kLatest);
   EXPECT_EQ(ParseTarget("15")->to, To::kOffset);
@@ -81,7 +81,7 @@ TEST(GroupReset, GoesToAPlace) {
   }
 }
 
-TEST(GroupReset, GoesBackInTime) {
+TEST(GroupReset, ParsesDurations) {
   constexpr int64_t kNow = 1'000'000'000;
   for (const auto& [text, ms] : {std::pair<std::string, int64_t>{"90s", 90'000},
                                  {"10m", 600'000},
@@ -97,26 +97,26 @@ TEST(GroupReset, GoesBackInTime) {
   }
 }
 
-// Broker 1 coordinates g; its member gets a partition between the first look and the second.
+// Broker 1 coordinates group g. Its member is assigned a partition after the first poll.
 class GaramGroupTest : public GaramTest {
  protected:
   GaramGroupTest() {
     AddTopic("orders", {1});
-    network_.answer = [this](const Request& request) { return Answer(request); };
+    network_.answer = [this](const Request& request) { return Respond(request); };
   }
 
-  FakeNetwork::Answer Answer(const Request& request) {
+  FakeNetwork::Answer Respond(const Request& request) {
     if (request.api == ApiKey::kFindCoordinator) return FakeNetwork::ReplyCoordinator(request, 1);
     if (request.api == ApiKey::kConsumerGroupDescribe) {
       kafka::ConsumerGroupDescribeResponse response;
       auto& member = response.groups.emplace_back().members.emplace_back();
-      if (++looks_ > 1) member.assignment.topic_partitions = {{{}, "orders", {0}}};
+      if (++polls_ > 1) member.assignment.topic_partitions = {{{}, "orders", {0}}};
       return FakeNetwork::Reply(request, response);
     }
     if (request.api == ApiKey::kOffsetFetch) {
       kafka::OffsetFetchResponse response;
       auto& topics = response.groups.emplace_back().topics;
-      if (looks_ > 1) topics.push_back({"orders", {}, {{.committed_offset = 7}}});
+      if (polls_ > 1) topics.push_back({"orders", {}, {{.committed_offset = 7}}});
       return FakeNetwork::Reply(request, response);
     }
     kafka::ListOffsetsResponse response;
@@ -124,18 +124,18 @@ class GaramGroupTest : public GaramTest {
     return FakeNetwork::Reply(request, response);
   }
 
-  int looks_ = 0;
+  int polls_ = 0;
 };
 
 TEST_F(GaramGroupTest, WaitsForAMemberThatHasNoPartitionsYet) {
   EXPECT_EQ(Run("group lag g --until 0 --json"), 0) << err_.str();
-  EXPECT_EQ(looks_, 2);
+  EXPECT_EQ(polls_, 2);
   EXPECT_THAT(out_.str(), HasSubstr(R"([{"group":"g","topic":null,"partitions":0,"lag":null,)"));
   EXPECT_THAT(out_.str(), HasSubstr(R"([{"group":"g","topic":"orders","partitions":1,"lag":0,)"));
 }
 
-TEST_F(GaramGroupTest, GoesOnBehindAGroupThatFails) {
-  looks_ = 1;
+TEST_F(GaramGroupTest, ContinuesAfterAGroupFails) {
+  polls_ = 1;
   network_.answer = [this](const Request& request) {
     if (request.api == ApiKey::kDeleteGroups) {
       kafka::DeleteGroupsResponse response;
@@ -150,7 +150,7 @@ TEST_F(GaramGroupTest, GoesOnBehindAGroupThatFails) {
       response.groups.emplace_back().error_code = kafka::ErrorCode::kGroupAuthorizationFailed;
       return FakeNetwork::Reply(request, response);
     }
-    return Answer(request);
+    return Respond(request);
   };
   EXPECT_EQ(Run("group delete busy idle busy"), 1);
   EXPECT_EQ(out_.str(), "Deleted group idle.\n");
@@ -163,7 +163,7 @@ TEST_F(GaramGroupTest, GoesOnBehindAGroupThatFails) {
 }
 
 TEST_F(GaramGroupTest, ListsNoGroupsWhileACoordinatorIsMissing) {
-  int32_t leader = 2;  // Of a partition of the offsets topic, once a broker has listed its groups.
+  int32_t leader = 2;  // Becomes the leader of an offsets partition at the next ListGroups.
   network_.answer = [&](const Request& request) {
     network_.topics.back().partitions.back().leader_id = leader;
     return FakeNetwork::Reply(request, kafka::ListGroupsResponse());
@@ -184,18 +184,18 @@ TEST_F(GaramGroupTest, ListsNoGroupsWhileACoordinatorIsMissing) {
   }
 }
 
-TEST_F(GaramGroupTest, WaitsForNoLagThatCannotBe) {
+TEST_F(GaramGroupTest, RejectsANegativeLagLimit) {
   EXPECT_EQ(Run("group lag g --until -1"), 1);
-  EXPECT_THAT(err_.str(), HasSubstr("hint: Give --until 0"));
+  EXPECT_THAT(err_.str(), HasSubstr("hint: Use --until 0"));
 }
 
-TEST_F(GaramGroupTest, AsksWhereToGo) {
+TEST_F(GaramGroupTest, ResetNeedsOneValidTarget) {
   EXPECT_EQ(Run("group reset g"), 1);
-  EXPECT_THAT(err_.str(), HasSubstr("hint: Give one of --to, --ago and --shift"));
+  EXPECT_THAT(err_.str(), HasSubstr("hint: Use one of --to, --ago and --shift"));
   EXPECT_EQ(Run("group reset g --to earliest --shift 1"), 1);
-  EXPECT_THAT(err_.str(), HasSubstr("cannot go to more than one place"));
+  EXPECT_THAT(err_.str(), HasSubstr("are mutually exclusive"));
   EXPECT_EQ(Run("group reset g --to yesterday"), 1);
-  EXPECT_THAT(err_.str(), HasSubstr("'yesterday' is no place to go to"));
+  EXPECT_THAT(err_.str(), HasSubstr("invalid position 'yesterday'"));
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ MoveGoal Brokers(const std::set<int32_t>& brokers) {
   return goal;
 }
 
-// What each broker has once the moves are made.
+// The number of replicas on each broker after the moves.
 std::map<int32_t, int> LoadAfter(std::vector<Placement> placements,
                                  const std::vector<Placement>& moves) {
   for (const Placement& move : moves) placements[static_cast<size_t>(move.partition)] = move;
@@ -42,13 +42,13 @@ std::map<int32_t, int> LoadAfter(std::vector<Placement> placements,
   return load;
 }
 
-TEST(MovePlanTest, ADrainedBrokersPartitionsGoToWhoHasLeast) {
+TEST(MovePlanTest, DrainedReplicasGoToTheLeastLoadedBroker) {
   const auto moves = PlanMoves(Topic({{3, 1}, {1, 2}, {2, 3}, {1, 2}}), Brokers({1, 2, 4}));
   ASSERT_TRUE(moves.ok()) << moves.status();
   EXPECT_THAT(*moves, ElementsAre(Placement{"t", 0, {4, 1}}, Placement{"t", 2, {2, 4}}));
 }
 
-TEST(MovePlanTest, WhatStaysInPlaceIsNoMove) {
+TEST(MovePlanTest, UnchangedPartitionsAreNotMoves) {
   const auto moves = PlanMoves(Topic({{1, 2}, {2, 1}}), Brokers({1, 2, 3}));
   ASSERT_TRUE(moves.ok()) << moves.status();
   EXPECT_THAT(*moves, IsEmpty());
@@ -57,13 +57,13 @@ TEST(MovePlanTest, WhatStaysInPlaceIsNoMove) {
 TEST(MovePlanTest, ReplicasStayInDifferentRacks) {
   MoveGoal goal;
   goal.brokers = {{1, {"a"}}, {2, {"a"}}, {4, {"b"}}};
-  // Broker 2 has nothing, but its rack is that of broker 1.
+  // Broker 2 has no replicas, but it is in the same rack as broker 1.
   const auto moves = PlanMoves(Topic({{1, 3}, {4, 1}, {4, 1}}), goal);
   ASSERT_TRUE(moves.ok()) << moves.status();
   EXPECT_THAT(*moves, ElementsAre(Placement{"t", 0, {1, 4}}));
 }
 
-TEST(MovePlanTest, WhoIsDownKeepsWhatItHasAndGetsNothing) {
+TEST(MovePlanTest, ADownBrokerKeepsItsReplicasAndGetsNoMore) {
   MoveGoal goal = Brokers({1, 2, 4});
   goal.brokers[2].is_up = false;
   const auto moves = PlanMoves(Topic({{3, 2}, {1, 3}}), goal);
@@ -104,7 +104,7 @@ TEST(MovePlanTest, LeadershipsAreSpreadToo) {
   EXPECT_THAT(*moves, ElementsAre(Placement{"t", 0, {2, 1, 3}}, Placement{"t", 1, {3, 2, 1}}));
 }
 
-TEST(MovePlanTest, ReplicasAreAddedAndTakenAway) {
+TEST(MovePlanTest, AddsAndRemovesReplicas) {
   MoveGoal goal = Brokers({1, 2, 3});
   goal.replicas = 3;
   EXPECT_THAT(*PlanMoves(Topic({{2}}), goal), ElementsAre(Placement{"t", 0, {2, 1, 3}}));
@@ -112,7 +112,7 @@ TEST(MovePlanTest, ReplicasAreAddedAndTakenAway) {
   EXPECT_THAT(*PlanMoves(Topic({{2, 1, 3}}), goal), ElementsAre(Placement{"t", 0, {2}}));
 }
 
-TEST(MovePlanTest, OthersCountAsLoadAndStay) {
+TEST(MovePlanTest, PinnedPartitionsCountAsLoad) {
   std::vector<Placement> placements = Topic({{1}, {1}, {3}});
   placements[0].may_move = placements[1].may_move = false;
   const auto moves = PlanMoves(placements, Brokers({1, 2}));

@@ -11,7 +11,7 @@ namespace {
 using testing::HasSubstr;
 using testing::StartsWith;
 
-TEST(RecordJson, ComesBackAsItWas) {
+TEST(RecordJson, RoundTrips) {
   records::Record record{.topic = "orders",
                          .partition = 2,
                          .offset = 7,
@@ -47,7 +47,7 @@ TEST(RecordJson, TakesValuesThatAreJson) {
   EXPECT_EQ(ParsedRecord::Parse(R"({"value":null})")->Get().value, std::nullopt);
 }
 
-TEST(RecordJson, RefusesWhatIsNoRecord) {
+TEST(RecordJson, RejectsInvalidRecords) {
   for (const std::string line :
        {"two pears", "[]", "{}", R"({"value":"a")", R"({"value":{"base64":"?"}})",
         R"({"value":"a","headers":{}})", R"({"value":"a","headers":["h"]})"}) {
@@ -63,26 +63,27 @@ struct Mistake {
   const char* hint;
 };
 
-TEST_F(GaramRecordsTest, SaysWhatIsWrongBeforeAnythingIsSent) {
+TEST_F(GaramRecordsTest, ReportsUsageErrorsBeforeSending) {
   AddTopic("orders", {1, 2, 3});
   AddTopic("headless", {1, -1, -1});
   constexpr Mistake kMistakes[] = {
       {"produce orders --delete", "--delete needs a key", "--key KEY --delete"},
-      {"produce orders a --file b", "one place", "--file"},
-      {"produce orders a --key-separator :", "are for lines", "--key"},
-      {"produce orders a --compression lz5", "no compression 'lz5'", "gzip"},
-      {"produce orders a --header b", "'b' is no header", "NAME=VALUE"},
+      {"produce orders a --file b", "more than one source", "--file"},
+      {"produce orders a --key-separator :", "apply only to --file", "--key"},
+      {"produce orders a --compression lz5", "unknown compression type 'lz5'", "gzip"},
+      {"produce orders a --header b", "invalid header 'b'", "NAME=VALUE"},
       {"produce orders a --partition 3", "orders has no partition 3", "topic describe orders"},
-      {"produce ordres a", "no topic 'ordres'", "Did you mean 'orders'?"},
-      {"produce payments a", "no topic 'payments'", "garam topic create"},
-      {"consume orders --from yesterday", "'yesterday' is no place", "earliest"},
-      {"consume orders --count -1", "--count is below 0", "Leave it out"},
-      {"consume headless --end", "nobody leads headless-1, headless-2", "garam health"},
-      {"consume headless --last 1 -p 2", "nobody leads headless-2, ", "--partition"},
-      {"consume orders --from latest --last 5", "no --from beside it", "--last 10"},
+      {"produce ordres a", "topic 'ordres' does not exist", "Did you mean 'orders'?"},
+      {"produce payments a", "topic 'payments' does not exist", "garam topic create"},
+      {"consume orders --from yesterday", "invalid position 'yesterday'", "earliest"},
+      {"consume orders --count -1", "--count must not be negative", "Omit --count"},
+      {"consume headless --end", "no leader for headless-1, headless-2", "garam health"},
+      {"consume headless --last 1 -p 2", "no leader for headless-2, ", "--partition"},
+      {"consume orders --from latest --last 5", "combined with --from", "--last 10"},
       {"consume orders --partition -1", "orders has no partition -1", "topic describe orders"},
-      {"consume orders --group a --from 5", "goes on where it was", "garam group reset"},
-      {"consume orders --group a --partition 0", "shares out the partitions", "--partition"},
+      {"consume orders --group a --from 5", "resumes from the committed", "garam group reset"},
+      {"consume orders --group a --partition 0", "cannot be combined with --partition",
+       "--partition"},
   };
   for (const Mistake& mistake : kMistakes) {
     EXPECT_EQ(Run(mistake.line), 1) << mistake.line;

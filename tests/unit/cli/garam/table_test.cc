@@ -15,7 +15,7 @@ Table Example() {
   return table;
 }
 
-TEST(GaramTableTest, AlignsByWhatIsSeen) {
+TEST(GaramTableTest, AlignsByDisplayWidth) {
   EXPECT_EQ(Example().Text({}),
             "NAME               IN-SYNC  SIZE-BYTES\n"
             "orders-of-the-day  1,2              12\n"
@@ -29,7 +29,7 @@ TEST(GaramTableTest, ShortensTheWidestForANarrowTerminal) {
             "가람         -              3456\n");
 }
 
-TEST(GaramTableTest, NumbersStayWhole) {
+TEST(GaramTableTest, NumbersAreNotTruncated) {
   EXPECT_THAT(Example().Text({.columns = 5}), testing::HasSubstr("  3456\n"));
 }
 

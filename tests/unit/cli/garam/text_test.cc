@@ -31,11 +31,11 @@ TEST_F(GaramTextTest, APipeGetsTheExactBytes) {
 }
 
 TEST_F(GaramTextTest, ATerminalGetsEscapesInTablesAndErrors) {
-  surroundings_.out.columns = surroundings_.err.columns = 80;
+  environment_.out.columns = environment_.err.columns = 80;
   EXPECT_EQ(Run("group list"), 0) << err_.str();
   EXPECT_THAT(out_.str(), HasSubstr(R"(a\x1b[2J\n\xc1z)"));
   EXPECT_EQ(Run(std::string("topic describe ") + kName), 1);
-  EXPECT_THAT(err_.str(), HasSubstr(R"(no topic 'a\x1b[2J\n\xc1z')"));
+  EXPECT_THAT(err_.str(), HasSubstr(R"(topic 'a\x1b[2J\n\xc1z' does not exist)"));
 }
 
 TEST_F(GaramTextTest, JsonIsUtf8) {
@@ -43,7 +43,7 @@ TEST_F(GaramTextTest, JsonIsUtf8) {
   EXPECT_THAT(out_.str(), HasSubstr(R"("group":"a\u001b[2J\n\\xc1z")"));
 }
 
-TEST_F(GaramTextTest, CompletionLeavesOutWhatCannotBeTyped) {
+TEST_F(GaramTextTest, CompletionOmitsNamesWithControlCharacters) {
   EXPECT_EQ(Run("completion bash -- group describe a"), 0) << err_.str();
   EXPECT_EQ(out_.str(), "app\n");
 }

@@ -17,7 +17,7 @@ using testing::StartsWith;
 
 using GaramTopicTest = GaramTest;
 
-TEST_F(GaramTopicTest, ListsWhatIsThere) {
+TEST_F(GaramTopicTest, ListsTopics) {
   AddTopic("orders", {1, -1, 2});
   AddTopic("__consumer_offsets", {1});
   AddTopic("events", {2});
@@ -42,18 +42,18 @@ TEST_F(GaramTopicTest, WarnsThatAListWithoutAControllerMayBeOutOfDate) {
   EXPECT_THAT(err_.str(), StartsWith("warning: no controller responds"));
 }
 
-TEST_F(GaramTopicTest, CreatesWithWhatIsAskedFor) {
+TEST_F(GaramTopicTest, CreatesWithTheGivenOptions) {
   network_.answer = [&](const Request& request) {
-    const auto asked = request.As<kafka::CreateTopicsRequest>();
-    const auto& topic = asked.topics.at(0);
+    const auto sent = request.As<kafka::CreateTopicsRequest>();
+    const auto& topic = sent.topics.at(0);
     EXPECT_EQ(topic.num_partitions, 6);
     EXPECT_EQ(topic.replication_factor, -1);
     EXPECT_EQ(topic.configs.at(0).name, "retention.ms");
     EXPECT_EQ(topic.configs.at(0).value, "1");
     kafka::CreateTopicsResponse response;
-    auto& made = response.topics.emplace_back();
-    made.num_partitions = 6;
-    made.replication_factor = 1;
+    auto& created = response.topics.emplace_back();
+    created.num_partitions = 6;
+    created.replication_factor = 1;
     return FakeNetwork::Reply(request, response);
   };
   EXPECT_EQ(Run("topic create orders -p 6 -c retention.ms=1"), 0) << err_.str();
@@ -63,7 +63,7 @@ TEST_F(GaramTopicTest, CreatesWithWhatIsAskedFor) {
                         "\n");
 }
 
-TEST_F(GaramTopicTest, SaysWhereTwoReplicasDoNotSurviveTheLossOfOne) {
+TEST_F(GaramTopicTest, WarnsAboutTwoReplicasOnTwoBrokers) {
   FakeNetwork two_brokers(2);
   network_.answer = two_brokers.answer = [](const Request& request) {
     kafka::CreateTopicsResponse response;
@@ -73,13 +73,13 @@ TEST_F(GaramTopicTest, SaysWhereTwoReplicasDoNotSurviveTheLossOfOne) {
   EXPECT_EQ(Run("topic create orders -r 2"), 0);
   EXPECT_EQ(err_.str(), "");
   Invocation invocation{"garam", {"topic", "create", "orders"}, in_, out_, err_, two_brokers};
-  EXPECT_EQ(RunGaram(invocation, surroundings_), 0);
+  EXPECT_EQ(RunGaram(invocation, environment_), 0);
   EXPECT_EQ(err_.str(),
-            "hint: Topic orders stops when either of the two brokers does. With a third broker in "
-            "the cluster it goes on.\n");
+            "hint: Topic orders becomes unavailable if either of the two brokers fails. Add a "
+            "third broker to tolerate one failure.\n");
 }
 
-TEST_F(GaramTopicTest, SaysWhatToDoAboutATopicThatExists) {
+TEST_F(GaramTopicTest, GivesAHintIfTheTopicExists) {
   network_.answer = [](const Request& request) {
     kafka::CreateTopicsResponse response;
     response.topics.emplace_back().error_code = kafka::ErrorCode::kTopicAlreadyExists;
@@ -89,21 +89,21 @@ TEST_F(GaramTopicTest, SaysWhatToDoAboutATopicThatExists) {
   EXPECT_EQ(Run("topic create orders"), 1);
   EXPECT_EQ(err_.str(),
             "error: Topic 'orders' already exists.\n"
-            "hint: Choose another name, or look at the topic with `garam topic describe`.\n");
+            "hint: Choose another name, or inspect the topic with `garam topic describe`.\n");
   EXPECT_EQ(Run("topic create orders --if-not-exists"), 0);
-  EXPECT_EQ(out_.str(), "Topic orders is there.\n");
+  EXPECT_EQ(out_.str(), "Topic orders already exists.\n");
 }
 
 TEST_F(GaramTopicTest, DescribesPartitionsAndOwnSettings) {
   AddTopic("orders", {1, -1});
   network_.answer = [](const Request& request) {
     if (request.api == kafka::ApiKey::kListOffsets) {
-      const auto asked = request.As<kafka::ListOffsetsRequest>();
-      EXPECT_EQ(asked.topics.at(0).partitions.size(), 1u);  // The one that has a leader.
+      const auto sent = request.As<kafka::ListOffsetsRequest>();
+      EXPECT_EQ(sent.topics.at(0).partitions.size(), 1u);  // The one that has a leader.
       kafka::ListOffsetsResponse response;
       response.topics.emplace_back().name = "orders";
       response.topics.back().partitions.emplace_back().offset =
-          asked.topics[0].partitions[0].timestamp == -2 ? 10 : 25;
+          sent.topics[0].partitions[0].timestamp == -2 ? 10 : 25;
       return FakeNetwork::Reply(request, response);
     }
     kafka::DescribeConfigsResponse response;
@@ -127,17 +127,17 @@ TEST_F(GaramTopicTest, DescribesPartitionsAndOwnSettings) {
               HasSubstr(R"("config":{"retention.ms":"5"},"partitions":[{"partition":0)"));
 }
 
-TEST_F(GaramTopicTest, SaysWhichTopicMayHaveBeenMeant) {
+TEST_F(GaramTopicTest, SuggestsASimilarTopic) {
   AddTopic("orders", {1});
   for (const std::string command : {"describe", "delete", "alter -p 2"}) {
     EXPECT_EQ(Run("topic " + command + " ordres"), 1);
     EXPECT_EQ(err_.str(),
-              "error: there is no topic 'ordres'\n"
+              "error: topic 'ordres' does not exist\n"
               "hint: Did you mean 'orders'?\n");
   }
 }
 
-TEST_F(GaramTopicTest, GoesOnBehindATopicThatFails) {
+TEST_F(GaramTopicTest, ContinuesAfterATopicFails) {
   AddTopic("orders", {1});
   network_.answer = [](const Request& request) {
     if (request.api == kafka::ApiKey::kDeleteTopics) {
@@ -145,17 +145,17 @@ TEST_F(GaramTopicTest, GoesOnBehindATopicThatFails) {
       done.responses.emplace_back();
       return FakeNetwork::Reply(request, done);
     }
-    const auto asked = request.As<kafka::CreateTopicsRequest>();
+    const auto sent = request.As<kafka::CreateTopicsRequest>();
     kafka::CreateTopicsResponse response;
-    auto& made = response.topics.emplace_back();
-    made.num_partitions = made.replication_factor = 1;
-    if (asked.topics.at(0).name == "a") made.error_code = kafka::ErrorCode::kPolicyViolation;
-    made.error_message.reset();
+    auto& created = response.topics.emplace_back();
+    created.num_partitions = created.replication_factor = 1;
+    if (sent.topics.at(0).name == "a") created.error_code = kafka::ErrorCode::kPolicyViolation;
+    created.error_message.reset();
     return FakeNetwork::Reply(request, response);
   };
   EXPECT_EQ(Run("topic delete ordres orders"), 1);
   EXPECT_EQ(out_.str(), "Deleted topic orders.\n");
-  EXPECT_THAT(err_.str(), StartsWith("error: there is no topic 'ordres'\n"));
+  EXPECT_THAT(err_.str(), StartsWith("error: topic 'ordres' does not exist\n"));
   EXPECT_EQ(Run("topic create a b"), 1);
   EXPECT_EQ(out_.str(), "Created topic b: 1 partition, 1 replica.\n");
   EXPECT_THAT(err_.str(), StartsWith("error: a: "));
@@ -163,9 +163,9 @@ TEST_F(GaramTopicTest, GoesOnBehindATopicThatFails) {
 
 TEST_F(GaramTopicTest, AltersSettingsAndPartitions) {
   AddTopic("orders", {1});
-  std::vector<kafka::ApiKey> asked;
+  std::vector<kafka::ApiKey> sent;
   network_.answer = [&](const Request& request) {
-    asked.push_back(request.api);
+    sent.push_back(request.api);
     if (request.api == kafka::ApiKey::kCreatePartitions) {
       EXPECT_EQ(request.As<kafka::CreatePartitionsRequest>().topics.at(0).count, 9);
       kafka::CreatePartitionsResponse done;
@@ -179,20 +179,20 @@ TEST_F(GaramTopicTest, AltersSettingsAndPartitions) {
     return FakeNetwork::Reply(request, done);
   };
   EXPECT_EQ(Run("topic alter orders -p 9 --set a=1 --unset b"), 0) << err_.str();
-  EXPECT_THAT(asked, testing::ElementsAre(kafka::ApiKey::kIncrementalAlterConfigs,
-                                          kafka::ApiKey::kCreatePartitions));
+  EXPECT_THAT(sent, testing::ElementsAre(kafka::ApiKey::kIncrementalAlterConfigs,
+                                         kafka::ApiKey::kCreatePartitions));
   EXPECT_EQ(Run("topic alter orders"), 1);
   EXPECT_THAT(err_.str(), HasSubstr("hint: Add --partitions, --set or --unset."));
 }
 
-TEST_F(GaramTopicTest, WithoutABrokerItEndsAtOnce) {
+TEST_F(GaramTopicTest, FailsImmediatelyWithoutABroker) {
   network_.down = {"b1"};
   EXPECT_EQ(Run("topic list"), 1);
-  EXPECT_THAT(err_.str(), HasSubstr("error: no broker answers at b1:9092 ("));
+  EXPECT_THAT(err_.str(), HasSubstr("error: cannot connect to a broker at b1:9092 ("));
   EXPECT_EQ(network_.now, client::Time{});
 }
 
-TEST_F(GaramTopicTest, AnAddressThatOnlyBrokersReachIsNamed) {
+TEST_F(GaramTopicTest, ReportsAnUnreachableAdvertisedAddress) {
   AddTopic("orders", {1});
   network_.down = {"b3"};  // The controller.
   EXPECT_EQ(Run("topic delete orders"), 1);
@@ -200,7 +200,7 @@ TEST_F(GaramTopicTest, AnAddressThatOnlyBrokersReachIsNamed) {
   EXPECT_THAT(err_.str(), HasSubstr("advertised.listeners"));
 }
 
-TEST_F(GaramTopicTest, HelpShowsWordsOptionsAndExamples) {
+TEST_F(GaramTopicTest, HelpShowsUsageOptionsAndExamples) {
   EXPECT_EQ(Run("topic create --help"), 0);
   EXPECT_THAT(out_.str(), HasSubstr("Usage: garam topic create TOPIC... [OPTIONS]\n"));
   EXPECT_THAT(out_.str(), HasSubstr("\n  garam topic create orders\n"));

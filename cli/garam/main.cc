@@ -1,4 +1,4 @@
-// garam, and each of Kafka's commands where it is started by that command's name.
+// Runs `garam`, or a kafka-* command if that is the program's name or its first argument.
 #include <unistd.h>
 
 #include <cstdlib>
