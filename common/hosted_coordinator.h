@@ -1,6 +1,6 @@
-// A coordinator that keeps its state as records in one partition of an internal topic, as that of
-// consumer groups does. Its host (broker/partition/coordinator_host.h) feeds it the committed
-// records on every replica, and lets it lead where the partition's leader is.
+// A coordinator (of groups or of transactions) that stores its state as records in one partition of
+// an internal topic. Its host (broker/partition/coordinator_host.h) applies the committed records
+// to it on every replica, and activates it on the partition's leader.
 //
 // Threads: the host's, one call at a time.
 #pragma once
@@ -19,26 +19,28 @@ class HostedCoordinator {
  public:
   virtual ~HostedCoordinator() = default;
 
-  // One committed record, in the order of the log. An error: it cannot be read, and is left out.
+  // Applies one committed record, in log order. Returns an error if the record cannot be parsed;
+  // the host then skips it.
   virtual absl::Status Apply(const KeyedRecord& record) = 0;
-  // The same for a record of a transaction: it counts once that is committed. And the end of the
-  // producer's transaction. For coordinators whose topic transactions write to.
+  // For coordinators whose topic transactions write to. ApplyPending applies a transactional
+  // record, which takes effect only if the transaction commits. EndTransaction applies the marker.
   virtual absl::Status ApplyPending(const KeyedRecord& record, int64_t /*producer_id*/) {
     return Apply(record);
   }
   virtual void EndTransaction(int64_t /*producer_id*/, TransactionResult /*result*/) {}
-  // The log was replaced: all of its records come again.
+  // Discards all state because the log was replaced. The host then applies all records again.
   virtual void Clear() = 0;
 
-  // This replica leads, and everything that is committed has been applied. Clients may be answered.
+  // This replica has become the leader and has applied all committed records. The coordinator may
+  // serve requests.
   virtual void Lead() = 0;
-  // It leads no more: everybody who waits is told so.
+  // This replica has stopped being the leader. Fails all waiting requests.
   virtual void Resign() = 0;
 
-  // Tick is called once NextDeadline has come.
+  // The host calls Tick when NextDeadline is reached.
   virtual void Tick() = 0;
   virtual std::optional<MonoTime> NextDeadline() const = 0;
-  // Called now and then: forgets what has been kept for long enough.
+  // Called periodically. Removes state whose retention time has passed.
   virtual void Expire() = 0;
 };
 

@@ -1,5 +1,5 @@
-// Words that the parts of a transaction share: its coordinator, the partitions that it writes to,
-// and the groups whose offsets it commits.
+// Types shared by the transaction coordinator, the partitions that a transaction writes to, and the
+// group coordinators whose offsets it commits.
 //
 // Threads: plain values.
 #pragma once
@@ -26,32 +26,34 @@ enum class TransactionResult : int8_t { kAbort = 0, kCommit = 1 };  // As in the
 struct TransactionMarker {
   int64_t producer_id = -1;
   int16_t producer_epoch = -1;
-  // The term of the coordinator that decided: an older one's marker is refused.
+  // The term of the coordinator that sends the marker. A partition rejects a marker from an older
+  // coordinator.
   int32_t coordinator_epoch = -1;
   TransactionResult result = TransactionResult::kAbort;
-  // The epoch is above that of the transaction's records (KIP-890). Then a marker that comes twice
-  // cannot end the transaction after its own.
+  // Whether `producer_epoch` is higher than the epoch of the transaction's records (KIP-890). If
+  // so, a duplicate of the marker cannot end the producer's next transaction.
   bool raises_epoch = false;
-  // Tells transactions of one epoch apart: where the decision is in the coordinator's log. -1 if
-  // the epoch is raised, or an operator ends whatever is open.
+  // The offset of the decision in __transaction_state. It distinguishes transactions that share an
+  // epoch. -1 if the epoch is raised, or if an operator aborts whichever transaction is open.
   Offset decision_offset{-1};
 
   friend bool operator==(const TransactionMarker&, const TransactionMarker&) = default;
 };
 
-// Of one partition: the producer's records in [first_offset, last_offset) count for nothing.
+// An aborted transaction in one partition. read_committed consumers skip the producer's records in
+// [first_offset, last_offset).
 struct AbortedTransaction {
   int64_t producer_id = -1;
   Offset first_offset;
-  Offset last_offset;  // Of the marker.
+  Offset last_offset;  // The offset of the marker.
 
   friend bool operator==(const AbortedTransaction&, const AbortedTransaction&) = default;
 };
 
-// What one partition keeps of transactions. At either bound its leader begins no new one.
+// Per-partition limits. The leader accepts no new transaction while either one is reached.
 struct TransactionLimits {
   size_t open_max = 50'000;
-  size_t aborted_max = 1'000'000;  // While their records are in the log.
+  size_t aborted_max = 1'000'000;  // Counts those whose records are still in the log.
 };
 
 }  // namespace garam

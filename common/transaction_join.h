@@ -1,4 +1,5 @@
-// The partitions that a producer writes to in its transaction, as its coordinator is told of them.
+// A request to a transaction coordinator to add partitions to a producer's transaction, or to
+// verify that they are part of it.
 //
 // Threads: plain values.
 #pragma once
@@ -15,7 +16,7 @@ struct TransactionJoin {
   std::string transactional_id{};
   ProducerIdentity producer{};
   std::vector<TopicPartition> partitions{};
-  // Only asks whether they belong to the transaction; otherwise they do from now on (KIP-890).
+  // True: only verify the partitions. False: add them to the transaction (KIP-890).
   bool verify_only = false;
 
   friend bool operator==(const TransactionJoin&, const TransactionJoin&) = default;

@@ -1,6 +1,6 @@
-// The control batch that ends a transaction in the log, in Kafka's format (KIP-98): one record,
-// whose key says how the transaction ended, and whose value which coordinator said so. The
-// offset of the decision may follow in the value, where Kafka's readers allow for later fields.
+// The control batch that ends a transaction in the log, in Kafka's format (KIP-98). It has one
+// record: the key holds the result (commit or abort), and the value holds the coordinator epoch.
+// The offset of the decision may follow in the value, where Kafka's readers ignore unknown fields.
 //
 // Threads: any; no state.
 #pragma once
@@ -14,11 +14,12 @@
 
 namespace garam {
 
-// Base offset and leader epoch are the leader's to patch.
+// The leader sets the base offset and the leader epoch when it appends the batch.
 Bytes EncodeMarker(const TransactionMarker& marker, int64_t timestamp_ms);
 
-// `batch` is a whole one. Nothing when it is no marker. Compaction may have left only the header:
-// then the producer and its epoch are known, and nothing waits for the rest.
+// `batch` must be a complete batch. Returns nullopt if it is not a marker. If compaction has left
+// only the header, only the producer id and epoch are set; the transaction has long ended, so the
+// other fields are not needed.
 std::optional<TransactionMarker> DecodeMarker(std::string_view batch);
 
 }  // namespace garam

@@ -1,6 +1,6 @@
-// A partition's permission for one request to write in one transaction (KIP-890). The request gets
-// it before the transaction's coordinator is asked, and presents it with its records. The
-// transaction's marker withdraws it for good.
+// A partition's permission for one request to write in one transaction (KIP-890). The request
+// obtains the permit before it is verified with the transaction coordinator, and presents it with
+// its records. The transaction's marker withdraws the permit permanently.
 //
 // Threads: a plain value.
 #pragma once
@@ -15,12 +15,13 @@ namespace garam {
 struct TransactionPermit {
   // The first offset of the transaction if it is open in the partition; otherwise -1.
   Offset open_from{-1};
-  // If it is not open: the partition's number for the transaction that the request may begin.
+  // If the transaction is not open yet: the ticket that allows the request to open it (see
+  // broker/partition/joining_producers.h).
   uint64_t ticket = 0;
   // Set by the request: its producer starts each transaction at sequence 0 (transaction.version 2).
   bool starts_at_zero = false;
 
-  // If not, the coordinator must confirm the transaction before the permit is used.
+  // If false, the coordinator must verify the transaction before the permit is used.
   bool open() const { return open_from >= Offset(0); }
 
   friend bool operator==(const TransactionPermit&, const TransactionPermit&) = default;

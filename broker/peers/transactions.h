@@ -1,5 +1,5 @@
-// What brokers ask each other for transactions: a coordinator has the partitions' leaders end one
-// there, and a leader asks the coordinator for a partition that one writes to.
+// Transaction requests between brokers. A coordinator sends markers to partition leaders, and a
+// partition leader asks the coordinator to verify or add a partition that a transaction writes to.
 //
 // Threads: plain values.
 #pragma once
@@ -17,15 +17,16 @@
 namespace garam {
 
 struct TransactionCall {
-  RaftGroupId at;  // Whose leader is asked.
+  RaftGroupId at;  // The partition whose leader handles the call.
   std::variant<TransactionMarker, TransactionJoin> what{};
 
   friend bool operator==(const TransactionCall&, const TransactionCall&) = default;
 };
 
-// One status for a marker, and one a partition for a join. One alone stands for all.
+// One status for a marker, or one status per partition for a join. A single status applies to all
+// partitions of a join.
 using TransactionAnswer = std::vector<absl::Status>;
-// One answer a call.
+// One element per call.
 using TransactionAnswers = std::vector<TransactionAnswer>;
 using TransactionsDone = absl::AnyInvocable<void(absl::StatusOr<TransactionAnswers>) &&>;
 

@@ -12,19 +12,20 @@
 namespace garam {
 namespace {
 
-constexpr Duration kAgainAfter = Millis(20);
-// A call that keeps being refused pauses for this part of its age, up to the maximum.
-constexpr int kBackoffPart = 8;
+constexpr Duration kCallRetryDelay = Millis(20);
+// A call that keeps failing backs off for its age divided by this, up to kBackoffMax.
+constexpr int kBackoffDivisor = 8;
 constexpr Duration kBackoffMax = Millis(200);
-// A call that is held up for less than this only missed its message's response.
+// A call that is younger than this is not slow; it only missed the response to its message.
 constexpr Duration kSlowAfter = Millis(100);
-// A producer that begins its next transaction may be ahead of the last one's markers by that much;
-// then it is the client's turn to wait.
-constexpr Duration kLastOneEnds = Millis(100);
+// A producer may begin its next transaction before the markers of the previous one are written. Its
+// join is retried for this long; after that, the client must retry.
+constexpr Duration kPreviousTransactionWait = Millis(100);
 
-// Says nothing about the transaction: who answers has changed, or cannot do it just now.
-bool Passes(const absl::Status& status) {
-  static constexpr std::array kPassing = {
+// Whether the error is transient and independent of the transaction: the leader has changed, or is
+// temporarily unavailable.
+bool IsTransient(const absl::Status& status) {
+  static constexpr std::array kTransient = {
       Errc::kNotLeader,         Errc::kLeaderNotReady,
       Errc::kUnknownTopic,      Errc::kTimedOut,
       Errc::kNotEnoughReplicas, Errc::kNotEnoughReplicasAfterAppend,
@@ -32,10 +33,10 @@ bool Passes(const absl::Status& status) {
       Errc::kShuttingDown,      Errc::kCoordinatorNotAvailable,
       Errc::kNotCoordinator,    Errc::kCoordinatorLoading};
   return !status.ok() &&
-         std::find(kPassing.begin(), kPassing.end(), ErrcOf(status)) != kPassing.end();
+         std::find(kTransient.begin(), kTransient.end(), ErrcOf(status)) != kTransient.end();
 }
 
-size_t TextOf(const TransactionCall& call) {
+size_t NameBytesOf(const TransactionCall& call) {
   const auto* const join = std::get_if<TransactionJoin>(&call.what);
   if (join == nullptr) return 0;
   size_t bytes = join->transactional_id.size();
@@ -43,7 +44,7 @@ size_t TextOf(const TransactionCall& call) {
   return bytes;
 }
 
-size_t CountOf(const TransactionCall& call) {
+size_t StatusCountOf(const TransactionCall& call) {
   const auto* const join = std::get_if<TransactionJoin>(&call.what);
   return join == nullptr ? 1 : join->partitions.size();
 }
@@ -53,19 +54,20 @@ absl::Status Stopping() { return MakeError(Errc::kShuttingDown, "the broker is s
 }  // namespace
 
 TransactionCalls::TransactionCalls(Env env, TransactionCallLimits limits)
-    : env_(std::move(env)), limits_(limits), again_(env_.executor, [this] {
-        for (const uint64_t id : std::exchange(later_, {})) Place(id);
+    : env_(std::move(env)), limits_(limits), retry_alarm_(env_.executor, [this] {
+        for (const uint64_t id : std::exchange(deferred_, {})) Route(id);
       }) {}
 
 void TransactionCalls::WriteMarkers(const TransactionMarker& marker,
                                     const std::vector<TopicPartition>& partitions,
                                     MonoTime deadline, Done done) {
-  const auto answer = std::make_shared<TransactionAnswer>(partitions.size());
+  const auto result = std::make_shared<TransactionAnswer>(partitions.size());
   PartialResponses parts(
-      [answer, done = std::move(done)]() mutable { std::move(done)(std::move(*answer)); });
+      [result, done = std::move(done)]() mutable { std::move(done)(std::move(*result)); });
   for (size_t i = 0; i < partitions.size(); ++i) {
     Add(partitions[i], {RaftGroupId(0), marker}, deadline,
-        parts.Expect([answer, i](const TransactionAnswer& one) { (*answer)[i] = one.front(); }));
+        parts.Expect(
+            [result, i](const TransactionAnswer& statuses) { (*result)[i] = statuses.front(); }));
   }
   parts.AllRequested();
 }
@@ -76,11 +78,11 @@ void TransactionCalls::Join(TransactionJoin join, MonoTime deadline, Done done) 
 }
 
 void TransactionCalls::Stop() {
-  alive_.reset();
-  again_.Cancel();
+  lifetime_.End();
+  retry_alarm_.Cancel();
   std::vector<uint64_t> ids;
-  ids.reserve(waiting_.size());
-  for (const auto& [id, waiting] : waiting_) ids.push_back(id);
+  ids.reserve(pending_.size());
+  for (const auto& [id, pending] : pending_) ids.push_back(id);
   std::sort(ids.begin(), ids.end());
   for (const uint64_t id : ids) Fail(id, Stopping());
 }
@@ -88,87 +90,87 @@ void TransactionCalls::Stop() {
 void TransactionCalls::Add(TopicPartition partition, TransactionCall call, MonoTime deadline,
                            Done done) {
   const uint64_t id = ++last_id_;
-  waiting_[id] = std::make_unique<Waiting>(
-      Waiting{std::move(partition), std::move(call), env_.clock.Mono(), deadline, std::move(done)});
-  if (alive_ == nullptr) return Fail(id, Stopping());
-  if (waiting_.size() > limits_.waiting_max) {
-    return Fail(id, MakeError(Errc::kThrottled, "too many transactions end at once: try again"));
+  pending_[id] = std::make_unique<PendingCall>(PendingCall{
+      std::move(partition), std::move(call), env_.clock.Mono(), deadline, std::move(done)});
+  if (lifetime_.ended()) return Fail(id, Stopping());
+  if (pending_.size() > limits_.pending_max) {
+    return Fail(id,
+                MakeError(Errc::kThrottled,
+                          "too many transaction markers and verifications are pending; try again"));
   }
-  waiting_[id]->timer =
-      env_.executor.PostAt(deadline, [this, weak = std::weak_ptr<bool>(alive_), id] {
-        if (weak.expired()) return;
-        Fail(id, MakeError(Errc::kTimedOut, "the brokers of a transaction did not answer in time"));
-      });
-  Place(id);
+  pending_[id]->timer = env_.executor.PostAt(deadline, lifetime_.Guard([this, id] {
+    Fail(id, MakeError(Errc::kTimedOut,
+                       "the partition leader or transaction coordinator did not respond in time"));
+  }));
+  Route(id);
 }
 
-// Nothing while the topic, or the partition, is not there.
-std::optional<RaftGroupId> TransactionCalls::Locate(const Waiting& waiting) const {
+// Returns nullopt if the metadata lacks the topic or the partition.
+std::optional<RaftGroupId> TransactionCalls::Locate(const PendingCall& pending) const {
   const std::shared_ptr<const MetadataImage> image = env_.image();
-  const auto* const join = std::get_if<TransactionJoin>(&waiting.call.what);
+  const auto* const join = std::get_if<TransactionJoin>(&pending.call.what);
   const std::shared_ptr<const TopicImage> topic =
-      image->FindTopic(join == nullptr ? waiting.partition.first : kTransactionsTopic);
+      image->FindTopic(join == nullptr ? pending.partition.first : kTransactionsTopic);
   if (topic == nullptr) return std::nullopt;
   const PartitionImage* const partition =
-      topic->Find(join == nullptr ? waiting.partition.second
+      topic->Find(join == nullptr ? pending.partition.second
                                   : GroupPartition(join->transactional_id,
                                                    static_cast<int32_t>(topic->partitions.size())));
   if (partition == nullptr) return std::nullopt;
   return partition->group;
 }
 
-void TransactionCalls::Place(uint64_t id) {
-  const auto found = waiting_.find(id);
-  if (found == waiting_.end()) return;
-  Waiting& waiting = *found->second;
-  if (env_.clock.Mono() < waiting.not_before) return PlaceLater(id);
-  // The metadata from before a restart may give the name to a topic that has been replaced since.
-  // Its old partition may still be open here, and would take the marker.
-  const bool is_marker = std::holds_alternative<TransactionMarker>(waiting.call.what);
-  if (is_marker && !env_.caught_up_once()) return PlaceLater(id);
-  const std::optional<RaftGroupId> at = Locate(waiting);
-  if (!at) return OnMissing(id, waiting);
-  const NodeId leader = env_.leader_of(*at);
-  if (leader == kNoNode) return PlaceLater(id);
-  waiting.call.at = *at;
-  lanes_[{leader, slow_.contains(BlockerOf(waiting.call))}].queue.push_back(id);
+void TransactionCalls::Route(uint64_t id) {
+  const auto found = pending_.find(id);
+  if (found == pending_.end()) return;
+  PendingCall& pending = *found->second;
+  if (env_.clock.Mono() < pending.not_before) return RouteLater(id);
+  // Metadata stored before a restart may name a topic that has been recreated since. The old
+  // partition may still be open on this broker, and would receive the marker.
+  const bool is_marker = std::holds_alternative<TransactionMarker>(pending.call.what);
+  if (is_marker && !env_.caught_up_once()) return RouteLater(id);
+  const std::optional<RaftGroupId> group = Locate(pending);
+  if (!group) return OnMissing(id, pending);
+  const NodeId leader = env_.leader_of(*group);
+  if (leader == kNoNode) return RouteLater(id);
+  pending.call.at = *group;
+  lanes_[{leader, slow_.contains(BlockerOf(pending.call))}].queue.push_back(id);
   SendSoon();
 }
 
 // The partition existed before the call was made. Only an image that is newer than the call proves
 // that it has been deleted since; an older one may not have the topic yet.
-void TransactionCalls::OnMissing(uint64_t id, const Waiting& waiting) {
+void TransactionCalls::OnMissing(uint64_t id, const PendingCall& pending) {
   if (id <= caught_up_through_ || (Mutated(Mutation::kUnknownMeansDeleted) &&
-                                   env_.clock.Mono() - waiting.since >= Millis(3000))) {
-    return Fail(id, std::holds_alternative<TransactionMarker>(waiting.call.what)
+                                   env_.clock.Mono() - pending.started_at >= Millis(3000))) {
+    return Fail(id, std::holds_alternative<TransactionMarker>(pending.call.what)
                         ? MakeError(Errc::kUnknownTopic, "the partition has been deleted")
                         : MakeError(Errc::kInvalidProducerIdMapping,
                                     "no transactional id has been used in this cluster"));
   }
-  PlaceLater(id);
+  RouteLater(id);
   if (std::exchange(catching_up_, true)) return;
-  env_.catch_up(
-      [this, weak = std::weak_ptr<bool>(alive_), through = last_id_](const absl::Status& status) {
-        if (weak.expired()) return;
-        catching_up_ = false;
-        if (status.ok()) caught_up_through_ = through;
-      });
+  env_.catch_up(lifetime_.Guard([this, through = last_id_](const absl::Status& status) {
+    catching_up_ = false;
+    if (status.ok()) caught_up_through_ = through;
+  }));
 }
 
-void TransactionCalls::PlaceLater(uint64_t id) {
-  later_.push_back(id);
-  again_.ArmNoLaterThan(env_.clock.Mono() + kAgainAfter);
+void TransactionCalls::RouteLater(uint64_t id) {
+  deferred_.push_back(id);
+  retry_alarm_.ArmNoLaterThan(env_.clock.Mono() + kCallRetryDelay);
 }
 
 void TransactionCalls::SendSoon() {
-  if (std::exchange(sending_, true)) return;
-  env_.executor.Post([this, weak = std::weak_ptr<bool>(alive_)] {
-    if (weak.expired()) return;
-    sending_ = false;
+  if (std::exchange(send_posted_, true)) return;
+  env_.executor.Post(lifetime_.Guard([this] {
+    send_posted_ = false;
     for (auto& [to, lane] : lanes_) {
-      while (!lane.queue.empty() && lane.under_way < limits_.messages_max) SendTo(to, lane);
+      while (!lane.queue.empty() && lane.messages_in_flight < limits_.messages_max) {
+        SendTo(to, lane);
+      }
     }
-  });
+  }));
 }
 
 // Markers and joins never share a message. A join may wait at the coordinator for the response to a
@@ -177,65 +179,66 @@ void TransactionCalls::SendTo(LaneId to, Lane& lane) {
   std::vector<uint64_t> other_kind;
   std::vector<uint64_t> ids;
   std::vector<TransactionCall> calls;
-  size_t text = 0;
-  while (!lane.queue.empty() && calls.size() < limits_.calls_max && text < limits_.text_max) {
+  size_t name_bytes = 0;
+  while (!lane.queue.empty() && calls.size() < limits_.calls_max &&
+         name_bytes < limits_.name_bytes_max) {
     const uint64_t id = lane.queue.front();
     lane.queue.pop_front();
-    const auto waiting = waiting_.find(id);
-    if (waiting == waiting_.end()) continue;  // Its time was up.
-    if (!calls.empty() && calls.front().what.index() != waiting->second->call.what.index()) {
+    const auto pending = pending_.find(id);
+    if (pending == pending_.end()) continue;  // The call has timed out.
+    if (!calls.empty() && calls.front().what.index() != pending->second->call.what.index()) {
       other_kind.push_back(id);
       continue;
     }
-    text += TextOf(waiting->second->call);
-    calls.push_back(waiting->second->call);
+    name_bytes += NameBytesOf(pending->second->call);
+    calls.push_back(pending->second->call);
     ids.push_back(id);
   }
   lane.queue.insert(lane.queue.begin(), other_kind.begin(), other_kind.end());
   if (ids.empty()) return;
-  ++lane.under_way;
-  TransactionsDone take = [this, weak = std::weak_ptr<bool>(alive_), to,
-                           ids = std::move(ids)](absl::StatusOr<TransactionAnswers> answers) {
-    if (!weak.expired()) OnAnswers(to, ids, std::move(answers));
-  };
+  ++lane.messages_in_flight;
+  TransactionsDone on_response =
+      lifetime_.Guard([this, to, ids = std::move(ids)](absl::StatusOr<TransactionAnswers> results) {
+        OnResponse(to, ids, std::move(results));
+      });
   if (to.first == env_.self) {
-    env_.serve(std::move(calls), std::move(take));
+    env_.serve(std::move(calls), std::move(on_response));
   } else {
-    env_.control.AskTransactions(to.first, std::move(calls), std::move(take));
+    env_.control.AskTransactions(to.first, std::move(calls), std::move(on_response));
   }
 }
 
-void TransactionCalls::OnAnswers(LaneId from, const std::vector<uint64_t>& ids,
-                                 absl::StatusOr<TransactionAnswers> answers) {
-  --lanes_.at(from).under_way;
+void TransactionCalls::OnResponse(LaneId from, const std::vector<uint64_t>& ids,
+                                  absl::StatusOr<TransactionAnswers> results) {
+  --lanes_.at(from).messages_in_flight;
   SendSoon();
   for (size_t i = 0; i < ids.size(); ++i) {
-    const auto found = waiting_.find(ids[i]);
-    if (found == waiting_.end()) continue;
-    TransactionAnswer answer;
-    if (answers.ok() && i < answers->size()) answer = std::move((*answers)[i]);
-    Waiting& waiting = *found->second;
-    const size_t count = CountOf(waiting.call);
-    if (answer.size() == 1) answer.resize(count, absl::Status(answer.front()));
-    // Who did not answer may be gone: another leads in a moment.
-    if (answer.size() != count) {
-      PlaceLater(ids[i]);
+    const auto found = pending_.find(ids[i]);
+    if (found == pending_.end()) continue;
+    TransactionAnswer result;
+    if (results.ok() && i < results->size()) result = std::move((*results)[i]);
+    PendingCall& pending = *found->second;
+    const size_t count = StatusCountOf(pending.call);
+    if (result.size() == 1) result.resize(count, absl::Status(result.front()));
+    // The broker sent no usable response and may be down. A new leader is elected shortly.
+    if (result.size() != count) {
+      RouteLater(ids[i]);
       continue;
     }
     const MonoTime now = env_.clock.Mono();
-    const bool young = now - waiting.since < kSlowAfter;
-    if (!young || answer.front().ok()) NoteSpeed(waiting.call, answer.front());
-    if (IsFinal(waiting, answer)) {
-      Finish(ids[i], std::move(answer));
+    const bool recent = now - pending.started_at < kSlowAfter;
+    if (!recent || result.front().ok()) UpdateSlowSet(pending.call, result.front());
+    if (IsFinal(pending, result)) {
+      Finish(ids[i], std::move(result));
       continue;
     }
-    if (young && !answer.front().ok() && ErrcOf(answer.front()) == Errc::kTimedOut) {
-      Place(ids[i]);
+    if (recent && !result.front().ok() && ErrcOf(result.front()) == Errc::kTimedOut) {
+      Route(ids[i]);
       continue;
     }
-    const Duration backoff = std::min((now - waiting.since) / kBackoffPart, kBackoffMax);
-    if (backoff > kAgainAfter) waiting.not_before = now + backoff;
-    PlaceLater(ids[i]);
+    const Duration backoff = std::min((now - pending.started_at) / kBackoffDivisor, kBackoffMax);
+    if (backoff > kCallRetryDelay) pending.not_before = now + backoff;
+    RouteLater(ids[i]);
   }
 }
 
@@ -244,41 +247,42 @@ TransactionCalls::Blocker TransactionCalls::BlockerOf(const TransactionCall& cal
   return {call.at, join == nullptr ? -1 : join->producer.id};
 }
 
-void TransactionCalls::NoteSpeed(const TransactionCall& call, const absl::Status& status) {
-  const bool held_up = !status.ok() && (ErrcOf(status) == Errc::kTimedOut ||
+void TransactionCalls::UpdateSlowSet(const TransactionCall& call, const absl::Status& status) {
+  const bool delayed = !status.ok() && (ErrcOf(status) == Errc::kTimedOut ||
                                         ErrcOf(status) == Errc::kConcurrentTransactions);
-  if (!held_up) {
+  if (!delayed) {
     slow_.erase(BlockerOf(call));
     return;
   }
-  // Producers and partitions may disappear while they are slow. The others are noted again.
-  if (slow_.size() >= limits_.waiting_max) slow_.clear();
+  // Bounds the set, because producers and partitions may disappear while they are slow. Those that
+  // are still slow are added again.
+  if (slow_.size() >= limits_.pending_max) slow_.clear();
   slow_.insert(BlockerOf(call));
 }
 
-bool TransactionCalls::IsFinal(const Waiting& waiting, const TransactionAnswer& answer) const {
-  const auto* const join = std::get_if<TransactionJoin>(&waiting.call.what);
-  const bool patient =
-      join != nullptr && !join->verify_only && env_.clock.Mono() - waiting.since < kLastOneEnds;
-  return std::none_of(answer.begin(), answer.end(), [&](const absl::Status& status) {
-    return Passes(status) ||
-           (patient && !status.ok() && ErrcOf(status) == Errc::kConcurrentTransactions);
+bool TransactionCalls::IsFinal(const PendingCall& pending, const TransactionAnswer& result) const {
+  const auto* const join = std::get_if<TransactionJoin>(&pending.call.what);
+  const bool awaits_previous = join != nullptr && !join->verify_only &&
+                               env_.clock.Mono() - pending.started_at < kPreviousTransactionWait;
+  return std::none_of(result.begin(), result.end(), [&](const absl::Status& status) {
+    return IsTransient(status) ||
+           (awaits_previous && !status.ok() && ErrcOf(status) == Errc::kConcurrentTransactions);
   });
 }
 
-void TransactionCalls::Finish(uint64_t id, TransactionAnswer answer) {
-  const auto found = waiting_.find(id);
-  if (found == waiting_.end()) return;
-  const std::unique_ptr<Waiting> waiting = std::move(found->second);
-  waiting_.erase(found);
-  env_.executor.Cancel(waiting->timer);
-  std::move(waiting->done)(std::move(answer));
+void TransactionCalls::Finish(uint64_t id, TransactionAnswer result) {
+  const auto found = pending_.find(id);
+  if (found == pending_.end()) return;
+  const std::unique_ptr<PendingCall> pending = std::move(found->second);
+  pending_.erase(found);
+  env_.executor.Cancel(pending->timer);
+  std::move(pending->done)(std::move(result));
 }
 
 void TransactionCalls::Fail(uint64_t id, const absl::Status& reason) {
-  const auto found = waiting_.find(id);
-  if (found == waiting_.end()) return;
-  Finish(id, TransactionAnswer(CountOf(found->second->call), reason));
+  const auto found = pending_.find(id);
+  if (found == pending_.end()) return;
+  Finish(id, TransactionAnswer(StatusCountOf(found->second->call), reason));
 }
 
 }  // namespace garam

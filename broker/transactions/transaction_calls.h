@@ -1,16 +1,16 @@
-// What this broker asks of others for transactions: markers for the partitions that a transaction
-// wrote to, and what a coordinator knows of a producer's transaction.
+// Sends this broker's transaction calls: markers to the leaders of a transaction's partitions, and
+// joins (requests to verify or add partitions) to a transaction coordinator.
 //
-// Whose turn it is to answer is looked up at each try, for leaders move. What is to go to one
-// broker at about the same time goes in one message. What this broker leads itself does not travel.
-// Calls that are likely to be held up at the other broker go in separate messages, with a separate
-// limit, so that they do not delay the others.
+// The destination is looked up for each attempt, because leaders change. Calls that are due for the
+// same broker at about the same time share one message. Calls to this broker do not use the
+// network. Calls that are likely to be delayed at the destination use a separate slow lane, with
+// its own limit on messages, so that they do not delay the others.
 //
 // Threads:   executor 0, where `done` runs too.
-// Ownership: what Env refers to outlives it.
-// Errors:    kTimedOut at the deadline; kThrottled while too much is under way; kUnknownTopic for a
-//            partition that up-to-date metadata lacks; else what the partition's leader, or the
-//            coordinator, says.
+// Ownership: the objects that Env refers to must outlive it.
+// Errors:    kTimedOut at the deadline; kThrottled if too many calls are pending; kUnknownTopic for
+//            a partition that is missing from up-to-date metadata; otherwise the error from the
+//            partition leader or the coordinator.
 #pragma once
 
 #include <cstdint>
@@ -30,15 +30,16 @@
 #include "common/alarm.h"
 #include "common/clock.h"
 #include "common/executor.h"
+#include "common/lifetime.h"
 #include "coordinator/metadata/metadata_image.h"
 
 namespace garam {
 
 struct TransactionCallLimits {
-  size_t waiting_max = 100'000;  // Partitions to be told, and coordinators to be asked.
-  size_t calls_max = 2'000;      // In one message.
-  size_t text_max = 1 << 20;     // The same, in bytes of names.
-  size_t messages_max = 16;      // Under way to one broker, in each lane.
+  size_t pending_max = 100'000;  // Pending calls: one per join, and one per partition of a marker.
+  size_t calls_max = 2'000;      // Calls per message.
+  size_t name_bytes_max = 1 << 20;  // Bytes of topic names and transactional ids per message.
+  size_t messages_max = 16;         // Messages in flight per broker and lane.
 };
 
 class TransactionCalls {
@@ -51,59 +52,59 @@ class TransactionCalls {
     NodeId self;
     PeerControl& control;
     std::function<std::shared_ptr<const MetadataImage>()> image;
-    // kNoNode while there is none.
+    // Returns kNoNode if the partition has no leader.
     std::function<NodeId(RaftGroupId)> leader_of;
-    // This broker is the one to answer.
+    // Serves calls whose destination is this broker.
     std::function<void(std::vector<TransactionCall>, TransactionsDone)> serve;
     // As CatchUpMetadata; the completion runs on `executor`.
     std::function<void(absl::AnyInvocable<void(absl::Status) &&>)> catch_up;
-    // As Cluster's.
+    // See Cluster::caught_up_once.
     std::function<bool()> caught_up_once;
   };
 
   explicit TransactionCalls(Env env, TransactionCallLimits limits = {});
 
-  // Ends the transaction in each of `partitions`; one status each.
+  // Writes the marker to each of `partitions`. Returns one status per partition.
   void WriteMarkers(const TransactionMarker& marker, const std::vector<TopicPartition>& partitions,
                     MonoTime deadline, Done done);
-  // One status a partition.
+  // Returns one status per partition.
   void Join(TransactionJoin join, MonoTime deadline, Done done);
-  // Everything under way ends with kShuttingDown, and so does what comes later.
+  // Fails all pending and future calls with kShuttingDown.
   void Stop();
 
  private:
-  struct Waiting {
-    TopicPartition partition;  // Of a marker.
-    TransactionCall call;      // `at` as looked up last.
-    MonoTime since;
+  struct PendingCall {
+    TopicPartition partition;  // Only for a marker.
+    TransactionCall call;      // With the destination of the latest attempt.
+    MonoTime started_at;
     MonoTime deadline;
     Done done;
     TimerId timer = kNoTimer;  // For the deadline.
-    MonoTime not_before{};     // Of the next attempt.
+    MonoTime not_before{};     // The earliest time of the next attempt.
   };
-  // What a call may have to wait for: a marker's partition, or the last transaction of a joining
-  // producer.
+  // The possible cause of a call's delay: a marker's partition, or the previous transaction of a
+  // joining producer. The destination partition and the producer id (-1 for a marker).
   using Blocker = std::pair<RaftGroupId, int64_t>;
-  // The broker, and whether the calls' blockers are slow.
+  // The destination broker, and whether this is its slow lane.
   using LaneId = std::pair<NodeId, bool>;
   struct Lane {
     std::deque<uint64_t> queue{};
-    size_t under_way = 0;  // Messages.
+    size_t messages_in_flight = 0;  // Messages.
   };
 
   void Add(TopicPartition partition, TransactionCall call, MonoTime deadline, Done done);
-  std::optional<RaftGroupId> Locate(const Waiting& waiting) const;
-  void Place(uint64_t id);
-  void PlaceLater(uint64_t id);
-  void OnMissing(uint64_t id, const Waiting& waiting);
+  std::optional<RaftGroupId> Locate(const PendingCall& pending) const;
+  void Route(uint64_t id);
+  void RouteLater(uint64_t id);
+  void OnMissing(uint64_t id, const PendingCall& pending);
   void SendSoon();
   void SendTo(LaneId to, Lane& lane);
-  void OnAnswers(LaneId from, const std::vector<uint64_t>& ids,
-                 absl::StatusOr<TransactionAnswers> answers);
+  void OnResponse(LaneId from, const std::vector<uint64_t>& ids,
+                  absl::StatusOr<TransactionAnswers> results);
   static Blocker BlockerOf(const TransactionCall& call);
-  void NoteSpeed(const TransactionCall& call, const absl::Status& status);
-  bool IsFinal(const Waiting& waiting, const TransactionAnswer& answer) const;
-  void Finish(uint64_t id, TransactionAnswer answer);
+  void UpdateSlowSet(const TransactionCall& call, const absl::Status& status);
+  bool IsFinal(const PendingCall& pending, const TransactionAnswer& result) const;
+  void Finish(uint64_t id, TransactionAnswer result);
   void Fail(uint64_t id, const absl::Status& reason);
 
   const Env env_;
@@ -111,13 +112,13 @@ class TransactionCalls {
   uint64_t last_id_ = 0;
   uint64_t caught_up_through_ = 0;  // The image is newer than the calls up to this id.
   bool catching_up_ = false;
-  absl::flat_hash_map<uint64_t, std::unique_ptr<Waiting>> waiting_;
+  absl::flat_hash_map<uint64_t, std::unique_ptr<PendingCall>> pending_;
   std::map<LaneId, Lane> lanes_;
-  std::set<Blocker> slow_;       // They held up their last call.
-  std::vector<uint64_t> later_;  // To be placed anew when the alarm rings.
-  Alarm again_;
-  bool sending_ = false;  // At the end of the turn.
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  std::set<Blocker> slow_;          // Blockers that delayed their last call.
+  std::vector<uint64_t> deferred_;  // Calls to route again when retry_alarm_ fires.
+  Alarm retry_alarm_;
+  bool send_posted_ = false;  // A task that sends the queued calls has been posted.
+  Lifetime lifetime_;         // Ended by Stop.
 };
 
 }  // namespace garam

@@ -10,8 +10,8 @@
 namespace garam {
 namespace {
 
-// Below the peers' patience, so that they hear of what is done.
-constexpr Duration kServeMax = Millis(500);
+// Shorter than the caller's RPC timeout, so that the caller learns which calls have finished.
+constexpr Duration kServeTimeout = Millis(500);
 
 // How long the finished calls of a message wait for the others. The caller repeats those.
 constexpr Duration kStragglersWait = Millis(25);
@@ -24,21 +24,21 @@ class ServedCalls : public std::enable_shared_from_this<ServedCalls> {
         clock_(clock),
         calls_(std::move(calls)),
         done_(std::move(done)),
-        answers_(calls_.size()),
-        missing_(calls_.size()) {}
+        results_(calls_.size()),
+        unfinished_(calls_.size()) {}
 
   const std::vector<TransactionCall>& calls() const { return calls_; }
 
-  // Any thread, once a call.
-  void Answer(size_t call, TransactionAnswer answer) {
+  // Called once per call, on any thread.
+  void SetResult(size_t call, TransactionAnswer result) {
     std::unique_lock lock(mutex_);
-    if (answers_.empty()) return;
-    answers_[call] = std::move(answer);
-    const size_t missing = --missing_;
+    if (results_.empty()) return;
+    results_[call] = std::move(result);
+    const size_t unfinished = --unfinished_;
     lock.unlock();
-    if (missing == 0) {
+    if (unfinished == 0) {
       home_.Post([self = shared_from_this()] { self->Respond(); });
-    } else if (missing == calls_.size() - 1) {
+    } else if (unfinished == calls_.size() - 1) {
       home_.Post([self = shared_from_this()] { self->RespondSoon(); });
     }
   }
@@ -54,12 +54,13 @@ class ServedCalls : public std::enable_shared_from_this<ServedCalls> {
     if (done_ == nullptr) return;
     home_.Cancel(timer_);
     std::unique_lock lock(mutex_);
-    TransactionAnswers answers = std::exchange(answers_, {});
+    TransactionAnswers results = std::exchange(results_, {});
     lock.unlock();
-    for (TransactionAnswer& answer : answers) {
-      if (answer.empty()) answer = {MakeError(Errc::kTimedOut, "still in progress: try again")};
+    for (TransactionAnswer& result : results) {
+      if (result.empty())
+        result = {MakeError(Errc::kTimedOut, "the request is still in progress; try again")};
     }
-    std::exchange(done_, nullptr)(std::move(answers));
+    std::exchange(done_, nullptr)(std::move(results));
   }
 
   Executor& home_;
@@ -68,8 +69,8 @@ class ServedCalls : public std::enable_shared_from_this<ServedCalls> {
   TransactionsDone done_;  // On home_ only, as is timer_.
   TimerId timer_ = kNoTimer;
   std::mutex mutex_;            // Guards everything below.
-  TransactionAnswers answers_;  // Empty once the response has been sent.
-  size_t missing_;
+  TransactionAnswers results_;  // Empty once the response has been sent.
+  size_t unfinished_;
 };
 
 // On the partition's shard.
@@ -81,15 +82,18 @@ void ServeOne(Partition& partition, const TransactionCall& call, MonoTime deadli
                                       std::move(done)({std::move(status)});
                                     });
   }
-  // Only clients of the new generation leave it to the partitions' leaders to join.
-  const bool here = partition.WithTransactions([&](TransactionCoordinator& coordinator) {
+  // A partition leader adds partitions only for clients that use transaction.version 2.
+  const bool is_coordinator = partition.WithTransactions([&](TransactionCoordinator& coordinator) {
     coordinator.Join(
         std::get<TransactionJoin>(call.what), kVersionWithNewEpochs,
         [done = std::move(done)](absl::StatusOr<TransactionAnswer> joined) mutable {
           std::move(done)(joined.ok() ? *std::move(joined) : TransactionAnswer{joined.status()});
         });
   });
-  if (!here) std::move(done)({MakeError(Errc::kNotCoordinator, "no transactional ids are here")});
+  if (!is_coordinator) {
+    std::move(done)(
+        {MakeError(Errc::kNotCoordinator, "the partition has no transaction coordinator")});
+  }
 }
 
 }  // namespace
@@ -100,24 +104,24 @@ void ServeTransactions(const std::vector<Executor*>& executors, const Clock& clo
   if (calls.empty()) return std::move(done)(TransactionAnswers());
   const auto served =
       std::make_shared<ServedCalls>(*executors[0], clock, std::move(calls), std::move(done));
-  std::vector<std::vector<std::pair<size_t, std::shared_ptr<DataPartition>>>> of_shard(
+  std::vector<std::vector<std::pair<size_t, std::shared_ptr<DataPartition>>>> by_shard(
       executors.size());
   for (size_t i = 0; i < served->calls().size(); ++i) {
     std::shared_ptr<DataPartition> partition = partitions.Find(served->calls()[i].at);
     if (partition != nullptr) {
-      of_shard[partition->shard()].emplace_back(i, std::move(partition));
+      by_shard[partition->shard()].emplace_back(i, std::move(partition));
     } else {
-      served->Answer(i, {MakeError(Errc::kNotLeader, "the partition is elsewhere")});
+      served->SetResult(i, {MakeError(Errc::kNotLeader, "the partition is not on this broker")});
     }
   }
   for (size_t shard = 0; shard < executors.size(); ++shard) {
-    if (of_shard[shard].empty()) continue;
-    executors[shard]->Post([served, here = std::move(of_shard[shard]),
-                            deadline = clock.Mono() + kServeMax] {
-      for (const auto& [i, partition] : here) {
+    if (by_shard[shard].empty()) continue;
+    executors[shard]->Post([served, local = std::move(by_shard[shard]),
+                            deadline = clock.Mono() + kServeTimeout] {
+      for (const auto& [i, partition] : local) {
         ServeOne(
             *partition, served->calls()[i], deadline,
-            [served, i = i](TransactionAnswer answer) { served->Answer(i, std::move(answer)); });
+            [served, i = i](TransactionAnswer result) { served->SetResult(i, std::move(result)); });
       }
     });
   }

@@ -1,7 +1,8 @@
-// What partitions here do for transactions when this broker's peers ask, or it asks itself.
+// Serves transaction calls (markers and joins) for the partitions on this broker. The calls come
+// from other brokers or from this one.
 //
 // Threads:   executor 0, where `done` runs too.
-// Ownership: the executors and the partitions outlive what is under way.
+// Ownership: the executors and the partitions must outlive all calls in progress.
 #pragma once
 
 #include <vector>
@@ -13,8 +14,8 @@
 
 namespace garam {
 
-// Responds soon, with kTimedOut for a call that takes long or would hold up the finished ones. The
-// caller repeats it.
+// Responds within a bounded time. A call that takes too long, or would delay the finished ones,
+// gets kTimedOut, and the caller retries it.
 void ServeTransactions(const std::vector<Executor*>& executors, const Clock& clock,
                        const PartitionSet& partitions, std::vector<TransactionCall> calls,
                        TransactionsDone done);

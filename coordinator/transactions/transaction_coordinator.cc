@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/check.h"
 #include "common/mutation.h"
 #include "common/status.h"
 #include "coordinator/transactions/transaction_records.h"
@@ -9,11 +10,11 @@
 namespace garam {
 namespace {
 
-// Of an id or a partition, beside its text: nodes of maps.
-constexpr size_t kTransactionRowBytes = 200;
+// The memory overhead of an id and of a partition in addition to its name, mostly map nodes.
+constexpr size_t kTransactionalIdBytes = 200;
 constexpr size_t kTransactionPartitionBytes = 80;
-// New ids and large transactions leave an eighth of the memory to the clients that are at work.
-constexpr size_t kReservedMemoryPart = 8;
+// New ids and large transactions must leave an eighth of the memory free for active clients.
+constexpr size_t kReservedMemoryDivisor = 8;
 constexpr size_t kLargeTransactionBytes = 64 << 10;
 
 TransactionMarker MarkerOf(const TransactionState& state, int32_t coordinator_epoch) {
@@ -26,17 +27,18 @@ TransactionMarker MarkerOf(const TransactionState& state, int32_t coordinator_ep
           .decision_offset = raises_epoch ? Offset(-1) : state.logged_at};
 }
 
-// Requests for one id that wait for its last transaction to end.
+// The maximum number of waiting requests per transactional id.
 constexpr size_t kTransactionWaitersMax = 1000;
 
-// Between two attempts to tell partitions of a decision, or to log that they know it.
-constexpr Duration kMarkersAgain = Millis(100);
+// The delay before sending markers again, or before appending the completed state again.
+constexpr Duration kMarkerRetryDelay = Millis(100);
 
-constexpr size_t kTombstonesAtOnce = 1000;
+constexpr size_t kTombstonesPerAppend = 1000;
 
 absl::Status NotTheCoordinator() {
-  return MakeError(Errc::kNotCoordinator,
-                   "another broker coordinates this transactional id: look it up anew");
+  return MakeError(
+      Errc::kNotCoordinator,
+      "this broker does not coordinate the transactional id; find the coordinator again");
 }
 
 template <class Partitions>
@@ -46,13 +48,13 @@ size_t BytesOf(const Partitions& partitions) {
   return bytes;
 }
 
-size_t BytesOfId(const std::string& id) { return kTransactionRowBytes + id.size(); }
+size_t BytesOfId(const std::string& id) { return kTransactionalIdBytes + id.size(); }
 
-// Whether nothing is left to be done in a partition that answered a marker like this. One that
-// knows a newer epoch has ended the transaction already.
-bool HasEnded(const absl::Status& answer) {
-  if (answer.ok()) return true;
-  const Errc errc = ErrcOf(answer);
+// Whether a partition that returned `status` for a marker needs no retry. A partition that has seen
+// a newer producer epoch has already ended the transaction.
+bool IsMarkerDone(const absl::Status& status) {
+  if (status.ok()) return true;
+  const Errc errc = ErrcOf(status);
   return errc == Errc::kInvalidProducerEpoch || errc == Errc::kUnknownTopic;
 }
 
@@ -60,10 +62,10 @@ bool HasEnded(const absl::Status& answer) {
 
 template <class Call>
 auto TransactionCoordinator::WhileLeading(Call call) {
-  return [this, weak = std::weak_ptr<bool>(alive_), leadership = leadership_,
-          call = std::move(call)](auto&& result) mutable {
-    if (!weak.expired() && leadership == leadership_) call(result);
-  };
+  return lifetime_.Guard(
+      [this, leadership = leadership_, call = std::move(call)](auto&& result) mutable {
+        if (leadership == leadership_) call(result);
+      });
 }
 
 absl::Status TransactionCoordinator::Apply(const KeyedRecord& record) {
@@ -85,7 +87,7 @@ absl::Status TransactionCoordinator::Apply(const KeyedRecord& record) {
     states_.emplace(*id, *std::move(state));
   }
   Charge();
-  if (leads_) Follow(*id);
+  if (leads_) OnStateCommitted(*id);
   return absl::OkStatus();
 }
 
@@ -110,15 +112,15 @@ void TransactionCoordinator::Charge() {
 void TransactionCoordinator::Lead() {
   if (std::exchange(leads_, true)) return;
   ++leadership_;
-  for (const auto& [id, state] : states_) Follow(id);
+  for (const auto& [id, state] : states_) OnStateCommitted(id);
 }
 
 void TransactionCoordinator::Resign() {
   if (!std::exchange(leads_, false)) return;
   ++leadership_;
   deadlines_.clear();
-  for (auto& [id, work] : std::exchange(work_, {})) {
-    for (Request& request : work->waiting) std::move(request.done)(NotTheCoordinator());
+  for (auto& [id, pending] : std::exchange(pending_, {})) {
+    for (Request& request : pending->waiting) std::move(request.done)(NotTheCoordinator());
   }
 }
 
@@ -136,19 +138,20 @@ std::optional<MonoTime> TransactionCoordinator::NextDeadline() const {
 
 void TransactionCoordinator::Expire() {
   if (!leads_) return;
-  const int64_t kept_ms = std::chrono::duration_cast<Millis>(env_.limits.id_expiration).count();
+  const int64_t expiration_ms =
+      std::chrono::duration_cast<Millis>(env_.limits.id_expiration).count();
   const int64_t now_ms = env_.now().wall_ms;
-  std::vector<KeyedRecord> over;
+  std::vector<KeyedRecord> tombstones;
   const auto append = [&] {
-    // What does not go now goes the next time. A request that comes meanwhile logs the whole state
-    // again.
-    if (!over.empty()) env_.append(std::exchange(over, {}), [](const absl::Status&) {});
+    // If the append fails, the next Expire retries it. A request that arrives meanwhile appends the
+    // id's full state after the tombstone.
+    if (!tombstones.empty()) env_.append(std::exchange(tombstones, {}), [](const absl::Status&) {});
   };
   for (const auto& [id, state] : states_) {
     const bool open = state.ending() || state.status == TransactionStatus::kOngoing;
-    if (open || work_.contains(id) || now_ms - state.updated_ms < kept_ms) continue;
-    over.push_back(TransactionTombstone(id));
-    if (over.size() >= kTombstonesAtOnce) append();
+    if (open || pending_.contains(id) || now_ms - state.updated_ms < expiration_ms) continue;
+    tombstones.push_back(TransactionTombstone(id));
+    if (tombstones.size() >= kTombstonesPerAppend) append();
   }
   append();
 }
@@ -159,7 +162,7 @@ void TransactionCoordinator::InitProducer(const std::string& id, int32_t timeout
   if (timeout_ms <= 0 || Millis(timeout_ms) > env_.limits.timeout_max) {
     return std::move(done)(MakeError(
         Errc::kInvalidTransactionTimeout,
-        "transaction.timeout.ms must be above 0, and transaction.max.timeout.ms at most"));
+        "transaction.timeout.ms must be positive and at most transaction.max.timeout.ms"));
   }
   Submit(
       id,
@@ -193,7 +196,7 @@ void TransactionCoordinator::AddPartitions(const std::string& id, const Producer
 absl::StatusOr<std::vector<absl::Status>> TransactionCoordinator::Verify(
     const std::string& id, const ProducerIdentity& producer,
     const std::vector<TopicPartition>& partitions) const {
-  RETURN_IF_ERROR(CheckAsked(id));
+  RETURN_IF_ERROR(CheckRequest(id));
   return VerifyPartitions(Find(id), producer, partitions);
 }
 
@@ -223,9 +226,9 @@ void TransactionCoordinator::End(const std::string& id, const ProducerIdentity& 
 
 absl::StatusOr<const TransactionState*> TransactionCoordinator::Describe(
     const std::string& id) const {
-  RETURN_IF_ERROR(CheckAsked(id));
+  RETURN_IF_ERROR(CheckRequest(id));
   if (const TransactionState* const state = Find(id)) return state;
-  return MakeError(Errc::kTransactionalIdNotFound, "nobody has used this transactional id");
+  return MakeError(Errc::kTransactionalIdNotFound, "the transactional id does not exist");
 }
 
 absl::StatusOr<const TransactionCoordinator::States*> TransactionCoordinator::List() const {
@@ -235,7 +238,7 @@ absl::StatusOr<const TransactionCoordinator::States*> TransactionCoordinator::Li
 
 TransactionCoordinator::Unfinished TransactionCoordinator::CountUnfinished() const {
   Unfinished found;
-  for (const auto& [id, work] : work_) {
+  for (const auto& [id, pending] : pending_) {
     const TransactionState* const state = Find(id);
     if (state == nullptr) continue;
     if (state->status != TransactionStatus::kOngoing && !state->ending()) continue;
@@ -250,21 +253,23 @@ const TransactionState* TransactionCoordinator::Find(const std::string& id) cons
   return found == states_.end() ? nullptr : &found->second;
 }
 
-TransactionCoordinator::Work* TransactionCoordinator::FindWork(const std::string& id) const {
-  const auto found = work_.find(id);
-  return found == work_.end() ? nullptr : found->second.get();
+TransactionCoordinator::PendingState* TransactionCoordinator::FindPending(
+    const std::string& id) const {
+  const auto found = pending_.find(id);
+  return found == pending_.end() ? nullptr : found->second.get();
 }
 
-TransactionCoordinator::Work& TransactionCoordinator::WorkOn(const std::string& id) {
-  std::unique_ptr<Work>& work = work_[id];
-  if (work == nullptr) work = std::make_unique<Work>();
-  return *work;
+TransactionCoordinator::PendingState& TransactionCoordinator::FindOrAddPending(
+    const std::string& id) {
+  std::unique_ptr<PendingState>& pending = pending_[id];
+  if (pending == nullptr) pending = std::make_unique<PendingState>();
+  return *pending;
 }
 
 absl::Status TransactionCoordinator::CheckNewId(const std::string& id) const {
   if (states_.size() >= env_.limits.ids_max) {
     return MakeError(Errc::kPolicyViolation,
-                     "there are as many transactional ids as garam.transactional.ids.max allows");
+                     "the number of transactional ids has reached garam.transactional.ids.max");
   }
   if (env_.id_memory != nullptr && !env_.id_memory->Fits(BytesOfId(id))) {
     return MakeError(Errc::kPolicyViolation,
@@ -274,198 +279,209 @@ absl::Status TransactionCoordinator::CheckNewId(const std::string& id) const {
   return CheckMemory(BytesOfId(id), /*leaves_reserve=*/true);
 }
 
-absl::Status TransactionCoordinator::CheckMemory(size_t more, bool leaves_reserve) const {
+absl::Status TransactionCoordinator::CheckMemory(size_t bytes, bool leaves_reserve) const {
   if (env_.memory == nullptr) return absl::OkStatus();
-  if (leaves_reserve) more += env_.memory->bytes_max() / kReservedMemoryPart;
-  if (env_.memory->Fits(more)) return absl::OkStatus();
+  if (leaves_reserve) bytes += env_.memory->bytes_max() / kReservedMemoryDivisor;
+  if (env_.memory->Fits(bytes)) return absl::OkStatus();
   return MakeError(Errc::kPolicyViolation,
                    "the broker has no more memory for transactions: raise "
                    "garam.memory.budget.bytes");
 }
 
-absl::Status TransactionCoordinator::CheckAsked(const std::string& id) const {
+absl::Status TransactionCoordinator::CheckRequest(const std::string& id) const {
   if (id.empty()) return InvalidRequest("the transactional id is empty");
   return leads_ ? absl::OkStatus() : NotTheCoordinator();
 }
 
 void TransactionCoordinator::Submit(const std::string& id, Plan plan, ProducerDone done) {
-  if (absl::Status may = CheckAsked(id); !may.ok()) return std::move(done)(std::move(may));
-  Try({id, std::move(plan), std::move(done), env_.now().mono + env_.limits.wait_max, {}});
+  if (absl::Status status = CheckRequest(id); !status.ok()) {
+    return std::move(done)(std::move(status));
+  }
+  Process({id, std::move(plan), std::move(done), env_.now().mono + env_.limits.wait_max, {}});
 }
 
-void TransactionCoordinator::Try(Request request) {
+void TransactionCoordinator::Process(Request request) {
   if (!leads_) return std::move(request.done)(NotTheCoordinator());
-  const Work* const work = FindWork(request.id);
-  const bool changing = work != nullptr && work->appends > 0;
-  if (changing && work->unsure) return Wait(std::move(request));
-  const TransactionState* const state = changing ? &*work->planned : Find(request.id);
+  const PendingState* const pending = FindPending(request.id);
+  const bool appending = pending != nullptr && pending->appends_in_flight > 0;
+  if (appending && pending->outcome_unknown) return Wait(std::move(request));
+  const TransactionState* const state = appending ? &*pending->planned : Find(request.id);
   TransactionPlan plan =
       request.plan(state, {env_.now().wall_ms, env_.version(), request.fresh_producer_id});
-  if (plan.ok() && plan->needs_producer_id) return TryWithProducerId(std::move(request));
-  if (plan.ok() && plan->next) return Append(std::move(request), *std::move(plan));
-  // What is answered at once must be true of what is committed.
+  if (plan.ok() && plan->needs_producer_id) return ProcessWithProducerId(std::move(request));
+  if (plan.ok() && plan->next) {
+    GARAM_CHECK(state == nullptr || !state->ending(), "only Complete may append after a decision");
+    return Append(std::move(request), *std::move(plan));
+  }
+  // A response without an append must reflect committed state, so wait for appends in flight.
   const bool ending = !plan.ok() && state != nullptr && state->ending() &&
                       ErrcOf(plan.status()) == Errc::kConcurrentTransactions;
-  if (changing || ending) return Wait(std::move(request));
+  if (appending || ending) return Wait(std::move(request));
   if (!plan.ok()) return std::move(request.done)(plan.status());
   std::move(request.done)(plan->producer);
 }
 
 void TransactionCoordinator::Wait(Request request) {
-  Work& work = WorkOn(request.id);
-  if (env_.now().mono >= request.until || work.waiting.size() >= kTransactionWaitersMax) {
+  PendingState& pending = FindOrAddPending(request.id);
+  if (env_.now().mono >= request.wait_until || pending.waiting.size() >= kTransactionWaitersMax) {
     return std::move(request.done)(
         MakeError(Errc::kConcurrentTransactions,
-                  "the last transaction is still being ended, or changed: try again"));
+                  "an earlier change of the transaction is still in progress; try again"));
   }
   const std::string id = request.id;
-  work.waiting.push_back(std::move(request));
-  Arm(id);
+  pending.waiting.push_back(std::move(request));
+  UpdateDeadline(id);
 }
 
-void TransactionCoordinator::Retry(const std::string& id) {
-  Work* const work = FindWork(id);
-  if (work == nullptr) return;
-  for (Request& request : std::exchange(work->waiting, {})) Try(std::move(request));
-  Arm(id);
+void TransactionCoordinator::RetryWaiting(const std::string& id) {
+  PendingState* const pending = FindPending(id);
+  if (pending == nullptr) return;
+  for (Request& request : std::exchange(pending->waiting, {})) Process(std::move(request));
+  UpdateDeadline(id);
 }
 
-void TransactionCoordinator::TryWithProducerId(Request request) {
-  env_.new_producer_id([this, weak = std::weak_ptr<bool>(alive_),
-                        request = std::move(request)](absl::StatusOr<int64_t> id) mutable {
-    if (weak.expired()) return;
+void TransactionCoordinator::ProcessWithProducerId(Request request) {
+  auto done = [this, request = std::move(request)](absl::StatusOr<int64_t> id) mutable {
     if (!id.ok()) {
       return std::move(request.done)(
-          MakeError(Errc::kCoordinatorLoading, "no producer id is to be had now: try again"));
+          MakeError(Errc::kCoordinatorLoading, "cannot allocate a producer id now; try again"));
     }
     request.fresh_producer_id = *id;
-    Try(std::move(request));
-  });
+    Process(std::move(request));
+  };
+  env_.new_producer_id(lifetime_.Guard(std::move(done)));
 }
 
-void TransactionCoordinator::Append(Request request, PlannedTransaction step) {
-  request.fresh_producer_id.reset();  // It is taken.
-  const KeyedRecord record = TransactionRecord(request.id, *step.next);
-  Work& work = WorkOn(request.id);
-  work.planned = std::move(step.next);
-  ++work.appends;
-  if (Mutated(Mutation::kMarkersEarly) && work.planned->ending()) {
-    env_.send_markers(MarkerOf(*work.planned, env_.epoch()),
-                      {work.planned->partitions.begin(), work.planned->partitions.end()},
+void TransactionCoordinator::Append(Request request, PlannedTransaction plan) {
+  request.fresh_producer_id.reset();  // The plan has consumed it.
+  const KeyedRecord record = TransactionRecord(request.id, *plan.next);
+  PendingState& pending = FindOrAddPending(request.id);
+  pending.planned = std::move(plan.next);
+  ++pending.appends_in_flight;
+  if (Mutated(Mutation::kMarkersEarly) && pending.planned->ending()) {
+    env_.send_markers(MarkerOf(*pending.planned, env_.epoch()),
+                      {pending.planned->partitions.begin(), pending.planned->partitions.end()},
                       [](const std::vector<absl::Status>&) {});
   }
-  env_.append({record}, [this, weak = std::weak_ptr<bool>(alive_), leadership = leadership_,
-                         request = std::move(request), producer = step.producer,
-                         again = step.again](absl::Status status) mutable {
-    if (weak.expired()) return;
+  auto done = [this, leadership = leadership_, request = std::move(request),
+               producer = plan.producer,
+               plan_again = plan.plan_again](absl::Status status) mutable {
     if (leadership != leadership_) return std::move(request.done)(NotTheCoordinator());
     OnAppended(request.id, status.ok());
     if (!status.ok()) return std::move(request.done)(std::move(status));
-    if (again) return Try(std::move(request));
+    if (plan_again) return Process(std::move(request));
     std::move(request.done)(producer);
-  });
+  };
+  env_.append({record}, lifetime_.Guard(std::move(done)));
 }
 
 void TransactionCoordinator::OnAppended(const std::string& id, bool committed) {
-  if (committed) return Landed(id);
-  FindWork(id)->unsure = true;
-  env_.drain(WhileLeading([this, id](const absl::Status&) { Landed(id); }));
+  if (committed) return OnAppendSettled(id);
+  FindPending(id)->outcome_unknown = true;
+  env_.drain(WhileLeading([this, id](const absl::Status&) { OnAppendSettled(id); }));
 }
 
-// One append less is under way: it is committed and applied, or lost.
-void TransactionCoordinator::Landed(const std::string& id) {
-  Work& work = *FindWork(id);
-  if (--work.appends == 0) {
-    work.planned.reset();
-    work.unsure = false;
+// An append has reached its final outcome: it is committed and applied, or it is lost.
+void TransactionCoordinator::OnAppendSettled(const std::string& id) {
+  PendingState* const pending = FindPending(id);
+  GARAM_CHECK(pending != nullptr && pending->appends_in_flight > 0);
+  if (--pending->appends_in_flight == 0) {
+    pending->planned.reset();
+    pending->outcome_unknown = false;
   }
-  Retry(id);
+  RetryWaiting(id);
 }
 
-// Looks at what is committed of the id by now.
-void TransactionCoordinator::Follow(const std::string& id) {
+// Starts or stops the timeout and the markers according to the id's committed state.
+void TransactionCoordinator::OnStateCommitted(const std::string& id) {
   const TransactionState* const state = Find(id);
   const bool ongoing = state != nullptr && state->status == TransactionStatus::kOngoing;
   const bool ending = state != nullptr && state->ending();
-  if (!ongoing && !ending && FindWork(id) == nullptr) return;
-  Work& work = WorkOn(id);
+  if (!ongoing && !ending && FindPending(id) == nullptr) return;
+  PendingState& pending = FindOrAddPending(id);
   const Moment now = env_.now();
-  if (!ongoing) work.times_out.reset();
-  if (!ending) work.markers.reset();
-  if (ongoing && !work.times_out) {
-    // The wall clock may have jumped: nobody gets more than the whole time.
+  if (!ongoing) pending.timeout_at.reset();
+  if (!ending) pending.markers.reset();
+  if (ongoing && !pending.timeout_at) {
+    // The wall clock may have jumped, so never allow more than the full timeout.
     const int64_t left_ms = state->started_ms + state->timeout_ms - now.wall_ms;
-    work.times_out =
+    pending.timeout_at =
         now.mono + Millis(std::clamp<int64_t>(left_ms, 0, std::max(state->timeout_ms, 0)));
   }
-  if (ending && !work.markers) {
-    work.markers = {{state->partitions.begin(), state->partitions.end()}, {}};
+  if (ending && !pending.markers) {
+    pending.markers = {{state->partitions.begin(), state->partitions.end()}, {}};
     SendMarkers(id);
   }
-  Arm(id);
+  UpdateDeadline(id);
 }
 
 void TransactionCoordinator::SendMarkers(const std::string& id) {
-  Markers& markers = *FindWork(id)->markers;
-  markers.again_at.reset();
-  if (markers.left.empty()) return Complete(id);
-  markers.attempt = ++attempts_;
-  const TransactionState& state = *Find(id);
-  env_.send_markers(
-      MarkerOf(state, env_.epoch()), markers.left,
-      WhileLeading([this, id, attempt = markers.attempt](const std::vector<absl::Status>& answers) {
-        OnMarkers(id, attempt, answers);
-      }));
+  MarkerProgress& markers = *FindPending(id)->markers;
+  markers.retry_at.reset();
+  if (markers.remaining.empty()) return Complete(id);
+  markers.attempt = ++last_attempt_;
+  const TransactionState* const state = Find(id);
+  GARAM_CHECK(state != nullptr && state->ending(), "markers need a committed decision");
+  env_.send_markers(MarkerOf(*state, env_.epoch()), markers.remaining,
+                    WhileLeading([this, id, attempt = markers.attempt](
+                                     const std::vector<absl::Status>& statuses) {
+                      OnMarkers(id, attempt, statuses);
+                    }));
 }
 
 void TransactionCoordinator::OnMarkers(const std::string& id, uint64_t attempt,
-                                       const std::vector<absl::Status>& answers) {
-  Work* const work = FindWork(id);
-  // The log may have said meanwhile that the transaction is over: by the leader before this one.
-  if (work == nullptr || !work->markers || work->markers->attempt != attempt) return;
-  Markers& markers = *work->markers;
+                                       const std::vector<absl::Status>& statuses) {
+  PendingState* const pending = FindPending(id);
+  // The transaction may have completed meanwhile, through a record of the previous leader.
+  if (pending == nullptr || !pending->markers || pending->markers->attempt != attempt) return;
+  MarkerProgress& markers = *pending->markers;
+  // A partition without a status would be dropped below, and never get its marker.
+  GARAM_CHECK(statuses.size() == markers.remaining.size(), "{} statuses for {} partitions",
+              statuses.size(), markers.remaining.size());
   const MonoTime now = env_.now().mono;
-  std::vector<TopicPartition> left;
-  for (size_t i = 0; i < answers.size(); ++i) {
-    if (!HasEnded(answers[i])) left.push_back(std::move(markers.left[i]));
+  std::vector<TopicPartition> remaining;
+  for (size_t i = 0; i < statuses.size(); ++i) {
+    if (!IsMarkerDone(statuses[i])) remaining.push_back(std::move(markers.remaining[i]));
   }
-  markers.left = std::move(left);
-  if (markers.left.empty()) return Complete(id);
-  markers.again_at = now + kMarkersAgain;
-  Arm(id);
+  markers.remaining = std::move(remaining);
+  if (markers.remaining.empty()) return Complete(id);
+  markers.retry_at = now + kMarkerRetryDelay;
+  UpdateDeadline(id);
 }
 
-// All partitions know the decision. The next transaction need not wait until that is logged.
+// All partitions have the marker, so append the completed state. The next transaction need not wait
+// for its commit.
 void TransactionCoordinator::Complete(const std::string& id) {
-  const auto try_again = [this, id] {
-    Work* const work = FindWork(id);
-    if (work == nullptr || !work->markers) return;  // It has been logged after all.
-    work->markers->again_at = env_.now().mono + kMarkersAgain;
-    Arm(id);
+  const auto retry_later = [this, id] {
+    PendingState* const pending = FindPending(id);
+    if (pending == nullptr || !pending->markers) return;  // The append was committed after all.
+    pending->markers->retry_at = env_.now().mono + kMarkerRetryDelay;
+    UpdateDeadline(id);
   };
-  if (FindWork(id)->unsure) return try_again();
+  if (FindPending(id)->outcome_unknown) return retry_later();
   const TransactionState& ending = *Find(id);
-  PlannedTransaction step;
-  step.next = Completed(ending, env_.now().wall_ms);
+  PlannedTransaction plan;
+  plan.next = Completed(ending, env_.now().wall_ms);
   Request request;
   request.id = id;
   request.done =
-      WhileLeading([this, try_again, result = ending.result(), started_ms = ending.started_ms](
-                       const absl::StatusOr<ProducerIdentity>& logged) {
-        if (!logged.ok()) return try_again();
-        TellEnded(result, started_ms);
+      WhileLeading([this, retry_later, result = ending.result(), started_ms = ending.started_ms](
+                       const absl::StatusOr<ProducerIdentity>& appended) {
+        if (!appended.ok()) return retry_later();
+        ReportCompleted(result, started_ms);
       });
-  Append(std::move(request), std::move(step));
-  Retry(id);
+  Append(std::move(request), std::move(plan));
+  RetryWaiting(id);
 }
 
-void TransactionCoordinator::TellEnded(TransactionResult result, int64_t started_ms) const {
+void TransactionCoordinator::ReportCompleted(TransactionResult result, int64_t started_ms) const {
   if (env_.ended == nullptr) return;
   env_.ended(result, Millis(std::max<int64_t>(env_.now().wall_ms - started_ms, 0)));
 }
 
-void TransactionCoordinator::Abort(const std::string& id) {
+void TransactionCoordinator::AbortTimedOut(const std::string& id) {
   const TransactionState* const open = Find(id);
+  GARAM_CHECK(open != nullptr && open->status == TransactionStatus::kOngoing);
   Request request;
   request.id = id;
   request.plan = [started = open->started_ms](
@@ -476,36 +492,38 @@ void TransactionCoordinator::Abort(const std::string& id) {
     return same ? PlanFence(*state, context) : PlannedTransaction();
   };
   request.done = [](const absl::StatusOr<ProducerIdentity>&) {};
-  Try(std::move(request));
+  Process(std::move(request));
 }
 
 void TransactionCoordinator::OnDeadline(const std::string& id, MonoTime now) {
-  Work& work = *FindWork(id);
-  if (work.markers && work.markers->again_at && *work.markers->again_at <= now) SendMarkers(id);
-  if (work.times_out && *work.times_out <= now) {
-    work.times_out = now + env_.limits.abort_again;  // If it cannot be aborted now.
-    Abort(id);
+  PendingState& pending = *FindPending(id);
+  if (pending.markers && pending.markers->retry_at && *pending.markers->retry_at <= now) {
+    SendMarkers(id);
   }
-  Retry(id);
+  if (pending.timeout_at && *pending.timeout_at <= now) {
+    pending.timeout_at = now + env_.limits.abort_again;  // In case this attempt fails.
+    AbortTimedOut(id);
+  }
+  RetryWaiting(id);
 }
 
-// Sets the id's alarm, and forgets about it when nothing is going on.
-void TransactionCoordinator::Arm(const std::string& id) {
-  const auto found = work_.find(id);
-  if (found == work_.end()) return;
-  Work& work = *found->second;
-  std::optional<MonoTime> next = work.times_out;
-  const auto ring_by = [&](const std::optional<MonoTime>& at) {
+// Updates the id's deadline, and erases its PendingState if nothing is pending.
+void TransactionCoordinator::UpdateDeadline(const std::string& id) {
+  const auto found = pending_.find(id);
+  if (found == pending_.end()) return;
+  PendingState& pending = *found->second;
+  std::optional<MonoTime> next = pending.timeout_at;
+  const auto consider = [&](const std::optional<MonoTime>& at) {
     if (at && (!next || *at < *next)) next = at;
   };
-  if (work.markers) ring_by(work.markers->again_at);
-  for (const Request& request : work.waiting) ring_by(request.until);
-  if (next != work.deadline) {
-    if (work.deadline) deadlines_.erase({*work.deadline, id});
+  if (pending.markers) consider(pending.markers->retry_at);
+  for (const Request& request : pending.waiting) consider(request.wait_until);
+  if (next != pending.deadline) {
+    if (pending.deadline) deadlines_.erase({*pending.deadline, id});
     if (next) deadlines_.emplace(*next, id);
-    work.deadline = next;
+    pending.deadline = next;
   }
-  if (!next && work.appends == 0 && !work.markers) work_.erase(found);
+  if (!next && pending.appends_in_flight == 0 && !pending.markers) pending_.erase(found);
 }
 
 }  // namespace garam

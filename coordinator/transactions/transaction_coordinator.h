@@ -1,19 +1,22 @@
 // The coordinator of the transactional ids that hash to one partition of __transaction_state.
 //
-// Every replica applies what is committed, so that a new leader answers at once. What a request
-// asks for is planned (transaction_rules.h), logged, and answered once it is committed.
+// Every replica applies committed records continuously, so a new leader serves requests at once.
+// The coordinator plans a request's state change (transaction_rules.h), appends it to the log, and
+// responds when it is committed. See docs/design/transactions.md.
 //
-// A decision to commit or abort is acted on where it is seen committed: then its markers go to the
-// partitions, from whichever coordinator leads, until all of them have it. So no crash leaves half
-// a transaction.
+// Markers are sent only for a decision that is committed in the log. The current leader sends them,
+// whichever coordinator made the decision, and retries until every partition has one. A crash
+// therefore cannot leave a transaction partly committed.
 //
-// Pure: time, the log, producer ids and markers are behind Env.
+// The class performs no I/O. Time, the log, producer ids and markers are accessed through Env.
 //
-// Threads:   its owner's; completions run inside calls into it or into what Env was given.
-// Ownership: what Env refers to outlives it.
-// Errors:    kNotCoordinator while it does not lead; kInvalidRequest: no transactional id;
-//            kCoordinatorNotAvailable, kCoordinatorLoading: try again; kConcurrentTransactions when
-//            the last transaction takes long to end; else as each call says, and the rules.
+// Threads:   its owner's. Completions run inside calls to the coordinator or to the callbacks that
+//            it passes to Env.
+// Ownership: the objects that Env refers to must outlive the coordinator.
+// Errors:    kNotCoordinator unless it is the leader; kInvalidRequest for an empty transactional
+//            id; kCoordinatorNotAvailable and kCoordinatorLoading (retriable);
+//            kConcurrentTransactions if the previous transaction takes too long to complete. Each
+//            method and transaction_rules.h list further errors.
 #pragma once
 
 #include <cstddef>
@@ -30,6 +33,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "common/hosted_coordinator.h"
+#include "common/lifetime.h"
 #include "common/memory_budget.h"
 #include "common/transaction_join.h"
 #include "coordinator/transactions/transaction_limits.h"
@@ -49,33 +53,34 @@ class TransactionCoordinator final : public HostedCoordinator {
   struct Env {
     TransactionalIdLimits limits;
     std::function<Moment()> now;
-    // As those of GroupCoordinator::Env.
+    // As in GroupCoordinator::Env.
     std::function<void(const std::vector<KeyedRecord>&, StatusDone done)> append;
     std::function<void(StatusDone done)> drain;
     std::function<void(IdDone done)> new_producer_id;
-    // Ends the transaction in these partitions; one status each. Those that failed are sent again.
-    // kUnknownTopic must mean that the partition is deleted: it gets no marker.
+    // Writes the marker to the partitions and returns exactly one status for each. The coordinator
+    // retries those that failed. kUnknownTopic must mean that the partition is deleted, because the
+    // coordinator then skips it.
     std::function<void(const TransactionMarker&, std::vector<TopicPartition>, MarkersDone done)>
         send_markers;
-    std::function<int32_t()> epoch;    // The term in which it leads.
-    std::function<int16_t()> version;  // transaction.version of the cluster.
-    // What all coordinators of the broker may keep together; null: no limit.
+    std::function<int32_t()> epoch;    // The leader's current term.
+    std::function<int16_t()> version;  // The cluster's transaction.version.
+    // The budget shared by all coordinators of the broker; null for no limit.
     MemoryBudget* memory = nullptr;
-    // A transaction is over, so long after it began. May be null.
+    // Reports a completed transaction and its duration. May be null.
     std::function<void(TransactionResult, Duration took)> ended{};
-    // The part of `memory` that the broker's transactional ids may take, without the partitions of
-    // their transactions; null: all of it.
+    // The part of `memory` that the broker's transactional ids may use, not counting the partitions
+    // of their transactions; null for all of it.
     MemoryBudget* id_memory = nullptr;
   };
-  // Transactions that are open, or decided and not yet known to all of their partitions.
+  // Transactions that are open, or decided but not yet complete.
   struct Unfinished {
     size_t count = 0;
-    int64_t oldest_ms = INT64_MAX;  // When the oldest began, wall time.
+    int64_t oldest_ms = INT64_MAX;  // Wall-clock start time of the oldest one.
   };
 
   explicit TransactionCoordinator(Env env) : env_(std::move(env)) {}
 
-  // HostedCoordinator. Expire forgets transactional ids that nobody has used for long.
+  // HostedCoordinator. Expire removes transactional ids that have been unused for `id_expiration`.
   absl::Status Apply(const KeyedRecord& record) override;
   void Clear() override;
   void Lead() override;
@@ -84,89 +89,96 @@ class TransactionCoordinator final : public HostedCoordinator {
   std::optional<MonoTime> NextDeadline() const override;
   void Expire() override;
 
-  // Gives the producer its id and epoch, and fences whoever had the transactional id before.
-  // kInvalidTransactionTimeout, kPolicyViolation (no room for one more id).
+  // Assigns a producer id and epoch, and fences the previous user of the transactional id.
+  // kInvalidTransactionTimeout; kPolicyViolation if a new id would exceed a limit.
   void InitProducer(const std::string& id, int32_t timeout_ms,
                     std::optional<ProducerIdentity> expected, ProducerDone done);
-  // All of them, or none.
+  // Adds all of the partitions, or none.
   void AddPartitions(const std::string& id, const ProducerIdentity& producer,
                      std::vector<TopicPartition> partitions, int16_t client_version,
                      StatusDone done);
-  // Whether they belong to the open transaction; as VerifyPartitions.
+  // Checks whether the partitions are part of the open transaction; see VerifyPartitions.
   absl::StatusOr<std::vector<absl::Status>> Verify(
       const std::string& id, const ProducerIdentity& producer,
       const std::vector<TopicPartition>& partitions) const;
-  // Either of the two, as the producer's request or a partition's leader asks. One status a
+  // Calls Verify or AddPartitions, depending on `join.verify_only`. Returns one status per
   // partition.
   using JoinDone = absl::AnyInvocable<void(absl::StatusOr<std::vector<absl::Status>>) &&>;
   void Join(TransactionJoin join, int16_t client_version, JoinDone done);
-  // Answered once the decision is safe. The producer goes on as the answer says.
+  // Responds once the decision is committed, with the id and epoch that the producer continues
+  // with.
   void End(const std::string& id, const ProducerIdentity& producer, TransactionResult result,
            int16_t client_version, ProducerDone done);
 
-  // kTransactionalIdNotFound. Valid until the next call.
+  // kTransactionalIdNotFound. The pointer is valid until the next call.
   absl::StatusOr<const TransactionState*> Describe(const std::string& id) const;
   absl::StatusOr<const States*> List() const;
-  // None while it does not lead. Takes time by their number, not by that of the ids.
+  // Zero unless this is the leader. The cost depends on the number of unfinished transactions, not
+  // on the number of ids.
   Unfinished CountUnfinished() const;
 
  private:
   using Plan = std::function<TransactionPlan(const TransactionState*, const TransactionContext&)>;
 
-  // Planned again whenever the id's state has changed, until it can be answered.
+  // A request is planned again after each change of the id's state, until it completes.
   struct Request {
     std::string id{};
     Plan plan{};
     ProducerDone done{};
-    MonoTime until{};
+    MonoTime wait_until{};
     std::optional<int64_t> fresh_producer_id{};
   };
-  // The partitions that have not been told of a decision.
-  struct Markers {
-    std::vector<TopicPartition> left{};
-    std::optional<MonoTime> again_at{};  // Nothing: they are being told.
-    uint64_t attempt = 0;                // The last one to tell them, of all.
+  // The progress of writing the markers of a committed decision.
+  struct MarkerProgress {
+    std::vector<TopicPartition> remaining{};
+    std::optional<MonoTime> retry_at{};  // nullopt while an attempt is in flight.
+    uint64_t attempt = 0;  // The latest attempt; responses to earlier ones are ignored.
   };
-  // Of an id where something is going on.
-  struct Work {
-    // The state once all that is under way is committed. Requests build on it, and the log keeps
-    // their order.
+  // The leader's in-memory state of an id that has an unfinished transaction, appends in flight or
+  // waiting requests.
+  struct PendingState {
+    // The last appended state, while appends are in flight. Requests build on it without waiting
+    // for its commit. That is safe because the log preserves the order and each record is a full
+    // state.
     std::optional<TransactionState> planned{};
-    size_t appends = 0;
-    bool unsure = false;  // An append has failed, and may be committed yet: nothing builds on it.
+    size_t appends_in_flight = 0;
+    // An append has failed but may still be committed. No request is planned until its outcome is
+    // known; otherwise the coordinator could decide both to commit and to abort.
+    bool outcome_unknown = false;
     std::vector<Request> waiting{};
-    std::optional<Markers> markers{};
-    std::optional<MonoTime> times_out{};
-    std::optional<MonoTime> deadline{};  // As it is in deadlines_.
+    std::optional<MarkerProgress> markers{};  // Set while the committed state is ending().
+    std::optional<MonoTime> timeout_at{};     // Set while the committed state is kOngoing.
+    std::optional<MonoTime> deadline{};       // The id's entry in deadlines_.
   };
 
-  absl::Status CheckAsked(const std::string& id) const;
+  absl::Status CheckRequest(const std::string& id) const;
   const TransactionState* Find(const std::string& id) const;
-  Work* FindWork(const std::string& id) const;
-  Work& WorkOn(const std::string& id);
+  PendingState* FindPending(const std::string& id) const;
+  PendingState& FindOrAddPending(const std::string& id);
   // kPolicyViolation.
   absl::Status CheckNewId(const std::string& id) const;
-  absl::Status CheckMemory(size_t more, bool leaves_reserve) const;
+  absl::Status CheckMemory(size_t bytes, bool leaves_reserve) const;
   void Charge();
 
   void Submit(const std::string& id, Plan plan, ProducerDone done);
-  void Try(Request request);
+  void Process(Request request);
   void Wait(Request request);
-  void Retry(const std::string& id);
-  void TryWithProducerId(Request request);
-  void Append(Request request, PlannedTransaction step);
+  void RetryWaiting(const std::string& id);
+  void ProcessWithProducerId(Request request);
+  void Append(Request request, PlannedTransaction plan);
   void OnAppended(const std::string& id, bool committed);
-  void Landed(const std::string& id);
+  void OnAppendSettled(const std::string& id);
 
-  void Follow(const std::string& id);
+  void OnStateCommitted(const std::string& id);
   void SendMarkers(const std::string& id);
-  void OnMarkers(const std::string& id, uint64_t attempt, const std::vector<absl::Status>& answers);
+  void OnMarkers(const std::string& id, uint64_t attempt,
+                 const std::vector<absl::Status>& statuses);
   void Complete(const std::string& id);
-  void TellEnded(TransactionResult result, int64_t started_ms) const;
-  void Abort(const std::string& id);
+  void ReportCompleted(TransactionResult result, int64_t started_ms) const;
+  void AbortTimedOut(const std::string& id);
   void OnDeadline(const std::string& id, MonoTime now);
-  void Arm(const std::string& id);
-  // `call`, unless the leadership in which it was made is over by then.
+  void UpdateDeadline(const std::string& id);
+  // Wraps `call` so that it does nothing once the current leadership has ended.
   template <class Call>
   auto WhileLeading(Call call);
 
@@ -174,14 +186,15 @@ class TransactionCoordinator final : public HostedCoordinator {
   States states_;
   size_t id_bytes_ = 0;
   size_t partition_bytes_ = 0;
-  MemoryBudget::Charge id_charge_;  // Of id_memory.
-  MemoryBudget::Charge charge_;     // Of memory.
+  MemoryBudget::Charge id_charge_;  // Against env_.id_memory.
+  MemoryBudget::Charge charge_;     // Against env_.memory.
   bool leads_ = false;
-  uint64_t leadership_ = 0;
-  uint64_t attempts_ = 0;                              // To tell partitions of a decision.
-  std::map<std::string, std::unique_ptr<Work>> work_;  // While it leads.
+  uint64_t leadership_ = 0;    // Incremented by Lead and Resign, to detect stale callbacks.
+  uint64_t last_attempt_ = 0;  // Numbers the attempts to send markers.
+  // Empty unless this is the leader.
+  std::map<std::string, std::unique_ptr<PendingState>> pending_;
   std::set<std::pair<MonoTime, std::string>> deadlines_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace garam

@@ -1,4 +1,4 @@
-// What clients may make the coordinator of transactions keep, and for how long.
+// Limits and timeouts of the transaction coordinator.
 //
 // Threads: plain values.
 #pragma once
@@ -10,15 +10,15 @@
 namespace garam {
 
 struct TransactionalIdLimits {
-  Duration timeout_max = Millis(900'000);               // That a producer may ask for.
-  Duration id_expiration = std::chrono::hours(24 * 7);  // Of a transactional id that nobody uses.
-  // Between two attempts to abort a transaction that is over its time.
+  Duration timeout_max = Millis(900'000);  // The longest timeout that a producer may request.
+  Duration id_expiration = std::chrono::hours(24 * 7);  // An id expires when unused for this long.
+  // The interval between attempts to abort a transaction that has timed out.
   Duration abort_again = Millis(10'000);
-  // How long a request waits for the last transaction to end before its client is told to ask
-  // again.
+  // How long a request waits for the previous transaction to complete before it fails with
+  // kConcurrentTransactions.
   Duration wait_max = Millis(100);
-  size_t ids_max = 100'000;        // Of one partition of __transaction_state.
-  size_t partitions_max = 10'000;  // Of one transaction.
+  size_t ids_max = 100'000;        // Per partition of __transaction_state.
+  size_t partitions_max = 10'000;  // Per transaction.
 };
 
 }  // namespace garam

@@ -13,7 +13,7 @@ namespace {
 constexpr int16_t kTransactionKind = 0;
 constexpr int16_t kTransactionValueVersion = 1;
 
-// By their numbers.
+// Indexed by TransactionStatus.
 constexpr std::array<std::string_view, 8> kStatusNames = {
     "Empty",          "Ongoing",       "PrepareCommit", "PrepareAbort",
     "CompleteCommit", "CompleteAbort", "Dead",          "PrepareEpochFence"};
@@ -82,7 +82,7 @@ absl::StatusOr<TransactionState> ParseTransactionState(const Bytes& value) {
   state.client_version = parsed.client_transaction_version;
   if (parsed.transaction_status < 0 ||
       parsed.transaction_status > static_cast<int8_t>(TransactionStatus::kCompleteAbort)) {
-    return MakeError(Errc::kCorruptRecord, "TransactionLogValue: no such status of a transaction");
+    return MakeError(Errc::kCorruptRecord, "TransactionLogValue: unknown transaction status");
   }
   state.status = static_cast<TransactionStatus>(parsed.transaction_status);
   if (!parsed.transaction_partitions) return state;

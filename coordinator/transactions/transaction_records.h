@@ -15,8 +15,8 @@ namespace garam {
 KeyedRecord TransactionRecord(const std::string& id, const TransactionState& state);
 KeyedRecord TransactionTombstone(const std::string& id);
 
-// The transactional id; nothing: a kind of record that this broker does not know, as a newer one
-// may have written. kCorruptRecord.
+// Returns the transactional id, or nullopt for an unknown record type, which a newer broker may
+// have written. kCorruptRecord.
 absl::StatusOr<std::optional<std::string>> ParseTransactionKey(const Bytes& key);
 // kCorruptRecord, kUnsupportedVersion.
 absl::StatusOr<TransactionState> ParseTransactionState(const Bytes& value);

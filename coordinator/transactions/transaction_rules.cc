@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/check.h"
 #include "common/mutation.h"
 #include "common/status.h"
 
@@ -10,42 +11,43 @@ namespace garam {
 namespace {
 
 constexpr int16_t kEpochMax = INT16_MAX;
-// The one above it is left for fencing its producer.
+// The highest epoch is reserved for fencing the producer.
 constexpr int16_t kClientEpochMax = kEpochMax - 1;
 
-// Java's client at times asks to commit before it has sent the transaction's first records. It
-// gives up when told that there is no transaction, and goes on when told that the last one is
-// ending.
+// The Java client sometimes requests a commit before it has sent the transaction's first records.
+// INVALID_TXN_STATE is fatal to it, but it retries after CONCURRENT_TRANSACTIONS. So an early
+// commit gets the retriable error for this long after the previous transaction has ended.
 constexpr int64_t kEarlyEndMs = 500;
 
 absl::Status WrongProducerId() {
-  return MakeError(Errc::kInvalidProducerIdMapping,
-                   "the transactional id does not belong to this producer id: start the producer "
-                   "anew");
+  return MakeError(
+      Errc::kInvalidProducerIdMapping,
+      "the producer id is not assigned to this transactional id; restart the producer");
 }
 
 absl::Status ProducerIsFenced() {
   return MakeError(Errc::kProducerFenced,
-                   "a newer producer has this transactional id, or its transaction timed out");
+                   "a newer producer uses this transactional id, or the transaction timed out");
 }
 
 absl::Status StillEnding() {
   return MakeError(Errc::kConcurrentTransactions,
-                   "the last transaction is still being ended: try again");
+                   "the previous transaction is still completing; try again");
 }
 
-absl::Status WrongState() {
-  return MakeError(Errc::kInvalidTxnState, "there is no such transaction to be ended");
+absl::Status InvalidState() {
+  return MakeError(Errc::kInvalidTxnState, "no open transaction can be ended with this result");
 }
 
-// Who the client is once an ending transaction has ended; it is told before that.
+// The id and epoch that the client has after the ending transaction completes. The client receives
+// them earlier, in the EndTxn response.
 ProducerIdentity ClientOf(const TransactionState& state) {
   if (state.next_producer_id == -1) return state.producer;
   return {state.next_producer_id, 0};
 }
 
-// Who the same client was one epoch ago: it may not have heard of the new one.
-std::optional<ProducerIdentity> ClientBefore(const TransactionState& state) {
+// The same client's id and epoch in the previous epoch. It still uses them if it missed a response.
+std::optional<ProducerIdentity> PreviousClientOf(const TransactionState& state) {
   const int64_t id = state.previous_producer_id;
   if (id == -1) return std::nullopt;
   if (id != state.producer.id) return ProducerIdentity{id, kClientEpochMax};
@@ -56,25 +58,25 @@ int16_t EpochAfter(int16_t epoch) {
   return static_cast<int16_t>(std::min(epoch, kClientEpochMax) + 1);
 }
 
-PlannedTransaction StepTo(TransactionState next) {
-  PlannedTransaction step;
-  step.producer = ClientOf(next);
-  step.next = std::move(next);
-  return step;
+PlannedTransaction TransitionTo(TransactionState next) {
+  PlannedTransaction plan;
+  plan.producer = ClientOf(next);
+  plan.next = std::move(next);
+  return plan;
 }
 
-// The plan for a request that `state` already satisfies. Before version 2, the epoch does not tell
-// one transaction from the next, so a deposed coordinator would take the request for a repeated
-// one. The unchanged state is therefore logged again, which only the current coordinator can do.
+// The plan for a request that `state` already satisfies. Before version 2, consecutive transactions
+// share an epoch, so a deposed coordinator could mistake the request for a retry. The unchanged
+// state is therefore appended again, which only the current coordinator can do.
 PlannedTransaction Unchanged(const TransactionState& state, int16_t client_version) {
-  if (client_version < kVersionWithNewEpochs) return StepTo(state);
+  if (client_version < kVersionWithNewEpochs) return TransitionTo(state);
   return PlannedTransaction{.producer = ClientOf(state)};
 }
 
 PlannedTransaction NeedsProducerId() {
-  PlannedTransaction step;
-  step.needs_producer_id = true;
-  return step;
+  PlannedTransaction plan;
+  plan.needs_producer_id = true;
+  return plan;
 }
 
 absl::Status CheckProducer(const TransactionState* state, const ProducerIdentity& producer) {
@@ -85,37 +87,39 @@ absl::Status CheckProducer(const TransactionState* state, const ProducerIdentity
   return state->ending() ? StillEnding() : absl::OkStatus();
 }
 
-// The decision, which is logged before any partition hears of it.
+// Plans the decision to commit or abort. It is committed to the log before any marker is sent.
 PlannedTransaction Decide(const TransactionState& state, TransactionResult result,
                           int16_t client_version, const TransactionContext& context) {
+  GARAM_CHECK(!state.ending(), "a decision must not replace another one");
   TransactionState next = state;
   next.status = result == TransactionResult::kCommit ? TransactionStatus::kPrepareCommit
                                                      : TransactionStatus::kPrepareAbort;
   next.client_version = client_version;
   next.updated_ms = context.now_ms;
   if (state.status != TransactionStatus::kOngoing) next.started_ms = context.now_ms;
-  if (client_version < kVersionWithNewEpochs) return StepTo(std::move(next));
+  if (client_version < kVersionWithNewEpochs) return TransitionTo(std::move(next));
   if (state.producer.epoch >= kClientEpochMax) {
     if (!context.fresh_producer_id) return NeedsProducerId();
     next.next_producer_id = *context.fresh_producer_id;
   }
   next.previous_producer_id = state.producer.id;
   next.producer.epoch = EpochAfter(state.producer.epoch);
-  return StepTo(std::move(next));
+  return TransitionTo(std::move(next));
 }
 
-// An id without an open transaction gets its next epoch, or a fresh producer id when there is none.
-TransactionPlan Begin(const TransactionState& state, int32_t timeout_ms,
-                      const std::optional<ProducerIdentity>& expected,
-                      const TransactionContext& context) {
+// Gives an id without an open transaction its next epoch, or a fresh producer id if the epochs are
+// exhausted.
+TransactionPlan PlanNextEpoch(const TransactionState& state, int32_t timeout_ms,
+                              const std::optional<ProducerIdentity>& expected,
+                              const TransactionContext& context) {
   TransactionState next;
   next.producer = state.producer;
   next.previous_producer_id = state.previous_producer_id;
   next.timeout_ms = timeout_ms;
   next.updated_ms = context.now_ms;
   next.client_version = state.client_version;
-  // Who is one epoch behind asks a second time, and is told the same.
-  if (expected && *expected != state.producer) return StepTo(std::move(next));
+  // A client that is one epoch behind is retrying, and gets the same response again.
+  if (expected && *expected != state.producer) return TransitionTo(std::move(next));
   next.previous_producer_id = expected ? state.producer.id : -1;
   if (state.producer.epoch < kClientEpochMax) {
     next.producer.epoch = EpochAfter(state.producer.epoch);
@@ -124,7 +128,7 @@ TransactionPlan Begin(const TransactionState& state, int32_t timeout_ms,
   } else {
     return NeedsProducerId();
   }
-  return StepTo(std::move(next));
+  return TransitionTo(std::move(next));
 }
 
 }  // namespace
@@ -138,17 +142,18 @@ TransactionPlan PlanInit(const TransactionState* state, int32_t timeout_ms,
     next.producer = {*context.fresh_producer_id, 0};
     next.timeout_ms = timeout_ms;
     next.updated_ms = context.now_ms;
-    return StepTo(std::move(next));
+    return TransitionTo(std::move(next));
   }
   const bool ongoing = state->status == TransactionStatus::kOngoing;
-  if (expected && *expected != ClientOf(*state) && (ongoing || expected != ClientBefore(*state))) {
+  if (expected && *expected != ClientOf(*state) &&
+      (ongoing || expected != PreviousClientOf(*state))) {
     return ProducerIsFenced();
   }
   if (state->ending()) return StillEnding();
-  if (!ongoing) return Begin(*state, timeout_ms, expected, context);
-  TransactionPlan step = PlanFence(*state, context);
-  step->again = true;
-  return step;
+  if (!ongoing) return PlanNextEpoch(*state, timeout_ms, expected, context);
+  TransactionPlan plan = PlanFence(*state, context);
+  plan->plan_again = true;
+  return plan;
 }
 
 TransactionPlan PlanAdd(const TransactionState* state, const ProducerIdentity& producer,
@@ -156,22 +161,21 @@ TransactionPlan PlanAdd(const TransactionState* state, const ProducerIdentity& p
                         size_t partitions_max, const TransactionContext& context) {
   RETURN_IF_ERROR(CheckProducer(state, producer));
   const bool ongoing = state->status == TransactionStatus::kOngoing;
-  const bool has_all =
-      std::all_of(partitions.begin(), partitions.end(),
-                  [&](const TopicPartition& one) { return state->partitions.contains(one); });
+  const bool has_all = std::all_of(
+      partitions.begin(), partitions.end(),
+      [&](const TopicPartition& partition) { return state->partitions.contains(partition); });
   if (ongoing && has_all) return Unchanged(*state, client_version);
   TransactionState next = *state;
   next.partitions.insert(partitions.begin(), partitions.end());
   if (next.partitions.size() > partitions_max) {
     return MakeError(Errc::kPolicyViolation,
-                     "the transaction has as many partitions as garam.transaction.partitions.max "
-                     "allows");
+                     "the transaction would exceed garam.transaction.partitions.max partitions");
   }
   next.status = TransactionStatus::kOngoing;
   if (!ongoing) next.started_ms = context.now_ms;
   next.updated_ms = context.now_ms;
   next.client_version = client_version;
-  return StepTo(std::move(next));
+  return TransitionTo(std::move(next));
 }
 
 TransactionPlan PlanEnd(const TransactionState* state, const ProducerIdentity& producer,
@@ -181,38 +185,40 @@ TransactionPlan PlanEnd(const TransactionState* state, const ProducerIdentity& p
   const ProducerIdentity client = ClientOf(*state);
   const bool new_epochs = client_version >= kVersionWithNewEpochs;
   const bool decided = state->ending() || state->ended();
-  // Of the transaction that was decided last. Without new epochs nothing tells it from a request
-  // to end one more.
-  const bool repeated =
-      decided && (new_epochs ? producer == ClientBefore(*state) : producer == client);
-  if (!repeated && producer != client) {
+  // Whether this is a retry of the EndTxn that was decided last. Before version 2, a retry cannot
+  // be distinguished from a request to end another transaction.
+  const bool is_retry =
+      decided && (new_epochs ? producer == PreviousClientOf(*state) : producer == client);
+  if (!is_retry && producer != client) {
     return producer.id == client.id ? ProducerIsFenced() : WrongProducerId();
   }
-  if (repeated && result != state->result()) return WrongState();
+  if (is_retry && result != state->result()) return InvalidState();
   if (state->ending()) return StillEnding();
-  if (repeated) return Unchanged(*state, client_version);
-  // A client of the new generation does not know whether its records made a transaction: it may
-  // abort what there is not.
+  if (is_retry) return Unchanged(*state, client_version);
+  // With version 2, a client does not know whether its Produce requests opened a transaction, so it
+  // may abort when none is open.
   const bool may_be_empty = new_epochs && result == TransactionResult::kAbort;
   if (state->status != TransactionStatus::kOngoing && !may_be_empty) {
     const bool early = state->ended() && context.now_ms - state->updated_ms < kEarlyEndMs;
-    return new_epochs && early ? StillEnding() : WrongState();
+    return new_epochs && early ? StillEnding() : InvalidState();
   }
   return Decide(*state, result, client_version, context);
 }
 
 TransactionPlan PlanFence(const TransactionState& state, const TransactionContext& context) {
-  PlannedTransaction step = Decide(state, TransactionResult::kAbort, context.version, context);
+  GARAM_CHECK(state.status == TransactionStatus::kOngoing, "status {}", NameOf(state.status));
+  PlannedTransaction plan = Decide(state, TransactionResult::kAbort, context.version, context);
   if (context.version < kVersionWithNewEpochs) {
-    // Nobody is told of this epoch, and its producer does not come back.
-    step.next->producer.epoch = EpochAfter(state.producer.epoch);
-    step.next->previous_producer_id = -1;
+    // No client receives this epoch, and the fenced producer cannot recover from it.
+    plan.next->producer.epoch = EpochAfter(state.producer.epoch);
+    plan.next->previous_producer_id = -1;
   }
-  if (Mutated(Mutation::kTimeoutKeepsEpoch) && step.next) step.next->producer = state.producer;
-  return step;
+  if (Mutated(Mutation::kTimeoutKeepsEpoch) && plan.next) plan.next->producer = state.producer;
+  return plan;
 }
 
 TransactionState Completed(const TransactionState& state, int64_t now_ms) {
+  GARAM_CHECK(state.ending(), "status {}", NameOf(state.status));
   TransactionState next = state;
   next.status = state.result() == TransactionResult::kCommit ? TransactionStatus::kCompleteCommit
                                                              : TransactionStatus::kCompleteAbort;

@@ -1,9 +1,10 @@
-// What a request makes of a transactional id: the next state to be logged, or an error. Kafka's
-// rules (KIP-98, 360, 890), for clients of both generations: from transaction.version 2 on the
-// producer gets a new epoch with each transaction.
+// The state machine of a transactional id. Each function computes the next state to append, or an
+// error, from the current state and a request. The rules are Kafka's (KIP-98, KIP-360, KIP-890) and
+// cover both protocols: with transaction.version 2, a producer gets a new epoch for each
+// transaction; older clients keep their epoch.
 //
-// Every rule takes the state as it is, null for an id that nobody has used, and is asked again when
-// the state has changed meanwhile. Pure.
+// The functions are pure. `state` is null for an unknown id. The coordinator calls a function again
+// if the state changes before it can respond.
 //
 // Threads: any.
 #pragma once
@@ -24,42 +25,42 @@ inline constexpr int16_t kVersionWithNewEpochs = 2;
 
 struct TransactionContext {
   int64_t now_ms = 0;
-  // transaction.version of the cluster, for what no client has asked for.
+  // The cluster's transaction.version. It applies to aborts that the coordinator initiates.
   int16_t version = 0;
-  // An id that nobody has had; asked for when a rule needs it.
+  // An unused producer id. Set after a plan has returned needs_producer_id.
   std::optional<int64_t> fresh_producer_id{};
 };
 
 struct PlannedTransaction {
-  std::optional<TransactionState> next{};  // Nothing: all is as it was asked for.
-  ProducerIdentity producer{};             // As the client is to go on.
-  bool needs_producer_id = false;          // Ask again with a fresh one.
-  bool again = false;                      // Ask again once the transaction has ended.
+  std::optional<TransactionState> next{};  // nullopt: there is nothing to append.
+  ProducerIdentity producer{};             // The id and epoch that the client continues with.
+  bool needs_producer_id = false;          // Plan again with a fresh producer id.
+  bool plan_again = false;                 // Plan again once the transaction has completed.
 };
 
-// kConcurrentTransactions: the last transaction is being ended. Ask again when it has.
-// kProducerFenced, kInvalidProducerIdMapping: another producer has the id.
+// kConcurrentTransactions: the previous transaction is still completing; plan again afterwards.
+// kProducerFenced, kInvalidProducerIdMapping: the transactional id belongs to another producer.
 using TransactionPlan = absl::StatusOr<PlannedTransaction>;
 
-// `expected`: who the producer was, where it wants to go on after an error (KIP-360). An open
-// transaction is aborted first.
+// InitProducerId. `expected` is the producer's current id and epoch if it is recovering from an
+// error (KIP-360). An open transaction is aborted first.
 TransactionPlan PlanInit(const TransactionState* state, int32_t timeout_ms,
                          const std::optional<ProducerIdentity>& expected,
                          const TransactionContext& context);
-// kPolicyViolation: over `partitions_max`.
+// AddPartitionsToTxn. kPolicyViolation if the transaction would exceed `partitions_max`.
 TransactionPlan PlanAdd(const TransactionState* state, const ProducerIdentity& producer,
                         const std::vector<TopicPartition>& partitions, int16_t client_version,
                         size_t partitions_max, const TransactionContext& context);
-// kInvalidTxnState.
+// EndTxn. kInvalidTxnState if there is no transaction to end, or if it has the other result.
 TransactionPlan PlanEnd(const TransactionState* state, const ProducerIdentity& producer,
                         TransactionResult result, int16_t client_version,
                         const TransactionContext& context);
-// Aborts an open transaction and fences its producer.
+// Aborts the transaction, which must be ongoing, and fences its producer.
 TransactionPlan PlanFence(const TransactionState& state, const TransactionContext& context);
-// What follows when all partitions of an ending transaction know the decision.
+// The state that follows `state`, which must be ending(), once all partitions have the marker.
 TransactionState Completed(const TransactionState& state, int64_t now_ms);
 
-// One status a partition: kTransactionAbortable for those that the transaction does not have.
+// Returns one status per partition: kTransactionAbortable if it is not part of the transaction.
 absl::StatusOr<std::vector<absl::Status>> VerifyPartitions(
     const TransactionState* state, const ProducerIdentity& producer,
     const std::vector<TopicPartition>& partitions);

@@ -1,4 +1,4 @@
-// What is known of one transactional id: who produces under it, and its last transaction.
+// The state of one transactional id: its current producer and its latest transaction.
 //
 // Threads: plain values.
 #pragma once
@@ -13,11 +13,11 @@
 
 namespace garam {
 
-// The numbers are Kafka's; the last two it never stores.
+// The values are Kafka's. The last two are never stored.
 enum class TransactionStatus : int8_t {
   kEmpty = 0,
   kOngoing = 1,
-  kPrepareCommit = 2,  // Decided, and not yet known to all of its partitions.
+  kPrepareCommit = 2,  // Decided; some partitions may still lack the marker.
   kPrepareAbort = 3,
   kCompleteCommit = 4,
   kCompleteAbort = 5,
@@ -25,23 +25,25 @@ enum class TransactionStatus : int8_t {
   kPrepareEpochFence = 7,
 };
 
-// As clients and tools name it.
+// The name that clients and tools use.
 std::string_view NameOf(TransactionStatus status);
 std::optional<TransactionStatus> TransactionStatusNamed(std::string_view name);
 
 struct TransactionState {
   ProducerIdentity producer{};
-  // The id that the same producer had one epoch ago; -1: that was another producer, or nobody.
+  // The producer id that the same client had in the previous epoch. -1 if that epoch belonged to
+  // another client, or if there was none.
   int64_t previous_producer_id = -1;
-  // Taken once the transaction has ended, for `producer` has no epochs left; -1: the id stays.
+  // If `producer` has exhausted its epochs: the id that replaces it when the transaction completes.
+  // Otherwise -1.
   int64_t next_producer_id = -1;
   TransactionStatus status = TransactionStatus::kEmpty;
   int32_t timeout_ms = 0;
   std::set<TopicPartition> partitions{};
   int64_t started_ms = -1;
   int64_t updated_ms = 0;
-  int16_t client_version = 0;  // transaction.version, as the client speaks it.
-  Offset logged_at{-1};        // The offset of the last record of the id that has been applied.
+  int16_t client_version = 0;  // The transaction.version that the client uses.
+  Offset logged_at{-1};        // The offset of the id's last applied record.
 
   bool ending() const {
     return status == TransactionStatus::kPrepareCommit ||
@@ -51,7 +53,7 @@ struct TransactionState {
     return status == TransactionStatus::kCompleteCommit ||
            status == TransactionStatus::kCompleteAbort;
   }
-  // Of a transaction that is ending or has ended.
+  // Meaningful only if ending() or ended().
   TransactionResult result() const {
     return status == TransactionStatus::kPrepareCommit ||
                    status == TransactionStatus::kCompleteCommit

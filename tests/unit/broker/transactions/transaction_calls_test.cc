@@ -1,4 +1,4 @@
-// Markers and questions to coordinators, with peers under the test's hand.
+// Markers and joins, sent to fake peers whose responses the test controls.
 #include "broker/transactions/transaction_calls.h"
 
 #include <gmock/gmock.h>
@@ -24,7 +24,7 @@ constexpr TransactionMarker kMarker{.producer_id = 7,
 
 class TransactionCallsTest : public ClusterFixture {
  protected:
-  // A message to a broker that has not been answered.
+  // A message that has no response yet.
   struct Message {
     NodeId to;
     std::vector<TransactionCall> calls;
@@ -55,25 +55,25 @@ class TransactionCallsTest : public ClusterFixture {
   }
   MonoTime In(int milliseconds) const { return clock_.Mono() + Millis(milliseconds); }
 
-  void Mark(const std::vector<TopicPartition>& partitions, int milliseconds = 5000) {
-    calls_.WriteMarkers(kMarker, partitions, In(milliseconds), [this](TransactionAnswer answer) {
-      answers_.push_back(std::move(answer));
+  void SendMarkers(const std::vector<TopicPartition>& partitions, int milliseconds = 5000) {
+    calls_.WriteMarkers(kMarker, partitions, In(milliseconds), [this](TransactionAnswer result) {
+      results_.push_back(std::move(result));
     });
     executor_.RunReady();
   }
   void Join(const TransactionJoin& join) {
     calls_.Join(join, In(5000),
-                [this](TransactionAnswer answer) { answers_.push_back(std::move(answer)); });
+                [this](TransactionAnswer result) { results_.push_back(std::move(result)); });
     executor_.RunReady();
   }
-  // Everything that is under way gets this answer.
-  void Answer(const absl::Status& status) {
+  // Responds to every call in flight with `status`.
+  void Respond(const absl::Status& status) {
     for (Message& message : std::exchange(sent_, {})) {
       std::move(message.done)(TransactionAnswers(message.calls.size(), {status}));
     }
     executor_.RunReady();
   }
-  // Ends the one attempt to catch up with the controller, and lets the calls retry.
+  // Completes the pending metadata catch-up, and lets the calls retry.
   void CatchUp(const absl::Status& status) {
     ASSERT_THAT(catch_ups_, SizeIs(1));
     std::move(std::exchange(catch_ups_, {}).front())(status);
@@ -84,7 +84,7 @@ class TransactionCallsTest : public ClusterFixture {
   FakeExecutor executor_{clock_};
   std::map<RaftGroupId, int32_t> leaders_;
   std::vector<Message> sent_;
-  std::vector<TransactionAnswer> answers_;
+  std::vector<TransactionAnswer> results_;
   std::vector<absl::AnyInvocable<void(absl::Status) &&>> catch_ups_;
   Peers peers_{sent_};
   TransactionCalls calls_{
@@ -94,71 +94,71 @@ class TransactionCallsTest : public ClusterFixture {
          sent_.push_back({NodeId(1), std::move(calls), std::move(done)});
        },
        [this](auto done) { catch_ups_.push_back(std::move(done)); }, [] { return true; }},
-      {.waiting_max = 20, .calls_max = 6, .messages_max = 2}};
+      {.pending_max = 20, .calls_max = 6, .messages_max = 2}};
 };
 
-TEST_F(TransactionCallsTest, ManyTransactionsThatEndTogetherTravelTogether) {
+TEST_F(TransactionCallsTest, ConcurrentMarkersForOneBrokerShareAMessage) {
   leaders_[GroupOf("b", 0)] = 3;
   leaders_[GroupOf("b", 1)] = 1;
   for (int i = 0; i < 2; ++i) {
     calls_.WriteMarkers(
         kMarker, {{"a", 0}, {"b", 0}, {"a", 1}, {"b", 1}}, In(5000),
-        [this](TransactionAnswer answer) { answers_.push_back(std::move(answer)); });
+        [this](TransactionAnswer result) { results_.push_back(std::move(result)); });
   }
   executor_.RunReady();
   ASSERT_THAT(sent_, SizeIs(3));
-  EXPECT_EQ(sent_[0].to, NodeId(1)) << "this broker asks itself";
+  EXPECT_EQ(sent_[0].to, NodeId(1)) << "this broker serves its own calls";
   EXPECT_EQ(sent_[1].to, NodeId(2));
   const TransactionCall first{GroupOf("a", 0), kMarker};
   const TransactionCall second{GroupOf("a", 1), kMarker};
   EXPECT_THAT(sent_[1].calls, ElementsAre(first, second, first, second));
   EXPECT_THAT(sent_[2].calls, SizeIs(2));
-  Answer(absl::OkStatus());
-  EXPECT_THAT(answers_, ElementsAre(TransactionAnswer(4), TransactionAnswer(4)));
+  Respond(absl::OkStatus());
+  EXPECT_THAT(results_, ElementsAre(TransactionAnswer(4), TransactionAnswer(4)));
 }
 
 TEST_F(TransactionCallsTest, ALeaderThatMovedIsFoundAgain) {
-  Mark({{"a", 0}, {"a", 1}});
+  SendMarkers({{"a", 0}, {"a", 1}});
   leaders_[GroupOf("a", 0)] = 3;
   std::move(sent_[0].done)(
       TransactionAnswers{{MakeError(Errc::kNotLeader, "")}, {absl::OkStatus()}});
   sent_.clear();
   executor_.RunFor(Millis(50));
-  ASSERT_THAT(sent_, SizeIs(1)) << "only that one is asked for again";
+  ASSERT_THAT(sent_, SizeIs(1)) << "only the failed call is retried";
   EXPECT_EQ(sent_[0].to, NodeId(3));
   EXPECT_THAT(sent_[0].calls, ElementsAre(TransactionCall{GroupOf("a", 0), kMarker}));
-  EXPECT_THAT(answers_, IsEmpty());
-  Answer(absl::OkStatus());
-  EXPECT_THAT(answers_, ElementsAre(TransactionAnswer(2)));
+  EXPECT_THAT(results_, IsEmpty());
+  Respond(absl::OkStatus());
+  EXPECT_THAT(results_, ElementsAre(TransactionAnswer(2)));
 }
 
-TEST_F(TransactionCallsTest, ABrokerThatDoesNotAnswerIsAskedUntilTheDeadline) {
-  Mark({{"a", 0}}, 300);
+TEST_F(TransactionCallsTest, AnUnreachableBrokerIsRetriedUntilTheDeadline) {
+  SendMarkers({{"a", 0}}, 300);
   for (int i = 0; i < 20; ++i) {
     for (Message& message : std::exchange(sent_, {})) {
       std::move(message.done)(absl::UnavailableError("connection refused"));
     }
     executor_.RunFor(Millis(20));
   }
-  ASSERT_THAT(answers_, SizeIs(1));
-  EXPECT_THAT(answers_[0], ElementsAre(HasErrc(Errc::kTimedOut)));
+  ASSERT_THAT(results_, SizeIs(1));
+  EXPECT_THAT(results_[0], ElementsAre(HasErrc(Errc::kTimedOut)));
   EXPECT_THAT(sent_, IsEmpty());
 }
 
-TEST_F(TransactionCallsTest, WhatTheLeaderDecidesIsFinal) {
-  Mark({{"a", 0}});
-  Answer(MakeError(Errc::kTransactionCoordinatorFenced, ""));
-  ASSERT_THAT(answers_, SizeIs(1));
-  EXPECT_THAT(answers_[0], ElementsAre(HasErrc(Errc::kTransactionCoordinatorFenced)));
+TEST_F(TransactionCallsTest, ANonRetriableErrorIsFinal) {
+  SendMarkers({{"a", 0}});
+  Respond(MakeError(Errc::kTransactionCoordinatorFenced, ""));
+  ASSERT_THAT(results_, SizeIs(1));
+  EXPECT_THAT(results_[0], ElementsAre(HasErrc(Errc::kTransactionCoordinatorFenced)));
 }
 
 TEST_F(TransactionCallsTest, AMarkerWaitsForATopicThatStaleMetadataLacks) {
-  Mark({{"new", 0}}, 60'000);
+  SendMarkers({{"new", 0}}, 60'000);
   for (int i = 0; i < 10; ++i) {
     executor_.RunFor(Millis(2000));
     CatchUp(MakeError(Errc::kTimedOut, "no controller"));
   }
-  EXPECT_THAT(answers_, IsEmpty());
+  EXPECT_THAT(results_, IsEmpty());
   Create({.name = "new", .num_partitions = 1});
   leaders_[GroupOf("new", 0)] = 2;
   CatchUp(absl::OkStatus());
@@ -167,13 +167,13 @@ TEST_F(TransactionCallsTest, AMarkerWaitsForATopicThatStaleMetadataLacks) {
 }
 
 TEST_F(TransactionCallsTest, OnlyMetadataNewerThanTheCallProvesADeletion) {
-  Mark({{"gone", 0}});
-  Mark({{"a", 4}});  // The partition may have been added after the controller responded.
+  SendMarkers({{"gone", 0}});
+  SendMarkers({{"a", 4}});  // The partition may have been added after the controller responded.
   CatchUp(absl::OkStatus());
-  ASSERT_THAT(answers_, SizeIs(1));
-  EXPECT_THAT(answers_[0], ElementsAre(HasErrc(Errc::kUnknownTopic)));
+  ASSERT_THAT(results_, SizeIs(1));
+  EXPECT_THAT(results_[0], ElementsAre(HasErrc(Errc::kUnknownTopic)));
   CatchUp(absl::OkStatus());
-  EXPECT_THAT(answers_, SizeIs(2));
+  EXPECT_THAT(results_, SizeIs(2));
 }
 
 TEST_F(TransactionCallsTest, AProducerIsRefusedOnlyIfUpToDateMetadataLacksTheTransactionLog) {
@@ -184,25 +184,25 @@ TEST_F(TransactionCallsTest, AProducerIsRefusedOnlyIfUpToDateMetadataLacksTheTra
   CatchUp(MakeError(Errc::kTimedOut, "no controller"));
   Join(join);
   CatchUp(absl::OkStatus());
-  EXPECT_THAT(answers_, ElementsAre(ElementsAre(HasErrc(Errc::kTimedOut)),
+  EXPECT_THAT(results_, ElementsAre(ElementsAre(HasErrc(Errc::kTimedOut)),
                                     ElementsAre(HasErrc(Errc::kInvalidProducerIdMapping))));
 }
 
-TEST_F(TransactionCallsTest, MessagesAndWhatIsUnderWayAreBounded) {
-  for (int i = 0; i < 5; ++i) Mark({{"a", 0}, {"a", 1}, {"a", 2}, {"a", 3}});
+TEST_F(TransactionCallsTest, MessagesAndPendingCallsAreBounded) {
+  for (int i = 0; i < 5; ++i) SendMarkers({{"a", 0}, {"a", 1}, {"a", 2}, {"a", 3}});
   EXPECT_THAT(sent_, SizeIs(2)) << "the others wait";
-  Mark({{"a", 0}});
-  ASSERT_THAT(answers_, SizeIs(1));
-  EXPECT_THAT(answers_[0], ElementsAre(HasErrc(Errc::kThrottled)));
+  SendMarkers({{"a", 0}});
+  ASSERT_THAT(results_, SizeIs(1));
+  EXPECT_THAT(results_[0], ElementsAre(HasErrc(Errc::kThrottled)));
   while (!sent_.empty()) {
     for (const Message& message : sent_) EXPECT_LE(message.calls.size(), 6);
-    Answer(absl::OkStatus());
+    Respond(absl::OkStatus());
   }
-  ASSERT_THAT(answers_, SizeIs(6));
-  EXPECT_EQ(answers_[5], TransactionAnswer(4));
+  ASSERT_THAT(results_, SizeIs(6));
+  EXPECT_EQ(results_[5], TransactionAnswer(4));
 }
 
-TEST_F(TransactionCallsTest, TheCoordinatorIsAskedWhereItsPartitionLeads) {
+TEST_F(TransactionCallsTest, AJoinGoesToTheLeaderOfTheCoordinatorsPartition) {
   const RaftGroupId coordinator = GroupOf(kTransactionsTopic, GroupPartition("orders", 5));
   leaders_[coordinator] = 3;
   const TransactionJoin join{"orders", {7, 1}, {{"a", 0}, {"b", 2}}, true};
@@ -210,33 +210,33 @@ TEST_F(TransactionCallsTest, TheCoordinatorIsAskedWhereItsPartitionLeads) {
   ASSERT_THAT(sent_, SizeIs(1));
   EXPECT_EQ(sent_[0].to, NodeId(3));
   EXPECT_THAT(sent_[0].calls, ElementsAre(TransactionCall{coordinator, join}));
-  Answer(MakeError(Errc::kInvalidProducerIdMapping, ""));
-  ASSERT_THAT(answers_, SizeIs(1));
-  EXPECT_THAT(answers_[0], SizeIs(2));
-  EXPECT_THAT(answers_[0], Each(HasErrc(Errc::kInvalidProducerIdMapping)));
+  Respond(MakeError(Errc::kInvalidProducerIdMapping, ""));
+  ASSERT_THAT(results_, SizeIs(1));
+  EXPECT_THAT(results_[0], SizeIs(2));
+  EXPECT_THAT(results_[0], Each(HasErrc(Errc::kInvalidProducerIdMapping)));
 }
 
-TEST_F(TransactionCallsTest, TheNextTransactionWaitsALittleForTheEndOfTheLast) {
+TEST_F(TransactionCallsTest, AJoinIsRetriedBrieflyWhileThePreviousTransactionCompletes) {
   const absl::Status ending = MakeError(Errc::kConcurrentTransactions, "");
   Join({"orders", {7, 1}, {{"a", 0}}});
-  Answer(ending);
+  Respond(ending);
   executor_.RunFor(Millis(30));
-  Answer(absl::OkStatus());
-  EXPECT_THAT(answers_, ElementsAre(TransactionAnswer(1)));
+  Respond(absl::OkStatus());
+  EXPECT_THAT(results_, ElementsAre(TransactionAnswer(1)));
   Join({"orders", {7, 1}, {{"a", 0}}});
   for (int i = 0; i < 8; ++i) {
-    Answer(ending);
+    Respond(ending);
     executor_.RunFor(Millis(20));
   }
-  ASSERT_THAT(answers_, SizeIs(2)) << "then the client has to";
-  EXPECT_THAT(answers_[1], ElementsAre(HasErrc(Errc::kConcurrentTransactions)));
+  ASSERT_THAT(results_, SizeIs(2)) << "then the client must retry";
+  EXPECT_THAT(results_[1], ElementsAre(HasErrc(Errc::kConcurrentTransactions)));
 }
 
 TEST_F(TransactionCallsTest, ProducersThatWaitDoNotUseUpTheMessagesOfOthers) {
   const TransactionJoin stuck{"orders", {7, 1}, {{"a", 0}}};
   Join(stuck);
   executor_.RunFor(Millis(100));
-  Answer(MakeError(Errc::kConcurrentTransactions, ""));
+  Respond(MakeError(Errc::kConcurrentTransactions, ""));
   for (int i = 0; i < 5; ++i) Join(stuck);
   ASSERT_THAT(sent_, SizeIs(2)) << "the others wait";
   Join({"orders", {8, 1}, {{"a", 0}}});
@@ -244,38 +244,38 @@ TEST_F(TransactionCallsTest, ProducersThatWaitDoNotUseUpTheMessagesOfOthers) {
   EXPECT_THAT(sent_[2].calls, SizeIs(1));
 }
 
-TEST_F(TransactionCallsTest, MarkersOfASlowPartitionTravelSeparatelyUntilItRecovers) {
-  Mark({{"a", 0}});
-  Answer(MakeError(Errc::kTimedOut, ""));
+TEST_F(TransactionCallsTest, MarkersOfASlowPartitionUseTheSlowLaneUntilItRecovers) {
+  SendMarkers({{"a", 0}});
+  Respond(MakeError(Errc::kTimedOut, ""));
   ASSERT_THAT(sent_, SizeIs(1)) << "it only missed the response, and is repeated at once";
   executor_.RunFor(Millis(100));
-  Answer(MakeError(Errc::kTimedOut, ""));
-  Mark({{"a", 0}, {"a", 1}});
+  Respond(MakeError(Errc::kTimedOut, ""));
+  SendMarkers({{"a", 0}, {"a", 1}});
   EXPECT_THAT(sent_, SizeIs(2));
-  Answer(absl::OkStatus());
-  Mark({{"a", 0}, {"a", 1}});
+  Respond(absl::OkStatus());
+  SendMarkers({{"a", 0}, {"a", 1}});
   EXPECT_THAT(sent_, SizeIs(1));
 }
 
 TEST_F(TransactionCallsTest, AMarkerThatKeepsBeingRefusedBacksOff) {
-  Mark({{"a", 0}});
+  SendMarkers({{"a", 0}});
   size_t attempts = 0;
   for (int i = 0; i < 250; ++i) {
     attempts += sent_.size();
-    Answer(MakeError(Errc::kNotEnoughReplicas, ""));
+    Respond(MakeError(Errc::kNotEnoughReplicas, ""));
     executor_.RunFor(Millis(20));
   }
   EXPECT_GT(attempts, 25);
   EXPECT_LT(attempts, 60);
 }
 
-TEST_F(TransactionCallsTest, WhoWaitsWhenTheBrokerStopsIsTold) {
-  Mark({{"a", 0}});
+TEST_F(TransactionCallsTest, StopFailsPendingCalls) {
+  SendMarkers({{"a", 0}});
   calls_.Stop();
-  ASSERT_THAT(answers_, SizeIs(1));
-  EXPECT_THAT(answers_[0], ElementsAre(HasErrc(Errc::kShuttingDown)));
-  Answer(absl::OkStatus());
-  EXPECT_THAT(answers_, SizeIs(1));
+  ASSERT_THAT(results_, SizeIs(1));
+  EXPECT_THAT(results_[0], ElementsAre(HasErrc(Errc::kShuttingDown)));
+  Respond(absl::OkStatus());
+  EXPECT_THAT(results_, SizeIs(1));
 }
 
 }  // namespace

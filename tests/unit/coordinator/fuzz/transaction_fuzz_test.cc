@@ -51,7 +51,7 @@ class TransactionRun {
   };
   using Coordinator = TransactionCoordinator;
 
-  // The only place that knows what the coordinator is constructed from. A follower has no effects.
+  // The only place that builds the coordinator's Env. A follower has no side effects.
   Coordinator::Env EnvOfFollower() {
     Coordinator::Env env{};
     env.limits.id_expiration = std::chrono::minutes(1);
@@ -135,7 +135,7 @@ class TransactionRun {
                                     producer.identity.epoch, " version ", producer.version));
   }
 
-  // The producer continues as the response says, or starts again once it is fenced.
+  // The producer continues with the identity in the response, or may restart after an error.
   Coordinator::ProducerDone Continuing(const char* kind, Producer& producer) {
     return [this, &producer, id = Begin(kind, producer)](absl::StatusOr<ProducerIdentity> next) {
       host_.Complete(id, next.status());

@@ -12,9 +12,9 @@ using ::testing::Pair;
 using enum TransactionResult;
 
 TEST_F(TransactionTest, CommitsInAllPartitions) {
-  const ProducerIdentity producer = Open2();
+  const ProducerIdentity producer = BeginTransaction();
   const Produced end = End(producer, kCommit);
-  EXPECT_TRUE(markers_.empty());  // Nobody hears of a decision that is not safe.
+  EXPECT_TRUE(markers_.empty());  // No marker is sent before the decision is committed.
   EXPECT_FALSE(end->has_value());
   CommitOne();
   EXPECT_EQ(**ValueOf(end), producer);
@@ -27,7 +27,7 @@ TEST_F(TransactionTest, CommitsInAllPartitions) {
 }
 
 TEST_F(TransactionTest, EachTransactionHasItsEpochSinceVersion2) {
-  const ProducerIdentity producer = Open2(2);
+  const ProducerIdentity producer = BeginTransaction(2);
   const Produced end = End(producer, kAbort, 2);
   CommitOne();
   EXPECT_TRUE(markers_.at(0).marker.raises_epoch);
@@ -41,24 +41,24 @@ TEST_F(TransactionTest, EachTransactionHasItsEpochSinceVersion2) {
 }
 
 TEST_F(TransactionTest, ACommitBeforeTheFirstRecordsMayBeTriedAgain) {
-  const Produced next = End(Open2(2), kCommit, 2);
+  const Produced next = End(BeginTransaction(2), kCommit, 2);
   Finish();
   const Produced early = End(**ValueOf(next), kCommit, 2);
-  ASSERT_TRUE(early->has_value()) << "nothing that it could wait for";
+  ASSERT_TRUE(early->has_value()) << "the request has nothing to wait for";
   EXPECT_THAT(StatusOf(early), FailsWith(Errc::kConcurrentTransactions));
   Pass(Millis(500));
   EXPECT_THAT(StatusOf(End(**ValueOf(next), kCommit, 2)), FailsWith(Errc::kInvalidTxnState));
 }
 
-TEST_F(TransactionTest, TheNextTransactionWaitsForTheLastOne) {
-  const ProducerIdentity producer = Open2();
+TEST_F(TransactionTest, TheNextTransactionWaitsForThePreviousOne) {
+  const ProducerIdentity producer = BeginTransaction();
   End(producer, kCommit);
   Commit();
   const Done next = Add(producer, {{"c", 0}});
   const Done late = Add(producer, {{"d", 0}});
   EXPECT_FALSE(next->has_value());
-  AnswerMarkers();
-  // In one go with the end of the last one.
+  RespondToMarkers();
+  // They are appended without waiting for the previous transaction's completion to commit.
   EXPECT_EQ(appends_.size(), 3U);
   Commit();
   EXPECT_THAT(StatusOf(next), IsOk());
@@ -66,8 +66,8 @@ TEST_F(TransactionTest, TheNextTransactionWaitsForTheLastOne) {
   EXPECT_EQ((*coordinator_->Describe("t"))->partitions.size(), 2U);
 }
 
-TEST_F(TransactionTest, AClientIsToldToAskAgainWhenTheLastOneTakesLong) {
-  const ProducerIdentity producer = Open2();
+TEST_F(TransactionTest, ARequestFailsRetriablyIfThePreviousTransactionTakesLong) {
+  const ProducerIdentity producer = BeginTransaction();
   End(producer, kCommit);
   Commit();
   const Done next = Add(producer, {{"c", 0}});
@@ -78,7 +78,7 @@ TEST_F(TransactionTest, AClientIsToldToAskAgainWhenTheLastOneTakesLong) {
 }
 
 TEST_F(TransactionTest, MarkersAreSentUntilEveryPartitionHasThem) {
-  End(Open2(), kCommit);
+  End(BeginTransaction(), kCommit);
   Commit();
   Sent sent = std::move(markers_[0]);
   markers_.clear();
@@ -88,28 +88,29 @@ TEST_F(TransactionTest, MarkersAreSentUntilEveryPartitionHasThem) {
   ASSERT_EQ(markers_.size(), 1U);
   EXPECT_THAT(markers_[0].partitions, ElementsAre(TopicPartition("b", 1)));
   now_.mono += std::chrono::hours(1);
-  AnswerMarkers(MakeError(Errc::kTimedOut, "no response"));
+  RespondToMarkers(MakeError(Errc::kTimedOut, "no response"));
   Commit();
   EXPECT_EQ(Status(), TransactionStatus::kPrepareCommit);
   Pass(Millis(100));
-  AnswerMarkers(MakeError(Errc::kUnknownTopic, "deleted"));
+  RespondToMarkers(MakeError(Errc::kUnknownTopic, "deleted"));
   Commit();
   EXPECT_EQ(Status(), TransactionStatus::kCompleteCommit);
 }
 
-// The leader before this one has logged the end, and it is committed only now.
-TEST_F(TransactionTest, AnswersToMarkersMayComeAfterTheTransactionIsOver) {
-  const ProducerIdentity producer = Open2();
+// The previous leader appended the completed state, which is committed only after the markers are
+// sent.
+TEST_F(TransactionTest, IgnoresMarkerResponsesAfterTheTransactionCompleted) {
+  const ProducerIdentity producer = BeginTransaction();
   End(producer, kCommit);
   Commit();
   ASSERT_EQ(markers_.size(), 1);
   const TransactionState ended = Completed(**coordinator_->Describe("t"), now_.wall_ms);
   EXPECT_TRUE(coordinator_->Apply(TransactionRecord("t", ended)).ok());
-  AnswerMarkers();
+  RespondToMarkers();
   EXPECT_TRUE(appends_.empty());
   EXPECT_EQ(Status(), TransactionStatus::kCompleteCommit);
 
-  // Nor do late answers count for the next transaction.
+  // Late responses do not count for the next transaction either.
   Add(producer, {{"a", 0}, {"b", 1}});
   Commit();
   End(producer, kCommit);
@@ -126,10 +127,10 @@ TEST_F(TransactionTest, AnswersToMarkersMayComeAfterTheTransactionIsOver) {
   EXPECT_EQ(Status(), TransactionStatus::kCompleteCommit);
 }
 
-TEST_F(TransactionTest, CountsWhatIsNotOverAndTellsHowLongItTook) {
+TEST_F(TransactionTest, CountsUnfinishedTransactionsAndReportsDurations) {
   EXPECT_EQ(coordinator_->CountUnfinished().count, 0);
   const int64_t began_ms = now_.wall_ms;
-  const ProducerIdentity producer = Open2();
+  const ProducerIdentity producer = BeginTransaction();
   Pass(Millis(700));
   EXPECT_EQ(coordinator_->CountUnfinished().count, 1);
   EXPECT_EQ(coordinator_->CountUnfinished().oldest_ms, began_ms);
@@ -143,7 +144,7 @@ TEST_F(TransactionTest, CountsWhatIsNotOverAndTellsHowLongItTook) {
 }
 
 TEST_F(TransactionTest, ANewProducerAbortsAndFencesTheOldOne) {
-  const ProducerIdentity old = Open2();
+  const ProducerIdentity old = BeginTransaction();
   const Produced next = Init();
   Commit();
   ASSERT_EQ(markers_.size(), 1U);
@@ -159,7 +160,7 @@ TEST_F(TransactionTest, ANewProducerAbortsAndFencesTheOldOne) {
 TEST_F(TransactionTest, TransactionsTimeOut) {
   for (const int16_t version : {0, 2}) {
     version_ = version;
-    const ProducerIdentity producer = Open2(version);
+    const ProducerIdentity producer = BeginTransaction(version);
     Pass(Millis(59'000));
     EXPECT_TRUE(appends_.empty());
     Pass(Millis(1'000));
@@ -175,26 +176,26 @@ TEST_F(TransactionTest, TransactionsTimeOut) {
   }
 }
 
-TEST_F(TransactionTest, ANewCoordinatorGoesOnWithTheTimeThatIsLeft) {
-  Open2();
+TEST_F(TransactionTest, ANewCoordinatorKeepsTheRemainingTimeout) {
+  BeginTransaction();
   Pass(Millis(50'000));
-  Open();
+  StartCoordinator();
   Pass(Millis(9'999));
   EXPECT_TRUE(appends_.empty());
   Pass(Millis(1));
   EXPECT_EQ(appends_.size(), 1U);
 }
 
-// An append that failed may be committed yet: the opposite must not be decided meanwhile.
-TEST_F(TransactionTest, NothingBuildsOnAnAppendThatMayBeLost) {
-  const ProducerIdentity producer = Open2();
+// A failed append may still be committed, so the opposite result must not be decided meanwhile.
+TEST_F(TransactionTest, NoRequestBuildsOnAnAppendWithAnUnknownOutcome) {
+  const ProducerIdentity producer = BeginTransaction();
   const Produced commit = End(producer, kCommit);
   auto [records, done] = std::move(appends_.front());
   appends_.pop_front();
-  std::move(done)(MakeError(Errc::kCoordinatorNotAvailable, "in time"));
+  std::move(done)(MakeError(Errc::kCoordinatorNotAvailable, "timed out"));
   EXPECT_THAT(StatusOf(commit), FailsWith(Errc::kCoordinatorNotAvailable));
   const Produced abort = End(producer, kAbort);
-  ASSERT_EQ(appends_.size(), 1U);  // That which waits for the log.
+  ASSERT_EQ(appends_.size(), 1U);  // The drain.
   EXPECT_TRUE(appends_.front().first.empty());
   log_.insert(log_.end(), records.begin(), records.end());
   for (const KeyedRecord& record : records) ASSERT_TRUE(coordinator_->Apply(record).ok());
@@ -203,10 +204,10 @@ TEST_F(TransactionTest, NothingBuildsOnAnAppendThatMayBeLost) {
   EXPECT_EQ(Status(), TransactionStatus::kCompleteCommit);
 }
 
-TEST_F(TransactionTest, AnEndThatCannotBeLoggedIsLoggedLater) {
-  End(Open2(), kCommit);
+TEST_F(TransactionTest, RetriesAFailedAppendOfTheCompletedState) {
+  End(BeginTransaction(), kCommit);
   Commit();
-  AnswerMarkers();
+  RespondToMarkers();
   auto refused = std::move(appends_.front());
   appends_.pop_front();
   std::move(refused.second)(MakeError(Errc::kCoordinatorNotAvailable, "no replicas"));
@@ -219,7 +220,7 @@ TEST_F(TransactionTest, AnEndThatCannotBeLoggedIsLoggedLater) {
 
 // The replicas follow a newer coordinator, at which the producer has begun its next transaction.
 TEST_F(TransactionTest, ADeposedCoordinatorDoesNotConfirmThatAnOldClientsPartitionsAreAdded) {
-  const ProducerIdentity producer = Open2();
+  const ProducerIdentity producer = BeginTransaction();
   const Done added = Add(producer, {{"a", 0}});
   ASSERT_FALSE(added->has_value());
   std::move(appends_.front().second)(MakeError(Errc::kNotCoordinator, "deposed"));
@@ -227,7 +228,7 @@ TEST_F(TransactionTest, ADeposedCoordinatorDoesNotConfirmThatAnOldClientsPartiti
 }
 
 TEST_F(TransactionTest, ADeposedCoordinatorDoesNotConfirmAnOldClientsCommit) {
-  const ProducerIdentity producer = Open2();
+  const ProducerIdentity producer = BeginTransaction();
   End(producer, TransactionResult::kCommit);
   Finish();
   const Produced ended = End(producer, TransactionResult::kCommit);
@@ -236,8 +237,8 @@ TEST_F(TransactionTest, ADeposedCoordinatorDoesNotConfirmAnOldClientsCommit) {
   EXPECT_EQ(ErrcOf(StatusOf(ended)), Errc::kNotCoordinator);
 }
 
-TEST_F(TransactionTest, OnlyTheLeaderAnswers) {
-  const ProducerIdentity producer = Open2();
+TEST_F(TransactionTest, OnlyTheLeaderServesRequests) {
+  const ProducerIdentity producer = BeginTransaction();
   End(producer, kCommit);
   Commit();
   const Done waiting = Add(producer, {{"a", 0}});
@@ -249,20 +250,20 @@ TEST_F(TransactionTest, OnlyTheLeaderAnswers) {
   EXPECT_EQ(ErrcOf(coordinator_->Describe("t").status()), Errc::kNotCoordinator);
   EXPECT_EQ(ErrcOf(coordinator_->List().status()), Errc::kNotCoordinator);
   EXPECT_EQ(coordinator_->NextDeadline(), std::nullopt);
-  AnswerMarkers();  // To whom it may concern.
+  RespondToMarkers();  // The deposed coordinator ignores the responses.
   EXPECT_TRUE(appends_.empty());
 }
 
-TEST_F(TransactionTest, RefusesTimeoutsAndEmptyIds) {
+TEST_F(TransactionTest, RejectsInvalidTimeoutsAndEmptyIds) {
   EXPECT_THAT(StatusOf(Init({}, "t", 0)), FailsWith(Errc::kInvalidTransactionTimeout));
   EXPECT_THAT(StatusOf(Init({}, "t", 900'001)), FailsWith(Errc::kInvalidTransactionTimeout));
   EXPECT_THAT(StatusOf(Init({}, "")), FailsWith(Errc::kInvalidRequest));
 }
 
-TEST_F(TransactionTest, IdsAreBoundedAndForgotten) {
+TEST_F(TransactionTest, IdsAreLimitedAndExpire) {
   limits_.ids_max = 1;
-  Open();
-  const ProducerIdentity producer = Open2();
+  StartCoordinator();
+  const ProducerIdentity producer = BeginTransaction();
   EXPECT_THAT(StatusOf(Init({}, "u")), FailsWith(Errc::kPolicyViolation));
   now_.wall_ms += std::chrono::duration_cast<Millis>(limits_.id_expiration).count();
   coordinator_->Expire();
@@ -281,7 +282,7 @@ TEST_F(TransactionTest, IdsAreBoundedAndForgotten) {
 }
 
 TEST_F(TransactionTest, IdleIdsLeaveMemoryForKnownProducersAndForGroups) {
-  const ProducerIdentity producer = Open2();
+  const ProducerIdentity producer = BeginTransaction();
   for (const size_t size : {10'000, 10}) {
     Produced idle;
     do {
@@ -297,7 +298,7 @@ TEST_F(TransactionTest, IdleIdsLeaveMemoryForKnownProducersAndForGroups) {
 }
 
 TEST_F(TransactionTest, IdsThatAnotherLeaderAdmittedStopNoKnownProducer) {
-  const ProducerIdentity producer = Open2();
+  const ProducerIdentity producer = BeginTransaction();
   std::vector<std::string> ids;
   for (int i = 0; i < 200; ++i) {
     ids.push_back(std::to_string(i) + std::string(10'000, 'x'));
@@ -316,7 +317,7 @@ TEST_F(TransactionTest, IdsThatAnotherLeaderAdmittedStopNoKnownProducer) {
 }
 
 TEST_F(TransactionTest, NewIdsAndLargeTransactionsLeaveTheReserveToSmallOnes) {
-  const ProducerIdentity producer = Open2();
+  const ProducerIdentity producer = BeginTransaction();
   const MemoryBudget::Charge groups = memory_.ChargeAnyway(memory_.bytes_max() / 8 * 7);
   EXPECT_THAT(StatusOf(Init({}, "new")), FailsWith(Errc::kPolicyViolation));
   std::vector<TopicPartition> many(1000, {"c", 0});
@@ -327,7 +328,7 @@ TEST_F(TransactionTest, NewIdsAndLargeTransactionsLeaveTheReserveToSmallOnes) {
   EXPECT_THAT(StatusOf(small), IsOk());
 }
 
-// Or a seed of the simulator would not repeat its run.
+// Otherwise a simulator seed would not be reproducible.
 TEST_F(TransactionTest, ANewCoordinatorSendsMarkersInTheOrderOfIds) {
   std::vector<int64_t> decided;
   for (char letter = 'a'; letter <= 'z'; ++letter) {
@@ -341,7 +342,7 @@ TEST_F(TransactionTest, ANewCoordinatorSendsMarkersInTheOrderOfIds) {
     decided.push_back(producer.id);
   }
   markers_.clear();
-  Open();
+  StartCoordinator();
   ASSERT_EQ(markers_.size(), decided.size());
   for (size_t i = 0; i < decided.size(); ++i) EXPECT_EQ(markers_[i].marker.producer_id, decided[i]);
 }

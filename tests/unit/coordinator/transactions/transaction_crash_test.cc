@@ -1,5 +1,6 @@
-// The coordinator dies after any step between the first request and the last marker. Whoever comes
-// next ends every transaction in one way in all of its partitions, and as its client was told.
+// Crashes the coordinator after each possible step between the first request and the last marker.
+// Its successor must end the transaction with the same result in all partitions, and that result
+// must be the one that the client received.
 #include <set>
 
 #include "tests/unit/coordinator/transactions/transaction_fixture.h"
@@ -12,33 +13,33 @@ using enum TransactionResult;
 class TransactionCrashTest : public TransactionTest {
  protected:
   struct Crash {
-    int after = 0;          // Steps.
-    bool log_kept = false;  // What was being appended is committed, though nobody has heard of it.
-    bool sent_arrives = false;  // So are markers on their way.
+    int after = 0;              // The number of steps before the crash.
+    bool log_kept = false;      // Appends in flight are committed, but never acknowledged.
+    bool sent_arrives = false;  // Markers in flight reach their partitions.
   };
 
-  // One thing happens: an append is committed, or one partition gets its marker. False: nothing is
-  // left to happen.
+  // Performs one step: commits an append, delivers a marker to one partition, or responds to the
+  // markers. Returns false if nothing is pending.
   bool Step() {
     if (!appends_.empty()) {
       CommitOne();
-    } else if (!markers_.empty() && told_ < markers_[0].partitions.size()) {
-      Receive(markers_[0], told_++);
+    } else if (!markers_.empty() && delivered_ < markers_[0].partitions.size()) {
+      Receive(markers_[0], delivered_++);
     } else if (!markers_.empty()) {
       Sent sent = std::move(markers_[0]);
       markers_.erase(markers_.begin());
-      told_ = 0;
+      delivered_ = 0;
       std::move(sent.done)(std::vector<absl::Status>(sent.partitions.size()));
     } else {
       return false;
     }
-    if (++steps_ == crash_.after) Die();
+    if (++steps_ == crash_.after) CrashAndRestart();
     return true;
   }
   void Receive(const Sent& sent, size_t partition) {
     results_[sent.partitions[partition]].insert(sent.marker.result);
   }
-  void Die() {
+  void CrashAndRestart() {
     crashed_ = true;
     coordinator_.reset();
     for (const auto& [records, done] : appends_) {
@@ -46,34 +47,35 @@ class TransactionCrashTest : public TransactionTest {
     }
     appends_.clear();
     for (const Sent& sent : markers_) {
-      for (size_t i = told_; crash_.sent_arrives && i < sent.partitions.size(); ++i) {
+      for (size_t i = delivered_; crash_.sent_arrives && i < sent.partitions.size(); ++i) {
         Receive(sent, i);
       }
     }
     markers_.clear();
-    told_ = 0;
-    Open();
+    delivered_ = 0;
+    StartCoordinator();
   }
 
-  // A client sends `request` until it is answered, whoever coordinates.
+  // Sends `request` again after a crash, until it gets a response.
   template <class Request>
-  auto Insist(Request request) {
+  auto CallWithRetries(Request request) {
     while (true) {
-      auto answer = request();
+      auto response = request();
       const bool crashed = crashed_;
-      while (!answer->has_value() && crashed == crashed_ && Step()) {
+      while (!response->has_value() && crashed == crashed_ && Step()) {
       }
-      if (answer->has_value()) return answer;
+      if (response->has_value()) return response;
     }
   }
 
-  // False: no crash came, for there were not so many steps.
+  // Returns false if the run finished before the crash was due.
   bool Run(const Crash& crash, TransactionResult result, int16_t version) {
     crash_ = crash;
-    const ProducerIdentity producer = **ValueOf(Insist([&] { return Init(); }));
+    const ProducerIdentity producer = **ValueOf(CallWithRetries([&] { return Init(); }));
     const std::vector<TopicPartition> partitions = {{"a", 0}, {"a", 1}, {"b", 0}};
-    EXPECT_THAT(StatusOf(Insist([&] { return Add(producer, partitions, version); })), IsOk());
-    const auto end = Insist([&] { return End(producer, result, version); });
+    EXPECT_THAT(StatusOf(CallWithRetries([&] { return Add(producer, partitions, version); })),
+                IsOk());
+    const auto end = CallWithRetries([&] { return End(producer, result, version); });
     EXPECT_THAT(StatusOf(end), IsOk());
     while (Step()) {
     }
@@ -84,7 +86,7 @@ class TransactionCrashTest : public TransactionTest {
                                           : TransactionStatus::kCompleteAbort);
     const ProducerIdentity next = **ValueOf(end);
     EXPECT_EQ(next.epoch, producer.epoch + (version == 2 ? 1 : 0));
-    EXPECT_THAT(StatusOf(Insist([&] { return Add(next, {{"c", 0}}, version); })), IsOk());
+    EXPECT_THAT(StatusOf(CallWithRetries([&] { return Add(next, {{"c", 0}}, version); })), IsOk());
     return crashed_;
   }
   void Reset() {
@@ -93,15 +95,15 @@ class TransactionCrashTest : public TransactionTest {
     log_.clear();
     results_.clear();
     steps_ = 0;
-    told_ = 0;
+    delivered_ = 0;
     crashed_ = false;
-    Open();
+    StartCoordinator();
   }
 
  private:
   Crash crash_;
   int steps_ = 0;
-  size_t told_ = 0;  // Partitions of markers_[0] that have it.
+  size_t delivered_ = 0;  // The number of partitions that have received markers_[0].
   bool crashed_ = false;
   std::map<TopicPartition, std::set<TransactionResult>> results_;
 };
@@ -117,7 +119,7 @@ TEST_F(TransactionCrashTest, NoCrashLeavesHalfATransaction) {
       if (!Run(crash, result, version)) break;
       ++crash.after;
     }
-    EXPECT_GE(crash.after, 8);  // Three requests, three partitions, their answer, the end.
+    EXPECT_GE(crash.after, 8);  // Three requests, three markers, the response, the completion.
   }
 }
 

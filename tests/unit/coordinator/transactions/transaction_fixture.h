@@ -1,5 +1,5 @@
-// A coordinator of transactions over a log that commits, and partitions that answer, when the test
-// says so.
+// A transaction coordinator with a fake log and fake partitions. The test decides when appends
+// commit and when markers get their responses.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -30,10 +30,10 @@ class TransactionTest : public ::testing::Test {
     TransactionCoordinator::MarkersDone done{};
   };
 
-  TransactionTest() { Open(); }
+  TransactionTest() { StartCoordinator(); }
 
-  // Another coordinator, as after a change of leadership: it knows what has been committed.
-  void Open() {
+  // Creates a new coordinator and applies the committed records to it, as after a leader change.
+  void StartCoordinator() {
     ++epoch_;
     coordinator_ = std::make_unique<TransactionCoordinator>(TransactionCoordinator::Env{
         limits_, [this] { return now_; },
@@ -55,7 +55,7 @@ class TransactionTest : public ::testing::Test {
     coordinator_->Lead();
   }
 
-  // The first append is committed, or refused.
+  // Commits and applies the oldest pending append.
   void CommitOne() {
     auto [records, done] = std::move(appends_.front());
     appends_.pop_front();
@@ -69,16 +69,16 @@ class TransactionTest : public ::testing::Test {
   void Commit() {
     while (!appends_.empty()) CommitOne();
   }
-  void AnswerMarkers(const absl::Status& answer = absl::OkStatus()) {
+  void RespondToMarkers(const absl::Status& response = absl::OkStatus()) {
     for (Sent& sent : std::exchange(markers_, {})) {
-      std::move(sent.done)(std::vector<absl::Status>(sent.partitions.size(), answer));
+      std::move(sent.done)(std::vector<absl::Status>(sent.partitions.size(), response));
     }
   }
-  // All that is under way comes to its end.
+  // Completes all pending appends and markers.
   void Finish() {
     while (!appends_.empty() || !markers_.empty()) {
       Commit();
-      AnswerMarkers();
+      RespondToMarkers();
     }
   }
   void Pass(Duration time) { PassTime(time, now_, *coordinator_); }
@@ -104,8 +104,8 @@ class TransactionTest : public ::testing::Test {
                       [produced](auto outcome) { *produced = std::move(outcome); });
     return produced;
   }
-  // A producer with an open transaction in two partitions.
-  ProducerIdentity Open2(int16_t client_version = 0) {
+  // Returns a producer with an open transaction in two partitions.
+  ProducerIdentity BeginTransaction(int16_t client_version = 0) {
     const Produced producer = Init();
     Finish();
     Add(**ValueOf(producer), {{"a", 0}, {"b", 1}}, client_version);

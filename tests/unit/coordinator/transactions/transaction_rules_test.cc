@@ -21,7 +21,7 @@ constexpr ProducerIdentity kProducer{kId, kEpoch};
 constexpr ProducerIdentity kBefore{kId, kEpoch - 1};
 constexpr ProducerIdentity kOther{kId + 1, kEpoch};
 
-// The producer got its last epoch as the same producer.
+// A state in which the previous epoch belonged to the same producer.
 TransactionState In(TransactionStatus status, ProducerIdentity producer = kProducer) {
   TransactionState state;
   state.producer = producer;
@@ -34,16 +34,16 @@ TransactionState In(TransactionStatus status, ProducerIdentity producer = kProdu
 
 TransactionContext At(int64_t now_ms = 1000) { return {now_ms, 2, std::nullopt}; }
 
-struct Misuse {
-  std::string_view what;
+struct InvalidRequestCase {
+  std::string_view description;
   TransactionPlan plan;
   Errc error;
 };
 
-void ExpectErrors(const std::vector<Misuse>& rows) {
-  for (const Misuse& row : rows) {
-    ASSERT_FALSE(row.plan.ok()) << row.what;
-    EXPECT_EQ(ErrcName(ErrcOf(row.plan.status())), ErrcName(row.error)) << row.what;
+void ExpectErrors(const std::vector<InvalidRequestCase>& cases) {
+  for (const InvalidRequestCase& test : cases) {
+    ASSERT_FALSE(test.plan.ok()) << test.description;
+    EXPECT_EQ(ErrcName(ErrcOf(test.plan.status())), ErrcName(test.error)) << test.description;
   }
 }
 
@@ -51,11 +51,11 @@ TransactionPlan Init(const TransactionState& state, std::optional<ProducerIdenti
   return PlanInit(&state, 60'000, expected, At());
 }
 
-TEST(TransactionRules, RefuseMisusesOfInitProducerId) {
+TEST(TransactionRules, RejectInvalidInitProducerId) {
   ExpectErrors({
       {"another producer id", Init(In(kEmpty), kOther), Errc::kProducerFenced},
       {"an old epoch", Init(In(kEmpty), {{kId, 1}}), Errc::kProducerFenced},
-      {"an epoch to come", Init(In(kEmpty), {{kId, kEpoch + 1}}), Errc::kProducerFenced},
+      {"a future epoch", Init(In(kEmpty), {{kId, kEpoch + 1}}), Errc::kProducerFenced},
       {"a zombie, while its successor works", Init(In(kOngoing), kBefore), Errc::kProducerFenced},
       {"while a commit ends", Init(In(kPrepareCommit), {}), Errc::kConcurrentTransactions},
       {"while an abort ends", Init(In(kPrepareAbort), {}), Errc::kConcurrentTransactions},
@@ -67,7 +67,7 @@ TransactionPlan Add(const TransactionState* state, const ProducerIdentity& produ
   return PlanAdd(state, producer, partitions, 0, 2, At());
 }
 
-TEST(TransactionRules, RefuseMisusesOfAddPartitions) {
+TEST(TransactionRules, RejectInvalidAddPartitions) {
   const TransactionState empty = In(kEmpty);
   const TransactionState ongoing = In(kOngoing);
   const TransactionState commit = In(kPrepareCommit);
@@ -76,19 +76,19 @@ TEST(TransactionRules, RefuseMisusesOfAddPartitions) {
       {"an unknown id", Add(nullptr, kProducer), Errc::kInvalidProducerIdMapping},
       {"another producer id", Add(&empty, kOther), Errc::kInvalidProducerIdMapping},
       {"a fenced producer", Add(&ongoing, kBefore), Errc::kProducerFenced},
-      {"an epoch to come", Add(&empty, {kId, kEpoch + 1}), Errc::kProducerFenced},
+      {"a future epoch", Add(&empty, {kId, kEpoch + 1}), Errc::kProducerFenced},
       {"while a commit ends", Add(&commit, kProducer), Errc::kConcurrentTransactions},
       {"while an abort ends", Add(&abort, kProducer), Errc::kConcurrentTransactions},
       {"too many", Add(&ongoing, kProducer, {{"b", 0}, {"b", 1}}), Errc::kPolicyViolation},
   });
 }
 
-TEST(TransactionRules, VerifyAnswersForEachPartition) {
+TEST(TransactionRules, VerifyReturnsAStatusPerPartition) {
   const TransactionState ongoing = In(kOngoing);
-  const auto answers = VerifyPartitions(&ongoing, kProducer, {{"a", 0}, {"a", 1}});
-  ASSERT_TRUE(answers.ok());
-  EXPECT_TRUE((*answers)[0].ok());
-  EXPECT_EQ(ErrcOf((*answers)[1]), Errc::kTransactionAbortable);
+  const auto statuses = VerifyPartitions(&ongoing, kProducer, {{"a", 0}, {"a", 1}});
+  ASSERT_TRUE(statuses.ok());
+  EXPECT_TRUE((*statuses)[0].ok());
+  EXPECT_EQ(ErrcOf((*statuses)[1]), Errc::kTransactionAbortable);
   EXPECT_EQ(ErrcOf(VerifyPartitions(&ongoing, kBefore, {}).status()), Errc::kProducerFenced);
   EXPECT_EQ(ErrcOf(VerifyPartitions(nullptr, kProducer, {}).status()),
             Errc::kInvalidProducerIdMapping);
@@ -97,8 +97,8 @@ TEST(TransactionRules, VerifyAnswersForEachPartition) {
 // The request is a retry: it succeeds and logs nothing.
 struct Unchanged {};
 
-// What EndTxn comes to.
-struct Ending {
+// An EndTxn request, the state that it meets, and the expected outcome.
+struct EndTxnCase {
   TransactionStatus status;
   ProducerIdentity producer;
   TransactionResult result;
@@ -106,13 +106,13 @@ struct Ending {
   std::variant<Errc, TransactionStatus, Unchanged> outcome;
 };
 
-TEST(TransactionRules, EndTxnIsAnsweredAsByKafka) {
+TEST(TransactionRules, EndTxnBehavesAsInKafka) {
   constexpr Unchanged kSame;
   constexpr Errc kWrong = Errc::kInvalidTxnState;
   constexpr Errc kFenced = Errc::kProducerFenced;
   constexpr Errc kBusy = Errc::kConcurrentTransactions;
-  const Ending rows[] = {
-      // Before KIP-890: the epoch stays, and so a retry looks like a request.
+  const EndTxnCase cases[] = {
+      // Before KIP-890, the epoch does not change, so a retry looks like a new request.
       {kEmpty, kProducer, kCommit, 0, kWrong},
       {kEmpty, kProducer, kAbort, 0, kWrong},
       {kOngoing, kProducer, kCommit, 0, kPrepareCommit},
@@ -151,40 +151,40 @@ TEST(TransactionRules, EndTxnIsAnsweredAsByKafka) {
       {kCompleteCommit, {kId, 1}, kCommit, 2, kFenced},
       {kCompleteCommit, kOther, kCommit, 2, Errc::kInvalidProducerIdMapping},
   };
-  for (const Ending& row : rows) {
+  for (const EndTxnCase& test : cases) {
     SCOPED_TRACE(::testing::Message()
-                 << NameOf(row.status) << ", epoch " << row.producer.epoch << ", "
-                 << (row.result == kCommit ? "commit" : "abort") << ", version " << row.version);
-    const TransactionState state = In(row.status);
-    const TransactionPlan plan = PlanEnd(&state, row.producer, row.result, row.version, At());
-    if (const auto* const next = std::get_if<TransactionStatus>(&row.outcome)) {
+                 << NameOf(test.status) << ", epoch " << test.producer.epoch << ", "
+                 << (test.result == kCommit ? "commit" : "abort") << ", version " << test.version);
+    const TransactionState state = In(test.status);
+    const TransactionPlan plan = PlanEnd(&state, test.producer, test.result, test.version, At());
+    if (const auto* const next = std::get_if<TransactionStatus>(&test.outcome)) {
       ASSERT_TRUE(plan.ok()) << plan.status();
       ASSERT_TRUE(plan->next);
       EXPECT_EQ(plan->next->status, *next);
-      const int16_t epoch = row.version == 2 ? kEpoch + 1 : kEpoch;
+      const int16_t epoch = test.version == 2 ? kEpoch + 1 : kEpoch;
       EXPECT_EQ(plan->producer, (ProducerIdentity{kId, epoch}));
-    } else if (std::holds_alternative<Unchanged>(row.outcome)) {
+    } else if (std::holds_alternative<Unchanged>(test.outcome)) {
       ASSERT_TRUE(plan.ok()) << plan.status();
       // For an old client, the same state is logged again.
-      EXPECT_EQ(plan->next, row.version == 2 ? std::nullopt : std::optional(state));
+      EXPECT_EQ(plan->next, test.version == 2 ? std::nullopt : std::optional(state));
       EXPECT_EQ(plan->producer, kProducer);
     } else {
       ASSERT_FALSE(plan.ok());
-      EXPECT_EQ(ErrcName(ErrcOf(plan.status())), ErrcName(std::get<Errc>(row.outcome)));
+      EXPECT_EQ(ErrcName(ErrcOf(plan.status())), ErrcName(std::get<Errc>(test.outcome)));
     }
   }
   EXPECT_EQ(ErrcOf(PlanEnd(nullptr, kProducer, kCommit, 2, At()).status()),
             Errc::kInvalidProducerIdMapping);
 }
 
-TEST(TransactionRules, EpochsThatAreUsedUpGiveWayToAFreshProducerId) {
+TEST(TransactionRules, ExhaustedEpochsLeadToAFreshProducerId) {
   const TransactionState last = In(kOngoing, {kId, kLastEpoch});
   EXPECT_TRUE(PlanEnd(&last, last.producer, kCommit, 2, At())->needs_producer_id);
   TransactionContext context = At();
   context.fresh_producer_id = 99;
   const TransactionPlan plan = PlanEnd(&last, last.producer, kCommit, 2, context);
   EXPECT_EQ(plan->producer, (ProducerIdentity{99, 0}));
-  // The markers are still of the old one, with the epoch that no client ever has.
+  // The markers still carry the old producer id, with the epoch that is reserved for fencing.
   EXPECT_EQ(plan->next->producer, (ProducerIdentity{kId, INT16_MAX}));
   EXPECT_EQ(ErrcOf(Add(&*plan->next, {99, 0}).status()), Errc::kConcurrentTransactions);
 
@@ -200,12 +200,12 @@ TEST(TransactionRules, EpochsThatAreUsedUpGiveWayToAFreshProducerId) {
   EXPECT_EQ(PlanInit(nullptr, 1, {}, context)->producer, (ProducerIdentity{99, 0}));
 }
 
-TEST(TransactionRules, AFencedProducerDoesNotComeBack) {
-  // Another producer has taken the id over: the old one is not among its predecessors.
+TEST(TransactionRules, AFencedProducerStaysFenced) {
+  // Another producer has taken over the id, so the state has no link to the old producer.
   const TransactionState taken = *Init(In(kEmpty), {})->next;
   EXPECT_EQ(taken.producer.epoch, kEpoch + 1);
   EXPECT_EQ(ErrcOf(Init(taken, kProducer).status()), Errc::kProducerFenced);
-  // The producer itself goes on after an error, and may ask twice.
+  // The same producer recovers from an error, and may retry that request.
   const TransactionState own = *Init(In(kEmpty), kProducer)->next;
   EXPECT_EQ(own.producer.epoch, kEpoch + 1);
   EXPECT_EQ(Init(own, kProducer)->producer, own.producer);
