@@ -1,4 +1,4 @@
-// Starts asynchronous operations in order, with a limit on how many are under way at once.
+// Starts asynchronous operations in order, with a limit on how many run concurrently.
 //
 // Threads: one at a time. An operation must not call Done from within its start.
 #pragma once
@@ -14,38 +14,38 @@ namespace garam {
 
 class BoundedStarts {
  public:
-  explicit BoundedStarts(size_t under_way_max) : under_way_max_(under_way_max) {}
+  explicit BoundedStarts(size_t running_max) : running_max_(running_max) {}
 
   // Calls `start` now, or after enough earlier operations have called Done.
   void Add(Task start) {
     waiting_.push_back(std::move(start));
     StartWaiting();
   }
-  // One operation has ended.
+  // Reports that one operation has finished.
   void Done() {
-    --under_way_;
+    --running_;
     StartWaiting();
   }
-  // Starts everything that waits.
+  // Starts all waiting operations.
   void RemoveLimit() {
-    under_way_max_ = std::numeric_limits<size_t>::max();
+    running_max_ = std::numeric_limits<size_t>::max();
     StartWaiting();
   }
-  // Forgets everything that waits.
+  // Discards all waiting operations.
   void DropWaiting() { waiting_.clear(); }
 
  private:
   void StartWaiting() {
-    while (!waiting_.empty() && under_way_ < under_way_max_) {
+    while (!waiting_.empty() && running_ < running_max_) {
       Task start = std::move(waiting_.front());
       waiting_.pop_front();
-      ++under_way_;
+      ++running_;
       std::move(start)();
     }
   }
 
-  size_t under_way_max_;
-  size_t under_way_ = 0;
+  size_t running_max_;
+  size_t running_ = 0;
   std::deque<Task> waiting_;
 };
 

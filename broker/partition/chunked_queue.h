@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "common/check.h"
+
 namespace garam {
 
 template <class T, size_t kChunk = 1024>
@@ -16,12 +18,13 @@ class ChunkedQueue {
  public:
   size_t size() const { return full_.size() * kChunk + newest_.size() - popped_; }
   bool empty() const { return size() == 0; }
-  // The oldest is 0.
+  // Index 0 is the oldest element.
   const T& operator[](size_t i) const {
     const size_t chunk = (popped_ + i) / kChunk;
     return (chunk < full_.size() ? *full_[chunk] : newest_)[(popped_ + i) % kChunk];
   }
-  // The position of the first element that `before` is false of; it is true of a prefix only.
+  // Returns the index of the first element for which `before` is false. `before` must be true for a
+  // prefix of the queue only.
   template <class Predicate>
   size_t PartitionPoint(Predicate before) const {
     size_t low = 0;
@@ -41,8 +44,9 @@ class ChunkedQueue {
     if (newest_.size() < kChunk) return;
     full_.push_back(std::make_shared<const std::vector<T>>(std::exchange(newest_, {})));
   }
-  // Removes the oldest `count`, at most size().
+  // Removes the `count` oldest elements.
   void Pop(size_t count) {
+    GARAM_CHECK(count <= size(), "count {}, size {}", count, size());
     popped_ += count;
     full_.erase(full_.begin(), full_.begin() + static_cast<std::ptrdiff_t>(popped_ / kChunk));
     popped_ %= kChunk;
@@ -52,7 +56,7 @@ class ChunkedQueue {
  private:
   std::vector<std::shared_ptr<const std::vector<T>>> full_;
   std::vector<T> newest_;  // Fewer than kChunk.
-  size_t popped_ = 0;      // Of the first chunk.
+  size_t popped_ = 0;      // Elements removed from the first chunk.
 };
 
 }  // namespace garam

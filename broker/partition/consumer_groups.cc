@@ -14,7 +14,7 @@
 namespace garam {
 namespace {
 
-// The topics of a metadata image, as groups see them.
+// Adapts a metadata image to the GroupTopics interface.
 class ImageTopics final : public GroupTopics {
  public:
   explicit ImageTopics(std::shared_ptr<const MetadataImage> image) : image_(std::move(image)) {}
@@ -52,52 +52,53 @@ class ImageTopics final : public GroupTopics {
   const std::shared_ptr<const MetadataImage> image_;
 };
 
-// What is in force for a group: its own settings, then those of the broker, then what was unset.
+// The effective configuration of a group. The group's own settings override the broker's dynamic
+// settings, which override the defaults passed in.
 class GroupConfigs {
  public:
-  // `kind`: consumer or streams.
+  // `kind` is "consumer" or "streams".
   GroupConfigs(const MetadataImage& image, NodeId node, std::string_view kind,
                std::string_view group)
       : image_(image),
         node_(node),
         kind_(kind),
-        own_(image.ConfigsOf(ConfiguredKind::kGroup, group)) {}
+        group_configs_(image.ConfigsOf(ConfiguredKind::kGroup, group)) {}
 
-  void TakeTimes(ConsumerTimes& times) const {
-    const std::string all = absl::StrCat("group.", kind_, ".assignment.interval.ms");
-    if (const auto set = SetWhileRunning(image_, node_, all)) {
-      times.assignment_interval = Millis(ConfigInt(*set));
+  void OverrideTimes(ConsumerTimes& times) const {
+    const std::string broker_key = absl::StrCat("group.", kind_, ".assignment.interval.ms");
+    if (const auto value = SetWhileRunning(image_, node_, broker_key)) {
+      times.assignment_interval = Millis(ConfigInt(*value));
     }
-    Take("session.timeout.ms", times.session_timeout);
-    Take("heartbeat.interval.ms", times.heartbeat_interval);
-    Take("assignment.interval.ms", times.assignment_interval);
+    Override("session.timeout.ms", times.session_timeout);
+    Override("heartbeat.interval.ms", times.heartbeat_interval);
+    Override("assignment.interval.ms", times.assignment_interval);
   }
-  void Take(std::string_view what, Duration& to) const {
-    if (const auto set = Find(what)) to = Millis(ConfigInt(*set));
+  void Override(std::string_view key, Duration& to) const {
+    if (const auto value = Find(key)) to = Millis(ConfigInt(*value));
   }
-  // Checked when it was set.
-  std::optional<std::string> Find(std::string_view what) const {
-    const auto set = own_.find(absl::StrCat(kind_, ".", std::string(what)));
-    return set == own_.end() ? std::nullopt : std::optional(set->second);
+  // The value was validated when it was set.
+  std::optional<std::string> Find(std::string_view key) const {
+    const auto value = group_configs_.find(absl::StrCat(kind_, ".", std::string(key)));
+    return value == group_configs_.end() ? std::nullopt : std::optional(value->second);
   }
 
  private:
   const MetadataImage& image_;
   const NodeId node_;
   const std::string kind_;
-  const ConfigMap& own_;
+  const ConfigMap& group_configs_;
 };
 
-StreamsSettings StreamsSettingsOf(const GroupConfigs& configs, StreamsSettings unset) {
-  configs.TakeTimes(unset);
-  configs.Take("initial.rebalance.delay.ms", unset.initial_rebalance_delay);
+StreamsSettings StreamsSettingsOf(const GroupConfigs& configs, StreamsSettings settings) {
+  configs.OverrideTimes(settings);
+  configs.Override("initial.rebalance.delay.ms", settings.initial_rebalance_delay);
   if (const auto replicas = configs.Find("num.standby.replicas")) {
-    unset.standby_replicas = static_cast<int32_t>(ConfigInt(*replicas));
+    settings.standby_replicas = static_cast<int32_t>(ConfigInt(*replicas));
   }
   if (const auto tags = configs.Find("rack.aware.assignment.tags")) {
-    unset.rack_tags = ConfigList(*tags);
+    settings.rack_tags = ConfigList(*tags);
   }
-  return unset;
+  return settings;
 }
 
 }  // namespace
@@ -106,7 +107,8 @@ ConsumerGroups::ConsumerGroups(const CoordinatorHost::Parts& parts, const GroupS
                                const Image& image, const CatchUp& catch_up, CoordinatorTimes& times)
     : settings_(settings),
       coordinator_(EnvOf(parts.context.shard, image, times)),
-      // Offsets of a topic that the metadata lacks expire even while the group subscribes to it.
+      // Catch up the metadata before each expiration: offsets of a topic that the image lacks
+      // expire even while the group subscribes to it.
       host_(parts, coordinator_,
             {settings.commit_timeout, settings.expiry_check_every,
              [catch_up, shard = parts.context.shard.id()](CoordinatorHost::StatusDone done) {
@@ -130,7 +132,7 @@ GroupCoordinator::Env ConsumerGroups::EnvOf(Shard& shard, const Image& image,
           .times =
               [this, image, node = shard.self()](const std::string& group) {
                 ConsumerTimes found = settings_.limits.consumers;
-                GroupConfigs(*image(), node, "consumer", group).TakeTimes(found);
+                GroupConfigs(*image(), node, "consumer", group).OverrideTimes(found);
                 return found;
               },
           .memory = settings_.memory.get(),

@@ -1,5 +1,5 @@
-// The consumer groups of one partition of __consumer_offsets: their coordinator, with what it needs
-// of this broker, hosted on the partition's log.
+// The group coordinator of one partition of __consumer_offsets. Connects a GroupCoordinator to the
+// partition's log, the metadata image and the broker's configuration.
 //
 // Threads:   the partition's shard.
 // Ownership: a part of DataPartition; the other parts outlive it.
@@ -20,15 +20,15 @@ namespace garam {
 
 class ConsumerGroups {
  public:
-  // The cluster's metadata as applied here. Any thread.
+  // Returns this broker's current metadata image. Callable on any thread.
   using Image = std::function<std::shared_ptr<const MetadataImage>()>;
-  // As CatchUpMetadata.
+  // See CatchUpMetadata.
   using CatchUp = std::function<void(size_t shard, CoordinatorHost::StatusDone done)>;
 
   ConsumerGroups(const CoordinatorHost::Parts& parts, const GroupSettings& settings,
                  const Image& image, const CatchUp& catch_up, CoordinatorTimes& times);
 
-  // As CoordinatorHost's.
+  // See CoordinatorHost.
   void Start() { host_.Start(); }
   void Stop() { host_.Stop(); }
   void OnReplaced(Offset end) { host_.OnReplaced(end); }

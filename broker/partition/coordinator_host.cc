@@ -14,32 +14,33 @@
 namespace garam {
 namespace {
 
-// At a time, when a replica catches up on what it has not applied yet.
+// The size of one read while the host catches up with the log.
 constexpr size_t kReadBytes = 1 << 20;
 
-constexpr Duration kReadAgain = Millis(20);
+constexpr Duration kReadRetryDelay = Millis(20);
 
 // A takeover normally needs one round of replication, and after a start one pass over the log.
 constexpr Duration kTakeoverWaitMax = Millis(500);
 
-// Of records that are appended together: followers have to take them in one piece.
+// The limit for one append, because followers must receive a batch in one piece.
 constexpr size_t kAppendBytesMax = 16 << 20;
 
 absl::Status NotCoordinatorHere() {
-  return MakeError(Errc::kNotCoordinator, "another broker coordinates this: look it up anew");
+  return MakeError(Errc::kNotCoordinator,
+                   "this broker is not the coordinator; find the coordinator again");
 }
 
 absl::Status StillLoading() {
-  return MakeError(Errc::kCoordinatorLoading, "the coordinator is still loading: try again");
+  return MakeError(Errc::kCoordinatorLoading, "the coordinator is still loading; try again");
 }
 
 absl::Status ReplicasTooSlow() {
   return MakeError(Errc::kCoordinatorNotAvailable,
-                   "the replicas of the internal topic did not take it in time: try again");
+                   "the write to the internal topic was not replicated in time; try again");
 }
 
-// What became of an append, as the coordinator's clients are to hear it.
-absl::Status ForClients(const absl::Status& status) {
+// Converts the error of an append to the error that the coordinator's clients receive.
+absl::Status ToCoordinatorError(const absl::Status& status) {
   switch (ErrcOf(status)) {
     case Errc::kNotLeader:
     case Errc::kStorage:
@@ -62,9 +63,9 @@ CoordinatorHost::CoordinatorHost(const Parts& parts, HostedCoordinator& coordina
     : parts_(parts),
       coordinator_(coordinator),
       options_(options),
-      takeover_late_(parts.context.shard.executor(), [this] { ResumeRequests(StillLoading()); }),
+      takeover_timeout_(parts.context.shard.executor(), [this] { ResumeRequests(StillLoading()); }),
       deadline_(parts.context.shard.executor(), [this] { Run([this] { coordinator_.Tick(); }); }),
-      read_again_(parts.context.shard.executor(), [this] { Pump(); }),
+      read_retry_(parts.context.shard.executor(), [this] { ApplyCommitted(); }),
       expiry_(parts.context.shard.executor(), [this] {
         Expire();
         expiry_.ArmNoLaterThan(parts_.context.shard.now() + options_.expire_every);
@@ -72,15 +73,15 @@ CoordinatorHost::CoordinatorHost(const Parts& parts, HostedCoordinator& coordina
 
 void CoordinatorHost::Start() {
   running_ = true;
-  watch_ = parts_.reader.Watch([this](size_t) { Pump(); });
+  watch_ = parts_.reader.Watch([this](size_t) { ApplyCommitted(); });
   expiry_.ArmNoLaterThan(parts_.context.shard.now() + options_.expire_every);
-  Pump();
+  ApplyCommitted();
 }
 
 void CoordinatorHost::Stop() {
   if (!std::exchange(running_, false)) return;
   parts_.reader.Unwatch(watch_);
-  for (Alarm* alarm : {&deadline_, &read_again_, &expiry_}) alarm->Cancel();
+  for (Alarm* alarm : {&deadline_, &read_retry_, &expiry_}) alarm->Cancel();
   coordinator_.Resign();
   FailWaiting();
   ResumeRequests(NotCoordinatorHere());
@@ -96,13 +97,13 @@ void CoordinatorHost::Run(absl::FunctionRef<void()> work) {
 void CoordinatorHost::Await(StatusDone done) {
   if (requests_.empty() && !IsTakingOver()) return std::move(done)(absl::OkStatus());
   requests_.push_back(std::move(done));
-  takeover_late_.ArmNoLaterThan(parts_.context.shard.now() + kTakeoverWaitMax);
+  takeover_timeout_.ArmNoLaterThan(parts_.context.shard.now() + kTakeoverWaitMax);
 }
 
 // Clients are sent to a replica as soon as it is elected, which is before its coordinator leads.
 bool CoordinatorHost::IsTakingOver() const {
   return running_ && parts_.leadership.leading() &&
-         leading_in_ != parts_.context.replica.core().term();
+         leader_term_ != parts_.context.replica.core().term();
 }
 
 void CoordinatorHost::ResumeRequests(const absl::Status& status) {
@@ -111,56 +112,53 @@ void CoordinatorHost::ResumeRequests(const absl::Status& status) {
     requests_.pop_front();
     std::move(done)(status);
   }
-  takeover_late_.Cancel();
+  takeover_timeout_.Cancel();
 }
 
-// Applies what is committed and not applied yet, then sees whether this replica coordinates.
-void CoordinatorHost::Pump() {
+// Applies the committed records that are not applied yet, then updates the coordinator's role.
+void CoordinatorHost::ApplyCommitted() {
   while (running_ && !reading_ && Step()) {
   }
 }
 
-// False when there is nothing more to do at once.
+// Returns false if there is nothing more to do right now.
 bool CoordinatorHost::Step() {
   const Offset start = parts_.context.replica.log().start_offset();
   const Offset high_watermark = parts_.context.offsets.high_watermark();
   if (std::exchange(outdated_, false) || applied_ < start) {
-    // The log was replaced, or shortened, faster than this replica went through it.
+    // Records that were not applied yet have been replaced or deleted, so start over.
     coordinator_.Resign();
     coordinator_.Clear();
-    leading_in_ = Term(0);
+    leader_term_ = Term(0);
     applied_ = start;
   }
-  if (Mutated(Mutation::kGroupsNotFollowed) && leading_in_ == Term(0)) applied_ = high_watermark;
+  if (Mutated(Mutation::kGroupsNotFollowed) && leader_term_ == Term(0)) applied_ = high_watermark;
   if (applied_ >= high_watermark) {
-    FollowRole();
+    UpdateRole();
     if (!requests_.empty() && !IsTakingOver()) ResumeRequests(absl::OkStatus());
     return false;
   }
   reading_ = stepping_ = true;
-  failed_ = false;
-  parts_.reader.ReadCommitted(applied_, kReadBytes,
-                              [this, weak = std::weak_ptr<bool>(alive_)](auto batches) {
-                                if (!weak.expired()) Take(std::move(batches));
-                              });
+  read_failed_ = false;
+  parts_.reader.ReadCommitted(
+      applied_, kReadBytes, lifetime_.Guard([this](auto batches) { OnRead(std::move(batches)); }));
   stepping_ = false;
-  return !failed_;
+  return !read_failed_;
 }
 
-void CoordinatorHost::Take(absl::StatusOr<std::vector<Bytes>> batches) {
+void CoordinatorHost::OnRead(absl::StatusOr<std::vector<Bytes>> batches) {
   reading_ = false;
   if (!running_) return;
-  const PartitionIdentity& of = parts_.context.identity;
-  failed_ = !batches.ok() || batches->empty();
+  read_failed_ = !batches.ok() || batches->empty();
   if (!batches.ok()) {
-    LogWarn("{}-{}: what it coordinates is not known here: {}", of.topic, of.index,
-            batches.status().ToString());
+    LogWarn("{}: cannot read the coordinator's records, will retry: {}",
+            parts_.context.identity.name(), batches.status().ToString());
   }
-  // Others may have committed what the disk here does not have yet.
-  if (failed_) return read_again_.ArmNoLaterThan(parts_.context.shard.now() + kReadAgain);
+  // A quorum may have committed records that this replica has not written to disk yet.
+  if (read_failed_) return read_retry_.ArmNoLaterThan(parts_.context.shard.now() + kReadRetryDelay);
   for (const Bytes& batch : *batches) Apply(batch);
-  RunApplied();
-  if (!stepping_) Pump();
+  CompleteApplied();
+  if (!stepping_) ApplyCommitted();
 }
 
 void CoordinatorHost::Apply(const Bytes& batch) {
@@ -172,23 +170,26 @@ void CoordinatorHost::Apply(const Bytes& batch) {
     applied_ = header.next_offset();
     return;
   }
-  const absl::Status walked = ForEachKeyValue(batch, [&](const KeyValue& record) {
+  const absl::Status parsed = ForEachKeyValue(batch, [&](const KeyValue& record) {
     if (record.offset < applied_ || !record.key) return true;
     const KeyedRecord keyed{*record.key, record.value, record.offset};
     const absl::Status status = header.transactional()
                                     ? coordinator_.ApplyPending(keyed, header.producer_id())
                                     : coordinator_.Apply(keyed);
-    if (!status.ok()) LogWarn("{}", status.ToString());
+    if (!status.ok()) {
+      LogWarn("{}: skipped the record at offset {}: {}", parts_.context.identity.name(),
+              record.offset.value(), status.ToString());
+    }
     return true;
   });
-  if (!walked.ok()) {
-    const PartitionIdentity& of = parts_.context.identity;
-    LogWarn("{}-{}: {}", of.topic, of.index, walked.ToString());
+  if (!parsed.ok()) {
+    LogWarn("{}: skipped the rest of the batch at offset {}: {}", parts_.context.identity.name(),
+            header.base_offset().value(), parsed.ToString());
   }
   applied_ = header.next_offset();
 }
 
-void CoordinatorHost::RunApplied() {
+void CoordinatorHost::CompleteApplied() {
   Run([this] {
     while (!waiting_.empty() && waiting_.begin()->first <= applied_) {
       auto entry = waiting_.extract(waiting_.begin());
@@ -197,15 +198,15 @@ void CoordinatorHost::RunApplied() {
   });
 }
 
-// All that is committed is applied.
-void CoordinatorHost::FollowRole() {
+// Called only when all committed records are applied.
+void CoordinatorHost::UpdateRole() {
   const Term term = parts_.leadership.confirmed_term();
-  if (term == leading_in_) return;
-  if (leading_in_ != Term(0)) {
+  if (term == leader_term_) return;
+  if (leader_term_ != Term(0)) {
     coordinator_.Resign();
     FailWaiting();
   }
-  leading_in_ = term;
+  leader_term_ = term;
   if (term != Term(0)) Run([this] { coordinator_.Lead(); });
 }
 
@@ -217,7 +218,9 @@ void CoordinatorHost::Append(const std::vector<KeyedRecord>& records, StatusDone
     bytes += record.key.size() + (record.value ? record.value->size() : 0);
   }
   if (bytes > kAppendBytesMax) {
-    return FinishLater(Offset(0), MakeError(Errc::kRecordTooLarge, "too much to be kept at once"),
+    return FinishLater(Offset(0),
+                       MakeError(Errc::kRecordTooLarge,
+                                 "the records are too large for one batch of the internal topic"),
                        std::move(done));
   }
   if (unreported_failures_ > 0) return FinishLater(Offset(0), ReplicasTooSlow(), std::move(done));
@@ -238,7 +241,7 @@ void CoordinatorHost::Append(const std::vector<KeyedRecord>& records, StatusDone
         } else if (!is_transactional) {
           FailWithLaterAppends(result.status(), std::move(done));
         } else {
-          FinishLater(Offset(0), ForClients(result.status()), std::move(done));
+          FinishLater(Offset(0), ToCoordinatorError(result.status()), std::move(done));
         }
         appending_.erase(number);
         ContinueDrains();
@@ -246,16 +249,17 @@ void CoordinatorHost::Append(const std::vector<KeyedRecord>& records, StatusDone
       permit);
 }
 
-// Until the coordinator learns of a failure, it derives its records from the ones that failed. Such
-// records must not enter the log alone. No record is derived from a transaction's offsets.
+// Until the coordinator learns of a failure, it derives new records from the ones that failed.
+// Those must not enter the log without their predecessors, so they fail too. Transactional offset
+// commits are exempt, because no record is derived from them.
 void CoordinatorHost::FailWithLaterAppends(const absl::Status& reason, StatusDone done) {
   ++unreported_failures_;
-  FinishLater(Offset(0), ForClients(reason),
+  FinishLater(Offset(0), ToCoordinatorError(reason),
               [this, done = std::move(done)](absl::Status status) mutable {
                 --unreported_failures_;
                 std::move(done)(std::move(status));
               });
-  if (ErrcOf(reason) == Errc::kTimedOut) parts_.writer.FailOffered(reason);
+  if (ErrcOf(reason) == Errc::kTimedOut) parts_.writer.FailQueued(reason);
 }
 
 void CoordinatorHost::Drain(StatusDone done) {
@@ -263,7 +267,8 @@ void CoordinatorHost::Drain(StatusDone done) {
   ContinueDrains();
 }
 
-// A failed append may be in the log all the same, so a drain also waits for the end of the log.
+// A failed append may still be in the log, so a drain also waits until the current log end offset
+// is applied.
 void CoordinatorHost::ContinueDrains() {
   while (!drains_.empty() && (appending_.empty() || *appending_.begin() > drains_.begin()->first)) {
     FinishLater(parts_.context.offsets.next(), absl::OkStatus(),
@@ -273,16 +278,14 @@ void CoordinatorHost::ContinueDrains() {
 
 // Calls `done` once everything below `end` is applied, and never inside the coordinator's own call.
 void CoordinatorHost::FinishLater(Offset end, absl::Status status, StatusDone done) {
-  parts_.context.shard.executor().Post([this, weak = std::weak_ptr<bool>(alive_), end,
-                                        status = std::move(status),
-                                        done = std::move(done)]() mutable {
-    if (weak.expired()) return;
+  auto finish = [this, end, status = std::move(status), done = std::move(done)]() mutable {
     if (status.ok() && running_ && end > applied_) {
       waiting_.emplace(end, std::move(done));
     } else {
       Run([&] { std::move(done)(std::move(status)); });
     }
-  });
+  };
+  parts_.context.shard.executor().Post(lifetime_.Guard(std::move(finish)));
 }
 
 void CoordinatorHost::FailWaiting() {
@@ -290,10 +293,10 @@ void CoordinatorHost::FailWaiting() {
 }
 
 void CoordinatorHost::Expire() {
-  StatusDone expire = [this, weak = std::weak_ptr<bool>(alive_)](const absl::Status& status) {
-    if (!weak.expired() && running_ && status.ok()) Run([this] { coordinator_.Expire(); });
-  };
-  if (options_.before_expiry == nullptr || leading_in_ == Term(0)) {
+  StatusDone expire = lifetime_.Guard([this](const absl::Status& status) {
+    if (running_ && status.ok()) Run([this] { coordinator_.Expire(); });
+  });
+  if (options_.before_expiry == nullptr || leader_term_ == Term(0)) {
     return std::move(expire)(absl::OkStatus());
   }
   options_.before_expiry(std::move(expire));

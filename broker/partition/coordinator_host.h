@@ -1,8 +1,8 @@
-// Hosts a coordinator on a partition of an internal topic. Feeds it the committed records, lets it
-// lead while the partition leads here, appends what it wants kept, and sees to its timers.
+// Hosts a coordinator on a partition of an internal topic. Applies the committed records to it,
+// activates it while this replica is the leader, appends its records, and runs its timers.
 //
 // Threads:   the partition's shard.
-// Ownership: a part of DataPartition; what it refers to outlives it.
+// Ownership: a part of DataPartition; the objects that it refers to must outlive it.
 #pragma once
 
 #include <deque>
@@ -22,6 +22,7 @@
 #include "common/alarm.h"
 #include "common/hosted_coordinator.h"
 #include "common/keyed_record.h"
+#include "common/lifetime.h"
 
 namespace garam {
 
@@ -29,7 +30,7 @@ class CoordinatorHost {
  public:
   using StatusDone = absl::AnyInvocable<void(absl::Status) &&>;
 
-  // The parts of the partition that it works with.
+  // The parts of the partition that the host uses.
   struct Parts {
     PartitionContext& context;
     const Leadership& leadership;
@@ -39,47 +40,51 @@ class CoordinatorHost {
   struct Options {
     Duration append_timeout;
     Duration expire_every;
-    // The leading coordinator expires nothing in a round in which this fails. May be null.
+    // Runs on the leader before each round of expiration. If it fails, the round is skipped. May be
+    // null.
     std::function<void(StatusDone)> before_expiry{};
   };
 
   CoordinatorHost(const Parts& parts, HostedCoordinator& coordinator, const Options& options);
 
-  // The partition is open: from now on it is followed.
+  // Starts applying the log. Call it once the partition is open.
   void Start();
-  // The partition is being closed: nothing is coordinated here any more.
+  // Makes the coordinator resign and fails all waiters. Call it when the partition closes.
   void Stop();
 
-  // The log has others of its batches below `end` now: a copy took its place, or it was compacted.
-  // Tombstones and markers may be gone that were not applied here. Then all is applied anew.
+  // A segment copy or compaction has replaced the log below `end`. If the host has not applied
+  // everything below `end`, it may have missed tombstones and markers that are gone. It then clears
+  // the coordinator and applies the whole log again.
   void OnReplaced(Offset end);
 
-  // Every call into the coordinator is made inside `work`: its next deadline may have changed.
+  // Runs `work` and then updates the coordinator's timer. Every call into the coordinator must go
+  // through Run, because it may change the next deadline.
   void Run(absl::FunctionRef<void()> work);
 
-  // As Partition::AwaitCoordinator.
+  // See Partition::AwaitCoordinator.
   void Await(StatusDone done);
 
-  // For the coordinator. `done` is called later, once the records are committed and applied here,
-  // or will not be: kNotCoordinator, kCoordinatorNotAvailable, kRecordTooLarge. Appends are applied
-  // in the order of the calls. With a producer they belong to its transaction, and need a permit.
+  // Appends the coordinator's records as one batch. `done` is called asynchronously, once they are
+  // committed and applied on this replica, or with kNotCoordinator, kCoordinatorNotAvailable or
+  // kRecordTooLarge. A failed append may still be committed. Appends are applied in call order. If
+  // `producer` is given, the records belong to its transaction and need a permit.
   void Append(const std::vector<KeyedRecord>& records, StatusDone done,
               const ProducerIdentity& producer = {}, const TransactionPermit& permit = {});
-  // The same without records: everything appended before is applied, or lost.
+  // Calls `done` once every earlier append has been either applied or lost.
   void Drain(StatusDone done);
 
  private:
-  void Pump();
+  void ApplyCommitted();
   bool Step();
-  void Take(absl::StatusOr<std::vector<Bytes>> batches);
+  void OnRead(absl::StatusOr<std::vector<Bytes>> batches);
   void Apply(const Bytes& batch);
-  void FollowRole();
+  void UpdateRole();
   bool IsTakingOver() const;
   void ResumeRequests(const absl::Status& status);
   void FinishLater(Offset end, absl::Status status, StatusDone done);
   void FailWithLaterAppends(const absl::Status& reason, StatusDone done);
   void ContinueDrains();
-  void RunApplied();
+  void CompleteApplied();
   void FailWaiting();
   void Expire();
   void ArmTimer();
@@ -90,23 +95,24 @@ class CoordinatorHost {
   Partition::WatchId watch_ = 0;
   bool running_ = false;
   bool reading_ = false;
-  bool stepping_ = false;  // In the call that reads.
-  bool failed_ = false;    // The last read had nothing to give.
-  Offset applied_;         // Everything below it.
-  bool outdated_ = false;  // What was applied is not what the log says.
-  Term leading_in_;        // The term in which the coordinator leads; 0: it does not.
-  std::multimap<Offset, StatusDone> waiting_;  // For everything below the offset to be applied.
-  // Appends without a result, by number. Such an append may still wait for its place in the log.
+  bool stepping_ = false;                      // True during Step's call to ReadCommitted.
+  bool read_failed_ = false;                   // The last read failed or returned no batches.
+  Offset applied_;                             // All records below this offset are applied.
+  bool outdated_ = false;                      // The applied state may differ from the log's.
+  Term leader_term_;                           // The term in which the coordinator leads, or 0.
+  std::multimap<Offset, StatusDone> waiting_;  // Each waits until applied_ reaches its key.
+  // The numbers of the appends that have no result yet. Such an append may still be queued in the
+  // writer.
   std::set<uint64_t> appending_;
   uint64_t appends_ = 0;
   int unreported_failures_ = 0;  // Failed appends whose `done` has not been called yet.
   std::multimap<uint64_t, StatusDone> drains_;  // By the number of the last append before them.
-  std::deque<StatusDone> requests_;             // They wait for the coordinator to take over.
-  Alarm takeover_late_;
+  std::deque<StatusDone> requests_;  // Requests that wait for the coordinator to take over.
+  Alarm takeover_timeout_;
   Alarm deadline_;
-  Alarm read_again_;
+  Alarm read_retry_;
   Alarm expiry_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace garam

@@ -7,13 +7,13 @@ const MetricFamily kRebalanceSeconds{
     MetricKind::kHistogram,
     {"garam_group_rebalance_duration_seconds", "seconds",
      "Time from a change in a group until every member has its partitions. reason: join, leave, "
-     "timeout (a member was silent), metadata (topics or subscriptions changed)",
+     "timeout (a member timed out), metadata (topics or subscriptions changed)",
      "sum by (reason) (increase(garam_group_rebalance_duration_seconds_count[5m]))"}};
 const MetricFamily kTransactionSeconds{
     MetricKind::kHistogram,
     {"garam_transaction_duration_seconds", "seconds",
-     "Time from a transaction's begin until all of its partitions know how it ended. result: "
-     "commit, abort (a time-out aborts, too)",
+     "Time from the start of a transaction until all of its partitions have the marker. result: "
+     "commit, abort (includes timeouts)",
      "sum(rate(garam_transaction_duration_seconds_count{result=\"abort\"}[5m]))"}};
 
 }  // namespace

@@ -1,4 +1,4 @@
-// How long the groups and transactions that are coordinated here have taken, for monitors.
+// Histograms of the durations of the rebalances and transactions that this broker coordinates.
 //
 // Threads: any.
 #pragma once
@@ -15,9 +15,9 @@ namespace garam {
 
 class CoordinatorTimes {
  public:
-  // As GroupCoordinator tells of a rebalance.
+  // Called by GroupCoordinator when a rebalance completes.
   void AddRebalance(const std::string& reason, Duration took);
-  // As TransactionCoordinator does of a transaction.
+  // Called by TransactionCoordinator when a transaction completes.
   void AddTransaction(TransactionResult result, Duration took);
   void CollectMetrics(MetricSink& sink);
 

@@ -45,7 +45,7 @@ void DataPartition::CoordinateGroups(const GroupSettings& settings,
 }
 
 void DataPartition::CoordinateTransactions(const TransactionSettings& settings,
-                                           const Transactions::Outside& outside,
+                                           const Transactions::Services& outside,
                                            CoordinatorTimes& times) {
   transactions_ = std::make_unique<Transactions>(
       CoordinatorHost::Parts{context_, leadership_, reader_, writer_}, settings, outside, times);
@@ -125,7 +125,7 @@ void DataPartition::OnNode(NodeId node, bool reachable) {
 
 // Batches wait for that, and readers of committed transactions.
 void DataPartition::OnProducersReady() {
-  writer_.ProposeOffered();
+  writer_.ProposeQueued();
   reader_.Wake(0);
 }
 
@@ -147,7 +147,7 @@ void DataPartition::OnLeadershipEnded() {
   context_.offsets.DropProposed();
   producers_.OnLeadershipEnd();
   reader_.Clear();
-  writer_.DropPlans();
+  writer_.ClearLeaderState();
   writer_.Fail(NotLeader());
 }
 
@@ -172,7 +172,7 @@ void DataPartition::OnCommitted(LogIndex commit) {
 
 void DataPartition::OnProgress() {
   if (!context_.open) return;
-  leadership_.SayLacking();
+  leadership_.WarnIfLackingRecords();
   if (!leadership_.leading()) return;
   if (leadership_.OnProgress()) reader_.Wake(0);
   writer_.OnProgress();
@@ -184,7 +184,7 @@ void DataPartition::OnStorageFailed(const absl::Status& reason) {
   writer_.Fail(MakeError(Errc::kStorage, std::string(reason.message())));
   reader_.Wake(0);
   // With a full disk it leads, and is read, until another replica can.
-  if (context_.replica.failed()) leadership_.AnnounceNobody();
+  if (context_.replica.failed()) leadership_.AnnounceNoLeader();
   events_.can_append(group(), reason);
 }
 
@@ -237,7 +237,7 @@ void DataPartition::GiveCopy(std::optional<CopyRequest::Piece> piece, CopyDone d
 
 void DataPartition::Check(LogIndex from, size_t bytes_max, storage::Log::CheckDone done) {
   if (!context_.open) {
-    return std::move(done)(MakeError(Errc::kNotLeader, "the replica here has been given up"));
+    return std::move(done)(MakeError(Errc::kNotLeader, "the replica was removed from this broker"));
   }
   context_.replica.log().Check(from, bytes_max, std::move(done));
 }
@@ -293,8 +293,7 @@ LogSize DataPartition::Size() const {
 
 absl::StatusOr<std::vector<ActiveProducer>> DataPartition::Producers() const {
   if (!context_.open || !producers_.ready()) {
-    return MakeError(Errc::kNotLeader,
-                     "the producers are still being read from the log: ask again");
+    return MakeError(Errc::kNotLeader, "the producer state is still being loaded; try again");
   }
   std::vector<ActiveProducer> active;
   active.reserve(producers_.state().size());

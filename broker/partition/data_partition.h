@@ -58,7 +58,7 @@ class DataPartition final : public Partition,
                         const ConsumerGroups::CatchUp& catch_up, CoordinatorTimes& times);
   // For one of __transaction_state.
   void CoordinateTransactions(const TransactionSettings& settings,
-                              const Transactions::Outside& outside, CoordinatorTimes& times);
+                              const Transactions::Services& outside, CoordinatorTimes& times);
   // As Replica::Attach.
   void Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<storage::Log> log, bool noted);
   // Ends every waiter with `reason` and closes the replica; `closed` runs when all is quiet.

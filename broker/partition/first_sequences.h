@@ -1,11 +1,13 @@
-// The earliest sequence that each new producer has sent to a partition which has not stored a batch
-// of it yet.
+// The earliest sequence number that each unknown producer has sent to a partition, kept until the
+// partition stores a batch of that producer (docs/design/producers.md).
 //
-// An unknown producer may begin with any sequence. If its first batch is refused with a retriable
-// error and the next one in flight is stored, the first can never be stored. So the later batches
-// are out of order until the earliest one has come again.
+// An unknown producer may start at any sequence number. Suppose that its first batch fails with a
+// retriable error and its second one, already in flight, is stored. The retry of the first would
+// then be out of order, and could never be stored. The leader therefore rejects the later batches
+// as out of order until the earliest one has been retried.
 //
-// Threads: the partition's shard. Memory: some 40 bytes a producer, at most 2 * kKept of them.
+// Threads: the partition's shard.
+// Memory:  about 40 bytes per producer, for at most 2 * kKept producers.
 #pragma once
 
 #include <chrono>
@@ -21,25 +23,25 @@ namespace garam {
 
 class FirstSequences {
  public:
-  // A client that has not sent the batch again for so long has given it up. Twice the default of
-  // request.timeout.ms.
+  // A client that has not retried a batch for this long is assumed to have abandoned it. Twice the
+  // default of request.timeout.ms.
   static constexpr Duration kAwaitedFor = std::chrono::seconds(60);
 
-  // A batch of an unknown producer has arrived, whatever becomes of it.
+  // Records that a batch of an unknown producer has arrived, whether or not it will be accepted.
   void Note(const ProducerIdentity& producer, int32_t sequence, MonoTime now) {
     if (!AwaitedBefore(producer, sequence, now)) first_.Put(producer, {sequence, now});
   }
-  // The sequence that has to be stored before `sequence`, if there is one.
+  // Returns the earlier sequence number that must be stored before `sequence`, if there is one.
   std::optional<int32_t> AwaitedBefore(const ProducerIdentity& producer, int32_t sequence,
                                        MonoTime now) const {
     const std::optional<First> first = first_.Find(producer);
     if (!first || now - first->sent_at >= kAwaitedFor) return std::nullopt;
-    // Sequences begin at 0 again after INT32_MAX.
+    // Sequence numbers wrap to 0 after INT32_MAX.
     const int64_t ahead = (int64_t{sequence} - first->sequence) & INT32_MAX;
     if (ahead == 0 || ahead > INT32_MAX / 2) return std::nullopt;
     return first->sequence;
   }
-  // The log has a batch of the producer.
+  // Call it when a batch of the producer is in the log.
   void Forget(const ProducerIdentity& producer) { first_.Erase(producer); }
   void Clear() { first_.Clear(); }
 

@@ -1,12 +1,15 @@
-// Producers that are about to write their first records of a transaction to a partition: a request
-// asks the transaction's coordinator whether they may. A marker that comes meanwhile ends the
-// transaction here too. What the coordinator said before it means nothing any more, and records
-// that came behind it would stay open for ever, or become part of the next transaction (KIP-890).
+// Tracks the producers that are about to open a transaction in a partition, while their requests
+// are being verified with the transaction coordinator. A marker that arrives during the
+// verification ends the transaction and makes the result stale. Records appended after that marker
+// would either stay open forever or become part of the producer's next transaction (KIP-890).
 //
-// So each request gets a ticket before it asks. A marker cancels the ticket, and no later request
-// gets the same one. Only a leader keeps tickets: a producer that is forgotten asks again.
+// Each request therefore takes a ticket before the verification, and its records are accepted only
+// while that ticket is valid. A marker cancels the ticket, and a cancelled ticket is never issued
+// again. Only the leader keeps tickets. Losing one is safe: the request fails with a retriable
+// error, and the retry is verified again.
 //
-// Threads: the partition's shard. Memory: some 30 bytes a producer, at most 2 * `kept` of them.
+// Threads: the partition's shard.
+// Memory:  about 30 bytes per producer, for at most 2 * `kept` producers.
 #pragma once
 
 #include <cstddef>
@@ -21,23 +24,23 @@ namespace garam {
 
 class JoiningProducers {
  public:
-  // The last `kept` of them are remembered.
+  // Remembers at least the last `kept` producers.
   explicit JoiningProducers(size_t kept = 5'000) : tickets_(kept) {}
 
-  // The ticket, above 0, of a request that asks the coordinator from now on. Requests between the
-  // same two markers share it.
+  // Returns the ticket, which is never 0, for a request that is about to be verified. The
+  // producer's requests between the same two markers share a ticket.
   uint64_t Begin(const ProducerIdentity& producer) {
     const std::optional<uint64_t> shared = TicketOf(producer);
     const uint64_t ticket = shared ? *shared : ++last_ticket_;
     tickets_.Put(producer, ticket);
     return ticket;
   }
-  // The one ticket of the producer that is valid.
+  // Returns the producer's only valid ticket, if it has one.
   std::optional<uint64_t> TicketOf(const ProducerIdentity& producer) const {
     return tickets_.Find(producer);
   }
-  // A marker that raises the epoch ends the transaction of the epoch before. The partition refuses
-  // still older epochs whatever their tickets.
+  // A marker that raises the epoch ends the transaction of the previous epoch. The partition
+  // rejects even older epochs regardless of their tickets.
   void OnMarker(const ProducerBatch& marker) {
     tickets_.Erase({marker.producer_id, static_cast<int16_t>(marker.epoch - 1)});
     if (!marker.raises_epoch) tickets_.Erase({marker.producer_id, marker.epoch});

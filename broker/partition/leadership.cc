@@ -13,16 +13,17 @@
 namespace garam {
 namespace {
 
-// A hand-over takes a tenth of this.
-constexpr Duration kSuccessionMax = Millis(300);
+// A leadership transfer normally takes a tenth of this.
+constexpr Duration kTransferWaitMax = Millis(300);
 
-// A replica that has everything leads by then, if it is there.
-constexpr Duration kElectedBy = Millis(1000);
+// A replica that is up and has all committed records is elected within this time.
+constexpr Duration kElectionWaitMax = Millis(1000);
 // If a timer is later than this, this process was paused.
 constexpr Duration kOwnPauseMax = Millis(200);
 
-// A witness that counts for a missing replica has to hear of each new configuration. While it is
-// away, or has lost what it knew, the group goes on as it is, and would stop with another one.
+// While a witness counts in place of an excluded replica, it must acknowledge each new
+// configuration. If it is down or has lost its state, the Raft group keeps working with the current
+// configuration but would stall with a new one.
 bool WitnessesCanAgree(const raft::Core& core, const raft::Configuration& next,
                        const raft::WantedMembers& wanted) {
   if (!next.has_excluded()) return true;
@@ -59,55 +60,57 @@ void Leadership::Close() {
   successor_alarm_.Cancel();
 }
 
-bool Leadership::HasMinimum() const {
+bool Leadership::HasMinIsr() const {
   return isr_.expected_size() >= static_cast<size_t>(context_.config->min_insync_replicas);
 }
 
-bool Leadership::MinimumHas(LogIndex index) const {
+bool Leadership::MinIsrHasStored(LogIndex index) const {
   if (Mutated(Mutation::kMinIsrIgnored)) return true;
   return isr_.CountHaving(index) >= static_cast<size_t>(context_.config->min_insync_replicas);
 }
 
-bool Leadership::IsLongAway(NodeId node) const {
+bool Leadership::IsLongUnreachable(NodeId node) const {
   const std::optional<MonoTime> since = isr_.UnreachableSince(node);
   return since && context_.shard.now() - *since >= replica_lag_max_;
 }
 
 void Leadership::OnRole() {
   const Replica& replica = context_.replica;
-  const Term leads_in = replica.leads() ? replica.core().term() : Term(0);
-  if (leads_in != term_) {
+  const Term leader_term = replica.leads() ? replica.core().term() : Term(0);
+  if (leader_term != term_) {
     if (leading()) End();
-    term_ = leads_in;
-    members_told_ = false;
+    term_ = leader_term;
+    members_reported_ = false;
     if (leading()) {
-      FollowConfiguration();
-      FollowReplicationSet();
+      SyncConfiguration();
+      SyncReplicationSet();
       isr_.Start(replicas_, replica.core().last_index(), context_.shard.now());
     }
   }
   AnnounceState();
 }
 
-// Where there is a witness, the ISR and the replication set follow each other: who is not counted
-// on may lack what is committed, and nothing may wait for one that is out of the ISR.
-void Leadership::FollowReplicationSet() {
+// With a witness, the ISR and the replication set must match. A replica outside the replication set
+// may lack committed records, so it cannot be in the ISR. Conversely, commits must not wait for a
+// replica outside the ISR.
+void Leadership::SyncReplicationSet() {
   raft::Core& core = context_.replica.core();
   if (!with_witness_ && !core.configuration().has_witness()) return;
   with_witness_ = core.configuration().has_witness();
   const MonoTime now = context_.shard.now();
   for (NodeId node : replicas_) {
-    const bool here = isr_.CanAppend(node) && !IsGone(node);
-    if (node != core.self()) core.SetCanAppend(node, here, now);
+    const bool can_append = isr_.CanAppend(node) && !HasLostReplica(node);
+    if (node != core.self()) core.SetCanAppend(node, can_append, now);
     const bool counts = core.InReplicationSet(node);
     isr_.SetCounts(node, counts, now);
-    with_witness_ |= !counts;  // The group may have let its witness go with this one left out.
+    with_witness_ |= !counts;  // A replica can stay excluded after the witness is removed.
   }
   if (core.has_ready()) context_.replica.MarkDirty();
 }
 
-// The node has lost the replica that the group knows: another one there is to take its place.
-bool Leadership::IsGone(NodeId node) const {
+// Whether `node` has lost the replica that is in the configuration, so that a new incarnation is to
+// replace it.
+bool Leadership::HasLostReplica(NodeId node) const {
   const raft::Configuration& members = context_.replica.core().configuration();
   return std::any_of(wanted_.voters.begin(), wanted_.voters.end(), [&](const raft::Member& voter) {
     return voter.node == node && !members.Contains(node, voter.incarnation);
@@ -125,24 +128,24 @@ void Leadership::TickIsr() {
   events_.isr_changed();
 }
 
-void Leadership::SayLacking() {
+void Leadership::WarnIfLackingRecords() {
   const raft::Core& core = context_.replica.core();
   if (!core.lacks_records()) return lacking_since_.reset();
   const MonoTime now = context_.shard.now();
   if (!lacking_since_) {
     lacking_since_ = now;
-    said_lacking_ = false;
+    lacking_logged_ = false;
   }
-  if (now - *lacking_since_ < kElectedBy || std::exchange(said_lacking_, true)) return;
+  if (now - *lacking_since_ < kElectionWaitMax || std::exchange(lacking_logged_, true)) return;
   std::string missing;
   for (NodeId voter : core.configuration().VoterNodes()) {
     if (core.StateOf(voter) != raft::NodeState::kUp) absl::StrAppend(&missing, " ", voter.value());
   }
   LogWarn(
-      "partition {}-{} has no leader: this replica lacks records that were written while it was "
-      "out of sync. Start the broker that has them{}{}, or give them up with "
-      "kafka-leader-election --election-type unclean, or unclean.leader.election.enable=true",
-      context_.identity.topic, context_.identity.index, missing.empty() ? "" : "; down:", missing);
+      "partition {} has no leader: this replica lacks records that were written while it was "
+      "out of sync. Start the broker that has them{}{}, or accept their loss with "
+      "kafka-leader-election --election-type unclean or unclean.leader.election.enable=true",
+      context_.identity.name(), missing.empty() ? "" : "; down:", missing);
 }
 
 void Leadership::End() {
@@ -161,8 +164,8 @@ void Leadership::SetCanAppend(NodeId node, bool can_append) {
 }
 
 bool Leadership::OnProgress() {
-  FollowConfiguration();
-  FollowReplicationSet();
+  SyncConfiguration();
+  SyncReplicationSet();
   const raft::Core& core = context_.replica.core();
   const MonoTime now = context_.shard.now();
   const bool confirmed_now = !confirmed_ && core.confirmed();
@@ -183,8 +186,8 @@ void Leadership::ArmIsr() {
   if (const std::optional<MonoTime> next = isr_.NextDeadline()) isr_alarm_.ArmNoLaterThan(*next);
 }
 
-// A configuration is in force from the moment it is in the log.
-void Leadership::FollowConfiguration() {
+// A configuration takes effect when it is appended, not when it is committed.
+void Leadership::SyncConfiguration() {
   std::vector<NodeId> voters = context_.replica.core().configuration().VoterNodes();
   if (voters.empty() || voters == replicas_) return;
   const Shard& shard = context_.shard;
@@ -198,11 +201,11 @@ void Leadership::FollowConfiguration() {
 }
 
 bool Leadership::SetWanted(raft::WantedMembers wanted, NodeId preferred) {
-  const bool for_witness = preferred == preferred_ && wanted.witness != wanted_.witness;
+  const bool witness_only = preferred == preferred_ && wanted.witness != wanted_.witness;
   wanted_ = std::move(wanted);
   preferred_ = preferred;
-  members_told_ = false;
-  return !for_witness;
+  members_reported_ = false;
+  return !witness_only;
 }
 
 void Leadership::LetPreferredLead() {
@@ -213,29 +216,32 @@ void Leadership::LetPreferredLead() {
 }
 
 void Leadership::Reconfigure() {
-  if (wanted_.voters.empty() || members_told_ || !confirmed_ || !leading()) return;
+  if (wanted_.voters.empty() || members_reported_ || !confirmed_ || !leading()) return;
   const raft::Core& core = context_.replica.core();
   const RaftGroupId group = context_.identity.group;
   const bool committed = core.configuration_index() <= core.commit_index();
   if (raft::IsAsWanted(core.configuration(), wanted_)) {
     if (!committed) return;
-    members_told_ = true;
+    members_reported_ = true;
     return events_.members(group, LogIndex(static_cast<int64_t>(wanted_.version)));
   }
   const std::optional<raft::Configuration> next =
       raft::NextConfiguration(core.configuration(), committed, wanted_,
                               [&core](NodeId node) { return core.IsCaughtUp(node); });
   if (!next || !WitnessesCanAgree(core, *next, wanted_)) return;
-  // Refused while leadership is being handed over: the next leader goes on with it.
+  // This fails during a leadership transfer; the next leader continues the reassignment.
   const absl::StatusOr<LogIndex> proposed = context_.replica.Propose(
       core.term(),
       {{LogIndex(0), core.term(), EntryKind::kConfiguration, Bytes::Take(next->Encode())}});
-  if (!proposed.ok()) LogDebug("group {}: {}", group.value(), proposed.status().ToString());
+  if (!proposed.ok()) {
+    LogDebug("{}: cannot propose the next configuration: {}", context_.identity.name(),
+             proposed.status().ToString());
+  }
 }
 
-// A leader that hands over stays announced until its successor leads or another election begins,
-// but not for ever: the successor may not have heard of it, and everybody waits until told that
-// nobody leads.
+// During a leadership transfer, the old leader stays announced until its successor leads or another
+// election begins. The wait is bounded: the successor may have missed the transfer, and other
+// brokers keep waiting until they learn that the partition has no leader.
 bool Leadership::AwaitsSuccessor() {
   const raft::Core& core = context_.replica.core();
   const NodeId before = announced_.leader;
@@ -247,7 +253,7 @@ bool Leadership::AwaitsSuccessor() {
     return false;
   }
   if (!successor_due_) {
-    successor_due_ = context_.shard.now() + kSuccessionMax;
+    successor_due_ = context_.shard.now() + kTransferWaitMax;
     successor_alarm_.ArmNoLaterThan(*successor_due_);
   }
   return context_.shard.now() < *successor_due_;
@@ -263,7 +269,8 @@ void Leadership::AnnounceState() {
   state.term = core.term();
   state.leader = core.leader();
   state.unclean = core.is_leader() && core.elected_uncleanly();
-  // 0: a leader that does not know its ISR yet. Clients may use it, and see the previous ISR.
+  // isr_version stays 0 until a new leader knows its ISR. Clients may already use that leader, and
+  // see the previous ISR.
   if (core.is_leader() && confirmed_ && isr_.settled()) state.isr_version = isr_.version() + 1;
   if (state.term == announced_.term && state.leader == announced_.leader &&
       state.isr_version == announced_.isr_version) {
@@ -274,11 +281,11 @@ void Leadership::AnnounceState() {
   events_.announce(state);
 }
 
-void Leadership::AnnounceNobody() const {
-  LeaderState nobody;
-  nobody.group = context_.identity.group;
-  nobody.term = context_.replica.core().term();
-  events_.announce(nobody);
+void Leadership::AnnounceNoLeader() const {
+  LeaderState no_leader;
+  no_leader.group = context_.identity.group;
+  no_leader.term = context_.replica.core().term();
+  events_.announce(no_leader);
 }
 
 }  // namespace garam

@@ -1,5 +1,5 @@
-// Who leads a partition, who is in sync, and who belongs to it. While this replica leads, it judges
-// the ISR, moves the group to the members that the cluster wants, and announces each change.
+// Tracks a partition's leader, ISR and members. While this replica is the leader, it maintains the
+// ISR, reconfigures the Raft group towards the target of a reassignment, and announces each change.
 //
 // Threads:   the partition's shard.
 // Ownership: a part of DataPartition; the context outlives it. Events may call back into it.
@@ -22,88 +22,98 @@ namespace garam {
 class Leadership {
  public:
   struct Events {
-    // Who leads, as soon as this replica hears of it; while it leads, also each change of the ISR.
+    // Reports the leader as soon as this replica learns of it. On the leader, also reports each
+    // change of the ISR.
     std::function<void(const LeaderState&)> announce;
-    // This replica leads, and the group has the members that the reassignment `wish` asked for.
-    std::function<void(RaftGroupId, LogIndex wish)> members;
-    // This replica leads no more, or only in a newer term.
+    // Called on the leader when the Raft group has the target members of the reassignment with this
+    // `version`.
+    std::function<void(RaftGroupId, LogIndex version)> members;
+    // This replica's leadership has ended. It may already be the leader of a newer term.
     std::function<void()> ended;
-    // Time took a replica out of the ISR: answer what depends on it.
+    // A timer has updated the ISR, so produce requests that depend on the ISR must be checked
+    // again.
     std::function<void()> isr_changed;
   };
 
   Leadership(PartitionContext& context, std::vector<NodeId> replicas, Duration replica_lag_max,
              Events events);
 
-  // The log is open. Called before the replica is attached.
+  // Call it once the log is open, before the replica is attached.
   void Open();
   void Close();
 
   bool leading() const { return term_ != Term(0); }
-  // Leads, and an entry of its own term has committed: its high watermark and ISR are true.
+  // Whether this replica is the leader and has committed an entry of its own term. Until then, its
+  // high watermark may be too low and its ISR is not known.
   bool confirmed() const { return confirmed_; }
-  // The term of the confirmed leadership; 0 if there is none here.
+  // The current term if this replica is the confirmed leader and the partition is open; otherwise
+  // 0.
   Term confirmed_term() const { return confirmed_ && context_.open ? term_ : Term(0); }
   const raft::IsrTracker& isr() const { return isr_; }
-  // Whether the ISR has min.insync.replicas members, or will if the replicas that a new leader
-  // awaits are in sync.
-  bool HasMinimum() const;
-  // Whether so many members have everything up to `index`.
-  bool MinimumHas(LogIndex index) const;
-  // Whether a member has been unreachable for so long that nobody waits for it.
-  bool IsLongAway(NodeId node) const;
+  // Whether the ISR has min.insync.replicas members. Followers that have not yet responded to a new
+  // leader count as members.
+  bool HasMinIsr() const;
+  // Whether at least min.insync.replicas members of the ISR have stored the log up to `index`.
+  bool MinIsrHasStored(LogIndex index) const;
+  // Whether `node` has been unreachable for at least `replica_lag_max`. Compaction does not wait
+  // for such a member.
+  bool IsLongUnreachable(NodeId node) const;
 
-  // As ReplicaEvents says.
+  // See ReplicaEvents.
   void OnRole();
   void OnNode(NodeId node, bool reachable);
-  // Tells the ISR how far the members are. True: this leadership has just been confirmed.
+  // Updates the ISR from the members' match indexes. Only for the leader. Returns true if this call
+  // has confirmed the leadership.
   bool OnProgress();
-  // Proposes the next step towards the wanted members, if it is time for one.
+  // Proposes the next configuration on the way to the target members, if one is due.
   void Reconfigure();
 
-  // Who is to belong to the group (no voters: whoever does), and who is to lead it. False: only the
-  // witness is another, which is no reason for another leader.
+  // Sets the target members (no voters: keep the current members) and the preferred leader. Returns
+  // false if the witness changed and the preferred leader did not, which is no reason to transfer
+  // leadership.
   bool SetWanted(raft::WantedMembers wanted, NodeId preferred);
-  // Hands the leadership to the preferred replica if that one is in sync, or turns out to be.
+  // Transfers leadership to the preferred replica if it is in the ISR. If a new leader still awaits
+  // that replica's response, the transfer happens when it joins the ISR.
   void LetPreferredLead();
   // A node that cannot append here leaves the ISR at once.
   void SetCanAppend(NodeId node, bool can_append);
-  // Logs that the witness lets this replica not lead, and what would help. Call it whenever the
-  // replica has made progress.
-  void SayLacking();
-  // The log here failed: this replica must not be taken for the leader.
-  void AnnounceNobody() const;
+  // Logs a warning, with the remedies, if the witness has refused this replica its vote and no
+  // leader has been elected for a while. Call it whenever the replica has made progress.
+  void WarnIfLackingRecords();
+  // Announces that the partition has no leader. Call it when the local log has failed, so that
+  // clients are not sent to this replica.
+  void AnnounceNoLeader() const;
 
  private:
   void End();
-  void FollowConfiguration();
+  void SyncConfiguration();
   void ArmIsr();
   void TickIsr();
-  bool IsGone(NodeId node) const;
-  void FollowReplicationSet();
+  bool HasLostReplica(NodeId node) const;
+  void SyncReplicationSet();
   bool AwaitsSuccessor();
   void AnnounceState();
 
   PartitionContext& context_;
   const Duration replica_lag_max_;
   const Events events_;
-  std::vector<NodeId> replicas_;  // Voters, as the core has them.
-  raft::IsrTracker isr_;          // While this replica leads.
-  Term term_;                     // In which it leads; 0: it does not.
+  std::vector<NodeId> replicas_;  // The voters of the current Raft configuration.
+  raft::IsrTracker isr_;          // Valid while this replica is the leader.
+  Term term_;                     // The term in which this replica leads, or 0.
   bool confirmed_ = false;
   Alarm isr_alarm_;
-  bool with_witness_ = false;              // As the configuration was when it was looked at last.
-  std::optional<MonoTime> lacking_since_;  // The witness lets this replica not lead.
-  bool said_lacking_ = false;              // Since then.
+  bool with_witness_ = false;  // At the last check, there was a witness or an excluded replica.
+  std::optional<MonoTime> lacking_since_;  // Since when the witness has refused its vote.
+  bool lacking_logged_ = false;            // The warning has been logged for this period.
 
   LeaderState announced_;                  // The last announcement, without its ISR.
-  std::optional<MonoTime> successor_due_;  // The announced leader leads no more.
+  std::optional<MonoTime> successor_due_;  // How long a former leader stays announced.
   Alarm successor_alarm_;
 
-  raft::WantedMembers wanted_;  // Without voters unless the group is being moved.
+  raft::WantedMembers wanted_;  // Has no voters unless the partition is being reassigned.
   NodeId preferred_ = kNoNode;
-  bool preferred_awaited_ = false;  // It is to lead once it has joined the ISR.
-  bool members_told_ = false;       // Of this leadership and these wanted members.
+  bool preferred_awaited_ = false;  // Transfer leadership when it joins the ISR.
+  bool members_reported_ = false;   // events_.members was called for this term and target.
 };
 
 }  // namespace garam

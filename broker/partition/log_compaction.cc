@@ -43,7 +43,7 @@ void LogCompaction::RaiseBound() {
   raft::Core& core = context_.replica.core();
   LogIndex everywhere = core.commit_index();
   for (const auto& [node, peer] : core.progress()) {
-    if (!leadership_.IsLongAway(node)) everywhere = std::min(everywhere, peer.durable);
+    if (!leadership_.IsLongUnreachable(node)) everywhere = std::min(everywhere, peer.durable);
   }
   if (everywhere < core.compact_before()) return;
   const LogIndex before = context_.replica.log().SealedBefore(everywhere + 1);
@@ -71,8 +71,9 @@ std::optional<storage::CleaningChoice> LogCompaction::Offer() {
 
 void LogCompaction::Start(const Limits& limits, DoneFn done) {
   const std::optional<storage::CleaningChoice> choice = Offer();
-  if (!choice || !choice->due) return std::move(done)(absl::AbortedError("nothing is due here"));
-  if (done_ || stopped_) return std::move(done)(absl::AbortedError("a pass is under way"));
+  if (!choice || !choice->due) return std::move(done)(absl::AbortedError("no compaction is due"));
+  if (done_ || stopped_)
+    return std::move(done)(absl::AbortedError("a compaction pass is already running"));
   done_ = std::move(done);
   const storage::Log& log = context_.replica.log();
   const TopicConfig& config = *context_.config;
@@ -127,7 +128,8 @@ void LogCompaction::OnStep(const Step& did) {
   if (abandoned_) return;
   if (stopped_) return End(absl::AbortedError("the partition is being closed"));
   // The log has dropped a segment that was still to be read.
-  if (absl::IsNotFound(did.status())) return End(absl::AbortedError("the log has changed"));
+  if (absl::IsNotFound(did.status()))
+    return End(absl::AbortedError("a segment was deleted during the compaction pass"));
   if (!did.ok()) return End(did.status());
   if (*did == storage::CompactionRun::Did::kCleaned) {
     storage::CleanedSegment cleaned = run_->Take();

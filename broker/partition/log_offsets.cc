@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/check.h"
 #include "common/mutation.h"
 #include "common/record_batch.h"
 
@@ -20,6 +21,9 @@ void LogOffsets::Replace(LogIndex last, Offset next) {
 
 void LogOffsets::OnAppended(const std::vector<LogEntry>& entries) {
   for (const LogEntry& entry : entries) {
+    GARAM_CHECK(boundaries_.empty() || entry.index > boundaries_.back().index,
+                "entry {} appended after entry {}", entry.index.value(),
+                boundaries_.back().index.value());
     size_t bytes = 0;
     if (entry.kind == EntryKind::kBatch) {
       bytes = entry.bytes.size();

@@ -1,5 +1,5 @@
-// Where a replica's log stands in Kafka offsets. Raft commits entries by their index; this turns
-// the commit index into the high watermark.
+// The positions of a replica's log in Kafka offsets. Raft commits entries by index; this class
+// converts the commit index to the high watermark.
 //
 // Threads: the partition's shard; no I/O.
 #pragma once
@@ -15,31 +15,31 @@ namespace garam {
 
 class LogOffsets {
  public:
-  // The log was opened. It ends with the entry `last`, before the offset `next`. Whether the
-  // records above `start` are committed, a leader will say.
+  // Call it when the log is opened. `last` is its last index and `next` its log end offset. The
+  // high watermark stays at `start` until the commit index is known.
   void Open(Offset start, LogIndex last, Offset next);
-  // A copy of the leader's log took the log's place.
+  // Call it when a segment copy from the leader has replaced the log.
   void Replace(LogIndex last, Offset next);
 
-  // The offset that the next record gets. It is ahead of appended() while a leader's proposals are
-  // on their way to the log.
+  // The offset that the next record gets. It exceeds appended() while a leader has proposed records
+  // that are not in the log yet.
   Offset next() const { return next_; }
   Offset appended() const { return appended_; }
   Offset high_watermark() const { return high_watermark_; }
 
   // A leader has proposed records up to `next`.
   void OnProposed(Offset next) { next_ = next; }
-  // The leadership ended: offsets of proposals that never reached the log are free again.
+  // Call it when the leadership ends. Frees the offsets of proposals that never reached the log.
   void DropProposed() { next_ = appended_; }
 
-  // As ReplicaEvents says.
+  // See ReplicaEvents.
   void OnAppended(const std::vector<LogEntry>& entries);
   void OnTruncated(LogIndex from, Offset next);
-  // Returns the bytes of the batches that became visible: 0 if the high watermark did not move.
+  // Returns the size of the batches that became visible, or 0 if the high watermark did not move.
   size_t OnCommitted(LogIndex commit);
 
  private:
-  // Where the log stood after one entry.
+  // The log end offset after one entry, and the size of the entry's batch.
   struct Boundary {
     LogIndex index;
     Offset next;
@@ -49,7 +49,7 @@ class LogOffsets {
   Offset next_;
   Offset appended_;
   Offset high_watermark_;
-  std::deque<Boundary> boundaries_;  // Above the high watermark, in log order.
+  std::deque<Boundary> boundaries_;  // Entries not known to be committed, in log order.
 };
 
 }  // namespace garam

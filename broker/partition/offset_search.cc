@@ -13,12 +13,12 @@ namespace garam {
 namespace {
 
 absl::Status LeaderIsNew() {
-  return MakeError(Errc::kLeaderNotReady, "the leader is new; try again");
+  return MakeError(Errc::kLeaderNotReady, "the new leader is not ready yet; try again");
 }
 
 absl::Status StillWriting() {
   return MakeError(Errc::kLeaderNotReady,
-                   "the leader is still writing what is committed; try again");
+                   "the leader is still writing committed records to its log; try again");
 }
 
 FoundOffset Found(const Bytes& batch, const RecordPosition& record) {
@@ -27,7 +27,7 @@ FoundOffset Found(const Bytes& batch, const RecordPosition& record) {
 
 }  // namespace
 
-absl::Status OffsetSearch::KnowsEnd(Isolation isolation) const {
+absl::Status OffsetSearch::CheckEndKnown(Isolation isolation) const {
   const bool known = isolation == Isolation::kReadUncommitted || producers_.ready();
   return leadership_.confirmed() && known ? absl::OkStatus() : LeaderIsNew();
 }
@@ -45,7 +45,7 @@ void OffsetSearch::FindSpecial(SpecialOffset which, Isolation isolation,
   FoundOffset found;
   switch (which) {
     case SpecialOffset::kLatest:
-      if (absl::Status known = KnowsEnd(isolation); !known.ok()) return std::move(done)(known);
+      if (absl::Status known = CheckEndKnown(isolation); !known.ok()) return std::move(done)(known);
       found.offset = EndFor(isolation);
       found.leader_epoch = context_.replica.core().term();
       break;
@@ -64,14 +64,14 @@ void OffsetSearch::FindSpecial(SpecialOffset which, Isolation isolation,
 }
 
 void OffsetSearch::FindMaxTimestamp(Offset end, Done done) {
-  // Searches look at what is written here. Not all that is committed may be.
+  // A search reads the local log, which may not have written all committed records yet.
   if (context_.replica.log().written_offset() < end) return std::move(done)(StillWriting());
   context_.replica.log().FindMaxTimestampBatch(
       end, [this, done = std::move(done)](absl::StatusOr<std::optional<Bytes>> found) mutable {
-        if (!found.ok()) return std::move(done)(ForClient(found.status()));
+        if (!found.ok()) return std::move(done)(ToClientError(found.status()));
         if (!found->has_value()) return std::move(done)(FoundOffset());
         const Bytes batch = **std::move(found);
-        LookInto(batch, MaxTimestamp, [batch, done = std::move(done)](Position record) mutable {
+        ScanBatch(batch, MaxTimestamp, [batch, done = std::move(done)](Position record) mutable {
           if (!record.ok()) return std::move(done)(record.status());
           std::move(done)(*record ? Found(batch, **record) : FoundOffset());
         });
@@ -83,7 +83,7 @@ void OffsetSearch::FindByTimestamp(int64_t timestamp_ms, Isolation isolation,
   if (absl::Status status = context_.CheckLeader(current_leader_epoch); !status.ok()) {
     return std::move(done)(std::move(status));
   }
-  if (absl::Status known = KnowsEnd(isolation); !known.ok()) return std::move(done)(known);
+  if (absl::Status known = CheckEndKnown(isolation); !known.ok()) return std::move(done)(known);
   SearchFrom(context_.replica.log().start_offset(), timestamp_ms, isolation, std::move(done));
 }
 
@@ -95,24 +95,24 @@ void OffsetSearch::FindRecord(Offset from, Done done) {
              std::numeric_limits<int64_t>::min(), Isolation::kReadUncommitted, std::move(done));
 }
 
-// A batch's largest timestamp may be that of a record below the log start, or of one that
-// compaction took out. Then the search goes on behind the batch.
+// A batch's maximum timestamp may belong to a record that is below the log start offset or that
+// compaction has removed. The search then continues after that batch.
 void OffsetSearch::SearchFrom(Offset from, int64_t timestamp_ms, Isolation isolation, Done done) {
   if (!context_.open) return std::move(done)(NotLeader());
   const Offset end = EndFor(isolation);
-  const auto look = [timestamp_ms, from](const Bytes& batch) {
+  const auto scan = [timestamp_ms, from](const Bytes& batch) {
     return FirstAtOrAfter(batch, timestamp_ms, from);
   };
   context_.replica.log().FindBatchByTimestamp(
       timestamp_ms, from, end,
-      [this, timestamp_ms, isolation, look, behind = context_.replica.log().written_offset() < end,
+      [this, timestamp_ms, isolation, scan, behind = context_.replica.log().written_offset() < end,
        done = std::move(done)](absl::StatusOr<std::optional<Bytes>> found) mutable {
-        if (!found.ok()) return std::move(done)(ForClient(found.status()));
+        if (!found.ok()) return std::move(done)(ToClientError(found.status()));
         if (!found->has_value() && behind) return std::move(done)(StillWriting());
         if (!found->has_value()) return std::move(done)(FoundOffset());
         const Bytes batch = **std::move(found);
-        LookInto(
-            batch, look,
+        ScanBatch(
+            batch, scan,
             [this, timestamp_ms, isolation, batch,
              done = std::move(done)](Position record) mutable {
               if (!record.ok()) return std::move(done)(record.status());
@@ -126,13 +126,13 @@ void OffsetSearch::SearchFrom(Offset from, int64_t timestamp_ms, Isolation isola
       });
 }
 
-// A compressed batch may be very large once it is unpacked: that is not for this event loop.
-void OffsetSearch::LookInto(const Bytes& batch, absl::AnyInvocable<Position(const Bytes&)> look,
-                            absl::AnyInvocable<void(Position) &&> done) {
-  if (RecordBatchView(batch.data()).codec_bits() == 0) return std::move(done)(look(batch));
+// A compressed batch may be very large once decompressed, so it is scanned on the thread pool.
+void OffsetSearch::ScanBatch(const Bytes& batch, absl::AnyInvocable<Position(const Bytes&)> scan,
+                             absl::AnyInvocable<void(Position) &&> done) {
+  if (RecordBatchView(batch.data()).codec_bits() == 0) return std::move(done)(scan(batch));
   context_.shard.heavy_pool().Submit([&home = context_.shard.executor(), batch,
-                                      look = std::move(look), done = std::move(done)]() mutable {
-    home.Post([done = std::move(done), found = look(batch)]() mutable {
+                                      scan = std::move(scan), done = std::move(done)]() mutable {
+    home.Post([done = std::move(done), found = scan(batch)]() mutable {
       std::move(done)(std::move(found));
     });
   });

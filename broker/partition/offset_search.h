@@ -1,8 +1,8 @@
-// Answers ListOffsets: finds offsets by timestamp, or by a special name as "latest".
+// Serves ListOffsets: finds offsets by timestamp, or special offsets such as "latest".
 //
 // Threads:   the partition's shard.
-// Ownership: a part of DataPartition, which lives until `done` has been called.
-// Errors:    as broker/partition/partition.h says.
+// Ownership: a part of DataPartition, which must stay alive until `done` has been called.
+// Errors:    see broker/partition/partition.h.
 #pragma once
 
 #include <cstdint>
@@ -26,23 +26,23 @@ class OffsetSearch {
                const ProducerKeeper& producers)
       : context_(context), leadership_(leadership), producers_(producers) {}
 
-  // As Partition's.
+  // See Partition.
   void FindSpecial(SpecialOffset which, Isolation isolation,
                    std::optional<Term> current_leader_epoch, Done done);
   void FindByTimestamp(int64_t timestamp_ms, Isolation isolation,
                        std::optional<Term> current_leader_epoch, Done done);
-  // The first record at or above `from`.
+  // Finds the first record at or above `from`.
   void FindRecord(Offset from, Done done);
 
  private:
   using Position = absl::StatusOr<std::optional<RecordPosition>>;
 
-  absl::Status KnowsEnd(Isolation isolation) const;
+  absl::Status CheckEndKnown(Isolation isolation) const;
   Offset EndFor(Isolation isolation) const;
   void FindMaxTimestamp(Offset end, Done done);
   void SearchFrom(Offset from, int64_t timestamp_ms, Isolation isolation, Done done);
-  void LookInto(const Bytes& batch, absl::AnyInvocable<Position(const Bytes&)> look,
-                absl::AnyInvocable<void(Position) &&> done);
+  void ScanBatch(const Bytes& batch, absl::AnyInvocable<Position(const Bytes&)> scan,
+                 absl::AnyInvocable<void(Position) &&> done);
 
   PartitionContext& context_;
   const Leadership& leadership_;

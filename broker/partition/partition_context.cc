@@ -6,13 +6,13 @@
 
 namespace garam {
 
-PartitionContext::PartitionContext(Shard& on, PartitionIdentity of,
+PartitionContext::PartitionContext(Shard& home_shard, PartitionIdentity partition,
                                    std::shared_ptr<const TopicConfig> settings,
                                    ReplicaEvents& events)
-    : shard(on),
-      identity(std::move(of)),
+    : shard(home_shard),
+      identity(std::move(partition)),
       config(std::move(settings)),
-      replica(on, identity.group, events) {}
+      replica(home_shard, identity.group, events) {}
 
 absl::Status PartitionContext::CheckEpoch(std::optional<Term> current_leader_epoch) const {
   if (!open) return MakeError(Errc::kUnknownTopic, "the partition was deleted");
@@ -21,10 +21,12 @@ absl::Status PartitionContext::CheckEpoch(std::optional<Term> current_leader_epo
   }
   const Term term = replica.core().term();
   if (current_leader_epoch.value_or(term) < term) {
-    return MakeError(Errc::kFencedLeaderEpoch, "the client's leader epoch is old");
+    return MakeError(Errc::kFencedLeaderEpoch,
+                     "the client's leader epoch is older than the broker's");
   }
   if (current_leader_epoch.value_or(term) > term) {
-    return MakeError(Errc::kUnknownLeaderEpoch, "the client's leader epoch is newer than ours");
+    return MakeError(Errc::kUnknownLeaderEpoch,
+                     "the client's leader epoch is newer than the broker's");
   }
   return absl::OkStatus();
 }

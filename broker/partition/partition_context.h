@@ -1,9 +1,9 @@
-// What the parts of a partition share: its replica, the topic's settings, and where the log stands.
-// The parts are Leadership, ProducerKeeper, PartitionWriter, PartitionReader, OffsetSearch and
-// LogCompaction.
+// The state that the parts of a partition share: the replica, the topic configuration and the log
+// offsets. The parts are Leadership, ProducerKeeper, PartitionWriter, PartitionReader, OffsetSearch
+// and LogCompaction.
 //
 // Threads:   the partition's shard.
-// Ownership: DataPartition owns it with the parts, and alone changes `config` and `open`.
+// Ownership: DataPartition owns it and the parts. Only DataPartition changes `config` and `open`.
 #pragma once
 
 #include <cstdint>
@@ -28,17 +28,21 @@ struct PartitionIdentity {
   std::string topic;
   int32_t index = 0;
   RaftGroupId group;
-  std::shared_ptr<TopicTraffic> traffic = std::make_shared<TopicTraffic>();  // The topic's.
+  // Shared by the topic's partitions.
+  std::shared_ptr<TopicTraffic> traffic = std::make_shared<TopicTraffic>();
+
+  // For log lines, e.g. "orders-3".
+  std::string name() const { return topic + "-" + std::to_string(index); }
 };
 
 struct PartitionContext {
-  PartitionContext(Shard& on, PartitionIdentity of, std::shared_ptr<const TopicConfig> settings,
-                   ReplicaEvents& events);
+  PartitionContext(Shard& home_shard, PartitionIdentity partition,
+                   std::shared_ptr<const TopicConfig> settings, ReplicaEvents& events);
 
-  // Whether this replica can answer a client that believes in `current_leader_epoch`.
-  // kUnknownTopic, kStorage, kFencedLeaderEpoch, kUnknownLeaderEpoch.
+  // Checks that this replica can serve a client that sent `current_leader_epoch`. kUnknownTopic,
+  // kStorage, kFencedLeaderEpoch, kUnknownLeaderEpoch.
   absl::Status CheckEpoch(std::optional<Term> current_leader_epoch) const;
-  // The same, and kNotLeader.
+  // Like CheckEpoch, but also returns kNotLeader on a follower.
   absl::Status CheckLeader(std::optional<Term> current_leader_epoch) const;
 
   Shard& shard;

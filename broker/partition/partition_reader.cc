@@ -4,14 +4,15 @@
 #include <utility>
 
 #include "broker/replica/shard.h"
+#include "common/check.h"
 #include "common/record_batch.h"
 #include "common/status.h"
 
 namespace garam {
 namespace {
 
-// How long a follower keeps new records in memory after a consumer has asked for some.
-constexpr Duration kNearbyFor = std::chrono::seconds(10);
+// How long a follower caches new batches after a consumer's last fetch.
+constexpr Duration kFollowerCacheTime = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -22,42 +23,46 @@ PartitionReader::PartitionReader(PartitionContext& context, const Leadership& le
       producers_(producers),
       tail_(context.shard.batch_cache()) {}
 
-absl::Status ForClient(const absl::Status& status) {
+absl::Status ToClientError(const absl::Status& status) {
   if (!storage::IsDamaged(status)) return status;
-  return MakeError(Errc::kStorage, "a record is damaged on this broker's disk; see its log");
+  return MakeError(Errc::kStorage,
+                   "a record is corrupt on this broker's disk; see the broker's log");
 }
 
-absl::StatusOr<std::optional<DivergingEpoch>> PartitionReader::Diverges(
+absl::StatusOr<std::optional<DivergingEpoch>> PartitionReader::FindDivergingEpoch(
     const ReadSpec& spec) const {
   if (!spec.last_fetched_epoch) return std::nullopt;
   ASSIGN_OR_RETURN(const EpochEnd end, EndOfEpoch(*spec.last_fetched_epoch, std::nullopt));
   if (end == EpochEnd()) {
-    return MakeError(Errc::kOffsetOutOfRange, "no such epoch as the last fetched one is known");
+    return MakeError(Errc::kOffsetOutOfRange, "the last fetched epoch is unknown to the leader");
   }
   if (end.epoch == *spec.last_fetched_epoch && end.end_offset >= spec.from) return std::nullopt;
   return DivergingEpoch{end.epoch, end.end_offset};
 }
 
-// Whether this follower serves the client. If it knows no leader it may be cut off, and with a full
-// disk it stays behind: its readers go back to the leader.
-bool PartitionReader::FollowsFor(const ReadSpec& spec) const {
+// Whether this follower may serve the client. A follower without a leader may be partitioned off,
+// and one whose log has failed falls behind. Their consumers must return to the leader.
+bool PartitionReader::CanServeAsFollower(const ReadSpec& spec) const {
   return spec.nearby != nullptr && spec.nearby->contains(context_.shard.self()) &&
          context_.replica.core().leader() != kNoNode && !context_.replica.failed();
 }
 
-// Ok if the client is served here: with the place where its log was cut, if it was.
+// Returns an error unless this replica serves the read. The result is the diverging epoch if the
+// client has read records that were truncated since.
 absl::StatusOr<std::optional<DivergingEpoch>> PartitionReader::CheckRead(
     const ReadSpec& spec) const {
   RETURN_IF_ERROR(context_.CheckEpoch(spec.current_leader_epoch));
   std::optional<DivergingEpoch> diverging;
   if (context_.replica.leads()) {
-    ASSIGN_OR_RETURN(diverging, Diverges(spec));
-  } else if (!FollowsFor(spec)) {
+    ASSIGN_OR_RETURN(diverging, FindDivergingEpoch(spec));
+  } else if (!CanServeAsFollower(spec)) {
     return NotLeader();
-  } else if (spec.from > context_.offsets.next()) {  // Only the leader knows whether it exists.
-    return MakeError(Errc::kLeaderNotReady, "this follower is not that far; ask the leader");
+  } else if (spec.from > context_.offsets.next()) {  // Only the leader knows if it exists.
+    return MakeError(Errc::kLeaderNotReady,
+                     "this follower has not reached the offset; fetch from the leader");
   }
-  // A client above the end because the log was cut is told where it was cut.
+  // If the offset is beyond the log end because of a truncation, return the diverging epoch instead
+  // of an error.
   if (spec.from < context_.replica.log().start_offset() ||
       (spec.from > context_.offsets.next() && !diverging)) {
     return MakeError(Errc::kOffsetOutOfRange, "the offset is outside the log");
@@ -65,10 +70,10 @@ absl::StatusOr<std::optional<DivergingEpoch>> PartitionReader::CheckRead(
   return diverging;
 }
 
-// The replica that the leader sends the client to: of the ISR's members near the client the one
-// that has most, unless the leader itself is near. One without the offset would send it back at
-// once.
-NodeId PartitionReader::CloserReplica(const ReadSpec& spec) const {
+// Returns the preferred read replica: the most up-to-date member of the ISR near the client.
+// Returns kNoNode if the leader itself is near the client, or if that member lacks the offset and
+// would redirect the client back at once.
+NodeId PartitionReader::PreferredReadReplica(const ReadSpec& spec) const {
   if (spec.nearby == nullptr || !leadership_.confirmed() ||
       spec.nearby->contains(context_.shard.self()))
     return kNoNode;
@@ -82,8 +87,8 @@ NodeId PartitionReader::CloserReplica(const ReadSpec& spec) const {
   return best;
 }
 
-// Where the log of a member ends that has everything up to `match`. -1 if the member is so far
-// behind that it reads from the disk.
+// Returns the log end offset of a member with the match index `match`, or -1 if the member is so
+// far behind that its next entries are not in memory.
 Offset PartitionReader::EndOfMember(LogIndex match) const {
   const raft::LogTail& tail = context_.replica.core().tail();
   for (LogIndex index = match + 1; index <= context_.replica.core().last_index(); ++index) {
@@ -94,10 +99,11 @@ Offset PartitionReader::EndOfMember(LogIndex match) const {
   return context_.offsets.next();
 }
 
-// Says what of the batches was aborted. If compaction has come to an end since they were asked for,
-// nobody knows any more: the client reads again.
-void PartitionReader::NameAborted(const ReadSpec& spec, Offset forgotten_below,
-                                  ReadResult& result) const {
+// Adds the aborted transactions that overlap the batches. If the index has dropped aborted
+// transactions since the read began, for example after compaction, the list could be incomplete.
+// The batches are then discarded, and the client fetches again.
+void PartitionReader::AddAbortedTransactions(const ReadSpec& spec, Offset forgotten_below,
+                                             ReadResult& result) const {
   if (spec.isolation == Isolation::kReadUncommitted || result.batches.empty()) return;
   const TransactionIndex& transactions = producers_.transactions();
   if (producers_.ready() && transactions.forgotten_below() == forgotten_below) {
@@ -120,10 +126,10 @@ void PartitionReader::Read(const ReadSpec& spec,
   }
   const Offset high_watermark = context_.offsets.high_watermark();
   storage::Log& log = context_.replica.log();
-  if (!context_.replica.leads()) nearby_until_ = context_.shard.now() + kNearbyFor;
+  if (!context_.replica.leads()) cache_until_ = context_.shard.now() + kFollowerCacheTime;
   ReadResult result;
-  // A new leader, or a follower, knows only a lower bound of the high watermark. It shows no less
-  // than the client has been given already.
+  // A new leader or a follower knows only a lower bound of the high watermark. It reports at least
+  // the fetch offset, because the client has already received the records below it.
   result.high_watermark =
       leadership_.confirmed() ? high_watermark : std::max(high_watermark, spec.from);
   if (producers_.ready()) {
@@ -131,23 +137,27 @@ void PartitionReader::Read(const ReadSpec& spec,
   }
   result.log_start_offset = log.start_offset();
   result.diverging = *diverging;
-  if (!result.diverging) result.read_from = CloserReplica(spec);
+  if (!result.diverging) result.read_from = PreferredReadReplica(spec);
   const Offset end = producers_.EndFor(spec.isolation, high_watermark);
   if (result.diverging || result.read_from != kNoNode || spec.from >= end) {
     std::move(done)(std::move(result));
     return;
   }
+  GARAM_CHECK(log.start_offset() <= spec.from && end <= high_watermark,
+              "{}: read of [{}, {}), log start offset {}, high watermark {}",
+              context_.identity.name(), spec.from.value(), end.value(), log.start_offset().value(),
+              high_watermark.value());
   const Offset forgotten_below = producers_.transactions().forgotten_below();
   if (tail_.Covers(spec.from)) {
     result.batches =
         tail_.Read(spec.from, end, spec.bytes_max, spec.first_batch_whole, &result.bytes);
-    NameAborted(spec, forgotten_below, result);
+    AddAbortedTransactions(spec, forgotten_below, result);
     traffic->bytes_out.Add(result.bytes);
     std::move(done)(std::move(result));
     return;
   }
   if (spec.from >= log.written_offset()) {
-    // Others have written it, but the disk here has not yet: the client asks again.
+    // The batch is committed, but this replica has not written it yet. The client fetches again.
     std::move(done)(std::move(result));
     return;
   }
@@ -155,7 +165,7 @@ void PartitionReader::Read(const ReadSpec& spec,
            [this, spec, forgotten_below, result = std::move(result), done = std::move(done),
             traffic](absl::StatusOr<std::vector<Bytes>> batches) mutable {
              if (!batches.ok()) {
-               std::move(done)(ForClient(batches.status()));
+               std::move(done)(ToClientError(batches.status()));
                return;
              }
              result.batches = *std::move(batches);
@@ -164,7 +174,7 @@ void PartitionReader::Read(const ReadSpec& spec,
                result.batches.clear();
                result.bytes = 0;
              }
-             NameAborted(spec, forgotten_below, result);
+             AddAbortedTransactions(spec, forgotten_below, result);
              traffic->bytes_out.Add(result.bytes);
              std::move(done)(std::move(result));
            });
@@ -185,7 +195,7 @@ absl::StatusOr<ReadForecast> PartitionReader::Forecast(const ReadSpec& spec) con
   ASSIGN_OR_RETURN(const std::optional<DivergingEpoch> diverging, CheckRead(spec));
   const Offset end = producers_.EndFor(spec.isolation, context_.offsets.high_watermark());
   ReadForecast forecast;
-  forecast.urgent = diverging.has_value() || CloserReplica(spec) != kNoNode;
+  forecast.urgent = diverging.has_value() || PreferredReadReplica(spec) != kNoNode;
   if (forecast.urgent || spec.from >= end) return forecast;
   if (tail_.Covers(spec.from)) {
     tail_.Read(spec.from, end, spec.bytes_max, spec.first_batch_whole, &forecast.bytes);
@@ -197,11 +207,11 @@ absl::StatusOr<ReadForecast> PartitionReader::Forecast(const ReadSpec& spec) con
 
 void PartitionReader::OnAppended(const std::vector<LogEntry>& entries) {
   const bool leads = context_.replica.leads();
-  if (!leads && context_.shard.now() >= nearby_until_) return;
+  if (!leads && context_.shard.now() >= cache_until_) return;
   for (const LogEntry& entry : entries) {
     if (entry.kind != EntryKind::kBatch) continue;
     const RecordBatchView view(entry.bytes.data());
-    // A follower's entries share a frame, which would be pinned by each of them.
+    // A follower's entries share one network frame. Copy them so that the cache does not pin it.
     tail_.Add(view.base_offset(), view.next_offset(),
               leads ? entry.bytes : Bytes::Copy(entry.bytes.view()));
   }
@@ -215,7 +225,7 @@ Partition::WatchId PartitionReader::Watch(std::function<void(size_t bytes)> wake
 void PartitionReader::Unwatch(Partition::WatchId id) { watches_.erase(id); }
 
 void PartitionReader::Wake(size_t bytes) {
-  // A woken fetch may unwatch itself or others, and watch anew.
+  // A woken fetch may add and remove watches, including those of other fetches.
   std::vector<Partition::WatchId> ids;
   ids.reserve(watches_.size());
   for (const auto& [id, wake] : watches_) ids.push_back(id);

@@ -359,7 +359,8 @@ void PartitionSet::FindLeftBehind() {
       --busy_;
       if (stopped_) return MaybeStopped();
       if (!logs.ok())
-        return LogWarn("logs of deleted topics may stay: {}", logs.status().ToString());
+        return LogWarn("cannot search for leftover logs of deleted topics: {}",
+                       logs.status().ToString());
       for (const storage::LogIdentity& log : *logs) RemoveLeftBehind(log);
     });
   });
@@ -413,8 +414,8 @@ absl::StatusOr<PartitionSet::Found> PartitionSet::OpenFiles(const storage::LogEn
   auto log = storage::Log::Open(env, opening.identity, opening.folder, options, observer);
   // Nobody else has what an only replica had: what is left of it must not be put away.
   if (storage::IsDamaged(log.status()) && opening.image.replicas.size() > 1) {
-    LogError("group {}: {}; the files are kept in {}, and this replica is copied again",
-             group.value(), std::string(log.status().message()),
+    LogError("{}: {}; moving the files to {} and copying the log again from the leader",
+             storage::PartitionName(opening.identity), std::string(log.status().message()),
              storage::AsideFolder(opening.folder));
     RETURN_IF_ERROR(SetAside(env, group, opening.folder));
     log = storage::Log::Open(env, opening.identity, opening.folder, options, observer);
@@ -443,16 +444,18 @@ raft::CoreOptions PartitionSet::CoreOptionsOf(const Shard& shard, const Opening&
   options.inflight_bytes_max = options_.inflight_bytes_max;
   if (options.in_doubt && !options.damaged) {
     LogWarn(
-        "group {}: the machine lost power while the log's end was only in memory; this replica "
-        "votes again when it has what its leader has",
-        options.group.value());
+        "{}: the machine restarted before the log was flushed, so its end may be lost; this "
+        "replica does not vote until it has caught up with the leader",
+        storage::PartitionName(opening.identity));
   }
   return options;
 }
 
-void PartitionSet::CannotOpen(RaftGroupId group, const absl::Status& status) const {
-  LogError("group {} cannot be opened: {}", group.value(), status.ToString());
-  options_.on_can_append(group, status);
+void PartitionSet::CannotOpen(const storage::LogIdentity& identity,
+                              const absl::Status& status) const {
+  LogError("{}: the partition cannot be opened: {}", storage::PartitionName(identity),
+           status.ToString());
+  options_.on_can_append(identity.group, status);
 }
 
 // On the partition's shard.
@@ -460,7 +463,7 @@ void PartitionSet::OnOpened(std::shared_ptr<DataPartition> partition, const Open
                             absl::StatusOr<Found> found) {
   const RaftGroupId group = partition->group();
   Shard& shard = *options_.shards[partition->shard()];
-  if (!found.ok()) return CannotOpen(group, found.status());
+  if (!found.ok()) return CannotOpen(opening.identity, found.status());
   if (found->left) {
     std::lock_guard lock(mutex_);
     entries_.at(group).left = true;
@@ -473,7 +476,7 @@ void PartitionSet::OnOpened(std::shared_ptr<DataPartition> partition, const Open
   absl::StatusOr<raft::InitialState> state =
       InitialStateOf(*log, found->hard_state,
                      FoundersFor(opening.image, opening.here, core_options.damaged), LogIndex(0));
-  if (!state.ok()) return CannotOpen(group, state.status());
+  if (!state.ok()) return CannotOpen(opening.identity, state.status());
   if (log->last_index() > LogIndex(0))
     TakeOwnPlace(opening.image, opening.here, options_.self, *state);
   auto core =
@@ -554,9 +557,10 @@ void PartitionSet::StartClose(RaftGroupId group) {
   }
   Shard& shard = *options_.shards[partition->shard()];
   shard.executor().Post([this, &shard, partition, identity, since, why] {
-    absl::Status reason = why == Leave::kDeleted
-                              ? MakeError(Errc::kUnknownTopic, "the topic was deleted")
-                              : MakeError(Errc::kNotLeader, "the replica here has been given up");
+    absl::Status reason =
+        why == Leave::kDeleted
+            ? MakeError(Errc::kUnknownTopic, "the topic was deleted")
+            : MakeError(Errc::kNotLeader, "the replica was removed from this broker");
     partition->Stop(reason, [this, &shard, identity, since, why] {
       shard.pool().Submit([this, &shard, identity, since, why] {
         const absl::Status removed = RemoveFiles(shard.log_env(), identity, since, why);
@@ -585,8 +589,8 @@ absl::Status PartitionSet::RemoveFiles(const storage::LogEnv& env,
   }
   if (removed.ok() && why == Leave::kDeleted) removed = store.Remove(identity.group);
   if (!removed.ok()) {
-    LogWarn("the files of partition {}, which is no longer here, stay: {}", folder,
-            removed.ToString());
+    LogWarn("{}: cannot delete the directory {} of the removed replica: {}",
+            storage::PartitionName(identity), folder, removed.ToString());
   }
   return removed;
 }

@@ -48,7 +48,7 @@ class PartitionSet {
     std::function<std::map<std::string, std::string>(const MetadataImage&)> topic_defaults;
     GroupSettings groups;
     TransactionSettings transactions;
-    Transactions::Outside outside;
+    Transactions::Services outside;
     // As DataPartition::Events says, on the partition's shard.
     std::function<void(const LeaderState&)> announce;
     std::function<void(RaftGroupId)> on_deleted;
@@ -157,7 +157,7 @@ class PartitionSet {
   void OpenLater(Opening opening);
   void OnOpened(std::shared_ptr<DataPartition> partition, const Opening& opening,
                 absl::StatusOr<Found> found);
-  void CannotOpen(RaftGroupId group, const absl::Status& status) const;
+  void CannotOpen(const storage::LogIdentity& identity, const absl::Status& status) const;
   raft::CoreOptions CoreOptionsOf(const Shard& shard, const Opening& opening,
                                   const Found& found) const;
   static absl::Status RemoveLog(const storage::LogEnv& env, const storage::LogIdentity& identity,
@@ -179,7 +179,7 @@ class PartitionSet {
   std::string FolderOf(const storage::LogIdentity& identity) const;
 
   Options options_;
-  TrafficBook traffic_;
+  TopicTrafficRegistry traffic_;
   CoordinatorTimes times_;
   storage::FileReaper reaper_;  // Of folders. Executor 0.
   std::atomic<bool> stopped_{false};

@@ -4,6 +4,7 @@
 
 #include "broker/partition/retention.h"
 #include "broker/replica/shard.h"
+#include "common/check.h"
 #include "common/expire_producers.h"
 #include "common/log_start.h"
 #include "common/logging.h"
@@ -14,11 +15,11 @@
 namespace garam {
 namespace {
 
-// Batches up to this size leave the (larger) receive buffer that they came in, so that neither the
-// uncommitted tail nor the cache pins a whole buffer for a few bytes.
+// Batches up to this size are copied out of their receive buffer, so that neither the uncommitted
+// tail nor the cache pins a large buffer for a few bytes.
 constexpr size_t kCopyBytesMax = 16 * 1024;
 
-// Every replica drops the same records, for the log start is an entry like any other.
+// The log start offset is replicated as an entry, so every replica deletes the same records.
 LogEntry StartEntry(Term term, Offset start) {
   return {LogIndex(0), term, EntryKind::kSetLogStart, Bytes::Take(EncodeLogStart(start))};
 }
@@ -37,7 +38,7 @@ absl::Status PartitionWriter::CheckProduce(size_t batch_bytes, Acks acks) const 
   if (static_cast<int64_t>(batch_bytes) > context_.config->segment_bytes) {
     return MakeError(Errc::kBatchOverSegment, "the batch is larger than segment.bytes");
   }
-  if (acks == Acks::kAll && leadership_.confirmed() && !leadership_.HasMinimum()) {
+  if (acks == Acks::kAll && leadership_.confirmed() && !leadership_.HasMinIsr()) {
     return MakeError(Errc::kNotEnoughReplicas,
                      "fewer in-sync replicas than min.insync.replicas; start the missing brokers");
   }
@@ -56,7 +57,8 @@ void PartitionWriter::Produce(Bytes batch, Acks acks, MonoTime deadline, Produce
     return;
   }
   if (batch.size() <= kCopyBytesMax) batch = Bytes::Copy(batch.view());
-  Offer({std::move(batch), acks, deadline, std::move(done), /*raises_epoch=*/false, permit});
+  ProposeOrQueue(
+      {std::move(batch), acks, deadline, std::move(done), /*raises_epoch=*/false, permit});
 }
 
 void PartitionWriter::EndTransaction(const TransactionMarker& marker, MonoTime deadline,
@@ -65,42 +67,42 @@ void PartitionWriter::EndTransaction(const TransactionMarker& marker, MonoTime d
   if (absl::Status status = CheckProduce(batch.size(), Acks::kAll); !status.ok()) {
     return std::move(done)(std::move(status));
   }
-  Offer({std::move(batch), Acks::kAll, deadline,
-         [done = std::move(done)](const absl::StatusOr<ProduceResult>& result) mutable {
-           std::move(done)(result.status());
-         },
-         marker.raises_epoch});
+  ProposeOrQueue({std::move(batch), Acks::kAll, deadline,
+                  [done = std::move(done)](const absl::StatusOr<ProduceResult>& result) mutable {
+                    std::move(done)(result.status());
+                  },
+                  marker.raises_epoch});
 }
 
-// Nobody overtakes a batch that waits for the followers to catch up.
-void PartitionWriter::Offer(Offered offered) {
-  if (offered_.empty() && Propose(offered)) return;
-  deadline_.ArmNoLaterThan(offered.deadline);
-  offered_.push_back(std::move(offered));
+// Preserves the order: while any batch is queued, new batches queue behind it.
+void PartitionWriter::ProposeOrQueue(PendingBatch pending) {
+  if (queued_.empty() && Propose(pending)) return;
+  deadline_.ArmNoLaterThan(pending.deadline);
+  queued_.push_back(std::move(pending));
 }
 
-// False, with `offered` as it was, if the batch must wait: too much is not committed yet, or it is
-// not known yet what its producer has sent before.
-bool PartitionWriter::Propose(Offered& offered) {
-  ProducerBatch batch = ProducerBatch::Of(RecordBatchView(offered.batch.data()));
-  if (!batch.idempotent()) return ProposeNew(offered);
-  batch.raises_epoch = offered.raises_epoch;
-  batch.starts_at_zero = offered.permit.starts_at_zero;
+// Returns false, and does not complete `pending`, if the batch must wait: either too much data is
+// uncommitted, or the producer state is still being loaded.
+bool PartitionWriter::Propose(PendingBatch& pending) {
+  ProducerBatch batch = ProducerBatch::Of(RecordBatchView(pending.batch.data()));
+  if (!batch.idempotent()) return ProposeNew(pending);
+  batch.raises_epoch = pending.raises_epoch;
+  batch.starts_at_zero = pending.permit.starts_at_zero;
   if (!producers_.ready()) return false;
-  const absl::StatusOr<std::optional<ProducerState::Original>> known = producers_.Check(batch);
-  if (!known.ok()) {
-    RefuseOnceSure(offered, known.status());
+  const absl::StatusOr<std::optional<ProducerState::Original>> original = producers_.Check(batch);
+  if (!original.ok()) {
+    Reject(pending, original.status());
     return true;
   }
   if (batch.marker()) joining_.OnMarker(batch);
-  if (known->has_value()) {
-    AnswerDuplicate(offered, **known);
+  if (original->has_value()) {
+    AcknowledgeDuplicate(pending, **original);
     return true;
   }
-  if (Permits(offered.permit, batch)) return ProposeNew(offered);
-  std::move(offered.done)(MakeError(
+  if (Permits(pending.permit, batch)) return ProposeNew(pending);
+  std::move(pending.done)(MakeError(
       Errc::kNotEnoughReplicas,
-      "the producer's last transaction has ended meanwhile, or the leadership: try again"));
+      "the transaction ended or the leader changed while the request was in progress; try again"));
   return true;
 }
 
@@ -115,7 +117,8 @@ TransactionPermit PartitionWriter::EnterTransaction(const ProducerIdentity& prod
   return permit;
 }
 
-// Whether the batch is of no transaction, or no marker has come since its request got the permit.
+// Whether the batch may be appended: either it holds no transactional records, or no marker of its
+// producer has arrived since its request got the permit.
 bool PartitionWriter::Permits(const TransactionPermit& permit, const ProducerBatch& batch) const {
   if (batch.step != TransactionStep::kRecords || Mutated(Mutation::kMarkerOvertaken)) return true;
   const Offset open_from = producers_.state().TransactionStart(batch.producer_id, batch.epoch);
@@ -127,13 +130,14 @@ bool PartitionWriter::Permits(const TransactionPermit& permit, const ProducerBat
                        : joining_.TicketOf(producer) == permit.ticket;
 }
 
-// A deposed leader may lack newer batches of the producer. Confirm leadership before reporting a
-// gap, for the producer would give up.
-void PartitionWriter::RefuseOnceSure(Offered& offered, absl::Status reason) {
-  if (ErrcOf(reason) != Errc::kOutOfOrderSequence) return std::move(offered.done)(reason);
-  ConfirmLeader(offered.deadline, [reason = std::move(reason), done = std::move(offered.done)](
-                                      const absl::Status& leads) mutable {
-    std::move(done)(leads.ok() ? reason : leads);
+// A deposed leader may lack newer batches of the producer, so confirm the leadership before
+// reporting a sequence gap. After a false report, the client would start a new epoch and could
+// write records twice.
+void PartitionWriter::Reject(PendingBatch& pending, absl::Status reason) {
+  if (ErrcOf(reason) != Errc::kOutOfOrderSequence) return std::move(pending.done)(reason);
+  ConfirmLeader(pending.deadline, [reason = std::move(reason), done = std::move(pending.done)](
+                                      const absl::Status& confirmed) mutable {
+    std::move(done)(confirmed.ok() ? reason : confirmed);
   });
 }
 
@@ -141,72 +145,77 @@ void PartitionWriter::ConfirmLeader(MonoTime deadline,
                                     absl::AnyInvocable<void(absl::Status) &&> done) {
   const absl::StatusOr<uint64_t> round = context_.replica.AskStillLeader();
   if (!round.ok()) return std::move(done)(NotLeader());
-  unsure_.push_back({*round, deadline, std::move(done)});
+  leader_checks_.push_back({*round, deadline, std::move(done)});
   deadline_.ArmNoLaterThan(deadline);
 }
 
 void PartitionWriter::OnStillLeader(uint64_t round) {
-  std::vector<Unsure> sure;
-  while (!unsure_.empty() && unsure_.front().round <= round) {
-    sure.push_back(std::move(unsure_.front()));
-    unsure_.pop_front();
+  std::vector<LeaderCheck> confirmed;
+  while (!leader_checks_.empty() && leader_checks_.front().round <= round) {
+    confirmed.push_back(std::move(leader_checks_.front()));
+    leader_checks_.pop_front();
   }
-  for (Unsure& each : sure) std::move(each.done)(absl::OkStatus());
+  for (LeaderCheck& check : confirmed) std::move(check.done)(absl::OkStatus());
 }
 
-// The duplicate is answered when its original is safe.
-void PartitionWriter::AnswerDuplicate(Offered& offered, const ProducerState::Original& original) {
+// A duplicate is acknowledged once the original batch satisfies the duplicate's `acks`.
+void PartitionWriter::AcknowledgeDuplicate(PendingBatch& pending,
+                                           const ProducerState::Original& original) {
   ProduceResult result;
   result.base_offset = original.base_offset;
   if (context_.config->message_timestamp_type == TimestampType::kLogAppendTime)
     result.log_append_time_ms = original.timestamp_ms;
   result.log_start_offset = context_.replica.log().start_offset();
-  if (offered.acks == Acks::kNone) return std::move(offered.done)(result);
-  Park(offered.acks, {original.index, offered.deadline, result, std::move(offered.done)});
-  context_.replica.MarkDirty();  // It may be safe already: the end of the turn looks.
+  if (pending.acks == Acks::kNone) return std::move(pending.done)(result);
+  AddWaiter(pending.acks, {original.index, pending.deadline, result, std::move(pending.done)});
+  context_.replica.MarkDirty();  // Runs OnProgress, in case the original is already replicated.
 }
 
-bool PartitionWriter::ProposeNew(Offered& offered) {
+bool PartitionWriter::ProposeNew(PendingBatch& pending) {
   Replica& replica = context_.replica;
   const Term term = replica.core().term();
   ProduceResult result;
   result.base_offset = context_.offsets.next();
   result.log_start_offset = replica.log().start_offset();
-  const RecordBatchView view(offered.batch.data());
+  const RecordBatchView view(pending.batch.data());
   if (view.log_append_time()) result.log_append_time_ms = view.max_timestamp_ms();
-  // The caller gave these bytes up (see Partition::Produce): nobody else reads them yet.
-  PatchRecordBatch(const_cast<char*>(offered.batch.data()), result.base_offset, term);
+  // The caller has handed over these bytes (see Partition::Produce), and nothing else reads them
+  // yet.
+  PatchRecordBatch(const_cast<char*>(pending.batch.data()), result.base_offset, term);
 
   std::vector<LogEntry> entries;
-  const bool rolls = EndsSegment(view);
+  const bool rolls = NeedsRoll(view);
   if (rolls) entries.push_back({LogIndex(0), term, EntryKind::kRoll, Bytes()});
-  entries.push_back({LogIndex(0), term, EntryKind::kBatch, offered.batch});
+  entries.push_back({LogIndex(0), term, EntryKind::kBatch, pending.batch});
   const absl::StatusOr<LogIndex> index = replica.Propose(term, std::move(entries));
   if (!index.ok()) {
     if (ErrcOf(index.status()) == Errc::kThrottled) return false;
-    std::move(offered.done)(index.status());
+    std::move(pending.done)(index.status());
     return true;
   }
-  // The batch is the last of what was proposed.
+  // The waiter and the producer state identify the batch by this index.
   const LogIndex last = replica.core().last_index();
+  GARAM_CHECK(last == *index + (rolls ? 1 : 0), "{}: proposed at index {}, last index {}",
+              context_.identity.name(), index->value(), last.value());
   if (rolls) BeginSegment(last);
   context_.identity.traffic->records_in.Add(static_cast<uint64_t>(view.record_count()));
-  context_.identity.traffic->bytes_in.Add(offered.batch.size());
+  context_.identity.traffic->bytes_in.Add(pending.batch.size());
   context_.offsets.OnProposed(view.next_offset());
   planned_.Add(view.size_bytes(), view.max_timestamp_ms(), view.next_offset(),
                context_.shard.clock().WallMs());
   planned_through_ = last;
   producers_.OnProposed(last, ProducerBatch::Of(view));
-  if (offered.acks == Acks::kNone) {
-    std::move(offered.done)(result);
+  if (pending.acks == Acks::kNone) {
+    std::move(pending.done)(result);
     return true;
   }
-  Park(offered.acks, {last, offered.deadline, result, std::move(offered.done)});
+  AddWaiter(pending.acks, {last, pending.deadline, result, std::move(pending.done)});
   return true;
 }
 
-// Whether the log's last segment, with all that is proposed and not in it yet, ends before `batch`.
-bool PartitionWriter::EndsSegment(const RecordBatchView& batch) {
+// Whether the active segment, including the proposed entries that it does not have yet, must be
+// rolled before `batch`.
+bool PartitionWriter::NeedsRoll(const RecordBatchView& batch) {
   const storage::Log& log = context_.replica.log();
   if (log.last_index() >= planned_through_) planned_ = log.last_segment();
   return storage::EndsBefore(
@@ -222,11 +231,11 @@ void PartitionWriter::BeginSegment(LogIndex base) {
   planned_through_ = base - 1;
 }
 
-void PartitionWriter::ProposeOffered() {
-  while (!offered_.empty() && Propose(offered_.front())) offered_.pop_front();
+void PartitionWriter::ProposeQueued() {
+  while (!queued_.empty() && Propose(queued_.front())) queued_.pop_front();
 }
 
-void PartitionWriter::Park(Acks acks, ProduceWaiters::Waiter waiter) {
+void PartitionWriter::AddWaiter(Acks acks, ProduceWaiters::Waiter waiter) {
   deadline_.ArmNoLaterThan(waiter.deadline);
   if (acks == Acks::kAll) {
     waiters_.AddAll(std::move(waiter));
@@ -236,18 +245,18 @@ void PartitionWriter::Park(Acks acks, ProduceWaiters::Waiter waiter) {
 }
 
 void PartitionWriter::OnProgress() {
-  AnswerWaiters();
-  ProposeOffered();
+  CompleteWaiters();
+  ProposeQueued();
 }
 
-void PartitionWriter::AnswerWaiters() {
-  if (waiters_.empty() || !context_.replica.leads()) return;
+void PartitionWriter::CompleteWaiters() {
+  if (waiters_.empty() || !context_.replica.confirmed()) return;
   const raft::Core& core = context_.replica.core();
   waiters_.LeaderHas(core.MatchOf(core.self()));
   if (!leadership_.confirmed()) return;
   waiters_.Committed(core.commit_index(),
-                     [this](LogIndex index) { return leadership_.MinimumHas(index); });
-  if (!leadership_.HasMinimum()) {
+                     [this](LogIndex index) { return leadership_.MinIsrHasStored(index); });
+  if (!leadership_.HasMinIsr()) {
     waiters_.FailAll(MakeError(Errc::kNotEnoughReplicasAfterAppend,
                                "the in-sync replicas fell below min.insync.replicas after the "
                                "append; the record may still be committed"));
@@ -257,30 +266,32 @@ void PartitionWriter::AnswerWaiters() {
 void PartitionWriter::Expire() {
   const MonoTime now = context_.shard.now();
   waiters_.Expire(now);
-  for (Offered& late : TakeExpired(offered_, now)) {
-    std::move(late.done)(
-        MakeError(Errc::kTimedOut, "the replicas were too far behind to take the record in time"));
+  for (PendingBatch& expired : TakeExpired(queued_, now)) {
+    std::move(expired.done)(MakeError(
+        Errc::kTimedOut,
+        "the batch timed out before it was appended, because replication is too far behind"));
   }
-  for (Unsure& late : TakeExpired(unsure_, now)) {
-    std::move(late.done)(MakeError(Errc::kTimedOut, "the other replicas do not answer"));
+  for (LeaderCheck& expired : TakeExpired(leader_checks_, now)) {
+    std::move(expired.done)(
+        MakeError(Errc::kTimedOut, "a quorum of replicas did not confirm the leader in time"));
   }
   if (const std::optional<MonoTime> next = waiters_.NextDeadline()) deadline_.ArmNoLaterThan(*next);
-  for (const Offered& offered : offered_) deadline_.ArmNoLaterThan(offered.deadline);
-  for (const Unsure& unsure : unsure_) deadline_.ArmNoLaterThan(unsure.deadline);
+  for (const PendingBatch& pending : queued_) deadline_.ArmNoLaterThan(pending.deadline);
+  for (const LeaderCheck& check : leader_checks_) deadline_.ArmNoLaterThan(check.deadline);
 }
 
-void PartitionWriter::FailOffered(const absl::Status& reason) {
-  for (Offered& offered : std::exchange(offered_, {})) std::move(offered.done)(reason);
+void PartitionWriter::FailQueued(const absl::Status& reason) {
+  for (PendingBatch& pending : std::exchange(queued_, {})) std::move(pending.done)(reason);
 }
 
 void PartitionWriter::Fail(const absl::Status& reason) {
   deadline_.Cancel();
   waiters_.FailEverything(reason);
-  FailOffered(reason);
-  for (Unsure& unsure : std::exchange(unsure_, {})) std::move(unsure.done)(reason);
+  FailQueued(reason);
+  for (LeaderCheck& check : std::exchange(leader_checks_, {})) std::move(check.done)(reason);
 }
 
-void PartitionWriter::DropPlans() {
+void PartitionWriter::ClearLeaderState() {
   joining_.Clear();
   planned_through_ = LogIndex(0);
   retention_start_ = Offset(0);
@@ -289,12 +300,13 @@ void PartitionWriter::DropPlans() {
 void PartitionWriter::ExpireProducers(LogIndex before) {
   if (!context_.open) return;
   const Term term = context_.replica.core().term();
-  // If it is refused, the next look tries again.
+  // If the proposal fails, the next expiration check repeats it.
   const absl::StatusOr<LogIndex> proposed =
       context_.replica.Propose(term, {{LogIndex(0), term, EntryKind::kExpireProducers,
                                        Bytes::Take(EncodeExpireProducers(before))}});
   if (!proposed.ok()) {
-    LogDebug("group {}: {}", context_.identity.group.value(), proposed.status().ToString());
+    LogDebug("{}: cannot propose the expiration of producers: {}", context_.identity.name(),
+             proposed.status().ToString());
   }
 }
 
@@ -307,7 +319,7 @@ void PartitionWriter::DeleteRecords(Offset before, MonoTime deadline,
   if (before == Partition::kHighWatermark) before = high_watermark;
   if (before < Offset(0) || before > high_watermark) {
     return std::move(done)(
-        MakeError(Errc::kOffsetOutOfRange, "records are deleted up to the high watermark at most"));
+        MakeError(Errc::kOffsetOutOfRange, "the offset must be between 0 and the high watermark"));
   }
   const Offset start = context_.replica.log().start_offset();
   if (before <= start) return std::move(done)(start);
@@ -316,11 +328,11 @@ void PartitionWriter::DeleteRecords(Offset before, MonoTime deadline,
   if (!index.ok()) return std::move(done)(index.status());
   ProduceResult result;
   result.log_start_offset = before;
-  Park(Acks::kAll, {*index, deadline, result,
-                    [done = std::move(done)](absl::StatusOr<ProduceResult> put) mutable {
-                      if (!put.ok()) return std::move(done)(put.status());
-                      std::move(done)(put->log_start_offset);
-                    }});
+  AddWaiter(Acks::kAll, {*index, deadline, result,
+                         [done = std::move(done)](absl::StatusOr<ProduceResult> appended) mutable {
+                           if (!appended.ok()) return std::move(done)(appended.status());
+                           std::move(done)(appended->log_start_offset);
+                         }});
 }
 
 void PartitionWriter::ApplyRetention() {
@@ -334,18 +346,22 @@ void PartitionWriter::ApplyRetention() {
       DecideRetention(log.Segments(), log.start_offset(), end,
                       RetentionLimits::Of(*context_.config), context_.shard.clock().WallMs());
   if (!step || step->start <= retention_start_) return;
-  // What was proposed in this turn would be in the segment that is to end.
+  GARAM_CHECK(step->start <= end, "{}: retention up to offset {}, last stable offset {}",
+              context_.identity.name(), step->start.value(), end.value());
+  // Batches that are proposed but not yet appended would land in the segment that is to be rolled
+  // and deleted.
   if (step->roll && context_.offsets.next() != log.next_offset()) return;
   const Term term = context_.replica.core().term();
   std::vector<LogEntry> entries;
   if (step->roll) entries.push_back({LogIndex(0), term, EntryKind::kRoll, Bytes()});
   entries.push_back(StartEntry(term, step->start));
   const absl::StatusOr<LogIndex> first = context_.replica.Propose(term, std::move(entries));
-  if (!first.ok()) {  // The next look tries it again.
-    return LogDebug("group {}: {}", context_.identity.group.value(), first.status().ToString());
+  if (!first.ok()) {  // The next retention check retries.
+    return LogDebug("{}: cannot propose a new log start offset: {}", context_.identity.name(),
+                    first.status().ToString());
   }
-  LogInfo("{}-{}: records below offset {} are past their retention", context_.identity.topic,
-          context_.identity.index, step->start.value());
+  LogInfo("{}: deleting records below offset {}, which exceed the retention limits",
+          context_.identity.name(), step->start.value());
   retention_start_ = step->start;
   if (step->roll) BeginSegment(*first + 1);
 }

@@ -1,10 +1,10 @@
-// What a leader appends to its partition for others: batches of records and log starts. Gives each
-// batch its offset, tells an idempotent producer's duplicates, and answers when a record is as safe
-// as its acks ask.
+// The write path of a partition's leader. Appends record batches, markers and log start offsets.
+// Assigns offsets, detects the duplicates of idempotent producers, and responds once a batch is
+// replicated as far as its `acks` require.
 //
 // Threads:   the partition's shard.
-// Ownership: a part of DataPartition; what it refers to outlives it.
-// Errors:    each `done` is called once, with what broker/partition/partition.h says.
+// Ownership: a part of DataPartition; the objects that it refers to must outlive it.
+// Errors:    each `done` is called exactly once; broker/partition/partition.h lists the errors.
 #pragma once
 
 #include <deque>
@@ -29,7 +29,7 @@ class PartitionWriter {
   PartitionWriter(PartitionContext& context, const Leadership& leadership,
                   ProducerKeeper& producers);
 
-  // As Partition's.
+  // See Partition.
   void Produce(Bytes batch, Acks acks, MonoTime deadline, ProduceDone done,
                const TransactionPermit& permit = {});
   void EndTransaction(const TransactionMarker& marker, MonoTime deadline,
@@ -38,66 +38,70 @@ class PartitionWriter {
   void DeleteRecords(Offset before, MonoTime deadline,
                      absl::AnyInvocable<void(absl::StatusOr<Offset>) &&> done);
   void ConfirmLeader(MonoTime deadline, absl::AnyInvocable<void(absl::Status) &&> done);
-  // Moves the log start above the records that are past their retention.
+  // Advances the log start offset past the records that exceed the retention limits.
   void ApplyRetention();
-  // Has every replica forget the producers that wrote nothing since the entry `before`.
+  // Appends an entry that makes every replica expire the producers whose last batch is below the
+  // index `before`.
   void ExpireProducers(LogIndex before);
 
-  // The end of a turn: answers whom it can, and proposes the batches that waited.
+  // Called at the end of an event loop iteration. Acknowledges the batches that are sufficiently
+  // replicated, and proposes queued batches.
   void OnProgress();
-  // The producers of the partition are known.
-  void ProposeOffered();
-  // As ReplicaEvents says.
+  // Proposes queued batches in order, until one must wait. Call it when the producer state is
+  // ready.
+  void ProposeQueued();
+  // See ReplicaEvents.
   void OnStillLeader(uint64_t round);
-  // Fails the batches that have no place in the log yet with `reason`.
-  void FailOffered(const absl::Status& reason);
-  // Ends everything that waits with `reason`.
+  // Fails the queued batches, which have not been proposed yet, with `reason`.
+  void FailQueued(const absl::Status& reason);
+  // Fails all pending requests with `reason`.
   void Fail(const absl::Status& reason);
-  // The leadership has ended: forgets what only a leader plans.
-  void DropPlans();
+  // Discards the state that only a leader keeps. Call it when the leadership ends.
+  void ClearLeaderState();
 
  private:
-  // A batch that has no place in the log yet.
-  struct Offered {
+  // A batch that has not been proposed yet.
+  struct PendingBatch {
     Bytes batch;
     Acks acks;
     MonoTime deadline;
     ProduceDone done;
-    bool raises_epoch = false;  // A marker that does.
+    bool raises_epoch = false;  // Only for markers.
     TransactionPermit permit{};
   };
-  // To be answered if this replica still leads; `round` will say so.
-  struct Unsure {
+  // A request that waits for a quorum to confirm, in `round`, that this replica is still the
+  // leader.
+  struct LeaderCheck {
     uint64_t round;
     MonoTime deadline;
     absl::AnyInvocable<void(absl::Status) &&> done;
   };
 
   absl::Status CheckProduce(size_t batch_bytes, Acks acks) const;
-  void Offer(Offered offered);
-  bool Propose(Offered& offered);
+  void ProposeOrQueue(PendingBatch pending);
+  bool Propose(PendingBatch& pending);
   bool Permits(const TransactionPermit& permit, const ProducerBatch& batch) const;
-  bool ProposeNew(Offered& offered);
-  void RefuseOnceSure(Offered& offered, absl::Status reason);
-  void AnswerDuplicate(Offered& offered, const ProducerState::Original& original);
-  bool EndsSegment(const RecordBatchView& batch);
+  bool ProposeNew(PendingBatch& pending);
+  void Reject(PendingBatch& pending, absl::Status reason);
+  void AcknowledgeDuplicate(PendingBatch& pending, const ProducerState::Original& original);
+  bool NeedsRoll(const RecordBatchView& batch);
   void BeginSegment(LogIndex base);
-  void Park(Acks acks, ProduceWaiters::Waiter waiter);
-  void AnswerWaiters();
+  void AddWaiter(Acks acks, ProduceWaiters::Waiter waiter);
+  void CompleteWaiters();
   void Expire();
 
   PartitionContext& context_;
   const Leadership& leadership_;
   ProducerKeeper& producers_;
-  std::deque<Offered> offered_;  // In the order of Produce.
-  std::deque<Unsure> unsure_;
+  std::deque<PendingBatch> queued_;  // In arrival order.
+  std::deque<LeaderCheck> leader_checks_;
   JoiningProducers joining_;
   ProduceWaiters waiters_;
-  Alarm deadline_;  // The earliest one of `offered_`, `unsure_` and `waiters_`.
-  // The last segment as it will be when everything up to planned_through_ is in it.
+  Alarm deadline_;  // The earliest deadline in `queued_`, `leader_checks_` and `waiters_`.
+  // The active segment as it will be once the entries up to planned_through_ are appended.
   storage::SegmentInfo planned_;
   LogIndex planned_through_;
-  Offset retention_start_;  // The last log start that retention proposed in this leadership.
+  Offset retention_start_;  // The last log start offset that retention proposed in this term.
 };
 
 }  // namespace garam

@@ -40,8 +40,8 @@ void ProduceWaiters::FailAll(const absl::Status& reason) { Fail(std::exchange(al
 
 void ProduceWaiters::Expire(MonoTime now) {
   absl::Status late = MakeError(Errc::kTimedOut,
-                                "the record was not replicated in the request's time; it may still "
-                                "be committed later");
+                                "the record was not replicated before the request timed out; it "
+                                "may still be committed later");
   Fail(TakeExpired(leader_, now), late);
   Fail(TakeExpired(all_, now), late);
 }

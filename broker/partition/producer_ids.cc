@@ -8,9 +8,8 @@ void ProducerIds::Next(Done done) {
   if (next_ < end_ && waiting_.empty()) return std::move(done)(next_++);
   waiting_.push_back(std::move(done));
   if (std::exchange(fetching_, true)) return;
-  fetch_(kBlock, [this, weak = std::weak_ptr<bool>(alive_)](absl::StatusOr<int64_t> first) {
-    if (!weak.expired()) OnBlock(std::move(first));
-  });
+  fetch_(kBlock,
+         lifetime_.Guard([this](absl::StatusOr<int64_t> first) { OnBlock(std::move(first)); }));
 }
 
 void ProducerIds::OnBlock(absl::StatusOr<int64_t> first) {

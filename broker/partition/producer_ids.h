@@ -12,6 +12,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
+#include "common/lifetime.h"
 
 namespace garam {
 
@@ -37,7 +38,7 @@ class ProducerIds {
   int64_t end_ = 0;
   bool fetching_ = false;
   std::deque<Done> waiting_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace garam

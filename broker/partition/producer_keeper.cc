@@ -126,7 +126,7 @@ void ProducerKeeper::OnLoaded(uint64_t restart, absl::StatusOr<std::optional<Row
   if (restart != restarts_) return;
   next_ = replica_.log().first_index();
   if (!row.ok()) {
-    LogWarn("group {}: the snapshot of its producers: {}", replica_.group().value(),
+    LogWarn("{}: cannot load the producer snapshot; replaying the log instead: {}", replica_.name(),
             row.status().ToString());
   } else if (row->has_value()) {
     TakeRow(**std::move(row));
@@ -139,7 +139,7 @@ absl::StatusOr<ProducerKeeper::Row> ProducerKeeper::DecodeRow(std::string_view b
   const auto format = reader.Get<char>();
   Row row{Term(reader.Get<int32_t>()), ProducerState(), TransactionIndex()};
   if (!reader.ok() || (format != kRowFormat && format != kRowWithTransactions)) {
-    return MakeError(Errc::kCorruptRecord, "of a format that this version does not know");
+    return MakeError(Errc::kCorruptRecord, "the producer snapshot has an unknown format");
   }
   const bool both = format == kRowWithTransactions;
   const size_t size = both ? reader.Get<uint32_t>() : reader.left();
@@ -182,11 +182,11 @@ void ProducerKeeper::Replay() {
     return events_.on_ready();
   }
   const uint64_t restart = restarts_;
-  replica_.ReadEntries(next_, last, kReplayBytes,
-                       [this, weak = std::weak_ptr<bool>(alive_),
-                        restart](absl::StatusOr<std::vector<LogEntry>> entries) mutable {
-                         if (!weak.expired()) OnReplayed(restart, std::move(entries));
-                       });
+  replica_.ReadEntries(
+      next_, last, kReplayBytes,
+      lifetime_.Guard([this, restart](absl::StatusOr<std::vector<LogEntry>> entries) {
+        OnReplayed(restart, std::move(entries));
+      }));
 }
 
 void ProducerKeeper::OnReplayed(uint64_t restart, absl::StatusOr<std::vector<LogEntry>> entries) {
@@ -202,9 +202,9 @@ void ProducerKeeper::OnReplayed(uint64_t restart, absl::StatusOr<std::vector<Log
     next_ = entry.index + 1;
   }
   // Each piece in a turn of its own: others share the shard.
-  shard_.executor().Post([this, weak = std::weak_ptr<bool>(alive_), restart] {
-    if (!weak.expired() && restart == restarts_) Replay();
-  });
+  shard_.executor().Post(lifetime_.Guard([this, restart] {
+    if (restart == restarts_) Replay();
+  }));
 }
 
 // Compaction has removed or emptied the entry at `index` or the next one, which may have been a
@@ -221,12 +221,12 @@ void ProducerKeeper::EndCleanedTransactions(LogIndex index) {
 // The log may not have written yet what it has, or it has dropped its beginning.
 void ProducerKeeper::ReplayLater() {
   shard_.executor().Cancel(retry_timer_);
-  retry_timer_ = shard_.executor().PostAt(
-      shard_.now() + kReplayAgain, [this, weak = std::weak_ptr<bool>(alive_), restart = restarts_] {
-        if (weak.expired() || restart != restarts_) return;
-        retry_timer_ = kNoTimer;
-        Replay();
-      });
+  retry_timer_ = shard_.executor().PostAt(shard_.now() + kReplayAgain,
+                                          lifetime_.Guard([this, restart = restarts_] {
+                                            if (restart != restarts_) return;
+                                            retry_timer_ = kNoTimer;
+                                            Replay();
+                                          }));
 }
 
 // False when the state must be made again.
@@ -293,33 +293,34 @@ std::string ProducerKeeper::Snapshot::EncodeRow() const {
 
 absl::StatusOr<std::string> ProducerKeeper::RowForCopy() const {
   if (!ready_) {
-    return MakeError(Errc::kLeaderNotReady, "its producers are still being read; ask again");
+    return MakeError(Errc::kLeaderNotReady, "the producer state is still being loaded; try again");
   }
   // After a start the commit index is behind.
   const LogIndex commit = std::max(replica_.core().commit_index(), row_through_);
   const LogIndex through = std::min(commit, replica_.log().last_index());
   const std::optional<ProducerState> state = state_.AsOf(through);
   if (state) return MakeSnapshot(*state, through).EncodeRow();
-  LogWarn("group {}: too much is not committed: a copy goes without its producers",
-          replica_.group().value());
+  LogWarn("{}: sending a segment copy without producer state: too many entries are uncommitted",
+          replica_.name());
   return "";
 }
 
 void ProducerKeeper::Keep(std::string row, absl::AnyInvocable<void(const absl::Status&) &&> done) {
   if (row.empty() || closing_) return std::move(done)(absl::OkStatus());
   if (saving_) {  // A row of the log that goes, which must not come later.
-    shard_.executor().PostAt(shard_.now() + kReplayAgain,
-                             [this, weak = std::weak_ptr<bool>(alive_), row = std::move(row),
-                              done = std::move(done)]() mutable {
-                               if (weak.expired())
-                                 return std::move(done)(absl::AbortedError("closed"));
-                               Keep(std::move(row), std::move(done));
-                             });
+    shard_.executor().PostAt(
+        shard_.now() + kReplayAgain,
+        [this, owner = lifetime_.token(), row = std::move(row), done = std::move(done)]() mutable {
+          if (owner.ended()) {
+            return std::move(done)(absl::AbortedError("the replica was closed"));
+          }
+          Keep(std::move(row), std::move(done));
+        });
     return;
   }
   const absl::StatusOr<Row> decoded = DecodeRow(row);
   if (!decoded.ok()) {
-    LogWarn("group {}: a copy comes without its producers: {}", replica_.group().value(),
+    LogWarn("{}: ignoring the invalid producer snapshot of a segment copy: {}", replica_.name(),
             decoded.status().ToString());
     return std::move(done)(absl::OkStatus());
   }
@@ -368,7 +369,7 @@ void ProducerKeeper::Save(Snapshot snapshot) {
         [this, restart = restarts_, through](const absl::Status& saved) {
           saving_ = false;
           if (!saved.ok()) {
-            LogWarn("group {}: its producers are not stored: {}", replica_.group().value(),
+            LogWarn("{}: cannot store the producer snapshot: {}", replica_.name(),
                     saved.ToString());
           } else if (restart == restarts_) {  // Else the log is read from an older one on.
             OnStored(through);
@@ -433,10 +434,9 @@ absl::StatusOr<std::optional<ProducerState::Original>> ProducerKeeper::Check(
   if (batch.step == TransactionStep::kRecords &&
       transactions_.IsFull(shard_.transaction_limits()) &&
       !state_.InTransaction(batch.producer_id, batch.epoch)) {
-    return MakeError(
-        Errc::kThrottled,
-        "the partition has as many transactions as garam.partition.transactions.open.max "
-        "or garam.partition.transactions.aborted.max allows");
+    return MakeError(Errc::kThrottled,
+                     "the partition has reached garam.partition.transactions.open.max or "
+                     "garam.partition.transactions.aborted.max");
   }
   if (batch.base_sequence >= 0 && !state_.Knows(batch.producer_id)) {
     const std::optional<int32_t> awaited = first_sequences_.AwaitedBefore(
@@ -453,7 +453,7 @@ absl::StatusOr<std::optional<ProducerState::Original>> ProducerKeeper::Check(
 Offset ProducerKeeper::EndFor(Isolation isolation, Offset high_watermark) const {
   if (isolation == Isolation::kReadUncommitted) return high_watermark;
   const Offset start = replica_.log().start_offset();
-  return ready_ ? std::max(start, transactions_.StableEnd(high_watermark)) : start;
+  return ready_ ? std::max(start, transactions_.LastStableOffset(high_watermark)) : start;
 }
 
 void ProducerKeeper::MaybeExpire() {

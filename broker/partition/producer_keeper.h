@@ -30,6 +30,7 @@
 #include "broker/partition/transaction_index.h"
 #include "common/alarm.h"
 #include "common/executor.h"
+#include "common/lifetime.h"
 #include "common/log_entry.h"
 #include "storage/kv_store.h"
 
@@ -157,7 +158,7 @@ class ProducerKeeper {
   Task closed_;
   bool closing_ = false;
   TimerId retry_timer_ = kNoTimer;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace garam

@@ -1,11 +1,11 @@
 #include "broker/partition/producer_state.h"
 
 #include <algorithm>
-#include <cassert>
 #include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/check.h"
 #include "common/crc32c.h"
 #include "common/mutation.h"
 #include "common/status.h"
@@ -32,34 +32,34 @@ int32_t SequenceAfter(int32_t sequence, int32_t steps) {
 }
 
 absl::Status Damaged(std::string_view what) {
-  return MakeError(Errc::kStorage, absl::StrCat("a snapshot of producers is damaged: ",
+  return MakeError(Errc::kStorage, absl::StrCat("the producer snapshot is corrupt: ",
                                                 absl::string_view(what.data(), what.size())));
 }
 
 absl::Status OldEpoch(const ProducerBatch& batch, int16_t epoch) {
   return MakeError(Errc::kInvalidProducerEpoch,
-                   absl::StrCat("producer ", batch.producer_id, " has epoch ", epoch, " by now, ",
-                                batch.epoch, " is older"));
+                   absl::StrCat("epoch ", batch.epoch, " of producer ", batch.producer_id,
+                                " is older than its current epoch ", epoch));
 }
 
 absl::Status OutOfOrder(const ProducerBatch& batch, int32_t expected) {
   return MakeError(
       Errc::kOutOfOrderSequence,
       absl::StrCat("sequence ", batch.base_sequence, " of producer ", batch.producer_id, ", epoch ",
-                   batch.epoch, ", is out of order: ", expected, " is the next one"));
+                   batch.epoch, ", is out of order: expected ", expected));
 }
 
 absl::Status OtherTransaction(const ProducerBatch& batch) {
   return MakeError(Errc::kInvalidTxnState,
                    absl::StrCat("producer ", batch.producer_id,
-                                " has an open transaction: it writes nothing outside"));
+                                " sent a non-transactional batch during an open transaction"));
 }
 
 absl::Status OldCoordinator(const ProducerBatch& marker, int32_t epoch) {
   return MakeError(
       Errc::kTransactionCoordinatorFenced,
-      absl::StrCat("a coordinator of epoch ", epoch, " has ended transactions of ", "producer ",
-                   marker.producer_id, ", ", marker.coordinator_epoch, " is older"));
+      absl::StrCat("coordinator epoch ", marker.coordinator_epoch, " is older than epoch ", epoch,
+                   " of the last marker for producer ", marker.producer_id));
 }
 
 }  // namespace
@@ -123,7 +123,7 @@ void ProducerState::History::PushOldest(const Batch& batch) {
 }
 
 ProducerState::ProducerState(ProducerLimits limits) : limits_(limits) {
-  assert(limits_.producers_max > 0);
+  GARAM_CHECK(limits_.producers_max > 0);
 }
 
 absl::StatusOr<std::optional<ProducerState::Original>> ProducerState::Check(
@@ -192,7 +192,7 @@ Offset ProducerState::TransactionStart(int64_t producer_id, int16_t epoch) const
 }
 
 void ProducerState::Apply(LogIndex index, const ProducerBatch& batch) {
-  assert(index > last_index_);
+  GARAM_CHECK(index > last_index_, "index {}, last index {}", index.value(), last_index_.value());
   last_index_ = index;
   if (!batch.idempotent()) return;
   Undo undo{.index = index,
@@ -259,13 +259,14 @@ bool ProducerState::Has(LogIndex index, const ProducerBatch& batch) const {
 }
 
 void ProducerState::Expire(LogIndex index, LogIndex before) {
-  assert(index > last_index_);
+  GARAM_CHECK(index > last_index_, "index {}, last index {}", index.value(), last_index_.value());
   last_index_ = index;
   while (!order_.empty() && order_.begin()->first < before) Forget(index, order_.begin()->second);
 }
 
 void ProducerState::Forget(LogIndex index, int64_t producer_id) {
   const auto found = producers_.find(producer_id);
+  GARAM_CHECK(found != producers_.end(), "producer {} is unknown", producer_id);
   std::unique_ptr<History> history = std::move(found->second);
   producers_.erase(found);
   DropOrder(*history);
@@ -307,6 +308,9 @@ bool ProducerState::TruncateTo(LogIndex from) {
 
 void ProducerState::TakeBack(Undo undo) {
   const auto found = producers_.find(undo.producer_id);
+  // Only a change that saved the previous history can have removed the producer.
+  GARAM_CHECK(found != producers_.end() || undo.before != nullptr, "producer {} is unknown",
+              undo.producer_id);
   if (found != producers_.end()) DropOrder(*found->second);
   if (undo.whole && undo.before == nullptr) {
     producers_.erase(found);
@@ -369,7 +373,8 @@ std::vector<std::pair<LogIndex, int64_t>> ProducerState::ByLastBatch() const {
 // A head, the producers in the order of their last batches, each with its batches from the oldest
 // on, and the CRC-32C of all that.
 std::string ProducerState::EncodeSnapshot(LogIndex through) const {
-  assert(through >= last_index_);
+  GARAM_CHECK(through >= last_index_, "snapshot as of index {}, last index {}", through.value(),
+              last_index_.value());
   uint8_t format = kPlainFormat;
   for (const auto& [id, history] : producers_) format = std::max(format, history->format());
   std::string bytes;
@@ -412,7 +417,7 @@ absl::StatusOr<ProducerState::History> ProducerState::TakeHistory(ByteReader& re
   const Offset decision_offset(format < kDecisionsFormat ? -1 : reader.Get<int64_t>());
   History history(epoch, coordinator_epoch, transaction_start, decision_offset);
   const size_t count = reader.Get<uint8_t>();
-  if (count == 0 || count > kBatchesKept) return Damaged("the number of a producer's batches");
+  if (count == 0 || count > kBatchesKept) return Damaged("invalid batch count");
   LogIndex last_index;
   Offset next_offset;
   for (size_t i = 0; i < count; ++i) {
@@ -422,13 +427,13 @@ absl::StatusOr<ProducerState::History> ProducerState::TakeHistory(ByteReader& re
     batch.timestamp_ms = reader.Get<int64_t>();
     batch.base_sequence = reader.Get<int32_t>();
     batch.last_offset_delta = reader.Get<int32_t>();
-    if (!reader.ok()) return Damaged("it is cut short");
+    if (!reader.ok()) return Damaged("truncated");
     if (batch.base_sequence < (plain ? 0 : -1) || batch.last_offset_delta < 0)
-      return Damaged("a sequence");
+      return Damaged("invalid sequence number");
     if (batch.index <= last_index || batch.last_offset < next_offset ||
         batch.last_offset - next_offset < batch.last_offset_delta ||
         batch.last_offset == Offset(INT64_MAX)) {
-      return Damaged("the order of a producer's batches");
+      return Damaged("batches out of order");
     }
     last_index = batch.index;
     next_offset = batch.last_offset + 1;
@@ -439,23 +444,23 @@ absl::StatusOr<ProducerState::History> ProducerState::TakeHistory(ByteReader& re
 
 absl::StatusOr<ProducerState> ProducerState::DecodeSnapshot(std::string_view bytes,
                                                             ProducerLimits limits) {
-  if (bytes.size() < kStateHeadBytes + sizeof(uint32_t)) return Damaged("it is cut short");
+  if (bytes.size() < kStateHeadBytes + sizeof(uint32_t)) return Damaged("truncated");
   if (static_cast<uint8_t>(bytes[0]) > kDecisionsFormat) {
     return MakeError(Errc::kUnsupportedVersion,
-                     "a snapshot of producers is of a newer format; start the newer build");
+                     "the producer snapshot has a newer format; run the newer version");
   }
   ByteReader crc(bytes.substr(bytes.size() - sizeof(uint32_t)));
   bytes.remove_suffix(sizeof(uint32_t));
-  if (crc.Get<uint32_t>() != Crc32c(bytes)) return Damaged("its checksum is wrong");
+  if (crc.Get<uint32_t>() != Crc32c(bytes)) return Damaged("checksum mismatch");
   ByteReader reader(bytes);
   const auto format = reader.Get<uint8_t>();
-  if (format < kPlainFormat) return Damaged("its format");
+  if (format < kPlainFormat) return Damaged("invalid format version");
   ProducerState state(limits);
   state.last_index_ = state.released_ = LogIndex(reader.Get<int64_t>());
-  if (state.last_index_ < LogIndex(0)) return Damaged("its place in the log");
+  if (state.last_index_ < LogIndex(0)) return Damaged("invalid log index");
   const size_t count = reader.Get<uint32_t>();
   if (count > limits.producers_max || count > reader.left() / (kStateProducerBytes + kBatchBytes))
-    return Damaged("the number of producers");
+    return Damaged("invalid producer count");
   state.producers_.reserve(count);
   LogIndex last_index;
   uint8_t needed = kPlainFormat;
@@ -464,16 +469,16 @@ absl::StatusOr<ProducerState> ProducerState::DecodeSnapshot(std::string_view byt
     ASSIGN_OR_RETURN(const History history, TakeHistory(reader, format));
     needed = std::max(needed, history.format());
     const LogIndex index = history.newest().index;
-    if (index <= last_index || index > state.last_index_) return Damaged("the order of producers");
+    if (index <= last_index || index > state.last_index_) return Damaged("producers out of order");
     last_index = index;
     if (producer_id < 0 ||
         !state.producers_.emplace(producer_id, std::make_unique<History>(history)).second) {
-      return Damaged("a producer's id");
+      return Damaged("invalid or duplicate producer id");
     }
     state.SetOrder(producer_id, history);
   }
-  if (format != needed) return Damaged("its format");
-  if (!reader.done()) return Damaged("bytes behind its end");
+  if (format != needed) return Damaged("invalid format version");
+  if (!reader.done()) return Damaged("trailing bytes");
   return state;
 }
 

@@ -1,5 +1,5 @@
-// A bounded map from producers to what a partition remembers of them outside its log. It keeps the
-// last `kept` producers that were added, and never more than twice as many.
+// A bounded map from producer id and epoch to state that a partition keeps only in memory. It
+// retains at least the last `kept` producers that were added, and at most twice as many.
 //
 // Threads: the partition's shard.
 #pragma once

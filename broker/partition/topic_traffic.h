@@ -1,9 +1,8 @@
-// What clients write to the partitions of one topic that are here, and read from them, for
-// monitors.
+// Per-topic metrics of the client traffic on this broker's partitions.
 //
 // Threads:   any.
-// Ownership: the book and the topic's partitions share a topic's counters, so that a sum over the
-//            topic never falls when one of them goes.
+// Ownership: the registry and the topic's partitions share the topic's counters, so the counters do
+//            not decrease when a partition is removed.
 #pragma once
 
 #include <map>
@@ -27,16 +26,17 @@ struct TopicTraffic {
   void Add(const TopicTraffic& other);
 };
 
-class TrafficBook {
+class TopicTrafficRegistry {
  public:
   std::shared_ptr<TopicTraffic> Of(const std::string& topic);
-  // By topic, and all together. Topics without a partition here are only in the latter.
+  // Reports each topic and the broker's total. A topic that has no partition left on this broker
+  // counts only in the total.
   void CollectMetrics(MetricSink& sink);
 
  private:
   std::mutex mutex_;
   std::map<std::string, std::shared_ptr<TopicTraffic>> topics_;  // Guarded by mutex_.
-  TopicTraffic gone_;                                            // Guarded by mutex_.
+  TopicTraffic removed_topics_;                                  // Guarded by mutex_.
 };
 
 }  // namespace garam

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/byte_codec.h"
+#include "common/check.h"
 #include "common/crc32c.h"
 #include "common/mutation.h"
 #include "common/status.h"
@@ -13,8 +14,8 @@ namespace {
 
 constexpr uint8_t kTransactionsFormat = 1;
 
-absl::Status DamagedTransactions() {
-  return MakeError(Errc::kStorage, "a snapshot of transactions is damaged");
+absl::Status CorruptTransactionIndex() {
+  return MakeError(Errc::kStorage, "the transaction index snapshot is corrupt");
 }
 
 }  // namespace
@@ -22,49 +23,52 @@ absl::Status DamagedTransactions() {
 void TransactionIndex::Apply(LogIndex index, const ProducerBatch& batch) {
   TruncateTo(index);
   if (batch.step == TransactionStep::kNone) return;
-  // Only the first records matter here, and the marker behind them.
+  // Only a transaction's first batch and its marker change the index.
   const bool changes = batch.step == TransactionStep::kRecords
-                           ? at_end_.insert(batch.producer_id).second
-                           : at_end_.erase(batch.producer_id) > 0;
-  if (changes) waiting_.push_back({index, batch.base_offset, batch.producer_id, batch.step});
+                           ? open_at_log_end_.insert(batch.producer_id).second
+                           : open_at_log_end_.erase(batch.producer_id) > 0;
+  if (changes) uncommitted_.push_back({index, batch.base_offset, batch.producer_id, batch.step});
 }
 
 void TransactionIndex::TruncateTo(LogIndex from) {
-  for (; !waiting_.empty() && waiting_.back().index >= from; waiting_.pop_back()) {
-    const Change& change = waiting_.back();
+  for (; !uncommitted_.empty() && uncommitted_.back().index >= from; uncommitted_.pop_back()) {
+    const Change& change = uncommitted_.back();
     if (change.step == TransactionStep::kRecords) {
-      at_end_.erase(change.producer_id);
+      open_at_log_end_.erase(change.producer_id);
     } else {
-      at_end_.insert(change.producer_id);
+      open_at_log_end_.insert(change.producer_id);
     }
   }
 }
 
 void TransactionIndex::Committed(LogIndex index) {
-  for (; !waiting_.empty() && waiting_.front().index <= index; waiting_.pop_front()) {
-    Settle(waiting_.front());
+  for (; !uncommitted_.empty() && uncommitted_.front().index <= index; uncommitted_.pop_front()) {
+    CommitChange(uncommitted_.front());
   }
 }
 
-void TransactionIndex::Settle(const Change& change) {
+void TransactionIndex::CommitChange(const Change& change) {
   if (change.step == TransactionStep::kRecords) {
-    open_.emplace(change.producer_id, change.offset);
-    firsts_.emplace(change.offset, Open{change.producer_id, change.index});
+    const bool inserted = open_.emplace(change.producer_id, change.offset).second;
+    GARAM_CHECK(inserted, "producer {} opens a second transaction", change.producer_id);
+    open_by_offset_.emplace(change.offset, Open{change.producer_id, change.index});
     return;
   }
   const auto open = open_.find(change.producer_id);
+  GARAM_CHECK(open != open_.end(), "producer {} has no open transaction", change.producer_id);
   const Offset first = open->second;
   open_.erase(open);
-  firsts_.erase(first);
+  open_by_offset_.erase(first);
   // A replay may meet a marker whose records compaction has already removed.
   if (change.step != TransactionStep::kAbort || change.offset < forgotten_below_) return;
-  aborted_.Push({change.producer_id, first, change.offset, StableEnd(change.offset + 1)});
+  aborted_.Push({change.producer_id, first, change.offset, LastStableOffset(change.offset + 1)});
 }
 
 void TransactionIndex::EndAll() {
+  GARAM_CHECK(uncommitted_.empty(), "{} changes are uncommitted", uncommitted_.size());
   open_.clear();
-  firsts_.clear();
-  at_end_.clear();
+  open_by_offset_.clear();
+  open_at_log_end_.clear();
 }
 
 void TransactionIndex::ForgetBelow(Offset offset) {
@@ -73,20 +77,21 @@ void TransactionIndex::ForgetBelow(Offset offset) {
   aborted_.Pop(AbortedBelow(offset));
 }
 
-// How many have their marker below `offset`.
+// The number of aborted transactions whose marker is below `offset`.
 size_t TransactionIndex::AbortedBelow(Offset offset) const {
   return aborted_.PartitionPoint(
       [offset](const Aborted& aborted) { return aborted.marker < offset; });
 }
 
-Offset TransactionIndex::StableEnd(Offset high_watermark) const {
-  if (Mutated(Mutation::kOpenOverlooked) && firsts_.size() == 1) return high_watermark;
-  return firsts_.empty() ? high_watermark : std::min(firsts_.begin()->first, high_watermark);
+Offset TransactionIndex::LastStableOffset(Offset high_watermark) const {
+  if (Mutated(Mutation::kOpenOverlooked) && open_by_offset_.size() == 1) return high_watermark;
+  return open_by_offset_.empty() ? high_watermark
+                                 : std::min(open_by_offset_.begin()->first, high_watermark);
 }
 
 std::optional<LogIndex> TransactionIndex::open_from() const {
-  if (firsts_.empty()) return std::nullopt;
-  return firsts_.begin()->second.index;
+  if (open_by_offset_.empty()) return std::nullopt;
+  return open_by_offset_.begin()->second.index;
 }
 
 std::vector<AbortedTransaction> TransactionIndex::AbortedIn(Offset from, Offset end) const {
@@ -106,14 +111,14 @@ TransactionIndex TransactionIndex::AsOf(LogIndex through) const {
   return state;
 }
 
-// A format byte; the open transactions by offset and the aborted ones, each behind their number;
-// and the CRC-32C of all that.
+// The format: a version byte; the count and list of open transactions, by offset; the count and
+// list of aborted ones; the CRC-32C of all preceding bytes.
 std::string TransactionIndex::Encode() const {
   std::string bytes;
   ByteWriter writer(bytes);
   writer.Put(kTransactionsFormat);
-  writer.Put(static_cast<uint32_t>(firsts_.size()));
-  for (const auto& [first, open] : firsts_) {
+  writer.Put(static_cast<uint32_t>(open_by_offset_.size()));
+  for (const auto& [first, open] : open_by_offset_) {
     writer.Put(open.producer_id);
     writer.Put(first.value());
     writer.Put(open.index.value());
@@ -131,20 +136,20 @@ std::string TransactionIndex::Encode() const {
 }
 
 absl::StatusOr<TransactionIndex> TransactionIndex::Decode(std::string_view bytes) {
-  if (bytes.size() < sizeof(uint32_t)) return DamagedTransactions();
+  if (bytes.size() < sizeof(uint32_t)) return CorruptTransactionIndex();
   ByteReader crc(bytes.substr(bytes.size() - sizeof(uint32_t)));
   bytes.remove_suffix(sizeof(uint32_t));
-  if (crc.Get<uint32_t>() != Crc32c(bytes)) return DamagedTransactions();
+  if (crc.Get<uint32_t>() != Crc32c(bytes)) return CorruptTransactionIndex();
   ByteReader reader(bytes);
-  if (reader.Get<uint8_t>() != kTransactionsFormat) return DamagedTransactions();
+  if (reader.Get<uint8_t>() != kTransactionsFormat) return CorruptTransactionIndex();
   TransactionIndex state;
   for (auto left = reader.Get<uint32_t>(); left > 0 && reader.ok(); --left) {
     const auto producer_id = reader.Get<int64_t>();
     const Offset first(reader.Get<int64_t>());
     const LogIndex index(reader.Get<int64_t>());
     state.open_.emplace(producer_id, first);
-    state.firsts_.emplace(first, Open{producer_id, index});
-    state.at_end_.insert(producer_id);
+    state.open_by_offset_.emplace(first, Open{producer_id, index});
+    state.open_at_log_end_.insert(producer_id);
   }
   for (auto left = reader.Get<uint32_t>(); left > 0 && reader.ok(); --left) {
     Aborted aborted;
@@ -154,7 +159,8 @@ absl::StatusOr<TransactionIndex> TransactionIndex::Decode(std::string_view bytes
     aborted.stable = Offset(reader.Get<int64_t>());
     state.aborted_.Push(aborted);
   }
-  if (!reader.done() || state.open_.size() != state.firsts_.size()) return DamagedTransactions();
+  if (!reader.done() || state.open_.size() != state.open_by_offset_.size())
+    return CorruptTransactionIndex();
   return state;
 }
 

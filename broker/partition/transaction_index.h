@@ -1,19 +1,18 @@
-// What readers of one partition need to know of its transactions (docs/design/transactions.md): up
-// to where each one has ended, and which were aborted.
+// The transaction state that read_committed fetches need in one partition
+// (docs/design/transactions.md): the last stable offset and the aborted transactions.
 //
-// A pure function of the log, like ProducerState, which decides what a leader appends. What readers
-// see depends on committed entries only. Those above wait in a list, from which a truncation takes
-// them.
+// Like ProducerState, the index is a pure function of the log. Queries reflect committed entries
+// only. Changes from uncommitted entries wait in a queue, from which a truncation removes them.
 //
-// Who calls what, in log order: Apply for each batch of a transaction that the log was given;
-// TruncateTo when entries are truncated; Committed when the commit index moves; ForgetBelow when
-// the log begins later, or aborted records have been compacted away.
+// The owner calls, in log order: Apply for each appended transactional batch or marker; TruncateTo
+// when entries are truncated; Committed when the commit index advances; ForgetBelow when the log
+// start offset advances or compaction has removed aborted records.
 //
-// Costs:     Apply and Committed are O(log n) in the open transactions; AbortedIn in the aborted
-//            ones, and in what it gives. A copy, and AsOf, share the aborted ones with the
-//            original. Encode and Decode go through all of them.
-// Memory:    about 100 bytes an open transaction, 32 an aborted one. A leader begins no transaction
-//            while IsFull.
+// Costs:     Apply and Committed are O(log n) in the open transactions. AbortedIn is O(log n) in
+//            the aborted ones, plus those it scans. A copy, including AsOf, shares the aborted
+//            transactions with the original. Encode and Decode are O(n).
+// Memory:    about 100 bytes per open transaction and 32 per aborted one. A leader accepts no new
+//            transaction while IsFull.
 // Threads:   the partition's shard; a copy may go to another thread.
 // Errors:    Decode: kStorage.
 #pragma once
@@ -39,36 +38,38 @@ namespace garam {
 
 class TransactionIndex {
  public:
-  // The entry at `index` is `batch`. Whatever was there, and above, is gone.
+  // Applies `batch` as the entry at `index`. It replaces any entries at or above `index`.
   void Apply(LogIndex index, const ProducerBatch& batch);
-  // The entries at `from` and above are gone. None of them was committed.
+  // Reverts the entries at `from` and above, which must be uncommitted.
   void TruncateTo(LogIndex from);
-  // The entries up to `index` stay.
+  // Makes the entries up to `index` visible to queries.
   void Committed(LogIndex index);
-  // Every open transaction has ended, and the log does not say so any more. All is committed.
+  // Ends all open transactions, because compaction has removed their markers. All applied entries
+  // must be committed.
   void EndAll();
-  // Nothing below `offset` is aborted, as far as the log still has it.
+  // Drops the aborted transactions whose markers are below `offset`. The log must have no aborted
+  // records left below it.
   void ForgetBelow(Offset offset);
 
   // The last stable offset: no record below it belongs to an open transaction.
-  Offset StableEnd(Offset high_watermark) const;
-  // The first entry of the oldest open transaction.
+  Offset LastStableOffset(Offset high_watermark) const;
+  // The index of the first entry of the oldest open transaction.
   std::optional<LogIndex> open_from() const;
-  // Those that have records in [from, end), by the offset of their markers.
+  // The aborted transactions that overlap [from, end), ordered by the offsets of their markers.
   std::vector<AbortedTransaction> AbortedIn(Offset from, Offset end) const;
-  // The highest offset that ForgetBelow had: what AbortedIn says below it is not complete.
+  // The highest offset passed to ForgetBelow. AbortedIn is incomplete below it.
   Offset forgotten_below() const { return forgotten_below_; }
   bool IsFull(const TransactionLimits& limits) const {
-    return at_end_.size() >= limits.open_max || aborted_.size() >= limits.aborted_max;
+    return open_at_log_end_.size() >= limits.open_max || aborted_.size() >= limits.aborted_max;
   }
   size_t aborted_count() const { return aborted_.size(); }
-  // Of the whole log: nothing is open or was aborted, and nothing waits to be committed.
-  bool empty() const { return open_.empty() && aborted_.empty() && waiting_.empty(); }
+  // Whether there are no open transactions, no aborted ones, and no uncommitted changes.
+  bool empty() const { return open_.empty() && aborted_.empty() && uncommitted_.empty(); }
 
-  // What it was when `through` was the last entry, with nothing left to be truncated. Not below
-  // what is committed.
+  // Returns a copy as of the entry `through`, with all changes up to it committed. `through` must
+  // not be below the commit index.
   TransactionIndex AsOf(LogIndex through) const;
-  // What is committed, with format and checksum.
+  // Encodes the committed state, with a format version and a checksum.
   std::string Encode() const;
   static absl::StatusOr<TransactionIndex> Decode(std::string_view bytes);
 
@@ -88,17 +89,18 @@ class TransactionIndex {
     int64_t producer_id;
     Offset first;
     Offset marker;
-    Offset stable;  // No transaction that ended later begins below.
+    Offset stable;  // No transaction that ends later begins below this offset.
   };
 
-  void Settle(const Change& change);
+  void CommitChange(const Change& change);
   size_t AbortedBelow(Offset offset) const;
 
-  absl::flat_hash_map<int64_t, Offset> open_;  // By producer, where its transaction begins.
-  absl::btree_map<Offset, Open> firsts_;       // The same by offset.
-  ChunkedQueue<Aborted> aborted_;              // In the order of their markers.
-  std::deque<Change> waiting_;                 // Not committed.
-  absl::flat_hash_set<int64_t> at_end_;        // Producers with one open at the end of the log.
+  absl::flat_hash_map<int64_t, Offset> open_;     // First offsets, by producer id.
+  absl::btree_map<Offset, Open> open_by_offset_;  // The same transactions, by first offset.
+  ChunkedQueue<Aborted> aborted_;                 // In the order of their markers.
+  std::deque<Change> uncommitted_;                // In log order.
+  // Producers with an open transaction, counting uncommitted entries.
+  absl::flat_hash_set<int64_t> open_at_log_end_;
   Offset forgotten_below_;
 };
 

@@ -8,7 +8,7 @@
 namespace garam {
 namespace {
 
-// Of one attempt; the coordinator makes as many as it takes.
+// The timeout of one attempt. The coordinator retries until it succeeds.
 constexpr Duration kMarkersTimeout = Millis(5000);
 
 constexpr Duration kTransactionAppendTimeout = Millis(5000);
@@ -16,20 +16,20 @@ constexpr Duration kTransactionAppendTimeout = Millis(5000);
 }  // namespace
 
 Transactions::Transactions(const CoordinatorHost::Parts& parts, const TransactionSettings& settings,
-                           const Outside& outside, CoordinatorTimes& times)
+                           const Services& services, CoordinatorTimes& times)
     : settings_(settings),
-      coordinator_(EnvOf(parts, outside, times)),
+      coordinator_(EnvOf(parts, services, times)),
       host_(parts, coordinator_, {kTransactionAppendTimeout, settings.expiry_check_every}) {}
 
 template <class Result>
-absl::AnyInvocable<void(Result) &&> Transactions::Hosted(absl::AnyInvocable<void(Result) &&> done) {
-  return [this, weak = std::weak_ptr<bool>(alive_), done = std::move(done)](Result result) mutable {
-    if (!weak.expired()) host_.Run([&] { std::move(done)(std::move(result)); });
-  };
+absl::AnyInvocable<void(Result) &&> Transactions::OnHost(absl::AnyInvocable<void(Result) &&> done) {
+  return lifetime_.Guard([this, done = std::move(done)](Result result) mutable {
+    host_.Run([&] { std::move(done)(std::move(result)); });
+  });
 }
 
 TransactionCoordinator::Env Transactions::EnvOf(const CoordinatorHost::Parts& parts,
-                                                const Outside& outside, CoordinatorTimes& times) {
+                                                const Services& services, CoordinatorTimes& times) {
   Shard& shard = parts.context.shard;
   return {
       .limits = settings_.limits,
@@ -43,22 +43,22 @@ TransactionCoordinator::Env Transactions::EnvOf(const CoordinatorHost::Parts& pa
           },
       .drain = [this](TransactionCoordinator::StatusDone done) { host_.Drain(std::move(done)); },
       .new_producer_id =
-          [this, &shard, ask = outside.new_producer_id](TransactionCoordinator::IdDone done) {
-            ask(shard.id(), Hosted(std::move(done)));
+          [this, &shard, allocate = services.new_producer_id](TransactionCoordinator::IdDone done) {
+            allocate(shard.id(), OnHost(std::move(done)));
           },
       .send_markers =
-          [this, &shard, write = outside.write_markers](const TransactionMarker& marker,
-                                                        std::vector<TopicPartition> partitions,
-                                                        TransactionCoordinator::MarkersDone done) {
+          [this, &shard, write = services.write_markers](const TransactionMarker& marker,
+                                                         std::vector<TopicPartition> partitions,
+                                                         TransactionCoordinator::MarkersDone done) {
             write(marker, std::move(partitions), shard.now() + kMarkersTimeout, shard.id(),
-                  Hosted(std::move(done)));
+                  OnHost(std::move(done)));
           },
       .epoch =
           [&leadership = parts.leadership] {
             return static_cast<int32_t>(leadership.confirmed_term().value());
           },
       .version =
-          [image = outside.image] { return FeatureLevelOf(*image(), kTransactionVersionFeature); },
+          [image = services.image] { return FeatureLevelOf(*image(), kTransactionVersionFeature); },
       .memory = settings_.memory.get(),
       .ended = [&times](TransactionResult result,
                         Duration took) { times.AddTransaction(result, took); },

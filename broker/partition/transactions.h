@@ -1,5 +1,5 @@
-// The transactional ids of one partition of __transaction_state: their coordinator, with what it
-// needs of the broker, hosted on the partition's log.
+// The transaction coordinator of one partition of __transaction_state. Connects a
+// TransactionCoordinator to the partition's log and to the broker's services.
 //
 // Threads:   the partition's shard.
 // Ownership: a part of DataPartition; the other parts outlive it.
@@ -14,6 +14,7 @@
 #include "broker/config/transaction_settings.h"
 #include "broker/partition/coordinator_host.h"
 #include "broker/partition/coordinator_times.h"
+#include "common/lifetime.h"
 #include "coordinator/metadata/metadata_image.h"
 #include "coordinator/transactions/transaction_coordinator.h"
 
@@ -21,23 +22,23 @@ namespace garam {
 
 class Transactions {
  public:
-  // The rest of the broker, as it is seen from a partition. Any thread.
-  struct Outside {
-    // The cluster's metadata as applied here.
+  // The broker's services that coordinators use. Callable on any thread.
+  struct Services {
+    // Returns this broker's current metadata image.
     std::function<std::shared_ptr<const MetadataImage>()> image;
-    // As Broker's; `done` runs on executor `shard`.
+    // See the methods of Broker. `done` runs on the executor of `shard`.
     std::function<void(size_t shard, TransactionCoordinator::IdDone done)> new_producer_id;
     std::function<void(const TransactionMarker&, std::vector<TopicPartition>, MonoTime deadline,
                        size_t shard, TransactionCoordinator::MarkersDone done)>
         write_markers;
-    // As CatchUpMetadata.
+    // See CatchUpMetadata.
     std::function<void(size_t shard, CoordinatorHost::StatusDone done)> catch_up;
   };
 
   Transactions(const CoordinatorHost::Parts& parts, const TransactionSettings& settings,
-               const Outside& outside, CoordinatorTimes& times);
+               const Services& services, CoordinatorTimes& times);
 
-  // As CoordinatorHost's.
+  // See CoordinatorHost.
   void Start() { host_.Start(); }
   void Stop() { host_.Stop(); }
   void OnReplaced(Offset end) { host_.OnReplaced(end); }
@@ -47,16 +48,17 @@ class Transactions {
   }
 
  private:
-  TransactionCoordinator::Env EnvOf(const CoordinatorHost::Parts& parts, const Outside& outside,
+  TransactionCoordinator::Env EnvOf(const CoordinatorHost::Parts& parts, const Services& services,
                                     CoordinatorTimes& times);
-  // `done` as a call by the host, while this is there.
+  // Wraps `done` so that it runs inside CoordinatorHost::Run, unless this object has been
+  // destroyed.
   template <class Result>
-  absl::AnyInvocable<void(Result) &&> Hosted(absl::AnyInvocable<void(Result) &&> done);
+  absl::AnyInvocable<void(Result) &&> OnHost(absl::AnyInvocable<void(Result) &&> done);
 
   const TransactionSettings settings_;
   TransactionCoordinator coordinator_;
   CoordinatorHost host_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace garam

@@ -1,4 +1,4 @@
-// Reading from a follower (KIP-392): who is sent where, and what is served there.
+// Fetching from a follower (KIP-392): where the leader redirects clients, and what followers serve.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -35,7 +35,7 @@ class NearbyReadsTest : public ::testing::Test {
     ASSERT_TRUE(cluster_.RunUntil([&] { return acked.has_value(); }));
   }
 
-  // As a client whose rack has these brokers.
+  // A read by a client whose rack contains the brokers `nearby`.
   static ReadSpec From(int64_t offset, std::set<NodeId> nearby) {
     ReadSpec spec;
     spec.from = Offset(offset);
@@ -55,8 +55,8 @@ class NearbyReadsTest : public ::testing::Test {
     EXPECT_FALSE(read.ok());
     return read.ok() ? Errc::kUnknown : ErrcOf(read.status());
   }
-  // What the follower knows to be committed.
-  bool Shows(NodeId node, int64_t offset) {
+  // Whether the follower knows that `offset` is committed.
+  bool CanServe(NodeId node, int64_t offset) {
     const auto forecast = cluster_.PartitionOn(node, "t")->Forecast(From(offset, {node}));
     return forecast.ok() && forecast->bytes > 0;
   }
@@ -70,7 +70,7 @@ TEST_F(NearbyReadsTest, TheLeaderSendsTheClientToTheReplicaInItsRackWhichServesI
   ASSERT_TRUE(sent.ok()) << sent.status();
   EXPECT_EQ(sent->read_from, near_);
   EXPECT_THAT(sent->batches, IsEmpty());
-  ASSERT_TRUE(cluster_.RunUntil([&] { return Shows(near_, 0); }));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return CanServe(near_, 0); }));
   const absl::StatusOr<ReadResult> served = Read(near_, From(0, {near_}));
   ASSERT_TRUE(served.ok()) << served.status();
   EXPECT_EQ(served->read_from, kNoNode);
@@ -78,7 +78,7 @@ TEST_F(NearbyReadsTest, TheLeaderSendsTheClientToTheReplicaInItsRackWhichServesI
   EXPECT_THAT(served->batches, SizeIs(1));
 }
 
-TEST_F(NearbyReadsTest, WhoeverIsCloseToTheLeaderOrToNobodyReadsFromIt) {
+TEST_F(NearbyReadsTest, AClientNearTheLeaderOrNearNoReplicaReadsFromTheLeader) {
   for (const std::set<NodeId>& nearby : {std::set{leader_, near_}, std::set<NodeId>{}}) {
     const absl::StatusOr<ReadResult> read = Read(leader_, From(0, nearby));
     ASSERT_TRUE(read.ok()) << read.status();
@@ -87,15 +87,15 @@ TEST_F(NearbyReadsTest, WhoeverIsCloseToTheLeaderOrToNobodyReadsFromIt) {
   }
 }
 
-TEST_F(NearbyReadsTest, AReplicaThatIsNotInSyncIsNotNamed) {
+TEST_F(NearbyReadsTest, AReplicaOutsideTheIsrIsNotPreferred) {
   cluster_.Kill(near_);
   ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t").size() == 2; }));
   EXPECT_EQ(Read(leader_, From(0, {near_}))->read_from, kNoNode);
   EXPECT_EQ(Read(leader_, From(0, {near_, far_}))->read_from, far_);
 }
 
-TEST_F(NearbyReadsTest, AFollowerWakesItsReadersWhenItHearsOfACommit) {
-  ASSERT_TRUE(cluster_.RunUntil([&] { return Shows(near_, 0); }));
+TEST_F(NearbyReadsTest, AFollowerWakesItsReadersWhenItLearnsOfACommit) {
+  ASSERT_TRUE(cluster_.RunUntil([&] { return CanServe(near_, 0); }));
   EXPECT_THAT(Read(near_, From(1, {near_}))->batches, IsEmpty());
   size_t woken = 0;
   const auto partition = cluster_.PartitionOn(near_, "t");
@@ -108,7 +108,7 @@ TEST_F(NearbyReadsTest, AFollowerWakesItsReadersWhenItHearsOfACommit) {
   partition->Unwatch(watch);
 }
 
-TEST_F(NearbyReadsTest, FollowersSendAwayWhomTheyCannotServe) {
+TEST_F(NearbyReadsTest, FollowersRejectReadsThatTheyCannotServe) {
   EXPECT_EQ(ErrorOf(near_, From(0, {far_})), Errc::kNotLeader);
   EXPECT_EQ(ErrorOf(near_, From(7, {near_})), Errc::kLeaderNotReady);
   EXPECT_EQ(ErrorOf(leader_, From(7, {near_})), Errc::kOffsetOutOfRange);
@@ -120,7 +120,7 @@ TEST_F(NearbyReadsTest, FollowersSendAwayWhomTheyCannotServe) {
   EXPECT_EQ(ErrorOf(near_, older), Errc::kFencedLeaderEpoch);
 }
 
-TEST_F(NearbyReadsTest, WithoutALeaderNobodyIsServed) {
+TEST_F(NearbyReadsTest, AFollowerWithoutALeaderServesNoReads) {
   cluster_.Kill(leader_);
   cluster_.Kill(far_);
   ASSERT_TRUE(cluster_.RunUntil(

@@ -37,7 +37,7 @@ class ProducerKeeperTest : public ::testing::Test {
     cluster_.StartAll();
     ASSERT_TRUE(cluster_.CreateTopic("t", configs));
   }
-  // Once it leads and knows its producers.
+  // Waits until the partition has a leader and its producer state is ready.
   DataPartition& Leader() {
     EXPECT_TRUE(cluster_.RunUntil([&] { return cluster_.LeaderOf("t") == kNode; }));
     auto& partition = dynamic_cast<DataPartition&>(*cluster_.PartitionOn(kNode, "t"));
@@ -70,7 +70,7 @@ class ProducerKeeperTest : public ::testing::Test {
   template <class Call>
   Result Await(Call call) {
     std::optional<Result> result;
-    call([&result](Result answer) { result = std::move(answer); });
+    call([&result](Result response) { result = std::move(response); });
     EXPECT_TRUE(cluster_.RunUntil([&] { return result.has_value(); }));
     return result.value_or(absl::UnknownError("no response"));
   }
@@ -120,9 +120,9 @@ class ProducerKeeperTest : public ::testing::Test {
 TEST_F(ProducerKeeperTest, ACrashKeepsAnAbortInThePartOfASegmentThatCompactionDidNotReach) {
   dedupe_bytes_ = 200;  // Seven keys.
   Start({{"cleanup.policy", "compact"}});
-  BatchBuilder twice = Batch({}, -1);
-  ASSERT_THAT(Produce(twice), IsOk());
-  ASSERT_THAT(Produce(twice), IsOk());
+  BatchBuilder repeated = Batch({}, -1);
+  ASSERT_THAT(Produce(repeated), IsOk());
+  ASSERT_THAT(Produce(repeated), IsOk());
   for (int i = 0; i < 38; ++i) ASSERT_THAT(Produce(Batch({}, -1)), IsOk());
   ASSERT_THAT(WriteInTransaction(kWriter, 0), IsOk());
   StopAndStart();

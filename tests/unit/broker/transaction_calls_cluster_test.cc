@@ -1,4 +1,4 @@
-// Transactions over several partitions of whole brokers: their markers, and the offsets of groups.
+// Transactions over several partitions in a test cluster: markers and transactional offset commits.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -31,7 +31,7 @@ class TransactionCallsClusterTest : public ::testing::Test {
   }
   void Write(const std::string& topic) {
     BatchBuilder batch;
-    batch.more_attributes = 0x10;  // Of a transaction.
+    batch.more_attributes = 0x10;  // Transactional.
     batch.producer_id = kProducer.id;
     batch.producer_epoch = kProducer.epoch;
     batch.base_sequence = sequences_[topic]++;
@@ -43,21 +43,21 @@ class TransactionCallsClusterTest : public ::testing::Test {
     ASSERT_TRUE(*stored);
     ASSERT_TRUE(Leader(topic)->HasOpenTransaction(kProducer.id, kProducer.epoch));
   }
-  // Where the group's coordinator has an answer; else nothing.
+  // Returns the result of `query` on the group coordinator, or nullopt if no coordinator leads.
   template <class T>
-  std::optional<T> AskGroups(const std::function<std::optional<T>(GroupCoordinator&)>& ask) {
-    std::optional<T> answer;
+  std::optional<T> QueryGroups(const std::function<std::optional<T>(GroupCoordinator&)>& query) {
+    std::optional<T> response;
     const NodeId leader = cluster_.LeaderOf(kOffsets);
-    if (leader == kNoNode) return answer;
+    if (leader == kNoNode) return response;
     cluster_.PartitionOn(leader, kOffsets)->WithGroups([&](GroupCoordinator& groups) {
-      if (groups.leads()) answer = ask(groups);
+      if (groups.leads()) response = query(groups);
     });
-    return answer;
+    return response;
   }
   void CommitOffset(int64_t offset) {
     std::optional<absl::Status> done;
     ASSERT_TRUE(cluster_.RunUntil([&] {
-      return AskGroups<bool>([&](GroupCoordinator& groups) -> std::optional<bool> {
+      return QueryGroups<bool>([&](GroupCoordinator& groups) -> std::optional<bool> {
                GroupCoordinator::OffsetCommit commit;
                commit.producer = kProducer;
                commit.permit = Leader(kOffsets)->EnterTransaction(kProducer, -1);
@@ -71,33 +71,33 @@ class TransactionCallsClusterTest : public ::testing::Test {
     ASSERT_TRUE(cluster_.RunUntil([&] { return done.has_value(); }));
     ASSERT_TRUE(done->ok()) << *done;
   }
-  // Steps until a coordinator shows this offset, and whether another one is pending.
-  bool Shows(int64_t offset, bool pending) {
+  // Runs until the coordinator reports this committed offset and this pending state.
+  bool AwaitOffset(int64_t offset, bool pending) {
     return cluster_.RunUntil([&] {
-      return AskGroups<bool>([&](GroupCoordinator& groups) -> std::optional<bool> {
+      return QueryGroups<bool>([&](GroupCoordinator& groups) -> std::optional<bool> {
                const auto offsets = groups.OffsetsOf("g");
-               const bool there = *offsets != nullptr && (*offsets)->contains({"a", 0});
-               const int64_t now = there ? (*offsets)->at({"a", 0}).offset.value() : -1;
-               if (now != offset || groups.HasPending("g", {"a", 0}) != pending)
+               const bool exists = *offsets != nullptr && (*offsets)->contains({"a", 0});
+               const int64_t committed = exists ? (*offsets)->at({"a", 0}).offset.value() : -1;
+               if (committed != offset || groups.HasPending("g", {"a", 0}) != pending)
                  return std::nullopt;
                return true;
              })
           .has_value();
     });
   }
-  std::vector<absl::Status> End(NodeId asked, const std::vector<std::string>& topics,
+  std::vector<absl::Status> End(NodeId sender, const std::vector<std::string>& topics,
                                 TransactionResult result) {
     std::vector<TopicPartition> partitions;
     for (const std::string& topic : topics) partitions.emplace_back(topic, 0);
-    std::optional<std::vector<absl::Status>> answer;
-    cluster_.core(asked).WriteMarkers(
+    std::optional<std::vector<absl::Status>> response;
+    cluster_.core(sender).WriteMarkers(
         {.producer_id = kProducer.id,
          .producer_epoch = kProducer.epoch,
          .coordinator_epoch = 1,
          .result = result},
-        partitions, In(10'000), 0, [&](const std::vector<absl::Status>& done) { answer = done; });
-    EXPECT_TRUE(cluster_.RunUntil([&] { return answer.has_value(); }));
-    return answer.value_or(std::vector<absl::Status>());
+        partitions, In(10'000), 0, [&](const std::vector<absl::Status>& done) { response = done; });
+    EXPECT_TRUE(cluster_.RunUntil([&] { return response.has_value(); }));
+    return response.value_or(std::vector<absl::Status>());
   }
   MonoTime In(int milliseconds) { return cluster_.clock().Mono() + Millis(milliseconds); }
 
@@ -106,7 +106,7 @@ class TransactionCallsClusterTest : public ::testing::Test {
   TestCluster cluster_{3};
 };
 
-TEST_F(TransactionCallsClusterTest, EveryBrokerFindsTheLeadersAndFindsThemAgain) {
+TEST_F(TransactionCallsClusterTest, EveryBrokerRoutesMarkersToTheLeaders) {
   for (int32_t node = 1; node <= 3; ++node) {
     Write("a");
     Write("b");
@@ -118,7 +118,7 @@ TEST_F(TransactionCallsClusterTest, EveryBrokerFindsTheLeadersAndFindsThemAgain)
   }
 }
 
-TEST_F(TransactionCallsClusterTest, ALeaderThatDiesIsReplacedInTime) {
+TEST_F(TransactionCallsClusterTest, AMarkerReachesTheSuccessorOfADeadLeader) {
   Write("a");
   const NodeId dead = cluster_.LeaderOf("a");
   cluster_.Kill(dead);
@@ -151,7 +151,7 @@ TEST_F(TransactionCallsClusterTest, MetadataFromBeforeARestartRoutesNoMarker) {
   EXPECT_THAT(End(NodeId(1), {"a"}, TransactionResult::kCommit), ElementsAre(IsOk()));
 }
 
-TEST_F(TransactionCallsClusterTest, AMarkerThatWaitsHoldsUpNoOtherInItsMessage) {
+TEST_F(TransactionCallsClusterTest, ABlockedMarkerDoesNotDelayOthersInItsMessage) {
   const NodeId leader = cluster_.LeaderOf("a");
   ASSERT_TRUE(cluster_.Move("b", {leader}));
   ASSERT_EQ(cluster_.LeaderOf("a"), leader);
@@ -170,19 +170,19 @@ TEST_F(TransactionCallsClusterTest, AMarkerThatWaitsHoldsUpNoOtherInItsMessage) 
   EXPECT_THAT(results["a"], IsOk());
 }
 
-TEST_F(TransactionCallsClusterTest, OffsetsAreCommittedWithTheTransactionWhoeverCoordinatesByThen) {
+TEST_F(TransactionCallsClusterTest, PendingOffsetsSurviveACoordinatorChange) {
   CommitOffset(5);
-  EXPECT_TRUE(Shows(-1, true));
+  EXPECT_TRUE(AwaitOffset(-1, true));
   cluster_.Kill(cluster_.LeaderOf(kOffsets));
-  EXPECT_TRUE(Shows(-1, true));
+  EXPECT_TRUE(AwaitOffset(-1, true));
   EXPECT_THAT(End(cluster_.LeaderOf(kOffsets), {kOffsets}, TransactionResult::kCommit),
               ElementsAre(absl::OkStatus()));
-  EXPECT_TRUE(Shows(5, false));
+  EXPECT_TRUE(AwaitOffset(5, false));
   CommitOffset(6);
-  EXPECT_TRUE(Shows(5, true));
+  EXPECT_TRUE(AwaitOffset(5, true));
   EXPECT_THAT(End(cluster_.LeaderOf(kOffsets), {kOffsets}, TransactionResult::kAbort),
               ElementsAre(absl::OkStatus()));
-  EXPECT_TRUE(Shows(5, false));
+  EXPECT_TRUE(AwaitOffset(5, false));
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
-// Transactional ids on three whole brokers: what was decided comes to pass, whoever dies.
+// The transaction coordinator on three brokers: a committed decision takes effect whichever brokers
+// crash.
 #include <gtest/gtest.h>
 
 #include "common/status.h"
@@ -19,45 +20,53 @@ class TransactionalIdsTest : public ::testing::Test {
     ASSERT_TRUE(cluster_.CreateTopic(kTopic));
   }
 
-  // Asks the coordinator, as a client does: again while it is told to.
+  // Sends `request` to the coordinator, and retries after retriable errors as a client does.
   template <class Request>
-  Producer Insist(Request request) {
+  Producer CallWithRetries(Request request) {
     while (true) {
-      auto answer = std::make_shared<std::optional<Producer>>();
+      auto response = std::make_shared<std::optional<Producer>>();
       const NodeId leader = cluster_.LeaderOf(kTopic);
       if (leader != kNoNode) {
-        cluster_.PartitionOn(leader, kTopic)->WithTransactions([&](TransactionCoordinator& ids) {
-          request(ids, [answer](Producer producer) { *answer = std::move(producer); });
-        });
+        cluster_.PartitionOn(leader, kTopic)
+            ->WithTransactions([&](TransactionCoordinator& coordinator) {
+              request(coordinator,
+                      [response](Producer producer) { *response = std::move(producer); });
+            });
       }
-      cluster_.RunUntil([&] { return answer->has_value(); }, 1000);
-      if (answer->has_value() && (*answer)->ok()) return **answer;
-      const Errc error = answer->has_value() ? ErrcOf((*answer)->status()) : Errc::kNotCoordinator;
-      const bool again = error == Errc::kNotCoordinator ||
-                         error == Errc::kCoordinatorNotAvailable ||
-                         error == Errc::kConcurrentTransactions;
-      if (!again || ++tries_ > 100) return answer->value_or(absl::UnknownError("no answer"));
+      cluster_.RunUntil([&] { return response->has_value(); }, 1000);
+      if (response->has_value() && (*response)->ok()) return **response;
+      const Errc error =
+          response->has_value() ? ErrcOf((*response)->status()) : Errc::kNotCoordinator;
+      const bool retriable = error == Errc::kNotCoordinator ||
+                             error == Errc::kCoordinatorNotAvailable ||
+                             error == Errc::kConcurrentTransactions;
+      if (!retriable || ++tries_ > 100)
+        return response->value_or(absl::UnknownError("no response"));
     }
   }
   Producer Init() {
-    return Insist([](TransactionCoordinator& ids, TransactionCoordinator::ProducerDone done) {
-      ids.InitProducer("id", 60'000, {}, std::move(done));
-    });
+    return CallWithRetries(
+        [](TransactionCoordinator& coordinator, TransactionCoordinator::ProducerDone done) {
+          coordinator.InitProducer("id", 60'000, {}, std::move(done));
+        });
   }
   Producer Add(const ProducerIdentity& producer) {
-    return Insist([&](TransactionCoordinator& ids, TransactionCoordinator::ProducerDone done) {
-      ids.AddPartitions("id", producer, {{"t", 0}}, 2,
-                        [producer, done = std::move(done)](const absl::Status& status) mutable {
-                          std::move(done)(status.ok() ? Producer(producer) : Producer(status));
-                        });
-    });
+    return CallWithRetries(
+        [&](TransactionCoordinator& coordinator, TransactionCoordinator::ProducerDone done) {
+          coordinator.AddPartitions(
+              "id", producer, {{"t", 0}}, 2,
+              [producer, done = std::move(done)](const absl::Status& status) mutable {
+                std::move(done)(status.ok() ? Producer(producer) : Producer(status));
+              });
+        });
   }
   Producer Commit(const ProducerIdentity& producer) {
-    return Insist([&](TransactionCoordinator& ids, TransactionCoordinator::ProducerDone done) {
-      ids.End("id", producer, TransactionResult::kCommit, 2, std::move(done));
-    });
+    return CallWithRetries(
+        [&](TransactionCoordinator& coordinator, TransactionCoordinator::ProducerDone done) {
+          coordinator.End("id", producer, TransactionResult::kCommit, 2, std::move(done));
+        });
   }
-  std::shared_ptr<Partition> Written() {
+  std::shared_ptr<Partition> DataLeader() {
     EXPECT_TRUE(cluster_.RunUntil([&] { return cluster_.LeaderOf("t") != kNoNode; }));
     return cluster_.PartitionOn(cluster_.LeaderOf("t"), "t");
   }
@@ -68,18 +77,18 @@ class TransactionalIdsTest : public ::testing::Test {
     batch.producer_epoch = producer.epoch;
     batch.base_sequence = 0;
     bool done = false;
-    Written()->ProduceInTransaction(
-        Written()->EnterTransaction(producer, 0), batch.Build(), Acks::kAll,
+    DataLeader()->ProduceInTransaction(
+        DataLeader()->EnterTransaction(producer, 0), batch.Build(), Acks::kAll,
         cluster_.clock().Mono() + Millis(30'000),
-        [&](const absl::StatusOr<ProduceResult>& put) { done = put.ok(); });
+        [&](const absl::StatusOr<ProduceResult>& result) { done = result.ok(); });
     EXPECT_TRUE(cluster_.RunUntil([&] { return done; }));
   }
-  // A transaction that has just been committed, as its producer was told.
-  ProducerIdentity Committed() {
+  // Runs a transaction until its commit is acknowledged. Returns the producer's next identity.
+  ProducerIdentity CommitTransaction() {
     const ProducerIdentity producer = Init().value();
     EXPECT_TRUE(Add(producer).ok());
     Write(producer);
-    EXPECT_TRUE(Written()->HasOpenTransaction(producer.id, producer.epoch));
+    EXPECT_TRUE(DataLeader()->HasOpenTransaction(producer.id, producer.epoch));
     const Producer next = Commit(producer);
     EXPECT_TRUE(next.ok()) << next.status();
     return next.value_or(producer);
@@ -107,13 +116,13 @@ class TransactionalIdsTest : public ::testing::Test {
 };
 
 TEST_F(TransactionalIdsTest, ADecisionOutlivesItsCoordinator) {
-  const ProducerIdentity next = Committed();
+  const ProducerIdentity next = CommitTransaction();
   cluster_.Kill(cluster_.LeaderOf(kTopic));
   ExpectVisible(next);
 }
 
 TEST_F(TransactionalIdsTest, ADecisionOutlivesAllBrokers) {
-  const ProducerIdentity next = Committed();
+  const ProducerIdentity next = CommitTransaction();
   cluster_.PowerLoss();
   cluster_.StartAll();
   ExpectVisible(next);

@@ -1,4 +1,4 @@
-// Transactions in one partition on three whole brokers: what readers of committed ones see, on
+// Transactions in one partition on three brokers: the records that read_committed consumers see,
 // whichever replica leads.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -28,12 +28,12 @@ class TransactionsTest : public ::testing::Test {
     EXPECT_TRUE(cluster_.RunUntil([&] { return cluster_.LeaderOf("t") != kNoNode; }));
     return cluster_.PartitionOn(cluster_.LeaderOf("t"), "t");
   }
-  // The offset, or -1.
+  // Returns the batch's offset, or -1 if the write fails.
   int64_t Write(int64_t producer, int32_t sequence, size_t bytes = 1, int16_t epoch = 0) {
     return WriteLate(Leader()->EnterTransaction({producer, epoch}, sequence), producer, sequence,
                      bytes, epoch);
   }
-  // The same for who has entered before.
+  // Like Write, with a permit that was obtained earlier.
   int64_t WriteLate(const TransactionPermit& permit, int64_t producer, int32_t sequence,
                     size_t bytes = 1, int16_t epoch = 0) {
     BatchBuilder batch;
@@ -45,22 +45,22 @@ class TransactionsTest : public ::testing::Test {
     std::optional<absl::StatusOr<ProduceResult>> result;
     Leader()->ProduceInTransaction(
         permit, batch.Build(), Acks::kAll, cluster_.clock().Mono() + Millis(30'000),
-        [&](absl::StatusOr<ProduceResult> put) { result = std::move(put); });
+        [&](absl::StatusOr<ProduceResult> response) { result = std::move(response); });
     EXPECT_TRUE(cluster_.RunUntil([&] { return result.has_value(); }));
     return result && result->ok() ? (*result)->base_offset.value() : -1;
   }
-  absl::Status End(int64_t producer, TransactionResult how, int16_t epoch = 0,
+  absl::Status End(int64_t producer, TransactionResult outcome, int16_t epoch = 0,
                    int32_t coordinator_epoch = 1, int64_t decision_offset = -1) {
     std::optional<absl::Status> result;
     Leader()->EndTransaction({.producer_id = producer,
                               .producer_epoch = epoch,
                               .coordinator_epoch = coordinator_epoch,
-                              .result = how,
+                              .result = outcome,
                               .decision_offset = Offset(decision_offset)},
                              cluster_.clock().Mono() + Millis(30'000),
                              [&](absl::Status status) { result = std::move(status); });
     EXPECT_TRUE(cluster_.RunUntil([&] { return result.has_value(); }));
-    return result.value_or(absl::UnknownError("no answer"));
+    return result.value_or(absl::UnknownError("no response"));
   }
   absl::Status Commit(int64_t producer) { return End(producer, TransactionResult::kCommit); }
   absl::Status Abort(int64_t producer) { return End(producer, TransactionResult::kAbort); }
@@ -76,7 +76,7 @@ class TransactionsTest : public ::testing::Test {
     EXPECT_TRUE(result && result->ok());
     return result && result->ok() ? **std::move(result) : ReadResult();
   }
-  // What a client gives to its application: offsets.
+  // The offsets that a read_committed consumer returns to its application.
   std::vector<int64_t> Committed() {
     std::vector<int64_t> offsets;
     int64_t from = 0;
@@ -84,12 +84,13 @@ class TransactionsTest : public ::testing::Test {
       for (const Bytes& bytes : read.batches) {
         const RecordBatchView batch(bytes.data());
         from = batch.next_offset().value();
-        const auto of_it = [&](const AbortedTransaction& aborted) {
+        const auto contains_batch = [&](const AbortedTransaction& aborted) {
           return aborted.producer_id == batch.producer_id() &&
                  aborted.first_offset <= batch.base_offset() &&
                  batch.base_offset() < aborted.last_offset;
         };
-        if (!batch.control() && std::none_of(read.aborted.begin(), read.aborted.end(), of_it)) {
+        if (!batch.control() &&
+            std::none_of(read.aborted.begin(), read.aborted.end(), contains_batch)) {
           offsets.push_back(batch.base_offset().value());
         }
       }
@@ -103,7 +104,7 @@ class TransactionsTest : public ::testing::Test {
     EXPECT_TRUE(cluster_.RunUntil([&] { return found.has_value(); }));
     return found && found->ok() ? (*found)->offset.value() : -1;
   }
-  // Until the leader knows its transactions again.
+  // Waits until the leader has loaded its transaction state.
   void AwaitReady() {
     ASSERT_TRUE(cluster_.RunUntil([&] { return Latest(Isolation::kReadCommitted) >= 0; }));
   }
@@ -111,7 +112,7 @@ class TransactionsTest : public ::testing::Test {
   TestCluster cluster_{3};
 };
 
-TEST_F(TransactionsTest, ReadersOfCommittedOnesStopWhereOneIsOpen) {
+TEST_F(TransactionsTest, ReadCommittedStopsAtAnOpenTransaction) {
   EXPECT_EQ(Write(5, 0), 0);
   EXPECT_EQ(Write(6, 0), 1);
   EXPECT_TRUE(Leader()->HasOpenTransaction(5, 0));
@@ -126,7 +127,7 @@ TEST_F(TransactionsTest, ReadersOfCommittedOnesStopWhereOneIsOpen) {
   EXPECT_EQ(Latest(Isolation::kReadCommitted), 4);
 }
 
-TEST_F(TransactionsTest, AMarkerThatComesAgainIsNotStoredAgainAndAnOldOneIsRefused) {
+TEST_F(TransactionsTest, ADuplicateMarkerIsNotStoredAndAnOldOneIsRejected) {
   Write(5, 0);
   EXPECT_TRUE(Commit(5).ok());
   const int64_t end = Latest(Isolation::kReadUncommitted);
@@ -135,7 +136,7 @@ TEST_F(TransactionsTest, AMarkerThatComesAgainIsNotStoredAgainAndAnOldOneIsRefus
   EXPECT_EQ(ErrcOf(End(5, TransactionResult::kAbort, 0, /*coordinator_epoch=*/0)),
             Errc::kTransactionCoordinatorFenced);
   EXPECT_TRUE(End(5, TransactionResult::kAbort, 1).ok());
-  EXPECT_EQ(Write(5, 1), -1) << "its epoch is over";
+  EXPECT_EQ(Write(5, 1), -1) << "its epoch is fenced";
 }
 
 TEST_F(TransactionsTest, ALateCopyOfAMarkerLeavesTheNextTransactionOpen) {
@@ -152,8 +153,8 @@ TEST_F(TransactionsTest, ALateCopyOfAMarkerLeavesTheNextTransactionOpen) {
   EXPECT_EQ(commit(53), 4);
 }
 
-// Or it would become part of the next transaction, or stay open for ever.
-TEST_F(TransactionsTest, ARecordThatWasLetInBeforeTheMarkerIsRefusedBehindIt) {
+// Otherwise the record would join the next transaction, or stay open forever.
+TEST_F(TransactionsTest, AMarkerInvalidatesEarlierPermits) {
   const TransactionPermit first = Leader()->EnterTransaction({5, 0}, 0);
   EXPECT_FALSE(first.open());
   EXPECT_TRUE(Abort(5).ok());
@@ -163,28 +164,28 @@ TEST_F(TransactionsTest, ARecordThatWasLetInBeforeTheMarkerIsRefusedBehindIt) {
   EXPECT_TRUE(Commit(5).ok());
   const TransactionPermit second = Leader()->EnterTransaction({5, 0}, 1);
   EXPECT_FALSE(second.open());
-  EXPECT_TRUE(Commit(5).ok()) << "as one that is sent again";
+  EXPECT_TRUE(Commit(5).ok()) << "a duplicate marker";
   EXPECT_EQ(WriteLate(second, 5, 1), -1);
   EXPECT_EQ(Latest(Isolation::kReadCommitted), 3);
 }
 
-TEST_F(TransactionsTest, WhoIsAloneCannotSayThatItStillLeads) {
-  const auto ask = [this](Partition& partition) {
-    auto said = std::make_shared<std::optional<absl::Status>>();
+TEST_F(TransactionsTest, ALeaderWithoutAQuorumCannotConfirmItsLeadership) {
+  const auto confirm = [this](Partition& partition) {
+    auto result = std::make_shared<std::optional<absl::Status>>();
     partition.ConfirmLeader(cluster_.clock().Mono() + Millis(500),
-                            [said](absl::Status status) { *said = std::move(status); });
-    EXPECT_TRUE(cluster_.RunUntil([&] { return said->has_value(); }, 1000));
-    return **said;
+                            [result](absl::Status status) { *result = std::move(status); });
+    EXPECT_TRUE(cluster_.RunUntil([&] { return result->has_value(); }, 1000));
+    return **result;
   };
-  EXPECT_TRUE(ask(*Leader()).ok());
+  EXPECT_TRUE(confirm(*Leader()).ok());
   const auto alone = Leader();
   for (const int node : {1, 2, 3}) {
     if (NodeId(node) != cluster_.LeaderOf("t")) cluster_.Kill(NodeId(node));
   }
-  EXPECT_FALSE(ask(*alone).ok());
+  EXPECT_FALSE(confirm(*alone).ok());
 }
 
-TEST_F(TransactionsTest, TheNextLeaderKnowsThem) {
+TEST_F(TransactionsTest, TransactionsSurviveALeaderChange) {
   Write(5, 0);
   EXPECT_TRUE(Abort(5).ok());
   Write(6, 0);
@@ -198,7 +199,7 @@ TEST_F(TransactionsTest, TheNextLeaderKnowsThem) {
   EXPECT_THAT(Committed(), ElementsAre(2, 3));
 }
 
-TEST_F(TransactionsTest, AfterEveryBrokerHasLostPowerTheyStillKnowThem) {
+TEST_F(TransactionsTest, TransactionsSurviveAPowerLossOfAllBrokers) {
   Write(5, 0);
   EXPECT_TRUE(Abort(5).ok());
   Write(6, 0);
@@ -211,8 +212,8 @@ TEST_F(TransactionsTest, AfterEveryBrokerHasLostPowerTheyStillKnowThem) {
   EXPECT_THAT(Committed(), ElementsAre(2));
 }
 
-// What aborted it is all that the log has left of the transaction.
-TEST_F(TransactionsTest, WhoeverCopiesTheLogKnowsThem) {
+// The transaction's first records are deleted, so only the copy's snapshot has its first offset.
+TEST_F(TransactionsTest, ASegmentCopyIncludesTheTransactions) {
   const NodeId away(cluster_.LeaderOf("t").value() % 3 + 1);
   cluster_.Kill(away);
   int32_t sequence = 0;

@@ -1,5 +1,6 @@
-// Producers whose last transaction cannot end keep retrying beside a healthy one. In virtual time
-// only waiting takes time, so the healthy producer's latency shows whether it queues behind them.
+// Producers whose previous transaction cannot complete keep retrying next to a healthy producer. In
+// virtual time only waiting takes time, so the healthy producer's latency shows whether it queues
+// behind them.
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
@@ -13,7 +14,7 @@ namespace {
 class WaitingProducersTest : public ::testing::Test {
  protected:
   template <class Request>
-  ProducerIdentity AskCoordinator(Request request) {
+  ProducerIdentity CallCoordinator(Request request) {
     std::optional<absl::StatusOr<ProducerIdentity>> result;
     cluster_.PartitionOn(NodeId(1), std::string(kTransactionsTopic))
         ->WithTransactions([&](TransactionCoordinator& coordinator) {
@@ -23,7 +24,7 @@ class WaitingProducersTest : public ::testing::Test {
     return result.value().value();
   }
   ProducerIdentity Init(const std::string& id) {
-    return AskCoordinator([&](TransactionCoordinator& coordinator, auto done) {
+    return CallCoordinator([&](TransactionCoordinator& coordinator, auto done) {
       coordinator.InitProducer(id, 60'000, {}, done);
     });
   }
@@ -37,7 +38,7 @@ class WaitingProducersTest : public ::testing::Test {
     Join({id, producer, {{topic, 0}}}, [&](const auto& statuses) { joined = statuses[0]; });
     EXPECT_TRUE(cluster_.RunUntil([&] { return joined.has_value(); }));
     EXPECT_THAT(joined.value(), IsOk()) << id;
-    return AskCoordinator([&](TransactionCoordinator& coordinator, auto done) {
+    return CallCoordinator([&](TransactionCoordinator& coordinator, auto done) {
       coordinator.End(id, producer, TransactionResult::kCommit, kVersionWithNewEpochs, done);
     });
   }
@@ -59,7 +60,7 @@ class WaitingProducersTest : public ::testing::Test {
   TestCluster cluster_{1};
 };
 
-TEST_F(WaitingProducersTest, AHealthyProducerDoesNotQueueBehindThem) {
+TEST_F(WaitingProducersTest, AHealthyProducerDoesNotQueueBehindBlockedProducers) {
   constexpr int kWaiting = 300;
   cluster_.adjust = [](BrokerConfig& config) { config.transactions.topic.partitions = 1; };
   cluster_.StartAll();

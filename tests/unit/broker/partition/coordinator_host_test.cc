@@ -8,24 +8,24 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::UnorderedElementsAre;
 
-// Notes what its host tells it.
+// Records the calls from its host.
 class FakeCoordinator final : public HostedCoordinator {
  public:
   absl::Status Apply(const KeyedRecord& record) override {
-    told.emplace_back(record.key.view());
+    events.emplace_back(record.key.view());
     return absl::OkStatus();
   }
-  void Clear() override { told.emplace_back("clear"); }
-  void Lead() override { told.emplace_back("lead"); }
-  void Resign() override { told.emplace_back("resign"); }
+  void Clear() override { events.emplace_back("clear"); }
+  void Lead() override { events.emplace_back("lead"); }
+  void Resign() override { events.emplace_back("resign"); }
   void Tick() override {
-    told.emplace_back("tick");
+    events.emplace_back("tick");
     deadline.reset();
   }
   std::optional<MonoTime> NextDeadline() const override { return deadline; }
-  void Expire() override { told.emplace_back("expire"); }
+  void Expire() override { events.emplace_back("expire"); }
 
-  std::vector<std::string> told;
+  std::vector<std::string> events;
   std::optional<MonoTime> deadline;
 };
 
@@ -39,15 +39,15 @@ class CoordinatorHostTest : public PartitionFixture {
 
   void Append(const std::string& key) {
     host_.Append({{Bytes::Copy(key), Bytes::Copy("value")}}, [this, key](absl::Status status) {
-      coordinator_.told.push_back(key + (status.ok() ? " kept" : " lost"));
-      last_ = std::move(status);
+      coordinator_.events.push_back(key + (status.ok() ? " committed" : " failed"));
+      last_status_ = std::move(status);
     });
   }
 
   void Await(const std::string& request) {
     host_.Await([this, request](absl::Status status) {
-      coordinator_.told.push_back(request + (status.ok() ? " served" : " refused"));
-      last_ = std::move(status);
+      coordinator_.events.push_back(request + (status.ok() ? " served" : " refused"));
+      last_status_ = std::move(status);
     });
   }
 
@@ -65,52 +65,53 @@ class CoordinatorHostTest : public PartitionFixture {
   FakeCoordinator coordinator_;
   CoordinatorHost host_{
       {context_, leadership_, reader_, writer_}, coordinator_, {Millis(5000), Millis(60'000)}};
-  absl::Status last_;
+  absl::Status last_status_;
 };
 
-TEST_F(CoordinatorHostTest, LeadsAndHearsOfItsRecordsBeforeTheyAreAnswered) {
+TEST_F(CoordinatorHostTest, AppliesRecordsBeforeCompletingTheirAppends) {
   Lead();
   host_.Start();
   Append("a");
   Append("b");
-  EXPECT_THAT(coordinator_.told, ElementsAre("lead"));
+  EXPECT_THAT(coordinator_.events, ElementsAre("lead"));
   Settle(home_, pool_);
-  EXPECT_THAT(coordinator_.told, ElementsAre("lead", "a", "b", "a kept", "b kept"));
+  EXPECT_THAT(coordinator_.events, ElementsAre("lead", "a", "b", "a committed", "b committed"));
 }
 
 TEST_F(CoordinatorHostTest, RequestsWaitInOrderForTheCoordinatorOfANewLeader) {
   StartBeforeTheFirstCommit();
   Await("first");
   Await("second");
-  EXPECT_THAT(coordinator_.told, ElementsAre());
+  EXPECT_THAT(coordinator_.events, ElementsAre());
   Settle(home_, pool_);
   Await("third");
-  EXPECT_THAT(coordinator_.told,
+  EXPECT_THAT(coordinator_.events,
               ElementsAre("lead", "first served", "second served", "third served"));
 }
 
-TEST_F(CoordinatorHostTest, RequestsAreRefusedIfTheCoordinatorLoadsForLong) {
+TEST_F(CoordinatorHostTest, RequestsFailIfTheTakeoverTakesTooLong) {
   StartBeforeTheFirstCommit();
   Await("first");
   home_.RunFor(Millis(500));  // The disk writes nothing until Settle.
-  EXPECT_THAT(coordinator_.told, ElementsAre("first refused"));
-  EXPECT_EQ(ErrcOf(last_), Errc::kCoordinatorLoading);
+  EXPECT_THAT(coordinator_.events, ElementsAre("first refused"));
+  EXPECT_EQ(ErrcOf(last_status_), Errc::kCoordinatorLoading);
   Await("second");
   host_.Stop();
-  EXPECT_THAT(coordinator_.told, ElementsAre("first refused", "resign", "second refused"));
-  EXPECT_EQ(ErrcOf(last_), Errc::kNotCoordinator);
+  EXPECT_THAT(coordinator_.events, ElementsAre("first refused", "resign", "second refused"));
+  EXPECT_EQ(ErrcOf(last_status_), Errc::kNotCoordinator);
   Settle(home_, pool_);
 }
 
-TEST_F(CoordinatorHostTest, ADrainWaitsForAppendsThatHaveNoPlaceInTheLogYet) {
+TEST_F(CoordinatorHostTest, ADrainWaitsForQueuedAppends) {
   core_options_.uncommitted_bytes_max = 1;
   Lead();
   host_.Start();
   Append("a");
   Append("b");
-  host_.Drain([this](const absl::Status&) { coordinator_.told.emplace_back("drained"); });
+  host_.Drain([this](const absl::Status&) { coordinator_.events.emplace_back("drained"); });
   Settle(home_, pool_);
-  EXPECT_THAT(coordinator_.told, ElementsAre("lead", "a", "a kept", "b", "b kept", "drained"));
+  EXPECT_THAT(coordinator_.events,
+              ElementsAre("lead", "a", "a committed", "b", "b committed", "drained"));
 }
 
 TEST_F(CoordinatorHostTest, AnAppendThatTimesOutFailsTheQueuedAppendsBehindIt) {
@@ -123,7 +124,8 @@ TEST_F(CoordinatorHostTest, AnAppendThatTimesOutFailsTheQueuedAppendsBehindIt) {
   Append("c");
   home_.RunFor(Millis(4500));
   Settle(home_, pool_);
-  EXPECT_THAT(coordinator_.told, UnorderedElementsAre("lead", "a lost", "b lost", "c lost", "a"));
+  EXPECT_THAT(coordinator_.events,
+              UnorderedElementsAre("lead", "a failed", "b failed", "c failed", "a"));
 }
 
 TEST_F(CoordinatorHostTest, AppendsAreRefusedUntilTheCoordinatorHasLearnedOfAFailure) {
@@ -132,37 +134,37 @@ TEST_F(CoordinatorHostTest, AppendsAreRefusedUntilTheCoordinatorHasLearnedOfAFai
   host_.Start();
   Append("a");
   Append("b");
-  writer_.FailOffered(MakeError(Errc::kNotEnoughReplicas, "a follower is down"));
+  writer_.FailQueued(MakeError(Errc::kNotEnoughReplicas, "a follower is down"));
   Append("c");
   Settle(home_, pool_);
   Append("d");
   Settle(home_, pool_);
-  EXPECT_THAT(coordinator_.told,
-              ElementsAre("lead", "b lost", "c lost", "a", "a kept", "d", "d kept"));
+  EXPECT_THAT(coordinator_.events,
+              ElementsAre("lead", "b failed", "c failed", "a", "a committed", "d", "d committed"));
 }
 
-TEST_F(CoordinatorHostTest, TicksAtTheDeadlineThatACallHasLeft) {
+TEST_F(CoordinatorHostTest, TicksAtTheDeadlineSetDuringRun) {
   Lead();
   host_.Start();
   host_.Run([this] { coordinator_.deadline = clock_.Mono() + Millis(10); });
   home_.RunFor(Millis(9));
-  EXPECT_THAT(coordinator_.told, ElementsAre("lead"));
+  EXPECT_THAT(coordinator_.events, ElementsAre("lead"));
   home_.RunFor(Millis(60'000));
-  EXPECT_THAT(coordinator_.told, ElementsAre("lead", "tick", "expire"));
+  EXPECT_THAT(coordinator_.events, ElementsAre("lead", "tick", "expire"));
 }
 
-TEST_F(CoordinatorHostTest, WhatIsNotAppliedWhenItStopsIsLost) {
+TEST_F(CoordinatorHostTest, StopFailsUnappliedAppends) {
   Lead();
   host_.Start();
   Append("a");
   host_.Stop();
   writer_.Fail(NotLeader());
   home_.RunReady();
-  EXPECT_THAT(coordinator_.told, ElementsAre("lead", "resign", "a lost"));
-  EXPECT_EQ(ErrcOf(last_), Errc::kNotCoordinator);
+  EXPECT_THAT(coordinator_.events, ElementsAre("lead", "resign", "a failed"));
+  EXPECT_EQ(ErrcOf(last_status_), Errc::kNotCoordinator);
 }
 
-TEST_F(CoordinatorHostTest, BeginsAnewWhereTheLogWasReplacedBeforeItWasApplied) {
+TEST_F(CoordinatorHostTest, ReappliesTheLogIfUnappliedRecordsWereReplaced) {
   Lead();
   host_.Start();
   Append("a");
@@ -170,20 +172,21 @@ TEST_F(CoordinatorHostTest, BeginsAnewWhereTheLogWasReplacedBeforeItWasApplied) 
   host_.OnReplaced(Offset(1));
   Append("b");
   Settle(home_, pool_);
-  EXPECT_THAT(coordinator_.told, ElementsAre("lead", "a", "a kept", "b", "b kept"));
+  EXPECT_THAT(coordinator_.events, ElementsAre("lead", "a", "a committed", "b", "b committed"));
   host_.OnReplaced(Offset(3));
   Append("c");
-  coordinator_.told.clear();
+  coordinator_.events.clear();
   Settle(home_, pool_);
-  EXPECT_THAT(coordinator_.told, ElementsAre("resign", "clear", "a", "b", "lead", "c", "c kept"));
+  EXPECT_THAT(coordinator_.events,
+              ElementsAre("resign", "clear", "a", "b", "lead", "c", "c committed"));
 }
 
-TEST_F(CoordinatorHostTest, TooMuchAtOnceIsRefused) {
+TEST_F(CoordinatorHostTest, RejectsAnOversizedAppend) {
   Lead();
   host_.Start();
   Append(std::string(17 << 20, 'a'));
   home_.RunReady();
-  EXPECT_EQ(ErrcOf(last_), Errc::kRecordTooLarge);
+  EXPECT_EQ(ErrcOf(last_status_), Errc::kRecordTooLarge);
   EXPECT_EQ(context_.offsets.next(), Offset(0));
 }
 
@@ -195,10 +198,10 @@ TEST_F(CoordinatorHostTest, ExpiresNothingWhileItsPreconditionFails) {
   Lead();
   host.Start();
   home_.RunFor(Millis(1500));
-  EXPECT_THAT(coordinator_.told, ElementsAre("lead"));
+  EXPECT_THAT(coordinator_.events, ElementsAre("lead"));
   caught_up = absl::OkStatus();
   home_.RunFor(Millis(1000));
-  EXPECT_THAT(coordinator_.told, ElementsAre("lead", "expire"));
+  EXPECT_THAT(coordinator_.events, ElementsAre("lead", "expire"));
   host.Stop();
 }
 

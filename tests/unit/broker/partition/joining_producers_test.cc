@@ -14,7 +14,7 @@ ProducerBatch AbortMarker(int64_t producer, int16_t epoch, bool raises_epoch) {
   return marker;
 }
 
-TEST(JoiningProducersTest, AMarkerEndsWhatItsEpochSays) {
+TEST(JoiningProducersTest, AMarkerCancelsOnlyTheTicketOfItsTransaction) {
   JoiningProducers joining;
   EXPECT_FALSE(joining.TicketOf({7, 2}));
   const uint64_t ticket = joining.Begin({7, 2});
@@ -23,7 +23,7 @@ TEST(JoiningProducersTest, AMarkerEndsWhatItsEpochSays) {
   joining.OnMarker(AbortMarker(8, 2, false));
   joining.OnMarker(AbortMarker(7, 1, false));
   joining.OnMarker(AbortMarker(7, 2, /*raises_epoch=*/true));
-  EXPECT_EQ(joining.TicketOf({7, 2}), ticket) << "those are of other transactions";
+  EXPECT_EQ(joining.TicketOf({7, 2}), ticket) << "those markers belong to other transactions";
   joining.OnMarker(AbortMarker(7, 2, false));
   EXPECT_FALSE(joining.TicketOf({7, 2}));
   joining.Begin({7, 2});
@@ -50,7 +50,7 @@ TEST(JoiningProducersTest, ARequestWithAnotherEpochCancelsNoTicket) {
   EXPECT_EQ(joining.TicketOf({7, 2}), ticket);
 }
 
-TEST(JoiningProducersTest, TheLastOnesAreRemembered) {
+TEST(JoiningProducersTest, RemembersOnlyRecentProducers) {
   JoiningProducers joining(/*kept=*/10);
   for (int64_t producer = 0; producer < 1000; ++producer) joining.Begin({producer, 0});
   for (int64_t producer = 990; producer < 1000; ++producer) {

@@ -25,24 +25,24 @@ TEST_F(LeadershipTest, AnnouncesTheIsrOnceItsFirstEntryIsCommitted) {
   EXPECT_EQ(leadership_.confirmed_term(), context_.replica.core().term());
 }
 
-TEST_F(LeadershipTest, TellsOnceThatTheMembersAreTheWantedOnes) {
+TEST_F(LeadershipTest, ReportsTheTargetMembersOnce) {
   Lead();
-  EXPECT_THAT(members_told_, IsEmpty());
+  EXPECT_THAT(members_reported_, IsEmpty());
   leadership_.SetWanted(Wanted(5), kSelf);
-  for (int turn = 0; turn < 3; ++turn) {
+  for (int iteration = 0; iteration < 3; ++iteration) {
     context_.replica.MarkDirty();
     Settle(home_, pool_);
   }
-  EXPECT_THAT(members_told_, ElementsAre(LogIndex(5)));
+  EXPECT_THAT(members_reported_, ElementsAre(LogIndex(5)));
 }
 
 TEST_F(LeadershipTest, ALeaderThatCannotAppendLeavesTheIsr) {
   Lead();
-  EXPECT_TRUE(leadership_.HasMinimum());
+  EXPECT_TRUE(leadership_.HasMinIsr());
   const uint64_t version = announced_.back().isr_version;
   leadership_.SetCanAppend(kSelf, false);
   OnProgress();
-  EXPECT_FALSE(leadership_.HasMinimum());
+  EXPECT_FALSE(leadership_.HasMinIsr());
   EXPECT_GT(announced_.back().isr_version, version);
   EXPECT_THAT(announced_.back().isr, IsEmpty());
 }

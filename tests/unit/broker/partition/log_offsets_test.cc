@@ -35,7 +35,7 @@ TEST_F(LogOffsetsTest, TheHighWatermarkFollowsTheCommit) {
   EXPECT_EQ(offsets_.high_watermark(), Offset(2));
 }
 
-TEST_F(LogOffsetsTest, OffsetsOfTruncatedRecordsAreGivenAgain) {
+TEST_F(LogOffsetsTest, OffsetsOfTruncatedRecordsAreReused) {
   offsets_.OnAppended({Record(1, 0), Record(2, 1), Record(3, 2)});
   offsets_.OnTruncated(LogIndex(2), Offset(1));
   EXPECT_EQ(offsets_.next(), Offset(1));

@@ -1,5 +1,5 @@
-// One replica of a partition, the only one of its group, on a shard of fakes. For tests of the
-// parts that a partition is joined from.
+// A partition with a single replica, on a shard built from fakes. For tests of the parts of
+// DataPartition.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -38,13 +38,13 @@ class PartitionFixture : public ::testing::Test, protected ReplicaEvents {
     home_.Drop();
   }
 
-  // Opens an empty log, and has the replica elected.
+  // Opens an empty log and runs until the replica is the leader.
   void Lead() {
     Campaign();
     Settle(home_, pool_);
   }
 
-  // The same, but the election has only begun.
+  // Like Lead, but only starts the election.
   void Campaign() {
     const storage::LogIdentity identity{core_options_.group, "t", 0, TopicId{{1, 2, 3}}};
     auto log = storage::Log::Open(shard_.log_env(), identity, "data/t-0",
@@ -63,7 +63,8 @@ class PartitionFixture : public ::testing::Test, protected ReplicaEvents {
     context_.replica.Attach(std::move(core), *std::move(log));
   }
 
-  // What DataPartition does with the leadership and the offsets. Tests of other parts add those.
+  // Forwards events to the leadership and the offsets, as DataPartition does. Tests of other parts
+  // override these methods to forward to those parts too.
   void OnRole() override { leadership_.OnRole(); }
   void OnAppended(const std::vector<LogEntry>& entries) override {
     context_.offsets.OnAppended(entries);
@@ -105,7 +106,7 @@ class PartitionFixture : public ::testing::Test, protected ReplicaEvents {
                 .on_fatal = [](const absl::Status& status) { ADD_FAILURE() << status; }}};
   raft::CoreOptions core_options_;
   std::vector<LeaderState> announced_;
-  std::vector<LogIndex> members_told_;
+  std::vector<LogIndex> members_reported_;
   PartitionContext context_{shard_, PartitionIdentity{TopicId{{1, 2, 3}}, "t", 0, RaftGroupId(7)},
                             std::make_shared<TopicConfig>(), *this};
   Leadership leadership_{
@@ -113,7 +114,7 @@ class PartitionFixture : public ::testing::Test, protected ReplicaEvents {
       {kSelf},
       Millis(10'000),
       {.announce = [this](const LeaderState& state) { announced_.push_back(state); },
-       .members = [this](RaftGroupId, LogIndex wish) { members_told_.push_back(wish); },
+       .members = [this](RaftGroupId, LogIndex version) { members_reported_.push_back(version); },
        .ended = [] {},
        .isr_changed = [this] { OnProgress(); }}};
 };

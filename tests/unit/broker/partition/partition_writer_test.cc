@@ -33,7 +33,7 @@ class PartitionWriterTest : public PartitionFixture {
   std::vector<Errc> failures_;
 };
 
-TEST_F(PartitionWriterTest, AnswersWhenTheRecordIsOnTheDisk) {
+TEST_F(PartitionWriterTest, AcknowledgesOnceTheRecordIsOnDisk) {
   Lead();
   Produce(Acks::kAll);
   Produce(Acks::kLeader);
@@ -43,11 +43,11 @@ TEST_F(PartitionWriterTest, AnswersWhenTheRecordIsOnTheDisk) {
   EXPECT_THAT(offsets_, ::testing::UnorderedElementsAre(0, 1));
 }
 
-TEST_F(PartitionWriterTest, ABatchWithoutAPlaceInTheLogTimesOutAndLeavesNoTrace) {
+TEST_F(PartitionWriterTest, AQueuedBatchTimesOutWithoutUsingAnOffset) {
   core_options_.uncommitted_bytes_max = 1;
   Lead();
   Produce(Acks::kAll);
-  Produce(Acks::kAll, 1000);  // It waits, for the disk does not take the first one.
+  Produce(Acks::kAll, 1000);  // Queued, because the first batch is not written yet.
   home_.RunFor(Millis(1000));
   EXPECT_THAT(failures_, ElementsAre(Errc::kTimedOut));
   Settle(home_, pool_);
@@ -55,7 +55,7 @@ TEST_F(PartitionWriterTest, ABatchWithoutAPlaceInTheLogTimesOutAndLeavesNoTrace)
   EXPECT_EQ(context_.offsets.next(), Offset(1));
 }
 
-TEST_F(PartitionWriterTest, TakesBatchesInOrderOnceThereIsRoom) {
+TEST_F(PartitionWriterTest, ProposesQueuedBatchesInOrder) {
   core_options_.uncommitted_bytes_max = 1;
   Lead();
   for (int i = 0; i < 3; ++i) Produce(Acks::kAll);
@@ -63,7 +63,7 @@ TEST_F(PartitionWriterTest, TakesBatchesInOrderOnceThereIsRoom) {
   EXPECT_THAT(offsets_, ElementsAre(0, 1, 2));
 }
 
-TEST_F(PartitionWriterTest, RefusesAcksAllWithTooFewInSync) {
+TEST_F(PartitionWriterTest, RejectsAcksAllWithTooFewInSyncReplicas) {
   TopicConfig config;
   config.min_insync_replicas = 2;
   context_.config = std::make_shared<TopicConfig>(config);
@@ -75,7 +75,7 @@ TEST_F(PartitionWriterTest, RefusesAcksAllWithTooFewInSync) {
   EXPECT_THAT(offsets_, ElementsAre(0));
 }
 
-TEST_F(PartitionWriterTest, WhoeverWaitsHearsOfTheEnd) {
+TEST_F(PartitionWriterTest, FailCompletesAllPendingRequests) {
   core_options_.uncommitted_bytes_max = 1;
   Lead();
   Produce(Acks::kLeader);

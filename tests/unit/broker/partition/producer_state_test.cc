@@ -151,9 +151,9 @@ TEST_F(ProducerStateTest, TheLastSequenceComesFromOffsetsNotFromTheNumberOfRecor
 TEST_F(ProducerStateTest, AnErrorSaysWhatWasExpected) {
   Apply(1, 7, 4, 0);
   EXPECT_THAT(std::string(state_.Check(Batch(7, 4, 9)).status().message()),
-              HasSubstr("sequence 9 of producer 7, epoch 4, is out of order: 1 is the next one"));
+              HasSubstr("sequence 9 of producer 7, epoch 4, is out of order: expected 1"));
   EXPECT_THAT(std::string(state_.Check(Batch(7, 3, 9)).status().message()),
-              HasSubstr("producer 7 has epoch 4 by now, 3 is older"));
+              HasSubstr("epoch 3 of producer 7 is older than its current epoch 4"));
 }
 
 TEST_F(ProducerStateTest, TruncationBringsBackTheBatchThatMadeRoom) {

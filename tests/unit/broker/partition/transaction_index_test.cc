@@ -38,7 +38,7 @@ class TransactionIndexTest : public ::testing::Test {
     state_.Apply(LogIndex(index), StepAt(index, producer_id, step));
   }
   int64_t End(int64_t high_watermark = 1000) {
-    return state_.StableEnd(Offset(high_watermark)).value();
+    return state_.LastStableOffset(Offset(high_watermark)).value();
   }
   std::vector<AbortedTransaction> Aborted(int64_t from = 0, int64_t end = 1000) {
     return state_.AbortedIn(Offset(from), Offset(end));
@@ -47,7 +47,7 @@ class TransactionIndexTest : public ::testing::Test {
   TransactionIndex state_;
 };
 
-// As where compaction has dropped the markers.
+// Compaction may already have removed the aborted records.
 TEST_F(TransactionIndexTest, AReplayDoesNotListAnAbortThatCompactionHasPassed) {
   state_.ForgetBelow(Offset(25));
   Apply(1, 7, kRecords);
@@ -59,7 +59,7 @@ TEST_F(TransactionIndexTest, AReplayDoesNotListAnAbortThatCompactionHasPassed) {
               ElementsAre(AbortedTransaction{7, Offset(30), Offset(40)}));
 }
 
-TEST_F(TransactionIndexTest, AllMayHaveEndedWithoutAMarker) {
+TEST_F(TransactionIndexTest, EndAllEndsTransactionsWithoutAMarker) {
   Apply(1, 7, kRecords);
   state_.Committed(LogIndex(1));
   state_.EndAll();
@@ -70,7 +70,7 @@ TEST_F(TransactionIndexTest, AllMayHaveEndedWithoutAMarker) {
   EXPECT_EQ(End(), 30);
 }
 
-TEST_F(TransactionIndexTest, TheStableEndIsWhereTheOldestOpenTransactionBegins) {
+TEST_F(TransactionIndexTest, TheLastStableOffsetIsTheStartOfTheOldestOpenTransaction) {
   EXPECT_EQ(End(), 1000);
   Apply(1, 7, kRecords);
   Apply(2, 8, kRecords);
@@ -89,7 +89,7 @@ TEST_F(TransactionIndexTest, TheStableEndIsWhereTheOldestOpenTransactionBegins) 
   EXPECT_EQ(state_.open_from(), std::nullopt);
 }
 
-TEST_F(TransactionIndexTest, NamesTheAbortedOnesThatReachIntoARange) {
+TEST_F(TransactionIndexTest, ListsAbortedTransactionsThatOverlapARange) {
   Apply(1, 7, kRecords);
   Apply(2, 8, kRecords);
   Apply(3, 8, kAbort);
@@ -112,7 +112,7 @@ TEST_F(TransactionIndexTest, AMarkerWithoutRecordsChangesNothing) {
   EXPECT_TRUE(state_.empty());
 }
 
-TEST_F(TransactionIndexTest, WhatWasTruncatedNeverWas) {
+TEST_F(TransactionIndexTest, TruncatedEntriesHaveNoEffect) {
   Apply(1, 7, kRecords);
   Apply(2, 7, kAbort);
   Apply(3, 7, kRecords);
@@ -138,40 +138,40 @@ TEST_F(TransactionIndexTest, IsFullWhileTooManyAreOpenOrWereAborted) {
   EXPECT_EQ(Aborted().size(), 2U);
 }
 
-TEST_F(TransactionIndexTest, ADamagedSnapshotIsRefused) {
+TEST_F(TransactionIndexTest, RejectsACorruptSnapshot) {
   for (int64_t i = 0; i < 3; ++i) Apply(i + 1, i, kRecords);
   Apply(4, 0, kAbort);
   state_.Committed(LogIndex(4));
-  const std::string sound = state_.Encode();
-  ASSERT_TRUE(TransactionIndex::Decode(sound).ok());
-  for (size_t size = 0; size < sound.size(); ++size) {
-    EXPECT_EQ(ErrcOf(TransactionIndex::Decode(sound.substr(0, size)).status()), Errc::kStorage);
+  const std::string intact = state_.Encode();
+  ASSERT_TRUE(TransactionIndex::Decode(intact).ok());
+  for (size_t size = 0; size < intact.size(); ++size) {
+    EXPECT_EQ(ErrcOf(TransactionIndex::Decode(intact.substr(0, size)).status()), Errc::kStorage);
   }
-  for (size_t at = 0; at < sound.size() * 8; ++at) {
-    std::string damaged = sound;
+  for (size_t at = 0; at < intact.size() * 8; ++at) {
+    std::string damaged = intact;
     damaged[at / 8] = static_cast<char>(damaged[at / 8] ^ (1 << at % 8));
     EXPECT_FALSE(TransactionIndex::Decode(damaged).ok()) << at;
   }
 }
 
-// Does the same things to a TransactionIndex and to a log, and answers each question from the whole
-// log too.
+// Applies the same random operations to a TransactionIndex and to a log, and compares each query
+// with the result of scanning the whole log.
 class TransactionModel {
  public:
   explicit TransactionModel(uint64_t seed) : random_(seed) {}
 
   void Step() {
-    const uint64_t what = random_.Below(100);
-    if (what < 70) {
+    const uint64_t choice = random_.Below(100);
+    if (choice < 70) {
       Append();
-    } else if (what < 80) {
+    } else if (choice < 80) {
       commit_ += static_cast<int64_t>(random_.Below(last_ - commit_ + 1));
       state_.Committed(LogIndex(commit_));
-    } else if (what < 90) {
+    } else if (choice < 90) {
       last_ = commit_ + static_cast<int64_t>(random_.Below(last_ - commit_ + 1));
       std::erase_if(log_, [this](const auto& entry) { return entry.first > last_; });
       state_.TruncateTo(LogIndex(last_ + 1));
-    } else if (what < 95) {
+    } else if (choice < 95) {
       Restore();
     } else {
       forgotten_ = std::max(forgotten_, static_cast<int64_t>(random_.Below(commit_ + 1)) * 10);
@@ -189,7 +189,7 @@ class TransactionModel {
     state_.Apply(LogIndex(last_), log_[last_]);
   }
 
-  // As a start does: a snapshot of something committed, and the log above it.
+  // Simulates a restart: decodes a snapshot of the committed state and replays the later entries.
   void Restore() {
     const auto restored = TransactionIndex::Decode(state_.AsOf(LogIndex(commit_)).Encode());
     ASSERT_TRUE(restored.ok()) << restored.status();
@@ -215,7 +215,7 @@ class TransactionModel {
     }
     Offset stable(commit_ * 10 + 10);
     for (const auto& [producer, first] : open) stable = std::min(stable, first);
-    EXPECT_EQ(state_.StableEnd(Offset(commit_ * 10 + 10)), stable);
+    EXPECT_EQ(state_.LastStableOffset(Offset(commit_ * 10 + 10)), stable);
     const Offset from(static_cast<int64_t>(random_.Below(last_ * 10 + 10)));
     const Offset end = from + static_cast<int64_t>(random_.Below(100));
     std::erase_if(aborted, [&](const AbortedTransaction& transaction) {
