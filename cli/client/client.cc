@@ -17,11 +17,11 @@ constexpr int32_t kBootstrapNode = -1;
 // The correlation id of a connection's first request is "\r\n\r\n". An HTTP server then responds at
 // once, where it would otherwise wait for the end of a line.
 constexpr int32_t kLineEnds = 0x0D0A0D0A;
-constexpr milliseconds kPatienceWithNewTopics{1'000};
+constexpr milliseconds kUnknownTopicRetryTime{1'000};
 
-// As Kafka's AdminClient names the call in its errors.
+// The name that Kafka's AdminClient gives the call in its errors.
 std::string CallName(const Target& target, kafka::ApiKey api) {
-  // Their coordinator is looked for first.
+  // For these targets, Kafka's message names the coordinator lookup.
   const bool has_coordinator =
       target.kind == Target::Kind::kGroup || target.kind == Target::Kind::kTransaction;
   const std::string_view lookup = has_coordinator ? "(api=FIND_COORDINATOR)" : "";
@@ -50,17 +50,17 @@ bool IsConnectionGone(ErrorCode code) {
   return code == ErrorCode::kNetworkException || code == ErrorCode::kRequestTimedOut;
 }
 
-// The newest version of an API that is wanted: later ones name topics by their ids alone.
+// The newest version to use. Later versions of the offset APIs identify topics only by id.
 int16_t NewestVersion(const kafka::ApiInfo& api) {
-  const bool has_names_to_9 =
+  const bool is_offset_api =
       api.key == kafka::ApiKey::kOffsetCommit || api.key == kafka::ApiKey::kOffsetFetch;
-  return has_names_to_9 ? int16_t{9} : api.max_version;
+  return is_offset_api ? int16_t{9} : api.max_version;
 }
 
 // The newest version that the codec and the peer share.
 absl::StatusOr<int16_t> CommonVersion(const kafka::ApiVersionsResponse& peer, kafka::ApiKey api) {
   const kafka::ApiInfo& own = *kafka::FindApi(static_cast<int16_t>(api));
-  // The first question: every broker since 2.4 understands it.
+  // The first request of a connection. Every broker since Kafka 2.4 supports this version.
   if (api == kafka::ApiKey::kApiVersions && peer.api_keys.empty()) return int16_t{3};
   for (const auto& offered : peer.api_keys) {
     if (offered.api_key != static_cast<int16_t>(api)) continue;
@@ -71,7 +71,7 @@ absl::StatusOr<int16_t> CommonVersion(const kafka::ApiVersionsResponse& peer, ka
                     fmt::format("The node does not support {}", Capitals(own.name)));
 }
 
-// What the codec has to say, as an error of the protocol.
+// Converts a codec error into a Kafka error.
 absl::Status AsKafkaError(const absl::Status& status) {
   if (status.ok() || !ExceptionName(status).empty()) return status;
   return KafkaError(ErrorCode::kUnsupportedVersion, std::string(status.message()));
@@ -97,13 +97,13 @@ absl::StatusOr<kafka::MetadataResponse> Client::Metadata(const std::vector<std::
   } else {
     for (const std::string& topic : *topics) request.topics->push_back({{}, topic});
   }
-  const size_t asked = topics == nullptr ? 0 : std::set(topics->begin(), topics->end()).size();
-  return Send<kafka::MetadataResponse>(Target::Any(), request, [asked](const auto& response) {
+  const size_t requested = topics == nullptr ? 0 : std::set(topics->begin(), topics->end()).size();
+  return Send<kafka::MetadataResponse>(Target::Any(), request, [requested](const auto& response) {
     RETURN_IF_ERROR(ErrorOf(response));
     const auto has_name = [](const auto& topic) { return topic.name.has_value(); };
-    const bool is_whole =
-        response.topics.size() >= asked && std::ranges::all_of(response.topics, has_name);
-    return is_whole ? absl::OkStatus() : IncompleteResponse();
+    const bool is_complete =
+        response.topics.size() >= requested && std::ranges::all_of(response.topics, has_name);
+    return is_complete ? absl::OkStatus() : IncompleteResponse();
   });
 }
 
@@ -125,12 +125,12 @@ absl::StatusOr<kafka::ApiVersionsResponse> Client::ApiVersions(const Target& tar
 bool Client::IsWorthRetrying(const absl::Status& status, Time since) const {
   const ErrorCode code = CodeOf(status);
   if (code == ErrorCode::kUnknownTopicOrPartition || code == ErrorCode::kUnknownTopicId) {
-    return network_.Now() - since < kPatienceWithNewTopics;
+    return network_.Now() - since < kUnknownTopicRetryTime;
   }
   return kafka::IsRetriable(code);
 }
 
-// Partitions that have no leader get their outcome.
+// Groups `partitions` by leader. Those without a leader get an error in `outcomes`.
 absl::StatusOr<std::map<int32_t, std::vector<TopicPartition>>> Client::ByLeader(
     const std::vector<TopicPartition>& partitions, Outcomes& outcomes) {
   std::set<std::string> names;
@@ -164,28 +164,29 @@ Client::Outcomes Client::AskLeaders(const std::vector<TopicPartition>& partition
   const auto all = [&outcomes](const std::vector<TopicPartition>& of, const absl::Status& status) {
     for (const TopicPartition& each : of) outcomes[each] = status;
   };
-  std::vector<TopicPartition> open = partitions;
+  std::vector<TopicPartition> pending = partitions;
   for (milliseconds pause = settings_.retry_backoff;;
        pause = std::min(2 * pause, settings_.retry_backoff_max)) {
-    const auto by_leader = ByLeader(open, outcomes);
+    const auto by_leader = ByLeader(pending, outcomes);
     if (!by_leader.ok()) {
-      all(open, by_leader.status());
+      all(pending, by_leader.status());
       return outcomes;
     }
-    for (const auto& [node, theirs] : *by_leader) {
-      // By one of its partitions, so that a retry goes to whoever leads then.
-      const Target leader = Target::Leader(theirs.front().topic, theirs.front().partition);
-      const absl::StatusOr<Outcomes> answered = ask(leader, theirs);
-      all(theirs, answered.ok() ? IncompleteResponse() : answered.status());
-      if (!answered.ok()) continue;
-      for (const TopicPartition& each : theirs) {
-        const auto found = answered->find(each);
-        if (found != answered->end()) outcomes[each] = found->second;
+    for (const auto& [node, led] : *by_leader) {
+      // Address the leader by one of its partitions, so that a retry follows a leader change.
+      const Target leader = Target::Leader(led.front().topic, led.front().partition);
+      const absl::StatusOr<Outcomes> results = ask(leader, led);
+      all(led, results.ok() ? IncompleteResponse() : results.status());
+      if (!results.ok()) continue;
+      for (const TopicPartition& each : led) {
+        const auto found = results->find(each);
+        if (found != results->end()) outcomes[each] = found->second;
       }
     }
-    std::erase_if(
-        open, [&](const TopicPartition& each) { return !IsWorthRetrying(outcomes[each], begin); });
-    if (open.empty() || network_.Now() + pause >= begin + settings_.api_timeout) return outcomes;
+    std::erase_if(pending, [&](const TopicPartition& each) {
+      return !IsWorthRetrying(outcomes[each], begin);
+    });
+    if (pending.empty() || network_.Now() + pause >= begin + settings_.api_timeout) return outcomes;
     network_.Pause(pause);
   }
 }
@@ -194,20 +195,20 @@ absl::Status Client::Exchange(const Target& target, kafka::ApiKey api, Encode en
                               Decode decode) {
   const Time begin = network_.Now();
   const Time end = begin + settings_.api_timeout;
-  absl::Status answered;  // The last error that a broker gave.
+  absl::Status broker_error;  // The last error that a broker returned.
   for (milliseconds pause = settings_.retry_backoff;;
        pause = std::min(2 * pause, settings_.retry_backoff_max)) {
     const Time deadline = std::min(end, network_.Now() + settings_.request_timeout);
     const absl::Status status = AsKafkaError(Attempt(target, api, encode, decode, deadline));
     const ErrorCode code = CodeOf(status);
     if (!IsWorthRetrying(status, begin)) return status;
-    if (!IsConnectionGone(code)) answered = status;
+    if (!IsConnectionGone(code)) broker_error = status;
     cluster_.reset();
     nodes_.clear();
     if (network_.Now() + pause >= end) break;
     network_.Pause(pause);
   }
-  if (!answered.ok()) return answered;
+  if (!broker_error.ok()) return broker_error;
   return KafkaError(
       ErrorCode::kRequestTimedOut,
       fmt::format("Timed out waiting for a node assignment. Call: {}", CallName(target, api)));
@@ -227,8 +228,8 @@ absl::Status Client::CallOnce(Link& link, kafka::ApiKey api, Encode encode, Deco
                               Time deadline) {
   ASSIGN_OR_RETURN(const int16_t version, CommonVersion(link.versions, api));
   ASSIGN_OR_RETURN(const std::vector<Bytes> frame, encode(version));
-  ASSIGN_OR_RETURN(Bytes answer, link.connection->Call(frame, deadline));
-  kafka::Reader reader(std::move(answer));
+  ASSIGN_OR_RETURN(Bytes response, link.connection->Call(frame, deadline));
+  kafka::Reader reader(std::move(response));
   RETURN_IF_ERROR(kafka::DecodeResponseHeader(reader, api, version).status());
   return decode(reader, version);
 }
@@ -250,7 +251,7 @@ absl::StatusOr<Client::Broker> Client::BrokerOf(const Target& target, Time deadl
   for (const Broker& broker : cluster_->brokers) {
     if (broker.node_id == node) return broker;
   }
-  return KafkaError(ErrorCode::kNetworkException, fmt::format("broker {} is not there", node));
+  return KafkaError(ErrorCode::kNetworkException, fmt::format("broker {} is not available", node));
 }
 
 absl::StatusOr<int32_t> Client::NodeOf(const Target& target, Time deadline) {
@@ -270,7 +271,7 @@ absl::StatusOr<Client::Link*> Client::AnyLink(Time deadline) {
   for (const Endpoint& endpoint : settings_.bootstrap) {
     const absl::StatusOr<Link*> link = LinkToEndpoint(endpoint, kBootstrapNode, deadline);
     if (link.ok()) return link;
-    // A broker that is starting is waited for, even if another address is no broker.
+    // A broker that is starting is waited for, even if another address is not a broker.
     if (error.ok() || !kafka::IsRetriable(CodeOf(error))) error = link.status();
   }
   return error.ok() ? KafkaError(ErrorCode::kNetworkException) : error;
@@ -293,12 +294,12 @@ absl::StatusOr<Client::Link*> Client::LinkToEndpoint(const Endpoint& endpoint, i
   kafka::ApiVersionsRequest request;
   request.client_software_name = "garam";
   request.client_software_version = "1";
-  ASSIGN_OR_RETURN(link.versions, Ask<kafka::ApiVersionsResponse>(link, request, deadline));
+  ASSIGN_OR_RETURN(link.versions, SendOnce<kafka::ApiVersionsResponse>(link, request, deadline));
   return &(links_[endpoint] = std::move(link));
 }
 
 template <class Response, class Request>
-absl::StatusOr<Response> Client::Ask(Link& link, const Request& request, Time deadline) {
+absl::StatusOr<Response> Client::SendOnce(Link& link, const Request& request, Time deadline) {
   Response response;
   const auto encode = [&](int16_t version) {
     return kafka::EncodeRequest(request, version, kLineEnds, settings_.client_id);
@@ -316,7 +317,7 @@ absl::Status Client::RefreshCluster(Time deadline) {
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   ASSIGN_OR_RETURN(kafka::MetadataResponse cluster,
-                   Ask<kafka::MetadataResponse>(*link, request, deadline));
+                   SendOnce<kafka::MetadataResponse>(*link, request, deadline));
   cluster_ = std::make_unique<kafka::MetadataResponse>(std::move(cluster));
   return absl::OkStatus();
 }
@@ -327,7 +328,7 @@ absl::StatusOr<int32_t> Client::LeaderOf(const Target& target, Time deadline) {
   request.topics->push_back({{}, target.name});
   request.allow_auto_topic_creation = false;
   ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata,
-                   Ask<kafka::MetadataResponse>(*link, request, deadline));
+                   SendOnce<kafka::MetadataResponse>(*link, request, deadline));
   for (const auto& topic : metadata.topics) {
     RETURN_IF_ERROR(KafkaError(topic.error_code));
     for (const auto& partition : topic.partitions) {
@@ -345,7 +346,7 @@ absl::StatusOr<int32_t> Client::CoordinatorOf(const Target& target, Time deadlin
   request.key_type = target.kind == Target::Kind::kTransaction ? 1 : 0;
   request.coordinator_keys.push_back(target.name);
   ASSIGN_OR_RETURN(const kafka::FindCoordinatorResponse response,
-                   Ask<kafka::FindCoordinatorResponse>(*link, request, deadline));
+                   SendOnce<kafka::FindCoordinatorResponse>(*link, request, deadline));
   if (response.coordinators.empty()) return KafkaError(ErrorCode::kCoordinatorNotAvailable);
   const auto& found = response.coordinators[0];
   RETURN_IF_ERROR(ErrorOf(found));

@@ -1,9 +1,10 @@
-// A client of a cluster for what waits for answers: one request after the other, as Kafka's
-// AdminClient sends them.
+// A synchronous client for administrative requests. It routes and retries them as Kafka's
+// AdminClient does, one request at a time.
 //
-// Threads: one. Errors: KafkaError. A failed connection, a time-out and a retriable error are tried
-// again, with longer and longer pauses, until ClientSettings::api_timeout is over; a topic that is
-// not there for a second only, in case it is new.
+// Threads: one.
+// Errors:  KafkaError. Connection failures, timeouts and retriable errors are retried with
+//          exponential backoff until ClientSettings::api_timeout has passed. An unknown topic is
+//          retried for only a second, in case it has just been created.
 #pragma once
 
 #include <functional>
@@ -37,7 +38,7 @@ struct ClientSettings {
   milliseconds connection_timeout{10'000};
 };
 
-// Who is to answer a request.
+// The broker to which a request is sent.
 struct Target {
   enum class Kind { kAny, kController, kNode, kLeader, kGroup, kTransaction };
 
@@ -58,7 +59,7 @@ struct Target {
   std::string name{};
 };
 
-// The error of an answer as a whole or of one of its rows, where its kind has one.
+// The error of a response or of one of its items. OK if the type has no error field.
 template <class Response>
 absl::Status ErrorOf(const Response& response) {
   if constexpr (requires { response.error_message; }) {
@@ -73,30 +74,29 @@ absl::Status ErrorOf(const Response& response) {
 // The error for a response that leaves out something that the request named.
 absl::Status IncompleteResponse();
 
-// The first error of an answer's rows, of which the request asked for at least `asked`. An answer
-// without them is not a success.
-template <class Row>
-absl::Status FirstError(const std::vector<Row>& rows, size_t asked = 1) {
-  for (const Row& row : rows) RETURN_IF_ERROR(ErrorOf(row));
-  return rows.size() < asked ? IncompleteResponse() : absl::OkStatus();
+// The first error among the items of a response. Fewer than `requested` items are an error too.
+template <class Item>
+absl::Status FirstError(const std::vector<Item>& items, size_t requested = 1) {
+  for (const Item& item : items) RETURN_IF_ERROR(ErrorOf(item));
+  return items.size() < requested ? IncompleteResponse() : absl::OkStatus();
 }
 
-// The same for the partitions of an answer's topics.
+// The same for the partitions of a response's topics.
 template <class Topic>
-absl::Status FirstPartitionError(const std::vector<Topic>& topics, size_t asked) {
-  size_t answered = 0;
+absl::Status FirstPartitionError(const std::vector<Topic>& topics, size_t requested) {
+  size_t returned = 0;
   for (const Topic& topic : topics) {
     RETURN_IF_ERROR(FirstError(topic.partitions, 0));
-    answered += topic.partitions.size();
+    returned += topic.partitions.size();
   }
-  return answered < asked ? IncompleteResponse() : absl::OkStatus();
+  return returned < requested ? IncompleteResponse() : absl::OkStatus();
 }
 
 class Client {
  public:
   using Warn = std::function<void(std::string_view)>;
 
-  // `network` outlives it. `warn` gets a line for each address that does not answer.
+  // `network` must outlive the client. `warn` is called once for each unreachable address.
   Client(ClientSettings settings, Network& network, Warn warn);
   ~Client();
 
@@ -105,8 +105,8 @@ class Client {
     return std::exchange(settings_.api_timeout, timeout);
   }
 
-  // Sends `request` in the newest version that both sides speak. `check` says what an answer is
-  // worth: an error that is retriable asks again, another one ends the call.
+  // Sends `request` in the newest version that both sides support. `check` extracts the error from
+  // a response: a retriable error repeats the request, and any other is returned.
   template <class Response, class Request>
   absl::StatusOr<Response> Send(
       const Target& target, const Request& request,
@@ -123,27 +123,26 @@ class Client {
     return response;
   }
 
-  // What became of each partition.
+  // The result for each partition.
   using Outcomes = std::map<TopicPartition, absl::Status>;
-  // Asks a leader for its partitions. The error of a partition is its outcome; an error that is
-  // returned is that of all of them.
+  // Sends a request for `partitions` to their leader, and returns the result for each. If it
+  // returns an error instead, that error applies to all of them.
   using AskLeader = absl::FunctionRef<absl::StatusOr<Outcomes>(
       const Target& leader, const std::vector<TopicPartition>& partitions)>;
 
-  // Calls `ask` for each leader of `partitions`, and again for those with a retriable error. The
-  // result has exactly `partitions`, whichever the leaders mention.
+  // Calls `ask` for each leader of `partitions`, and again for the partitions that had a retriable
+  // error. The result has exactly `partitions`, even if the responses name others.
   Outcomes AskLeaders(const std::vector<TopicPartition>& partitions, AskLeader ask);
 
-  // The named topics, or all of them for null; none is created. A topic's own error is in its row,
-  // and every row has a name.
+  // The metadata of `topics`, or of all topics if it is null. It never creates a topic. A topic's
+  // error is in its entry, and every entry has a name.
   absl::StatusOr<kafka::MetadataResponse> Metadata(const std::vector<std::string>* topics);
-  // The same without topics, remembered until something fails.
+  // The metadata without topics. It is cached until a request is retried.
   absl::StatusOr<kafka::MetadataResponse> Cluster();
-  // Who is the controller, leads the partition, or coordinates the group; one attempt. They
-  // are remembered as the cluster is.
+  // Looks up the broker for `target`, without retries. The result is cached like Cluster().
   using Broker = kafka::MetadataResponse::MetadataResponseBroker;
   absl::StatusOr<Broker> BrokerOf(const Target& target);
-  // What a node says it speaks.
+  // The API versions that a broker supports.
   absl::StatusOr<kafka::ApiVersionsResponse> ApiVersions(const Target& target);
 
  private:
@@ -162,18 +161,18 @@ class Client {
                        Time deadline);
   absl::Status CallOnce(Link& link, kafka::ApiKey api, Encode encode, Decode decode, Time deadline);
 
-  // Each of these connects where there is no connection yet.
+  // These open a connection if there is none yet.
   absl::StatusOr<Link*> LinkTo(const Target& target, Time deadline);
   absl::StatusOr<Link*> AnyLink(Time deadline);
   absl::StatusOr<Link*> LinkToEndpoint(const Endpoint& endpoint, int32_t node, Time deadline);
 
-  // One attempt to learn where to go.
+  // These make a single attempt to look up the broker.
   absl::StatusOr<Broker> BrokerOf(const Target& target, Time deadline);
   absl::StatusOr<int32_t> NodeOf(const Target& target, Time deadline);
   absl::StatusOr<int32_t> LeaderOf(const Target& target, Time deadline);
   absl::StatusOr<int32_t> CoordinatorOf(const Target& target, Time deadline);
   template <class Response, class Request>
-  absl::StatusOr<Response> Ask(Link& link, const Request& request, Time deadline);
+  absl::StatusOr<Response> SendOnce(Link& link, const Request& request, Time deadline);
   absl::Status RefreshCluster(Time deadline);
 
   ClientSettings settings_;
@@ -182,7 +181,7 @@ class Client {
   std::map<Endpoint, Link> links_;
   std::map<Endpoint, bool> warned_;
   std::unique_ptr<kafka::MetadataResponse> cluster_;
-  std::map<Target, int32_t> nodes_;  // Of leaders and coordinators, as long as cluster_.
+  std::map<Target, int32_t> nodes_;  // Leaders and coordinators; cleared with cluster_.
 };
 
 }  // namespace garam::client

@@ -9,12 +9,13 @@ namespace {
 constexpr int8_t kSet = 0;
 constexpr int8_t kDelete = 1;
 
-// A broker answers for itself.
+// A request about one broker's configuration must go to that broker.
 Target TargetOf(const ConfigResource& resource) {
   int32_t node = 0;
-  const bool is_brokers =
+  const bool is_broker_resource =
       resource.type == ResourceType::kBroker || resource.type == ResourceType::kBrokerLogger;
-  return is_brokers && ParseNumber(resource.name, node) ? Target::Node(node) : Target::Any();
+  return is_broker_resource && ParseNumber(resource.name, node) ? Target::Node(node)
+                                                                : Target::Any();
 }
 
 }  // namespace
@@ -24,10 +25,10 @@ absl::StatusOr<std::vector<Config>> DescribeConfigs(Client& client,
   kafka::DescribeConfigsRequest request;
   request.include_synonyms = true;
   request.resources.push_back({static_cast<int8_t>(resource.type), resource.name, std::nullopt});
-  ASSIGN_OR_RETURN(auto answer, client.Send<kafka::DescribeConfigsResponse>(
-                                    TargetOf(resource), request,
-                                    [](const auto& each) { return FirstError(each.results); }));
-  return std::move(answer.results[0].configs);
+  ASSIGN_OR_RETURN(auto response, client.Send<kafka::DescribeConfigsResponse>(
+                                      TargetOf(resource), request,
+                                      [](const auto& each) { return FirstError(each.results); }));
+  return std::move(response.results[0].configs);
 }
 
 absl::Status AlterConfigs(Client& client, const ConfigResource& resource,
@@ -46,7 +47,7 @@ absl::Status AlterConfigs(Client& client, const ConfigResource& resource,
   return client
       .Send<kafka::IncrementalAlterConfigsResponse>(
           TargetOf(resource), request,
-          [](const auto& answer) { return FirstError(answer.responses); })
+          [](const auto& response) { return FirstError(response.responses); })
       .status();
 }
 

@@ -1,4 +1,4 @@
-// Settings of topics, brokers and so on, as the cluster keeps them.
+// Reads and changes the configurations of topics, brokers and other resources.
 #pragma once
 
 #include <optional>
@@ -21,20 +21,20 @@ enum class ResourceType : int8_t {
 
 struct ConfigResource {
   ResourceType type = ResourceType::kTopic;
-  std::string name{};  // A broker's id; empty: all brokers.
+  std::string name{};  // For brokers: the id, or empty for the cluster-wide defaults.
 };
 
 struct ConfigChange {
   std::string name;
-  std::optional<std::string> value;  // None: as it is by itself.
+  std::optional<std::string> value;  // Without a value, the override is deleted.
 };
 
 using Config = kafka::DescribeConfigsResponse::DescribeConfigsResourceResult;
 
-// All settings of a resource, with where their values are from.
+// All configuration entries of a resource, with the sources of their values.
 absl::StatusOr<std::vector<Config>> DescribeConfigs(Client& client, const ConfigResource& resource);
 
-// All changes or none.
+// Applies all changes or none.
 absl::Status AlterConfigs(Client& client, const ConfigResource& resource,
                           const std::vector<ConfigChange>& changes);
 

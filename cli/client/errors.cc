@@ -15,13 +15,13 @@ using kafka::ErrorCode;
 constexpr char kPayload[] = "garam/kafka-error";
 constexpr std::string_view kExceptionPackage = "org.apache.kafka.common.errors";
 
-struct Row {
+struct ErrorInfo {
   ErrorCode code;
   std::string_view exception;  // Empty: the code's name in camel case.
   std::string_view text;       // Empty: brokers always send one.
 };
-// What people search the web for, word by word.
-constexpr Row kErrorRows[] = {
+// The texts match Kafka's exactly, so that a web search finds them.
+constexpr ErrorInfo kErrorInfos[] = {
     {ErrorCode::kUnknownServerError, "UnknownServerException",
      "The server experienced an unexpected error when processing the request."},
     {ErrorCode::kOffsetOutOfRange, "",
@@ -115,10 +115,10 @@ constexpr Row kErrorRows[] = {
     {ErrorCode::kInvalidRegularExpression, "InvalidRegularExpression", ""},
 };
 
-const Row* Find(ErrorCode code) {
-  const auto* row = std::find_if(std::begin(kErrorRows), std::end(kErrorRows),
-                                 [&](const Row& each) { return each.code == code; });
-  return row == std::end(kErrorRows) ? nullptr : row;
+const ErrorInfo* Find(ErrorCode code) {
+  const auto* info = std::find_if(std::begin(kErrorInfos), std::end(kErrorInfos),
+                                  [&](const ErrorInfo& each) { return each.code == code; });
+  return info == std::end(kErrorInfos) ? nullptr : info;
 }
 
 // UNKNOWN_TOPIC_OR_PARTITION is an UnknownTopicOrPartitionException.
@@ -136,8 +136,8 @@ std::string CamelCase(ErrorCode code) {
 
 absl::Status KafkaError(ErrorCode code, std::string_view message) {
   if (code == ErrorCode::kNone) return absl::OkStatus();
-  const Row* row = Find(code);
-  if (message.empty() && row != nullptr) message = row->text;
+  const ErrorInfo* info = Find(code);
+  if (message.empty() && info != nullptr) message = info->text;
   if (message.empty()) message = kafka::ErrorCodeName(code);
   absl::Status status(absl::StatusCode::kUnknown, {message.data(), message.size()});
   status.SetPayload(kPayload, absl::Cord(std::to_string(static_cast<int>(code))));
@@ -154,12 +154,12 @@ ErrorCode CodeOf(const absl::Status& status) {
 std::string ExceptionName(const absl::Status& status) {
   if (!status.GetPayload(kPayload)) return {};
   const ErrorCode code = CodeOf(status);
-  const Row* row = Find(code);
-  if (row == nullptr || row->exception.empty())
+  const ErrorInfo* info = Find(code);
+  if (info == nullptr || info->exception.empty())
     return fmt::format("{}.{}", kExceptionPackage, CamelCase(code));
-  return row->exception.starts_with("org.")
-             ? std::string(row->exception)
-             : fmt::format("{}.{}", kExceptionPackage, row->exception);
+  return info->exception.starts_with("org.")
+             ? std::string(info->exception)
+             : fmt::format("{}.{}", kExceptionPackage, info->exception);
 }
 
 }  // namespace garam::client

@@ -1,5 +1,4 @@
-// Errors of Kafka's protocol as a Status: code, exception and text as Kafka's own clients have
-// them.
+// Kafka protocol errors as a Status, with the code, exception name and text of Kafka's clients.
 //
 // Threads: any.
 #pragma once
@@ -12,14 +11,14 @@
 
 namespace garam::client {
 
-// With the text that Kafka's clients have for the code where `message` is empty. Ok for kNone.
+// If `message` is empty, uses the text that Kafka's clients have for the code. OK for kNone.
 absl::Status KafkaError(kafka::ErrorCode code, std::string_view message = {});
 
 // kNone for an ok status, kUnknownServerError for one that KafkaError did not make.
 kafka::ErrorCode CodeOf(const absl::Status& status);
 
 // The class that Kafka's clients throw, for example
-// org.apache.kafka.common.errors.TopicExistsException; empty for what no broker answered.
+// org.apache.kafka.common.errors.TopicExistsException. Empty unless KafkaError made the status.
 std::string ExceptionName(const absl::Status& status);
 
 }  // namespace garam::client

@@ -23,7 +23,7 @@ using kafka::ErrorCode;
 using ClassicGroup = kafka::DescribeGroupsResponse::DescribedGroup;
 using ConsumerGroup = kafka::ConsumerGroupDescribeResponse::DescribedGroup;
 
-// Requests have each topic once: partitions come sorted by it.
+// Partitions must be added in the order of their topics, so that the request has each topic once.
 template <class Topics, class Partition>
 void AddPartition(Topics& topics, const std::string& topic, Partition partition) {
   if (topics.empty() || topics.back().name != topic) topics.emplace_back().name = topic;
@@ -51,14 +51,14 @@ std::vector<TopicPartition> PartitionsOf(
 
 constexpr std::string_view kStreamsProtocolType = "streams";
 
-// Committed offsets alone make a group without a protocol.
-bool IsOfConsumers(std::string_view protocol_type) {
+// A group that only has committed offsets has no protocol type.
+bool IsConsumerProtocol(std::string_view protocol_type) {
   return protocol_type.empty() || protocol_type == kafka::kConsumerProtocolType;
 }
 
-// Other programs form groups as well, and what their members have are no partitions.
+// Other programs also form groups, but their assignments are not partitions.
 absl::Status CheckConsumers(const ClassicGroup& group) {
-  if (IsOfConsumers(group.protocol_type)) return absl::OkStatus();
+  if (IsConsumerProtocol(group.protocol_type)) return absl::OkStatus();
   return KafkaError(
       ErrorCode::kInconsistentGroupProtocol,
       fmt::format("GroupId {} is not a consumer group ({}).", group.group_id, group.protocol_type));
@@ -91,18 +91,18 @@ void Fill(GroupDescription& description, const ConsumerGroup& group) {
   }
 }
 
-// Asks for one group by `Request`; the rest of `description` is there.
+// Describes the group `description.id` with `request`, and fills in `description`.
 template <class Response, class Request>
 absl::Status Describe(Client& client, const Request& request, GroupDescription& description) {
-  ASSIGN_OR_RETURN(const Response answer,
+  ASSIGN_OR_RETURN(const Response response,
                    client.Send<Response>(Target::Group(description.id), request,
                                          [](const auto& each) { return FirstError(each.groups); }));
-  RETURN_IF_ERROR(CheckConsumers(answer.groups.front()));
-  Fill(description, answer.groups.front());
+  RETURN_IF_ERROR(CheckConsumers(response.groups.front()));
+  Fill(description, response.groups.front());
   return absl::OkStatus();
 }
 
-// How many partitions each topic has that a subtopology reads.
+// The partition count of each input topic, by subtopology.
 using InputsBySubtopology = std::map<std::string, std::map<std::string, int32_t>>;
 
 absl::StatusOr<InputsBySubtopology> ReadInputs(Client& client, const StreamsGroup& group) {
@@ -119,25 +119,25 @@ absl::StatusOr<InputsBySubtopology> ReadInputs(Client& client, const StreamsGrou
     partitions[topic.name.value_or("")] = static_cast<int32_t>(topic.partitions.size());
   }
   for (const auto& subtopology : *group.topology->subtopologies) {
-    auto& of = inputs[subtopology.subtopology_id];
-    for (const std::string& topic : subtopology.source_topics) of[topic] = partitions[topic];
+    auto& counts = inputs[subtopology.subtopology_id];
+    for (const std::string& topic : subtopology.source_topics) counts[topic] = partitions[topic];
     for (const auto& topic : subtopology.repartition_source_topics) {
-      of[topic.name] = topic.partitions;
+      counts[topic.name] = topic.partitions;
     }
   }
   return inputs;
 }
 
-// A task reads its partition of each input that has so many.
+// Task n reads partition n of each input topic that has such a partition.
 std::vector<TopicPartition> PartitionsOf(
     const std::vector<kafka::StreamsGroupDescribeResponse::TaskIds>& tasks,
     const InputsBySubtopology& inputs) {
   std::vector<TopicPartition> partitions;
-  for (const auto& row : tasks) {
-    const auto subtopology = inputs.find(row.subtopology_id);
+  for (const auto& entry : tasks) {
+    const auto subtopology = inputs.find(entry.subtopology_id);
     if (subtopology == inputs.end()) continue;
     for (const auto& [topic, count] : subtopology->second) {
-      for (const int32_t number : row.partitions) {
+      for (const int32_t number : entry.partitions) {
         if (number < count) partitions.push_back({topic, number});
       }
     }
@@ -165,10 +165,10 @@ absl::StatusOr<std::vector<GroupListing>> ListAllGroups(Client& client,
   request.states_filter.assign(states.begin(), states.end());
   std::vector<GroupListing> listings;
   for (const auto& broker : cluster.brokers) {
-    ASSIGN_OR_RETURN(const auto answer,
+    ASSIGN_OR_RETURN(const auto response,
                      client.Send<kafka::ListGroupsResponse>(Target::Node(broker.node_id), request));
-    for (const auto& group : answer.groups) {
-      // Brokers write types small.
+    for (const auto& group : response.groups) {
+      // Brokers return the type in lower case.
       std::string type = group.group_type;
       if (!type.empty()) type[0] = static_cast<char>(std::toupper(type[0]));
       listings.push_back({group.group_id, std::move(type), group.group_state, group.protocol_type});
@@ -187,7 +187,7 @@ absl::StatusOr<std::vector<GroupListing>> ListGroups(Client& client,
                                                      const std::vector<std::string>& states) {
   ASSIGN_OR_RETURN(std::vector<GroupListing> listings, ListAllGroups(client, types, states));
   std::erase_if(listings, [](const GroupListing& group) {
-    return group.protocol != kStreamsProtocolType && !IsOfConsumers(group.protocol);
+    return group.protocol != kStreamsProtocolType && !IsConsumerProtocol(group.protocol);
   });
   return listings;
 }
@@ -214,11 +214,11 @@ absl::StatusOr<StreamsGroup> ReadStreamsGroup(Client& client, const std::string&
   kafka::StreamsGroupDescribeRequest request;
   request.include_topology_description = with_topology_description;
   request.group_ids.push_back(group);
-  ASSIGN_OR_RETURN(const auto answer, client.Send<kafka::StreamsGroupDescribeResponse>(
-                                          Target::Group(group), request, [](const auto& each) {
-                                            return FirstError(each.groups);
-                                          }));
-  StreamsGroup found = answer.groups.front();
+  ASSIGN_OR_RETURN(const auto response, client.Send<kafka::StreamsGroupDescribeResponse>(
+                                            Target::Group(group), request, [](const auto& each) {
+                                              return FirstError(each.groups);
+                                            }));
+  StreamsGroup found = response.groups.front();
   found.group_id = group;
   return found;
 }
@@ -255,15 +255,15 @@ absl::StatusOr<GroupDescription> DescribeGroup(Client& client, const std::string
 
 absl::StatusOr<CommittedOffsets> FetchOffsets(Client& client, const std::string& group) {
   kafka::OffsetFetchRequest request;
-  auto& asked = request.groups.emplace_back();
-  asked.group_id = group;
-  asked.topics.reset();
-  ASSIGN_OR_RETURN(const auto answer, client.Send<kafka::OffsetFetchResponse>(
-                                          Target::Group(group), request, [](const auto& each) {
-                                            return FirstError(each.groups);
-                                          }));
+  auto& requested = request.groups.emplace_back();
+  requested.group_id = group;
+  requested.topics.reset();
+  ASSIGN_OR_RETURN(const auto response, client.Send<kafka::OffsetFetchResponse>(
+                                            Target::Group(group), request, [](const auto& each) {
+                                              return FirstError(each.groups);
+                                            }));
   CommittedOffsets offsets;
-  for (const auto& found : answer.groups) {
+  for (const auto& found : response.groups) {
     for (const auto& topic : found.topics) {
       for (const auto& partition : topic.partitions) {
         RETURN_IF_ERROR(KafkaError(partition.error_code));
@@ -337,9 +337,11 @@ absl::Status CommitOffsets(Client& client, const std::string& group,
                                                                           offset, -1, ""});
   }
   return client
-      .Send<kafka::OffsetCommitResponse>(
-          Target::Group(group), request,
-          [&](const auto& answer) { return FirstPartitionError(answer.topics, offsets.size()); })
+      .Send<kafka::OffsetCommitResponse>(Target::Group(group), request,
+                                         [&](const auto& response) {
+                                           return FirstPartitionError(response.topics,
+                                                                      offsets.size());
+                                         })
       .status();
 }
 
@@ -348,9 +350,9 @@ absl::Status RemoveMembers(Client& client, const std::string& group,
   kafka::LeaveGroupRequest request;
   request.group_id = group;
   for (const MemberIdentity& member : members) {
-    auto& row = request.members.emplace_back();
-    row.member_id = member.id;
-    row.group_instance_id = member.instance_id;
+    auto& entry = request.members.emplace_back();
+    entry.member_id = member.id;
+    entry.group_instance_id = member.instance_id;
   }
   const auto check = [&](const kafka::LeaveGroupResponse& response) {
     RETURN_IF_ERROR(ErrorOf(response));
@@ -369,13 +371,13 @@ absl::StatusOr<Client::Outcomes> DeleteOffsets(Client& client, const std::string
     AddPartition(request.topics, each.topic,
                  kafka::OffsetDeleteRequest::OffsetDeleteRequestPartition{each.partition});
   }
-  ASSIGN_OR_RETURN(const auto answer,
+  ASSIGN_OR_RETURN(const auto response,
                    client.Send<kafka::OffsetDeleteResponse>(Target::Group(group), request));
   Client::Outcomes outcomes;
   for (const TopicPartition& each : sorted) {
     outcomes[each] = IncompleteResponse();
   }
-  for (const auto& topic : answer.topics) {
+  for (const auto& topic : response.topics) {
     for (const auto& partition : topic.partitions) {
       outcomes[{topic.name, partition.partition_index}] = KafkaError(partition.error_code);
     }
@@ -389,7 +391,7 @@ absl::Status DeleteGroup(Client& client, const std::string& group) {
   return client
       .Send<kafka::DeleteGroupsResponse>(
           Target::Group(group), request,
-          [](const auto& answer) { return FirstError(answer.results); })
+          [](const auto& response) { return FirstError(response.results); })
       .status();
 }
 

@@ -1,6 +1,6 @@
-// Groups of consumers and of Kafka Streams applications, asked of their coordinators.
+// Requests to the coordinators of consumer groups and streams groups.
 //
-// Threads, errors: the client's.
+// Threads and errors are those of Client.
 #pragma once
 
 #include <cstdint>
@@ -20,11 +20,10 @@ struct GroupListing {
   std::string id;
   std::string type;        // Classic, Consumer, Streams
   std::string state;       // Stable, Empty …
-  std::string protocol{};  // consumer, streams, connect …; empty for committed offsets alone.
+  std::string protocol{};  // consumer, streams, connect …; empty if it only has offsets.
 };
 
-// The groups on all brokers, by id. Those of one of the types and in one of the states, where any
-// are named.
+// The groups on all brokers, sorted by id. `types` and `states` filter them unless empty.
 absl::StatusOr<std::vector<GroupListing>> ListAllGroups(
     Client& client, const std::vector<std::string>& types = {},
     const std::vector<std::string>& states = {});
@@ -36,14 +35,14 @@ absl::StatusOr<std::vector<GroupListing>> ListGroups(Client& client,
 
 struct GroupMember {
   std::string id;
-  std::string instance_id;  // Empty unless it is a static one.
+  std::string instance_id;  // Empty unless the member is static.
   std::string client_id;
   std::string host;
   std::vector<TopicPartition> assigned;  // Ascending.
-  // Of groups with the protocol of the type Consumer alone.
+  // Not set in classic groups.
   std::vector<TopicPartition> target{};
   std::optional<int32_t> epoch{};
-  std::optional<bool> is_upgraded{};  // False: the member still speaks the classic protocol.
+  std::optional<bool> is_upgraded{};  // False if the member still uses the classic protocol.
 };
 
 struct GroupDescription {
@@ -53,21 +52,21 @@ struct GroupDescription {
   int32_t coordinator = 0;
   Endpoint address;  // The coordinator's.
   std::vector<GroupMember> members;
-  // Of the type Consumer alone.
+  // Not set in classic groups.
   std::optional<int32_t> epoch{};
   std::optional<int32_t> target_epoch{};
 };
 
-// kInconsistentGroupProtocol where the group is one of other programs.
+// Fails with kInconsistentGroupProtocol for another kind of group, such as Kafka Connect's.
 absl::StatusOr<GroupDescription> DescribeConsumerGroup(Client& client, const std::string& group);
-// Its members are threads, which read what their active tasks do.
+// The members are stream threads. Their partitions are the inputs of their active tasks.
 absl::StatusOr<GroupDescription> DescribeStreamsGroup(Client& client, const std::string& group);
 // The coordinator's whole response for a streams group, and the description that follows from it.
 using StreamsGroup = kafka::StreamsGroupDescribeResponse::DescribedGroup;
 absl::StatusOr<StreamsGroup> ReadStreamsGroup(Client& client, const std::string& group,
                                               bool with_topology_description = false);
 absl::StatusOr<GroupDescription> DescriptionOf(Client& client, const StreamsGroup& group);
-// Of either kind.
+// Describes a consumer group or a streams group.
 absl::StatusOr<GroupDescription> DescribeGroup(Client& client, const std::string& group);
 
 struct CommittedOffset {
@@ -76,25 +75,26 @@ struct CommittedOffset {
 };
 using CommittedOffsets = std::map<TopicPartition, CommittedOffset>;
 
-// Of all partitions that have one. A group that isn't there has none.
+// All committed offsets of a group. The result is empty if the group does not exist.
 absl::StatusOr<CommittedOffsets> FetchOffsets(Client& client, const std::string& group);
 
-// How far a group is with a partition.
+// A group's position in one partition.
 struct GroupProgress {
   TopicPartition partition;
-  const GroupMember* member = nullptr;  // Who reads it, if somebody does.
+  const GroupMember* member = nullptr;  // Null if the partition is not assigned.
   std::optional<CommittedOffset> committed{};
-  absl::StatusOr<int64_t> end = 0;    // Behind the last record.
-  absl::StatusOr<int64_t> begin = 0;  // The first record; only where nothing is committed.
+  absl::StatusOr<int64_t> end = 0;    // The offset after the last record.
+  absl::StatusOr<int64_t> begin = 0;  // The log start offset, if nothing is committed.
 
-  // As Kafka counts it: none where nothing is committed.
+  // The lag as Kafka reports it: nothing without a committed offset.
   std::optional<int64_t> Lag() const;
-  // The same, but without an offset all records are still to be read.
+  // Like Lag, but without a committed offset all records count as unread.
   std::optional<int64_t> Unread() const;
 };
 
-// With all that members of `group` have, those with most first, and then what else has an offset.
-// Offsets that nobody tells are errors. `group` outlives what is returned.
+// Lists the assigned partitions, starting with the member that has the most, and then the other
+// partitions that have a committed offset. A failed offset lookup is an error in `end` or `begin`.
+// `group` must outlive the result.
 absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
                                                         const GroupDescription& group);
 
@@ -113,7 +113,8 @@ absl::Status CommitOffsets(Client& client, const std::string& group,
 absl::Status RemoveMembers(Client& client, const std::string& group,
                            const std::vector<MemberIdentity>& members);
 
-// What became of each partition. The group may have members, but not such as read these topics.
+// Returns the result for each partition. The group may have members, unless they subscribe to these
+// topics.
 absl::StatusOr<Client::Outcomes> DeleteOffsets(Client& client, const std::string& group,
                                                const std::vector<TopicPartition>& partitions);
 

@@ -1,8 +1,9 @@
-// Connections and time as the client sees them: the seam for tests.
+// The client's interface to the network and the clock. Tests replace it.
 //
-// Threads: one. Errors: KafkaError, kNetworkException where a connection fails or ends,
-// kRequestTimedOut where the deadline passes first, kUnsupportedVersion where the peer's first
-// response is of another protocol.
+// Threads: one.
+// Errors:  KafkaError: kNetworkException if a connection fails or closes, kRequestTimedOut if the
+//          deadline passes, and kUnsupportedVersion if the peer's first response is in another
+//          protocol.
 #pragma once
 
 #include <chrono>
@@ -29,8 +30,8 @@ struct Endpoint {
 class Connection {
  public:
   virtual ~Connection() = default;
-  // Sends one frame and returns the next that comes, without its length. After an error the
-  // connection is of no use.
+  // Sends a request frame and returns the response without its length prefix. After an error, the
+  // connection cannot be used again.
   virtual absl::StatusOr<Bytes> Call(const std::vector<Bytes>& frame, Time deadline) = 0;
 };
 
@@ -44,7 +45,7 @@ class Network {
   virtual void Pause(std::chrono::milliseconds duration) = 0;
 };
 
-// The machine's own.
+// The real network and clock.
 Network& TcpNetwork();
 
 }  // namespace garam::client

@@ -1,4 +1,4 @@
-// Whole numbers in text, as Java's parseInt and parseLong read them: 3, +3, -3, and nothing around.
+// Parses integers as Java's parseInt and parseLong do: 3, +3 or -3, without white space.
 #pragma once
 
 #include <charconv>
@@ -7,7 +7,7 @@
 
 namespace garam::client {
 
-// False, and `number` of no use, where `text` is none or does not fit.
+// Returns false if `text` is not a number or is out of range. `number` is then unspecified.
 template <class Number>
 bool ParseNumber(std::string_view text, Number& number) {
   if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);

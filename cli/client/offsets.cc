@@ -8,21 +8,20 @@ OffsetsAt ListOffsets(Client& client, const std::vector<TopicPartition>& partiti
                       Isolation isolation) {
   OffsetsAt offsets;
   for (const TopicPartition& each : partitions) offsets.try_emplace(each, -1);
-  const auto ask =
-      [&](const Target& leader,
-          const std::vector<TopicPartition>& theirs) -> absl::StatusOr<Client::Outcomes> {
+  const auto ask = [&](const Target& leader,
+                       const std::vector<TopicPartition>& led) -> absl::StatusOr<Client::Outcomes> {
     kafka::ListOffsetsRequest request;
     request.replica_id = -1;
     request.isolation_level = static_cast<int8_t>(isolation);
-    for (const TopicPartition& each : theirs) {
+    for (const TopicPartition& each : led) {
       if (request.topics.empty() || request.topics.back().name != each.topic) {
         request.topics.push_back({each.topic, {}});
       }
       request.topics.back().partitions.push_back({each.partition, -1, time});
     }
-    ASSIGN_OR_RETURN(const auto answer, client.Send<kafka::ListOffsetsResponse>(leader, request));
+    ASSIGN_OR_RETURN(const auto response, client.Send<kafka::ListOffsetsResponse>(leader, request));
     Client::Outcomes outcomes;
-    for (const auto& topic : answer.topics) {
+    for (const auto& topic : response.topics) {
       for (const auto& partition : topic.partitions) {
         const TopicPartition each{topic.name, partition.partition_index};
         outcomes[each] = KafkaError(partition.error_code);

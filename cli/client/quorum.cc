@@ -7,10 +7,11 @@ namespace garam::client {
 absl::StatusOr<kafka::DescribeQuorumResponse> DescribeMetadataQuorum(Client& client) {
   kafka::DescribeQuorumRequest request;
   request.topics.push_back({"__cluster_metadata", {{0}}});
-  ASSIGN_OR_RETURN(auto answer, client.Send<kafka::DescribeQuorumResponse>(Target::Any(), request));
-  if (answer.topics.empty()) return IncompleteResponse();
-  RETURN_IF_ERROR(FirstError(answer.topics[0].partitions));
-  return answer;
+  ASSIGN_OR_RETURN(auto response,
+                   client.Send<kafka::DescribeQuorumResponse>(Target::Any(), request));
+  if (response.topics.empty()) return IncompleteResponse();
+  RETURN_IF_ERROR(FirstError(response.topics[0].partitions));
+  return response;
 }
 
 }  // namespace garam::client

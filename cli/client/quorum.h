@@ -1,6 +1,6 @@
-// Who keeps the cluster's metadata.
+// Describes the metadata quorum.
 //
-// Threads, errors: the client's.
+// Threads and errors are those of Client.
 #pragma once
 
 #include "absl/status/statusor.h"
@@ -9,7 +9,7 @@
 
 namespace garam::client {
 
-// As the controller tells it: one topic with one partition.
+// The response has at least one topic with at least one partition.
 absl::StatusOr<kafka::DescribeQuorumResponse> DescribeMetadataQuorum(Client& client);
 
 }  // namespace garam::client

@@ -17,7 +17,7 @@ namespace {
 struct Duration {
   std::string_view key;
   milliseconds ClientSettings::*field;
-  bool is_long = false;  // In Kafka's clients; the others are of type INT.
+  bool is_long = false;  // Whether its type in Kafka's clients is LONG rather than INT.
 };
 constexpr Duration kDurations[] = {
     {"request.timeout.ms", &ClientSettings::request_timeout},
@@ -27,7 +27,7 @@ constexpr Duration kDurations[] = {
     {"socket.connection.setup.timeout.ms", &ClientSettings::connection_timeout, true},
 };
 
-// host:port, [IPv6 address]:port, each perhaps behind a scheme.
+// Parses host:port or [IPv6 address]:port, with an optional scheme.
 absl::StatusOr<Endpoint> ParseEndpoint(const std::string& text) {
   std::string address = text;
   if (const size_t scheme = text.find("://"); scheme != std::string::npos) {
@@ -65,8 +65,7 @@ absl::StatusOr<std::vector<Endpoint>> ParseBootstrap(const std::string& list, Ne
         "You must set either bootstrap.servers or bootstrap.controllers");
   }
   return absl::InvalidArgumentError(fmt::format(
-      "No resolvable bootstrap urls given in bootstrap.servers: there is no address of {}",
-      unresolved));
+      "No resolvable bootstrap urls given in bootstrap.servers: cannot resolve {}", unresolved));
 }
 
 }  // namespace
@@ -100,7 +99,7 @@ absl::StatusOr<ClientSettings> SettingsOf(const Properties& properties, Network&
   if (const std::string& protocol = values["security.protocol"];
       !protocol.empty() && !absl::EqualsIgnoreCase(protocol, "PLAINTEXT")) {
     return absl::InvalidArgumentError(fmt::format(
-        "security.protocol={} is not there yet: Garam's commands speak PLAINTEXT", protocol));
+        "security.protocol={} is not supported: Garam's commands use only PLAINTEXT", protocol));
   }
   ASSIGN_OR_RETURN(settings.bootstrap, ParseBootstrap(values["bootstrap.servers"], network));
   return settings;

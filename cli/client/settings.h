@@ -1,4 +1,4 @@
-// What client.properties says, by the names of Kafka's clients.
+// Reads client properties, which have the names of Kafka's clients.
 #pragma once
 
 #include <map>
@@ -11,13 +11,12 @@ namespace garam::client {
 
 using Properties = std::map<std::string, std::string, std::less<>>;
 
-// What a properties file says; of a key that comes twice, the last value. Errors as
-// common/properties.h has them.
+// Reads a properties file. If a key is repeated, its last value wins. The errors are those of
+// common/properties.h.
 absl::StatusOr<Properties> ReadPropertyMap(const std::string& path);
 
-// Keys that mean nothing here are passed over, as Kafka does. Fails for a value that does not
-// parse, for bootstrap.servers without a name that resolves, and for a security.protocol other than
-// PLAINTEXT.
+// Ignores unknown keys, as Kafka does. Fails if a value cannot be parsed, if no host in
+// bootstrap.servers resolves, or if security.protocol is not PLAINTEXT.
 absl::StatusOr<ClientSettings> SettingsOf(const Properties& properties, Network& network);
 
 // The value of `key` without the white space around it, or `otherwise` if it is not set.

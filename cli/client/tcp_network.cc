@@ -19,7 +19,7 @@
 namespace garam::client {
 namespace {
 
-// As Kafka's clients: more is taken for a peer that speaks something else.
+// As in Kafka's clients, a larger frame means that the peer uses another protocol.
 constexpr int32_t kFrameBytesMax = 100 << 20;
 
 struct FreeAddresses {
@@ -27,7 +27,7 @@ struct FreeAddresses {
 };
 using Addresses = std::unique_ptr<addrinfo, FreeAddresses>;
 
-// Null where the name has no address.
+// Null if the name does not resolve.
 Addresses Resolve(const std::string& host, uint16_t port) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
@@ -36,8 +36,8 @@ Addresses Resolve(const std::string& host, uint16_t port) {
   return Addresses(failed != 0 ? nullptr : found);
 }
 
-absl::Status Disconnected(std::string_view why) {
-  return KafkaError(kafka::ErrorCode::kNetworkException, why);
+absl::Status Disconnected(std::string_view reason) {
+  return KafkaError(kafka::ErrorCode::kNetworkException, reason);
 }
 
 // The error for a peer whose first four bytes are not the length of a response. It is not
@@ -79,9 +79,9 @@ class Socket final : public Connection {
       if (is_first) return NotABroker(peer_, {length, sizeof(length)});
       return Disconnected("the peer does not speak Kafka's protocol");
     }
-    std::string answer(static_cast<size_t>(size_bytes), '\0');
-    RETURN_IF_ERROR(Receive(answer.data(), answer.size(), deadline));
-    return Bytes::Take(std::move(answer));
+    std::string response(static_cast<size_t>(size_bytes), '\0');
+    RETURN_IF_ERROR(Receive(response.data(), response.size(), deadline));
+    return Bytes::Take(std::move(response));
   }
 
  private:
@@ -132,21 +132,21 @@ class Socket final : public Connection {
   bool has_responded_ = false;
 };
 
-class Machine final : public Network {
+class SystemNetwork final : public Network {
  public:
   bool CanResolve(const std::string& host) override { return Resolve(host, 0) != nullptr; }
 
   absl::StatusOr<std::unique_ptr<Connection>> Connect(const Endpoint& to, Time deadline) override {
     const Addresses addresses = Resolve(to.host, to.port);
-    absl::Status last = Disconnected(fmt::format("no address of {}", to.host));
+    absl::Status last = Disconnected(fmt::format("cannot resolve {}", to.host));
     for (const addrinfo* at = addresses.get(); at != nullptr; at = at->ai_next) {
       const int descriptor = socket(at->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
       if (descriptor < 0) continue;
-      auto made = std::make_unique<Socket>(descriptor, to);
+      auto connection = std::make_unique<Socket>(descriptor, to);
       const int on = 1;
       setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-      last = made->Connect(*at, deadline);
-      if (last.ok()) return made;
+      last = connection->Connect(*at, deadline);
+      if (last.ok()) return connection;
     }
     return last;
   }
@@ -163,8 +163,8 @@ std::string Endpoint::ToString() const {
 }
 
 Network& TcpNetwork() {
-  static Machine machine;
-  return machine;
+  static SystemNetwork network;
+  return network;
 }
 
 }  // namespace garam::client

@@ -14,7 +14,7 @@ namespace {
 
 bool IsDigit(char letter) { return letter >= '0' && letter <= '9'; }
 
-// Takes digits from the front of `text`, `digits_max` at most; false where there are none.
+// Consumes a number from the front of `text`. False if it has no digits or more than `digits_max`.
 bool TakeNumber(std::string_view& text, size_t digits_max, int64_t& number) {
   const auto* const end = std::find_if_not(text.begin(), text.end(), IsDigit);
   const std::string_view digits = text.substr(0, static_cast<size_t>(end - text.begin()));
@@ -35,16 +35,16 @@ int64_t TakeSign(std::string_view& text) {
   return 1;
 }
 
-// Takes an amount of time, 5H or -1.5S, in one of `units`, which lose it and what is before it. In
-// ms; nothing where there is none.
+// Consumes an amount such as 5H or -1.5S and returns it in ms, or nothing if it is invalid. Its
+// unit must be in `units`, from which that unit and all earlier ones are then removed.
 std::optional<int64_t> TakeAmount(std::string_view& text, std::string_view& units) {
   const int64_t sign = TakeSign(text);
   int64_t number = 0;
   int64_t thousandths = 0;
   if (!TakeNumber(text, 10, number)) return std::nullopt;
   const bool has_fraction = TakeLetter(text, '.') || TakeLetter(text, ',');
-  for (int64_t worth = 100; has_fraction && !text.empty() && IsDigit(text[0]); worth /= 10) {
-    thousandths += worth * (text[0] - '0');
+  for (int64_t weight = 100; has_fraction && !text.empty() && IsDigit(text[0]); weight /= 10) {
+    thousandths += weight * (text[0] - '0');
     text.remove_prefix(1);
   }
   const size_t at = text.empty() ? std::string_view::npos : units.find(text[0]);
@@ -58,7 +58,7 @@ std::optional<int64_t> TakeAmount(std::string_view& text, std::string_view& unit
   return sign * (number * seconds * 1'000 + thousandths);
 }
 
-// Nothing where `text` is no time zone.
+// Returns nothing if `text` is not a time zone.
 std::optional<std::chrono::minutes> ParseZone(std::string_view text) {
   if (text.empty() || text == "Z") return std::chrono::minutes(0);
   const int sign = text[0] == '-' ? -1 : 1;
@@ -85,22 +85,22 @@ absl::StatusOr<int64_t> ParseDateTime(std::string_view text) {
   }
   struct Part {
     size_t digits_max;
-    char behind;  // 0: the time zone comes next.
+    char separator;  // 0: the time zone comes next.
   };
   constexpr Part kParts[] = {{4, '-'}, {2, '-'}, {2, 'T'}, {2, ':'}, {2, ':'}, {2, '.'}, {3, 0}};
   int64_t values[std::size(kParts)] = {};
   std::string_view rest = text;
-  bool is_good = true;
-  for (size_t i = 0; i < std::size(kParts) && is_good; ++i) {
-    is_good = TakeNumber(rest, kParts[i].digits_max, values[i]) &&
-              (kParts[i].behind == 0 || TakeLetter(rest, kParts[i].behind));
+  bool is_valid = true;
+  for (size_t i = 0; i < std::size(kParts) && is_valid; ++i) {
+    is_valid = TakeNumber(rest, kParts[i].digits_max, values[i]) &&
+               (kParts[i].separator == 0 || TakeLetter(rest, kParts[i].separator));
   }
   const auto& [year, month, day, hour, minute, second, ms] = values;
   const std::chrono::year_month_day date(std::chrono::year(static_cast<int>(year)),
                                          std::chrono::month(static_cast<unsigned>(month)),
                                          std::chrono::day(static_cast<unsigned>(day)));
   const std::optional<std::chrono::minutes> zone = ParseZone(rest);
-  if (!is_good || !date.ok() || hour > 23 || minute > 59 || second > 59 || !zone) {
+  if (!is_valid || !date.ok() || hour > 23 || minute > 59 || second > 59 || !zone) {
     const bool has_zone = text.find_first_of("Z+-", text.find('T')) != std::string_view::npos;
     return absl::InvalidArgumentError(
         fmt::format("Unparseable date: \"{}{}\"", text, has_zone ? "" : "Z"));
@@ -113,11 +113,11 @@ absl::StatusOr<int64_t> ParseDateTime(std::string_view text) {
 
 absl::StatusOr<std::chrono::milliseconds> ParseDuration(std::string_view text) {
   const std::string upper = absl::AsciiStrToUpper({text.data(), text.size()});
-  const absl::Status refused = absl::InvalidArgumentError("Text cannot be parsed to a Duration");
+  const absl::Status invalid = absl::InvalidArgumentError("Text cannot be parsed to a Duration");
   std::string_view rest = upper;
   const int64_t sign = TakeSign(rest);
-  if (!TakeLetter(rest, 'P') || rest.empty()) return refused;
-  std::string_view units = "D";  // Those that may still come.
+  if (!TakeLetter(rest, 'P') || rest.empty()) return invalid;
+  std::string_view units = "D";  // The units that may still follow.
   bool is_date = true;
   int64_t total = 0;
   while (!rest.empty()) {
@@ -126,7 +126,7 @@ absl::StatusOr<std::chrono::milliseconds> ParseDuration(std::string_view text) {
       units = "HMS";
     }
     const std::optional<int64_t> part = TakeAmount(rest, units);
-    if (!part) return refused;
+    if (!part) return invalid;
     total += *part;
   }
   return std::chrono::milliseconds(sign * total);

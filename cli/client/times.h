@@ -1,4 +1,4 @@
-// Times and durations in text, as Kafka's tools and clients read them.
+// Parses times and durations as Kafka's tools and clients do.
 //
 // Threads: any. Errors: kInvalidArgument.
 #pragma once
@@ -11,8 +11,8 @@
 
 namespace garam::client {
 
-// 2023-11-14T22:13:24.500 in ms since 1970: in UTC, or with a zone behind it: +09, +0900, +09:00.
-// The digits behind the point are a number of ms, as for Kafka: .5 is .005.
+// Converts 2023-11-14T22:13:24.500 to ms since 1970. The time is in UTC unless a zone follows: +09,
+// +0900 or +09:00. As in Kafka, the digits after the point count milliseconds: .5 means .005.
 absl::StatusOr<int64_t> ParseDateTime(std::string_view text);
 
 // P3DT12H30M1.5S, as java.time.Duration reads it.

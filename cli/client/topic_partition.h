@@ -1,4 +1,4 @@
-// A partition as people write it: orders-0.
+// Identifies a partition. Its text form is orders-0.
 #pragma once
 
 #include <compare>

@@ -1,6 +1,6 @@
 // Requests about topics that several commands send.
 //
-// Threads, errors: the client's.
+// Threads and errors are those of Client.
 #pragma once
 
 #include <string>

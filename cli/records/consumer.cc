@@ -41,8 +41,8 @@ int64_t NativeOffset(int64_t offset) {
   return offset == kFromBeginning ? RD_KAFKA_OFFSET_BEGINNING : RD_KAFKA_OFFSET_END;
 }
 
-// Errors after which reading goes on by itself, or may.
-bool MayPass(rd_kafka_resp_err_t error) {
+// True for errors from which the consumer may recover without help.
+bool IsTransient(rd_kafka_resp_err_t error) {
   switch (error) {
     case RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET:
     case RD_KAFKA_RESP_ERR__FATAL:
@@ -58,7 +58,7 @@ bool MayPass(rd_kafka_resp_err_t error) {
   }
 }
 
-class NativeConsumer final : public Consumer, private Owner {
+class NativeConsumer final : public Consumer, private HandleOwner {
  public:
   explicit NativeConsumer(Events events)
       : warn_(std::move(events.warn)),
@@ -85,7 +85,7 @@ class NativeConsumer final : public Consumer, private Owner {
     // librdkafka warns about the same connections.
     client_.emplace(std::move(lookups), network, [](std::string_view) {});
     starts_.emplace(settings_, *client_, clock_);
-    subscription_.emplace(settings_, *handle_, static_cast<Owner&>(*this), *client_);
+    subscription_.emplace(settings_, *handle_, static_cast<HandleOwner&>(*this), *client_);
     return absl::OkStatus();
   }
 
@@ -106,13 +106,13 @@ class NativeConsumer final : public Consumer, private Owner {
           NativeOffset(offset);
       if (offset >= 0) given[{topic, partition}] = offset;
     }
-    SetOffsets(starts_->Find(given), *list);  // For those that are out of range.
+    SetOffsets(starts_->Find(given), *list);  // Resets offsets that are out of range.
     return StatusOf(rd_kafka_assign(handle_.get(), list.get()));
   }
 
-  absl::StatusOr<const Record*> Poll(milliseconds patience) override {
+  absl::StatusOr<const Record*> Poll(milliseconds timeout) override {
     RETURN_IF_ERROR(subscription_->Refresh());
-    message_.reset(rd_kafka_consumer_poll(handle_.get(), static_cast<int>(patience.count())));
+    message_.reset(rd_kafka_consumer_poll(handle_.get(), static_cast<int>(timeout.count())));
     RETURN_IF_ERROR(failure_);
     if (message_ == nullptr) return nullptr;
     if (message_->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
@@ -128,12 +128,12 @@ class NativeConsumer final : public Consumer, private Owner {
       return nullptr;
     }
     const char* const reason = rd_kafka_message_errstr(message_.get());
-    if (!MayPass(message_->err)) return StatusOf(message_->err, reason);
+    if (!IsTransient(message_->err)) return StatusOf(message_->err, reason);
     if (message_->err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART && message_->rkt != nullptr) {
       const std::string topic = rd_kafka_topic_name(message_->rkt);
       if (subscription_->OnMissing(topic)) starts_->AddNewTopic(topic);
     }
-    OnTrouble(message_->err, reason);
+    OnError(message_->err, reason);
     return nullptr;
   }
 
@@ -180,7 +180,7 @@ class NativeConsumer final : public Consumer, private Owner {
     rd_kafka_position(handle_.get(), positions.get());
     if (message_ != nullptr && message_->rkt != nullptr &&
         message_->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
-      // Nobody has seen this record.
+      // The caller has not received this record, so it must not be committed.
       rd_kafka_topic_partition_list_del(positions.get(), rd_kafka_topic_name(message_->rkt),
                                         message_->partition);
     }
@@ -224,26 +224,27 @@ class NativeConsumer final : public Consumer, private Owner {
 
   void OnRebalance(rd_kafka_t* handle, rd_kafka_resp_err_t kind,
                    rd_kafka_topic_partition_list_t* partitions) override {
-    const bool comes = kind == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
-    if (comes && partitions->cnt > 0 && !is_closing_ && starts_->AreNeeded()) {
+    const bool is_assignment = kind == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
+    if (is_assignment && partitions->cnt > 0 && !is_closing_ && starts_->AreNeeded()) {
       ResetOffsets(*partitions);
     }
     if (std::string_view(rd_kafka_rebalance_protocol(handle)) == "COOPERATIVE") {
-      rd_kafka_error_t* const error = comes ? rd_kafka_incremental_assign(handle, partitions)
-                                            : rd_kafka_incremental_unassign(handle, partitions);
+      rd_kafka_error_t* const error = is_assignment
+                                          ? rd_kafka_incremental_assign(handle, partitions)
+                                          : rd_kafka_incremental_unassign(handle, partitions);
       if (error != nullptr) rd_kafka_error_destroy(error);
     } else {
-      rd_kafka_assign(handle, comes ? partitions : nullptr);
+      rd_kafka_assign(handle, is_assignment ? partitions : nullptr);
     }
-    if (comes && settings_.commits) StorePositions(*partitions);
+    if (is_assignment && settings_.commits) StorePositions(*partitions);
     if (!rebalanced_) return;
     rd_kafka_topic_partition_list_t* assigned = nullptr;
     if (rd_kafka_assignment(handle, &assigned) != RD_KAFKA_RESP_ERR_NO_ERROR) return;
-    rebalanced_(static_cast<size_t>(assigned->cnt), comes);
+    rebalanced_(static_cast<size_t>(assigned->cnt), is_assignment);
     rd_kafka_topic_partition_list_destroy(assigned);
   }
 
-  void Say(std::string_view line) override { warn_(line); }
+  void Warn(std::string_view line) override { warn_(line); }
 
   const std::function<void(std::string_view)> warn_;
   const std::function<void(size_t assigned, bool is_given)> rebalanced_;

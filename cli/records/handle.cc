@@ -18,7 +18,7 @@ struct DestroyConf {
 };
 using Conf = std::unique_ptr<rd_kafka_conf_t, DestroyConf>;
 
-constexpr std::chrono::seconds kSameTroubleAgain{30};
+constexpr std::chrono::seconds kRepeatWarningAfter{30};
 
 bool IsLoopback(const sockaddr* address) {
   if (address->sa_family == AF_INET6) {
@@ -35,11 +35,11 @@ bool Refuses(const addrinfo& address) {
   return failed;
 }
 
-// localhost often has two addresses, and a broker listens on one. librdkafka tries them by chance
-// and complains of each that refuses, so it gets only one that does not.
+// localhost often has two addresses, of which a broker listens on one. librdkafka picks one at
+// random and reports each refused connection, so give it only an address that accepts.
 int ResolveName(const char* node, const char* service, const addrinfo* hints, addrinfo** found,
                 void* /*opaque*/) {
-  if (node == nullptr) {  // It gives an answer back.
+  if (node == nullptr) {  // librdkafka releases an earlier result.
     freeaddrinfo(*found);
     return 0;
   }
@@ -58,29 +58,29 @@ int ResolveName(const char* node, const char* service, const addrinfo* hints, ad
   return 0;
 }
 
-void SetCallbacks(rd_kafka_conf_t* conf, Role role, Owner& owner) {
+void SetCallbacks(rd_kafka_conf_t* conf, Role role, HandleOwner& owner) {
   rd_kafka_conf_set_opaque(conf, &owner);
   rd_kafka_conf_set_resolve_cb(conf, ResolveName);
   rd_kafka_conf_set_log_cb(conf, [](const rd_kafka_t*, int, const char*, const char*) {});
   rd_kafka_conf_set_error_cb(conf, [](rd_kafka_t*, int error, const char* reason, void* opaque) {
-    static_cast<Owner*>(opaque)->OnTrouble(static_cast<rd_kafka_resp_err_t>(error), reason);
+    static_cast<HandleOwner*>(opaque)->OnError(static_cast<rd_kafka_resp_err_t>(error), reason);
   });
   if (role == Role::kProducer) {
     rd_kafka_conf_set_dr_msg_cb(conf,
                                 [](rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
-                                  static_cast<Owner*>(opaque)->OnDelivery(*message);
+                                  static_cast<HandleOwner*>(opaque)->OnDelivery(*message);
                                 });
   } else {
     rd_kafka_conf_set_rebalance_cb(
         conf, [](rd_kafka_t* handle, rd_kafka_resp_err_t kind,
                  rd_kafka_topic_partition_list_t* partitions, void* opaque) {
-          static_cast<Owner*>(opaque)->OnRebalance(handle, kind, partitions);
+          static_cast<HandleOwner*>(opaque)->OnRebalance(handle, kind, partitions);
         });
   }
 }
 
 absl::StatusOr<Handle> Make(Role role, const client::Properties& properties,
-                            client::Network& network, Owner& owner) {
+                            client::Network& network, HandleOwner& owner) {
   ASSIGN_OR_RETURN(const client::ClientSettings checked, client::SettingsOf(properties, network));
   ASSIGN_OR_RETURN(Translation translation, Translate(role, properties));
   std::string servers;
@@ -88,40 +88,40 @@ absl::StatusOr<Handle> Make(Role role, const client::Properties& properties,
     servers += (servers.empty() ? "" : ",") + endpoint.ToString();
   }
   translation.native["bootstrap.servers"] = servers;
-  char why[512];
+  char reason[512];
   const Conf conf(rd_kafka_conf_new());
   for (const auto& [key, value] : translation.native) {
-    if (rd_kafka_conf_set(conf.get(), key.c_str(), value.c_str(), why, sizeof(why)) !=
+    if (rd_kafka_conf_set(conf.get(), key.c_str(), value.c_str(), reason, sizeof(reason)) !=
         RD_KAFKA_CONF_OK) {
-      return absl::InvalidArgumentError(why);
+      return absl::InvalidArgumentError(reason);
     }
   }
   SetCallbacks(conf.get(), role, owner);
   const auto type = role == Role::kProducer ? RD_KAFKA_PRODUCER : RD_KAFKA_CONSUMER;
   rd_kafka_conf_t* const taken = rd_kafka_conf_dup(conf.get());
-  Handle handle(rd_kafka_new(type, taken, why, sizeof(why)));
+  Handle handle(rd_kafka_new(type, taken, reason, sizeof(reason)));
   if (handle == nullptr) {
     rd_kafka_conf_destroy(taken);
-    return absl::InvalidArgumentError(why);
+    return absl::InvalidArgumentError(reason);
   }
-  for (const std::string& line : translation.warnings) owner.OnTrouble({}, line);
+  for (const std::string& line : translation.warnings) owner.OnError({}, line);
   return handle;
 }
 
 }  // namespace
 
-void Owner::OnTrouble(rd_kafka_resp_err_t error, std::string_view reason) {
+void HandleOwner::OnError(rd_kafka_resp_err_t error, std::string_view reason) {
   const auto now = std::chrono::steady_clock::now();
-  const std::string line = TroubleText(error, reason);
+  const std::string line = WarningText(error, reason);
   if (line.empty()) return;
-  const auto [known, is_new] = said_.try_emplace(line, now);
-  if (!is_new && now - known->second < kSameTroubleAgain) return;
+  const auto [known, is_new] = last_warned_.try_emplace(line, now);
+  if (!is_new && now - known->second < kRepeatWarningAfter) return;
   known->second = now;
-  Say(line);
+  Warn(line);
 }
 
 absl::StatusOr<Handle> MakeHandle(Role role, const client::Properties& properties,
-                                  client::Network& network, Owner& owner) {
+                                  client::Network& network, HandleOwner& owner) {
   absl::StatusOr<Handle> handle = Make(role, properties, network, owner);
   if (handle.ok()) return handle;
   return absl::InvalidArgumentError(fmt::format("Failed to construct kafka {}\n{}",

@@ -1,5 +1,5 @@
-// What the producer and the consumer share of librdkafka: how an instance is made, and what it says
-// of its connections.
+// The librdkafka code that the producer and the consumer share: it creates an instance, and reports
+// its errors.
 #pragma once
 
 #include <librdkafka/rdkafka.h>
@@ -29,31 +29,31 @@ struct DestroyList {
 };
 using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t, DestroyList>;
 
-// The owner of an instance, as its callbacks know it. They come from whichever thread polls.
-class Owner {
+// Receives the callbacks of an instance, on whichever thread polls it.
+class HandleOwner {
  public:
-  virtual ~Owner() = default;
+  virtual ~HandleOwner() = default;
 
   virtual void OnDelivery(const rd_kafka_message_t& /*message*/) {}
   virtual void OnRebalance(rd_kafka_t* /*handle*/, rd_kafka_resp_err_t /*kind*/,
                            rd_kafka_topic_partition_list_t* /*partitions*/) {}
-  // The same text counts once in a while.
-  void OnTrouble(rd_kafka_resp_err_t error, std::string_view reason);
+  // Turns an error into a warning. The same warning is shown at most once in 30 s.
+  void OnError(rd_kafka_resp_err_t error, std::string_view reason);
 
  protected:
-  // Shows a line to a person.
-  virtual void Say(std::string_view line) = 0;
+  // Shows a warning to the user.
+  virtual void Warn(std::string_view line) = 0;
 
  private:
-  std::map<std::string, std::chrono::steady_clock::time_point, std::less<>> said_;
+  std::map<std::string, std::chrono::steady_clock::time_point, std::less<>> last_warned_;
 };
 
 // `properties` have the names of Kafka's clients; `owner` outlives the instance.
 absl::StatusOr<Handle> MakeHandle(Role role, const client::Properties& properties,
-                                  client::Network& network, Owner& owner);
+                                  client::Network& network, HandleOwner& owner);
 
-// A broker's error as the client of cli/client has it; librdkafka's own by its text, or by
-// `reason`.
+// Converts a broker's error to a client::KafkaError. An error of librdkafka itself gets `reason` as
+// its message, or else librdkafka's text.
 absl::Status StatusOf(rd_kafka_resp_err_t error, std::string_view reason = {});
 
 }  // namespace garam::records

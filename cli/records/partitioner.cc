@@ -28,7 +28,7 @@ absl::StatusOr<Partitioner::Settings> Partitioner::Read(const client::Properties
              name != "org.apache.kafka.clients.producer.internals.DefaultPartitioner") {
     return absl::InvalidArgumentError(fmt::format(
         "Invalid value {0} for configuration partitioner.class: Class {0} could not be found. "
-        "There is org.apache.kafka.clients.producer.RoundRobinPartitioner.",
+        "This command supports org.apache.kafka.clients.producer.RoundRobinPartitioner.",
         name));
   }
   size_t bytes = 0;

@@ -1,5 +1,5 @@
-// Which partition a record without a given one goes to, as Kafka's producer chooses: by the hash of
-// its key, and without a key one partition for a batch of records, then another.
+// Chooses the partition of a record as Kafka's producer does: by the hash of its key, or else by
+// filling a batch for one partition before it switches to another.
 //
 // Threads: any.
 #pragma once
@@ -25,10 +25,10 @@ class Partitioner {
   struct Settings {
     Kind kind = Kind::kSticky;
     bool ignores_keys = false;
-    size_t batch_bytes = kBatchBytes;  // What one partition gets before the next one's turn.
+    size_t batch_bytes = kBatchBytes;  // Bytes for one partition before a switch.
   };
 
-  // By the names of Kafka's producer. Fails for a class that is not here.
+  // `properties` have the names of Kafka's producer. Fails for an unsupported partitioner.class.
   static absl::StatusOr<Settings> Read(const client::Properties& properties);
 
   Partitioner(Settings settings, uint32_t seed) : settings_(settings), random_(seed) {}
@@ -36,8 +36,8 @@ class Partitioner {
   bool NeedsKeyOf(bool has_key) const {
     return has_key && !settings_.ignores_keys && settings_.kind == Kind::kSticky;
   }
-  // For a record of `bytes` whose key does not matter. Takes partitions without a leader only where
-  // none has one.
+  // Chooses the partition for a record of `bytes` whose key is not used. It picks a partition
+  // without a leader only if no partition has one.
   int32_t Choose(size_t bytes, int32_t count, absl::FunctionRef<bool(int32_t)> has_leader);
 
  private:

@@ -19,7 +19,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr milliseconds kLimitPatience{1000};
+constexpr milliseconds kDescribeConfigsTimeout{1000};
 constexpr int64_t kBatchOverheadBytes = 100;
 
 struct DestroyTopic {
@@ -30,17 +30,17 @@ struct DestroyQueue {
 };
 
 void* Pointer(std::string_view text) {
-  // Null means that there is none, even where its size is 0.
+  // librdkafka treats a null pointer as an absent value, so an empty one needs another pointer.
   return const_cast<char*>(text.data() == nullptr ? "" : text.data());
 }
 
-// Kafka's producer splits a batch that is over the topic's limit, librdkafka gives it up. So no
-// batch may become larger than a record may be.
+// Kafka's producer splits a batch that exceeds the topic's max.message.bytes, but librdkafka fails
+// it. So this lowers batch.size to that limit.
 client::Properties WithBatchesThatFit(client::Properties properties, const std::string& topic,
                                       client::Network& network) {
   absl::StatusOr<client::ClientSettings> settings = client::SettingsOf(properties, network);
   if (!settings.ok()) return properties;
-  settings->api_timeout = kLimitPatience;
+  settings->api_timeout = kDescribeConfigsTimeout;
   kafka::DescribeConfigsRequest request;
   auto& resource = request.resources.emplace_back();
   resource.resource_type = static_cast<int8_t>(client::ResourceType::kTopic);
@@ -51,7 +51,7 @@ client::Properties WithBatchesThatFit(client::Properties properties, const std::
   int64_t limit = 0;
   if (!response.ok() || response->results.size() != 1 || response->results[0].configs.size() != 1 ||
       !client::ParseNumber(response->results[0].configs[0].value.value_or(""), limit)) {
-    return properties;  // A topic that is yet to be made, most of all.
+    return properties;  // Most likely the topic does not exist yet.
   }
   limit = std::max<int64_t>(1, limit - kBatchOverheadBytes);
   int64_t wanted = kBatchBytes;
@@ -65,7 +65,7 @@ std::optional<size_t> SizeOf(const void* bytes, size_t size) {
   return bytes == nullptr ? std::nullopt : std::optional(size);
 }
 
-class NativeProducer final : public Producer, private Owner {
+class NativeProducer final : public Producer, private HandleOwner {
  public:
   NativeProducer(Events events, Partitioner::Settings partitioning)
       : warn_(std::move(events.warn)),
@@ -73,7 +73,7 @@ class NativeProducer final : public Producer, private Owner {
         partitioner_(partitioning, std::random_device()()) {}
 
   ~NativeProducer() override {
-    is_over_ = true;
+    is_closing_ = true;
     if (queue_ != nullptr) rd_kafka_queue_yield(queue_.get());
     if (poller_.joinable()) poller_.join();
   }
@@ -93,9 +93,10 @@ class NativeProducer final : public Producer, private Owner {
     if (topic_ == nullptr) return StatusOf(rd_kafka_last_error());
     queue_.reset(rd_kafka_queue_get_main(handle_.get()));
     poller_ = std::thread([this] {
-      while (!is_over_) {
+      while (!is_closing_) {
         const bool had_records = rd_kafka_outq_len(handle_.get()) > 0;
-        if (rd_kafka_poll(handle_.get(), 1000) == 0 && had_records && !is_over_) LookForTopic();
+        if (rd_kafka_poll(handle_.get(), 1000) == 0 && had_records && !is_closing_)
+          WarnIfTopicIsMissing();
       }
     });
     return absl::OkStatus();
@@ -124,34 +125,34 @@ class NativeProducer final : public Producer, private Owner {
     rd_kafka_error_t* const error = rd_kafka_produceva(handle_.get(), values.data(), count);
     if (error == nullptr) return;
     Delivery delivery;
-    delivery.status = Taken(error);
+    delivery.status = TakeError(error);
     if (record.key) delivery.key_bytes = record.key->size();
     if (record.value) delivery.value_bytes = record.value->size();
     if (headers != nullptr) rd_kafka_headers_destroy(headers);
-    const std::lock_guard lock(events_);
+    const std::lock_guard lock(events_mutex_);
     delivered_(delivery);
   }
 
-  size_t Flush(milliseconds patience) override {
-    const bool is_endless = patience == milliseconds::max();
-    rd_kafka_flush(handle_.get(), is_endless ? -1 : static_cast<int>(patience.count()));
+  size_t Flush(milliseconds timeout) override {
+    const bool is_endless = timeout == milliseconds::max();
+    rd_kafka_flush(handle_.get(), is_endless ? -1 : static_cast<int>(timeout.count()));
     return static_cast<size_t>(rd_kafka_outq_len(handle_.get()));
   }
 
   absl::Status BeginTransaction() override {
     if (!std::exchange(has_transactions_, true)) {
-      RETURN_IF_ERROR(Taken(rd_kafka_init_transactions(handle_.get(), -1)));
+      RETURN_IF_ERROR(TakeError(rd_kafka_init_transactions(handle_.get(), -1)));
     }
-    return Taken(rd_kafka_begin_transaction(handle_.get()));
+    return TakeError(rd_kafka_begin_transaction(handle_.get()));
   }
 
   absl::Status CommitTransaction() override {
-    return Taken(rd_kafka_commit_transaction(handle_.get(), -1));
+    return TakeError(rd_kafka_commit_transaction(handle_.get(), -1));
   }
 
  private:
-  // The error as a Status; gone afterwards.
-  static absl::Status Taken(rd_kafka_error_t* error) {
+  // Converts `error` to a Status and destroys it.
+  static absl::Status TakeError(rd_kafka_error_t* error) {
     if (error == nullptr) return absl::OkStatus();
     const absl::Status status = StatusOf(rd_kafka_error_code(error), rd_kafka_error_string(error));
     rd_kafka_error_destroy(error);
@@ -169,21 +170,20 @@ class NativeProducer final : public Producer, private Owner {
     return headers;
   }
 
-  // librdkafka says nothing of a topic that is not there before max.block.ms is over.
-  void LookForTopic() {
+  // Warns about a missing topic, which librdkafka would report only after max.block.ms.
+  void WarnIfTopicIsMissing() {
     const rd_kafka_metadata_t* metadata = nullptr;
-    if (is_known_ || rd_kafka_metadata(handle_.get(), 0, topic_.get(), &metadata, 1000) !=
-                         RD_KAFKA_RESP_ERR_NO_ERROR) {
+    if (topic_exists_ || rd_kafka_metadata(handle_.get(), 0, topic_.get(), &metadata, 1000) !=
+                             RD_KAFKA_RESP_ERR_NO_ERROR) {
       return;
     }
     const rd_kafka_resp_err_t error =
         metadata->topic_cnt == 1 ? metadata->topics[0].err : RD_KAFKA_RESP_ERR_NO_ERROR;
     rd_kafka_metadata_destroy(metadata);
-    is_known_ = error == RD_KAFKA_RESP_ERR_NO_ERROR;
-    if (!is_known_) {
-      OnTrouble(error, fmt::format("Topic {} is not there to write to: {}",
-                                   rd_kafka_topic_name(topic_.get()),
-                                   std::string(StatusOf(error).message())));
+    topic_exists_ = error == RD_KAFKA_RESP_ERR_NO_ERROR;
+    if (!topic_exists_) {
+      OnError(error, fmt::format("Topic {} is not available: {}", rd_kafka_topic_name(topic_.get()),
+                                 std::string(StatusOf(error).message())));
     }
   }
 
@@ -205,25 +205,25 @@ class NativeProducer final : public Producer, private Owner {
     delivery.partition = message.partition;
     delivery.offset = message.offset;
     delivery.latency = std::chrono::microseconds(rd_kafka_message_latency(&message));
-    const std::lock_guard lock(events_);
+    const std::lock_guard lock(events_mutex_);
     delivered_(delivery);
   }
 
-  void Say(std::string_view line) override {
-    const std::lock_guard lock(events_);
+  void Warn(std::string_view line) override {
+    const std::lock_guard lock(events_mutex_);
     warn_(line);
   }
 
   const std::function<void(std::string_view)> warn_;
   const std::function<void(const Delivery&)> delivered_;
-  std::mutex events_;
+  std::mutex events_mutex_;
   Partitioner partitioner_;
   Handle handle_;
   std::unique_ptr<rd_kafka_topic_t, DestroyTopic> topic_;
   std::unique_ptr<rd_kafka_queue_t, DestroyQueue> queue_;
   bool has_transactions_ = false;
-  bool is_known_ = false;  // The topic; of the poller's.
-  std::atomic<bool> is_over_ = false;
+  bool topic_exists_ = false;  // Used only by poller_.
+  std::atomic<bool> is_closing_ = false;
   std::thread poller_;
 };
 

@@ -1,7 +1,6 @@
-// Sends records to one topic, as Kafka's producer does; librdkafka does the work.
+// A producer for one topic that behaves like Kafka's, built on librdkafka.
 //
-// Threads: any. Deliveries and warnings come one at a time, from inside its calls and from a thread
-// of its own.
+// Threads: any. The callbacks run one at a time, inside its methods or on its own thread.
 #pragma once
 
 #include <chrono>
@@ -18,7 +17,7 @@
 
 namespace garam::records {
 
-// What became of a record.
+// The delivery report of a record.
 struct Delivery {
   absl::Status status;
   std::optional<size_t> key_bytes;
@@ -32,23 +31,23 @@ class Producer {
  public:
   struct Events {
     std::function<void(const Delivery&)> delivered;
-    std::function<void(std::string_view)> warn;  // A line for a person.
+    std::function<void(std::string_view)> warn;  // A warning for the user.
   };
 
-  // `properties` have the names of Kafka's producer. Errors as it has them when it is made.
+  // `properties` have the names of Kafka's producer. The errors imitate those of its constructor.
   static absl::StatusOr<std::unique_ptr<Producer>> Make(const client::Properties& properties,
                                                         const std::string& topic,
                                                         client::Network& network, Events events);
-  // Gives up what is not delivered: Flush first.
+  // Discards undelivered records, so call Flush first.
   virtual ~Producer() = default;
 
-  // Copies the record; waits while the buffer is full. Events::delivered tells the rest.
+  // Copies the record, and blocks while the buffer is full. Events::delivered reports the result.
   virtual void Send(const Record& record) = 0;
-  // Sends without further delay, and returns when every record is delivered or given up, or
-  // `patience` is over: how many are not.
-  virtual size_t Flush(std::chrono::milliseconds patience = std::chrono::milliseconds::max()) = 0;
+  // Sends all buffered records and waits until each is delivered or has failed, or until `timeout`
+  // has passed. Returns the number of records that are still pending.
+  virtual size_t Flush(std::chrono::milliseconds timeout = std::chrono::milliseconds::max()) = 0;
 
-  // For a producer with a transactional.id, which Begins before it sends.
+  // These need a transactional.id. Such a producer must begin a transaction before it sends.
   virtual absl::Status BeginTransaction() = 0;
   virtual absl::Status CommitTransaction() = 0;
 };

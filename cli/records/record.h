@@ -15,12 +15,12 @@ struct Header {
   friend bool operator==(const Header&, const Header&) = default;
 };
 
-// All text belongs to whoever made the record.
+// The views point into memory that the record's creator owns.
 struct Record {
   enum class TimestampType { kNone, kCreateTime, kLogAppendTime };
 
   std::string_view topic{};
-  int32_t partition = -1;  // -1 to send: the partitioner chooses.
+  int32_t partition = -1;  // With -1, the producer's partitioner chooses.
   int64_t offset = -1;
   TimestampType timestamp_type = TimestampType::kNone;
   int64_t timestamp_ms = -1;

@@ -79,7 +79,8 @@ Value Assignors(const std::string& value) {
     const auto found = kAssignors.find(name);
     if (found == kAssignors.end()) {
       return absl::InvalidArgumentError(
-          "only Range-, RoundRobin-, Sticky- and CooperativeStickyAssignor");
+          "the supported assignors are RangeAssignor, RoundRobinAssignor, StickyAssignor and "
+          "CooperativeStickyAssignor");
     }
     // librdkafka cannot offer eager and cooperative assignors together: the first one decides.
     const bool fits =
@@ -92,13 +93,12 @@ Value Assignors(const std::string& value) {
 enum class Side { kBoth, kProducer, kConsumer };
 
 struct Name {
-  std::string_view kafka;   // One that ends with a dot is the beginning of several.
-  std::string_view native;  // Empty: librdkafka has no use for it.
+  std::string_view kafka;   // A name that ends with a dot is a prefix.
+  std::string_view native;  // Empty if librdkafka has no counterpart.
   Side side = Side::kBoth;
   Value (*convert)(const std::string& value) = nullptr;
 };
 
-// A table of codes.
 constexpr Name kSettingsNames[] = {
     {"acks", "acks", Side::kProducer},
     {"allow.auto.create.topics", "allow.auto.create.topics", Side::kConsumer},
@@ -148,7 +148,7 @@ constexpr Name kSettingsNames[] = {
     {"transaction.timeout.ms", "transaction.timeout.ms", Side::kProducer,
      Clamped<1000, kIntMax, 1>},
     {"transactional.id", "transactional.id", Side::kProducer},
-    // For the JVM, for what is not there (security), or for what librdkafka does its own way.
+    // Ignored: specific to the JVM, unsupported (security), or handled differently by librdkafka.
     {"bootstrap.resolve.timeout.ms", ""},
     {"buffer.memory.allocation.strategy", "", Side::kProducer},
     {"client.dns.lookup", ""},
@@ -156,7 +156,7 @@ constexpr Name kSettingsNames[] = {
     {"compression.lz4.level", "", Side::kProducer},
     {"compression.zstd.level", "", Side::kProducer},
     {"config.providers", ""},
-    {"default.api.timeout.ms", ""},  // Of clients that administrate, which may share the file.
+    {"default.api.timeout.ms", ""},  // For admin clients, which may share the file.
     {"enable.metrics.push", ""},
     {"exclude.internal.topics", "", Side::kConsumer},
     {"group.protocol", "", Side::kConsumer},
@@ -187,14 +187,14 @@ const Name* Find(std::string_view kafka, Role role) {
   const Side other = role == Role::kProducer ? Side::kConsumer : Side::kProducer;
   const auto* found =
       std::find_if(std::begin(kSettingsNames), std::end(kSettingsNames), [&](const Name& name) {
-        const bool is_it =
+        const bool matches =
             name.kafka.ends_with('.') ? kafka.starts_with(name.kafka) : kafka == name.kafka;
-        return is_it && name.side != other;
+        return matches && name.side != other;
       });
   return found == std::end(kSettingsNames) ? nullptr : found;
 }
 
-// Where librdkafka's own are others.
+// The defaults of Kafka's clients that differ from librdkafka's.
 Properties DefaultsOf(Role role) {
   if (role == Role::kConsumer) {
     return {{"allow.auto.create.topics", "true"},
@@ -217,14 +217,14 @@ std::optional<int64_t> NumberIn(const Properties& properties, std::string_view n
   return number;
 }
 
-// In any case, as Kafka's clients read Booleans and librdkafka reads all names.
+// Ignores case, as Kafka's clients do for Booleans and librdkafka does for all names.
 bool IsOneOf(const Properties& properties, std::string_view name,
              std::initializer_list<std::string_view> values) {
   return std::ranges::count(values, absl::AsciiStrToLower(client::TextProperty(properties, name))) >
          0;
 }
 
-// Kafka's producer is idempotent unless it is told otherwise, or another setting rules it out.
+// Kafka's producer is idempotent by default, unless another setting rules that out.
 bool IsIdempotent(const Properties& properties) {
   return IsOneOf(properties, "acks", {"", "all", "-1"}) && NumberIn(properties, "retries") != 0 &&
          NumberIn(properties, "max.in.flight.requests.per.connection") <= 5;
@@ -361,8 +361,8 @@ absl::StatusOr<Translation> Translate(Role role, const Properties& properties) {
     }
     translation.native[std::string(name->native)] = *converted;
   }
-  if (const auto most_ms = NumberIn(translation.native, "reconnect.backoff.max.ms"); most_ms >= 0) {
-    Limit(translation.native, "reconnect.backoff.ms", *most_ms);
+  if (const auto max_ms = NumberIn(translation.native, "reconnect.backoff.max.ms"); max_ms >= 0) {
+    Limit(translation.native, "reconnect.backoff.ms", *max_ms);
   }
   if (role == Role::kConsumer) {
     ReconcileConsumer(translation.native);

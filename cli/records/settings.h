@@ -1,4 +1,4 @@
-// Settings by the names of Kafka's own clients, in librdkafka's words.
+// Translates the properties of Kafka's clients into those of librdkafka.
 //
 // Threads: any.
 #pragma once
@@ -15,7 +15,7 @@ namespace garam::records {
 
 enum class Role { kProducer, kConsumer };
 
-// batch.size of Kafka's producer where nothing is said.
+// The default batch.size of Kafka's producer.
 inline constexpr int64_t kBatchBytes = 16384;
 
 // The consumer's settings that cli/records implements, because librdkafka does not.
@@ -34,13 +34,13 @@ struct ConsumerSettings {
 struct Translation {
   client::Properties native;
   ConsumerSettings consumer;
-  std::vector<std::string> warnings;  // Of names that nobody knows, and of what is done otherwise.
+  std::vector<std::string> warnings;  // About unknown and unsupported settings.
 };
 
-// What `properties` say, with the defaults of Kafka's clients where they say nothing. Names that
-// librdkafka has no use for are left out. A value that Kafka's clients accept and librdkafka would
-// reject becomes the nearest one that librdkafka accepts. Fails for an unknown assignor or an
-// invalid duration; librdkafka rejects other invalid values.
+// Translates `properties`, with the defaults of Kafka's clients for those that are not set.
+// Properties without a counterpart in librdkafka are omitted. A value that Kafka's clients accept
+// and librdkafka would reject becomes the nearest one that librdkafka accepts. Fails for an unknown
+// assignor or an invalid duration; librdkafka rejects other invalid values.
 absl::StatusOr<Translation> Translate(Role role, const client::Properties& properties);
 
 }  // namespace garam::records

@@ -13,12 +13,12 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-// How soon a new topic is noticed, by a consumer that has others to read and by one that waits.
-constexpr milliseconds kTopicsAgain{5000};
-constexpr milliseconds kFirstTopicsAgain{500};
+// How often to look for new topics: with topics to read, and without any.
+constexpr milliseconds kTopicRefreshInterval{5000};
+constexpr milliseconds kIdleTopicRefreshInterval{500};
 // Long enough for all brokers to learn of a new topic.
-constexpr milliseconds kTopicsSettle{200};
-constexpr milliseconds kTopicsPatience{1000};
+constexpr milliseconds kTopicPropagationDelay{200};
+constexpr milliseconds kListTopicsTimeout{1000};
 constexpr std::string_view kInternalTopics[] = {"__consumer_offsets", "__share_group_state",
                                                 "__transaction_state"};
 
@@ -35,7 +35,7 @@ absl::Status Subscription::Subscribe(const std::vector<std::string>& topics) {
 bool Subscription::OnMissing(const std::string& topic) {
   if (matches_) return false;
   missing_.insert(topic);
-  // librdkafka says the same of a topic that has only expired from its cache.
+  // librdkafka reports the same error for a topic that has only expired from its cache.
   const std::vector<std::string> names = {topic};
   const absl::StatusOr<kafka::MetadataResponse> metadata = client_.Metadata(&names);
   return metadata.ok() &&
@@ -48,13 +48,13 @@ absl::Status Subscription::Refresh() {
   }
   if (matches_) return RefreshMatching();
   const absl::Status status = RefreshMissing();
-  next_refresh_ = steady_clock::now() + kFirstTopicsAgain;
+  next_refresh_ = steady_clock::now() + kIdleTopicRefreshInterval;
   return status;
 }
 
 std::optional<std::vector<std::string>> Subscription::ListTopics() {
   const rd_kafka_metadata_t* metadata = nullptr;
-  if (rd_kafka_metadata(&handle_, 1, nullptr, &metadata, kTopicsPatience.count()) !=
+  if (rd_kafka_metadata(&handle_, 1, nullptr, &metadata, kListTopicsTimeout.count()) !=
       RD_KAFKA_RESP_ERR_NO_ERROR) {
     return std::nullopt;
   }
@@ -66,7 +66,8 @@ std::optional<std::vector<std::string>> Subscription::ListTopics() {
 }
 
 absl::Status Subscription::RefreshMatching() {
-  next_refresh_ = steady_clock::now() + (matched_.empty() ? kFirstTopicsAgain : kTopicsAgain);
+  next_refresh_ =
+      steady_clock::now() + (matched_.empty() ? kIdleTopicRefreshInterval : kTopicRefreshInterval);
   std::vector<std::string> topics = ListTopics().value_or(std::vector<std::string>());
   std::erase_if(topics, [&](const std::string& topic) {
     const bool is_internal = std::ranges::count(kInternalTopics, topic) > 0;
@@ -76,7 +77,7 @@ absl::Status Subscription::RefreshMatching() {
   // The group's coordinator may not know a new topic yet: librdkafka would take it for one
   // without partitions, and not ask again for minutes.
   if (topics != std::exchange(candidates_, topics)) {
-    next_refresh_ = steady_clock::now() + kTopicsSettle;
+    next_refresh_ = steady_clock::now() + kTopicPropagationDelay;
     return absl::OkStatus();
   }
   matched_ = topics;
@@ -100,8 +101,8 @@ absl::Status Subscription::RefreshMissing() {
       return client::KafkaError(topic.error_code,
                                 fmt::format("Invalid topics: [{}]", topic.name.value_or("")));
     } else if (!kafka::IsRetriable(topic.error_code)) {
-      owner_.OnTrouble({}, fmt::format("Topic {} cannot be created: {}", topic.name.value_or(""),
-                                       std::string(status.message())));
+      owner_.OnError({}, fmt::format("Topic {} cannot be created: {}", topic.name.value_or(""),
+                                     std::string(status.message())));
     }
   }
   if (found.empty()) return absl::OkStatus();

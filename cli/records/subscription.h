@@ -23,7 +23,8 @@ namespace garam::records {
 
 class Subscription {
  public:
-  Subscription(ConsumerSettings settings, rd_kafka_t& handle, Owner& owner, client::Client& client)
+  Subscription(ConsumerSettings settings, rd_kafka_t& handle, HandleOwner& owner,
+               client::Client& client)
       : settings_(std::move(settings)), handle_(handle), owner_(owner), client_(client) {}
 
   absl::Status Subscribe(const std::vector<std::string>& topics);
@@ -32,7 +33,7 @@ class Subscription {
   // librdkafka has not found a subscribed topic. True if a broker confirms that it does not exist.
   bool OnMissing(const std::string& topic);
 
-  // Call it before each poll. Now and then it waits for a metadata request.
+  // Call it before each poll. It occasionally blocks for a metadata request.
   absl::Status Refresh();
 
  private:
@@ -44,7 +45,7 @@ class Subscription {
 
   const ConsumerSettings settings_;
   rd_kafka_t& handle_;
-  Owner& owner_;
+  HandleOwner& owner_;
   client::Client& client_;
   std::set<std::string> missing_;
   Consumer::TopicMatcher matches_;

@@ -5,12 +5,13 @@
 
 namespace garam::records {
 
-std::string TroubleText(int error, std::string_view reason) {
+std::string WarningText(int error, std::string_view reason) {
   if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) return {};
   if (error != RD_KAFKA_RESP_ERR__TRANSPORT && error != RD_KAFKA_RESP_ERR__RESOLVE) {
     return std::string(reason);
   }
-  // "host:port/node: what happened"; that of a group's coordinator comes twice, once without node.
+  // `reason` is "host:port/node: details". An error of the connection to a group coordinator is
+  // reported twice, once without the node.
   const size_t end = reason.find(": ");
   const size_t slash = reason.substr(0, end).rfind('/');
   if (end == std::string_view::npos || slash == std::string_view::npos) return {};
@@ -20,8 +21,8 @@ std::string TroubleText(int error, std::string_view reason) {
   const std::string_view what = reason.substr(end + 2);
   if (error == RD_KAFKA_RESP_ERR__RESOLVE) {
     return fmt::format(
-        "Error connecting to node {} (id: {}): this machine knows no such host. It is what the "
-        "broker's advertised.listeners says.",
+        "Error connecting to node {} (id: {}): the host name does not resolve on this machine. "
+        "Check the broker's advertised.listeners.",
         address, node);
   }
   if (what.starts_with("Connect")) {
@@ -31,7 +32,8 @@ std::string TroubleText(int error, std::string_view reason) {
   }
   if (node == "-1" && what.starts_with("Disconnected while")) {
     return fmt::format(
-        "Bootstrap broker {} disconnected: does it speak Kafka's protocol, without TLS?", address);
+        "Bootstrap broker {} disconnected. Check that it is a PLAINTEXT listener of a broker.",
+        address);
   }
   return {};
 }

@@ -1,4 +1,4 @@
-// What librdkafka says of its connections, in the words of Kafka's clients.
+// Rewrites librdkafka's connection errors as the warnings of Kafka's clients.
 //
 // Threads: any.
 #pragma once
@@ -8,8 +8,8 @@
 
 namespace garam::records {
 
-// `error` is a rd_kafka_resp_err_t. Empty for what needs no words: it is tried again at once, or
-// another line says it.
-std::string TroubleText(int error, std::string_view reason);
+// `error` is a rd_kafka_resp_err_t. The result is empty if no warning is needed, because librdkafka
+// retries immediately or another warning covers the error.
+std::string WarningText(int error, std::string_view reason);
 
 }  // namespace garam::records

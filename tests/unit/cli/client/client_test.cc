@@ -26,7 +26,7 @@ class ClientTest : public testing::Test {
     client_ = std::make_unique<Client>(
         settings, network_, [this](std::string_view line) { warnings_.emplace_back(line); });
     network_.answer = [this](const Request& request) {
-      asked_.push_back(request.to.host);
+      hosts_.push_back(request.to.host);
       kafka::CreateTopicsResponse response;
       auto& topic = response.topics.emplace_back();
       topic.name = "a";
@@ -49,17 +49,17 @@ class ClientTest : public testing::Test {
   }
 
   FakeNetwork network_{3};
-  std::vector<ErrorCode> errors_;  // Of the answers to come; none afterwards.
-  std::vector<std::string> asked_;
+  std::vector<ErrorCode> errors_;  // For the next responses; later ones succeed.
+  std::vector<std::string> hosts_;
   std::vector<std::string> warnings_;
   std::unique_ptr<Client> client_;
 };
 
-TEST_F(ClientTest, AsksWhoIsMeant) {
+TEST_F(ClientTest, SendsToTheTarget) {
   EXPECT_TRUE(Create(Target::Any()).ok());
   EXPECT_TRUE(Create(Target::Controller()).ok());
   EXPECT_TRUE(Create(Target::Node(2)).ok());
-  EXPECT_THAT(asked_, ElementsAre("b1", "b3", "b2"));
+  EXPECT_THAT(hosts_, ElementsAre("b1", "b3", "b2"));
 }
 
 TEST_F(ClientTest, KeepsItsConnections) {
@@ -67,10 +67,10 @@ TEST_F(ClientTest, KeepsItsConnections) {
   EXPECT_THAT(network_.connected, ElementsAre("b1:9092", "b3:9092"));
 }
 
-TEST_F(ClientTest, RetriesWhatIsRetriable) {
+TEST_F(ClientTest, RetriesRetriableErrors) {
   errors_ = {ErrorCode::kNotController, ErrorCode::kNotController};
   EXPECT_TRUE(Create().ok());
-  EXPECT_EQ(asked_.size(), 3u);
+  EXPECT_EQ(hosts_.size(), 3u);
   EXPECT_GT(network_.now, Time{});
 }
 
@@ -78,17 +78,17 @@ TEST_F(ClientTest, ReturnsOtherErrorsAtOnce) {
   errors_ = {ErrorCode::kTopicAlreadyExists};
   const absl::Status status = Create();
   EXPECT_EQ(CodeOf(status), ErrorCode::kTopicAlreadyExists) << status;
-  EXPECT_EQ(asked_.size(), 1u);
+  EXPECT_EQ(hosts_.size(), 1u);
 }
 
-TEST_F(ClientTest, GivesUpWithTheLastAnswer) {
+TEST_F(ClientTest, ReturnsTheLastErrorAtTheTimeout) {
   errors_.assign(10'000, ErrorCode::kNotController);
   EXPECT_EQ(CodeOf(Create()), ErrorCode::kNotController);
   EXPECT_GE(network_.now, Time{} + std::chrono::seconds(58));
   EXPECT_LE(network_.now, Time{} + std::chrono::seconds(60));
 }
 
-TEST_F(ClientTest, GoesOnToTheNextAddress) {
+TEST_F(ClientTest, TriesTheNextBootstrapAddress) {
   network_.down = {"b1"};
   EXPECT_TRUE(Create().ok());
   EXPECT_THAT(warnings_,
@@ -96,7 +96,7 @@ TEST_F(ClientTest, GoesOnToTheNextAddress) {
                           "may not be available."));
 }
 
-TEST_F(ClientTest, WithoutABrokerTheTimeRunsOut) {
+TEST_F(ClientTest, TimesOutWithoutAReachableBroker) {
   network_.down = {"b1"};
   network_.silent = {"b2"};
   const absl::Status status = Create();
@@ -105,7 +105,7 @@ TEST_F(ClientTest, WithoutABrokerTheTimeRunsOut) {
   EXPECT_EQ(warnings_.size(), 2u);  // Once for each.
 }
 
-TEST_F(ClientTest, ConnectsAnewAfterALoss) {
+TEST_F(ClientTest, ReconnectsAfterADisconnect) {
   const auto usual = network_.answer;
   network_.answer = [&](const Request&) {
     network_.answer = usual;
@@ -118,17 +118,17 @@ TEST_F(ClientTest, ConnectsAnewAfterALoss) {
 TEST_F(ClientTest, FindsTheCoordinator) {
   network_.answer = [this](const Request& request) {
     if (request.api == kafka::ApiKey::kFindCoordinator) {
-      const auto asked = request.As<kafka::FindCoordinatorRequest>();
-      return FakeNetwork::ReplyCoordinator(request, asked.key_type == 0 ? 2 : 3);
+      const auto decoded = request.As<kafka::FindCoordinatorRequest>();
+      return FakeNetwork::ReplyCoordinator(request, decoded.key_type == 0 ? 2 : 3);
     }
-    asked_.push_back(request.to.host);
+    hosts_.push_back(request.to.host);
     return FakeNetwork::Reply(request, kafka::DescribeGroupsResponse{});
   };
   for (const Target& target : {Target::Group("g"), Target::Transaction("t")}) {
     const kafka::DescribeGroupsRequest request;
     EXPECT_TRUE(client_->Send<kafka::DescribeGroupsResponse>(target, request).ok());
   }
-  EXPECT_THAT(asked_, ElementsAre("b2", "b3"));
+  EXPECT_THAT(hosts_, ElementsAre("b2", "b3"));
 }
 
 // Broker 1 coordinates every group at first.
@@ -137,10 +137,10 @@ class CoordinatorTest : public ClientTest {
   CoordinatorTest() {
     network_.answer = [this](const Request& request) -> FakeNetwork::Answer {
       if (request.api == kafka::ApiKey::kFindCoordinator) {
-        ++searches_;
+        ++lookups_;
         return FakeNetwork::ReplyCoordinator(request, coordinator_);
       }
-      asked_.push_back(request.to.host);
+      hosts_.push_back(request.to.host);
       if (network_.down.contains(request.to.host)) {
         return KafkaError(ErrorCode::kNetworkException);
       }
@@ -162,35 +162,35 @@ class CoordinatorTest : public ClientTest {
   }
 
   int32_t coordinator_ = 1;
-  int searches_ = 0;
+  int lookups_ = 0;
 };
 
-TEST_F(CoordinatorTest, IsLookedForOnceAGroup) {
+TEST_F(CoordinatorTest, IsLookedUpOncePerGroup) {
   for (const std::string group : {"g", "h", "g", "h"}) EXPECT_TRUE(Describe(group).ok());
   EXPECT_EQ(client_->BrokerOf(Target::Group("g"))->host, "b1");
-  EXPECT_EQ(searches_, 2);
-  EXPECT_TRUE(client_->BrokerOf(Target::Transaction("g")).ok());  // Another one's.
-  EXPECT_EQ(searches_, 3);
+  EXPECT_EQ(lookups_, 2);
+  EXPECT_TRUE(client_->BrokerOf(Target::Transaction("g")).ok());  // A separate cache entry.
+  EXPECT_EQ(lookups_, 3);
 }
 
-TEST_F(CoordinatorTest, IsLookedForAgainOnceItIsAnotherOne) {
+TEST_F(CoordinatorTest, IsLookedUpAgainAfterItMoves) {
   EXPECT_TRUE(Describe("g").ok());
   coordinator_ = 2;
   EXPECT_TRUE(Describe("g").ok());
-  EXPECT_THAT(asked_, ElementsAre("b1", "b1", "b2"));
-  EXPECT_EQ(searches_, 2);
+  EXPECT_THAT(hosts_, ElementsAre("b1", "b1", "b2"));
+  EXPECT_EQ(lookups_, 2);
 }
 
-TEST_F(CoordinatorTest, IsLookedForAgainOnceItsConnectionIsLost) {
+TEST_F(CoordinatorTest, IsLookedUpAgainAfterADisconnect) {
   coordinator_ = 3;
   EXPECT_TRUE(Describe("g").ok());
   network_.down = {"b3"};
   coordinator_ = 2;
   EXPECT_TRUE(Describe("g").ok());
-  EXPECT_THAT(asked_, ElementsAre("b3", "b3", "b2"));
+  EXPECT_THAT(hosts_, ElementsAre("b3", "b3", "b2"));
 }
 
-TEST_F(ClientTest, LooksForAllLeadersTogether) {
+TEST_F(ClientTest, LooksUpAllLeadersInOneRequest) {
   auto& topic = network_.topics.emplace_back();
   topic.name = "a";
   for (const int32_t index : {0, 1, 2}) {
@@ -199,11 +199,11 @@ TEST_F(ClientTest, LooksForAllLeadersTogether) {
     partition.leader_id = index + 1;
   }
   network_.answer = [this](const Request& request) {
-    asked_.push_back(request.to.host);
+    hosts_.push_back(request.to.host);
     return FakeNetwork::Reply(request, kafka::ListOffsetsResponse{});
   };
   ListOffsets(*client_, {{"a", 0}, {"a", 1}, {"a", 2}}, kLatest);
-  EXPECT_THAT(asked_, ElementsAre("b1", "b2", "b3"));
+  EXPECT_THAT(hosts_, ElementsAre("b1", "b2", "b3"));
   EXPECT_EQ(network_.metadata_requests, 2);  // Of the topic, and of the cluster.
 }
 
@@ -220,13 +220,13 @@ TEST_F(ClientTest, FollowsLeadersThatMove) {
     }
   };
   show();
-  leaders[2] = 3;  // Metadata tells it after the first answer.
+  leaders[2] = 3;  // Metadata shows this after the first response.
   network_.answer = [&](const Request& request) {
-    asked_.push_back(request.to.host);
-    const auto asked = request.As<kafka::ListOffsetsRequest>();
+    hosts_.push_back(request.to.host);
+    const auto decoded = request.As<kafka::ListOffsetsRequest>();
     kafka::ListOffsetsResponse response;
     response.topics.push_back({"a", {}});
-    for (const auto& partition : asked.topics[0].partitions) {
+    for (const auto& partition : decoded.topics[0].partitions) {
       const int32_t index = partition.partition_index;
       const bool leads = request.to.host == "b" + std::to_string(leaders[index]);
       response.topics[0].partitions.push_back(
@@ -243,8 +243,8 @@ TEST_F(ClientTest, FollowsLeadersThatMove) {
   EXPECT_EQ(*offsets.at({"a", 1}), 11);
   EXPECT_EQ(*offsets.at({"a", 2}), 12);
   EXPECT_EQ(CodeOf(offsets.at({"b", 0}).status()), ErrorCode::kUnknownTopicOrPartition);
-  EXPECT_EQ(asked_.back(), "b3");
-  EXPECT_LT(network_.now, Time{} + std::chrono::seconds(3));  // No long wait for what is not there.
+  EXPECT_EQ(hosts_.back(), "b3");
+  EXPECT_LT(network_.now, Time{} + std::chrono::seconds(3));  // The unknown topic fails early.
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// A cluster in memory: each address answers by a function, connects or not, and time passes only
-// when somebody waits.
+// An in-memory cluster. A function produces the responses, each host can be down or unresponsive,
+// and time advances only while the client waits.
 #pragma once
 
 #include <functional>
@@ -31,7 +31,7 @@ class FakeNetwork final : public Network {
       return *Message::Decode(reader, version);
     }
   };
-  // The frame of the answer, or the error of the connection.
+  // A response frame, or a connection error.
   using Answer = absl::StatusOr<Bytes>;
 
   template <class Response>
@@ -42,7 +42,7 @@ class FakeNetwork final : public Network {
     return Bytes::Copy(std::string_view(frame).substr(4));
   }
 
-  // Says that broker `node` coordinates what is asked for.
+  // A FindCoordinator response that names broker `node`.
   static Answer ReplyCoordinator(const Request& to, int32_t node) {
     kafka::FindCoordinatorResponse response;
     auto& found = response.coordinators.emplace_back();
@@ -71,7 +71,7 @@ class FakeNetwork final : public Network {
   Time Now() override { return now; }
   void Pause(std::chrono::milliseconds duration) override { now += duration; }
 
-  // Everything but ApiVersions and Metadata.
+  // Handles every request except ApiVersions and Metadata.
   std::function<Answer(const Request&)> answer;
   std::set<std::string> down;
   std::set<std::string> silent;
@@ -90,7 +90,7 @@ class FakeNetwork final : public Network {
       const Bytes request = Bytes::Copy(std::string_view(frame).substr(4));
       kafka::Reader reader(request);
       const kafka::RequestHeader header = *kafka::DecodeRequestHeader(reader);
-      return network_.AnswerTo({to_, static_cast<kafka::ApiKey>(header.request_api_key),
+      return network_.Dispatch({to_, static_cast<kafka::ApiKey>(header.request_api_key),
                                 header.request_api_version, request, reader.position()});
     }
 
@@ -99,7 +99,7 @@ class FakeNetwork final : public Network {
     const Endpoint to_;
   };
 
-  Answer AnswerTo(const Request& request) {
+  Answer Dispatch(const Request& request) {
     if (request.api == kafka::ApiKey::kApiVersions) {
       kafka::ApiVersionsResponse response;
       for (const kafka::ApiInfo& api : kafka::kApis) {

@@ -28,27 +28,27 @@ class GroupsTest : public testing::Test {
  protected:
   GroupsTest() {
     network_.answer = [this](const Request& request) {
-      if (request.api != ApiKey::kFindCoordinator) return answer_(request);
-      ++searches_;
+      if (request.api != ApiKey::kFindCoordinator) return handler_(request);
+      ++lookups_;
       return FakeNetwork::ReplyCoordinator(request, 2);
     };
   }
 
-  // The answer to who asks for a group of the type Consumer.
-  static FakeNetwork::Answer OfTheClassicType(const Request& request) {
+  // The ConsumerGroupDescribe response for a classic group.
+  static FakeNetwork::Answer ReplyNotAConsumerGroup(const Request& request) {
     kafka::ConsumerGroupDescribeResponse response;
     response.groups.emplace_back().error_code = ErrorCode::kGroupIdNotFound;
     return FakeNetwork::Reply(request, response);
   }
 
   FakeNetwork network_{2};
-  std::function<FakeNetwork::Answer(const Request&)> answer_;
-  int searches_ = 0;  // For the coordinator.
+  std::function<FakeNetwork::Answer(const Request&)> handler_;
+  int lookups_ = 0;  // For the coordinator.
   Client client_{{.bootstrap = {{"b1", 9092}}}, network_, [](std::string_view) {}};
 };
 
-TEST_F(GroupsTest, ListsThoseOfConsumersAndStreamsOnAllBrokers) {
-  answer_ = [](const Request& request) {
+TEST_F(GroupsTest, ListsConsumerAndStreamsGroupsOfAllBrokers) {
+  handler_ = [](const Request& request) {
     kafka::ListGroupsResponse response;
     const std::string host = request.to.host;
     response.groups.push_back({"z-" + host, "consumer", "Stable", "Classic"});
@@ -65,7 +65,7 @@ TEST_F(GroupsTest, ListsThoseOfConsumersAndStreamsOnAllBrokers) {
 }
 
 TEST_F(GroupsTest, DescribesTheNewProtocol) {
-  answer_ = [](const Request& request) {
+  handler_ = [](const Request& request) {
     kafka::ConsumerGroupDescribeResponse response;
     auto& group = response.groups.emplace_back();
     group.group_state = "Stable";
@@ -79,16 +79,16 @@ TEST_F(GroupsTest, DescribesTheNewProtocol) {
   ASSERT_TRUE(group.ok()) << group.status();
   EXPECT_EQ(group->coordinator, 2);
   EXPECT_EQ(group->address.ToString(), "b2:9092");
-  EXPECT_EQ(searches_, 1);
+  EXPECT_EQ(lookups_, 1);
   EXPECT_EQ(group->epoch, 3);
   EXPECT_THAT(group->members[0].assigned,
               ElementsAre(TopicPartition{"orders", 0}, TopicPartition{"orders", 1}));
   EXPECT_EQ(group->members[0].is_upgraded, false);
 }
 
-TEST_F(GroupsTest, DescribesTheClassicProtocolWhateverUserDataThereIs) {
-  answer_ = [](const Request& request) -> FakeNetwork::Answer {
-    if (request.api == ApiKey::kConsumerGroupDescribe) return OfTheClassicType(request);
+TEST_F(GroupsTest, DescribesAClassicGroupWithUserData) {
+  handler_ = [](const Request& request) -> FakeNetwork::Answer {
+    if (request.api == ApiKey::kConsumerGroupDescribe) return ReplyNotAConsumerGroup(request);
     kafka::DescribeGroupsResponse response;
     auto& group = response.groups.emplace_back();
     group.group_state = "Stable";
@@ -105,9 +105,9 @@ TEST_F(GroupsTest, DescribesTheClassicProtocolWhateverUserDataThereIs) {
   EXPECT_THAT(group->members[0].assigned, ElementsAre(TopicPartition{"orders", 2}));
 }
 
-TEST_F(GroupsTest, DescribesNoneButConsumers) {
-  answer_ = [](const Request& request) {
-    if (request.api == ApiKey::kConsumerGroupDescribe) return OfTheClassicType(request);
+TEST_F(GroupsTest, RejectsAGroupOfAnotherProtocol) {
+  handler_ = [](const Request& request) {
+    if (request.api == ApiKey::kConsumerGroupDescribe) return ReplyNotAConsumerGroup(request);
     kafka::DescribeGroupsResponse response;
     auto& group = response.groups.emplace_back();
     group.group_id = "workers";
@@ -118,13 +118,13 @@ TEST_F(GroupsTest, DescribesNoneButConsumers) {
             "GroupId workers is not a consumer group (connect).");
 }
 
-// The task reads a partition of each input that has so many.
-TEST_F(GroupsTest, MembersOfAStreamsGroupReadWhatTheirTasksDo) {
+// Task n reads partition n of each input topic that has such a partition.
+TEST_F(GroupsTest, StreamsMembersHaveThePartitionsOfTheirTasks) {
   auto& orders = network_.topics.emplace_back();
   orders.name = "orders";
   orders.partitions.resize(2);
-  answer_ = [](const Request& request) -> FakeNetwork::Answer {
-    if (request.api == ApiKey::kConsumerGroupDescribe) return OfTheClassicType(request);
+  handler_ = [](const Request& request) -> FakeNetwork::Answer {
+    if (request.api == ApiKey::kConsumerGroupDescribe) return ReplyNotAConsumerGroup(request);
     if (request.api == ApiKey::kDescribeGroups) {
       kafka::DescribeGroupsResponse response;
       response.groups.emplace_back().error_code = ErrorCode::kGroupIdNotFound;
@@ -148,7 +148,7 @@ TEST_F(GroupsTest, MembersOfAStreamsGroupReadWhatTheirTasksDo) {
 }
 
 TEST_F(GroupsTest, OffsetsAreFetchedByTheNamesOfTopics) {
-  answer_ = [](const Request& request) {
+  handler_ = [](const Request& request) {
     kafka::OffsetFetchResponse response;
     auto& topic = response.groups.emplace_back().topics.emplace_back();
     topic.name = "orders";
@@ -166,16 +166,16 @@ TEST_F(GroupsTest, OffsetsAreFetchedByTheNamesOfTopics) {
 }
 
 TEST_F(GroupsTest, ACommitFailsWithTheErrorOfAPartition) {
-  answer_ = [](const Request& request) {
-    const auto asked = request.As<kafka::OffsetCommitRequest>();
+  handler_ = [](const Request& request) {
+    const auto decoded = request.As<kafka::OffsetCommitRequest>();
     kafka::OffsetCommitResponse response;
-    for (const auto& topic : asked.topics) {
-      auto& answered = response.topics.emplace_back();
-      answered.name = std::string(topic.name);
+    for (const auto& topic : decoded.topics) {
+      auto& result = response.topics.emplace_back();
+      result.name = std::string(topic.name);
       for (const auto& partition : topic.partitions) {
-        answered.partitions.push_back({partition.partition_index, partition.committed_offset == 8
-                                                                      ? ErrorCode::kUnknownMemberId
-                                                                      : ErrorCode::kNone});
+        result.partitions.push_back({partition.partition_index, partition.committed_offset == 8
+                                                                    ? ErrorCode::kUnknownMemberId
+                                                                    : ErrorCode::kNone});
       }
     }
     return FakeNetwork::Reply(request, response);
@@ -185,8 +185,8 @@ TEST_F(GroupsTest, ACommitFailsWithTheErrorOfAPartition) {
             ErrorCode::kUnknownMemberId);
 }
 
-TEST_F(GroupsTest, DeletedOffsetsHaveTheirOutcome) {
-  answer_ = [](const Request& request) {
+TEST_F(GroupsTest, DeleteOffsetsReportsEachPartition) {
+  handler_ = [](const Request& request) {
     kafka::OffsetDeleteResponse response;
     response.topics.push_back({"a", {{0, ErrorCode::kNone}}});
     response.topics.push_back({"b", {{0, ErrorCode::kGroupSubscribedToTopic}}});

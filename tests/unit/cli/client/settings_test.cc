@@ -16,14 +16,14 @@ absl::StatusOr<ClientSettings> Read(const std::string& servers, Properties prope
   return SettingsOf(properties, network);
 }
 
-TEST(ClientSettings, NameBrokers) {
+TEST(ClientSettings, ParseBootstrapServers) {
   const auto settings = Read(" a:1, PLAINTEXT://b:2,[::1]:3,nowhere:4 ");
   ASSERT_TRUE(settings.ok()) << settings.status();
   EXPECT_THAT(settings->bootstrap,
               ElementsAre(Endpoint{"a", 1}, Endpoint{"b", 2}, Endpoint{"::1", 3}));
 }
 
-TEST(ClientSettings, WantAnAddressThatCanBe) {
+TEST(ClientSettings, RequireAValidAddress) {
   EXPECT_EQ(Read("").status().message(),
             "You must set either bootstrap.servers or bootstrap.controllers");
   for (const std::string text : {"a", "a:", ":1", "a:x", "a:70000"}) {
@@ -42,7 +42,7 @@ TEST(ClientSettings, ReadTimes) {
   EXPECT_FALSE(Read("a:1", {{"request.timeout.ms", "2147483648"}}).ok());
 }
 
-TEST(ClientSettings, RefuseWhatIsNotSpoken) {
+TEST(ClientSettings, RejectUnsupportedSecurityProtocols) {
   EXPECT_TRUE(Read("a:1", {{"security.protocol", "PLAINTEXT"}}).ok());
   EXPECT_TRUE(Read("a:1", {{"security.protocol", "plaintext"}}).ok());
   EXPECT_FALSE(Read("a:1", {{"security.protocol", "SASL_SSL"}}).ok());

@@ -121,7 +121,7 @@ TEST(Translate, ReadsTheDurationOfAnOffsetReset) {
   }
 }
 
-TEST(Translate, WarnsOfWhatNobodyKnows) {
+TEST(Translate, WarnsAboutUnknownProperties) {
   const auto warnings = [](const client::Properties& properties) {
     return Translate(Role::kConsumer, properties)->warnings;
   };
@@ -131,41 +131,41 @@ TEST(Translate, WarnsOfWhatNobodyKnows) {
   EXPECT_THAT(warnings({{"group.protocol", "CONSUMER"}}), ElementsAre(HasSubstr("classic")));
 }
 
-// The numbers are librdkafka's: transport, names, all brokers.
-TEST(Trouble, IsSaidAsKafkasClientsDo) {
+// librdkafka's error codes: -195 is TRANSPORT, -193 RESOLVE, and -187 ALL_BROKERS_DOWN.
+TEST(Warnings, UseTheWordsOfKafkasClients) {
   const std::string refused = "Connect to ipv4#127.0.0.1:1 failed: Connection refused";
   const std::string unavailable = " could not be established. Node may not be available.";
-  EXPECT_EQ(TroubleText(-195, "127.0.0.1:1/bootstrap: " + refused),
+  EXPECT_EQ(WarningText(-195, "127.0.0.1:1/bootstrap: " + refused),
             "Connection to node -1 (127.0.0.1:1)" + unavailable);
-  EXPECT_EQ(TroubleText(-195, "[::1]:1/3: " + refused),
+  EXPECT_EQ(WarningText(-195, "[::1]:1/3: " + refused),
             "Connection to node 3 ([::1]:1)" + unavailable);
-  EXPECT_THAT(TroubleText(-193, "kafka:9092/1: Failed to resolve 'kafka:9092': unknown"),
+  EXPECT_THAT(WarningText(-193, "kafka:9092/1: Failed to resolve 'kafka:9092': unknown"),
               HasSubstr("node kafka:9092 (id: 1)"));
-  EXPECT_EQ(TroubleText(3, "Subscribed topic not available: a"),
+  EXPECT_EQ(WarningText(3, "Subscribed topic not available: a"),
             "Subscribed topic not available: a");
 }
 
-TEST(Trouble, IsNotSaidTwice) {
-  EXPECT_EQ(TroubleText(-187, "1/1 brokers are down"), "");
-  EXPECT_EQ(TroubleText(-195, "GroupCoordinator: a:1: Connect to ipv4#1.1.1.1:1 failed"), "");
-  EXPECT_EQ(TroubleText(-195, "a:1/2: Disconnected (after 8063ms in state UP)"), "");
+TEST(Warnings, OmitRedundantErrors) {
+  EXPECT_EQ(WarningText(-187, "1/1 brokers are down"), "");
+  EXPECT_EQ(WarningText(-195, "GroupCoordinator: a:1: Connect to ipv4#1.1.1.1:1 failed"), "");
+  EXPECT_EQ(WarningText(-195, "a:1/2: Disconnected (after 8063ms in state UP)"), "");
 }
 
 const auto kAllLead = [](int32_t) { return true; };
 
-TEST(Partitioner, GivesAPartitionABatchAndTurnsToAnother) {
+TEST(Partitioner, SwitchesPartitionsAfterEachBatch) {
   Partitioner partitioner({.batch_bytes = 100}, 1);
   std::map<int32_t, int> records;
-  int turns = 0;
+  int switches = 0;
   for (int32_t i = 0, last = -1; i < 1000; ++i) {
     const int32_t partition = partitioner.Choose(10, 3, kAllLead);
-    if (partition != last) ++turns;
+    if (partition != last) ++switches;
     last = partition;
     ++records[partition];
   }
   EXPECT_EQ(records.size(), 3u);
-  EXPECT_GE(turns, 30);
-  EXPECT_LE(turns, 100);
+  EXPECT_GE(switches, 30);
+  EXPECT_LE(switches, 100);
   for (const auto& [partition, count] : records) EXPECT_EQ(count % 10, 0) << partition;
 }
 
@@ -180,7 +180,7 @@ TEST(Partitioner, LeavesOutPartitionsWithoutALeader) {
   EXPECT_TRUE(any >= 0 && any < 3);
 }
 
-TEST(Partitioner, IsWhatKafkasSettingsSay) {
+TEST(Partitioner, FollowsKafkasProperties) {
   const auto round = Partitioner::Read(
       {{"partitioner.class", "org.apache.kafka.clients.producer.RoundRobinPartitioner"}});
   ASSERT_TRUE(round.ok());

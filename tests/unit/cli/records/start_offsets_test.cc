@@ -25,13 +25,13 @@ class StartOffsetsTest : public testing::Test, public Clock {
       partition.leader_id = index == 2 ? -1 : 1;
     }
     network_.answer = [](const client::FakeNetwork::Request& request) {
-      const auto asked = request.As<kafka::ListOffsetsRequest>();
+      const auto decoded = request.As<kafka::ListOffsetsRequest>();
       kafka::ListOffsetsResponse response;
       response.topics.emplace_back().name = "t";
-      for (const auto& partition : asked.topics.at(0).partitions) {
+      for (const auto& partition : decoded.topics.at(0).partitions) {
         int64_t offset = std::max<int64_t>(10, partition.timestamp / 1000);
         if (offset >= 20) offset = -1;
-        if (partition.timestamp == client::kLatest) offset = asked.isolation_level == 1 ? 18 : 20;
+        if (partition.timestamp == client::kLatest) offset = decoded.isolation_level == 1 ? 18 : 20;
         response.topics[0].partitions.push_back(
             {.partition_index = partition.partition_index, .offset = offset});
       }
