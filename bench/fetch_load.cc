@@ -75,7 +75,7 @@ void FetchLoad::OnAnswer(Connection& connection, int64_t, std::string_view body)
 void FetchLoad::Take(Lane& lane, const FetchedPartition& fetched) {
   if (fetched.error != 0) {
     broken_ = MakeError(Errc::kUnknown, absl::StrCat("partition ", fetched.partition,
-                                                     " answered error ", fetched.error));
+                                                     " returned error ", fetched.error));
     return;
   }
   int64_t& next = lane.next_offset[fetched.partition];

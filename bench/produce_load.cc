@@ -30,7 +30,8 @@ absl::Status ProduceLoad::Connect() {
   const TopicState& topic = *state.Find(options_.topic);
   if (options_.consume) {
     if (topic.partitions.size() != 1 || options_.records_per_batch != 1) {
-      return MakeError(Errc::kInvalidRequest, "to consume takes one partition, one record a batch");
+      return MakeError(Errc::kInvalidRequest,
+                       "--consume needs one partition and one record per batch");
     }
     ASSIGN_OR_RETURN(tail_, TailReader::Open(poller_, state.brokers.at(topic.partitions[0].leader),
                                              options_.topic, 0, &arrivals_));
@@ -194,7 +195,7 @@ void ProduceLoad::OnAnswer(Connection& connection, int64_t cookie, std::string_v
 void ProduceLoad::OnRefused(Connection& connection, const ProduceAnswer& answer) {
   if (result_.errors++ == 0) result_.first_error = answer.error;
   if (result_.errors > kErrorsMax) {
-    broken_ = MakeError(Errc::kUnknown, absl::StrCat("too many requests refused, the first with ",
+    broken_ = MakeError(Errc::kUnknown, absl::StrCat("too many requests failed; first error code: ",
                                                      result_.first_error));
   }
   if (answer.leader_hint < 0 || answer.leader_hint == connection.node()) return;
@@ -231,7 +232,7 @@ absl::Status ProduceLoad::Drain() {
       poller_.RunOnce(deadline);
     }
     if (lane.connection->in_flight() > 0) {
-      return broken_.ok() ? MakeError(Errc::kTimedOut, "requests were left unanswered") : broken_;
+      return broken_.ok() ? MakeError(Errc::kTimedOut, "some requests got no response") : broken_;
     }
   }
   return absl::OkStatus();

@@ -56,7 +56,7 @@ class Load {
     state_.Committed(next_ - 1);
   }
   [[noreturn]] static void Fail() {
-    std::fprintf(stderr, "a batch in order is refused\n");
+    std::fprintf(stderr, "a batch with the expected sequence number was rejected\n");
     std::exit(1);
   }
 

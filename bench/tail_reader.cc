@@ -36,7 +36,7 @@ void TailReader::OnAnswer(Connection&, int64_t, std::string_view body) {
   if (!status_.ok()) return;
   for (const FetchedPartition& partition : *fetched) {
     if (partition.error != 0) {
-      status_ = MakeError(Errc::kUnknown, absl::StrCat("fetch answered error ", partition.error));
+      status_ = MakeError(Errc::kUnknown, absl::StrCat("fetch returned error ", partition.error));
       return;
     }
     std::string_view left = partition.records;

@@ -9,23 +9,24 @@
 
 namespace garam::experiment {
 
-absl::StatusOr<std::unique_ptr<Application>> Application::Start(
+absl::StatusOr<std::unique_ptr<LibrdkafkaProducer>> LibrdkafkaProducer::Start(
     const client::Properties& properties, const std::string& topic, std::vector<Ledger*> ledgers,
-    int64_t start_ns, int64_t between_ns) {
-  std::unique_ptr<Application> made(new Application(std::move(ledgers), start_ns, between_ns));
+    int64_t start_ns, int64_t interval_ns) {
+  std::unique_ptr<LibrdkafkaProducer> producer(
+      new LibrdkafkaProducer(std::move(ledgers), start_ns, interval_ns));
   client::Properties all = properties;
   all["linger.ms"] = "0";
-  const auto delivered = [to = made.get()](const records::Delivery& delivery) {
+  const auto delivered = [to = producer.get()](const records::Delivery& delivery) {
     const std::lock_guard lock(to->mutex_);
     to->deliveries_.push_back({delivery.partition, delivery.offset, delivery.status.ok(), NowNs()});
   };
-  ASSIGN_OR_RETURN(made->producer_, records::Producer::Make(
-                                        all, topic, client::TcpNetwork(),
-                                        {.delivered = delivered, .warn = [](std::string_view) {}}));
-  return made;
+  ASSIGN_OR_RETURN(producer->producer_, records::Producer::Make(all, topic, client::TcpNetwork(),
+                                                                {.delivered = delivered,
+                                                                 .warn = [](std::string_view) {}}));
+  return producer;
 }
 
-int64_t Application::Turn(int64_t now_ns) {
+int64_t LibrdkafkaProducer::Poll(int64_t now_ns) {
   std::vector<Delivery> deliveries;
   {
     const std::lock_guard lock(mutex_);
@@ -34,7 +35,7 @@ int64_t Application::Turn(int64_t now_ns) {
   for (const Delivery& delivery : deliveries) {
     if (delivery.partition < 0) continue;
     const auto partition = static_cast<size_t>(delivery.partition);
-    const int64_t number = told_[partition]++;
+    const int64_t number = reported_[partition]++;
     if (!delivery.is_acknowledged) continue;
     ledgers_[partition]->OnAcknowledged({.offset = delivery.offset, .first = number},
                                         delivery.at_ns);
@@ -42,7 +43,7 @@ int64_t Application::Turn(int64_t now_ns) {
   delivered_ += static_cast<int64_t>(deliveries.size());
   if (is_stopped_) return std::numeric_limits<int64_t>::max();
   const auto count = static_cast<int64_t>(ledgers_.size());
-  for (; start_ns_ + sent_ * between_ns_ <= now_ns; ++sent_) {
+  for (; start_ns_ + sent_ * interval_ns_ <= now_ns; ++sent_) {
     const std::string key = std::to_string(sent_ / count);
     records::Record record;
     record.partition = static_cast<int32_t>(sent_ % count);
@@ -50,7 +51,7 @@ int64_t Application::Turn(int64_t now_ns) {
     record.value = kRecordValue;
     producer_->Send(record);
   }
-  return start_ns_ + sent_ * between_ns_;
+  return start_ns_ + sent_ * interval_ns_;
 }
 
 }  // namespace garam::experiment

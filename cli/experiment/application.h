@@ -1,8 +1,7 @@
-// Writes to every partition as an application does whose client is librdkafka, so as to see what
-// such an application notices. Its settings are those of Kafka's producer, but records leave at
-// once.
+// Produces to every partition with librdkafka, to measure the stalls that an application with a
+// standard client sees. It uses the defaults of Kafka's producer, except for linger.ms=0.
 //
-// Threads: one. What librdkafka tells from its own waits for the next turn.
+// Threads: one. Delivery reports arrive on another thread and are queued until the next Poll.
 #pragma once
 
 #include <cstdint>
@@ -18,45 +17,46 @@
 
 namespace garam::experiment {
 
-class Application {
+class LibrdkafkaProducer {
  public:
-  // `ledgers` are those of the topic's partitions, and outlive it. Record n of partition p is due
-  // at start_ns + (n * partitions + p) * between_ns.
-  static absl::StatusOr<std::unique_ptr<Application>> Start(const client::Properties& properties,
-                                                            const std::string& topic,
-                                                            std::vector<Ledger*> ledgers,
-                                                            int64_t start_ns, int64_t between_ns);
+  // `ledgers` has one ledger for each partition; they must outlive the producer. Record n of
+  // partition p is due at start_ns + (n * partitions + p) * interval_ns.
+  static absl::StatusOr<std::unique_ptr<LibrdkafkaProducer>> Start(
+      const client::Properties& properties, const std::string& topic, std::vector<Ledger*> ledgers,
+      int64_t start_ns, int64_t interval_ns);
 
-  // Sends what is due, and tells the ledgers what was acknowledged. Returns when the next is due.
-  int64_t Turn(int64_t now_ns);
-  // Nothing more becomes due.
+  // Sends the records that are due and adds acknowledgements to the ledgers. Returns when the next
+  // record is due.
+  int64_t Poll(int64_t now_ns);
+  // Stops sending new records.
   void Stop() { is_stopped_ = true; }
-  // Every record that was sent has been acknowledged or given up.
+  // True if every record that was sent has been acknowledged or has failed.
   bool is_idle() const { return sent_ == delivered_; }
 
  private:
   struct Delivery {
-    int32_t partition = -1;  // -1 for a record that could not even be sent.
-    int64_t offset = -1;     // Below 0 where the broker did not tell.
+    int32_t partition = -1;  // -1 if the record could not be queued.
+    int64_t offset = -1;     // Negative if the broker returned none.
     bool is_acknowledged = false;
     int64_t at_ns = 0;
   };
 
-  Application(std::vector<Ledger*> ledgers, int64_t start_ns, int64_t between_ns)
+  LibrdkafkaProducer(std::vector<Ledger*> ledgers, int64_t start_ns, int64_t interval_ns)
       : ledgers_(std::move(ledgers)),
-        told_(ledgers_.size()),
+        reported_(ledgers_.size()),
         start_ns_(start_ns),
-        between_ns_(between_ns) {}
+        interval_ns_(interval_ns) {}
 
   const std::vector<Ledger*> ledgers_;
-  std::vector<int64_t> told_;  // Of each partition. An idempotent producer keeps their order.
+  // Delivery reports so far, by partition. An idempotent producer reports in the order of sending.
+  std::vector<int64_t> reported_;
   const int64_t start_ns_;
-  const int64_t between_ns_;
+  const int64_t interval_ns_;
   bool is_stopped_ = false;
   int64_t sent_ = 0;
   int64_t delivered_ = 0;
   std::mutex mutex_;
-  std::vector<Delivery> deliveries_;  // Since the last turn.
+  std::vector<Delivery> deliveries_;  // Since the last Poll.
   std::unique_ptr<records::Producer> producer_;
 };
 

@@ -8,9 +8,10 @@
 namespace garam::experiment {
 namespace {
 
-class Auditor final : public RequestSource {
+class FinalReader final : public RequestSource {
  public:
-  Auditor(std::string topic, int32_t partition) : topic_(std::move(topic)), partition_(partition) {}
+  FinalReader(std::string topic, int32_t partition)
+      : topic_(std::move(topic)), partition_(partition) {}
 
   bool is_done() const { return log_.high >= 0 && next_ >= log_.high; }
   const Call& log() const { return log_; }
@@ -26,20 +27,20 @@ class Auditor final : public RequestSource {
               .runs = {}};
       next_ = 0;
     }
-    // A new leader tells the end only once it is sure of it.
+    // A new leader responds to ListOffsets only once its high watermark is up to date.
     if (log_.high < 0) return EndRequest(topic_, partition_, leader.epoch);
     return FetchRequest(topic_, {{partition_, next_, leader.epoch}}, {});
   }
 
-  Verdict OnAnswer(std::string_view body, int64_t now_ns) override {
+  ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) override {
     const bool is_end = log_.high < 0;
-    const auto answer = is_end ? ParseEnd(body) : ParseOneFetch(body);
-    if (!answer.ok()) return {};
-    if (answer->error != 0) {
-      return {.leader = answer->leader_hint, .epoch = answer->leader_hint_epoch};
+    const auto response = is_end ? ParseEnd(body) : ParseOneFetch(body);
+    if (!response.ok()) return {};
+    if (response->error != 0) {
+      return {.leader = response->leader_hint, .epoch = response->leader_hint_epoch};
     }
-    if (is_end) log_.high = answer->high_watermark;
-    for (const Run& run : TakeRuns(answer->records, next_)) Append(log_.runs, run);
+    if (is_end) log_.high = response->high_watermark;
+    for (const Run& run : TakeRuns(response->records, next_)) Append(log_.runs, run);
     log_.end_ns = now_ns;
     return {.is_accepted = true};
   }
@@ -53,23 +54,23 @@ class Auditor final : public RequestSource {
 
 }  // namespace
 
-std::map<int32_t, Call> ReadWhole(const std::string& topic, const ClusterState& state,
-                                  int64_t deadline_ns, int32_t leader) {
+std::map<int32_t, Call> ReadFinalLogs(const std::string& topic, const ClusterState& state,
+                                      int64_t deadline_ns, int32_t leader) {
   Poller poller;
-  std::map<int32_t, Auditor> auditors;
-  Lanes lanes(poller, topic, state);
+  std::map<int32_t, FinalReader> readers;
+  LeaderRouter router(poller, topic, state);
   for (const PartitionState& partition : state.Find(topic)->partitions) {
     if (leader >= 0 && partition.leader != leader) continue;
-    const auto made = auditors.try_emplace(partition.index, topic, partition.index).first;
-    lanes.Add(partition.index, made->second);
+    const auto added = readers.try_emplace(partition.index, topic, partition.index).first;
+    router.Add(partition.index, added->second);
   }
   const auto is_done = [](const auto& each) { return each.second.is_done(); };
-  while (NowNs() < deadline_ns && !std::all_of(auditors.begin(), auditors.end(), is_done)) {
-    lanes.Turn(deadline_ns);
+  while (NowNs() < deadline_ns && !std::all_of(readers.begin(), readers.end(), is_done)) {
+    router.RunOnce(deadline_ns);
   }
   std::map<int32_t, Call> logs;
-  for (const auto& [partition, auditor] : auditors) {
-    if (auditor.is_done()) logs.emplace(partition, auditor.log());
+  for (const auto& [partition, reader] : readers) {
+    if (reader.is_done()) logs.emplace(partition, reader.log());
   }
   return logs;
 }

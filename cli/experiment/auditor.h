@@ -1,6 +1,6 @@
-// Reads a topic once nobody writes to it any more.
+// Reads a whole topic after all producers have stopped.
 //
-// Threads: one, which it uses until it is done.
+// Threads: blocks the calling thread.
 #pragma once
 
 #include <cstdint>
@@ -12,10 +12,11 @@
 
 namespace garam::experiment {
 
-// The final reads (Call::Kind::kFinal) by partition, each from beginning to end by one leader. What
-// was not read by `deadline_ns` is missing. `state` holds the topic; with a `leader`, only the
-// partitions that it leads there are read.
-std::map<int32_t, Call> ReadWhole(const std::string& topic, const ClusterState& state,
-                                  int64_t deadline_ns, int32_t leader = -1);
+// Returns the final read (Call::Kind::kFinal) of each partition. A read covers the whole log and
+// comes from a single leader. Partitions that are not finished by `deadline_ns` are omitted.
+// `state` must contain the topic. If `leader` is given, only the partitions that it leads in
+// `state` are read.
+std::map<int32_t, Call> ReadFinalLogs(const std::string& topic, const ClusterState& state,
+                                      int64_t deadline_ns, int32_t leader = -1);
 
 }  // namespace garam::experiment

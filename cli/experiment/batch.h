@@ -1,5 +1,5 @@
-// Record batches (format v2) as a producer sends them: the base offset and the leader epoch lie
-// outside the CRC, so a batch stays valid whatever offset the broker gives it.
+// Builds record batches (magic 2) as a producer sends them. The CRC does not cover the base offset
+// and the leader epoch, so a batch stays valid when the broker assigns them.
 //
 // Threads: any; no state.
 #pragma once
@@ -19,14 +19,14 @@ struct KeyValue {
   std::string_view value;
 };
 
-// What the records of an experiment hold; their keys are their numbers.
+// The value of every record in an experiment. The key is the record's number.
 inline constexpr std::string_view kRecordValue = "written by garam experiment";
 
-// Uncompressed, without headers, all records with the same timestamp.
+// An uncompressed batch. Its records have no headers and share one timestamp.
 std::string BatchOf(const std::vector<KeyValue>& records, int64_t timestamp_ms,
                     const ProducerStamp& producer = {});
 
-// `count` records, the first of which has the number `first`, and all the same value.
+// A batch of `count` records with the same value, whose keys are numbered from `first`.
 std::string NumberedBatch(int64_t first, int64_t count, std::string_view value,
                           const ProducerStamp& producer);
 

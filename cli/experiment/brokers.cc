@@ -35,7 +35,8 @@ bool IsFree(int port) {
   return is_free;
 }
 
-// Below the range of ephemeral ports: while a broker is down, no connection can take its port.
+// The ports are below the ephemeral range, so that no outgoing connection takes the port of a
+// broker that is down.
 std::vector<int> FreePorts(size_t count) {
   constexpr int kLowest = 20'000;
   constexpr int kHighest = 31'999;
@@ -51,11 +52,11 @@ std::vector<int> FreePorts(size_t count) {
   return ports;
 }
 
-absl::StatusOr<std::string> FreshFolder() {
+absl::StatusOr<std::string> MakeTempDirectory() {
   std::string name = (std::filesystem::temp_directory_path() / "garam-experiment-XXXXXX").string();
   if (mkdtemp(name.data()) != nullptr) return name;
   return MakeError(Errc::kStorage,
-                   fmt::format("cannot make a folder in {}: {}",
+                   fmt::format("cannot create a directory in {}: {}",
                                std::filesystem::temp_directory_path().string(), strerror(errno)));
 }
 
@@ -73,8 +74,8 @@ std::string NameOf(int signal) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<LocalBrokers>> LocalBrokers::Start(const Settings& settings) {
-  ASSIGN_OR_RETURN(const std::string folder, FreshFolder());
-  std::unique_ptr<LocalBrokers> brokers(new LocalBrokers(settings.command, folder));
+  ASSIGN_OR_RETURN(const std::string directory, MakeTempDirectory());
+  std::unique_ptr<LocalBrokers> brokers(new LocalBrokers(settings.command, directory));
   RETURN_IF_ERROR(brokers->Configure(settings));
   for (int broker = 1; broker <= settings.count; ++broker) {
     RETURN_IF_ERROR(brokers->StartOne(broker));
@@ -85,7 +86,7 @@ absl::StatusOr<std::unique_ptr<LocalBrokers>> LocalBrokers::Start(const Settings
 LocalBrokers::~LocalBrokers() {
   children_.clear();
   std::error_code ignored;
-  if (!keeps_folder_) std::filesystem::remove_all(folder_, ignored);
+  if (!keeps_directory_) std::filesystem::remove_all(directory_, ignored);
 }
 
 absl::Status LocalBrokers::Configure(const Settings& settings) {
@@ -97,26 +98,27 @@ absl::Status LocalBrokers::Configure(const Settings& settings) {
     voters += fmt::format("{}{}@{}:{}", i == 0 ? "" : ",", i + 1, kHost, ports[count + i]);
   }
   for (size_t i = 0; i < count; ++i) {
-    std::ofstream file(fmt::format("{}/broker-{}.properties", folder_, i + 1));
+    std::ofstream file(fmt::format("{}/broker-{}.properties", directory_, i + 1));
     file << fmt::format(
         "process.roles=broker,controller\nnode.id={0}\ncontroller.quorum.voters={1}\n"
         "listeners=PLAINTEXT://{2}:{3},CONTROLLER://{2}:{4}\n"
         "advertised.listeners=PLAINTEXT://{2}:{3}\ncontroller.listener.names=CONTROLLER\n"
         "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT\n"
         "log.dirs={5}/broker-{0}\n",
-        i + 1, voters, kHost, ports[i], ports[count + i], folder_);
+        i + 1, voters, kHost, ports[i], ports[count + i], directory_);
     for (const std::string& line : settings.lines) file << line << "\n";
     file.close();
-    if (!file) return MakeError(Errc::kStorage, fmt::format("cannot write to {}", folder_));
+    if (!file) return MakeError(Errc::kStorage, fmt::format("cannot write to {}", directory_));
   }
   return absl::OkStatus();
 }
 
 absl::Status LocalBrokers::StartOne(int32_t broker) {
-  const std::string name = fmt::format("{}/broker-{}", folder_, broker);
+  const std::string name = fmt::format("{}/broker-{}", directory_, broker);
   const std::string command =
       absl::StrReplaceAll(command_, {{"{config}", fmt::format("{}.properties", name)}});
-  ASSIGN_OR_RETURN(children_[broker], Child::Start({"/bin/sh", "-c", command}, name + ".log"));
+  ASSIGN_OR_RETURN(children_[broker],
+                   ChildProcess::Start({"/bin/sh", "-c", command}, name + ".log"));
   return absl::OkStatus();
 }
 
@@ -126,19 +128,19 @@ std::string LocalBrokers::bootstrap() const {
   return all;
 }
 
-absl::Status LocalBrokers::End(int32_t broker, int signal) {
-  ended_ = broker;
+absl::Status LocalBrokers::Kill(int32_t broker, int signal) {
+  killed_ = broker;
   signal_ = signal;
   children_.at(broker)->Signal(signal);
   return absl::OkStatus();
 }
 
-absl::StatusOr<bool> LocalBrokers::HasEnded() {
-  return signal_ == SIGSTOP || children_.at(ended_)->Ended().has_value();
+absl::StatusOr<bool> LocalBrokers::HasStopped() {
+  return signal_ == SIGSTOP || children_.at(killed_)->ExitCode().has_value();
 }
 
-absl::Status LocalBrokers::BringBack() {
-  const int32_t broker = std::exchange(ended_, -1);
+absl::Status LocalBrokers::Restart() {
+  const int32_t broker = std::exchange(killed_, -1);
   if (signal_ != SIGSTOP) return StartOne(broker);
   children_.at(broker)->Signal(SIGCONT);
   return absl::OkStatus();
@@ -146,43 +148,41 @@ absl::Status LocalBrokers::BringBack() {
 
 absl::Status LocalBrokers::Check() {
   for (const auto& [broker, child] : children_) {
-    if (broker == ended_ || !child->Ended()) continue;
-    const std::string log = fmt::format("{}/broker-{}.log", folder_, broker);
+    if (broker == killed_ || !child->ExitCode()) continue;
+    const std::string log = fmt::format("{}/broker-{}.log", directory_, broker);
     return MakeError(Errc::kUnknown,
-                     fmt::format("broker {} has ended by itself with code {}, and says in {}: {}",
-                                 broker, *child->Ended(), log, LastLineOf(log)));
+                     fmt::format("broker {} exited unexpectedly with code {}; last line of {}: {}",
+                                 broker, *child->ExitCode(), log, LastLineOf(log)));
   }
   return absl::OkStatus();
 }
 
-absl::Status CommandedBrokers::Run(const std::string& command) {
+absl::Status ExternalBrokers::Run(const std::string& command) {
   command_ = absl::StrReplaceAll(
-      command, {{"{node}", std::to_string(ended_)}, {"{signal}", NameOf(signal_)}});
-  ASSIGN_OR_RETURN(running_, Child::Start({"/bin/sh", "-c", command_}, "/dev/null"));
+      command, {{"{node}", std::to_string(killed_)}, {"{signal}", NameOf(signal_)}});
+  ASSIGN_OR_RETURN(running_, ChildProcess::Start({"/bin/sh", "-c", command_}, "/dev/null"));
   return absl::OkStatus();
 }
 
-absl::Status CommandedBrokers::End(int32_t broker, int signal) {
-  ended_ = broker;
+absl::Status ExternalBrokers::Kill(int32_t broker, int signal) {
+  killed_ = broker;
   signal_ = signal;
   return Run(kill_);
 }
 
-absl::StatusOr<bool> CommandedBrokers::HasEnded() {
-  const bool has_ended = running_->Ended().has_value();
+absl::StatusOr<bool> ExternalBrokers::HasStopped() {
+  const bool has_stopped = running_->ExitCode().has_value();
   RETURN_IF_ERROR(Check());
-  return has_ended;
+  return has_stopped;
 }
 
-absl::Status CommandedBrokers::BringBack() {
-  return start_.empty() ? absl::OkStatus() : Run(start_);
-}
+absl::Status ExternalBrokers::Restart() { return start_.empty() ? absl::OkStatus() : Run(start_); }
 
-absl::Status CommandedBrokers::Check() {
-  const std::optional<int> code = running_ == nullptr ? std::nullopt : running_->Ended();
+absl::Status ExternalBrokers::Check() {
+  const std::optional<int> code = running_ == nullptr ? std::nullopt : running_->ExitCode();
   if (code.value_or(0) == 0) return absl::OkStatus();
   return MakeError(Errc::kUnknown,
-                   fmt::format("the command `{}` has ended with code {}", command_, *code));
+                   fmt::format("the command `{}` exited with code {}", command_, *code));
 }
 
 }  // namespace garam::experiment

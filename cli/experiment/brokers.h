@@ -1,6 +1,6 @@
-// The engine of faults: ends brokers and brings them back.
+// Fault injection: kills brokers and restarts them.
 //
-// Threads: one. Nothing here waits.
+// Threads: one. No call waits for a broker.
 #pragma once
 
 #include <cstdint>
@@ -19,70 +19,70 @@ class Brokers {
  public:
   virtual ~Brokers() = default;
   // `signal` is SIGKILL, SIGTERM or SIGSTOP.
-  virtual absl::Status End(int32_t broker, int signal) = 0;
-  // Whether the broker has got the signal when End returns.
-  virtual bool SignalsAtOnce() const = 0;
-  // True once what End was to do is done.
-  virtual absl::StatusOr<bool> HasEnded() = 0;
-  virtual absl::Status BringBack() = 0;
-  // Fails where a broker is gone that nobody has ended.
+  virtual absl::Status Kill(int32_t broker, int signal) = 0;
+  // True if the broker has received the signal by the time Kill returns.
+  virtual bool SignalsImmediately() const = 0;
+  // True once the last Kill has taken effect.
+  virtual absl::StatusOr<bool> HasStopped() = 0;
+  virtual absl::Status Restart() = 0;
+  // Fails if a broker has exited unexpectedly, or a command has failed.
   virtual absl::Status Check() = 0;
 };
 
-// Brokers of this machine in a fresh folder, on free ports of the loopback interface, with ids from
-// 1 on. They end with it, and the folder goes.
+// Runs brokers on this machine in a temporary directory, on free loopback ports, with ids from 1.
+// The destructor kills them and deletes the directory.
 class LocalBrokers final : public Brokers {
  public:
   struct Settings {
-    // A line for the shell, in which {config} stands for the broker's server.properties. Kafka's
-    // brokers take what is in there, too.
+    // A shell command, in which {config} is replaced by the path of the broker's server.properties.
+    // Apache Kafka accepts the same file.
     std::string command;
     int count = 3;
-    std::vector<std::string> lines{};  // Of every broker's properties.
+    std::vector<std::string> lines{};  // Added to every broker's properties.
   };
-  // Returns before they serve anybody.
+  // Does not wait until the brokers are ready.
   static absl::StatusOr<std::unique_ptr<LocalBrokers>> Start(const Settings& settings);
   ~LocalBrokers() override;
 
   std::string bootstrap() const;
-  const std::string& folder() const { return folder_; }
-  // Leaves data and logs where they are.
-  void KeepFolder() { keeps_folder_ = true; }
+  const std::string& directory() const { return directory_; }
+  // Keeps the brokers' data and logs after destruction.
+  void KeepDirectory() { keeps_directory_ = true; }
 
-  absl::Status End(int32_t broker, int signal) override;
-  bool SignalsAtOnce() const override { return true; }
-  absl::StatusOr<bool> HasEnded() override;
-  absl::Status BringBack() override;
+  absl::Status Kill(int32_t broker, int signal) override;
+  bool SignalsImmediately() const override { return true; }
+  absl::StatusOr<bool> HasStopped() override;
+  absl::Status Restart() override;
   absl::Status Check() override;
 
  private:
-  LocalBrokers(std::string command, std::string folder)
-      : command_(std::move(command)), folder_(std::move(folder)) {}
+  LocalBrokers(std::string command, std::string directory)
+      : command_(std::move(command)), directory_(std::move(directory)) {}
 
   absl::Status Configure(const Settings& settings);
   absl::Status StartOne(int32_t broker);
 
   const std::string command_;
-  const std::string folder_;
-  bool keeps_folder_ = false;
+  const std::string directory_;
+  bool keeps_directory_ = false;
   std::vector<int> ports_;
-  std::map<int32_t, std::unique_ptr<Child>> children_;
-  int32_t ended_ = -1;
+  std::map<int32_t, std::unique_ptr<ChildProcess>> children_;
+  int32_t killed_ = -1;
   int signal_ = 0;
 };
 
-// Brokers that somebody else runs, by commands for a shell in which {node} stands for the broker's
-// id and {signal} for KILL, TERM or STOP.
-class CommandedBrokers final : public Brokers {
+// Controls the brokers of an existing cluster through shell commands, in which {node} is replaced
+// by the broker's id and {signal} by KILL, TERM or STOP.
+class ExternalBrokers final : public Brokers {
  public:
-  // `start` is empty where brokers come back by themselves.
-  CommandedBrokers(std::string kill, std::string start)
+  // `start` is empty if the brokers restart automatically.
+  ExternalBrokers(std::string kill, std::string start)
       : kill_(std::move(kill)), start_(std::move(start)) {}
 
-  absl::Status End(int32_t broker, int signal) override;
-  bool SignalsAtOnce() const override { return false; }
-  absl::StatusOr<bool> HasEnded() override;
-  absl::Status BringBack() override;
+  absl::Status Kill(int32_t broker, int signal) override;
+  bool SignalsImmediately() const override { return false; }
+  absl::StatusOr<bool> HasStopped() override;
+  absl::Status Restart() override;
   absl::Status Check() override;
 
  private:
@@ -90,10 +90,10 @@ class CommandedBrokers final : public Brokers {
 
   const std::string kill_;
   const std::string start_;
-  int32_t ended_ = -1;
+  int32_t killed_ = -1;
   int signal_ = 0;
   std::string command_;
-  std::unique_ptr<Child> running_;
+  std::unique_ptr<ChildProcess> running_;
 };
 
 }  // namespace garam::experiment

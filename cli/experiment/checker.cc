@@ -16,42 +16,44 @@ namespace {
 
 using kafka::ErrorCode;
 
-constexpr size_t kExamplesMost = 3;
+constexpr size_t kExamplesMax = 3;
 
-// What lies at an offset; without an epoch where that is not known.
-struct Place {
+// The record at an offset. The epoch is -1 if it is unknown.
+struct LoggedRecord {
   int32_t epoch = -1;
-  int64_t number = kChanged;
+  int64_t number = kCorrupt;
 
   bool is_known() const { return epoch >= 0; }
-  friend bool operator==(const Place&, const Place&) = default;
+  friend bool operator==(const LoggedRecord&, const LoggedRecord&) = default;
 };
 
-// What may have become of a record.
-struct Fate {
-  int64_t index = 0;  // In its batch,
-  int64_t size = 0;   // which has so many.
-  int64_t calls = 0;  // That may have stored it.
+// How often a record may be in the log, and how often it is.
+struct Copies {
+  int64_t index = 0;  // The record's position in its batch.
+  int64_t size = 0;   // The number of records in the batch.
+  int64_t calls = 0;  // The requests that may have stored the record.
   int64_t stored = 0;
 };
 
-// The highest end of the log that a call which has ended showed in an epoch: by an acknowledgement,
-// or by a high watermark.
-struct Known {
+// The highest log end offset that a completed call has shown in an epoch, through an
+// acknowledgement or a high watermark.
+struct KnownEnd {
   int64_t end = -1;
   int64_t since_ns = 0;
 };
 
 bool Is(const Call& call, ErrorCode error) { return call.error == static_cast<int16_t>(error); }
 
-std::string TextOf(const Place& place) {
-  return place == Place{} ? "nothing" : fmt::format("{} (epoch {})", place.number, place.epoch);
+std::string TextOf(const LoggedRecord& record) {
+  return record == LoggedRecord{} ? "nothing"
+                                  : fmt::format("{} (epoch {})", record.number, record.epoch);
 }
 
-// Calls `check` with each of `begun`, after `learn` with all of `ended` that were over before.
-void InTime(std::vector<const Call*> begun, std::vector<const Call*> ended,
-            absl::FunctionRef<void(const Call&)> learn,
-            absl::FunctionRef<void(const Call&)> check) {
+// Calls `check` for each call in `begun`, in the order of their starts. Before that, it calls
+// `learn` for the calls in `ended` that completed before this start.
+void ReplayInTimeOrder(std::vector<const Call*> begun, std::vector<const Call*> ended,
+                       absl::FunctionRef<void(const Call&)> learn,
+                       absl::FunctionRef<void(const Call&)> check) {
   std::stable_sort(begun.begin(), begun.end(),
                    [](const Call* a, const Call* b) { return a->start_ns < b->start_ns; });
   std::stable_sort(ended.begin(), ended.end(),
@@ -67,15 +69,15 @@ class Checker {
  public:
   Checker(const std::vector<Call>& calls, bool is_strict) : calls_(calls), is_strict_(is_strict) {}
 
-  Judgement Judge() && {
+  CheckResult Result() && {
     for (const Call& call : calls_) {
       if (call.kind == Call::Kind::kFinal) CheckFinal(call);
-      if (call.is_write()) NoteFates(call);
+      if (call.is_write()) CountWrite(call);
     }
     if (final_ != nullptr) {
       CheckLog();
     } else {
-      judgement_.counts[kWithoutFinal] = 1;
+      result_.counts[kWithoutFinal] = 1;
     }
     for (const Call& call : calls_) {
       if (call.kind == Call::Kind::kRead) CheckRead(call);
@@ -84,38 +86,39 @@ class Checker {
       if (call.is_acknowledged()) CheckAcknowledged(call);
     }
     CheckOrder();
-    CheckProgress();
-    return std::move(judgement_);
+    CheckResponses();
+    return std::move(result_);
   }
 
  private:
-  // `call` says that `seen` is at `offset`.
-  void Add(std::string_view kind, const Call& call, int64_t offset, const Place& seen = {}) {
-    Judgement::Breach& breach = judgement_.breaches[kind];
-    if (++breach.count > static_cast<int64_t>(kExamplesMost)) return;
-    breach.examples.push_back(fmt::format(
-        "{} at {} for client {}, by broker {} in epoch {} from {} to {}; the log has {}",
+  // Records a violation, in which `call` observed `seen` at `offset`.
+  void AddViolation(std::string_view kind, const Call& call, int64_t offset,
+                    const LoggedRecord& seen = {}) {
+    CheckResult::Violation& violation = result_.violations[kind];
+    if (++violation.count > static_cast<int64_t>(kExamplesMax)) return;
+    violation.examples.push_back(fmt::format(
+        "{} at offset {} for client {}, from broker {} in epoch {}, at {} to {} ns; the log has {}",
         TextOf(seen), offset, call.client, call.broker, call.epoch, call.start_ns, call.end_ns,
         TextOf(At(offset))));
   }
 
-  Place At(int64_t offset) const {
+  LoggedRecord At(int64_t offset) const {
     const auto at = static_cast<size_t>(offset);
-    return offset >= 0 && at < log_.size() ? log_[at] : Place{};
+    return offset >= 0 && at < log_.size() ? log_[at] : LoggedRecord{};
   }
 
   // --- the log --------------------------------------------------------------------------------
 
-  // Holds what was seen against the log. Without a final read, the first who sees a record is
-  // right.
-  void See(const Call& call, std::string_view breach) {
+  // Compares the records of `call` with the log. Without a final read, the first observation of an
+  // offset defines the log.
+  void CompareWithLog(const Call& call, std::string_view violation) {
     for (const Run& run : call.runs) {
       for (int64_t i = 0; i < run.count; ++i) {
-        const Place seen{run.epoch, run.first + i};
-        const Place there = At(run.offset + i);
+        const LoggedRecord seen{run.epoch, run.first + i};
+        const LoggedRecord there = At(run.offset + i);
         if (there == seen) continue;
         if (there.is_known() || final_ != nullptr) {
-          Add(breach, call, run.offset + i, seen);
+          AddViolation(violation, call, run.offset + i, seen);
           continue;
         }
         const auto at = static_cast<size_t>(run.offset + i);
@@ -125,85 +128,87 @@ class Checker {
     }
   }
 
-  // The log is what the first broker has; the others must have the same.
+  // The first final read defines the log. All other final reads must equal it.
   void CheckFinal(const Call& final) {
     int64_t next = 0;
     int32_t epoch = -1;
     for (const Run& run : final.runs) {
-      if (run.offset != next) Add(kGap, final, next);
-      if (run.epoch < epoch) Add(kEpochBack, final, run.offset, {run.epoch, run.first});
+      if (run.offset != next) AddViolation(kGap, final, next);
+      if (run.epoch < epoch) AddViolation(kEpochBack, final, run.offset, {run.epoch, run.first});
       next = run.offset + run.count;
       epoch = run.epoch;
     }
-    if (next != final.high) Add(kGap, final, next);
-    if (final_ != nullptr && next != static_cast<int64_t>(log_.size())) Add(kDiverged, final, next);
-    See(final, kDiverged);
+    if (next != final.high) AddViolation(kGap, final, next);
+    if (final_ != nullptr && next != static_cast<int64_t>(log_.size()))
+      AddViolation(kDiverged, final, next);
+    CompareWithLog(final, kDiverged);
     if (final_ == nullptr) final_ = &final;
   }
 
-  void NoteFates(const Call& write) {
+  void CountWrite(const Call& write) {
     const Run& run = write.runs.front();
     const bool is_once = write.kind == Call::Kind::kWriteOnce;
     for (int64_t i = 0; i < run.count; ++i) {
-      Fate& fate = fates_[run.first + i];
-      fate.index = i;
-      fate.size = run.count;
-      if (!Is(write, ErrorCode::kNotEnoughReplicas)) fate.calls = is_once ? 1 : fate.calls + 1;
+      Copies& copies = copies_[run.first + i];
+      copies.index = i;
+      copies.size = run.count;
+      if (!Is(write, ErrorCode::kNotEnoughReplicas)) copies.calls = is_once ? 1 : copies.calls + 1;
     }
     const bool is_forgotten =
         Is(write, ErrorCode::kOutOfOrderSequenceNumber) || Is(write, ErrorCode::kUnknownProducerId);
-    if (is_once && is_forgotten) Add(kForgotten, write, run.offset, {-1, run.first});
+    if (is_once && is_forgotten) AddViolation(kForgotten, write, run.offset, {-1, run.first});
   }
 
-  // A record is stored no more often than it can have been, and with the others of its batch.
+  // Checks that no record has more copies than its requests explain, and that batches are whole.
   void CheckLog() {
     for (int64_t at = 0; at < static_cast<int64_t>(log_.size()); ++at) {
-      const Place here = At(at);
-      if (!here.is_known()) continue;  // A gap, which is told of.
-      const auto found = fates_.find(here.number);
-      if (found == fates_.end()) {
-        Add(kPhantom, *final_, at, here);
+      const LoggedRecord here = At(at);
+      if (!here.is_known()) continue;  // CheckFinal reports the gap.
+      const auto found = copies_.find(here.number);
+      if (found == copies_.end()) {
+        AddViolation(kPhantom, *final_, at, here);
         continue;
       }
-      Fate& fate = found->second;
-      if (++fate.stored > fate.calls) {
-        Add(fate.calls > 0 ? kDuplicate : kStoredRefused, *final_, at, here);
-      } else if (fate.stored > 1) {
-        ++judgement_.counts[kResent];
+      Copies& copies = found->second;
+      if (++copies.stored > copies.calls) {
+        AddViolation(copies.calls > 0 ? kDuplicate : kStoredRefused, *final_, at, here);
+      } else if (copies.stored > 1) {
+        ++result_.counts[kResent];
       }
-      const bool is_whole = (fate.index == 0 || At(at - 1).number == here.number - 1) &&
-                            (fate.index + 1 == fate.size || At(at + 1).number == here.number + 1);
-      if (!is_whole) Add(kTorn, *final_, at, here);
+      const bool is_whole =
+          (copies.index == 0 || At(at - 1).number == here.number - 1) &&
+          (copies.index + 1 == copies.size || At(at + 1).number == here.number + 1);
+      if (!is_whole) AddViolation(kTorn, *final_, at, here);
     }
   }
 
   void CheckRead(const Call& read) {
-    See(read, final_ != nullptr ? kUncommitted : kConflict);
+    CompareWithLog(read, final_ != nullptr ? kUncommitted : kConflict);
     for (const Run& run : read.runs) {
-      judgement_.counts[kRecordsRead] += run.count;
-      if (run.offset + run.count > read.high) Add(kAboveHigh, read, read.high);
+      result_.counts[kRecordsRead] += run.count;
+      if (run.offset + run.count > read.high) AddViolation(kAboveHigh, read, read.high);
     }
   }
 
   void CheckAcknowledged(const Call& write) {
     const Run& run = write.runs.front();
-    judgement_.counts[kAcknowledged] += run.count;
+    result_.counts[kAcknowledged] += run.count;
     for (int64_t i = 0; i < run.count; ++i) {
       const int64_t number = run.first + i;
       const int64_t offset = run.offset < 0 ? -1 : run.offset + i;
-      const Place there = At(offset);
+      const LoggedRecord there = At(offset);
       if (there.is_known() && there.number == number) continue;
       if (final_ == nullptr) {
-        if (there.is_known()) Add(kConflict, write, offset, {-1, number});
-      } else if (fates_[number].stored == 0) {
-        Add(kLost, write, offset, {-1, number});
+        if (there.is_known()) AddViolation(kConflict, write, offset, {-1, number});
+      } else if (copies_[number].stored == 0) {
+        AddViolation(kLost, write, offset, {-1, number});
       } else if (offset >= 0) {
-        Add(kMoved, write, offset, {-1, number});
+        AddViolation(kMoved, write, offset, {-1, number});
       }
     }
   }
 
-  // Of one client: sent after an acknowledgement means at a higher offset.
+  // A record that a client sends after an acknowledgement must get a higher offset.
   void CheckOrder() {
     std::map<int32_t, std::vector<const Call*>> by_client;
     for (const Call& call : calls_) {
@@ -214,32 +219,32 @@ class Checker {
     }
     for (const auto& [client, writes] : by_client) {
       int64_t highest = -1;
-      InTime(
+      ReplayInTimeOrder(
           writes, writes,
           [&](const Call& write) { highest = std::max(highest, write.runs.front().offset); },
           [&](const Call& write) {
             const Run& run = write.runs.front();
-            if (run.offset <= highest) Add(kReordered, write, run.offset, {-1, run.first});
+            if (run.offset <= highest) AddViolation(kReordered, write, run.offset, {-1, run.first});
           });
     }
   }
 
-  // --- progress: an answer never shows less than what was known before it was asked for ---------
+  // --- staleness: a response includes everything that was known before its request -------------
 
-  void CheckProgress() {
-    std::vector<const Call*> asked;
-    std::vector<const Call*> answered;
+  void CheckResponses() {
+    std::vector<const Call*> to_check;
+    std::vector<const Call*> completed;
     for (const Call& call : calls_) {
       const bool is_read = call.kind == Call::Kind::kRead;
-      const bool is_answered = call.error == 0 && (is_read || call.kind == Call::Kind::kEnd);
-      if (is_answered || call.is_acknowledged()) answered.push_back(&call);
-      if (is_answered || (is_read && Is(call, ErrorCode::kOffsetOutOfRange))) {
-        asked.push_back(&call);
+      const bool has_succeeded = call.error == 0 && (is_read || call.kind == Call::Kind::kEnd);
+      if (has_succeeded || call.is_acknowledged()) completed.push_back(&call);
+      if (has_succeeded || (is_read && Is(call, ErrorCode::kOffsetOutOfRange))) {
+        to_check.push_back(&call);
       }
     }
-    InTime(
-        std::move(asked), std::move(answered), [this](const Call& call) { Learn(call); },
-        [this](const Call& call) { CheckAnswer(call); });
+    ReplayInTimeOrder(
+        std::move(to_check), std::move(completed), [this](const Call& call) { Learn(call); },
+        [this](const Call& call) { CheckStaleness(call); });
   }
 
   void Learn(const Call& call) {
@@ -247,7 +252,7 @@ class Checker {
     if (call.kind != Call::Kind::kRead) {
       confirmed_.insert(call.epoch);
     } else if (call.high <= call.offset) {
-      return;  // May be no more than what was asked for.
+      return;  // The high watermark may only echo the requested offset.
     }
     RaiseKnown(call.epoch, {call.high, call.end_ns});
   }
@@ -263,62 +268,64 @@ class Checker {
     RaiseKnown(std::max(stored_in, write.epoch), {run.offset + run.count, write.end_ns});
   }
 
-  void RaiseKnown(int32_t epoch, const Known& shown) {
-    Known& known = known_[epoch];
+  void RaiseKnown(int32_t epoch, const KnownEnd& shown) {
+    KnownEnd& known = known_[epoch];
     if (shown.end > known.end) known = shown;
   }
 
-  // Of the epochs from `first` to `last`.
-  Known Highest(int32_t first, int32_t last) const {
-    Known highest;
+  // The highest known log end of the epochs from `first` to `last`.
+  KnownEnd Highest(int32_t first, int32_t last) const {
+    KnownEnd highest;
     for (auto at = known_.lower_bound(first); at != known_.end() && at->first <= last; ++at) {
       if (at->second.end > highest.end) highest = at->second;
     }
     return highest;
   }
 
-  // Who leads in an epoch knows all that was known in it, and in earlier ones once it has committed
-  // in its own, which an acknowledgement or a ListOffsets shows.
-  void CheckAnswer(const Call& call) {
+  // A leader must report every log end that is known from its own epoch. Once it has committed in
+  // that epoch, which an acknowledgement or a ListOffsets response proves, it must also report
+  // those of earlier epochs.
+  void CheckStaleness(const Call& call) {
     const bool is_fetch = call.kind == Call::Kind::kRead && call.error == 0;
     const bool must_know_all = !is_fetch || confirmed_.contains(call.epoch);
     const int64_t shown = call.error == 0 ? call.high : call.offset - 1;
-    const Known newer = Highest(call.epoch + 1, std::numeric_limits<int32_t>::max());
-    const Known older = Highest(0, call.epoch - 1);
+    const KnownEnd newer = Highest(call.epoch + 1, std::numeric_limits<int32_t>::max());
+    const KnownEnd older = Highest(0, call.epoch - 1);
     const Call* before = nullptr;
     if (is_fetch) before = std::exchange(fetched_[{call.client, call.epoch}], &call);
     const bool went_back =
         before != nullptr && before->offset <= call.offset && shown < before->high;
     if (went_back || shown < Highest(must_know_all ? 0 : call.epoch, call.epoch).end) {
-      Add(call.error == 0 ? kStaleEnd : kRange, call, shown);
+      AddViolation(call.error == 0 ? kStaleEnd : kRange, call, shown);
     } else if (shown < newer.end) {
-      Allow(kDeposed, call, shown, newer);
+      AddAllowedStale(kDeposed, call, shown, newer);
     } else if (shown < older.end) {
-      Allow(kUnconfirmed, call, shown, older);
+      AddAllowedStale(kUnconfirmed, call, shown, older);
     }
   }
 
-  void Allow(std::string_view kind, const Call& call, int64_t shown, const Known& known) {
-    if (is_strict_) return Add(kind, call, shown);
-    ++judgement_.counts[kind];
-    judgement_.behind_ns = std::max(judgement_.behind_ns, call.start_ns - known.since_ns);
+  void AddAllowedStale(std::string_view kind, const Call& call, int64_t shown,
+                       const KnownEnd& known) {
+    if (is_strict_) return AddViolation(kind, call, shown);
+    ++result_.counts[kind];
+    result_.staleness_ns = std::max(result_.staleness_ns, call.start_ns - known.since_ns);
   }
 
   const std::vector<Call>& calls_;
   const bool is_strict_;
-  Judgement judgement_;
-  const Call* final_ = nullptr;               // The first one.
-  std::vector<Place> log_;                    // By offset.
-  absl::flat_hash_map<int64_t, Fate> fates_;  // By number.
-  std::map<int32_t, Known> known_;            // By epoch.
-  std::set<int32_t> confirmed_;
-  std::map<std::pair<int32_t, int32_t>, const Call*> fetched_;  // Last by a client in an epoch.
+  CheckResult result_;
+  const Call* final_ = nullptr;                  // The first one.
+  std::vector<LoggedRecord> log_;                // By offset.
+  absl::flat_hash_map<int64_t, Copies> copies_;  // By number.
+  std::map<int32_t, KnownEnd> known_;            // By epoch.
+  std::set<int32_t> confirmed_;                  // Epochs whose leader has committed.
+  std::map<std::pair<int32_t, int32_t>, const Call*> fetched_;  // Latest by client and epoch.
 };
 
 }  // namespace
 
-Judgement Check(const std::vector<Call>& calls, bool is_strict) {
-  return Checker(calls, is_strict).Judge();
+CheckResult Check(const std::vector<Call>& calls, bool is_strict) {
+  return Checker(calls, is_strict).Result();
 }
 
 }  // namespace garam::experiment

@@ -19,8 +19,9 @@ int CodeOf(int status) {
   return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-// Returns only when that fails. Nothing here may take memory: another thread may have had the heap.
-void Become(char* const* words, int output) {
+// Runs after fork, and returns only on failure. It must not allocate: another thread may have held
+// the allocator's lock during the fork.
+void Exec(char* const* argv, int output) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   setpgid(0, 0);
   sigset_t none;
@@ -30,15 +31,15 @@ void Become(char* const* words, int output) {
   dup2(input, STDIN_FILENO);
   dup2(output, STDOUT_FILENO);
   dup2(output, STDERR_FILENO);
-  execvp(words[0], words);
+  execvp(argv[0], argv);
 }
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Child>> Child::Start(const std::vector<std::string>& words,
-                                                    const std::string& output) {
+absl::StatusOr<std::unique_ptr<ChildProcess>> ChildProcess::Start(
+    const std::vector<std::string>& argv, const std::string& output) {
   std::vector<char*> pointers;
-  for (const std::string& word : words) pointers.push_back(const_cast<char*>(word.c_str()));
+  for (const std::string& argument : argv) pointers.push_back(const_cast<char*>(argument.c_str()));
   pointers.push_back(nullptr);
   const int to = open(output.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   if (to < 0) {
@@ -46,30 +47,31 @@ absl::StatusOr<std::unique_ptr<Child>> Child::Start(const std::vector<std::strin
   }
   const pid_t pid = fork();
   if (pid == 0) {
-    Become(pointers.data(), to);
+    Exec(pointers.data(), to);
     _exit(127);
   }
   const int error = errno;
   close(to);
-  // A group of its own, before anybody signals it: Ctrl-C is for the one who asked.
+  // Create the child's process group here too, so that it exists before the first Signal. The
+  // separate group also keeps Ctrl-C from reaching the child.
   if (pid > 0) setpgid(pid, pid);
   if (pid < 0) {
-    return MakeError(Errc::kUnknown, fmt::format("cannot start {}: {}", words[0], strerror(error)));
+    return MakeError(Errc::kUnknown, fmt::format("cannot start {}: {}", argv[0], strerror(error)));
   }
-  return std::unique_ptr<Child>(new Child(pid));
+  return std::unique_ptr<ChildProcess>(new ChildProcess(pid));
 }
 
-Child::~Child() {
-  if (Ended()) return;
+ChildProcess::~ChildProcess() {
+  if (ExitCode()) return;
   kill(-pid_, SIGKILL);
   waitpid(pid_, nullptr, 0);
 }
 
-void Child::Signal(int signal) {
-  if (!Ended()) kill(-pid_, signal);
+void ChildProcess::Signal(int signal) {
+  if (!ExitCode()) kill(-pid_, signal);
 }
 
-std::optional<int> Child::Ended() {
+std::optional<int> ChildProcess::ExitCode() {
   int status = 0;
   if (!code_ && waitpid(pid_, &status, WNOHANG) == pid_) code_ = CodeOf(status);
   return code_;

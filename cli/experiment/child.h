@@ -1,6 +1,6 @@
-// A program that this one has started. It ends with this one, however that ends.
+// A child process. It is killed when this process ends, even by a crash.
 //
-// Threads: that of Start, which must live as long as the program.
+// Threads: the one that calls Start. It must outlive the child, which is killed when it exits.
 #pragma once
 
 #include <sys/types.h>
@@ -14,24 +14,23 @@
 
 namespace garam::experiment {
 
-class Child {
+class ChildProcess {
  public:
-  // `words` begin with the program, which is looked for as a shell does. What it prints goes behind
-  // what is in the file `output`.
-  static absl::StatusOr<std::unique_ptr<Child>> Start(const std::vector<std::string>& words,
-                                                      const std::string& output);
-  // Kills it where it still runs.
-  ~Child();
-  Child(const Child&) = delete;
-  Child& operator=(const Child&) = delete;
+  // `argv[0]` is looked up in PATH. Standard output and error are appended to the file `output`.
+  static absl::StatusOr<std::unique_ptr<ChildProcess>> Start(const std::vector<std::string>& argv,
+                                                             const std::string& output);
+  // Kills the child if it is still running.
+  ~ChildProcess();
+  ChildProcess(const ChildProcess&) = delete;
+  ChildProcess& operator=(const ChildProcess&) = delete;
 
-  // To it and to all that it has started. Nothing happens once it has ended.
+  // Signals the child's process group. Does nothing once the child has exited.
   void Signal(int signal);
-  // What it ended with, as a shell has it: 128 and more for a signal. Nothing while it runs.
-  std::optional<int> Ended();
+  // The exit code as a shell reports it (128 + n for signal n), or nothing while the child runs.
+  std::optional<int> ExitCode();
 
  private:
-  explicit Child(pid_t pid) : pid_(pid) {}
+  explicit ChildProcess(pid_t pid) : pid_(pid) {}
 
   const pid_t pid_;
   std::optional<int> code_;

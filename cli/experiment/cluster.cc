@@ -19,27 +19,27 @@ namespace {
 using client::milliseconds;
 using client::Target;
 
-constexpr int64_t kAskTimeoutMs = 5'000;
-constexpr milliseconds kBetweenLooks{5};
+constexpr int64_t kCallTimeoutMs = 5'000;
+constexpr milliseconds kPollInterval{5};
 
 client::Client ClientOf(const std::vector<Endpoint>& brokers, int64_t timeout_ms) {
   client::ClientSettings settings;
   for (const Endpoint& broker : brokers) settings.bootstrap.push_back({broker.host, broker.port});
   settings.client_id = "garam-experiment";
   settings.request_timeout = settings.api_timeout = milliseconds(timeout_ms);
-  settings.retry_backoff = settings.retry_backoff_max = kBetweenLooks;
+  settings.retry_backoff = settings.retry_backoff_max = kPollInterval;
   return client::Client(std::move(settings), client::TcpNetwork(), [](std::string_view) {});
 }
 
-// Every topic where none is named.
-absl::StatusOr<ClusterState> Look(client::Client& client, std::string_view topic) {
+// Fetches the metadata of `topic`, or of all topics if it is empty.
+absl::StatusOr<ClusterState> FetchMetadata(client::Client& client, std::string_view topic) {
   const std::vector<std::string> names{std::string(topic)};
   ASSIGN_OR_RETURN(kafka::MetadataResponse metadata,
                    client.Metadata(topic.empty() ? nullptr : &names));
   return StateOf(std::move(metadata));
 }
 
-// Asks `broker` for what it sees until `is_ready` says so.
+// Polls the metadata of `broker` until `is_ready` accepts it.
 template <class IsReady>
 absl::Status Await(const Endpoint& broker, std::string_view topic, client::Time deadline,
                    std::string_view what, IsReady is_ready) {
@@ -47,17 +47,17 @@ absl::Status Await(const Endpoint& broker, std::string_view topic, client::Time 
   const auto left = std::chrono::duration_cast<milliseconds>(deadline - network.Now());
   client::Client client = ClientOf({broker}, left.count());
   while (true) {
-    ASSIGN_OR_RETURN(const ClusterState state, Look(client, topic));
+    ASSIGN_OR_RETURN(const ClusterState state, FetchMetadata(client, topic));
     if (is_ready(state)) return absl::OkStatus();
     if (network.Now() > deadline) {
-      return MakeError(Errc::kTimedOut, absl::StrCat(std::string(what), " not ready, says ",
+      return MakeError(Errc::kTimedOut, absl::StrCat(std::string(what), " not ready on broker ",
                                                      broker.host, ":", broker.port));
     }
-    network.Pause(kBetweenLooks);
+    network.Pause(kPollInterval);
   }
 }
 
-bool IsWhole(const ClusterState& state, const CreateTopicSpec& spec) {
+bool IsFullyInSync(const ClusterState& state, const CreateTopicSpec& spec) {
   const TopicState* topic = state.Find(spec.name);
   if (topic == nullptr || topic->error != 0) return false;
   if (topic->partitions.size() != static_cast<size_t>(spec.partitions)) return false;
@@ -84,8 +84,8 @@ absl::StatusOr<std::vector<Endpoint>> ParseBootstrap(std::string_view list) {
 
 absl::StatusOr<ClusterState> Describe(const std::vector<Endpoint>& bootstrap,
                                       std::string_view topic) {
-  client::Client client = ClientOf(bootstrap, kAskTimeoutMs);
-  return Look(client, topic);
+  client::Client client = ClientOf(bootstrap, kCallTimeoutMs);
+  return FetchMetadata(client, topic);
 }
 
 absl::Status CreateTopic(const std::vector<Endpoint>& bootstrap, const CreateTopicSpec& spec,
@@ -101,17 +101,17 @@ absl::Status CreateTopic(const std::vector<Endpoint>& bootstrap, const CreateTop
     topic.configs.push_back({.name = name, .value = value});
   }
   client::Client client = ClientOf(bootstrap, timeout_ms);
-  const auto made = client.Send<kafka::CreateTopicsResponse>(
+  const auto created = client.Send<kafka::CreateTopicsResponse>(
       Target::Controller(), request, [](const kafka::CreateTopicsResponse& response) {
         const absl::Status status = client::FirstError(response.topics);
-        const bool is_there = client::CodeOf(status) == kafka::ErrorCode::kTopicAlreadyExists;
-        return is_there ? absl::OkStatus() : status;
+        const bool exists = client::CodeOf(status) == kafka::ErrorCode::kTopicAlreadyExists;
+        return exists ? absl::OkStatus() : status;
       });
-  RETURN_IF_ERROR(made.status());
-  ASSIGN_OR_RETURN(const ClusterState state, Look(client, spec.name));
+  RETURN_IF_ERROR(created.status());
+  ASSIGN_OR_RETURN(const ClusterState state, FetchMetadata(client, spec.name));
   for (const auto& [node, broker] : state.brokers) {
     RETURN_IF_ERROR(Await(broker, spec.name, deadline, "the topic is",
-                          [&](const ClusterState& seen) { return IsWhole(seen, spec); }));
+                          [&](const ClusterState& seen) { return IsFullyInSync(seen, spec); }));
   }
   return absl::OkStatus();
 }
@@ -132,7 +132,7 @@ absl::Status DeleteTopic(const std::vector<Endpoint>& bootstrap, std::string_vie
 }
 
 absl::Status WaitReady(const std::vector<Endpoint>& bootstrap, size_t brokers, int64_t timeout_ms) {
-  // Asked for when only the brokers matter: it does not exist.
+  // A topic that does not exist, because only the brokers are of interest.
   constexpr std::string_view kNoTopic = "no-such-topic";
   const client::Time deadline = After(timeout_ms);
   for (const Endpoint& broker : bootstrap) {
@@ -146,12 +146,12 @@ absl::Status WaitReady(const std::vector<Endpoint>& bootstrap, size_t brokers, i
 
 absl::StatusOr<int64_t> EndOffset(const Endpoint& broker, const std::string& topic,
                                   int32_t partition) {
-  client::Client client = ClientOf({broker}, kAskTimeoutMs);
+  client::Client client = ClientOf({broker}, kCallTimeoutMs);
   return client::ListOffsets(client, {{topic, partition}}, client::kLatest).begin()->second;
 }
 
 absl::StatusOr<int32_t> ControllerOf(const std::vector<Endpoint>& bootstrap) {
-  client::Client client = ClientOf(bootstrap, kAskTimeoutMs);
+  client::Client client = ClientOf(bootstrap, kCallTimeoutMs);
   ASSIGN_OR_RETURN(const auto quorum, client::DescribeMetadataQuorum(client));
   return quorum.topics[0].partitions[0].leader_id;
 }
@@ -159,7 +159,7 @@ absl::StatusOr<int32_t> ControllerOf(const std::vector<Endpoint>& bootstrap) {
 absl::StatusOr<ProducerStamp> NewProducer(const std::vector<Endpoint>& bootstrap) {
   kafka::InitProducerIdRequest request;
   request.transactional_id.reset();
-  client::Client client = ClientOf(bootstrap, kAskTimeoutMs);
+  client::Client client = ClientOf(bootstrap, kCallTimeoutMs);
   ASSIGN_OR_RETURN(const auto response,
                    client.Send<kafka::InitProducerIdResponse>(Target::Any(), request));
   return ProducerStamp{.id = response.producer_id, .epoch = response.producer_epoch};
@@ -167,7 +167,7 @@ absl::StatusOr<ProducerStamp> NewProducer(const std::vector<Endpoint>& bootstrap
 
 absl::Status AwaitCoordinator(const std::vector<Endpoint>& bootstrap, const std::string& group,
                               int64_t timeout_ms) {
-  // Commits nothing.
+  // An empty commit, which succeeds once the group has a coordinator.
   kafka::OffsetCommitRequest request;
   request.group_id = group;
   client::Client client = ClientOf(bootstrap, timeout_ms);
@@ -179,8 +179,8 @@ absl::StatusOr<ClusterState> DescribeReady(const std::vector<Endpoint>& bootstra
   ASSIGN_OR_RETURN(ClusterState state, Describe(bootstrap, topic));
   const TopicState* found = state.Find(topic);
   if (found == nullptr || found->error != 0 || found->partitions.empty()) {
-    return MakeError(Errc::kUnknownTopic,
-                     absl::StrCat("topic ", std::string(topic), " is not there: create it first"));
+    return MakeError(Errc::kUnknownTopic, absl::StrCat("topic ", std::string(topic),
+                                                       " does not exist: create it first"));
   }
   for (const PartitionState& partition : found->partitions) {
     if (!state.brokers.contains(partition.leader)) {

@@ -16,33 +16,33 @@ class Failover {
   Failover(const FailoverPlan& plan, Brokers& brokers, Traffic& traffic, const FailoverHooks& hooks)
       : plan_(plan), brokers_(brokers), traffic_(traffic), hooks_(hooks) {}
 
-  Findings Run() {
-    findings_.began_ns = NowNs();
-    while (findings_.trouble.ok() && findings_.rounds.size() < static_cast<size_t>(plan_.rounds)) {
+  FailoverResult Run() {
+    result_.began_ns = NowNs();
+    while (result_.status.ok() && result_.rounds.size() < static_cast<size_t>(plan_.rounds)) {
       Round round;
-      findings_.trouble = RunRound(round);
-      if (findings_.trouble.ok()) findings_.rounds.push_back(std::move(round));
+      result_.status = RunRound(round);
+      if (result_.status.ok()) result_.rounds.push_back(std::move(round));
     }
-    findings_.done_ns = NowNs();
-    Tell("reading all records again");
-    const absl::StatusOr<Account> account = traffic_.Settle(NowNs() + plan_.patience_ns);
-    if (account.ok()) findings_.account = *account;
-    findings_.trouble.Update(account.status());
-    findings_.partitions = traffic_.partitions();
-    return std::move(findings_);
+    result_.done_ns = NowNs();
+    ShowProgress("verifying all records");
+    const absl::StatusOr<RecordCounts> counts = traffic_.Verify(NowNs() + plan_.timeout_ns);
+    if (counts.ok()) result_.counts = *counts;
+    result_.status.Update(counts.status());
+    result_.partitions = traffic_.partitions();
+    return std::move(result_);
   }
 
  private:
-  void Tell(std::string_view what) {
-    hooks_.tell(fmt::format("round {} of {}: {}",
-                            std::min<size_t>(findings_.rounds.size() + 1, plan_.rounds),
-                            plan_.rounds, what));
+  void ShowProgress(std::string_view what) {
+    hooks_.show_progress(fmt::format("round {} of {}: {}",
+                                     std::min<size_t>(result_.rounds.size() + 1, plan_.rounds),
+                                     plan_.rounds, what));
   }
 
-  // Until `is_done`; `what` is missing where that takes too long.
+  // Runs the traffic until `is_done`. `what` describes the failure if that times out.
   absl::Status Await(std::string_view what, absl::FunctionRef<absl::StatusOr<bool>()> is_done) {
     absl::Status status;
-    const bool is_in_time = traffic_.RunUntil(NowNs() + plan_.patience_ns, [&] {
+    const bool is_in_time = traffic_.RunUntil(NowNs() + plan_.timeout_ns, [&] {
       status = hooks_.is_cancelled() ? absl::CancelledError("stopped") : brokers_.Check();
       if (!status.ok()) return true;
       const absl::StatusOr<bool> done = is_done();
@@ -51,7 +51,7 @@ class Failover {
     });
     if (is_in_time) return status;
     return MakeError(Errc::kTimedOut,
-                     fmt::format("{} after {} s", what, plan_.patience_ns / 1'000'000'000));
+                     fmt::format("{} after {} s", what, plan_.timeout_ns / 1'000'000'000));
   }
 
   absl::Status Pause(int64_t duration_ns) {
@@ -59,7 +59,7 @@ class Failover {
     return Await("", [end] { return NowNs() >= end; });
   }
 
-  absl::StatusOr<int32_t> Choose() {
+  absl::StatusOr<int32_t> ChooseBroker() {
     switch (plan_.role) {
       case Role::kController:
         return hooks_.controller();
@@ -75,41 +75,41 @@ class Failover {
     }
     std::vector<int32_t> leaders;
     for (const auto& partition : traffic_.partitions()) leaders.push_back(partition.now().leader);
-    return ChooseLeader(leaders, findings_.rounds);
+    return ChooseLeader(leaders, result_.rounds);
   }
 
   absl::Status RunRound(Round& round) {
-    Tell(findings_.rounds.empty()
-             ? "all is well"
-             : fmt::format(
-                   "all is well; in the last one writes stood still for {} ms",
-                   findings_.rounds.back().LongestGap(&Ledger::Gaps::acknowledged).longest_ns /
-                       kNsPerMs));
+    ShowProgress(
+        result_.rounds.empty()
+            ? "the cluster is healthy"
+            : fmt::format("the cluster is healthy; last write stall: {} ms",
+                          result_.rounds.back().LongestGap(&Ledger::Gaps::acknowledged).longest_ns /
+                              kNsPerMs));
     RETURN_IF_ERROR(Pause(plan_.quiet_ns));
-    ASSIGN_OR_RETURN(round.broker, Choose());
+    ASSIGN_OR_RETURN(round.broker, ChooseBroker());
     for (const auto& partition : traffic_.partitions()) {
       round.partitions.push_back({.was_led = partition.now().leader == round.broker, .gaps = {}});
     }
-    Tell(fmt::format("broker {} goes, which leads {} of {} partitions", round.broker, round.led(),
-                     round.partitions.size()));
-    traffic_.LookElsewhereThan(round.broker);
+    ShowProgress(fmt::format("killing broker {}, which leads {} of {} partitions", round.broker,
+                             round.led(), round.partitions.size()));
+    traffic_.AvoidForMetadata(round.broker);
     traffic_.Cut();
-    round.ended_ns = NowNs();
-    RETURN_IF_ERROR(brokers_.End(round.broker, plan_.signal));
-    if (!brokers_.SignalsAtOnce()) RETURN_IF_ERROR(AwaitSignal(round));
-    RETURN_IF_ERROR(Await("the others have not taken over", [&]() -> absl::StatusOr<bool> {
-      if (NowNs() < round.ended_ns + plan_.away_ns || !HaveAllGoneOn(round)) return false;
-      return brokers_.HasEnded();
+    round.killed_ns = NowNs();
+    RETURN_IF_ERROR(brokers_.Kill(round.broker, plan_.signal));
+    if (!brokers_.SignalsImmediately()) RETURN_IF_ERROR(AwaitSignal(round));
+    RETURN_IF_ERROR(Await("the other brokers have not taken over", [&]() -> absl::StatusOr<bool> {
+      if (NowNs() < round.killed_ns + plan_.downtime_ns || !HaveAllResumed(round)) return false;
+      return brokers_.HasStopped();
     }));
-    NoteElections(round);
-    round.back_ns = NowNs();
-    Tell(fmt::format("broker {} comes back", round.broker));
-    RETURN_IF_ERROR(brokers_.BringBack());
+    RecordElections(round);
+    round.restarted_ns = NowNs();
+    ShowProgress(fmt::format("restarting broker {}", round.broker));
+    RETURN_IF_ERROR(brokers_.Restart());
     RETURN_IF_ERROR(Await("not every replica is in sync", [&] {
-      return traffic_.looked_ns() > round.back_ns && traffic_.IsWholeWith(round.broker);
+      return traffic_.metadata_ns() > round.restarted_ns && traffic_.IsRecovered(round.broker);
     }));
     round.in_sync_ns = NowNs();
-    traffic_.LookElsewhereThan(-1);
+    traffic_.AvoidForMetadata(-1);
     Traffic::Gaps gaps = traffic_.Cut();
     round.commits = gaps.commits;
     for (size_t i = 0; i < gaps.partitions.size(); ++i) {
@@ -123,35 +123,36 @@ class Failover {
   absl::Status AwaitSignal(Round& round) {
     traffic_.StartProbe(round.broker);
     const absl::Status status =
-        Await("the kill command has not exited", [&] { return brokers_.HasEnded(); });
+        Await("the kill command has not exited", [&] { return brokers_.HasStopped(); });
     int64_t signal_ns = traffic_.StopProbe();
     for (size_t i = 0; i < round.partitions.size(); ++i) {
       if (!round.partitions[i].was_led) continue;
       for (const Traffic::Change& change : traffic_.partitions()[i].changes) {
-        if (change.at_ns <= round.ended_ns || change.leader == round.broker) continue;
+        if (change.at_ns <= round.killed_ns || change.leader == round.broker) continue;
         signal_ns = std::min(signal_ns, change.at_ns - 1);
       }
     }
-    round.ended_ns = std::max(round.ended_ns, signal_ns);
+    round.killed_ns = std::max(round.killed_ns, signal_ns);
     return status;
   }
 
-  // What was under way when the broker went may still be acknowledged: so the second one counts.
-  bool HaveAllGoneOn(const Round& round) const {
+  // True if every partition acknowledges writes again. That takes two acknowledgements after the
+  // kill, because the first may be for a request that was in flight.
+  bool HaveAllResumed(const Round& round) const {
     return std::all_of(traffic_.partitions().begin(), traffic_.partitions().end(),
                        [&](const Traffic::Partition& partition) {
                          const auto& acknowledged = partition.ledger.acknowledged();
                          return acknowledged.size() > 1 &&
-                                acknowledged[acknowledged.size() - 2].at_ns > round.ended_ns &&
+                                acknowledged[acknowledged.size() - 2].at_ns > round.killed_ns &&
                                 partition.now().leader != round.broker;
                        });
   }
 
-  void NoteElections(Round& round) const {
+  void RecordElections(Round& round) const {
     for (size_t i = 0; i < round.partitions.size(); ++i) {
       if (!round.partitions[i].was_led) continue;
       for (const Traffic::Change& change : traffic_.partitions()[i].changes) {
-        if (change.at_ns <= round.ended_ns || change.leader < 0 || change.leader == round.broker) {
+        if (change.at_ns <= round.killed_ns || change.leader < 0 || change.leader == round.broker) {
           continue;
         }
         round.partitions[i].elected_ns = change.at_ns;
@@ -165,7 +166,7 @@ class Failover {
   Traffic& traffic_;
   const FailoverHooks& hooks_;
   std::mt19937 random_{std::random_device()()};
-  Findings findings_;
+  FailoverResult result_;
 };
 
 }  // namespace
@@ -191,7 +192,8 @@ int64_t Round::elected_ns() const {
 }
 
 int32_t ChooseLeader(const std::vector<int32_t>& leaders, const std::vector<Round>& before) {
-  std::map<int32_t, std::pair<int64_t, int64_t>> ranks;  // What it leads, how rarely it was ended.
+  // By broker: the partitions that it leads, and the negated number of its kills.
+  std::map<int32_t, std::pair<int64_t, int64_t>> ranks;
   for (const int32_t leader : leaders) ++ranks[leader].first;
   for (const Round& round : before) {
     const auto rank = ranks.find(round.broker);
@@ -202,8 +204,8 @@ int32_t ChooseLeader(const std::vector<int32_t>& leaders, const std::vector<Roun
       ->first;
 }
 
-Findings RunFailover(const FailoverPlan& plan, Brokers& brokers, Traffic& traffic,
-                     const FailoverHooks& hooks) {
+FailoverResult RunFailover(const FailoverPlan& plan, Brokers& brokers, Traffic& traffic,
+                           const FailoverHooks& hooks) {
   return Failover(plan, brokers, traffic, hooks).Run();
 }
 

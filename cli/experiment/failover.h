@@ -1,5 +1,5 @@
-// The failover experiment: ends a broker under traffic, waits until all is well again, and so on;
-// what it measures is plain data.
+// The failover experiment. Each round kills a broker under load, restarts it, and waits until the
+// cluster has recovered. The measurements are returned as plain data.
 //
 // Threads: one. Times are nanoseconds of NowNs().
 #pragma once
@@ -20,59 +20,61 @@ namespace garam::experiment {
 enum class Role { kLeader, kRandom, kController, kCoordinator };
 
 struct FailoverPlan {
-  Role role = Role::kLeader;  // Of the broker that is ended.
+  Role role = Role::kLeader;  // Of the broker to kill.
   int signal = 9;
   int rounds = 5;
-  // Without any fault, at the beginning of each round.
+  // The time without faults at the beginning of each round.
   int64_t quiet_ns = 500'000'000;
-  // How long the broker stays away at least.
-  int64_t away_ns = 1'500'000'000;
-  // How long anything may take before the experiment is given up.
-  int64_t patience_ns = 120'000'000'000;
+  // The minimum time before the broker is restarted.
+  int64_t downtime_ns = 1'500'000'000;
+  // The experiment is aborted if a step takes longer than this.
+  int64_t timeout_ns = 120'000'000'000;
 };
 
 struct Round {
   struct Partition {
-    bool was_led = false;     // By the broker that was ended.
-    int64_t elected_ns = -1;  // When it had another leader; -1 where it needed none.
-    Ledger::Gaps gaps;        // From just before the end of the broker until all was whole.
+    bool was_led = false;     // By the killed broker.
+    int64_t elected_ns = -1;  // When a new leader was seen; -1 if none was needed.
+    Ledger::Gaps gaps;        // From just before the kill until full recovery.
   };
 
   int32_t broker = -1;
-  int64_t ended_ns = 0;    // When it got the signal; estimated if a command sent that.
-  int64_t back_ns = 0;     // When it was started again.
-  int64_t in_sync_ns = 0;  // When every replica was in sync again.
+  int64_t killed_ns = 0;     // When the broker got the signal; estimated if a command sent it.
+  int64_t restarted_ns = 0;  // When it was restarted.
+  int64_t in_sync_ns = 0;    // When every replica was in sync again.
   std::vector<Partition> partitions;
   GapTracker::Window commits;
 
+  // The number of partitions that the broker led.
   size_t led() const;
-  // Over the partitions that the broker led, or over all where it led none.
+  // The longest stall among the partitions that the broker led, or among all if it led none.
   GapTracker::Window LongestGap(GapTracker::Window Ledger::Gaps::*kind) const;
-  // When the last of them had another leader; -1 where none needed one.
+  // When the last leader election ended; -1 if none was needed.
   int64_t elected_ns() const;
 };
 
-struct Findings {
+struct FailoverResult {
   int64_t began_ns = 0;
-  int64_t done_ns = 0;  // With the last round.
+  int64_t done_ns = 0;  // When the last round ended.
   std::vector<Round> rounds;
   std::vector<Traffic::Partition> partitions;
-  Account account;
-  // Why it ended early. What was measured until then counts.
-  absl::Status trouble;
+  RecordCounts counts;
+  // The error that ended the experiment early. The measurements up to then are valid.
+  absl::Status status;
 };
 
 struct FailoverHooks {
-  std::function<void(std::string_view text)> tell;
+  std::function<void(std::string_view text)> show_progress;
   std::function<bool()> is_cancelled;
-  // Which broker is the controller now.
+  // Returns the current controller.
   std::function<absl::StatusOr<int32_t>()> controller;
 };
 
-// The broker that has the role. Of several that lead as much, the one that was ended least often.
+// Returns the broker that leads the most partitions. A tie goes to the broker that was killed least
+// often in the rounds `before`.
 int32_t ChooseLeader(const std::vector<int32_t>& leaders, const std::vector<Round>& before);
 
-Findings RunFailover(const FailoverPlan& plan, Brokers& brokers, Traffic& traffic,
-                     const FailoverHooks& hooks);
+FailoverResult RunFailover(const FailoverPlan& plan, Brokers& brokers, Traffic& traffic,
+                           const FailoverHooks& hooks);
 
 }  // namespace garam::experiment

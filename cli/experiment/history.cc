@@ -12,7 +12,7 @@ namespace garam::experiment {
 void Append(std::vector<Run>& runs, const Run& run) {
   if (!runs.empty()) {
     Run& last = runs.back();
-    if (last.first != kChanged && last.epoch == run.epoch && last.first + last.count == run.first &&
+    if (last.first != kCorrupt && last.epoch == run.epoch && last.first + last.count == run.first &&
         last.offset + last.count == run.offset) {
       last.count += run.count;
       return;
@@ -26,18 +26,18 @@ std::vector<Run> TakeRuns(std::string_view records, int64_t& next_offset) {
   std::string scratch;
   while (records.size() >= RecordBatchView::kHeaderBytes) {
     const RecordBatchView batch(records.data());
-    // The last one may be cut short: it comes again.
+    // The last batch may be truncated. The next fetch returns it again.
     if (batch.batch_length() < 0 || batch.size_bytes() > records.size()) break;
     if (batch.size_bytes() < RecordBatchView::kHeaderBytes) break;
-    const bool is_sound = Crc32c(batch.checked_bytes()) == batch.crc();
+    const bool is_intact = Crc32c(batch.checked_bytes()) == batch.crc();
     const auto add = [&](const RecordFields& record) {
-      int64_t number = kChanged;
-      if (!is_sound || !client::ParseNumber(record.key, number)) number = kChanged;
+      int64_t number = kCorrupt;
+      if (!is_intact || !client::ParseNumber(record.key, number)) number = kCorrupt;
       const int64_t offset = batch.base_offset().value() + record.offset_delta;
       Append(runs, {offset, batch.leader_epoch().value(), number});
       return true;
     };
-    // Of a batch that cannot be read, nothing has been read: its records will be missing.
+    // A parse error needs no handling: the checker reports the batch's records as missing.
     if (!batch.control()) {
       ForEachRecordFields(records.substr(0, batch.size_bytes()), scratch, add).IgnoreError();
     }

@@ -1,8 +1,8 @@
 // Resolves the host names of brokers without delaying a measurement.
 //
 // Docker forwards the name of a killed container to the network's DNS server, which may take
-// seconds to answer. So only the first lookup of a name blocks. Later ones return the last address,
-// and refresh it in the background.
+// seconds to respond. So only the first lookup of a name blocks. Later ones return the last
+// address, and refresh it in the background.
 //
 // Threads: any.
 #pragma once

@@ -4,7 +4,7 @@
 
 namespace garam::experiment {
 
-Account& Account::operator+=(const Account& other) {
+RecordCounts& RecordCounts::operator+=(const RecordCounts& other) {
   acknowledged += other.acknowledged;
   lost += other.lost;
   duplicated += other.duplicated;
@@ -27,18 +27,18 @@ Ledger::Gaps Ledger::Cut(int64_t now_ns) {
   return {acknowledged_gaps_.Cut(now_ns), read_gaps_.Cut(now_ns)};
 }
 
-Account Ledger::Settle(const Call& log) const {
+RecordCounts Ledger::Verify(const Call& log) const {
   std::vector<Call> calls{log};
   for (const Run& run : written_) {
-    // One after the other is all that counts.
-    const auto turn = static_cast<int64_t>(calls.size());
-    calls.push_back({.start_ns = turn, .end_ns = turn, .runs = {run}});
+    // Only the order of the calls matters, so the index serves as their time.
+    const auto index = static_cast<int64_t>(calls.size());
+    calls.push_back({.start_ns = index, .end_ns = index, .runs = {run}});
   }
-  Judgement judgement = Check(calls);
-  return {.acknowledged = judgement.counts[kAcknowledged],
-          .lost = judgement.breaches[kLost].count,
-          .duplicated = judgement.breaches[kDuplicate].count,
-          .reordered = judgement.breaches[kMoved].count + judgement.breaches[kReordered].count};
+  CheckResult result = Check(calls);
+  return {.acknowledged = result.counts[kAcknowledged],
+          .lost = result.violations[kLost].count,
+          .duplicated = result.violations[kDuplicate].count,
+          .reordered = result.violations[kMoved].count + result.violations[kReordered].count};
 }
 
 }  // namespace garam::experiment

@@ -1,7 +1,7 @@
-// What became of the records that were written to one partition, and how long nothing happened.
+// Tracks the acknowledgements and reads of one partition, and the stalls between them.
 //
-// Records are numbered from 0 on, in the order in which they were sent. Whoever writes tells what
-// was acknowledged, whoever reads tells what came, and in the end the log is checked (checker.h).
+// Records are numbered from 0 in the order in which they were sent. The producer reports
+// acknowledgements and the consumer reports reads. At the end, Verify checks the log (checker.h).
 //
 // Threads: one. Times are nanoseconds of any one monotonic clock.
 #pragma once
@@ -14,20 +14,20 @@
 
 namespace garam::experiment {
 
-struct Account {
+struct RecordCounts {
   int64_t acknowledged = 0;
-  int64_t lost = 0;        // Acknowledged, and not in the log.
+  int64_t lost = 0;        // Acknowledged, but not in the log.
   int64_t duplicated = 0;  // Copies in the log beyond the first.
-  int64_t reordered = 0;   // Elsewhere than acknowledged, or before what was sent earlier.
+  int64_t reordered = 0;   // Not at the acknowledged offset, or before an earlier record.
 
-  Account& operator+=(const Account& other);
+  RecordCounts& operator+=(const RecordCounts& other);
 };
 
 class Ledger {
  public:
   struct Mark {
     int64_t at_ns = 0;
-    int64_t records = 0;  // So many at once.
+    int64_t records = 0;  // Acknowledged or read by this response.
   };
   struct Gaps {
     GapTracker::Window acknowledged;
@@ -36,18 +36,18 @@ class Ledger {
 
   explicit Ledger(int64_t start_ns) : acknowledged_gaps_(start_ns), read_gaps_(start_ns) {}
 
-  // The epoch is not known.
+  // `run.epoch` is not needed.
   void OnAcknowledged(const Run& run, int64_t now_ns);
   void OnRead(int64_t count, int64_t now_ns);
 
-  // The longest silences since the last call.
+  // Returns the longest stalls since the last call.
   Gaps Cut(int64_t now_ns);
 
   const std::vector<Mark>& acknowledged() const { return acknowledged_; }
   const std::vector<Mark>& read() const { return read_; }
 
-  // `log` is the final read.
-  Account Settle(const Call& log) const;
+  // Compares the acknowledged records with `log`, the final read.
+  RecordCounts Verify(const Call& log) const;
 
  private:
   std::vector<Run> written_;

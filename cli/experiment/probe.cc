@@ -11,7 +11,7 @@ Probe::Probe(Poller& poller, const Endpoint& broker, const std::string& topic)
   if (opened.ok()) connection_ = *std::move(opened);
 }
 
-int64_t Probe::Turn(int64_t now_ns) {
+int64_t Probe::Poll(int64_t now_ns) {
   constexpr int64_t kProbeEveryNs = 2 * kNsPerMs;
   if (connection_ != nullptr && !is_waiting_) {
     if (now_ns < responded_ns_ + kProbeEveryNs) return responded_ns_ + kProbeEveryNs;

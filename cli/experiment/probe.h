@@ -18,11 +18,11 @@ namespace garam::experiment {
 
 class Probe final : public Connection::Listener {
  public:
-  // It asks for the metadata of `topic`.
+  // The requests ask for the metadata of `topic`.
   Probe(Poller& poller, const Endpoint& broker, const std::string& topic);
 
   // Sends a request if one is due, and returns when to call it again at the latest.
-  int64_t Turn(int64_t now_ns);
+  int64_t Poll(int64_t now_ns);
   // When the last response arrived; when the probe was made, if none has.
   int64_t responded_ns() const { return responded_ns_; }
 

@@ -111,7 +111,7 @@ absl::StatusOr<ProduceAnswer> ParseProduce(std::string_view body) {
   ASSIGN_OR_RETURN(kafka::ProduceResponse response,
                    Parse<kafka::ProduceResponse>(body, kProduceVersion));
   if (response.responses.size() != 1 || response.responses[0].partition_responses.empty()) {
-    return MakeError(Errc::kInvalidRequest, "a produce to one topic was answered for others");
+    return MakeError(Errc::kInvalidRequest, "the Produce response does not match the request");
   }
   const auto& answered = response.responses[0].partition_responses;
   const auto refused = std::find_if(answered.begin(), answered.end(), [](const auto& each) {
@@ -155,7 +155,7 @@ absl::StatusOr<std::vector<FetchedPartition>> ParseFetch(std::string_view body) 
   if (response.error_code != kafka::ErrorCode::kNone) {
     return MakeError(
         Errc::kInvalidRequest,
-        absl::StrCat("fetch refused: ", std::string(kafka::ErrorCodeName(response.error_code))));
+        absl::StrCat("fetch failed: ", std::string(kafka::ErrorCodeName(response.error_code))));
   }
   std::vector<FetchedPartition> partitions;
   for (const auto& topic : response.responses) {
@@ -179,7 +179,7 @@ absl::StatusOr<std::vector<FetchedPartition>> ParseFetch(std::string_view body) 
 absl::StatusOr<FetchedPartition> ParseOneFetch(std::string_view body) {
   ASSIGN_OR_RETURN(const std::vector<FetchedPartition> partitions, ParseFetch(body));
   if (partitions.size() == 1) return partitions.front();
-  return MakeError(Errc::kInvalidRequest, "a fetch from one partition was answered for others");
+  return MakeError(Errc::kInvalidRequest, "the Fetch response does not match the request");
 }
 
 std::string EndRequest(std::string_view topic, int32_t partition, int32_t epoch) {
@@ -194,7 +194,7 @@ absl::StatusOr<FetchedPartition> ParseEnd(std::string_view body) {
   ASSIGN_OR_RETURN(const auto response,
                    Parse<kafka::ListOffsetsResponse>(body, kListOffsetsVersion));
   if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1) {
-    return MakeError(Errc::kInvalidRequest, "the end of one log was asked for, and not answered");
+    return MakeError(Errc::kInvalidRequest, "the ListOffsets response does not match the request");
   }
   const auto& answered = response.topics[0].partitions[0];
   FetchedPartition partition;

@@ -13,22 +13,22 @@ namespace {
 
 using kafka::ErrorCode;
 
-constexpr int64_t kBatchRecordsMax = 1000;  // What waits longer than a gap goes in several.
+constexpr int64_t kBatchRecordsMax = 1000;  // A larger backlog is sent in several batches.
 constexpr int32_t kProduceTimeoutMs = 10'000;
 constexpr int64_t kCommitEveryNs = 20 * kNsPerMs;
 constexpr int64_t kWatchEveryNs = 10 * kNsPerMs;
-constexpr int64_t kCommittedNs = 500 * kNsPerMs;
-// Below what Lanes takes for a leader that is gone without a word.
-constexpr FetchLimits kFollowing{.wait_ms = 50};
+constexpr int64_t kCommitDelayNs = 500 * kNsPerMs;
+// The wait is shorter than the time after which LeaderRouter suspects a silent leader failure.
+constexpr FetchLimits kTailFetchLimits{.wait_ms = 50};
 
-// The leader has not what the producer sent before: that is lost, and goes on record as such.
-bool HasForgotten(ErrorCode error) {
+// True if the leader lacks the producer's earlier records. The final check reports them as lost.
+bool IsProducerStateLost(ErrorCode error) {
   return error == ErrorCode::kOutOfOrderSequenceNumber || error == ErrorCode::kUnknownProducerId;
 }
 
 }  // namespace
 
-// One record at a time, or all that have become due while none could be written.
+// Sends one record per request, or the whole backlog after a stall.
 class Traffic::Writer final : public RequestSource {
  public:
   Writer(const TrafficOptions& options, int32_t partition, int64_t start_ns, int64_t interval_ns,
@@ -59,22 +59,23 @@ class Traffic::Writer final : public RequestSource {
     return frame_;
   }
 
-  Verdict OnAnswer(std::string_view body, int64_t now_ns) override {
-    absl::StatusOr<ProduceAnswer> answer = ParseProduce(body);
-    if (!answer.ok()) return {};
-    const auto error = static_cast<ErrorCode>(answer->error);
+  ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) override {
+    absl::StatusOr<ProduceAnswer> response = ParseProduce(body);
+    if (!response.ok()) return {};
+    const auto error = static_cast<ErrorCode>(response->error);
     if (error == ErrorCode::kNone || error == ErrorCode::kDuplicateSequenceNumber) {
-      ledger_.OnAcknowledged({.offset = answer->base_offset, .first = next_, .count = sent_},
+      ledger_.OnAcknowledged({.offset = response->base_offset, .first = next_, .count = sent_},
                              now_ns);
       next_ += sent_;
       frame_.clear();
       return {.is_accepted = true};
     }
-    if (HasForgotten(error)) {
+    if (IsProducerStateLost(error)) {
       producer_ = {};
       frame_.clear();
     }
-    return {false, answer->leader_hint, answer->leader_hint_epoch, std::move(answer->endpoints)};
+    return {false, response->leader_hint, response->leader_hint_epoch,
+            std::move(response->endpoints)};
   }
 
  private:
@@ -86,11 +87,11 @@ class Traffic::Writer final : public RequestSource {
   Ledger& ledger_;
   bool is_stopped_ = false;
   int64_t next_ = 0;   // The first record that is not acknowledged.
-  int64_t sent_ = 0;   // So many are in frame_.
-  std::string frame_;  // Under way, or empty.
+  int64_t sent_ = 0;   // The number of records in frame_.
+  std::string frame_;  // The unacknowledged request, or empty.
 };
 
-// Reads a partition from its beginning on, and waits at its end.
+// Reads a partition from its beginning, and then follows its end.
 class Traffic::Reader final : public RequestSource {
  public:
   Reader(std::string topic, int32_t partition, Ledger& ledger)
@@ -100,10 +101,10 @@ class Traffic::Reader final : public RequestSource {
 
   int64_t due_ns() const override { return 0; }
   std::string Request(const Leader& /*leader*/, int64_t /*now_ns*/) override {
-    return FetchRequest(topic_, {{partition_, offset_}}, kFollowing);
+    return FetchRequest(topic_, {{partition_, offset_}}, kTailFetchLimits);
   }
 
-  Verdict OnAnswer(std::string_view body, int64_t now_ns) override {
+  ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) override {
     const auto fetched = ParseOneFetch(body);
     if (!fetched.ok()) return {};
     if (fetched->error != 0) {
@@ -122,7 +123,7 @@ class Traffic::Reader final : public RequestSource {
   int64_t offset_ = 0;
 };
 
-// Commits again and again how far the readers are.
+// Commits the readers' positions periodically.
 class Traffic::Committer final : public RequestSource {
  public:
   Committer(const TrafficOptions& options, const std::vector<std::unique_ptr<Reader>>& readers,
@@ -139,7 +140,7 @@ class Traffic::Committer final : public RequestSource {
     }
     return CommitRequest(options_.group, options_.topic, positions);
   }
-  Verdict OnAnswer(std::string_view body, int64_t now_ns) override {
+  ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) override {
     if (!ParseCommit(body)) return {};
     gaps_.OnAck(now_ns);
     due_ns_ = now_ns + kCommitEveryNs;
@@ -156,51 +157,52 @@ class Traffic::Committer final : public RequestSource {
 Traffic::Traffic(TrafficOptions options, const ClusterState& state)
     : options_(std::move(options)),
       cluster_(state),
-      looked_ns_(NowNs()),
-      between_ns_(static_cast<int64_t>(1e9 / options_.records_per_s)) {
+      metadata_ns_(NowNs()),
+      record_interval_ns_(static_cast<int64_t>(1e9 / options_.records_per_s)) {
   const std::vector<PartitionState>& partitions = state.Find(options_.topic)->partitions;
   const auto count = static_cast<int64_t>(partitions.size());
-  lanes_ = std::make_unique<Lanes>(poller_, options_.topic, state);
+  router_ = std::make_unique<LeaderRouter>(poller_, options_.topic, state);
   for (const PartitionState& partition : partitions) {
     partitions_.push_back(
-        {Ledger(looked_ns_),
-         {{looked_ns_, partition.leader, partition.leader_epoch, partition.isr}}});
+        {Ledger(metadata_ns_),
+         {{metadata_ns_, partition.leader, partition.leader_epoch, partition.isr}}});
   }
   for (int32_t i = 0; i < count; ++i) {
     Ledger& ledger = partitions_[static_cast<size_t>(i)].ledger;
-    // In turns, so that they do not come in bursts.
-    writers_.push_back(std::make_unique<Writer>(options_, i, looked_ns_ + i * between_ns_,
-                                                count * between_ns_, ledger));
+    // Stagger the partitions to avoid bursts.
+    writers_.push_back(std::make_unique<Writer>(options_, i, metadata_ns_ + i * record_interval_ns_,
+                                                count * record_interval_ns_, ledger));
     readers_.push_back(std::make_unique<Reader>(options_.topic, i, ledger));
-    lanes_->Add(i, *writers_.back());
-    lanes_->Add(i, *readers_.back());
+    router_->Add(i, *writers_.back());
+    router_->Add(i, *readers_.back());
   }
-  committer_ = std::make_unique<Committer>(options_, readers_, looked_ns_);
-  committing_lane_ = lanes_->Add(Lanes::kAnyBroker, *committer_);
-  lanes_->Watch(kWatchEveryNs,
-                [this](const ClusterState& seen, int64_t now_ns) { OnCluster(seen, now_ns); });
+  committer_ = std::make_unique<Committer>(options_, readers_, metadata_ns_);
+  commit_channel_ = router_->Add(LeaderRouter::kAnyBroker, *committer_);
+  router_->Watch(kWatchEveryNs,
+                 [this](const ClusterState& seen, int64_t now_ns) { OnMetadata(seen, now_ns); });
 }
 
 Traffic::~Traffic() = default;
 
-absl::Status Traffic::WriteByLibrdkafka(const client::Properties& properties) {
+absl::Status Traffic::UseLibrdkafka(const client::Properties& properties) {
   for (auto& writer : writers_) writer->Stop();
   std::vector<Ledger*> ledgers;
   for (Partition& partition : partitions_) ledgers.push_back(&partition.ledger);
-  ASSIGN_OR_RETURN(application_, Application::Start(properties, options_.topic, std::move(ledgers),
-                                                    NowNs(), between_ns_));
+  ASSIGN_OR_RETURN(librdkafka_,
+                   LibrdkafkaProducer::Start(properties, options_.topic, std::move(ledgers),
+                                             NowNs(), record_interval_ns_));
   return absl::OkStatus();
 }
 
-void Traffic::OnCluster(const ClusterState& state, int64_t now_ns) {
+void Traffic::OnMetadata(const ClusterState& state, int64_t now_ns) {
   const TopicState* const topic = state.Find(options_.topic);
   if (topic == nullptr || topic->partitions.size() != partitions_.size()) return;
   cluster_ = state;
-  looked_ns_ = now_ns;
+  metadata_ns_ = now_ns;
   for (const PartitionState& partition : topic->partitions) {
     std::vector<Change>& changes = partitions_[static_cast<size_t>(partition.index)].changes;
     const Change& last = changes.back();
-    // Another broker may not know yet what the last one said.
+    // This response may come from a broker with older metadata.
     if (partition.leader_epoch < last.epoch) continue;
     if (partition.leader == last.leader && partition.isr == last.isr) continue;
     changes.push_back({now_ns, partition.leader, partition.leader_epoch, partition.isr});
@@ -208,19 +210,19 @@ void Traffic::OnCluster(const ClusterState& state, int64_t now_ns) {
 }
 
 bool Traffic::RunUntil(int64_t deadline_ns, absl::FunctionRef<bool()> is_done) {
-  // Often enough for what no message tells, for example that a process has ended.
-  constexpr int64_t kLookNs = 5 * kNsPerMs;
+  // `is_done` is polled this often, for events without a message, such as the exit of a process.
+  constexpr int64_t kPollNs = 5 * kNsPerMs;
   while (!is_done()) {
     const int64_t now = NowNs();
     if (now >= deadline_ns) return false;
-    const int64_t due = application_ == nullptr ? deadline_ns : application_->Turn(now);
-    const int64_t probe_due = probe_ == nullptr ? deadline_ns : probe_->Turn(now);
-    lanes_->Turn(std::min({deadline_ns, due, probe_due, now + kLookNs}));
+    const int64_t due = librdkafka_ == nullptr ? deadline_ns : librdkafka_->Poll(now);
+    const int64_t probe_due = probe_ == nullptr ? deadline_ns : probe_->Poll(now);
+    router_->RunOnce(std::min({deadline_ns, due, probe_due, now + kPollNs}));
   }
   return true;
 }
 
-bool Traffic::IsWholeWith(int32_t broker) const {
+bool Traffic::IsRecovered(int32_t broker) const {
   const auto& partitions = cluster_.Find(options_.topic)->partitions;
   return cluster_.brokers.contains(broker) &&
          std::all_of(partitions.begin(), partitions.end(), [](const PartitionState& partition) {
@@ -228,7 +230,7 @@ bool Traffic::IsWholeWith(int32_t broker) const {
          });
 }
 
-int32_t Traffic::coordinator() { return lanes_->leader(committing_lane_).broker; }
+int32_t Traffic::coordinator() { return router_->leader(commit_channel_).broker; }
 
 void Traffic::StartProbe(int32_t broker) {
   const auto found = cluster_.brokers.find(broker);
@@ -248,28 +250,28 @@ Traffic::Gaps Traffic::Cut() {
   return gaps;
 }
 
-absl::StatusOr<Account> Traffic::Settle(int64_t deadline_ns) {
+absl::StatusOr<RecordCounts> Traffic::Verify(int64_t deadline_ns) {
   for (auto& writer : writers_) writer->Stop();
-  if (application_ != nullptr) application_->Stop();
+  if (librdkafka_ != nullptr) librdkafka_->Stop();
   const auto are_idle = [this] {
-    return (application_ == nullptr || application_->is_idle()) &&
+    return (librdkafka_ == nullptr || librdkafka_->is_idle()) &&
            std::all_of(writers_.begin(), writers_.end(),
                        [](const auto& writer) { return writer->is_idle(); });
   };
   if (!RunUntil(deadline_ns, are_idle)) {
     return MakeError(Errc::kTimedOut, "the last records were not acknowledged");
   }
-  // A leader may learn a moment later that a record is committed, and shows it only then.
-  RunUntil(std::min(deadline_ns, NowNs() + kCommittedNs), [] { return false; });
-  const std::map<int32_t, Call> logs = ReadWhole(options_.topic, cluster_, deadline_ns);
+  // Consumers see a record only after its commit, which may come after the acknowledgement.
+  RunUntil(std::min(deadline_ns, NowNs() + kCommitDelayNs), [] { return false; });
+  const std::map<int32_t, Call> logs = ReadFinalLogs(options_.topic, cluster_, deadline_ns);
   if (logs.size() < partitions_.size()) {
     return MakeError(Errc::kTimedOut, "the log could not be read to its end");
   }
-  Account account;
+  RecordCounts counts;
   for (const auto& [partition, log] : logs) {
-    account += partitions_[static_cast<size_t>(partition)].ledger.Settle(log);
+    counts += partitions_[static_cast<size_t>(partition)].ledger.Verify(log);
   }
-  return account;
+  return counts;
 }
 
 }  // namespace garam::experiment

@@ -1,8 +1,9 @@
-// Writes to every partition of a topic at a steady rate and reads it all, as an idempotent producer
-// and a consumer with a group do, and keeps the ledgers. The cluster is watched meanwhile.
+// The load of an experiment. It produces to every partition of a topic at a steady rate, consumes
+// the records, and commits the offsets for a group. It keeps a ledger for each partition, and
+// records changes of leaders and ISRs.
 //
 // Threads: one.
-// Errors:  none while it runs: what a cluster refuses is tried again until it is taken.
+// Errors:  none while it runs. A rejected request is retried until it succeeds.
 #pragma once
 
 #include <cstdint>
@@ -21,15 +22,15 @@ namespace garam::experiment {
 
 struct TrafficOptions {
   std::string topic;
-  std::string group;  // Commits what is read.
+  std::string group;  // The group that commits the consumed offsets.
   int16_t acks = -1;
   double records_per_s = 1000;  // Over all partitions.
-  ProducerStamp producer{};     // Without an id where what is sent again may be there twice.
+  ProducerStamp producer{};     // Without an id, a retry may create duplicates.
 };
 
 class Traffic {
  public:
-  // What the cluster said of a partition from then on.
+  // A partition's leader and ISR from `at_ns` on, according to the metadata.
   struct Change {
     int64_t at_ns = 0;
     int32_t leader = -1;
@@ -38,7 +39,7 @@ class Traffic {
   };
   struct Partition {
     Ledger ledger;
-    std::vector<Change> changes;  // One at least.
+    std::vector<Change> changes;  // Never empty.
 
     const Change& now() const { return changes.back(); }
   };
@@ -47,58 +48,59 @@ class Traffic {
     GapTracker::Window commits;
   };
 
-  // `state` holds the topic, with a leader for every partition.
+  // `state` must contain the topic, with a leader for every partition.
   Traffic(TrafficOptions options, const ClusterState& state);
   ~Traffic();
 
-  // To be called before all else: writes go by librdkafka, with the settings of Kafka's producer.
-  absl::Status WriteByLibrdkafka(const client::Properties& properties);
+  // Produces with librdkafka instead of the built-in client. `properties` have the names of Kafka's
+  // producer. Call it before any other method.
+  absl::Status UseLibrdkafka(const client::Properties& properties);
 
-  // Goes on until `is_done` says so, or until `deadline_ns`: false then.
+  // Runs until `is_done` returns true. Returns false if `deadline_ns` passes first.
   bool RunUntil(int64_t deadline_ns, absl::FunctionRef<bool()> is_done);
 
   const std::vector<Partition>& partitions() const { return partitions_; }
-  // The cluster's last answer, and when it came.
+  // The latest metadata, and when it arrived.
   const ClusterState& cluster() const { return cluster_; }
-  int64_t looked_ns() const { return looked_ns_; }
-  // Every replica is in sync, and `broker` is there.
-  bool IsWholeWith(int32_t broker) const;
+  int64_t metadata_ns() const { return metadata_ns_; }
+  // True if every replica is in sync and the metadata lists `broker`.
+  bool IsRecovered(int32_t broker) const;
   // The broker that coordinates the group.
   int32_t coordinator();
-  // Asks others than this broker how the cluster is; -1: anyone.
-  void LookElsewhereThan(int32_t broker) { lanes_->LookElsewhereThan(broker); }
+  // Sends no metadata requests to `broker`; -1 allows every broker.
+  void AvoidForMetadata(int32_t broker) { router_->AvoidForMetadata(broker); }
 
   // Probes a broker until StopProbe, which returns the time of its last response.
   void StartProbe(int32_t broker);
   int64_t StopProbe();
 
-  // The longest silences since the last call.
+  // Returns the longest stalls since the last call.
   Gaps Cut();
 
-  // Ends writing, then reads every partition from its beginning to its end. Fails where that is not
-  // done by `deadline_ns`. Only what was measured can be asked for afterwards.
-  absl::StatusOr<Account> Settle(int64_t deadline_ns);
+  // Stops producing, reads every partition from start to end, and checks the records. Fails if that
+  // is not done by `deadline_ns`. Afterwards, only the measurements may be read.
+  absl::StatusOr<RecordCounts> Verify(int64_t deadline_ns);
 
  private:
   class Writer;
   class Reader;
   class Committer;
 
-  void OnCluster(const ClusterState& state, int64_t now_ns);
+  void OnMetadata(const ClusterState& state, int64_t now_ns);
 
   const TrafficOptions options_;
   Poller poller_;
   ClusterState cluster_;
-  int64_t looked_ns_ = 0;
-  const int64_t between_ns_;  // Two records of whichever partition.
+  int64_t metadata_ns_ = 0;
+  const int64_t record_interval_ns_;  // Between two records, over all partitions.
   std::vector<Partition> partitions_;
   std::vector<std::unique_ptr<Writer>> writers_;
   std::vector<std::unique_ptr<Reader>> readers_;
   std::unique_ptr<Committer> committer_;
-  std::unique_ptr<Application> application_;  // Null where the writers write.
-  std::unique_ptr<Lanes> lanes_;
+  std::unique_ptr<LibrdkafkaProducer> librdkafka_;  // Null with the built-in client.
+  std::unique_ptr<LeaderRouter> router_;
   std::unique_ptr<Probe> probe_;
-  size_t committing_lane_ = 0;
+  size_t commit_channel_ = 0;
 };
 
 }  // namespace garam::experiment

@@ -13,7 +13,7 @@ namespace garam::cli {
 namespace {
 
 namespace json = boost::json;
-using experiment::Findings;
+using experiment::FailoverResult;
 using experiment::GapTracker;
 using experiment::kNsPerMs;
 using experiment::Ledger;
@@ -25,7 +25,7 @@ constexpr int64_t kNsPerUs = 1000;
 int64_t InMs(int64_t ns) { return (ns + kNsPerMs / 2) / kNsPerMs; }
 
 json::value ElectedMs(int64_t elected_ns, const Round& round) {
-  return elected_ns < 0 ? json::value() : json::value(InMs(elected_ns - round.ended_ns));
+  return elected_ns < 0 ? json::value() : json::value(InMs(elected_ns - round.killed_ns));
 }
 
 json::object RoundObject(const Round& round, size_t number, int64_t began_ns) {
@@ -33,23 +33,23 @@ json::object RoundObject(const Round& round, size_t number, int64_t began_ns) {
   return {{"round", number},
           {"broker", round.broker},
           {"led", round.led()},
-          {"ended_ms", InMs(round.ended_ns - began_ns)},
-          {"back_ms", InMs(round.back_ns - began_ns)},
+          {"ended_ms", InMs(round.killed_ns - began_ns)},
+          {"back_ms", InMs(round.restarted_ns - began_ns)},
           {"elected_ms", ElectedMs(round.elected_ns(), round)},
           {"write_gap_ms", InMs(writes.longest_ns)},
           {"write_gap_from_ms", InMs(writes.longest_from_ns - began_ns)},
           {"read_gap_ms", InMs(round.LongestGap(&Ledger::Gaps::read).longest_ns)},
           {"commit_gap_ms", InMs(round.commits.longest_ns)},
-          {"in_sync_ms", InMs(round.in_sync_ns - round.back_ns)}};
+          {"in_sync_ms", InMs(round.in_sync_ns - round.restarted_ns)}};
 }
 
-// Records for each step of time.
+// Counts records in fixed time steps.
 class Counts {
  public:
-  Counts(const Findings& findings, int64_t step_ns)
-      : began_ns_(findings.began_ns),
+  Counts(const FailoverResult& result, int64_t step_ns)
+      : began_ns_(result.began_ns),
         step_ns_(step_ns),
-        steps_(static_cast<size_t>((findings.done_ns - findings.began_ns) / step_ns) + 1) {}
+        steps_(static_cast<size_t>((result.done_ns - result.began_ns) / step_ns) + 1) {}
 
   void Add(const std::vector<Ledger::Mark>& marks) {
     for (const Ledger::Mark& mark : marks) {
@@ -67,22 +67,22 @@ class Counts {
   std::vector<int64_t> steps_;
 };
 
-json::object TimelineObject(const Findings& findings) {
-  // More steps than this are more than a screen has dots for.
-  constexpr int64_t kStepsMost = 1000;
-  const int64_t length_ns = findings.done_ns - findings.began_ns;
-  const int64_t step_ms = std::max<int64_t>(100, InMs(length_ns) / kStepsMost);
-  Counts written(findings, step_ms * kNsPerMs);
-  Counts read(findings, step_ms * kNsPerMs);
-  for (const Traffic::Partition& partition : findings.partitions) {
+json::object TimelineObject(const FailoverResult& result) {
+  // A chart has about this many pixels across.
+  constexpr int64_t kStepsMax = 1000;
+  const int64_t length_ns = result.done_ns - result.began_ns;
+  const int64_t step_ms = std::max<int64_t>(100, InMs(length_ns) / kStepsMax);
+  Counts written(result, step_ms * kNsPerMs);
+  Counts read(result, step_ms * kNsPerMs);
+  for (const Traffic::Partition& partition : result.partitions) {
     written.Add(partition.ledger.acknowledged());
     read.Add(partition.ledger.read());
   }
   json::array unread;
-  int64_t behind = 0;
+  int64_t lag = 0;
   for (size_t i = 0; i < written.steps().size(); ++i) {
-    behind += written.steps()[i] - read.steps()[i];
-    unread.push_back(std::max<int64_t>(0, behind));
+    lag += written.steps()[i] - read.steps()[i];
+    unread.push_back(std::max<int64_t>(0, lag));
   }
   return {{"step_ms", step_ms},
           {"written", json::array(written.steps().begin(), written.steps().end())},
@@ -90,13 +90,13 @@ json::object TimelineObject(const Findings& findings) {
           {"unread", std::move(unread)}};
 }
 
-json::array PartitionsOf(const Findings& findings) {
+json::array PartitionsOf(const FailoverResult& result) {
   json::array partitions;
-  for (const Traffic::Partition& partition : findings.partitions) {
+  for (const Traffic::Partition& partition : result.partitions) {
     json::array changes;
     for (const Traffic::Change& change : partition.changes) {
-      if (change.at_ns > findings.done_ns) break;
-      changes.push_back(json::array{std::max<int64_t>(0, InMs(change.at_ns - findings.began_ns)),
+      if (change.at_ns > result.done_ns) break;
+      changes.push_back(json::array{std::max<int64_t>(0, InMs(change.at_ns - result.began_ns)),
                                     change.leader, change.isr.size()});
     }
     partitions.push_back(json::object{{"changes", std::move(changes)}});
@@ -104,7 +104,7 @@ json::array PartitionsOf(const Findings& findings) {
   return partitions;
 }
 
-// Those within [from, to], in microseconds since `zero`.
+// The times of the marks within [from, to], in microseconds since `zero`.
 json::array MarksWithin(const std::vector<Ledger::Mark>& marks, int64_t from, int64_t to,
                         int64_t zero) {
   json::array times;
@@ -122,18 +122,18 @@ int32_t LeaderAt(const Traffic::Partition& partition, int64_t at_ns) {
   return leader;
 }
 
-// The round in which writes stood still for longest, answer by answer.
-json::value WorstRound(const Findings& findings) {
-  if (findings.rounds.empty()) return {};
+// Every response around the kill in the round with the longest write stall.
+json::value WorstRound(const FailoverResult& result) {
+  if (result.rounds.empty()) return {};
   const auto gap_of = [](const Round& round) {
     return round.LongestGap(&Ledger::Gaps::acknowledged);
   };
   const auto worst = std::max_element(
-      findings.rounds.begin(), findings.rounds.end(),
+      result.rounds.begin(), result.rounds.end(),
       [&](const Round& a, const Round& b) { return gap_of(a).longest_ns < gap_of(b).longest_ns; });
-  const int64_t zero = worst->ended_ns;
+  const int64_t zero = worst->killed_ns;
   const GapTracker::Window longest = gap_of(*worst);
-  // As far as the gap, which may have come with the broker's return.
+  // Cover the whole stall, which may have occurred as late as the broker's restart.
   const int64_t span =
       std::max<int64_t>(80 * kNsPerMs, longest.longest_from_ns - zero + 2 * longest.longest_ns);
   const int64_t from = zero - span / 4;
@@ -141,7 +141,7 @@ json::value WorstRound(const Findings& findings) {
   json::array partitions;
   for (size_t i = 0; i < worst->partitions.size(); ++i) {
     const Round::Partition& partition = worst->partitions[i];
-    const Traffic::Partition& history = findings.partitions[i];
+    const Traffic::Partition& history = result.partitions[i];
     const GapTracker::Window& gap = partition.gaps.acknowledged;
     partitions.push_back(json::object{
         {"partition", i},
@@ -153,7 +153,7 @@ json::value WorstRound(const Findings& findings) {
         {"acknowledged_us", MarksWithin(history.ledger.acknowledged(), from, to, zero)},
         {"read_us", MarksWithin(history.ledger.read(), from, to, zero)}});
   }
-  return json::object{{"round", worst - findings.rounds.begin() + 1},
+  return json::object{{"round", worst - result.rounds.begin() + 1},
                       {"from_ms", InMs(from - zero)},
                       {"to_ms", InMs(to - zero)},
                       {"partitions", std::move(partitions)}};
@@ -161,13 +161,13 @@ json::value WorstRound(const Findings& findings) {
 
 }  // namespace
 
-json::object ReportOf(const Findings& findings, const ExperimentSetup& setup) {
-  const experiment::Account& account = findings.account;
+json::object ReportOf(const FailoverResult& result, const ExperimentSetup& setup) {
+  const experiment::RecordCounts& counts = result.counts;
   json::array rounds;
-  for (const Round& round : findings.rounds) {
-    rounds.push_back(RoundObject(round, rounds.size() + 1, findings.began_ns));
+  for (const Round& round : result.rounds) {
+    rounds.push_back(RoundObject(round, rounds.size() + 1, result.began_ns));
   }
-  const bool is_whole = findings.trouble.ok();
+  const bool is_complete = result.status.ok();
   return {
       {"experiment", "failover"},
       {"cluster", setup.cluster},
@@ -179,20 +179,20 @@ json::object ReportOf(const Findings& findings, const ExperimentSetup& setup) {
       {"rate", setup.records_per_s},
       {"replicas", setup.replicas},
       {"records",
-       {{"acknowledged", account.acknowledged},
-        {"lost", account.lost},
-        {"duplicated", account.duplicated},
-        {"reordered", account.reordered}}},
-      {"trouble", is_whole ? json::value() : json::value(std::string(findings.trouble.message()))},
-      {"done_ms", InMs(findings.done_ns - findings.began_ns)},
+       {{"acknowledged", counts.acknowledged},
+        {"lost", counts.lost},
+        {"duplicated", counts.duplicated},
+        {"reordered", counts.reordered}}},
+      {"trouble", is_complete ? json::value() : json::value(std::string(result.status.message()))},
+      {"done_ms", InMs(result.done_ns - result.began_ns)},
       {"rounds", std::move(rounds)},
-      {"worst", WorstRound(findings)},
-      {"partitions", PartitionsOf(findings)},
-      {"timeline", TimelineObject(findings)}};
+      {"worst", WorstRound(result)},
+      {"partitions", PartitionsOf(result)},
+      {"timeline", TimelineObject(result)}};
 }
 
-Table RoundsTable(const Findings& findings) {
-  // As the table has them, and as the report does.
+Table RoundsTable(const FailoverResult& result) {
+  // The table's column name, and the report's field name.
   constexpr std::pair<std::string_view, std::string_view> kColumns[] = {
       {"round", "round"},
       {"broker", "broker"},
@@ -206,8 +206,8 @@ Table RoundsTable(const Findings& findings) {
   std::vector<std::string> headings;
   for (const auto& [heading, name] : kColumns) headings.emplace_back(heading);
   Table table(headings);
-  for (size_t i = 0; i < findings.rounds.size(); ++i) {
-    const json::object round = RoundObject(findings.rounds[i], i + 1, findings.began_ns);
+  for (size_t i = 0; i < result.rounds.size(); ++i) {
+    const json::object round = RoundObject(result.rounds[i], i + 1, result.began_ns);
     std::vector<Cell> row;
     for (const auto& [heading, name] : kColumns) row.emplace_back(round.at(name));
     table.Add(std::move(row));
@@ -215,14 +215,14 @@ Table RoundsTable(const Findings& findings) {
   return table;
 }
 
-std::string AccountText(const experiment::Account& account) {
+std::string RecordCountsText(const experiment::RecordCounts& counts) {
   return fmt::format("{} acknowledged: {} lost, {} duplicated, {} out of order",
-                     Counted(static_cast<size_t>(account.acknowledged), "record"), account.lost,
-                     account.duplicated, account.reordered);
+                     Counted(static_cast<size_t>(counts.acknowledged), "record"), counts.lost,
+                     counts.duplicated, counts.reordered);
 }
 
 std::string ExperimentPage(const json::array& reports) {
-  // Within a script only "</script" and "<!--" mean something, and JSON has another way to say "<".
+  // Only "</script" and "<!--" are special inside a script element, so escaping "<" is enough.
   const std::string data = absl::StrReplaceAll(boost::json::serialize(reports), {{"<", "\\u003c"}});
   return absl::StrReplaceAll(kExperimentPage, {{"{{runs}}", data}});
 }

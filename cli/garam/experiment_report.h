@@ -1,5 +1,5 @@
-// What a failover experiment has found: as JSON, as a table, as a sentence, and as a page that
-// needs no network.
+// Formats the result of a failover experiment as JSON, a table, a summary line or a self-contained
+// HTML page.
 //
 // Threads: any.
 #pragma once
@@ -13,28 +13,29 @@
 
 namespace garam::cli {
 
-// How the experiment was made.
+// The parameters of a run.
 struct ExperimentSetup {
   std::string cluster;  // "Garam 0.3.0"
   std::string date;     // ISO 8601.
   std::string topic;
   std::string signal;  // "SIGKILL"
   std::string acks;
-  std::string client;  // That writes.
+  std::string client;  // The producer: "direct" or "librdkafka".
   int64_t records_per_s = 0;
   int64_t replicas = 0;  // Of each partition.
 };
 
-// All of it; the page is drawn from this. Times are since the beginning, or since a broker got its
-// signal.
-boost::json::object ReportOf(const experiment::Findings& findings, const ExperimentSetup& setup);
+// The full report, from which the page is drawn. Times are relative to the start of the run, or to
+// the moment at which a broker got its signal.
+boost::json::object ReportOf(const experiment::FailoverResult& result,
+                             const ExperimentSetup& setup);
 
 // A row for each round.
-Table RoundsTable(const experiment::Findings& findings);
-// What became of the records.
-std::string AccountText(const experiment::Account& account);
+Table RoundsTable(const experiment::FailoverResult& result);
+// The numbers of acknowledged, lost, duplicated and reordered records, in one line.
+std::string RecordCountsText(const experiment::RecordCounts& counts);
 
-// `reports` one below the other. They may come from anywhere: no text in them becomes markup.
+// A page that shows `reports` in order. They may be untrusted: their text never becomes markup.
 std::string ExperimentPage(const boost::json::array& reports);
 
 }  // namespace garam::cli

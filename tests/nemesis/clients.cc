@@ -15,24 +15,24 @@ namespace {
 using kafka::ErrorCode;
 using Kind = Call::Kind;
 
-enum class Role { kWriter, kIdempotentWriter, kPipeline, kFollower, kProber };
+enum class Role { kWriter, kIdempotentWriter, kPipeline, kTailReader, kProber };
 // One client each.
-constexpr Role kRoles[] = {Role::kWriter,   Role::kWriter,   Role::kIdempotentWriter,
-                           Role::kPipeline, Role::kFollower, Role::kFollower,
+constexpr Role kRoles[] = {Role::kWriter,   Role::kWriter,     Role::kIdempotentWriter,
+                           Role::kPipeline, Role::kTailReader, Role::kTailReader,
                            Role::kProber,   Role::kProber};
 
-constexpr int64_t kNumbersOfClient = 1'000'000'000;
+constexpr int64_t kNumbersPerClient = 1'000'000'000;
 constexpr int64_t kNsPerS = 1'000 * kNsPerMs;
-// Between two calls to one partition, or two bursts.
+// The intervals between calls, or bursts of calls, to one partition.
 constexpr int64_t kWriteEveryNs = 200 * kNsPerMs;
 constexpr int64_t kBurstEveryNs = kNsPerS;
 constexpr int64_t kReadEveryNs = 250 * kNsPerMs;
-// The impatient learn of new leaders first.
-constexpr int64_t kPatienceNs[] = {500 * kNsPerMs, kNsPerS, 3 * kNsPerS};
+// Clients with shorter timeouts find new leaders first.
+constexpr int64_t kTimeoutsNs[] = {500 * kNsPerMs, kNsPerS, 3 * kNsPerS};
 constexpr size_t kValueBytes[] = {0, 20, 100, 400, 3000};
-constexpr int kBatchMost = 5;
-constexpr int kPipelineMost = 5;
-constexpr int64_t kBackMost = 30;
+constexpr int kWriteRecordsMax = 5;
+constexpr int kPipelineMax = 5;
+constexpr int64_t kProbeBacktrackMax = 30;
 
 void Raise(std::atomic<int64_t>& highest, int64_t value) {
   int64_t before = highest;
@@ -40,201 +40,205 @@ void Raise(std::atomic<int64_t>& highest, int64_t value) {
   }
 }
 
-// What all the calls of a client to one partition have in common.
-struct Post {
+// The context of one client's calls to one partition.
+struct CallContext {
   const ClientsPlan& plan;
   Journal& journal;
-  Board& board;
+  SharedPartition& shared;
   Role role;
   int32_t client;
   int32_t partition;
-  int64_t patience_ns;
+  int64_t timeout_ns;
 };
 
 class Caller : public RequestSource {
  public:
   int64_t due_ns() const final { return due_ns_; }
 
-  Verdict OnAnswer(std::string_view body, int64_t now_ns) final {
+  ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) final {
     Call call = Take(now_ns);
-    call.error = kNoAnswer;
-    Verdict verdict = Read(body, call);
+    call.error = kNoResponse;
+    ResponseOutcome outcome = Read(body, call);
     End(call);
-    return verdict;
+    return outcome;
   }
 
-  void OnGivenUp(int64_t now_ns) final {
-    while (!under_way_.empty()) {
+  void OnAbandoned(int64_t now_ns) final {
+    while (!in_flight_.empty()) {
       Call call = Take(now_ns);
-      call.error = kNoAnswer;
+      call.error = kNoResponse;
       End(call);
     }
   }
 
  protected:
-  Caller(const Post& post, int64_t every_ns)
-      : post_(post),
+  Caller(const CallContext& context, int64_t every_ns)
+      : context_(context),
         every_ns_(every_ns),
-        random_(post.plan.seed + static_cast<uint32_t>(post.client * 1000 + post.partition)),
-        due_ns_(NowNs() + Any(every_ns)) {}
+        random_(context.plan.seed +
+                static_cast<uint32_t>(context.client * 1000 + context.partition)),
+        due_ns_(NowNs() + RandomBelow(every_ns)) {}
 
-  // Puts into `call` what the answer says.
-  virtual Verdict Read(std::string_view body, Call& call) = 0;
+  // Copies the result of the response into `call`.
+  virtual ResponseOutcome Read(std::string_view body, Call& call) = 0;
   virtual void OnEnd(const Call& /*call*/) {}
 
-  // From 0 on, below `limit`.
-  int64_t Any(int64_t limit) {
+  // A random number in [0, limit).
+  int64_t RandomBelow(int64_t limit) {
     return std::uniform_int_distribution<int64_t>(0, limit - 1)(random_);
   }
 
   void Begin(Call call, const Leader& leader, int64_t now_ns) {
-    call.client = post_.client;
+    call.client = context_.client;
     call.broker = leader.broker;
     call.epoch = leader.epoch;
     call.start_ns = now_ns;
-    under_way_.push_back(std::move(call));
+    in_flight_.push_back(std::move(call));
     due_ns_ = std::max(due_ns_ + every_ns_, now_ns);
   }
 
-  const Post post_;
+  const CallContext context_;
   const int64_t every_ns_;
   std::mt19937 random_;
   int64_t due_ns_;
 
  private:
   Call Take(int64_t now_ns) {
-    Call call = std::move(under_way_.front());
-    under_way_.pop_front();
+    Call call = std::move(in_flight_.front());
+    in_flight_.pop_front();
     call.end_ns = now_ns;
     return call;
   }
 
   void End(const Call& call) {
-    post_.journal.Add(post_.board.name, call);
+    context_.journal.Add(context_.shared.name, call);
     OnEnd(call);
   }
 
-  std::deque<Call> under_way_;
+  std::deque<Call> in_flight_;
 };
 
-// Sends small batches. Now and then it sends one of unknown outcome again. An idempotent producer
-// does so with each until it is acknowledged; a pipeline never does, but sends several in one go.
+// Sends small batches. A plain writer sometimes resends a batch whose outcome is unknown, and an
+// idempotent writer resends each batch until it is acknowledged. A pipelining writer never resends,
+// but keeps several requests in flight.
 class Writer final : public Caller {
  public:
-  explicit Writer(const Post& post)
-      : Caller(post, post.role == Role::kPipeline ? kBurstEveryNs : kWriteEveryNs),
-        is_idempotent_(post.role == Role::kIdempotentWriter && post.plan.producer.id >= 0),
-        next_(post.client * kNumbersOfClient) {}
+  explicit Writer(const CallContext& context)
+      : Caller(context, context.role == Role::kPipeline ? kBurstEveryNs : kWriteEveryNs),
+        is_idempotent_(context.role == Role::kIdempotentWriter && context.plan.producer.id >= 0),
+        next_(context.client * kNumbersPerClient) {}
 
-  int window() const override { return post_.role == Role::kPipeline ? kPipelineMost : 1; }
+  int window() const override { return context_.role == Role::kPipeline ? kPipelineMax : 1; }
 
   std::string Request(const Leader& leader, int64_t now_ns) override {
     const Run run = Choose();
     ProducerStamp producer;
     if (is_idempotent_) {
-      producer = post_.plan.producer;
-      producer.sequence = static_cast<int32_t>(run.first % kNumbersOfClient);
+      producer = context_.plan.producer;
+      producer.sequence = static_cast<int32_t>(run.first % kNumbersPerClient);
     }
-    const std::string value(kValueBytes[Any(std::size(kValueBytes))], '.');
+    const std::string value(kValueBytes[RandomBelow(std::size(kValueBytes))], '.');
     const std::string batch = NumberedBatch(run.first, run.count, value, producer);
     Begin({.kind = is_idempotent_ ? Kind::kWriteOnce : Kind::kWrite, .runs = {run}}, leader,
           now_ns);
-    if (post_.role == Role::kPipeline && --burst_ > 0) due_ns_ = now_ns;
-    if (burst_ <= 0) burst_ = 2 + Any(kPipelineMost - 1);
-    // The broker's patience ends before the client's.
-    const auto timeout_ms = static_cast<int32_t>(post_.patience_ns / kNsPerMs * 7 / 10);
-    return ProduceRequest(post_.plan.topic, post_.plan.acks, timeout_ms,
-                          {{post_.partition, batch}});
+    if (context_.role == Role::kPipeline && --burst_ > 0) due_ns_ = now_ns;
+    if (burst_ <= 0) burst_ = 2 + RandomBelow(kPipelineMax - 1);
+    // The broker times out before the client does.
+    const auto timeout_ms = static_cast<int32_t>(context_.timeout_ns / kNsPerMs * 7 / 10);
+    return ProduceRequest(context_.plan.topic, context_.plan.acks, timeout_ms,
+                          {{context_.partition, batch}});
   }
 
  private:
   Run Choose() {
-    if (!again_.empty() && (is_idempotent_ || Any(2) == 0)) {
-      const Run run = again_.front();
-      again_.pop_front();
+    if (!retries_.empty() && (is_idempotent_ || RandomBelow(2) == 0)) {
+      const Run run = retries_.front();
+      retries_.pop_front();
       return run;
     }
-    const Run run{.first = next_, .count = Any(4) == 0 ? 2 + Any(kBatchMost - 1) : 1};
+    const Run run{.first = next_,
+                  .count = RandomBelow(4) == 0 ? 2 + RandomBelow(kWriteRecordsMax - 1) : 1};
     next_ += run.count;
     return run;
   }
 
-  Verdict Read(std::string_view body, Call& call) override {
-    absl::StatusOr<ProduceAnswer> answer = ParseProduce(body);
-    if (!answer.ok()) return {};
-    call.error = answer->error;
-    call.runs.front().offset = answer->base_offset;
+  ResponseOutcome Read(std::string_view body, Call& call) override {
+    absl::StatusOr<ProduceAnswer> response = ParseProduce(body);
+    if (!response.ok()) return {};
+    call.error = response->error;
+    call.runs.front().offset = response->base_offset;
     const bool is_leader =
         call.error == 0 || call.error == static_cast<int16_t>(ErrorCode::kNotEnoughReplicas);
-    return {is_leader, answer->leader_hint, answer->leader_hint_epoch,
-            std::move(answer->endpoints)};
+    return {is_leader, response->leader_hint, response->leader_hint_epoch,
+            std::move(response->endpoints)};
   }
 
   void OnEnd(const Call& call) override {
     const Run& run = call.runs.front();
-    const bool is_refused = call.error == static_cast<int16_t>(ErrorCode::kNotEnoughReplicas);
+    const bool is_rejected = call.error == static_cast<int16_t>(ErrorCode::kNotEnoughReplicas);
     if (call.error == 0) {
-      Raise(post_.board.newest_offset, run.offset + run.count - 1);
-      Raise(post_.board.newest_start_ns, call.start_ns);
-    } else if (is_idempotent_ || (post_.role != Role::kPipeline && !is_refused)) {
-      again_.push_back({.first = run.first, .count = run.count});
+      Raise(context_.shared.newest_offset, run.offset + run.count - 1);
+      Raise(context_.shared.newest_start_ns, call.start_ns);
+    } else if (is_idempotent_ || (context_.role != Role::kPipeline && !is_rejected)) {
+      retries_.push_back({.first = run.first, .count = run.count});
     }
   }
 
   const bool is_idempotent_;
   int64_t next_;
-  int64_t burst_ = 0;      // So many are still to leave at once.
-  std::deque<Run> again_;  // What was not acknowledged.
+  int64_t burst_ = 0;        // Requests left in the current burst.
+  std::deque<Run> retries_;  // Unacknowledged batches.
 };
 
-// A follower reads on from where it left off. A prober asks for the newest acknowledged record, or
-// a little before it, and for the end of the log.
+// A tail reader continues from its last position. A prober fetches the newest acknowledged record
+// or one shortly before it, or requests the log end offset.
 class Reader final : public Caller {
  public:
-  explicit Reader(const Post& post) : Caller(post, kReadEveryNs) {}
+  explicit Reader(const CallContext& context) : Caller(context, kReadEveryNs) {}
 
   std::string Request(const Leader& leader, int64_t now_ns) override {
-    const bool is_prober = post_.role == Role::kProber;
+    const bool is_prober = context_.role == Role::kProber;
     if (is_prober) {
-      position_ = std::max<int64_t>(0, post_.board.newest_offset - Any(kBackMost + 1));
+      position_ =
+          std::max<int64_t>(0, context_.shared.newest_offset - RandomBelow(kProbeBacktrackMax + 1));
     }
-    const bool asks_end = is_prober && Any(10) < 4;
-    Begin({.kind = asks_end ? Kind::kEnd : Kind::kRead, .offset = position_, .runs = {}}, leader,
-          now_ns);
-    if (asks_end) return EndRequest(post_.plan.topic, post_.partition, leader.epoch);
-    return FetchRequest(post_.plan.topic, {{post_.partition, position_, leader.epoch}},
+    const bool lists_offsets = is_prober && RandomBelow(10) < 4;
+    Begin({.kind = lists_offsets ? Kind::kEnd : Kind::kRead, .offset = position_, .runs = {}},
+          leader, now_ns);
+    if (lists_offsets) return EndRequest(context_.plan.topic, context_.partition, leader.epoch);
+    return FetchRequest(context_.plan.topic, {{context_.partition, position_, leader.epoch}},
                         {.wait_ms = is_prober ? 0 : 100, .partition_bytes_max = 64 << 10});
   }
 
  private:
-  Verdict Read(std::string_view body, Call& call) override {
-    const auto answer = call.kind == Kind::kEnd ? ParseEnd(body) : ParseOneFetch(body);
-    if (!answer.ok()) return {};
-    call.error = answer->error;
-    call.high = answer->high_watermark;
-    call.runs = TakeRuns(answer->records, position_);
+  ResponseOutcome Read(std::string_view body, Call& call) override {
+    const auto response = call.kind == Kind::kEnd ? ParseEnd(body) : ParseOneFetch(body);
+    if (!response.ok()) return {};
+    call.error = response->error;
+    call.high = response->high_watermark;
+    call.runs = TakeRuns(response->records, position_);
     const bool is_leader =
         call.error == 0 || call.error == static_cast<int16_t>(ErrorCode::kOffsetOutOfRange);
     return {.is_accepted = is_leader,
-            .leader = answer->leader_hint,
-            .epoch = answer->leader_hint_epoch};
+            .leader = response->leader_hint,
+            .epoch = response->leader_hint_epoch};
   }
 
   int64_t position_ = 0;
 };
 
-std::unique_ptr<RequestSource> CargoOf(const Post& post) {
-  if (post.role == Role::kFollower || post.role == Role::kProber) {
-    return std::make_unique<Reader>(post);
+std::unique_ptr<RequestSource> MakeRequestSource(const CallContext& context) {
+  if (context.role == Role::kTailReader || context.role == Role::kProber) {
+    return std::make_unique<Reader>(context);
   }
-  return std::make_unique<Writer>(post);
+  return std::make_unique<Writer>(context);
 }
 
 }  // namespace
 
 Clients::Clients(ClientsPlan plan, Journal& journal) : plan_(std::move(plan)), journal_(journal) {
   for (const PartitionState& partition : plan_.state.Find(plan_.topic)->partitions) {
-    boards_.emplace_back().name = plan_.topic + "-" + std::to_string(partition.index);
+    partitions_.emplace_back().name = plan_.topic + "-" + std::to_string(partition.index);
   }
   for (int32_t client = 0; client < static_cast<int32_t>(std::size(kRoles)); ++client) {
     threads_.emplace_back(
@@ -243,24 +247,25 @@ Clients::Clients(ClientsPlan plan, Journal& journal) : plan_(std::move(plan)), j
 }
 
 void Clients::RunOne(int32_t client, const std::stop_token& stopping) {
-  constexpr int64_t kLookNs = 50 * kNsPerMs;
-  const auto turn = plan_.seed + static_cast<uint32_t>(client);
-  const int64_t patience_ns = kPatienceNs[turn % std::size(kPatienceNs)];
+  constexpr int64_t kPollNs = 50 * kNsPerMs;
+  const auto choice = plan_.seed + static_cast<uint32_t>(client);
+  const int64_t timeout_ns = kTimeoutsNs[choice % std::size(kTimeoutsNs)];
   Poller poller;
-  std::vector<std::unique_ptr<RequestSource>> cargos;
-  Lanes lanes(poller, plan_.topic, plan_.state, patience_ns);
-  for (int32_t partition = 0; partition < static_cast<int32_t>(boards_.size()); ++partition) {
-    cargos.push_back(CargoOf({plan_, journal_, boards_[static_cast<size_t>(partition)],
-                              kRoles[client], client, partition, patience_ns}));
-    lanes.Add(partition, *cargos.back());
+  std::vector<std::unique_ptr<RequestSource>> sources;
+  LeaderRouter router(poller, plan_.topic, plan_.state, timeout_ns);
+  for (int32_t partition = 0; partition < static_cast<int32_t>(partitions_.size()); ++partition) {
+    sources.push_back(
+        MakeRequestSource({plan_, journal_, partitions_[static_cast<size_t>(partition)],
+                           kRoles[client], client, partition, timeout_ns}));
+    router.Add(partition, *sources.back());
   }
-  while (!stopping.stop_requested()) lanes.Turn(NowNs() + kLookNs);
+  while (!stopping.stop_requested()) router.RunOnce(NowNs() + kPollNs);
 }
 
 std::string Clients::SilentSince(int64_t time_ns) const {
   std::string silent;
-  for (const Board& board : boards_) {
-    if (board.newest_start_ns <= time_ns) silent += board.name + " ";
+  for (const SharedPartition& shared : partitions_) {
+    if (shared.newest_start_ns <= time_ns) silent += shared.name + " ";
   }
   return silent;
 }

@@ -1,9 +1,9 @@
-// Clients of a topic whose brokers are being broken. Each call of theirs goes into the journal.
+// The clients of one topic during fault injection. They record every call in the journal.
 //
-// Each goes by its own view of who leads, and has its own patience: so some still ask a leader that
-// was deposed, while others have found the next one.
+// Each client has its own view of the leaders and its own timeout. So some clients still send to a
+// deposed leader while others have found the new one.
 //
-// Threads: every client has its own; the functions here are for one.
+// Threads: each client runs on its own thread. Call the methods from one thread.
 #pragma once
 
 #include <atomic>
@@ -19,29 +19,29 @@
 
 namespace garam::experiment {
 
-// What clients tell one another about a partition.
-struct Board {
+// The state of a partition that all clients share.
+struct SharedPartition {
   std::string name;
-  std::atomic<int64_t> newest_offset = -1;   // Of all that was acknowledged.
+  std::atomic<int64_t> newest_offset = -1;   // The highest acknowledged offset.
   std::atomic<int64_t> newest_start_ns = 0;  // When the newest acknowledged write began.
 };
 
 struct ClientsPlan {
   std::string topic;
-  ClusterState state;  // Holds the topic.
+  ClusterState state;  // Must contain the topic.
   int16_t acks = -1;
   uint32_t seed = 0;
-  ProducerStamp producer;  // Of the client that writes as an idempotent producer.
+  ProducerStamp producer;  // For the idempotent producer.
 };
 
 class Clients {
  public:
-  // They begin at once. The journal outlives them.
+  // Starts the clients. `journal` must outlive them.
   Clients(ClientsPlan plan, Journal& journal);
 
-  // Returns when all have ended.
+  // Returns when all clients have stopped.
   void Stop() { threads_.clear(); }
-  // The partitions that have acknowledged nothing that was sent since then.
+  // Names the partitions that have not acknowledged any write sent after `time_ns`.
   std::string SilentSince(int64_t time_ns) const;
 
  private:
@@ -49,7 +49,7 @@ class Clients {
 
   const ClientsPlan plan_;
   Journal& journal_;
-  std::deque<Board> boards_;  // By partition.
+  std::deque<SharedPartition> partitions_;  // By partition.
   std::vector<std::jthread> threads_;
 };
 

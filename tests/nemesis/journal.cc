@@ -41,24 +41,26 @@ absl::StatusOr<std::map<std::string, std::vector<Call>>> LoadJournal(const std::
   if (!file) return MakeError(Errc::kStorage, fmt::format("cannot read {}", path));
   std::map<std::string, std::vector<Call>> calls;
   for (std::string line; std::getline(file, line);) {
-    std::istringstream words(line);
+    std::istringstream fields(line);
     std::string kind;
     std::string partition;
-    words >> kind;
+    fields >> kind;
     if (kind == "fault") continue;
     Call call;
     const auto* const known = std::find(std::begin(kKinds), std::end(kKinds), kind);
     call.kind = static_cast<Call::Kind>(known - std::begin(kKinds));
-    words >> partition >> call.client >> call.broker >> call.epoch >> call.start_ns >>
+    fields >> partition >> call.client >> call.broker >> call.epoch >> call.start_ns >>
         call.end_ns >> call.error >> call.offset >> call.high;
-    if (!words || known == std::end(kKinds)) {
-      return MakeError(Errc::kInvalidRequest, fmt::format("{} is no call: {}", path, line));
+    if (!fields || known == std::end(kKinds)) {
+      return MakeError(Errc::kInvalidRequest,
+                       fmt::format("{}: cannot parse this line: {}", path, line));
     }
-    for (Run run; words >> run.offset >> run.epoch >> run.first >> run.count;) {
+    for (Run run; fields >> run.offset >> run.epoch >> run.first >> run.count;) {
       call.runs.push_back(run);
     }
     if (call.is_write() && call.runs.size() != 1) {
-      return MakeError(Errc::kInvalidRequest, fmt::format("{} writes no batch: {}", path, line));
+      return MakeError(Errc::kInvalidRequest,
+                       fmt::format("{}: a write needs one batch: {}", path, line));
     }
     calls[partition].push_back(std::move(call));
   }

@@ -1,4 +1,4 @@
-// The file that keeps a history: a line for each call when it is over, and for each fault.
+// The history file: one line for each completed call, and one for each fault.
 #pragma once
 
 #include <fstream>
@@ -28,7 +28,7 @@ class Journal {
   std::ofstream file_;
 };
 
-// The calls by partition, in the order of their ends.
+// Returns the calls by partition, in the order in which they completed.
 absl::StatusOr<std::map<std::string, std::vector<Call>>> LoadJournal(const std::string& path);
 
 }  // namespace garam::experiment

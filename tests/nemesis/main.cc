@@ -1,16 +1,16 @@
-// The nemesis' clients and the check of what they saw. Python, which breaks the brokers, runs it.
+// The nemesis' clients and the checker of their history. The Python driver runs this program.
 //
 //   nemesis_clients check HISTORY [strict]
 //   nemesis_clients run HISTORY BROKERS ACKS SEED TOPIC...
 //
-// The second one goes on until its standard input ends. Each line there is a command, and gets a
-// line for an answer:
+// `run` continues until standard input is closed. Each input line is a command, and gets one line
+// in response:
 //
-//   fault TEXT            notes it in the history
-//   silent NS             names the partitions that acknowledged nothing that was sent since then
-//   stop                  ends all clients
-//   move TOPIC N ID...    moves partition N to these brokers, or calls that off; tells the error
-//   read ID               reads all that the broker leads into the history, and names it
+//   fault TEXT            adds the fault to the history
+//   silent NS             lists the partitions that acknowledged no write sent after time NS
+//   stop                  stops all clients
+//   move TOPIC N ID...    reassigns partition N, or cancels that without IDs; prints any error
+//   read ID               adds a final read of each partition that the broker leads; lists them
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -31,25 +31,25 @@
 namespace garam::experiment {
 namespace {
 
-using Words = std::vector<std::string>;
+using Arguments = std::vector<std::string>;
 
-int64_t NumberOf(const std::string& word) {
+int64_t NumberOf(const std::string& arg) {
   int64_t number = -1;
-  client::ParseNumber(word, number);
+  client::ParseNumber(arg, number);
   return number;
 }
 
 // --- check --------------------------------------------------------------------------------------
 
-// Several times what the longest round of faults takes.
-constexpr int64_t kSilenceMostNs = 30'000 * kNsPerMs;
+// Several times the duration of the longest round of faults.
+constexpr int64_t kStallMaxNs = 30'000 * kNsPerMs;
 
-// What the calls were and what they were told.
+// Counts the calls by kind and result.
 void Count(const std::vector<Call>& calls, std::map<std::string, int64_t>& counts) {
   for (const Call& call : calls) {
     std::string what = call.is_write() ? "writes" : "reads";
-    if (call.error == kNoAnswer) {
-      what += " without an answer";
+    if (call.error == kNoResponse) {
+      what += " without a response";
     } else if (call.error != 0) {
       const auto error = static_cast<kafka::ErrorCode>(call.error);
       what += fmt::format(" with {}", kafka::ErrorCodeName(error));
@@ -58,7 +58,7 @@ void Count(const std::vector<Call>& calls, std::map<std::string, int64_t>& count
   }
 }
 
-GapTracker::Window LongestSilence(const std::vector<Call>& calls) {
+GapTracker::Window LongestWriteStall(const std::vector<Call>& calls) {
   GapTracker gaps(calls.front().start_ns);
   for (const Call& call : calls) {
     if (call.is_acknowledged()) gaps.OnAck(call.end_ns);
@@ -73,30 +73,30 @@ int CheckJournal(const std::string& path, bool is_strict) {
     return 2;
   }
   std::map<std::string, int64_t> counts;
-  Words breaches;
-  int64_t behind_ns = 0;
+  Arguments violations;
+  int64_t staleness_ns = 0;
   for (const auto& [partition, calls] : *loaded) {
-    const Judgement judgement = Check(calls, is_strict);
+    const CheckResult result = Check(calls, is_strict);
     Count(calls, counts);
-    for (const auto& [what, count] : judgement.counts) counts[std::string(what)] += count;
-    for (const auto& [kind, breach] : judgement.breaches) {
-      breaches.push_back(fmt::format("{}: {} x {}", partition, breach.count, kind));
-      for (const std::string& example : breach.examples) breaches.push_back("  " + example);
+    for (const auto& [what, count] : result.counts) counts[std::string(what)] += count;
+    for (const auto& [kind, violation] : result.violations) {
+      violations.push_back(fmt::format("{}: {} x {}", partition, violation.count, kind));
+      for (const std::string& example : violation.examples) violations.push_back("  " + example);
     }
-    const GapTracker::Window silence = LongestSilence(calls);
-    if (silence.longest_ns > kSilenceMostNs) {
-      breaches.push_back(fmt::format("{} acknowledged nothing for {} ms from {} on", partition,
-                                     silence.longest_ns / kNsPerMs, silence.longest_from_ns));
+    const GapTracker::Window stall = LongestWriteStall(calls);
+    if (stall.longest_ns > kStallMaxNs) {
+      violations.push_back(fmt::format("{}: write stall of {} ms, starting at {} ns", partition,
+                                       stall.longest_ns / kNsPerMs, stall.longest_from_ns));
     }
-    int64_t& longest = counts["ms at most between two acknowledgements of a partition"];
-    longest = std::max(longest, silence.longest_ns / kNsPerMs);
-    behind_ns = std::max(behind_ns, judgement.behind_ns);
+    int64_t& longest = counts["ms, longest write stall of a partition"];
+    longest = std::max(longest, stall.longest_ns / kNsPerMs);
+    staleness_ns = std::max(staleness_ns, result.staleness_ns);
   }
-  counts["ms at most that an answer was behind"] = behind_ns / kNsPerMs;
+  counts["ms, greatest staleness of a response"] = staleness_ns / kNsPerMs;
   for (const auto& [what, count] : counts) fmt::print("{:>9} {}\n", count, what);
-  fmt::print("violations: {}\n", breaches.empty() ? "none" : "");
-  for (const std::string& line : breaches) fmt::print("  {}\n", line);
-  return breaches.empty() ? 0 : 1;
+  fmt::print("violations: {}\n", violations.empty() ? "none" : "");
+  for (const std::string& line : violations) fmt::print("  {}\n", line);
+  return violations.empty() ? 0 : 1;
 }
 
 // --- run ----------------------------------------------------------------------------------------
@@ -106,7 +106,7 @@ class Session {
   explicit Session(const std::string& path) : journal_(path) {}
 
   absl::Status Start(const std::string& brokers, const std::string& acks, const std::string& seed,
-                     const Words& topics) {
+                     const Arguments& topics) {
     ASSIGN_OR_RETURN(bootstrap_, ParseBootstrap(brokers));
     for (const std::string& topic : topics) {
       ClientsPlan plan{.topic = topic,
@@ -125,29 +125,30 @@ class Session {
     return absl::OkStatus();
   }
 
-  std::string Answer(const std::string& line) {
+  std::string Execute(const std::string& line) {
     std::istringstream stream(line);
-    const Words words(std::istream_iterator<std::string>(stream), {});
-    const std::string& command = words.at(0);
+    const Arguments args(std::istream_iterator<std::string>(stream), {});
+    const std::string& command = args.at(0);
     if (command == "fault") journal_.AddFault(line.substr(command.size() + 1));
-    if (command == "move") return Move(words);
-    if (command == "read") return Read(static_cast<int32_t>(NumberOf(words.at(1))));
+    if (command == "move") return Move(args);
+    if (command == "read") return Read(static_cast<int32_t>(NumberOf(args.at(1))));
     std::string silent;
     for (Clients& clients : clients_) {
       if (command == "stop") clients.Stop();
-      if (command == "silent") silent += clients.SilentSince(NumberOf(words.at(1)));
+      if (command == "silent") silent += clients.SilentSince(NumberOf(args.at(1)));
     }
     return silent;
   }
 
  private:
   std::string Read(int32_t broker) {
-    constexpr int64_t kPatienceNs = 30'000 * kNsPerMs;
+    constexpr int64_t kReadTimeoutNs = 30'000 * kNsPerMs;
     std::string read;
     for (const std::string& topic : topics_) {
       const auto state = Describe({brokers_.at(broker)}, topic);
       if (!state.ok() || state->Find(topic) == nullptr) continue;
-      for (const auto& [partition, log] : ReadWhole(topic, *state, NowNs() + kPatienceNs, broker)) {
+      for (const auto& [partition, log] :
+           ReadFinalLogs(topic, *state, NowNs() + kReadTimeoutNs, broker)) {
         const std::string name = fmt::format("{}-{}", topic, partition);
         journal_.Add(name, log);
         if (log.broker == broker) read += name + " ";
@@ -156,50 +157,50 @@ class Session {
     return read;
   }
 
-  std::string Move(const Words& words) {
-    constexpr client::milliseconds kPatience{1000};
+  std::string Move(const Arguments& args) {
+    constexpr client::milliseconds kTimeout{1000};
     cli::Assignment wanted;
-    cli::Nodes& nodes = wanted[{words.at(1), static_cast<int32_t>(NumberOf(words.at(2)))}];
-    for (size_t i = 3; i < words.size(); ++i) {
-      nodes.push_back(static_cast<int32_t>(NumberOf(words[i])));
+    cli::Nodes& nodes = wanted[{args.at(1), static_cast<int32_t>(NumberOf(args.at(2)))}];
+    for (size_t i = 3; i < args.size(); ++i) {
+      nodes.push_back(static_cast<int32_t>(NumberOf(args[i])));
     }
-    std::string refusal;
-    for (const Endpoint& broker : bootstrap_) {  // Some of them may be broken.
+    std::string error;
+    for (const Endpoint& broker : bootstrap_) {  // Some brokers may be down.
       client::ClientSettings settings;
       settings.bootstrap = {{broker.host, broker.port}};
-      settings.request_timeout = settings.connection_timeout = settings.api_timeout = kPatience;
+      settings.request_timeout = settings.connection_timeout = settings.api_timeout = kTimeout;
       client::Client client(settings, client::TcpNetwork(), [](std::string_view) {});
       const auto errors = cli::AlterMoves(client, wanted, /*may_change_count=*/true);
       if (errors.ok()) return errors->empty() ? "" : errors->begin()->second;
-      refusal = std::string(errors.status().message());
+      error = std::string(errors.status().message());
     }
-    return refusal;
+    return error;
   }
 
   Journal journal_;
   std::vector<Endpoint> bootstrap_;
   std::map<int32_t, Endpoint> brokers_;
   std::deque<Clients> clients_;  // By topic.
-  Words topics_;
+  Arguments topics_;
 };
 
-int Main(const Words& words) {
-  if (words.size() >= 2 && words[0] == "check") return CheckJournal(words[1], words.size() > 2);
-  if (words.size() < 6 || words[0] != "run") {
+int Main(const Arguments& args) {
+  if (args.size() >= 2 && args[0] == "check") return CheckJournal(args[1], args.size() > 2);
+  if (args.size() < 6 || args[0] != "run") {
     fmt::print(stderr,
                "usage: nemesis_clients check HISTORY [strict]\n"
                "       nemesis_clients run HISTORY BROKERS ACKS SEED TOPIC...\n");
     return 2;
   }
-  Session session(words[1]);
+  Session session(args[1]);
   const absl::Status status =
-      session.Start(words[2], words[3], words[4], {words.begin() + 5, words.end()});
+      session.Start(args[2], args[3], args[4], {args.begin() + 5, args.end()});
   if (!status.ok()) {
     fmt::print(stderr, "{}\n", std::string(status.message()));
     return 1;
   }
   for (std::string line; std::getline(std::cin, line);) {
-    std::cout << session.Answer(line) << std::endl;
+    std::cout << session.Execute(line) << std::endl;
   }
   return 0;
 }

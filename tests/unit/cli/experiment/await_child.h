@@ -1,4 +1,4 @@
-// For tests that wait until a program has ended.
+// Lets tests wait for the exit of a child process.
 //
 // Threads: any.
 #pragma once
@@ -7,7 +7,7 @@
 
 namespace garam::experiment {
 
-// Returns once some child of this process has ended, and leaves it to whoever started it.
+// Returns once any child of this process has exited, without reaping it.
 inline void AwaitChild() {
   siginfo_t ended;
   waitid(P_ALL, 0, &ended, WEXITED | WNOWAIT);

@@ -9,7 +9,7 @@
 namespace garam::experiment {
 namespace {
 
-TEST(BatchTest, ABrokerReadsWhatWasPutIn) {
+TEST(BatchTest, BuildsAValidBatch) {
   const std::string bytes = BatchOf({{"7", "seven"}, {std::nullopt, ""}}, 1234, {42, 3, 7});
   const RecordBatchView batch(bytes.data());
   EXPECT_EQ(batch.size_bytes(), bytes.size());

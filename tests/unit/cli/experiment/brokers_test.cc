@@ -13,53 +13,53 @@
 namespace garam::experiment {
 namespace {
 
-TEST(LocalBrokersTest, OneThatEndsByItselfIsNamedWithItsLastWords) {
+TEST(LocalBrokersTest, ReportsAnUnexpectedExitWithTheLastLogLine) {
   auto brokers = LocalBrokers::Start(
       {.command = "grep -c ^node.id=1 {config}; echo the port is taken; exit 3", .count = 1});
   ASSERT_TRUE(brokers.ok()) << brokers.status();
   absl::Status status;
   while (status.ok()) status = (*brokers)->Check();
-  const std::string folder = (*brokers)->folder();
-  EXPECT_EQ(status.message(), "broker 1 has ended by itself with code 3, and says in " + folder +
-                                  "/broker-1.log: the port is taken");
+  const std::string directory = (*brokers)->directory();
+  EXPECT_EQ(status.message(), "broker 1 exited unexpectedly with code 3; last line of " +
+                                  directory + "/broker-1.log: the port is taken");
   std::string first;
-  std::getline(std::ifstream(folder + "/broker-1.log"), first);
+  std::getline(std::ifstream(directory + "/broker-1.log"), first);
   EXPECT_EQ(first, "1");
   brokers->reset();
-  EXPECT_FALSE(std::filesystem::exists(folder));
+  EXPECT_FALSE(std::filesystem::exists(directory));
 }
 
-TEST(LocalBrokersTest, WhatHasEndedComesBack) {
+TEST(LocalBrokersTest, RestartsAKilledBroker) {
   auto brokers = LocalBrokers::Start({.command = "exec sleep 1000", .count = 3});
   ASSERT_TRUE(brokers.ok()) << brokers.status();
   for (const int signal : {SIGKILL, SIGTERM, SIGSTOP}) {
-    ASSERT_TRUE((*brokers)->End(2, signal).ok());
-    while (!*(*brokers)->HasEnded()) AwaitChild();
+    ASSERT_TRUE((*brokers)->Kill(2, signal).ok());
+    while (!*(*brokers)->HasStopped()) AwaitChild();
     EXPECT_TRUE((*brokers)->Check().ok());
-    ASSERT_TRUE((*brokers)->BringBack().ok());
+    ASSERT_TRUE((*brokers)->Restart().ok());
     EXPECT_TRUE((*brokers)->Check().ok());
   }
 }
 
-TEST(CommandedBrokersTest, CommandsGetTheBrokerAndTheSignal) {
-  const std::string said = testing::TempDir() + "/commanded_test.txt";
-  std::remove(said.c_str());
-  CommandedBrokers brokers("echo kill {signal} {node} >> " + said, "echo start {node} >> " + said);
-  ASSERT_TRUE(brokers.End(2, SIGSTOP).ok());
-  while (!*brokers.HasEnded()) AwaitChild();
-  ASSERT_TRUE(brokers.BringBack().ok());
-  while (!*brokers.HasEnded()) AwaitChild();
+TEST(ExternalBrokersTest, CommandsGetTheBrokerAndTheSignal) {
+  const std::string path = testing::TempDir() + "/commanded_test.txt";
+  std::remove(path.c_str());
+  ExternalBrokers brokers("echo kill {signal} {node} >> " + path, "echo start {node} >> " + path);
+  ASSERT_TRUE(brokers.Kill(2, SIGSTOP).ok());
+  while (!*brokers.HasStopped()) AwaitChild();
+  ASSERT_TRUE(brokers.Restart().ok());
+  while (!*brokers.HasStopped()) AwaitChild();
   std::stringstream text;
-  text << std::ifstream(said).rdbuf();
+  text << std::ifstream(path).rdbuf();
   EXPECT_EQ(text.str(), "kill STOP 2\nstart 2\n");
 }
 
-TEST(CommandedBrokersTest, ACommandThatFailsIsNamed) {
-  CommandedBrokers brokers("exit 4 # {node}", "");
-  ASSERT_TRUE(brokers.End(2, SIGKILL).ok());
-  absl::StatusOr<bool> has_ended = false;
-  while (has_ended.ok() && !*has_ended) has_ended = brokers.HasEnded();
-  EXPECT_EQ(has_ended.status().message(), "the command `exit 4 # 2` has ended with code 4");
+TEST(ExternalBrokersTest, ReportsAFailedCommand) {
+  ExternalBrokers brokers("exit 4 # {node}", "");
+  ASSERT_TRUE(brokers.Kill(2, SIGKILL).ok());
+  absl::StatusOr<bool> has_stopped = false;
+  while (has_stopped.ok() && !*has_stopped) has_stopped = brokers.HasStopped();
+  EXPECT_EQ(has_stopped.status().message(), "the command `exit 4 # 2` exited with code 4");
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Each kind of breach in a history made up for it, and histories that are right.
+// Checks a constructed history for each kind of violation, and valid histories.
 #include "cli/experiment/checker.h"
 
 #include <gmock/gmock.h>
@@ -15,7 +15,7 @@ using Kinds = std::vector<std::string_view>;
 
 int16_t CodeOf(ErrorCode error) { return static_cast<int16_t>(error); }
 
-// A batch of `count` records from number `first` on.
+// A batch of `count` records, numbered from `first`.
 Call Write(int64_t first, int64_t start, int64_t end, int64_t offset, int64_t count = 1) {
   return {.client = 1,
           .broker = 1,
@@ -25,7 +25,7 @@ Call Write(int64_t first, int64_t start, int64_t end, int64_t offset, int64_t co
 }
 
 Call Unknown(int64_t first, int64_t start, int64_t end, int64_t count = 1,
-             int16_t error = kNoAnswer) {
+             int16_t error = kNoResponse) {
   Call call = Write(first, start, end, -1, count);
   call.error = error;
   return call;
@@ -79,28 +79,28 @@ Call Final(const std::vector<int64_t>& numbers, const std::vector<int32_t>& epoc
 
 Kinds KindsOf(const std::vector<Call>& calls, bool is_strict = false) {
   Kinds kinds;
-  for (const auto& [kind, breach] : Check(calls, is_strict).breaches) kinds.push_back(kind);
+  for (const auto& [kind, violation] : Check(calls, is_strict).violations) kinds.push_back(kind);
   return kinds;
 }
 
-TEST(CheckerTest, ARightHistoryHasNoBreach) {
-  Judgement judgement = Check(
-      {Write(1, 0, 10, 0), Unknown(2, 20, 30), Write(2, 40, 50, 2), Unknown(3, 60, 70), Refused(4),
-       Read(0, 1, 35, {{0, 1, 1}}), Read(0, 3, 100, {{0, 1, 1}, {1, 1, 2}, {2, 2, 2}}, 2),
-       End(3, 110, 2), Final({1, 2, 2}, {1, 1, 2}), Final({1, 2, 2}, {1, 1, 2}, 2)});
-  EXPECT_TRUE(judgement.breaches.empty());
-  EXPECT_EQ(judgement.counts[kAcknowledged], 2);
-  EXPECT_EQ(judgement.counts[kResent], 1);
+TEST(CheckerTest, AValidHistoryHasNoViolation) {
+  CheckResult result = Check({Write(1, 0, 10, 0), Unknown(2, 20, 30), Write(2, 40, 50, 2),
+                              Unknown(3, 60, 70), Refused(4), Read(0, 1, 35, {{0, 1, 1}}),
+                              Read(0, 3, 100, {{0, 1, 1}, {1, 1, 2}, {2, 2, 2}}, 2), End(3, 110, 2),
+                              Final({1, 2, 2}, {1, 1, 2}), Final({1, 2, 2}, {1, 1, 2}, 2)});
+  EXPECT_TRUE(result.violations.empty());
+  EXPECT_EQ(result.counts[kAcknowledged], 2);
+  EXPECT_EQ(result.counts[kResent], 1);
 }
 
 TEST(CheckerTest, AnAcknowledgedRecordThatIsGoneIsLost) {
   EXPECT_THAT(KindsOf({Write(1, 0, 10, 0), Write(2, 20, 30, 1), Final({1})}), ElementsAre(kLost));
-  // Its place was taken.
+  // Another record has its offset.
   EXPECT_THAT(KindsOf({Write(1, 0, 10, 0), Unknown(2, 20, 30), Final({2})}), ElementsAre(kLost));
   EXPECT_THAT(KindsOf({Write(1, 0, 10, -1), Final({})}), ElementsAre(kLost));
 }
 
-TEST(CheckerTest, ARecordElsewhereThanAcknowledgedHasMoved) {
+TEST(CheckerTest, ARecordMustBeAtItsAcknowledgedOffset) {
   EXPECT_THAT(KindsOf({Write(1, 0, 10, 1), Unknown(2, 20, 30), Final({1, 2})}),
               ElementsAre(kMoved));
 }
@@ -112,9 +112,9 @@ TEST(CheckerTest, ALaterRecordAtALowerOffsetIsReordered) {
 
 TEST(CheckerTest, OverlappingCallsAndOtherClientsHaveNoOrder) {
   EXPECT_THAT(KindsOf({Write(1, 0, 30, 1), Write(2, 20, 40, 0), Final({2, 1})}), ElementsAre());
-  Call of_other = Write(2, 20, 30, 0);
-  of_other.client = 7;
-  EXPECT_THAT(KindsOf({Write(1, 0, 10, 1), of_other, Final({2, 1})}), ElementsAre());
+  Call other_client = Write(2, 20, 30, 0);
+  other_client.client = 7;
+  EXPECT_THAT(KindsOf({Write(1, 0, 10, 1), other_client, Final({2, 1})}), ElementsAre());
 }
 
 TEST(CheckerTest, WithoutAFinalReadClientsMustAgree) {
@@ -125,16 +125,16 @@ TEST(CheckerTest, WithoutAFinalReadClientsMustAgree) {
   EXPECT_THAT(KindsOf({Write(2, 0, 10, 0), Read(0, 1, 20, {{0, 1, 1}})}), ElementsAre(kConflict));
 }
 
-TEST(CheckerTest, WithoutAFinalReadLossesAreNotJudged) {
-  Judgement judgement = Check({Write(1, 0, 10, 0)});
-  EXPECT_TRUE(judgement.breaches.empty());
-  EXPECT_EQ(judgement.counts[kWithoutFinal], 1);
+TEST(CheckerTest, WithoutAFinalReadLossesAreNotChecked) {
+  CheckResult result = Check({Write(1, 0, 10, 0)});
+  EXPECT_TRUE(result.violations.empty());
+  EXPECT_EQ(result.counts[kWithoutFinal], 1);
 }
 
-TEST(CheckerTest, WhatTheLogDoesNotHaveMustNotBeRead) {
+TEST(CheckerTest, ARecordThatWasReadMustBeInTheLog) {
   EXPECT_THAT(KindsOf({Unknown(1, 0, 10), Read(0, 1, 20, {{0, 1, 1}}), Final({})}),
               ElementsAre(kUncommitted));
-  EXPECT_THAT(KindsOf({Write(1, 0, 10, 0), Read(0, 1, 20, {{0, 1, kChanged}}), Final({1})}),
+  EXPECT_THAT(KindsOf({Write(1, 0, 10, 0), Read(0, 1, 20, {{0, 1, kCorrupt}}), Final({1})}),
               ElementsAre(kUncommitted));
 }
 
@@ -147,7 +147,7 @@ TEST(CheckerTest, ASecondCopyNeedsACallOfUnknownOutcome) {
   EXPECT_THAT(KindsOf({Write(1, 0, 10, 0), Final({1, 1})}), ElementsAre(kDuplicate));
 }
 
-TEST(CheckerTest, AnIdempotentProducersRecordIsThereOnce) {
+TEST(CheckerTest, AnIdempotentProducersRecordIsStoredOnce) {
   const Call first = Once(Unknown(1, 0, 10));
   EXPECT_THAT(KindsOf({first, Once(Write(1, 20, 30, 0)), Final({1})}), ElementsAre());
   EXPECT_THAT(KindsOf({first, Once(Write(1, 20, 30, 1)), Final({1, 1})}), ElementsAre(kDuplicate));
@@ -163,9 +163,9 @@ TEST(CheckerTest, ARefusedRecordMustNotBeStored) {
   EXPECT_THAT(KindsOf({Refused(1), Final({1})}), ElementsAre(kStoredRefused));
 }
 
-TEST(CheckerTest, ARecordThatNobodySentIsAPhantom) {
+TEST(CheckerTest, ARecordThatWasNeverSentIsAPhantom) {
   EXPECT_THAT(KindsOf({Final({1})}), ElementsAre(kPhantom));
-  EXPECT_THAT(KindsOf({Unknown(1, 0, 10), Final({kChanged})}), ElementsAre(kPhantom));
+  EXPECT_THAT(KindsOf({Unknown(1, 0, 10), Final({kCorrupt})}), ElementsAre(kPhantom));
 }
 
 TEST(CheckerTest, ABatchIsStoredWhole) {
@@ -187,7 +187,7 @@ TEST(CheckerTest, OffsetsAreDenseAndEpochsDoNotGoBack) {
               ElementsAre(kEpochBack));
 }
 
-TEST(CheckerTest, BrokersThatDifferInTheEndHaveDiverged) {
+TEST(CheckerTest, FinalLogsMustBeEqual) {
   const Call one = Unknown(1, 0, 10);
   const Call two = Unknown(2, 0, 10);
   EXPECT_THAT(KindsOf({one, two, Final({1}), Final({2}, {}, 2)}), ElementsAre(kDiverged));
@@ -208,7 +208,7 @@ TEST(CheckerTest, AHighWatermarkDoesNotGoBack) {
   constexpr int32_t kOther = 9;
   EXPECT_THAT(kinds(Read(0, 3, 0), Read(0, 2, 10)), ElementsAre(kStaleEnd));
   EXPECT_THAT(kinds(Read(0, 3, 0), Read(0, 2, 10, {}, 1, kOther)), ElementsAre(kStaleEnd));
-  // One that is no more than the offset asked for binds its own client alone.
+  // A high watermark that does not exceed the fetch offset binds only the client that saw it.
   EXPECT_THAT(kinds(Read(3, 3, 0), Read(2, 2, 10, {}, 1, kOther)), ElementsAre());
   EXPECT_THAT(kinds(Read(3, 3, 0), Read(3, 2, 10)), ElementsAre(kStaleEnd));
 }
@@ -216,10 +216,10 @@ TEST(CheckerTest, AHighWatermarkDoesNotGoBack) {
 TEST(CheckerTest, ANewLeaderMayShowALowerBoundUntilItHasCommitted) {
   const std::vector<Call> calls = {Write(1, 0, 10, 0), Write(2, 0, 50, 1), Read(0, 0, 20, {}, 2),
                                    Final({1, 2}, {1, 2})};
-  Judgement judgement = Check(calls);
-  EXPECT_TRUE(judgement.breaches.empty());
-  EXPECT_EQ(judgement.counts[kUnconfirmed], 1);
-  EXPECT_EQ(judgement.behind_ns, 10);
+  CheckResult result = Check(calls);
+  EXPECT_TRUE(result.violations.empty());
+  EXPECT_EQ(result.counts[kUnconfirmed], 1);
+  EXPECT_EQ(result.staleness_ns, 10);
   EXPECT_THAT(KindsOf(calls, true), ElementsAre(kUnconfirmed));
   EXPECT_THAT(KindsOf({calls[0], calls[1], Read(0, 0, 60, {}, 2), calls[3]}),
               ElementsAre(kStaleEnd));
@@ -227,9 +227,9 @@ TEST(CheckerTest, ANewLeaderMayShowALowerBoundUntilItHasCommitted) {
 
 TEST(CheckerTest, ADeposedLeaderMayBeBehindButIsCounted) {
   const std::vector<Call> calls = {Write(1, 0, 10, 0), Read(0, 0, 20), End(0, 20), Final({1}, {2})};
-  Judgement judgement = Check(calls);
-  EXPECT_TRUE(judgement.breaches.empty());
-  EXPECT_EQ(judgement.counts[kDeposed], 2);
+  CheckResult result = Check(calls);
+  EXPECT_TRUE(result.violations.empty());
+  EXPECT_EQ(result.counts[kDeposed], 2);
   EXPECT_THAT(KindsOf(calls, true), ElementsAre(kDeposed));
 }
 
@@ -239,10 +239,10 @@ TEST(CheckerTest, AnAcknowledgedRetryBindsTheLeaderThatAcknowledgedIt) {
   const auto judge = [&](const Call& read) {
     return Check({Once(Unknown(1, 0, 10)), retry, read, Final({1}, {1})});
   };
-  Judgement deposed = judge(Read(0, 0, 20, {}, 1));
-  EXPECT_TRUE(deposed.breaches.empty());
+  CheckResult deposed = judge(Read(0, 0, 20, {}, 1));
+  EXPECT_TRUE(deposed.violations.empty());
   EXPECT_EQ(deposed.counts[kDeposed], 1);
-  EXPECT_TRUE(judge(Read(0, 0, 20, {}, 2)).breaches.contains(kStaleEnd));
+  EXPECT_TRUE(judge(Read(0, 0, 20, {}, 2)).violations.contains(kStaleEnd));
 }
 
 TEST(CheckerTest, ListOffsetsOfANewLeaderIsNeverBehind) {
@@ -254,7 +254,7 @@ TEST(CheckerTest, ListOffsetsOfANewLeaderIsNeverBehind) {
               ElementsAre(kStaleEnd));
 }
 
-TEST(CheckerTest, OutOfRangeBelowWhatWasKnownIsABreach) {
+TEST(CheckerTest, OutOfRangeForACommittedOffsetIsAViolation) {
   const Call sent = Write(1, 0, 10, 0);
   EXPECT_THAT(KindsOf({sent, OutOfRange(1, 2), Final({1})}), ElementsAre(kRange));
   EXPECT_THAT(KindsOf({sent, OutOfRange(2, 2), Final({1})}), ElementsAre());

@@ -11,16 +11,16 @@
 namespace garam::experiment {
 namespace {
 
-int CodeOf(Child& child) {
-  while (!child.Ended()) AwaitChild();
-  return *child.Ended();
+int CodeOf(ChildProcess& child) {
+  while (!child.ExitCode()) AwaitChild();
+  return *child.ExitCode();
 }
 
-TEST(ChildTest, TellsHowItEndedAndWhatItSaid) {
+TEST(ChildProcessTest, ReportsTheExitCodeAndAppendsTheOutput) {
   const std::string output = testing::TempDir() + "/child_test.log";
   std::remove(output.c_str());
-  for (const std::string said : {"one", "two"}) {
-    const auto child = Child::Start({"sh", "-c", "echo " + said + "; exit 3"}, output);
+  for (const std::string line : {"one", "two"}) {
+    const auto child = ChildProcess::Start({"sh", "-c", "echo " + line + "; exit 3"}, output);
     ASSERT_TRUE(child.ok()) << child.status();
     EXPECT_EQ(CodeOf(**child), 3);
   }
@@ -29,10 +29,10 @@ TEST(ChildTest, TellsHowItEndedAndWhatItSaid) {
   EXPECT_EQ(text.str(), "one\ntwo\n");
 }
 
-TEST(ChildTest, ASignalEndsIt) {
-  const auto child = Child::Start({"sleep", "1000"}, "/dev/null");
+TEST(ChildProcessTest, ReportsASignalAsAShellDoes) {
+  const auto child = ChildProcess::Start({"sleep", "1000"}, "/dev/null");
   ASSERT_TRUE(child.ok()) << child.status();
-  EXPECT_FALSE((*child)->Ended());
+  EXPECT_FALSE((*child)->ExitCode());
   (*child)->Signal(SIGTERM);
   EXPECT_EQ(CodeOf(**child), 128 + SIGTERM);
 }

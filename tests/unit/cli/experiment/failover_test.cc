@@ -11,12 +11,12 @@ Round RoundOf(int32_t broker) {
   return round;
 }
 
-TEST(FailoverTest, TheBrokerThatLeadsMostGoes) {
+TEST(FailoverTest, ChoosesTheLeaderOfTheMostPartitions) {
   EXPECT_EQ(ChooseLeader({1, 2, 2, 3}, {}), 2);
   EXPECT_EQ(ChooseLeader({1, 2, 2, 3}, {RoundOf(2), RoundOf(2)}), 2);
 }
 
-TEST(FailoverTest, OfEqualLeadersTheOneThatWentLeastOften) {
+TEST(FailoverTest, BreaksATieByTheFewestKills) {
   EXPECT_EQ(ChooseLeader({1, 2, 3}, {RoundOf(1), RoundOf(3)}), 2);
   EXPECT_EQ(ChooseLeader({1, 2, 3}, {RoundOf(1), RoundOf(1), RoundOf(3), RoundOf(2), RoundOf(2)}),
             3);
@@ -25,9 +25,9 @@ TEST(FailoverTest, OfEqualLeadersTheOneThatWentLeastOften) {
 
 TEST(FailoverTest, GapsAreThoseOfThePartitionsThatTheBrokerLed) {
   const auto partition = [](bool was_led, int64_t gap, int64_t elected) {
-    Round::Partition made{.was_led = was_led, .elected_ns = elected, .gaps = {}};
-    made.gaps.acknowledged.longest_ns = gap;
-    return made;
+    Round::Partition result{.was_led = was_led, .elected_ns = elected, .gaps = {}};
+    result.gaps.acknowledged.longest_ns = gap;
+    return result;
   };
   Round round;
   round.partitions = {partition(true, 20, 12), partition(false, 90, -1), partition(true, 30, 15)};

@@ -7,7 +7,7 @@
 namespace garam::experiment {
 namespace {
 
-// As a broker serves it.
+// A batch as a broker returns it.
 std::string Served(int64_t first, int64_t count, int64_t offset, int32_t epoch) {
   std::string batch = NumberedBatch(first, count, "value", {});
   PatchRecordBatch(batch.data(), Offset(offset), Term(epoch));
@@ -30,7 +30,7 @@ TEST(HistoryTest, TakesTheNumbersOfWholeBatches) {
   EXPECT_EQ(TextOf(TakeRuns(records, next)), "7x3@100/3 10x1@103/4 50x1@104/4 ");
   EXPECT_EQ(next, 105);
   EXPECT_EQ(TextOf(TakeRuns(records.substr(0, records.size() - 1), next)), "7x3@100/3 10x1@103/4 ");
-  EXPECT_EQ(next, 104) << "what was cut short comes again";
+  EXPECT_EQ(next, 104) << "a truncated batch is fetched again";
 }
 
 TEST(HistoryTest, NoticesRecordsThatWereChanged) {

@@ -5,7 +5,7 @@
 namespace garam::experiment {
 namespace {
 
-// A partition of which records 0 to 4 were acknowledged, and 5 was under way in the end.
+// A partition whose records 0 to 4 were acknowledged. Record 5 may have been in flight.
 Ledger FiveAcknowledged() {
   Ledger ledger(0);
   ledger.OnAcknowledged({.offset = 0, .first = 0, .count = 2}, 10);
@@ -22,10 +22,10 @@ Call LogOf(const std::vector<int64_t>& numbers) {
   return log;
 }
 
-std::string TextOf(const Account& account) {
-  return std::to_string(account.acknowledged) + " acknowledged, " + std::to_string(account.lost) +
-         " lost, " + std::to_string(account.duplicated) + " duplicated, " +
-         std::to_string(account.reordered) + " reordered";
+std::string TextOf(const RecordCounts& counts) {
+  return std::to_string(counts.acknowledged) + " acknowledged, " + std::to_string(counts.lost) +
+         " lost, " + std::to_string(counts.duplicated) + " duplicated, " +
+         std::to_string(counts.reordered) + " reordered";
 }
 
 TEST(LedgerTest, AccountsForEveryRecord) {
@@ -39,19 +39,19 @@ TEST(LedgerTest, AccountsForEveryRecord) {
       {{0, 1, 2, 3, 4, 2, 4, 4}, "5 acknowledged, 0 lost, 3 duplicated, 0 reordered"},
       {{0, 3, 1, 2, 4}, "5 acknowledged, 0 lost, 0 duplicated, 3 reordered"},
   };
-  for (const auto& [stored, text] : logs) EXPECT_EQ(TextOf(ledger.Settle(LogOf(stored))), text);
+  for (const auto& [stored, text] : logs) EXPECT_EQ(TextOf(ledger.Verify(LogOf(stored))), text);
 }
 
-TEST(LedgerTest, AccountsAddUp) {
-  Account sum = FiveAcknowledged().Settle(LogOf({0, 1, 3, 2, 1}));
-  sum += FiveAcknowledged().Settle(LogOf({}));
+TEST(LedgerTest, CountsAddUp) {
+  RecordCounts sum = FiveAcknowledged().Verify(LogOf({0, 1, 3, 2, 1}));
+  sum += FiveAcknowledged().Verify(LogOf({}));
   EXPECT_EQ(TextOf(sum), "10 acknowledged, 6 lost, 1 duplicated, 2 reordered");
 }
 
-TEST(LedgerTest, ARecordWhoseOffsetWasNotToldIsAnywhereOrLost) {
+TEST(LedgerTest, ARecordAcknowledgedWithoutAnOffsetMayBeAtAnyOffset) {
   Ledger ledger(0);
   for (const int64_t number : {0, 1, 2}) ledger.OnAcknowledged({.first = number}, number);
-  EXPECT_EQ(TextOf(ledger.Settle(LogOf({1, 0}))),
+  EXPECT_EQ(TextOf(ledger.Verify(LogOf({1, 0}))),
             "3 acknowledged, 1 lost, 0 duplicated, 0 reordered");
 }
 

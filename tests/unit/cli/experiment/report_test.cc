@@ -9,21 +9,21 @@
 namespace garam::cli {
 namespace {
 
-using experiment::Findings;
+using experiment::FailoverResult;
 using experiment::kNsPerMs;
 using experiment::Ledger;
 using testing::HasSubstr;
 using testing::Not;
 
-// One partition, written every 10 ms; broker 1 goes after 1,000 ms, broker 2 leads from 1,020 on.
-Findings OneRound() {
-  Findings findings;
-  findings.done_ns = 3000 * kNsPerMs;
+// One partition, written every 10 ms. Broker 1 is killed at 1,000 ms; broker 2 leads from 1,020 ms.
+FailoverResult OneRound() {
+  FailoverResult result;
+  result.done_ns = 3000 * kNsPerMs;
   experiment::Traffic::Partition partition{Ledger(0),
                                            {{0, 1, 5, {1, 2, 3}}, {1020 * kNsPerMs, 2, 6, {2, 3}}}};
   experiment::Round round{.broker = 1,
-                          .ended_ns = 1000 * kNsPerMs,
-                          .back_ns = 2000 * kNsPerMs,
+                          .killed_ns = 1000 * kNsPerMs,
+                          .restarted_ns = 2000 * kNsPerMs,
                           .in_sync_ns = 2500 * kNsPerMs,
                           .partitions = {},
                           .commits = {}};
@@ -32,11 +32,11 @@ Findings OneRound() {
     partition.ledger.OnRead(1, (ms + 1) * kNsPerMs);
     if (ms == 1000) partition.ledger.Cut(ms * kNsPerMs);
   }
-  round.partitions = {{true, 1020 * kNsPerMs, partition.ledger.Cut(findings.done_ns)}};
-  findings.account = partition.ledger.Settle({.kind = experiment::Call::Kind::kFinal, .runs = {}});
-  findings.rounds = {round};
-  findings.partitions = {partition};
-  return findings;
+  round.partitions = {{true, 1020 * kNsPerMs, partition.ledger.Cut(result.done_ns)}};
+  result.counts = partition.ledger.Verify({.kind = experiment::Call::Kind::kFinal, .runs = {}});
+  result.rounds = {round};
+  result.partitions = {partition};
+  return result;
 }
 
 ExperimentSetup Named(const std::string& cluster) {
@@ -45,7 +45,7 @@ ExperimentSetup Named(const std::string& cluster) {
   return setup;
 }
 
-TEST(ExperimentReportTest, SaysWhatHappenedSinceTheSignal) {
+TEST(ExperimentReportTest, MeasuresTimesFromTheSignal) {
   const boost::json::object report = ReportOf(OneRound(), Named("Garam"));
   const boost::json::object& round = report.at("rounds").at(0).as_object();
   EXPECT_EQ(round.at("ended_ms"), 1000);
@@ -64,15 +64,15 @@ TEST(ExperimentReportTest, SaysWhatHappenedSinceTheSignal) {
   EXPECT_EQ(report.at("records").at("lost"), report.at("records").at("acknowledged"));
 }
 
-TEST(ExperimentReportTest, ARunWithoutARoundIsAReportToo) {
-  Findings findings;
-  findings.trouble = absl::CancelledError("stopped");
-  const boost::json::object report = ReportOf(findings, {});
+TEST(ExperimentReportTest, ReportsARunWithoutACompletedRound) {
+  FailoverResult result;
+  result.status = absl::CancelledError("stopped");
+  const boost::json::object report = ReportOf(result, {});
   EXPECT_EQ(report.at("trouble"), "stopped");
   EXPECT_TRUE(report.at("worst").is_null());
 }
 
-TEST(ExperimentReportTest, TextInThePageIsNoMarkup) {
+TEST(ExperimentReportTest, EscapesTextInThePage) {
   const std::string page =
       ExperimentPage({ReportOf(OneRound(), Named("</script><script>alert(1)<!--"))});
   EXPECT_THAT(page, HasSubstr(R"("cluster":"\u003c/script>\u003cscript>alert(1)\u003c!--")"));
