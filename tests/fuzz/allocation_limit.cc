@@ -23,7 +23,7 @@ void Foresee(size_t size) {
     return;
   }
   held_bytes_max = kNoLimit;
-  std::fprintf(stderr, "an allocation of %zu bytes goes over what the input may cost\n", size);
+  std::fprintf(stderr, "an allocation of %zu bytes exceeds the limit for this input\n", size);
   std::abort();
 }
 

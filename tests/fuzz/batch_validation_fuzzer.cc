@@ -56,15 +56,15 @@ void Feed(uint8_t choice, std::string bytes) {
   const BatchRules rules{topic, 9, 1'700'000'000'000};
   const bool valid = ValidateBatch(batch, rules).status.ok();
   if (!IsWholeBatch(batch.view())) {
-    Require(!valid, "what is no batch is let through, or one of an older format");
+    Require(!valid, "accepted a malformed batch, or one of an older format");
     return;
   }
   PatchRecordBatch(const_cast<char*>(batch.data()), Offset(7), Term(1));
   const bool walks = MaxTimestamp(batch).ok() && FirstAtOrAfter(batch, 0, Offset(0)).ok();
   if (!valid) return;
   const RecordBatchView view(batch.data());
-  Require(Crc32c(view.checked_bytes()) == view.crc(), "the checksum was not made anew");
-  Require(walks, "let through, but not to be walked");
+  Require(Crc32c(view.checked_bytes()) == view.crc(), "an accepted batch has a wrong checksum");
+  Require(walks, "the records of an accepted batch cannot be read");
 }
 
 }  // namespace

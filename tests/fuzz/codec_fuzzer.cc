@@ -40,13 +40,13 @@ void FeedRequest(const Bytes& frame) {
   if (!decoded.ok()) return;
 
   Reader again(frame);
-  Require(DecodeRequestHeader(again).ok(), "the header decodes once only", "");
+  Require(DecodeRequestHeader(again).ok(), "the header cannot be decoded again", "");
   const size_t begin = again.position();
   const auto first = ops->recode(frame.Slice(begin, frame.size() - begin), version);
   Require(first.ok(), "decodes but does not encode", first.status().ToString());
   const auto second = ops->recode(first->encoded, version);
   Require(second.ok(), "does not decode what was encoded", second.status().ToString());
-  Require(first->dump == second->dump, "changed on its way", first->dump);
+  Require(first->dump == second->dump, "changed in a round trip", first->dump);
   Require(second->left_over == 0, "encoded too much", first->dump);
 }
 

@@ -25,7 +25,7 @@ void CheckConversion(const Message& message) {
   ToProto(FromProto(message), once);
   Message twice;
   ToProto(FromProto(once), twice);
-  Require(once.SerializeAsString() == twice.SerializeAsString(), "changed on its way",
+  Require(once.SerializeAsString() == twice.SerializeAsString(), "changed in a round trip",
           message.DebugString());
 }
 

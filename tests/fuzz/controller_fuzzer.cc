@@ -84,7 +84,7 @@ ImagePtr Control(ImagePtr image, const ControllerRequest& request) {
         if constexpr (requires { kind.size(); }) {
           using Reply = typename std::decay_t<decltype(kind)>::Reply;
           Require(reply.ok() && std::get<Reply>(reply->result).size() == kind.size(),
-                  "an item without an answer");
+                  "an item has no result");
         }
       },
       request);
@@ -100,8 +100,8 @@ void FeedRequest(std::string_view bytes) {
   if (!request.ok()) return;
   const std::string once = EncodeControllerRequest(*request);
   const auto again = DecodeControllerRequest(once);
-  Require(again.ok(), "a request decodes once only", again.status().ToString());
-  Require(EncodeControllerRequest(*again) == once, "a request has changed on its way");
+  Require(again.ok(), "a request cannot be decoded again", again.status().ToString());
+  Require(EncodeControllerRequest(*again) == once, "a request changed in a round trip");
 
   static const ImagePtr start = MakeCluster();
   const ImagePtr image = Control(start, *request);
@@ -117,11 +117,11 @@ void FeedReply(std::string_view bytes) {
   }
   const std::string once = EncodeControllerReply(reply);
   const auto again = DecodeControllerReply(once);
-  Require(again.ok() == reply.ok(), "a reply has turned");
-  Require(EncodeControllerReply(again) == once, "a reply has changed on its way");
+  Require(again.ok() == reply.ok(), "a round trip changed the status of a reply");
+  Require(EncodeControllerReply(again) == once, "a reply changed in a round trip");
   if (reply.ok()) return;
   const Errc errc = ErrcOf(reply.status());
-  Require(ErrcName(errc) != "Unknown" || errc == Errc::kUnknown, "an error that is none of ours",
+  Require(ErrcName(errc) != "Unknown" || errc == Errc::kUnknown, "an unknown error code",
           absl::StrCat(static_cast<int>(errc)));
 }
 

@@ -110,23 +110,24 @@ bool IsAsWritten(const LogEntry& found, const LogEntry& written, bool vouched) {
 
 void CheckEntries(LogHarness& harness, const Facts& facts) {
   const LogIndex last = harness.log().last_index();
-  Require(last + 1 >= facts.vouched, "what was vouched for is missing");
+  Require(last + 1 >= facts.vouched, "entries below the durable mark are missing");
   const LogIndex first = harness.log().first_index();
   Require(first == LogIndex(1) || facts.vouched == LogIndex(0), "the log begins late");
   if (!facts.files_changed) {
-    Require(last == LogIndex(static_cast<int64_t>(facts.written.size())), "an end is lost");
+    Require(last == LogIndex(static_cast<int64_t>(facts.written.size())),
+            "the end of the log is lost");
   }
   for (LogIndex index = first; index <= last; index += 1) {
     const bool vouched = index < facts.vouched;
     const auto entries = harness.ReadEntries(index, index);
     if (!entries.ok()) {
       // Damage that was not looked at, below the mark, may be in the way of what is above it.
-      Require(facts.files_changed && facts.vouched > LogIndex(0), "found, but not to be read",
-              entries.status().ToString());
+      Require(facts.files_changed && facts.vouched > LogIndex(0),
+              "a recovered entry cannot be read", entries.status().ToString());
       continue;
     }
     const auto written = facts.written.find(index);
-    Require(written != facts.written.end(), "an entry out of nowhere");
+    Require(written != facts.written.end(), "an entry that was never written");
     Require(entries->size() == 1, "not the one entry", absl::StrCat(index.value()));
     Require(IsAsWritten(entries->front(), written->second, vouched), "an entry has changed");
   }
@@ -138,12 +139,12 @@ void CheckBatches(LogHarness& harness, const Facts& facts) {
   for (Offset next = harness.log().start_offset(); next < harness.log().written_offset();) {
     const auto batches = harness.Read(next);
     if (!batches.ok() || batches->empty()) {
-      Require(facts.files_changed && facts.vouched > LogIndex(0), "batches are not to be read");
+      Require(facts.files_changed && facts.vouched > LogIndex(0), "batches cannot be read");
       return;
     }
     for (const Bytes& bytes : *batches) {
       const RecordBatchView batch(bytes.data());
-      Require(batch.base_offset() == next, "a batch out of its place");
+      Require(batch.base_offset() == next, "a batch has an unexpected offset");
       if (facts.vouched == LogIndex(0)) {
         Require(Crc32c(batch.checked_bytes()) == batch.crc(), "a wrong checksum is served");
       }
@@ -174,10 +175,10 @@ void Feed(std::string_view input) {
   const AllocationLimit limit(BytesOf(before), kFactor, kFixedBytes);
   const absl::Status opened = harness.Open();
   if (!opened.ok()) {
-    Require(facts.files_changed, "refused, but nothing is damaged", opened.ToString());
-    Require(opened.code() == absl::StatusCode::kDataLoss, "refused, but not for damage",
+    Require(facts.files_changed, "rejected, but nothing is damaged", opened.ToString());
+    Require(opened.code() == absl::StatusCode::kDataLoss, "rejected, but not for damage",
             opened.ToString());
-    Require(harness.Segments() == before, "refused, but changed", opened.ToString());
+    Require(harness.Segments() == before, "rejected, but the state changed", opened.ToString());
     return;
   }
   CheckEntries(harness, facts);
@@ -185,8 +186,8 @@ void Feed(std::string_view input) {
   const std::string first = harness.Describe();
   harness.CutPower();
   const absl::Status again = harness.Open();
-  Require(again.ok(), "opens once only", again.ToString());
-  Require(harness.Describe() == first, "another log at the second opening", first);
+  Require(again.ok(), "the log cannot be opened again", again.ToString());
+  Require(harness.Describe() == first, "the log differs after reopening", first);
 }
 
 }  // namespace

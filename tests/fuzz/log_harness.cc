@@ -100,7 +100,7 @@ std::optional<storage::DurableMark> LogHarness::Mark() {
 }
 
 absl::StatusOr<std::vector<LogEntry>> LogHarness::ReadEntries(LogIndex from, LogIndex last) {
-  absl::StatusOr<std::vector<LogEntry>> result = absl::InternalError("never answered");
+  absl::StatusOr<std::vector<LogEntry>> result = absl::InternalError("the read did not complete");
   log_->ReadEntries(from, last, kReadBytesMax,
                     [&result](absl::StatusOr<std::vector<LogEntry>> r) { result = std::move(r); });
   Settle();
@@ -108,7 +108,7 @@ absl::StatusOr<std::vector<LogEntry>> LogHarness::ReadEntries(LogIndex from, Log
 }
 
 absl::StatusOr<std::vector<Bytes>> LogHarness::Read(Offset from) {
-  absl::StatusOr<std::vector<Bytes>> result = absl::InternalError("never answered");
+  absl::StatusOr<std::vector<Bytes>> result = absl::InternalError("the read did not complete");
   log_->Read(from, log_->written_offset(), kReadBytesMax,
              [&result](absl::StatusOr<std::vector<Bytes>> r) { result = std::move(r); });
   Settle();

@@ -27,14 +27,15 @@ void CheckImage(const MetadataImage& image) {
   size_t partitions = 0;
   image.ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
     ++topics;
-    Require(image.FindTopic(topic->name) == topic, "a name that leads elsewhere", topic->name);
-    Require(image.FindTopic(topic->id) == topic, "an id that leads elsewhere", topic->name);
+    Require(image.FindTopic(topic->name) == topic, "lookup by name finds another topic",
+            topic->name);
+    Require(image.FindTopic(topic->id) == topic, "lookup by id finds another topic", topic->name);
     Require(image.FindColliding(topic->name) == topic, "a collision", topic->name);
     int32_t number = 0;
     for (const PartitionImage& partition : topic->partitions) {
       const GroupPlace* place = image.FindGroup(partition.group);
       Require(place != nullptr && place->topic == topic && place->partition == number++,
-              "a group that leads elsewhere", topic->name);
+              "lookup by Raft group finds another partition", topic->name);
       Require(partition.group < image.next_group(), "a group above the counter", topic->name);
       ++partitions;
     }
@@ -42,7 +43,8 @@ void CheckImage(const MetadataImage& image) {
   Require(topics == image.topic_count(), "topics without a name");
   Require(partitions == image.partition_count(), "groups without a partition");
   for (const auto& [node, broker] : image.brokers()) {
-    Require(broker->node == node && image.FindBroker(node) == broker.get(), "a broker elsewhere");
+    Require(broker->node == node && image.FindBroker(node) == broker.get(),
+            "lookup by node id finds another broker");
     (void)broker->EndpointFor("PLAINTEXT");
   }
 }
@@ -50,8 +52,8 @@ void CheckImage(const MetadataImage& image) {
 void CheckSnapshot(const MetadataImage& image) {
   const std::string blob = image.EncodeSnapshot();
   const auto again = MetadataImage::DecodeSnapshot(blob);
-  Require(again.ok(), "a snapshot of ours is not understood", again.status().ToString());
-  Require((*again)->EncodeSnapshot() == blob, "a snapshot has changed on its way");
+  Require(again.ok(), "an encoded snapshot cannot be decoded", again.status().ToString());
+  Require((*again)->EncodeSnapshot() == blob, "a snapshot changed in a round trip");
 }
 
 void Feed(std::string_view input) {
@@ -75,7 +77,7 @@ void Feed(std::string_view input) {
     if (!applied.ok()) return;  // The broker stops.
     if (!applied->outcome.ok()) {
       Require(applied->image->At(image->applied_index())->EncodeSnapshot() == before,
-              "refused, but changed", applied->outcome.ToString());
+              "rejected, but the state changed", applied->outcome.ToString());
     }
     image = applied->image;
     CheckImage(*image);

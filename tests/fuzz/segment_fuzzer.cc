@@ -138,8 +138,8 @@ void Feed(std::string_view input) {
   const auto before = harness.Segments();
   const absl::Status opened = harness.Open();
   if (!opened.ok()) {
-    Require(harness.Segments() == before, "refused, but changed", opened.ToString());
-    Require(harness.Open() == opened, "refused once only", opened.ToString());
+    Require(harness.Segments() == before, "rejected, but the state changed", opened.ToString());
+    Require(harness.Open() == opened, "a second open has another result", opened.ToString());
     return;
   }
   CheckEntries(harness);
@@ -148,8 +148,8 @@ void Feed(std::string_view input) {
   for (const bool power_lost : {false, true}) {
     power_lost ? harness.CutPower() : harness.KillProcess();
     const absl::Status again = harness.Open();
-    Require(again.ok(), "opens once only", again.ToString());
-    Require(harness.Describe() == first, "another log at the second opening", first);
+    Require(again.ok(), "the log cannot be opened again", again.ToString());
+    Require(harness.Describe() == first, "the log differs after reopening", first);
   }
   CheckAppend(harness);
 }

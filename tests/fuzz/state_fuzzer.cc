@@ -34,13 +34,13 @@ constexpr size_t kRowHeadBytes = 5;  // Before the image: broker/cluster/metadat
 void FeedConfiguration(std::string_view bytes) {
   const auto configuration = raft::Configuration::Decode(bytes);
   if (!configuration.ok()) return;
-  Require(configuration->Encode() == bytes, "a configuration has changed on its way");
+  Require(configuration->Encode() == bytes, "a configuration changed in a round trip");
   const std::vector<NodeId> voters = configuration->VoterNodes();
   const std::set<NodeId> all(voters.begin(), voters.end());
   Require(configuration->Count({}, all) == raft::VoteResult::kLost, "won without a vote");
   (void)configuration->Count(all, {});
   const LogIndex quorum = configuration->QuorumIndex([](NodeId) { return LogIndex(5); });
-  Require(quorum == LogIndex(5) || quorum == LogIndex(0), "an index that nobody has");
+  Require(quorum == LogIndex(5) || quorum == LogIndex(0), "a quorum index that no member has");
   for (NodeId node : configuration->Nodes()) {
     const auto member = configuration->Find(node);
     Require(member.has_value() && configuration->Contains(node, member->incarnation),
@@ -59,20 +59,20 @@ void FeedNodeIdentity(std::string text) {
   const auto identity = DecodeNodeIdentity(text);
   if (!identity.ok()) return;
   const auto again = DecodeNodeIdentity(EncodeNodeIdentity(*identity));
-  Require(again.ok() && *again == *identity, "an identity has changed on its way", text);
+  Require(again.ok() && *again == *identity, "an identity changed in a round trip", text);
   (void)CheckDataFolder(*identity, NodeId(1), "data");
 }
 
 void FeedLogIdentity(std::string_view text) {
   storage::FakeFileSystem fs;
-  Require(fs.MakeDirectory("log").ok(), "no folder");
+  Require(fs.MakeDirectory("log").ok(), "cannot create the directory");
   Require(storage::ReplaceFile(fs, "log/partition.properties", text).ok(), "no file");
   const auto identity = storage::ReadLogIdentity(fs, "log");
   if (!identity.ok()) return;
   (void)storage::LogFolderName(*identity);
   Require(storage::WriteLogIdentity(fs, "log", *identity).ok(), "not written");
   const auto again = storage::ReadLogIdentity(fs, "log");
-  Require(again.ok() && *again == *identity, "an identity has changed on its way");
+  Require(again.ok() && *again == *identity, "an identity changed in a round trip");
 }
 
 void FeedRows(Pieces input) {
@@ -81,7 +81,7 @@ void FeedRows(Pieces input) {
     storage::KvBatch batch;
     const std::string key(input.Piece());
     batch.Put(storage::KvFamily::kHardState, key, std::string(input.Piece()));
-    Require(kv.Write(batch, /*sync=*/true).ok(), "no row");
+    Require(kv.Write(batch, /*sync=*/true).ok(), "cannot write the RocksDB entry");
   }
   storage::HardStateStore store(kv);
   (void)store.LoadUnflushed(RaftGroupId(7));
@@ -90,20 +90,20 @@ void FeedRows(Pieces input) {
   if (!state.ok() || !state->has_value()) return;
   Require(store.Save({{RaftGroupId(7), **state}}).ok(), "not saved");
   const auto again = store.Load(RaftGroupId(7));
-  Require(again.ok() && *again == *state, "a vote has changed on its way");
+  Require(again.ok() && *again == *state, "a vote changed in a round trip");
 }
 
 void FeedMetadataRow(std::string_view row) {
   storage::FakeKvStore kv;
   storage::KvBatch batch;
   batch.Put(storage::KvFamily::kPartition, "image", std::string(row));
-  Require(kv.Write(batch, /*sync=*/true).ok(), "no row");
+  Require(kv.Write(batch, /*sync=*/true).ok(), "cannot write the RocksDB entry");
   const auto snapshot = LoadMetadataSnapshot(kv);
   if (!snapshot.ok()) return;
   (void)CommittedBy(*snapshot, TermRows(), LogIndex(9));
   Require(SaveMetadataSnapshot(kv, *snapshot, /*sync=*/false).ok(), "not saved");
   const auto again = LoadMetadataSnapshot(kv);
-  Require(again.ok() && again->term == snapshot->term, "a snapshot has changed on its way");
+  Require(again.ok() && again->term == snapshot->term, "a snapshot changed in a round trip");
 }
 
 // With the checksum that it should have: chance would not find one.
@@ -113,7 +113,7 @@ void FeedManifest(std::string_view body) {
   const auto manifest = storage::DecodeManifest(bytes);
   if (!manifest.ok()) return;
   const auto again = storage::DecodeManifest(storage::EncodeManifest(*manifest));
-  Require(again.ok() && *again == *manifest, "a manifest has changed on its way");
+  Require(again.ok() && *again == *manifest, "a manifest changed in a round trip");
 }
 
 size_t FixedBytes(uint8_t kind, std::string_view bytes) {

@@ -45,7 +45,7 @@ bool FeedFrame(FrameBuffer& buffer, std::string_view frame) {
     const auto hello = DecodeHello(frame);
     if (!hello.ok()) return false;
     EncodeHello(*hello, again);
-    Require(DecodeHello(again).ok(), "a hello decodes once only");
+    Require(DecodeHello(again).ok(), "a hello cannot be decoded again");
     return true;
   }
   const auto message =
@@ -53,10 +53,10 @@ bool FeedFrame(FrameBuffer& buffer, std::string_view frame) {
   if (!message.ok()) return false;
   EncodeMessage(*message, ProtocolRange().max, again);
   const auto twice = DecodeMessages(again);
-  Require(twice.ok() && twice->size() == 1, "a message decodes once only");
+  Require(twice.ok() && twice->size() == 1, "a message cannot be decoded again");
   std::string third;
   EncodeMessage((*twice)[0], ProtocolRange().max, third);
-  Require(third == again, "changed on its second way");
+  Require(third == again, "changed in a second round trip");
   // Shorter only when a later protocol's additions were dropped.
   Require(again.size() <= frame.size(), "encoded more than was decoded");
   return true;

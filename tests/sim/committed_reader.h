@@ -1,7 +1,8 @@
-// A client of the simulation that reads one partition with read_committed, from its log start on:
-// what it is shown has to be whole, and to count.
+// A simulated consumer that reads one partition with read_committed, from the log start offset. It
+// checks that no record is skipped, and passes each response to the oracle.
 //
-// Threads: the world's one. Ownership: what it is given outlives it.
+// Threads:   the world's.
+// Ownership: the constructor's arguments must outlive it.
 #pragma once
 
 #include <optional>
@@ -18,24 +19,24 @@ class CommittedReader {
   struct Options {
     Workload::Target target;
     Duration every = Millis(40);
-    bool compacted = false;  // Records go, so there are gaps.
+    bool compacted = false;  // Compaction leaves gaps in the offsets.
   };
 
   CommittedReader(World& world, Oracle& oracle, Workload& workload, Options options)
       : world_(world), oracle_(oracle), workload_(workload), options_(std::move(options)) {}
 
-  void Start() { Keep(); }
-  // Reads everything once more, so that nothing is left which nobody has looked at.
+  void Start() { Tick(); }
+  // Starts a final read of the whole log, so that every record is checked.
   void Stop();
-  // Whether it has come to the end of the log. Only then no transaction holds it up.
+  // True at the end of the log, which it reaches only when no transaction is open.
   bool settled() const;
   std::string ToString() const;
 
  private:
-  void Keep();
+  void Tick();
   void Read();
-  void Take(uint64_t request, RaftGroupId group, Offset start,
-            const absl::StatusOr<ReadResult>& result);
+  void OnResponse(uint64_t request, RaftGroupId group, Offset start,
+                  const absl::StatusOr<ReadResult>& result);
 
   World& world_;
   Oracle& oracle_;
@@ -43,10 +44,10 @@ class CommittedReader {
   const Options options_;
   bool stopped_ = false;
   RaftGroupId group_{0};
-  std::optional<Offset> next_;  // Nothing: where the log begins.
-  uint64_t request_ = 0;        // Answers to older ones are late.
-  MonoTime again_at_{};
-  std::string told_ = "nothing";
+  std::optional<Offset> next_;  // Unset: the log start offset.
+  uint64_t request_ = 0;        // Responses to older requests do not move next_.
+  MonoTime retry_at_{};
+  std::string last_response_ = "nothing";
 };
 
 }  // namespace garam::sim

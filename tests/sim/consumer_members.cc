@@ -128,7 +128,7 @@ void ConsumerMembers::Take(size_t number, uint64_t request, const Answer& answer
   }
   if (answer.result->epoch < member.epoch) {
     world_.Fail(absl::StrCat(options_.group, ": a member of epoch ", member.epoch,
-                             " is told epoch ", answer.result->epoch));
+                             " receives epoch ", answer.result->epoch));
   }
   member.epoch = answer.result->epoch;
   member.heard_in = answer.term;
@@ -159,10 +159,11 @@ void ConsumerMembers::CheckFree(size_t number, const std::pair<TopicId, int32_t>
     // Nodes' clocks may run a little faster than the world's.
     const Duration least = other.heard_in == taker.heard_in ? kSession * 9 / 10 : kSession / 2;
     if (silent >= least) continue;
-    world_.Fail(absl::StrCat(options_.group, ": partition ", partition.second, " is given to ",
-                             taker.id, " in term ", taker.heard_in.value(), ", and ", other.id,
-                             " has it, heard ", std::chrono::duration_cast<Millis>(silent).count(),
-                             " ms before in term ", other.heard_in.value()));
+    world_.Fail(absl::StrCat(options_.group, ": partition ", partition.second, " is assigned to ",
+                             taker.id, " in term ", taker.heard_in.value(), ", but ", other.id,
+                             " still owns it; its last heartbeat was ",
+                             std::chrono::duration_cast<Millis>(silent).count(),
+                             " ms earlier, in term ", other.heard_in.value()));
   }
 }
 

@@ -21,56 +21,57 @@ TEST(FixedSeedsTest, TheSameSeedGivesTheSameRun) {
   }
 }
 
-// Seeds that found something once; each names what.
-TEST(FixedSeedsTest, WhatWasFoundStaysMended) {
+// Each of these seeds has exposed the bug that its entry describes.
+TEST(FixedSeedsTest, PastBugsStayFixed) {
   SetLogLevel(LogLevel::kOff);
   struct Case {
     uint64_t seed;
     std::string_view profile;
-    std::string_view what;
+    std::string_view bug;
   };
-  constexpr Case kFound[] = {
-      {3, "", "a core said that it had stopped while its last jobs were under way"},
+  constexpr Case kRegressions[] = {
+      {3, "", "a broker reported that it had stopped while jobs were still running"},
       {14, "", "a broker that joined while there was no controller never found the next one"},
-      {993, "", "a founder without a disk could not find a controller that came later"},
-      {9463, "", "the late answer of a process that was gone outlived the first words of the next"},
+      {993, "", "a founder that lost its disk could not find a controller that joined later"},
+      {9463, "", "a dead process's late response overrode its successor's first messages"},
       {4448, "", "a partition was closed with a batch proposed that was not in its log"},
-      {9436, "", "a log was compacted while it was being brought up from another one"},
-      {282, "", "two log starts in a row forgot producers"},
-      {372, "", "a copy of a log came without its producers"},
-      {1909, "", "a log dropped what producers had sent while their state was still being read"},
-      {16186, "", "a log dropped what its core did not know to be committed"},
-      {16379, "", "a log that took no writes stored producers as of entries that it lacked"},
-      {156, "", "a segment that a log had made by itself while it was copied was there twice"},
-      {67838, "", "who was taken out of a group in a newer term never knew its leader again"},
-      {1007, "", "a leader with a full disk was never known again"},
-      {40315, "", "a leader sent readers away who asked for what it had not written yet"},
-      {50861, "", "producers were read from a log that had been closed"},
+      {9436, "", "a log was compacted while it was being restored from another log"},
+      {282, "", "two consecutive log start changes lost producer state"},
+      {372, "", "a copy of a log arrived without its producer state"},
+      {1909, "", "a log dropped batches while the producer state was still loading"},
+      {16186, "", "a log dropped entries that its Raft core did not know to be committed"},
+      {16379, "", "a log that rejected writes stored producer state for entries that it lacked"},
+      {156, "", "a segment that a log created while it received a copy existed twice"},
+      {67838, "", "a replica that was removed in a newer term never learned the leader again"},
+      {1007, "", "a leader with a full disk remained unknown"},
+      {40315, "", "a leader rejected fetches for records that it had not written yet"},
+      {50861, "", "producer state was read from a log that had been closed"},
       {74094, "", "a replica that had been silent was read twice at once"},
-      {411, "", "who had left a group was named as its leader for ever"},
-      {208, "trims", "a leader waited for a read that nobody needed any more"},
+      {411, "", "a replica that had left a Raft group was reported as its leader forever"},
+      {208, "trims", "a leader waited for a read that was no longer needed"},
       {76, "trims", "an older metadata snapshot replaced a newer one"},
       {268, "trims", "a manifest lacked its members after a restart"},
-      {1034, "trims", "a leader just elected gave a manifest without members"},
-      {2359, "trims", "who had left a group voted in it by an older image"},
-      {119, "transactions", "a record behind its marker became part of the next transaction"},
+      {1034, "trims", "a newly elected leader sent a manifest without members"},
+      {2359, "trims", "a replica that had left a Raft group voted in it, using stale metadata"},
+      {119, "transactions",
+       "a record that arrived after its marker became part of the next transaction"},
       {2472, "transactions-mixed",
        "a transaction was open again once its marker was compacted away"},
-      {1035, "transactions", "a new leader gave the high watermark for the last stable offset"},
+      {1035, "transactions", "a new leader returned the high watermark as the last stable offset"},
   };
-  for (const Case& found : kFound) {
-    Options options = *Options::Draw(found.seed, found.profile);
+  for (const Case& regression : kRegressions) {
+    Options options = *Options::Draw(regression.seed, regression.profile);
     options.faults[static_cast<size_t>(Fault::kStale)] = false;
-    // What shows the others has none.
-    if (!found.profile.starts_with("transactions")) {
+    // The other bugs were found without transactions.
+    if (!regression.profile.starts_with("transactions")) {
       options.faults[static_cast<size_t>(Fault::kTransactions)] = false;
     }
     const Outcome outcome = sim::Run(options, false);
-    EXPECT_EQ(outcome.failure, "") << found.what;
+    EXPECT_EQ(outcome.failure, "") << regression.bug;
   }
 }
 
-TEST(FixedSeedsTest, EachWayToFindTheOthersFormsOneCluster) {
+TEST(FixedSeedsTest, EachDiscoveryMethodFormsOneCluster) {
   SetLogLevel(LogLevel::kOff);
   for (const std::string_view profile : {"zookeeper", "bootstrap", "controllers"}) {
     for (uint64_t seed = 1; seed <= 20; ++seed) {

@@ -53,7 +53,8 @@ std::string GroupClients::WrongIn(const GroupStore::Offsets& offsets, Term term)
     // Who led before cannot know what the next one has acknowledged.
     if (term < client.acked_in) continue;
     return absl::StrCat(options_.group, " has committed ", client.acked, " of partition ", i,
-                        " in term ", client.acked_in.value(), ", and ", offset, " is kept");
+                        " in term ", client.acked_in.value(), ", but the stored offset is ",
+                        offset);
   }
   return "";
 }
@@ -159,7 +160,7 @@ void GroupClients::TakeSync(Client& client, const SyncAnswer& answer) {
   const std::string& first = shares_.emplace(client.generation, share).first->second;
   if (share == first) return;
   world_.Fail(absl::StrCat(options_.group, ": generation ", client.generation,
-                           " was shared out twice, as ", first, " and as ", share));
+                           " has two assignments: ", first, " and ", share));
 }
 
 void GroupClients::Heartbeat(size_t number) {

@@ -73,7 +73,7 @@ void IdempotentClient::Take(const Unacked& batch, bool next, const Answer& answe
   const bool refused = ErrcOf(answer.result.status()) == Errc::kOutOfOrderSequence;
   if (refused && next && !oracle_.may_lose(answer.group)) {
     world_.Fail(absl::StrCat("group ", answer.group.value(), ": sequence ", batch.sequence,
-                             " is the next one, and is refused"));
+                             " is the next one, but was rejected"));
   }
   send_again_at_ = std::min(send_again_at_, world_.now() + kSoon);
 }

@@ -1,10 +1,10 @@
 // Checks that the members of an ISR are caught up. Each member has had the leader's log as of the
 // election, and everything that the leader had committed twice the lag limit ago.
 //
-// A replica counts with the best log that it has ever had: a leader cannot know at once that a
-// follower has lost its disk or its power.
+// A replica is judged by the most complete log that it has ever had, because a leader cannot know
+// immediately that a follower has lost its disk or its power.
 //
-// Threads: the world's one.
+// Threads: the world's.
 #pragma once
 
 #include <deque>
@@ -20,27 +20,27 @@ namespace garam::sim {
 
 class IsrCheck {
  public:
-  // `pauses`: processes may be stopped, and a stopped leader removes nobody.
+  // `pauses` means that processes may be paused. A paused leader cannot shrink its ISR.
   IsrCheck(World& world, bool pauses) : world_(world), pauses_(pauses) {}
 
-  // After a turn of `node`, for each of its open replicas.
+  // Call it for each open replica after an event loop iteration of `node`.
   void Check(NodeId node, const Replica& replica, Duration lag_max);
 
  private:
-  using Position = std::pair<Term, LogIndex>;  // Of an entry; ordered as votes order logs.
-  struct Seen {
-    Position best;  // The best end that the log has had.
-    // Of its latest leadership:
-    Term led;
-    Position required;                                  // Of every member.
-    std::deque<std::pair<MonoTime, Position>> commits;  // That are not required yet.
+  using Position = std::pair<Term, LogIndex>;  // Ordered as elections compare logs.
+  struct ReplicaState {
+    Position best;  // The highest last entry that the log has had.
+    // The state of the replica's latest term as leader:
+    Term leader_term;
+    Position required;                                  // Every ISR member must have it.
+    std::deque<std::pair<MonoTime, Position>> commits;  // Too recent to be required.
   };
 
-  void RaiseRequired(const raft::Core& core, Duration lag_max, Seen& seen) const;
+  void RaiseRequired(const raft::Core& core, Duration lag_max, ReplicaState& state) const;
 
   World& world_;
   const bool pauses_;
-  std::map<std::pair<NodeId, RaftGroupId>, Seen> seen_;
+  std::map<std::pair<NodeId, RaftGroupId>, ReplicaState> replicas_;
 };
 
 }  // namespace garam::sim

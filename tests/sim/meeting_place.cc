@@ -5,16 +5,16 @@
 
 namespace garam::sim {
 
-class MeetingPlace::Client final : public MeetingPoint {
+class FakeZooKeeper::Client final : public MeetingPoint {
  public:
-  Client(MeetingPlace& place, Endpoint& node) : place_(place), node_(node) {}
+  Client(FakeZooKeeper& server, Endpoint& node) : server_(server), node_(node) {}
 
   // The roster may be out of date by the time it arrives.
   void Visit(NodeIdentity self, Done done) override {
-    World& world = place_.world_;
+    World& world = server_.world_;
     const Duration delay =
         world.Chance(0.05) ? world.Between(Millis(100), Millis(2000)) : Millis(1);
-    world.After(delay, [&node = node_, life = node_.life(), roster = place_.Visit(self),
+    world.After(delay, [&node = node_, life = node_.life(), roster = server_.Visit(self),
                         done = std::move(done)]() mutable {
       if (!node.running() || node.life() != life) return;
       node.Deliver(0, [roster, done = std::move(done)]() mutable { std::move(done)(roster); });
@@ -22,24 +22,24 @@ class MeetingPlace::Client final : public MeetingPoint {
   }
 
  private:
-  MeetingPlace& place_;
+  FakeZooKeeper& server_;
   Endpoint& node_;
 };
 
-void MeetingPlace::Start() {
+void FakeZooKeeper::Start() {
   if (healed_) return;
   reachable_ = world_.Chance(0.7);
   world_.Trace(reachable_ ? "ZooKeeper is reachable" : "ZooKeeper is unreachable");
   world_.After(world_.Between(Millis(200), Millis(4000)), [this] { Start(); });
 }
 
-void MeetingPlace::Heal() { healed_ = reachable_ = true; }
+void FakeZooKeeper::Heal() { healed_ = reachable_ = true; }
 
-std::unique_ptr<MeetingPoint> MeetingPlace::Connect(Endpoint& node) {
+std::unique_ptr<MeetingPoint> FakeZooKeeper::Connect(Endpoint& node) {
   return std::make_unique<Client>(*this, node);
 }
 
-absl::StatusOr<Roster> MeetingPlace::Visit(const NodeIdentity& self) {
+absl::StatusOr<Roster> FakeZooKeeper::Visit(const NodeIdentity& self) {
   if (!reachable_) return absl::UnavailableError("no connection");
   if (std::ranges::count(registered_, self.node, &ListedNode::node) == 0) {
     registered_.push_back({self.node, self.control_address});

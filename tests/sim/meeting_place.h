@@ -1,6 +1,7 @@
-// A ZooKeeper for the simulated brokers: slow, and unreachable now and then.
+// A fake ZooKeeper for the simulated brokers. It is sometimes slow or unreachable.
 //
-// Threads: the world's one. Ownership: `world` outlives it, and it outlives its clients.
+// Threads:   the world's.
+// Ownership: `world` must outlive it, and it must outlive its clients.
 #pragma once
 
 #include <map>
@@ -13,14 +14,14 @@
 
 namespace garam::sim {
 
-class MeetingPlace {
+class FakeZooKeeper {
  public:
-  explicit MeetingPlace(World& world) : world_(world) {}
+  explicit FakeZooKeeper(World& world) : world_(world) {}
 
-  // Begins the outages; it may begin with one.
+  // Starts the random outages. The first one may begin immediately.
   void Start();
   void Heal();
-  // For the process that runs on `node` now.
+  // Returns a client for the current process of `node`.
   std::unique_ptr<MeetingPoint> Connect(Endpoint& node);
 
  private:

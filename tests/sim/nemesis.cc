@@ -59,7 +59,7 @@ void Nemesis::Do(Fault fault) {
     }
     case Fault::kPause:
       if (!node.running()) return;
-      world_.Trace(absl::StrCat("node ", node.id().value(), " is stopped for a while"));
+      world_.Trace(absl::StrCat("node ", node.id().value(), " is paused"));
       return node.PauseUntil(world_.now() + world_.Between(Millis(50), Millis(3000)));
     case Fault::kSlowDisk:
       if (!node.running()) return;
@@ -83,7 +83,8 @@ void Nemesis::Do(Fault fault) {
     case Fault::kStick: {
       const NodeId other = AnyNode().id();
       if (other == node.id()) return;
-      world_.Trace(absl::StrCat("node ", other.value(), " hears nothing from ", node.id().value()));
+      world_.Trace(
+          absl::StrCat("node ", other.value(), " receives nothing from ", node.id().value()));
       return network_.Stick(node.id(), other);
     }
     case Fault::kStop:
@@ -151,7 +152,7 @@ void Nemesis::LoseTheLatest() {
   }
   SimNode* behind = followers[world_.Below(followers.size())];
   SimNode* wiped = followers[behind == followers[0] ? 1 : 0];
-  world_.Trace(absl::StrCat("node ", behind->id().value(), " misses the latest"));
+  world_.Trace(absl::StrCat("node ", behind->id().value(), " misses the latest entries"));
   for (const SimNode* other : {leader, wiped}) network_.Cut(other->id(), behind->id());
   world_.After(world_.Between(Millis(30), Millis(250)), [this, leader, behind, wiped] {
     for (const SimNode* other : {leader, wiped}) network_.Heal(other->id(), behind->id());

@@ -116,7 +116,8 @@ void SimNode::Start() {
   absl::Status opened = folder.status();
   if (opened.ok()) opened = CheckForLostRows(files_, kv_, **folder, random_);
   if (!opened.ok()) {
-    if (!MayGiveUp()) env_.world.Fail(absl::StrCat("no start: ", opened.ToString()));
+    if (!MayGiveUp())
+      env_.world.Fail(absl::StrCat("a broker failed to start: ", opened.ToString()));
     ended_at_ = env_.world.now();
     return;
   }
@@ -167,9 +168,10 @@ void SimNode::OnSend(std::vector<GroupMessage>& messages) {
 }
 
 void SimNode::OnFatal(const absl::Status& reason, uint64_t life) {
-  env_.world.Trace(absl::StrCat("node ", id_.value(), " gives up: ", reason.ToString()));
+  env_.world.Trace(absl::StrCat("node ", id_.value(), " exits: ", reason.ToString()));
   if (!MayGiveUp()) {
-    return env_.world.Fail(absl::StrCat("node ", id_.value(), " gave up: ", reason.ToString()));
+    return env_.world.Fail(
+        absl::StrCat("node ", id_.value(), " exited unexpectedly: ", reason.ToString()));
   }
   // The process ends a bit later: nothing in the core may be destroyed from within.
   env_.world.After(Micros(1), [this, life] {
@@ -199,7 +201,7 @@ void SimNode::Close(Task stopped) {
                        if (down() || life_number_ != life) return;
                        env_.world.Trace(absl::StrCat("node ", id_.value(), " has stopped"));
                        if (!life_->pool.TakeJobs().empty())
-                         env_.world.Fail("work goes on after the core's stop");
+                         env_.world.Fail("jobs are still running after the broker has stopped");
                        End(false);
                        Ended();
                        // Nothing was left to be flushed: the machine may go off now.

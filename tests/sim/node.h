@@ -40,7 +40,7 @@ class SimNode final : public Endpoint {
     std::function<void(NodeId, bool power)> on_ended;
     std::function<void(NodeId)> on_wiped;
     SentHook on_send;
-    MeetingPlace& meeting_place;
+    FakeZooKeeper& meeting_place;
   };
 
   SimNode(Env env, NodeId id);

@@ -356,8 +356,7 @@ absl::StatusOr<Fault> FaultOf(std::string_view name) {
   for (size_t i = 0; i < kFaults; ++i) {
     if (kNames[i] == name) return static_cast<Fault>(i);
   }
-  return absl::InvalidArgumentError(
-      absl::StrCat("no class of faults is called ", std::string(name)));
+  return absl::InvalidArgumentError(absl::StrCat("unknown class of faults: ", std::string(name)));
 }
 
 Options Options::Draw(uint64_t seed) {
@@ -431,7 +430,7 @@ absl::StatusOr<Options> Options::Draw(uint64_t seed, std::string_view profile) {
     options.profile = known.name;
     return options;
   }
-  return absl::InvalidArgumentError(absl::StrCat("no profile is called ", std::string(profile)));
+  return absl::InvalidArgumentError(absl::StrCat("unknown profile: ", std::string(profile)));
 }
 
 std::vector<std::string_view> Profiles() {
@@ -446,9 +445,9 @@ std::string Options::ToString() const {
   };
   std::string text = absl::StrCat(
       nodes, " nodes, ", shards, " shards, ", topics, "x", partitions, " partitions on ", replicas,
-      ", mode ", unflushed ? "P" : "F", ", min.insync ", min_isr, ", links ", ms(link_delay),
-      " ms, disks ", ms(disk_latency), " ms, a produce every ", ms(produce_every),
-      " ms, a fault every ", ms(fault_every), " ms, values of ", value_bytes_max,
+      ", acknowledged ", unflushed ? "before" : "after", " fsync", ", min.insync ", min_isr,
+      ", links ", ms(link_delay), " ms, disks ", ms(disk_latency), " ms, a produce every ",
+      ms(produce_every), " ms, a fault every ", ms(fault_every), " ms, values of ", value_bytes_max,
       " bytes, segments of ", segment_bytes, " bytes and ", ms(segment_age), " ms, appends of ",
       append_bytes_max, " bytes in windows of ", inflight_bytes_max, ", for ", ms(length),
       " ms; faults:");

@@ -79,7 +79,7 @@ void Oracle::Check(NodeId node, const Replica& replica) {
       core.written_index() > core.last_index()) {
     Fail(node, group, "commit, durable, written and last index are out of order");
   }
-  if (core.term() < view.term) Fail(node, group, "the term has gone back");
+  if (core.term() < view.term) Fail(node, group, "the term decreased");
   view.term = core.term();
   CheckLog(node, group, core, view);
   view.durable = core.durable_index();
@@ -88,7 +88,7 @@ void Oracle::Check(NodeId node, const Replica& replica) {
   for (LogIndex index : std::exchange(asked_, {})) CheckAsked(node, group, core, index);
   if (group != kMetadataGroup && replica.log().start_offset() > truth_[group].asked) {
     Fail(node, group,
-         absl::StrCat("the log begins at ", replica.log().start_offset().value(),
+         absl::StrCat("the log starts at ", replica.log().start_offset().value(),
                       ", which is not committed"));
   }
   CheckInForce(node, group, core);
@@ -126,7 +126,8 @@ Term Oracle::TermOf(const raft::Core& core, const Truth& truth, const View& view
 void Oracle::CheckRestart(NodeId node, RaftGroupId group, const raft::Core& core, View& view) {
   if (rotten_.contains({node, group}) && core.in_doubt()) OnLeft(node, group);
   view.fresh = false;
-  if (core.term() < view.term_promised) Fail(node, group, "a promised term is forgotten");
+  if (core.term() < view.term_promised)
+    Fail(node, group, "a term that was sent to a peer is lost after a restart");
   const Truth& truth = truth_[group];
   LogIndex kept = view.after_power ? view.durable : view.written;
   // A copy took the place of the log as the process ended: it has nothing that is not committed.
@@ -135,8 +136,8 @@ void Oracle::CheckRestart(NodeId node, RaftGroupId group, const raft::Core& core
   for (LogIndex i(1); i <= kept && lossless; i = i + 1) {
     if (i > core.last_index()) {
       Fail(node, group,
-           absl::StrCat("the log ends at ", core.last_index().value(), " after a restart, ",
-                        kept.value(), " was there"));
+           absl::StrCat("the log ends at ", core.last_index().value(),
+                        " after a restart, but had entry ", kept.value()));
       break;
     }
     if (TermOf(core, truth, view, i) == view.terms[static_cast<size_t>(i.value() - 1)]) continue;
@@ -199,14 +200,15 @@ raft::Configuration Oracle::MembersIn(const LogEntry& entry) {
 // members only when the last is committed.
 void Oracle::CheckConfiguration(NodeId node, RaftGroupId group, const raft::Core& core,
                                 LogIndex index) {
-  if (core.configuration_index() < index) Fail(node, group, "a configuration is not in force");
+  if (core.configuration_index() < index)
+    Fail(node, group, "the latest configuration is not in effect");
   if (!core.is_leader() || core.terms().TermAt(index) != core.term()) return;
   for (LogIndex i = index - 1; i > core.commit_index(); i = i - 1) {
     if (core.tail().Has(i) && core.tail().At(i).kind == EntryKind::kConfiguration) {
       if (MembersIn(core.tail().At(i)) == MembersIn(core.tail().At(index))) return;
       Fail(node, group,
            absl::StrCat("configurations ", i.value(), " and ", index.value(),
-                        " are both not committed"));
+                        " are both uncommitted"));
     }
   }
 }
@@ -217,7 +219,7 @@ void Oracle::CheckMatches(NodeId node, RaftGroupId group, const raft::Core& core
     Match& seen = view.matches[peer];
     const bool same = seen.term == core.term() && seen.session == progress.session;
     if (same && (progress.written < seen.written || progress.durable < seen.durable)) {
-      Fail(node, group, absl::StrCat("the match of node ", peer.value(), " has gone back"));
+      Fail(node, group, absl::StrCat("the match index of node ", peer.value(), " decreased"));
     }
     seen = {core.term(), progress.session, progress.written, progress.durable};
   }
@@ -230,21 +232,22 @@ void Oracle::CheckInForce(NodeId node, RaftGroupId group, const raft::Core& core
   const auto at = static_cast<size_t>(index.value() - 1);
   const std::vector<Entry>& committed = truth_[group].committed;
   if (at < committed.size() && committed[at].kind != EntryKind::kConfiguration) {
-    Fail(node, group, absl::StrCat("entry ", index.value(), " is no configuration, yet in force"));
+    Fail(node, group,
+         absl::StrCat("entry ", index.value(), " is in effect as a configuration, but is not one"));
   }
 }
 
 // State machine safety: nobody commits two different entries at one index.
 void Oracle::CheckCommit(NodeId node, RaftGroupId group, const raft::Core& core, View& view) {
   const LogIndex commit = core.commit_index();
-  if (commit < view.commit) Fail(node, group, "the commit index has gone back");
+  if (commit < view.commit) Fail(node, group, "the commit index decreased");
   Truth& truth = truth_[group];
   for (LogIndex i = view.commit + 1; i <= commit; i = i + 1) {
     if (i > frontier(group)) {
       Commit(node, group, core, i);
     } else if (truth.committed[static_cast<size_t>(i.value() - 1)].term !=
                TermOf(core, truth, view, i)) {
-      Fail(node, group, absl::StrCat("commits another entry at ", i.value()));
+      Fail(node, group, absl::StrCat("commits a conflicting entry at index ", i.value()));
     }
     if (world_.failed()) return;
   }
@@ -256,20 +259,21 @@ void Oracle::Commit(NodeId node, RaftGroupId group, const raft::Core& core, LogI
   const Term term = TermOf(core, truth, views_[{node, group}], index);
   auto seen = truth.seen.find(Key(index, term));
   if (seen == truth.seen.end()) {
-    return Fail(node, group, absl::StrCat("commits entry ", index.value(), " that nobody wrote"));
+    return Fail(node, group,
+                absl::StrCat("commits entry ", index.value(), " that no replica has written"));
   }
   Entry& entry = seen->second;
   entry.committed_in = core.term();
   if (entry.kind == EntryKind::kBatch) {
     if (entry.base_offset != truth.end_offset) {
       return Fail(node, group,
-                  absl::StrCat("offset ", entry.base_offset.value(), " follows ",
-                               truth.end_offset.value()));
+                  absl::StrCat("commits offset ", entry.base_offset.value(),
+                               ", but the next offset is ", truth.end_offset.value()));
     }
     CheckSequence(node, group, index, entry);
     truth.index_of[entry.base_offset] = truth.committed.size();
     truth.end_offset = entry.next_offset;
-    truth.transactions.Take(entry.sent, entry.value);
+    truth.transactions.Apply(entry.sent, entry.value);
     if (world_.tracing() && entry.sent.step != TransactionStep::kNone) {
       static constexpr std::array kSteps = {"", "value ", "commit ", "abort "};
       world_.Trace(absl::StrCat("group ", group.value(), " has at ", entry.base_offset.value(), " ",
@@ -296,7 +300,7 @@ void Oracle::CheckSequence(NodeId node, RaftGroupId group, LogIndex index, const
   if (sender.known && sent.epoch < sender.epoch) {
     Fail(node, group,
          absl::StrCat("epoch ", sent.epoch, " of producer ", sent.producer_id,
-                      " is committed behind its epoch ", sender.epoch));
+                      " is committed after its epoch ", sender.epoch));
   }
   if (sent.epoch != sender.epoch) sender = {sent.epoch, 0, index, true};
   sender.last = index;
@@ -305,8 +309,8 @@ void Oracle::CheckSequence(NodeId node, RaftGroupId group, LogIndex index, const
       sender.known ? sent.base_sequence == sender.next : sent.base_sequence <= sender.next;
   if (!fits) {
     Fail(node, group,
-         absl::StrCat("sequence ", sent.base_sequence, " of a producer is committed, ", sender.next,
-                      " was the next one"));
+         absl::StrCat("sequence ", sent.base_sequence,
+                      " of a producer is committed, but the next one was ", sender.next));
   }
   sender.next = sent.base_sequence + sent.last_offset_delta + 1;
   sender.known = true;
@@ -346,7 +350,7 @@ void Oracle::CheckQuorum(NodeId node, RaftGroupId group, const raft::Core& core,
       !is_quorum(before.configuration, before.configuration_index)) {
     Fail(node, group,
          absl::StrCat("entry ", index.value(), " of term ", term.value(),
-                      " is committed, and not on a quorum of disks"));
+                      " is committed, but not on a quorum of disks"));
   }
 }
 
@@ -358,8 +362,8 @@ void Oracle::CheckRole(NodeId node, RaftGroupId group, const raft::Core& core, V
   auto [leader, added] = truth.leaders.try_emplace(core.term(), node);
   if (leader->second != node) {
     return Fail(node, group,
-                absl::StrCat("term ", core.term().value(), " has two leaders, ",
-                             leader->second.value(), " is the other"));
+                absl::StrCat("term ", core.term().value(), " has two leaders; the other is node ",
+                             leader->second.value()));
   }
   if (before == raft::Role::kLeader && !added) return;
   world_.Trace(absl::StrCat("node ", node.value(), " leads group ", group.value(), " in term ",
@@ -418,8 +422,8 @@ void Oracle::OnSend(NodeId node, const GroupMessage& message, storage::KvStore& 
   if (state.ok() && state->has_value()) stored = (*state)->term;
   if (term > stored) {
     Fail(node, message.group,
-         absl::StrCat("a message of term ", term.value(), " leaves, ", stored.value(),
-                      " is on the disk"));
+         absl::StrCat("sends a message of term ", term.value(), ", but the stored term is ",
+                      stored.value()));
   }
 }
 
@@ -429,7 +433,8 @@ void Oracle::OnWitness(NodeId node, const GroupMessage& message, storage::KvStor
   const WitnessState state = row.ok() ? row->value_or(WitnessState()) : WitnessState();
   if (const auto* vote = std::get_if<raft::WitnessVoteReply>(&message.message)) {
     if (!vote->granted || vote->pre) return;
-    if (state.hard_state.term < vote->term) Fail(node, message.group, "a vote that is not stored");
+    if (state.hard_state.term < vote->term)
+      Fail(node, message.group, "the witness sends a vote that it has not stored");
     if (state.hard_state.term != vote->term) return;
     // A witness and a replica of the same node each have a vote.
     constexpr int32_t kWitnesses = 1000;
@@ -439,7 +444,8 @@ void Oracle::OnWitness(NodeId node, const GroupMessage& message, storage::KvStor
     const std::pair said(told->term, told->configuration_index);
     if (told->configuration_index == LogIndex(0)) return;
     if (std::pair(state.told_term, state.told_index) < said) {
-      Fail(node, message.group, "a replication set that is not stored");
+      Fail(node, message.group,
+           "the witness acknowledges a replication set that it has not stored");
     }
     told_[{node, message.group}] = std::max(told_[{node, message.group}], said);
   }
@@ -483,7 +489,7 @@ void Oracle::OnAcked(RaftGroupId group, Offset offset, uint64_t value, int min_i
   if (found == truth.index_of.end() || truth.committed[found->second].value != value) {
     return world_.Fail(absl::StrCat(
         "group ", group.value(), ": value ", value, " is acknowledged at offset ", offset.value(),
-        ", and not committed there; committed is up to ", truth.end_offset.value()));
+        ", but not committed there; the committed offsets end at ", truth.end_offset.value()));
   }
   truth.acked[offset] = value;
   if (!durable_counts(group) && !lost_power_.empty()) return;
@@ -498,30 +504,30 @@ void Oracle::OnAcked(RaftGroupId group, Offset offset, uint64_t value, int min_i
   }
   if (have < min_isr) {
     world_.Fail(absl::StrCat("group ", group.value(), ": offset ", offset.value(),
-                             " is acknowledged and on ", have, " disks only"));
+                             " is acknowledged, but on only ", have, " disks"));
   }
 }
 
 void Oracle::OnRead(RaftGroupId group, Offset offset, uint64_t value, Offset high_watermark) {
   Truth& truth = truth_[group];
   if (high_watermark > truth.end_offset || offset >= truth.end_offset) {
-    return world_.Fail(absl::StrCat("group ", group.value(), ": a read shows offset ",
-                                    offset.value(), " and high watermark ", high_watermark.value(),
-                                    ", committed is up to ", truth.end_offset.value()));
+    return world_.Fail(absl::StrCat(
+        "group ", group.value(), ": a read shows offset ", offset.value(), " and high watermark ",
+        high_watermark.value(), ", but the committed offsets end at ", truth.end_offset.value()));
   }
   auto found = truth.index_of.find(offset);
   const bool dropped = options_.compacted && value == 0;
   if (found == truth.index_of.end() ||
       (truth.committed[found->second].value != value && !dropped)) {
     world_.Fail(absl::StrCat("group ", group.value(), ": offset ", offset.value(),
-                             " is read with value ", value, ", another one was committed"));
+                             " is read with value ", value, ", but another value was committed"));
   }
 }
 
 void Oracle::OnReadCommitted(RaftGroupId group, const ReadResult& read) {
   if (may_lose(group)) return;
   const Truth& truth = truth_[group];
-  const std::string wrong = truth.transactions.WrongIn(read, truth.end_offset);
+  const std::string wrong = truth.transactions.ViolationIn(read, truth.end_offset);
   if (!wrong.empty()) world_.Fail(absl::StrCat("group ", group.value(), ": ", wrong));
 }
 

@@ -105,7 +105,7 @@ class Oracle {
   // By offset, and whether each was acknowledged.
   const std::map<Offset, uint64_t>& acked(RaftGroupId group) { return truth_[group].acked; }
   size_t committed_entries() const { return committed_entries_; }
-  const TransactionTruth& transactions(RaftGroupId group) { return truth_[group].transactions; }
+  const TransactionModel& transactions(RaftGroupId group) { return truth_[group].transactions; }
 
   // Every open replica of `group` has all that is committed and nothing else.
   bool Settled(NodeId node, RaftGroupId group) const;
@@ -168,7 +168,7 @@ class Oracle {
     std::map<Offset, uint64_t> acked;
     std::map<Offset, size_t> index_of;  // Into `committed`, by base offset.
     std::map<int64_t, Sender> senders;  // By producer.
-    TransactionTruth transactions;
+    TransactionModel transactions;
     Offset end_offset;
     LogIndex compact_before;  // The highest that a leader has given out.
     Offset may_start;         // The log begins here at most,

@@ -1,4 +1,4 @@
-// What logs may drop: by compaction, by retention, and for clients that delete records.
+// The oracle's checks of compaction, retention and DeleteRecords.
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
@@ -23,17 +23,17 @@ std::vector<KeyChange> KeyChangesIn(std::string_view batch) {
   return changes;
 }
 
-// Below what a leader has given out, and what is committed, but nothing else.
+// A log may be compacted only below the bound that a leader has announced.
 void Oracle::CheckCompaction(NodeId node, const Replica& replica, const View& view) {
   const raft::Core& core = replica.core();
   LogIndex& bound = truth_[replica.group()].compact_before;
-  // It may have led, and said so, in this turn only.
+  // The replica may have been the leader, and announced a bound, only during this iteration.
   if (core.is_leader() || view.role == raft::Role::kLeader)
     bound = std::max(bound, core.compact_before());
   const LogIndex whole_from = replica.log().whole_from();
   if (whole_from <= std::max(bound, LogIndex(1)) || replica.group() == kMetadataGroup) return;
   Fail(node, replica.group(),
-       absl::StrCat("is compacted up to ", whole_from.value(), ", its leaders said ",
+       absl::StrCat("is compacted up to ", whole_from.value(), ", but its leaders allowed only ",
                     bound.value()));
 }
 
@@ -41,62 +41,64 @@ void Oracle::CheckLive(NodeId node, RaftGroupId group, const std::map<std::strin
   std::map<std::string, Offset> expected;
   const Truth& truth = truth_[group];
   for (const Entry& entry : truth.committed) {
-    if (truth.transactions.FateOf(entry.base_offset) == Fate::kAborted) continue;
+    if (truth.transactions.StatusOf(entry.base_offset) == BatchStatus::kAborted) continue;
     for (const KeyChange& change : entry.changes) change.ApplyTo(expected);
   }
   if (live == expected) return;
-  std::string what;
+  std::string differences;
   for (const auto& [key, offset] : expected) {
     const auto found = live.find(key);
     if (found != live.end() && found->second == offset) continue;
-    absl::StrAppend(&what, " ", key, " at ", found == live.end() ? -1 : found->second.value(),
-                    " not ", offset.value());
+    absl::StrAppend(&differences, " ", key, " at ",
+                    found == live.end() ? -1 : found->second.value(), " not ", offset.value());
   }
   for (const auto& [key, offset] : live) {
-    if (!expected.contains(key)) absl::StrAppend(&what, " ", key, " is back at ", offset.value());
+    if (!expected.contains(key))
+      absl::StrAppend(&differences, " ", key, " reappeared at ", offset.value());
   }
-  Fail(node, group, absl::StrCat("the last values differ:", what));
+  Fail(node, group, absl::StrCat("the latest values of these keys are wrong:", differences));
 }
 
 void Oracle::CheckStart(RaftGroupId group, Offset start) {
   const Truth& truth = truth_[group];
   if (start >= truth.starts && start <= truth.may_start) return;
-  world_.Fail(absl::StrCat("group ", group.value(), ": the log begins at ", start.value(),
-                           ", it should between ", truth.starts.value(), " and ",
+  world_.Fail(absl::StrCat("group ", group.value(), ": the log starts at ", start.value(),
+                           ", but should start between ", truth.starts.value(), " and ",
                            truth.may_start.value()));
 }
 
-// Nobody asks for a log start above what is committed; and what is below it was deleted by a
-// client, or is past its retention.
+// A proposed log start offset must not exceed the committed offsets. The records below it must have
+// been deleted by a client, or be past their retention.
 void Oracle::CheckAsked(NodeId node, RaftGroupId group, const raft::Core& core, LogIndex index) {
   Truth& truth = truth_[group];
   const Offset start = truth.seen.at(Key(index, core.terms().TermAt(index))).start;
-  world_.Trace(absl::StrCat("node ", node.value(), ", group ", group.value(), " is to begin at ",
-                            start.value()));
+  world_.Trace(absl::StrCat("node ", node.value(), ", group ", group.value(),
+                            " proposes log start ", start.value()));
   if (start > truth.end_offset) {
     return Fail(node, group,
-                absl::StrCat("is to begin at ", start.value(), ", committed is up to ",
-                             truth.end_offset.value()));
+                absl::StrCat("proposes log start ", start.value(),
+                             ", but the committed offsets end at ", truth.end_offset.value()));
   }
   if (start <= truth.may_start) return;
   if (start > truth.transactions.StableEnd(truth.end_offset)) {
     return Fail(node, group,
-                absl::StrCat("is to begin at ", start.value(), ", above an open transaction"));
+                absl::StrCat("proposes log start ", start.value(), ", above an open transaction"));
   }
   if (!MayGo(group, core, index, start)) {
     return Fail(node, group,
-                absl::StrCat("is to begin at ", start.value(), ", which drops what is to stay"));
+                absl::StrCat("proposes log start ", start.value(),
+                             ", which drops records that must be retained"));
   }
   Raise(truth.may_start, start);
 }
 
-// By retention, when the entry at `index` was made.
+// True if retention allowed this log start offset when the entry at `index` was created.
 bool Oracle::MayGo(RaftGroupId group, const raft::Core& core, LogIndex index, Offset start) {
   Truth& truth = truth_[group];
   const int64_t now_ms = kWallStartMs + world_.now_us() / 1000;
-  bool old = options_.retention_ms >= 0;
+  bool is_expired = options_.retention_ms >= 0;
   int64_t kept = kAroundSegment;
-  // Above its own commit, the log of a leader that was deposed unheard is not the one committed.
+  // Above its commit index, a deposed leader's log may differ from the committed one.
   const LogIndex same = std::min(frontier(group), core.commit_index());
   for (LogIndex i(1); i < index; i = i + 1) {
     const Entry* entry = nullptr;
@@ -107,12 +109,13 @@ bool Oracle::MayGo(RaftGroupId group, const raft::Core& core, LogIndex index, Of
       entry = &seen->second;
     }
     if (entry == nullptr) continue;
-    const bool goes = entry->kind == EntryKind::kBatch && entry->next_offset <= start;
-    const bool gone = goes && entry->next_offset <= truth.may_start;
-    kept = goes ? kAroundSegment : kept + entry->bytes;
-    if (goes && !gone && now_ms - entry->max_timestamp_ms <= options_.retention_ms) old = false;
+    const bool is_dropped = entry->kind == EntryKind::kBatch && entry->next_offset <= start;
+    const bool was_dropped = is_dropped && entry->next_offset <= truth.may_start;
+    kept = is_dropped ? kAroundSegment : kept + entry->bytes;
+    if (is_dropped && !was_dropped && now_ms - entry->max_timestamp_ms <= options_.retention_ms)
+      is_expired = false;
   }
-  return old || (options_.retention_bytes >= 0 && kept >= options_.retention_bytes);
+  return is_expired || (options_.retention_bytes >= 0 && kept >= options_.retention_bytes);
 }
 
 }  // namespace garam::sim

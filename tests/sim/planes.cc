@@ -47,7 +47,7 @@ void Planes::Ask(NodeId node, Duration timeout, Call call,
         });
       },
       [finish](bool refused) {
-        finish(MakeError(refused ? kRefused : Errc::kTimedOut, "no answer"));
+        finish(MakeError(refused ? kRefused : Errc::kTimedOut, "no response"));
       });
 }
 

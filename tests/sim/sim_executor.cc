@@ -96,18 +96,14 @@ void SimPool::Submit(Task job) {
   jobs_.emplace(number, std::move(job));
   const MonoTime done =
       std::max(world_.now(), stalled_until_) + Micros(20) + world_.Around(latency_);
-  world_.At(done, [this, weak = std::weak_ptr<bool>(alive_), number] {
-    if (!weak.expired()) RunJob(number);
-  });
+  world_.At(done, lifetime_.Guard([this, number] { RunJob(number); }));
 }
 
 void SimPool::RunJob(uint64_t number) {
   auto found = jobs_.find(number);
   if (found == jobs_.end()) return;
   if (world_.now() < stalled_until_) {
-    world_.At(stalled_until_, [this, weak = std::weak_ptr<bool>(alive_), number] {
-      if (!weak.expired()) RunJob(number);
-    });
+    world_.At(stalled_until_, lifetime_.Guard([this, number] { RunJob(number); }));
     return;
   }
   Task job = std::move(found->second);

@@ -13,6 +13,7 @@
 
 #include "common/clock.h"
 #include "common/executor.h"
+#include "common/lifetime.h"
 #include "common/timer_queue.h"
 #include "tests/sim/world.h"
 
@@ -94,7 +95,7 @@ class SimPool final : public BlockingPool {
   MonoTime stalled_until_{};
   uint64_t last_job_ = 0;
   std::map<uint64_t, Task> jobs_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace garam::sim

@@ -152,7 +152,7 @@ class Simulation {
         return;
       }
       world_.Fail(absl::StrCat("group ", core.group().value(), ": node ", other.id().value(),
-                               " is in the ISR, and could not take over"));
+                               " is in the ISR, but could not be elected"));
     });
   }
 
@@ -198,7 +198,8 @@ class Simulation {
     if (vote == nullptr && told == nullptr) return;
     const Incarnation speaks_for = vote != nullptr ? vote->from : told->from;
     if (speaks_for == At(from).core().identity().incarnation) return;
-    world_.Fail(absl::StrCat("node ", from.value(), " speaks for a witness that it was before"));
+    world_.Fail(
+        absl::StrCat("node ", from.value(), " responds as the witness of an earlier incarnation"));
   }
 
   void OnSend(NodeId from, const GroupMessage& message) {
@@ -209,7 +210,7 @@ class Simulation {
 
   // Where every replica of every node stands.
   void TraceState() {
-    static constexpr const char* kRoles[] = {"follows", "asks", "stands", "leads"};
+    static constexpr const char* kRoles[] = {"follower", "pre-candidate", "candidate", "leader"};
     auto list = [](const std::vector<raft::Member>& members) {
       std::string text;
       for (const raft::Member& member : members) absl::StrAppend(&text, " ", member.node.value());
@@ -274,7 +275,7 @@ class Simulation {
     if (looks * kWatch > kAloneMax) {
       TraceState();
       world_.Fail(absl::StrCat("node ", node.id().value(), ", group ", core.group().value(),
-                               ": leads for seconds without a quorum that it could hear"));
+                               ": has led for seconds without a reachable quorum"));
     }
   }
 
@@ -283,8 +284,8 @@ class Simulation {
     const std::string id = node.core().identity().cluster_id;
     if (cluster_id_.empty()) cluster_id_ = id;
     if (id.empty() || id == cluster_id_) return;
-    world_.Fail(absl::StrCat("node ", node.id().value(), " is in cluster ", id, ", ", cluster_id_,
-                             " was formed before"));
+    world_.Fail(absl::StrCat("node ", node.id().value(), " is in cluster ", id, ", but cluster ",
+                             cluster_id_, " was formed earlier"));
   }
 
   void WatchIsr(const Workload::Target& target) {
@@ -299,7 +300,7 @@ class Simulation {
         continue;
       }
       world_.Fail(absl::StrCat(target.topic, "-", target.partition, ": node ", member.value(),
-                               " is long dead and still in the ISR"));
+                               " has long been dead, but is still in the ISR"));
     }
   }
 
@@ -311,7 +312,7 @@ class Simulation {
       const MonoTime look = world_.now() + kLook;
       if (look > end) {
         TraceState();
-        return world_.Fail(absl::StrCat(what, " does not come about; ", missing_));
+        return world_.Fail(absl::StrCat("timed out waiting for ", what, "; ", missing_));
       }
       while (world_.RunNext(look)) {
       }
@@ -333,15 +334,14 @@ class Simulation {
       missing_ = transactions_.Waiting();
       return missing_.empty();
     };
-    Await("an end of every transaction", ended, CatchUpTime());
+    Await("every transaction to end", ended, CatchUpTime());
     // A record that was on its way may have opened one again.
     Await(
-        "a cluster with all its replicas equal", [&] { return ended() && Settled(); },
-        CatchUpTime());
+        "all replicas to be equal", [&] { return ended() && Settled(); }, CatchUpTime());
     healed_ms_ = std::chrono::duration_cast<Millis>(world_.now() - healed).count();
     for (const Workload::Target& target : workload_.targets()) CompareProducers(target);
     if (!world_.failed() && options_.has(Fault::kTransactions)) {
-      const std::string wrong = transactions_.Wrong();
+      const std::string wrong = transactions_.Violation();
       if (!wrong.empty()) world_.Fail(wrong);
     }
     size_t written = 0;
@@ -359,7 +359,7 @@ class Simulation {
     Await(
         "a read of every partition", [&] { return read == workload_.targets().size(); },
         2 * entries * options_.disk_latency);
-    Await("on every replica what groups were told", [this] {
+    Await("every replica to have the acknowledged offset commits", [this] {
       missing_ = client_groups_.WrongAnywhere();
       return missing_.empty();
     });
@@ -383,7 +383,7 @@ class Simulation {
       absl::StrAppend(&text, " ", producer.id, " in epoch ", producer.epoch, " up to ",
                       producer.last_sequence, " in entry ", producer.last_index.value());
     });
-    return text.empty() ? " nobody" : text;
+    return text.empty() ? " none" : text;
   }
 
   // What a leader would hold a producer to must not depend on who leads.
@@ -409,8 +409,8 @@ class Simulation {
       if (!first) first = {state, text};
       if (first->first == state) continue;
       world_.Fail(absl::StrCat(target.topic, "-", target.partition, ": node ", node->id().value(),
-                               " remembers other producers than those before it:", text,
-                               "; they remember:", first->second));
+                               " has other producer state than the previous replicas:", text,
+                               "; they have:", first->second));
     }
   }
 
@@ -444,8 +444,9 @@ class Simulation {
   }
 
   bool Settled() {
-    if (!workload_.settled()) return Missing("an idempotent producer waits");
-    if (!client_groups_.settled()) return Missing("a group waits:" + client_groups_.Waiting());
+    if (!workload_.settled()) return Missing("an idempotent producer is still waiting");
+    if (!client_groups_.settled())
+      return Missing("these groups have not settled:" + client_groups_.Waiting());
     for (const auto& node : nodes_) {
       if (!node->ready())
         return Missing(absl::StrCat("node ", node->id().value(), " is not ready"));
@@ -462,12 +463,12 @@ class Simulation {
     if (leader == nullptr) return Missing(name + " has no leader");
     for (const auto& node : nodes_) {
       auto topic = node->core().image()->FindTopic(target.topic);
-      if (topic == nullptr) return Missing(name + " is not known everywhere");
+      if (topic == nullptr) return Missing(name + " is not known to every broker");
       if (!topic->partitions[static_cast<size_t>(target.partition)].target.empty()) {
-        return Missing(name + " is still being moved");
+        return Missing(name + " is still being reassigned");
       }
       const PartitionState state = node->core().StateOf(*topic, target.partition);
-      if (state.leader == kNoNode) return Missing(name + ": not everybody knows the leader");
+      if (state.leader == kNoNode) return Missing(name + ": not every broker knows the leader");
       if (state.isr.size() != state.replicas.size()) {
         const auto numbers = [](std::string* out, NodeId member) {
           absl::StrAppend(out, member.value());
@@ -481,7 +482,8 @@ class Simulation {
         return Missing(absl::StrCat(name, " is behind on node ", node->id().value()));
       }
       if (here.ok() && StartOf(**here) != leader->start_offset()) {
-        return Missing(absl::StrCat(name, " begins elsewhere on node ", node->id().value()));
+        return Missing(
+            absl::StrCat(name, " has a different log start offset on node ", node->id().value()));
       }
     }
     return true;
@@ -490,7 +492,7 @@ class Simulation {
   Options options_;
   World world_;
   Network network_;
-  MeetingPlace meeting_place_{world_};
+  FakeZooKeeper meeting_place_{world_};
   Oracle oracle_;
   std::vector<std::unique_ptr<SimNode>> nodes_;
   Workload workload_;

@@ -8,10 +8,10 @@
 namespace garam::sim {
 namespace {
 
-constexpr Duration kFreshMost = Millis(1500);
-constexpr Duration kStaleLeast = Millis(1000);
-constexpr Duration kStaleMost = Millis(8000);
-constexpr Duration kTopicLook = Millis(50);
+constexpr Duration kFreshMax = Millis(1500);
+constexpr Duration kStaleMin = Millis(1000);
+constexpr Duration kStaleMax = Millis(8000);
+constexpr Duration kTopicPollInterval = Millis(50);
 
 }  // namespace
 
@@ -21,13 +21,13 @@ void StaleMetadata::Stop() {
 }
 
 void StaleMetadata::BeginSoon() {
-  world_.After(world_.Between(Millis(100), kFreshMost), [this] {
+  world_.After(world_.Between(Millis(100), kFreshMax), [this] {
     if (!stopped_) Begin();
   });
 }
 
 void StaleMetadata::Begin() {
-  const auto partition = static_cast<int32_t>(world_.Below(TransactionDoor::kPartitions));
+  const auto partition = static_cast<int32_t>(world_.Below(TransactionGateway::kPartitions));
   SimNode* node = workload_.BelievedLeader({std::string(kTransactionsTopic), partition});
   if (node == nullptr || node->core().controller() == node->id()) return BeginSoon();
   world_.Trace(absl::StrCat("node ", node->id().value(), " receives no metadata"));
@@ -36,13 +36,13 @@ void StaleMetadata::Begin() {
   const std::string topic = absl::StrCat("new", ++topics_);
   workload_.EnsureTopic(topic, 1);
   UseOnceCreated(topic);
-  world_.After(world_.Between(kStaleLeast, kStaleMost), [this] {
+  world_.After(world_.Between(kStaleMin, kStaleMax), [this] {
     End();
     BeginSoon();
   });
 }
 
-// Streams lose no single messages: the peers learn of the loss when their connections break.
+// A stream never loses single messages, so reset the connections to let the peers recover.
 void StaleMetadata::End() {
   SimNode* node = std::exchange(stale_, nullptr);
   if (node == nullptr) return;
@@ -58,12 +58,12 @@ void StaleMetadata::UseOnceCreated(const std::string& topic) {
   for (const auto& node : nodes_) {
     const auto created = node->running() ? node->core().image()->FindTopic(topic) : nullptr;
     if (created == nullptr) continue;
-    // Until its first leader has seated the witness, it does not survive the loss of a disk.
+    // The partition cannot survive a lost disk until its first leader has added the witness.
     const bool needs_witness = created->partitions[0].replicas.size() % 2 == 0;
     if (needs_witness && workload_.LeaderOf({topic, 0}) == nullptr) break;
     return workload_.AddTarget({topic, 0});
   }
-  world_.After(kTopicLook, [this, topic] { UseOnceCreated(topic); });
+  world_.After(kTopicPollInterval, [this, topic] { UseOnceCreated(topic); });
 }
 
 }  // namespace garam::sim

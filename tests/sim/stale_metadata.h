@@ -1,8 +1,9 @@
-// Brokers with stale metadata. Now and then a transaction coordinator's broker receives no entries
-// of group 0 for some seconds, while all else works. Meanwhile a topic is created, and
-// transactions write to it.
+// Injects stale metadata. From time to time, a transaction coordinator's broker receives no entries
+// of the metadata log for some seconds, while everything else works. Meanwhile a topic is created,
+// and transactions write to it.
 //
-// Threads: the world's one. Ownership: what it is given outlives it.
+// Threads:   the world's.
+// Ownership: the constructor's arguments must outlive it.
 #pragma once
 
 #include <memory>

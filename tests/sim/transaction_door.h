@@ -1,9 +1,11 @@
-// How transactional clients get to the brokers, as the handlers of the Kafka protocol do it: a
-// write first has its partition belong to the transaction, and is appended some time after that.
-// Some writes arrive a second time, late, as on a connection that the client has given up.
+// Stands in for the Kafka request handlers of transactional clients. A write first adds its
+// partition to the transaction, or verifies that it was added, and is appended some time later.
+// Some writes arrive a second time, late, as they can on a connection that the client has
+// abandoned.
 //
-// Threads: the world's one. Ownership: what it is given outlives it.
-// Errors:  nothing at all comes of a request that is lost, or whose answer is; else Errc in Status.
+// Threads:   the world's.
+// Ownership: the constructor's arguments must outlive it.
+// Errors:    an Errc in the Status. If a request or its response is lost, no callback runs.
 #pragma once
 
 #include <functional>
@@ -23,32 +25,32 @@
 
 namespace garam::sim {
 
-class TransactionDoor {
+class TransactionGateway {
  public:
-  // Of each internal topic.
+  // The number of partitions of each internal topic.
   static constexpr int kPartitions = 2;
 
-  // Who writes, and whether its writes add their partitions themselves (KIP-890).
+  // A transactional producer. With `adds_partitions`, its writes add their partitions (KIP-890).
   struct Writer {
     std::string id{};
     ProducerIdentity producer{};
-    bool adds = false;
+    bool adds_partitions = false;
   };
 
-  TransactionDoor(World& world, Workload& workload) : world_(world), workload_(workload) {}
+  TransactionGateway(World& world, Workload& workload) : world_(world), workload_(workload) {}
 
-  // The partition that coordinates the id, or the group.
+  // The internal partition that coordinates a transactional id, or a group.
   static Workload::Target CoordinatorOf(const std::string& id);
   static Workload::Target GroupCoordinatorOf(const std::string& group);
 
-  // `work` runs where the id is believed to be coordinated.
+  // Runs `work` on the broker that the client believes to be the coordinator of `id`.
   void Coordinate(const std::string& id, std::function<void(TransactionCoordinator&)> work);
   void Write(const Writer& writer, const Workload::Target& target, const Bytes& batch,
              const IdempotentClient::Done& done);
   using StatusDone = std::function<void(absl::Status)>;
   void CommitOffset(const Writer& writer, const std::string& group, Offset offset, StatusDone done);
-  // What the group has committed; -1: nothing yet. kCoordinatorLoading while a transaction that is
-  // open commits something (KIP-447).
+  // Returns the group's committed offset, or -1 if it has none. Fails with kCoordinatorLoading
+  // while an open transaction has a pending offset (KIP-447).
   using OffsetDone = std::function<void(absl::StatusOr<Offset>)>;
   void FetchOffset(const std::string& group, const OffsetDone& done);
 
@@ -57,8 +59,8 @@ class TransactionDoor {
 
   void SendWrite(const Writer& writer, const Workload::Target& target, const Bytes& batch,
                  const IdempotentClient::Done& done);
-  void AnswerOffset(Partition& partition, const std::string& group, const absl::Status& leads,
-                    const OffsetDone& done);
+  void RespondWithOffset(Partition& partition, const std::string& group,
+                         const absl::Status& leadership, const OffsetDone& done);
   void Join(SimNode& at, const std::shared_ptr<Partition>& partition, const Writer& writer,
             int32_t base_sequence, PermitDone done);
 

@@ -1,9 +1,9 @@
-// What transactional clients have written and were told, held against what became of it. Each of
-// them copies an input that has no end: every record is the copy of one number, and the group named
-// as the transactional id keeps which number is next. So in the end every number below that one has
-// been copied once, in a transaction that was committed.
+// Records what transactional clients wrote and which outcomes they were given, and compares that
+// with the logs. Each client copies an endless input of numbers, one per record. A group with the
+// name of the transactional id stores the next number as its offset. At the end, every number below
+// that offset must have been copied exactly once, by a committed transaction.
 //
-// Threads: the world's one.
+// Threads: the world's.
 #pragma once
 
 #include <cstdint>
@@ -24,23 +24,25 @@ class TransactionLedger {
   struct Transaction {
     std::string id{};
     int16_t epoch = 0;
-    std::map<uint64_t, int64_t> copies{};     // By value: the number that it copies.
-    bool may_commit = false;                  // Its producer had the id when it asked for that.
-    std::optional<TransactionResult> told{};  // How it has ended.
+    std::map<uint64_t, int64_t> copies{};             // The copied number, by record value.
+    bool may_commit = false;                          // Commit was requested before any fencing.
+    std::optional<TransactionResult> acknowledged{};  // The acknowledged outcome.
   };
 
   std::shared_ptr<Transaction> Begin(const std::string& id, int16_t epoch);
-  // A producer was told that it has the id, with this epoch: all lower ones are fenced.
+  // A producer has received this epoch, so all lower epochs of the id are fenced.
   void OnEpoch(const std::string& id, int16_t epoch);
-  void OnCommitAsked(Transaction& transaction) const;
+  void OnCommitRequested(Transaction& transaction) const;
 
-  // What is in the logs, by value: how often, and what became of it.
-  using Found = std::map<uint64_t, std::vector<Fate>>;
-  // Empty, or what is wrong once nothing is under way any more. `next`: what each group has.
-  std::string WrongIn(const Found& found, const std::map<std::string, Offset>& next) const;
+  // The status of each copy of a record in the logs, by record value.
+  using Found = std::map<uint64_t, std::vector<BatchStatus>>;
+  // Describes a violation, or returns "". All transactions must have ended. `next` has each group's
+  // committed offset.
+  std::string ViolationIn(const Found& found, const std::map<std::string, Offset>& next) const;
 
  private:
-  static std::string WrongIn(const Transaction& transaction, const Found& found, bool* committed);
+  static std::string ViolationIn(const Transaction& transaction, const Found& found,
+                                 bool* committed);
 
   std::vector<std::shared_ptr<Transaction>> all_;
   std::map<std::string, int16_t> epochs_;

@@ -12,56 +12,57 @@
 namespace garam::sim {
 namespace {
 
-// Of a batch that readers hide, or not.
-std::string WrongFate(const RecordBatchView& batch, Fate fate, bool hidden) {
-  if (fate == (hidden ? Fate::kAborted : Fate::kCounts)) return "";
-  return absl::StrCat("a reader of committed records ", hidden ? "hides" : "is shown", " offset ",
+// Describes a violation unless the batch is aborted and hidden, or committed and visible.
+std::string VisibilityViolation(const RecordBatchView& batch, BatchStatus status, bool hidden) {
+  if (status == (hidden ? BatchStatus::kAborted : BatchStatus::kCommitted)) return "";
+  return absl::StrCat("a read_committed consumer ", hidden ? "skips" : "sees", " offset ",
                       batch.base_offset().value(), " of producer ", batch.producer_id(), ", which ",
-                      fate == Fate::kOpen      ? "is of an open transaction"
-                      : fate == Fate::kAborted ? "was aborted"
-                                               : "counts");
+                      status == BatchStatus::kOpen      ? "belongs to an open transaction"
+                      : status == BatchStatus::kAborted ? "was aborted"
+                                                        : "is committed");
 }
 
 }  // namespace
 
-void TransactionTruth::Take(const ProducerBatch& batch, uint64_t value) {
+void TransactionModel::Apply(const ProducerBatch& batch, uint64_t value) {
   if (batch.step == TransactionStep::kNone) return;
   if (batch.step == TransactionStep::kRecords) {
-    batches_[batch.base_offset] = {value, Fate::kOpen};
+    batches_[batch.base_offset] = {value, BatchStatus::kOpen};
     open_[batch.producer_id].push_back(batch.base_offset);
     return;
   }
   const auto open = open_.find(batch.producer_id);
   if (open == open_.end()) return;
   for (const Offset offset : open->second) {
-    batches_[offset].fate = batch.step == TransactionStep::kCommit ? Fate::kCounts : Fate::kAborted;
+    batches_[offset].status =
+        batch.step == TransactionStep::kCommit ? BatchStatus::kCommitted : BatchStatus::kAborted;
   }
   open_.erase(open);
 }
 
-Offset TransactionTruth::StableEnd(Offset end) const {
+Offset TransactionModel::StableEnd(Offset end) const {
   for (const auto& [producer, offsets] : open_) end = std::min(end, offsets.front());
   return end;
 }
 
-Fate TransactionTruth::FateOf(Offset base_offset) const {
+BatchStatus TransactionModel::StatusOf(Offset base_offset) const {
   const auto found = batches_.find(base_offset);
-  return found == batches_.end() ? Fate::kCounts : found->second.fate;
+  return found == batches_.end() ? BatchStatus::kCommitted : found->second.status;
 }
 
-// Compaction takes the transactional flag from the records that it keeps.
-std::string TransactionTruth::WrongInStored(const RecordBatchView& batch) const {
+// Compaction clears the transactional flag of the committed records that it keeps.
+std::string TransactionModel::ViolationInStored(const RecordBatchView& batch) const {
   if (batch.transactional() || batch.record_count() == 0) return "";
-  return WrongFate(batch, FateOf(batch.base_offset()), /*hidden=*/false);
+  return VisibilityViolation(batch, StatusOf(batch.base_offset()), /*hidden=*/false);
 }
 
-// Goes through the batches as Kafka's clients do: of the aborted transactions they know where each
-// begins, and their markers say where it ends.
-std::string TransactionTruth::WrongIn(const ReadResult& read, Offset end) const {
-  // Whoever deletes records may delete those of an open transaction.
+// Filters the batches as Kafka's clients do: the response gives the first offset of each aborted
+// transaction, and its marker ends it.
+std::string TransactionModel::ViolationIn(const ReadResult& read, Offset end) const {
+  // DeleteRecords may move the log start offset into an open transaction.
   if (read.last_stable_offset > std::max(StableEnd(end), read.log_start_offset)) {
-    return absl::StrCat("the last stable offset is said to be ", read.last_stable_offset.value(),
-                        ", a transaction is open at ", StableEnd(end).value());
+    return absl::StrCat("the last stable offset is reported as ", read.last_stable_offset.value(),
+                        ", but a transaction is open at ", StableEnd(end).value());
   }
   std::vector<AbortedTransaction> aborted = read.aborted;
   std::sort(aborted.begin(), aborted.end(),
@@ -79,10 +80,10 @@ std::string TransactionTruth::WrongIn(const ReadResult& read, Offset end) const 
       if (marker && marker->result == TransactionResult::kAbort) hidden.erase(batch.producer_id());
       continue;
     }
-    const std::string wrong =
-        WrongFate(batch, FateOf(batch.base_offset()),
-                  batch.transactional() && hidden.contains(batch.producer_id()));
-    if (!wrong.empty()) return wrong;
+    const std::string violation =
+        VisibilityViolation(batch, StatusOf(batch.base_offset()),
+                            batch.transactional() && hidden.contains(batch.producer_id()));
+    if (!violation.empty()) return violation;
   }
   return "";
 }

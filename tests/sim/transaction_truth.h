@@ -1,7 +1,7 @@
-// What became of the transactions in one partition, by its committed entries alone: where the last
-// stable offset may be, and which records count.
+// A model of the transactions in one partition, built only from its committed entries. It gives the
+// upper bound of the last stable offset, and the records that read_committed consumers may see.
 //
-// Threads: the world's one.
+// Threads: the world's.
 #pragma once
 
 #include <cstdint>
@@ -15,29 +15,29 @@
 
 namespace garam::sim {
 
-// Of a batch. Those outside transactions count like those of committed ones.
-enum class Fate { kCounts, kOpen, kAborted };
+// A batch outside any transaction is kCommitted.
+enum class BatchStatus { kCommitted, kOpen, kAborted };
 
-class TransactionTruth {
+class TransactionModel {
  public:
   struct Batch {
-    uint64_t value = 0;  // As ValueIn says.
-    Fate fate = Fate::kOpen;
+    uint64_t value = 0;  // See ValueIn.
+    BatchStatus status = BatchStatus::kOpen;
   };
 
-  // The next batch of the log, which is committed.
-  void Take(const ProducerBatch& batch, uint64_t value);
+  // Applies the next committed batch of the log.
+  void Apply(const ProducerBatch& batch, uint64_t value);
 
-  // No reader of committed records goes beyond, where the log ends at `end`.
+  // The last stable offset of a log that ends at `end`.
   Offset StableEnd(Offset end) const;
-  Fate FateOf(Offset base_offset) const;
-  // What is wrong with the answer to a reader of committed records; empty: nothing.
-  std::string WrongIn(const ReadResult& read, Offset end) const;
+  BatchStatus StatusOf(Offset base_offset) const;
+  // Describes a violation in the response to a read_committed fetch, or returns "".
+  std::string ViolationIn(const ReadResult& read, Offset end) const;
 
-  // What is wrong with a batch that a replica has stored; empty: nothing.
-  std::string WrongInStored(const RecordBatchView& batch) const;
+  // Describes a violation in a batch that a replica has stored, or returns "".
+  std::string ViolationInStored(const RecordBatchView& batch) const;
 
-  // Those of transactions, by offset.
+  // The transactional batches, by base offset.
   const std::map<Offset, Batch>& batches() const { return batches_; }
 
  private:

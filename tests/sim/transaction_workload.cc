@@ -11,30 +11,30 @@ namespace garam::sim {
 namespace {
 
 constexpr std::array kTimeoutsMs = {1000, 3000};
-constexpr size_t kLines = 3;
-constexpr Duration kReplaceLook = Millis(100);
-constexpr double kTakesOver = 0.01;  // Though the last one is not gone. At each look.
-constexpr double kComesBack = 0.1;
+constexpr size_t kTransactionalIds = 3;
+constexpr Duration kReplaceCheckInterval = Millis(100);
+constexpr double kTakeoverChance = 0.01;  // Per check, while the old client runs.
+constexpr double kRestartChance = 0.1;
 
 }  // namespace
 
 void TransactionWorkload::Start() {
   for (const std::string_view topic : {kOffsetsTopic, kTransactionsTopic}) {
-    workload_.EnsureTopic(std::string(topic), TransactionDoor::kPartitions);
-    for (int32_t partition = 0; partition < TransactionDoor::kPartitions; ++partition) {
+    workload_.EnsureTopic(std::string(topic), TransactionGateway::kPartitions);
+    for (int32_t partition = 0; partition < TransactionGateway::kPartitions; ++partition) {
       targets_.push_back({std::string(topic), partition});
       workload_.AlsoMoves(targets_.back());
     }
   }
-  for (size_t i = 0; i < kLines; ++i) {
+  for (size_t i = 0; i < kTransactionalIds; ++i) {
     TransactionalClient::Options client;
     client.id = absl::StrCat("copier", i);
-    client.old = world_.Chance(0.4);
+    client.is_legacy = world_.Chance(0.4);
     client.timeout_ms = kTimeoutsMs[world_.Below(kTimeoutsMs.size())];
     client.every = options_.produce_every / 2;
     client.min_isr = options_.min_isr;
     client.lasting_aborts = options_.lasting_aborts;
-    lines_.push_back({std::move(client)});
+    slots_.push_back({std::move(client)});
     Replace(i);
     KeepReplacing(i);
   }
@@ -47,33 +47,33 @@ void TransactionWorkload::Start() {
   }
 }
 
-void TransactionWorkload::Replace(size_t line) {
-  Line& in = lines_[line];
-  in.clients.push_back(std::make_unique<TransactionalClient>(
-      TransactionalClient::Env{world_, oracle_, workload_, door_, ledger_}, in.options));
-  in.clients.back()->Start();
+void TransactionWorkload::Replace(size_t slot) {
+  Slot& current = slots_[slot];
+  current.clients.push_back(std::make_unique<TransactionalClient>(
+      TransactionalClient::Env{world_, oracle_, workload_, gateway_, ledger_}, current.options));
+  current.clients.back()->Start();
 }
 
-void TransactionWorkload::KeepReplacing(size_t line) {
-  world_.After(kReplaceLook, [this, line] {
+void TransactionWorkload::KeepReplacing(size_t slot) {
+  world_.After(kReplaceCheckInterval, [this, slot] {
     if (stopped_) return;
-    const bool gone = lines_[line].clients.back()->over();
-    if (world_.Chance(gone ? kComesBack : kTakesOver)) Replace(line);
-    KeepReplacing(line);
+    const bool gone = slots_[slot].clients.back()->over();
+    if (world_.Chance(gone ? kRestartChance : kTakeoverChance)) Replace(slot);
+    KeepReplacing(slot);
   });
 }
 
 void TransactionWorkload::Stop() {
   stopped_ = true;
-  for (const Line& line : lines_) {
-    for (const auto& client : line.clients) client->Stop();
+  for (const Slot& slot : slots_) {
+    for (const auto& client : slot.clients) client->Stop();
   }
   for (const auto& reader : readers_) reader->Stop();
 }
 
-// Whoever coordinates the id now: what it says of an open transaction.
-std::string TransactionWorkload::OpenAt(const std::string& id) const {
-  const auto leader = workload_.LeaderOf(TransactionDoor::CoordinatorOf(id));
+// Describes the transaction that the coordinator of `id` has open, or returns "".
+std::string TransactionWorkload::OpenTransactionOf(const std::string& id) const {
+  const auto leader = workload_.LeaderOf(TransactionGateway::CoordinatorOf(id));
   if (leader == nullptr) return id + " has no coordinator";
   std::string open;
   leader->WithTransactions([&](TransactionCoordinator& coordinator) {
@@ -90,24 +90,24 @@ std::string TransactionWorkload::OpenAt(const std::string& id) const {
 
 // A group coordinator applies a committed marker later, if it must read it from the disk first.
 bool TransactionWorkload::HasPendingOffsets(const std::string& id) const {
-  const auto leader = workload_.LeaderOf(TransactionDoor::GroupCoordinatorOf(id));
+  const auto leader = workload_.LeaderOf(TransactionGateway::GroupCoordinatorOf(id));
   if (leader == nullptr || oracle_.may_lose(leader->group())) return false;
   bool pending = false;
   leader->WithGroups([&](GroupCoordinator& groups) {
-    const GroupStore::Group* const kept = groups.store().Find(id);
-    pending = kept != nullptr && !kept->pending.empty();
+    const GroupStore::Group* const stored = groups.store().Find(id);
+    pending = stored != nullptr && !stored->pending.empty();
   });
   return pending;
 }
 
 std::string TransactionWorkload::Waiting() const {
-  for (const Line& line : lines_) {
-    for (const auto& client : line.clients) {
+  for (const Slot& slot : slots_) {
+    for (const auto& client : slot.clients) {
       if (!client->settled()) return client->ToString();
     }
-    std::string open = OpenAt(line.options.id);
+    std::string open = OpenTransactionOf(slot.options.id);
     if (!open.empty()) return open;
-    if (HasPendingOffsets(line.options.id)) return line.options.id + " has pending offsets";
+    if (HasPendingOffsets(slot.options.id)) return slot.options.id + " has pending offsets";
   }
   for (const auto& reader : readers_) {
     if (!reader->settled()) return reader->ToString();
@@ -115,30 +115,30 @@ std::string TransactionWorkload::Waiting() const {
   return "";
 }
 
-std::string TransactionWorkload::Wrong() const {
+std::string TransactionWorkload::Violation() const {
   TransactionLedger::Found found;
   std::vector<Workload::Target> targets = workload_.targets();
   targets.insert(targets.end(), targets_.begin(), targets_.end());
   for (const Workload::Target& target : targets) {
     const auto leader = workload_.LeaderOf(target);
-    if (leader == nullptr) return "a partition has no leader any more";
+    if (leader == nullptr) return "a partition has lost its leader";
     if (oracle_.may_lose(leader->group())) return "";
     for (const auto& [offset, batch] : oracle_.transactions(leader->group()).batches()) {
-      if (batch.value > 0) found[batch.value].push_back(batch.fate);
+      if (batch.value > 0) found[batch.value].push_back(batch.status);
     }
   }
   std::map<std::string, Offset> next;
-  for (const Line& line : lines_) {
-    const std::string& id = line.options.id;
-    const auto leader = workload_.LeaderOf(TransactionDoor::GroupCoordinatorOf(id));
+  for (const Slot& slot : slots_) {
+    const std::string& id = slot.options.id;
+    const auto leader = workload_.LeaderOf(TransactionGateway::GroupCoordinatorOf(id));
     leader->WithGroups([&](GroupCoordinator& groups) {
-      const GroupStore::Group* const kept = groups.store().Find(id);
-      if (kept == nullptr || kept->offsets.empty()) return;
-      next[id] = kept->offsets.begin()->second.offset;
+      const GroupStore::Group* const stored = groups.store().Find(id);
+      if (stored == nullptr || stored->offsets.empty()) return;
+      next[id] = stored->offsets.begin()->second.offset;
     });
     next.try_emplace(id, Offset(0));
   }
-  return ledger_.WrongIn(found, next);
+  return ledger_.ViolationIn(found, next);
 }
 
 }  // namespace garam::sim

@@ -1,8 +1,9 @@
-// The transactional clients of a simulated cluster and those who read what they have committed. A
-// client that is gone is replaced by another one with its id; sometimes that comes while the old
-// one still goes on.
+// Runs the transactional producers and the read_committed consumers of a simulation. A producer
+// that has ended is replaced by a new one with the same transactional id. Sometimes the new one
+// starts while the old one is still running.
 //
-// Threads: the world's one. Ownership: what it is given outlives it.
+// Threads:   the world's.
+// Ownership: the constructor's arguments must outlive it.
 #pragma once
 
 #include <memory>
@@ -27,40 +28,40 @@ class TransactionWorkload {
         oracle_(oracle),
         workload_(workload),
         options_(options),
-        door_(world, workload) {}
+        gateway_(world, workload) {}
 
   void Start();
-  // No transaction begins any more; those that are open end by themselves.
+  // Begins no more transactions. Open ones finish or time out.
   void Stop();
   // The partitions of the internal topics; none before Start.
   const std::vector<Workload::Target>& targets() const { return targets_; }
 
-  // What is still under way, for a person; empty: every transaction has ended, and everything is
-  // readable.
+  // Describes what is still in progress. Returns "" once every transaction has ended and the
+  // consumers have read everything.
   std::string Waiting() const;
-  // Empty, or what is wrong then.
-  std::string Wrong() const;
+  // Describes a violation, or returns "". Call it once Waiting is empty.
+  std::string Violation() const;
 
  private:
-  // Those who have had one transactional id.
-  struct Line {
+  // The successive clients of one transactional id.
+  struct Slot {
     TransactionalClient::Options options{};
     std::vector<std::unique_ptr<TransactionalClient>> clients{};
   };
 
-  void Replace(size_t line);
-  void KeepReplacing(size_t line);
-  std::string OpenAt(const std::string& id) const;
+  void Replace(size_t slot);
+  void KeepReplacing(size_t slot);
+  std::string OpenTransactionOf(const std::string& id) const;
   bool HasPendingOffsets(const std::string& id) const;
 
   World& world_;
   Oracle& oracle_;
   Workload& workload_;
   const Options& options_;
-  TransactionDoor door_;
+  TransactionGateway gateway_;
   TransactionLedger ledger_;
   std::vector<Workload::Target> targets_;
-  std::vector<Line> lines_;
+  std::vector<Slot> slots_;
   std::vector<std::unique_ptr<CommittedReader>> readers_;
   bool stopped_ = false;
 };

@@ -14,27 +14,27 @@
 namespace garam::sim {
 namespace {
 
-constexpr uint64_t kRecordsMost = 4;  // Of a transaction.
-constexpr Duration kAgain = Millis(600);
-constexpr Duration kAgainSoon = Millis(20);
-constexpr Duration kNoAnswer = Millis(1500);
-// Each time that it could do something.
-constexpr double kAborts = 0.02;
-constexpr double kAbortsOften = 0.3;
-constexpr double kRests = 0.004;
-constexpr double kDies = 0.002;
+constexpr uint64_t kRecordsMax = 4;  // Per transaction.
+constexpr Duration kWriteTimeout = Millis(600);
+constexpr Duration kRetryBackoff = Millis(20);
+constexpr Duration kResponseTimeout = Millis(1500);
+// Probabilities per step of the client.
+constexpr double kAbortChance = 0.02;
+constexpr double kHighAbortChance = 0.3;
+constexpr double kPauseChance = 0.004;
+constexpr double kCrashChance = 0.002;
 
 bool IsOneOf(const absl::Status& status, std::initializer_list<Errc> errors) {
   return !status.ok() && std::find(errors.begin(), errors.end(), ErrcOf(status)) != errors.end();
 }
 
-// Another producer has the id, or the coordinator has taken it back.
+// True if another producer has the id, or the coordinator has fenced this one.
 bool Fenced(const absl::Status& status) {
   return IsOneOf(status, {Errc::kProducerFenced, Errc::kInvalidProducerEpoch,
                           Errc::kInvalidProducerIdMapping});
 }
 
-// What was written before may be aborted already.
+// True if the transaction may already be aborted.
 bool MayBeAborted(const absl::Status& status) {
   return Fenced(status) || IsOneOf(status, {Errc::kInvalidTxnState, Errc::kTransactionAbortable});
 }
@@ -46,7 +46,7 @@ TransactionalClient::TransactionalClient(Env env, Options options)
 
 void TransactionalClient::Stop() {
   stopped_ = true;
-  if (env_.world.Chance(0.3)) stage_ = Stage::kOver;  // The time-out ends what it leaves.
+  if (env_.world.Chance(0.3)) stage_ = Stage::kOver;  // Its open transaction will time out.
 }
 
 std::string TransactionalClient::ToString() const {
@@ -54,21 +54,21 @@ std::string TransactionalClient::ToString() const {
                       producer_ ? producer_->epoch : -1);
 }
 
-void TransactionalClient::Keep() {
+void TransactionalClient::Tick() {
   if (over()) return;
-  env_.world.After(env_.world.Around(options_.every) + Micros(100), [this] { Keep(); });
-  if (!waits_ && MayGoOn()) Next();
+  env_.world.After(env_.world.Around(options_.every) + Micros(100), [this] { Tick(); });
+  if (!is_waiting_ && MayProceed()) Next();
 }
 
-bool TransactionalClient::MayGoOn() {
+bool TransactionalClient::MayProceed() {
   World& world = env_.world;
-  if (world.now() < rests_until_) return false;
+  if (world.now() < paused_until_) return false;
   if (stopped_) return true;
-  if (world.Chance(kDies)) stage_ = Stage::kOver;
-  if (world.Chance(kRests)) {
-    rests_until_ = world.now() + world.Between(Millis(0), 2 * Millis(options_.timeout_ms));
+  if (world.Chance(kCrashChance)) stage_ = Stage::kOver;
+  if (world.Chance(kPauseChance)) {
+    paused_until_ = world.now() + world.Between(Millis(0), 2 * Millis(options_.timeout_ms));
   }
-  return !over() && world.now() >= rests_until_;
+  return !over() && world.now() >= paused_until_;
 }
 
 void TransactionalClient::Next() {
@@ -92,37 +92,40 @@ void TransactionalClient::Next() {
   }
 }
 
-template <class Answer>
-std::function<void(Answer)> TransactionalClient::Expect(std::function<void(const Answer&)> take) {
+template <class Response>
+std::function<void(Response)> TransactionalClient::Expect(
+    std::function<void(const Response&)> handle) {
   const uint64_t request = ++request_;
-  waits_ = true;
-  const auto mine = [this, request] { return request == request_ && std::exchange(waits_, false); };
-  env_.world.After(kNoAnswer, [mine] { (void)mine(); });
-  // The answer has its way to go, and nobody is called from within a coordinator.
-  return [this, mine, take = std::move(take)](Answer answer) {
-    env_.world.After(Micros(10), [this, mine, take, answer = std::move(answer)] {
-      if (mine() && !over()) take(answer);
+  is_waiting_ = true;
+  const auto claim = [this, request] {
+    return request == request_ && std::exchange(is_waiting_, false);
+  };
+  env_.world.After(kResponseTimeout, [claim] { (void)claim(); });
+  // Delay the response, so that the client never runs inside a coordinator's call.
+  return [this, claim, handle = std::move(handle)](Response response) {
+    env_.world.After(Micros(10), [this, claim, handle, response = std::move(response)] {
+      if (claim() && !over()) handle(response);
     });
   };
 }
 
-void TransactionalClient::Follow(const absl::Status& status) {
+void TransactionalClient::StopIfFenced(const absl::Status& status) {
   if (Fenced(status)) stage_ = Stage::kOver;
 }
 
 void TransactionalClient::Init() {
-  const auto done = Expect<absl::StatusOr<ProducerIdentity>>([this](const auto& answer) {
-    if (!answer.ok()) return Follow(answer.status());
-    TakeProducer(*answer);
+  const auto done = Expect<absl::StatusOr<ProducerIdentity>>([this](const auto& response) {
+    if (!response.ok()) return StopIfFenced(response.status());
+    SetProducer(*response);
     stage_ = next_ < 0 ? Stage::kFetch : Stage::kIdle;
   });
-  env_.door.Coordinate(options_.id, [this, expected = producer_, done](auto& coordinator) {
+  env_.gateway.Coordinate(options_.id, [this, expected = producer_, done](auto& coordinator) {
     coordinator.InitProducer(options_.id, options_.timeout_ms, expected, done);
   });
 }
 
-void TransactionalClient::TakeProducer(const ProducerIdentity& producer) {
-  env_.world.Trace(absl::StrCat(options_.id, options_.old ? ", old," : "", " is producer ",
+void TransactionalClient::SetProducer(const ProducerIdentity& producer) {
+  env_.world.Trace(absl::StrCat(options_.id, options_.is_legacy ? ", legacy," : "", " is producer ",
                                 producer.id, " in epoch ", producer.epoch));
   if (producer_ != producer) sequences_.clear();
   producer_ = producer;
@@ -130,11 +133,12 @@ void TransactionalClient::TakeProducer(const ProducerIdentity& producer) {
 }
 
 void TransactionalClient::Fetch() {
-  env_.door.FetchOffset(options_.id, Expect<absl::StatusOr<Offset>>([this](const auto& committed) {
-                          if (!committed.ok()) return;
-                          next_ = std::max<int64_t>(committed->value(), 0);
-                          stage_ = Stage::kIdle;
-                        }));
+  env_.gateway.FetchOffset(options_.id,
+                           Expect<absl::StatusOr<Offset>>([this](const auto& committed) {
+                             if (!committed.ok()) return;
+                             next_ = std::max<int64_t>(committed->value(), 0);
+                             stage_ = Stage::kIdle;
+                           }));
 }
 
 void TransactionalClient::Begin() {
@@ -142,7 +146,7 @@ void TransactionalClient::Begin() {
   result_ = TransactionResult::kCommit;
   records_.clear();
   const std::vector<Workload::Target>& targets = env_.workload.targets();
-  for (uint64_t left = 1 + env_.world.Below(kRecordsMost); left > 0; --left) {
+  for (uint64_t left = 1 + env_.world.Below(kRecordsMax); left > 0; --left) {
     Record record{targets[env_.world.Below(targets.size())]};
     record.sequence = sequences_[record.target]++;
     record.value = env_.workload.NextValue();
@@ -151,8 +155,8 @@ void TransactionalClient::Begin() {
     records_.push_back(std::make_shared<Record>(std::move(record)));
   }
   env_.world.Trace(
-      absl::StrCat(ToString(), " copies from ", next_, " on, with value ", records_[0]->value));
-  stage_ = options_.old ? Stage::kAdd : Stage::kWrite;
+      absl::StrCat(ToString(), " copies from ", next_, ", with value ", records_[0]->value));
+  stage_ = options_.is_legacy ? Stage::kAdd : Stage::kWrite;
 }
 
 void TransactionalClient::Add() {
@@ -160,13 +164,13 @@ void TransactionalClient::Add() {
   for (const auto& record : records_) {
     partitions.emplace_back(record->target.topic, record->target.partition);
   }
-  const Workload::Target group = TransactionDoor::GroupCoordinatorOf(options_.id);
+  const Workload::Target group = TransactionGateway::GroupCoordinatorOf(options_.id);
   partitions.emplace_back(group.topic, group.partition);
   const auto done = Expect<absl::Status>([this](const absl::Status& added) {
     if (added.ok()) stage_ = Stage::kWrite;
-    Follow(added);
+    StopIfFenced(added);
   });
-  env_.door.Coordinate(options_.id, [this, producer = *producer_, partitions, done](auto& at) {
+  env_.gateway.Coordinate(options_.id, [this, producer = *producer_, partitions, done](auto& at) {
     at.AddPartitions(options_.id, producer, partitions, /*client_version=*/0, done);
   });
 }
@@ -176,10 +180,10 @@ bool TransactionalClient::all_acked() const {
                      [](const auto& record) { return record->acked; });
 }
 
-// Here requests overtake each other. So only a client whose transactions start at sequence 0 has
-// several batches in flight to one partition.
+// In the simulator, requests can overtake each other. So only a client whose transactions start at
+// sequence 0 has several batches in flight to one partition.
 void TransactionalClient::Write() {
-  const double aborts = options_.lasting_aborts ? kAbortsOften : kAborts;
+  const double aborts = options_.lasting_aborts ? kHighAbortChance : kAbortChance;
   if (!stopped_ && env_.world.Chance(aborts)) result_ = TransactionResult::kAbort;
   if (result_ == TransactionResult::kAbort) {
     stage_ = Stage::kEnd;
@@ -193,13 +197,13 @@ void TransactionalClient::Write() {
   for (const std::shared_ptr<Record>& record : records_) {
     if (record->acked) continue;
     const bool next = busy.insert(record->target).second;
-    if ((next || !options_.old) && env_.world.now() >= record->again_at) Send(record, next);
+    if ((next || !options_.is_legacy) && env_.world.now() >= record->retry_at) Send(record, next);
   }
 }
 
 // `next`: all earlier batches to its partition are acknowledged.
 void TransactionalClient::Send(const std::shared_ptr<Record>& record, bool next) {
-  record->again_at = env_.world.now() + kAgain;
+  record->retry_at = env_.world.now() + kWriteTimeout;
   BatchBuilder builder;
   builder.records = {TestRecord{absl::StrCat("value=", record->value, "#")}};
   builder.records[0].key =
@@ -209,60 +213,63 @@ void TransactionalClient::Send(const std::shared_ptr<Record>& record, bool next)
   builder.producer_id = producer_->id;
   builder.producer_epoch = producer_->epoch;
   builder.base_sequence = record->sequence;
-  env_.door.Write(writer(), record->target, builder.Build(),
-                  [this, record, next](const IdempotentClient::Answer& answer) {
-                    if (!record->acked && !over()) Take(*record, next, answer);
-                  });
+  env_.gateway.Write(writer(), record->target, builder.Build(),
+                     [this, record, next](const IdempotentClient::Answer& response) {
+                       if (!record->acked && !over()) OnWriteResponse(*record, next, response);
+                     });
 }
 
-void TransactionalClient::Take(Record& record, bool next, const IdempotentClient::Answer& answer) {
-  const absl::Status& status = answer.result.status();
+void TransactionalClient::OnWriteResponse(Record& record, bool next,
+                                          const IdempotentClient::Answer& response) {
+  const absl::Status& status = response.result.status();
   record.acked = status.ok();
   if (status.ok()) {
-    env_.oracle.OnAcked(answer.group, answer.result->base_offset, record.value, options_.min_isr);
+    env_.oracle.OnAcked(response.group, response.result->base_offset, record.value,
+                        options_.min_isr);
     return;
   }
-  record.again_at = std::min(record.again_at, env_.world.now() + kAgainSoon);
+  record.retry_at = std::min(record.retry_at, env_.world.now() + kRetryBackoff);
   const bool current = std::any_of(records_.begin(), records_.end(),
                                    [&](const auto& other) { return other.get() == &record; });
-  if (!current || stage_ != Stage::kWrite) return;  // Of a transaction that it has given up.
+  if (!current || stage_ != Stage::kWrite) return;  // From an abandoned transaction.
   if (MayBeAborted(status)) result_ = TransactionResult::kAbort;
-  if (next && ErrcOf(status) == Errc::kOutOfOrderSequence && !env_.oracle.may_lose(answer.group)) {
+  if (next && ErrcOf(status) == Errc::kOutOfOrderSequence &&
+      !env_.oracle.may_lose(response.group)) {
     env_.world.Fail(absl::StrCat(ToString(), ": sequence ", record.sequence, " in group ",
-                                 answer.group.value(), " is the next one, and is refused"));
+                                 response.group.value(), " is the next one, but was rejected"));
   }
 }
 
 void TransactionalClient::CommitOffset() {
   const Offset offset(next_ + static_cast<int64_t>(records_.size()));
-  env_.door.CommitOffset(writer(), options_.id, offset,
-                         Expect<absl::Status>([this](const absl::Status& status) {
-                           if (MayBeAborted(status)) result_ = TransactionResult::kAbort;
-                           if (status.ok() || MayBeAborted(status)) stage_ = Stage::kEnd;
-                         }));
+  env_.gateway.CommitOffset(writer(), options_.id, offset,
+                            Expect<absl::Status>([this](const absl::Status& status) {
+                              if (MayBeAborted(status)) result_ = TransactionResult::kAbort;
+                              if (status.ok() || MayBeAborted(status)) stage_ = Stage::kEnd;
+                            }));
 }
 
 void TransactionalClient::End() {
-  if (result_ == TransactionResult::kCommit) env_.ledger.OnCommitAsked(*transaction_);
-  const auto done =
-      Expect<absl::StatusOr<ProducerIdentity>>([this](const auto& answer) { TakeEnd(answer); });
-  env_.door.Coordinate(options_.id, [this, producer = *producer_, result = result_,
-                                     done](TransactionCoordinator& coordinator) {
-    const int16_t version = options_.old ? int16_t{0} : kVersionWithNewEpochs;
+  if (result_ == TransactionResult::kCommit) env_.ledger.OnCommitRequested(*transaction_);
+  const auto done = Expect<absl::StatusOr<ProducerIdentity>>(
+      [this](const auto& response) { OnEndResponse(response); });
+  env_.gateway.Coordinate(options_.id, [this, producer = *producer_, result = result_,
+                                        done](TransactionCoordinator& coordinator) {
+    const int16_t version = options_.is_legacy ? int16_t{0} : kVersionWithNewEpochs;
     coordinator.End(options_.id, producer, result, version, done);
   });
 }
 
-void TransactionalClient::TakeEnd(const absl::StatusOr<ProducerIdentity>& answer) {
+void TransactionalClient::OnEndResponse(const absl::StatusOr<ProducerIdentity>& response) {
   env_.world.Trace(absl::StrCat(ToString(),
                                 result_ == TransactionResult::kCommit ? " commits: " : " aborts: ",
-                                answer.status().ToString()));
-  if (MayBeAborted(answer.status())) stage_ = Stage::kOver;
-  if (!answer.ok()) return;
-  transaction_->told = result_;
+                                response.status().ToString()));
+  if (MayBeAborted(response.status())) stage_ = Stage::kOver;
+  if (!response.ok()) return;
+  transaction_->acknowledged = result_;
   if (result_ == TransactionResult::kCommit) next_ += static_cast<int64_t>(records_.size());
-  stage_ = options_.old && !all_acked() ? Stage::kInit : Stage::kIdle;
-  TakeProducer(*answer);
+  stage_ = options_.is_legacy && !all_acked() ? Stage::kInit : Stage::kIdle;
+  SetProducer(*response);
 }
 
 }  // namespace garam::sim

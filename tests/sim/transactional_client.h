@@ -1,12 +1,12 @@
-// A client of the simulation that copies numbers in transactions (see TransactionLedger): it asks
-// where its group stands, writes to several partitions, commits the group's next offset, and ends
-// the transaction; every step again until it is answered. It may rest for so long that its
-// transaction times out, or be gone without a word.
+// A simulated client that copies numbers in transactions (see TransactionLedger). It fetches its
+// group's offset, writes to several partitions, commits the next offset, and ends the transaction.
+// It retries each step until it succeeds. It may pause until its transaction times out, or crash.
 //
-// One of the old generation (before KIP-890) has its partitions added first, and asks for a new
-// epoch itself when it has aborted what it knows no answer to.
+// A legacy client (before KIP-890) adds its partitions explicitly. It also requests a new epoch
+// after it has aborted a transaction with unacknowledged writes.
 //
-// Threads: the world's one. Ownership: what it is given outlives it.
+// Threads:   the world's.
+// Ownership: the objects in Env must outlive it.
 #pragma once
 
 #include <cstdint>
@@ -31,24 +31,24 @@ class TransactionalClient {
     World& world;
     Oracle& oracle;
     Workload& workload;
-    TransactionDoor& door;
+    TransactionGateway& gateway;
     TransactionLedger& ledger;
   };
   struct Options {
-    std::string id{};  // And the group's name.
-    bool old = false;
+    std::string id{};  // The transactional id, and the name of the group.
+    bool is_legacy = false;
     int32_t timeout_ms = 0;
     Duration every = Millis(10);
     int min_isr = 1;
-    bool lasting_aborts = false;  // As sim::Options has it.
+    bool lasting_aborts = false;  // See sim::Options.
   };
 
   TransactionalClient(Env env, Options options);
 
-  void Start() { Keep(); }
-  // No transaction begins any more.
+  void Start() { Tick(); }
+  // Begins no more transactions.
   void Stop();
-  // Another one has its id, or it is gone: nothing comes of it any more.
+  // True if the client was fenced or has crashed. It then does nothing more.
   bool over() const { return stage_ == Stage::kOver; }
   bool settled() const { return over() || (stopped_ && stage_ == Stage::kIdle); }
   std::string ToString() const;
@@ -61,42 +61,45 @@ class TransactionalClient {
     int32_t sequence = 0;
     uint64_t value = 0;
     int64_t timestamp_ms = 0;
-    MonoTime again_at{};
+    MonoTime retry_at{};
     bool acked = false;
   };
 
-  void Keep();
+  void Tick();
   void Next();
-  bool MayGoOn();
+  bool MayProceed();
   void Init();
   void Fetch();
   void Begin();
   void Add();
   void Write();
   void Send(const std::shared_ptr<Record>& record, bool next);
-  void Take(Record& record, bool next, const IdempotentClient::Answer& answer);
+  void OnWriteResponse(Record& record, bool next, const IdempotentClient::Answer& response);
   void CommitOffset();
   void End();
-  void TakeEnd(const absl::StatusOr<ProducerIdentity>& answer);
-  void TakeProducer(const ProducerIdentity& producer);
-  void Follow(const absl::Status& status);
-  TransactionDoor::Writer writer() const { return {options_.id, *producer_, !options_.old}; }
+  void OnEndResponse(const absl::StatusOr<ProducerIdentity>& response);
+  void SetProducer(const ProducerIdentity& producer);
+  void StopIfFenced(const absl::Status& status);
+  TransactionGateway::Writer writer() const {
+    return {options_.id, *producer_, !options_.is_legacy};
+  }
   bool all_acked() const;
-  // The answer to the one request under way, if it comes before the client has given up on it.
-  template <class Answer>
-  std::function<void(Answer)> Expect(std::function<void(const Answer&)> take);
+  // Returns the callback for a new request. `handle` runs only if the response arrives before the
+  // request times out.
+  template <class Response>
+  std::function<void(Response)> Expect(std::function<void(const Response&)> handle);
 
   const Env env_;
   const Options options_;
   Stage stage_ = Stage::kInit;
   bool stopped_ = false;
-  MonoTime rests_until_{};
-  uint64_t request_ = 0;  // The one under way, while `waits_`.
-  bool waits_ = false;
+  MonoTime paused_until_{};
+  uint64_t request_ = 0;  // The request in flight, while `is_waiting_`.
+  bool is_waiting_ = false;
 
   std::optional<ProducerIdentity> producer_;
-  std::map<Workload::Target, int32_t> sequences_;  // The next of each partition, in this epoch.
-  int64_t next_ = -1;                              // The first number to be copied; -1: ask.
+  std::map<Workload::Target, int32_t> sequences_;  // The next ones, by partition.
+  int64_t next_ = -1;                              // The next number to copy; -1: unknown.
   std::shared_ptr<TransactionLedger::Transaction> transaction_;
   std::vector<std::shared_ptr<Record>> records_;
   TransactionResult result_ = TransactionResult::kCommit;

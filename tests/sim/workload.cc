@@ -188,16 +188,15 @@ void Workload::TrimPartition() {
     const Offset before(static_cast<int64_t>(
         world_.Chance(0.8) ? end - std::min(end, world_.Below(50)) : world_.Below(end + 1)));
     oracle_.OnTrim(group, before);
-    partition->DeleteRecords(before, at.clock().Mono() + kProduceTimeout,
-                             [this, group, before](absl::StatusOr<Offset> start) {
-                               if (!start.ok())
-                                 return world_.Trace("trim: " + start.status().ToString());
-                               if (*start < before)
-                                 world_.Fail("a log start is said to have moved, and has not");
-                               world_.After(Micros(10), [this, group, start = *start] {
-                                 oracle_.OnTrimmed(group, start);
-                               });
-                             });
+    partition->DeleteRecords(
+        before, at.clock().Mono() + kProduceTimeout,
+        [this, group, before](absl::StatusOr<Offset> start) {
+          if (!start.ok()) return world_.Trace("trim: " + start.status().ToString());
+          if (*start < before)
+            world_.Fail("DeleteRecords succeeded, but the log start offset did not move");
+          world_.After(Micros(10),
+                       [this, group, start = *start] { oracle_.OnTrimmed(group, start); });
+        });
   });
 }
 
@@ -432,10 +431,10 @@ void Workload::TakeRead(const Target& target, Offset from, RaftGroupId group,
   }
   if (next >= oracle_.end_offset(group)) return done();
   if (next == from) {
-    return world_.Fail(absl::StrCat("a read of ", target.topic, "-", target.partition, " from ",
-                                    from.value(), " comes back empty: its high watermark is ",
-                                    read.high_watermark.value(), ", and ",
-                                    oracle_.end_offset(group).value(), " is the end"));
+    return world_.Fail(
+        absl::StrCat("a read of ", target.topic, "-", target.partition, " from ", from.value(),
+                     " returned nothing: the high watermark is ", read.high_watermark.value(),
+                     ", and the committed offsets end at ", oracle_.end_offset(group).value()));
   }
   ReadFrom(target, next, done);
 }
@@ -474,17 +473,17 @@ void Workload::ReadReplica(SimNode& node, const Target& target, Offset from,
                 data->reader().ReadCommitted(
                     from, 1'000'000, [this, group, from, live, again](auto batches) {
                       if (!batches.ok())
-                        return world_.Fail("a replica: " + batches.status().ToString());
+                        return world_.Fail("cannot read a replica: " + batches.status().ToString());
                       // What is committed may not be in its own file yet.
                       if (batches->empty()) return again(from, Millis(50));
                       Offset next = from;
                       for (const Bytes& batch : *batches) {
                         const RecordBatchView header(batch.data());
                         next = header.next_offset();
-                        const TransactionTruth& truth = oracle_.transactions(group);
-                        const std::string wrong = truth.WrongInStored(header);
+                        const TransactionModel& truth = oracle_.transactions(group);
+                        const std::string wrong = truth.ViolationInStored(header);
                         if (!wrong.empty() && !oracle_.may_lose(group)) return world_.Fail(wrong);
-                        if (truth.FateOf(header.base_offset()) == Fate::kAborted) continue;
+                        if (truth.StatusOf(header.base_offset()) == BatchStatus::kAborted) continue;
                         for (const KeyChange& change : KeyChangesIn(batch.view()))
                           change.ApplyTo(live->offsets);
                       }
