@@ -89,19 +89,21 @@ absl::Status Loader::CheckGuards() {
                            "authorization is not available: remove the key");
   }
   constexpr std::pair<const char*, const char*> kGuards[] = {
-      {"create.topic.policy.class.name", "no Java class runs, so no policy checks new topics"},
-      {"alter.config.policy.class.name", "no Java class runs, so no policy checks config changes"},
+      {"create.topic.policy.class.name",
+       "Garam does not run Java classes, so no policy checks new topics"},
+      {"alter.config.policy.class.name",
+       "Garam does not run Java classes, so no policy checks configuration changes"},
       {"client.quota.callback.class",
-       "no Java class runs, so only the quotas that kafka-configs sets apply"},
-      {"cordoned.log.dirs", "new replicas are placed in the data directory all the same"},
+       "Garam does not run Java classes, so only quotas set with kafka-configs apply"},
+      {"cordoned.log.dirs", "new replicas are still placed in the data directory"},
   };
-  constexpr char kNotInForce[] = "this guard is not in force: ";
+  constexpr char kNotInForce[] = "this setting is not enforced: ";
   for (const auto& [key, why] : kGuards) {
     if (!settings_.Text(key).empty()) Warn(key, absl::StrCat(kNotInForce, why));
   }
   constexpr char kProtocol[] = "security.inter.broker.protocol";
   if (!absl::EqualsIgnoreCase(settings_.Text(kProtocol), kPlaintext)) {
-    Warn(kProtocol, absl::StrCat(kNotInForce, "brokers talk to each other in PLAINTEXT only"));
+    Warn(kProtocol, absl::StrCat(kNotInForce, "traffic between brokers always uses PLAINTEXT"));
   }
   return absl::OkStatus();
 }
@@ -115,7 +117,7 @@ void Loader::CheckListenerLimits() {
       return ListenerKey(listener.name, limit->name) == key;
     };
     if (limit != nullptr && std::ranges::none_of(config_.listeners, is_limited)) {
-      Warn(key, "this limit is not in force: no listener for clients has that name");
+      Warn(key, "this limit is not enforced: no client listener has that name");
     }
   }
 }
@@ -127,13 +129,12 @@ absl::Status Loader::LoadNode() {
     return settings_.Error("broker.id", "must be the same as node.id, or not be set");
   }
   if (broker.value_or(0) < 0) {
-    return settings_.Error("broker.id", "ids are not made up here: set node.id");
+    return settings_.Error("broker.id", "broker IDs are not generated automatically: set node.id");
   }
   const bool listed = !settings_.List("controller.quorum.voters").empty();
   if (!node.has_value() && !broker.has_value() && listed) {
     return MakeError(Errc::kInvalidConfig,
-                     "node.id: must be set where controller.quorum.voters is, to say which of "
-                     "them this broker is");
+                     "node.id: must be set when controller.quorum.voters is set");
   }
   config_.node_id = NodeId(static_cast<int32_t>(node.value_or(broker.value_or(1))));
 
@@ -142,7 +143,7 @@ absl::Status Loader::LoadNode() {
   std::vector<std::string> folders = settings_.List("log.dirs");
   if (folders.empty()) folders.push_back(settings_.Text("log.dir"));
   if (folders.size() > 1) {
-    notes_.push_back(absl::StrCat("log.dirs: only the first folder, ", folders[0], ", is used"));
+    notes_.push_back(absl::StrCat("log.dirs: only the first directory, ", folders[0], ", is used"));
   }
   config_.data_dir = folders[0];
   const std::string rack = settings_.Text("broker.rack");
@@ -249,7 +250,7 @@ void Loader::LoadStreamsGroups() {
     settings_.Unset(kHeartbeat);
     settings_.Unset(kSession);
   }
-  constexpr char kUsed[] = "; the value is used all the same";
+  constexpr char kUsed[] = "; the value is used anyway";
   StreamsGroupLimits& limits = config_.groups.limits.streams;
   for (const absl::Status& error : LoadGroupTimes("group.streams", limits)) {
     warnings_.push_back(absl::StrCat(error.message(), kUsed));
@@ -399,11 +400,11 @@ absl::StatusOr<LoadedConfig> LoadBrokerConfig(const ConfigSources& sources) {
 
 std::string BrokerConfigHelp() {
   std::string help =
-      "Keys of server.properties; also as --set key=value, or as environment variables\n"
-      "(KAFKA_ before the key in capitals, '.' as '_', '_' as '__', '-' as '___').\n"
-      "A flag wins over the environment, the environment over the file.\n\n";
+      "Configuration keys. Set them in server.properties, with --set key=value, or as environment\n"
+      "variables (KAFKA_ and the key in upper case, with '.' as '_', '_' as '__', '-' as '___').\n"
+      "--set overrides the environment, and the environment overrides the file.\n\n";
   for (const ConfigOption& option : BrokerOptions()) AppendHelp(option, option.name, help);
-  absl::StrAppend(&help, "\nDefaults of topics:\n\n");
+  absl::StrAppend(&help, "\nTopic defaults:\n\n");
   for (const TopicOption& topic : TopicOptions()) {
     if (!topic.broker_key.empty()) AppendHelp(topic.option, topic.broker_key, help);
   }

@@ -26,12 +26,12 @@ bool IsLoopback(const std::string& host) {
   return host == "localhost" || host == "::1" || host.starts_with("127.");
 }
 
-bool IsEverywhere(const std::string& host) {
+bool IsWildcard(const std::string& host) {
   return host.empty() || host == "0.0.0.0" || host == "::";
 }
 
-// As MachineFacts has it, when it is a literal address.
-std::string PlainAddress(const std::string& host) {
+// Returns a literal IP address in the form that MachineFacts uses, and a host name unchanged.
+std::string CanonicalAddress(const std::string& host) {
   std::array<char, INET6_ADDRSTRLEN> text{};
   for (const int family : {AF_INET, AF_INET6}) {
     in6_addr address;
@@ -48,7 +48,7 @@ const Listener* FindListener(const std::vector<Listener>& listeners, std::string
   return found == listeners.end() ? nullptr : &*found;
 }
 
-// id@host:port:directory-id, where the last part is optional, as id@host:port.
+// Removes the optional directory ID from id@host:port:directory-id.
 std::string WithoutDirectoryId(const std::string& item) {
   const std::string shorter = item.substr(0, item.rfind(':'));
   return ParseHostPort(shorter.substr(shorter.find('@') + 1)).ok() ? shorter : item;
@@ -103,19 +103,19 @@ class ClusterLoader {
                              bool controller) const;
   std::vector<std::string> ListenerItems() const;
   std::vector<std::string> AdvertisedItems() const;
-  std::string OlderKey(const char* key) const;
+  std::string LegacyValue(const char* key) const;
   std::string KeyForSeveralBrokers() const;
   bool MayHavePeers() const;
   const Listener& InterBrokerListener(const std::vector<Listener>& listeners) const;
   std::string HostForPeers(const std::string& advertised, const std::string& bound) const;
   absl::StatusOr<std::optional<HostPort>> Address(const char* key) const;
-  // Whether the others reach this very address of the machine at `host`. A name may mean another
-  // one to them, and an address may be that of a router.
-  bool IsHere(const std::string& host) const {
-    return IsLoopback(host) || std::ranges::count(machine_.addresses, PlainAddress(host)) > 0;
+  // Whether `host` is a loopback address or a literal address of this machine, and so is safe to
+  // bind. A name may resolve differently on other nodes, and another address may be a router's.
+  bool IsLocalAddress(const std::string& host) const {
+    return IsLoopback(host) || std::ranges::count(machine_.addresses, CanonicalAddress(host)) > 0;
   }
-  // `status` with the key and where it was set in front.
-  absl::Status At(const char* key, const absl::Status& status) const {
+  // Prefixes the message of `status` with the key and the place where it was set.
+  absl::Status ErrorForKey(const char* key, const absl::Status& status) const {
     return settings_.Error(key, std::string(status.message()));
   }
 
@@ -140,7 +140,7 @@ absl::Status ClusterLoader::LoadVoters() {
     for (const std::string& item : settings_.List(key)) items.push_back(WithoutDirectoryId(item));
   }
   auto voters = ParseVoters(items);
-  if (!voters.ok()) return At(key, voters.status());
+  if (!voters.ok()) return ErrorForKey(key, voters.status());
   config_.voters = *std::move(voters);
   return absl::OkStatus();
 }
@@ -150,11 +150,10 @@ absl::Status ClusterLoader::LoadBootstrapServers() {
   std::vector<HostPort>& servers = config_.bootstrap_servers;
   for (const std::string& item : settings_.List(kBootstrapKey)) {
     auto address = ParseHostPort(item);
-    if (!address.ok()) return At(kBootstrapKey, address.status());
+    if (!address.ok()) return ErrorForKey(kBootstrapKey, address.status());
     servers.push_back(*std::move(address));
   }
-  // Kafka 4 writes this key into the configuration of a cluster of one, where it names the node
-  // itself.
+  // In Kafka 4's single-node configuration, this key names the node itself.
   const bool itself = servers.size() == 1 && controller_listener_.has_value() &&
                       servers[0].port == controller_listener_->port &&
                       (IsLoopback(servers[0].host) || servers[0].host == machine_.host_name ||
@@ -163,14 +162,14 @@ absl::Status ClusterLoader::LoadBootstrapServers() {
   return absl::OkStatus();
 }
 
-// Releases ignored this key, so an invalid value does not prevent the start.
+// Earlier releases ignored this key, so an invalid value must not prevent startup.
 void ClusterLoader::LoadZooKeeper() {
   const std::string text = settings_.Text(kZooKeeperKey);
   if (text.empty() || !config_.voters.empty() || !settings_.Text(kBootstrapKey).empty()) return;
   absl::StatusOr<ZooKeeperSettings> zookeeper = ParseZooKeeper(text);
   if (!zookeeper.ok()) {
-    warnings_.push_back(absl::StrCat(At(kZooKeeperKey, zookeeper.status()).message(),
-                                     "; this broker does not look for others"));
+    warnings_.push_back(absl::StrCat(ErrorForKey(kZooKeeperKey, zookeeper.status()).message(),
+                                     "; this broker will not look for other brokers"));
     return;
   }
   zookeeper->several_brokers_key = KeyForSeveralBrokers();
@@ -192,17 +191,18 @@ void ClusterLoader::LoadClusterId() {
   if (IsClusterId(id)) {
     config_.cluster_id = id;
   } else if (!id.empty()) {
-    warnings_.push_back(settings_.Message(kKey, "this is no cluster id, and it is ignored"));
+    warnings_.push_back(
+        settings_.Message(kKey, "the value is not a valid cluster ID and is ignored"));
   }
 }
 
-// The keys that Kafka had before `listeners`, in a configuration of that time.
-std::string ClusterLoader::OlderKey(const char* key) const {
+// The value of a key that predates `listeners`. Such keys apply only with zookeeper.connect.
+std::string ClusterLoader::LegacyValue(const char* key) const {
   return settings_.Text(kZooKeeperKey).empty() ? "" : settings_.Text(key);
 }
 
 std::vector<std::string> ClusterLoader::ListenerItems() const {
-  const std::string port = OlderKey("port");
+  const std::string port = LegacyValue("port");
   if (settings_.Find("listeners") != nullptr || port.empty()) return settings_.List("listeners");
   return {absl::StrCat("PLAINTEXT://:", port)};
 }
@@ -210,11 +210,11 @@ std::vector<std::string> ClusterLoader::ListenerItems() const {
 std::vector<std::string> ClusterLoader::AdvertisedItems() const {
   const std::vector<std::string> items = settings_.List("advertised.listeners");
   const Listener* const plain = FindListener(config_.listeners, "PLAINTEXT");
-  HostPort older{.host = OlderKey("advertised.host.name")};
-  if (!items.empty() || plain == nullptr || older.host.empty()) return items;
-  older.port =
+  HostPort legacy{.host = LegacyValue("advertised.host.name")};
+  if (!items.empty() || plain == nullptr || legacy.host.empty()) return items;
+  legacy.port =
       static_cast<uint16_t>(settings_.Int("advertised.port").value_or(plain->address.port));
-  return {absl::StrCat("PLAINTEXT://", older.ToString())};
+  return {absl::StrCat("PLAINTEXT://", legacy.ToString())};
 }
 
 absl::Status ClusterLoader::CheckProtocol(const std::string& listener,
@@ -227,16 +227,16 @@ absl::Status ClusterLoader::CheckProtocol(const std::string& listener,
                            absl::StrCat(listener, " is not in listener.security.protocol.map"));
   }
   if (found->second == "PLAINTEXT") return absl::OkStatus();
-  return settings_.Error("listeners", absl::StrCat(listener, " asks for ", found->second,
-                                                   ", but only PLAINTEXT is available"));
+  return settings_.Error("listeners", absl::StrCat(listener, " uses ", found->second,
+                                                   ", but only PLAINTEXT is supported"));
 }
 
 absl::Status ClusterLoader::LoadListeners() {
   auto listeners = ParseListeners(ListenerItems());
-  if (!listeners.ok()) return At("listeners", listeners.status());
+  if (!listeners.ok()) return ErrorForKey("listeners", listeners.status());
   auto protocols = ParseProtocolMap(settings_.List("listener.security.protocol.map"));
-  if (!protocols.ok()) return At("listener.security.protocol.map", protocols.status());
-  // Names of protocols need no entry of their own.
+  if (!protocols.ok()) return ErrorForKey("listener.security.protocol.map", protocols.status());
+  // A listener that is named after a protocol needs no entry in the map.
   for (const char* name : {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}) {
     protocols->emplace(name, name);
   }
@@ -255,7 +255,8 @@ absl::Status ClusterLoader::LoadListeners() {
   if (config_.controller_only) {
     config_.listeners.clear();
   } else if (config_.listeners.empty()) {
-    return settings_.Error("listeners", "none is left for clients");
+    return settings_.Error(
+        "listeners", "a broker needs a client listener in addition to the controller listeners");
   }
   return absl::OkStatus();
 }
@@ -268,11 +269,11 @@ bool ClusterLoader::MayHavePeers() const {
 absl::Status ClusterLoader::LoadAdvertised() {
   constexpr char kKey[] = "advertised.listeners";
   auto advertised = ParseListeners(AdvertisedItems());
-  if (!advertised.ok()) return At(kKey, advertised.status());
+  if (!advertised.ok()) return ErrorForKey(kKey, advertised.status());
   for (const Listener& listener : config_.listeners) {
     const Listener* const named = FindListener(*advertised, listener.name);
     Listener result = named == nullptr ? listener : *named;
-    if (IsEverywhere(result.address.host)) {
+    if (IsWildcard(result.address.host)) {
       if (named != nullptr && !result.address.host.empty()) {
         return settings_.Error(kKey,
                                absl::StrCat(result.name, " needs a host that clients can reach"));
@@ -307,8 +308,8 @@ std::string ClusterLoader::HostForPeers(const std::string& advertised,
   const bool remote = (config_.zookeeper && !config_.zookeeper->is_local) ||
                       std::ranges::any_of(config_.bootstrap_servers, is_remote) ||
                       std::ranges::any_of(config_.voters, is_remote, &VoterAddress::address);
-  if (!IsEverywhere(advertised) && !(remote && IsLoopback(advertised))) return advertised;
-  if (!IsEverywhere(bound)) return bound;
+  if (!IsWildcard(advertised) && !(remote && IsLoopback(advertised))) return advertised;
+  if (!IsWildcard(bound)) return bound;
   return machine_.host_name;
 }
 
@@ -322,16 +323,17 @@ absl::Status ClusterLoader::LoadControl() {
   const auto own = std::ranges::find(config_.voters, config_.node_id, &VoterAddress::node);
   if (own != config_.voters.end()) {
     address = own->address;
-    if (!listener) listener = HostPort{IsHere(address.host) ? address.host : "", address.port};
+    if (!listener)
+      listener = HostPort{IsLocalAddress(address.host) ? address.host : "", address.port};
   } else if (listener) {
     address = is_controller_listener ? advertised_controller_.value_or(*listener) : *listener;
-    if (IsEverywhere(address.host) && !config_.controller_only) {
+    if (IsWildcard(address.host) && !config_.controller_only) {
       address.host = InterBrokerListener(config_.advertised_listeners).address.host;
     }
     address.host = HostForPeers(address.host, listener->host);
   } else if (config_.controller_only) {
-    return settings_.Error("listeners",
-                           "a controller needs one that controller.listener.names names");
+    return settings_.Error(
+        "listeners", "a controller needs a listener that is named in controller.listener.names");
   } else if (config_.zookeeper || MayHavePeers()) {
     const Listener& shared = InterBrokerListener(config_.listeners);
     config_.shared_listener = shared.name;
@@ -346,7 +348,7 @@ absl::StatusOr<std::optional<HostPort>> ClusterLoader::Address(const char* key) 
   const std::string text = settings_.Text(key);
   if (text.empty()) return std::optional<HostPort>();
   auto address = ParseHostPort(text);
-  if (!address.ok()) return At(key, address.status());
+  if (!address.ok()) return ErrorForKey(key, address.status());
   return std::optional<HostPort>(*std::move(address));
 }
 

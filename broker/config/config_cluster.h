@@ -1,4 +1,4 @@
-// The part of a node's configuration that says where it listens and how it finds its cluster.
+// Loads the keys that determine where a node listens and how it finds its cluster.
 //
 // Threads: any. Errors: kInvalidConfig, with the key and the place where it was set.
 #pragma once
@@ -12,7 +12,7 @@
 
 namespace garam {
 
-// `config` already has the node's id and role.
+// `config` must already have the node's ID and role.
 absl::Status LoadClusterConfig(const ConfigSettings& settings, const MachineFacts& machine,
                                BrokerConfig& config, std::vector<std::string>& warnings);
 

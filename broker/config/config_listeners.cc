@@ -57,9 +57,9 @@ absl::StatusOr<std::vector<Listener>> ParseListeners(const std::vector<std::stri
     ASSIGN_OR_RETURN(HostPort address, ParseHostPort(std::string_view(item).substr(separator + 3)));
     const std::string name = absl::AsciiStrToUpper(item.substr(0, separator));
     for (const Listener& other : listeners) {
-      if (other.name == name) return Wrong(item, "each listener needs a name of its own");
+      if (other.name == name) return Wrong(item, "each listener needs a unique name");
       if (other.address == address && address.port != 0) {
-        return Wrong(item, "each listener needs an address of its own");
+        return Wrong(item, "each listener needs a unique address");
       }
     }
     listeners.push_back({.name = name, .address = std::move(address)});
@@ -110,11 +110,11 @@ absl::StatusOr<std::vector<VoterAddress>> ParseVoters(const std::vector<std::str
     }
     ASSIGN_OR_RETURN(HostPort address, ParseHostPort(std::string_view(item).substr(at + 1)));
     if (address.host.empty() || address.port == 0) {
-      return Wrong(item, "a voter needs a host and a port that the others can reach");
+      return Wrong(item, "a voter needs a host and a port that the other nodes can reach");
     }
     for (const VoterAddress& other : voters) {
-      if (other.node == NodeId(id)) return Wrong(item, "each voter needs an id of its own");
-      if (other.address == address) return Wrong(item, "each voter needs an address of its own");
+      if (other.node == NodeId(id)) return Wrong(item, "each voter needs a unique ID");
+      if (other.address == address) return Wrong(item, "each voter needs a unique address");
     }
     voters.push_back({.node = NodeId(id), .address = std::move(address)});
   }

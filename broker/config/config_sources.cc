@@ -196,7 +196,7 @@ absl::Status Merger::Take(std::string key, ConfigSetting setting) {
     merged_.settings.Set(std::move(key), std::move(setting));
   } else if (WasIgnoredByARelease(key)) {
     merged_.warnings.push_back(
-        absl::StrCat(setting.where, ": ", status.message(), "; this value is not in force"));
+        absl::StrCat(setting.where, ": ", status.message(), "; this value is ignored"));
   } else {
     return ErrorAt(setting.where + ": ", status);
   }
@@ -205,7 +205,7 @@ absl::Status Merger::Take(std::string key, ConfigSetting setting) {
 
 void Merger::Ignore(std::string key, ConfigSetting setting) {
   merged_.notes.push_back(
-      absl::StrCat(setting.where, ": ", key, " has no meaning here and is ignored"));
+      absl::StrCat(setting.where, ": ", key, " does not apply to Garam and is ignored"));
   // But for being shown, as what can be set for a running broker.
   const ConfigOption* running = FindRunningOption(key);
   if (running != nullptr && CheckSetting(key, *running, setting.value).ok()) {
@@ -220,9 +220,9 @@ absl::Status Merger::Unknown(const std::string& key, const std::string& where) {
       absl::StrCat(where, ": unknown key ", key, ", did you mean ", nearest.name, "?");
   if (const TopicOption* topic = FindTopicOption(key);
       topic != nullptr && !topic->broker_key.empty()) {
-    message =
-        absl::StrCat(where, ": ", key, " is a topic's setting; its default for all topics is ",
-                     Text(topic->broker_key), ".");
+    message = absl::StrCat(where, ": ", key,
+                           " is a topic configuration; the broker key for its default is ",
+                           Text(topic->broker_key), ".");
   }
   if (where == kFlag || LooksCritical(key, nearest)) {
     return MakeError(Errc::kInvalidConfig, message);

@@ -64,15 +64,15 @@ absl::Status CheckUnknownKeys(const ConfigMap& configs) {
     if (FindRunningOption(key) != nullptr) continue;
     if (key.empty() || key.size() > kKeyBytesMax) {
       return MakeError(Errc::kInvalidRequest,
-                       absl::StrCat("A config name has 1 to ", kKeyBytesMax, " bytes."));
+                       absl::StrCat("A config name must have 1 to ", kKeyBytesMax, " bytes."));
     }
     ++keys;
     value_bytes += value.size();
   }
   if (keys <= kKeysMax && value_bytes <= kValueBytesMax) return absl::OkStatus();
   return MakeError(Errc::kInvalidRequest,
-                   absl::StrCat("At most ", kKeysMax, " unknown configs with ", kValueBytesMax,
-                                " bytes of values are kept for a broker."));
+                   absl::StrCat("A broker can have at most ", kKeysMax, " unknown configs, with ",
+                                kValueBytesMax, " bytes of values in total."));
 }
 
 // Where keys and certificates are, and their passwords.

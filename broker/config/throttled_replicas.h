@@ -1,5 +1,5 @@
-// The replicas of a topic that *.replication.throttled.replicas names: those that are filled no
-// faster than a broker's limit.
+// The value of a topic's *.replication.throttled.replicas: the replicas to which the brokers'
+// replication throttles apply.
 //
 // Threads: any.
 #pragma once
@@ -17,7 +17,7 @@ namespace garam {
 
 struct ThrottledReplicas {
   bool all = false;
-  std::vector<std::pair<int32_t, NodeId>> some{};  // Partition and broker.
+  std::vector<std::pair<int32_t, NodeId>> some{};  // Pairs of partition and broker.
 
   bool Has(int32_t partition, NodeId node) const {
     return all || std::find(some.begin(), some.end(), std::pair(partition, node)) != some.end();
@@ -25,7 +25,7 @@ struct ThrottledReplicas {
   friend bool operator==(const ThrottledReplicas&, const ThrottledReplicas&) = default;
 };
 
-// "*", or partition:broker,partition:broker,…; nothing when it is neither.
+// Parses "*" or partition:broker,partition:broker,… Returns nullopt for any other text.
 std::optional<ThrottledReplicas> ParseThrottledReplicas(std::string_view text);
 
 }  // namespace garam

@@ -1,4 +1,4 @@
-// How transactions are coordinated, as the configuration says.
+// The broker configuration for transactions.
 #pragma once
 
 #include <memory>
@@ -15,9 +15,9 @@ struct TransactionSettings {
   TransactionLimits of_partition{};
   Duration expiry_check_every = std::chrono::hours(1);
   InternalTopicSettings topic{};  // __transaction_state
-  // Shared with groups; null: no limit.
+  // The memory budget that is shared with group coordinators. Null means no limit.
   std::shared_ptr<MemoryBudget> memory{};
-  // The part of it that transactional ids may take, for they stay long after their last use.
+  // The share of `memory` for transactional IDs, which are kept long after their last use.
   std::shared_ptr<MemoryBudget> id_memory{};
 };
 

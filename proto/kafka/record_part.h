@@ -1,10 +1,9 @@
-// How coordinators write the keys and values of their records, as Kafka does: a number (the kind of
-// a key, the version of a value), and a message of the schemas.
+// Encodes and decodes the keys and values of coordinator records in Kafka's format: an int16 (the
+// record type for a key, the version for a value), followed by a message from the schemas.
 //
 // Threads: any; no state.
 #pragma once
 
-#include <cassert>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -13,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "common/bytes.h"
+#include "common/check.h"
 #include "common/status.h"
 #include "proto/kafka/reader.h"
 #include "proto/kafka/writer.h"
@@ -23,10 +23,9 @@ template <class Message>
 Bytes EncodeRecordPart(int16_t number, const Message& message, int16_t version) {
   Writer writer;
   writer.Int<int16_t>(number);
-  // Only strings over 32 KiB could fail, and no request has them.
+  // Only a string over 32767 bytes could fail to encode, and the reader rejects such requests.
   const absl::Status status = message.Encode(writer, version);
-  assert(status.ok());
-  static_cast<void>(status);
+  GARAM_CHECK(status.ok(), "{}", status.ToString());
   return writer.FinishContiguous();
 }
 
@@ -35,7 +34,7 @@ inline absl::Status CorruptRecord(std::string_view what, const absl::Status& why
                    absl::StrCat(std::string(what), ": ", std::string(why.message())));
 }
 
-// What follows the kind. kCorruptRecord.
+// Decodes the part of a key that follows the record type. Fails with kCorruptRecord.
 template <class Key>
 absl::StatusOr<Key> DecodeRecordKey(Reader& reader) {
   absl::StatusOr<Key> key = Key::Decode(reader, 0);
@@ -43,7 +42,7 @@ absl::StatusOr<Key> DecodeRecordKey(Reader& reader) {
   return key;
 }
 
-// kCorruptRecord, kUnsupportedVersion.
+// Fails with kCorruptRecord or kUnsupportedVersion.
 template <class Message>
 absl::StatusOr<Message> DecodeRecordValue(const Bytes& value) {
   Reader reader(value);
@@ -51,7 +50,7 @@ absl::StatusOr<Message> DecodeRecordValue(const Bytes& value) {
   if (version < Message::kMinVersion || version > Message::kMaxVersion) {
     return MakeError(Errc::kUnsupportedVersion,
                      absl::StrCat(std::string(Message::kName), " version ", version,
-                                  " is newer than this broker: upgrade it"));
+                                  " is not supported by this broker: upgrade the broker"));
   }
   absl::StatusOr<Message> message = Message::Decode(reader, version);
   if (!message.ok()) return CorruptRecord(Message::kName, message.status());

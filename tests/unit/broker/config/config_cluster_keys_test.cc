@@ -1,4 +1,4 @@
-// The keys by which nodes find each other, as Kafka's set-ups have them.
+// The keys through which nodes find each other, as Kafka deployments set them.
 #include "tests/unit/broker/config/config_fixture.h"
 
 namespace garam {
@@ -18,7 +18,7 @@ TEST_F(ConfigClusterKeysTest, ZooKeeperHasServersAndAChroot) {
   EXPECT_FALSE(config.zookeeper->is_local);
 }
 
-TEST_F(ConfigClusterKeysTest, ZooKeeperIsNotUsedBesideVotersOrIfItsAddressIsInvalid) {
+TEST_F(ConfigClusterKeysTest, ZooKeeperIsNotUsedWithVotersOrIfItsAddressIsInvalid) {
   EXPECT_FALSE(Config("zookeeper.connect=z\nnode.id=1\ncontroller.quorum.voters=1@a:1").zookeeper);
   EXPECT_FALSE(Config("zookeeper.connect=z:port").zookeeper);
   EXPECT_THAT(Load()->warnings, ElementsAre(HasSubstr("zookeeper.connect")));
@@ -45,7 +45,7 @@ TEST_F(ConfigClusterKeysTest, WithoutAControllerListenerPeersUseTheInterBrokerLi
   EXPECT_EQ(config.control_address, (HostPort{"kafka1", 9092}));
 }
 
-TEST_F(ConfigClusterKeysTest, ARemoteControllerIsNotToldToConnectToLocalhost) {
+TEST_F(ConfigClusterKeysTest, LocalhostIsNotAdvertisedToARemoteController) {
   const std::string broker =
       "node.id=2\nprocess.roles=broker\nadvertised.listeners=PLAINTEXT://localhost:29092\n";
   EXPECT_EQ(Config(broker + "controller.quorum.voters=1@controller:9093").control_address,
@@ -54,7 +54,7 @@ TEST_F(ConfigClusterKeysTest, ARemoteControllerIsNotToldToConnectToLocalhost) {
             (HostPort{"localhost", 29092}));
 }
 
-TEST_F(ConfigClusterKeysTest, TheKeysFromBeforeListenersWorkBesideZooKeeper) {
+TEST_F(ConfigClusterKeysTest, LegacyListenerKeysApplyOnlyWithZooKeeper) {
   const std::string older = "port=9093\nadvertised.host.name=kafka\n";
   const BrokerConfig config = Config(older + "zookeeper.connect=z");
   EXPECT_THAT(config.listeners, ElementsAre(Listener{"PLAINTEXT", {"", 9093}}));
@@ -73,7 +73,7 @@ TEST_F(ConfigClusterKeysTest, ADedicatedControllerHasOnlyItsControllerListener) 
   EXPECT_THAT(Refusal("process.roles=controller"), HasSubstr("controller.listener.names"));
 }
 
-TEST_F(ConfigClusterKeysTest, TheFormatOfTheDataDirectorySaysWhoFormsTheCluster) {
+TEST_F(ConfigClusterKeysTest, MetaPropertiesSelectsTheInitialControllers) {
   const std::string file = "node.id=1\ncontroller.quorum.bootstrap.servers=a:9093,b:9093";
   EXPECT_EQ(Config(file).founders, Founders::kAllServers);
   sources_.meta_properties = "node.id=7\ngaram.initial.controllers=standalone";
@@ -86,7 +86,7 @@ TEST_F(ConfigClusterKeysTest, TheFormatOfTheDataDirectorySaysWhoFormsTheCluster)
                                                VoterAddress{NodeId(2), {"::1", 9094}}));
 }
 
-TEST_F(ConfigClusterKeysTest, TheImagesVariablesGiveTheClusterId) {
+TEST_F(ConfigClusterKeysTest, ImageVariablesSetTheClusterId) {
   for (const char* variable : {"CLUSTER_ID", "KAFKA_CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID"}) {
     sources_.environment = {{variable, "the-id"}};
     EXPECT_EQ(Config("").cluster_id, "the-id") << variable;

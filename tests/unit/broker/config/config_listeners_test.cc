@@ -81,22 +81,23 @@ TEST_F(ConfigListenersTest, InAClusterTheMachinesNameIsAdvertised) {
 }
 
 TEST_F(ConfigListenersTest, EncryptedListenersAreRefusedForNow) {
-  EXPECT_THAT(Refusal("listeners=SSL://:9093"), HasSubstr("only PLAINTEXT is available"));
+  EXPECT_THAT(Refusal("listeners=SSL://:9093"), HasSubstr("only PLAINTEXT is supported"));
   EXPECT_THAT(Refusal("listeners=X://:1\nlistener.security.protocol.map=X:SASL_SSL"),
-              HasSubstr("asks for SASL_SSL"));
+              HasSubstr("uses SASL_SSL"));
   EXPECT_THAT(Refusal("listeners=X://:1"), HasSubstr("X is not in listener.security.protocol.map"));
 }
 
 TEST_F(ConfigListenersTest, ContradictingListenersAreRefused) {
   EXPECT_THAT(Refusal("listeners=PLAINTEXT"), HasSubstr("expected NAME://host:port"));
-  EXPECT_THAT(Refusal("listeners=PLAINTEXT://:1,PLAINTEXT://:2"), HasSubstr("name of its own"));
+  EXPECT_THAT(Refusal("listeners=PLAINTEXT://:1,PLAINTEXT://:2"), HasSubstr("unique name"));
   EXPECT_THAT(
       Refusal("listeners=PLAINTEXT://:1,B://:1\nlistener.security.protocol.map=B:PLAINTEXT"),
-      HasSubstr("address of its own"));
+      HasSubstr("unique address"));
   EXPECT_THAT(Refusal("advertised.listeners=PLAINTEXT://0.0.0.0:9092"), HasSubstr("clients"));
   EXPECT_THAT(Refusal("advertised.listeners=OTHER://h:9092"),
               HasSubstr("OTHER is not among the listeners"));
-  EXPECT_THAT(Refusal("listeners=C://:1\ncontroller.listener.names=C"), HasSubstr("for clients"));
+  EXPECT_THAT(Refusal("listeners=C://:1\ncontroller.listener.names=C"),
+              HasSubstr("needs a client listener"));
 }
 
 TEST_F(ConfigListenersTest, VotersAreReadAndSorted) {
@@ -139,9 +140,9 @@ TEST_F(ConfigListenersTest, AListenerForOtherBrokersCanBeNamed) {
 TEST_F(ConfigListenersTest, VotersThatDoNotAddUpAreRefused) {
   const std::string voters = "node.id=1\ncontroller.quorum.voters=";
   EXPECT_THAT(Refusal(voters + "a:9093"), HasSubstr("expected id@host:port"));
-  EXPECT_THAT(Refusal(voters + "1@a:9093,1@b:9093"), HasSubstr("an id of its own"));
-  EXPECT_THAT(Refusal(voters + "1@a:9093,2@a:9093"), HasSubstr("an address of its own"));
-  EXPECT_THAT(Refusal(voters + "1@:9093"), HasSubstr("that the others can reach"));
+  EXPECT_THAT(Refusal(voters + "1@a:9093,1@b:9093"), HasSubstr("a unique ID"));
+  EXPECT_THAT(Refusal(voters + "1@a:9093,2@a:9093"), HasSubstr("a unique address"));
+  EXPECT_THAT(Refusal(voters + "1@:9093"), HasSubstr("that the other nodes can reach"));
   EXPECT_THAT(Refusal("controller.quorum.voters=1@a:9093"), HasSubstr("node.id: must be set"));
 }
 

@@ -78,7 +78,7 @@ TEST_F(ConfigLoadTest, TheFirstDataFolderIsUsedAndTheOthersAreNoted) {
   EXPECT_EQ(Config("log.dir=a").data_dir, "a");
   EXPECT_EQ(Config("log.dir=a\nlog.dirs=b").data_dir, "b");
   EXPECT_EQ(Config("log.dirs=b, c").data_dir, "b");
-  EXPECT_THAT(Load()->notes, ElementsAre(HasSubstr("only the first folder, b")));
+  EXPECT_THAT(Load()->notes, ElementsAre(HasSubstr("only the first directory, b")));
 }
 
 TEST_F(ConfigLoadTest, BrokerKeysBecomeDefaultsOfTopics) {
@@ -129,7 +129,7 @@ TEST_F(ConfigLoadTest, AGuardThatIsNotInForceIsAWarning) {
        {"create.topic.policy.class.name", "alter.config.policy.class.name",
         "client.quota.callback.class", "cordoned.log.dirs", "security.inter.broker.protocol"}) {
     EXPECT_THAT(Warnings(key + "=SSL"),
-                ElementsAre(HasSubstr("line 1: " + key + ": this guard is not in force")));
+                ElementsAre(HasSubstr("line 1: " + key + ": this setting is not enforced")));
   }
   EXPECT_THAT(Warnings("security.inter.broker.protocol=plaintext\ncordoned.log.dirs="), IsEmpty());
 }
@@ -140,7 +140,7 @@ TEST_F(ConfigLoadTest, TheLimitsOfAListenerAreKeptForTheGateway) {
               ElementsAre(Pair("listener.name.plaintext.max.connections", "5")));
   EXPECT_THAT(Warnings(file), IsEmpty());
   EXPECT_THAT(Warnings("listener.name.outside.max.connection.creation.rate=5"),
-              ElementsAre(HasSubstr("no listener for clients has that name")));
+              ElementsAre(HasSubstr("no client listener has that name")));
 }
 
 TEST_F(ConfigLoadTest, AnInvalidValueOfAKeyThatAReleaseIgnoredIsAWarning) {
@@ -148,7 +148,7 @@ TEST_F(ConfigLoadTest, AnInvalidValueOfAKeyThatAReleaseIgnoredIsAWarning) {
        {"max.connection.creation.rate=0", "transaction.state.log.replication.factor=-1",
         "listener.name.plaintext.max.connections=many", "max.connections.per.ip.overrides=a"}) {
     EXPECT_THAT(Config(file).given, IsEmpty()) << file;
-    EXPECT_THAT(Warnings(file), ElementsAre(HasSubstr("this value is not in force"))) << file;
+    EXPECT_THAT(Warnings(file), ElementsAre(HasSubstr("this value is ignored"))) << file;
   }
   EXPECT_EQ(Config("transactional.id.expiration.ms=2592000000").transactions.limits.id_expiration,
             std::chrono::days(30));

@@ -83,7 +83,8 @@ TEST_F(ConfigSourcesTest, AKeyThatMeansNothingHereIsAcceptedAndNotedOnce) {
   ASSERT_TRUE(loaded.ok()) << loaded.status();
   EXPECT_THAT(
       loaded->notes,
-      ElementsAre("server.properties line 1: num.io.threads has no meaning here and is ignored"));
+      ElementsAre(
+          "server.properties line 1: num.io.threads does not apply to Garam and is ignored"));
 }
 
 TEST_F(ConfigSourcesTest, VariablesOfScriptsAndOrchestratorsAreIgnored) {
