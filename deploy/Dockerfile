@@ -1,4 +1,4 @@
-# The image of Garam; docs/containers.md is its manual.
+# Garam's container image. See docs/containers.md.
 #   docker build -f deploy/Dockerfile -t garam .
 # compiles the package in a container first. `./dev image` compiles it on this machine instead.
 ARG PACKAGE=compiled
@@ -13,15 +13,15 @@ COPY build/package /garam/build/package
 FROM ${PACKAGE} AS package
 
 FROM debian:bookworm-slim
-# User 1000 is whom most machines give their first folders, and who the other images run as.
+# On most machines the first user has ID 1000 and owns the mounted directories. Other Kafka images use it too.
 RUN --mount=type=bind,from=package,source=/garam/build/package,target=/package \
     useradd --uid 1000 --user-group --home-dir /var/lib/kafka --no-create-home garam && \
     apt-get update && \
     apt-get install --yes --no-install-recommends /package/*.deb netcat-openbsd && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* /var/lib/garam
 COPY deploy/container/ /usr/lib/garam/
-# The paths of the images of Apache, Confluent and Bitnami. A file of settings mounted at any of them
-# is in /etc/kafka. Test harnesses edit the scripts in /etc/confluent/docker as the broker's user.
+# Provide the paths of the Apache, Confluent and Bitnami images. A configuration file mounted at any of them
+# appears in /etc/kafka. Test harnesses edit the scripts in /etc/confluent/docker as the broker's user.
 RUN install --directory --owner garam --group root --mode 775 \
       /var/lib/kafka /var/lib/kafka/data /bitnami /bitnami/kafka /bitnami/kafka/data \
       /etc/kafka /etc/confluent/docker && \
@@ -29,8 +29,8 @@ RUN install --directory --owner garam --group root --mode 775 \
     mkdir --parents /etc/kafka/docker /opt/kafka /opt/bitnami/kafka /opt/bitnami/scripts/kafka /mnt/shared && \
     ln -s /usr/lib/garam/cub /usr/bin/cub && \
     ln -s /usr/bin /opt/kafka/bin && ln -s /usr/bin /opt/bitnami/kafka/bin && \
-    for folder in /opt/kafka /opt/bitnami/kafka /bitnami/kafka /mnt/shared; do \
-      ln -s /etc/kafka "$folder/config"; \
+    for directory in /opt/kafka /opt/bitnami/kafka /bitnami/kafka /mnt/shared; do \
+      ln -s /etc/kafka "$directory/config"; \
     done && \
     for start in /etc/kafka/docker/run /etc/confluent/docker/launch /opt/bitnami/scripts/kafka/run.sh; do \
       ln -s /usr/lib/garam/run "$start"; \

@@ -6,13 +6,13 @@
 services:
   kafka:
     image: garam
-    pull_policy: never  # It is built here.
+    pull_policy: never  # The image is built locally.
     build:
       context: ..
       dockerfile: deploy/Dockerfile
     container_name: kafka
     hostname: kafka
-    # Nobody has to log in: only programs on this machine get in.
+    # There is no authentication, so the port is published on localhost only.
     ports: ["127.0.0.1:9092:19092"]
     volumes: ["kafka:/var/lib/kafka/data"]
     environment:

@@ -1,27 +1,27 @@
 # Three brokers: localhost:9092, localhost:9093 and localhost:9094 for programs on this machine;
-# kafka1:9092, kafka2:9092 and kafka3:9092 in containers. docs/containers.md says more.
+# kafka1:9092, kafka2:9092 and kafka3:9092 in containers. See docs/containers.md.
 #
 #   docker compose --file deploy/compose.yaml up --detach --wait
 #   docker exec -it kafka1 kafka-topics --bootstrap-server localhost:9092 --list
 #
-# With --profile tools come kafka-ui (localhost:8081), Redpanda Console (8989) and AKHQ (8082), with
-# --profile monitoring Grafana (localhost:3000) and Prometheus (9090). To stop them all:
+# --profile tools adds kafka-ui (localhost:8081), Redpanda Console (8989) and AKHQ (8082).
+# --profile monitoring adds Grafana (localhost:3000) and Prometheus (9090). To stop everything:
 #
 #   docker compose --file deploy/compose.yaml --profile tools --profile monitoring down
 
 x-broker: &broker
   image: garam
-  pull_policy: never  # It is built here.
+  pull_policy: never  # The image is built locally.
   networks:
     default:
-      aliases: [kafka]  # Whichever answers.
+      aliases: [kafka]  # Resolves to any of the brokers.
 
 x-settings: &settings
   KAFKA_CONTROLLER_QUORUM_VOTERS: 1@kafka1:9190,2@kafka2:9190,3@kafka3:9190
   KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
   KAFKA_LISTENERS: PLAINTEXT://:9092,HOST://:19092,CONTROLLER://:9190
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT,CONTROLLER:PLAINTEXT
-  KAFKA_GARAM_HTTP_LISTENER: :9644  # For Prometheus; containers only.
+  KAFKA_GARAM_HTTP_LISTENER: :9644  # For Prometheus. Only containers can reach it.
 
 x-tool: &tool
   profiles: [tools]
@@ -33,13 +33,13 @@ x-tool: &tool
 services:
   kafka1:
     <<: *broker
-    # For all three: an engine may refuse to build one image three times at once.
+    # Builds the image for all three brokers: an engine may reject concurrent builds of one image.
     build:
       context: ..
       dockerfile: deploy/Dockerfile
     container_name: kafka1
     hostname: kafka1
-    # Nobody has to log in: only programs on this machine get in.
+    # There is no authentication, so the ports are published on localhost only.
     ports: ["127.0.0.1:9092:19092"]
     volumes: ["kafka1:/var/lib/kafka/data"]
     environment:

@@ -82,7 +82,7 @@ class Broker:
                 command, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT,
                 start_new_session=True)
         except OSError as error:
-            raise ClusterError(f"{garamd} does not start: {error.strerror}") from error
+            raise ClusterError(f"cannot start {garamd}: {error.strerror}") from error
         self.pid_file.write_text(f"{self.process.pid}\n")
 
     def start_detached(self, garamd):
@@ -127,17 +127,17 @@ def settle_shape(options, existing):
         return options.brokers or 3, options.port or 9092
     if options.brokers not in (None, len(existing)):
         raise ClusterError(f"{options.data} holds a cluster of {len(existing)} brokers: start it "
-                           f"with --brokers {len(existing)}, or name another --data")
+                           f"with --brokers {len(existing)}, or choose another --data")
     return len(existing), options.port or existing[0].client_port()
 
 
 def check_shape(count, port):
     if not 1 <= count <= BROKERS_MAX:
-        raise ClusterError(f"--brokers takes 1 to {BROKERS_MAX}, not {count}")
+        raise ClusterError(f"--brokers must be from 1 to {BROKERS_MAX}, not {count}")
     highest = 65535 - CONTROL_PORTS_FROM - count + 1
     if not 1 <= port <= highest:
-        raise ClusterError(f"--port takes 1 to {highest} for {count} brokers, not {port}: the "
-                           f"brokers talk to each other on port+{CONTROL_PORTS_FROM} and up")
+        raise ClusterError(f"--port must be from 1 to {highest} for {count} brokers, not {port}: the "
+                           f"ports for traffic between brokers start at port+{CONTROL_PORTS_FROM}")
 
 
 def why_taken(port):
@@ -154,7 +154,7 @@ def why_taken(port):
 def check_port(port, what):
     reason = why_taken(port)
     if reason:
-        raise ClusterError(f"port {port} ({what}) can't be used: {reason}; name another with --port")
+        raise ClusterError(f"cannot use port {port} ({what}): {reason}; choose another with --port")
 
 
 def http_ports(count, port):
@@ -165,8 +165,8 @@ def http_ports(count, port):
 
 def check_ports(count, port):
     for i in range(count):
-        check_port(port + i, f"clients of broker {i + 1}")
-        check_port(port + CONTROL_PORTS_FROM + i, f"broker {i + 1} to the others")
+        check_port(port + i, f"client port of broker {i + 1}")
+        check_port(port + CONTROL_PORTS_FROM + i, f"control port of broker {i + 1}")
 
 
 def write_configurations(data, count, port, settings):
@@ -210,13 +210,13 @@ def not_ready(brokers, wanted):
         try:
             known, controller = cluster_probe.brokers(HOST, broker.client_port())
         except cluster_probe.ProbeError as error:
-            return f"broker {broker.number} does not answer: {error}"
+            return f"broker {broker.number} does not respond: {error}"
         missing = wanted - {node for node, _, _ in known}
         if missing:
             return f"broker {broker.number} does not know broker {min(missing)} yet"
         views.add((controller, frozenset(known)))
     # Each knows its own address. While there is no controller, each names itself.
-    return "" if len(views) == 1 else "the brokers have no controller, or old addresses, yet"
+    return "" if len(views) == 1 else "the brokers do not agree on the controller and addresses yet"
 
 
 def wait_ready(brokers, wanted):
@@ -226,7 +226,7 @@ def wait_ready(brokers, wanted):
         for broker in brokers:
             code = broker.process.poll()
             if code is not None:
-                raise ClusterError(f"broker {broker.number} ended with code {code}; the end of "
+                raise ClusterError(f"broker {broker.number} exited with code {code}; the last lines of "
                                    f"{broker.log}:{broker.last_lines()}")
         reason = not_ready(brokers, wanted)
         if not reason:
@@ -269,20 +269,20 @@ def bootstrap(brokers):
 def say_metrics(brokers):
     pages = [f"http://{broker.http()}/metrics" for broker in brokers if broker.http()]
     if pages:
-        say(f"metrics: {' '.join(pages)}; of the whole cluster: {pages[0]}/cluster")
+        say(f"metrics: {' '.join(pages)}; cluster-wide: {pages[0]}/cluster")
 
 
 def refuse_if_running(data, brokers):
     running = [str(broker.number) for broker in brokers if broker.is_running()]
     if running:
-        raise ClusterError(f"brokers of {data} run already ({', '.join(running)}): stop them with "
+        raise ClusterError(f"brokers in {data} are already running ({', '.join(running)}): stop them with "
                            f"./dev cluster --stop --data {data}")
 
 
 def garamd():
     program = os.environ.get("GARAMD")
     if not program:
-        raise ClusterError("GARAMD names no program: run this by ./dev cluster")
+        raise ClusterError("GARAMD is not set: run this script through ./dev cluster")
     return program
 
 
@@ -299,7 +299,7 @@ def prepare(options):
         data.mkdir(parents=True, exist_ok=True)
         return write_configurations(data, count, port, settings)
     except OSError as error:
-        raise ClusterError(f"{error.filename or data} can't be written: {error.strerror}") from error
+        raise ClusterError(f"cannot write {error.filename or data}: {error.strerror}") from error
 
 
 def run_detached(options):
@@ -324,7 +324,7 @@ def start_one(options):
     if not broker.config.exists():
         raise ClusterError(f"{options.data} has no broker {options.start}")
     if broker.is_running():
-        raise ClusterError(f"broker {options.start} runs already")
+        raise ClusterError(f"broker {options.start} is already running")
     began = time.monotonic()
     broker.start_detached(garamd())
     # Others may be down: only the broker itself must be a member again.
@@ -343,7 +343,7 @@ def stop_all(options):
         broker.pid_file.unlink(missing_ok=True)
     if killed:
         raise ClusterError(f"brokers {killed} did not stop within {STOP_SECONDS} s and were killed")
-    say(f"stopped {len(stopped)} brokers" if stopped else f"no broker of {options.data} was running")
+    say(f"stopped {len(stopped)} brokers" if stopped else f"no broker in {options.data} was running")
     return 0
 
 
@@ -370,8 +370,8 @@ def watch(brokers):
             code = broker.process.poll()
             if code is not None and broker.number not in codes:
                 codes[broker.number] = code
-                say(f"broker {broker.number} ended with code {code}; ./dev cluster --start "
-                    f"{broker.number} --data {broker.folder.parent} starts it again")
+                say(f"broker {broker.number} exited with code {code}; restart it with ./dev cluster --start "
+                    f"{broker.number} --data {broker.folder.parent}")
         time.sleep(0.1)
     return codes
 
@@ -408,16 +408,17 @@ def run_foreground(options):
 def parse(arguments):
     parser = argparse.ArgumentParser(prog="./dev cluster", allow_abbrev=False,
                                      description="Runs a cluster of brokers on this machine.")
-    parser.add_argument("--brokers", type=int, metavar="N", help="how many, 1 to 7 (default 3)")
-    parser.add_argument("--port", type=int, help="the first broker's port (default that of DIR, or 9092)")
+    parser.add_argument("--brokers", type=int, metavar="N", help="the number of brokers, 1 to 7 (default 3)")
+    parser.add_argument("--port", type=int, help="the first broker's port (default: the port stored in DIR, or 9092)")
     parser.add_argument("--data", type=pathlib.Path, default=ROOT / ".data", metavar="DIR",
-                        help="where data, logs and pid files go (default .data)")
+                        help="the directory for data, logs and pid files (default .data)")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE",
-                        help="a line for every broker's server.properties")
+                        help="set a configuration key on every broker")
     action = parser.add_mutually_exclusive_group()
-    action.add_argument("--detach", action="store_true", help="return when all are ready")
-    action.add_argument("--stop", action="store_true", help="stop the cluster of DIR")
-    action.add_argument("--start", type=int, metavar="N", help="start broker N of DIR again")
+    action.add_argument("--detach", action="store_true",
+                        help="run in the background; return when all brokers are ready")
+    action.add_argument("--stop", action="store_true", help="stop the cluster in DIR")
+    action.add_argument("--start", type=int, metavar="N", help="restart broker N of the cluster in DIR")
     options = parser.parse_args(arguments)
     options.data = options.data.resolve()
     return options

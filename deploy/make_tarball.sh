@@ -1,6 +1,6 @@
 #!/bin/bash
-# make_tarball.sh PACKAGE.deb: makes a tarball beside the package. It has the package's programs, and
-# every library that they need except the C library.
+# make_tarball.sh PACKAGE.deb: creates a tarball next to the package. It contains the package's programs
+# and every library that they need except the C library.
 set -euo pipefail
 
 package=$1

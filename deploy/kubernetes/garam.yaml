@@ -1,8 +1,8 @@
-# Three brokers: kafka:9092 for the pods of the cluster. docs/containers.md says more.
+# Three brokers: kafka:9092 for the pods of the cluster. See docs/containers.md.
 #
 #   kubectl apply --filename deploy/kubernetes/garam.yaml
 #
-# Needs Kubernetes 1.28 (a pod knows its number) and the image `garam` on the nodes or in a registry.
+# Needs Kubernetes 1.28 (for the pod-index label) and the image `garam` on the nodes or in a registry.
 apiVersion: v1
 kind: Service
 metadata:
@@ -13,7 +13,7 @@ spec:
   ports:
   - {name: kafka, port: 9092}
 ---
-# The names of the single brokers, for clients and for each other.
+# A headless service that gives each broker a DNS name, for clients and the other brokers.
 apiVersion: v1
 kind: Service
 metadata:
@@ -21,7 +21,7 @@ metadata:
   labels: {app: garam}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true  # They have to find each other to become ready.
+  publishNotReadyAddresses: true  # Brokers must find each other before they become ready.
   selector: {app: garam}
   ports:
   - {name: kafka, port: 9092}
@@ -46,7 +46,7 @@ metadata:
 spec:
   serviceName: garam
   replicas: 3
-  podManagementPolicy: Parallel  # The first one is not ready without a second.
+  podManagementPolicy: Parallel  # The first broker needs a second one to become ready.
   selector:
     matchLabels: {app: garam}
   template:
@@ -54,7 +54,7 @@ spec:
       labels: {app: garam}
       annotations: {prometheus.io/scrape: "true", prometheus.io/port: "9644"}
     spec:
-      # Within it the other brokers catch up (preStop), then this one hands over what it leads.
+      # Time for all replicas to catch up (preStop), and then for this broker to transfer leadership.
       terminationGracePeriodSeconds: 90
       securityContext:
         runAsNonRoot: true
@@ -87,7 +87,7 @@ spec:
         - name: KAFKA_NODE_ID
           valueFrom:
             fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
-        # Lists those that form the cluster; more replicas join it without being listed.
+        # The brokers that form the cluster. Further pods join without being listed.
         - name: KAFKA_CONTROLLER_QUORUM_VOTERS
           value: 0@garam-0.garam:9190,1@garam-1.garam:9190,2@garam-2.garam:9190
         - name: KAFKA_CONTROLLER_LISTENER_NAMES

@@ -1,4 +1,4 @@
-# Waiting times are short, so that you see alerts fire while you try things out.
+# The `for:` durations are short, so that alerts fire during experiments. Raise them for production.
 groups:
   - name: brokers
     rules:
@@ -6,14 +6,14 @@ groups:
         expr: up{job="kafka"} == 0
         for: 10s
         annotations:
-          summary: "{{ $labels.instance }} does not answer: the broker has stopped, hangs or cannot be reached."
+          summary: "{{ $labels.instance }} cannot be scraped: the broker is down, hung or unreachable."
           docs: docs/monitoring.md#brokeraway
 
       - alert: BrokerNotReady
         expr: garam_broker_ready == 0
         for: 10s
         annotations:
-          summary: "{{ $labels.instance }} runs but serves no clients: it finds no controller, or no majority of brokers."
+          summary: "{{ $labels.instance }} is running but not ready: it cannot reach the controller or a majority of the metadata voters."
           docs: docs/monitoring.md#brokernotready
 
   - name: partitions
@@ -22,14 +22,14 @@ groups:
         expr: (sum(kafka_controller_kafkacontroller_offlinepartitionscount) or sum(garam_leaderless_partitions)) > 0
         for: 5s
         annotations:
-          summary: "{{ $value }} partitions have no leader: nobody can write to them or read from them."
+          summary: "{{ $value }} partitions have no leader: clients cannot produce to or consume from them."
           docs: docs/monitoring.md#partitionwithoutleader
 
       - alert: PartitionLacksReplicas
         expr: sum(garam_under_replicated_partitions) > 0
         for: 10s
         annotations:
-          summary: "{{ $value }} partitions have fewer replicas in sync than they should: they work, but less may fail now."
+          summary: "{{ $value }} partitions are under-replicated: another failure may take them offline."
           docs: docs/monitoring.md#partitionlacksreplicas
 
   - name: groups
@@ -40,13 +40,13 @@ groups:
           and max by (group, topic) (deriv(garam_group_lag_seconds[1m])) > 0
         for: 15s
         annotations:
-          summary: "{{ $labels.group }} falls behind on {{ $labels.topic }}: the next record it reads is {{ $value | humanizeDuration }} old."
+          summary: "Group {{ $labels.group }} is falling behind on {{ $labels.topic }}: its oldest unconsumed record is {{ $value | humanizeDuration }} old."
           docs: docs/monitoring.md#groupfallsbehind
 
       - alert: GroupKeepsRebalancing
         expr: sum by (group) (increase(garam_group_rebalances_total[5m])) > 10
         annotations:
-          summary: "{{ $labels.group }} has dealt out its partitions anew {{ $value | humanize }} times in five minutes: its consumers come and go."
+          summary: "Group {{ $labels.group }} rebalanced {{ $value | humanize }} times in five minutes: check whether its consumers keep joining and leaving."
           docs: docs/monitoring.md#groupkeepsrebalancing
 
   - name: transactions
@@ -54,7 +54,7 @@ groups:
       - alert: TransactionStaysOpen
         expr: garam_transactions_oldest_seconds > 120
         annotations:
-          summary: "A transaction that {{ $labels.instance }} coordinates is open for {{ $value | humanizeDuration }}: consumers of committed records wait."
+          summary: "A transaction that {{ $labels.instance }} coordinates has been open for {{ $value | humanizeDuration }}: read_committed consumers cannot read past it."
           docs: docs/monitoring.md#transactionstaysopen
 
   - name: disks
@@ -63,7 +63,7 @@ groups:
         expr: garam_disk_free_bytes / garam_disk_total_bytes < 0.1
         for: 10s
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk left. Once it is full, the broker takes no records."
+          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk free: a broker with a full disk rejects writes."
           docs: docs/monitoring.md#disknearlyfull
 
       - alert: DiskSlow
@@ -71,5 +71,5 @@ groups:
           rate(garam_log_fsync_duration_seconds_sum[1m]) / rate(garam_log_fsync_duration_seconds_count[1m]) > 0.5
         for: 10s
         annotations:
-          summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for its disk at every flush, and so do writers."
+          summary: "An fsync on {{ $labels.instance }} takes {{ $value | humanizeDuration }} on average, which delays producers."
           docs: docs/monitoring.md#diskslow

@@ -1,8 +1,8 @@
-# The boards beside this file; boards.py makes them.
+# Loads the dashboards in this directory, which deploy/monitoring/dashboards.py generates.
 apiVersion: 1
 providers:
   - name: garam
     folder: Garam
-    allowUiUpdates: true  # Until Grafana starts again.
+    allowUiUpdates: true  # Edits last until Grafana restarts.
     options:
       path: /etc/grafana/provisioning/dashboards

@@ -6,4 +6,4 @@ datasources:
     url: http://prometheus:9090
     isDefault: true
     jsonData:
-      timeInterval: 5s  # As often as Prometheus scrapes.
+      timeInterval: 5s  # The scrape interval in prometheus.yml.

@@ -1,0 +1,282 @@
+#!/usr/bin/env python3
+"""Generates the Grafana dashboards: each dashboard below becomes grafana/dashboards/NAME.json.
+
+usage: dashboards.py [--check]
+
+With --check, nothing is written, and the exit status is 1 if a file is out of date.
+"""
+import json
+import pathlib
+import sys
+from dataclasses import dataclass, field
+from typing import Any
+
+DIRECTORY = pathlib.Path(__file__).resolve().parent / "grafana" / "dashboards"
+SOURCE = {"type": "prometheus", "uid": "${datasource}"}  # Selected at the top of each dashboard.
+COLUMNS = 24  # The width of Grafana's grid.
+
+
+@dataclass(frozen=True)
+class Panel:
+    """A time series graph, unless `kind` is "stat" (one large number) or "table" (the labels of each series)."""
+
+    title: str
+    help: str
+    queries: dict[str, str]  # PromQL by legend.
+    unit: str = "short"
+    kind: str = "timeseries"
+    red_from: float | None = None
+    stacked: bool = False
+
+
+@dataclass(frozen=True)
+class Dashboard:
+    title: str
+    help: str
+    rows: list[list[Panel]]  # The panels of a row are equally wide.
+    variables: dict[str, str] = field(default_factory=dict)  # Maps each selectable label to a metric with it.
+
+
+def stat(title: str, help: str, query: str, unit: str = "short", red_from: float | None = None) -> Panel:
+    return Panel(title, help, {"": query}, unit, "stat", red_from)
+
+
+def p99(histogram: str, by: str) -> str:
+    """The query for the 99th percentile of a histogram."""
+    return f"histogram_quantile(0.99, sum by ({by}, le) (rate({histogram}_bucket[$__rate_interval])))"
+
+
+def growth(counter: str, window: str) -> str:
+    """increase(), plus the initial value of each series that appeared within the window. The first failover creates
+    new series, and increase() alone misses their first increment."""
+    lowest = f"min_over_time({counter}[{window}])"
+    return f"increase({counter}[{window}]) + ({lowest} unless {counter} offset {window} or {lowest} * 0)"
+
+
+SELECTED = '{group=~"$group", topic=~"$topic"}'
+# When a group moves, Prometheus has the series of both coordinators until it has scraped the old one again.
+PARTITION_LAG = f"max by (group, topic, partition) (garam_group_lag_records{SELECTED})"
+LAG = f"sum by (group, topic) ({PARTITION_LAG})"
+
+LAG_DASHBOARD = Dashboard("Lag", "Consumer group lag, rebalances and transactions", [
+    [
+        stat("Total lag", "Unconsumed records of the selected groups and topics.", f"sum({PARTITION_LAG})"),
+        stat("Maximum time lag", "The age of the oldest unconsumed record.",
+             f"max(garam_group_lag_seconds{SELECTED})", unit="s", red_from=30),
+        stat("Members", "Consumers in the selected groups.",
+             'sum(max by (group) (garam_group_members{group=~"$group"}))'),
+        stat("Rebalances", "Rebalances of the selected groups in the selected time range.",
+             'sum(increase(garam_group_rebalances_total{group=~"$group"}[$__range]))'),
+    ],
+    [
+        Panel("Lag by group", "Unconsumed records. A rising line means that the group consumes too slowly.",
+              {"{{group}}: {{topic}}": LAG}),
+        Panel("Time lag by group", "The age of the group's oldest unconsumed record.",
+              {"{{group}}: {{topic}}": f"max by (group, topic) (garam_group_lag_seconds{SELECTED})"}, unit="s"),
+    ],
+    [
+        Panel("Lag by partition", "One line far above the others indicates a slow consumer or a hot key.",
+              {"{{group}}: {{topic}}-{{partition}}": PARTITION_LAG}),
+        Panel("Estimated time to catch up", "Based on the last minute. No line: the group is not catching up.",
+              {"{{group}}: {{topic}}":
+               f"{LAG} / (sum by (group, topic) (-deriv(garam_group_lag_records{SELECTED}[1m])) > 0)"}, unit="s"),
+    ],
+    [
+        Panel("Records produced per second", "The produce rate of each selected topic.",
+              {"{{topic}}": 'sum by (topic) (rate(kafka_server_brokertopicmetrics_messagesin_total{topic=~"$topic", '
+                            'topic!=""}[$__rate_interval]))'}),
+        Panel("Time since last offset commit", "An active group usually commits every few seconds.",
+              {"{{group}}": 'time() - max by (group) (garam_group_last_commit_timestamp_seconds{group=~"$group"})'},
+              unit="s"),
+    ],
+    [
+        Panel("Rebalances by reason", "All groups. join, leave: a member joined or left; timeout: a member timed out; "
+              "metadata: topics or subscriptions changed.",
+              {"{{reason}}":
+               f"sum by (reason) ({growth('garam_group_rebalance_duration_seconds_count', '$__rate_interval')})"}),
+        Panel("Rebalance duration (p99)", "The time until every member has its assignment.",
+              {"{{reason}}": p99("garam_group_rebalance_duration_seconds", "reason")}, unit="s"),
+    ],
+    [
+        Panel("Transactions by result", "Completed transactions per second. abort includes transactions that "
+              "timed out.",
+              {"{{result}}": "sum by (result) (rate(garam_transaction_duration_seconds_count[$__rate_interval]))"}),
+        Panel("Age of the oldest open transaction", "read_committed consumers cannot read past it.",
+              {"{{instance}}": "garam_transactions_oldest_seconds"}, unit="s"),
+    ],
+], {"group": "garam_group_lag_records", "topic": "garam_group_lag_records"})
+
+# The controller counts all offline partitions. Without a controller, each broker counts those that it knows of.
+LEADERLESS = "sum(kafka_controller_kafkacontroller_offlinepartitionscount) or sum(garam_leaderless_partitions)"
+
+FAILOVER = Dashboard("Failover", "Availability and recovery when a broker fails", [
+    [
+        stat("Brokers up", "Brokers that Prometheus can scrape.", 'sum(up{job="kafka"})'),
+        stat("Offline partitions", "Partitions without a leader. Clients cannot produce to or consume from them.",
+             LEADERLESS, red_from=1),
+        stat("Under-replicated partitions", "A replica is down or behind. Another failure may take them offline.",
+             "sum(garam_under_replicated_partitions)", red_from=1),
+        stat("Time without a leader", "The total for all partitions in the selected time range.",
+             f"sum({growth('garam_partition_unavailable_seconds_total', '$__range')})", unit="s"),
+    ],
+    [
+        Panel("Leaders by broker", "When a broker fails, the other brokers take over leadership of its partitions.",
+              {"{{instance}}": "garam_raft_leaders"}, stacked=True),
+        Panel("Offline and under-replicated partitions", "After a broker fails, partitions are briefly offline, and "
+              "under-replicated until the broker has returned and caught up.",
+              {"offline": LEADERLESS, "under-replicated": "sum(garam_under_replicated_partitions)"}),
+    ],
+    [
+        Panel("Produce and fetch requests", "A dip shows the interruption that clients see.",
+              {"{{api}}": 'sum by (api) (rate(garam_kafka_requests_total{api=~"Produce|Fetch"}[$__rate_interval]))'},
+              unit="reqps"),
+        Panel("Leader changes by reason", "timeout: the previous leader failed; transfer: it transferred leadership; "
+              "start: there was no previous leader.",
+              {"{{reason}}": f"sum by (reason) ({growth('garam_raft_leader_changes_total', '$__rate_interval')})"}),
+    ],
+    [
+        Panel("Election duration (p99)", "The 99th percentile of the duration of leader elections.",
+              {"{{instance}}": p99("garam_raft_election_duration_seconds", "instance")}, unit="s"),
+        Panel("Replication backlog", "Log entries that each broker's followers still need to catch up.",
+              {"broker {{follower}}": "sum by (follower) (garam_raft_follower_lag_entries)"}),
+    ],
+    [
+        Panel("Errors returned to clients", "Errors per second. Clients find the new leader automatically after "
+              "NOT_LEADER_OR_FOLLOWER.",
+              {"{{api}}: {{error}}": "sum by (api, error) (rate(garam_request_errors_total[$__rate_interval]))"}),
+        Panel("Replication bytes in", "Replication traffic to each broker, including catch-up after a restart.",
+              {"{{instance}}": "rate(kafka_server_brokertopicmetrics_replicationbytesin_total[$__rate_interval])"},
+              unit="Bps"),
+    ],
+    [
+        Panel("Active controller", "The node that manages the cluster metadata.",
+              {"{{instance}}": "garam_broker_controller"}, stacked=True),
+        Panel("Firing alerts", "docs/monitoring.md explains each alert and how to respond.",
+              {"": 'sum by (alertname, instance, group, topic) (ALERTS{alertstate="firing"})'}, kind="table"),
+    ],
+])
+
+NODE = Dashboard("Node", "Resource usage of each broker", [
+    [
+        Panel("Disk usage", "The used share of the disk that holds the data directory.",
+              {"{{instance}}": "1 - garam_disk_free_bytes / garam_disk_total_bytes"}, unit="percentunit"),
+        Panel("Fsync latency (p99)", "By default, producers with acks=all wait for fsync.",
+              {"{{instance}}": p99("garam_log_fsync_duration_seconds", "instance")}, unit="s"),
+    ],
+    [
+        Panel("CPU usage", "In cores.", {"{{instance}}": "rate(process_cpu_seconds_total[$__rate_interval])"}),
+        Panel("Memory", "Resident memory.", {"{{instance}}": "process_resident_memory_bytes"}, unit="bytes"),
+    ],
+    [
+        Panel("Bytes in from clients", "Request bytes, including records.",
+              {"{{instance}}": "rate(garam_kafka_request_bytes_total[$__rate_interval])"}, unit="Bps"),
+        Panel("Bytes out to clients", "Response bytes, including records.",
+              {"{{instance}}": "rate(garam_kafka_answer_bytes_total[$__rate_interval])"}, unit="Bps"),
+    ],
+    [
+        Panel("Requests by API", "The total for all brokers.",
+              {"{{api}}": "sum by (api) (rate(garam_kafka_requests_total[$__rate_interval]))"}, unit="reqps"),
+        Panel("Request latency (p99)", "Fetch latency includes the time spent waiting for records.",
+              {"{{api}}": p99("garam_request_duration_seconds", "api")}, unit="s"),
+    ],
+    [
+        Panel("Event loop utilization", "At 100%, the event loops are saturated and requests queue up.",
+              {"{{instance}}": "1 - kafka_network_socketserver_networkprocessoravgidle_percent"}, unit="percentunit"),
+        Panel("Disk thread utilization", "At 100%, disk reads and writes queue up.",
+              {"{{instance}}": "1 - kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent"},
+              unit="percentunit"),
+    ],
+    [
+        Panel("Client connections", "Open client connections.", {"{{instance}}": "garam_kafka_connections"}),
+        Panel("File descriptor usage", "Open files and sockets, as a share of the process's limit.",
+              {"{{instance}}": "process_open_fds / process_max_fds"}, unit="percentunit"),
+    ],
+])
+
+DASHBOARDS = [LAG_DASHBOARD, FAILOVER, NODE]
+
+
+def thresholds(panel: Panel) -> dict[str, Any]:
+    steps: list[dict[str, Any]] = [{"color": "green", "value": None}]
+    if panel.red_from is not None:
+        steps.append({"color": "red", "value": panel.red_from})
+    return {"mode": "absolute", "steps": steps}
+
+
+def display_options(panel: Panel) -> dict[str, Any]:
+    """The display options that depend on the kind of panel."""
+    defaults: dict[str, Any] = {"unit": panel.unit, "min": 0, "thresholds": thresholds(panel)}
+    if panel.kind == "stat":
+        return {"fieldConfig": {"defaults": defaults, "overrides": []},
+                "options": {"reduceOptions": {"calcs": ["lastNotNull"]}, "colorMode": "value"}}
+    if panel.kind == "table":
+        return {"transformations": [{"id": "organize", "options": {"excludeByName": {"Time": True, "Value": True}}}]}
+    defaults["custom"] = {"fillOpacity": 30 if panel.stacked else 5, "showPoints": "never",
+                          "stacking": {"mode": "normal" if panel.stacked else "none"}}
+    return {"fieldConfig": {"defaults": defaults, "overrides": []},
+            "options": {"tooltip": {"mode": "multi", "sort": "desc"}}}
+
+
+def targets(panel: Panel) -> list[dict[str, Any]]:
+    query_options = {"instant": True, "format": "table"} if panel.kind == "table" else {"range": True}
+    return [{"refId": chr(ord("A") + i), "datasource": SOURCE, "expr": query, "legendFormat": legend, **query_options}
+            for i, (legend, query) in enumerate(panel.queries.items())]
+
+
+def panels(dashboard: Dashboard) -> list[dict[str, Any]]:
+    result: list[dict[str, Any]] = []
+    y = 0
+    for row in dashboard.rows:
+        width, height = COLUMNS // len(row), 4 if row[0].kind == "stat" else 8
+        for i, panel in enumerate(row):
+            result.append({"id": len(result) + 1, "type": panel.kind, "title": panel.title, "description": panel.help,
+                         "datasource": SOURCE, "gridPos": {"x": i * width, "y": y, "w": width, "h": height},
+                         "targets": targets(panel), **display_options(panel)})
+        y += height
+    return result
+
+
+def broker_down_annotation() -> dict[str, Any]:
+    """Marks the time during which a broker is down."""
+    return {"name": "Broker down", "datasource": SOURCE, "enable": True, "iconColor": "red",
+            "expr": 'up{job="kafka"} == bool 0', "step": "5s", "titleFormat": "{{instance}} is down"}
+
+
+def variable(label: str, metric: str) -> dict[str, Any]:
+    return {"name": label, "label": label.capitalize(), "type": "query", "datasource": SOURCE, "refresh": 2, "sort": 1,
+            "query": f"label_values({metric}, {label})",
+            "multi": True, "includeAll": True, "allValue": ".*", "current": {"text": "All", "value": ["$__all"]}}
+
+
+def dashboard_json(dashboard: Dashboard) -> dict[str, Any]:
+    return {
+        "uid": f"garam-{dashboard.title.lower()}", "title": dashboard.title, "description": dashboard.help,
+        "tags": ["garam"],
+        "schemaVersion": 39, "editable": True, "graphTooltip": 1, "refresh": "5s",
+        "time": {"from": "now-15m", "to": "now"},
+        "links": [{"type": "dashboards", "tags": ["garam"], "title": "Dashboards", "keepTime": True}],
+        "annotations": {"list": [broker_down_annotation()]},
+        "templating": {"list": [
+            {"name": "datasource", "label": "Data source", "type": "datasource", "query": "prometheus"},
+            *(variable(label, metric) for label, metric in dashboard.variables.items())]},
+        "panels": panels(dashboard),
+    }
+
+
+def main() -> int:
+    stale = []
+    for dashboard in DASHBOARDS:
+        path = DIRECTORY / f"{dashboard.title.lower()}.json"
+        text = json.dumps(dashboard_json(dashboard), indent=2) + "\n"
+        if not path.exists() or path.read_text() != text:
+            stale.append(path)
+            if "--check" not in sys.argv:
+                path.write_text(text)
+    if stale and "--check" in sys.argv:
+        print("out of date; run deploy/monitoring/dashboards.py to regenerate:", *(path.name for path in stale))
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
