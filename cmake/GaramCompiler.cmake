@@ -1,14 +1,14 @@
-# Warnings are errors, ccache when it is there, sanitizers by option.
+# Compiler options: warnings as errors, ccache if it is installed, and optional sanitizers.
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
-  # It keeps what includes precompiled headers, or ones just generated, only when told to.
+  # By default, ccache does not cache sources that use precompiled or newly generated headers.
   set(CMAKE_CXX_COMPILER_LAUNCHER env
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${CCACHE_PROGRAM})
 endif()
 
-# -pthread everywhere: a precompiled header serves only those with its own options.
+# -pthread everywhere: a precompiled header is valid only for sources with the same options.
 add_compile_options(-Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual)
-# Only with the compilers and the processor that CI uses: a warning of another must not stop a user's build.
+# -Werror only for the compilers and architecture of CI: a warning elsewhere must not fail a user's build.
 if("${CMAKE_SYSTEM_PROCESSOR} ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}"
    MATCHES "^x86_64 (GNU 12|Clang 16)\\.")
   add_compile_options(-Werror)
@@ -16,7 +16,7 @@ endif()
 add_compile_options(-fno-omit-frame-pointer -pthread)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-fpch-preprocess)  # For ccache.
-  # GCC compiles a tenth faster when it does not collect its garbage below this size (KiB).
+  # GCC compiles 10% faster if it skips garbage collection below this heap size (KiB).
   add_compile_options(--param=ggc-min-heapsize=786432)
   # GCC 12 reports these falsely inside inlined library code at -O2.
   add_compile_options(-Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow)

@@ -1,11 +1,11 @@
-# What `./dev package` puts into the Debian package, and where.
+# The contents of the Debian package that `./dev package` builds.
 include(GNUInstallDirs)
 
-# bin/ in the build folder: garamd, garam, and a link to garam for each of Kafka's commands, which it is
-# where it is called by that name.
+# bin/ in the build directory has garamd, garam, and a link to garam for each kafka-* command. garam
+# selects the command by the name under which it is run.
 set(bin ${CMAKE_BINARY_DIR}/bin)
 add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/bin.made
-  COMMAND ${CMAKE_COMMAND} -D FOLDER=${bin} -D "PROGRAMS=$<TARGET_FILE:garamd>;$<TARGET_FILE:garam>"
+  COMMAND ${CMAKE_COMMAND} -D BIN_DIR=${bin} -D "PROGRAMS=$<TARGET_FILE:garamd>;$<TARGET_FILE:garam>"
           -P ${CMAKE_SOURCE_DIR}/cmake/link_programs.cmake
   COMMAND ${CMAKE_COMMAND} -E touch ${CMAKE_BINARY_DIR}/bin.made
   DEPENDS garamd garam cmake/link_programs.cmake VERBATIM)
@@ -21,7 +21,7 @@ install(DIRECTORY ${bin}/ DESTINATION bin FILES_MATCHING PATTERN "kafka-*")
 install(FILES deploy/debian/server.properties DESTINATION /etc/garam)
 install(FILES deploy/debian/garamd.service DESTINATION lib/systemd/system)
 install(FILES LICENSE DESTINATION share/doc/garam RENAME copyright)
-# The licences of what is linked in ask to be shipped with it.
+# The licences of the linked libraries require their notices to be distributed.
 foreach(package libabsl-dev libbz2-dev libc-ares-dev libfmt-dev libgflags-dev libgrpc-dev liblz4-dev
                 libprotobuf-dev libre2-dev librocksdb-dev libsnappy-dev libspdlog-dev libzookeeper-mt-dev
                 libzstd-dev prometheus-cpp-dev zlib1g-dev)
@@ -32,15 +32,15 @@ set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME garam)
 set(CPACK_PACKAGE_CONTACT "The maintainers of Garam <garam@localhost>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "message broker that speaks Kafka's protocol")
-set(CPACK_PACKAGE_DESCRIPTION "A broker for the clients and tools of Apache Kafka, in one program.
-Brokers replicate every partition with Raft. The commands of Kafka come with it.")
+set(CPACK_PACKAGE_DESCRIPTION "A single-binary broker for Apache Kafka's clients and tools.
+Brokers replicate every partition with Raft. Kafka-compatible command-line tools are included.")
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_DEBIAN_COMPRESSION_TYPE zstd)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_CONFLICTS confluent-kafka)  # It has the same commands.
+set(CPACK_DEBIAN_PACKAGE_CONFLICTS confluent-kafka)  # That package installs the same commands.
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
   ${CMAKE_SOURCE_DIR}/deploy/debian/conffiles ${CMAKE_SOURCE_DIR}/deploy/debian/postinst

@@ -1,12 +1,12 @@
-# GARAM_STATIC links libraries into the programs wherever Debian has an archive of them: the package
-# then needs few others, and starts faster. Sanitizers want shared ones: their suppressions name them.
-# librdkafka stays shared, for the sake of OpenSSL and SASL under it.
-option(GARAM_STATIC "Link Debian's static libraries where there are some" OFF)
+# GARAM_STATIC links a library statically if Debian has an archive of it. The package then has few
+# dependencies, and the programs start faster. Sanitizer builds need shared libraries, because the
+# suppressions name them. librdkafka stays shared, because it depends on OpenSSL and SASL.
+option(GARAM_STATIC "Link Debian's static libraries where available" OFF)
 if(NOT GARAM_STATIC)
   return()
 endif()
 
-# Debian's target of RocksDB's archive knows what that needs, the shared one's does not.
+# Debian's static RocksDB target lists its dependencies, but the shared target does not.
 get_target_property(needed RocksDB::rocksdb INTERFACE_LINK_LIBRARIES)
 set_property(TARGET RocksDB::rocksdb-shared PROPERTY INTERFACE_LINK_LIBRARIES ${needed})
 set_property(TARGET re2::re2 PROPERTY INTERFACE_LINK_LIBRARIES PkgConfig::RE2)

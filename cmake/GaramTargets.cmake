@@ -1,6 +1,6 @@
-# garam_precompiled(name HEADERS… DEPS…): reads the headers once for all libraries and tests that are
-# described after it in this folder or below, which must be compiled with the same options. Headers of
-# Garam itself are none of them: every change would compile everything anew.
+# garam_precompiled(name HEADERS… DEPS…): precompiles the headers for all libraries and tests that are
+# defined later in this directory or below. They must use the same compiler options. Do not list Garam's
+# own headers: every change to them would recompile everything.
 function(garam_precompiled name)
   cmake_parse_arguments(ARG "" "" "HEADERS;DEPS" ${ARGN})
   file(CONFIGURE OUTPUT ${name}.cc CONTENT "")
@@ -24,16 +24,16 @@ garam_precompiled(garam_headers ${GARAM_COMMON_HEADERS})
 # Larger batches compile faster from scratch, and slower after a change to one source.
 set(GARAM_BATCH_SIZE 24 CACHE STRING "How many sources of a target are compiled together")
 
-# Compiles the sources of a target in batches, which takes a third as long. So names in unnamed
-# namespaces are unique in their library.
+# Compiles a target as a unity build, which takes a third as long. Names in unnamed namespaces must
+# therefore be unique within the target.
 function(garam_compile_together name)
   set_target_properties(${name} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${GARAM_BATCH_SIZE})
   target_precompile_headers(${name} REUSE_FROM ${GARAM_PRECOMPILED})
-  # It is refused where a macro is missing that it was compiled with.
+  # The compiler rejects a precompiled header if a macro that it was built with is not defined.
   target_compile_definitions(${name} PRIVATE $<TARGET_PROPERTY:${GARAM_PRECOMPILED},COMPILE_DEFINITIONS>)
 endfunction()
 
-# garam_library(name SOURCES… DEPS…): one room of the house as a static library.
+# garam_library(name SOURCES… DEPS…): one module as a static library.
 function(garam_library name)
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
   add_library(${name} STATIC ${ARG_SOURCES})
@@ -42,37 +42,37 @@ function(garam_library name)
   garam_compile_together(${name})
 endfunction()
 
-# garam_mutated(name DEPS…): the library `name` once more as `name`_mutated, with the switches of
-# common/mutation.h in it, for the simulator alone.
+# garam_mutated(name DEPS…): a copy of the library `name`, called `name`_mutated, with the
+# switches of common/mutation.h compiled in. Only the simulator uses it.
 function(garam_mutated name)
   cmake_parse_arguments(ARG "" "" "DEPS" ${ARGN})
   get_target_property(sources ${name} SOURCES)
-  get_target_property(folder ${name} SOURCE_DIR)
-  list(TRANSFORM sources PREPEND ${folder}/)
+  get_target_property(directory ${name} SOURCE_DIR)
+  list(TRANSFORM sources PREPEND ${directory}/)
   add_library(${name}_mutated STATIC EXCLUDE_FROM_ALL ${sources})
   target_include_directories(${name}_mutated PUBLIC ${CMAKE_SOURCE_DIR})
   target_compile_definitions(${name}_mutated PUBLIC GARAM_MUTATIONS)
   target_link_libraries(${name}_mutated PUBLIC ${ARG_DEPS})
   set(GARAM_PRECOMPILED garam_o1_headers)
   garam_compile_together(${name}_mutated)
-  # These run for a few seconds only, so the time to compile them counts most.
+  # These run for a few seconds only, so compile time matters more than speed.
   set_target_properties(${name}_mutated PROPERTIES UNITY_BUILD_BATCH_SIZE 100)
   target_compile_options(${name}_mutated PRIVATE $<$<CONFIG:Release>:-O1>)
 endfunction()
 
-# Of a test program: for what hangs, not for what is slow.
+# The timeout of a test program. It is meant to catch hangs, not slow tests.
 set(GARAM_TEST_TIMEOUT_S 1200)
 
 # Builds the broker's unit tests and nothing else; `ctest -L unit` runs them.
 add_custom_target(unit_tests)
-# The same for programs beside the broker: `ctest -L tools`.
+# The tests of the commands and tools: `ctest -L tools`.
 add_custom_target(tools_tests)
-# The same for those with threads, which TSan looks at: `ctest -L threads`.
+# The multi-threaded tests, which run under TSan: `ctest -L threads`.
 add_custom_target(threads_tests)
 
 # garam_test(name [THREADS] [TOOLS] [SLOW] SOURCES… DEPS…): one gtest program, registered with ctest under its
-# own name, and built by unit_tests alone. THREADS: it starts some. TOOLS: it is one of tools_tests instead.
-# SLOW: ctest starts it before the others.
+# own name, and built by unit_tests instead of the default target. THREADS: the program starts threads.
+# TOOLS: tools_tests builds it instead of unit_tests. SLOW: ctest starts it before the others.
 function(garam_test name)
   cmake_parse_arguments(ARG "THREADS;TOOLS;SLOW" "" "SOURCES;DEPS" ${ARGN})
   add_executable(${name} EXCLUDE_FROM_ALL ${ARG_SOURCES})

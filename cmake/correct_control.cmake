@@ -1,6 +1,6 @@
 # CPack runs this on the package that it has made. It corrects two fields of the control file.
-# CPack counts a link to a program as one more program. And it makes the package depend on libfmt for
-# the sake of libspdlog, although the package has copies of both.
+# CPack counts each link to a program as another copy in Installed-Size. It also adds a dependency on
+# libfmt because of libspdlog, although the package has copies of both.
 foreach(package ${CPACK_PACKAGE_FILES})
   set(tree ${package}.tree)
   execute_process(COMMAND dpkg-deb --raw-extract ${package} ${tree} COMMAND_ERROR_IS_FATAL ANY)

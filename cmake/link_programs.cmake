@@ -1,16 +1,16 @@
-# Fills FOLDER with links to PROGRAMS, and with one to garam for each of Kafka's commands, with and
+# Fills BIN_DIR with links to PROGRAMS, and with a link to garam for each kafka-* command, with and
 # without .sh.
-file(REMOVE_RECURSE ${FOLDER})
-file(MAKE_DIRECTORY ${FOLDER})
+file(REMOVE_RECURSE ${BIN_DIR})
+file(MAKE_DIRECTORY ${BIN_DIR})
 foreach(program ${PROGRAMS})
   get_filename_component(name ${program} NAME)
-  file(CREATE_LINK ${program} ${FOLDER}/${name} SYMBOLIC)
+  file(CREATE_LINK ${program} ${BIN_DIR}/${name} SYMBOLIC)
 endforeach()
-execute_process(COMMAND ${FOLDER}/garam help OUTPUT_VARIABLE help COMMAND_ERROR_IS_FATAL ANY)
+execute_process(COMMAND ${BIN_DIR}/garam help OUTPUT_VARIABLE help COMMAND_ERROR_IS_FATAL ANY)
 string(REGEX MATCHALL "kafka-[a-z-]+" commands "${help}")
 list(REMOVE_DUPLICATES commands)
 foreach(command ${commands})
-  foreach(ending "" .sh)
-    file(CREATE_LINK garam ${FOLDER}/${command}${ending} SYMBOLIC)
+  foreach(suffix "" .sh)
+    file(CREATE_LINK garam ${BIN_DIR}/${command}${suffix} SYMBOLIC)
   endforeach()
 endforeach()

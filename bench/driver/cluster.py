@@ -89,7 +89,8 @@ class Cluster:
             if dead:
                 waiting.kill()
                 waiting.wait()
-                raise StartError(f"{self.name} broker {dead[0]} ended; its log ends:\n{self.log_tail(dead[0])}")
+                raise StartError(
+                    f"{self.name} broker {dead[0]} exited; end of its log:\n{self.log_tail(dead[0])}")
             time.sleep(0.01)
         if waiting.returncode != 0:
             raise StartError(f"{self.name}: {waiting.stderr.read().strip()}\n{self.log_tail(1)}")

@@ -16,9 +16,9 @@ for _mode in ("P", "F"):
         for _metric in ("e2e_p50_us", "e2e_p99_us"):
             ROWS.append((f"{_what}, {_mode}, to a consumer, {_metric[4:-3]}", f"{_what} {_mode}",
                          _metric, "us", False))
-        ROWS.append((f"{_what}, {_mode}, broker CPU a request", f"{_what} {_mode}",
+        ROWS.append((f"{_what}, {_mode}, broker CPU per request", f"{_what} {_mode}",
                      "cpu_us_per_request", "us", False))
-        ROWS.append((f"{_what}, {_mode}, context switches a request", f"{_what} {_mode}",
+        ROWS.append((f"{_what}, {_mode}, context switches per request", f"{_what} {_mode}",
                      "switches_per_request", "", False))
 for _mode, _kinds in (("P", ("all {}", "all {}, 4 partitions a request", "1 {}", "0 {}")),
                       ("F", ("all {}", "all {}, 4 partitions a request", "1 {}"))):
@@ -107,7 +107,7 @@ def markdown(results):
         lines.append(f"- {version}")
     for warning in results["warnings"]:
         lines.append(f"- **Note:** {warning}")
-    lines += ["", "Same durability on both sides (P: acknowledged from memory, F: after the flush):",
+    lines += ["", "Same durability on both sides (P: acknowledge before fsync, F: after fsync):",
               "", *head]
     for title, scenario, metric, unit, more in ROWS:
         lines.append(_row(title, results, scenario, scenario, metric, unit, more))

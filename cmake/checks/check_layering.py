@@ -137,20 +137,20 @@ def check_file(root, source, errors, users):
     path = source.relative_to(root).as_posix()
     home = source.parent.relative_to(root).as_posix()
     if home not in LAYERS:
-        errors.append(f"{path}:1: the folder {home} is not in the table of check_layering.py")
+        errors.append(f"{path}:1: the directory {home} is not in the LAYERS table of check_layering.py")
         return
     for number, target, quoted in includes(source):
         where = f"{path}:{number}"
         library = next((room for room in ROOMS if room[1].search(target)), None)
         if library and not in_room(path, library[2]):
-            errors.append(f"{where}: {library[0]} stays in {', '.join(library[2])}: {target}")
+            errors.append(f"{where}: {library[0]} may be included only in {', '.join(library[2])}: {target}")
         elif library:
             users.setdefault(library[0], {}).setdefault(path, where)
         folder = folder_of(target)
         if folder is None:
             # Libraries' headers may be quoted; ours are named from the root, in a folder we know.
             if quoted and ("/" not in target or (root / target).exists()):
-                errors.append(f'{where}: "{target}" is in no folder of the project\'s table')
+                errors.append(f'{where}: "{target}" is not in a directory of the LAYERS table')
         elif folder != home and folder not in LAYERS[home]:
             errors.append(f"{where}: {home} may not include {target}")
 
@@ -167,7 +167,7 @@ def check_tree(root):
     for name, _, _, files_max in ROOMS:
         files = users.get(name, {})
         if files_max is not None and len(files) > files_max:
-            errors += [f"{where}: {name} is for {files_max} file only" for where in files.values()]
+            errors += [f"{where}: at most {files_max} file may include {name}" for where in files.values()]
     return errors
 
 

@@ -20,8 +20,8 @@ from collections.abc import Iterator
 import check_pages
 
 SETTINGS = pathlib.Path(__file__).parent
-# clang-tidy spends most of its time on headers, so it reads so many sources as one. More take more memory.
-TOGETHER = 60
+# clang-tidy spends most of its time on headers, so sources are linted in batches. Larger batches need more memory.
+BATCH_SIZE = 60
 
 
 def new_files(names: list[str], released: set[str]) -> list[str]:
@@ -35,7 +35,7 @@ def stale_entries(root: pathlib.Path, released: set[str]) -> list[str]:
 
 
 def suffix_of(path: pathlib.Path) -> str:
-    """For a command, which has none, that of the interpreter in its first line."""
+    """The file's suffix. For a script without one, the suffix that matches its shebang line."""
     if path.suffix:
         return path.suffix
     if re.match(rb"#!.*\bpython", path.read_bytes()):
@@ -62,49 +62,49 @@ def lint_scripts(root: pathlib.Path, names: list[str]) -> Iterator[str]:
 
 
 def flags_of(build: pathlib.Path) -> list[str]:
-    """The macros and include folders of all that is built."""
+    """The macro definitions and include directories of all targets."""
     entries = json.loads((build / "compile_commands.json").read_text())
     found = {flag for entry in entries for flag in re.findall(r"-D\S+|-I\S+|-isystem \S+", entry["command"])}
     return sorted(flag.replace("-isystem ", "-isystem").replace("\\", "") for flag in found - {"-DGARAM_MUTATIONS"})
 
 
-def groups_of(sources: list[str]) -> list[list[str]]:
-    """Whole folders together: names in unnamed namespaces seldom clash in one."""
+def batches_of(sources: list[str]) -> list[list[str]]:
+    """Keeps each directory in one batch, because names in unnamed namespaces seldom clash within a directory."""
     groups: list[list[str]] = []
-    for _, folder in itertools.groupby(sources, os.path.dirname):
-        names = list(folder)
-        if not groups or len(groups[-1]) + len(names) > TOGETHER:
+    for _, paths_in_directory in itertools.groupby(sources, os.path.dirname):
+        names = list(paths_in_directory)
+        if not groups or len(groups[-1]) + len(names) > BATCH_SIZE:
             groups.append([])
         groups[-1] += names
     return groups
 
 
-def lint_sources(root: pathlib.Path, build: pathlib.Path, sources: list[str], judged: list[str]) -> str:
-    together = build / "lint" / f"{sources[0].replace('/', '__')}.cc"
-    together.write_text("".join(f'#include "{root / source}"\n' for source in sources))
-    lines = json.dumps([{"name": name} for name in judged])
-    found = complaints(root, "clang-tidy-16", "--quiet", f"--line-filter={lines}", str(together), "--", "-std=c++20",
+def lint_sources(root: pathlib.Path, build: pathlib.Path, sources: list[str], checked: list[str]) -> str:
+    batch_file = build / "lint" / f"{sources[0].replace('/', '__')}.cc"
+    batch_file.write_text("".join(f'#include "{root / source}"\n' for source in sources))
+    lines = json.dumps([{"name": name} for name in checked])
+    found = complaints(root, "clang-tidy-16", "--quiet", f"--line-filter={lines}", str(batch_file), "--", "-std=c++20",
                        *flags_of(build))
     if "clang-diagnostic-error" not in found or len(sources) == 1:
         return found
-    # Two of them have the same name in an unnamed namespace.
+    # Two sources define the same name in an unnamed namespace.
     half = len(sources) // 2
-    return "".join(lint_sources(root, build, part, judged) for part in (sources[:half], sources[half:]))
+    return "".join(lint_sources(root, build, part, checked) for part in (sources[:half], sources[half:]))
 
 
 def lint(root: pathlib.Path, build: pathlib.Path, names: list[str]) -> list[str]:
-    """Returns what the linters say of these files."""
-    judged = [name for name in names if name.endswith((".h", ".cc"))]
-    sources = [name for name in judged if name.endswith(".cc") or f"{name[:-2]}.cc" not in judged]
+    """Returns the linters' findings for these files."""
+    checked = [name for name in names if name.endswith((".h", ".cc"))]
+    sources = [name for name in checked if name.endswith(".cc") or f"{name[:-2]}.cc" not in checked]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        parts = [pool.submit(lint_sources, root, build, group, judged) for group in groups_of(sources)]
-        return [said for said in (*lint_scripts(root, names), *(part.result() for part in parts)) if said]
+        parts = [pool.submit(lint_sources, root, build, group, checked) for group in batches_of(sources)]
+        return [finding for finding in (*lint_scripts(root, names), *(part.result() for part in parts)) if finding]
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description="Lints the files that are newer than the first release.")
     parser.add_argument("build", type=pathlib.Path)
-    parser.add_argument("--only", nargs="*", metavar="FILE", help="lint no other files than these")
+    parser.add_argument("--only", nargs="*", metavar="FILE", help="lint only these files")
     options = parser.parse_args()
     build, root = options.build.resolve(), SETTINGS.resolve().parent.parent
     paths = list(check_pages.sources(root))

@@ -30,15 +30,15 @@ required_stage() {
   [[ "$STAGE_RESULT" == passed ]] || finish_stages
 }
 
-# in_background COMMAND…: runs stages beside those that follow, until await_background.
+# in_background COMMAND…: runs stages concurrently with the following ones, until await_background.
 in_background() {
-  set -m  # A process group of its own, so that end_background ends all of it.
+  set -m  # A separate process group, so that end_background can kill the whole job.
   ("$@") >"build/logs/background-${#BACKGROUND[@]}.log" 2>&1 </dev/null &
   BACKGROUND+=("$!")
   set +m
 }
 
-# when_idle COMMAND…: lets the job use only the processor time that nothing else wants.
+# when_idle COMMAND…: runs the job at idle CPU priority.
 when_idle() {
   chrt --idle --pid 0 "$BASHPID" 2>/dev/null || renice -n 19 "$BASHPID"
   "$@"
@@ -64,6 +64,6 @@ finish_stages() {
   local passed failed
   passed="$(grep -c '^passed' "$RESULTS" || true)"
   failed="$(grep -c '^FAILED' "$RESULTS" || true)"
-  printf '\n%s\n\nall of it: %d s\n%d passed, %d failed\n' "$(<"$RESULTS")" "$SECONDS" "$passed" "$failed"
+  printf '\n%s\n\ntotal: %d s\n%d passed, %d failed\n' "$(<"$RESULTS")" "$SECONDS" "$passed" "$failed"
   ((failed == 0)) || exit 1
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The commands check, test and soak of ./dev, which reads this file. docs/checks.md describes them.
+# The commands check, test and soak of ./dev, which sources this file. docs/checks.md describes them.
 
 # shellcheck source=cmake/checks/stages.sh
 source cmake/checks/stages.sh
@@ -7,7 +7,7 @@ source cmake/checks/stages.sh
 # The budgets of ./dev test. They do not depend on the speed of the machine.
 SIMULATOR_SEEDS=600
 NEMESIS_MINUTES=1
-# And that of ./dev check.
+# The budget of ./dev check.
 SHORT_SIMULATOR_SEEDS=100
 # End-to-end files wait most of the time, so several run at once.
 END_TO_END_WORKERS="${GARAM_E2E_WORKERS:-4}"
@@ -40,10 +40,10 @@ unit_tests() { ctest --test-dir "build/$1" --output-on-failure --no-tests=error 
 # Randomized unit tests run all their seeds in ./dev soak.
 short_unit_tests() { GARAM_SEEDS_PERCENT=20 unit_tests "$@"; }
 
-# The release one, unless GARAMD names another.
+# The release build's broker, unless GARAMD names another.
 tested_broker() { echo "${GARAMD:-$ROOT/build/release/broker/app/garamd}"; }
 
-# With doubled timeouts: two cores may be slow ones, or shared.
+# Timeouts are doubled, because the cores may be slow or shared.
 run_pytest() {
   GARAMD="$(tested_broker)" \
     GARAM_E2E_PATIENCE="${GARAM_E2E_PATIENCE:-2}" "$VENV/bin/python" -m pytest -q --durations=5 "$@"
@@ -83,7 +83,7 @@ need_test_packages() {
 
 # --- check ------------------------------------------------------------------------------------
 
-# changed_files [COMMIT]: what differs from COMMIT. The default is HEAD, or its parent in a clean tree.
+# changed_files [COMMIT]: the files that differ from COMMIT. The default is HEAD, or its parent in a clean tree.
 changed_files() {
   local base="${1:-HEAD}"
   [[ -n "${1:-}" || -n "$(git status --porcelain)" ]] || base=HEAD~
@@ -126,7 +126,7 @@ named_tests() {
   compile release build.ninja >/dev/null
   mapfile -t units < <(select_tests unit "$@")
   mapfile -t tests < <(select_tests end-to-end "$@")
-  ((${#units[@]} + ${#tests[@]})) || die "no test has one of these in its name: $*"
+  ((${#units[@]} + ${#tests[@]})) || die "no test name contains any of these: $*"
   if ((${#units[@]})); then
     compile release "${units[@]%% *}"
     stage "unit tests" selected_unit_tests "${units[@]}"
@@ -139,7 +139,7 @@ named_tests() {
   finish_stages
 }
 
-# These need the processor only. They run while the tests of real clusters wait.
+# These stages need only CPU. They run while the tests of real clusters wait.
 stages_without_clusters() {
   stage "headers compile alone" check_headers build/asan-quick  # Clang needs 2/3 of GCC's time.
   stage "linters" lint
@@ -176,7 +176,7 @@ cmd_test() {
 
 # --- soak -------------------------------------------------------------------------------------
 
-# Sanitized brokers need more of the processor, so fewer files run at once.
+# Sanitized brokers need more CPU, so fewer files run at once.
 SANITIZED_END_TO_END=(tests/e2e -q -m "not long" --numprocesses 2 --dist loadfile)
 
 # Without address randomisation: GCC 12's TSan cannot place its shadow under some kernels' default.
@@ -185,9 +185,9 @@ without_aslr() {
 }
 
 thread_sanitized() {
-  # The search for races that were seen before costs more with every suppressed one: gRPC alone
-  # makes so many that a broker ends up doing little else. With a short history the library that made
-  # one half of a race is forgotten, and the race no longer seen to be one of its own.
+  # TSan's search for duplicate reports gets slower with every suppressed race, and gRPC causes so
+  # many that a broker would do little else. With a short history, TSan loses the stack of the earlier
+  # access, so the suppression for the library that made the access does not match.
   export TSAN_OPTIONS="suppressions=$ROOT/tests/tsan.supp halt_on_error=1 second_deadlock_stack=1 \
     history_size=7 suppress_equal_addresses=0 suppress_equal_stacks=0"
   "$@"
@@ -244,9 +244,9 @@ address_simulator() {
   build/asan/tests/sim/sim --first "$(seed_of_commit)" "$@"
 }
 
-# From the corpus that the build made for it. What it finds on the way is kept in build/corpus/, and
-# a crash's input in build/corpus/NAME.crash-…; inputs that broke something once are in
-# tests/fuzz/found/NAME/.
+# Runs one fuzzer, starting from the corpus that the build generated and from the regression inputs in
+# tests/fuzz/found/NAME/. New inputs are kept in build/corpus/, and a crashing input in
+# build/corpus/NAME.crash-….
 fuzz_one() {
   local name seconds="${GARAM_FUZZ_SECONDS:-300}" seeds
   name="$(basename "$1")"
@@ -260,11 +260,11 @@ fuzz_one() {
     say "$name: $(grep -o '^#[0-9]*' "build/corpus/$name.log" | tail -1) inputs, nothing found"
   else
     tail -40 "build/corpus/$name.log"
-    die "$name found something: build/corpus/$name.log"
+    die "$name failed: see build/corpus/$name.log"
   fi
 }
 
-# Each for five minutes, one on every core.
+# Runs each fuzzer for five minutes, one per core.
 fuzzers() {
   compile fuzz fuzzers
   local binaries
