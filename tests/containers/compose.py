@@ -3,20 +3,20 @@ import json
 import pathlib
 import typing
 
-from cluster import eventually
+from cluster import PATIENCE
 from conftest import ROOT
 from engine import Engine
 
 
 class Compose:
-    """The `services`, alone or as additions to those of deploy/compose.yaml."""
+    """Runs `services`, alone or in addition to those of deploy/compose.yaml."""
 
     def __init__(self, engine: Engine, directory: pathlib.Path, services: dict[str, typing.Any],
-                 on_garams: bool = False) -> None:
+                 extend_deploy_file: bool = False) -> None:
         self.engine = engine
         file = directory / "compose.json"
         file.write_text(json.dumps({"services": services}))
-        self.files = [f"--file={each}" for each in [ROOT / "deploy" / "compose.yaml"] * on_garams + [file]]
+        self.files = [f"--file={each}" for each in [ROOT / "deploy" / "compose.yaml"] * extend_deploy_file + [file]]
 
     def __call__(self, *words: object, **more: typing.Any) -> str:
         return self.engine.run("docker-compose", "--project-name", "test", *self.files, *words, **more).stdout
@@ -24,6 +24,6 @@ class Compose:
     def garam(self, container: str, *words: object, **more: typing.Any) -> str:
         return self.engine.docker("exec", "--interactive", container, "garam", *words, **more)
 
-    def await_healthy(self, container: str, brokers: int = 3) -> None:
-        eventually(lambda: f"\nhealthy: {brokers} brokers" in "\n" + self.garam(container, "health", check=False),
-                   60, f"{container} is in a healthy cluster of {brokers}", pause=0.2)
+    def await_healthy(self, container: str) -> None:
+        seconds = round(60 * PATIENCE)
+        self.garam(container, "health", "--wait", seconds, seconds=seconds + 60)

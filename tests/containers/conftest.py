@@ -1,4 +1,4 @@
-"""One engine for all tests, with the images that they start; every test leaves it empty."""
+"""One container engine for all tests, with the images that they start. Each test removes its containers."""
 import pathlib
 import typing
 
@@ -10,7 +10,7 @@ from engine import Engine
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 WORK = ROOT / "build" / "containers"
 BASE = "debian:bookworm-slim"
-# Course files start this image beside the brokers. Here it has Debian's ZooKeeper.
+# Compose files of courses start this image next to the brokers. Here it contains Debian's ZooKeeper.
 ZOOKEEPER = "confluentinc/cp-zookeeper:7.5.1"
 ZOOKEEPER_IMAGE = f"""
 FROM {BASE}
@@ -20,13 +20,13 @@ STOPSIGNAL SIGKILL
 CMD ["java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-Dzookeeper.admin.enableServer=false", \\
      "-cp", "/usr/share/java/zookeeper.jar", "org.apache.zookeeper.server.ZooKeeperServerMain", "2181", "/data"]
 """
-# What the last lines say of each failure.
+# The size of each failure's summary at the end of the output.
 SHOWN_LINES = 12
 SHOWN_COLUMNS = 200
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    """What each failure says, once more in a few short lines: the end is what an output that was cut has."""
+    """Repeats each failure in a few short lines, because a truncated log keeps only the end of the output."""
     for report in [*terminalreporter.getreports("failed"), *terminalreporter.getreports("error")]:
         crash = getattr(report.longrepr, "reprcrash", None)
         lines = str(crash.message if crash else report.longrepr).splitlines()
@@ -37,15 +37,15 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
 
 @pytest.fixture(scope="session")
 def package() -> pathlib.Path:
-    """The Debian package that ./dev package made."""
-    made = list((ROOT / "build" / "package").glob("garam_*.deb"))
-    assert len(made) == 1, "run ./dev package first"
-    return made[0]
+    """The Debian package that ./dev package built."""
+    packages = list((ROOT / "build" / "package").glob("garam_*.deb"))
+    assert len(packages) == 1, "run ./dev package first"
+    return packages[0]
 
 
 @pytest.fixture(scope="session")
 def bare_engine(package: pathlib.Path) -> typing.Iterator[Engine]:
-    """Has Debian and nothing else."""
+    """An engine with only the Debian base image."""
     archive = debian.root_archive(package, WORK)
     engine = Engine(WORK / "engine")
     try:
@@ -58,7 +58,7 @@ def bare_engine(package: pathlib.Path) -> typing.Iterator[Engine]:
 
 @pytest.fixture(scope="session")
 def built_engine(bare_engine: Engine) -> Engine:
-    """And ZooKeeper's image, and the image `garam`, built as a user builds it."""
+    """The engine with ZooKeeper's image and the image `garam`, which is built as a user would build it."""
     bare_engine.docker("build", "--network", "none", "--tag", ZOOKEEPER, "-", text=ZOOKEEPER_IMAGE)
     bare_engine.run(ROOT / "dev", "image", "--network", "none")
     return bare_engine

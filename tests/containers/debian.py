@@ -1,30 +1,30 @@
-"""A fresh Debian 12 as the image debian:bookworm-slim is, from Debian's packages instead of a registry.
+"""Builds an equivalent of the image debian:bookworm-slim from Debian's packages, without a registry.
 
-With it come the package lists and archives of what the tests install: containers have no way out.
+It includes the package lists and the packages that the tests install, because containers have no network access.
 """
 import hashlib
 import pathlib
 import subprocess
 
 SUITE = "bookworm"
-# For the image, for the package's test, which has a whole system in a container, and for ZooKeeper.
+# Needed by the image, by the package test, which runs a whole system in a container, and by ZooKeeper.
 INSTALLED_LATER = ("netcat-openbsd", "systemd", "systemd-sysv", "kcat", "libzookeeper-java", "default-jre-headless")
-# As in the image: no manuals, no translations, and no waiting for the disk.
+# As in the official image: no manuals, no translations and no fsync.
 DPKG_OPTIONS = ("force-unsafe-io", "path-exclude=/usr/share/doc/*", "path-include=/usr/share/doc/*/copyright",
                 "path-exclude=/usr/share/man/*", "path-exclude=/usr/share/locale/*")
 
 
-def root_archive(package: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
-    """The system as a tar file in `folder`; made when the package needs others than the last time."""
+def root_archive(package: pathlib.Path, directory: pathlib.Path) -> pathlib.Path:
+    """Returns the system as a tar file in `directory`. It is rebuilt when the package's dependencies change."""
     needed = subprocess.run(["dpkg-deb", "--field", package, "Depends"], capture_output=True, check=True)
     name = hashlib.sha256(needed.stdout + pathlib.Path(__file__).read_bytes()).hexdigest()[:16]
-    archive = folder / f"{SUITE}-{name}.tar"
+    archive = directory / f"{SUITE}-{name}.tar"
     if archive.exists():
         return archive
-    folder.mkdir(parents=True, exist_ok=True)
-    for old in folder.glob(f"{SUITE}-*.tar"):
+    directory.mkdir(parents=True, exist_ok=True)
+    for old in directory.glob(f"{SUITE}-*.tar"):
         old.unlink()
-    unfinished = folder / f"unfinished-{SUITE}.tar"
+    unfinished = directory / f"unfinished-{SUITE}.tar"
     get = 'chroot "$1" apt-get install --yes --no-install-recommends --download-only'
     subprocess.run([
         "mmdebstrap", "--quiet", "--variant=minbase", "--skip=cleanup/apt",

@@ -1,7 +1,7 @@
-"""A container engine for these tests alone: Debian's dockerd, in a network namespace of its own.
+"""A private container engine for these tests: Debian's dockerd in a separate network namespace.
 
-Ports, bridges and firewall rules are the namespace's, so nothing of the machine's changes, and no other
-engine is disturbed. Whatever is to reach a published port runs by `inside`. Needs root.
+Ports, bridges and firewall rules belong to the namespace, so the host and other engines are not affected.
+To reach a published port, run the command through `inside`. Needs root.
 """
 import os
 import pathlib
@@ -20,19 +20,19 @@ class Engine:
 
     def __init__(self, data: pathlib.Path) -> None:
         self.data = data
-        # Short: the path of a socket has 107 bytes.
-        self.run_folder = pathlib.Path(tempfile.mkdtemp(prefix="garam-", dir="/run"))
-        self.namespace = self.run_folder.name
-        self.log = self.run_folder / "log"
+        # The name is short because a socket path is limited to 107 bytes.
+        self.run_directory = pathlib.Path(tempfile.mkdtemp(prefix="garam-", dir="/run"))
+        self.namespace = self.run_directory.name
+        self.log = self.run_directory / "log"
         self.process: subprocess.Popen | None = None
 
     def environment(self) -> dict[str, str]:
-        """For commands that talk to this engine. Debian's client comes first: it can build without plugins."""
-        return {**os.environ, "DOCKER_HOST": f"unix://{self.run_folder}/socket", "DOCKER_BUILDKIT": "1",
+        """The environment for this engine's clients. Debian's client comes first: it can build without plugins."""
+        return {**os.environ, "DOCKER_HOST": f"unix://{self.run_directory}/socket", "DOCKER_BUILDKIT": "1",
                 "PATH": f"/usr/bin:{os.environ['PATH']}"}
 
     def inside(self, *words: object) -> list[str]:
-        """The command, in the engine's network."""
+        """Wraps a command so that it runs in the engine's network namespace."""
         return ["nsenter", f"--net=/run/netns/{self.namespace}", *map(str, words)]
 
     def start(self) -> "Engine":
@@ -42,21 +42,21 @@ class Engine:
         subprocess.run(["ip", "-n", self.namespace, "link", "set", "lo", "up"], check=True)
         # setpriv: if the test run itself is killed, the engine stops as well.
         command = ["setpriv", "--pdeathsig", "TERM", *self.inside(
-            "dockerd", "--data-root", self.data, "--exec-root", self.run_folder / "exec",
-            "--pidfile", self.run_folder / "pid", "--host", f"unix://{self.run_folder}/socket")]
+            "dockerd", "--data-root", self.data, "--exec-root", self.run_directory / "exec",
+            "--pidfile", self.run_directory / "pid", "--host", f"unix://{self.run_directory}/socket")]
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        eventually(self._answers, START_SECONDS, "dockerd starts")
+        eventually(self._is_responding, START_SECONDS, "dockerd starts")
         return self
 
-    def _answers(self) -> bool:
+    def _is_responding(self) -> bool:
         last = self.log.read_text(errors="replace").splitlines()[-5:]
         assert self.process.poll() is None, "dockerd ended:\n" + "\n".join(last)
         return self.run("docker", "version", check=False).returncode == 0
 
     def run(self, *words: object, check: bool = True, text: str | None = None,
             seconds: float = 300) -> subprocess.CompletedProcess:
-        """Runs a command in the engine's network; its output is kept. `text` is its input."""
+        """Runs a command in the engine's network namespace and captures its output. `text` is its input."""
         ended = subprocess.run(self.inside(*words), env=self.environment(), capture_output=True, text=True,
                                input=text, timeout=seconds, check=False)
         assert not check or ended.returncode == 0, f"{words} ended with {ended.returncode}:\n" + "\n".join(
@@ -64,7 +64,7 @@ class Engine:
         return ended
 
     def docker(self, *words: object, **more: object) -> str:
-        """What `docker WORDS…` prints."""
+        """Runs `docker WORDS…` and returns its output."""
         return self.run("docker", *words, **more).stdout.strip()
 
     def clear(self) -> None:
@@ -82,4 +82,4 @@ class Engine:
             self.process.wait(60)
         subprocess.run(["ip", "netns", "delete", self.namespace], check=False)
         shutil.rmtree(self.data, ignore_errors=True)
-        shutil.rmtree(self.run_folder, ignore_errors=True)
+        shutil.rmtree(self.run_directory, ignore_errors=True)

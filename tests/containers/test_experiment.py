@@ -16,8 +16,8 @@ def test_with_its_own_brokers(engine: Engine, tmp_path: pathlib.Path) -> None:
 
 
 def test_against_the_compose_cluster(engine: Engine, tmp_path: pathlib.Path) -> None:
-    volumes = [f"{engine.run_folder}/socket:/var/run/docker.sock", f"{tmp_path}:/report"]
-    compose = Compose(engine, tmp_path, {"experiment": {"volumes": volumes}}, on_garams=True)
+    volumes = [f"{engine.run_directory}/socket:/var/run/docker.sock", f"{tmp_path}:/report"]
+    compose = Compose(engine, tmp_path, {"experiment": {"volumes": volumes}}, extend_deploy_file=True)
     for signal in ("KILL", "STOP"):
         assert INTACT in compose("run", "--rm", "-T", "experiment", "--rounds", 2, "--signal", signal)
         assert f"SIG{signal}" in (tmp_path / "failover.html").read_text()

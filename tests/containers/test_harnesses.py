@@ -15,7 +15,7 @@ from test_image import inside, start, topics
 HARNESSES = pathlib.Path(__file__).parent / "harnesses"
 
 
-def serves(engine: Engine, *command: object) -> None:
+def assert_serves(engine: Engine, *command: object) -> None:
     """Runs a program of harnesses/, and writes and reads a record at the address that it prints."""
     engine.docker("tag", "garam", "garam:7.6.0")
     # Ryuk is Testcontainers' own image, which this engine cannot pull.
@@ -33,7 +33,7 @@ def serves(engine: Engine, *command: object) -> None:
 
 @pytest.mark.parametrize("mode", ["zookeeper", "kraft"])
 def test_testcontainers_for_python(engine: Engine, mode: str) -> None:
-    serves(engine, sys.executable, HARNESSES / "start.py", mode)
+    assert_serves(engine, sys.executable, HARNESSES / "start.py", mode)
 
 
 @pytest.fixture(scope="module")
@@ -46,7 +46,7 @@ def java_classes() -> str:
 @pytest.mark.long
 @pytest.mark.parametrize("mode", ["apache", "confluent", "older-zookeeper", "older-kraft"])
 def test_testcontainers_for_java(engine: Engine, java_classes: str, mode: str) -> None:
-    serves(engine, "java", "-XX:TieredStopAtLevel=1", "-cp", java_classes, "Start", mode)
+    assert_serves(engine, "java", "-XX:TieredStopAtLevel=1", "-cp", java_classes, "Start", mode)
 
 
 @pytest.mark.long
@@ -57,7 +57,7 @@ def test_testcontainers_for_go(engine: Engine) -> None:
         pytest.skip("Testcontainers needs Go 1.25")
     client_programs.run(["go", "build", "-o", str(WORK / "go-harness"), "."], HARNESSES / "go",
                         {"GOTOOLCHAIN": "local", "GOFLAGS": "-mod=readonly", "CGO_ENABLED": "0"})
-    serves(engine, WORK / "go-harness")
+    assert_serves(engine, WORK / "go-harness")
 
 
 @pytest.mark.parametrize("passes, fails", [
@@ -72,7 +72,7 @@ def test_health_checks(engine: Engine, passes: str, fails: str) -> None:
     assert inside(engine, f"{fails}; echo $?") == "1"
 
 
-def test_what_a_start_script_adds_to_confluents_scripts_runs(engine: Engine) -> None:
+def test_commands_appended_to_confluents_scripts_run(engine: Engine) -> None:
     cluster = "4L6g3nShT-eMCtK--X86sw"
     script = ("sed -i '/KAFKA_ZOOKEEPER_CONNECT/d' /etc/confluent/docker/configure && "
               f"echo 'kafka-storage format -g -s -t {cluster} -c /etc/kafka/kafka.properties' "

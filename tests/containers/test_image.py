@@ -1,4 +1,4 @@
-"""The image: what it weighs, who runs in it, how it starts and stops."""
+"""The image: its size, its user, and how it starts and stops."""
 import json
 import pathlib
 import time
@@ -12,12 +12,12 @@ from engine import Engine
 
 READY_SECONDS = 30
 SIZE_MAX = 60 << 20
-# `docker stop` kills after ten.
+# `docker stop` kills the container after ten seconds.
 STOP_SECONDS = 8
 
 
 def start(engine: Engine, *options: object, command: typing.Sequence[str] = ()) -> None:
-    """A container named kafka, healthy."""
+    """Starts a container named kafka and waits until it is healthy."""
     engine.docker("run", "--detach", "--name", "kafka", *options, "garam", *command)
     wait_healthy(engine, "kafka")
 
@@ -39,14 +39,14 @@ def topics(engine: Engine, server: str = "localhost:9092") -> list[str]:
     return inside(engine, f"kafka-topics --bootstrap-server {server} --list").split()
 
 
-def test_it_adds_little_to_its_base(engine: Engine) -> None:
+def test_the_image_adds_little_to_its_base(engine: Engine) -> None:
     sizes = [int(engine.docker("image", "inspect", "--format", "{{.Size}}", name))
              for name in ("garam", BASE)]
     print(f"the image is {(sizes[0] - sizes[1]) / 2**20:.1f} MiB larger than its base")
     assert sizes[0] - sizes[1] <= SIZE_MAX
 
 
-def test_without_any_setting_it_serves_this_machine(engine: Engine) -> None:
+def test_the_default_configuration_serves_localhost(engine: Engine) -> None:
     start(engine, "--publish", "9092:9092")
     listed = engine.run("kcat", "-L", "-b", "localhost:9092").stdout
     assert "broker 1 at localhost:9092" in listed
@@ -55,7 +55,7 @@ def test_without_any_setting_it_serves_this_machine(engine: Engine) -> None:
         inside(engine, f"{path}/kafka-topics.sh --bootstrap-server localhost:9092 --list")
 
 
-def test_it_stops_in_time_and_leaves_no_orphan_behind(engine: Engine) -> None:
+def test_the_container_reaps_orphans_and_stops_in_time(engine: Engine) -> None:
     start(engine)
     inside(engine, "(sleep 0 &)")
     eventually(lambda: " Z " not in inside(engine, "cat /proc/[0-9]*/stat"), what="no zombie is left")
@@ -76,7 +76,7 @@ def test_records_outlive_the_container(engine: Engine) -> None:
         engine.docker("rm", "--force", "kafka")
 
 
-def test_a_folder_that_it_may_not_write_is_named(engine: Engine, tmp_path: pathlib.Path) -> None:
+def test_an_unwritable_data_directory_is_reported(engine: Engine, tmp_path: pathlib.Path) -> None:
     ended = engine.run("docker", "run", "--volume", f"{tmp_path}:/var/lib/kafka/data", "garam", check=False)
     assert ended.returncode == 1
     (line,) = ended.stderr.splitlines()
@@ -84,7 +84,7 @@ def test_a_folder_that_it_may_not_write_is_named(engine: Engine, tmp_path: pathl
 
 
 @pytest.mark.parametrize("variables, volume, server", [
-    pytest.param(  # Apache's, as its manual has it.
+    pytest.param(  # Apache's image, as in its manual.
         {"KAFKA_NODE_ID": 1, "KAFKA_PROCESS_ROLES": "broker,controller",
          "KAFKA_LISTENERS": "PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093",
          "KAFKA_ADVERTISED_LISTENERS": "PLAINTEXT://localhost:9092",

@@ -1,4 +1,4 @@
-"""deploy/kubernetes: by the schema of Kubernetes, and its pods as containers."""
+"""Validates deploy/kubernetes against the Kubernetes schema, and runs its pods as containers."""
 import pathlib
 import typing
 
@@ -17,26 +17,26 @@ def resources() -> list[dict[str, typing.Any]]:
     return list(yaml.safe_load_all(MANIFEST.read_text()))
 
 
-def test_the_manifest_is_in_order() -> None:
+def test_the_manifest_is_valid() -> None:
     for resource in resources():
         kubernetes_validate.validate(resource, OLDEST, strict=True)
         kubernetes_validate.validate(resource, kubernetes_validate.latest_version(), strict=True)
 
 
 def environment(container: dict[str, typing.Any], pod: str) -> dict[str, str]:
-    """As Kubernetes sets it for the pod."""
+    """The environment that Kubernetes would give the pod."""
     fields = {"metadata.name": pod, "metadata.namespace": "shop",
               "metadata.labels['apps.kubernetes.io/pod-index']": pod.rsplit("-", 1)[1]}
-    made: dict[str, str] = {}
+    resolved: dict[str, str] = {}
     for variable in container["env"]:
         value = variable.get("value") or fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
-        for name, known in made.items():
+        for name, known in resolved.items():
             value = value.replace(f"$({name})", known)
-        made[variable["name"]] = value
-    return made
+        resolved[variable["name"]] = value
+    return resolved
 
 
-def test_its_pods_form_a_cluster_and_stop_when_the_others_have_all(engine: Engine) -> None:
+def test_the_pods_form_a_cluster_and_wait_for_replicas_before_stopping(engine: Engine) -> None:
     (workload,) = (each for each in resources() if each["kind"] == "StatefulSet")
     (container,) = workload["spec"]["template"]["spec"]["containers"]
     service = workload["spec"]["serviceName"]
@@ -62,5 +62,5 @@ def test_its_pods_form_a_cluster_and_stop_when_the_others_have_all(engine: Engin
     before_stop = ("exec", pods[0], *container["lifecycle"]["preStop"]["exec"]["command"])
     assert engine.docker(*before_stop) == "", "all are in sync"
     engine.docker("kill", pods[2])
-    eventually(lambda: engine.docker(*topics, "--describe", "--under-replicated-partitions"), what="one is behind")
-    assert "replicas behind" in engine.docker(*before_stop[:-1], 1)
+    eventually(lambda: engine.docker(*topics, "--describe", "--under-replicated-partitions"), what="under-replication")
+    assert "still under-replicated" in engine.docker(*before_stop[:-1], 1)

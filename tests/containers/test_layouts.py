@@ -1,10 +1,11 @@
-"""Compose files of several brokers as tutorials have them, with only the image changed."""
+"""Multi-broker Compose files from tutorials, with only the image changed."""
 import pathlib
 import shutil
 import typing
 
 import pytest
 
+from cluster import eventually
 from compose import Compose
 from conftest import ZOOKEEPER
 from engine import Engine
@@ -57,15 +58,18 @@ def assert_one_cluster(compose: Compose) -> None:
     ids = {compose.engine.docker("exec", name, "kafka-cluster", "cluster-id", "-b", "localhost:9092")
            for name in BROKERS}
     assert len(ids) == 1
+    listing = ("exec", BROKERS[0], "kafka-broker-api-versions", "--bootstrap-server", "localhost:9092")
+    eventually(lambda: compose.engine.docker(*listing, check=False).count(" (id: ") == len(BROKERS),
+               what="all brokers are listed", pause=0.2)
 
 
-def survives_failures(compose: Compose, beside: str) -> None:
-    """With the container `beside` stopped, a broker is killed; then everything restarts."""
+def assert_survives_failures(compose: Compose, dependency: str) -> None:
+    """Stops the container `dependency`, kills a broker, and then restarts everything."""
     engine = compose.engine
     kcat = ("kcat", "-b", "localhost:10002,localhost:10003", "-t", "orders")
     compose.garam("kafka1", "topic", "create", "orders", "--partitions", 3)
     engine.run(*kcat, "-P", text="before\n" * 100)
-    engine.docker("stop", beside)
+    engine.docker("stop", dependency)
     engine.docker("kill", "kafka1")
     engine.run(*kcat, "-P", text="during\n" * 100)
     compose("stop")
@@ -83,7 +87,7 @@ def test_one_cluster_forms_and_survives(engine: Engine, tmp_path: pathlib.Path, 
         compose = Compose(engine, tmp_path, services if layout == "zookeeper" else controllers_and_brokers())
         compose("up", "--detach")
         assert_one_cluster(compose)
-    survives_failures(compose, "zookeeper" if layout == "zookeeper" else "controller1")
+    assert_survives_failures(compose, "zookeeper" if layout == "zookeeper" else "controller1")
 
 
 def test_brokers_without_listeners_and_with_debeziums_variables(engine: Engine, tmp_path: pathlib.Path) -> None:

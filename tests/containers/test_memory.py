@@ -17,7 +17,7 @@ RECORDS = 250_000
         ("128m", "1"), ("128m", "all"), ("256m", "0")])])
 def test_fast_producers(engine: Engine, tmp_path: pathlib.Path, limit: str, acks: str) -> None:
     compose = Compose(engine, tmp_path, {name: {"mem_limit": limit, "memswap_limit": limit} for name in BROKERS},
-                      on_garams=True)
+                      extend_deploy_file=True)
     compose("up", "--detach")
     compose.await_healthy("kafka1")
     compose.garam("kafka1", "topic", "create", "load", "--partitions", 3)

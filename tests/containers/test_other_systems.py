@@ -14,7 +14,7 @@ pytestmark = pytest.mark.long
 
 
 def offline(script: str) -> str:
-    """The line that runs `script` with a loopback interface of its own, and ends all that it started."""
+    """Returns a command that runs `script` in private network and PID namespaces, so that nothing outlives it."""
     return f"unshare --net --pid --fork --mount-proc bash -e -o pipefail <<'END'\nip link set lo up\n{script}\nEND\n"
 
 
@@ -31,22 +31,22 @@ def survives_a_kill(garam: str, pid_of_first: str) -> str:
 def test_debian_13_installs_the_package_and_builds_a_clone(package: pathlib.Path, tmp_path: pathlib.Path) -> None:
     shutil.copy(package, tmp_path)
     cluster = "./dev cluster --detach --data /tmp/{0}" + survives_a_kill("{1}", "$(cat /tmp/{0}/broker-1.pid)")
-    typed = (f"apt-get install --yes --no-install-recommends iproute2 python3 /shared/{package.name}\n"
+    commands = (f"apt-get install --yes --no-install-recommends iproute2 python3 /shared/{package.name}\n"
              + offline("GARAMD=/usr/bin/garamd " + cluster.format("installed", "garam"))
              + "apt-get purge --yes garam\n./dev package | tee /shared/build.log\n"
              + offline(cluster.format("built", "build/release/bin/garam")))
-    clone.run(ROOT, "trixie", tmp_path, typed)
+    clone.run(ROOT, "trixie", tmp_path, commands)
     assert (tmp_path / "last").read_text().split() == ["10000", "10000"]
     assert "warning" not in (tmp_path / "build.log").read_text()
 
 
 @pytest.mark.skipif(platform.machine() != "x86_64", reason="the cross compiler runs on x86-64")
 def test_arm64_cross_builds_and_runs_emulated(tmp_path: pathlib.Path) -> None:
-    listed = subprocess.run(["bash", "-c", "eval \"$(sed -n '/^BUILD_PACKAGES=(/,/^)/p' dev)\"; "
-                             "echo ${BUILD_PACKAGES[@]} libboost1.81-dev"],
-                            cwd=ROOT, capture_output=True, text=True, check=True).stdout.split()
+    listed = subprocess.run([ROOT / "dev", "packages"], capture_output=True, text=True, check=True).stdout.split()
+    # ./dev chooses the Boost package for the host, but the packages are installed on Debian 12.
+    listed = ["libboost1.81-dev" if name.startswith("libboost") else name for name in listed]
     packages = [f"{name}:arm64" if name.endswith("-dev") and name != "libcli11-dev" else name for name in listed]
-    typed = f"""
+    commands = f"""
         apt-get install --yes --no-install-recommends g++-aarch64-linux-gnu iproute2 qemu-user {' '.join(packages)}
         PKG_CONFIG_LIBDIR=/usr/lib/aarch64-linux-gnu/pkgconfig cmake --preset release -D CMAKE_SYSTEM_NAME=Linux \\
           -D CMAKE_SYSTEM_PROCESSOR=aarch64 -D CMAKE_C_COMPILER=aarch64-linux-gnu-gcc \\
@@ -56,5 +56,5 @@ def test_arm64_cross_builds_and_runs_emulated(tmp_path: pathlib.Path) -> None:
         chmod +x /tmp/garamd
     """ + offline("GARAMD=/tmp/garamd ./dev cluster --detach"
                   + survives_a_kill("qemu-aarch64 build/release/cli/garam", "$(cat .data/broker-1.pid)"))
-    clone.run(ROOT, debian.SUITE, tmp_path, typed, "--architectures=amd64,arm64")
+    clone.run(ROOT, debian.SUITE, tmp_path, commands, "--architectures=amd64,arm64")
     assert (tmp_path / "last").read_text().split() == ["10000"]

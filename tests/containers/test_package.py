@@ -18,7 +18,7 @@ RUN apt-get install --yes --no-install-recommends systemd systemd-sysv kcat
 
 @pytest.fixture
 def system(bare_engine: Engine, tmp_path: pathlib.Path) -> typing.Iterator[typing.Callable[[str], str]]:
-    """Runs a line as root in a Debian that has just been installed."""
+    """Returns a function that runs a shell line as root in a fresh Debian system."""
     (tmp_path / "Dockerfile").write_text(DOCKERFILE)
     bare_engine.docker("build", "--network", "none", "--tag", "system", tmp_path)
     bare_engine.docker("run", "--detach", "--name", "system", "--cap-add", "SYS_ADMIN", "--cgroupns", "private",
@@ -44,13 +44,13 @@ def start(system: typing.Callable[[str], str]) -> None:
     assert system("stat --format %U /proc/$(systemctl show --property MainPID --value garamd)") == "garam"
 
 
-def test_it_is_installed_and_serves_and_is_upgraded(
+def test_the_package_installs_serves_and_upgrades(
         system: typing.Callable[[str], str], bare_engine: Engine, package: pathlib.Path) -> None:
     install(bare_engine, system, package)
-    said = int(system("dpkg-query --show --showformat '${Installed-Size}' garam"))
+    declared_kib = int(system("dpkg-query --show --showformat '${Installed-Size}' garam"))
     files = system("find $(dpkg --listfiles garam) -maxdepth 0 -type f -printf '%s\\n'")
-    assert said == pytest.approx(sum(map(int, files.split())) / 1024, rel=0.05), "links take no room"
-    assert system("systemctl is-active garamd || true") == "inactive", "it starts when it is told to"
+    assert declared_kib == pytest.approx(sum(map(int, files.split())) / 1024, rel=0.05), "links use no space"
+    assert system("systemctl is-active garamd || true") == "inactive", "installing does not start it"
     system("systemd-analyze verify garamd.service")
     start(system)
 
@@ -73,7 +73,7 @@ def test_it_is_installed_and_serves_and_is_upgraded(
 
 def test_the_tarball_runs_without_other_packages(bare_engine: Engine, package: pathlib.Path) -> None:
     (tarball,) = package.parent.glob("garam-*.tar.gz")
-    typed = f"""
+    commands = f"""
         cd /tmp; tar -xf /{tarball.name}; cd garam-*
         bin/kafka-server-start.sh config/server.properties &
         bin/garam health --wait 30 >&2
@@ -81,11 +81,11 @@ def test_the_tarball_runs_without_other_packages(bare_engine: Engine, package: p
         bin/garam consume orders --end
         ldd bin/garam bin/garamd | grep '=> /lib' | cut -d ' ' -f 1 | sort --unique"""
     printed = bare_engine.docker("run", "--rm", "--user", "nobody", "--volume", f"{tarball}:/{tarball.name}", BASE,
-                                 "bash", "-e", "-c", typed)
+                                 "bash", "-e", "-c", commands)
     assert printed.split() == ["pears", "libc.so.6", "libm.so.6"]
 
 
-def test_it_starts_after_a_corrected_typo(
+def test_the_service_starts_after_a_typo_is_corrected(
         system: typing.Callable[[str], str], bare_engine: Engine, package: pathlib.Path) -> None:
     install(bare_engine, system, package)
     system("echo num.partitions=many >>/etc/garam/server.properties && systemctl start garamd")
@@ -97,7 +97,7 @@ def test_it_starts_after_a_corrected_typo(
 
 
 @pytest.mark.long
-def test_a_clone_makes_one_that_serves(
+def test_a_fresh_clone_builds_a_working_package(
         system: typing.Callable[[str], str], bare_engine: Engine, tmp_path: pathlib.Path) -> None:
     clone.run(ROOT, debian.SUITE, tmp_path, "./dev package; cp build/package/*.deb /shared")
     install(bare_engine, system, *tmp_path.glob("*.deb"))

@@ -1,5 +1,5 @@
-"""What people type, line by line on a real engine: the files of deploy/, and the labs of courses whose
-compose file has another image's name, and no other line changed."""
+"""Replays terminal sessions on a real engine: for the Compose files of deploy/, and for course labs in whose
+Compose file only the image name is changed."""
 import pathlib
 import re
 import shutil
@@ -14,14 +14,14 @@ from shell import Shell, commands_of
 HERE = pathlib.Path(__file__).parent
 ROOT = HERE.parents[1]
 PROGRAMS = ROOT / "tests" / "e2e" / "labs"
-THEIR_IMAGE = "image: confluentinc/cp-kafka:7.5.1"
+ORIGINAL_IMAGE = "image: confluentinc/cp-kafka:7.5.1"
 
 
-def play(engine: Engine, session: str, folder: pathlib.Path) -> None:
+def play(engine: Engine, session: str, directory: pathlib.Path) -> None:
     environment = engine.environment()
     environment["PATH"] = f"{pathlib.Path(sys.executable).parent}:{environment['PATH']}"
     environment["PYTHONWARNINGS"] = "ignore"
-    shell = Shell(engine.inside(), folder, environment)
+    shell = Shell(engine.inside(), directory, environment)
     try:
         shell.play(commands_of(session))
     finally:
@@ -35,7 +35,7 @@ def test_the_compose_files(engine: Engine, session: str) -> None:
 
 @pytest.mark.parametrize("file", ["compose.yaml", "compose.single.yaml"])
 def test_one_service_builds_the_image(file: str) -> None:
-    """Engines with containerd's image store refuse a name that another build takes at the same time."""
+    """Engines with containerd's image store reject concurrent builds of the same image name."""
     services = yaml.safe_load((ROOT / "deploy" / file).read_text())["services"].values()
     assert [service["image"] for service in services if "build" in service] == ["garam"]
 
@@ -46,8 +46,8 @@ def test_other_images_have_versions() -> None:
         assert re.search(r":v?\d+\.\d+\.\d+$", image)
 
 
-def test_the_tools_beside_them(engine: Engine) -> None:
-    """Their images are elsewhere; that the file is in order can be seen."""
+def test_the_profiles_define_the_tools(engine: Engine) -> None:
+    """The tools' images are not available here, so only the Compose file is validated."""
     file = ROOT / "deploy" / "compose.yaml"
     services = engine.run("docker-compose", "--file", file, "--profile", "tools", "--profile", "monitoring",
                           "config", "--services").stdout
@@ -56,12 +56,12 @@ def test_the_tools_beside_them(engine: Engine) -> None:
 
 @pytest.mark.parametrize("lab", ["stream", "tutorial"])
 def test_a_lab(engine: Engine, tmp_path: pathlib.Path, lab: str) -> None:
-    # The folder's name is the project's, and its containers and volumes are called by it.
-    folder = tmp_path / f"lab-{lab}"
-    shutil.copytree(HERE / "labs" / lab, folder)
-    shutil.copytree(PROGRAMS, folder, dirs_exist_ok=True)
-    (compose,) = folder.glob("docker-compose.y*ml")
+    # The directory name is the Compose project name, from which containers and volumes get theirs.
+    directory = tmp_path / f"lab-{lab}"
+    shutil.copytree(HERE / "labs" / lab, directory)
+    shutil.copytree(PROGRAMS, directory, dirs_exist_ok=True)
+    (compose,) = directory.glob("docker-compose.y*ml")
     text = compose.read_text()
-    assert text.count(THEIR_IMAGE) == 1
-    compose.write_text(text.replace(THEIR_IMAGE, "image: garam"))
-    play(engine, (folder / "session.txt").read_text(), folder)
+    assert text.count(ORIGINAL_IMAGE) == 1
+    compose.write_text(text.replace(ORIGINAL_IMAGE, "image: garam"))
+    play(engine, (directory / "session.txt").read_text(), directory)

@@ -1,9 +1,9 @@
-# For `promtool test rules`: which alerts fire when.
+# Input for `promtool test rules`: checks when each alert fires.
 rule_files: [../../deploy/monitoring/prometheus/alerts.yml]
 evaluation_interval: 5s
 
 tests:
-  - name: a broker goes for 20 s and comes back
+  - name: a broker is down for 20 s
     interval: 5s
     input_series:
       - {series: 'up{job="kafka", instance="kafka1:9644"}', values: "1 0 0 0 0 1"}
@@ -32,11 +32,11 @@ tests:
         eval_time: 10s
         exp_alerts:
           - exp_annotations:
-              summary: "2 partitions have no leader: nobody can write to them or read from them."
+              summary: "2 partitions have no leader: clients cannot produce to or consume from them."
               docs: docs/monitoring.md#partitionwithoutleader
       - {alertname: PartitionWithoutLeader, eval_time: 15s}
 
-  - name: one group falls behind for a minute and catches up, another stays behind by the same
+  - name: one group falls behind for a minute and catches up, another has a constant lag
     interval: 5s
     input_series:
       - {series: 'garam_group_lag_seconds{group="slow", topic="orders", partition="0"}', values: "0+5x12 55-5x11"}
@@ -48,7 +48,7 @@ tests:
         exp_samples: [{labels: '{alertname="GroupFallsBehind", group="slow", topic="orders"}', value: 1}]
       - {expr: *groups, eval_time: 100s}
 
-  - name: one group deals out its partitions every ten seconds, another every minute
+  - name: one group rebalances every ten seconds, another every minute
     interval: 10s
     input_series:
       - {series: 'garam_group_rebalances_total{group="restless"}', values: "0+1x30"}

@@ -1,4 +1,4 @@
-"""Books transfers of money: each order becomes two entries of the ledger and a receipt, or nothing.
+"""Books money transfers: each order atomically becomes two ledger entries and a receipt.
 
   bank_worker.py BOOTSTRAP NAME
 
@@ -14,13 +14,13 @@ WAIT = 60
 ORDERS, LEDGER, RECEIPTS = "orders", "ledger", "receipts"
 
 
-# librdkafka begins anew when all brokers seem to be down. A transactional producer then waits for ever for the
-# coordinator of its group (https://github.com/confluentinc/librdkafka/issues/5511).
+# librdkafka rebootstraps when all brokers seem to be down. A transactional producer then waits forever for its
+# group's coordinator (https://github.com/confluentinc/librdkafka/issues/5511).
 CLIENT = {"metadata.recovery.strategy": "none"}
 
 
-def go_back(consumer: confluent_kafka.Consumer) -> None:
-    """To what is committed: the orders that were read since are read again."""
+def rewind(consumer: confluent_kafka.Consumer) -> None:
+    """Seeks to the committed offsets, so that the uncommitted orders are read again."""
     for part in consumer.committed(consumer.assignment(), WAIT):
         part.offset = max(part.offset, 0)
         consumer.seek(part)
@@ -30,9 +30,9 @@ def book(consumer: confluent_kafka.Consumer, producer: confluent_kafka.Producer,
          orders: list[confluent_kafka.Message]) -> None:
     producer.begin_transaction()
     for order in orders:
-        number, giver, taker, amount = order.value().decode().split()
+        number, payer, payee, amount = order.value().decode().split()
         partition = order.partition() or 0
-        for account, change in (giver, -int(amount)), (taker, int(amount)):
+        for account, change in (payer, -int(amount)), (payee, int(amount)):
             producer.produce(LEDGER, f"{number} {change}", account, partition)
         producer.produce(RECEIPTS, number)
     producer.send_offsets_to_transaction(consumer.position(consumer.assignment()),
@@ -41,7 +41,7 @@ def book(consumer: confluent_kafka.Consumer, producer: confluent_kafka.Producer,
 
 
 def work(bootstrap: str, name: str) -> None:
-    """Until it is fenced, or cannot go on for another reason."""
+    """Runs until the producer is fenced or has another fatal error."""
     producer = confluent_kafka.Producer({
         **CLIENT, "bootstrap.servers": bootstrap, "transactional.id": name, "transaction.timeout.ms": 20_000})
     producer.init_transactions(WAIT)
@@ -59,7 +59,7 @@ def work(bootstrap: str, name: str) -> None:
             if not error.args[0].txn_requires_abort():
                 raise
             producer.abort_transaction(WAIT)
-            go_back(consumer)
+            rewind(consumer)
 
 
 if __name__ == "__main__":

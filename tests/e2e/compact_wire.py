@@ -1,4 +1,4 @@
-"""The compact forms that flexible versions of Kafka's messages have; kafka_wire.py has the older ones."""
+"""The compact encodings of Kafka's flexible message versions. kafka_wire.py has the older encodings."""
 from __future__ import annotations
 
 import struct
@@ -28,7 +28,7 @@ def array(items: typing.Iterable[bytes] | None) -> bytes:
 
 
 class Reader:
-    """The fields of an answer, one after another."""
+    """Reads the fields of a response in order."""
 
     def __init__(self, data: bytes) -> None:
         self.data, self.at = data, 0
@@ -65,7 +65,7 @@ class Reader:
 
 
 def call(connection: kafka_wire.Connection, api: int, version: int, fields: bytes) -> Reader:
-    """The fields of the answer. Neither header nor request has tagged fields."""
+    """Sends a request without tagged fields, and returns a reader of the response body."""
     reader = Reader(connection.call(api, version, b"\0" + fields + b"\0").data[4:])
     assert reader.length() == 0, "no tagged fields in the header"
     return reader

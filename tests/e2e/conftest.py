@@ -6,7 +6,7 @@ import pytest
 import kafka_tools
 from cluster import Cluster
 
-# Jobs in the background of a shell ignore it, and so would every client that is started here.
+# Background jobs of a shell ignore SIGINT, and every client that is started here would inherit that.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
@@ -33,13 +33,13 @@ def end_leaked_clients():
 
 @pytest.fixture(scope="module")
 def broker_settings():
-    """What the brokers of a module's clusters of three are given; a module may have its own."""
+    """The broker configuration of the `three` and `shared` clusters. A module can override this fixture."""
     return {}
 
 
 @pytest.fixture
 def make_cluster(request, tmp_path):
-    """make_cluster(count=3, settings={…}) makes a cluster, not yet started; all end with the test."""
+    """make_cluster(count=3, settings={…}) creates a cluster without starting it. It is closed after the test."""
     request.node.clusters_made = []
 
     def make(count=3, settings=None):
@@ -61,7 +61,7 @@ def three(make_cluster, broker_settings):
 
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory, broker_settings):
-    """Three brokers for all tests of a module that leave them as they are."""
+    """Three brokers that a module's tests share. The tests must leave them running."""
     made = Cluster(tmp_path_factory.mktemp("shared"), settings=broker_settings)
     try:
         yield made.start()
@@ -71,7 +71,7 @@ def shared(tmp_path_factory, broker_settings):
 
 @pytest.fixture
 def healthy(request, shared):
-    """The shared cluster; the test fails if a broker ended, or serves no more."""
+    """The shared cluster. The test fails if a broker has exited or is not ready afterwards."""
     request.node.clusters_made = [shared]
     yield shared
     assert len(shared.running()) == len(shared.brokers), "a broker ended"

@@ -1,4 +1,4 @@
-"""garam's own commands, called as kafka_tools calls those of Apache Kafka."""
+"""Runs garam's commands through the same interface as kafka_tools has for Apache Kafka's."""
 import functools
 import os
 import pathlib
@@ -11,9 +11,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
 def program() -> str:
-    """The environment's GARAM, else the release build's."""
+    """The path of garam: the environment variable GARAM, or else the release build."""
     path = os.environ.get("GARAM") or str(ROOT / "build" / "release" / "cli" / "garam")
-    assert os.access(path, os.X_OK), f"{path} is not there: ninja -C build/release garam"
+    assert os.access(path, os.X_OK), f"{path} does not exist: run ninja -C build/release garam"
     return path
 
 
@@ -33,7 +33,7 @@ def names() -> frozenset[str]:
 
 def call(command: str, bootstrap: str, *arguments: object, text: str = "",
          seconds: float = 60) -> kafka_tools.Ended:
-    """garam's; Apache Kafka's where garam has none of that name."""
+    """Runs garam's command, or Apache Kafka's if garam has none of that name."""
     if command not in names():
         return kafka_tools.call(command, bootstrap, *arguments, text=text, seconds=seconds)
     return run_words(command, kafka_tools.with_address(command, bootstrap, arguments), text, seconds)

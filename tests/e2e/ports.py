@@ -39,7 +39,7 @@ def own_block():
 
 @functools.cache
 def candidates():
-    """The block in a cycle: a port is used again as late as possible."""
+    """Cycles through the block, so that a port is reused as late as possible."""
     return itertools.cycle(own_block())
 
 

@@ -1,6 +1,6 @@
-"""Debian's Prometheus with the configuration, rules and boards of deploy/monitoring, on brokers of a test.
+"""Runs Debian's Prometheus against a test's brokers, with the configuration and rules of deploy/monitoring.
 
-Its time runs SPEED times as fast: where the configuration says 10 s, here it is 2 s.
+All durations are divided by SPEED: 10 s in the configuration is 2 s here.
 """
 import json
 import math
@@ -27,37 +27,37 @@ def faster(text):
 
 
 def panels():
-    """{(board, panel): its queries}, as Grafana would send them with everything selected."""
+    """Returns {(dashboard, panel): queries}, as Grafana would send them with everything selected."""
     found = {}
     for path in (MONITORING / "grafana" / "dashboards").glob("*.json"):
-        board = json.loads(path.read_text())
-        for panel in board["panels"]:
+        dashboard = json.loads(path.read_text())
+        for panel in dashboard["panels"]:
             queries = [target["expr"].replace("$__rate_interval", "20s").replace("$__range", "5m")
                        for target in panel["targets"]]
-            found[board["title"], panel["title"]] = [
+            found[dashboard["title"], panel["title"]] = [
                 faster(re.sub(r"\$\w+", ".*", query)) for query in queries]
     return found
 
 
 class Prometheus:
-    """Scrapes the brokers, which were given garam.http.listener, until it is closed."""
+    """Scrapes the brokers until close() is called. They must have garam.http.listener set."""
 
-    def __init__(self, folder, cluster):
+    def __init__(self, directory, cluster):
         config = yaml.safe_load(faster(CONFIG.read_text()))
         listeners = [str(broker.settings["garam.http.listener"]) for broker in cluster.brokers.values()]
         for job in config["scrape_configs"]:
             (group,) = job["static_configs"]
             group["targets"] = listeners[-len(group["targets"]):]
-        (folder / CONFIG.name).write_text(yaml.safe_dump(config))
+        (directory / CONFIG.name).write_text(yaml.safe_dump(config))
         for name in config["rule_files"]:
-            (folder / name).write_text(faster((CONFIG.parent / name).read_text()))
+            (directory / name).write_text(faster((CONFIG.parent / name).read_text()))
         self.address = f"{HOST}:{free_ports(1)[0]}"
         self.began = time.time()
-        self.log = folder / "prometheus.log"
+        self.log = directory / "prometheus.log"
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "KILL", "prometheus", f"--config.file={folder / CONFIG.name}",
-                 f"--storage.tsdb.path={folder / 'series'}", f"--web.listen-address={self.address}"],
+                ["setpriv", "--pdeathsig", "KILL", "prometheus", f"--config.file={directory / CONFIG.name}",
+                 f"--storage.tsdb.path={directory / 'series'}", f"--web.listen-address={self.address}"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         eventually(lambda: self.query("up"), what="Prometheus has scraped")
 
@@ -65,19 +65,19 @@ class Prometheus:
         self.process.kill()
         self.process.wait(30)
 
-    def _ask(self, how, **parameters):
-        url = f"http://{self.address}/api/v1/{how}?{urllib.parse.urlencode(parameters)}"
-        with urllib.request.urlopen(url, timeout=10 * PATIENCE) as answer:
-            return json.load(answer)["data"]["result"]
+    def _request(self, endpoint, **parameters):
+        url = f"http://{self.address}/api/v1/{endpoint}?{urllib.parse.urlencode(parameters)}"
+        with urllib.request.urlopen(url, timeout=10 * PATIENCE) as response:
+            return json.load(response)["data"]["result"]
 
     def query(self, query):
-        """The series that the query gives now: [(labels, value)]."""
-        return [(series["metric"], float(series["value"][1])) for series in self._ask("query", query=query)]
+        """Runs an instant query and returns [(labels, value)]."""
+        return [(series["metric"], float(series["value"][1])) for series in self._request("query", query=query)]
 
     def has_shown(self, query):
-        """Whether the query's curves have ever left 0 since Prometheus began."""
-        # A step beyond now: the last one before it does not know what has come since.
-        curves = self._ask("query_range", query=query, start=self.began, end=time.time() + 1, step=1)
+        """Whether the query has had a non-zero value since Prometheus started."""
+        # End one step in the future, because the last step before now would miss the newest samples.
+        curves = self._request("query_range", query=query, start=self.began, end=time.time() + 1, step=1)
         values = [float(value) for curve in curves for _, value in curve["values"]]
         return any(value and not math.isnan(value) for value in values)
 
@@ -85,7 +85,7 @@ class Prometheus:
         return {labels["alertname"] for labels, _ in self.query('ALERTS{alertstate="firing"}')}
 
     def fired_since(self, moment):
-        """All that fired, for however short a time, since this moment of time.monotonic()."""
+        """The alerts that have fired, however briefly, since `moment` (a time.monotonic() value)."""
         passed = int((time.monotonic() - moment) * 1000)
         found = self.query(f'count_over_time(ALERTS{{alertstate="firing"}}[{passed}ms])')
         return {labels["alertname"] for labels, _ in found}

@@ -1,14 +1,14 @@
-"""A terminal with a shell, and sessions typed into it line by line as tutorials show them.
+"""A shell on a pseudo-terminal that replays sessions line by line, as tutorials show them.
 
 Each line of a session is one of
 
-  $ COMMAND     is typed; all that it prints follows, in order
-  ~ COMMAND     the same, again and again until it prints that
+  $ COMMAND     is typed; its complete output follows, in order
+  ~ COMMAND     the same, but repeated until the output matches
   >TEXT         is typed once the program shows its prompt
-  ^C            is pressed; behind TEXT once the program shows its next prompt
-  …             alone: any lines
+  ^C            is pressed; after >TEXT, once the program shows its next prompt
+  …             on a line of its own: matches any lines
   # TEXT        a comment
-  other lines   what is printed: * stands for some characters of a word, … for any
+  other lines   the expected output: * matches non-blank characters, … matches anything
 """
 import codecs
 import fcntl
@@ -27,23 +27,23 @@ from cluster import PATIENCE
 from transcript import pattern_of
 
 LINE_SECONDS = 60
-AGAIN_SECONDS = 60
-# What a difference shows of the terminal: short, for outputs that are cut off.
+RETRY_SECONDS = 60
+# How much of the terminal a Difference shows. It is short because logs may be truncated.
 SHOWN_LINES = 8
 SHOWN_COLUMNS = 160
-# The shell's prompt, with the code of the command before it.
+# The shell's prompt, which contains the exit code of the previous command.
 PROMPT = re.compile(r"@(\d+)@ $")
 CONTROL_CODES = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 
 
 class Difference(AssertionError):
-    """The first line that is not as the session has it."""
+    """The first line of output that does not match the session."""
 
 
 class Command(typing.NamedTuple):
-    number: int  # Of its line in the session.
+    number: int  # The line number in the session.
     text: str
-    again: bool
+    retry: bool
     steps: list[str]
 
 
@@ -59,44 +59,44 @@ def commands_of(session: str) -> list[Command]:
     return commands
 
 
-def as_login_does() -> None:
-    """The terminal is the process's own, and Ctrl-C ends what runs, also where tests run in the background."""
+def attach_terminal() -> None:
+    """Sets the controlling terminal and restores SIGINT, which is ignored if the tests run in the background."""
     fcntl.ioctl(0, termios.TIOCSCTTY, 0)
     signal.signal(signal.SIGINT, signal.SIG_DFL)
 
 
 class Shell:
-    """bash on a terminal; `command` starts it, so that it may be in a network of its own."""
+    """bash on a pseudo-terminal. `command` is a prefix that can run it in another network namespace."""
 
-    def __init__(self, command: list[str], folder: os.PathLike, environment: dict[str, str]) -> None:
+    def __init__(self, command: list[str], directory: os.PathLike, environment: dict[str, str]) -> None:
         self.terminal, inner = pty.openpty()
-        fcntl.ioctl(inner, termios.TIOCSWINSZ, struct.pack("HHHH", 50, 400, 0, 0))  # No line is broken.
+        fcntl.ioctl(inner, termios.TIOCSWINSZ, struct.pack("HHHH", 50, 400, 0, 0))  # No line wraps.
         self.process = subprocess.Popen(
             [*command, "bash", "--norc", "--noprofile", "--noediting", "-i"], stdin=inner, stdout=inner,
-            stderr=inner, cwd=folder, start_new_session=True,
-            preexec_fn=as_login_does,
+            stderr=inner, cwd=directory, start_new_session=True,
+            preexec_fn=attach_terminal,
             env={**environment, "PS1": "@$?@ ", "TERM": "xterm"})
         os.close(inner)
         self._decoder = codecs.getincrementaldecoder("utf-8")("replace")
         self._text = ""
-        self._seen = ""  # The end of all that the terminal has shown.
+        self._seen = ""  # The tail of the terminal's output.
         self._wait(PROMPT.search, "the shell starts")
         self._text = ""
 
     def close(self) -> None:
-        os.close(self.terminal)  # Hangs up, as a closed window does.
+        os.close(self.terminal)  # Hangs up, like closing a terminal window.
         self.process.wait(30)
 
     def play(self, commands: list[Command]) -> None:
-        """Types them all; Difference at the first line that is otherwise."""
+        """Types all commands. Raises Difference at the first line that does not match."""
         for command in commands:
-            deadline = time.monotonic() + AGAIN_SECONDS * PATIENCE
+            deadline = time.monotonic() + RETRY_SECONDS * PATIENCE
             while True:
                 try:
                     self._run(command)
                     break
                 except Difference as difference:
-                    if not command.again or time.monotonic() > deadline:
+                    if not command.retry or time.monotonic() > deadline:
                         raise Difference(f"line {command.number}, `{command.text}`: {difference}\n"
                                          f"The terminal's last lines:\n{self._last_lines()}") from None
                     time.sleep(0.2)
@@ -106,9 +106,9 @@ class Shell:
         return "\n".join(line[:SHOWN_COLUMNS] for line in lines[-SHOWN_LINES:])
 
     def _run(self, command: Command) -> None:
-        """Ends with the shell's next prompt, whatever the command printed."""
+        """Runs one command and consumes its output up to the shell's next prompt."""
         self._type(command.text + "\n")
-        self._next_line()  # What was typed, shown by the terminal.
+        self._next_line()  # The terminal's echo of the command.
         try:
             skips = self._follow(command.steps)
         except Difference:
@@ -123,14 +123,14 @@ class Shell:
             raise Difference("\n".join([f"ended with {code}", *left[-10:]]))
 
     def _follow(self, steps: list[str]) -> bool:
-        """Whether any lines may come behind the last step."""
+        """Matches the steps. Returns whether more lines may follow the last one."""
         skips = False
         prompts = False
         for step in steps:
             if step == "…":
                 skips = True
             elif step == "^C":
-                # The terminal forgets with it what the program has not read yet.
+                # Ctrl-C discards input that the program has not read yet.
                 if prompts:
                     self._wait_prompt()
                 self._type("\x03")
@@ -148,7 +148,7 @@ class Shell:
         self._wait(lambda text: text.endswith(">"), "the program's prompt")
 
     def _expect(self, step: str, skips: bool) -> None:
-        """The next line is this one, or with `skips` a later one."""
+        """Checks that the next line matches `step`. With `skips`, a later line may match instead."""
         passed = []
         while True:
             line = self._next_line()
@@ -161,7 +161,7 @@ class Shell:
             passed.append(line)
 
     def _next_line(self) -> str | None:
-        """The next one that is not empty; None when the command has ended before."""
+        """Returns the next non-empty line, or None if the command has ended."""
         while True:
             self._wait(lambda text: "\n" in text or PROMPT.search(text), "a line, or the end")
             if "\n" not in self._text:
@@ -171,7 +171,7 @@ class Shell:
                 return line.strip()
 
     def _finish(self) -> tuple[list[str], int]:
-        """Waits for the shell's prompt: the lines before it, and the command's code."""
+        """Waits for the shell's prompt. Returns the lines before it and the command's exit code."""
         code = int(self._wait(PROMPT.search, "the command ends").group(1))
         left = [line.strip() for line in self._text.split("\n")[:-1] if line.strip()]
         self._text = ""
@@ -181,7 +181,7 @@ class Shell:
         os.write(self.terminal, text.encode())
 
     def _wait(self, condition: typing.Callable[[str], typing.Any], what: str) -> typing.Any:
-        """What condition(text) says of all that is printed and not read yet, once it is true."""
+        """Waits until condition(unread output) is true, and returns its value."""
         deadline = time.monotonic() + LINE_SECONDS * PATIENCE
         while True:
             value = condition(self._text)
@@ -189,7 +189,7 @@ class Shell:
                 return value
             ready, _, _ = select.select([self.terminal], [], [], max(0.0, deadline - time.monotonic()))
             if not ready:
-                raise Difference(f"waited in vain until {what}; printed: {self._text[-2000:]}")
+                raise Difference(f"timed out waiting for: {what}; printed: {self._text[-2000:]}")
             read = self._decoder.decode(os.read(self.terminal, 65536))
             read = read.replace("\r\n", "\n").replace("\r", "\n")
             self._seen = (self._seen + read)[-SHOWN_LINES * 1000:]

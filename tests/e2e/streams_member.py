@@ -1,4 +1,4 @@
-"""A member of a streams group (KIP-1071) by hand: StreamsGroupHeartbeat 1, as a thread of Kafka Streams sends it."""
+"""A minimal member of a streams group (KIP-1071). It sends StreamsGroupHeartbeat v1 as Kafka Streams does."""
 from __future__ import annotations
 
 import dataclasses
@@ -10,8 +10,8 @@ from compact_wire import Reader, array, call, text
 from kafka_wire import GROUP
 
 HEARTBEAT = 88
-# Who asks waits: the coordinator's topic is being made, or its leader is new.
-PASSING = {14, 15, 16}
+# Retriable errors: the coordinator's topic is being created, or its leader is new.
+RETRIABLE = {14, 15, 16}
 WAIT = 30
 Tasks = dict[str, list[int]]
 
@@ -23,7 +23,7 @@ def tasks(rows: Tasks | None) -> bytes:
 
 @dataclasses.dataclass
 class Subtopology:
-    """Reads a topic, and keeps what it finds in a changelog."""
+    """A subtopology with one source topic and one changelog."""
     source: str
     changelog: str
     changelog_partitions: int = 0
@@ -41,7 +41,7 @@ def read_tasks(reader: Reader) -> Tasks | None:
 
 
 @dataclasses.dataclass
-class Answer:
+class Response:
     error: int
     epoch: int
     statuses: list[int]
@@ -49,14 +49,14 @@ class Answer:
 
 
 class StreamsMember:
-    """Says what its fields hold; each call returns the answer."""
+    """Builds heartbeats from its fields. Each call returns the response."""
 
     def __init__(self, cluster: Cluster, group: str, name: str, topology: Subtopology) -> None:
         self.cluster, self.group, self.name, self.topology = cluster, group, name, topology
         self.epoch, self.instance = 0, None
 
-    def send(self, **changed: typing.Any) -> Answer:
-        """A heartbeat, as it should be but for what is changed."""
+    def send(self, **changed: typing.Any) -> Response:
+        """Sends a valid heartbeat, except for the fields in `changed`."""
         epoch = changed.get("epoch", self.epoch)
         joins = epoch == 0
         topology: Subtopology | None = changed.get("topology", self.topology if joins else None)
@@ -69,23 +69,23 @@ class StreamsMember:
         body += b"".join(map(tasks, owned)) + text(self.name if joins else None)
         body += b"\xff" + array([] if joins else None) + array(None) + array(None)
         body += struct.pack(">?", changed.get("shuts_down", False))
-        answers: list[Answer] = []
+        responses: list[Response] = []
 
         def is_final() -> bool:
-            answers.append(self._call(body))
-            return answers[-1].error not in PASSING
+            responses.append(self._call(body))
+            return responses[-1].error not in RETRIABLE
 
-        eventually(is_final, WAIT, "the coordinator answers")
-        if answers[-1].error == 0:
-            self.epoch = answers[-1].epoch
-        return answers[-1]
+        eventually(is_final, WAIT, "the coordinator responds")
+        if responses[-1].error == 0:
+            self.epoch = responses[-1].epoch
+        return responses[-1]
 
-    def _call(self, body: bytes) -> Answer:
+    def _call(self, body: bytes) -> Response:
         with self.cluster[self.cluster.coordinator(self.group, GROUP)].connect() as connection:
             reader = call(connection, HEARTBEAT, 1, body)
-        reader.number("i")  # Throttled for.
+        reader.number("i")  # throttle_time_ms
         error = reader.number("h")
-        reader.text(), reader.text()  # Its message, and the member's name.
-        epoch, _, _, _ = (reader.number(form) for form in "iiiq")  # Intervals, and a lag.
+        reader.text(), reader.text()  # The error message and the member ID.
+        epoch, _, _, _ = (reader.number(form) for form in "iiiq")  # The member epoch, two intervals and a lag.
         statuses = reader.array(lambda: reader.struct(lambda: reader.number("b"), reader.text)) or []
-        return Answer(error, epoch, [code for code, _ in statuses], read_tasks(reader))
+        return Response(error, epoch, [code for code, _ in statuses], read_tasks(reader))

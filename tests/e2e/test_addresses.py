@@ -1,4 +1,4 @@
-"""Where brokers listen, and clusters that come back elsewhere: today's configuration wins over memory."""
+"""Where brokers listen, and restarts at other addresses: the configuration overrides the stored addresses."""
 import ipaddress
 import pathlib
 import struct
@@ -14,7 +14,7 @@ LISTENS = "0A"  # The state in /proc/net/tcp.
 
 
 def address_of(text):
-    """An address from the kernel's tables: words of 32 bits in this machine's order."""
+    """Parses an address of /proc/net/tcp, which consists of 32-bit words in host byte order."""
     words = struct.unpack(f">{len(text) // 8}I", bytes.fromhex(text))
     address = ipaddress.ip_address(struct.pack(f"={len(words)}I", *words))
     return str(getattr(address, "ipv4_mapped", None) or address)
@@ -37,8 +37,8 @@ def group_of(cluster):
     return confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap(), "group.id": "readers"})
 
 
-def works(call):
-    """Whether the client's call does; it raises while there is no coordinator, or no broker, yet."""
+def succeeds(call):
+    """Whether the client's call succeeds. It raises until a coordinator or broker is available."""
     try:
         return call() or True
     except confluent_kafka.KafkaException:
@@ -47,26 +47,26 @@ def works(call):
 
 def commit(cluster, topic, offset):
     consumer = group_of(cluster)
-    place = confluent_kafka.TopicPartition(topic, 0, offset)
-    eventually(lambda: works(lambda: consumer.commit(offsets=[place], asynchronous=False)), what="a commit")
+    partition = confluent_kafka.TopicPartition(topic, 0, offset)
+    eventually(lambda: succeeds(lambda: consumer.commit(offsets=[partition], asynchronous=False)), what="a commit")
     consumer.close()
 
 
 def committed(cluster, topic):
     consumer = group_of(cluster)
-    [place] = consumer.committed([confluent_kafka.TopicPartition(topic, 0)], timeout=20 * PATIENCE)
+    [partition] = consumer.committed([confluent_kafka.TopicPartition(topic, 0)], timeout=20 * PATIENCE)
     consumer.close()
-    return place.offset
+    return partition.offset
 
 
-def turned(ports):
-    """Each broker at the former ports of the next: everywhere somebody else answers."""
+def rotated(ports):
+    """Gives each broker the former ports of the next one, so that another broker responds at every address."""
     half = len(ports) // 2
     return ports[1:half] + ports[:1] + ports[half + 1:] + ports[half:half + 1]
 
 
-@pytest.mark.parametrize("where", [lambda ports: free_ports(len(ports)), turned], ids=["free", "turned"])
-def test_three_brokers_come_back_on_other_ports_with_all_they_had(three, where):
+@pytest.mark.parametrize("where", [lambda ports: free_ports(len(ports)), rotated], ids=["free", "rotated"])
+def test_three_brokers_restart_on_other_ports_and_keep_their_data(three, where):
     three.create_topic("kept", 1, 3)
     kcat.produce(three.bootstrap(), "kept", b"one\ntwo\n", "-X", "acks=all")
     commit(three, "kept", 1)
@@ -82,7 +82,7 @@ def test_three_brokers_come_back_on_other_ports_with_all_they_had(three, where):
     kcat.produce(three.bootstrap(), "kept", b"three\n", "-X", "acks=all")
 
 
-def test_one_broker_moves_while_the_others_run_on(three):
+def test_one_broker_moves_while_the_others_keep_running(three):
     three.create_topic("kept", 1, 3)
     assert three[2].terminate() == 0
     ports = list(three.ports)
@@ -93,7 +93,7 @@ def test_one_broker_moves_while_the_others_run_on(three):
     three.wait_whole("kept", 1)
 
 
-def test_where_the_brokers_were_another_cluster_may_be_now(make_cluster):
+def test_another_cluster_may_take_over_the_old_addresses(make_cluster):
     moved, other = make_cluster(3).start(), make_cluster(3)
     for broker in moved.brokers.values():
         assert broker.terminate() == 0
@@ -103,17 +103,17 @@ def test_where_the_brokers_were_another_cluster_may_be_now(make_cluster):
     first, *rest = moved.brokers.values()
     first.start()
 
-    def has_met_strangers():
-        assert first.is_running(), "it takes the strangers' word"
+    def has_met_the_other_cluster():
+        assert first.is_running(), "the other cluster made the broker exit"
         return all(f"node {broker.node} is no longer at" in first.log_text() for broker in rest)
 
-    eventually(has_met_strangers)
+    eventually(has_met_the_other_cluster)
     for broker in rest:
         broker.start()
     moved.wait_ready()
 
 
-def test_nobody_listens_on_more_than_was_named(healthy):
+def test_brokers_listen_only_on_the_configured_address(healthy):
     for broker in healthy.running():
         assert addresses_listened_on(broker.process.pid) == {HOST}
 
@@ -126,7 +126,7 @@ def test_a_cluster_forms_where_there_is_only_ipv6(make_cluster):
         broker.start()
     servers = cluster.bootstrap().replace(HOST, "[::1]")
     admin = AdminClient({"bootstrap.servers": servers, "log_level": 0})
-    eventually(lambda: works(lambda: admin.list_topics(timeout=1)), what="a broker that answers")
+    eventually(lambda: succeeds(lambda: admin.list_topics(timeout=1)), what="a broker that responds")
     eventually(lambda: len(admin.list_topics(timeout=10).brokers) == 3, what="three brokers")
     kcat.produce(servers, "t", b"one\n", "-X", "acks=all")
     assert kcat.consume(servers, "t", "%s\n") == ["one"]

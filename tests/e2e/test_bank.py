@@ -1,4 +1,4 @@
-"""Transfers of money while brokers and workers are killed: none is lost, doubled, or seen in part."""
+"""Money transfers while brokers and workers are killed: no transfer is lost, duplicated or partly visible."""
 from __future__ import annotations
 
 import collections
@@ -18,22 +18,22 @@ from cluster import Cluster, eventually
 
 WORKERS = 8
 PARTITIONS = 4
-ORDERS_A_SECOND = 100
+ORDERS_PER_SECOND = 100
 PAUSE_S = 3  # Between two kills.
-CATCH_UP_S = 30  # Once nobody is killed any more. A stuck worker takes longer.
+CATCH_UP_S = 30  # After the last kill. A stuck worker takes longer.
 WAIT = 120
 WORKER = pathlib.Path(__file__).with_name("bank_worker.py")
 
 
 class Worker:
-    """One that is started again whenever it has ended."""
+    """A worker process that restart_if_exited() keeps running."""
 
     def __init__(self, cluster: Cluster, number: int) -> None:
         self.command = ["setpriv", "--pdeathsig", "KILL", sys.executable, str(WORKER), cluster.bootstrap(),
                         f"bank-{number}"]
         self.process = subprocess.Popen(self.command, stderr=subprocess.DEVNULL)
 
-    def keep(self) -> None:
+    def restart_if_exited(self) -> None:
         if self.process.poll() is not None:
             self.process = subprocess.Popen(self.command, stderr=subprocess.DEVNULL)
 
@@ -43,7 +43,7 @@ class Worker:
 
 
 class Auditor(threading.Thread):
-    """Reads what is committed. Where a partition ends for it, its entries must add up to nothing."""
+    """Reads committed records. At the end of each ledger partition, the entries must sum to zero."""
 
     def __init__(self, cluster: Cluster) -> None:
         super().__init__()
@@ -85,24 +85,24 @@ class Auditor(threading.Thread):
 
 
 class Faults:
-    """Kills a broker or a worker every few seconds; the last broker comes back first."""
+    """Kills a broker or a worker every few seconds, after restarting the previously killed broker."""
 
-    def __init__(self, cluster: Cluster, workers: list[Worker], chance: random.Random) -> None:
-        self.cluster, self.workers, self.chance = cluster, workers, chance
+    def __init__(self, cluster: Cluster, workers: list[Worker], rng: random.Random) -> None:
+        self.cluster, self.workers, self.rng = cluster, workers, rng
         self.next = time.monotonic() + PAUSE_S
         self.dead: int | None = None
 
-    def go_on(self) -> None:
+    def step(self) -> None:
         if time.monotonic() > self.next:
             self.next += PAUSE_S
             self.heal()
-            self.dead = self.chance.choice([1, 2, 3, None])
+            self.dead = self.rng.choice([1, 2, 3, None])
             if self.dead is None:
-                self.chance.choice(self.workers).kill()
+                self.rng.choice(self.workers).kill()
             else:
                 self.cluster[self.dead].kill()
         for worker in self.workers:
-            worker.keep()
+            worker.restart_if_exited()
 
     def heal(self) -> None:
         if self.dead is not None:
@@ -111,15 +111,15 @@ class Faults:
             self.dead = None
 
 
-def order_until(enough: Callable[[float], bool], cluster: Cluster, chance: random.Random,
+def order_until(enough: Callable[[float], bool], cluster: Cluster, rng: random.Random,
                 meanwhile: Callable[[], None]) -> int:
     """Writes orders at a steady rate until `enough(elapsed seconds)` is true; returns their number."""
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap(), "enable.idempotence": True})
     number, began = 0, time.monotonic()
     while not enough(time.monotonic() - began):
-        while number < (time.monotonic() - began) * ORDERS_A_SECOND:
-            giver, taker = chance.sample(range(100), 2)
-            producer.produce(ORDERS, f"{number} {giver} {taker} {chance.randint(1, 999)}",
+        while number < (time.monotonic() - began) * ORDERS_PER_SECOND:
+            payer, payee = rng.sample(range(100), 2)
+            producer.produce(ORDERS, f"{number} {payer} {payee} {rng.randint(1, 999)}",
                              partition=number % PARTITIONS)
             number += 1
         producer.poll(0.02)
@@ -129,12 +129,12 @@ def order_until(enough: Callable[[float], bool], cluster: Cluster, chance: rando
 
 
 @pytest.mark.parametrize("seconds", [15, pytest.param(600, marks=pytest.mark.long)])
-def test_no_transfer_is_lost_doubled_or_seen_in_part(three: Cluster, seconds: int) -> None:
+def test_no_transfer_is_lost_duplicated_or_partly_visible(three: Cluster, seconds: int) -> None:
     for topic in ORDERS, LEDGER, RECEIPTS:
         three.create_topic(topic, PARTITIONS)
-    chance = random.Random(22)
+    rng = random.Random(22)
     workers = [Worker(three, number) for number in range(WORKERS)]
-    faults = Faults(three, workers, chance)
+    faults = Faults(three, workers, rng)
     auditor = Auditor(three)
     auditor.start()
 
@@ -145,12 +145,12 @@ def test_no_transfer_is_lost_doubled_or_seen_in_part(three: Cluster, seconds: in
 
     def all_booked() -> bool:
         for worker in workers:
-            worker.keep()
-        # Markers come to each partition by themselves: the ledger may be behind the receipts.
+            worker.restart_if_exited()
+        # Each partition gets its marker independently, so the ledger may be behind the receipts.
         return len(auditor.receipts) == ordered and auditor.entries_read >= 2 * ordered
 
     try:
-        ordered = order_until(audited_enough, three, chance, faults.go_on)
+        ordered = order_until(audited_enough, three, rng, faults.step)
         faults.heal()
         eventually(all_booked, CATCH_UP_S, f"{ordered} transfers are booked")
     finally:

@@ -1,6 +1,5 @@
-"""What a beginner gets wrong, in kafka-python, with Kafka's commands and with garam's: Kafka's error, with a
-sentence that says what to do wherever there is room for one. What keeps a broker from starting is in
-test_start.py."""
+"""Typical mistakes of beginners, made with kafka-python, Kafka's commands and garam's. Each gets Kafka's error,
+with advice if the response has a message field. test_start.py covers errors at broker startup."""
 import contextlib
 import subprocess
 import typing
@@ -13,12 +12,12 @@ import garam_tools
 from cluster import PATIENCE, eventually
 
 TOPIC, GROUP = "lessons", "class"
-PLACE = TopicPartition(TOPIC, 0)
+PARTITION = TopicPartition(TOPIC, 0)
 
 
 @pytest.fixture(scope="module")
 def beginner(shared):
-    """Clients of a cluster with one topic, of small records, which one group reads."""
+    """Clients of a cluster that has one topic with a small max.message.bytes."""
     shared.create_topic(TOPIC, 1, configs={"max.message.bytes": "1000"})
     return Beginner(shared.bootstrap())
 
@@ -38,12 +37,12 @@ class Beginner:
     def read_from(self, offset):
         consumer = KafkaConsumer(bootstrap_servers=self.servers, auto_offset_reset="none",
                                  consumer_timeout_ms=20_000 * PATIENCE)
-        consumer.assign([PLACE])
-        consumer.seek(PLACE, offset)
+        consumer.assign([PARTITION])
+        consumer.seek(PARTITION, offset)
         next(consumer)
 
     def while_the_group_reads(self, change):
-        """`change` returns what became of each part of the request."""
+        """Calls `change` while the group has a member. `change` returns the result for each part of the request."""
         consumer = KafkaConsumer(TOPIC, bootstrap_servers=self.servers, group_id=GROUP)
         eventually(lambda: consumer.poll(100) or consumer.assignment(), what="a member of the group")
         [outcome] = change().values()
@@ -51,7 +50,7 @@ class Beginner:
         raise getattr(errors, outcome) if isinstance(outcome, str) else outcome
 
     def reset(self):
-        start = {PLACE: OffsetAndMetadata(0, "", -1)}
+        start = {PARTITION: OffsetAndMetadata(0, "", -1)}
         self.while_the_group_reads(lambda: self.admin.alter_group_offsets(GROUP, start))
 
 
@@ -90,14 +89,14 @@ MISTAKES = {
 
 
 @pytest.mark.parametrize("mistake", MISTAKES)
-def test_a_mistake_gets_kafkas_error_and_a_sentence_that_helps(healthy, beginner, mistake):
+def test_a_mistake_gets_kafkas_error_and_a_helpful_message(healthy, beginner, mistake):
     make, error, sentence = MISTAKES[mistake]
     with pytest.raises(error) as raised:
         make(beginner)
     assert sentence in str(raised.value)
 
 
-# mistake: Kafka's command, what it says; garam's, its hint. No word of them has a blank but the bad name.
+# mistake: (Kafka's command, its error, garam's command, its hint). In a command, + stands for a space.
 TYPED = {
     "more replicas than brokers": (
         "kafka-topics --create --topic a --replication-factor 4", "only 3 broker(s) are registered",
@@ -152,7 +151,7 @@ def test_a_mistake_on_the_command_line(healthy, beginner, mistake: str) -> None:
 
 @contextlib.contextmanager
 def reading(bootstrap: str) -> typing.Iterator[None]:
-    """A member of the group, as a beginner leaves it in another window."""
+    """Runs a member of the group, as if it were left running in another terminal."""
     member = subprocess.Popen([garam_tools.program(), "consume", TOPIC, "--group", GROUP, "--brokers", bootstrap])
     try:
         eventually(lambda: "Stable" in garam_tools.run_words(
@@ -169,7 +168,7 @@ def test_a_mistake_on_the_command_line_while_a_group_reads(healthy, beginner) ->
             check_typed(healthy.bootstrap(), *typed)
 
 
-def test_no_broker_there() -> None:
+def test_an_unreachable_broker_is_reported() -> None:
     ended = garam_tools.run_words("topic", ["list", "--brokers", "127.0.0.1:1"])
     assert ended.code == 1
     assert "no broker answers at 127.0.0.1:1" in ended.err and "Start the cluster, or say where it is" in ended.err

@@ -1,17 +1,17 @@
-"""garam's commands beside Apache Kafka's own, on the same cluster: the cases of parity/.
+"""Compares garam's commands with Apache Kafka's on the same cluster, using the cases in parity/.
 
-parity/COMMAND.txt has a case a line: the arguments, without --bootstrap-server. Both run it, Kafka's
-first; exit code, standard output and the cause on standard error must be the same. Blanks count once,
-and lines may come in any order. In a case
+parity/COMMAND.txt has one case per line: the arguments, without --bootstrap-server. Both commands run it,
+Kafka's first. The exit code, the standard output and the cause on standard error must be the same. Repeated
+spaces and the order of lines are ignored. In a case:
 
-  @      is k for Kafka's command and g for garam's: what a case makes gets a name of each
-  ~ …    is run again and again until both say the same: the cluster takes its time to show a change
+  @      becomes k for Kafka's command and g for garam's, so that each side creates its own resources
+  ~ …    is repeated until both outputs match, because a change takes time to propagate
   ! …    is run without an address
-  _      is no argument: for a case of none
-  > FILE TEXT   adds a line to a file that later cases name %FILE
+  _      stands for an empty argument list
+  > FILE TEXT   appends a line to a file that later cases refer to as %FILE
 
-Lines with # are comments. Usage texts must name the same options, not describe them in the same words.
-A case that the table of docs/commands.md lists must answer otherwise than Kafka, with the same exit code.
+Lines that begin with # are comments. Usage texts must list the same options, but may describe them differently.
+A case in the table of docs/commands.md must differ from Kafka's output, with the same exit code.
 """
 import functools
 import json
@@ -30,22 +30,22 @@ from streams_member import StreamsMember, Subtopology
 CASES = pathlib.Path(__file__).parent / "parity"
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "commands.md"
 WAIT = 20
-# Shell scripts in Kafka: there is nothing to run beside them. test_garam.py and test_script_commands.py type them.
+# These are shell scripts in Kafka, so they are not compared. test_garam.py and test_script_commands.py test them.
 SCRIPTS = {"kafka-run-class", "kafka-server-start", "kafka-server-stop"}
-# What differs by itself: times, and names and ids of what each side made for itself.
+# Output that always differs: times, and the names and IDs of each side's own resources.
 ANY = [(r"-[kg]\b", "-@"), (r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}", "TIME"), (r"TopicId: \S{22}", "TopicId: ID"),
        (r"\b\d{13}\b", "MS"), (r"\b\d+ ms ago", "AGO"),
-       # Of a transaction: its coordinator, its producer's id, and for how long it has been open.
+       # A transaction's coordinator, producer ID and age.
        (r"(?m)^\d+\s+(held-@)\s+\d+", r"NODE \1 ID"), (r"MS\s+\d+\b", "MS AGO"),
        (r" Enable debug logging for additional detail\.", ""),
        (r'"replicas":\[[\d,]+\],"log_dirs":\["any"', '"replicas":PROPOSED,"log_dirs":["any"'),
-       # Of a file that is not there, Kafka's commands often say no more than its name.
+       # For a missing file, Kafka's commands often print only its name.
        (r"(Unable to read file |cannot read |Properties file )?/missing.*", "/missing")]
 EXCEPTION = re.compile(r"^[\w.$]+(Exception|Error): ")
 
 
 def without_traces(text: str) -> str:
-    """Java's stack traces, and the exception that stands above one once more."""
+    """Removes Java stack traces, and the repeated exception line above them."""
     lines = [line for line in text.splitlines()
              if not re.match(r"\s+(at [\w.$/]+\(|\.\.\. \d+ more)|Caused by: |\s*Suppressed: ", line)]
     return "\n".join(line for number, line in enumerate(lines)
@@ -53,15 +53,15 @@ def without_traces(text: str) -> str:
                              and EXCEPTION.sub("", line) in lines[number - 1]))
 
 
-def compared(text: str) -> str:
-    """Without what differs by itself."""
+def normalized(text: str) -> str:
+    """Normalizes the output that always differs."""
     for pattern, name in ANY:
         text = re.sub(pattern, name, text)
     return without_traces(text)
 
 
 def in_order(value: object) -> object:
-    """JSON with its lists of objects sorted: Kafka's commands have some in the order of a hash table."""
+    """Sorts the lists of objects in a JSON value. Kafka's commands print some in hash table order."""
     if isinstance(value, dict):
         return {key: in_order(each) for key, each in value.items()}
     if isinstance(value, list) and all(isinstance(each, dict) for each in value):
@@ -77,19 +77,19 @@ def line_of(text: str) -> str:
 
 
 def plain(text: str) -> list[str]:
-    """The lines, as they are compared."""
-    return sorted(line_of(line) for line in compared(text).splitlines() if line.strip())
+    """Returns the normalized lines in sorted order."""
+    return sorted(line_of(line) for line in normalized(text).splitlines() if line.strip())
 
 
 def options(text: str) -> list[str] | None:
-    """Those of a usage text; None where there is none."""
+    """Returns the options of a usage text, or None if `text` has no usage text."""
     if not re.search(r"^(Option  |Option \(\* = required\)|usage: )", text, re.MULTILINE):
         return None
     return sorted(set(re.findall(r"^(?:\* | {0,2})(?:-\w, )?--(\w[\w.-]*)", text, re.MULTILINE)))
 
 
 def cause(text: str) -> str:
-    """What went wrong, of all that a command writes: without names of exceptions, and without blanks."""
+    """Extracts the error message from a command's output, without exception names and spaces."""
     if text.startswith("usage: "):
         text = text[text.find("error:"):]
     else:
@@ -99,7 +99,7 @@ def cause(text: str) -> str:
 
 
 def squeezed(text: str) -> str:
-    return "".join(re.sub(r"([a-z]+\.)+[\w$]+(Exception|Error): ", "", compared(text)).split())
+    return "".join(re.sub(r"([a-z]+\.)+[\w$]+(Exception|Error): ", "", normalized(text)).split())
 
 
 @functools.cache
@@ -108,19 +108,19 @@ def listed() -> frozenset[str]:
     return frozenset(re.findall(r"^\| `(kafka-[^`]+)`", MANUAL.read_text(), re.MULTILINE))
 
 
-def run_both(command: str, bootstrap: str, case: str, folder: pathlib.Path) -> list[str]:
-    """What garam's answer to the case has otherwise than Kafka's."""
+def run_both(command: str, bootstrap: str, case: str, directory: pathlib.Path) -> list[str]:
+    """Runs the case with both commands and returns the differences."""
     address = not case.startswith("!")
-    answers = {}
+    results = {}
     for mark, tool in (("k", kafka_tools), ("g", garam_tools)):
-        words = [re.sub(r"^%", f"{folder}/", word) for word in case.lstrip("!~ ").split()]
+        words = [re.sub(r"^%", f"{directory}/", word) for word in case.lstrip("!~ ").split()]
         words = [word.replace("-@", f"-{mark}") for word in words if word != "_"]
         if address:
-            answers[mark] = tool.call(command, bootstrap, *words)
+            results[mark] = tool.call(command, bootstrap, *words)
         else:
-            answers[mark] = tool.run_words(command, words)
-    # Kafka's are run without warnings.
-    kafka, garam = answers["k"], answers["g"]
+            results[mark] = tool.run_words(command, words)
+    # Kafka's commands run with warnings disabled.
+    kafka, garam = results["k"], results["g"]
     garam = garam._replace(err=re.sub(r"^\[[^]]*\] WARN .*\n", "", garam.err, flags=re.MULTILINE))
     wrong = []
     if kafka.code != garam.code:
@@ -139,7 +139,7 @@ def run_both(command: str, bootstrap: str, case: str, folder: pathlib.Path) -> l
 
 @pytest.fixture(scope="module")
 def broker_settings():
-    """The records are of 2023, and stay."""
+    """The records have timestamps in 2023, so retention must be disabled."""
     return {"log.retention.ms": "-1", "group.streams.initial.rebalance.delay.ms": 0,
             "group.streams.assignment.interval.ms": 0}
 
@@ -179,15 +179,15 @@ def streams_groups(cluster):
             assert member.send(epoch=-1).error == 0
 
 
-# What the cases of a command need beside `filled`.
+# Extra setup for a command's cases, in addition to `filled`.
 PREPARATIONS = {"kafka-streams-application-reset": old_applications, "kafka-streams-groups": streams_groups}
-# Each case of these costs a new JVM.
+# Each case of these commands needs a new JVM.
 LONG = {"kafka-verifiable-consumer", "kafka-verifiable-producer"}
 
 
 @pytest.mark.parametrize("command", [pytest.param(name, marks=[pytest.mark.long] if name in LONG else [])
                                      for name in sorted(path.stem for path in CASES.glob("*.txt"))])
-def test_garams_commands_answer_as_kafkas(healthy, filled, tmp_path, command):
+def test_garams_commands_behave_like_kafkas(healthy, filled, tmp_path, command):
     if command in PREPARATIONS:
         PREPARATIONS[command](healthy)
     differences = []
@@ -199,10 +199,10 @@ def test_garams_commands_answer_as_kafkas(healthy, filled, tmp_path, command):
             with open(tmp_path / name, "a") as file:
                 file.write(content + "\n")
             continue
-        answer = functools.partial(run_both, command, healthy.bootstrap(), case, tmp_path)
-        found = lasting(answer, WAIT if case.startswith("~") else 0)
+        compare = functools.partial(run_both, command, healthy.bootstrap(), case, tmp_path)
+        found = lasting(compare, WAIT if case.startswith("~") else 0)
         if f"{command} {case.lstrip('!~ ')}" in listed():
-            found = [] if found and "exit code" not in found[0] else ["is as docs/commands.md says it isn't"]
+            found = [] if found and "exit code" not in found[0] else ["does not differ as docs/commands.md says"]
         if found:
             differences.append("\n".join([f"$ {command} {case}", *found]))
     assert not differences, "\n\n".join(differences)
@@ -218,7 +218,7 @@ def test_listed_differences_are_cases():
     assert listed() and listed() <= cases
 
 
-def test_differences_are_seen():
+def test_the_comparison_detects_differences():
     assert plain("b  c-k\n\na") == plain("a\nb c-g\n") != plain("a\nb d-g\n")
     assert plain('{"a":[{"b":1},{"b":0}]}') == plain('{"a":[{"b":0},{"b":1}]}')
     assert plain('{"a":[2,1]}') != plain('{"a":[1,2]}')

@@ -1,5 +1,5 @@
-"""How batches are packed: what topics want, what brokers refuse, and that nobody else waits while much
-is unpacked."""
+"""Batch compression: the topic's codec, rejected batches, and that decompressing large batches does not block
+other clients."""
 import gzip
 import struct
 import threading
@@ -14,8 +14,8 @@ ONE_MIB = 1 << 20
 CODES = {"uncompressed": 0, "gzip": 1, "snappy": 2, "lz4": 3, "zstd": 4}
 
 
-def packed_batch(plain, count=1, codec="gzip"):
-    """Records that are packed by hand; the batch's own header says that there are `count`."""
+def compressed_batch(plain, count=1, codec="gzip"):
+    """Wraps already compressed records in a batch whose header declares `count` records."""
     now = int(time.time() * 1000)
     tail = struct.pack(">hiqqqhii", CODES[codec], count - 1, now, now, -1, -1, -1, count) + plain
     return struct.pack(">qiibI", 0, 9 + len(tail), -1, 2, wire.crc32c(tail)) + tail
@@ -45,7 +45,7 @@ def read_all(cluster, topic, count):
 
 
 @pytest.mark.parametrize("kind", CODES)
-def test_a_topic_is_stored_as_it_says(shared, kind):
+def test_batches_are_stored_with_the_topics_codec(shared, kind):
     topic = created(shared, f"stored-{kind}", compression_type=kind)
     values = [b"%d " % i * 1000 for i in range(3)]
     for codec in ("none", "lz4"):
@@ -61,17 +61,17 @@ def test_a_topic_is_stored_as_it_says(shared, kind):
     assert all(wire.crc_is_right(batch) for batch in found)
 
 
-def test_a_record_is_too_large_once_it_is_unpacked(shared):
+def test_a_record_that_decompresses_beyond_the_limit_is_rejected(shared):
     topic = created(shared, "unpacked-limit", max_decompressed_message_bytes=1000)
     with shared.connect_leader(topic) as connection:
-        small, large = (packed_batch(gzip.compress(record_of_zeros(size))) for size in (900, 1100))
+        small, large = (compressed_batch(gzip.compress(record_of_zeros(size))) for size in (900, 1100))
         assert connection.produce(topic, 0, small).error == wire.NONE
         assert connection.produce(topic, 0, large).error == wire.INVALID_RECORD
 
 
-def test_what_is_unpacked_elsewhere_keeps_its_place(shared):
+def test_offloaded_decompression_preserves_the_order_of_batches(shared):
     topic = created(shared, "unpacked-in-order")
-    large = packed_batch(gzip.compress(record_of_zeros(20 * ONE_MIB)))
+    large = compressed_batch(gzip.compress(record_of_zeros(20 * ONE_MIB)))
     with shared.connect_leader(topic) as connection:
         sent = [connection.send_produce(topic, 0, data)
                 for data in (large, wire.batch([b"small"]), large, wire.batch([b"small"]))]
@@ -79,17 +79,17 @@ def test_what_is_unpacked_elsewhere_keeps_its_place(shared):
             wire.Produced(wire.NONE, offset) for offset in range(4)]
 
 
-def test_nobody_waits_while_much_is_unpacked(shared):
-    """Each of these batches has 40 KB and 40 MiB: a request of them is seconds of work."""
+def test_decompressing_large_batches_does_not_block_other_clients(shared):
+    """Each batch has 40 KB and decompresses to 40 MiB, so these requests take seconds of CPU time."""
     topic = created(shared, "unpacked-much", partitions=8)
     leader = shared.leads_most(topic)
     led = [index for index, node in shared.leaders(topic).items() if node == leader.node]
-    large = packed_batch(gzip.compress(record_of_zeros(40 * ONE_MIB), 9))
-    answers = []
+    large = compressed_batch(gzip.compress(record_of_zeros(40 * ONE_MIB), 9))
+    errors = []
 
     def send():
         with leader.connect(timeout=60) as connection:
-            answers.extend(connection.produce(topic, index, large, timeout=60).error
+            errors.extend(connection.produce(topic, index, large, timeout=60).error
                            for index in led * 2)
 
     sender = threading.Thread(target=send)
@@ -101,5 +101,5 @@ def test_nobody_waits_while_much_is_unpacked(shared):
             assert other.produce(topic, led[0], wire.batch([b"small"])).error == wire.NONE
             slowest = max(slowest, time.monotonic() - begun)
     sender.join()
-    assert answers == [wire.NONE] * (2 * len(led))
+    assert errors == [wire.NONE] * (2 * len(led))
     assert slowest < 1, "others waited"

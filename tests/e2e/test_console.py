@@ -1,4 +1,4 @@
-"""kafka-console-producer and -consumer of garam: what they store and print, beside Apache Kafka's own."""
+"""Compares what garam's kafka-console-producer and -consumer store and print with Apache Kafka's."""
 import os
 import pathlib
 import pty
@@ -53,7 +53,7 @@ def start(command, cluster, *arguments, **pipes):
 
 
 def run(command, cluster, *arguments, data=b""):
-    """garam's, with bytes in and out."""
+    """Runs garam's command with binary input and output."""
     process = start(command, cluster, *arguments, stdin=subprocess.PIPE)
     out, err = process.communicate(data, timeout=60 * PATIENCE)
     return process.returncode, out, err.decode()
@@ -82,7 +82,7 @@ def test_lines_become_the_same_records(healthy, request, arguments, text, count)
         healthy.create_topic(topic, 3)
         ended = tool.call("kafka-console-producer", healthy.bootstrap(), "--topic", topic, *arguments, text=text)
         assert ended.code == 0 and not ended.err, ended
-        # Without a key the partition is anyone's.
+        # A record without a key may go to any partition.
         found[mark] = ended.out, sorted(repr((partition if key is not None else None, headers, key, value))
                                         for partition, headers, key, value in stored(healthy, topic, count))
     assert found["k"] == found["g"]
@@ -98,7 +98,7 @@ def test_bytes_come_through_as_they_are(healthy):
     assert (code, out) == (0, b"\n".join(lines) + b"\n")
 
 
-def test_a_line_without_its_key_ends_the_producer_after_what_came_before(healthy):
+def test_a_line_without_a_key_stops_the_producer_after_the_earlier_lines(healthy):
     healthy.create_topic("keyless", 1)
     code, _, err = run("kafka-console-producer", healthy, "--topic", "keyless", READER, "parse.key=true",
                        data=b"k\tv\nno key\nk\tw\n")
@@ -106,7 +106,7 @@ def test_a_line_without_its_key_ends_the_producer_after_what_came_before(healthy
     assert [value for *_, value in stored(healthy, "keyless", 1, 1)] == [b"v"]
 
 
-def test_records_that_fail_are_named(healthy):
+def test_failed_records_are_reported(healthy):
     healthy.create_topic("small", 1, configs={"max.message.bytes": "1000"})
     code, _, err = run("kafka-console-producer", healthy, "--topic", "small", data=b"x" * 5000 + b"\nfits\n")
     assert code == 0
@@ -115,7 +115,7 @@ def test_records_that_fail_are_named(healthy):
     assert [value for *_, value in stored(healthy, "small", 1, 1)] == [b"fits"]
 
 
-def test_a_small_limit_holds_for_records_not_for_their_number(healthy):
+def test_a_small_batch_limit_does_not_reject_many_small_records(healthy):
     healthy.create_topic("many", 1, configs={"max.message.bytes": "1000"})
     lines = [b"%d" % number * 30 for number in range(500)]
     assert run("kafka-console-producer", healthy, "--topic", "many", data=b"\n".join(lines)) == (0, b"", "")
@@ -138,7 +138,7 @@ class Prompt:
         def is_there():
             try:
                 self.shown += os.read(self.terminal, 4096)
-            except OSError:  # Nothing new, or nobody there any more.
+            except OSError:  # No new output, or the process has exited.
                 pass
             return re.fullmatch(pattern, self.shown)
 
@@ -168,7 +168,7 @@ def test_a_terminal_has_a_prompt_and_ctrl_c_loses_nothing(healthy):
 
 @pytest.fixture(scope="module")
 def filled(shared):
-    """Topics to read; none of their tests writes to them."""
+    """Topics for the consumer tests, which do not write to them."""
     producer = confluent_kafka.Producer({"bootstrap.servers": shared.bootstrap()})
     for topic, partitions in (("read-me", 3), ("read-numbers", 1)):
         shared.create_topic(topic, partitions)
@@ -210,12 +210,12 @@ def test_records_are_printed_as_kafkas_consumer_does(filled, arguments):
     kafka, garam = (tool.call("kafka-console-consumer", filled.bootstrap(), *arguments)
                     for tool in (kafka_tools, garam_tools))
     assert (garam.code, sorted(garam.out.splitlines())) == (kafka.code, sorted(kafka.out.splitlines()))
-    said = [sorted(line for line in re.sub(r"^\[.*?\] ERROR ", "", ended.err, flags=re.MULTILINE).splitlines()
+    messages = [sorted(line for line in re.sub(r"^\[.*?\] ERROR ", "", ended.err, flags=re.MULTILINE).splitlines()
              if re.match("Error|Unknown error|Processed", line)) for ended in (kafka, garam)]
-    assert said[0] == said[1]
+    assert messages[0] == messages[1]
 
 
-def test_a_group_goes_on_where_it_was(healthy):
+def test_a_group_resumes_at_its_committed_offset(healthy):
     healthy.create_topic("continued", 1)
     assert run("kafka-console-producer", healthy, "--topic", "continued", data=b"1\n2\n3\n")[0] == 0
 
@@ -227,12 +227,12 @@ def test_a_group_goes_on_where_it_was(healthy):
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_a_signal_ends_the_consumer_in_order(healthy, number):
+def test_a_signal_stops_the_consumer_cleanly(healthy, number):
     topic = f"until-{number.name}"
     healthy.create_topic(topic, 1)
     consumer = start("kafka-console-consumer", healthy, "--topic", topic, "--from-beginning", "--group", topic)
     assert run("kafka-console-producer", healthy, "--topic", topic, data=b"1\n")[0] == 0
-    assert consumer.stdout.readline() == b"1\n"  # Though nothing more comes.
+    assert consumer.stdout.readline() == b"1\n"  # The line is flushed although no more records follow.
     consumer.send_signal(number)
     _, err = consumer.communicate(timeout=WAIT * PATIENCE)
     assert (consumer.returncode, err.decode()) == (128 + number, "Processed a total of 1 messages\n")
@@ -247,11 +247,11 @@ def test_a_closed_pipe_ends_the_consumer(filled):
     assert "Unable to write to standard out, closing consumer." in consumer.stderr.read().decode()
 
 
-def test_topics_may_come_later(healthy):
-    """One that --topic names, and one that --include matches."""
+def test_a_topic_may_be_created_after_the_consumer_starts(healthy):
+    """Covers a topic that --topic names and one that --include matches."""
     consumers = [start("kafka-console-consumer", healthy, option, "later", "--from-beginning", "--max-messages", 1)
                  for option in ("--topic", "--include")]
-    time.sleep(0.5)  # Either order must do; this is the one that is harder.
+    time.sleep(0.5)  # Either order must work, but starting the consumers first is the harder case.
     assert run("kafka-console-producer", healthy, "--topic", "later", data=b"1\n")[0] == 0
     for consumer in consumers:
         assert consumer.communicate(timeout=WAIT * PATIENCE)[0] == b"1\n"
@@ -259,14 +259,14 @@ def test_topics_may_come_later(healthy):
 
 def committed(cluster, group, topic, partitions=3):
     consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap(), "group.id": group})
-    asked = [confluent_kafka.TopicPartition(topic, partition) for partition in range(partitions)]
-    offsets = [each.offset for each in consumer.committed(asked, WAIT * PATIENCE)]
+    requested = [confluent_kafka.TopicPartition(topic, partition) for partition in range(partitions)]
+    offsets = [each.offset for each in consumer.committed(requested, WAIT * PATIENCE)]
     consumer.close()
     return offsets
 
 
 def write(cluster, topic, records, **settings):
-    """`records` are the keyword arguments of each. With a transactional.id they form one transaction."""
+    """`records` has the keyword arguments of each produce call. With a transactional.id they form one transaction."""
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap(), **settings})
     if "transactional.id" in settings:
         producer.init_transactions(WAIT * PATIENCE)
@@ -433,7 +433,7 @@ def test_a_commit_is_found_in_the_offsets_topic(healthy):
     consumer.communicate(timeout=WAIT * PATIENCE)
 
 
-def test_a_file_has_settings_however_it_was_saved(healthy, tmp_path):
+def test_a_config_file_may_be_utf_16(healthy, tmp_path):
     file = tmp_path / "client.properties"
     file.write_text("# 설정\r\nauto.offset.reset = earliest\r\ngroup.id=of-a-file\r\ngruop.id=x\r\n", "utf-16")
     healthy.create_topic("by-file", 1)
@@ -449,7 +449,7 @@ def test_a_file_has_settings_however_it_was_saved(healthy, tmp_path):
 
 
 def shape(text):
-    """With every number and date as one sign: what differs from run to run."""
+    """Replaces every number and date with #, because they differ between runs."""
     return re.sub(r"[\d:-]*\d(\.\d+)?", "#", re.sub(r"\d{4}-\d\d-\d\d [\d:]+", "#", text)).splitlines()
 
 
@@ -460,7 +460,6 @@ def test_perf_tests_print_the_same_lines(healthy):
             ("kafka-producer-perf-test", ["--num-records", 5000, "--throughput", -1, "--record-size", 100,
                                           "--warmup-records", 1000, "--command-property", "acks=1", "linger.ms=2"]),
             ("kafka-producer-perf-test", ["--num-records", 50, "--throughput", 100, "--payload-monotonic"]),
-            # As long as there are no transactions both say so.
             ("kafka-producer-perf-test", ["--num-records", 50, "--throughput", 100, "--payload-monotonic",
                                           "--transaction-duration-ms", 100]),
             ("kafka-consumer-perf-test", ["--num-records", 5050]),
@@ -470,7 +469,7 @@ def test_perf_tests_print_the_same_lines(healthy):
         assert (garam.code, shape(garam.out)) == (kafka.code, shape(kafka.out)), garam.err
 
 
-def test_a_perf_test_sends_what_it_says(healthy):
+def test_a_perf_test_sends_the_records_that_it_reports(healthy):
     healthy.create_topic("perf-keys", 3)
     code, out, err = run("kafka-producer-perf-test", healthy, "--topic", "perf-keys", "--num-records", 30,
                          "--throughput", 200, "--record-size", 10, "--key-distribution", "range",

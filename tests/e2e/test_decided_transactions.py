@@ -1,6 +1,6 @@
-"""Brokers die when a commit is decided and its markers are not written: readers get the records soon.
+"""Brokers are killed after a commit is decided but before its markers are written. Consumers still get the records.
 
-`pytest -s` shows how soon, and with GARAMD=kafka how soon on Kafka.
+`pytest -s` prints the delay. With GARAMD=kafka it prints Kafka's.
 """
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ TOPIC = "decided"
 
 
 def reader_of(cluster: Cluster) -> confluent_kafka.Consumer:
-    """It waits at the start of the partition. Without the pause that librdkafka makes when no broker is left."""
+    """A consumer at the start of the partition, without librdkafka's long backoff after it loses all brokers."""
     reader = confluent_kafka.Consumer({
         "bootstrap.servers": cluster.bootstrap(), "group.id": "reads", "isolation.level": "read_committed",
         "enable.auto.commit": False, "reconnect.backoff.max.ms": 100,

@@ -89,8 +89,8 @@ def test_a_detached_cluster_is_ready_and_survives_kill_and_start(dev):
     dev.ok("--start", 2)
     eventually(lambda: dev.brokers() == {1, 2, 3}, what="broker 2 is back")
     assert kcat.consume(bootstrap, "t", "%s\n") == ["one"]
-    assert "runs already" in dev.refused("--start", 2)
-    assert "run already" in dev.refused("--detach")
+    assert "is already running" in dev.refused("--start", 2)
+    assert "are already running" in dev.refused("--detach")
     pids = [dev.pid(node) for node in (1, 2, 3)]
     assert "stopped 3 brokers" in dev.ok("--stop")
     assert all(is_gone(pid) for pid in pids)

@@ -1,6 +1,6 @@
-"""Where a leader epoch ended, as consumers ask that hold a position of an older leader.
+"""The end offsets of leader epochs, which consumers request to validate a position from an older leader.
 
-What is expected here is what Kafka answers: GARAMD=kafka runs it against Kafka's own broker.
+The expected values are Kafka's responses. GARAMD=kafka runs the test against Kafka's broker.
 """
 import struct
 
@@ -23,12 +23,12 @@ def end_of(connection, epoch):
         error, _, found, offset = (reader.number(form) for form in "hiiq")
         return error, found, offset
 
-    ((_, (answer,)),) = reader.array(lambda: (reader.string(), reader.array(partition)))
-    return answer
+    ((_, (result,)),) = reader.array(lambda: (reader.string(), reader.array(partition)))
+    return result
 
 
 def fetch_after(connection, epoch, offset):
-    """Fetch version 12 by who has read up to `offset` in `epoch`: (error, bytes, diverging epoch)."""
+    """Fetch version 12 by a consumer at `offset` in `epoch`. Returns (error, bytes, diverging epoch)."""
     part = struct.pack(">iiqiqi", 0, -1, offset, epoch, -1, 1 << 20) + b"\0"
     body = struct.pack(">iiiibii", -1, 10, 1, 1 << 20, 0, 0, -1)
     name = bytes([len(TOPIC) + 1]) + TOPIC.encode()
@@ -65,7 +65,7 @@ def delete_before(connection, offset):
 
 
 def write_three(cluster):
-    """Returns the epoch that they have."""
+    """Writes three records and returns their leader epoch."""
     with cluster.connect_leader(TOPIC) as connection:
         for _ in range(3):
             assert connection.produce(TOPIC, 0, wire.batch([b"record"])).error == wire.NONE
@@ -79,7 +79,7 @@ def restart(cluster, times=1):
         cluster.wait_ready()
 
 
-def test_the_end_of_every_epoch_is_what_kafka_says(make_cluster):
+def test_the_end_offset_of_every_epoch_matches_kafka(make_cluster):
     cluster = make_cluster(1).start()
     cluster.create_topic(TOPIC, 1)
     first = write_three(cluster)
@@ -110,7 +110,7 @@ def test_the_end_of_every_epoch_is_what_kafka_says(make_cluster):
         assert end_of(leader, second) == (wire.NONE, second, 6)
         assert fetch_after(leader, first, 4)[::2] == (wire.NONE, None)
 
-        # Nothing is left. Whoever had read everything reads on from here.
+        # The log is empty. A consumer that had read everything continues from here.
         delete_before(leader, 9)
         for epoch in (first, second, last - 1, last):
             assert end_of(leader, epoch) == (wire.NONE, epoch, 9)

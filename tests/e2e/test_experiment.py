@@ -1,4 +1,4 @@
-"""`garam experiment failover`, on a cluster of its own and on one that is there already."""
+"""`garam experiment failover`, on a cluster that it starts itself and on an existing one."""
 import json
 import os
 import subprocess
@@ -8,16 +8,16 @@ import pytest
 import cluster
 import garam_tools
 
-GAP_MAX_MS = 3000  # Bounds noise only.
+GAP_MAX_MS = 3000  # Generous: it only has to exceed the noise of a busy machine.
 
 
-def experiment(folder, *words: object) -> tuple[subprocess.CompletedProcess, dict]:
-    """Runs it with `folder` as its temporary one; returns how it ended and its report."""
-    path = folder / "report.json"
+def experiment(directory, *words: object) -> tuple[subprocess.CompletedProcess, dict]:
+    """Runs the experiment with `directory` as TMPDIR. Returns the completed process and the report."""
+    path = directory / "report.json"
     words = ("--rounds", 1, "--rate", 300, "--json", path, *words)
     ended = subprocess.run([garam_tools.program(), "experiment", "failover", *map(str, words)],
                            capture_output=True, text=True, check=False, timeout=120 * cluster.PATIENCE,
-                           env={**os.environ, "TMPDIR": str(folder)})
+                           env={**os.environ, "TMPDIR": str(directory)})
     assert ended.returncode == 0, ended.stdout + ended.stderr
     return ended, json.loads(path.read_text())
 
@@ -32,7 +32,7 @@ def check(report: dict, rounds: int) -> None:
         assert 0 < each["read_gap_ms"] < GAP_MAX_MS * cluster.PATIENCE
 
 
-def test_a_cluster_of_its_own(tmp_path):
+def test_a_cluster_that_the_experiment_starts(tmp_path):
     page = tmp_path / "report.html"
     ended, report = experiment(tmp_path, "--rounds", 2, "--html", page, "--broker-command",
                                f"exec {cluster.program()} --config {{config}}")
@@ -44,7 +44,7 @@ def test_a_cluster_of_its_own(tmp_path):
 
 
 @pytest.mark.parametrize("role, start_up_s", [("controller", 0), ("coordinator", 1)])
-def test_a_cluster_that_is_there(healthy, tmp_path, role, start_up_s):
+def test_an_existing_cluster(healthy, tmp_path, role, start_up_s):
     """The kill command may take time to start, as `docker kill` does."""
     for broker in healthy.brokers.values():
         (tmp_path / f"{broker.node}.pid").write_text(str(broker.process.pid))

@@ -1,4 +1,4 @@
-"""garam's own commands as a newcomer types them, and a broker started as bare-metal tutorials do."""
+"""garam's own commands as a new user runs them, and a broker started as in tutorials without containers."""
 import json
 import os
 import random
@@ -11,14 +11,14 @@ import garam_tools
 
 
 def call(words: str, brokers: str) -> subprocess.CompletedProcess:
-    """Types `garam WORDS`."""
+    """Runs `garam WORDS`."""
     return subprocess.run([garam_tools.program(), *words.split()], capture_output=True, text=True,
                           check=False, timeout=120 * cluster.PATIENCE,
                           env={**os.environ, "GARAM_BROKERS": brokers})
 
 
 def run(words: str, brokers: str, code: int = 0) -> subprocess.CompletedProcess:
-    """The same; the exit code must be `code`."""
+    """Runs `garam WORDS` and checks that the exit code is `code`."""
     ended = call(words, brokers)
     assert ended.returncode == code, f"garam {words}:\n{ended.stdout}{ended.stderr}"
     return ended
@@ -55,11 +55,11 @@ def test_a_newcomers_tour(make_cluster):
 
     four[4].kill()
     cluster.eventually(lambda: "broker 4 is down" in call("health", brokers).stdout,
-                       what="garam health misses broker 4")
+                       what="garam health reports broker 4")
     assert garam("topic delete orders") == "Deleted topic orders.\n"
 
 
-# What a beginner gets wrong, and the two lines that answer it.
+# A mistaken command, and parts of the error line and the hint line that it prints.
 MISTAKES = [
     ("topic create orders", "Topic 'orders' already exists.", "Choose another name"),
     ("topic create a/b", "a/b", "letters, digits, dots"),
@@ -73,7 +73,7 @@ MISTAKES = [
 ]
 
 
-def test_mistakes_are_answered_with_what_to_do(healthy):
+def test_mistakes_get_an_error_and_a_hint(healthy):
     brokers = healthy.bootstrap()
     run("topic create orders -p 3 --if-not-exists", brokers)
     for words, error, hint in MISTAKES:
@@ -82,8 +82,8 @@ def test_mistakes_are_answered_with_what_to_do(healthy):
         assert second.startswith("hint: ") and hint in second, f"garam {words}: {second}"
 
 
-def test_a_command_answers_at_once(healthy):
-    """Its own time, without that of a busy machine: what the processor worked for it."""
+def test_a_command_uses_little_cpu_time(healthy):
+    """Measures CPU time, because elapsed time depends on the machine's load."""
     def cpu_seconds() -> float:
         before = os.times()
         run("topic list", healthy.bootstrap())
@@ -115,7 +115,7 @@ def test_shells_complete(healthy, tmp_path, shell, line, expected):
 
 
 def test_a_broker_started_as_tutorials_do(tmp_path):
-    """format, start -daemon, stop; of this machine's brokers only the one with this test's node.id."""
+    """Runs format, start -daemon and stop. The stop command selects only the broker with this test's node.id."""
     commands = tmp_path / "bin"
     commands.mkdir()
     (commands / "garamd").symlink_to(cluster.program())
@@ -150,17 +150,17 @@ log.dirs={tmp_path}/kraft-combined-logs
         assert json.loads(run("cluster status --json", address).stdout)["cluster"] == identity
         assert "5 partitions" in run("topic create orders", address).stdout
         assert identity in (tmp_path / "logs" / "server.log").read_text()
-        # A second one ends, and says why; on a busy machine the command may have ended before.
+        # A second broker exits with an error. On a busy machine, the start command may return before that.
         sh("bin/kafka-server-start.sh -daemon server.properties", 0, 1)
         log = tmp_path / "logs" / "kafkaServer.out"
         cluster.eventually(lambda: "in use by another process" in log.read_text(),
-                           what="the second broker has said why it ends")
+                           what="the second broker logs why it exits")
     finally:
         sh(f"bin/kafka-server-stop.sh --node-id={node}")
     run("health", address, code=1)
     assert "No kafka server to stop" in sh(f"bin/kafka-server-stop.sh --node-id={node}", 1)
 
 
-def test_server_start_says_how_it_is_called():
+def test_server_start_prints_its_usage():
     ended = garam_tools.run_words("kafka-server-start", [])
     assert ended.code == 1 and "server.properties [--override property=value]" in ended.err

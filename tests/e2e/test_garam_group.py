@@ -1,4 +1,4 @@
-"""garam group, beside a client that reads."""
+"""`garam group`, on idle groups and on a group with an active consumer."""
 import json
 import subprocess
 
@@ -12,7 +12,7 @@ from test_garam import run
 
 @pytest.fixture(scope="module")
 def broker_settings():
-    """The records are of 2023, and stay."""
+    """The records have timestamps in 2023, so retention must be disabled."""
     return {"log.retention.ms": "-1", "group.initial.rebalance.delay.ms": "0"}
 
 
@@ -20,7 +20,7 @@ def rows(cluster, words: str) -> list[dict]:
     return json.loads(run(f"group {words} --json", cluster.bootstrap()).stdout)
 
 
-def test_a_group_is_shown_sent_elsewhere_and_deleted(three):
+def test_a_group_is_described_reset_and_deleted(three):
     test_commands.idle_group(three)
     assert rows(three, "list") == [{"group": "g", "type": "Classic", "state": "Empty"}]
     lags = rows(three, "lag")
@@ -39,7 +39,7 @@ def test_a_group_is_shown_sent_elsewhere_and_deleted(three):
     assert "hint: `garam group list`" in run("group describe g", three.bootstrap(), 1).stderr
 
 
-def test_who_reads_is_named_and_left_alone(three):
+def test_an_active_group_shows_its_members_and_cannot_be_changed(three):
     consumer = test_commands.active_group(three, {"enable.auto.commit": True,
                                                   "auto.commit.interval.ms": 100,
                                                   "auto.offset.reset": "earliest"})
@@ -51,8 +51,8 @@ def test_who_reads_is_named_and_left_alone(three):
                                 "--brokers", three.bootstrap()], stdout=subprocess.PIPE, text=True)
     eventually(lambda: (consumer.poll(0.1), waiting.poll() is not None)[1], 30, "it has read everything")
     consumer.close()
-    looks = [json.loads(line) for line in waiting.stdout]
-    assert looks[-1][0]["lag"] == 0 and "read_per_s" in looks[-1][0]
+    reports = [json.loads(line) for line in waiting.stdout]
+    assert reports[-1][0]["lag"] == 0 and "read_per_s" in reports[-1][0]
 
 
 @pytest.mark.long

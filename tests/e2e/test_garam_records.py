@@ -1,4 +1,4 @@
-"""garam produce and garam consume as a newcomer types them."""
+"""`garam produce` and `garam consume` as a new user runs them."""
 import json
 import os
 import pty
@@ -26,7 +26,7 @@ def start(brokers, *arguments, **pipes):
 
 
 def garam(healthy, *arguments, data=b"", code=0):
-    """What it prints; the exit code must be `code`."""
+    """Runs garam, checks that the exit code is `code`, and returns its output."""
     process = start(healthy.bootstrap(), *arguments, stdin=subprocess.PIPE)
     out, err = process.communicate(data, timeout=3 * WAIT)
     assert process.returncode == code, f"garam {arguments}:\n{out}{err.decode()}"
@@ -34,7 +34,7 @@ def garam(healthy, *arguments, data=b"", code=0):
 
 
 def consumed(healthy, *arguments):
-    """Records as JSON has them."""
+    """Consumes to the end and returns the records as parsed JSON."""
     return [json.loads(line) for line in garam(healthy, "consume", *arguments, "--end", "--json").splitlines()]
 
 
@@ -61,7 +61,7 @@ def test_standard_input_may_begin_with_a_byte_order_mark(healthy):
 
 
 def on_a_terminal(*arguments: str) -> bytes:
-    """What a terminal receives of a command that prints little."""
+    """Runs garam on a pseudo-terminal and returns its output, which must fit the terminal's buffer."""
     ours, theirs = pty.openpty()
     with os.fdopen(ours, "rb", 0) as terminal, os.fdopen(theirs, "wb", 0) as output:
         subprocess.run([garam_tools.program(), *arguments], stdout=output, check=True, timeout=3 * WAIT,
@@ -81,7 +81,7 @@ def test_records_do_not_control_a_terminal(healthy):
                          "--partition", "0", "--offset", "0", "--max-messages", "1") == b"a\\x1b[2J\r\nb\r\n"
 
 
-def test_what_is_printed_as_json_can_be_sent_again(healthy):
+def test_json_output_can_be_produced_again(healthy):
     for topic in ("letters", "corrected"):
         healthy.create_topic(topic, 1)
     garam(healthy, "produce", "letters", "-H", "why=broken", "--key-separator", ":", data=b"a:1\nb:\xfe\n")
@@ -93,8 +93,8 @@ def test_what_is_printed_as_json_can_be_sent_again(healthy):
     assert before == after and len(after) == 2
 
 
-def test_a_line_that_is_no_record_is_named(healthy):
-    """What stands before it is written, so that the rest can follow."""
+def test_an_invalid_line_is_reported(healthy):
+    """The lines before the invalid one are written, so that the user can resume from there."""
     healthy.create_topic("typed", 1)
     for arguments, lines in ((["--from-json"], '{"value":"1"}\n\n{"value":"2"\n'),
                              (["--key-separator", "\\t"], "a\t3\nb\t4\nc 5\n")):
@@ -105,7 +105,7 @@ def test_a_line_that_is_no_record_is_named(healthy):
     assert [record["value"] for record in consumed(healthy, "typed")] == ["1", "3", "4"]
 
 
-def test_reading_begins_where_it_is_told_to(healthy):
+def test_options_select_the_start_offset(healthy):
     healthy.create_topic("places", 2)
     for partition in (0, 1):
         garam(healthy, "produce", "places", *(f"{partition}{n}" for n in range(3 + partition)), "-p", partition)
@@ -121,8 +121,8 @@ def test_reading_begins_where_it_is_told_to(healthy):
     assert read("--partition", 1, "--count", 2) == ["10", "11"]
 
 
-def test_a_consumer_that_waits_says_for_what(healthy):
-    """Once; what comes then is printed as ever."""
+def test_a_waiting_consumer_prints_the_end_offsets(healthy):
+    """The notice is printed once. Later records are printed as usual."""
     healthy.create_topic("empty", 1)
     healthy.create_topic("full", 2)
     garam(healthy, "produce", "full", "a", "-p", 0)
@@ -146,7 +146,7 @@ def test_a_consumer_that_waits_says_for_what(healthy):
         assert consumer.stderr.read() == b""
 
 
-def test_a_group_goes_on_where_it_was(healthy):
+def test_a_group_resumes_at_its_committed_offset(healthy):
     healthy.create_topic("billed", 1)
     garam(healthy, "produce", "billed", "a", "b", "c")
     read = [garam(healthy, "consume", "billed", "--group", "billing", *arguments).split()
@@ -154,7 +154,7 @@ def test_a_group_goes_on_where_it_was(healthy):
     assert read == [["a"], ["b", "c"], []]
 
 
-def test_a_member_without_partitions_says_why_nothing_comes(healthy):
+def test_a_member_without_partitions_prints_a_notice(healthy):
     healthy.create_topic("taken", 1)
     garam(healthy, "produce", "taken", "a")
     first = start(healthy.bootstrap(), "consume", "taken", "--group", "takers")
@@ -164,7 +164,7 @@ def test_a_member_without_partitions_says_why_nothing_comes(healthy):
     first.terminate()
     assert first.wait(WAIT) == 128 + signal.SIGTERM
     assert (second.returncode, out) == (0, b"")
-    # Either of them, as the group has it.
+    # The assignment decides which member prints this.
     assert err + first.stderr.read() == b"The group's other members read all partitions.\n"
 
 
@@ -178,7 +178,7 @@ def test_verbose_times_and_keys(healthy):
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_a_signal_ends_both_in_order(healthy, number):
+def test_a_signal_stops_producer_and_consumer_cleanly(healthy, number):
     topic = f"garam-until-{number.name}"
     healthy.create_topic(topic, 1)
     producer = start(healthy.bootstrap(), "produce", topic, "--json", stdin=subprocess.PIPE)
@@ -186,7 +186,7 @@ def test_a_signal_ends_both_in_order(healthy, number):
     producer.stdin.flush()
     assert json.loads(producer.stdout.readline())["offset"] == 0
     consumer = start(healthy.bootstrap(), "consume", topic)
-    assert consumer.stdout.readline() == b"1\n"  # Though nothing more comes.
+    assert consumer.stdout.readline() == b"1\n"  # The line is flushed although no more records follow.
     producer.stdin.write(b"2\n")
     producer.stdin.flush()
     assert consumer.stdout.readline() == b"2\n"
@@ -197,7 +197,7 @@ def test_a_signal_ends_both_in_order(healthy, number):
 
 
 def test_an_endless_input_ends_at_ctrl_c_with_its_count(healthy):
-    """Everything that was sent is there, and nothing more is sent."""
+    """The reported count equals the number of stored records."""
     healthy.create_topic("endless", 1)
     lines = subprocess.Popen(["yes"], stdout=subprocess.PIPE)
     producer = start(healthy.bootstrap(), "produce", "endless", stdin=lines.stdout)
@@ -211,7 +211,7 @@ def test_an_endless_input_ends_at_ctrl_c_with_its_count(healthy):
     assert out.decode() == f"Wrote {last[0]['offset'] + 1} records to endless.\n"
 
 
-def test_a_closed_pipe_ends_the_consumer_though_nothing_comes(healthy):
+def test_a_closed_pipe_stops_an_idle_consumer(healthy):
     healthy.create_topic("headed", 1)
     garam(healthy, "produce", "headed", "a", "b")
     consumer = start(healthy.bootstrap(), "consume", "headed")
@@ -220,7 +220,7 @@ def test_a_closed_pipe_ends_the_consumer_though_nothing_comes(healthy):
     assert consumer.wait(WAIT) == 0 and consumer.stderr.read() == b""
 
 
-def test_a_terminal_says_what_it_waits_for(healthy):
+def test_a_producer_on_a_terminal_prints_instructions(healthy):
     healthy.create_topic("by-hand", 1)
     master, slave = pty.openpty()
     producer = start(healthy.bootstrap(), "produce", "by-hand", stdin=slave)
@@ -232,7 +232,7 @@ def test_a_terminal_says_what_it_waits_for(healthy):
     os.close(master)
 
 
-def test_what_is_lost_is_said(healthy):
+def test_rejected_records_are_reported(healthy):
     healthy.create_topic("narrow", 1, configs={"max.message.bytes": "1000"})
     process = start(healthy.bootstrap(), "produce", "narrow", "fits", "x" * 5000)
     out, err = process.communicate(timeout=WAIT)

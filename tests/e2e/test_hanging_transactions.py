@@ -1,4 +1,4 @@
-"""A transaction that no coordinator knows holds readers up, until an operator finds and aborts it."""
+"""A transaction that no coordinator knows blocks consumers until an operator finds and aborts it."""
 from __future__ import annotations
 
 import types
@@ -9,14 +9,14 @@ import garam_tools
 import kafka_tools
 import kafka_wire as wire
 from cluster import Cluster, eventually
-from test_transactions import await_committed, read_all, write_beside
+from test_transactions import await_committed, read_all, write_non_transactional
 from transactional_producer import NEW_EPOCHS, WAIT, Producer
 
 TOPIC, STATE = "held", "__transaction_state"
 
 
 @pytest.mark.parametrize("tools", [kafka_tools, garam_tools], ids=["kafka's command", "garam's"])
-def test_it_is_found_and_aborted(three: Cluster, tools: types.ModuleType) -> None:
+def test_a_hanging_transaction_is_found_and_aborted(three: Cluster, tools: types.ModuleType) -> None:
     def command(*words: object) -> list[list[str]]:
         ended = tools.call("kafka-transactions", three.bootstrap(), *words, "--topic", TOPIC, "--partition", 0)
         assert ended.code == 0, ended
@@ -27,12 +27,12 @@ def test_it_is_found_and_aborted(three: Cluster, tools: types.ModuleType) -> Non
 
     three.create_topic(TOPIC, 1)
     producer = Producer(three, TOPIC, NEW_EPOCHS).began()
-    write_beside(three, TOPIC)
-    assert hanging() == [], "it is only open"
+    write_non_transactional(three, TOPIC)
+    assert hanging() == [], "an open transaction is not hanging"
     with three[1].connect() as connection:
         assert connection.delete_topic(STATE) == wire.NONE
     eventually(lambda: all(STATE not in three.metadata(node=node).topics for node in three.brokers),
-               WAIT, "all have forgotten it")
+               WAIT, "the topic is deleted on all brokers")
     ((_, _, producer_id, _, _, start_offset, *_),) = eventually(hanging, WAIT, "it hangs")
     assert int(producer_id) == producer.id
     assert read_all(three, TOPIC) == []

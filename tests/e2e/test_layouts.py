@@ -48,7 +48,7 @@ def await_line(broker, text):
 
 
 def assert_one_cluster(cluster, nodes, topic):
-    """Each broker shows exactly these, and records written through one are read through another."""
+    """Checks that the cluster consists of `nodes`, and that a record produced through each can be consumed."""
     cluster.wait_ready(nodes)
     with cluster[nodes[0]].connect(30) as connection:
         assert sorted(connection.metadata().brokers) == nodes
@@ -75,7 +75,7 @@ def test_brokers_wait_for_zookeeper_form_one_cluster_and_then_do_not_need_it(mak
     cluster.start()
     assert_one_cluster(cluster, [1, 2, 3], "second")
 
-    # As after `docker compose down`, where only the brokers have volumes, and one of them is emptied.
+    # Like `docker compose down` when only the brokers have volumes, and one of those is emptied.
     cluster.kill_all()
     server.wipe()
     cluster[1].wipe()
@@ -84,7 +84,7 @@ def test_brokers_wait_for_zookeeper_form_one_cluster_and_then_do_not_need_it(mak
     assert kcat.consume(f"{HOST}:{cluster[1].port}", "first", "%s\n") == ["1", "2", "3"]
 
 
-def test_a_topic_of_the_first_seconds_waits_for_later_brokers(make_cluster, zookeeper):
+def test_topic_creation_in_a_new_cluster_waits_for_more_brokers(make_cluster, zookeeper):
     cluster = with_zookeeper(make_cluster(3), f"{zookeeper.address}/later")
     cluster[3].start()
     cluster.wait_ready([3])
@@ -108,7 +108,7 @@ def test_an_emptied_broker_waits_for_its_cluster_until_all_are_empty(make_cluste
 
 
 def test_two_clusters_on_one_zookeeper_path_are_unhealthy(make_cluster, zookeeper):
-    """As a release left them, which ignored ZooKeeper."""
+    """An earlier release ignored ZooKeeper, so each of its brokers formed a separate cluster."""
     cluster = with_zookeeper(make_cluster(2), "")
     for broker in cluster.brokers.values():
         broker.start()

@@ -1,4 +1,4 @@
-"""What monitors read: /metrics of each broker and /metrics/cluster of any, as Prometheus' own tools see them."""
+"""Checks /metrics and /metrics/cluster, also with Prometheus's own tools."""
 import pathlib
 import re
 import subprocess
@@ -29,7 +29,7 @@ def series(page):
 
 @pytest.fixture(scope="module")
 def scraped(tmp_path_factory):
-    """Three brokers; a group has read a part of a topic, and has no members any more."""
+    """Three brokers, and a group without members that has consumed part of a topic."""
     cluster = Cluster(tmp_path_factory.mktemp("scraped"))
     for broker, port in zip(cluster.brokers.values(), free_ports(3), strict=True):
         broker.settings["garam.http.listener"] = f"{clusters.HOST}:{port}"
@@ -57,8 +57,8 @@ def test_the_manual_lists_every_metric(scraped):
         assert set(re.findall(r"^# TYPE (\w+)", scrape(scraped, 1, path), re.M)) <= named
 
 
-def test_promtool_has_nothing_to_say(scraped):
-    """Names of Kafka's exporters are as existing boards want them, whatever the rules say."""
+def test_promtool_accepts_the_metrics(scraped):
+    """The kafka_ metrics keep the names that existing dashboards use, even if promtool objects."""
     for path in ("/metrics", "/metrics/cluster"):
         checked = subprocess.run(["promtool", "check", "metrics"], input=scrape(scraped, 1, path),
                                  capture_output=True, text=True, check=False)
@@ -66,7 +66,7 @@ def test_promtool_has_nothing_to_say(scraped):
         assert [line for line in complaints if not line.startswith("kafka_")] == []
 
 
-def test_lag_is_what_kafkas_tool_says(scraped):
+def test_lag_matches_kafkas_tool(scraped):
     shown = kafka_tools.run("kafka-consumer-groups", scraped, "--describe", "--group", "reader")
     row = next(line.split() for line in shown.splitlines() if f" {TOPIC} " in line)
     assert row[3:6] == [str(READ), str(RECORDS), str(RECORDS - READ)]
@@ -77,7 +77,7 @@ def test_lag_is_what_kafkas_tool_says(scraped):
         assert page["garam_cluster_scrape_partial"] == 0
     pages = [series(scrape(scraped, node)) for node in scraped.brokers]
     lags = [page.get(f'garam_group_lag_records{{group="reader",{where}') for page in pages]
-    assert sorted(lag for lag in lags if lag is not None) == [RECORDS - READ], "by the coordinator alone"
+    assert sorted(lag for lag in lags if lag is not None) == [RECORDS - READ], "only the coordinator has it"
     written = f'kafka_server_brokertopicmetrics_messagesin_total{{topic="{TOPIC}"}}'
     assert sum(page.get(written, 0) for page in pages) == RECORDS
 
@@ -92,7 +92,7 @@ def test_a_new_leader_counts_the_gap(scraped):
         seconds = f'garam_partition_unavailable_seconds_total{{topic="{TOPIC}"}}'
         return [page[seconds] for page in pages if page.get(changes, 0) == 1 and page[seconds] > 0]
 
-    eventually(lambda: len(gaps()) == 1, 20, "the new leader tells of it")
+    eventually(lambda: len(gaps()) == 1, 20, "the new leader reports the gap")
     assert gaps()[0] < 10
     alive = next(node for node in scraped.brokers if node != dead)
     assert series(scrape(scraped, alive, "/metrics/cluster"))["garam_cluster_scrape_partial"] == 1

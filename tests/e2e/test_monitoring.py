@@ -1,5 +1,5 @@
-"""deploy/monitoring on a real cluster: every panel shows something in the situation that it is for, and
-each alert fires there and nowhere else."""
+"""deploy/monitoring on a real cluster: every panel shows data in the situation that it is for, and each
+alert fires only in its situation."""
 import contextlib
 import os
 import pathlib
@@ -21,7 +21,7 @@ PARTITIONS = 6
 SMALL = 3  # The broker with a disk that can be filled. It is never stopped.
 
 class Traffic(threading.Thread):
-    """Writes and reads all the time."""
+    """Produces and consumes continuously."""
 
     def __init__(self, cluster):
         super().__init__()
@@ -45,7 +45,7 @@ class Traffic(threading.Thread):
 
 
 def give_small_disk(broker):
-    """A file system of its own, which is empty at each start. Returns where this process finds its files."""
+    """Makes the broker run on a private 256 MiB tmpfs, which is empty at each start."""
     script = broker.data.parent / "on-small-disk"
     unshare = "unshare --mount" + ("" if os.geteuid() == 0 else " --map-root-user")
     script.write_text(f"""#!/bin/sh
@@ -58,10 +58,10 @@ exec {unshare} sh -c 'mount -t tmpfs -o size=256m tmpfs {broker.data} && exec "$
 
 @contextlib.contextmanager
 def little_space(broker):
-    """Leaves 5 % of the small disk."""
-    folder = pathlib.Path(f"/proc/{broker.process.pid}/root{broker.data}")
-    space = os.statvfs(folder)
-    filler = folder / "filler"
+    """Fills the small disk until 5% is free."""
+    directory = pathlib.Path(f"/proc/{broker.process.pid}/root{broker.data}")
+    space = os.statvfs(directory)
+    filler = directory / "filler"
     with open(filler, "wb") as file:
         os.posix_fallocate(file.fileno(), 0, (space.f_bavail - space.f_blocks // 20) * space.f_frsize)
     try:
@@ -72,9 +72,9 @@ def little_space(broker):
 
 @pytest.fixture(scope="module")
 def watched(tmp_path_factory):
-    """(cluster, Prometheus): three brokers with traffic. Tests leave them whole."""
-    folder = tmp_path_factory.mktemp("watched")
-    cluster = Cluster(folder, settings={"group.initial.rebalance.delay.ms": 0})
+    """Yields (cluster, Prometheus) for three brokers with traffic. Each test must leave them healthy."""
+    directory = tmp_path_factory.mktemp("watched")
+    cluster = Cluster(directory, settings={"group.initial.rebalance.delay.ms": 0})
     for broker, port in zip(cluster.brokers.values(), free_ports(3), strict=True):
         broker.settings["garam.http.listener"] = f"{HOST}:{port}"
     give_small_disk(cluster[SMALL])
@@ -83,7 +83,7 @@ def watched(tmp_path_factory):
         cluster.start()
         cluster.create_topic(TOPIC, PARTITIONS, 3)
         closing.append(Traffic(cluster))
-        closing.append(prometheus.Prometheus(folder, cluster))
+        closing.append(prometheus.Prometheus(directory, cluster))
         yield cluster, closing[-1]
     finally:
         for one in reversed(closing):
@@ -92,19 +92,19 @@ def watched(tmp_path_factory):
 
 @pytest.fixture
 def situation(request, watched):
-    """The same, while all is well."""
+    """The `watched` fixture, once no alert fires."""
     cluster, watcher = watched
     request.node.clusters_made = [cluster]
-    await_calm(watcher)
+    await_no_alerts(watcher)
     return cluster, watcher
 
 
-def await_calm(watcher):
+def await_no_alerts(watcher):
     eventually(lambda: not watcher.firing(), what="no alert fires", pause=0.1)
 
 
 def await_alerts(watcher, expected):
-    """Waits until exactly these fire."""
+    """Waits until exactly the `expected` alerts fire."""
     eventually(lambda: watcher.firing() == expected, 30, f"{expected} fire", pause=0.1)
 
 
@@ -118,14 +118,14 @@ def await_only_value(watcher, query):
     return value
 
 
-def test_the_files_are_in_order():
-    boards = prometheus.MONITORING / "boards.py"
-    subprocess.run([sys.executable, boards, "--check"], check=True)
+def test_the_files_are_valid_and_up_to_date():
+    generator = prometheus.MONITORING / "dashboards.py"
+    subprocess.run([sys.executable, generator, "--check"], check=True)
     subprocess.run(["promtool", "check", "config", prometheus.CONFIG], check=True)
     subprocess.run(["promtool", "test", "rules", ALERTS_TEST], check=True)
 
 
-def test_no_alert_fires_while_all_is_well(situation):
+def test_no_alert_fires_on_a_healthy_cluster(situation):
     _, watcher = situation
     began = time.monotonic()
     eventually(lambda: watcher.query('count_over_time(up{job="kafka"}[1m]) >= 10'), what="longer than any alert waits")
@@ -136,9 +136,9 @@ def test_a_broker_is_killed_and_then_a_second_one(situation):
     cluster, watcher = situation
     began = time.monotonic()
     cluster[1].kill()
-    (new_leaders,) = prometheus.panels()["Failover", "New leaders, by reason"]
+    (new_leaders,) = prometheus.panels()["Failover", "Leader changes by reason"]
     eventually(lambda: any(value for labels, value in watcher.query(new_leaders) if labels["reason"] == "timeout"),
-               what="new leaders, the first time already", pause=0.1)
+               what="the panel shows the first leader change", pause=0.1)
     await_alerts(watcher, {"BrokerAway", "PartitionLacksReplicas"})
     assert watcher.fired_since(began) == watcher.firing()
     cluster[2].kill()
@@ -146,7 +146,7 @@ def test_a_broker_is_killed_and_then_a_second_one(situation):
     cluster[1].start()
     cluster[2].start()
     cluster.wait_whole(TOPIC)
-    await_calm(watcher)
+    await_no_alerts(watcher)
 
 
 def test_the_broker_with_the_only_replica_is_killed(situation):
@@ -156,11 +156,11 @@ def test_the_broker_with_the_only_replica_is_killed(situation):
     await_alerts(watcher, {"BrokerAway", "PartitionLacksReplicas", "PartitionWithoutLeader"})
     cluster[1].start()
     cluster.wait_whole("only")
-    await_calm(watcher)
+    await_no_alerts(watcher)
 
 
 def read(cluster, group, topic, count):
-    """A consumer of the group reads so many records, commits and goes."""
+    """A consumer of the group reads `count` records, commits and leaves."""
     consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap(), "group.id": group,
                                          "auto.offset.reset": "earliest", "enable.auto.commit": False})
     consumer.subscribe([topic])
@@ -173,7 +173,7 @@ def read(cluster, group, topic, count):
 
 
 def write(cluster, topic, count, age):
-    """Writes records that are so many seconds old."""
+    """Writes records that are `age` seconds old."""
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap()})
     for _ in range(count):
         producer.produce(topic, b"record", timestamp=int((time.time() - age) * 1000))
@@ -195,17 +195,17 @@ def test_a_group_sleeps_and_catches_up(situation):
     exported = await_only_value(watcher, 'kafka_consumergroup_lag{consumergroup="sleeper"}')
     assert lag == exported == 100 and 600 < late < 700
     read(cluster, "sleeper", "slow", 60)
-    catching_up = prometheus.panels()["Lag", "Time until all is read"]
-    eventually(lambda: watcher.query(*catching_up), what="the time until all is read")
+    catching_up = prometheus.panels()["Lag", "Estimated time to catch up"]
+    eventually(lambda: watcher.query(*catching_up), what="an estimated time to catch up")
     read(cluster, "sleeper", "slow", 40)
-    await_calm(watcher)
+    await_no_alerts(watcher)
 
 
 def test_a_disk_is_nearly_full(situation):
     cluster, watcher = situation
     with little_space(cluster[SMALL]):
         await_alerts(watcher, {"DiskNearlyFull"})
-    await_calm(watcher)
+    await_no_alerts(watcher)
 
 
 def test_a_disk_is_slow(situation, tmp_path):
@@ -218,7 +218,7 @@ def test_a_disk_is_slow(situation, tmp_path):
         await_alerts(watcher, {"DiskSlow"})
     finally:
         slow.stop()
-    await_calm(watcher)
+    await_no_alerts(watcher)
 
 
 def test_a_transaction_is_open(situation):
@@ -239,7 +239,7 @@ def test_a_transaction_is_open(situation):
     assert committed == 1
 
 
-def test_consumers_come_and_go(situation):
+def test_a_group_keeps_rebalancing(situation):
     cluster, watcher = situation
     cluster.create_topic("restless", 1)
     write(cluster, "restless", 20, age=0)
@@ -251,7 +251,7 @@ def test_consumers_come_and_go(situation):
 
 
 def test_every_query_has_shown_something(watched):
-    """In the situations of the tests before."""
+    """Relies on the situations that the earlier tests created."""
     _, watcher = watched
     assert not [(*panel, query) for panel, queries in prometheus.panels().items() for query in queries
                 if not watcher.has_shown(query)]

@@ -1,4 +1,4 @@
-"""Consumers that say where they are (client.rack) read from a replica there."""
+"""A consumer that sets client.rack reads from a replica in that rack."""
 import collections
 import json
 
@@ -14,7 +14,7 @@ TOPIC = "nearby"
 
 @pytest.fixture
 def racks(make_cluster) -> Cluster:
-    """Three brokers, each in a rack of its own, and a topic of one partition on all of them."""
+    """Three brokers in three racks, and a topic with one partition that is replicated on all of them."""
     cluster = make_cluster(3, {"replica.selector.class": SELECTOR})
     for node, broker in cluster.brokers.items():
         broker.settings["broker.rack"] = f"rack-{node}"
@@ -24,7 +24,7 @@ def racks(make_cluster) -> Cluster:
 
 
 class Reader:
-    """librdkafka in a rack; it knows whom it reads from."""
+    """A librdkafka consumer in a rack. It records the broker that it fetches from."""
 
     def __init__(self, cluster: Cluster, node: int):
         self.values: list[bytes] = []
@@ -52,7 +52,7 @@ def write(cluster: Cluster, first: int, count: int) -> None:
             made = wire.batch([b"%d" % n for n in range(first, first + count)])
             return connection.produce(TOPIC, 0, made).error == wire.NONE
 
-    eventually(written, what="a leader that takes records")
+    eventually(written, what="a leader that accepts records")
 
 
 def test_a_consumer_reads_from_the_replica_in_its_rack_while_there_is_one(racks):
@@ -65,7 +65,7 @@ def test_a_consumer_reads_from_the_replica_in_its_rack_while_there_is_one(racks)
                    what="it is sent to the follower")
         for first in range(10, 50, 10):
             write(racks, first, 10)
-            eventually(lambda end=first + 10: reader.has_read(end), what="the follower tells of news")
+            eventually(lambda end=first + 10: reader.has_read(end), what="the follower serves new records")
         assert reader.reads_from[-1] == follower
         racks[follower].kill()
         write(racks, 50, 10)

@@ -1,4 +1,4 @@
-"""The README's first commands, typed in a fresh folder; its Korean sister has the same ones."""
+"""Runs the README's first commands in a fresh directory, and checks that the Korean README has the same ones."""
 import os
 import pathlib
 import re
@@ -8,13 +8,13 @@ import garam_tools
 from shell import Shell, commands_of
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-# 127.0.0.1:9092 is free there.
+# A private network namespace, in which 127.0.0.1:9092 is free.
 NETWORK = ["unshare", "--net", *([] if os.geteuid() == 0 else ["--map-root-user"]),
            "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
 
 
 def tour(name: str) -> str:
-    """What is typed, and what the lines behind #> say that it prints, as a session for a Shell."""
+    """Converts the README's commands and their expected output (the #> lines) into a session for a Shell."""
     typed: list[str] = []
     for block in re.findall(r"^```sh\n(.*?)^```", (ROOT / name).read_text(), re.MULTILINE | re.DOTALL):
         if "#>" in block:
@@ -35,7 +35,7 @@ def test_the_first_minutes(tmp_path: pathlib.Path) -> None:
         shell.close()
 
 
-def test_the_korean_one_has_the_same_commands() -> None:
+def test_the_korean_readme_has_the_same_commands() -> None:
     def commands(name: str) -> list[str]:
         return [re.sub(r"\s+#.*", "", line) for line in tour(name).splitlines()]
 

@@ -8,7 +8,7 @@ from cluster import HOST, Broker, eventually, free_ports
 
 TABLES = sorted((pathlib.Path(__file__).parent.parent / "released_settings").glob("*.txt"))
 ANY_VALUE = ["0", "9223372036854775807", "-1", "1", "a.B"]
-# Addresses and directories are the test's own.
+# The test sets the addresses and directories itself.
 OWN = {"listeners", "advertised.listeners", "listener.security.protocol.map", "controller.listener.names",
        "controller.quorum.voters", "controller.quorum.bootstrap.servers", "garam.control.listener",
        "garam.http.listener", "garam.stream.port", "log.dirs", "log.dir", "zookeeper.connect"}
@@ -22,7 +22,7 @@ def columns(table: pathlib.Path) -> list[dict[str, str]]:
 
 
 def log_of_a_start(directory: pathlib.Path, settings: dict[str, str]) -> str:
-    """Starts a cluster of one, waits until it is ready, and stops it."""
+    """Starts a single broker, waits until it is ready, stops it and returns its log."""
     port, http = free_ports(2)
     broker = Broker(directory, 1, port, {"listeners": f"PLAINTEXT://{HOST}:{port}", "log.dirs": directory / "data",
                                          "garam.http.listener": f"{HOST}:{http}", **settings})
@@ -52,6 +52,6 @@ def test_a_broker_starts_with_the_settings_of_a_release(tmp_path: pathlib.Path, 
     log_of_a_start(tmp_path, settings)
 
 
-def test_no_log_level_hides_that_a_guard_is_not_in_force(tmp_path: pathlib.Path) -> None:
+def test_no_log_level_hides_that_a_setting_is_not_enforced(tmp_path: pathlib.Path) -> None:
     log = log_of_a_start(tmp_path, {"create.topic.policy.class.name": "a.B", "garam.log.level": "error"})
-    assert "create.topic.policy.class.name: this guard is not in force" in log
+    assert "create.topic.policy.class.name: this setting is not enforced" in log

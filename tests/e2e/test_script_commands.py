@@ -37,7 +37,7 @@ def named(events, name):
     return [event for event in events if event["name"] == name]
 
 
-def places(events):
+def records_of(events):
     return sorted((each["partition"], each["offset"], each["key"], each["value"]) for each in events)
 
 
@@ -138,7 +138,7 @@ def test_the_producer_reports_where_each_record_is(healthy, tmp_path):
         1000,
         "--verbose",
     )
-    assert len(sent) == 1000 and places(named(events_in(ended.out), "record_data")) == places(sent)
+    assert len(sent) == 1000 and records_of(named(events_in(ended.out), "record_data")) == records_of(sent)
     # librdkafka's murmur2 is compatible with Kafka's producer.
     chosen = {}
     producer = confluent_kafka.Producer({"bootstrap.servers": healthy.bootstrap(), "partitioner": "murmur2"})
@@ -193,7 +193,7 @@ def test_consumers_share_a_topic_and_read_each_record_once(healthy, start, tmp_p
         eventually(lambda: [len(each.partitions()) for each in members] == list(counts), WAIT, f"members have {counts}")
         sent.extend(produce(healthy, topic, "--max-messages", 40, "--repeating-keys", 40))
         eventually(
-            lambda: places(read for each in members for read in each.events("record_data")) == places(sent),
+            lambda: records_of(read for each in members for read in each.events("record_data")) == records_of(sent),
             WAIT,
             "each record is read once",
         )
@@ -223,13 +223,13 @@ def test_no_acknowledged_record_is_missed_when_a_broker_is_killed(make_cluster, 
     before = len(producer.events("producer_send_success"))
     eventually(lambda: len(producer.events("producer_send_success")) > before + 30, WAIT, "writes continue")
     producer.stop()
-    acknowledged = set(places(producer.events("producer_send_success")))
+    acknowledged = set(records_of(producer.events("producer_send_success")))
     (summary,) = producer.events("tool_data")
     assert (summary["acked"], summary["sent"]) == (
         len(acknowledged),
         len(acknowledged) + len(producer.events("producer_send_error")),
     )
-    eventually(lambda: acknowledged <= set(places(consumer.events("record_data"))), WAIT, "all are read")
+    eventually(lambda: acknowledged <= set(records_of(consumer.events("record_data"))), WAIT, "all are read")
 
 
 def test_application_reset_removes_a_member_only_by_force(healthy, start):
@@ -282,7 +282,7 @@ def test_events_are_those_of_kafkas_commands(healthy):
 
 
 def batches_of(segment):
-    """Without Garam's private frames: a segment as Kafka has it."""
+    """Removes Garam's own frames from a segment, which leaves a segment in Kafka's format."""
     batches, at = b"", 0
     with contextlib.suppress(struct.error):
         while size := struct.unpack_from(">i", segment, at + 8)[0]:

@@ -1,4 +1,4 @@
-"""The lookup of a dead broker's name, which never ends, delays neither the live brokers nor a shutdown."""
+"""A DNS lookup of a dead broker's name that never completes delays neither the live brokers nor a shutdown."""
 import os
 import pathlib
 import subprocess
@@ -21,7 +21,7 @@ def hosts(tmp_path):
 
 @pytest.fixture
 def enter(tmp_path, hosts):
-    """The words that run a command in a network whose only DNS server is the silent one."""
+    """A command prefix that enters a network namespace whose only DNS server is silent_dns."""
     resolver = tmp_path / "resolv.conf"
     resolver.write_text(f"nameserver {silent_dns.ADDRESS}\noptions timeout:30 attempts:5\n")
     command = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount",

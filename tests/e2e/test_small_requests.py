@@ -1,8 +1,8 @@
-"""What one client asks for must not keep others waiting: a broker with little memory and few descriptors
-is asked for each of these, while a second client goes on with its work.
+"""One client's requests must not block other clients. Each case sends abusive requests to a broker with little
+memory and few file descriptors, while a second client keeps working.
 
-To add one, write a function behind `@hurtful`: it gets the broker and a list of connections that are
-closed after the test, and returns when the worst has been asked for.
+To add a case, write a function with `@abusive`. It gets the broker and a list of connections to close after
+the test, and returns once it has sent its requests.
 """
 import contextlib
 import gzip
@@ -20,7 +20,7 @@ import pytest
 
 import cluster
 import kafka_wire as wire
-from test_compression import packed_batch, record_of_zeros
+from test_compression import compressed_batch, record_of_zeros
 
 MIB = 1 << 20
 SECONDS_MAX = 1.0
@@ -28,11 +28,11 @@ JOIN_GROUP, OFFSET_FETCH, ADD_PARTITIONS_TO_TXN, DESCRIBE_LOG_DIRS, ELECT_LEADER
 DESCRIPTORS = 400
 MEMORY = 1024 * MIB
 OLD_BATCH = wire.batch([os.urandom(900_000)])
-HURTFUL = []
+ABUSIVE = []
 
 
-def hurtful(function):
-    HURTFUL.append(function)
+def abusive(function):
+    ABUSIVE.append(function)
     return function
 
 
@@ -40,15 +40,15 @@ def names(name, count):
     return wire.array([wire.string(name)] * count)
 
 
-@hurtful
+@abusive
 def announced_requests(broker, held):
-    """"100 MiB follow", say thirty connections, and nothing does."""
+    """Thirty connections each announce a request of 100 MiB, and then send nothing."""
     for _ in range(30):
         held.append(broker.connect())
         held[-1].send_raw(struct.pack(">i", 100 * MIB))
 
 
-@hurtful
+@abusive
 def requests_that_stop_half_way(broker, held):
     for _ in range(40):
         held.append(broker.connect())
@@ -57,9 +57,9 @@ def requests_that_stop_half_way(broker, held):
             held[-1].send_raw(struct.pack(">i", 100 * MIB) + b"\0" * MIB)
 
 
-@hurtful
+@abusive
 def idle_connections(broker, held):
-    """More than there are descriptors for. Partitions go on to new segments, and new ones are made."""
+    """Opens more connections than there are descriptors. Segments must still roll, and topics be created."""
     old = broker.connect(timeout=30)
     held.append(old)
     with contextlib.suppress(wire.ConnectionLost):
@@ -70,25 +70,25 @@ def idle_connections(broker, held):
     assert old.create_topic("made-meanwhile", 5)[0] == wire.NONE
 
 
-@hurtful
+@abusive
 def silent_http_connections(broker, held):
     port = int(broker.settings["garam.http.listener"].rsplit(":")[-1])
     for _ in range(100):
         held.append(socket.create_connection((cluster.HOST, port), 5))
-    with urllib.request.urlopen(f"http://{cluster.HOST}:{port}/health", timeout=5) as answer:
-        assert answer.status == 200
+    with urllib.request.urlopen(f"http://{cluster.HOST}:{port}/health", timeout=5) as response:
+        assert response.status == 200
 
 
-@hurtful
+@abusive
 def a_topic_named_many_times(broker, held):
     held.append(broker.connect(timeout=60))
     metadata = held[-1].call(wire.METADATA, 7, names("many", 30_000) + b"\0")
     assert len(metadata.data) < MIB
 
 
-@hurtful
+@abusive
 def a_long_name_with_many_partitions(broker: cluster.Broker, held: list[wire.Connection]) -> None:
-    """Each has 430 KB, and 3 GB if the name is copied for each partition."""
+    """Each request has 430 KB, and would need 3 GB if the name were copied for each partition."""
     topics = wire.array([wire.string("n" * 30_000) + wire.array(struct.pack(">i", i) for i in range(100_000))])
     for api, body in ((ADD_PARTITIONS_TO_TXN, wire.string("id") + struct.pack(">qh", 0, 0) + topics),
                       (ELECT_LEADERS, b"\0" + topics + struct.pack(">i", 1000)),
@@ -99,26 +99,26 @@ def a_long_name_with_many_partitions(broker: cluster.Broker, held: list[wire.Con
         assert held[-1].is_closed()
 
 
-@hurtful
-def answers_that_nobody_reads(broker, held):
-    wish = struct.pack(">iqi", 0, 0, 50 * MIB)
+@abusive
+def unread_responses(broker, held):
+    partition = struct.pack(">iqi", 0, 0, 50 * MIB)
     body = struct.pack(">iiiib", -1, 500, 1, 50 * MIB, 0)
     for _ in range(20):
         held.append(broker.connect())
-        held[-1].send(wire.FETCH, 4, body + wire.array([wire.string("old") + wire.array([wish])]))
+        held[-1].send(wire.FETCH, 4, body + wire.array([wire.string("old") + wire.array([partition])]))
 
 
-@hurtful
-def batches_that_unpack_to_much(broker, held):
-    """Each has 100 KB and 100 MiB."""
+@abusive
+def highly_compressed_batches(broker, held):
+    """Each batch has 100 KB and decompresses to 100 MiB."""
     held.append(broker.connect(timeout=60))
-    large = packed_batch(gzip.compress(record_of_zeros(100 * MIB), 9))
+    large = compressed_batch(gzip.compress(record_of_zeros(100 * MIB), 9))
     sent = [held[-1].send_produce("old", 0, large, timeout=60) for _ in range(5)]
     for correlation in sent:
         held[-1].receive_produce(correlation)
 
 
-@hurtful
+@abusive
 def groups_with_much_metadata(broker, held):
     metadata = bytes(20 * MIB)
     protocol = wire.string("range") + struct.pack(">i", len(metadata)) + metadata
@@ -129,7 +129,7 @@ def groups_with_much_metadata(broker, held):
 
 
 class Client:
-    """Does a little of everything again and again, and notes how long the slowest answer took."""
+    """Sends metadata, produce and fetch requests in a loop, and records the slowest response."""
 
     def __init__(self, broker):
         self.connection = broker.connect(timeout=30)
@@ -140,11 +140,11 @@ class Client:
         self.stopped = threading.Event()
         self.thread = threading.Thread(target=self.run)
 
-    def timed(self, ask, *what):
+    def timed(self, operation, *what):
         begun = time.monotonic()
-        answer = ask(*what)
-        self.slowest = max(self.slowest, (time.monotonic() - begun, ask.__name__))
-        return answer
+        response = operation(*what)
+        self.slowest = max(self.slowest, (time.monotonic() - begun, operation.__name__))
+        return response
 
     def run(self):
         try:
@@ -167,7 +167,7 @@ class Client:
         self.thread.join()
         self.connection.close()
 
-    def does_more_rounds(self, count):
+    def await_more_rounds(self, count):
         wanted = self.rounds + count
         cluster.eventually(lambda: self.failure or self.rounds >= wanted, what="the second client is served")
         assert self.failure is None, repr(self.failure)
@@ -175,7 +175,7 @@ class Client:
 
 @pytest.fixture(scope="module")
 def small(tmp_path_factory):
-    """One broker with little of everything, a topic of many partitions and one of old records."""
+    """One broker with low resource limits, a topic with many partitions, and a topic with old records."""
     made = cluster.Cluster(tmp_path_factory.mktemp("small"), 1, {
         "garam.memory.budget.bytes": 64 * MIB, "log.segment.bytes": MIB,
         "garam.http.listener": f"{cluster.HOST}:{cluster.free_ports(1)[0]}"})
@@ -197,19 +197,19 @@ def small(tmp_path_factory):
         made.close()
 
 
-@pytest.mark.parametrize("hurt", HURTFUL, ids=lambda function: function.__name__)
-def test_others_are_served_meanwhile(request, small, hurt):
+@pytest.mark.parametrize("abuse", ABUSIVE, ids=lambda function: function.__name__)
+def test_others_are_served_meanwhile(request, small, abuse):
     request.node.clusters_made = [small]
     held = []
     try:
         with Client(small[1]) as second:
-            second.does_more_rounds(3)
-            hurt(small[1], held)
-            second.does_more_rounds(30)
+            second.await_more_rounds(3)
+            abuse(small[1], held)
+            second.await_more_rounds(30)
         seconds, what = second.slowest
         assert seconds < SECONDS_MAX * cluster.PATIENCE, f"{what} took {seconds:.1f} s"
     finally:
         for connection in held:
             connection.close()
     assert small[1].is_running()
-    cluster.eventually(lambda: small[1].connect(2).metadata(["watched"]), what="new clients come in again")
+    cluster.eventually(lambda: small[1].connect(2).metadata(["watched"]), what="new clients can connect again")

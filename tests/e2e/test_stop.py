@@ -1,4 +1,4 @@
-"""A broker that is told to stop closes its logs in time, whatever the others do."""
+"""A broker that gets SIGTERM closes its logs in time, whatever other brokers and clients do."""
 import signal
 import struct
 import time
@@ -26,7 +26,7 @@ def test_a_broker_stops_in_time_while_all_others_are_frozen(three):
     for broker in others:
         broker.signal(signal.SIGSTOP)
     try:
-        with leader.connect() as connection:  # It waits for nobody's answer.
+        with leader.connect() as connection:  # The other brokers never acknowledge this write.
             connection.send_produce("kept", 0, wire.batch([b"a"]), timeout=60.0)
             stop_in_time(leader)
     finally:
@@ -37,7 +37,7 @@ def test_a_broker_stops_in_time_while_all_others_are_frozen(three):
     three.wait_whole("kept", 6)
 
 
-def test_clients_that_do_not_read_keep_no_broker_from_stopping(three):
+def test_clients_that_do_not_read_do_not_block_shutdown(three):
     three.create_topic("unread", 1)
     leader = three.leader("unread")
     with leader.connect() as connection:
@@ -46,12 +46,12 @@ def test_clients_that_do_not_read_keep_no_broker_from_stopping(three):
             assert connection.produce("unread", 0, batch).error == wire.NONE
     everything = struct.pack(">iiiib", -1, 500, 1, 50 << 20, 0) + wire.array(
         [wire.string("unread") + wire.array([struct.pack(">iqi", 0, 0, 50 << 20)])])
-    deaf = [leader.connect() for _ in range(10)]
+    not_reading = [leader.connect() for _ in range(10)]
     try:
-        for connection in deaf:
+        for connection in not_reading:
             for _ in range(20):
                 connection.send(wire.FETCH, 4, everything)
         stop_in_time(leader)
     finally:
-        for connection in deaf:
+        for connection in not_reading:
             connection.close()

@@ -1,4 +1,4 @@
-"""Streams groups (KIP-1071): what members are told, and what commands say of them."""
+"""Streams groups (KIP-1071): the responses that members get, and the output of the commands."""
 from __future__ import annotations
 
 import itertools
@@ -30,7 +30,7 @@ def broker_settings() -> dict[str, int]:
 
 @pytest.fixture
 def member(healthy: Cluster) -> StreamsMember:
-    """Alone in a group of its own; not there yet."""
+    """A member of a new group. It has not joined yet."""
     if "lines" not in healthy.metadata().topics:
         healthy.create_topic("lines", 3)
     name = next(NAMES)
@@ -46,8 +46,8 @@ def joined(member: StreamsMember) -> StreamsMember:
     return member
 
 
-def works(member: StreamsMember) -> StreamsMember:
-    """With all tasks: the changelog has been made."""
+def with_tasks(member: StreamsMember) -> StreamsMember:
+    """Joins and waits until the member has all tasks, which means that the changelog was created."""
     joined(member)
     eventually(lambda: member.send().active == {"0": [0, 1, 2]}, WAIT, "it has its tasks")
     return member
@@ -63,29 +63,29 @@ def changed(member: StreamsMember, **fields: typing.Any) -> Subtopology:
 
 
 MISUSES: dict[str, tuple[Callable[[StreamsMember], int], int]] = {
-    "no name": (lambda m: m.send(name="").error, INVALID_REQUEST),
+    "an empty member ID": (lambda m: m.send(name="").error, INVALID_REQUEST),
     "a join without a topology": (lambda m: m.send(topology=None).error, INVALID_REQUEST),
     "a join with tasks": (lambda m: m.send(owned=({"0": [0]}, {}, {})).error, INVALID_REQUEST),
-    "a join without a time-out": (lambda m: m.send(rebalance_timeout_ms=-1).error, INVALID_REQUEST),
-    "a topology later on": (lambda m: joined(m).send(topology=m.topology).error, INVALID_REQUEST),
-    "an epoch that there is not": (lambda m: m.send(epoch=-3, owned=NO_TASKS).error, INVALID_REQUEST),
-    "one kind of tasks alone": (lambda m: joined(m).send(owned=({}, None, None)).error, INVALID_REQUEST),
-    "a task that there is not": (lambda m: works(m).send(owned=({"0": [3]}, {}, {})).error, INVALID_REQUEST),
-    "a subtopology that there is not": (lambda m: works(m).send(owned=({"7": [0]}, {}, {})).error, INVALID_REQUEST),
+    "a join without a timeout": (lambda m: m.send(rebalance_timeout_ms=-1).error, INVALID_REQUEST),
+    "a topology after the join": (lambda m: joined(m).send(topology=m.topology).error, INVALID_REQUEST),
+    "an invalid epoch": (lambda m: m.send(epoch=-3, owned=NO_TASKS).error, INVALID_REQUEST),
+    "only one kind of tasks": (lambda m: joined(m).send(owned=({}, None, None)).error, INVALID_REQUEST),
+    "an unknown task": (lambda m: with_tasks(m).send(owned=({"0": [3]}, {}, {})).error, INVALID_REQUEST),
+    "an unknown subtopology": (lambda m: with_tasks(m).send(owned=({"7": [0]}, {}, {})).error, INVALID_REQUEST),
     "a regular expression": (lambda m: m.send(topology=changed(m, regex=("l.*",))).error, INVALID_REQUEST),
     "a changelog with a size": (
         lambda m: m.send(topology=changed(m, changelog_partitions=3)).error, STREAMS_INVALID_TOPOLOGY),
-    "a topic's name that is none": (
+    "an invalid topic name": (
         lambda m: m.send(topology=changed(m, source="two words")).error, STREAMS_INVALID_TOPOLOGY),
-    "a topic of the brokers": (
+    "an internal topic": (
         lambda m: m.send(topology=changed(m, changelog="__transaction_state")).error, STREAMS_INVALID_TOPOLOGY),
     "another topology than the others": (
         lambda m: other(joined(m)).send(topology=changed(m, source="pages")).error, INVALID_REQUEST),
     "no such group": (lambda m: m.send(epoch=1).error, GROUP_ID_NOT_FOUND),
     "no such member": (lambda m: other(joined(m)).send(epoch=1).error, UNKNOWN_MEMBER_ID),
-    "an epoch of the future": (lambda m: joined(m).send(epoch=99).error, FENCED_MEMBER_EPOCH),
-    "a name that is taken": (lambda m: other(static(m)).send(instance="one").error, UNRELEASED_INSTANCE_ID),
-    "a name of somebody else": (
+    "a future epoch": (lambda m: joined(m).send(epoch=99).error, FENCED_MEMBER_EPOCH),
+    "an instance ID in use": (lambda m: other(static(m)).send(instance="one").error, UNRELEASED_INSTANCE_ID),
+    "another member's instance ID": (
         lambda m: other(static(m)).send(instance="one", epoch=2).error, FENCED_INSTANCE_ID),
 }
 
@@ -96,13 +96,13 @@ def test_a_misuse_has_kafkas_error(member: StreamsMember, misuse: str) -> None:
     assert act(member) == code
 
 
-def test_a_missing_topic_is_said(member: StreamsMember) -> None:
+def test_a_missing_topic_is_reported(member: StreamsMember) -> None:
     member.topology = Subtopology("not-there", member.topology.changelog)
     assert member.send().statuses == [MISSING_SOURCE_TOPICS]
 
 
-def test_who_leaves_can_stop_the_application(member: StreamsMember) -> None:
-    assert joined(other(works(member))).send(epoch=-1, shuts_down=True).error == NONE
+def test_a_leaving_member_can_stop_the_application(member: StreamsMember) -> None:
+    assert joined(other(with_tasks(member))).send(epoch=-1, shuts_down=True).error == NONE
     assert SHUTDOWN_APPLICATION in member.send().statuses
 
 
@@ -124,10 +124,10 @@ GROUP TOPIC PARTITION OFFSET-LAG
 """
 
 
-def test_commands_show_it(make_cluster: Callable[..., Cluster], broker_settings: dict[str, int]) -> None:
+def test_commands_show_a_streams_group(make_cluster: Callable[..., Cluster], broker_settings: dict[str, int]) -> None:
     cluster = make_cluster(3, broker_settings).start()
     cluster.create_topic("lines", 3)
-    member = works(StreamsMember(cluster, "app", "a", Subtopology("lines", "app-counts-changelog")))
+    member = with_tasks(StreamsMember(cluster, "app", "a", Subtopology("lines", "app-counts-changelog")))
     wrong = {}
     for row, more in rows_of(TRANSCRIPT.format(group=member.group), None):
         ended = kafka_tools.call(row.command, cluster.bootstrap(), *row.arguments)
@@ -140,12 +140,12 @@ def test_commands_show_it(make_cluster: Callable[..., Cluster], broker_settings:
     assert ended.code == 0 and "successful" in ended.out, ended
 
 
-def test_a_killed_coordinator_costs_no_task(make_cluster: Callable[..., Cluster],
+def test_a_member_keeps_its_tasks_when_the_coordinator_is_killed(make_cluster: Callable[..., Cluster],
                                             broker_settings: dict[str, int]) -> None:
     cluster = make_cluster(3, broker_settings).start()
     cluster.create_topic("lines", 3)
-    member = works(StreamsMember(cluster, "app", "a", Subtopology("lines", "app-counts-changelog")))
+    member = with_tasks(StreamsMember(cluster, "app", "a", Subtopology("lines", "app-counts-changelog")))
     epoch = member.epoch
     cluster[cluster.coordinator(member.group, GROUP)].kill()
-    answer = member.send(owned=({"0": [0, 1, 2]}, {}, {}))
-    assert (answer.error, answer.epoch, answer.active) == (NONE, epoch, None), "it is told nothing new"
+    response = member.send(owned=({"0": [0, 1, 2]}, {}, {}))
+    assert (response.error, response.epoch, response.active) == (NONE, epoch, None), "nothing changed"

@@ -1,4 +1,4 @@
-"""Transactions through real clients: what belongs together is seen together, or not at all."""
+"""Transactions through real clients: the records of a transaction are all visible, or none is."""
 import pathlib
 import subprocess
 import sys
@@ -12,7 +12,7 @@ import client_programs
 from cluster import Cluster, eventually, lasting
 
 WAIT = 60
-# Programs that write what they read, in transactions.
+# Programs that copy records from one topic to another in transactions.
 TRANSFERS = {
     "librdkafka": lambda: [sys.executable, str(pathlib.Path(__file__).with_name("transfer.py"))],
     "java": lambda: client_programs.java("Transfer"),
@@ -30,7 +30,7 @@ def transactional(cluster, name, **settings):
 
 
 def read_all(cluster, topic, isolation="read_committed"):
-    """The values of all records up to the end that such a reader has, in order of partitions."""
+    """Returns the values of all records that are visible at this isolation level, ordered by partition."""
     consumer = confluent_kafka.Consumer({
         "bootstrap.servers": cluster.bootstrap(), "group.id": f"reads-{topic}",
         "isolation.level": isolation, "enable.partition.eof": True, "enable.auto.commit": False})
@@ -50,7 +50,7 @@ def read_all(cluster, topic, isolation="read_committed"):
 
 
 def await_committed(cluster: Cluster, topic: str, values: list[bytes], ordered: bool = True) -> None:
-    """A commit is answered before its markers are written: readers get its records a little later."""
+    """Waits for `values`. A commit is acknowledged before its markers are written, so records appear a bit later."""
     def read() -> list[bytes]:
         found = read_all(cluster, topic)
         return found if ordered else sorted(found)
@@ -65,8 +65,8 @@ def write(producer, topic, value, partitions=3):
         producer.produce(topic, value, partition=partition)
 
 
-def write_beside(cluster, topic):
-    """One record of somebody without transactions."""
+def write_non_transactional(cluster, topic):
+    """Writes one record outside any transaction."""
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap()})
     write(producer, topic, b"beside", 1)
     assert producer.flush(WAIT) == 0
@@ -84,47 +84,47 @@ def test_committed_records_are_seen_and_aborted_ones_are_not(healthy):
     assert read_all(healthy, "both", "read_uncommitted") == [b"%d" % n for n in range(6)] * 3
 
 
-def test_readers_wait_for_what_is_open(healthy):
+def test_an_open_transaction_blocks_read_committed_consumers(healthy):
     healthy.create_topic("open", 1)
     producer = transactional(healthy, "open")
     producer.begin_transaction()
     write(producer, "open", b"in", 1)
     assert producer.flush(WAIT) == 0
-    write_beside(healthy, "open")
+    write_non_transactional(healthy, "open")
     assert read_all(healthy, "open") == []
     assert read_all(healthy, "open", "read_uncommitted") == [b"in", b"beside"]
     producer.commit_transaction(WAIT)
     await_committed(healthy, "open", [b"in", b"beside"])
 
 
-def test_who_comes_later_with_the_same_id_fences_who_was_before(healthy):
+def test_a_new_producer_with_the_same_id_fences_the_old_one(healthy):
     healthy.create_topic("fenced", 1)
     zombie = transactional(healthy, "fenced")
     zombie.begin_transaction()
     write(zombie, "fenced", b"zombie", 1)
     assert zombie.flush(WAIT) == 0
-    heir = transactional(healthy, "fenced")
-    heir.begin_transaction()
-    write(heir, "fenced", b"heir", 1)
-    heir.commit_transaction(WAIT)
+    successor = transactional(healthy, "fenced")
+    successor.begin_transaction()
+    write(successor, "fenced", b"heir", 1)
+    successor.commit_transaction(WAIT)
     with pytest.raises(confluent_kafka.KafkaException) as fenced:
         zombie.commit_transaction(WAIT)
     assert fenced.value.args[0].code() == confluent_kafka.KafkaError._FENCED, fenced.value
     await_committed(healthy, "fenced", [b"heir"])
 
 
-def test_a_producer_that_falls_silent_holds_nobody_up_for_long(healthy):
+def test_the_transaction_of_a_silent_producer_times_out(healthy):
     healthy.create_topic("silent", 1)
     silent = transactional(healthy, "silent", **{"transaction.timeout.ms": 1000})
     silent.begin_transaction()
     write(silent, "silent", b"lost", 1)
     assert silent.flush(WAIT) == 0
-    write_beside(healthy, "silent")
+    write_non_transactional(healthy, "silent")
     eventually(lambda: read_all(healthy, "silent") == [b"beside"], WAIT, "the transaction has timed out")
 
 
 def move_one(consumer, producer, to, abort):
-    """Reads a record and writes it again, with its offset, in one transaction. False at the end."""
+    """Copies one record and commits its offset in one transaction. Returns False at the end of the partition."""
     message = consumer.poll(WAIT)
     assert message is not None
     if message.error() is not None:
@@ -141,7 +141,7 @@ def move_one(consumer, producer, to, abort):
     return True
 
 
-def test_offsets_are_committed_with_the_records_that_they_are_for(healthy):
+def test_offsets_and_records_are_committed_atomically(healthy):
     for topic in "orders", "bills":
         healthy.create_topic(topic, 1)
     source = confluent_kafka.Producer({"bootstrap.servers": healthy.bootstrap()})
@@ -150,7 +150,7 @@ def test_offsets_are_committed_with_the_records_that_they_are_for(healthy):
     assert source.flush(WAIT) == 0
     producer = transactional(healthy, "biller")
     moves = 0
-    for _ in range(2):  # The second one begins where the first has committed.
+    for _ in range(2):  # The second consumer starts at the first one's committed offset.
         consumer = confluent_kafka.Consumer({
             "bootstrap.servers": healthy.bootstrap(), "group.id": "billers", "enable.auto.commit": False,
             "auto.offset.reset": "earliest", "enable.partition.eof": True,
@@ -208,7 +208,7 @@ def test_a_thousand_producers_commit_at_once(healthy):
     await_committed(healthy, "crowd", [b"one of many"] * 1000)
 
 
-def test_brokers_are_killed_and_no_transaction_is_cut_in_half(three):
+def test_transactions_stay_atomic_when_brokers_are_killed(three):
     three.create_topic("whole", 3)
     done, committed, failures = threading.Event(), [], []
 
@@ -240,7 +240,7 @@ def test_brokers_are_killed_and_no_transaction_is_cut_in_half(three):
         eventually(lambda at=before: len(committed) > at + 20 or failures, WAIT, "transactions are committed")
         three[node].kill()
         before = len(committed)
-        eventually(lambda at=before: len(committed) > at + 20 or failures, WAIT, "they go on with two")
+        eventually(lambda at=before: len(committed) > at + 20 or failures, WAIT, "commits continue")
         three[node].start()
         three.wait_ready()
     done.set()

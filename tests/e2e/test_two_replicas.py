@@ -1,4 +1,4 @@
-"""Topics with two replicas go on when one broker dies, as on Kafka, and nothing acknowledged is lost."""
+"""Topics with two replicas stay available when one broker dies, as on Kafka, and lose no acknowledged record."""
 import json
 import pathlib
 import signal
@@ -20,15 +20,15 @@ from test_retention import admin_call, alter
 from writer import Writers
 
 CLIENT = "reconnecting"  # librdkafka.
-RATE = round(600 / PATIENCE)  # Records a second, over all partitions of a topic.
-GAP_MAX = 3.0  # Seconds that a partition may be without an acknowledgement; bounds noise only.
+RATE = round(600 / PATIENCE)  # Records per second, over all partitions of a topic.
+GAP_MAX = 3.0  # Seconds that a partition may go without an acknowledgement. Generous, for busy machines.
 FREEZE = 3.0
 NOT_ENOUGH_REPLICAS = 19
 MARK = "what lies before this is committed"
 
 
 def create(cluster: Cluster, topic: str, replicas: list[int], **configs: str) -> None:
-    """One partition, with its witness; the preferred leader comes first."""
+    """Creates a topic with one partition and waits for its witness. The first replica is the preferred leader."""
     admin_call(cluster, "create_topics", [NewTopic(
         topic, 1, replica_assignment=[replicas],
         config={key.replace("_", "."): value for key, value in configs.items()})])
@@ -38,30 +38,30 @@ def create(cluster: Cluster, topic: str, replicas: list[int], **configs: str) ->
 
 
 def produce(cluster: Cluster, topic: str, value: str, seconds: float = 20) -> None:
-    """To partition 0, with acks=all; it must be acknowledged."""
-    told: list[object] = []
+    """Produces to partition 0 with acks=all, and checks that the record is acknowledged."""
+    results: list[object] = []
     producer = Producer({"bootstrap.servers": cluster.bootstrap(), "acks": "all",
                          "message.timeout.ms": int(seconds * PATIENCE * 1000)})
-    producer.produce(topic, value, partition=0, on_delivery=lambda error, _: told.append(error))
+    producer.produce(topic, value, partition=0, on_delivery=lambda error, _: results.append(error))
     assert producer.flush(seconds * PATIENCE + 5) == 0
-    assert told == [None]
+    assert results == [None]
 
 
 def await_members(cluster: Cluster, topic: str) -> None:
-    """Clients do not see a witness. Two entries of the log bring it, each before one of these records."""
+    """Waits for the witness, which clients cannot see. Adding it takes two log entries, one before each record."""
     produce(cluster, topic, MARK)
     produce(cluster, topic, MARK)
 
 
 def stored(cluster: Cluster, topic: str) -> list[str]:
-    """What partition 0 has, as its leader gives it, without marks."""
+    """Returns the values in partition 0 as the leader serves them, without MARK records."""
     values = [record.value.decode() for batch in cluster.read_partition(topic, 0)
               for record in wire.records(batch)]
     return [value for value in values if value != MARK]
 
 
 def wait_leader(cluster: Cluster, topic: str, leader: int) -> None:
-    """Every broker that runs names it."""
+    """Waits until every running broker reports `leader` as the leader."""
     eventually(lambda: all(cluster.leaders(topic, node=broker.node)[0] == leader
                            for broker in cluster.running()), what=f"{leader} leads {topic}")
 
@@ -69,22 +69,22 @@ def wait_leader(cluster: Cluster, topic: str, leader: int) -> None:
 # --- under writers --------------------------------------------------------------------------------
 
 
-class Written:
+class LoadedCluster:
     """A cluster with a topic of two replicas and one of three, both written to with acks=all."""
 
-    def __init__(self, cluster: Cluster, partitions: int, folder: pathlib.Path) -> None:
+    def __init__(self, cluster: Cluster, partitions: int, directory: pathlib.Path) -> None:
         self.cluster = cluster
         self.partitions = partitions
         self.writers: dict[str, Writers] = {}
         self.gaps: dict[str, list[float]] = {}
         for topic, replicas in (("two", 2), ("three", 3)):
             cluster.create_topic(topic, partitions, replicas)
-            (folder / topic).mkdir()
-            self.writers[topic] = Writers([CLIENT], cluster, topic, partitions, RATE, folder / topic)
+            (directory / topic).mkdir()
+            self.writers[topic] = Writers([CLIENT], cluster, topic, partitions, RATE, directory / topic)
             self.gaps[topic] = []
 
     def wait_acks(self) -> None:
-        """Both topics go on, in every partition."""
+        """Waits for a new acknowledgement in every partition of both topics."""
         for writers in self.writers.values():
             writers.wait_acks(time.monotonic(), 1)
 
@@ -100,13 +100,13 @@ class Written:
         self.wait_acks()
         at = time.monotonic()
         victim.signal(signal.SIGSTOP)
-        time.sleep(FREEZE)  # That it stands still for so long is the event.
+        time.sleep(FREEZE)  # The pause itself is the fault under test.
         victim.signal(signal.SIGCONT)
         self.wait_acks()
         self._catch_up(f"SIGSTOP of broker {victim.node} for {FREEZE:.0f} s", at)
 
     def _catch_up(self, what: str, at: float) -> None:
-        """Waits until the broker has all; notes how long nothing was acknowledged."""
+        """Waits until the broker has caught up, and records the longest gap between acknowledgements."""
         until = time.monotonic()
         self.cluster.wait_ready()
         for topic, writers in self.writers.items():
@@ -116,7 +116,7 @@ class Written:
         print(f"{what}: longest gaps {shown}")
 
     def settle(self) -> None:
-        """Holds what the writers were told against the logs."""
+        """Checks that the logs contain every acknowledged record."""
         for topic, writers in self.writers.items():
             writers.stop()
             (writer,) = writers.writers
@@ -133,21 +133,21 @@ class Written:
     pytest.param(3, 2, 1, id="short"),
     pytest.param(12, 20, 3, id="long", marks=pytest.mark.long),
 ])
-def test_nothing_is_lost_and_nobody_waits_for_long(
+def test_failures_lose_nothing_and_stall_writes_only_briefly(
         three: Cluster, tmp_path: pathlib.Path, partitions: int, kills: int, freezes: int) -> None:
-    written = Written(three, partitions, tmp_path)
+    loaded = LoadedCluster(three, partitions, tmp_path)
     try:
-        written.wait_acks()  # Then they have their witnesses: see await_members.
+        loaded.wait_acks()  # After this, the partitions have their witnesses: see await_members.
         for number in range(kills):
-            written.kill(three[1 + number % 3])
+            loaded.kill(three[1 + number % 3])
         for number in range(freezes):
-            written.freeze(three[3 - number % 3])
-        written.settle()
+            loaded.freeze(three[3 - number % 3])
+        loaded.settle()
     finally:
-        written.close()
-    two, with_three = written.gaps["two"], written.gaps["three"]
+        loaded.close()
+    two, with_three = loaded.gaps["two"], loaded.gaps["three"]
     assert max(two) <= FREEZE + GAP_MAX * PATIENCE
-    # Two replicas wait as long as three do, but for the noise of a busy machine.
+    # The gaps with two replicas equal those with three, apart from the noise of a busy machine.
     assert statistics.median(two) <= 1.5 * statistics.median(with_three) + 0.5 * PATIENCE
 
 
@@ -165,14 +165,14 @@ def test_min_insync_replicas_is_kept_with_one_broker_dead(three: Cluster) -> Non
     eventually(refused, what="acks=all is refused")
     with three[1].connect() as leader:
         assert leader.produce("strict", 0, wire.batch([b"one"]), acks=1).error == wire.NONE
-    # acks=1 does not wait until the leader counts without the dead one.
+    # With acks=1, the response may come before the leader can commit without the dead replica.
     eventually(lambda: "one" in stored(three, "strict"), what="the record can be read")
     three[2].start()
     three.wait_whole("strict", 1)
     produce(three, "strict", "both")
 
 
-def test_who_was_out_of_sync_leads_only_where_elections_may_be_unclean(three: Cluster) -> None:
+def test_an_out_of_sync_replica_leads_only_with_unclean_elections(three: Cluster) -> None:
     for topic, unclean in (("careful", "false"), ("careless", "true")):
         create(three, topic, [1, 2], unclean_leader_election_enable=unclean)
         produce(three, topic, "both have it")
@@ -206,7 +206,7 @@ def test_who_was_out_of_sync_leads_only_where_elections_may_be_unclean(three: Cl
     assert stored(three, "careless") == ["both have it", "2 has it"]
 
 
-def test_an_election_may_become_unclean_when_it_is_too_late(three: Cluster) -> None:
+def test_unclean_elections_can_be_enabled_on_an_offline_partition(three: Cluster) -> None:
     create(three, "given-up", [1, 2])
     three[2].kill()
     produce(three, "given-up", "lost")
@@ -224,7 +224,7 @@ def test_the_witness_is_drained_and_unregistered(make_cluster: typing.Callable[.
     four = make_cluster(3)
     four[2].settings["garam.http.listener"] = f"{HOST}:{free_ports(1)[0]}"
     four.start()
-    create(four, "kept", [1, 2])  # Broker 3 is the witness: there is no other.
+    create(four, "kept", [1, 2])  # Broker 3 is the only possible witness.
     produce(four, "kept", "first")
     four.add(4).start()
     four.wait_ready([1, 2, 3, 4])
@@ -258,6 +258,6 @@ def test_a_replica_moves_to_the_witness_while_another_is_dead(
     eventually(lambda: three.replicas("moved") == [[1, 3]], what="the move")
     three.wait_whole("moved", 1)
     produce(three, "moved", "third")
-    three[2].start()  # There it can be the witness.
+    three[2].start()  # Broker 2 can now become the witness.
     three.wait_ready()
     assert stored(three, "moved") == ["first", "second", "third"]

@@ -1,4 +1,4 @@
-"""The data of each release opens whole, and its clusters are upgraded while clients write to them.
+"""This build opens the data of each release, and upgrades a release's cluster while clients write to it.
 
 GARAMD_<commit> names the broker of a release for the tests that run it; `./dev soak` builds these brokers.
 """
@@ -28,7 +28,7 @@ WAIT = 30 * PATIENCE  # Seconds.
 PARTITIONS = 3
 GROUP = "readers"
 
-# --- what is in a cluster -------------------------------------------------------------------------
+# --- reading a cluster's contents -----------------------------------------------------------------
 
 
 def read_topic(cluster, topic):
@@ -59,15 +59,15 @@ def as_row(message):
 
 
 def latest(rows):
-    """{key: value} as a reader of a compacted topic has it in the end."""
+    """Returns the latest value of each key, without deleted keys."""
     values = {row[2]: row[3] for row in rows}
     return {key: value for key, value in values.items() if value is not None}
 
 
 def committed(cluster, group, topic):
     found = admin_call(cluster, "list_consumer_group_offsets", [ConsumerGroupTopicPartitions(group)])
-    return {str(place.partition): place.offset
-            for place in found.topic_partitions if place.topic == topic}
+    return {str(position.partition): position.offset
+            for position in found.topic_partitions if position.topic == topic}
 
 
 def own_configs(cluster, topic):
@@ -83,12 +83,12 @@ def log_start(cluster, topic, partition):
     return offset
 
 
-# --- what was stored ------------------------------------------------------------------------------
+# --- stored data of releases ----------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("end", ["stopped", "killed"])
 @pytest.mark.parametrize("release", RELEASES)
-def test_what_a_release_has_stored_opens_whole(make_cluster, release, end):
+def test_the_data_of_a_release_opens_completely(make_cluster, release, end):
     wanted = json.loads(lzma.open(STORED / release / f"{end}.json.xz").read())
     cluster = make_cluster()
     with tarfile.open(STORED / release / f"{end}.tar.xz") as archive:
@@ -108,11 +108,11 @@ def test_what_a_release_has_stored_opens_whole(make_cluster, release, end):
     for group, offsets in wanted["offsets"].items():
         assert committed(cluster, group, "orders") == offsets, group
     assert {topic: own_configs(cluster, topic) for topic in wanted["configs"]} == wanted["configs"]
-    write_on(cluster, "orders", wanted["records"]["orders"])
+    check_next_offsets(cluster, "orders", wanted["records"]["orders"])
     if release != FIRST_RELEASE:
         check_transactions(cluster, wanted["transactions"])
-        cluster.leader("pair").kill()  # The witness lets the other replica go on.
-        write_on(cluster, "pair", wanted["records"]["pair"])
+        cluster.leader("pair").kill()  # The witness lets the other replica continue.
+        check_next_offsets(cluster, "pair", wanted["records"]["pair"])
 
 
 def check_transactions(cluster, wanted):
@@ -129,8 +129,8 @@ def check_transactions(cluster, wanted):
     await_committed(cluster, topic, [*visible, b"next"], ordered=False)
 
 
-def write_on(cluster, topic, rows):
-    """The next record of each partition gets the next offset."""
+def check_next_offsets(cluster, topic, rows):
+    """Checks that a new record in each partition gets the next offset."""
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap(),
                                          "enable.idempotence": True})
     offsets = {}
@@ -141,41 +141,41 @@ def write_on(cluster, topic, rows):
     assert offsets == {p: sum(row[0] == p for row in rows) for p in range(PARTITIONS)}
 
 
-# --- both at once ---------------------------------------------------------------------------------
+# --- rolling upgrades -----------------------------------------------------------------------------
 
 
 class Upgrade:
-    """A cluster under writers whose brokers get another program, and what is changed meanwhile."""
+    """Replaces the binaries of a cluster under load, and changes the cluster's state after each step."""
 
-    def __init__(self, cluster, folder, with_transactions):
+    def __init__(self, cluster, directory, with_transactions):
         self.cluster = cluster
         self.with_transactions = with_transactions
-        self.scene = Scene(cluster, "upgraded", 150, folder)
-        self.made = []
+        self.scene = Scene(cluster, "upgraded", 150, directory)
+        self.topics = []
 
-    def give(self, broker, program, name):
-        """Restarts the broker with that program; then everybody still understands everybody."""
+    def restart_with(self, broker, program, name):
+        """Restarts the broker with `program`, then checks that the mixed cluster still accepts changes."""
 
         def change(victim):
             terminate(victim)
             victim.program = program
 
         self.scene.end(name, change, broker)
-        self.change_things()
+        self.change_state()
 
-    def change_things(self):
-        """A topic, its configs, its log start and a group's offsets, by whoever controls now."""
-        topic = f"made-{len(self.made)}"
-        self.made.append(topic)
+    def change_state(self):
+        """Creates a topic with configs, advances its log start offset and commits offsets."""
+        topic = f"made-{len(self.topics)}"
+        self.topics.append(topic)
         self.cluster.create_topic(topic, PARTITIONS, configs={"retention.ms": "-1"})
         kept = confluent_kafka.Producer({"bootstrap.servers": self.cluster.bootstrap()})
         for number in range(30):
             kept.produce(topic, str(number), partition=number % PARTITIONS)
         assert kept.flush(WAIT) == 0
-        places = [TopicPartition(topic, partition, 4) for partition in range(PARTITIONS)]
-        for place in places:
-            admin_call(self.cluster, "delete_records", [place])
-        eventually(lambda: self.commit(places), WAIT / PATIENCE, f"offsets of {topic} are committed")
+        positions = [TopicPartition(topic, partition, 4) for partition in range(PARTITIONS)]
+        for position in positions:
+            admin_call(self.cluster, "delete_records", [position])
+        eventually(lambda: self.commit(positions), WAIT / PATIENCE, f"offsets of {topic} are committed")
         if self.with_transactions:
             self.abort_and_commit(f"{topic}-transactional")
 
@@ -188,14 +188,14 @@ class Upgrade:
             assert producer.flush(WAIT) == 0
             end(WAIT)
 
-    def commit(self, places):
-        """False while the group's coordinator is moving."""
-        answer = admin_call(self.cluster, "alter_consumer_group_offsets",
-                            [ConsumerGroupTopicPartitions(GROUP, places)])
-        return not any(place.error for place in answer.topic_partitions)
+    def commit(self, positions):
+        """Commits the offsets. Returns False while the group's coordinator is moving."""
+        result = admin_call(self.cluster, "alter_consumer_group_offsets",
+                            [ConsumerGroupTopicPartitions(GROUP, positions)])
+        return not any(position.error for position in result.topic_partitions)
 
-    def check_things(self):
-        for topic in self.made:
+    def check_state(self):
+        for topic in self.topics:
             self.cluster.wait_whole(topic, PARTITIONS)
             assert own_configs(self.cluster, topic) == {"retention.ms": "-1"}
             assert [row[1] for row in read_topic(self.cluster, topic)] == [*range(4, 10)] * PARTITIONS
@@ -212,7 +212,7 @@ def broker_of(release):
 
 
 @pytest.mark.long
-def test_what_is_new_waits_for_every_broker_and_then_keeps_older_ones_out(make_cluster):
+def test_a_new_feature_needs_all_brokers_upgraded_and_then_prevents_rollback(make_cluster):
     released = broker_of(FIRST_RELEASE)
     cluster = make_cluster()
     last = cluster[3]
@@ -238,7 +238,7 @@ def test_what_is_new_waits_for_every_broker_and_then_keeps_older_ones_out(make_c
 
 @pytest.mark.long
 @pytest.mark.parametrize("release", RELEASES)
-def test_a_cluster_is_upgraded_broker_by_broker_and_taken_back(make_cluster, release, tmp_path):
+def test_a_rolling_upgrade_and_rollback(make_cluster, release, tmp_path):
     released = broker_of(release)
     cluster = make_cluster()
     for broker in cluster.brokers.values():
@@ -247,20 +247,20 @@ def test_a_cluster_is_upgraded_broker_by_broker_and_taken_back(make_cluster, rel
     upgrade = Upgrade(cluster, tmp_path, with_transactions=release != FIRST_RELEASE)
     try:
         upgrade.scene.writers.wait_acks(0, 150)
-        upgrade.change_things()
+        upgrade.change_state()
         for broker in cluster.brokers.values():
-            upgrade.give(broker, None, "upgrade")
-        upgrade.check_things()
+            upgrade.restart_with(broker, None, "upgrade")
+        upgrade.check_state()
         for broker in cluster.brokers.values():
-            upgrade.give(broker, released, "step back")
-        upgrade.check_things()
+            upgrade.restart_with(broker, released, "step back")
+        upgrade.check_state()
         upgrade.scene.settle()
     finally:
         upgrade.scene.writers.close()
 
 
 @pytest.mark.long
-def test_a_topic_of_two_replicas_gets_its_witness_by_itself(make_cluster):
+def test_a_topic_with_two_replicas_gets_a_witness_after_the_upgrade(make_cluster):
     released = broker_of(FIRST_RELEASE)
     cluster = make_cluster()
     for broker in cluster.brokers.values():
@@ -275,8 +275,8 @@ def test_a_topic_of_two_replicas_gets_its_witness_by_itself(make_cluster):
         cluster.wait_ready()
         cluster.wait_whole("before", 1)
 
-    def goes_on_without_broker_2():
-        """A cluster does not show its witnesses."""
+    def survives_without_broker_2():
+        """Tests for the witness indirectly, because clients cannot see witnesses."""
         cluster[2].kill()
         try:
             produce(cluster, "before", "alone", seconds=3)
@@ -288,5 +288,5 @@ def test_a_topic_of_two_replicas_gets_its_witness_by_itself(make_cluster):
             cluster.wait_ready()
             cluster.wait_whole("before", 1)
 
-    eventually(goes_on_without_broker_2, what="one broker is enough")
+    eventually(survives_without_broker_2, what="one broker is enough")
     assert stored(cluster, "before")[0] == "released"

@@ -1,4 +1,4 @@
-"""A command that is given an HTTP port says so at once: it does not retry until its timeout."""
+"""A command that is given an HTTP port reports that immediately, instead of retrying until its timeout."""
 import http.server
 import threading
 
@@ -6,7 +6,7 @@ import garam_tools
 from cluster import HOST, free_ports
 
 
-def test_the_http_listener_of_a_broker_is_named(make_cluster) -> None:
+def test_the_http_listener_of_a_broker_is_recognized(make_cluster) -> None:
     address = f"{HOST}:{free_ports(1)[0]}"
     cluster = make_cluster(1)
     cluster[1].settings["garam.http.listener"] = address
@@ -16,7 +16,7 @@ def test_the_http_listener_of_a_broker_is_named(make_cluster) -> None:
     assert garam_tools.run_words("topic", ["list", "--brokers", f"{address},{cluster.bootstrap()}"]).code == 0
 
 
-def test_a_server_that_reads_whole_lines_is_named() -> None:
+def test_a_line_based_server_is_recognized() -> None:
     with http.server.HTTPServer((HOST, 0), http.server.BaseHTTPRequestHandler) as server:
         threading.Thread(target=server.handle_request, daemon=True).start()
         ended = garam_tools.run_words("kafka-topics", ["--list", "--bootstrap-server", f"{HOST}:{server.server_port}"])

@@ -1,9 +1,9 @@
-"""Lines of transcripts, as they are held against what programs print."""
+"""Matches the lines of a transcript against the output of programs."""
 import re
 
 
 def pattern_of(line: str) -> str:
-    """* stands for some characters of a word, … for any, blanks for any number of them."""
+    """Converts a line to a regular expression: * matches non-blank characters, … anything, and a space any spaces."""
     parts = re.split(r"([*…]|\s+)", line)
     meanings = {"*": r"\S+", "…": r".*"}
     return "".join(meanings.get(part) or (r"\s+" if part.isspace() else re.escape(part))

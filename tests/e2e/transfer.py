@@ -1,8 +1,8 @@
-"""Writes what it reads to another topic, in transactions with the offsets that it has read up to.
+"""Copies records from one topic to another, and commits the consumed offsets in the same transactions.
 
   transfer.py BOOTSTRAP NAME FROM TO
 
-NAME is its group and its transactional id. The programs of clients/ do the same.
+NAME is the group ID and the transactional ID. The transfer programs in clients/ do the same.
 """
 import sys
 

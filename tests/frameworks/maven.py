@@ -1,4 +1,4 @@
-"""The projects of this folder, built and run by Maven."""
+"""Builds and runs the Maven projects in this directory."""
 import functools
 import pathlib
 
@@ -23,6 +23,6 @@ def package(project: str) -> None:
 
 @functools.cache
 def java(project: str) -> list[str]:
-    """The beginning of a command line that runs a class of the project or of its libraries."""
+    """Returns a command prefix that runs a class of the project or of its libraries."""
     package(project)
     return ["java", *JVM, "-cp", f"{BUILT / project}/classes:{BUILT / project}/libraries/*"]

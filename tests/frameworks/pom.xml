@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- What the projects without Spring have in common: each is a folder of classes and one of libraries. -->
+<!-- The parent of the projects without Spring. Each builds a directory of classes and one of libraries. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>garam.frameworks</groupId>

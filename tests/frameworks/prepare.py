@@ -1,13 +1,13 @@
 """Downloads and builds the clients and applications of the tests. ./dev runs this while it compiles.
 
-The tests do the same on first use, so a failure here costs time only.
+The tests do the same on first use, so a failure here only costs time.
 """
 import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "e2e"))
 
-import client_programs  # noqa: E402  The modules of the end-to-end tests are found from here on.
+import client_programs  # noqa: E402  This import needs the path above.
 import maven  # noqa: E402
 
 client_programs.build_all()

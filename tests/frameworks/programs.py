@@ -1,4 +1,4 @@
-"""Programs that a test starts and kills, and what they have written to a topic."""
+"""Programs that a test starts and kills, and a reader for the records that they write."""
 import pathlib
 import subprocess
 import types
@@ -8,7 +8,7 @@ import confluent_kafka
 
 from cluster import Cluster
 
-SHOWN = 5000  # Characters of each log.
+LOG_TAIL = 5000  # Characters of each log.
 
 
 class Program:
@@ -23,14 +23,14 @@ class Program:
 
 
 class Programs:
-    """Ends them all; pytest shows what is printed here if the test has failed."""
+    """Kills all programs on exit and prints their logs, which pytest shows if the test fails."""
 
-    def __init__(self, folder: pathlib.Path):
-        self.folder = folder
+    def __init__(self, directory: pathlib.Path):
+        self.directory = directory
         self.all: list[Program] = []
 
     def start(self, *command: str) -> Program:
-        self.all.append(Program([*command], self.folder / f"program-{len(self.all) + 1}.log"))
+        self.all.append(Program([*command], self.directory / f"program-{len(self.all) + 1}.log"))
         return self.all[-1]
 
     def __enter__(self) -> typing.Self:
@@ -39,7 +39,7 @@ class Programs:
     def __exit__(self, *_: types.TracebackType | type | BaseException | None) -> None:
         for program in self.all:
             program.kill()
-            print(f"--- {program.log.name}\n{program.log.read_text(errors='replace')[-SHOWN:]}")
+            print(f"--- {program.log.name}\n{program.log.read_text(errors='replace')[-LOG_TAIL:]}")
 
 
 class Reader:
@@ -54,7 +54,7 @@ class Reader:
                               for partition in cluster.leaders(topic)])
 
     def read(self) -> list[tuple[str, str]]:
-        """Returns keys and values of all that has come by now."""
+        """Returns the keys and values of all records received so far."""
         for message in self.consumer.consume(100_000, timeout=0.2):
             assert not message.error(), message.error()
             self.records.append(((message.key() or b"").decode(), (message.value() or b"").decode()))

@@ -1,4 +1,4 @@
-"""Kafka Connect loses a worker, and still every line of a file is in the topic once."""
+"""Kafka Connect writes every line of a file to a topic exactly once, although a worker is killed."""
 import json
 import pathlib
 import typing
@@ -26,22 +26,22 @@ class Worker:
             "value.converter": "org.apache.kafka.connect.storage.StringConverter",
             "exactly.once.source.support": "enabled",
             "consumer.isolation.level": "read_committed",
-            # A lost worker is missed soon, and not waited for.
+            # Detect a dead worker quickly, and reassign its tasks without delay.
             "session.timeout.ms": "6000",
             "scheduled.rebalance.max.delay.ms": "0",
         }
-        file = programs.folder / f"{self.address}.properties"
+        file = programs.directory / f"{self.address}.properties"
         file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
         self.program: Program = programs.start(
             *maven.java("connect"), "org.apache.kafka.connect.cli.ConnectDistributed", str(file))
 
-    def ask(self, path: str, config: dict[str, str] | None = None) -> typing.Any:
-        """What it answers; a config is put there."""
+    def call(self, path: str, config: dict[str, str] | None = None) -> typing.Any:
+        """Sends a GET request, or a PUT request with `config`, and returns the response."""
         request = urllib.request.Request(
             f"http://{self.address}/{path}", json.dumps(config).encode() if config else None,
             {"Content-Type": "application/json"}, method="PUT" if config else "GET")
-        with urllib.request.urlopen(request, timeout=WAIT) as answer:
-            return json.load(answer)
+        with urllib.request.urlopen(request, timeout=WAIT) as response:
+            return json.load(response)
 
 
 def test_every_line_is_there_once(three: Cluster, tmp_path: pathlib.Path) -> None:
@@ -53,8 +53,8 @@ def test_every_line_is_there_once(three: Cluster, tmp_path: pathlib.Path) -> Non
         workers = [Worker(programs, three) for _ in range(2)]
 
         def put(name: str, **config: str) -> None:
-            """Workers refuse it while they share out their work."""
-            eventually(lambda: workers[0].ask(f"connectors/{name}/config", {"tasks.max": "1", **config}), WAIT, name)
+            """Retries, because workers reject the request during a rebalance."""
+            eventually(lambda: workers[0].call(f"connectors/{name}/config", {"tasks.max": "1", **config}), WAIT, name)
 
         put("sink", **{"connector.class": "FileSink", "topics": "lines", "file": str(sink)})
         put("source", **{"connector.class": "FileSource", "topic": "lines", "file": str(source),
@@ -63,10 +63,10 @@ def test_every_line_is_there_once(three: Cluster, tmp_path: pathlib.Path) -> Non
                          "transaction.boundary": "interval", "transaction.boundary.interval.ms": "100"})
 
         eventually(topic.read, WAIT, "the first lines")
-        tasks = workers[0].ask("connectors/source/status")["tasks"]
+        tasks = workers[0].call("connectors/source/status")["tasks"]
         killed = next(worker for worker in workers if worker.address == tasks[0]["worker_id"])
         killed.program.kill()
-        assert len(topic.read()) < len(LINES), "the worker had ended its work"
+        assert len(topic.read()) < len(LINES), "the worker finished before it was killed"
 
         eventually(lambda: len(topic.read()) >= len(LINES), WAIT, "all lines")
         assert [line for _, line in topic.records] == LINES

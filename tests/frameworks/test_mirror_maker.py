@@ -10,7 +10,7 @@ from cluster import Cluster, eventually
 from programs import Program, Programs, Reader
 
 RECORDS = 100_000
-READ = 600  # By a group at the source.
+READ = 600  # The committed offset of a group in the source cluster.
 WAIT = 120
 
 
@@ -40,7 +40,7 @@ def start_mirror(programs: Programs, source: Cluster, target: Cluster) -> Progra
                          "config.storage", "status.storage")},
         "replication.factor": "1",
     }
-    file = programs.folder / "mirror.properties"
+    file = programs.directory / "mirror.properties"
     file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
     return programs.start(*maven.java("mirror"), "org.apache.kafka.connect.mirror.MirrorMaker", str(file))
 
@@ -54,13 +54,13 @@ def write(cluster: Cluster) -> None:
 
 
 def committed(cluster: Cluster, topic: str, offset: int | None = None) -> int:
-    """Where the group is; first it is put there."""
-    place = confluent_kafka.TopicPartition(topic, 0)
+    """Returns the group's committed offset, after committing `offset` if it is given."""
+    partition = confluent_kafka.TopicPartition(topic, 0)
     consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap(), "group.id": "billers"})
     if offset is not None:
-        place.offset = offset
-        consumer.commit(offsets=[place], asynchronous=False)
-    (found,) = consumer.committed([place], WAIT)
+        partition.offset = offset
+        consumer.commit(offsets=[partition], asynchronous=False)
+    (found,) = consumer.committed([partition], WAIT)
     consumer.close()
     return found.offset
 
@@ -76,7 +76,7 @@ def test_a_topic_and_its_groups_are_mirrored(pair: tuple[Cluster, Cluster], tmp_
         copy = Reader(target, "source.orders")
         eventually(copy.read, WAIT, "the first records")
         mirror.kill()
-        assert len(copy.read()) < RECORDS, "the mirror had ended its work"
+        assert len(copy.read()) < RECORDS, "MirrorMaker finished before it was killed"
         start_mirror(programs, source, target)
         eventually(lambda: len(copy.read()) >= RECORDS, WAIT, "all records")
         assert [int(value) for _, value in copy.records] == list(range(RECORDS))

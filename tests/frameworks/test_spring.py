@@ -1,4 +1,4 @@
-"""The projects whose tests are in Java."""
+"""Runs the Spring projects, whose tests are written in Java."""
 import pytest
 
 import maven
@@ -7,7 +7,7 @@ from cluster import Cluster
 
 @pytest.fixture(scope="module")
 def broker_settings() -> dict[str, str]:
-    """Groups begin at once, and so rebalance more often."""
+    """Without an initial delay, groups start sooner and rebalance more often."""
     return {"group.initial.rebalance.delay.ms": "0"}
 
 

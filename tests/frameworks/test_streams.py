@@ -1,4 +1,4 @@
-"""Kafka Streams loses its instances one after another, and its results stay exact."""
+"""Kafka Streams keeps exactly-once results while its instances are killed one after another."""
 import collections
 import pathlib
 import time
@@ -12,7 +12,7 @@ from programs import Program, Programs, Reader
 
 PARTITIONS = 3
 USERS = 10
-ORDERS = 3000  # In each of three parts.
+ORDERS = 3000  # Per call of Shop.write.
 WAIT = 120
 
 
@@ -21,7 +21,7 @@ def is_late(order: int) -> bool:
 
 
 class Shop:
-    """Writes orders and payments, and knows what is to come of them."""
+    """Writes orders and payments, and computes the expected results."""
 
     def __init__(self, cluster: Cluster):
         self.producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap(), "log_level": 2})
@@ -40,7 +40,7 @@ class Shop:
         assert self.producer.flush(WAIT) == 0
 
     def mistakes(self) -> list[str]:
-        """Says which results are not, or not yet, what they should be."""
+        """Describes the results that do not, or not yet, match the expected ones."""
         found = []
         by_user = collections.defaultdict(list)
         for user, count in self.counts.read():
@@ -59,7 +59,7 @@ class Shop:
 
 @pytest.fixture(scope="module")
 def broker_settings() -> dict[str, int]:
-    """Members of the streams protocol have no session of their own."""
+    """With the streams protocol, the broker sets the session timeout."""
     return {"group.streams.min.session.timeout.ms": 6000, "group.streams.session.timeout.ms": 6000,
             "group.streams.min.heartbeat.interval.ms": 1000, "group.streams.heartbeat.interval.ms": 1000}
 
@@ -82,7 +82,7 @@ def test_results_are_exact(three: Cluster, tmp_path: pathlib.Path, protocol: str
         shop.write()
         first.kill()
 
-        # Its folder is empty: it has to restore what the others have counted.
+        # The new instance has an empty state directory, so it must restore the counts from the changelog.
         third = start("third")
         eventually(lambda: runs(third), WAIT, "the third runs")
         shop.write()

@@ -1,4 +1,4 @@
-"""The clients, and the check of what they saw: main.cc, which stands on the engine of `garam experiment`."""
+"""Runs the clients and the history checker of main.cc, which uses the engine of `garam experiment`."""
 import pathlib
 import subprocess
 
@@ -12,13 +12,13 @@ def name_of(topic, number):
 
 
 def check(history, strict):
-    """Prints what is in the history; True when nothing in it breaks a promise."""
+    """Prints a summary of the history. Returns True if it violates no guarantee."""
     return subprocess.run([PROGRAM, "check", history, *["strict"] * strict],
                           check=False).returncode == 0
 
 
 class Clients:
-    """They write and read from the beginning, in a process of their own."""
+    """The clients, in a separate process. They start to produce and consume immediately."""
 
     def __init__(self, history, addresses, acks, seed, topics):
         brokers = ",".join(f"{host}:{port}" for host, port in addresses)
@@ -27,13 +27,13 @@ class Clients:
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def ask(self, *words):
-        """The answer to a command of main.cc."""
+        """Sends a command to main.cc and returns the response."""
         print(*words, file=self.process.stdin, flush=True)
-        answer = self.process.stdout.readline()
-        assert answer, f"the clients have ended with code {self.process.wait(END_SECONDS)}"
-        return answer.strip()
+        response = self.process.stdout.readline()
+        assert response, f"the clients exited with code {self.process.wait(END_SECONDS)}"
+        return response.strip()
 
     def close(self):
-        """The code that they end with; the history is complete then."""
+        """Stops the clients and returns their exit code. The history is then complete."""
         self.process.stdin.close()
         return self.process.wait(END_SECONDS)

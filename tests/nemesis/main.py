@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A real cluster under faults, its clients' history checked; the `nemesis` command of ./dev.
+"""Injects faults into a real cluster and checks the history of its clients.
 
 The environment variable GARAMD names the broker's program.
 """
@@ -140,27 +140,27 @@ class Run:
         clean = check(self.history, self.options.strict)
         for problem in self.problems:
             say(f"problem: {problem}")
-        say(f"seed {self.options.seed}; history: {self.history}; brokers' logs beside it")
+        say(f"seed {self.options.seed}; history: {self.history}; the brokers' logs are in the same directory")
         return clean and not self.problems
 
 
 def parse(arguments):
     parser = argparse.ArgumentParser(prog="./dev nemesis", description=__doc__.splitlines()[0])
-    parser.add_argument("--minutes", type=float, default=10.0, help="of faults (default 10)")
-    parser.add_argument("--seed", type=int, help="what the faults are drawn from (default: any)")
+    parser.add_argument("--minutes", type=float, default=10.0, help="how long to inject faults (default 10)")
+    parser.add_argument("--seed", type=int, help="the seed of the fault schedule (default: random)")
     parser.add_argument("--first", type=int, default=1, metavar="N",
-                        help="leave out the faults before the Nth")
-    parser.add_argument("--last", type=int, metavar="N", help="leave out the faults after the Nth")
+                        help="skip the faults before the Nth")
+    parser.add_argument("--last", type=int, metavar="N", help="skip the faults after the Nth")
     parser.add_argument("--without", action="append", default=[], choices=list(schedule.KINDS),
-                        metavar="KIND", help="leave out the faults of a kind")
+                        metavar="KIND", help="skip the faults of this kind")
     parser.add_argument("--acks", choices=["all", "1"], default="all",
-                        help="1 promises nothing: shows that losses are noticed")
+                        help="acks=1 can lose records; use it to see that the checker detects losses")
     parser.add_argument("--strict", action="store_true",
-                        help="answers that Kafka allows to be behind are violations too")
+                        help="also treat stale responses that Kafka allows as violations")
     parser.add_argument("--out", type=pathlib.Path, default=ROOT / "build" / "nemesis",
-                        metavar="DIR", help="where history and logs go (default build/nemesis)")
+                        metavar="DIR", help="the directory for the history and logs (default build/nemesis)")
     parser.add_argument("--check", type=pathlib.Path, metavar="HISTORY",
-                        help="only check a history that was kept")
+                        help="only check a saved history")
     options = parser.parse_args(arguments)
     options.out = options.out.resolve()
     return options

@@ -15,12 +15,12 @@ def name(node):
 
 
 class Names:
-    def __init__(self, folder, nodes):
-        self.hosts = folder / "hosts"
+    def __init__(self, directory, nodes):
+        self.hosts = directory / "hosts"
         self.hosts.mkdir()
         for node in nodes:
             self.publish(node)
-        resolver = folder / "resolv.conf"
+        resolver = directory / "resolv.conf"
         resolver.write_text(f"nameserver {CLIENTS}\n")
         subprocess.run(["mount", "--bind", resolver, "/etc/resolv.conf"], check=True)
         self.server = subprocess.Popen(

@@ -18,7 +18,7 @@
       <artifactId>kafka_2.13</artifactId>
       <version>4.4.0</version>
     </dependency>
-    <!-- The commands say what they do through slf4j; errors only, on standard error. -->
+    <!-- The commands log through slf4j: errors only, on standard error. -->
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-slf4j-impl</artifactId>

@@ -26,7 +26,7 @@
       <artifactId>kafka-transaction-coordinator</artifactId>
       <version>${kafka.version}</version>
     </dependency>
-    <!-- CoordinatorRecord, which the group coordinator does not hand on for compiling. -->
+    <!-- For CoordinatorRecord, which is not a compile-time dependency of the group coordinator. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-coordinator-common</artifactId>

@@ -1,4 +1,4 @@
-# As a course for beginners has it: a ZooKeeper beside the broker, and one address, for programs outside.
+# As in a beginners' course: ZooKeeper next to the broker, and one listener for clients on the host.
 version: '3'
 services:
   zookeeper:

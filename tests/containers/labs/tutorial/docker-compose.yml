@@ -1,4 +1,4 @@
-# As tutorials for one broker have it: an address for containers, another for this machine.
+# As in single-broker tutorials: one listener for containers, and one for the host.
 version: '3.8'
 services:
   zookeeper:

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The calls of Redpanda Console's pages, in their order, each with the time that it took.
+// console replays the calls of Redpanda Console's pages in order, and times each one.
 type console struct {
 	client *kgo.Client
 	admin  *kadm.Client
@@ -20,7 +20,7 @@ type console struct {
 	group  string
 }
 
-// runConsole takes BOOTSTRAP TOPIC GROUP: the topic has records, the group offsets in it and no members.
+// runConsole takes BOOTSTRAP TOPIC GROUP. The topic has records; the group has offsets in it and no members.
 // It prints a line for each call: [name, milliseconds, "ok" or the error].
 func runConsole(arguments []string) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(arguments[0], ",")...))
@@ -45,7 +45,7 @@ func call(name string, made func(context.Context) error) {
 	say(name, time.Since(began).Milliseconds(), went)
 }
 
-// first returns the first error that there is.
+// first returns the first non-nil error.
 func first(errs ...error) error {
 	for _, err := range errs {
 		if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// runCrowd takes BOOTSTRAP TOPIC COUNT: so many producers open a transaction each, and when all are open
-// they commit at once. It prints the seconds of either part, and ends at the first error.
+// runCrowd takes BOOTSTRAP TOPIC COUNT. COUNT producers each open a transaction, and then all commit at once.
+// It prints the seconds of each phase, and exits at the first error.
 func runCrowd(arguments []string) {
 	count, err := strconv.Atoi(arguments[2])
 	must(err)

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// A consumer of a group that says what happens to it, as group_member.py.
+// A group member that reports its events, like group_member.py.
 type member struct {
 	topic string
 

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// runTransfer takes BOOTSTRAP NAME FROM TO: it writes what it reads, as transfer.py.
+// runTransfer takes BOOTSTRAP NAME FROM TO. It copies records in transactions, like transfer.py.
 func runTransfer(arguments []string) {
 	session, err := kgo.NewGroupTransactSession(
 		kgo.SeedBrokers(strings.Split(arguments[0], ",")...),
@@ -18,7 +18,7 @@ func runTransfer(arguments []string) {
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.SessionTimeout(6*time.Second),
-		// The next one of this name waits for it: it reads offsets before it fences the last one.
+		// A successor with this name waits for this timeout, because it fetches offsets before it fences its predecessor.
 		kgo.TransactionTimeout(5*time.Second),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.RequireStableFetchOffsets(),

@@ -16,27 +16,27 @@ import java.util.Map;
 import org.apache.kafka.common.utils.internals.Exit;
 
 /**
- * Runs commands of Apache Kafka one after another, for a process each costs seconds.
+ * Runs Apache Kafka's commands one after another in one JVM, because starting a JVM takes seconds.
  *
- * <p>In, a line each: {"class": name, "arguments": [texts], "input": text}. Out, for each:
- * {"code": exit code, "out": text, "err": text}. Ends with its input, or with a command that ends the
- * process by itself: "code" is null then, and the process has the exit code. "leaked" is true if a
- * command has not closed its admin client.
+ * <p>Each input line is {"class": name, "arguments": [texts], "input": text}. Each output line is
+ * {"code": exit code, "out": text, "err": text}. The program exits at the end of its input, or when a
+ * command exits the JVM itself; "code" is then null, and the process has the exit code. "leaked" is
+ * true if a command has not closed its admin client.
  */
 public final class Commands {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final long HOOK_TIMEOUT_MS = 20_000;
 
-  /** A command wants to end its process. */
+  /** Thrown when a command tries to exit. */
   private static final class Exited extends RuntimeException {}
 
-  // Streams that last: loggers keep the first ones that they see.
+  // These streams are never replaced, because loggers keep the first ones that they see.
   private static final ByteArrayOutputStream OUT = new ByteArrayOutputStream();
   private static final ByteArrayOutputStream ERR = new ByteArrayOutputStream();
-  private static Map<String, Object> answer;
+  private static Map<String, Object> response;
 
   public static void main(String[] ignored) throws Exception {
-    PrintStream answers =
+    PrintStream responses =
         new PrintStream(new FileOutputStream(FileDescriptor.out), true, StandardCharsets.UTF_8);
     System.setOut(new PrintStream(OUT, true, StandardCharsets.UTF_8));
     System.setErr(new PrintStream(ERR, true, StandardCharsets.UTF_8));
@@ -51,24 +51,24 @@ public final class Commands {
     List<Runnable> hooks = new ArrayList<>();
     Exit.setShutdownHookAdder((name, hook) -> hooks.add(hook));
     Runtime.getRuntime().addShutdownHook(new Thread(() -> {
-      if (answer == null) {
+      if (response == null) {
         end(null);
-        print(answers);
+        print(responses);
       }
     }));
 
-    BufferedReader asked =
+    BufferedReader requests =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    for (String line = asked.readLine(); line != null; line = asked.readLine()) {
+    for (String line = requests.readLine(); line != null; line = requests.readLine()) {
       OUT.reset();
       ERR.reset();
-      answer = null;
+      response = null;
       run(JSON.readTree(line));
-      runHooks(hooks, answer.get("code").equals(0));
+      runHooks(hooks, response.get("code").equals(0));
       hooks.clear();
-      answer.put("leaked", Thread.getAllStackTraces().keySet().stream()
+      response.put("leaked", Thread.getAllStackTraces().keySet().stream()
           .anyMatch(thread -> thread.getName().startsWith("kafka-admin-client-thread")));
-      print(answers);
+      print(responses);
     }
     Runtime.getRuntime().halt(0);
   }
@@ -89,28 +89,28 @@ public final class Commands {
     }
   }
 
-  private static void print(PrintStream answers) {
-    answers.println(JSON.valueToTree(answer).toString());
+  private static void print(PrintStream responses) {
+    responses.println(JSON.valueToTree(response).toString());
   }
 
-  /** The first end counts: a command may catch what was thrown at it, and complain of it. */
+  /** Only the first exit counts: a command may catch the exception that signals it, and report an error. */
   private static synchronized void end(Integer code) {
-    if (answer != null) {
+    if (response != null) {
       return;
     }
     System.out.flush();
-    answer = new LinkedHashMap<>();
-    answer.put("code", code);
-    answer.put("out", OUT.toString(StandardCharsets.UTF_8));
-    answer.put("err", ERR.toString(StandardCharsets.UTF_8));
+    response = new LinkedHashMap<>();
+    response.put("code", code);
+    response.put("out", OUT.toString(StandardCharsets.UTF_8));
+    response.put("err", ERR.toString(StandardCharsets.UTF_8));
   }
 
-  private static void run(JsonNode asked) throws Exception {
-    String[] arguments = JSON.convertValue(asked.get("arguments"), String[].class);
+  private static void run(JsonNode request) throws Exception {
+    String[] arguments = JSON.convertValue(request.get("arguments"), String[].class);
     System.setIn(
-        new ByteArrayInputStream(asked.get("input").asText().getBytes(StandardCharsets.UTF_8)));
+        new ByteArrayInputStream(request.get("input").asText().getBytes(StandardCharsets.UTF_8)));
     try {
-      Class.forName(asked.get("class").asText())
+      Class.forName(request.get("class").asText())
           .getMethod("main", String[].class)
           .invoke(null, (Object) arguments);
       end(0);

@@ -16,7 +16,7 @@ import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * A consumer of a group that says what happens to it, as group_member.py.
+ * A group member that reports its events, like group_member.py.
  *
  * <p>Member BOOTSTRAP GROUP TOPIC [key=value…]
  */
@@ -72,7 +72,7 @@ public final class Member {
       records.nextOffsets().forEach(
           (part, next) -> say(List.of("committed", part.partition(), next.offset())));
     } catch (RebalanceInProgressException | CommitFailedException notAMember) {
-      // Whoever has the partitions next reads these again.
+      // The next owner of the partitions reads these records again.
     }
   }
 

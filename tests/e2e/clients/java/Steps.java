@@ -15,8 +15,8 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * A transactional producer that takes the steps that it is told, right or wrong. It prints a line
- * for each one that fails: the step and its innermost exception.
+ * A transactional producer that executes the given steps, valid or not. For each step that fails, it
+ * prints the step and its innermost exception.
  *
  * <p>Steps BOOTSTRAP NAME TOPIC TIMEOUT_MS STEP...
  */

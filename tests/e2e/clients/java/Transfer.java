@@ -10,7 +10,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Writes what it reads to another topic, as transfer.py.
+ * Copies records to another topic in transactions, like transfer.py.
  *
  * <p>Transfer BOOTSTRAP NAME FROM TO
  */

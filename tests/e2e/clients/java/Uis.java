@@ -42,7 +42,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * The calls that two UIs make, in their order, each with the time that it took.
+ * Replays the calls of two web UIs in order, and times each one.
  *
  * <p>Uis kafbat|akhq BOOTSTRAP TOPIC GROUP. The topic has records; the group has offsets in it and no
  * members. Prints a line for each call: [name, milliseconds, "ok" or the error].
@@ -79,13 +79,13 @@ public final class Uis {
     }
   }
 
-  /** Makes the call and says how it went; returns null when it failed. */
+  /** Makes the call and reports its outcome. Returns null if it failed. */
   private static <T> T call(String name, Callable<T> call) throws Exception {
     long began = System.nanoTime();
-    T answer = null;
+    T response = null;
     String went = "ok";
     try {
-      answer = call.call();
+      response = call.call();
     } catch (Exception failure) {
       Throwable cause = failure;
       while (cause.getCause() != null
@@ -96,7 +96,7 @@ public final class Uis {
     }
     long took = (System.nanoTime() - began) / 1_000_000;
     System.out.println(JSON.writeValueAsString(List.of(name, took, went)));
-    return answer;
+    return response;
   }
 
   private static ConfigResource of(ConfigResource.Type type, String name) {
@@ -132,7 +132,7 @@ public final class Uis {
     return new KafkaConsumer<>(settings);
   }
 
-  /** What kafbat does at its start, and every 30 seconds. */
+  /** The calls that kafbat makes at startup and every 30 seconds. */
   private void kafbatRound() throws Exception {
     DescribeClusterResult cluster = admin.describeCluster();
     Collection<Node> nodes = call("describeCluster", () -> cluster.nodes().get());
@@ -143,7 +143,7 @@ public final class Uis {
       return config.entries().size();
     });
     call("describeFeatures", () -> {
-      // Where it reads the version from when a broker has no inter.broker.protocol.version.
+      // kafbat reads the version from here if a broker has no inter.broker.protocol.version.
       short level = admin.describeFeatures().featureMetadata().get().finalizedFeatures()
           .get("metadata.version").maxVersionLevel();
       if (level < 1) {
@@ -228,7 +228,7 @@ public final class Uis {
           .map(part -> new TopicPartition(topic, part.partition())).collect(Collectors.toList());
       consumer.assign(parts);
       Map<TopicPartition, Long> begins = new LinkedHashMap<>();
-      // AKHQ finds a topic's start by the time 0.
+      // AKHQ finds a topic's start by looking up timestamp 0.
       consumer.offsetsForTimes(parts.stream().collect(Collectors.toMap(part -> part, part -> 0L)))
           .forEach((part, found) -> begins.put(part, found == null ? null : found.offset()));
       Map<TopicPartition, Long> ends = consumer.endOffsets(parts);

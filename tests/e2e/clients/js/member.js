@@ -1,4 +1,4 @@
-// A consumer of a group that says what happens to it, as group_member.py.
+// A group member that reports its events, like group_member.py.
 //
 //   member.js BOOTSTRAP GROUP TOPIC [key=value…]
 'use strict';
@@ -19,7 +19,7 @@ async function main([bootstrap, group, topic, ...more]) {
     sessionTimeout: Number(settings['session.timeout.ms']),
     heartbeatInterval: Number(settings['heartbeat.interval.ms']),
     maxWaitTimeInMs: 200,
-    // A member that was killed is waited for no longer than its session.
+    // A rebalance waits for a killed member no longer than its session timeout.
     rebalanceTimeout: 10000,
   });
   consumer.on(consumer.events.GROUP_JOIN, ({ payload }) =>

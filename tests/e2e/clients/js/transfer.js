@@ -1,4 +1,4 @@
-// Writes what it reads to another topic, as transfer.py.
+// Copies records to another topic in transactions, like transfer.py.
 //
 //   transfer.js BOOTSTRAP NAME FROM TO
 'use strict';

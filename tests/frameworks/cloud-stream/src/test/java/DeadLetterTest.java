@@ -13,7 +13,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.cloud.stream.function.StreamBridge;
 import org.springframework.context.annotation.Bean;
 
-/** A function between two topics; application.properties says which, and where its failures go. */
+/** A function between two topics. application.properties names them and the dead-letter queue. */
 @SpringBootTest
 class DeadLetterTest {
   static final int ORDERS = 100;
@@ -59,7 +59,7 @@ class DeadLetterTest {
   @Autowired StreamBridge bridge;
 
   @Test
-  void whatFailsTwiceIsInTheDeadLetterQueue() {
+  void aRecordThatFailsTwiceGoesToTheDeadLetterQueue() {
     var orders = IntStream.range(0, ORDERS).mapToObj(Order::new).toList();
     orders.forEach(order -> bridge.send("orders", order));
 

@@ -3,7 +3,7 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
 
 class Soon {
-  /** Returns once `check` throws nothing more. The machine may be slow, so it has two minutes. */
+  /** Retries until `check` does not throw, for up to two minutes, because the machine may be slow. */
   static void soon(ThrowingRunnable check) {
     Awaitility.await().atMost(Duration.ofMinutes(2)).untilAsserted(check);
   }

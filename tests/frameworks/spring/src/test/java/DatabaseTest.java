@@ -21,7 +21,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.event.TransactionalEventListener;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Two ways to tell of what a database has committed: right after the commit, and by a table of what is to be sent. */
+/** Two ways to publish database changes: directly after the commit, and through an outbox table. */
 @SpringBootTest
 class DatabaseTest {
   record Signup(String user) {}

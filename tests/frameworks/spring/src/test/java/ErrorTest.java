@@ -22,7 +22,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.util.backoff.FixedBackOff;
 
-/** Records that a listener cannot take: tried again at once or later by way of other topics, then set aside. */
+/** Records that a listener rejects are retried, immediately or through retry topics, and then dead-lettered. */
 @SpringBootTest
 class ErrorTest {
   record Attempt(String topic, String value, long millis) {}

@@ -24,7 +24,7 @@ import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.handler.annotation.Header;
 
-/** Listeners that share partitions, take many records at once, and commit by themselves or when told. */
+/** Listeners that share partitions, consume batches, and commit automatically or manually. */
 @SpringBootTest
 class ListenerTest {
   @SpringBootConfiguration
@@ -110,7 +110,7 @@ class ListenerTest {
   }
 
   @Test
-  void whatWasNotAcknowledgedComesAgain() throws Exception {
+  void unacknowledgedRecordsAreRedelivered() throws Exception {
     for (var job : numbers(0, 10)) {
       template.send("jobs", job);
     }

@@ -57,7 +57,7 @@ class TransactionTest {
       allTransfers.add(transfer);
     }
 
-    /** Every tenth bill fails at first, when the broker has its receipt already. */
+    /** Every tenth bill fails once, after its receipt has reached the broker. */
     @KafkaListener(id = "bills", topics = "bills", concurrency = "3")
     void bill(String bill) {
       template.send("receipts", bill).join();
@@ -83,7 +83,7 @@ class TransactionTest {
   }
 
   @Test
-  void whatIsRolledBackIsNotRead() {
+  void rolledBackRecordsAreNotRead() {
     var transaction = new TransactionTemplate(transactions);
     transaction.executeWithoutResult(status -> transfer("a1", "a2"));
     assertThatThrownBy(() -> transaction.executeWithoutResult(status -> {

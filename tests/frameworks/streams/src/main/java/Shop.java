@@ -6,7 +6,7 @@ import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.kstream.JoinWindows;
 import org.apache.kafka.streams.kstream.KStream;
 
-/** Shop BOOTSTRAP STATE_FOLDER PROTOCOL: counts the orders of each user, and finds those that are paid in time. */
+/** Shop BOOTSTRAP STATE_DIRECTORY PROTOCOL: counts the orders of each user, and finds those that are paid in time. */
 class Shop {
   public static void main(String[] arguments) {
     var settings = new Properties();
@@ -21,8 +21,8 @@ class Shop {
     if (arguments[2].equals("classic")) settings.put("consumer.session.timeout.ms", 6000);
 
     var builder = new StreamsBuilder();
-    KStream<String, String> orders = builder.stream("orders");  // By order: the user.
-    KStream<String, String> payments = builder.stream("payments");  // By order: the amount.
+    KStream<String, String> orders = builder.stream("orders");  // The user of each order.
+    KStream<String, String> payments = builder.stream("payments");  // The amount of each order.
     orders.groupBy((order, user) -> user).count().toStream().mapValues(String::valueOf).to("counts");
     // No order comes too late, whatever is read first.
     var inTime = JoinWindows.ofTimeDifferenceAndGrace(Duration.ofSeconds(10), Duration.ofDays(1));

@@ -21,7 +21,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  * fields in the order of their declaration, the n-th scalar or text derived from n alone.
  */
 final class Filler {
-  /** What a case looks like; the C++ rule has the same names. */
+  /** The variants of a message. filler.cc uses the same names. */
   enum Mode {
     /** A fresh message. */
     DEFAULT,
@@ -35,7 +35,7 @@ final class Filler {
     NULL,
     /** Arrays with two elements, texts with characters; null nowhere. */
     FULL,
-    /** FULL, and tagged fields that nobody knows in every struct. */
+    /** FULL, plus unknown tagged fields in every struct. */
     TAGGED
   }
 
@@ -155,7 +155,7 @@ final class Filler {
     return ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Every eighth is longer than one byte of a varint can say, and not only ASCII. */
+  /** Every eighth string needs a varint length of more than one byte, and has non-ASCII characters. */
   private String text(char first) {
     if (mode == Mode.BARE || mode == Mode.EMPTY) return "";
     String text = first + Long.toString(count);

@@ -20,7 +20,7 @@ import org.apache.kafka.common.protocol.types.TaggedFields;
 
 /**
  * Writes, for every schema of ours, a file of lines "message version case hex" made by Kafka's own
- * classes, and the file of GroupRecords. Arguments: the folder of the schemas, the folder to write to.
+ * classes, and the file of GroupRecords. Arguments: the schema directory and the output directory.
  */
 public final class Golden {
   private static final String HEADERS = "org.apache.kafka.common.message.";
@@ -75,7 +75,7 @@ public final class Golden {
     }
   }
 
-  /** A message of no API: all versions of one class of Kafka's. */
+  /** A message that belongs to no API: all versions of one Kafka class. */
   private static void writeAlone(PrintWriter out, String name, String className) throws Exception {
     Class<?> type = Class.forName(className);
     Schema[] schemas = (Schema[]) type.getField("SCHEMAS").get(null);

@@ -79,7 +79,7 @@ final class GroupRecords {
         Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(TIME_MS));
     write("group_metadata_new", GroupCoordinatorRecordHelpers.newEmptyGroupMetadataRecord(empty));
 
-    // Whom all have left, which is not the same as never having had anyone.
+    // A group that all members have left, which differs from one that never had members.
     var left = new ClassicGroup(new LogContext(), "group", ClassicGroupState.EMPTY, Time.SYSTEM, 6,
         Optional.of("consumer"), Optional.empty(), Optional.empty(), Optional.of(TIME_MS));
     write("group_metadata_empty",
@@ -150,7 +150,7 @@ final class GroupRecords {
         .build();
     write("member_metadata_full",
         GroupCoordinatorRecordHelpers.newConsumerGroupMemberSubscriptionRecord("group", full));
-    // What a member without partitions has.
+    // The assignment of a member without partitions.
     write("current_member_assignment_empty",
         GroupCoordinatorRecordHelpers.newConsumerGroupCurrentAssignmentRecord("group", full));
   }
