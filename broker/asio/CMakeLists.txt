@@ -1,4 +1,4 @@
-# Asio for every door: compiled once, here. The definitions must be the same everywhere.
+# Asio is compiled once, here. All its users need the same definitions.
 garam_library(garam_asio
   SOURCES asio_executor.cc asio_impl.cc listen.cc shared_port.cc task_group.cc tcp_listener.cc tcp_stream.cc
   DEPS garam_common absl::flat_hash_map absl::statusor Boost::headers Threads::Threads)

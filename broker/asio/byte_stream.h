@@ -1,8 +1,9 @@
-// The bytes of one connection, both ways. Nothing here blocks: whoever finds nothing to read, or no
-// room to write, waits for it.
+// A non-blocking, bidirectional byte stream. When a read or a write makes no progress, the caller
+// waits with WaitToRead or WaitToWrite.
 //
 // Threads:   one event loop.
-// Ownership: destroying a stream closes it. A wait that has just ended may still call its waiter.
+// Ownership: destroying a stream closes it. A wait that has already completed may still call its
+//            waiter afterwards.
 // Errors:    kUnavailable with the reason, once the connection has ended.
 #pragma once
 
@@ -18,7 +19,7 @@ namespace garam {
 
 class ByteStream {
  public:
-  // Whom the end of a wait is told. An object and not a closure: one call, and nothing allocated.
+  // Receives the completion of a wait. An interface instead of a closure avoids an allocation.
   class Waiter {
    public:
     virtual void OnReadable() = 0;
@@ -30,17 +31,17 @@ class ByteStream {
 
   virtual ~ByteStream() = default;
 
-  // Fills `space` in order. Fewer bytes than it has room for: nothing more has arrived.
+  // Fills `space` in order. A short read means that no more bytes have arrived.
   virtual absl::StatusOr<size_t> Read(std::span<iovec> space) = 0;
-  // Takes as many of the bytes as there is room for. 0: there is none.
+  // Writes as many bytes as fit in the send buffer. Returns 0 if it is full.
   virtual absl::StatusOr<size_t> Write(std::span<iovec> pieces) = 0;
 
-  // Calls `waiter` once, later, when there may be something to read, or room to write. One wait of
-  // each kind at a time.
+  // Calls `waiter` once, asynchronously, when a read or a write may make progress. At most one wait
+  // of each kind may be pending.
   virtual void WaitToRead(std::shared_ptr<Waiter> waiter) = 0;
   virtual void WaitToWrite(std::shared_ptr<Waiter> waiter) = 0;
 
-  // Whether the other side has closed its end. Asks the system.
+  // Whether the peer has closed its end. Makes a system call.
   virtual bool PeerHasClosed() = 0;
 };
 

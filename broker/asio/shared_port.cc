@@ -15,7 +15,7 @@ namespace {
 
 constexpr Duration kWarnAgainAfter = std::chrono::seconds(10);
 
-// Nothing if the connection has ended.
+// Returns nothing if the connection has closed.
 std::optional<std::string> PeekFirstBytes(TcpSocket& socket) {
   std::array<char, 4> bytes{};
   const ssize_t count =
@@ -42,7 +42,7 @@ void SharedPort::Close() {
   if (port() == 0 || std::exchange(closed_, true)) return;
   listener_.Close();
   loop_.RunAndWait([this] {
-    alive_.reset();
+    lifetime_.End();
     for (const auto& [number, waiting] : waiting_) loop_.Cancel(waiting.timer);
     waiting_.clear();
   });
@@ -53,10 +53,10 @@ void SharedPort::Add(TcpSocket socket) {
   const uint64_t number = next_number_++;
   Waiting& waiting = waiting_.emplace(number, Waiting{std::move(socket)}).first->second;
   OfferAfter(number, silence_max_);
-  waiting.socket.async_wait(TcpSocket::wait_read, [this, weak = std::weak_ptr<bool>(alive_),
-                                                   number](const boost::system::error_code& error) {
-    if (!error && !weak.expired()) Offer(number, /*last=*/false);
-  });
+  waiting.socket.async_wait(TcpSocket::wait_read,
+                            lifetime_.Guard([this, number](const boost::system::error_code& error) {
+                              if (!error) Offer(number, /*last=*/false);
+                            }));
 }
 
 void SharedPort::OfferAfter(uint64_t number, Duration delay) {
@@ -74,9 +74,9 @@ void SharedPort::Offer(uint64_t number, bool last) {
   const std::optional<std::string> first_bytes = PeekFirstBytes(waiting.socket);
   const TcpListener::Delay delay =
       first_bytes ? route_(*first_bytes, waiting.socket) : TcpListener::Delay{};
-  if (const MonoTime now = MonoTime::clock::now(); !delay.why.empty() && now >= warn_again_) {
+  if (const MonoTime now = MonoTime::clock::now(); !delay.reason.empty() && now >= warn_again_) {
     warn_again_ = now + kWarnAgainAfter;
-    LogWarn("new connections on {} wait: {}", name_, delay.why);
+    LogWarn("delaying new connections on {}: {}", name_, delay.reason);
   }
   if (delay.time > Duration::zero() && !last) return OfferAfter(number, delay.time);
   waiting_.erase(found);

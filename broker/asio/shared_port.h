@@ -13,13 +13,13 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
 #include "broker/asio/asio_executor.h"
 #include "broker/asio/tcp_listener.h"
+#include "common/lifetime.h"
 
 namespace garam {
 
@@ -27,8 +27,8 @@ class SharedPort {
  public:
   static constexpr size_t kWaitingMax = 128;
 
-  // As TcpListener::AcceptFn. `first_bytes` has up to four bytes, and none if the other side has
-  // been silent for `silence_max`.
+  // Like TcpListener::AcceptFn. `first_bytes` has up to four bytes, and is empty if the peer has
+  // sent nothing for `silence_max`.
   using RouteFn =
       std::function<TcpListener::Delay(std::string_view first_bytes, TcpSocket& socket)>;
 
@@ -37,10 +37,10 @@ class SharedPort {
              Duration silence_max = std::chrono::seconds(1));
   ~SharedPort();
 
-  absl::Status Listen(const ListenAt& where) { return listener_.Listen(where); }
+  absl::Status Listen(const ListenOptions& options) { return listener_.Listen(options); }
   uint16_t port() const { return listener_.port(); }
   void Start() { listener_.Start(); }
-  // Returns when `route` is not called any more. Idempotent.
+  // After this returns, `route` is never called. Idempotent.
   void Close();
 
  private:
@@ -58,12 +58,12 @@ class SharedPort {
   const std::string name_;
   const RouteFn route_;
   const Duration silence_max_;
-  // The loop's.
+  // Accessed only on the loop.
   std::map<uint64_t, Waiting> waiting_;  // In the order of arrival.
   uint64_t next_number_ = 0;
   MonoTime warn_again_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // Null after Close.
-  bool closed_ = false;                                         // The owner's.
+  Lifetime lifetime_;    // Ended by Close.
+  bool closed_ = false;  // Accessed only by the owner.
   TcpListener listener_;
 };
 

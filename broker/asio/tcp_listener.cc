@@ -8,14 +8,14 @@
 namespace garam {
 namespace {
 
-// After accept has failed: no descriptors are left, for example.
+// The delay after accept fails, for example because no file descriptors are left.
 constexpr Duration kAcceptRetry = Millis(100);
-// Between two lines in the log about the same.
-constexpr Duration kSayAgain = std::chrono::seconds(10);
+// The minimum time between two warnings of one socket.
+constexpr Duration kAcceptWarningInterval = std::chrono::seconds(10);
 
 }  // namespace
 
-// One listening socket. Shared with the accept that is under way.
+// One listening socket. The pending accept operation shares its ownership.
 class TcpListener::Acceptor : public std::enable_shared_from_this<TcpListener::Acceptor> {
  public:
   Acceptor(TcpListener& listener, boost::asio::ip::tcp::acceptor socket)
@@ -27,13 +27,13 @@ class TcpListener::Acceptor : public std::enable_shared_from_this<TcpListener::A
         [self = shared_from_this()](const boost::system::error_code& error, TcpSocket socket) {
           if (self->closed_) return;
           if (error) return self->Wait({kAcceptRetry, error.message()});
-          self->in_hand_ = std::move(socket);
+          self->pending_ = std::move(socket);
           self->Offer();
         });
   }
 
   void Retry() {
-    if (!in_hand_) return;
+    if (!pending_) return;
     listener_.loop_.Cancel(timer_);
     Offer();
   }
@@ -41,35 +41,35 @@ class TcpListener::Acceptor : public std::enable_shared_from_this<TcpListener::A
   void Close() {
     closed_ = true;
     listener_.loop_.Cancel(timer_);
-    in_hand_.reset();
+    pending_.reset();
     boost::system::error_code ignored;
     acceptor_.close(ignored);
   }
 
  private:
   void Offer() {
-    if (in_hand_) {
-      const Delay delay = listener_.accept_(*in_hand_);
+    if (pending_) {
+      const Delay delay = listener_.accept_(*pending_);
       if (delay.time > Duration::zero()) return Wait(delay);
-      in_hand_.reset();
+      pending_.reset();
     }
     Accept();
   }
 
   void Wait(const Delay& delay) {
     const MonoTime now = MonoTime::clock::now();
-    if (!delay.why.empty() && now >= say_again_) {
-      say_again_ = now + kSayAgain;
-      LogWarn("new connections on {} wait: {}", listener_.name_, delay.why);
+    if (!delay.reason.empty() && now >= warn_again_) {
+      warn_again_ = now + kAcceptWarningInterval;
+      LogWarn("delaying new connections on {}: {}", listener_.name_, delay.reason);
     }
     timer_ = listener_.loop_.PostAt(now + delay.time, [this] { Offer(); });
   }
 
   TcpListener& listener_;
   boost::asio::ip::tcp::acceptor acceptor_;
-  std::optional<TcpSocket> in_hand_;  // Not taken yet.
+  std::optional<TcpSocket> pending_;  // Accepted, but not yet taken by the owner.
   TimerId timer_ = kNoTimer;
-  MonoTime say_again_;
+  MonoTime warn_again_;
   bool closed_ = false;
 };
 
@@ -78,8 +78,8 @@ TcpListener::TcpListener(ShardLoop& loop, std::string name, AcceptFn accept)
 
 TcpListener::~TcpListener() { Close(); }
 
-absl::Status TcpListener::Listen(const ListenAt& where) {
-  absl::StatusOr<Acceptors> sockets = garam::Listen(loop_.context(), where);
+absl::Status TcpListener::Listen(const ListenOptions& options) {
+  absl::StatusOr<Acceptors> sockets = garam::Listen(loop_.context(), options);
   if (!sockets.ok()) return sockets.status();
   port_ = sockets->front().local_endpoint().port();
   for (auto& socket : *sockets) {

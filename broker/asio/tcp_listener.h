@@ -1,7 +1,7 @@
-// Accepts the connections of one configured address, and goes on after errors.
+// Accepts the connections of one configured address, and retries after errors.
 //
-// A connection that the owner does not take yet is kept, and those behind it wait in the kernel's
-// queue.
+// The listener holds a connection that the owner delays. Later connections wait in the kernel's
+// backlog.
 //
 // Threads:   Listen and Start on the owner's thread; Retry on the loop; Close on any. `accept` runs
 //            on the loop.
@@ -25,12 +25,12 @@ namespace garam {
 
 class TcpListener {
  public:
-  // Why a connection is not taken yet.
+  // How long and why the owner delays a connection.
   struct Delay {
-    Duration time{};         // Above zero: it is offered again after so long, or at Retry.
-    std::string_view why{};  // For the log, which has it now and then. Empty: not worth a line.
+    Duration time{};  // If positive, the connection is offered again after this time, or by Retry.
+    std::string_view reason{};  // Logged at a limited rate, unless it is empty.
   };
-  // Takes the connection, or delays it. One that is neither is closed.
+  // Takes the connection by moving from `socket`, or returns a delay. Otherwise it is closed.
   using AcceptFn = std::function<Delay(TcpSocket& socket)>;
 
   // `name` is for the log.
@@ -39,15 +39,15 @@ class TcpListener {
   TcpListener(const TcpListener&) = delete;
   TcpListener& operator=(const TcpListener&) = delete;
 
-  // Takes the address; kUnavailable with the reason when it cannot be had.
-  absl::Status Listen(const ListenAt& where);
-  // After Listen: the configured one, or what 0 became.
+  // Binds the address. kUnavailable with the reason on failure.
+  absl::Status Listen(const ListenOptions& options);
+  // After Listen: the bound port, which the system chooses if 0 was configured.
   uint16_t port() const { return port_; }
 
   void Start();
-  // There may be room for what was delayed.
+  // Offers the delayed connections again immediately.
   void Retry();
-  // Returns when `accept` is not called any more. Idempotent.
+  // After this returns, `accept` is never called. Idempotent.
   void Close();
 
  private:
@@ -57,7 +57,8 @@ class TcpListener {
   const std::string name_;
   const AcceptFn accept_;
   uint16_t port_ = 0;
-  std::vector<std::shared_ptr<Acceptor>> acceptors_;  // One an address. The loop's, from Start on.
+  // One per address. After Start, accessed only on the loop.
+  std::vector<std::shared_ptr<Acceptor>> acceptors_;
 };
 
 }  // namespace garam

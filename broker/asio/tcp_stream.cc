@@ -18,8 +18,8 @@ msghdr MessageOf(std::span<iovec> pieces) {
   return message;
 }
 
-// Of a call that has failed: 0 bytes if it would have blocked.
-absl::StatusOr<size_t> NothingMoved() {
+// The result of a failed system call: 0 bytes if it would have blocked, and otherwise the error.
+absl::StatusOr<size_t> ResultFromErrno() {
   if (errno == EAGAIN || errno == EWOULDBLOCK) return size_t{0};
   return absl::UnavailableError(std::generic_category().message(errno));
 }
@@ -37,7 +37,7 @@ TcpSocket MoveTo(ShardLoop& loop, TcpSocket socket) {
 }
 
 TcpStream::TcpStream(TcpSocket socket, int send_buffer_bytes) : socket_(std::move(socket)) {
-  // Best effort: bytes flow without these, too.
+  // Errors are ignored, because the connection works without these options.
   boost::system::error_code ignored;
   socket_.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
   socket_.set_option(boost::asio::socket_base::keep_alive(true), ignored);
@@ -47,12 +47,12 @@ TcpStream::TcpStream(TcpSocket socket, int send_buffer_bytes) : socket_(std::mov
 
 absl::StatusOr<size_t> TcpStream::Read(std::span<iovec> space) {
   msghdr message = MessageOf(space);
-  ssize_t got;
+  ssize_t received;
   do {
-    got = ::recvmsg(socket_.native_handle(), &message, MSG_DONTWAIT);
-  } while (got < 0 && errno == EINTR);
-  if (got == 0) return absl::UnavailableError("closed by the other side");
-  return got < 0 ? NothingMoved() : static_cast<size_t>(got);
+    received = ::recvmsg(socket_.native_handle(), &message, MSG_DONTWAIT);
+  } while (received < 0 && errno == EINTR);
+  if (received == 0) return absl::UnavailableError("closed by the peer");
+  return received < 0 ? ResultFromErrno() : static_cast<size_t>(received);
 }
 
 absl::StatusOr<size_t> TcpStream::Write(std::span<iovec> pieces) {
@@ -61,7 +61,7 @@ absl::StatusOr<size_t> TcpStream::Write(std::span<iovec> pieces) {
   do {
     sent = ::sendmsg(socket_.native_handle(), &message, MSG_DONTWAIT | MSG_NOSIGNAL);
   } while (sent < 0 && errno == EINTR);
-  return sent < 0 ? NothingMoved() : static_cast<size_t>(sent);
+  return sent < 0 ? ResultFromErrno() : static_cast<size_t>(sent);
 }
 
 void TcpStream::WaitToRead(std::shared_ptr<Waiter> waiter) {

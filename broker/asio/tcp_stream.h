@@ -9,17 +9,18 @@
 
 namespace garam {
 
-// Belongs to one io_context, and knows its type: Asio's default sockets call through any executor.
+// A socket with a concrete executor type, which avoids the type-erased executor of Asio's default
+// socket.
 using TcpSocket =
     boost::asio::basic_stream_socket<boost::asio::ip::tcp, boost::asio::io_context::executor_type>;
 
-// The same connection as a socket of `loop`; closed if that cannot be. Nothing may be under way on
-// it.
+// Moves the connection to `loop`, or closes it on failure. The socket must have no pending
+// operations.
 TcpSocket MoveTo(ShardLoop& loop, TcpSocket socket);
 
 class TcpStream final : public ByteStream {
  public:
-  // `socket` is connected. `send_buffer_bytes` below 0: the system's.
+  // `socket` must be connected. A negative `send_buffer_bytes` keeps the system default.
   explicit TcpStream(TcpSocket socket, int send_buffer_bytes = -1);
 
   absl::StatusOr<size_t> Read(std::span<iovec> space) override;

@@ -26,15 +26,15 @@ using enum MetricKind;
 
 const MetricFamily kConnectionsToo{kGauge,
                                    {"kafka_server_socket_server_metrics_connection_count",
-                                    "connections", "Connections of clients, by listener",
+                                    "connections", "Open client connections, by listener",
                                     "sum(kafka_server_socket_server_metrics_connection_count)"}};
 const MetricFamily kConnections{kGauge,
-                                {"garam_kafka_connections", "connections", "Connections of clients",
-                                 "garam_kafka_connections"}};
+                                {"garam_kafka_connections", "connections",
+                                 "Open client connections", "garam_kafka_connections"}};
 
 const MetricFamily kConnectionsOpened{
     kCounter,
-    {"garam_kafka_connections_opened_total", "connections", "Connections taken from clients",
+    {"garam_kafka_connections_opened_total", "connections", "Client connections accepted",
      "rate(garam_kafka_connections_opened_total[1m])"}};
 
 // While clients have as many connections as they may: files may give descriptors back, too.
@@ -94,7 +94,7 @@ ConnectionLimits::Most LimitsOf(const BrokerConfig& config, boost::asio::io_cont
       ParseAddressCounts(GivenOr(config, "max.connections.per.ip.overrides", ""));
   for (const auto& [host, count] : overrides.value_or(std::map<std::string, int32_t>())) {
     boost::system::error_code error;
-    for (const auto& address : AddressesOf(context, host, error)) {
+    for (const auto& address : ResolveHost(context, host, error)) {
       most.of_addresses[NameOf(address)] = static_cast<size_t>(count);
     }
     if (error) LogWarn("max.connections.per.ip.overrides: {}: {}", host, error.message());
@@ -201,7 +201,7 @@ void Gateway::CollectMetrics(MetricSink& sink) {
 
 TcpListener::Delay Gateway::DelayNext(int descriptor, ListenerLoad& listener) {
   if (!limits_.HasRoom(FreeDescriptors(descriptor))) {
-    return {kRoomRetry, "clients have as many as they may (max.connections, ulimit -n)"};
+    return {kRoomRetry, "the connection limit is reached (max.connections, ulimit -n)"};
   }
   if (listener.open.load(std::memory_order_relaxed) >= listener.open_max) {
     return {kRoomRetry, "the listener is at its limit (listener.name.*.max.connections)"};
@@ -229,7 +229,7 @@ void Gateway::Adopt(TcpSocket socket, const std::string& listener) {
   if (error) return;  // It has gone already.
   const std::string address = NameOf(peer.address());
   if (!limits_.Enter(address)) {
-    LogInfo("refusing a connection of {}: it has as many as it may (max.connections.per.ip)",
+    LogInfo("refusing a connection from {}: the address is at its limit (max.connections.per.ip)",
             address);
     return;
   }

@@ -1,11 +1,11 @@
-# The HTTP door: metrics, health.
+# The HTTP server: metrics, health checks and administration.
 set(GARAM_PRECOMPILED garam_o1_headers)
 garam_library(garam_http
   SOURCES admin_routes.cc http_server.cc origin_check.cc
   DEPS garam_asio garam_common garam_config garam_metadata garam_fetch garam_metrics absl::cleanup absl::strings)
-# In an included file GCC 12 takes the frame of a coroutine for a type that others may have otherwise.
+# In a unity build, GCC 12 treats the sources as headers and warns about the linkage of coroutine frames.
 set_target_properties(garam_http PROPERTIES UNITY_BUILD OFF)
 # Under the sanitizers GCC 12 inlines Asio's new of a coroutine frame but not its delete.
 target_compile_options(garam_http PRIVATE -Wno-mismatched-new-delete)
-# Boost.Beast takes long to optimize, and few requests come here.
+# Boost.Beast takes long to optimize, and this server gets few requests.
 target_compile_options(garam_http PRIVATE $<$<CONFIG:Release>:-O1>)

@@ -52,11 +52,12 @@ HttpResponse AnswerOfDrain(const std::vector<absl::Status>& results) {
     why = {status.message().data(), status.message().size()};
   }
   if (refused == 0) {
-    return {.status = 202, .body = absl::StrCat(results.size(), " partitions are to move\n")};
+    return {.status = 202, .body = absl::StrCat(results.size(), " partitions will be moved\n")};
   }
-  return {.status = 503,
-          .body = fmt::format("{} of {} partitions are not moved: {}; ask again\n", refused,
-                              results.size(), why)};
+  return {
+      .status = 503,
+      .body = fmt::format("{} of {} partitions could not be reassigned: {}; repeat the request\n",
+                          refused, results.size(), why)};
 }
 
 // The way kafka-reassign-partitions does it: planned here, and each move is the controller's to
@@ -70,7 +71,7 @@ void Drain(Broker& broker, NodeId node, HttpDone done) {
     return std::move(done)(
         {.status = unknown ? 404U : 409U, .body = absl::StrCat(moves.status().message(), "\n")});
   }
-  LogInfo("broker {} is being drained: {} partitions are to move", node.value(), moves->size());
+  LogInfo("broker {} is being drained: {} partitions will be moved", node.value(), moves->size());
   if (moves->empty()) return std::move(done)(AnswerOfDrain({}));
   broker.AskController(MoveReplicas{*std::move(moves)}, broker.clock().Mono() + kMovesTimeLimit, 0,
                        [done = std::move(done)](const std::vector<absl::Status>& results) mutable {
@@ -87,7 +88,8 @@ void AnswerBroker(Broker& broker, const HttpCall& call, HttpDone done) {
     return std::move(done)({.status = 404, .body = "not found\n"});
   }
   if (drain != call.post) {
-    return std::move(done)({.status = 405, .body = "POST drains, GET describes\n"});
+    return std::move(done)(
+        {.status = 405, .body = "use POST to drain a broker and GET to describe it\n"});
   }
   if (drain) return Drain(broker, NodeId(node), std::move(done));
   std::move(done)(DescribeBroker(broker, NodeId(node)));

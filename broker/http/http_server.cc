@@ -33,16 +33,15 @@ constexpr uint64_t kBodyBytesMax = 4096;
 constexpr std::chrono::seconds kRequestTimeout{10};
 constexpr std::chrono::seconds kIdleTimeout{60};
 
-const HttpResponse kNotAllowed{.status = 405, .body = "this method does nothing here\n"};
-const HttpResponse kForeignPage{.status = 403,
-                                .body = "a page of another site may not change anything here\n"};
+const HttpResponse kNotAllowed{.status = 405, .body = "method not allowed\n"};
+const HttpResponse kForeignPage{.status = 403, .body = "cross-site requests are not allowed\n"};
 
 // Where the coroutine that asked finds the answer. The timer ends with it, or without one.
 struct PendingAnswer {
   PendingAnswer(asio::io_context& context, Duration most) : timer(context, most) {}
 
   asio::steady_timer timer;
-  HttpResponse response{.status = 504, .body = "there was no answer in time\n"};
+  HttpResponse response{.status = 504, .body = "the request timed out\n"};
 };
 
 using Request = http::request<http::string_body>;
@@ -53,7 +52,7 @@ bool IsFromForeignPage(const Request& request) {
     const auto value = request[{name.data(), name.size()}];
     return std::string_view(value.data(), value.size());
   };
-  return !MayChange(header("Host"), header("Origin"), header("Sec-Fetch-Site"));
+  return !IsTrustedOrigin(header("Host"), header("Origin"), header("Sec-Fetch-Site"));
 }
 
 Response MakeResponse(const Request& request, HttpResponse answer) {

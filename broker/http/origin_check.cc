@@ -9,8 +9,8 @@
 namespace garam {
 namespace {
 
-// "localhost:9644", "[::1]:9644", "10.0.0.1".
-bool IsAddress(std::string_view host) {
+// Whether a Host header is localhost or an IP address: "localhost:9644", "[::1]:9644", "10.0.0.1".
+bool IsAddressOrLocalhost(std::string_view host) {
   const size_t colon = host.rfind(':');
   if (colon != std::string_view::npos && host.find(']', colon) == std::string_view::npos) {
     host = host.substr(0, colon);
@@ -24,15 +24,18 @@ bool IsAddress(std::string_view host) {
 
 }  // namespace
 
-bool MayChange(std::string_view host, std::string_view origin, std::string_view sec_fetch_site) {
-  if (origin.empty() && sec_fetch_site.empty()) return true;  // No browser.
+bool IsTrustedOrigin(std::string_view host, std::string_view origin,
+                     std::string_view sec_fetch_site) {
+  if (origin.empty() && sec_fetch_site.empty()) return true;  // Not a browser.
   if (!sec_fetch_site.empty() && sec_fetch_site != "same-origin" && sec_fetch_site != "none") {
     return false;
   }
-  absl::string_view from(origin.data(), origin.size());
-  const bool web = absl::ConsumePrefix(&from, "http://") || absl::ConsumePrefix(&from, "https://");
-  const bool same = web && absl::EqualsIgnoreCase(from, {host.data(), host.size()});
-  return (same || origin.empty()) && IsAddress(host);
+  absl::string_view origin_host(origin.data(), origin.size());
+  const bool is_http =
+      absl::ConsumePrefix(&origin_host, "http://") || absl::ConsumePrefix(&origin_host, "https://");
+  const bool same_origin =
+      is_http && absl::EqualsIgnoreCase(origin_host, {host.data(), host.size()});
+  return (same_origin || origin.empty()) && IsAddressOrLocalhost(host);
 }
 
 }  // namespace garam

@@ -1,5 +1,6 @@
-// Keeps pages of other sites from changing anything here: a browser that can reach a broker sends
-// their requests, too, and says with them where the page came from. Programs as curl say nothing.
+// Protects the HTTP listener against cross-site request forgery. A browser that can reach a broker
+// also sends requests for other sites' pages, and identifies the page in its headers. Clients such
+// as curl do not send those headers.
 //
 // Threads: any.
 #pragma once
@@ -8,9 +9,10 @@
 
 namespace garam {
 
-// Whether who sends these headers ("" for one that is not there) may change something. A page may
-// if it came from this very listener, by an address or as localhost: another site's name can be
-// made to lead here (DNS rebinding), so a name proves nothing.
-bool MayChange(std::string_view host, std::string_view origin, std::string_view sec_fetch_site);
+// Whether a request with these headers ("" if absent) may change state. A browser's request may if
+// its page came from this listener, addressed by IP address or as localhost. A host name is not
+// trusted, because another site can point its name at this listener (DNS rebinding).
+bool IsTrustedOrigin(std::string_view host, std::string_view origin,
+                     std::string_view sec_fetch_site);
 
 }  // namespace garam

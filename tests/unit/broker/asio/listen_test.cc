@@ -22,7 +22,7 @@ class ListenTest : public testing::Test {
 
 TEST_F(ListenTest, EveryAddressOfANameIsReachedOnOnePort) {
   const auto acceptors =
-      ListenAtAll(context_, {make_address("127.0.0.1"), make_address("127.0.0.2")}, {});
+      ListenOnAll(context_, {make_address("127.0.0.1"), make_address("127.0.0.2")}, {});
   ASSERT_TRUE(acceptors.ok()) << acceptors.status();
   ASSERT_EQ(acceptors->size(), 2U);
   const uint16_t port = acceptors->front().local_endpoint().port();
@@ -32,25 +32,25 @@ TEST_F(ListenTest, EveryAddressOfANameIsReachedOnOnePort) {
   EXPECT_FALSE(Reaches("127.0.0.3", port));
 }
 
-TEST_F(ListenTest, AnAddressThatTheMachineDoesNotHaveIsLeftOut) {
-  // 192.0.2.0/24 is nobody's: for examples only.
-  const auto foreign = make_address("192.0.2.1");
-  const auto acceptors = ListenAtAll(context_, {foreign, make_address("127.0.0.1")}, {});
+TEST_F(ListenTest, AnAddressThatTheMachineDoesNotHaveIsSkipped) {
+  // 192.0.2.0/24 is reserved for documentation, so no machine has this address.
+  const auto unavailable = make_address("192.0.2.1");
+  const auto acceptors = ListenOnAll(context_, {unavailable, make_address("127.0.0.1")}, {});
   ASSERT_TRUE(acceptors.ok()) << acceptors.status();
   EXPECT_EQ(acceptors->size(), 1U);
-  EXPECT_FALSE(ListenAtAll(context_, {foreign}, {}).ok()) << "it is the only one";
+  EXPECT_FALSE(ListenOnAll(context_, {unavailable}, {}).ok()) << "it is the only one";
 }
 
-TEST_F(ListenTest, APortThatIsTakenOnOneOfThemIsAnError) {
+TEST_F(ListenTest, APortInUseOnOneAddressIsAnError) {
   const auto taken = Listen(context_, {.host = "127.0.0.2"});
   ASSERT_TRUE(taken.ok());
   const uint16_t port = taken->front().local_endpoint().port();
-  EXPECT_FALSE(ListenAtAll(context_, {make_address("127.0.0.1"), make_address("127.0.0.2")},
+  EXPECT_FALSE(ListenOnAll(context_, {make_address("127.0.0.1"), make_address("127.0.0.2")},
                            {.host = "", .port = port})
                    .ok());
 }
 
-TEST_F(ListenTest, NoHostIsEveryAddressOfBothProtocols) {
+TEST_F(ListenTest, AWildcardHostListensOnIpv4AndIpv6) {
   const auto one = Listen(context_, {.host = "::1"});
   for (const char* host : {"", "0.0.0.0", "::"}) {
     const auto acceptors = Listen(context_, {.host = host});
@@ -61,7 +61,7 @@ TEST_F(ListenTest, NoHostIsEveryAddressOfBothProtocols) {
   }
 }
 
-TEST_F(ListenTest, ANameThatNobodyKnowsIsAnError) {
+TEST_F(ListenTest, AnUnknownHostNameIsAnError) {
   EXPECT_FALSE(Listen(context_, {.host = "no-such-host.invalid"}).ok());
 }
 

@@ -81,7 +81,7 @@ TEST_F(SharedPortTest, ADelayedConnectionIsOfferedAgain) {
   EXPECT_THAT(AwaitRouted(2), ElementsAre("peer", "wait"));
 }
 
-TEST_F(SharedPortTest, DelayedConnectionsAreBoundedAndLockNobodyOut) {
+TEST_F(SharedPortTest, DelayedConnectionsAreBoundedAndDoNotBlockOthers) {
   Start(std::chrono::hours(1));
   std::vector<TcpSocket> clients;
   for (size_t i = 0; i < SharedPort::kWaitingMax; ++i) clients.push_back(Connect("wait"));

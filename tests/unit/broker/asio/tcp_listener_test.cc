@@ -24,7 +24,7 @@ class TcpListenerTest : public testing::Test {
     socket.connect({boost::asio::ip::address_v4::loopback(), listener_.port()});
     return socket;
   }
-  // Until `count`, of the loop, has reached `least`.
+  // Waits until `count`, which the loop updates, has reached `least`.
   void Await(const size_t& count, size_t least) {
     for (size_t now = 0; now < least; std::this_thread::yield()) {
       loop_.RunAndWait([&] { now = count; });
@@ -33,7 +33,7 @@ class TcpListenerTest : public testing::Test {
 
   boost::asio::io_context context_;
   ShardLoop loop_{"accepts"};
-  // Of the loop.
+  // Only the loop uses these members.
   Duration delay_{};
   size_t offered_ = 0;
   size_t taken_ = 0;
@@ -59,14 +59,14 @@ TEST_F(TcpListenerTest, ADelayedConnectionIsOfferedAgainAndOthersWaitBehindIt) {
   loop_.RunAndWait([this] { EXPECT_EQ(offered_, 4U); });
 }
 
-TEST_F(TcpListenerTest, ItsTimeEndsADelay) {
+TEST_F(TcpListenerTest, AConnectionIsOfferedAgainAfterItsDelay) {
   delay_ = Millis(1);
   const TcpSocket socket = Connect();
   Await(offered_, 3);
   EXPECT_EQ(taken_, 0U);
 }
 
-TEST_F(TcpListenerTest, ClosingEndsWhatWaitsAndTheListeningItself) {
+TEST_F(TcpListenerTest, CloseDropsDelayedConnectionsAndStopsListening) {
   delay_ = std::chrono::hours(1);
   TcpSocket waiting = Connect();
   Await(offered_, 1);

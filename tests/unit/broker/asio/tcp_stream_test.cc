@@ -30,7 +30,7 @@ class TcpStreamTest : public testing::Test {
     iovec pieces[] = {{first.data(), first.size()}, {second.data(), second.size()}};
     return stream.Write(pieces);
   }
-  // Until the wait that was begun has ended.
+  // Runs until the pending wait completes.
   void Run() {
     context_.restart();
     context_.run_for(std::chrono::seconds(10));
@@ -42,7 +42,7 @@ class TcpStreamTest : public testing::Test {
   const std::shared_ptr<Waiter> waiter_ = std::make_shared<Waiter>();
 };
 
-TEST_F(TcpStreamTest, BytesFillOnePlaceAfterTheOther) {
+TEST_F(TcpStreamTest, ReadFillsBuffersInOrder) {
   EXPECT_EQ(*Write(*near_, "abc", "defg"), 7U);
   far_->WaitToRead(waiter_);
   Run();
@@ -53,10 +53,10 @@ TEST_F(TcpStreamTest, BytesFillOnePlaceAfterTheOther) {
   EXPECT_EQ(*far_->Read(space), 7U);
   EXPECT_EQ(first, "ab");
   EXPECT_EQ(second.substr(0, 5), "cdefg");
-  EXPECT_EQ(*far_->Read(space), 0U) << "nothing more is no error";
+  EXPECT_EQ(*far_->Read(space), 0U) << "an empty read is not an error";
 }
 
-TEST_F(TcpStreamTest, AFullConnectionTakesMoreOnceTheOtherSideHasRead) {
+TEST_F(TcpStreamTest, AFullConnectionIsWritableOnceThePeerHasRead) {
   while (*Write(*near_, std::string(100'000, 'x'), "") > 0) {
   }
   near_->WaitToWrite(waiter_);
@@ -71,7 +71,7 @@ TEST_F(TcpStreamTest, AFullConnectionTakesMoreOnceTheOtherSideHasRead) {
   EXPECT_GT(*Write(*near_, "x", ""), 0U);
 }
 
-TEST_F(TcpStreamTest, TheOtherSidesEndIsAnError) {
+TEST_F(TcpStreamTest, ReadFailsAfterThePeerCloses) {
   EXPECT_FALSE(far_->PeerHasClosed());
   near_.reset();
   far_->WaitToRead(waiter_);
@@ -82,7 +82,7 @@ TEST_F(TcpStreamTest, TheOtherSidesEndIsAnError) {
   EXPECT_TRUE(absl::IsUnavailable(far_->Read(space).status()));
 }
 
-TEST_F(TcpStreamTest, AClosedStreamCallsNobody) {
+TEST_F(TcpStreamTest, AClosedStreamDoesNotCallItsWaiter) {
   far_->WaitToRead(waiter_);
   far_.reset();
   Run();

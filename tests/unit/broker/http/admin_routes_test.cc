@@ -140,7 +140,7 @@ TEST_F(AdminRoutesTest, ADrainMovesWhatTheBrokerHasAndItsProgressShows) {
             "\"leaving\":0,\"leading\":1}\n");
   const HttpAnswer answer = Post("/admin/brokers/2/drain");
   EXPECT_EQ(answer.status, 202u);
-  EXPECT_EQ(answer.body, "3 partitions are to move\n");
+  EXPECT_EQ(answer.body, "3 partitions will be moved\n");
   ASSERT_EQ(broker_.moved_.size(), 3u);
   for (const MoveSpec& move : broker_.moved_) {
     EXPECT_THAT(*move.replicas, testing::UnorderedElementsAre(NodeId(1), NodeId(3), NodeId(4)));
@@ -166,7 +166,9 @@ TEST_F(AdminRoutesTest, ADrainThatTheControllerDoesNotTakeSaysSo) {
   broker_.taken_ = MakeError(Errc::kNoController, "nobody is the controller");
   const HttpAnswer answer = Post("/admin/brokers/2/drain");
   EXPECT_EQ(answer.status, 503u);
-  EXPECT_EQ(answer.body, "3 of 3 partitions are not moved: nobody is the controller; ask again\n");
+  EXPECT_EQ(
+      answer.body,
+      "3 of 3 partitions could not be reassigned: nobody is the controller; repeat the request\n");
 }
 
 TEST_F(AdminRoutesTest, OtherWordsAboutBrokersAreRefused) {
