@@ -1,8 +1,7 @@
-# The Kafka door.
+# The Kafka protocol server.
 file(GLOB handlers RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS handlers/*.cc)
 garam_library(garam_gateway
-  SOURCES connection.cc connection_limits.cc dispatch.cc error_map.cc frame_assembler.cc gateway.cc
-          incoming_memory.cc request.cc request_metrics.cc ${handlers}
+  SOURCES connection.cc connection_limits.cc dispatch.cc error_map.cc frame_assembler.cc gateway.cc incoming_memory.cc
+          request.cc request_metrics.cc ${handlers}
   DEPS garam_asio garam_common garam_config garam_metadata garam_fetch garam_groups garam_kafka garam_transactions
-       absl::flat_hash_map
-       absl::flat_hash_set absl::strings)
+       absl::flat_hash_map absl::flat_hash_set absl::strings)

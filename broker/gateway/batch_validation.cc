@@ -29,7 +29,7 @@ absl::Status Invalid(std::string_view why) { return MakeError(Errc::kInvalidReco
 // The shape that can be judged from the first bytes, and the size.
 absl::Status CheckFrame(std::string_view bytes, const TopicConfig& topic) {
   if (bytes.empty()) return Invalid("a produce request needs one record batch per partition");
-  if (bytes.size() <= 16) return MakeError(Errc::kCorruptRecord, "the record batch is cut short");
+  if (bytes.size() <= 16) return MakeError(Errc::kCorruptRecord, "the record batch is truncated");
   const RecordBatchView batch(bytes.data());
   if (batch.magic() >= 0 && batch.magic() < RecordBatchView::kMagic)
     return Invalid("record batches must have magic 2");
@@ -39,15 +39,15 @@ absl::Status CheckFrame(std::string_view bytes, const TopicConfig& topic) {
       RecordBatchView::kHeaderBytes - RecordBatchView::kLengthPrefixBytes;
   if (bytes.size() < RecordBatchView::kHeaderBytes || batch.batch_length() < kLengthMin ||
       batch.size_bytes() > bytes.size()) {
-    return MakeError(Errc::kCorruptRecord, "the record batch is cut short");
+    return MakeError(Errc::kCorruptRecord, "the record batch is truncated");
   }
   if (batch.size_bytes() < bytes.size())
-    return Invalid("a produce request carries exactly one record batch per partition");
+    return Invalid("a produce request must have exactly one record batch per partition");
   if (bytes.size() > static_cast<size_t>(topic.max_message_bytes)) {
     return MakeError(Errc::kRecordTooLarge,
                      absl::StrCat("the record batch has ", bytes.size(),
                                   " bytes, which is over the topic's max.message.bytes, ",
-                                  topic.max_message_bytes, ": raise it or send less at once"));
+                                  topic.max_message_bytes, ": raise it or send smaller batches"));
   }
   if (static_cast<int64_t>(bytes.size()) > topic.segment_bytes) {
     return MakeError(Errc::kBatchOverSegment,
@@ -71,18 +71,18 @@ absl::Status CheckHeader(const RecordBatchView& batch, const BatchRules& rules) 
       HasLinkedBlocks(batch.records())) {
     // Without a code of ours: Kafka has none for it either, and clients do not try it again.
     return absl::UnimplementedError(
-        "the lz4 frame has linked blocks, which Java's clients cannot read: use independent ones");
+        "the lz4 frame has linked blocks, which Java clients cannot read: use independent blocks");
   }
   if (batch.control()) return Invalid("clients may not write control records");
   if (batch.transactional() && batch.producer_id() < 0)
-    return Invalid("a batch of a transaction comes with a producer id");
+    return Invalid("a transactional batch must have a producer id");
   if ((batch.attributes() & kUnknownAttributes) != 0)
     return Invalid("the record batch has attributes that clients may not set");
   if (batch.record_count() <= 0) return Invalid("the record batch holds no records");
   if (batch.last_offset_delta() != batch.record_count() - 1)
-    return Invalid("the last offset delta and the number of records contradict each other");
+    return Invalid("the last offset delta does not match the number of records");
   if (batch.producer_id() >= 0 && (batch.base_sequence() < 0 || batch.producer_epoch() < 0))
-    return Invalid("a producer id comes with an epoch and a sequence");
+    return Invalid("a batch with a producer id must have an epoch and a sequence");
   return absl::OkStatus();
 }
 
@@ -103,7 +103,7 @@ class RecordCheck {
   absl::Status Run(Records& records) {
     Record record;
     for (int32_t i = 0; i < batch_.record_count(); ++i) {
-      if (!records.Next(record)) return Invalid(absl::StrCat("record ", i, " does not add up"));
+      if (!records.Next(record)) return Invalid(absl::StrCat("record ", i, " is malformed"));
       if (record.offset_delta != i)
         return Invalid(absl::StrCat("record ", i, " has offset delta ", record.offset_delta));
       if (record.body_bytes > record_bytes_max_) [[unlikely]] {
@@ -113,7 +113,7 @@ class RecordCheck {
       }
       CheckRecord(i, record);
     }
-    if (!records.at_end()) return Invalid("bytes after the last record of the batch");
+    if (!records.at_end()) return Invalid("the batch has extra bytes after its last record");
     return absl::OkStatus();
   }
 
@@ -124,7 +124,7 @@ class RecordCheck {
  private:
   void CheckRecord(int32_t index, const RecordHead& record) {
     if (rules_.topic.cleanup_compact && !record.has_key) [[unlikely]]
-      Add(Errc::kInvalidRecord, index, "a compacted topic takes no record without a key");
+      Add(Errc::kInvalidRecord, index, "a record for a compacted topic must have a key");
     const int64_t timestamp = TimestampOf(batch_, record);
     max_timestamp_ms_ = std::max(max_timestamp_ms_, timestamp);
     if (!create_time_) {
@@ -209,7 +209,7 @@ absl::StatusOr<Bytes> Repacked(const RecordBatchView& batch, size_t plain_bytes,
     return MakeError(
         Errc::kRecordTooLarge,
         absl::StrCat("the record batch is larger than max.message.bytes, ", topic.max_message_bytes,
-                     ", once it is compressed as the topic says"));
+                     ", after conversion to the topic's compression.type"));
   }
   RETURN_IF_ERROR(status);
   StoreBigEndian<uint16_t>(

@@ -107,7 +107,7 @@ void Connection::WatchBeyond() {
     self->beyond_timer_ = kNoTimer;
     const bool held_up = self->mute_timer_ != kNoTimer || !self->pending_.empty();
     if (held_up) return self->WatchBeyond();  // By us.
-    self->Close("its request is long in coming, and others wait for the memory");
+    self->Close("its request arrives too slowly, and other requests wait for its memory");
   });
 }
 
@@ -203,12 +203,13 @@ void Connection::StartRequest(Frame frame) {
       api != nullptr && version >= api->min_version && version <= api->max_version;
   // ApiVersions answers also what it does not know.
   if (row == nullptr || (!known_version && row->key != kafka::ApiKey::kApiVersions)) {
-    return CloseBecause(
-        fmt::format("no API {} of version {} here", header->request_api_key, version));
+    return CloseBecause(fmt::format("unsupported request: API key {}, version {}",
+                                    header->request_api_key, version));
   }
   if (request_bytes > kListBytesMax && !BringsData(row->key)) {
-    return CloseBecause(fmt::format("a request of {} bytes is too much for API {}: at most {}",
-                                    request_bytes, header->request_api_key, kListBytesMax));
+    return CloseBecause(
+        fmt::format("a request of {} bytes is too large for API key {}: the limit is {}",
+                    request_bytes, header->request_api_key, kListBytesMax));
   }
   services_->counts.CountRequest(header->request_api_key, version);
   auto request = std::make_shared<Request>(services_, weak_from_this(), caller_,
@@ -356,7 +357,7 @@ void Connection::WatchUnread() {
     const MemoryBudget& answers = self->services_->memory->answers;
     const bool stuck = self->writing_ && self->sent_bytes_ == sent;
     if (stuck && answers.free_bytes() < answers.bytes_max() / 2)
-      return self->Close("it does not take its answer, and others wait for the memory");
+      return self->Close("the client does not read its response, and response memory is low");
     self->WatchUnread();
   });
 }
@@ -385,7 +386,7 @@ void Connection::CloseBecause(std::string_view reason) { Close(reason); }
 
 void Connection::Close(std::string_view reason) {
   if (!open()) return;
-  if (!reason.empty()) LogWarn("closing the connection of {}: {}", peer_, reason);
+  if (!reason.empty()) LogWarn("closing the connection from {}: {}", peer_, reason);
   const std::shared_ptr<Connection> self = shared_from_this();
   Release();
   if (std::function<void()> closed = std::exchange(closed_, nullptr)) closed();

@@ -87,7 +87,7 @@ absl::StatusOr<FetchSessions::Context> FetchSessions::BeginIncremental(FetchSess
     return MakeError(Errc::kInvalidFetchSessionEpoch, "the fetch session's epoch is out of order");
   if (request.by_topic_id != session->by_topic_id_) {
     return MakeError(Errc::kInconsistentTopicId,
-                     "a fetch session names its topics by id or by name, not both");
+                     "a fetch session must not mix topic ids and topic names");
   }
   if (partitions_ + request.wishes.size() > kPartitionsMax) {
     Remove(session->id());

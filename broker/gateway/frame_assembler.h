@@ -52,7 +52,7 @@ class FrameAssembler {
   // `share` holds wanted_bytes().
   void Grant(IncomingMemory::Share share);
   // The frame under way has more than there is, and others may wait for its end.
-  bool beyond() const { return share_.beyond(); }
+  bool beyond() const { return share_.over_limit(); }
 
  private:
   absl::Status CheckLength(int32_t length) const;

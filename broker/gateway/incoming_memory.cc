@@ -2,21 +2,23 @@
 
 #include <vector>
 
+#include "common/check.h"
+
 namespace garam {
 
 void IncomingMemory::Share::Join(Share more) {
   if (more.memory_ == nullptr) return;
   memory_ = std::exchange(more.memory_, nullptr);
   bytes_ += more.bytes_;
-  beyond_ |= more.beyond_;
+  over_limit_ |= more.over_limit_;
 }
 
 bool IncomingMemory::Grow(size_t bytes, Share& share) {
   std::lock_guard lock(mutex_);
   const bool fits = waiters_.empty() && FitsLocked(bytes);
-  if (!fits && !share.beyond_) {
-    if (one_beyond_ || !waiters_.empty()) return false;
-    one_beyond_ = share.beyond_ = true;
+  if (!fits && !share.over_limit_) {
+    if (has_share_over_limit_ || !waiters_.empty()) return false;
+    has_share_over_limit_ = share.over_limit_ = true;
   }
   used_ += bytes;
   share.memory_ = this;
@@ -44,11 +46,12 @@ size_t IncomingMemory::used() {
   return used_;
 }
 
-void IncomingMemory::Release(size_t bytes, bool beyond) {
+void IncomingMemory::Release(size_t bytes, bool over_limit) {
   {
     std::lock_guard lock(mutex_);
+    GARAM_CHECK(used_ >= bytes, "{} bytes released, {} in use", bytes, used_);
     used_ -= bytes;
-    if (beyond) one_beyond_ = false;
+    if (over_limit) has_share_over_limit_ = false;
     if (waiters_.empty()) return;
   }
   WakeWaiters();
@@ -60,11 +63,11 @@ void IncomingMemory::WakeWaiters() {
     std::lock_guard lock(mutex_);
     while (!waiters_.empty()) {
       const size_t bytes = waiters_.front().bytes;
-      const bool beyond = !FitsLocked(bytes);
-      if (beyond && one_beyond_) break;
-      one_beyond_ |= beyond;
+      const bool over_limit = !FitsLocked(bytes);
+      if (over_limit && has_share_over_limit_) break;
+      has_share_over_limit_ |= over_limit;
       used_ += bytes;
-      ready.emplace_back(std::move(waiters_.front()), Share(this, bytes, beyond));
+      ready.emplace_back(std::move(waiters_.front()), Share(this, bytes, over_limit));
       waiters_.pop_front();
     }
   }

@@ -1,8 +1,8 @@
-// Memory for requests that are longer than one read, while they come in.
+// Limits the memory of partly received requests that are longer than one read.
 //
-// Each takes its memory step by step, as its bytes arrive. Once the limit is reached, who needs
-// more waits in line. One request at a time goes on beyond the limit, to its end: so requests that
-// are half here never all wait for each other, and together they hold the limit and one of them.
+// A request reserves memory in steps, as its bytes arrive. At the limit, requests wait in FIFO
+// order. One request at a time may exceed the limit until it is complete, so partly received
+// requests cannot deadlock. Together they hold at most the limit plus one request.
 //
 // Threads:   any.
 // Ownership: must outlive its shares.
@@ -20,7 +20,7 @@ namespace garam {
 
 class IncomingMemory {
  public:
-  // What one request holds, until it dies. Move-only.
+  // The memory that one request has reserved. The destructor releases it. Move-only.
   class Share {
    public:
     Share() = default;
@@ -30,28 +30,29 @@ class IncomingMemory {
       return *this;
     }
     ~Share() {
-      if (memory_ != nullptr) memory_->Release(bytes_, beyond_);
+      if (memory_ != nullptr) memory_->Release(bytes_, over_limit_);
     }
 
-    // Adds what `more` holds.
+    // Takes over the reservation of `more`.
     void Join(Share more);
     size_t bytes() const { return bytes_; }
-    // This is the one that may go beyond the limit; others may wait for its end.
-    bool beyond() const { return beyond_; }
+    // Whether this share is the one that may exceed the limit. Other requests may be waiting for
+    // it.
+    bool over_limit() const { return over_limit_; }
 
    private:
     friend class IncomingMemory;
-    Share(IncomingMemory* memory, size_t bytes, bool beyond)
-        : memory_(memory), bytes_(bytes), beyond_(beyond) {}
+    Share(IncomingMemory* memory, size_t bytes, bool over_limit)
+        : memory_(memory), bytes_(bytes), over_limit_(over_limit) {}
     void Swap(Share& other) {
       std::swap(memory_, other.memory_);
       std::swap(bytes_, other.bytes_);
-      std::swap(beyond_, other.beyond_);
+      std::swap(over_limit_, other.over_limit_);
     }
 
     IncomingMemory* memory_ = nullptr;
     size_t bytes_ = 0;
-    bool beyond_ = false;
+    bool over_limit_ = false;
   };
   using Granted = absl::AnyInvocable<void(Share) &&>;
 
@@ -59,12 +60,12 @@ class IncomingMemory {
   IncomingMemory(const IncomingMemory&) = delete;
   IncomingMemory& operator=(const IncomingMemory&) = delete;
 
-  // Adds `bytes` to `share`. False: there are none now, and WhenGranted is to be asked.
+  // Adds `bytes` to `share`. Returns false if the caller must wait for them with WhenGranted.
   bool Grow(size_t bytes, Share& share);
-  // Adds what is in memory already, even over the limit.
+  // Adds bytes that are already allocated, even if they exceed the limit.
   void GrowAnyway(size_t bytes, Share& share);
-  // Waits in line and posts `granted` with `bytes` more on `executor`, which must outlive the wait.
-  // A share that nobody wants any more just dies there.
+  // Queues for `bytes`, and then posts `granted` with a new share to `executor`, which must outlive
+  // the wait. If the share is not needed by then, the callback can simply drop it.
   void WhenGranted(size_t bytes, Executor& executor, Granted granted);
 
   size_t used();
@@ -77,14 +78,14 @@ class IncomingMemory {
   };
 
   bool FitsLocked(size_t bytes) const { return used_ < bytes_max_ && bytes <= bytes_max_ - used_; }
-  void Release(size_t bytes, bool beyond);
+  void Release(size_t bytes, bool over_limit);
   void WakeWaiters();
 
   const size_t bytes_max_;
   std::mutex mutex_;
   // All of the following guarded by mutex_.
   size_t used_ = 0;
-  bool one_beyond_ = false;
+  bool has_share_over_limit_ = false;
   std::deque<Waiter> waiters_;
 };
 

@@ -15,113 +15,114 @@ namespace {
 using enum MetricKind;
 
 const MetricFamily kRequests{kCounter,
-                             {"garam_kafka_requests_total", "requests", "Requests taken, by API",
+                             {"garam_kafka_requests_total", "requests", "Requests received, by API",
                               "sum by (api) (rate(garam_kafka_requests_total[1m]))"}};
-const MetricFamily kRequestsToo{
+const MetricFamily kKafkaRequests{
     kCounter,
     {"kafka_network_requestmetrics_requests_total", "requests",
-     "Requests taken, by API and version",
+     "Requests received, by API and version",
      "sum by (request, version) (rate(kafka_network_requestmetrics_requests_total[1m]))"}};
-const MetricFamily kRequestSeconds{
-    kHistogram,
-    {"garam_request_duration_seconds", "seconds",
-     "Time from a request's start to its answer. Fetch waits for records, JoinGroup for members",
-     "histogram_quantile(0.99, sum by (api, le) "
-     "(rate(garam_request_duration_seconds_bucket[1m])))"}};
+const MetricFamily kRequestSeconds{kHistogram,
+                                   {"garam_request_duration_seconds", "seconds",
+                                    "Time from the start of a request to its response. Includes "
+                                    "waiting for records (Fetch) or members (JoinGroup)",
+                                    "histogram_quantile(0.99, sum by (api, le) "
+                                    "(rate(garam_request_duration_seconds_bucket[1m])))"}};
 const MetricFamily kRequestMillis{
     kGauge,
     {"kafka_network_requestmetrics_totaltimems", "milliseconds",
-     "Time that so large a part of the requests of the last minute or two stayed below",
+     "Total request time, by quantile over the last one to two minutes",
      "kafka_network_requestmetrics_totaltimems{quantile=\"0.99\"}"}};
 const MetricFamily kQueueMillis{
     kGauge,
     {"kafka_network_requestmetrics_requestqueuetimems", "milliseconds",
-     "Time that requests waited for those before them on their connection, by quantile, as "
-     "totaltimems",
+     "Time that requests waited for earlier requests on their connection, by quantile over the "
+     "last one to two minutes",
      "kafka_network_requestmetrics_requestqueuetimems{quantile=\"0.99\"}"}};
 const MetricFamily kLocalMillis{
     kGauge,
     {"kafka_network_requestmetrics_localtimems", "milliseconds",
-     "Time that an event loop worked on requests at first, by quantile, as totaltimems",
+     "Time that requests first ran on an event loop, by quantile over the last one to two minutes",
      "kafka_network_requestmetrics_localtimems{quantile=\"0.99\"}"}};
 const MetricFamily kRemoteMillis{kGauge,
                                  {"kafka_network_requestmetrics_remotetimems", "milliseconds",
                                   "Time that requests waited for disks, other brokers, records or "
-                                  "members, by quantile, as totaltimems",
+                                  "members, by quantile over the last one to two minutes",
                                   "kafka_network_requestmetrics_remotetimems{quantile=\"0.99\"}"}};
 const MetricFamily kSendMillis{
     kGauge,
     {"kafka_network_requestmetrics_responsesendtimems", "milliseconds",
-     "Time from answers until the system had taken them, by quantile, as totaltimems",
+     "Time to write responses to the socket, by quantile over the last one to two minutes",
      "kafka_network_requestmetrics_responsesendtimems{quantile=\"0.99\"}"}};
 const MetricFamily kPhaseSeconds{
     kHistogram,
     {"garam_request_phase_duration_seconds", "seconds",
-     "Parts of the time of requests. phase: queue (those before it on the connection), handle "
-     "(first run on an event loop), wait (disks, other brokers, records, members), send (until the "
-     "system has taken the answer)",
+     "Request time by phase: queue (waiting for earlier requests on the connection), handle "
+     "(first run on an event loop), wait (disks, other brokers, records, members), send (writing "
+     "the response to the socket)",
      "sum by (api, phase) (rate(garam_request_phase_duration_seconds_sum[1m]))"}};
 const MetricFamily kRequestsTimed{
     kCounter,
-    {"kafka_network_requestmetrics_totaltimems_count", "requests", "Requests answered, by API",
+    {"kafka_network_requestmetrics_totaltimems_count", "requests", "Requests completed, by API",
      "sum by (request) (rate(kafka_network_requestmetrics_totaltimems_count[1m]))"}};
-const MetricFamily kErrors{kCounter,
-                           {"garam_request_errors_total", "errors",
-                            "Errors that answers have told, of each partition that has one",
-                            "sum by (api, error) (rate(garam_request_errors_total[1m]))"}};
-const MetricFamily kErrorsToo{
+const MetricFamily kErrors{
     kCounter,
-    {"kafka_network_requestmetrics_errors_total", "errors", "Errors that answers have told",
+    {"garam_request_errors_total", "errors",
+     "Error codes in responses, counted once for each partition that has one",
+     "sum by (api, error) (rate(garam_request_errors_total[1m]))"}};
+const MetricFamily kKafkaErrors{
+    kCounter,
+    {"kafka_network_requestmetrics_errors_total", "errors", "Error codes in responses",
      "sum by (request, error) (rate(kafka_network_requestmetrics_errors_total[1m]))"}};
 const MetricFamily kQueued{
     kGauge,
     {"kafka_network_requestchannel_requestqueuesize", "requests",
-     "Requests that wait for those before them on their connection, or until a quota lets them",
+     "Requests waiting for earlier requests on their connection, or for the end of throttling",
      "sum(kafka_network_requestchannel_requestqueuesize)"}};
 const MetricFamily kRequestBytes{
     kCounter,
-    {"garam_kafka_request_bytes_total", "bytes", "Bytes of requests taken",
+    {"garam_kafka_request_bytes_total", "bytes", "Bytes of requests received",
      "rate(garam_kafka_request_bytes_total[1m])"}};
-const MetricFamily kAnswerBytes{kCounter,
-                                {"garam_kafka_answer_bytes_total", "bytes", "Bytes of answers",
-                                 "rate(garam_kafka_answer_bytes_total[1m])"}};
-const MetricFamily kRefusedBytes{
+const MetricFamily kResponseBytes{kCounter,
+                                  {"garam_kafka_answer_bytes_total", "bytes", "Bytes of responses",
+                                   "rate(garam_kafka_answer_bytes_total[1m])"}};
+const MetricFamily kRejectedBytes{
     kCounter,
     {"kafka_server_brokertopicmetrics_bytesrejected_total", "bytes",
-     "Bytes of batches refused for what they are: too large, damaged or not allowed",
+     "Bytes of batches rejected as too large, corrupt or invalid",
      "rate(kafka_server_brokertopicmetrics_bytesrejected_total[1m])"}};
 const MetricFamily kThrottleSeconds{kCounter,
                                     {"garam_quota_throttle_seconds_total", "seconds",
-                                     "Time for which clients beyond their quotas were told to wait",
+                                     "Throttle time imposed on clients that exceeded their quotas",
                                      "rate(garam_quota_throttle_seconds_total[1m])"}};
 
 struct PhaseNames {
   const char* name;
   const MetricFamily& kafka;
 };
-// By RequestPhase.
+// Indexed by RequestPhase.
 constexpr std::array<PhaseNames, kRequestPhases> kPhases{{{"queue", kQueueMillis},
                                                           {"handle", kLocalMillis},
                                                           {"wait", kRemoteMillis},
                                                           {"send", kSendMillis}}};
 
-// As exporters of Kafka's write them.
+// The quantile labels of Kafka's exporters.
 constexpr std::pair<const char*, double> kQuantiles[] = {{"0.50", 0.5},  {"0.75", 0.75},
                                                          {"0.95", 0.95}, {"0.98", 0.98},
                                                          {"0.99", 0.99}, {"0.999", 0.999}};
 
-// In seconds. Within a bucket all are taken to be equally far apart.
+// Returns seconds, interpolated linearly within a bucket.
 template <class Buckets>
 double Quantile(const Buckets& counts, double part) {
   const double rank = part * std::accumulate(counts.begin(), counts.end(), 0.0);
   double below = 0;
   for (size_t i = 0; i < Histogram::kBounds.size(); ++i) {
-    const auto here = static_cast<double>(counts[i]);
-    if (here > 0 && below + here >= rank) {
+    const auto in_bucket = static_cast<double>(counts[i]);
+    if (in_bucket > 0 && below + in_bucket >= rank) {
       const double from = i == 0 ? 0 : Histogram::kBounds[i - 1];
-      return from + (Histogram::kBounds[i] - from) * (rank - below) / here;
+      return from + (Histogram::kBounds[i] - from) * (rank - below) / in_bucket;
     }
-    below += here;
+    below += in_bucket;
   }
   return Histogram::kBounds.back();
 }
@@ -133,7 +134,7 @@ uint64_t Sum(const RequestMetrics::Shards& shards, const CounterOf& counter_of) 
   return sum;
 }
 
-// Returns how many there were.
+// Returns the number of requests of the API.
 uint64_t CollectRequests(const RequestMetrics::Shards& shards, size_t key, std::string_view api,
                          MetricSink& sink) {
   uint64_t all = 0;
@@ -143,7 +144,7 @@ uint64_t CollectRequests(const RequestMetrics::Shards& shards, size_t key, std::
     });
     if (requests == 0) continue;
     all += requests;
-    sink.Add(kRequestsToo, {{"request", api}, {"version", absl::StrCat(version)}}, requests);
+    sink.Add(kKafkaRequests, {{"request", api}, {"version", absl::StrCat(version)}}, requests);
   }
   sink.Add(kRequests, {{"api", api}}, all);
   return all;
@@ -151,15 +152,15 @@ uint64_t CollectRequests(const RequestMetrics::Shards& shards, size_t key, std::
 
 void CollectErrors(const RequestMetrics::Shards& shards, size_t key, std::string_view api,
                    MetricSink& sink) {
-  for (size_t place = 0; place < RequestCounts::kErrors; ++place) {
+  for (size_t slot = 0; slot < RequestCounts::kErrors; ++slot) {
     const uint64_t errors = Sum(shards, [&](const RequestCounts& counts) -> const Counter& {
-      return counts.errors[key][place];
+      return counts.errors[key][slot];
     });
     if (errors == 0) continue;
-    const auto code = static_cast<kafka::ErrorCode>(static_cast<int16_t>(place) - 1);
+    const auto code = static_cast<kafka::ErrorCode>(static_cast<int16_t>(slot) - 1);
     const std::string_view error = kafka::ErrorCodeName(code);
     sink.Add(kErrors, {{"api", api}, {"error", error}}, errors);
-    sink.Add(kErrorsToo, {{"request", api}, {"error", error}}, errors);
+    sink.Add(kKafkaErrors, {{"request", api}, {"error", error}}, errors);
   }
 }
 
@@ -181,12 +182,12 @@ void RequestMetrics::Collect(const Shards& shards, MonoTime now, MetricSink& sin
   int64_t queued = 0;
   for (const RequestCounts* shard : shards) queued += shard->queued.load(std::memory_order_relaxed);
   sink.Add(kQueued, queued);
-  constexpr double kMicrosASecond = 1e6;
+  constexpr double kMicrosPerSecond = 1e6;
   sink.Add(kRequestBytes, sum(&RequestCounts::request_bytes));
-  sink.Add(kAnswerBytes, sum(&RequestCounts::answer_bytes));
-  sink.Add(kRefusedBytes, sum(&RequestCounts::refused_bytes));
+  sink.Add(kResponseBytes, sum(&RequestCounts::answer_bytes));
+  sink.Add(kRejectedBytes, sum(&RequestCounts::refused_bytes));
   sink.Add(kThrottleSeconds,
-           static_cast<double>(sum(&RequestCounts::throttle_micros)) / kMicrosASecond);
+           static_cast<double>(sum(&RequestCounts::throttle_micros)) / kMicrosPerSecond);
 }
 
 void RequestMetrics::CollectTimes(const Shards& shards, size_t key, std::string_view api,
@@ -203,29 +204,30 @@ void RequestMetrics::CollectTimes(const Shards& shards, size_t key, std::string_
     if (part.count() == 0) continue;  // Nothing is sent for acks=0.
     const auto& [name, family] = kPhases[phase];
     sink.Add(kPhaseSeconds, {{"api", api}, {"phase", name}}, part);
-    const size_t place = (phase + 1) * RequestCounts::kApiKeys + key;
-    CollectQuantiles(family, place, api, part, now, sink);
+    const size_t series = (phase + 1) * RequestCounts::kApiKeys + key;
+    CollectQuantiles(family, series, api, part, now, sink);
   }
 }
 
-void RequestMetrics::CollectQuantiles(const MetricFamily& family, size_t place,
+void RequestMetrics::CollectQuantiles(const MetricFamily& family, size_t series,
                                       std::string_view api, const Histogram& times, MonoTime now,
                                       MetricSink& sink) {
-  const Buckets lately = Lately(place, times, now);
-  if (std::accumulate(lately.begin(), lately.end(), uint64_t{0}) == 0) return;
-  constexpr double kMillisASecond = 1000;
+  const Buckets recent = RecentCounts(series, times, now);
+  if (std::accumulate(recent.begin(), recent.end(), uint64_t{0}) == 0) return;
+  constexpr double kMillisPerSecond = 1000;
   for (const auto& [name, part] : kQuantiles) {
     sink.Add(family, {{"request", api}, {"quantile", name}},
-             kMillisASecond * Quantile(lately, part));
+             kMillisPerSecond * Quantile(recent, part));
   }
 }
 
-RequestMetrics::Buckets RequestMetrics::Lately(size_t place, const Histogram& times, MonoTime now) {
+RequestMetrics::Buckets RequestMetrics::RecentCounts(size_t series, const Histogram& times,
+                                                     MonoTime now) {
   Buckets counts;
   for (size_t i = 0; i < counts.size(); ++i) counts[i] = times.count_in(i);
   std::lock_guard lock(mutex_);
   Recent<Buckets>& recent =
-      recent_.try_emplace(place, Recent<Buckets>::Point{start_, Buckets{}}).first->second;
+      recent_.try_emplace(series, Recent<Buckets>::Point{start_, Buckets{}}).first->second;
   const Buckets& before = recent.Before({now, counts}).total;
   for (size_t i = 0; i < counts.size(); ++i) counts[i] -= std::min(counts[i], before[i]);
   return counts;

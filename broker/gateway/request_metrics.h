@@ -1,4 +1,4 @@
-// What monitors are told of requests, out of what the shards have counted.
+// Builds the request metrics from the counters of all shards.
 //
 // Threads: any.
 #pragma once
@@ -22,7 +22,7 @@ class RequestMetrics {
  public:
   using Shards = std::vector<const RequestCounts*>;
 
-  // `start`: from when on requests are counted.
+  // `start` is the time at which counting began.
   explicit RequestMetrics(MonoTime start) : start_(start) {}
 
   void Collect(const Shards& shards, MonoTime now, MetricSink& sink);
@@ -32,11 +32,11 @@ class RequestMetrics {
 
   void CollectTimes(const Shards& shards, size_t key, std::string_view api, MonoTime now,
                     MetricSink& sink);
-  // Of the last minute or two, as exporters of Kafka's write them. `place` is that of `times` in
-  // recent_.
-  void CollectQuantiles(const MetricFamily& family, size_t place, std::string_view api,
+  // Adds the quantiles of the last one to two minutes, as Kafka's exporters do. `series` is the key
+  // of `times` in recent_.
+  void CollectQuantiles(const MetricFamily& family, size_t series, std::string_view api,
                         const Histogram& times, MonoTime now, MetricSink& sink);
-  Buckets Lately(size_t place, const Histogram& times, MonoTime now);
+  Buckets RecentCounts(size_t series, const Histogram& times, MonoTime now);
 
   const MonoTime start_;
   std::mutex mutex_;

@@ -1,4 +1,4 @@
-// The errors that an answer tells, wherever in it they stand.
+// Visits the error codes of a response, at any nesting level.
 //
 // Pure.
 #pragma once
@@ -23,7 +23,7 @@ void ForEachError(const std::optional<Part>& part, const Visit& visit) {
   if (part) ForEachError(*part, visit);
 }
 
-// By the names that Kafka's answers give to what has errors of its own.
+// Descends into the fields, by name, in which Kafka's responses have nested error codes.
 template <class Message, class Visit>
 void ForEachError([[maybe_unused]] const Message& message, [[maybe_unused]] const Visit& visit) {
   if constexpr (requires { message.error_code; }) {

@@ -1,16 +1,17 @@
-# Apart from the rest: a command checks expressions by it.
+# A separate library, because the command-line tools use it to validate regular expressions.
 garam_library(garam_topic_regex
   SOURCES topic_regex.cc
   DEPS garam_common absl::flat_hash_map absl::function_ref PkgConfig::RE2)
 
-# Groups: who belongs to them, who reads or works on what, and how far they are.
+# The group coordinator: membership, assignments and committed offsets.
 garam_library(garam_groups
-  SOURCES assigned_group.cc classic/classic_group.cc classic/classic_join.cc consumer/consumer_group.cc
-          consumer/consumer_group_checks.cc consumer/consumer_group_classic.cc consumer/consumer_records.cc assignors/even_flow.cc
-          group_coordinator.cc group_coordinator_consumers.cc group_coordinator_streams.cc
-          group_partition.cc group_records.cc group_store.cc group_topics.cc group_view.cc
-          consumer/member_reconciler.cc member_timers.cc assignors/partition_dealer.cc assignors/range_assignor.cc streams/streams_group.cc
-          streams/streams_group_checks.cc streams/streams_records.cc streams/streams_topology.cc assignors/task_assignor.cc
-          streams/task_reconciler.cc assignors/uniform_assignor.cc
-  DEPS garam_common garam_kafka garam_topic_regex absl::flat_hash_map absl::function_ref absl::hash
-       absl::span)
+  SOURCES assigned_group.cc group_coordinator.cc group_coordinator_consumers.cc group_coordinator_streams.cc
+          group_partition.cc group_records.cc group_store.cc group_topics.cc group_view.cc member_timers.cc
+          assignors/even_flow.cc assignors/partition_dealer.cc assignors/range_assignor.cc
+          assignors/uniform_assignor.cc
+          classic/classic_group.cc classic/classic_join.cc
+          consumer/consumer_group.cc consumer/consumer_group_checks.cc consumer/consumer_group_classic.cc
+          consumer/consumer_records.cc consumer/member_reconciler.cc
+          streams/streams_group.cc streams/streams_group_checks.cc streams/streams_records.cc
+          streams/streams_topology.cc streams/task_assignor.cc streams/task_reconciler.cc
+  DEPS garam_common garam_kafka garam_topic_regex absl::flat_hash_map absl::function_ref absl::hash absl::span)

@@ -10,28 +10,29 @@
 namespace garam {
 namespace {
 
-absl::Status CheckName(std::string_view what, std::string_view name) {
+absl::Status CheckName(std::string_view field, std::string_view name) {
   if (!std::all_of(name.begin(), name.end(), absl::ascii_isspace)) return absl::OkStatus();
-  return InvalidRequest(absl::StrCat(std::string(what), " can't be empty."));
+  return InvalidRequest(absl::StrCat(std::string(field), " can't be empty."));
 }
 
 }  // namespace
 
 absl::Status CheckMemberId(std::string_view member_id) { return CheckName("MemberId", member_id); }
 
-absl::Status CheckNames(std::string_view group, const std::optional<std::string>& instance_id,
-                        const std::optional<std::string>& rack) {
+absl::Status CheckHeartbeatIds(std::string_view group,
+                               const std::optional<std::string>& instance_id,
+                               const std::optional<std::string>& rack) {
   RETURN_IF_ERROR(CheckName("GroupId", group));
   if (instance_id) RETURN_IF_ERROR(CheckName("InstanceId", *instance_id));
   if (rack) RETURN_IF_ERROR(CheckName("RackId", *rack));
   return absl::OkStatus();
 }
 
-absl::Status CheckStatic(const StaticMembers& members, const std::string& member,
-                         const std::string& instance) {
-  const auto holder = members.find(instance);
-  if (holder == members.end()) return UnknownMember();
-  return holder->second == member ? absl::OkStatus() : InstanceFenced();
+absl::Status CheckStaticMember(const StaticMembers& members, const std::string& member,
+                               const std::string& instance) {
+  const auto owner = members.find(instance);
+  if (owner == members.end()) return UnknownMember();
+  return owner->second == member ? absl::OkStatus() : InstanceFenced();
 }
 
 }  // namespace garam

@@ -1,7 +1,8 @@
-// A group whose members the broker gives their work: consumers (consumer_group.h), or the threads
-// of a Kafka Streams application (streams_group.h). What the coordinator does with both.
+// The coordinator's interface to a group in which the broker computes the assignment: a consumer
+// group (consumer_group.h) or a streams group (streams_group.h). The logic that they share is in
+// assigned_group_base.h.
 //
-// Threads: its owner's.
+// Threads: the owner's.
 #pragma once
 
 #include <cstddef>
@@ -20,28 +21,18 @@
 
 namespace garam {
 
-// What a heartbeat may leave out, but not leave blank. kInvalidRequest.
-absl::Status CheckNames(std::string_view group, const std::optional<std::string>& instance_id,
-                        const std::optional<std::string>& rack);
+// Checks that the group id, and the instance id and rack if present, are not blank.
+// kInvalidRequest.
+absl::Status CheckHeartbeatIds(std::string_view group,
+                               const std::optional<std::string>& instance_id,
+                               const std::optional<std::string>& rack);
 absl::Status CheckMemberId(std::string_view member_id);
 
-// By instance id, which members are static. Whether `member` is the one that it says.
-// kUnknownMemberId, kFencedInstanceId.
+// The member id of each static member, by instance id.
 using StaticMembers = std::map<std::string, std::string>;
-absl::Status CheckStatic(const StaticMembers& members, const std::string& member,
-                         const std::string& instance);
-
-// Gives the place of a member, and its target, to `id`.
-template <class State>
-auto& MoveMember(State& state, const std::string& old_id, const std::string& id) {
-  auto place = state.members.extract(old_id);
-  place.key() = id;
-  if (auto target = state.target.extract(old_id); !target.empty()) {
-    target.key() = id;
-    state.target.insert(std::move(target));
-  }
-  return state.members.insert(std::move(place)).position->second;
-}
+// Checks that `instance` belongs to `member`. kUnknownMemberId, kFencedInstanceId.
+absl::Status CheckStaticMember(const StaticMembers& members, const std::string& member,
+                               const std::string& instance);
 
 class AssignedGroup {
  public:
@@ -53,28 +44,28 @@ class AssignedGroup {
   AssignedGroup(const AssignedGroup&) = delete;
   AssignedGroup& operator=(const AssignedGroup&) = delete;
 
-  // "consumer" or "streams": its type, and the type of its protocol.
+  // "consumer" or "streams": both the group type and the protocol type.
   virtual std::string_view type() const = 0;
   virtual size_t size() const = 0;
   virtual int32_t epoch() const = 0;
   virtual std::string_view StateName() const = 0;
   virtual bool SubscribesTo(const std::string& topic) const = 0;
 
-  // Whether it is a member that has an epoch, not a generation.
-  virtual bool HasEpoch(const std::string& member) const = 0;
-  // Whether the member may commit these offsets (KIP-1251: of an older epoch, what it has had
-  // since). kUnknownMemberId, kStaleMemberEpoch.
+  // Whether `member` exists and has a member epoch. A classic member has a generation instead.
+  virtual bool UsesMemberEpoch(const std::string& member) const = 0;
+  // Checks that the member may commit these offsets. With an older epoch, it may commit only for
+  // partitions that it has owned since that epoch (KIP-1251). kUnknownMemberId, kStaleMemberEpoch.
   virtual absl::Status CheckCommit(const std::string& member, int32_t epoch,
                                    Offsets offsets) const = 0;
-  // The same for reading them.
+  // Checks that the member may fetch offsets: `epoch` must be its current one. The same errors.
   virtual absl::Status CheckFetch(const std::string& member, int32_t epoch) const = 0;
 
-  // Members that are silent, or do not give up what they are to, are members no more.
+  // Fences the members whose session or rebalance timeout has expired.
   virtual void Tick(Moment now, Records& records) = 0;
-  // Not later than anything is due.
+  // The time of the next Tick. It may be earlier than necessary, but never later.
   virtual std::optional<MonoTime> NextDeadline() const = 0;
 
-  // Everything that is kept of the group, its offsets apart, goes.
+  // Adds tombstones for all records of the group except its offsets.
   virtual void AddTombstones(Records& records) const = 0;
 
   bool empty() const { return size() == 0; }

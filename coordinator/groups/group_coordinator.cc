@@ -5,6 +5,7 @@
 #include <type_traits>
 
 #include "absl/strings/str_cat.h"
+#include "common/check.h"
 #include "common/status.h"
 #include "common/utf8_prefix.h"
 #include "common/uuid.h"
@@ -140,15 +141,14 @@ ClassicGroup::Env GroupCoordinator::EnvOf(const std::string& group) {
 void GroupCoordinator::Append(std::vector<GroupRecord> records, StatusDone done,
                               const std::optional<ProducerIdentity>& producer,
                               const TransactionPermit& permit) {
-  StatusDone finish = [this, weak = std::weak_ptr<bool>(alive_), leadership = leadership_,
-                       done = std::move(done)](absl::Status status) mutable {
-    if (weak.expired()) return;
-    if (!leads_ || leadership != leadership_) status = NotCoordinator();
-    if (ErrcOf(status) == Errc::kRecordTooLarge) {
-      status = MakeError(Errc::kGroupFull, "the group is too large to be stored");
-    }
-    std::move(done)(std::move(status));
-  };
+  StatusDone finish = lifetime_.Guard(
+      [this, leadership = leadership_, done = std::move(done)](absl::Status status) mutable {
+        if (!leads_ || leadership != leadership_) status = NotCoordinator();
+        if (ErrcOf(status) == Errc::kRecordTooLarge) {
+          status = MakeError(Errc::kGroupFull, "the group is too large to be stored");
+        }
+        std::move(done)(std::move(status));
+      });
   if (producer)
     return env_.append_pending(std::move(records), *producer, permit, std::move(finish));
   env_.append(std::move(records), std::move(finish));
@@ -217,6 +217,7 @@ void GroupCoordinator::Settle(const std::string& group, Cause cause) {
                     !entry.reloading && entry.last_append == nullptr;
   if (vain && store_.Find(group) == nullptr) return Erase(group);
   const size_t bytes = entry.classic ? entry.classic->bytes() : 0;
+  GARAM_CHECK(live_bytes_ >= entry.bytes);
   live_bytes_ = live_bytes_ - std::exchange(entry.bytes, bytes) + bytes;
   Charge();
   std::optional<MonoTime> next;
@@ -234,6 +235,7 @@ void GroupCoordinator::Erase(const std::string& group) {
   const auto found = groups_.find(group);
   if (found == groups_.end()) return;
   if (found->second->deadline) deadlines_.erase({*found->second->deadline, group});
+  GARAM_CHECK(live_bytes_ >= found->second->bytes);
   live_bytes_ -= found->second->bytes;
   groups_.erase(found);
   Charge();
@@ -284,8 +286,9 @@ std::string GroupCoordinator::FreshMemberId(const JoinRequest& request) {
 // For one group more.
 absl::Status GroupCoordinator::CheckRoom() const {
   if (groups_.size() < env_.limits.groups_max) return absl::OkStatus();
-  return MakeError(Errc::kGroupFull,
-                   "the broker keeps no more groups: delete some, or raise garam.groups.max");
+  return MakeError(
+      Errc::kGroupFull,
+      "the limit on the number of groups is reached: delete groups, or raise garam.groups.max");
 }
 
 absl::Status GroupCoordinator::CheckJoin(const JoinRequest& request) const {
@@ -360,7 +363,7 @@ absl::Status GroupCoordinator::CheckFirstCommit(const std::string& group,
                                                 const OffsetCommit& commit) const {
   if (commit.generation < 0) return CheckRoom();
   if (commit.knows_epochs) return NoSuchGroup(group);
-  return MakeError(Errc::kIllegalGeneration, "the group is gone: join again");
+  return MakeError(Errc::kIllegalGeneration, "the group does not exist: rejoin");
 }
 
 absl::Status GroupCoordinator::CheckSize(const std::string& group,
@@ -372,7 +375,7 @@ absl::Status GroupCoordinator::CheckSize(const std::string& group,
   size_t more = 0;
   for (const auto& [partition, offset] : commit.offsets) {
     const size_t bytes =
-        kGroupRowBytes + group.size() + partition.first.size() + offset.metadata.size();
+        kGroupEntryBytes + group.size() + partition.first.size() + offset.metadata.size();
     all += bytes;
     const auto known = kept.find(partition);
     const size_t had =
@@ -381,7 +384,7 @@ absl::Status GroupCoordinator::CheckSize(const std::string& group,
   }
   if (all > env_.limits.group_bytes_max) {
     return MakeError(Errc::kOffsetMetadataTooLarge,
-                     "too many partitions, or too much metadata, for one commit: commit in parts");
+                     "the commit has too many partitions or too much metadata: split it");
   }
   return CheckGroupMemory(env_.memory, more, /*newcomer=*/stored == nullptr);
 }
@@ -406,9 +409,7 @@ void GroupCoordinator::CommitOffsets(const std::string& group, OffsetCommit comm
     }
     // An append that has timed out may still commit, and create the group then.
     if (!status.ok() && leads_ && store_.Find(group) == nullptr) {
-      env_.drain([this, weak = std::weak_ptr<bool>(alive_), group](const absl::Status&) {
-        if (!weak.expired()) Settle(group);
-      });
+      env_.drain(lifetime_.Guard([this, group](const absl::Status&) { Settle(group); }));
     }
     std::move(done)(std::move(status));
   };

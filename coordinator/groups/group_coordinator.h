@@ -22,6 +22,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "common/executor.h"
 #include "common/hosted_coordinator.h"
+#include "common/lifetime.h"
 #include "common/memory_budget.h"
 #include "common/random.h"
 #include "common/transaction_permit.h"
@@ -100,7 +101,7 @@ class GroupCoordinator final : public HostedCoordinator {
   absl::StatusOr<ConsumerGroupDescription> DescribeConsumers(const std::string& group) const;
 
   // The same for streams groups; as StreamsGroup::Heartbeat.
-  using StreamsDone = absl::AnyInvocable<void(absl::StatusOr<StreamsAnswer>) &&>;
+  using StreamsDone = absl::AnyInvocable<void(absl::StatusOr<StreamsHeartbeatResult>) &&>;
   void Heartbeat(const std::string& group, const StreamsHeartbeat& request, StreamsDone done);
   absl::StatusOr<StreamsGroupDescription> DescribeStreams(const std::string& group) const;
 
@@ -251,7 +252,7 @@ class GroupCoordinator final : public HostedCoordinator {
   std::vector<Task> replies_;
   size_t live_bytes_ = 0;  // Of classic groups, beside what is stored.
   MemoryBudget::Charge charge_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 template <class Answer, class Done>

@@ -172,9 +172,8 @@ void GroupCoordinator::AppendOf(const std::string& group, Group& entry,
 void GroupCoordinator::Reload(const std::string& group) {
   if (std::exchange(groups_.at(group)->reloading, true)) return;
   Settle(group);
-  env_.drain([this, weak = std::weak_ptr<bool>(alive_), group,
-              leadership = leadership_](const absl::Status&) {
-    if (weak.expired() || !leads_ || leadership != leadership_) return;
+  env_.drain(lifetime_.Guard([this, group, leadership = leadership_](const absl::Status&) {
+    if (!leads_ || leadership != leadership_) return;
     const auto found = groups_.find(group);
     if (found != groups_.end() && found->second->classic) {
       found->second->classic->Fail(Reading());
@@ -182,7 +181,7 @@ void GroupCoordinator::Reload(const std::string& group) {
     Erase(group);
     Settle(group);
     RunReplies();
-  });
+  }));
 }
 
 absl::StatusOr<ConsumerGroupDescription> GroupCoordinator::DescribeConsumers(
@@ -206,7 +205,7 @@ absl::Status GroupCoordinator::CheckCommit(Group& entry, const OffsetCommit& com
                                       commit.producer.has_value());
   }
   const AssignedGroup& assigned = *entry.assigned();
-  if (!commit.producer && !commit.knows_epochs && assigned.HasEpoch(commit.member.id)) {
+  if (!commit.producer && !commit.knows_epochs && assigned.UsesMemberEpoch(commit.member.id)) {
     return MakeError(Errc::kUnsupportedVersion,
                      absl::StrCat("OffsetCommit version 9 or above must be used by members using "
                                   "the ",

@@ -1,4 +1,4 @@
-// What the coordinator does for streams groups.
+// GroupCoordinator's handling of streams groups.
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,7 +9,7 @@
 namespace garam {
 namespace {
 
-absl::Status NotOfStreams(const std::string& group) {
+absl::Status NotAStreamsGroup(const std::string& group) {
   return MakeError(Errc::kGroupNotFound, absl::StrCat("Group ", group, " is not a streams group."));
 }
 
@@ -25,31 +25,31 @@ void GroupCoordinator::Heartbeat(const std::string& group, const StreamsHeartbea
                                  StreamsDone done) {
   const absl::StatusOr<Group*> found = Find(group);
   if (!found.ok()) return std::move(done)(found.status());
-  // Nothing comes of a heartbeat that fails: not a new group either.
-  std::unique_ptr<StreamsGroup> fresh;
+  // A heartbeat that fails must not create a group, so a new group is installed only afterwards.
+  std::unique_ptr<StreamsGroup> created;
   if (*found == nullptr || !(*found)->streams) {
-    const bool may_begin = *found == nullptr || (*found)->empty();
-    if (!may_begin) return std::move(done)(NotOfStreams(group));
+    const bool may_create = *found == nullptr || (*found)->empty();
+    if (!may_create) return std::move(done)(NotAStreamsGroup(group));
     if (request.epoch != kJoinEpoch) return std::move(done)(NoSuchGroup(group));
     if (*found == nullptr) {
       if (absl::Status status = CheckRoom(); !status.ok()) return std::move(done)(status);
     }
-    fresh = std::make_unique<StreamsGroup>(StreamsEnvOf(group));
+    created = std::make_unique<StreamsGroup>(StreamsEnvOf(group));
   }
-  StreamsGroup& streams = fresh ? *fresh : *(*found)->streams;
+  StreamsGroup& streams = created ? *created : *(*found)->streams;
   std::vector<GroupRecord> records;
-  absl::StatusOr<StreamsAnswer> answer = streams.Heartbeat(request, env_.now(), records);
-  if (!answer.ok()) return std::move(done)(answer.status());
-  Group& entry = fresh ? Vacate(group, records) : **found;
-  if (fresh) entry.streams = std::move(fresh);
-  AnswerAfter(group, entry, std::move(records), *std::move(answer), std::move(done));
+  absl::StatusOr<StreamsHeartbeatResult> result = streams.Heartbeat(request, env_.now(), records);
+  if (!result.ok()) return std::move(done)(result.status());
+  Group& entry = created ? Vacate(group, records) : **found;
+  if (created) entry.streams = std::move(created);
+  AnswerAfter(group, entry, std::move(records), *std::move(result), std::move(done));
 }
 
 absl::StatusOr<StreamsGroupDescription> GroupCoordinator::DescribeStreams(
     const std::string& group) const {
   ASSIGN_OR_RETURN(const Group* const found, FindNamed(group));
   if (found == nullptr) return NoSuchGroup(group);
-  if (!found->streams) return NotOfStreams(group);
+  if (!found->streams) return NotAStreamsGroup(group);
   return found->streams->Describe();
 }
 

@@ -10,7 +10,8 @@
 namespace garam {
 
 inline absl::Status NotCoordinator() {
-  return MakeError(Errc::kNotCoordinator, "another broker coordinates this group: look it up anew");
+  return MakeError(Errc::kNotCoordinator,
+                   "this broker is not the group's coordinator: find it again");
 }
 
 inline absl::Status NoSuchGroup(const std::string& group) {
@@ -18,24 +19,24 @@ inline absl::Status NoSuchGroup(const std::string& group) {
 }
 
 inline absl::Status Reading() {
-  return MakeError(Errc::kCoordinatorLoading, "the group is being read again: try again");
+  return MakeError(Errc::kCoordinatorLoading, "the group is being reloaded: try again");
 }
 
 inline absl::Status UnknownMember() {
-  return MakeError(Errc::kUnknownMemberId, "the group has no such member: join anew");
+  return MakeError(Errc::kUnknownMemberId, "the group has no such member: rejoin");
 }
 
 inline absl::Status GenerationIsOver() {
-  return MakeError(Errc::kIllegalGeneration, "the generation is over: join again");
+  return MakeError(Errc::kIllegalGeneration, "the generation is not current: rejoin");
 }
 
 inline absl::Status Rebalancing() {
-  return MakeError(Errc::kRebalanceInProgress, "the group rebalances: join again");
+  return MakeError(Errc::kRebalanceInProgress, "the group is rebalancing: rejoin");
 }
 
 inline absl::Status ProtocolDiffers() {
   return MakeError(Errc::kInconsistentGroupProtocol,
-                   "the group's members and this one have no protocol in common");
+                   "the member has no protocol in common with the group");
 }
 
 inline absl::Status InstanceFenced() {
@@ -46,12 +47,12 @@ inline absl::Status InstanceFenced() {
 inline absl::Status EpochFenced() {
   return MakeError(
       Errc::kFencedMemberEpoch,
-      "the member is not in this epoch: it must abandon all its partitions and rejoin");
+      "the member epoch is fenced: the member must abandon all its partitions and rejoin");
 }
 
 inline absl::Status EpochIsStale() {
   return MakeError(Errc::kStaleMemberEpoch,
-                   "the member is in another epoch by now: heartbeat, then try again");
+                   "the member epoch is stale: send a heartbeat, then try again");
 }
 
 inline absl::Status InstanceUnreleased() {
@@ -60,7 +61,7 @@ inline absl::Status InstanceUnreleased() {
 }
 
 inline absl::Status TransactionCommits(Errc errc) {
-  return MakeError(errc, "a transaction that is open commits offsets of the group: try again");
+  return MakeError(errc, "an open transaction has pending offsets in the group: try again");
 }
 
 inline absl::Status GroupHasMembers() {

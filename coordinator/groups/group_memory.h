@@ -1,5 +1,4 @@
-// What clients can make the coordinators of one broker keep: bounded for each group, and for all of
-// them together.
+// Estimates and limits the memory that clients can make a broker's group coordinators use.
 //
 // Threads: any; no state.
 #pragma once
@@ -15,9 +14,10 @@
 
 namespace garam {
 
-// Of a row or a member, beside its own text: nodes of maps, and strings that are there twice.
-inline constexpr size_t kGroupRowBytes = 200;
-// Of a task that a member of a streams group has.
+// The overhead of a stored record or a member, in addition to its strings: map nodes and copies of
+// keys.
+inline constexpr size_t kGroupEntryBytes = 200;
+// The memory of one assigned task of a streams group.
 inline constexpr size_t kTaskBytes = 512;
 
 inline size_t BytesOf(const std::vector<ClassicProtocol>& protocols) {
@@ -34,15 +34,15 @@ inline size_t BytesOf(const std::vector<std::string>& names) {
   return bytes;
 }
 
-// Whether there is room for `more` bytes in `memory` (null: always). Newcomers leave some to those
-// that are there, which are not to fail because of them. kGroupFull.
-inline absl::Status CheckGroupMemory(const MemoryBudget* memory, size_t more, bool newcomer) {
-  constexpr size_t kReservedPart = 8;
+// Checks that `more` bytes fit in `memory` (null: no limit). New members and groups may not use the
+// last eighth of the budget, so that they cannot make existing ones fail. kGroupFull.
+inline absl::Status CheckGroupMemory(const MemoryBudget* memory, size_t more, bool is_new) {
+  constexpr size_t kReserveDivisor = 8;
   if (memory == nullptr || more == 0) return absl::OkStatus();
-  const size_t reserved = newcomer ? memory->bytes_max() / kReservedPart : 0;
+  const size_t reserved = is_new ? memory->bytes_max() / kReserveDivisor : 0;
   if (memory->Fits(more + reserved)) return absl::OkStatus();
   return MakeError(Errc::kGroupFull,
-                   "the broker has no more memory for groups: delete some, or raise "
+                   "the broker has no more memory for groups: delete groups, or raise "
                    "garam.memory.budget.bytes");
 }
 

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "absl/hash/hash.h"
+#include "common/check.h"
 #include "common/status.h"
 #include "coordinator/groups/consumer/consumer_records.h"
 #include "coordinator/groups/group_memory.h"
@@ -14,7 +15,7 @@ namespace garam {
 namespace {
 
 size_t StoredBytes(const GroupRecord& record) {
-  return kGroupRowBytes + record.key.size() + (record.value ? record.value->size() : 0);
+  return kGroupEntryBytes + record.key.size() + (record.value ? record.value->size() : 0);
 }
 
 // A task is three numbers in these two records together, and nodes of several maps in memory.
@@ -96,6 +97,7 @@ std::optional<GroupStore::PendingOffset> GroupStore::TakePending(const Row& row,
   if (at == group->second.pending.end()) return taken;
   std::erase_if(at->second, [&](PendingOffset& pending) {
     if (pending.producer_id != producer_id) return false;
+    GARAM_CHECK(bytes_ >= StoredBytes(pending.record));
     bytes_ -= StoredBytes(pending.record);
     taken = std::move(pending);
     return true;
@@ -135,6 +137,7 @@ absl::Status GroupStore::ApplyTo(std::optional<State> Group::*kind, const std::s
 void GroupStore::Count(const GroupRecord& record, const GroupRecordKey& key) {
   const size_t row = absl::HashOf(record.key.view());
   if (const auto before = row_bytes_.find(row); before != row_bytes_.end()) {
+    GARAM_CHECK(bytes_ >= before->second);
     bytes_ -= before->second;
     row_bytes_.erase(before);
   }

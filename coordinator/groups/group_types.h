@@ -27,6 +27,19 @@ inline int32_t MillisOf(Duration time) {
   return static_cast<int32_t>(std::chrono::ceil<Millis>(time).count());
 }
 
+// Special member epochs in the heartbeats of the consumer and streams protocols.
+inline constexpr int32_t kJoinEpoch = 0;
+inline constexpr int32_t kLeaveEpoch = -1;
+inline constexpr int32_t kPauseEpoch = -2;  // A static member leaves and intends to rejoin.
+
+// A member's progress towards its target assignment, with the numbers that Kafka stores for
+// consumer groups. A newer broker may store other numbers.
+enum class MemberState : int8_t {
+  kStable = 0,                // Owns the whole assignment of its epoch.
+  kUnrevokedPartitions = 1,   // Must revoke partitions, and has not acknowledged that yet.
+  kUnreleasedPartitions = 2,  // Waits for partitions that other members have not revoked.
+};
+
 // Of groups of the consumer protocol (KIP-848): there the broker decides, not the client.
 struct ConsumerTimes {
   Duration session_timeout = Millis(45'000);

@@ -5,38 +5,39 @@
 namespace garam {
 namespace {
 
-constexpr size_t kLateAtOnce = 500;
+constexpr size_t kExpiredPerCallMax = 500;
 
 }  // namespace
 
-void MemberTimers::Set(const std::string& member, MemberDuty duty, MonoTime until) {
-  times_[member][static_cast<size_t>(duty)] = until;
-  next_ = std::min(next_, until);
+void MemberTimers::Set(const std::string& member, MemberTimer timer, MonoTime deadline) {
+  deadlines_[member][static_cast<size_t>(timer)] = deadline;
+  next_ = std::min(next_, deadline);
 }
 
-void MemberTimers::SetIfNone(const std::string& member, MemberDuty duty, MonoTime until) {
-  if (!times_[member][static_cast<size_t>(duty)]) Set(member, duty, until);
+void MemberTimers::SetIfUnset(const std::string& member, MemberTimer timer, MonoTime deadline) {
+  if (!deadlines_[member][static_cast<size_t>(timer)]) Set(member, timer, deadline);
 }
 
-void MemberTimers::Clear(const std::string& member, MemberDuty duty) {
-  const auto found = times_.find(member);
-  if (found != times_.end()) found->second[static_cast<size_t>(duty)].reset();
+void MemberTimers::Clear(const std::string& member, MemberTimer timer) {
+  const auto found = deadlines_.find(member);
+  if (found != deadlines_.end()) found->second[static_cast<size_t>(timer)].reset();
 }
 
-std::set<std::string> MemberTimers::Late(MonoTime now) {
-  std::set<std::string> late;
-  if (now < next_) return late;
+std::set<std::string> MemberTimers::Expired(MonoTime now) {
+  std::set<std::string> expired;
+  if (now < next_) return expired;
   next_ = MonoTime::max();
-  for (const auto& [member, times] : times_) {
-    MonoTime first = MonoTime::max();
-    for (const std::optional<MonoTime>& time : times) first = std::min(first, time.value_or(first));
-    if (first <= now && late.size() < kLateAtOnce) {
-      late.insert(member);
+  for (const auto& [member, deadlines] : deadlines_) {
+    MonoTime earliest = MonoTime::max();
+    for (const std::optional<MonoTime>& time : deadlines)
+      earliest = std::min(earliest, time.value_or(earliest));
+    if (earliest <= now && expired.size() < kExpiredPerCallMax) {
+      expired.insert(member);
     } else {
-      next_ = std::min(next_, first);
+      next_ = std::min(next_, earliest);
     }
   }
-  return late;
+  return expired;
 }
 
 std::optional<MonoTime> MemberTimers::next() const {

@@ -1,6 +1,6 @@
-// By when each member of a group has to be heard of, or has to have done what it was told to.
+// The session and rebalance deadlines of a group's members.
 //
-// Pure: time is passed in. Threads: its owner's.
+// Pure: time is passed in. Threads: the owner's.
 #pragma once
 
 #include <array>
@@ -14,33 +14,32 @@
 
 namespace garam {
 
-enum class MemberDuty : size_t {
-  kBeHeard,  // Within its session.
-  kRevoke,   // What it has, and is not to have any more.
-  kJoin,     // Again: a member of the classic protocol.
-  kSync,     // After that.
+enum class MemberTimer : size_t {
+  kSession,     // The member must send a heartbeat.
+  kRevocation,  // The member must acknowledge that it has revoked partitions or tasks.
+  kJoin,        // A classic member must send JoinGroup.
+  kSync,        // A classic member must send SyncGroup.
 };
 
 class MemberTimers {
  public:
-  // Instead of what was set for the same.
-  void Set(const std::string& member, MemberDuty duty, MonoTime until);
-  // Unless something is set for the same.
-  void SetIfNone(const std::string& member, MemberDuty duty, MonoTime until);
-  void Clear(const std::string& member, MemberDuty duty);
-  void Forget(const std::string& member) { times_.erase(member); }
+  // Replaces an earlier deadline of the same member and timer.
+  void Set(const std::string& member, MemberTimer timer, MonoTime deadline);
+  void SetIfUnset(const std::string& member, MemberTimer timer, MonoTime deadline);
+  void Clear(const std::string& member, MemberTimer timer);
+  void Remove(const std::string& member) { deadlines_.erase(member); }
 
-  // Members that are late. Not all of them, where there are many: what is stored of them together
-  // has to fit in a batch, with some 130 bytes for each. The others are late the next time.
-  std::set<std::string> Late(MonoTime now);
-  // Not later than anything is due.
+  // Returns the members that have missed a deadline. Their number is limited, because their
+  // tombstones (about 130 bytes per member) must fit in one batch. Later calls return the rest.
+  std::set<std::string> Expired(MonoTime now);
+  // The time to call Expired again. It may be earlier than necessary, but never later.
   std::optional<MonoTime> next() const;
 
  private:
-  static constexpr size_t kDuties = 4;
-  using Times = std::array<std::optional<MonoTime>, kDuties>;
+  static constexpr size_t kTimerCount = 4;
+  using Deadlines = std::array<std::optional<MonoTime>, kTimerCount>;
 
-  std::map<std::string, Times> times_;
+  std::map<std::string, Deadlines> deadlines_;
   MonoTime next_ = MonoTime::max();
 };
 

@@ -1,5 +1,4 @@
-// AddOffsetsToTxn: the partition of __consumer_offsets where a group's offsets are joins the
-// transaction that commits them.
+// AddOffsetsToTxn: adds the group's partition of __consumer_offsets to the producer's transaction.
 #include "proto/kafka/add_offsets_to_txn.h"
 
 #include <string>
@@ -15,7 +14,7 @@ namespace {
 
 constexpr int16_t kFirstAddOffsetsWithFenced = 2;
 
-void AnswerAddOffsets(Request& request, const absl::Status& status) {
+void RespondToAddOffsets(Request& request, const absl::Status& status) {
   kafka::AddOffsetsToTxnResponse response;
   response.error_code = ToTransactionError(status, request.version() >= kFirstAddOffsetsWithFenced);
   request.Answer(response);
@@ -26,8 +25,8 @@ void AddOffsets(const RequestPtr& request, const std::string& id, const Producer
   const std::shared_ptr<const TopicImage> topic =
       request->broker().image()->FindTopic(kOffsetsTopic);
   if (topic == nullptr) {
-    return AnswerAddOffsets(
-        *request, MakeError(Errc::kCoordinatorNotAvailable, "__consumer_offsets is not there yet"));
+    return RespondToAddOffsets(*request, MakeError(Errc::kCoordinatorNotAvailable,
+                                                   "__consumer_offsets does not exist yet"));
   }
   const int32_t partition = GroupPartition(group, static_cast<int32_t>(topic->partitions.size()));
   CallCoordinator<Nothing>(
@@ -39,7 +38,7 @@ void AddOffsets(const RequestPtr& request, const std::string& id, const Producer
                                   });
       },
       [request](const absl::StatusOr<Nothing>& added) {
-        AnswerAddOffsets(*request, added.status());
+        RespondToAddOffsets(*request, added.status());
       });
 }
 

@@ -1,5 +1,6 @@
-// AddPartitionsToTxn: partitions join a producer's transaction before it writes to them. From
-// version 4 on several transactions at once, and questions whether partitions belong to them.
+// AddPartitionsToTxn: adds partitions to a transaction before the producer writes to them. From
+// version 4, a request can have several transactions, and can just verify that partitions were
+// added.
 #include "proto/kafka/add_partitions_to_txn.h"
 
 #include <algorithm>
@@ -23,14 +24,15 @@ using Joined = std::vector<absl::Status>;
 using TopicResults = std::vector<AddPartitionsToTxnResponse::AddPartitionsToTxnTopicResult>;
 
 constexpr int16_t kFirstAddWithFenced = 2;
-constexpr int16_t kFirstAddOfMany = 4;
+constexpr int16_t kFirstBatchedAdd = 4;
 
-TransactionJoin ToJoin(const AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction& asked) {
+TransactionJoin ToJoin(
+    const AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction& transaction) {
   TransactionJoin join;
-  join.transactional_id = asked.transactional_id;
-  join.producer = {asked.producer_id, asked.producer_epoch};
-  join.verify_only = asked.verify_only;
-  for (const auto& topic : asked.topics) {
+  join.transactional_id = transaction.transactional_id;
+  join.producer = {transaction.producer_id, transaction.producer_epoch};
+  join.verify_only = transaction.verify_only;
+  for (const auto& topic : transaction.topics) {
     for (const int32_t partition : topic.partitions) {
       join.partitions.emplace_back(std::string(topic.name), partition);
     }
@@ -38,7 +40,8 @@ TransactionJoin ToJoin(const AddPartitionsToTxnRequest::AddPartitionsToTxnTransa
   return join;
 }
 
-// Has the codes of `results` follow those of the partitions, which are in the same order.
+// Appends each partition to `results`, grouped by topic, with `code_of(its index)` as the error
+// code.
 template <class CodeOf>
 void FillJoined(const std::vector<TopicPartition>& partitions, CodeOf code_of,
                 TopicResults& results) {
@@ -49,9 +52,10 @@ void FillJoined(const std::vector<TopicPartition>& partitions, CodeOf code_of,
   }
 }
 
-// All join, or none. True: some are not there, and `results` says which.
-bool RefuseUnknown(const MetadataImage& image, const std::vector<TopicPartition>& partitions,
-                   TopicResults& results) {
+// Either all partitions are added, or none. If one does not exist, fills `results` with the errors
+// and returns true.
+bool RejectUnknownPartitions(const MetadataImage& image,
+                             const std::vector<TopicPartition>& partitions, TopicResults& results) {
   const auto known = [&](const TopicPartition& partition) {
     const std::shared_ptr<const TopicImage> topic = image.FindTopic(partition.first);
     return topic != nullptr && topic->Find(partition.second) != nullptr;
@@ -69,10 +73,10 @@ bool RefuseUnknown(const MetadataImage& image, const std::vector<TopicPartition>
 
 void JoinOne(const RequestPtr& request, TransactionJoin join, TopicResults& results,
              PartialResponses& parts) {
-  if (RefuseUnknown(*request->broker().image(), join.partitions, results)) return;
-  // Only brokers ask for many, on behalf of clients of the new generation.
+  if (RejectUnknownPartitions(*request->broker().image(), join.partitions, results)) return;
+  // Only brokers send the batched versions, on behalf of clients that use transaction version 2.
   const int16_t client_version =
-      request->version() < kFirstAddOfMany ? int16_t{0} : kVersionWithNewEpochs;
+      request->version() < kFirstBatchedAdd ? int16_t{0} : kVersionWithNewEpochs;
   const bool knows_fenced = request->version() >= kFirstAddWithFenced;
   const std::string id = join.transactional_id;
   const std::vector<TopicPartition> partitions = join.partitions;
@@ -99,7 +103,7 @@ void HandleAddPartitionsToTxn(RequestPtr request) {
   if (!message.has_value()) return;
   auto response = std::make_shared<AddPartitionsToTxnResponse>();
   PartialResponses parts([request, response] { request->Answer(*response); });
-  if (request->version() < kFirstAddOfMany) {
+  if (request->version() < kFirstBatchedAdd) {
     JoinOne(request,
             ToJoin({message->v3_and_below_transactional_id, message->v3_and_below_producer_id,
                     message->v3_and_below_producer_epoch, false, message->v3_and_below_topics}),

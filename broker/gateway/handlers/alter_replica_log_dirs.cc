@@ -1,5 +1,5 @@
-// AlterReplicaLogDirs: a broker has one data folder, where all its replicas are. Asking for that
-// one changes nothing and succeeds.
+// AlterReplicaLogDirs: a broker has one data directory, which holds all its replicas. A request for
+// that directory succeeds and changes nothing.
 #include "proto/kafka/alter_replica_log_dirs.h"
 
 #include <map>
@@ -17,19 +17,20 @@ using kafka::AlterReplicaLogDirsRequest;
 using kafka::AlterReplicaLogDirsResponse;
 using kafka::ErrorCode;
 
-// Where each partition is wanted: the last folder that names it.
-using WantedFolders = std::map<std::string, std::map<int32_t, std::string>>;
+// The requested directory by topic and partition. If a partition is named twice, the last one
+// counts.
+using RequestedDirs = std::map<std::string, std::map<int32_t, std::string>>;
 
-WantedFolders WantedBy(const AlterReplicaLogDirsRequest& message) {
-  WantedFolders wanted;
+RequestedDirs RequestedDirsOf(const AlterReplicaLogDirsRequest& message) {
+  RequestedDirs requested;
   for (const auto& dir : message.dirs) {
     for (const auto& topic : dir.topics) {
       for (const int32_t partition : topic.partitions) {
-        wanted[std::string(topic.name)][partition] = dir.path;
+        requested[std::string(topic.name)][partition] = dir.path;
       }
     }
   }
-  return wanted;
+  return requested;
 }
 
 // kafka-reassign-partitions waits for a new replica on REPLICA_NOT_AVAILABLE, and on no other code.
@@ -38,18 +39,18 @@ ErrorCode ErrorOfReplica(const absl::Status& found) {
   return code == ErrorCode::kNotLeaderOrFollower ? ErrorCode::kReplicaNotAvailable : code;
 }
 
-void AnswerFor(Request& request, const WantedFolders& wanted,
-               const absl::StatusOr<LogFolder>& folder) {
+void RespondToAlterLogDirs(Request& request, const RequestedDirs& requested,
+                           const absl::StatusOr<LogFolder>& directory) {
   AlterReplicaLogDirsResponse response;
-  for (const auto& [name, partitions] : wanted) {
+  for (const auto& [name, partitions] : requested) {
     auto& topic = response.results.emplace_back();
     topic.topic_name = name;
     for (const auto& [index, path] : partitions) {
       auto& partition = topic.partitions.emplace_back();
       partition.partition_index = index;
-      if (!folder.ok()) {
-        partition.error_code = ToErrorCode(folder.status());
-      } else if (path != folder->path) {
+      if (!directory.ok()) {
+        partition.error_code = ToErrorCode(directory.status());
+      } else if (path != directory->path) {
         partition.error_code = ErrorCode::kLogDirNotFound;
       } else {
         partition.error_code = ErrorOfReplica(request.broker().Find(name, index).status());
@@ -66,8 +67,8 @@ void HandleAlterReplicaLogDirs(RequestPtr request) {
   if (!message.has_value()) return;
   request->broker().DescribeFolder(
       request->services().shard,
-      [request, wanted = WantedBy(*message)](const absl::StatusOr<LogFolder>& folder) {
-        AnswerFor(*request, wanted, folder);
+      [request, requested = RequestedDirsOf(*message)](const absl::StatusOr<LogFolder>& directory) {
+        RespondToAlterLogDirs(*request, requested, directory);
       });
 }
 

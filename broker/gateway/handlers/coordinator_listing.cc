@@ -54,7 +54,7 @@ class CoordinatorListing : public std::enable_shared_from_this<CoordinatorListin
                                            [self = shared_from_this()] { self->ListNext(); });
   }
 
-  // The leader lists the partition. While there is none, each replica reports that.
+  // A partition's leader lists it. While it has no leader, each of its replicas reports an error.
   bool IsListedElsewhere() const {
     const NodeId self = request_->broker().config().node_id;
     const PartitionState state = request_->broker().StateOf(*topic_, next_);
@@ -63,7 +63,7 @@ class CoordinatorListing : public std::enable_shared_from_this<CoordinatorListin
   }
 
   const RequestPtr request_;
-  const std::shared_ptr<const TopicImage> topic_;  // Null: nothing has been coordinated yet.
+  const std::shared_ptr<const TopicImage> topic_;  // Null if the topic does not exist yet.
   const ListPartition list_;
   ListingDone done_;
   int32_t next_ = 0;

@@ -1,4 +1,4 @@
-// CreateAcls: refused one by one, for there is no authorizer that would keep them.
+// CreateAcls: there is no authorizer, so each creation fails with SECURITY_DISABLED.
 #include "proto/kafka/create_acls.h"
 
 #include "broker/gateway/handlers/handlers.h"

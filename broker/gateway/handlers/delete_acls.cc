@@ -1,4 +1,4 @@
-// DeleteAcls: refused filter by filter, for there is no authorizer that would have any.
+// DeleteAcls: there is no authorizer, so each filter fails with SECURITY_DISABLED.
 #include "proto/kafka/delete_acls.h"
 
 #include "broker/gateway/handlers/handlers.h"

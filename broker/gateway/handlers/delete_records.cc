@@ -28,11 +28,12 @@ void DeleteBefore(Request& request, std::string_view topic,
       request.broker().Find(topic, asked.partition_index);
   if (!partition.ok()) return std::move(done)(partition.status());
   if (IsInternalTopic(topic)) {
-    return std::move(done)(MakeError(Errc::kInvalidTopicName, "records of internal topics stay"));
+    return std::move(done)(
+        MakeError(Errc::kInvalidTopicName, "records of internal topics cannot be deleted"));
   }
   if (!(*partition)->config()->cleanup_delete) {
     return std::move(done)(
-        MakeError(Errc::kPolicyViolation, "only topics with cleanup.policy=delete lose records"));
+        MakeError(Errc::kPolicyViolation, "deleting records requires cleanup.policy=delete"));
   }
   CallPartition<absl::StatusOr<Offset>>(
       request.services(), *std::move(partition),

@@ -1,4 +1,4 @@
-// DescribeAcls: there is no authorizer, so nobody has any, and the answer says why.
+// DescribeAcls: there is no authorizer, so the request fails with SECURITY_DISABLED.
 #include "proto/kafka/describe_acls.h"
 
 #include "broker/gateway/handlers/handlers.h"

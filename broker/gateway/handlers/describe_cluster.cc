@@ -20,7 +20,7 @@ void HandleDescribeCluster(RequestPtr request) {
     const bool controllers = message->endpoint_type == kControllerEndpoints;
     response.error_code = controllers ? kafka::ErrorCode::kMismatchedEndpointType
                                       : kafka::ErrorCode::kUnsupportedEndpointType;
-    response.error_message = controllers ? "this is a broker's address, not a controller's"
+    response.error_message = controllers ? "this is a broker endpoint, not a controller endpoint"
                                          : "the endpoint type is neither 1 nor 2";
     return request->Answer(response);
   }

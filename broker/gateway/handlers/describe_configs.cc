@@ -63,7 +63,7 @@ absl::Status CheckOwn(const Broker& broker, const std::string& name, const char*
 Shown ShowTopic(const Broker& broker, const MetadataImage& image, const std::string& name) {
   RETURN_IF_ERROR(CheckTopicName(name));
   const std::shared_ptr<const TopicImage> topic = image.FindTopic(name);
-  if (topic == nullptr) return MakeError(Errc::kUnknownTopic, "no topic of that name");
+  if (topic == nullptr) return MakeError(Errc::kUnknownTopic, "the topic does not exist");
   return ShowTopicConfigs(*topic, image, broker.config());
 }
 
@@ -134,10 +134,10 @@ class DescribeConfigsOperation : public std::enable_shared_from_this<DescribeCon
         bytes_left_(request_->services().memory->answers.bytes_max() / 2) {}
 
   void Start() {
-    WithMemoryForAnswer(request_, message_.resources.size() * kResourceBytes,
-                        [self = shared_from_this()] {
-                          InTurns(self->request_, [self] { return self->DescribeSome(); });
-                        });
+    WithResponseMemory(request_, message_.resources.size() * kResourceBytes,
+                       [self = shared_from_this()] {
+                         RunInChunks(self->request_, [self] { return self->DescribeSome(); });
+                       });
   }
 
  private:
@@ -156,7 +156,7 @@ class DescribeConfigsOperation : public std::enable_shared_from_this<DescribeCon
     if (!seen_.emplace(resource.resource_type, resource.resource_name).second)
       return InvalidRequest("Each resource must appear at most once.");
     if (bytes_left_ == 0) {
-      return InvalidRequest("The answer would be too large: ask for fewer at once.");
+      return InvalidRequest("The response would be too large: request fewer resources.");
     }
     return Show(request_->broker(), *image_, resource);
   }

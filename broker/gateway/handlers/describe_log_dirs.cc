@@ -51,13 +51,13 @@ class LogDirsOperation : public std::enable_shared_from_this<LogDirsOperation> {
         parts_.Expect([self = shared_from_this()](absl::StatusOr<LogFolder> folder) {
           self->folder_ = std::move(folder);
         }));
-    WithMemoryForAnswer(request_, wanted_.size() * kLookBytes,
-                        [self = shared_from_this()] { self->LookAtRest(); });
+    WithResponseMemory(request_, wanted_.size() * kLookBytes,
+                       [self = shared_from_this()] { self->LookAtRest(); });
   }
 
  private:
   void LookAtRest() {
-    InTurns(request_, [self = shared_from_this()] { return self->LookAtSome(); });
+    RunInChunks(request_, [self = shared_from_this()] { return self->LookAtSome(); });
   }
 
   bool LookAtSome() {

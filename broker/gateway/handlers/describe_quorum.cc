@@ -36,7 +36,7 @@ DescribeQuorumResponse Refusal(const DescribeQuorumRequest& message) {
       auto& refused = answer.partitions.emplace_back();
       refused.partition_index = partition.partition_index;
       refused.error_code = kafka::ErrorCode::kUnknownTopicOrPartition;
-      refused.error_message = "Ask for partition 0 of __cluster_metadata, and nothing else.";
+      refused.error_message = "The request must name only partition 0 of __cluster_metadata.";
     }
   }
   return response;

@@ -1,4 +1,4 @@
-// DescribeTransactions: what the coordinator knows of transactional ids.
+// DescribeTransactions: returns the coordinator's state of each transactional id.
 #include "proto/kafka/describe_transactions.h"
 
 #include <memory>
@@ -15,19 +15,19 @@ namespace {
 using kafka::DescribeTransactionsResponse;
 
 void FillTransaction(const absl::StatusOr<TransactionState>& found,
-                     DescribeTransactionsResponse::TransactionState& answer) {
-  answer.error_code = ToErrorCode(found.status());
+                     DescribeTransactionsResponse::TransactionState& described) {
+  described.error_code = ToErrorCode(found.status());
   if (!found.ok()) return;
-  answer.transaction_state = NameOf(found->status);
-  answer.transaction_timeout_ms = found->timeout_ms;
-  answer.transaction_start_time_ms = found->started_ms;
-  answer.producer_id = found->producer.id;
-  answer.producer_epoch = found->producer.epoch;
+  described.transaction_state = NameOf(found->status);
+  described.transaction_timeout_ms = found->timeout_ms;
+  described.transaction_start_time_ms = found->started_ms;
+  described.producer_id = found->producer.id;
+  described.producer_epoch = found->producer.epoch;
   for (const auto& [topic, partition] : found->partitions) {
-    if (answer.topics.empty() || answer.topics.back().topic != topic) {
-      answer.topics.emplace_back().topic = topic;
+    if (described.topics.empty() || described.topics.back().topic != topic) {
+      described.topics.emplace_back().topic = topic;
     }
-    answer.topics.back().partitions.push_back(partition);
+    described.topics.back().partitions.push_back(partition);
   }
 }
 
@@ -41,8 +41,8 @@ void HandleDescribeTransactions(RequestPtr request) {
   response->transaction_states.resize(ids.size());
   PartialResponses parts([request, response] { request->Answer(*response); });
   for (size_t i = 0; i < ids.size(); ++i) {
-    DescribeTransactionsResponse::TransactionState& answer = response->transaction_states[i];
-    answer.transactional_id = ids[i];
+    DescribeTransactionsResponse::TransactionState& described = response->transaction_states[i];
+    described.transactional_id = ids[i];
     CallCoordinator<TransactionState>(
         *request, ids[i],
         [id = ids[i]](const TransactionCoordinator& coordinator, DoneWith<TransactionState> done) {
@@ -50,8 +50,8 @@ void HandleDescribeTransactions(RequestPtr request) {
           if (!state.ok()) return std::move(done)(state.status());
           std::move(done)(**state);
         },
-        parts.Expect([&answer](const absl::StatusOr<TransactionState>& found) {
-          FillTransaction(found, answer);
+        parts.Expect([&described](const absl::StatusOr<TransactionState>& found) {
+          FillTransaction(found, described);
         }));
   }
   parts.AllRequested();

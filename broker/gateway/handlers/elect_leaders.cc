@@ -58,7 +58,7 @@ bool MajorityIsLive(const PartitionImage& partition, const std::set<NodeId>& liv
 // What can be said before anybody is asked.
 void Judge(const Broker& broker, const MetadataImage& image, int8_t type, Wanted& wanted) {
   if (type != kPreferred && type != kUnclean) {
-    return Refuse(wanted, ErrorCode::kInvalidRequest, "there is no election of this type");
+    return Refuse(wanted, ErrorCode::kInvalidRequest, "unknown election type");
   }
   const std::shared_ptr<const TopicImage> topic = image.FindTopic(wanted.topic);
   const PartitionImage* partition = topic == nullptr ? nullptr : topic->Find(wanted.partition);
@@ -74,7 +74,7 @@ void Judge(const Broker& broker, const MetadataImage& image, int8_t type, Wanted
     wanted.pending = MajorityIsLive(*partition, broker.live_brokers());
     if (wanted.pending) return;
     return Refuse(wanted, ErrorCode::kEligibleLeadersNotAvailable,
-                  "a majority of the replicas elects a leader: start the missing brokers");
+                  "an election needs a majority of the replicas: start the missing brokers");
   }
   const NodeId preferred = partition->replicas.front().node;
   if (state.leader == preferred) return Refuse(wanted, ErrorCode::kElectionNotNeeded, "");
@@ -173,7 +173,7 @@ void Ask(const ElectionPtr& election) {
           Refuse(wanted, ToErrorCode(results[i]), std::string(results[i].message()));
         }
         AnswerWhenDone(election, ErrorCode::kRequestTimedOut,
-                       "the preferred replica does not lead in time");
+                       "the preferred replica did not become the leader in time");
       });
 }
 

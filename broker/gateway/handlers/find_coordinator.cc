@@ -42,7 +42,7 @@ absl::StatusOr<const BrokerEndpoint*> Locate(Request& request, const MetadataIma
   }
   const std::shared_ptr<const TopicImage> topic = image.FindTopic(*name);
   const absl::Status not_yet =
-      MakeError(Errc::kCoordinatorNotAvailable, "the coordinator does not stand yet");
+      MakeError(Errc::kCoordinatorNotAvailable, "the coordinator is not available yet");
   if (topic == nullptr) {
     if (name != kTransactionsTopic) return not_yet;
     const absl::Status known = RequireLevel(image, kTransactionsLevel, "transactions");

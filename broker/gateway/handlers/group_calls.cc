@@ -19,12 +19,13 @@ absl::StatusOr<std::shared_ptr<Partition>> FindCoordinatorHere(Broker& broker,
                                                                std::string_view key) {
   const std::shared_ptr<const TopicImage> of = broker.image()->FindTopic(topic);
   if (of == nullptr) {
-    return MakeError(Errc::kCoordinatorNotAvailable, "the coordinators' topic is not there yet");
+    return MakeError(Errc::kCoordinatorNotAvailable,
+                     "the coordinator's internal topic does not exist yet");
   }
   absl::StatusOr<std::shared_ptr<Partition>> partition =
       broker.Find(of->id, GroupPartition(key, static_cast<int32_t>(of->partitions.size())));
   if (partition.ok()) return partition;
-  return MakeError(Errc::kNotCoordinator, "another broker coordinates this: look it up anew");
+  return MakeError(Errc::kNotCoordinator, "this broker is not the coordinator: find it again");
 }
 
 }  // namespace garam

@@ -61,7 +61,7 @@ void CallHosted(Partition& partition, Call& call, DoneWith<T> answer) {
     here = partition.WithTransactions(with);
   }
   if (!here) {
-    std::move(answer)(MakeError(Errc::kNotCoordinator, "this broker coordinates nothing there"));
+    std::move(answer)(MakeError(Errc::kNotCoordinator, "this broker is not the coordinator"));
   }
 }
 

@@ -10,7 +10,7 @@
 namespace garam {
 namespace {
 
-absl::Status ForProducer(const absl::Status& status, JoinMode mode, Errc again) {
+absl::Status ToProducerError(const absl::Status& status, JoinMode mode, Errc retry_error) {
   const Errc errc = ErrcOf(status);
   if (errc == Errc::kProducerFenced) {
     return MakeError(Errc::kInvalidProducerEpoch, std::string(status.message()));
@@ -18,26 +18,26 @@ absl::Status ForProducer(const absl::Status& status, JoinMode mode, Errc again) 
   if (errc == Errc::kTransactionAbortable && mode == JoinMode::kVerify) {
     return MakeError(Errc::kInvalidTxnState, std::string(status.message()));
   }
-  const bool passes = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
-                      absl::IsResourceExhausted(status) || absl::IsCancelled(status);
-  return passes ? MakeError(again, std::string(status.message())) : status;
+  const bool is_transient = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
+                            absl::IsResourceExhausted(status) || absl::IsCancelled(status);
+  return is_transient ? MakeError(retry_error, std::string(status.message())) : status;
 }
 
 struct JoiningTransaction {
   JoinedPartitions permits{};
-  std::vector<size_t> missing{};  // Those to be asked about.
+  std::vector<size_t> missing{};  // The indexes of partitions where the transaction is not open.
 };
 
 }  // namespace
 
-void JoinTransactionOnce(const RequestPtr& request, TransactionJoin join, JoinMode mode, Errc again,
-                         std::vector<JoiningPartition> partitions, MonoTime deadline,
-                         JoinedDone done) {
+void JoinTransactionOnce(const RequestPtr& request, TransactionJoin join, JoinMode mode,
+                         Errc retry_error, std::vector<JoiningPartition> partitions,
+                         MonoTime deadline, JoinedDone done) {
   auto joining = std::make_shared<JoiningTransaction>();
   joining->permits.resize(partitions.size());
   const ProducerIdentity producer = join.producer;
   join.verify_only = mode != JoinMode::kAdd;
-  PartialResponses parts([request, joining, join = std::move(join), mode, again, partitions,
+  PartialResponses parts([request, joining, join = std::move(join), mode, retry_error, partitions,
                           deadline, done = std::move(done)]() mutable {
     if (joining->missing.empty()) return std::move(done)(std::move(joining->permits));
     for (const size_t i : joining->missing) {
@@ -45,12 +45,12 @@ void JoinTransactionOnce(const RequestPtr& request, TransactionJoin join, JoinMo
       join.partitions.emplace_back(partition.topic(), partition.index());
     }
     request->broker().JoinTransaction(std::move(join), deadline, request->services().shard,
-                                      [joining, mode, again, done = std::move(done)](
+                                      [joining, mode, retry_error, done = std::move(done)](
                                           const std::vector<absl::Status>& statuses) mutable {
                                         for (size_t i = 0; i < joining->missing.size(); ++i) {
                                           if (statuses[i].ok()) continue;
                                           joining->permits[joining->missing[i]] =
-                                              ForProducer(statuses[i], mode, again);
+                                              ToProducerError(statuses[i], mode, retry_error);
                                         }
                                         std::move(done)(std::move(joining->permits));
                                       });
@@ -59,8 +59,8 @@ void JoinTransactionOnce(const RequestPtr& request, TransactionJoin join, JoinMo
     CallPartition<TransactionPermit>(
         request->services(), partitions[i].partition,
         [producer, sequence = partitions[i].base_sequence](
-            Partition& at, absl::AnyInvocable<void(TransactionPermit) &&> answer) {
-          std::move(answer)(at.EnterTransaction(producer, sequence));
+            Partition& partition, absl::AnyInvocable<void(TransactionPermit) &&> respond) {
+          std::move(respond)(partition.EnterTransaction(producer, sequence));
         },
         parts.Expect([joining, i, mode](TransactionPermit permit) {
           if (!permit.open()) joining->missing.push_back(i);

@@ -1,5 +1,5 @@
-// Whoever writes to a partition in a transaction has it belong to the transaction first (KIP-890),
-// or no marker would ever end the transaction there.
+// Ensures that a partition belongs to a transaction before a transactional write to it (KIP-890).
+// Otherwise no marker would ever end the transaction in that partition.
 //
 // Threads: the request's shard.
 #pragma once
@@ -17,14 +17,14 @@
 
 namespace garam {
 
-// What a request's version knows of KIP-890.
+// The parts of KIP-890 that a request's version supports.
 enum class JoinMode {
-  kVerify,           // The client has added its partitions before.
-  kVerifyAbortable,  // The same, and it knows TRANSACTION_ABORTABLE.
+  kVerify,           // The client has already added its partitions.
+  kVerifyAbortable,  // The same, and the client understands TRANSACTION_ABORTABLE.
   kAdd,              // The write itself adds them.
 };
 
-// For a request whose versions learned of these one after the other.
+// The mode of a request's `version`, given the first version of its API that has each feature.
 inline JoinMode JoinModeOf(int16_t version, int16_t first_that_knows_abortable,
                            int16_t first_that_adds) {
   if (version >= first_that_adds) return JoinMode::kAdd;
@@ -34,18 +34,19 @@ inline JoinMode JoinModeOf(int16_t version, int16_t first_that_knows_abortable,
 // A partition that a request writes to.
 struct JoiningPartition {
   std::shared_ptr<Partition> partition;
-  int32_t base_sequence = -1;  // Of the request's batch; offsets have none.
+  int32_t base_sequence = -1;  // Of the request's batch; -1 for an offset commit.
 };
 
 using JoinedPartitions = std::vector<absl::StatusOr<TransactionPermit>>;
 using JoinedDone = absl::AnyInvocable<void(JoinedPartitions) &&>;
 
-// Asks the transaction's coordinator about those of `partitions`, which are on this broker, that
-// the producer has not written to in this transaction. For each the permit to write with, or the
-// error as the client is to hear it; `again` where the coordinator does not come to answer. `join`
-// is without partitions. `done` is called at once where nobody has to be asked.
-void JoinTransactionOnce(const RequestPtr& request, TransactionJoin join, JoinMode mode, Errc again,
-                         std::vector<JoiningPartition> partitions, MonoTime deadline,
-                         JoinedDone done);
+// Asks the transaction coordinator to verify or add those of the local `partitions` that the
+// producer has not yet written to in this transaction. `done` gets, for each partition, a write
+// permit or the error for the client. That error is `retry_error` if the coordinator is unavailable
+// or does not respond in time. `join.partitions` must be empty. If the transaction is open in all
+// partitions, the coordinator is not asked.
+void JoinTransactionOnce(const RequestPtr& request, TransactionJoin join, JoinMode mode,
+                         Errc retry_error, std::vector<JoiningPartition> partitions,
+                         MonoTime deadline, JoinedDone done);
 
 }  // namespace garam

@@ -1,5 +1,5 @@
-// Answers that may be large, or take long to make: they wait for memory first, and are made in
-// pieces, so that the shard serves others in between.
+// Helpers for responses that are large or slow to build. Such a response reserves its memory first,
+// and is built in chunks so that the shard can serve other requests in between.
 #pragma once
 
 #include <algorithm>
@@ -10,35 +10,36 @@
 
 namespace garam {
 
-// Runs `make` once about `bytes` for the answer are charged: at once where that is little.
-template <class Make>
-void WithMemoryForAnswer(const RequestPtr& request, size_t bytes, Make make) {
-  constexpr size_t kLittle = 64 << 10;
-  if (bytes <= kLittle) return make();
+// Calls `build` once `bytes`, the estimated size of the response, are charged to the response
+// memory. A small response is built immediately, without a charge.
+template <class Build>
+void WithResponseMemory(const RequestPtr& request, size_t bytes, Build build) {
+  constexpr size_t kUnchargedBytesMax = 64 << 10;
+  if (bytes <= kUnchargedBytesMax) return build();
   ShardServices& services = request->services();
-  MemoryBudget& answers = services.memory->answers;
-  bytes = std::min(bytes, answers.bytes_max() / 4);  // More may never be free at once.
+  MemoryBudget& budget = services.memory->answers;
+  bytes = std::min(bytes, budget.bytes_max() / 4);  // A larger charge might never fit.
   MemoryBudget::Charge charge;
-  if (answers.TryCharge(bytes, charge)) {
+  if (budget.TryCharge(bytes, charge)) {
     request->HoldForAnswer(std::move(charge));
-    return make();
+    return build();
   }
-  answers.WhenFits(bytes, services.executor(),
-                   [request, make = std::move(make)](MemoryBudget::Charge granted) mutable {
-                     request->HoldForAnswer(std::move(granted));
-                     make();
-                   });
+  budget.WhenFits(bytes, services.executor(),
+                  [request, build = std::move(build)](MemoryBudget::Charge granted) mutable {
+                    request->HoldForAnswer(std::move(granted));
+                    build();
+                  });
 }
 
-// Calls `some`, which does a little each time, until it says that nothing is left; once a turn of
-// the shard. Stops when the client has gone.
-template <class Some>
-void InTurns(RequestPtr request, Some some) {
-  if (request->finished() || !some()) return;
+// Calls `step` once per iteration of the event loop, until it returns false or the client
+// disconnects.
+template <class Step>
+void RunInChunks(RequestPtr request, Step step) {
+  if (request->finished() || !step()) return;
   Executor& executor = request->services().executor();
-  executor.Post([request = std::move(request), some = std::move(some)]() mutable {
+  executor.Post([request = std::move(request), step = std::move(step)]() mutable {
     request->StartClock();
-    InTurns(request, std::move(some));
+    RunInChunks(request, std::move(step));
     request->StopClock();
   });
 }

@@ -58,8 +58,8 @@ void Look(Lookup lookup, DoneWith<FoundOffset> done) {
   const int64_t time = lookup.asked.timestamp;
   const std::optional<SpecialOffset> special = SpecialFor(time, request.version());
   if (time < 0 && !special.has_value()) {
-    return std::move(done)(
-        MakeError(Errc::kUnsupportedVersion, "this version does not have that special time"));
+    return std::move(done)(MakeError(Errc::kUnsupportedVersion,
+                                     "this request version does not support the timestamp"));
   }
   absl::StatusOr<std::shared_ptr<Partition>> partition =
       request.broker().Find(lookup.topic, lookup.asked.partition_index);
@@ -119,7 +119,7 @@ void HandleListOffsets(RequestPtr request) {
         [answer = each.answer, version = request->version()](
             const absl::StatusOr<FoundOffset>& found) { Fill(found, version, *answer); });
     if (each.repeated) {
-      std::move(done)(MakeError(Errc::kInvalidRequest, "the partition is asked for twice"));
+      std::move(done)(MakeError(Errc::kInvalidRequest, "duplicate partition in the request"));
     } else {
       Look({request, deadline, isolation, each.topic, *each.asked}, std::move(done));
     }

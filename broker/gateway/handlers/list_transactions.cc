@@ -1,4 +1,4 @@
-// ListTransactions: the transactional ids that this broker coordinates, and no others.
+// ListTransactions: lists the transactional ids that this broker coordinates.
 #include "proto/kafka/list_transactions.h"
 
 #include <memory>
@@ -19,18 +19,19 @@ namespace {
 
 using TransactionListings = std::vector<kafka::ListTransactionsResponse::TransactionState>;
 
-// In steps of TopicRegex::CostOf, which take some 10 ns each in the worst case. A job yields the
-// pool to other requests after the first; a single match cannot be interrupted.
+// In units of TopicRegex::CostOf, which take about 10 ns each in the worst case. A job yields the
+// pool to other requests after kMatchJobCost. A single match cannot be interrupted, so one that
+// costs more than kMatchCostMax is rejected.
 constexpr size_t kMatchJobCost = 1'000'000;
 constexpr size_t kMatchCostMax = 50'000'000;
 
-// What is asked for, except the pattern; an empty set lets everything through.
+// The request's filters, except the pattern. An empty set matches everything.
 struct TransactionFilter {
   std::set<std::string> states{};
   std::set<int64_t> producers{};
   int64_t started_before_ms = INT64_MAX;
 
-  bool Lets(const TransactionState& state) const {
+  bool Matches(const TransactionState& state) const {
     return (states.empty() || states.contains(std::string(NameOf(state.status)))) &&
            (producers.empty() || producers.contains(state.producer.id)) &&
            state.started_ms < started_before_ms;
@@ -45,20 +46,20 @@ TransactionFilter FilterOf(const kafka::ListTransactionsRequest& message, int64_
   return filter;
 }
 
-absl::StatusOr<TransactionListings> Listed(const TransactionCoordinator& coordinator,
-                                           const TransactionFilter& filter) {
+absl::StatusOr<TransactionListings> ListMatching(const TransactionCoordinator& coordinator,
+                                                 const TransactionFilter& filter) {
   ASSIGN_OR_RETURN(const TransactionCoordinator::States* const states, coordinator.List());
   TransactionListings listed;
   for (const auto& [id, state] : *states) {
-    if (filter.Lets(state)) {
+    if (filter.Matches(state)) {
       listed.push_back({id, state.producer.id, std::string(NameOf(state.status))});
     }
   }
   return listed;
 }
 
-// The client chooses how costly its pattern is, so the pool compiles and matches it. One step runs
-// at a time, on the request's shard or on the pool.
+// The client's pattern can be expensive, so it is compiled and matched on the thread pool. One step
+// runs at a time, on the request's shard or on the pool.
 class ListTransactionsOperation : public std::enable_shared_from_this<ListTransactionsOperation> {
  public:
   ListTransactionsOperation(RequestPtr request, const kafka::ListTransactionsRequest& message)
@@ -73,7 +74,7 @@ class ListTransactionsOperation : public std::enable_shared_from_this<ListTransa
   void Start() {
     if (pattern_.empty()) return List();
     OnPool(&ListTransactionsOperation::Compile,
-           [this](const absl::Status& compiled) { compiled.ok() ? List() : Answer(compiled); });
+           [this](const absl::Status& compiled) { compiled.ok() ? List() : Respond(compiled); });
   }
 
  private:
@@ -83,29 +84,29 @@ class ListTransactionsOperation : public std::enable_shared_from_this<ListTransa
         [this](std::shared_ptr<Partition> partition, ListingDone done) {
           Collect(std::move(partition), std::move(done));
         },
-        [self = shared_from_this()](const absl::Status& status) { self->Answer(status); });
+        [self = shared_from_this()](const absl::Status& status) { self->Respond(status); });
   }
 
   // `done` keeps this operation alive.
   void Collect(std::shared_ptr<Partition> partition, ListingDone done) {
     CallCoordinatorOf<TransactionListings>(
         *request_, std::move(partition),
-        [this](const TransactionCoordinator& coordinator, DoneWith<TransactionListings> answer) {
-          std::move(answer)(Listed(coordinator, filter_));
+        [this](const TransactionCoordinator& coordinator, DoneWith<TransactionListings> respond) {
+          std::move(respond)(ListMatching(coordinator, filter_));
         },
         [this, done = std::move(done)](absl::StatusOr<TransactionListings> found) mutable {
           if (!found.ok()) return std::move(done)(found.status());
           candidates_ = *std::move(found);
           next_ = 0;
-          TakeCandidates(std::move(done));
+          MatchCandidates(std::move(done));
         });
   }
 
-  void TakeCandidates(ListingDone done) {
-    if (!regex_ || next_ == candidates_.size()) return std::move(done)(TakeSome());
-    OnPool(&ListTransactionsOperation::TakeSome,
+  void MatchCandidates(ListingDone done) {
+    if (!regex_ || next_ == candidates_.size()) return std::move(done)(MatchChunk());
+    OnPool(&ListTransactionsOperation::MatchChunk,
            [this, done = std::move(done)](const absl::Status& status) mutable {
-             status.ok() ? TakeCandidates(std::move(done)) : std::move(done)(status);
+             status.ok() ? MatchCandidates(std::move(done)) : std::move(done)(status);
            });
   }
 
@@ -114,9 +115,9 @@ class ListTransactionsOperation : public std::enable_shared_from_this<ListTransa
     return absl::OkStatus();
   }
 
-  // Moves the matching candidates to the response, up to the cost of one job: all without a
-  // pattern.
-  absl::Status TakeSome() {
+  // Moves matching candidates to the response, up to the cost of one job. Without a pattern, moves
+  // all of them.
+  absl::Status MatchChunk() {
     for (size_t spent = 0; next_ < candidates_.size() && spent < kMatchJobCost; ++next_) {
       const std::string& id = candidates_[next_].transactional_id;
       const size_t cost = regex_ ? regex_->CostOf(id) : 0;
@@ -130,7 +131,7 @@ class ListTransactionsOperation : public std::enable_shared_from_this<ListTransa
     return absl::OkStatus();
   }
 
-  // Runs `step` on the pool, and `then` on the request's shard unless the client has gone.
+  // Runs `step` on the pool, and `then` on the request's shard unless the client has disconnected.
   void OnPool(absl::Status (ListTransactionsOperation::*step)(), ListingDone then) {
     ShardServices& services = request_->services();
     services.broker.heavy_pool(services.shard)
@@ -144,7 +145,7 @@ class ListTransactionsOperation : public std::enable_shared_from_this<ListTransa
         });
   }
 
-  void Answer(const absl::Status& status) {
+  void Respond(const absl::Status& status) {
     response_.error_code = ToErrorCode(status);
     if (!status.ok()) response_.transaction_states.clear();
     request_->Answer(response_);
@@ -155,7 +156,7 @@ class ListTransactionsOperation : public std::enable_shared_from_this<ListTransa
   const std::string pattern_;
   std::optional<TopicRegex> regex_;
   TransactionListings candidates_;  // Of one partition.
-  size_t next_ = 0;                 // The first one that has not been matched.
+  size_t next_ = 0;                 // The next candidate to match.
   kafka::ListTransactionsResponse response_;
 };
 

@@ -18,14 +18,14 @@ struct NamedLevel {
   std::string_view name;
   LogLevel level;
 };
-// The first with a level is what that is called.
+// A level that has several names is reported under the first one.
 constexpr std::array kLevels = {
     NamedLevel{"DEBUG", LogLevel::kDebug}, NamedLevel{"ERROR", LogLevel::kError},
     NamedLevel{"FATAL", LogLevel::kOff},   NamedLevel{"INFO", LogLevel::kInfo},
     NamedLevel{"TRACE", LogLevel::kDebug}, NamedLevel{"WARN", LogLevel::kWarn},
 };
 
-LogLevel LevelInForce() {
+LogLevel CurrentLogLevel() {
   for (const LogLevel level :
        {LogLevel::kDebug, LogLevel::kInfo, LogLevel::kWarn, LogLevel::kError}) {
     if (LogEnabled(level)) return level;
@@ -35,7 +35,7 @@ LogLevel LevelInForce() {
 
 const NamedLevel* FindLevel(std::string_view name) {
   const auto found = std::find_if(kLevels.begin(), kLevels.end(),
-                                  [&](const NamedLevel& one) { return one.name == name; });
+                                  [&](const NamedLevel& named) { return named.name == name; });
   return found == kLevels.end() ? nullptr : &*found;
 }
 
@@ -62,10 +62,10 @@ absl::Status CheckEdit(const ConfigEdit& edit) {
 }  // namespace
 
 std::vector<ShownConfig> ShowLoggers() {
-  const auto level =
-      std::find_if(kLevels.begin(), kLevels.end(),
-                   [now = LevelInForce()](const NamedLevel& one) { return one.level == now; });
-  ShownConfig root{.doc = "What is logged: lines of this level and above"};
+  const auto level = std::find_if(
+      kLevels.begin(), kLevels.end(),
+      [current = CurrentLogLevel()](const NamedLevel& named) { return named.level == current; });
+  ShownConfig root{.doc = "The minimum level of the messages that are logged"};
   root.config = {.name = std::string(kRoot),
                  .value = std::string(level->name),
                  .source = ConfigSource::kBrokerLogger};

@@ -1,5 +1,5 @@
-// The levels of loggers as configs of a broker: there is one logger, which Kafka calls root. They
-// are the process's own and gone with it, as in Kafka.
+// The BROKER_LOGGER configuration resource. There is one logger, `root`. As in Kafka, its level is
+// not stored and lasts until the process exits.
 //
 // Threads: any.
 #pragma once
@@ -16,8 +16,8 @@ namespace garam {
 
 std::vector<ShownConfig> ShowLoggers();
 
-// Of the broker called `name`, which must be `self`. kInvalidRequest, kInvalidConfig; then no level
-// has changed.
+// Changes the log level of the broker `name`, which must be `self`. kInvalidRequest and
+// kInvalidConfig leave the level unchanged.
 absl::Status ChangeLoggers(NodeId self, std::string_view name, const std::vector<ConfigEdit>& edits,
                            bool validate_only);
 

@@ -99,8 +99,8 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     }
     size_t partitions = 0;
     for (const auto& topic : topics_) partitions += topic == nullptr ? 0 : topic->partitions.size();
-    WithMemoryForAnswer(request_, partitions * kPartitionBytes, [self = shared_from_this()] {
-      InTurns(self->request_, [self] { return self->DescribeSome(); });
+    WithResponseMemory(request_, partitions * kPartitionBytes, [self = shared_from_this()] {
+      RunInChunks(self->request_, [self] { return self->DescribeSome(); });
     });
   }
 

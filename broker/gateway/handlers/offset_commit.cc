@@ -24,11 +24,11 @@ void HandleOffsetCommit(RequestPtr request) {
   }
   auto offsets = std::make_shared<OffsetsToCommit<kafka::OffsetCommitResponse>>(
       request->broker(), request->version() >= kFirstOffsetCommitWithTopicIds, expire_ms);
-  for (const auto& topic : message->topics) offsets->Take(topic);
-  if (offsets->offsets().empty()) return request->Answer(offsets->Answer(absl::OkStatus()));
+  for (const auto& topic : message->topics) offsets->AddTopic(topic);
+  if (offsets->offsets().empty()) return request->Answer(offsets->BuildResponse(absl::OkStatus()));
   absl::StatusOr<std::shared_ptr<Partition>> partition =
       FindCoordinatorHere(request->broker(), kOffsetsTopic, message->group_id);
-  if (!partition.ok()) return request->Answer(offsets->Answer(partition.status()));
+  if (!partition.ok()) return request->Answer(offsets->BuildResponse(partition.status()));
   GroupCoordinator::OffsetCommit commit;
   commit.member = ToMember(message->member_id, message->group_instance_id);
   commit.generation = message->generation_id_or_member_epoch;

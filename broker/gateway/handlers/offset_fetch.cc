@@ -205,7 +205,7 @@ class OffsetFetchOperation : public std::enable_shared_from_this<OffsetFetchOper
           if (leads.ok()) return self->FetchFrom(std::move(partition), question, std::move(done));
           if (ErrcOf(leads) == Errc::kCoordinatorLoading) return std::move(done)(leads);
           std::move(done)(
-              MakeError(Errc::kNotCoordinator, "another broker may coordinate the group by now"));
+              MakeError(Errc::kNotCoordinator, "the group's coordinator may have changed"));
         });
   }
 

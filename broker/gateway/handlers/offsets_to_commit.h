@@ -1,5 +1,5 @@
-// What OffsetCommit and TxnOffsetCommit have in common: the offsets that a request has for a group,
-// and an answer for each partition.
+// The common part of OffsetCommit and TxnOffsetCommit: validates a request's offsets, and builds
+// the response for each partition.
 //
 // Threads: the request's shard.
 #pragma once
@@ -21,7 +21,8 @@ namespace garam {
 template <class Response>
 class OffsetsToCommit {
  public:
-  // `by_id`: the request has ids of topics, and no names. `expire_ms` as CommittedOffset's.
+  // `by_id`: the request has topic ids instead of names. `expire_ms`: see
+  // CommittedOffset::expire_timestamp_ms.
   OffsetsToCommit(Broker& broker, bool by_id, int64_t expire_ms = -1)
       : image_(broker.image()),
         metadata_length_max_(broker.config().groups.limits.offset_metadata_length_max),
@@ -30,26 +31,26 @@ class OffsetsToCommit {
         by_id_(by_id) {}
 
   template <class Topic>
-  void Take(const Topic& topic) {
+  void AddTopic(const Topic& topic) {
     const std::shared_ptr<const TopicImage> known =
         by_id_ ? image_->FindTopic(topic.topic_id) : image_->FindTopic(std::string(topic.name));
-    auto& answer = response_.topics.emplace_back();
-    answer.name = topic.name;
-    answer.topic_id = topic.topic_id;
+    auto& topic_result = response_.topics.emplace_back();
+    topic_result.name = topic.name;
+    topic_result.topic_id = topic.topic_id;
     for (const auto& partition : topic.partitions) {
-      auto& place = answer.partitions.emplace_back();
-      place.partition_index = partition.partition_index;
+      auto& result = topic_result.partitions.emplace_back();
+      result.partition_index = partition.partition_index;
       const absl::Status status = Check(known.get(), partition);
-      place.error_code = ToErrorCode(status);
+      result.error_code = ToErrorCode(status);
       if (status.ok()) Add(*known, partition);
     }
   }
 
-  // Those that may be committed.
+  // The offsets that passed validation.
   std::vector<std::pair<TopicPartition, CommittedOffset>>& offsets() { return offsets_; }
 
-  // `status` is theirs.
-  Response& Answer(const absl::Status& status) {
+  // Returns the response, with `status` as the result of the offsets that passed validation.
+  Response& BuildResponse(const absl::Status& status) {
     for (auto& topic : response_.topics) {
       for (auto& partition : topic.partitions) {
         if (partition.error_code == kafka::ErrorCode::kNone) {
@@ -70,7 +71,8 @@ class OffsetsToCommit {
       return MakeError(Errc::kUnknownTopic, "there is no such partition");
     }
     if (Utf16Length(partition.committed_metadata.value_or("")) > metadata_length_max_) {
-      return MakeError(Errc::kOffsetMetadataTooLarge, "over offset.metadata.max.bytes");
+      return MakeError(Errc::kOffsetMetadataTooLarge,
+                       "the metadata exceeds offset.metadata.max.bytes");
     }
     return absl::OkStatus();
   }
@@ -96,7 +98,7 @@ class OffsetsToCommit {
   Response response_;
 };
 
-// Has the group's coordinator, in `partition`, keep them, and answers the request.
+// Commits the offsets on the group coordinator of `partition`, and responds to the request.
 template <class Response>
 void CommitOffsets(const RequestPtr& request, std::shared_ptr<Partition> partition,
                    std::string group, GroupCoordinator::OffsetCommit commit,
@@ -112,7 +114,7 @@ void CommitOffsets(const RequestPtr& request, std::shared_ptr<Partition> partiti
                              });
       },
       [request, offsets = std::move(offsets)](const absl::StatusOr<Nothing>& result) {
-        request->Answer(offsets->Answer(result.status()));
+        request->Answer(offsets->BuildResponse(result.status()));
       });
 }
 

@@ -156,7 +156,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
 
   // All of the request, as Kafka does.
   void RefuseWithoutId() {
-    first_error_ = "records of a transaction come with a transactional id";
+    first_error_ = "transactional records require a transactional id";
     for (auto& topic : response_.responses) {
       for (auto& answer : topic.partition_responses) {
         answer.error_code = kafka::ErrorCode::kTransactionalIdAuthorizationFailed;
@@ -183,7 +183,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
         if (places.empty()) join.producer = producer;
         if (producer != join.producer) {
           Fail({topic, i}, MakeError(Errc::kInvalidProducerIdMapping,
-                                     "the batches of a transaction are of several producers"));
+                                     "the transactional batches belong to different producers"));
           continue;
         }
         partitions.push_back({*std::move(partition), batch.base_sequence()});

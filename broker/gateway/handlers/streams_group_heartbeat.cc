@@ -1,6 +1,5 @@
-// StreamsGroupHeartbeat: how the threads of a Kafka Streams application join, stay, learn which
-// tasks they are to work on, and leave. The topics that the application keeps for itself are made
-// here.
+// StreamsGroupHeartbeat: the threads of a Kafka Streams application use it to join a group, receive
+// their tasks and leave. This handler also creates the application's missing internal topics.
 #include "proto/kafka/streams_group_heartbeat.h"
 
 #include <algorithm>
@@ -12,7 +11,7 @@
 #include "broker/gateway/handlers/group_calls.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "common/status.h"
-#include "coordinator/groups/streams/task_rows.h"
+#include "coordinator/groups/streams/task_ids.h"
 #include "coordinator/metadata/cluster_level.h"
 #include "coordinator/metadata/controller.h"
 #include "coordinator/metadata/features.h"
@@ -26,8 +25,7 @@ using RequestedTopic = StreamsGroupHeartbeatRequest::TopicInfo;
 
 constexpr Duration kControllerWait = Millis(5000);
 
-// What Kafka tells of its own settings where nothing is set. No task waits for its state to catch
-// up here, so nothing hangs on them.
+// Kafka's defaults, for the response. Garam assigns no warmup tasks, so it does not use them.
 constexpr int32_t kTaskOffsetIntervalMs = 60'000;
 constexpr int32_t kAcceptableRecoveryLag = 10'000;
 constexpr int16_t kFirstVersionWithLongLag = 1;
@@ -66,7 +64,7 @@ StreamsTopology ToTopology(const StreamsGroupHeartbeatRequest::Topology& from) {
           {group.source_topics, group.source_topic_regex, group.repartition_source_topics});
     }
   }
-  // Members may say them in another order.
+  // Members may list the subtopologies in different orders.
   std::sort(topology.subtopologies.begin(), topology.subtopologies.end(),
             [](const auto& a, const auto& b) { return a.subtopology_id < b.subtopology_id; });
   return topology;
@@ -76,7 +74,7 @@ absl::Status CheckTopicOfApplication(std::string_view name) {
   if (IsInternalTopic(name)) {
     return MakeError(Errc::kStreamsInvalidTopology,
                      absl::StrCat("A topology cannot use ", std::string(name),
-                                  ", which belongs to the brokers."));
+                                  ", which is an internal topic of the brokers."));
   }
   const absl::Status status = CheckTopicName(name);
   if (status.ok()) return absl::OkStatus();
@@ -97,15 +95,16 @@ absl::Status CheckTopicsOf(const StreamsGroupHeartbeatRequest::Topology& topolog
   return absl::OkStatus();
 }
 
-// Each is kept in more memory than it came in.
+// Limits the number of tasks before they are put into sets, which take more memory than the
+// request.
 absl::Status CheckTaskCount(const StreamsGroupHeartbeatRequest& message) {
   size_t tasks = message.task_offsets ? message.task_offsets->size() : 0;
-  for (const auto* const rows : {&message.active_tasks, &message.standby_tasks}) {
-    if (!*rows) continue;
-    for (const auto& row : **rows) tasks += row.partitions.size();
+  for (const auto* const entries : {&message.active_tasks, &message.standby_tasks}) {
+    if (!*entries) continue;
+    for (const auto& entry : **entries) tasks += entry.partitions.size();
   }
   if (tasks <= 2 * kTasksMax) return absl::OkStatus();
-  return InvalidRequest("The member names more tasks than a topology may have.");
+  return InvalidRequest("The heartbeat lists more tasks than a topology may have.");
 }
 
 absl::StatusOr<std::optional<TaskSet>> ToOwned(const StreamsGroupHeartbeatRequest& message) {
@@ -114,9 +113,9 @@ absl::StatusOr<std::optional<TaskSet>> ToOwned(const StreamsGroupHeartbeatReques
     return InvalidRequest("If one task-type is non-null, all must be non-null.");
   }
   if (!message.warmup_tasks->empty()) {
-    return InvalidRequest("This broker gives out no warmup tasks: WarmupTasks must be empty.");
+    return InvalidRequest("This broker does not assign warmup tasks: WarmupTasks must be empty.");
   }
-  return TaskSet{FromRows(*message.active_tasks), FromRows(*message.standby_tasks)};
+  return TaskSet{FromTaskIds(*message.active_tasks), FromTaskIds(*message.standby_tasks)};
 }
 
 absl::StatusOr<StreamsHeartbeat> ToHeartbeat(const Request& request,
@@ -142,13 +141,13 @@ absl::StatusOr<StreamsHeartbeat> ToHeartbeat(const Request& request,
     }
   }
   if (message.task_offsets) {
-    heartbeat.restored.emplace();
+    heartbeat.tasks_on_disk.emplace();
     for (const auto& task : *message.task_offsets) {
-      heartbeat.restored->insert({std::string(task.subtopology_id), task.partition});
+      heartbeat.tasks_on_disk->insert({std::string(task.subtopology_id), task.partition});
     }
   }
   heartbeat.endpoints_epoch = message.endpoint_information_epoch;
-  heartbeat.shuts_down = message.shutdown_application;
+  heartbeat.shutdown_application = message.shutdown_application;
   heartbeat.client_id = request.client_id();
   heartbeat.client_host = request.client_host();
   return heartbeat;
@@ -161,10 +160,10 @@ std::vector<StreamsGroupHeartbeatResponse::TopicPartition> ToPartitions(
   return partitions;
 }
 
-void Fill(StreamsGroupHeartbeatResponse& response, StreamsAnswer answer, int16_t version) {
-  response.member_id = std::move(answer.member_id);
-  response.member_epoch = answer.epoch;
-  response.heartbeat_interval_ms = answer.heartbeat_interval_ms;
+void Fill(StreamsGroupHeartbeatResponse& response, StreamsHeartbeatResult result, int16_t version) {
+  response.member_id = std::move(result.member_id);
+  response.member_epoch = result.epoch;
+  response.heartbeat_interval_ms = result.heartbeat_interval_ms;
   response.task_offset_interval_ms = kTaskOffsetIntervalMs;
   if (version >= kFirstVersionWithLongLag) {
     response.acceptable_recovery_lag = kAcceptableRecoveryLag;
@@ -172,18 +171,18 @@ void Fill(StreamsGroupHeartbeatResponse& response, StreamsAnswer answer, int16_t
     response.acceptable_recovery_lag_legacy = kAcceptableRecoveryLag;
   }
   response.status.emplace();
-  for (StreamsStatus& status : answer.statuses) {
+  for (StreamsStatus& status : result.statuses) {
     response.status->push_back({static_cast<int8_t>(status.code), std::move(status.detail)});
   }
-  if (answer.tasks) {
-    ToRows(answer.tasks->active, response.active_tasks.emplace());
-    ToRows(answer.tasks->standby, response.standby_tasks.emplace());
+  if (result.tasks) {
+    ToTaskIds(result.tasks->active, response.active_tasks.emplace());
+    ToTaskIds(result.tasks->standby, response.standby_tasks.emplace());
     response.warmup_tasks.emplace();
   }
-  response.endpoint_information_epoch = answer.endpoints_epoch;
-  if (!answer.endpoints) return;
+  response.endpoint_information_epoch = result.endpoints_epoch;
+  if (!result.endpoints) return;
   response.partitions_by_user_endpoint.emplace();
-  for (EndpointPartitions& endpoint : *answer.endpoints) {
+  for (EndpointPartitions& endpoint : *result.endpoints) {
     response.partitions_by_user_endpoint->push_back(
         {{std::move(endpoint.endpoint.host), endpoint.endpoint.port},
          ToPartitions(endpoint.active),
@@ -191,13 +190,13 @@ void Fill(StreamsGroupHeartbeatResponse& response, StreamsAnswer answer, int16_t
   }
 }
 
-void RespondToStreamsMember(Request& request, absl::StatusOr<StreamsAnswer> answer) {
+void RespondToStreamsMember(Request& request, absl::StatusOr<StreamsHeartbeatResult> result) {
   StreamsGroupHeartbeatResponse response;
-  if (answer.ok()) {
-    Fill(response, *std::move(answer), request.version());
+  if (result.ok()) {
+    Fill(response, *std::move(result), request.version());
   } else {
-    response.error_code = ToErrorCode(answer.status());
-    response.error_message = std::string(answer.status().message());
+    response.error_code = ToErrorCode(result.status());
+    response.error_message = std::string(result.status().message());
   }
   request.Answer(response);
 }
@@ -214,72 +213,73 @@ std::vector<TopicSpec> ToSpecs(const std::vector<InternalTopic>& topics) {
   return specs;
 }
 
-// Says in the status of missing topics why they cannot be made.
-void AddFailures(const std::vector<absl::StatusOr<CreatedTopic>>& results, StreamsAnswer& answer) {
+// Adds the reasons why topics could not be created to the status about missing internal topics.
+void AddFailures(const std::vector<absl::StatusOr<CreatedTopic>>& results,
+                 StreamsHeartbeatResult& result) {
   std::string failures;
   for (size_t i = 0; i < results.size(); ++i) {
-    // Another member's heartbeat may have been the first.
+    // Another member's heartbeat may have created the topic.
     if (results[i].ok() || ErrcOf(results[i].status()) == Errc::kTopicExists) continue;
-    absl::StrAppend(&failures, failures.empty() ? "" : ", ", answer.missing_topics[i].name, " (",
+    absl::StrAppend(&failures, failures.empty() ? "" : ", ", result.missing_topics[i].name, " (",
                     std::string(results[i].status().message()), ")");
   }
   if (failures.empty()) return;
-  for (StreamsStatus& status : answer.statuses) {
+  for (StreamsStatus& status : result.statuses) {
     if (status.code != StreamsStatusCode::kMissingInternalTopics) continue;
     absl::StrAppend(&status.detail, "; Creation failed: ", failures, ".");
   }
 }
 
-// The member is answered after that: its next heartbeat finds the topics.
-void MakeMissingTopics(const RequestPtr& request, absl::StatusOr<StreamsAnswer> answer) {
-  if (!answer.ok() || answer->missing_topics.empty()) {
-    return RespondToStreamsMember(*request, std::move(answer));
+// Responds only after creating the topics, so that the member's next heartbeat finds them.
+void CreateMissingTopics(const RequestPtr& request, absl::StatusOr<StreamsHeartbeatResult> result) {
+  if (!result.ok() || result->missing_topics.empty()) {
+    return RespondToStreamsMember(*request, std::move(result));
   }
   Broker& broker = request->broker();
-  std::vector<TopicSpec> specs = ToSpecs(answer->missing_topics);
+  std::vector<TopicSpec> specs = ToSpecs(result->missing_topics);
   broker.AskController(CreateTopics{std::move(specs)}, broker.clock().Mono() + kControllerWait,
                        request->services().shard,
-                       [request, answer = *std::move(answer)](
+                       [request, result = *std::move(result)](
                            const std::vector<absl::StatusOr<CreatedTopic>>& results) mutable {
-                         AddFailures(results, answer);
-                         RespondToStreamsMember(*request, std::move(answer));
+                         AddFailures(results, result);
+                         RespondToStreamsMember(*request, std::move(result));
                        });
 }
 
 void SendToCoordinator(const RequestPtr& request, const std::string& group,
                        StreamsHeartbeat heartbeat) {
-  CallCoordinator<StreamsAnswer>(
+  CallCoordinator<StreamsHeartbeatResult>(
       *request, group,
       [group, heartbeat = std::move(heartbeat)](
           GroupCoordinator& groups,
-          absl::AnyInvocable<void(absl::StatusOr<StreamsAnswer>) &&> done) mutable {
+          absl::AnyInvocable<void(absl::StatusOr<StreamsHeartbeatResult>) &&> done) mutable {
         groups.Heartbeat(group, heartbeat, std::move(done));
       },
-      [request](absl::StatusOr<StreamsAnswer> answer) {
-        MakeMissingTopics(request, std::move(answer));
+      [request](absl::StatusOr<StreamsHeartbeatResult> result) {
+        CreateMissingTopics(request, std::move(result));
       });
 }
 
-// The first release cannot read the records of streams groups. So their first use puts their
-// cluster level in force, by confirming `version`, the level of streams.version. While that fails,
-// the request is answered with an error that clients retry.
-void WhenClusterLevelInForce(const RequestPtr& request, int16_t version, Task then) {
+// The first release cannot read the records of streams groups, so their first use raises the
+// cluster level. It does so by setting streams.version to its current value, `version`. If that
+// fails, the response has an error that clients retry.
+void EnsureStreamsClusterLevel(const RequestPtr& request, int16_t version, Task then) {
   Broker& broker = request->broker();
   const std::shared_ptr<const MetadataImage> image = broker.image();
   if (ClusterLevelOf(*image) >= kTransactionsLevel) return std::move(then)();
-  const auto refuse = [request](const absl::Status& why) {
-    RespondToStreamsMember(*request,
-                           MakeError(Errc::kCoordinatorNotAvailable, std::string(why.message())));
+  const auto reject = [request](const absl::Status& reason) {
+    RespondToStreamsMember(
+        *request, MakeError(Errc::kCoordinatorNotAvailable, std::string(reason.message())));
   };
-  const absl::Status understood = RequireLevel(*image, kTransactionsLevel, "streams groups");
-  if (!understood.ok()) return refuse(understood);
+  const absl::Status supported = RequireLevel(*image, kTransactionsLevel, "streams groups");
+  if (!supported.ok()) return reject(supported);
   // As a downgrade, the update cannot enable a feature that an operator has just disabled.
   const FeatureUpdate confirmation{std::string(kStreamsVersionFeature), version,
                                    FeatureUpdateKind::kSafeDowngrade};
   broker.AskController(UpdateFeatures{{confirmation}}, broker.clock().Mono() + kControllerWait,
                        request->services().shard,
-                       [refuse, then = std::move(then)](const absl::Status& status) mutable {
-                         if (!status.ok()) return refuse(status);
+                       [reject, then = std::move(then)](const absl::Status& status) mutable {
+                         if (!status.ok()) return reject(status);
                          std::move(then)();
                        });
 }
@@ -301,11 +301,11 @@ void HandleStreamsGroupHeartbeat(RequestPtr request) {
   if (absl::Status status = CheckHeartbeat(message->group_id, *heartbeat); !status.ok()) {
     return RespondToStreamsMember(*request, std::move(status));
   }
-  WhenClusterLevelInForce(request, version,
-                          [request, group = std::string(message->group_id),
-                           heartbeat = *std::move(heartbeat)]() mutable {
-                            SendToCoordinator(request, group, std::move(heartbeat));
-                          });
+  EnsureStreamsClusterLevel(request, version,
+                            [request, group = std::string(message->group_id),
+                             heartbeat = *std::move(heartbeat)]() mutable {
+                              SendToCoordinator(request, group, std::move(heartbeat));
+                            });
 }
 
 }  // namespace garam

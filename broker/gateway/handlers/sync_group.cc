@@ -50,7 +50,7 @@ void HandleSyncGroup(RequestPtr request) {
       (!message->protocol_type || !message->protocol_name)) {
     SyncAnswer refused;
     refused.status =
-        MakeError(Errc::kInconsistentGroupProtocol, "the request does not say which protocol");
+        MakeError(Errc::kInconsistentGroupProtocol, "the request lacks the protocol type or name");
     return AnswerWith(*request, std::move(refused));
   }
   CallCoordinator<SyncAnswer>(

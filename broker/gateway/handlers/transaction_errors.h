@@ -1,11 +1,11 @@
-// What producers with a transactional id are told.
+// The error codes for transactional producers.
 #pragma once
 
 #include "broker/gateway/error_map.h"
 
 namespace garam {
 
-// PRODUCER_FENCED is as old as KIP-588; older versions of a request have another word for it.
+// KIP-588 introduced PRODUCER_FENCED. Older request versions get INVALID_PRODUCER_EPOCH instead.
 inline kafka::ErrorCode ToTransactionError(const absl::Status& status, bool knows_fenced) {
   const kafka::ErrorCode code = ToErrorCode(status);
   const bool fenced = code == kafka::ErrorCode::kProducerFenced;

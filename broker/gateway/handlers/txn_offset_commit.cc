@@ -1,4 +1,4 @@
-// TxnOffsetCommit: what a group has read up to, once the producer's transaction is committed.
+// TxnOffsetCommit: stores a group's offsets, which become visible when the transaction commits.
 #include "proto/kafka/txn_offset_commit.h"
 
 #include <memory>
@@ -13,7 +13,7 @@ namespace {
 
 constexpr int16_t kFirstTxnOffsetCommitThatKnowsAbortable = 4;
 constexpr int16_t kFirstTxnOffsetCommitThatAdds = 5;
-constexpr int16_t kFirstTxnOffsetCommitWithTopicIds = 6;  // And with errors of member epochs.
+constexpr int16_t kFirstTxnOffsetCommitWithTopicIds = 6;  // Also has the member epoch errors.
 
 }  // namespace
 
@@ -24,15 +24,15 @@ void HandleTxnOffsetCommit(RequestPtr request) {
   Broker& broker = request->broker();
   auto offsets = std::make_shared<OffsetsToCommit<kafka::TxnOffsetCommitResponse>>(
       broker, version >= kFirstTxnOffsetCommitWithTopicIds);
-  for (const auto& topic : message->topics) offsets->Take(topic);
-  if (offsets->offsets().empty()) return request->Answer(offsets->Answer(absl::OkStatus()));
+  for (const auto& topic : message->topics) offsets->AddTopic(topic);
+  if (offsets->offsets().empty()) return request->Answer(offsets->BuildResponse(absl::OkStatus()));
   if (message->group_id.empty()) {
     return request->Answer(
-        offsets->Answer(MakeError(Errc::kInvalidGroupId, "the group id is empty")));
+        offsets->BuildResponse(MakeError(Errc::kInvalidGroupId, "the group id is empty")));
   }
   absl::StatusOr<std::shared_ptr<Partition>> partition =
       FindCoordinatorHere(broker, kOffsetsTopic, message->group_id);
-  if (!partition.ok()) return request->Answer(offsets->Answer(partition.status()));
+  if (!partition.ok()) return request->Answer(offsets->BuildResponse(partition.status()));
   GroupCoordinator::OffsetCommit commit;
   commit.member = ToMember(message->member_id, message->group_instance_id);
   commit.generation = message->generation_id_or_member_epoch;
@@ -46,7 +46,7 @@ void HandleTxnOffsetCommit(RequestPtr request) {
       broker.clock().Mono() + broker.config().groups.commit_timeout,
       [request, at = *partition, group = std::string(message->group_id), commit = std::move(commit),
        offsets](const JoinedPartitions& joined) mutable {
-        if (!joined[0].ok()) return request->Answer(offsets->Answer(joined[0].status()));
+        if (!joined[0].ok()) return request->Answer(offsets->BuildResponse(joined[0].status()));
         commit.permit = *joined[0];
         CommitOffsets(request, std::move(at), std::move(group), std::move(commit),
                       std::move(offsets));

@@ -1,5 +1,5 @@
-// WriteTxnMarkers: ends transactions in partitions that this broker leads. Coordinators here have
-// other means; `kafka-transactions abort` ends one this way that its coordinator has forgotten.
+// WriteTxnMarkers: ends transactions in partitions that this broker leads. Garam's coordinators do
+// not use this API. `kafka-transactions abort` uses it to abort a hanging transaction.
 #include <memory>
 #include <utility>
 
@@ -18,19 +18,19 @@ using kafka::WriteTxnMarkersResponse;
 
 constexpr int8_t kFirstVersionThatRaisesEpochs = 2;  // Of transaction.version.
 
-TransactionMarker MarkerOf(const WriteTxnMarkersRequest::WritableTxnMarker& asked) {
-  return {
-      .producer_id = asked.producer_id,
-      .producer_epoch = asked.producer_epoch,
-      .coordinator_epoch = asked.coordinator_epoch,
-      .result = asked.transaction_result ? TransactionResult::kCommit : TransactionResult::kAbort,
-      .raises_epoch = asked.transaction_version >= kFirstVersionThatRaisesEpochs};
+TransactionMarker MarkerOf(const WriteTxnMarkersRequest::WritableTxnMarker& requested) {
+  return {.producer_id = requested.producer_id,
+          .producer_epoch = requested.producer_epoch,
+          .coordinator_epoch = requested.coordinator_epoch,
+          .result =
+              requested.transaction_result ? TransactionResult::kCommit : TransactionResult::kAbort,
+          .raises_epoch = requested.transaction_version >= kFirstVersionThatRaisesEpochs};
 }
 
 void WriteMarker(Request& request, const TransactionMarker& marker, std::string_view topic,
                  int32_t index, absl::AnyInvocable<void(absl::Status) &&> done) {
   if (marker.producer_id < 0 || marker.producer_epoch < 0) {
-    return std::move(done)(InvalidRequest("a marker names a producer and its epoch"));
+    return std::move(done)(InvalidRequest("a marker must have a producer id and an epoch"));
   }
   absl::StatusOr<std::shared_ptr<Partition>> partition = request.broker().Find(topic, index);
   if (!partition.ok()) return std::move(done)(partition.status());
@@ -50,21 +50,21 @@ void HandleWriteTxnMarkers(RequestPtr request) {
   if (!message.has_value()) return;
   auto response = std::make_shared<WriteTxnMarkersResponse>();
   PartialResponses parts([request, response] { request->Answer(*response); });
-  response->markers.reserve(message->markers.size());  // Answers are written in place.
-  for (const auto& asked : message->markers) {
+  response->markers.reserve(message->markers.size());  // Results are written in place.
+  for (const auto& requested : message->markers) {
     auto& marker = response->markers.emplace_back();
-    marker.producer_id = asked.producer_id;
-    marker.topics.reserve(asked.topics.size());
-    for (const auto& topic : asked.topics) {
-      auto& answers = marker.topics.emplace_back();
-      answers.name = topic.name;
-      answers.partitions.reserve(topic.partition_indexes.size());
+    marker.producer_id = requested.producer_id;
+    marker.topics.reserve(requested.topics.size());
+    for (const auto& topic : requested.topics) {
+      auto& topic_result = marker.topics.emplace_back();
+      topic_result.name = topic.name;
+      topic_result.partitions.reserve(topic.partition_indexes.size());
       for (const int32_t index : topic.partition_indexes) {
-        auto& answer = answers.partitions.emplace_back();
-        answer.partition_index = index;
-        WriteMarker(*request, MarkerOf(asked), topic.name, index,
-                    parts.Expect([&answer](const absl::Status& status) {
-                      answer.error_code = ToErrorCode(status);
+        auto& result = topic_result.partitions.emplace_back();
+        result.partition_index = index;
+        WriteMarker(*request, MarkerOf(requested), topic.name, index,
+                    parts.Expect([&result](const absl::Status& status) {
+                      result.error_code = ToErrorCode(status);
                     }));
       }
     }

@@ -73,7 +73,8 @@ void ClassicGroup::Sync(SyncRequest request, Moment now, SyncDone done) {
   }
   if ((request.protocol_type && *request.protocol_type != protocol_type_) ||
       (request.protocol && request.protocol != protocol_)) {
-    return refuse(MakeError(Errc::kInconsistentGroupProtocol, "the group uses another protocol"));
+    return refuse(
+        MakeError(Errc::kInconsistentGroupProtocol, "the group uses a different protocol"));
   }
   if (state_ == State::kPreparingRebalance) return refuse(Rebalancing());
   if (state_ == State::kEmpty) return refuse(UnknownMember());
@@ -99,10 +100,9 @@ void ClassicGroup::Sync(SyncRequest request, Moment now, SyncDone done) {
     assignments[id] = given == request.assignments.end() ? Bytes() : given->second;
   }
   kafka::GroupMetadataValue record = ToRecord(assignments, now);
-  env_.write(std::move(record), [this, weak = std::weak_ptr<bool>(alive_), generation = generation_,
-                                 assignments = std::move(assignments)](absl::Status status) {
-    if (!weak.expired()) OnStored(generation, assignments, status);
-  });
+  auto on_stored = [this, generation = generation_, assignments = std::move(assignments)](
+                       const absl::Status& status) { OnStored(generation, assignments, status); };
+  env_.write(std::move(record), lifetime_.Guard(std::move(on_stored)));
 }
 
 absl::Status ClassicGroup::CheckAssignments(const std::map<std::string, Bytes>& assignments) const {
@@ -115,9 +115,10 @@ absl::Status ClassicGroup::CheckAssignments(const std::map<std::string, Bytes>& 
 
 absl::Status ClassicGroup::CheckRoom(size_t more, bool newcomer) const {
   if (bytes() + more > env_.limits.group_bytes_max) {
-    return MakeError(Errc::kGroupFull,
-                     absl::StrCat("what the members of the group tell each other is too much: ",
-                                  env_.limits.group_bytes_max, " bytes are kept"));
+    return MakeError(
+        Errc::kGroupFull,
+        absl::StrCat("the group's member metadata and assignments exceed the limit of ",
+                     env_.limits.group_bytes_max, " bytes"));
   }
   return CheckGroupMemory(env_.memory, more, newcomer);
 }
@@ -126,11 +127,11 @@ size_t ClassicGroup::bytes() const {
   if (bytes_) return *bytes_;
   size_t bytes = 0;
   for (const auto& [id, member] : members_) {
-    bytes += kGroupRowBytes + 2 * id.size() + member.client_id.size() + member.client_host.size() +
-             2 * member.instance_id.value_or("").size() + BytesOf(member.protocols) +
-             member.assignment.size();
+    bytes += kGroupEntryBytes + 2 * id.size() + member.client_id.size() +
+             member.client_host.size() + 2 * member.instance_id.value_or("").size() +
+             BytesOf(member.protocols) + member.assignment.size();
   }
-  for (const auto& [id, until] : pending_) bytes += kGroupRowBytes + id.size();
+  for (const auto& [id, until] : pending_) bytes += kGroupEntryBytes + id.size();
   bytes_ = bytes;
   return bytes;
 }

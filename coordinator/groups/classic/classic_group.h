@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "common/executor.h"
+#include "common/lifetime.h"
 #include "common/memory_budget.h"
 #include "coordinator/groups/group_types.h"
 #include "proto/kafka/group_records.h"
@@ -169,7 +170,7 @@ class ClassicGroup {
   std::optional<MonoTime> sync_until_;  // CompletingRebalance.
   MonoTime next_check_ = MonoTime::max();  // No member expires before.
   mutable std::optional<size_t> bytes_;    // Nothing: to be counted.
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace garam

@@ -51,7 +51,7 @@ absl::Status ClassicGroup::CheckMayJoin(const JoinRequest& request) const {
   const bool has_place = known && (state_ != State::kPreparingRebalance ||
                                    (member != members_.end() && member->second.join != nullptr));
   if (!has_place && taken >= env_.limits.group_size_max) {
-    return MakeError(Errc::kGroupFull, "the group has group.max.size members");
+    return MakeError(Errc::kGroupFull, "the group has reached group.max.size");
   }
   if (!SupportsProtocols(request)) {
     return MakeError(Errc::kInconsistentGroupProtocol,
@@ -69,7 +69,7 @@ absl::Status ClassicGroup::CheckMetadata(const JoinRequest& request) const {
   const auto member = members_.find(id);
   const size_t brings = BytesOf(request.protocols);
   if (member == members_.end()) {
-    return CheckRoom(kGroupRowBytes + 2 * request.fresh_member_id.size() + brings,
+    return CheckRoom(kGroupEntryBytes + 2 * request.fresh_member_id.size() + brings,
                      /*newcomer=*/true);
   }
   const size_t has = BytesOf(member->second.protocols);
@@ -144,9 +144,7 @@ void ClassicGroup::ReplaceStatic(const std::string& old_id, JoinRequest request,
 // The new id is stored before it is told, so that the next coordinator knows it.
 void ClassicGroup::FinishReplacing(const std::string& old_id, const std::string& id, bool may_skip,
                                    Moment now) {
-  env_.write(ToRecord({}, now), [this, weak = std::weak_ptr<bool>(alive_), old_id, id,
-                                 may_skip](absl::Status status) {
-    if (weak.expired()) return;
+  auto on_stored = [this, old_id, id, may_skip](absl::Status status) {
     const auto found = members_.find(id);
     // It has been taken up into a rebalance meanwhile, which answers it.
     if (found == members_.end() || found->second.join == nullptr || state_ != State::kStable)
@@ -166,7 +164,8 @@ void ClassicGroup::FinishReplacing(const std::string& old_id, const std::string&
     }
     Hear(member, env_.now());
     Reply(std::exchange(member.join, nullptr), std::move(answer));
-  });
+  };
+  env_.write(ToRecord({}, now), lifetime_.Guard(std::move(on_stored)));
 }
 
 void ClassicGroup::Rejoin(JoinRequest request, Moment now, JoinDone done) {

@@ -1,12 +1,11 @@
 #include "coordinator/groups/consumer/consumer_group.h"
 
 #include <algorithm>
-#include <cassert>
 
+#include "common/check.h"
 #include "common/status.h"
 #include "coordinator/groups/consumer/consumer_records.h"
 #include "coordinator/groups/consumer/member_reconciler.h"
-#include "coordinator/groups/group_errors.h"
 #include "coordinator/groups/topic_regex.h"
 
 namespace garam {
@@ -23,15 +22,9 @@ bool SaysEverything(const ConsumerHeartbeat& request) {
 ConsumerGroup::ConsumerGroup(Env env) : env_(std::move(env)) {}
 
 ConsumerGroup::ConsumerGroup(Env env, ConsumerGroupState stored, Moment now)
-    : env_(std::move(env)), state_(std::move(stored)) {
-  for (const auto& [id, member] : state_.members) {
-    if (member.facts.instance_id) static_ids_[*member.facts.instance_id] = id;
-    Hold(member, +1);
-    Hear(id, now);
-    if (member.state != MemberState::kUnrevokedPartitions || member.epoch == kPauseEpoch) continue;
-    if (member.facts.classic) continue;
-    timers_.Set(id, MemberDuty::kRevoke, now.mono + Millis(member.facts.rebalance_timeout_ms));
-  }
+    : AssignedGroupBase(std::move(stored)), env_(std::move(env)) {
+  IndexStoredMembers(now);
+  for (const auto& [id, member] : state_.members) Hear(id, now);
 }
 
 absl::StatusOr<ConsumerHeartbeatAnswer> ConsumerGroup::Heartbeat(const ConsumerHeartbeat& request,
@@ -55,7 +48,7 @@ absl::StatusOr<ConsumerHeartbeatAnswer> ConsumerGroup::Heartbeat(const ConsumerH
 bool ConsumerGroup::Take(const ConsumerHeartbeat& request, Sender sender, const GroupTopics& topics,
                          Moment now, Records& records) {
   const std::string& id = request.member_id;
-  if (sender.replaced) Replace(*sender.replaced, id, records);
+  if (sender.replaced) ReplaceStaticMember(*sender.replaced, id, records);
   const bool subscribed_anew = Update(request, std::move(sender.resolved), records);
   RefreshTopics(topics, subscribed_anew || state_.epoch == 0, now, records);
   MaybeAssign(topics, now, records);
@@ -63,8 +56,8 @@ bool ConsumerGroup::Take(const ConsumerHeartbeat& request, Sender sender, const 
       Advance(id, topics, subscribed_anew, request.owned ? &*request.owned : nullptr, now, records);
   Hear(id, now);
   if (!request.classic) {
-    timers_.Clear(id, MemberDuty::kJoin);
-    timers_.Clear(id, MemberDuty::kSync);
+    timers_.Clear(id, MemberTimer::kJoin);
+    timers_.Clear(id, MemberTimer::kSync);
   }
   return changed;
 }
@@ -78,44 +71,14 @@ void ConsumerGroup::Hear(const std::string& id, Moment now) {
   const std::optional<ClassicFacts>& classic = state_.members.at(id).facts.classic;
   const Duration session =
       classic ? Duration(Millis(classic->session_timeout_ms)) : Times().session_timeout;
-  timers_.Set(id, MemberDuty::kBeHeard, now.mono + session);
+  timers_.Set(id, MemberTimer::kSession, now.mono + session);
 }
 
 absl::StatusOr<ConsumerHeartbeatAnswer> ConsumerGroup::Leave(const ConsumerHeartbeat& request,
                                                              Records& records) {
-  std::string id = request.member_id;
-  if (request.instance_id) RETURN_IF_ERROR(CheckStatic(static_ids_, id, *request.instance_id));
-  const auto found = state_.members.find(id);
-  if (found == state_.members.end()) return UnknownMember();
-  ConsumerHeartbeatAnswer answer;
-  answer.member_id = id;
-  answer.epoch = request.epoch;
-  if (request.epoch == kLeaveEpoch) {
-    Fence({id}, records);
-    return answer;
-  }
-  // It keeps its place, and all that it has, for what is left of its session.
-  ConsumerMember& member = found->second;
-  Hold(member.revoking, -1);
-  member.revoking.clear();
-  member.epoch = kPauseEpoch;
-  timers_.Clear(id, MemberDuty::kRevoke);
-  records.push_back(ConsumerAssignmentRecord(env_.name, id, member));
-  return answer;
-}
-
-// A static member that has come back, under whatever id, has what it had.
-void ConsumerGroup::Replace(const std::string& old_id, const std::string& id, Records& records) {
-  ConsumerMember& member = MoveMember(state_, old_id, id);
-  member.epoch = member.previous_epoch = 0;
-  timers_.Forget(old_id);
-  static_ids_[*member.facts.instance_id] = id;
-  if (old_id != id) AddMemberTombstones(env_.name, old_id, records);
-  records.push_back(ConsumerFactsRecord(env_.name, id, member.facts));
-  if (const auto target = state_.target.find(id); target != state_.target.end()) {
-    records.push_back(ConsumerTargetRecord(env_.name, id, target->second));
-  }
-  records.push_back(ConsumerAssignmentRecord(env_.name, id, member));
+  RETURN_IF_ERROR(CheckLeave(request));
+  ApplyLeave(request, records);
+  return ConsumerHeartbeatAnswer{.member_id = request.member_id, .epoch = request.epoch};
 }
 
 bool ConsumerGroup::Update(const ConsumerHeartbeat& request, std::optional<ResolvedRegex> resolved,
@@ -165,15 +128,7 @@ void ConsumerGroup::DropUnusedRegexes(Records& records) {
 }
 
 void ConsumerGroup::Fence(const std::set<std::string>& members, Records& records) {
-  for (const std::string& id : members) {
-    const auto found = state_.members.find(id);
-    Hold(found->second, -1);
-    if (found->second.facts.instance_id) static_ids_.erase(*found->second.facts.instance_id);
-    state_.members.erase(found);
-    state_.target.erase(id);
-    timers_.Forget(id);
-    AddMemberTombstones(env_.name, id, records);
-  }
+  for (const std::string& id : members) RemoveMember(id, records);
   DropUnusedRegexes(records);
   BeginEpoch(HashOf(*env_.topics()), records);
 }
@@ -268,11 +223,9 @@ std::string ConsumerGroup::Assignor() const {
 }
 
 void ConsumerGroup::MaybeAssign(const GroupTopics& topics, Moment now, Records& records) {
+  // Times() looks up the group's configuration, which most heartbeats do not need here.
   if (state_.assignment_epoch >= state_.epoch) return;
-  const int64_t since_ms = now.wall_ms - state_.assigned_at_ms;
-  const bool too_soon =
-      state_.assigned_at_ms != 0 && since_ms >= 0 && Millis(since_ms) < Times().assignment_interval;
-  if (too_soon) return;
+  if (!IsAssignmentDue(Times().assignment_interval, now)) return;
   const std::map<std::string, AssignorTopic> existing = TopicsOf(topics);
   std::vector<AssignorTopic> offered;
   for (const auto& [name, topic] : existing) offered.push_back(topic);
@@ -292,16 +245,9 @@ void ConsumerGroup::MaybeAssign(const GroupTopics& topics, Moment now, Records& 
   }
   absl::StatusOr<GroupAssignment> assigned =
       Assignor() == "range" ? AssignRange(members, offered) : AssignUniform(members, offered);
-  assert(assigned.ok());  // Nobody is subscribed to what is not there.
-  for (auto& [id, partitions] : *assigned) {
-    const auto had = state_.target.find(id);
-    if (had != state_.target.end() && had->second == partitions) continue;
-    records.push_back(ConsumerTargetRecord(env_.name, id, partitions));
-  }
-  state_.target = *std::move(assigned);
-  state_.assignment_epoch = state_.epoch;
-  state_.assigned_at_ms = now.wall_ms;
-  records.push_back(ConsumerTargetEpochRecord(env_.name, state_.epoch, now.wall_ms));
+  // An assignor fails only for an unknown topic, and `members` names only topics in `offered`.
+  GARAM_CHECK(assigned.ok(), "{}", assigned.status().ToString());
+  SetTarget(*std::move(assigned), now, records);
 }
 
 bool ConsumerGroup::Advance(const std::string& id, const GroupTopics& topics,
@@ -325,46 +271,39 @@ bool ConsumerGroup::Advance(const std::string& id, const GroupTopics& topics,
        }});
   if (!next) return false;
   const bool changed = next->assigned != member.assigned;
-  Hold(member, -1);
+  CheckAcquiredAreUnowned(member, *next);
+  CountOwnership(member, -1);
   member = *next;
-  Hold(member, +1);
-  records.push_back(ConsumerAssignmentRecord(env_.name, id, member));
-  timers_.Clear(id, MemberDuty::kRevoke);
-  if (member.state == MemberState::kUnrevokedPartitions && !member.facts.classic) {
-    timers_.Set(id, MemberDuty::kRevoke, now.mono + Millis(member.facts.rebalance_timeout_ms));
-  }
+  CountOwnership(member, +1);
+  StoreReconciled(id, member, now, records);
   return changed;
 }
 
-void ConsumerGroup::Hold(const HeldPartitions& partitions, int32_t by) {
-  for (const auto& [topic, held] : partitions) {
-    for (const auto& [partition, epoch] : held) {
-      const auto [place, added] = holders_.try_emplace({topic, partition}, 0);
-      place->second += by;
-      if (place->second == 0) holders_.erase(place);
+// A reconciliation step must not give a partition a second owner.
+void ConsumerGroup::CheckAcquiredAreUnowned(const ConsumerMember& member,
+                                            const ConsumerMember& next) const {
+  for (const auto& [topic, partitions] : next.assigned) {
+    for (const auto& [partition, epoch] : partitions) {
+      GARAM_CHECK(Holds(member.assigned, topic, partition) ||
+                      Holds(member.revoking, topic, partition) ||
+                      !holders_.contains({topic, partition}),
+                  "partition {} of topic {} has another owner", partition, topic.ToString());
     }
   }
 }
 
-void ConsumerGroup::Hold(const ConsumerMember& member, int32_t by) {
-  Hold(member.assigned, by);
-  Hold(member.revoking, by);
-}
-
-void ConsumerGroup::Tick(Moment now, Records& records) {
-  const std::set<std::string> late = timers_.Late(now.mono);
-  if (!late.empty()) Fence(late, records);
+void ConsumerGroup::CountOwnership(const ConsumerMember& member, int32_t delta) {
+  for (const HeldPartitions* const held : {&member.assigned, &member.revoking}) {
+    for (const auto& [topic, partitions] : *held) {
+      for (const auto& [partition, epoch] : partitions) {
+        AddToOwnerCount(holders_, {topic, partition}, delta);
+      }
+    }
+  }
 }
 
 std::string_view ConsumerGroup::StateName() const {
-  if (empty()) return "Empty";
-  if (state_.epoch > state_.assignment_epoch) return "Assigning";
-  const bool settled =
-      std::all_of(state_.members.begin(), state_.members.end(), [&](const auto& entry) {
-        return entry.second.state == MemberState::kStable &&
-               entry.second.epoch == state_.assignment_epoch;
-      });
-  return settled ? "Stable" : "Reconciling";
+  return empty() ? "Empty" : AssignmentStateName();
 }
 
 ConsumerGroupDescription ConsumerGroup::Describe() const {
@@ -393,11 +332,6 @@ ConsumerGroupDescription ConsumerGroup::Describe() const {
     if (target != state_.target.end()) shown.target = named(target->second);
   }
   return description;
-}
-
-bool ConsumerGroup::HasEpoch(const std::string& member) const {
-  const auto found = state_.members.find(member);
-  return found != state_.members.end() && !found->second.facts.classic;
 }
 
 void ConsumerGroup::AddTombstones(Records& records) const {

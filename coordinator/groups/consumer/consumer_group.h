@@ -30,13 +30,13 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "coordinator/groups/assigned_group.h"
+#include "coordinator/groups/assigned_group_base.h"
 #include "coordinator/groups/classic/classic_group.h"
+#include "coordinator/groups/consumer/consumer_records.h"
 #include "coordinator/groups/consumer/consumer_types.h"
 #include "coordinator/groups/group_records.h"
 #include "coordinator/groups/group_topics.h"
 #include "coordinator/groups/group_types.h"
-#include "coordinator/groups/member_timers.h"
 #include "proto/kafka/consumer_protocol.h"
 
 namespace garam {
@@ -46,7 +46,20 @@ namespace garam {
 absl::Status CheckHeartbeat(std::string_view group, const ConsumerHeartbeat& request,
                             bool names_itself, const ConsumerGroupLimits& limits);
 
-class ConsumerGroup final : public AssignedGroup {
+// The types and record builders that AssignedGroupBase needs.
+struct ConsumerProtocolTraits {
+  using State = ConsumerGroupState;
+  using Member = ConsumerMember;
+  using Target = GroupAssignment;
+  using Request = ConsumerHeartbeat;
+  static constexpr auto kMemberMetadataRecord = ConsumerFactsRecord;
+  static constexpr auto kMemberAssignmentRecord = ConsumerAssignmentRecord;
+  static constexpr auto kMemberTargetRecord = ConsumerTargetRecord;
+  static constexpr auto kTargetEpochRecord = ConsumerTargetEpochRecord;
+  static constexpr auto kAddMemberTombstones = AddMemberTombstones;
+};
+
+class ConsumerGroup final : public AssignedGroupBase<ConsumerProtocolTraits> {
  public:
   struct Env {
     std::string name;
@@ -82,24 +95,27 @@ class ConsumerGroup final : public AssignedGroup {
   static std::optional<ConsumerGroupState> FromClassic(const ClassicGroup& group,
                                                        const GroupTopics& topics);
 
-  const ConsumerGroupState& state() const { return state_; }
   ConsumerGroupDescription Describe() const;
 
   std::string_view type() const override { return kafka::kConsumerProtocolType; }
-  size_t size() const override { return state_.members.size(); }
-  int32_t epoch() const override { return state_.epoch; }
   // "Empty", "Assigning", "Reconciling" or "Stable".
   std::string_view StateName() const override;
   bool SubscribesTo(const std::string& topic) const override;
-  bool HasEpoch(const std::string& member) const override;
-  absl::Status CheckCommit(const std::string& member, int32_t epoch,
-                           Offsets offsets) const override;
-  absl::Status CheckFetch(const std::string& member, int32_t epoch) const override;
-  void Tick(Moment now, Records& records) override;
-  std::optional<MonoTime> NextDeadline() const override { return timers_.next(); }
   void AddTombstones(Records& records) const override;
 
  private:
+  // AssignedGroupBase.
+  const std::string& group_id() const override { return env_.name; }
+  void CountOwnership(const ConsumerMember& member, int32_t delta) override;
+  void Fence(const std::set<std::string>& members, Records& records) override;
+  bool OwnsOnlyAssigned(const ConsumerHeartbeat& request,
+                        const ConsumerMember& member) const override;
+  bool HasOwnedSince(const ConsumerMember& member, int32_t epoch, const TopicPartition& partition,
+                     const TopicId& topic_id) const override;
+  bool UsesClassicProtocol(const ConsumerMember& member) const override {
+    return member.facts.classic.has_value();
+  }
+
   ConsumerTimes Times() const;
   // Whom a heartbeat comes from, and what of it has to be settled before anything changes.
   struct Sender {
@@ -110,7 +126,6 @@ class ConsumerGroup final : public AssignedGroup {
   absl::StatusOr<Sender> Check(const ConsumerHeartbeat& request, const GroupTopics& topics,
                                Moment now) const;
   absl::StatusOr<std::optional<std::string>> CheckMember(const ConsumerHeartbeat& request) const;
-  absl::Status CheckEpoch(const ConsumerMember& member, const ConsumerHeartbeat& request) const;
   absl::Status CheckSize(const ConsumerHeartbeat& request, const Sender& sender) const;
   absl::StatusOr<ConsumerHeartbeatAnswer> Leave(const ConsumerHeartbeat& request, Records& records);
   // What a heartbeat that may be does to its sender and to the group; whether what the sender has
@@ -124,11 +139,9 @@ class ConsumerGroup final : public AssignedGroup {
   kafka::PartitionsByName Named(const TopicPartitions& partitions) const;
   Bytes AssignmentBytes(const Bytes& subscription, const ConsumerMember& member) const;
   void Hear(const std::string& id, Moment now);
-  void Replace(const std::string& old_id, const std::string& id, Records& records);
   // Whether its subscription has changed.
   bool Update(const ConsumerHeartbeat& request, std::optional<ResolvedRegex> resolved,
               Records& records);
-  void Fence(const std::set<std::string>& members, Records& records);
 
   void RefreshTopics(const GroupTopics& topics, bool changed, Moment now, Records& records);
   // False: some are left for the next time.
@@ -146,15 +159,10 @@ class ConsumerGroup final : public AssignedGroup {
   // Whether what the member has has changed.
   bool Advance(const std::string& id, const GroupTopics& topics, bool subscription_changed,
                const TopicPartitions* owned, Moment now, Records& records);
-  // Counts who has which partition.
-  void Hold(const HeldPartitions& partitions, int32_t by);
-  void Hold(const ConsumerMember& member, int32_t by);
+  void CheckAcquiredAreUnowned(const ConsumerMember& member, const ConsumerMember& next) const;
 
   const Env env_;
-  ConsumerGroupState state_;
-  StaticMembers static_ids_;
   absl::flat_hash_map<std::pair<TopicId, int32_t>, int32_t> holders_;
-  MemberTimers timers_;
   int64_t topics_version_ = -1;  // That the epoch has been looked at for.
 };
 

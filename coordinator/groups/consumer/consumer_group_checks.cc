@@ -5,7 +5,6 @@
 #include "absl/strings/str_join.h"
 #include "common/status.h"
 #include "coordinator/groups/consumer/consumer_group.h"
-#include "coordinator/groups/group_errors.h"
 #include "coordinator/groups/group_memory.h"
 #include "coordinator/groups/topic_regex.h"
 
@@ -26,17 +25,6 @@ absl::Status CheckJoin(const ConsumerHeartbeat& request) {
   return absl::OkStatus();
 }
 
-// Whether everything in `owned` is held.
-bool IsWithin(const std::optional<TopicPartitions>& owned, const HeldPartitions& held) {
-  if (!owned) return false;
-  return std::all_of(owned->begin(), owned->end(), [&](const auto& topic) {
-    const auto found = held.find(topic.first);
-    return found != held.end() &&
-           std::all_of(topic.second.begin(), topic.second.end(),
-                       [&](int32_t partition) { return found->second.contains(partition); });
-  });
-}
-
 }  // namespace
 
 absl::Status CheckHeartbeat(std::string_view group, const ConsumerHeartbeat& request,
@@ -44,7 +32,7 @@ absl::Status CheckHeartbeat(std::string_view group, const ConsumerHeartbeat& req
   if (names_itself || request.epoch > kJoinEpoch || request.epoch == kLeaveEpoch) {
     RETURN_IF_ERROR(CheckMemberId(request.member_id));
   }
-  RETURN_IF_ERROR(CheckNames(group, request.instance_id, request.rack));
+  RETURN_IF_ERROR(CheckHeartbeatIds(group, request.instance_id, request.rack));
   if (request.epoch == kJoinEpoch) RETURN_IF_ERROR(CheckJoin(request));
   if (request.epoch == kPauseEpoch && !request.instance_id) {
     return InvalidRequest("InstanceId can't be null.");
@@ -85,12 +73,12 @@ absl::Status ConsumerGroup::CheckSize(const ConsumerHeartbeat& request,
                                       const Sender& sender) const {
   const auto known = state_.members.find(sender.replaced.value_or(request.member_id));
   const bool is_new = known == state_.members.end();
-  size_t brings = is_new ? kGroupRowBytes + 2 * request.member_id.size() : 0;
+  size_t brings = is_new ? kGroupEntryBytes + 2 * request.member_id.size() : 0;
   if (request.topics) brings += BytesOf(*request.topics);
   if (sender.resolved) brings += request.topic_regex->size() + BytesOf(sender.resolved->topics);
   if (request.classic) brings += BytesOf(request.classic->protocols);
   if (brings > env_.limits.group_bytes_max) {
-    return MakeError(Errc::kGroupFull, "the member's subscription is too large to be kept");
+    return MakeError(Errc::kGroupFull, "the member's subscription is too large to be stored");
   }
   size_t has = 0;
   if (!is_new) has += BytesOf(known->second.facts.topics);
@@ -102,83 +90,37 @@ absl::Status ConsumerGroup::CheckSize(const ConsumerHeartbeat& request,
 // The static member that the sender takes the place of, if it does.
 absl::StatusOr<std::optional<std::string>> ConsumerGroup::CheckMember(
     const ConsumerHeartbeat& request) const {
-  const bool joins = request.epoch == kJoinEpoch;
-  const auto known = state_.members.find(request.member_id);
-  if (request.instance_id && !joins) {
-    RETURN_IF_ERROR(CheckStatic(static_ids_, request.member_id, *request.instance_id));
-  } else if (request.instance_id) {
-    const auto holder_id = static_ids_.find(*request.instance_id);
-    const auto holder = holder_id == static_ids_.end() ? state_.members.end()
-                                                       : state_.members.find(holder_id->second);
-    // A classic member joins again and again.
-    const bool again = request.classic && holder == known;
-    if (holder != state_.members.end() && !again) {
-      const ConsumerMember& holds = holder->second;
-      // Of the classic protocol a second one is the newer one, and has the place.
-      const bool is_free = holds.epoch == kPauseEpoch || request.classic.has_value() ||
-                           holds.facts.classic.has_value();
-      // Nor can a member that has a place of its own take another one.
-      const bool has_place = known != state_.members.end() && known != holder;
-      if (!is_free || has_place) return InstanceUnreleased();
-      return std::optional(holder->first);
-    }
-  }
-  if (known != state_.members.end()) {
-    RETURN_IF_ERROR(CheckEpoch(known->second, request));
-    return std::nullopt;
-  }
-  if (!joins) return UnknownMember();
-  const size_t most = env_.limits.consumers.group_size_max;
-  if (state_.members.size() >= most) {
-    return MakeError(
-        Errc::kGroupFull,
-        absl::StrCat("The consumer group has reached its maximum capacity of ", most, " members."));
-  }
-  return std::nullopt;
+  const auto* const owner = FindStaticMember(request.instance_id);
+  // A classic member rejoins under its own id in every rebalance.
+  const bool rejoins =
+      request.epoch == kJoinEpoch && owner != nullptr && owner->first == request.member_id;
+  if (request.classic && rejoins) return std::nullopt;
+  // In the classic protocol, the member that joins last takes over the instance id.
+  const bool may_replace_active =
+      request.classic || (owner != nullptr && UsesClassicProtocol(owner->second));
+  return CheckMembership(request, env_.limits.consumers.group_size_max, may_replace_active);
 }
 
-// A member that did not hear of its new epoch comes with the one before, and with no more than it
-// has.
-absl::Status ConsumerGroup::CheckEpoch(const ConsumerMember& member,
-                                       const ConsumerHeartbeat& request) const {
-  if (request.epoch == kJoinEpoch || request.epoch == member.epoch) return absl::OkStatus();
-  if (request.epoch < member.epoch && request.epoch == member.previous_epoch &&
-      IsWithin(request.owned, member.assigned)) {
-    return absl::OkStatus();
-  }
-  return EpochFenced();
+bool ConsumerGroup::OwnsOnlyAssigned(const ConsumerHeartbeat& request,
+                                     const ConsumerMember& member) const {
+  if (!request.owned) return false;
+  return std::all_of(request.owned->begin(), request.owned->end(), [&](const auto& topic) {
+    const auto found = member.assigned.find(topic.first);
+    return found != member.assigned.end() &&
+           std::all_of(topic.second.begin(), topic.second.end(),
+                       [&](int32_t partition) { return found->second.contains(partition); });
+  });
 }
 
-absl::Status ConsumerGroup::CheckCommit(const std::string& member, int32_t epoch,
-                                        Offsets offsets) const {
-  // Whoever assigns partitions to itself has no epoch; the group must have no members then.
-  if (epoch < 0 && empty()) return absl::OkStatus();
-  const auto found = state_.members.find(member);
-  if (found == state_.members.end()) return UnknownMember();
-  const ConsumerMember& known = found->second;
-  const absl::Status stale = known.facts.classic ? GenerationIsOver() : EpochIsStale();
-  if (epoch == known.epoch) return absl::OkStatus();
-  if (epoch > known.epoch) return stale;
-  const auto had_it = [&](const HeldPartitions& held, const TopicId& topic, int32_t partition) {
-    const auto at = held.find(topic);
-    if (at == held.end()) return false;
-    const auto since = at->second.find(partition);
-    return since != at->second.end() && since->second <= epoch;
+bool ConsumerGroup::HasOwnedSince(const ConsumerMember& member, int32_t epoch,
+                                  const TopicPartition& partition, const TopicId& topic_id) const {
+  const auto owned_in = [&](const HeldPartitions& held) {
+    const auto topic = held.find(topic_id);
+    if (topic == held.end()) return false;
+    const auto since = topic->second.find(partition.second);
+    return since != topic->second.end() && since->second <= epoch;
   };
-  for (const auto& [partition, offset] : offsets) {
-    if (!had_it(known.assigned, offset.topic_id, partition.second) &&
-        !had_it(known.revoking, offset.topic_id, partition.second)) {
-      return stale;
-    }
-  }
-  return absl::OkStatus();
-}
-
-absl::Status ConsumerGroup::CheckFetch(const std::string& member, int32_t epoch) const {
-  const auto found = state_.members.find(member);
-  if (found == state_.members.end()) return UnknownMember();
-  if (found->second.epoch == epoch) return absl::OkStatus();
-  return found->second.facts.classic ? GenerationIsOver() : EpochIsStale();
+  return owned_in(member.assigned) || owned_in(member.revoking);
 }
 
 }  // namespace garam

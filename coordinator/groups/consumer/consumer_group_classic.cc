@@ -77,7 +77,7 @@ JoinAnswer ConsumerGroup::Join(const JoinRequest& request, Moment now, Records& 
   const ConsumerHeartbeat heartbeat = ToHeartbeat(request, *subscription, *topics);
   if (request.member.instance_id && !request.member.id.empty()) {
     if (absl::Status status =
-            CheckStatic(static_ids_, request.member.id, *request.member.instance_id);
+            CheckStaticMember(static_ids_, request.member.id, *request.member.instance_id);
         !status.ok()) {
       return refuse(std::move(status));
     }
@@ -91,8 +91,8 @@ JoinAnswer ConsumerGroup::Join(const JoinRequest& request, Moment now, Records& 
     return answer;
   }
   Take(heartbeat, *std::move(sender), *topics, now, records);
-  timers_.Clear(heartbeat.member_id, MemberDuty::kJoin);
-  timers_.Set(heartbeat.member_id, MemberDuty::kSync, now.mono + request.rebalance_timeout);
+  timers_.Clear(heartbeat.member_id, MemberTimer::kJoin);
+  timers_.Set(heartbeat.member_id, MemberTimer::kSync, now.mono + request.rebalance_timeout);
   answer.generation = state_.members.at(heartbeat.member_id).epoch;
   answer.protocol_type = std::string(kafka::kConsumerProtocolType);
   answer.protocol = request.protocols.front().name;
@@ -101,7 +101,8 @@ JoinAnswer ConsumerGroup::Join(const JoinRequest& request, Moment now, Records& 
 
 // Whether the member is the one that it says, and of the classic protocol.
 absl::Status ConsumerGroup::CheckClassic(const MemberName& member) const {
-  if (member.instance_id) RETURN_IF_ERROR(CheckStatic(static_ids_, member.id, *member.instance_id));
+  if (member.instance_id)
+    RETURN_IF_ERROR(CheckStaticMember(static_ids_, member.id, *member.instance_id));
   const auto found = state_.members.find(member.id);
   if (found == state_.members.end() || !found->second.facts.classic) return UnknownMember();
   return absl::OkStatus();
@@ -116,14 +117,15 @@ absl::StatusOr<SyncAnswer> ConsumerGroup::Sync(const SyncRequest& request, Momen
   if (request.protocol_type.value_or(std::string(kafka::kConsumerProtocolType)) !=
           kafka::kConsumerProtocolType ||
       request.protocol.value_or(protocol.name) != protocol.name) {
-    return MakeError(Errc::kInconsistentGroupProtocol, "the group uses another protocol");
+    return MakeError(Errc::kInconsistentGroupProtocol, "the group uses a different protocol");
   }
   // One that is to give partitions up has to hear of it first.
   if (member.epoch < state_.epoch && member.state != MemberState::kUnrevokedPartitions) {
-    timers_.SetIfNone(id, MemberDuty::kJoin, now.mono + Millis(member.facts.rebalance_timeout_ms));
+    timers_.SetIfUnset(id, MemberTimer::kJoin,
+                       now.mono + Millis(member.facts.rebalance_timeout_ms));
     return Rebalancing();
   }
-  timers_.Clear(id, MemberDuty::kSync);
+  timers_.Clear(id, MemberTimer::kSync);
   Hear(id, now);
   SyncAnswer answer;
   answer.protocol_type = std::string(kafka::kConsumerProtocolType);
@@ -143,8 +145,8 @@ absl::Status ConsumerGroup::Heartbeat(const MemberName& name, int32_t generation
       !may_have_more) {
     return absl::OkStatus();
   }
-  timers_.SetIfNone(name.id, MemberDuty::kJoin,
-                    now.mono + Millis(member.facts.rebalance_timeout_ms));
+  timers_.SetIfUnset(name.id, MemberTimer::kJoin,
+                     now.mono + Millis(member.facts.rebalance_timeout_ms));
   return Rebalancing();
 }
 

@@ -17,18 +17,6 @@
 
 namespace garam {
 
-// Epochs with which a heartbeat says something else than which epoch its member is in.
-inline constexpr int32_t kJoinEpoch = 0;
-inline constexpr int32_t kLeaveEpoch = -1;
-inline constexpr int32_t kPauseEpoch = -2;  // A static member that means to come back.
-
-// Kafka's numbers, as they are stored. Others may come from a newer broker.
-enum class MemberState : int8_t {
-  kStable = 0,                // Has what the assignment of its epoch gives it.
-  kUnrevokedPartitions = 1,   // Is to give partitions up, and has not said yet that it has.
-  kUnreleasedPartitions = 2,  // Waits for partitions that others have not given up.
-};
-
 // By topic and partition, the epoch in which the partition came to the member. No topic without
 // any.
 using HeldPartitions = std::map<TopicId, std::map<int32_t, int32_t>>;

@@ -25,11 +25,6 @@ bool IsTarget(const ReconcileStep& step, const TopicId& topic, int32_t partition
          std::binary_search(found->second.begin(), found->second.end(), partition);
 }
 
-bool Holds(const HeldPartitions& held, const TopicId& topic, int32_t partition) {
-  const auto found = held.find(topic);
-  return found != held.end() && found->second.contains(partition);
-}
-
 void EnterEpoch(ConsumerMember& member, int32_t epoch) {
   member.previous_epoch = std::exchange(member.epoch, epoch);
 }
@@ -93,6 +88,11 @@ std::optional<ConsumerMember> DropUnsubscribed(const ConsumerMember& member,
 }
 
 }  // namespace
+
+bool Holds(const HeldPartitions& held, const TopicId& topic, int32_t partition) {
+  const auto found = held.find(topic);
+  return found != held.end() && found->second.contains(partition);
+}
 
 TopicPartitions WithoutEpochs(const HeldPartitions& held) {
   TopicPartitions plain;

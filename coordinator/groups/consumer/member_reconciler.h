@@ -34,6 +34,8 @@ struct ReconcileStep {
 // The member after the step; nothing when it stays as it is.
 std::optional<ConsumerMember> Reconcile(const ConsumerMember& member, const ReconcileStep& step);
 
+bool Holds(const HeldPartitions& held, const TopicId& topic, int32_t partition);
+
 // What is held, without saying since when.
 TopicPartitions WithoutEpochs(const HeldPartitions& held);
 

@@ -1,23 +1,22 @@
 #include "coordinator/groups/streams/streams_group.h"
 
 #include <algorithm>
-#include <type_traits>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "coordinator/groups/assignors/task_assignor.h"
-#include "coordinator/groups/group_errors.h"
+#include "common/check.h"
 #include "coordinator/groups/streams/streams_records.h"
+#include "coordinator/groups/streams/task_assignor.h"
 #include "coordinator/groups/streams/task_reconciler.h"
 
 namespace garam {
 namespace {
 
-// A member in epoch 0 has not joined, and the first assignment may be late: so there are members in
-// epoch 1, without tasks, and epochs of groups begin behind it.
+// Epoch 0 means that a member has not joined. While the first assignment is delayed, members wait
+// in epoch 1 without tasks, so group epochs start at 2.
 constexpr int32_t kWaitingEpoch = 1;
 
-// What an assignment hangs on beside members and topics, by Kafka's names.
+// The settings that affect the assignment, under the names that Kafka stores.
 std::map<std::string, std::string> StoredSettings(const StreamsSettings& settings) {
   std::map<std::string, std::string> stored{
       {"num.standby.replicas", absl::StrCat(settings.standby_replicas)}};
@@ -27,141 +26,100 @@ std::map<std::string, std::string> StoredSettings(const StreamsSettings& setting
   return stored;
 }
 
-// Keeps no zeros.
-template <class Key>
-void Count(std::map<Key, int32_t>& counts, const std::type_identity_t<Key>& key, int32_t by) {
-  const auto place = counts.try_emplace(key, 0).first;
-  place->second += by;
-  if (place->second == 0) counts.erase(place);
-}
-
 }  // namespace
 
 StreamsGroup::StreamsGroup(Env env) : env_(std::move(env)) {}
 
 StreamsGroup::StreamsGroup(Env env, StreamsGroupState stored, Moment now)
-    : env_(std::move(env)), state_(std::move(stored)) {
-  if (!state_.topology) state_.topology.emplace();  // Lost: the next first member brings it.
+    : AssignedGroupBase(std::move(stored)), env_(std::move(env)) {
+  // The topology record may have been lost. The next member that joins then supplies it.
+  if (!state_.topology) state_.topology.emplace();
   const StreamsSettings settings = Settings();
+  IndexStoredMembers(now);
   for (const auto& [id, member] : state_.members) {
-    if (member.facts.instance_id) static_ids_[*member.facts.instance_id] = id;
-    // Another coordinator has counted before: its numbers must not come again.
+    // This epoch is not stored. Start from the clock, to avoid the previous coordinator's values.
     if (member.facts.endpoint) endpoints_epoch_ = static_cast<int32_t>(now.wall_ms / 1000);
-    Hold(member, +1);
-    timers_.Set(id, MemberDuty::kBeHeard, now.mono + settings.session_timeout);
-    if (member.state != MemberState::kUnrevokedPartitions || member.epoch == kPauseEpoch) continue;
-    timers_.Set(id, MemberDuty::kRevoke, now.mono + Millis(member.facts.rebalance_timeout_ms));
+    timers_.Set(id, MemberTimer::kSession, now.mono + settings.session_timeout);
   }
 }
 
-absl::StatusOr<StreamsAnswer> StreamsGroup::Heartbeat(const StreamsHeartbeat& request, Moment now,
-                                                      Records& records) {
+absl::StatusOr<StreamsHeartbeatResult> StreamsGroup::Heartbeat(const StreamsHeartbeat& request,
+                                                               Moment now, Records& records) {
   if (request.epoch < kJoinEpoch) return Leave(request, records);
   const std::shared_ptr<const GroupTopics> topics = env_.topics();
-  ASSIGN_OR_RETURN(Sender sender, Check(request, *topics));
+  ASSIGN_OR_RETURN(CheckedHeartbeat checked, Check(request, *topics));
   const StreamsSettings settings = Settings();
   const std::string& id = request.member_id;
   if (empty()) delayed_until_ = now.mono + settings.initial_rebalance_delay;
-  if (sender.replaced) Replace(*sender.replaced, id, records);
-  const bool changed = Update(request, records);
-  if (sender.topology) {
-    records.push_back(StreamsTopologyRecord(env_.name, *sender.topology));
-    state_.topology = std::move(sender.topology);
+  if (checked.replaced) {
+    ReplaceStaticMember(*checked.replaced, id, records);
+    tasks_on_disk_.erase(*checked.replaced);
   }
-  if (sender.planned) planned_ = *std::move(sender.planned);
-  Refresh(changed, settings, records);
-  if (request.restored && state_.epoch > state_.assignment_epoch) restored_[id] = *request.restored;
+  const bool changed = UpdateMember(request, records);
+  if (checked.topology) {
+    records.push_back(StreamsTopologyRecord(env_.name, *checked.topology));
+    state_.topology = std::move(checked.topology);
+  }
+  if (checked.planned) planned_ = *std::move(checked.planned);
+  MaybeBeginEpoch(changed, settings, records);
+  if (request.tasks_on_disk && state_.epoch > state_.assignment_epoch)
+    tasks_on_disk_[id] = *request.tasks_on_disk;
   MaybeAssign(settings, now, records);
-  const bool tasks_changed = Advance(id, request.owned ? &*request.owned : nullptr, now, records);
-  timers_.Set(id, MemberDuty::kBeHeard, now.mono + settings.session_timeout);
-  if (request.shuts_down) shut_down_by_ = id;
-  return AnswerTo(request, tasks_changed, settings, now);
+  const bool tasks_changed =
+      ReconcileMember(id, request.owned ? &*request.owned : nullptr, now, records);
+  timers_.Set(id, MemberTimer::kSession, now.mono + settings.session_timeout);
+  if (request.shutdown_application) shutdown_requester_ = id;
+  return BuildResult(request, tasks_changed, settings, now);
 }
 
-absl::StatusOr<StreamsAnswer> StreamsGroup::Leave(const StreamsHeartbeat& request,
-                                                  Records& records) {
-  const std::string& id = request.member_id;
-  if (request.instance_id) RETURN_IF_ERROR(CheckStatic(static_ids_, id, *request.instance_id));
-  const auto found = state_.members.find(id);
-  if (found == state_.members.end()) return UnknownMember();
-  if (request.shuts_down) shut_down_by_ = id;
-  StreamsAnswer answer;
-  answer.member_id = id;
-  answer.epoch = request.epoch;
-  if (request.epoch == kLeaveEpoch) {
-    Fence({id}, records);
-    return answer;
-  }
-  // It keeps its place, and all that it has, for what is left of its session.
-  StreamsMember& member = found->second;
-  Hold(member, -1);
-  member.revoking = HeldTasks();
-  member.epoch = kPauseEpoch;
-  Hold(member, +1);
-  timers_.Clear(id, MemberDuty::kRevoke);
-  records.push_back(StreamsAssignmentRecord(env_.name, id, member));
-  return answer;
+absl::StatusOr<StreamsHeartbeatResult> StreamsGroup::Leave(const StreamsHeartbeat& request,
+                                                           Records& records) {
+  RETURN_IF_ERROR(CheckLeave(request));
+  // Set first: Fence clears the shutdown request when the last member leaves.
+  if (request.shutdown_application) shutdown_requester_ = request.member_id;
+  ApplyLeave(request, records);
+  return StreamsHeartbeatResult{.member_id = request.member_id, .epoch = request.epoch};
 }
 
-// A static member that has come back, under whatever id, has what it had.
-void StreamsGroup::Replace(const std::string& old_id, const std::string& id, Records& records) {
-  StreamsMember& member = MoveMember(state_, old_id, id);
-  member.epoch = member.previous_epoch = 0;
-  timers_.Forget(old_id);
-  restored_.erase(old_id);
-  static_ids_[*member.facts.instance_id] = id;
-  if (old_id != id) AddStreamsMemberTombstones(env_.name, old_id, records);
-  records.push_back(StreamsFactsRecord(env_.name, id, member.facts));
-  if (const auto target = state_.target.find(id); target != state_.target.end()) {
-    records.push_back(StreamsTargetRecord(env_.name, id, target->second));
-  }
-  records.push_back(StreamsAssignmentRecord(env_.name, id, member));
-}
-
-bool StreamsGroup::Update(const StreamsHeartbeat& request, Records& records) {
+bool StreamsGroup::UpdateMember(const StreamsHeartbeat& request, Records& records) {
   const std::string& id = request.member_id;
   const auto [place, is_new] = state_.members.try_emplace(id);
   StreamsMember& member = place->second;
-  StreamsMemberMetadata facts = member.facts;
-  if (request.instance_id) facts.instance_id = request.instance_id;
-  if (request.rack) facts.rack = request.rack;
-  if (request.rebalance_timeout_ms != -1) facts.rebalance_timeout_ms = request.rebalance_timeout_ms;
-  if (request.topology) facts.topology_epoch = request.topology->epoch;
-  if (request.process_id) facts.process_id = *request.process_id;
-  if (request.endpoint) facts.endpoint = request.endpoint;
-  if (request.tags) facts.tags = *request.tags;
-  facts.client_id = request.client_id;
-  facts.client_host = request.client_host;
-  if (!is_new && facts == member.facts) return false;
+  StreamsMemberMetadata metadata = member.facts;
+  if (request.instance_id) metadata.instance_id = request.instance_id;
+  if (request.rack) metadata.rack = request.rack;
+  if (request.rebalance_timeout_ms != -1)
+    metadata.rebalance_timeout_ms = request.rebalance_timeout_ms;
+  if (request.topology) metadata.topology_epoch = request.topology->epoch;
+  if (request.process_id) metadata.process_id = *request.process_id;
+  if (request.endpoint) metadata.endpoint = request.endpoint;
+  if (request.tags) metadata.tags = *request.tags;
+  metadata.client_id = request.client_id;
+  metadata.client_host = request.client_host;
+  if (!is_new && metadata == member.facts) return false;
   if (member.facts.instance_id) static_ids_.erase(*member.facts.instance_id);
-  if (facts.instance_id) static_ids_[*facts.instance_id] = id;
-  Hold(member, -1);  // The process may be another one.
-  member.facts = std::move(facts);
-  Hold(member, +1);
+  if (metadata.instance_id) static_ids_[*metadata.instance_id] = id;
+  CountOwnership(member, -1);  // The counts are per process, and its id may change.
+  member.facts = std::move(metadata);
+  CountOwnership(member, +1);
   records.push_back(StreamsFactsRecord(env_.name, id, member.facts));
   return true;
 }
 
 void StreamsGroup::Fence(const std::set<std::string>& members, Records& records) {
   for (const std::string& id : members) {
-    const auto found = state_.members.find(id);
-    const StreamsMemberMetadata& facts = found->second.facts;
-    if (facts.endpoint) ++endpoints_epoch_;
-    if (facts.instance_id) static_ids_.erase(*facts.instance_id);
-    Hold(found->second, -1);
-    state_.members.erase(found);
-    state_.target.erase(id);
-    restored_.erase(id);
-    timers_.Forget(id);
-    AddStreamsMemberTombstones(env_.name, id, records);
+    if (state_.members.at(id).facts.endpoint) ++endpoints_epoch_;
+    tasks_on_disk_.erase(id);
+    RemoveMember(id, records);
   }
-  if (empty()) shut_down_by_.clear();
+  if (empty()) shutdown_requester_.clear();
   BeginEpoch(records);
 }
 
-// A new epoch begins when something has changed that an assignment hangs on.
-void StreamsGroup::Refresh(bool changed, const StreamsSettings& settings, Records& records) {
-  const int32_t validated = planned_.plan.trouble ? -1 : state_.topology->epoch;
+// Increases the group epoch if an input of the assignment has changed.
+void StreamsGroup::MaybeBeginEpoch(bool changed, const StreamsSettings& settings,
+                                   Records& records) {
+  const int32_t validated = planned_.plan.topic_error ? -1 : state_.topology->epoch;
   std::map<std::string, std::string> stored = StoredSettings(settings);
   if (!changed && planned_.topics_hash == state_.topics_hash &&
       validated == state_.validated_topology_epoch && stored == state_.settings) {
@@ -179,100 +137,105 @@ void StreamsGroup::BeginEpoch(Records& records) {
 }
 
 void StreamsGroup::MaybeAssign(const StreamsSettings& settings, Moment now, Records& records) {
-  if (state_.assignment_epoch >= state_.epoch || IsDelayed(now)) return;
-  const int64_t since_ms = now.wall_ms - state_.assigned_at_ms;
-  const bool too_soon = state_.assigned_at_ms != 0 && since_ms >= 0 &&
-                        Millis(since_ms) < settings.assignment_interval;
-  if (too_soon) return;
+  if (IsDelayed(now) || !IsAssignmentDue(settings.assignment_interval, now)) return;
   std::vector<TaskAssignorMember> members;
   for (const auto& [id, member] : state_.members) {
-    TaskAssignorMember& row = members.emplace_back();
-    row.id = id;
-    row.process_id = member.facts.process_id;
-    row.tags = member.facts.tags;
-    if (const auto had = state_.target.find(id); had != state_.target.end()) {
-      row.current = had->second;
+    TaskAssignorMember& entry = members.emplace_back();
+    entry.id = id;
+    entry.process_id = member.facts.process_id;
+    entry.tags = member.facts.tags;
+    if (const auto previous = state_.target.find(id); previous != state_.target.end()) {
+      entry.current = previous->second;
     }
-    if (const auto on_disk = restored_.find(id); on_disk != restored_.end()) {
-      row.restored = on_disk->second;
+    if (const auto on_disk = tasks_on_disk_.find(id); on_disk != tasks_on_disk_.end()) {
+      entry.tasks_on_disk = on_disk->second;
     }
   }
   TaskAssignment assigned = AssignTasks(members, planned_.plan.subtopologies,
                                         {settings.standby_replicas, settings.rack_tags});
-  for (const auto& [id, tasks] : assigned) {
-    const auto had = state_.target.find(id);
-    if (had != state_.target.end() && had->second == tasks) continue;
-    records.push_back(StreamsTargetRecord(env_.name, id, tasks));
-  }
-  restored_.clear();
-  state_.target = std::move(assigned);
-  state_.assignment_epoch = state_.epoch;
-  state_.assigned_at_ms = now.wall_ms;
-  records.push_back(StreamsTargetEpochRecord(env_.name, state_.epoch, now.wall_ms));
+  tasks_on_disk_.clear();
+  SetTarget(std::move(assigned), now, records);
 }
 
-bool StreamsGroup::Advance(const std::string& id, const TaskSet* owned, Moment now,
-                           Records& records) {
+bool StreamsGroup::ReconcileMember(const std::string& id, const TaskSet* owned, Moment now,
+                                   Records& records) {
   StreamsMember& member = state_.members.at(id);
   const int32_t epoch = std::max(state_.assignment_epoch, kWaitingEpoch);
   if (member.state == MemberState::kStable && member.epoch == epoch) return false;
   const std::string& process = member.facts.process_id;
   const auto target = state_.target.find(id);
-  const TaskSet nothing;
-  Hold(member, -1);  // What it has itself is in nobody's way.
+  const TaskSet no_tasks;
+  CountOwnership(member, -1);  // The member's own tasks must not block it.
   const std::optional<StreamsMember> next =
-      Reconcile(member, {epoch, target == state_.target.end() ? nothing : target->second, owned,
+      Reconcile(member, {epoch, target == state_.target.end() ? no_tasks : target->second, owned,
                          [&](const TaskId& task, TaskRole role) {
-                           return !in_process_.contains({process, task}) &&
-                                  (role == TaskRole::kStandby || !active_holders_.contains(task));
+                           return !copies_in_process_.contains({process, task}) &&
+                                  (role == TaskRole::kStandby || !active_owners_.contains(task));
                          }});
   const bool changed = next && next->assigned != member.assigned;
-  if (next) member = *next;
-  Hold(member, +1);
-  if (!next) return false;
-  records.push_back(StreamsAssignmentRecord(env_.name, id, member));
-  if (changed && member.facts.endpoint) ++endpoints_epoch_;
-  timers_.Clear(id, MemberDuty::kRevoke);
-  if (member.state == MemberState::kUnrevokedPartitions) {
-    timers_.Set(id, MemberDuty::kRevoke, now.mono + Millis(member.facts.rebalance_timeout_ms));
+  if (next) {
+    CheckAcquiredAreUnowned(member, *next);
+    member = *next;
   }
+  CountOwnership(member, +1);
+  if (!next) return false;
+  StoreReconciled(id, member, now, records);
+  if (changed && member.facts.endpoint) ++endpoints_epoch_;
   return changed;
 }
 
-void StreamsGroup::Hold(const StreamsMember& member, int32_t by) {
+// A reconciliation step must not give an active task a second owner, or a process a second copy of
+// a task. The owner counts must not include `member`.
+void StreamsGroup::CheckAcquiredAreUnowned(const StreamsMember& member,
+                                           const StreamsMember& next) const {
   const std::string& process = member.facts.process_id;
-  for (const HeldTasks* const held : {&member.assigned, &member.revoking}) {
-    for (const auto& [task, epoch] : held->active) {
-      Count(active_holders_, task, by);
-      Count(in_process_, {process, task}, by);
-    }
-    for (const TaskId& task : held->standby) Count(in_process_, {process, task}, by);
+  for (const auto& [task, epoch] : next.assigned.active) {
+    if (member.assigned.active.contains(task)) continue;
+    GARAM_CHECK(!active_owners_.contains(task) && !copies_in_process_.contains({process, task}));
+  }
+  for (const TaskId& task : next.assigned.standby) {
+    GARAM_CHECK(member.assigned.standby.contains(task) ||
+                !copies_in_process_.contains({process, task}));
   }
 }
 
-StreamsAnswer StreamsGroup::AnswerTo(const StreamsHeartbeat& request, bool tasks_changed,
-                                     const StreamsSettings& settings, Moment now) const {
+void StreamsGroup::CountOwnership(const StreamsMember& member, int32_t delta) {
+  const std::string& process = member.facts.process_id;
+  for (const HeldTasks* const held : {&member.assigned, &member.revoking}) {
+    for (const auto& [task, epoch] : held->active) {
+      AddToOwnerCount(active_owners_, task, delta);
+      AddToOwnerCount(copies_in_process_, {process, task}, delta);
+    }
+    for (const TaskId& task : held->standby)
+      AddToOwnerCount(copies_in_process_, {process, task}, delta);
+  }
+}
+
+StreamsHeartbeatResult StreamsGroup::BuildResult(const StreamsHeartbeat& request,
+                                                 bool tasks_changed,
+                                                 const StreamsSettings& settings,
+                                                 Moment now) const {
   const StreamsMember& member = state_.members.at(request.member_id);
-  StreamsAnswer answer;
-  answer.member_id = request.member_id;
-  answer.epoch = member.epoch;
-  answer.heartbeat_interval_ms = MillisOf(settings.heartbeat_interval);
-  // Whoever waits for the first assignment comes back when it is due.
+  StreamsHeartbeatResult result;
+  result.member_id = request.member_id;
+  result.epoch = member.epoch;
+  result.heartbeat_interval_ms = MillisOf(settings.heartbeat_interval);
+  // Ask for the next heartbeat at the end of the initial rebalance delay.
   if (IsDelayed(now)) {
-    answer.heartbeat_interval_ms =
-        std::min(answer.heartbeat_interval_ms, MillisOf(*delayed_until_ - now.mono));
+    result.heartbeat_interval_ms =
+        std::min(result.heartbeat_interval_ms, MillisOf(*delayed_until_ - now.mono));
   }
-  answer.statuses = StatusesFor(member, settings, now);
-  const bool is_news = tasks_changed || request.epoch == kJoinEpoch;
-  if (is_news || request.owned) {
+  result.statuses = StatusesFor(member, settings, now);
+  const bool must_send = tasks_changed || request.epoch == kJoinEpoch;
+  if (must_send || request.owned) {
     TaskSet tasks = WithoutEpochs(member.assigned);
-    // Who says that it has others may have missed an answer.
-    if (is_news || *request.owned != tasks) answer.tasks = std::move(tasks);
+    // A member that reports different tasks may have missed a response.
+    if (must_send || *request.owned != tasks) result.tasks = std::move(tasks);
   }
-  answer.endpoints_epoch = endpoints_epoch_;
-  if (request.endpoints_epoch != endpoints_epoch_) answer.endpoints = Endpoints();
-  answer.missing_topics = planned_.plan.missing;
-  return answer;
+  result.endpoints_epoch = endpoints_epoch_;
+  if (request.endpoints_epoch != endpoints_epoch_) result.endpoints = Endpoints();
+  result.missing_topics = planned_.plan.missing;
+  return result;
 }
 
 std::vector<StreamsStatus> StreamsGroup::StatusesFor(const StreamsMember& member,
@@ -300,10 +263,10 @@ std::vector<StreamsStatus> StreamsGroup::StatusesFor(const StreamsMember& member
     statuses.push_back({StreamsStatusCode::kAssignmentDelayed,
                         "Assignment delayed due to the configured initial rebalance delay."});
   }
-  if (planned_.plan.trouble) statuses.push_back(*planned_.plan.trouble);
-  if (!shut_down_by_.empty()) {
+  if (planned_.plan.topic_error) statuses.push_back(*planned_.plan.topic_error);
+  if (!shutdown_requester_.empty()) {
     statuses.push_back({StreamsStatusCode::kShutdownApplication,
-                        absl::StrCat("Streams group member ", shut_down_by_,
+                        absl::StrCat("Streams group member ", shutdown_requester_,
                                      " encountered a fatal error and requested a shutdown for the "
                                      "entire application.")});
   }
@@ -321,29 +284,18 @@ std::vector<EndpointPartitions> StreamsGroup::Endpoints() const {
   std::vector<EndpointPartitions> endpoints;
   for (const auto& [id, member] : state_.members) {
     if (!member.facts.endpoint) continue;
-    EndpointPartitions& row = endpoints.emplace_back();
-    row.endpoint = *member.facts.endpoint;
-    for (const auto& [task, epoch] : member.assigned.active) add(task, row.active);
-    for (const TaskId& task : member.assigned.standby) add(task, row.standby);
+    EndpointPartitions& entry = endpoints.emplace_back();
+    entry.endpoint = *member.facts.endpoint;
+    for (const auto& [task, epoch] : member.assigned.active) add(task, entry.active);
+    for (const TaskId& task : member.assigned.standby) add(task, entry.standby);
   }
   return endpoints;
-}
-
-void StreamsGroup::Tick(Moment now, Records& records) {
-  const std::set<std::string> late = timers_.Late(now.mono);
-  if (!late.empty()) Fence(late, records);
 }
 
 std::string_view StreamsGroup::StateName() const {
   if (empty()) return "Empty";
   if (state_.topology->epoch != state_.validated_topology_epoch) return "NotReady";
-  if (state_.epoch > state_.assignment_epoch) return "Assigning";
-  const bool settled =
-      std::all_of(state_.members.begin(), state_.members.end(), [&](const auto& entry) {
-        return entry.second.state == MemberState::kStable &&
-               entry.second.epoch == state_.assignment_epoch;
-      });
-  return settled ? "Stable" : "Reconciling";
+  return AssignmentStateName();
 }
 
 bool StreamsGroup::SubscribesTo(const std::string& topic) const {

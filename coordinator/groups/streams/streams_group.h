@@ -1,17 +1,17 @@
-// One streams group (KIP-1071): the threads of a Kafka Streams application. The first member brings
-// the topology; the broker says who works on which of its tasks.
+// One streams group (KIP-1071). Its members are the threads of a Kafka Streams application. The
+// first member sends the topology, and the broker assigns its tasks.
 //
-//   members change, or topics do ──► the group's epoch rises ──► a target is made for it ──► each
-//   member goes to that epoch, giving up and taking tasks (task_reconciler.h)
+// When members or topics change, the group epoch increases and a new target assignment is computed.
+// Each member then reaches that epoch by revoking and acquiring tasks (task_reconciler.h).
 //
-// An active task never has two members, and a process never has two copies of a task.
+// An active task never has two owners, and a process never has two copies of a task.
 //
-// Pure: time is passed in, and what is to be stored is added to `records`. The caller appends each
-// call's records together, and gives the answer once they are committed; the next call may come
-// before that. A call that fails has changed nothing and adds no records.
+// Pure: time is passed in, and the records to store are added to `records`. The caller appends each
+// call's records as one batch, and responds once they are committed; the next call may come before
+// that. A call that fails changes nothing and adds no records.
 //
-// Threads:   its owner's.
-// Ownership: what Env refers to outlives it.
+// Threads:   the owner's.
+// Ownership: the objects that Env refers to must outlive the group.
 #pragma once
 
 #include <functional>
@@ -27,70 +27,81 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/memory_budget.h"
-#include "coordinator/groups/assigned_group.h"
+#include "coordinator/groups/assigned_group_base.h"
 #include "coordinator/groups/group_topics.h"
-#include "coordinator/groups/member_timers.h"
+#include "coordinator/groups/streams/streams_records.h"
 #include "coordinator/groups/streams/streams_topology.h"
 #include "coordinator/groups/streams/streams_types.h"
 
 namespace garam {
 
-// What can be said of a heartbeat without knowing the group. kInvalidRequest,
+// The checks of a heartbeat that do not depend on the group. kInvalidRequest,
 // kStreamsInvalidTopology.
 absl::Status CheckHeartbeat(std::string_view group, const StreamsHeartbeat& request);
 
-// What a topology comes to, as long as topics are the same.
+// The plan of a topology, valid for one version of the cluster's topics.
 struct PlannedTopology {
   int64_t topics_version = -1;
   int64_t topics_hash = 0;
   TopologyPlan plan{};
 };
 
-class StreamsGroup final : public AssignedGroup {
+// The types and record builders that AssignedGroupBase needs.
+struct StreamsProtocolTraits {
+  using State = StreamsGroupState;
+  using Member = StreamsMember;
+  using Target = TaskAssignment;
+  using Request = StreamsHeartbeat;
+  static constexpr auto kMemberMetadataRecord = StreamsFactsRecord;
+  static constexpr auto kMemberAssignmentRecord = StreamsAssignmentRecord;
+  static constexpr auto kMemberTargetRecord = StreamsTargetRecord;
+  static constexpr auto kTargetEpochRecord = StreamsTargetEpochRecord;
+  static constexpr auto kAddMemberTombstones = AddStreamsMemberTombstones;
+};
+
+class StreamsGroup final : public AssignedGroupBase<StreamsProtocolTraits> {
  public:
   struct Env {
     std::string name;
     const GroupLimits& limits;
     std::function<std::shared_ptr<const GroupTopics>()> topics;
-    std::function<StreamsSettings()> settings{};  // In force for this group; none: as in `limits`.
-    const MemoryBudget* memory = nullptr;         // What all groups may keep; null: no limit.
+    std::function<StreamsSettings()> settings{};  // Empty: use `limits`.
+    const MemoryBudget* memory = nullptr;         // Shared by all groups; null: no limit.
   };
 
   explicit StreamsGroup(Env env);
-  // As it was stored; every member has a whole session to be heard of again.
+  // Loads a stored group. Every member gets a full session timeout.
   StreamsGroup(Env env, StreamsGroupState stored, Moment now);
 
-  // Also joins and leaves; `request` has passed CheckHeartbeat. kUnknownMemberId,
+  // Handles joins and leaves too. `request` must have passed CheckHeartbeat. kUnknownMemberId,
   // kFencedMemberEpoch, kFencedInstanceId, kUnreleasedInstanceId, kGroupFull, kInvalidRequest,
   // kStreamsInvalidTopology.
-  absl::StatusOr<StreamsAnswer> Heartbeat(const StreamsHeartbeat& request, Moment now,
-                                          Records& records);
+  absl::StatusOr<StreamsHeartbeatResult> Heartbeat(const StreamsHeartbeat& request, Moment now,
+                                                   Records& records);
   StreamsGroupDescription Describe() const;
-  const StreamsGroupState& state() const { return state_; }
 
   std::string_view type() const override { return "streams"; }
-  size_t size() const override { return state_.members.size(); }
-  int32_t epoch() const override { return state_.epoch; }
   // "Empty", "NotReady", "Assigning", "Reconciling" or "Stable".
   std::string_view StateName() const override;
   bool SubscribesTo(const std::string& topic) const override;
-  bool HasEpoch(const std::string& member) const override {
-    return state_.members.contains(member);
-  }
-  absl::Status CheckCommit(const std::string& member, int32_t epoch,
-                           Offsets offsets) const override;
-  absl::Status CheckFetch(const std::string& member, int32_t epoch) const override;
-  void Tick(Moment now, Records& records) override;
-  std::optional<MonoTime> NextDeadline() const override { return timers_.next(); }
   void AddTombstones(Records& records) const override;
 
  private:
-  // What a heartbeat brings, as far as it has to be settled before anything changes.
-  struct Sender {
-    std::optional<std::string> replaced{};      // The static member whose place it takes.
-    std::optional<StreamsTopology> topology{};  // Where it becomes the group's.
-    std::optional<PlannedTopology> planned{};   // Where it differs from what is known.
+  // The results of validating a heartbeat, computed before the group is changed.
+  struct CheckedHeartbeat {
+    std::optional<std::string> replaced{};      // The static member that the sender replaces.
+    std::optional<StreamsTopology> topology{};  // Set if it replaces the group's topology.
+    std::optional<PlannedTopology> planned{};   // Set if the topology or the topics changed.
   };
+
+  // AssignedGroupBase.
+  const std::string& group_id() const override { return env_.name; }
+  void CountOwnership(const StreamsMember& member, int32_t delta) override;
+  void Fence(const std::set<std::string>& members, Records& records) override;
+  bool OwnsOnlyAssigned(const StreamsHeartbeat& request,
+                        const StreamsMember& member) const override;
+  bool HasOwnedSince(const StreamsMember& member, int32_t epoch, const TopicPartition& partition,
+                     const TopicId& topic_id) const override;
 
   StreamsSettings Settings() const {
     if (env_.settings) return env_.settings();
@@ -98,44 +109,39 @@ class StreamsGroup final : public AssignedGroup {
   }
 
   // streams_group_checks.cc
-  absl::StatusOr<Sender> Check(const StreamsHeartbeat& request, const GroupTopics& topics) const;
-  absl::StatusOr<std::optional<std::string>> CheckMember(const StreamsHeartbeat& request) const;
-  absl::StatusOr<bool> BringsTopology(const StreamsHeartbeat& request) const;
-  absl::Status CheckSize(const StreamsHeartbeat& request, const Sender& sender) const;
+  absl::StatusOr<CheckedHeartbeat> Check(const StreamsHeartbeat& request,
+                                         const GroupTopics& topics) const;
+  absl::StatusOr<bool> ReplacesTopology(const StreamsHeartbeat& request) const;
+  absl::Status CheckSize(const StreamsHeartbeat& request, const CheckedHeartbeat& checked) const;
   absl::Status CheckTasks(const StreamsHeartbeat& request, const TopologyPlan& plan) const;
 
-  absl::StatusOr<StreamsAnswer> Leave(const StreamsHeartbeat& request, Records& records);
-  void Replace(const std::string& old_id, const std::string& id, Records& records);
-  // Whether what is known of the member has changed.
-  bool Update(const StreamsHeartbeat& request, Records& records);
-  void Refresh(bool changed, const StreamsSettings& settings, Records& records);
+  absl::StatusOr<StreamsHeartbeatResult> Leave(const StreamsHeartbeat& request, Records& records);
+  // Returns whether the member is new or its metadata has changed.
+  bool UpdateMember(const StreamsHeartbeat& request, Records& records);
+  void MaybeBeginEpoch(bool changed, const StreamsSettings& settings, Records& records);
   void BeginEpoch(Records& records);
   void MaybeAssign(const StreamsSettings& settings, Moment now, Records& records);
-  // Whether the tasks that it has have changed.
-  bool Advance(const std::string& id, const TaskSet* owned, Moment now, Records& records);
-  void Fence(const std::set<std::string>& members, Records& records);
+  // Runs one reconciliation step. Returns whether the member's assigned tasks have changed.
+  bool ReconcileMember(const std::string& id, const TaskSet* owned, Moment now, Records& records);
+  void CheckAcquiredAreUnowned(const StreamsMember& member, const StreamsMember& next) const;
   bool IsDelayed(Moment now) const { return delayed_until_ && now.mono < *delayed_until_; }
 
-  StreamsAnswer AnswerTo(const StreamsHeartbeat& request, bool tasks_changed,
-                         const StreamsSettings& settings, Moment now) const;
+  StreamsHeartbeatResult BuildResult(const StreamsHeartbeat& request, bool tasks_changed,
+                                     const StreamsSettings& settings, Moment now) const;
   std::vector<StreamsStatus> StatusesFor(const StreamsMember& member,
                                          const StreamsSettings& settings, Moment now) const;
   std::vector<EndpointPartitions> Endpoints() const;
 
-  // Counts who has which task.
-  void Hold(const StreamsMember& member, int32_t by);
-
   const Env env_;
-  StreamsGroupState state_;
   PlannedTopology planned_;
-  StaticMembers static_ids_;
-  std::map<TaskId, int32_t> active_holders_;                      // Members.
-  std::map<std::pair<std::string, TaskId>, int32_t> in_process_;  // Copies, in any role.
-  std::map<std::string, std::set<TaskId>> restored_;  // By member; for the next assignment.
-  MemberTimers timers_;
-  std::optional<MonoTime> delayed_until_;  // The first assignment, for more members to come.
-  std::string shut_down_by_;               // The member that wants everybody to stop.
-  int32_t endpoints_epoch_ = -1;           // Of what is known of endpoints; -1: there is none.
+  std::map<TaskId, int32_t> active_owners_;  // The number of owners of each task.
+  // The number of copies of each task in each process, active or standby.
+  std::map<std::pair<std::string, TaskId>, int32_t> copies_in_process_;
+  // The tasks with local state that each member has reported, for the next assignment.
+  std::map<std::string, std::set<TaskId>> tasks_on_disk_;
+  std::optional<MonoTime> delayed_until_;  // The end of the initial rebalance delay.
+  std::string shutdown_requester_;         // The member that requested a shutdown.
+  int32_t endpoints_epoch_ = -1;           // The version of Endpoints(); -1: no endpoints yet.
 };
 
 }  // namespace garam

@@ -4,14 +4,14 @@
 #include <variant>
 
 #include "coordinator/groups/record_codec.h"
-#include "coordinator/groups/streams/task_rows.h"
+#include "coordinator/groups/streams/task_ids.h"
 
 namespace garam {
 namespace {
 
 using StoredTasks = std::vector<kafka::StreamsGroupCurrentMemberAssignmentValue::TaskIds>;
 
-// Kafka counts the states of these members from 1.
+// Kafka numbers the states of streams members from 1.
 constexpr int8_t kFirstState = 1;
 
 Bytes StreamsGroupKey(const std::string& group) {
@@ -26,7 +26,7 @@ Bytes StreamsTargetKey(const std::string& group) {
   return EncodeGroupKey<kafka::StreamsGroupTargetAssignmentMetadataKey>(kStreamsTargetKind, group);
 }
 
-Bytes StreamsFactsKey(const std::string& group, const std::string& member) {
+Bytes StreamsMemberMetadataKey(const std::string& group, const std::string& member) {
   return EncodeMemberKey<kafka::StreamsGroupMemberMetadataKey>(kStreamsMemberKind, group, member);
 }
 
@@ -40,31 +40,31 @@ Bytes StreamsAssignmentKey(const std::string& group, const std::string& member) 
                                                                         group, member);
 }
 
-void ToRows(const std::map<TaskId, int32_t>& tasks, StoredTasks& rows) {
+void ToTaskIds(const std::map<TaskId, int32_t>& tasks, StoredTasks& entries) {
   for (const auto& [task, epoch] : tasks) {
-    auto& row = RowOf(rows, task);
-    row.partitions.push_back(task.partition);
-    if (row.partitions.size() == 1) row.assignment_epochs.emplace();
-    row.assignment_epochs->push_back(epoch);
+    auto& entry = EntryFor(entries, task);
+    entry.partitions.push_back(task.partition);
+    if (entry.partitions.size() == 1) entry.assignment_epochs.emplace();
+    entry.assignment_epochs->push_back(epoch);
   }
 }
 
-// Who stored no epochs had the tasks in the member's.
+// If a record has no assignment epochs, the tasks get the member's epoch.
 HeldTasks ReadHeld(const StoredTasks& active, const StoredTasks& standby, int32_t member_epoch) {
   HeldTasks held;
-  for (const auto& row : active) {
+  for (const auto& entry : active) {
     const bool epochs =
-        row.assignment_epochs && row.assignment_epochs->size() == row.partitions.size();
-    for (size_t i = 0; i < row.partitions.size(); ++i) {
-      held.active[{row.subtopology_id, row.partitions[i]}] =
-          epochs ? (*row.assignment_epochs)[i] : member_epoch;
+        entry.assignment_epochs && entry.assignment_epochs->size() == entry.partitions.size();
+    for (size_t i = 0; i < entry.partitions.size(); ++i) {
+      held.active[{entry.subtopology_id, entry.partitions[i]}] =
+          epochs ? (*entry.assignment_epochs)[i] : member_epoch;
     }
   }
-  held.standby = FromRows(standby);
+  held.standby = FromTaskIds(standby);
   return held;
 }
 
-// A state that only a newer broker knows: what the member is to have is looked at anew.
+// An unknown state, from a newer broker, becomes one that makes the member reconcile again.
 MemberState ReadState(int8_t stored) {
   const int8_t state = static_cast<int8_t>(stored - kFirstState);
   constexpr auto kLast = static_cast<int8_t>(MemberState::kUnreleasedPartitions);
@@ -72,51 +72,51 @@ MemberState ReadState(int8_t stored) {
                                     : static_cast<MemberState>(state);
 }
 
-StreamsMemberMetadata ReadFacts(kafka::StreamsGroupMemberMetadataValue value) {
-  StreamsMemberMetadata facts;
-  facts.instance_id = std::move(value.instance_id);
-  facts.rack = std::move(value.rack_id);
-  facts.client_id = std::move(value.client_id);
-  facts.client_host = std::move(value.client_host);
-  facts.rebalance_timeout_ms = value.rebalance_timeout_ms;
-  facts.topology_epoch = value.topology_epoch;
-  facts.process_id = std::move(value.process_id);
+StreamsMemberMetadata ReadMemberMetadata(kafka::StreamsGroupMemberMetadataValue value) {
+  StreamsMemberMetadata metadata;
+  metadata.instance_id = std::move(value.instance_id);
+  metadata.rack = std::move(value.rack_id);
+  metadata.client_id = std::move(value.client_id);
+  metadata.client_host = std::move(value.client_host);
+  metadata.rebalance_timeout_ms = value.rebalance_timeout_ms;
+  metadata.topology_epoch = value.topology_epoch;
+  metadata.process_id = std::move(value.process_id);
   if (value.user_endpoint) {
-    facts.endpoint = {std::move(value.user_endpoint->host), value.user_endpoint->port};
+    metadata.endpoint = {std::move(value.user_endpoint->host), value.user_endpoint->port};
   }
-  for (auto& tag : value.client_tags) facts.tags[std::move(tag.key)] = std::move(tag.value);
-  return facts;
+  for (auto& tag : value.client_tags) metadata.tags[std::move(tag.key)] = std::move(tag.value);
+  return metadata;
 }
 
-// What each kind of record does to the state. Without a value: it is a tombstone.
+// Applies each kind of record to the state. A record without a value is a tombstone.
 struct StreamsApplier {
   StreamsGroupState& state;
   const std::optional<Bytes>& value;
 
-  // A tombstone counts as a value with nothing in it.
-  template <class Message, class Take>
-  absl::Status With(Take take) const {
+  // Calls `apply` with the decoded value, or with a default value for a tombstone.
+  template <class Message, class Apply>
+  absl::Status WithValue(Apply apply) const {
     absl::StatusOr<Message> message =
         value ? DecodeRecordValue<Message>(*value) : absl::StatusOr<Message>(Message());
     if (!message.ok()) return message.status();
-    take(*std::move(message));
+    apply(*std::move(message));
     return absl::OkStatus();
   }
 
   absl::Status operator()(const kafka::StreamsGroupMetadataKey&) const {
-    return With<kafka::StreamsGroupMetadataValue>([&](auto group) {
+    return WithValue<kafka::StreamsGroupMetadataValue>([&](auto group) {
       state.epoch = group.epoch;
       state.topics_hash = group.metadata_hash;
       state.validated_topology_epoch = group.validated_topology_epoch;
       state.settings.clear();
       if (!group.last_assignment_configs) return;
-      for (auto& each : *group.last_assignment_configs) {
-        state.settings[std::move(each.key)] = std::move(each.value);
+      for (auto& config : *group.last_assignment_configs) {
+        state.settings[std::move(config.key)] = std::move(config.value);
       }
     });
   }
   absl::Status operator()(const kafka::StreamsGroupTopologyKey&) const {
-    return With<kafka::StreamsGroupTopologyValue>([&](auto topology) {
+    return WithValue<kafka::StreamsGroupTopologyValue>([&](auto topology) {
       state.topology.reset();
       if (value) state.topology = std::move(topology);
     });
@@ -126,11 +126,12 @@ struct StreamsApplier {
       state.members.erase(key.member_id);
       return absl::OkStatus();
     }
-    return With<kafka::StreamsGroupMemberMetadataValue>(
-        [&](auto member) { state.members[key.member_id].facts = ReadFacts(std::move(member)); });
+    return WithValue<kafka::StreamsGroupMemberMetadataValue>([&](auto member) {
+      state.members[key.member_id].facts = ReadMemberMetadata(std::move(member));
+    });
   }
   absl::Status operator()(const kafka::StreamsGroupTargetAssignmentMetadataKey&) const {
-    return With<kafka::StreamsGroupTargetAssignmentMetadataValue>([&](const auto& target) {
+    return WithValue<kafka::StreamsGroupTargetAssignmentMetadataValue>([&](const auto& target) {
       state.assignment_epoch = target.assignment_epoch;
       state.assigned_at_ms = target.assignment_timestamp;
     });
@@ -140,18 +141,19 @@ struct StreamsApplier {
       state.target.erase(key.member_id);
       return absl::OkStatus();
     }
-    return With<kafka::StreamsGroupTargetAssignmentMemberValue>([&](const auto& target) {
-      state.target[key.member_id] = {FromRows(target.active_tasks), FromRows(target.standby_tasks)};
+    return WithValue<kafka::StreamsGroupTargetAssignmentMemberValue>([&](const auto& target) {
+      state.target[key.member_id] = {FromTaskIds(target.active_tasks),
+                                     FromTaskIds(target.standby_tasks)};
     });
   }
   absl::Status operator()(const kafka::StreamsGroupCurrentMemberAssignmentKey& key) const {
     if (!value && !state.members.contains(key.member_id)) return absl::OkStatus();
-    // In a compacted log it may come before the member's own record.
+    // In a compacted log, this record may precede the member's metadata record.
     const auto found = state.members.try_emplace(key.member_id).first;
     StreamsMember member;
     member.facts = std::move(found->second.facts);
     absl::Status read =
-        With<kafka::StreamsGroupCurrentMemberAssignmentValue>([&](const auto& stored) {
+        WithValue<kafka::StreamsGroupCurrentMemberAssignmentValue>([&](const auto& stored) {
           if (!value) return;
           member.epoch = stored.member_epoch;
           member.previous_epoch = stored.previous_member_epoch;
@@ -187,25 +189,25 @@ GroupRecord StreamsTopologyRecord(const std::string& group, const StreamsTopolog
 }
 
 GroupRecord StreamsFactsRecord(const std::string& group, const std::string& member,
-                               const StreamsMemberMetadata& facts) {
+                               const StreamsMemberMetadata& metadata) {
   kafka::StreamsGroupMemberMetadataValue value;
-  value.instance_id = facts.instance_id;
-  value.rack_id = facts.rack;
-  value.client_id = facts.client_id;
-  value.client_host = facts.client_host;
-  value.rebalance_timeout_ms = facts.rebalance_timeout_ms;
-  value.topology_epoch = facts.topology_epoch;
-  value.process_id = facts.process_id;
-  if (facts.endpoint) value.user_endpoint = {facts.endpoint->host, facts.endpoint->port};
-  for (const auto& [name, tag] : facts.tags) value.client_tags.push_back({name, tag});
-  return {StreamsFactsKey(group, member), EncodeOnlyVersion(value)};
+  value.instance_id = metadata.instance_id;
+  value.rack_id = metadata.rack;
+  value.client_id = metadata.client_id;
+  value.client_host = metadata.client_host;
+  value.rebalance_timeout_ms = metadata.rebalance_timeout_ms;
+  value.topology_epoch = metadata.topology_epoch;
+  value.process_id = metadata.process_id;
+  if (metadata.endpoint) value.user_endpoint = {metadata.endpoint->host, metadata.endpoint->port};
+  for (const auto& [name, tag] : metadata.tags) value.client_tags.push_back({name, tag});
+  return {StreamsMemberMetadataKey(group, member), EncodeOnlyVersion(value)};
 }
 
 GroupRecord StreamsTargetRecord(const std::string& group, const std::string& member,
                                 const TaskSet& target) {
   kafka::StreamsGroupTargetAssignmentMemberValue value;
-  ToRows(target.active, value.active_tasks);
-  ToRows(target.standby, value.standby_tasks);
+  ToTaskIds(target.active, value.active_tasks);
+  ToTaskIds(target.standby, value.standby_tasks);
   return {StreamsTargetMemberKey(group, member), EncodeOnlyVersion(value)};
 }
 
@@ -222,10 +224,10 @@ GroupRecord StreamsAssignmentRecord(const std::string& group, const std::string&
   value.member_epoch = member.epoch;
   value.previous_member_epoch = member.previous_epoch;
   value.state = static_cast<int8_t>(static_cast<int8_t>(member.state) + kFirstState);
-  ToRows(member.assigned.active, value.active_tasks);
-  ToRows(member.assigned.standby, value.standby_tasks);
-  ToRows(member.revoking.active, value.active_tasks_pending_revocation);
-  ToRows(member.revoking.standby, value.standby_tasks_pending_revocation);
+  ToTaskIds(member.assigned.active, value.active_tasks);
+  ToTaskIds(member.assigned.standby, value.standby_tasks);
+  ToTaskIds(member.revoking.active, value.active_tasks_pending_revocation);
+  ToTaskIds(member.revoking.standby, value.standby_tasks_pending_revocation);
   return {StreamsAssignmentKey(group, id), EncodeOnlyVersion(value)};
 }
 
@@ -233,7 +235,7 @@ void AddStreamsMemberTombstones(const std::string& group, const std::string& mem
                                 std::vector<GroupRecord>& records) {
   records.push_back({StreamsAssignmentKey(group, member), std::nullopt});
   records.push_back({StreamsTargetMemberKey(group, member), std::nullopt});
-  records.push_back({StreamsFactsKey(group, member), std::nullopt});
+  records.push_back({StreamsMemberMetadataKey(group, member), std::nullopt});
 }
 
 void AddStreamsTombstones(const std::string& group, const StreamsGroupState& state,

@@ -1,5 +1,6 @@
-// The records of streams groups (KIP-1071) in __consumer_offsets, in Kafka's own formats: two for
-// the group, two for each member, and two for what it is to have.
+// The records of streams groups (KIP-1071) in __consumer_offsets, in Kafka's formats. A group has
+// records for its epoch, topology and target epoch. A member has records for its metadata, target
+// assignment and current assignment.
 //
 // Threads: any.
 #pragma once
@@ -13,32 +14,33 @@
 
 namespace garam {
 
-// Its epoch, and what of the cluster it hangs on.
+// The group epoch, with the topics hash and the settings that it is based on.
 GroupRecord StreamsGroupRecord(const std::string& group, const StreamsGroupState& state);
 GroupRecord StreamsTopologyRecord(const std::string& group, const StreamsTopology& topology);
 GroupRecord StreamsFactsRecord(const std::string& group, const std::string& member,
-                               const StreamsMemberMetadata& facts);
+                               const StreamsMemberMetadata& metadata);
 GroupRecord StreamsTargetRecord(const std::string& group, const std::string& member,
                                 const TaskSet& target);
-// After those of the members: with it the assignment is there.
+// Follows the members' target records, and marks the target assignment as complete.
 GroupRecord StreamsTargetEpochRecord(const std::string& group, int32_t epoch, int64_t now_ms);
-// Its epochs and tasks; what it says of itself is in StreamsFactsRecord.
+// The member's epochs and current tasks.
 GroupRecord StreamsAssignmentRecord(const std::string& group, const std::string& id,
                                     const StreamsMember& member);
 
-// Everything that is kept of the member goes.
+// Adds tombstones for all records of the member.
 void AddStreamsMemberTombstones(const std::string& group, const std::string& member,
                                 std::vector<GroupRecord>& records);
-// Everything that is kept of the group, its offsets apart, goes.
+// Adds tombstones for all records of the group except its offsets.
 void AddStreamsTombstones(const std::string& group, const StreamsGroupState& state,
                           std::vector<GroupRecord>& records);
 
-// Takes a record into `state`; records with other keys change nothing. kCorruptRecord,
-// kUnsupportedVersion. A group whose own record is a tombstone is gone: that is the caller's.
+// Applies a record to `state`, and ignores records that are not of a streams group. After the
+// tombstone of the group record, the caller must delete the state. kCorruptRecord,
+// kUnsupportedVersion.
 absl::Status ApplyRecord(const GroupRecordKey& key, const std::optional<Bytes>& value,
                          StreamsGroupState& state);
 
-// The group that a record of a streams group is about; null for other records.
+// The group id in the key of a streams group's record; null for other keys.
 const std::string* StreamsGroupOf(const GroupRecordKey& key);
 
 }  // namespace garam

@@ -19,11 +19,11 @@ using enum StreamsStatusCode;
 
 constexpr size_t kSubtopologiesMax = 1000;
 
-absl::Status InvalidTopology(std::string_view why) {
-  return MakeError(Errc::kStreamsInvalidTopology, why);
+absl::Status InvalidTopology(std::string_view reason) {
+  return MakeError(Errc::kStreamsInvalidTopology, reason);
 }
 
-// The first names of many: a status is sent with every heartbeat response.
+// Lists only the first names, because a status is sent with every heartbeat response.
 std::string ListOfTopics(const std::set<std::string>& names) {
   constexpr size_t kListedMax = 20;
   if (names.size() <= kListedMax) return absl::StrJoin(names, ", ");
@@ -57,7 +57,7 @@ class Planner {
     if (!AlignCopartitionedTopics()) return std::move(plan_);
     RETURN_IF_ERROR(CountTasks());
     FindInternalTopics();
-    if (plan_.trouble) plan_.subtopologies.clear();
+    if (plan_.topic_error) plan_.subtopologies.clear();
     return std::move(plan_);
   }
 
@@ -65,11 +65,11 @@ class Planner {
   using Counts = std::map<std::string, int32_t>;
 
   bool Fail(StreamsStatusCode code, std::string detail) {
-    plan_.trouble = {code, std::move(detail)};
+    plan_.topic_error = {code, std::move(detail)};
     return false;
   }
 
-  static std::string Show(const Counts& counts) {
+  static std::string Format(const Counts& counts) {
     return absl::StrJoin(counts, ", ", absl::PairFormatter("="));
   }
 
@@ -90,9 +90,9 @@ class Planner {
                 absl::StrCat("Source topics ", ListOfTopics(missing), " are missing."));
   }
 
-  // Where the application does not say it, a repartition topic has as many partitions as the
-  // largest input of the subtopologies that write to it. Such an input may be a repartition topic
-  // itself: so numbers spread from what is known, the largest first.
+  // Unless the application specifies it, a repartition topic has as many partitions as the largest
+  // input of the subtopologies that write to it. Such an input may itself be a repartition topic,
+  // so the known counts are propagated through the topology, the largest first.
   absl::Status CountRepartitionTopics() {
     for (const auto& [name, topic] : repartition_) {
       if (topic->partitions > 0) plan_.partitions[name] = topic->partitions;
@@ -101,27 +101,27 @@ class Planner {
     for (const auto& [name, count] : plan_.partitions) known.emplace_back(count, name);
     std::sort(known.rbegin(), known.rend());
     std::set<const Subtopology*> reached;
-    for (const auto& [count, name] : known) Spread(count, name, reached);
+    for (const auto& [count, name] : known) Propagate(count, name, reached);
     std::vector<std::string> unknown;
     for (const auto& [name, topic] : repartition_) {
       if (!plan_.partitions.contains(name)) unknown.push_back(name);
     }
     if (unknown.empty()) return absl::OkStatus();
     return InvalidTopology(absl::StrCat(
-        "Nothing says how many partitions these repartition topics have: ",
-        absl::StrJoin(unknown, ", "), ". They are never written to, or only from each other."));
+        "Cannot determine the partition count of these repartition topics: ",
+        absl::StrJoin(unknown, ", "), ". No subtopology writes to them, or they form a cycle."));
   }
 
-  void Spread(int32_t count, const std::string& from, std::set<const Subtopology*>& reached) {
-    std::vector<std::string> open{from};
-    while (!open.empty()) {
-      const std::string topic = std::move(open.back());
-      open.pop_back();
+  void Propagate(int32_t count, const std::string& from, std::set<const Subtopology*>& reached) {
+    std::vector<std::string> pending{from};
+    while (!pending.empty()) {
+      const std::string topic = std::move(pending.back());
+      pending.pop_back();
       for (const Subtopology* const reader : readers_[topic]) {
         if (!reached.insert(reader).second) continue;
         for (const std::string& sink : reader->repartition_sink_topics) {
           if (repartition_.contains(sink) && plan_.partitions.emplace(sink, count).second) {
-            open.push_back(sink);
+            pending.push_back(sink);
           }
         }
       }
@@ -139,8 +139,8 @@ class Planner {
   }
 
   bool Align(const Subtopology& subtopology, const StreamsTopology::CopartitionGroup& group) {
-    Counts fixed;  // By the cluster or by the application.
-    std::set<std::string> free;
+    Counts fixed;  // Source topics, and counts that the application specifies.
+    std::set<std::string> flexible;
     for (const int16_t index : group.source_topics) {
       const std::string& name = subtopology.source_topics[index];
       fixed[name] = plan_.partitions.at(name);
@@ -150,25 +150,25 @@ class Planner {
       if (topic.partitions > 0) {
         fixed[topic.name] = topic.partitions;
       } else {
-        free.insert(topic.name);
+        flexible.insert(topic.name);
       }
     }
-    const auto of = [](const auto& topic) { return topic.second; };
+    const auto count_of = [](const auto& topic) { return topic.second; };
     int32_t count = 0;
-    for (const std::string& name : free) count = std::max(count, plan_.partitions.at(name));
-    if (!fixed.empty()) count = of(*fixed.begin());
+    for (const std::string& name : flexible) count = std::max(count, plan_.partitions.at(name));
+    if (!fixed.empty()) count = count_of(*fixed.begin());
     for (const auto& topic : fixed) {
-      if (of(topic) == count) continue;
+      if (count_of(topic) == count) continue;
       return Fail(kIncorrectlyPartitionedTopics,
                   absl::StrCat("Following topics do not have the same number of partitions: [",
-                               Show(fixed), "]"));
+                               Format(fixed), "]"));
     }
-    for (const std::string& name : free) plan_.partitions[name] = count;
+    for (const std::string& name : flexible) plan_.partitions[name] = count;
     return true;
   }
 
   absl::Status CountTasks() {
-    size_t all = 0;
+    size_t total = 0;
     for (const Subtopology& from : topology_.subtopologies) {
       TopologyPlan::Subtopology& subtopology = plan_.subtopologies[from.subtopology_id];
       subtopology.inputs = InputsOf(from);
@@ -176,41 +176,40 @@ class Planner {
       for (const std::string& input : subtopology.inputs) {
         subtopology.tasks = std::max(subtopology.tasks, plan_.partitions.at(input));
       }
-      all += static_cast<size_t>(subtopology.tasks);
+      total += static_cast<size_t>(subtopology.tasks);
       for (const TopicInfo& changelog : from.state_changelog_topics) {
         plan_.partitions[changelog.name] = subtopology.tasks;
       }
     }
-    if (all <= kTasksMax) return absl::OkStatus();
+    if (total <= kTasksMax) return absl::OkStatus();
     return InvalidTopology(
-        absl::StrCat("The topology has ", all, " tasks, and may have ", kTasksMax, "."));
+        absl::StrCat("The topology has ", total, " tasks, but the limit is ", kTasksMax, "."));
   }
 
   void FindInternalTopics() {
-    Counts found;
     std::set<std::string> missing;
-    const auto look = [&](const TopicInfo& topic) {
-      const int32_t wanted = plan_.partitions.at(topic.name);
-      const std::optional<AssignorTopic> there = topics_.Find(topic.name);
-      if (there && there->partition_count != wanted) {
+    const auto check_topic = [&](const TopicInfo& topic) {
+      const int32_t expected = plan_.partitions.at(topic.name);
+      const std::optional<AssignorTopic> existing = topics_.Find(topic.name);
+      if (existing && existing->partition_count != expected) {
         Fail(kIncorrectlyPartitionedTopics,
              absl::StrCat("Existing topic ", topic.name, " has different number of partitions: ",
-                          "expected ", wanted, ", found ", there->partition_count));
+                          "expected ", expected, ", found ", existing->partition_count));
       }
-      if (there || !missing.insert(topic.name).second) return;
-      InternalTopic& to_make =
-          plan_.missing.emplace_back(InternalTopic{topic.name, wanted, topic.replication_factor});
+      if (existing || !missing.insert(topic.name).second) return;
+      InternalTopic& to_create =
+          plan_.missing.emplace_back(InternalTopic{topic.name, expected, topic.replication_factor});
       for (const auto& config : topic.topic_configs) {
-        to_make.configs.emplace_back(config.key, config.value);
+        to_create.configs.emplace_back(config.key, config.value);
       }
     };
     for (const Subtopology& subtopology : topology_.subtopologies) {
       std::for_each(subtopology.repartition_source_topics.begin(),
-                    subtopology.repartition_source_topics.end(), look);
+                    subtopology.repartition_source_topics.end(), check_topic);
       std::for_each(subtopology.state_changelog_topics.begin(),
-                    subtopology.state_changelog_topics.end(), look);
+                    subtopology.state_changelog_topics.end(), check_topic);
     }
-    if (plan_.trouble) {
+    if (plan_.topic_error) {
       plan_.missing.clear();
     } else if (!missing.empty()) {
       Fail(kMissingInternalTopics,
@@ -234,7 +233,7 @@ bool AreWithin(const std::vector<int16_t>& indexes, size_t size) {
 absl::Status CheckSubtopology(const Subtopology& subtopology) {
   if (subtopology.subtopology_id.size() > kStreamsIdBytesMax) {
     return InvalidTopology(
-        absl::StrCat("A subtopology's id may have ", kStreamsIdBytesMax, " bytes."));
+        absl::StrCat("A subtopology id may have at most ", kStreamsIdBytesMax, " bytes."));
   }
   if (!subtopology.source_topic_regex.empty()) {
     return InvalidRequest("Regular expressions for source topics are not supported yet.");
@@ -249,7 +248,7 @@ absl::Status CheckSubtopology(const Subtopology& subtopology) {
   for (const StreamsTopology::CopartitionGroup& group : subtopology.copartition_groups) {
     if (!AreWithin(group.source_topics, subtopology.source_topics.size()) ||
         !AreWithin(group.repartition_source_topics, subtopology.repartition_source_topics.size())) {
-      return InvalidTopology("A copartition group names a topic that the subtopology has not.");
+      return InvalidTopology("A copartition group names a topic that is not in its subtopology.");
     }
   }
   return absl::OkStatus();
@@ -260,14 +259,14 @@ absl::Status CheckSubtopology(const Subtopology& subtopology) {
 absl::Status CheckTopology(const StreamsTopology& topology) {
   if (topology.subtopologies.size() > kSubtopologiesMax) {
     return InvalidTopology(
-        absl::StrCat("A topology may have ", kSubtopologiesMax, " subtopologies."));
+        absl::StrCat("A topology may have at most ", kSubtopologiesMax, " subtopologies."));
   }
   std::set<std::string_view> ids;
   for (const Subtopology& subtopology : topology.subtopologies) {
     RETURN_IF_ERROR(CheckSubtopology(subtopology));
     if (ids.insert(subtopology.subtopology_id).second) continue;
     return InvalidTopology(
-        absl::StrCat("Subtopology ", subtopology.subtopology_id, " is there twice."));
+        absl::StrCat("Subtopology ", subtopology.subtopology_id, " is defined twice."));
   }
   return absl::OkStatus();
 }

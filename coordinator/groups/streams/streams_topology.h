@@ -1,5 +1,5 @@
-// What a topology comes to on the topics that there are: how many tasks it has, and which topics it
-// still needs.
+// Derives a topology's tasks, and the internal topics that it still needs, from the cluster's
+// topics.
 //
 // Pure. Threads: any.
 #pragma once
@@ -17,34 +17,34 @@
 
 namespace garam {
 
-// Of a topology; so many a member may name.
+// The maximum number of tasks in a topology.
 inline constexpr size_t kTasksMax = 100'000;
-// Of a subtopology and of a process: they are kept with each task. Kafka Streams sends a number and
-// a UUID.
+// The maximum length of a subtopology id or a process id, both of which are kept with each task.
+// Kafka Streams sends a number and a UUID.
 inline constexpr size_t kStreamsIdBytesMax = 64;
 
 struct TopologyPlan {
   struct Subtopology {
     int32_t tasks = 0;
-    bool is_stateful = false;  // Only such tasks have standby tasks.
+    bool is_stateful = false;  // Only stateful tasks have standby tasks.
     std::vector<std::string> inputs{};
   };
-  std::map<std::string, Subtopology> subtopologies{};  // Empty until all topics are there.
+  std::map<std::string, Subtopology> subtopologies{};  // Empty while `topic_error` is set.
   std::map<std::string, int32_t> partitions{};         // By topic, internal ones included.
-  std::optional<StreamsStatus> trouble{};              // With the topics. Nothing: it can run.
+  std::optional<StreamsStatus> topic_error{};          // Set if the topology cannot run.
   std::vector<InternalTopic> missing{};
 };
 
-// What can be said of a topology without knowing the topics. kInvalidRequest,
+// The checks of a topology that do not depend on the cluster's topics. kInvalidRequest,
 // kStreamsInvalidTopology.
 absl::Status CheckTopology(const StreamsTopology& topology);
 
-// Of a topology that has passed CheckTopology. kStreamsInvalidTopology where its number of tasks
-// cannot be told, or is too large.
+// `topology` must have passed CheckTopology. kStreamsInvalidTopology if the number of tasks cannot
+// be determined or exceeds kTasksMax.
 absl::StatusOr<TopologyPlan> PlanTopology(const StreamsTopology& topology,
                                           const GroupTopics& topics);
 
-// Changes when one of the topology's topics does.
+// A hash of the metadata of the topology's topics.
 int64_t HashTopicsOf(const StreamsTopology& topology, const GroupTopics& topics);
 
 // Whether the subtopology reads `topic`.

@@ -1,8 +1,8 @@
-// Streams groups (KIP-1071) in the coordinator's own terms: what is kept of one, what a member
-// asks, and what it is told.
+// The coordinator's types for streams groups (KIP-1071): stored state, heartbeats and their
+// results.
 //
-// A topology is what a Kafka Streams application does with records. It has subtopologies, and each
-// of these has a task for every partition of its input.
+// A topology describes how a Kafka Streams application processes records. It consists of
+// subtopologies, each of which has one task per input partition.
 #pragma once
 
 #include <compare>
@@ -14,13 +14,12 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/groups/consumer/consumer_types.h"
 #include "coordinator/groups/group_types.h"
 #include "proto/kafka/streams_group_records.h"
 
 namespace garam {
 
-// As it is stored.
+// The value of the topology record.
 using StreamsTopology = kafka::StreamsGroupTopologyValue;
 
 struct TaskId {
@@ -29,7 +28,7 @@ struct TaskId {
   friend auto operator<=>(const TaskId&, const TaskId&) = default;
 };
 
-// An active task reads and writes. A standby task keeps a copy of its state in another process.
+// An active task processes records. A standby task replicates its state in another process.
 struct TaskSet {
   std::set<TaskId> active{};
   std::set<TaskId> standby{};
@@ -37,20 +36,20 @@ struct TaskSet {
 };
 
 struct HeldTasks {
-  std::map<TaskId, int32_t> active{};  // With the epoch in which the task came to the member.
+  std::map<TaskId, int32_t> active{};  // The value is the epoch in which the member acquired it.
   std::set<TaskId> standby{};
   bool empty() const { return active.empty() && standby.empty(); }
   friend bool operator==(const HeldTasks&, const HeldTasks&) = default;
 };
 
-// Where others reach a process that can be asked for its state.
+// The address at which a process serves interactive queries.
 struct StreamsEndpoint {
   std::string host{};
   uint16_t port = 0;
   friend bool operator==(const StreamsEndpoint&, const StreamsEndpoint&) = default;
 };
 
-// What a member says of itself. It is a thread: several may be of one process.
+// The metadata that a member reports. A member is one thread, so several can share a process.
 struct StreamsMemberMetadata {
   std::optional<std::string> instance_id{};
   std::optional<std::string> rack{};
@@ -60,36 +59,36 @@ struct StreamsMemberMetadata {
   int32_t topology_epoch = 0;
   std::string process_id{};
   std::optional<StreamsEndpoint> endpoint{};
-  std::map<std::string, std::string> tags{};  // Of the process: where it is.
+  std::map<std::string, std::string> tags{};  // The process's client tags, such as its zone.
   friend bool operator==(const StreamsMemberMetadata&, const StreamsMemberMetadata&) = default;
 };
 
 struct StreamsMember {
   StreamsMemberMetadata facts{};
   int32_t epoch = 0;           // kPauseEpoch while a static member is away.
-  int32_t previous_epoch = 0;  // A member that missed an answer still comes with this one.
+  int32_t previous_epoch = 0;  // A member that missed a response still sends this epoch.
   MemberState state = MemberState::kStable;
   HeldTasks assigned{};
-  HeldTasks revoking{};  // It has them until it says that it has not.
+  HeldTasks revoking{};  // Still owned, until the member acknowledges the revocation.
   friend bool operator==(const StreamsMember&, const StreamsMember&) = default;
 };
 
-using TaskAssignment = std::map<std::string, TaskSet>;  // By member: every one.
+using TaskAssignment = std::map<std::string, TaskSet>;  // By member id; has every member.
 
-// What is stored of a group.
+// The stored state of a group.
 struct StreamsGroupState {
-  int32_t epoch = 0;  // One more whenever a new assignment is due.
+  int32_t epoch = 0;  // Increases whenever a new assignment is needed.
   int64_t topics_hash = 0;
-  int32_t validated_topology_epoch = -1;          // -1: some of its topics are not as they must be.
-  std::map<std::string, std::string> settings{};  // That the last assignment hung on.
+  int32_t validated_topology_epoch = -1;          // -1: a topic is missing or misconfigured.
+  std::map<std::string, std::string> settings{};  // The assignment settings of this epoch.
   std::optional<StreamsTopology> topology{};
-  int32_t assignment_epoch = 0;  // The group's epoch when `target` was made.
+  int32_t assignment_epoch = 0;  // The group epoch for which `target` was computed.
   int64_t assigned_at_ms = 0;    // 0: never.
   std::map<std::string, StreamsMember> members{};
   TaskAssignment target{};
 };
 
-// A StreamsGroupHeartbeat. Nothing: as it was.
+// A StreamsGroupHeartbeat request. An absent field is unchanged since the last heartbeat.
 struct StreamsHeartbeat {
   std::string member_id{};
   int32_t epoch = kJoinEpoch;
@@ -101,14 +100,14 @@ struct StreamsHeartbeat {
   std::optional<std::string> process_id{};
   std::optional<StreamsEndpoint> endpoint{};
   std::optional<std::map<std::string, std::string>> tags{};
-  std::optional<std::set<TaskId>> restored{};  // Whose state the process has on its disk.
-  int32_t endpoints_epoch = -1;                // Of the endpoints that it knows.
-  bool shuts_down = false;                     // The whole application is to stop.
+  std::optional<std::set<TaskId>> tasks_on_disk{};  // Tasks whose state is on the process's disk.
+  int32_t endpoints_epoch = -1;                     // The version of the member's endpoint list.
+  bool shutdown_application = false;                // Asks all members to shut down.
   std::string client_id{};
   std::string client_host{};
 };
 
-// Kafka's numbers.
+// Kafka's status codes.
 enum class StreamsStatusCode : int8_t {
   kStaleTopology = 0,
   kMissingSourceTopics = 1,
@@ -119,17 +118,17 @@ enum class StreamsStatusCode : int8_t {
   kMissingClientTags = 6,
 };
 
-// What a member is to know that is no error of its own.
+// A condition that is reported to a member without failing its heartbeat.
 struct StreamsStatus {
   StreamsStatusCode code = StreamsStatusCode::kStaleTopology;
   std::string detail{};
 };
 
-// A topic that the application keeps for itself, and that is to be made.
+// A repartition or changelog topic that must be created.
 struct InternalTopic {
   std::string name{};
   int32_t partitions = 0;
-  int16_t replication_factor = 0;  // 0: the cluster's.
+  int16_t replication_factor = 0;  // 0: the cluster's default.
   std::vector<std::pair<std::string, std::string>> configs{};
 };
 
@@ -139,18 +138,18 @@ struct EndpointPartitions {
   std::map<std::string, std::vector<int32_t>> standby{};
 };
 
-struct StreamsAnswer {
+struct StreamsHeartbeatResult {
   std::string member_id{};
   int32_t epoch = 0;
   int32_t heartbeat_interval_ms = 0;
   std::vector<StreamsStatus> statuses{};
-  std::optional<TaskSet> tasks{};  // Nothing: as it was told.
+  std::optional<TaskSet> tasks{};  // Absent if unchanged.
   int32_t endpoints_epoch = -1;
-  std::optional<std::vector<EndpointPartitions>> endpoints{};  // Nothing: as it was told.
-  std::vector<InternalTopic> missing_topics{};                 // For the caller to make.
+  std::optional<std::vector<EndpointPartitions>> endpoints{};  // Absent if unchanged.
+  std::vector<InternalTopic> missing_topics{};                 // The caller must create these.
 };
 
-// As StreamsGroupDescribe shows a group.
+// The result of StreamsGroupDescribe for one group.
 struct StreamsGroupDescription {
   struct Member {
     std::string id{};

@@ -6,7 +6,7 @@
 namespace garam {
 namespace {
 
-// Whether the member may still be at work on some of `tasks`.
+// Whether the member may still own one of `tasks`.
 bool MayOwn(const TaskStep& step, const HeldTasks& tasks) {
   if (tasks.empty()) return false;
   if (step.owned == nullptr) return true;
@@ -16,27 +16,28 @@ bool MayOwn(const TaskStep& step, const HeldTasks& tasks) {
                      [&](const TaskId& task) { return step.owned->standby.contains(task); });
 }
 
-// Parts what the member has into what it keeps by the target, and what it is to give up.
-void Split(const StreamsMember& member, const TaskSet& target, HeldTasks& kept, HeldTasks& lost) {
+// Splits the member's tasks into those that it keeps under `target` and those that it must revoke.
+void Split(const StreamsMember& member, const TaskSet& target, HeldTasks& kept,
+           HeldTasks& revoked) {
   for (const auto& [task, epoch] : member.assigned.active) {
-    (target.active.contains(task) ? kept : lost).active[task] = epoch;
+    (target.active.contains(task) ? kept : revoked).active[task] = epoch;
   }
   for (const TaskId& task : member.assigned.standby) {
     const bool keeps = target.standby.contains(task) || target.active.contains(task);
-    (keeps ? kept : lost).standby.insert(task);
+    (keeps ? kept : revoked).standby.insert(task);
   }
 }
 
-// Gives the member what is free of its target; whether that is everything.
-bool TakeFree(const TaskStep& step, HeldTasks& assigned) {
-  bool all = true;
+// Assigns the target tasks that are free. Returns whether the member then has its whole target.
+bool AcquireFreeTasks(const TaskStep& step, HeldTasks& assigned) {
+  bool complete = true;
   for (const TaskId& task : step.target.active) {
     if (assigned.active.contains(task)) continue;
     if (step.is_free(task, TaskRole::kActive)) {
       assigned.active[task] = step.target_epoch;
       assigned.standby.erase(task);
     } else {
-      all = false;
+      complete = false;
     }
   }
   for (const TaskId& task : step.target.standby) {
@@ -44,10 +45,10 @@ bool TakeFree(const TaskStep& step, HeldTasks& assigned) {
     if (step.is_free(task, TaskRole::kStandby)) {
       assigned.standby.insert(task);
     } else {
-      all = false;
+      complete = false;
     }
   }
-  return all;
+  return complete;
 }
 
 }  // namespace
@@ -71,11 +72,11 @@ std::optional<StreamsMember> Reconcile(const StreamsMember& member, const TaskSt
     next.previous_epoch = member.epoch;
   } else {
     next.revoking = HeldTasks();
-    const bool all = TakeFree(step, next.assigned);
-    next.state = all ? MemberState::kStable : MemberState::kUnreleasedPartitions;
+    const bool complete = AcquireFreeTasks(step, next.assigned);
+    next.state = complete ? MemberState::kStable : MemberState::kUnreleasedPartitions;
     next.previous_epoch = std::exchange(next.epoch, step.target_epoch);
   }
-  // Nothing has come of it: there is nothing to keep.
+  // An unchanged member needs no record.
   if (next.epoch == member.epoch && next.state == member.state &&
       next.assigned == member.assigned && next.revoking == member.revoking) {
     return std::nullopt;

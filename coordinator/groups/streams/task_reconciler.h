@@ -1,8 +1,8 @@
-// How a member of a streams group comes from the tasks that it has to those that it is to have
-// (KIP-1071): the same steps as a consumer's (member_reconciler.h).
+// Moves a member of a streams group from its current tasks to its target assignment (KIP-1071), in
+// the same steps as a consumer (member_reconciler.h).
 //
-// A standby task that is to become active stays what it is until the active one is free, and then
-// changes its role without being given up: its state is there.
+// A standby task that is promoted stays a standby until the previous owner has revoked the active
+// task. It then becomes active without being revoked, so it keeps its state.
 //
 // Pure. Threads: any.
 #pragma once
@@ -20,16 +20,16 @@ enum class TaskRole { kActive, kStandby };
 struct TaskStep {
   int32_t target_epoch = 0;
   const TaskSet& target;
-  // What the member says that it has; null: it says nothing.
+  // The tasks that the member reports as owned; null if the heartbeat has none.
   const TaskSet* owned = nullptr;
-  // Whether no other member keeps this one from having the task in that role.
+  // Whether the other members' tasks allow this member to have the task in this role.
   absl::FunctionRef<bool(const TaskId&, TaskRole)> is_free;
 };
 
-// The member after the step; nothing when it stays as it is.
+// Returns the member after one step, or nothing if it is unchanged.
 std::optional<StreamsMember> Reconcile(const StreamsMember& member, const TaskStep& step);
 
-// What is held, without saying since when.
+// Returns the tasks without their assignment epochs.
 TaskSet WithoutEpochs(const HeldTasks& held);
 
 }  // namespace garam

@@ -5,8 +5,9 @@
 namespace garam {
 namespace {
 
-// Kafka's supported operations of each resource: a row that lacks one of its rights shows here.
-TEST(DispatchTest, TheRowsNeedAllOperationsThatKafkaKnows) {
+// The numbers are Kafka's supported operations for each resource type. The test fails if no entry
+// of the dispatch table requires one of them.
+TEST(DispatchTest, TheTableCoversAllOfKafkasAclOperations) {
   EXPECT_EQ(kAllTopicOperations, 3576);
   EXPECT_EQ(kAllGroupOperations, 3400);
   EXPECT_EQ(kAllClusterOperations, 8096);

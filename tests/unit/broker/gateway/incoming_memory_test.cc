@@ -12,7 +12,7 @@ namespace {
 
 class IncomingMemoryTest : public ::testing::Test {
  protected:
-  // A request that comes in steps of 40 bytes.
+  // A request that arrives in steps of 40 bytes.
   struct Sender {
     IncomingMemory::Share share;
     bool waits = false;
@@ -31,21 +31,21 @@ class IncomingMemoryTest : public ::testing::Test {
   IncomingMemory memory_{100};
 };
 
-TEST_F(IncomingMemoryTest, HalfReadRequestsNeverAllWaitForEachOther) {
+TEST_F(IncomingMemoryTest, PartlyReceivedRequestsDoNotDeadlock) {
   std::vector<Sender> senders(5);
   size_t most = 0;
-  for (int whole = 0; whole < 5;) {
+  for (int completed = 0; completed < 5;) {
     for (Sender& sender : senders) Step(sender);
     executor_.RunReady();
     most = std::max(most, memory_.used());
-    bool one_goes_on = false;
+    bool one_proceeds = false;
     for (Sender& sender : senders) {
-      one_goes_on |= !sender.waits;
+      one_proceeds |= !sender.waits;
       if (sender.share.bytes() < 400) continue;
       sender.share = IncomingMemory::Share();
-      ++whole;
+      ++completed;
     }
-    ASSERT_TRUE(one_goes_on);
+    ASSERT_TRUE(one_proceeds);
   }
   EXPECT_LE(most, 100U + 400U) << "the limit and one request";
   // No share may be left in the executor: it outlives the memory.
@@ -54,12 +54,12 @@ TEST_F(IncomingMemoryTest, HalfReadRequestsNeverAllWaitForEachOther) {
   } while (executor_.RunReady() > 0);
 }
 
-TEST_F(IncomingMemoryTest, OneGoesBeyondTheLimitAndTheNextAfterIt) {
+TEST_F(IncomingMemoryTest, OneRequestAtATimeExceedsTheLimit) {
   Sender first;
   Sender second;
   Sender third;
   for (Sender* sender : {&first, &second, &third}) Step(*sender);
-  EXPECT_TRUE(third.share.beyond());
+  EXPECT_TRUE(third.share.over_limit());
   Step(first);
   Step(second);
   executor_.RunReady();
@@ -67,22 +67,22 @@ TEST_F(IncomingMemoryTest, OneGoesBeyondTheLimitAndTheNextAfterIt) {
   EXPECT_TRUE(second.waits);
   third.share = IncomingMemory::Share();
   executor_.RunReady();
-  EXPECT_TRUE(first.share.beyond());
-  EXPECT_TRUE(second.waits) << "in the order of the line";
+  EXPECT_TRUE(first.share.over_limit());
+  EXPECT_TRUE(second.waits) << "waiters are served in order";
   first.share = IncomingMemory::Share();
   executor_.RunReady();
   EXPECT_FALSE(second.waits);
-  EXPECT_FALSE(second.share.beyond()) << "there is room again";
+  EXPECT_FALSE(second.share.over_limit()) << "the request fits within the limit";
 }
 
-TEST_F(IncomingMemoryTest, WhatAWaiterNoLongerWantsGoesToTheNext) {
-  std::optional<IncomingMemory::Share> beyond(std::in_place);
-  ASSERT_TRUE(memory_.Grow(500, *beyond));
-  memory_.WhenGranted(500, executor_, [](IncomingMemory::Share) {});  // Its connection has gone.
+TEST_F(IncomingMemoryTest, ADroppedShareGoesToTheNextWaiter) {
+  std::optional<IncomingMemory::Share> over_limit(std::in_place);
+  ASSERT_TRUE(memory_.Grow(500, *over_limit));
+  memory_.WhenGranted(500, executor_, [](IncomingMemory::Share) {});  // Its connection has closed.
   Sender next;
   Step(next);
   EXPECT_TRUE(next.waits);
-  beyond.reset();
+  over_limit.reset();
   executor_.RunReady();
   EXPECT_EQ(next.share.bytes(), 40U);
 }

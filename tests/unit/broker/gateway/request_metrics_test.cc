@@ -26,7 +26,7 @@ class RequestMetricsTest : public testing::Test {
                         sink);
     });
   }
-  void Answer(Duration time, int count = 1) {
+  void RecordRequests(Duration time, int count = 1) {
     for (int i = 0; i < count; ++i) {
       first_->CountRequest(0, 9);
       first_->times[0].Observe(time);
@@ -39,7 +39,7 @@ class RequestMetricsTest : public testing::Test {
 };
 
 TEST_F(RequestMetricsTest, ErrorsAreShownByApiAndName) {
-  Answer(Millis(1));
+  RecordRequests(Millis(1));
   first_->CountError(0, ErrorCode::kNotLeaderOrFollower);
   second_->CountError(0, ErrorCode::kNotLeaderOrFollower);
   second_->CountError(0, ErrorCode::kUnknownServerError);
@@ -50,28 +50,28 @@ TEST_F(RequestMetricsTest, ErrorsAreShownByApiAndName) {
                               "error=\"UNKNOWN_SERVER_ERROR\"} 1\n"));
 }
 
-TEST_F(RequestMetricsTest, QuantilesAreOfTheLastMinutes) {
+TEST_F(RequestMetricsTest, QuantilesCoverOnlyRecentRequests) {
   const auto quantile = [](const char* which, const char* value) {
     return std::string("kafka_network_requestmetrics_totaltimems{request=\"Produce\",quantile=\"") +
            which + "\"} " + value + "\n";
   };
-  Answer(Millis(400), 98);
-  Answer(Millis(2000), 2);
+  RecordRequests(Millis(400), 98);
+  RecordRequests(Millis(2000), 2);
   std::string page = Scrape(60);
   EXPECT_THAT(page, HasSubstr(quantile("0.98", "500")));
   EXPECT_THAT(page, HasSubstr(quantile("0.99", "1750")));
   Scrape(120);
-  Answer(Millis(400));
+  RecordRequests(Millis(400));
   page = Scrape(130);
   EXPECT_THAT(page, HasSubstr(quantile("0.50", "375"))) << "between 250 and 500";
   EXPECT_THAT(page, HasSubstr("kafka_network_requestmetrics_totaltimems_count"
                               "{request=\"Produce\"} 101\n"));
   Scrape(200);
-  EXPECT_THAT(Scrape(260), Not(HasSubstr("totaltimems{"))) << "none was answered";
+  EXPECT_THAT(Scrape(260), Not(HasSubstr("totaltimems{"))) << "no recent requests";
 }
 
 TEST_F(RequestMetricsTest, PhasesAreShownByApi) {
-  Answer(Millis(400));
+  RecordRequests(Millis(400));
   first_->AddTime(0, RequestPhase::kHandle, Duration::zero());
   second_->AddTime(0, RequestPhase::kWait, Millis(400));
   const std::string page = Scrape(60);
@@ -95,7 +95,7 @@ TEST_F(RequestMetricsTest, RequestsAreShownByVersion) {
   EXPECT_THAT(page, HasSubstr("garam_kafka_requests_total{api=\"Produce\"} 3\n"));
 }
 
-TEST(ResponseErrorsTest, AreFoundWhereverTheyStand) {
+TEST(ResponseErrorsTest, AreFoundAtEveryNestingLevel) {
   const auto errors_of = [](const auto& response) {
     std::vector<ErrorCode> errors;
     ForEachError(response, [&errors](ErrorCode error) { errors.push_back(error); });

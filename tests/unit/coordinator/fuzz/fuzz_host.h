@@ -2,7 +2,7 @@
 // decides: appends commit late, time out and commit anyway, or are lost in a leader change; the log
 // is compacted and applied again. Also counts how often each request completes.
 //
-// Threads:   the test's one.
+// Threads:   the test's thread.
 // Ownership: must outlive the coordinator's last call.
 #pragma once
 
@@ -63,7 +63,7 @@ class FuzzHost {
   void Pass(Duration time);
   // Applies the committed records, compacted or not, to a fresh coordinator and lets it lead.
   void Load(HostedCoordinator& other);
-  // Whether the leading coordinator has been told of a failed append.
+  // Whether an append has failed since the coordinator last became the leader.
   bool append_failed() const { return append_failed_; }
 
   // Registers a request. The caller passes the result to Complete, which expects to see each
@@ -76,7 +76,7 @@ class FuzzHost {
 
  private:
   struct Entry {
-    std::optional<KeyedRecord> record{};  // Nothing: a marker.
+    std::optional<KeyedRecord> record{};  // Absent for a transaction marker.
     int64_t producer_id = kNoProducer;
     TransactionResult result = TransactionResult::kAbort;
   };

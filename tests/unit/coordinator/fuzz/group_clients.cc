@@ -72,7 +72,7 @@ int32_t GroupClients::AnyRebalanceTimeoutMs() {
   return host_.OneIn(5) ? host_.Pick({0, -7}) : host_.Pick({5000, 30'000});
 }
 
-// Usually the same one: a group refuses any other while it has members.
+// Usually returns the same topology, because a group with members rejects a different one.
 StreamsTopology GroupClients::AnyTopology() {
   StreamsTopology topology;
   auto& first = topology.subtopologies.emplace_back();
@@ -139,22 +139,22 @@ void GroupClients::Join(Client& client) {
   request.needs_known_id = !client.name.instance_id && host_.OneIn(2);
   request.may_skip_assignment = host_.OneIn(2);
   auto done = [this, &client, offered = request.protocols,
-               id = Begin("JoinGroup", client, 0)](const JoinAnswer& answer) {
-    host_.Complete(id, answer.status);
-    EXPECT_LE(answer.member_id.size(), kWireStringBytesMax);
-    if (HasErrorCode(answer.status, Errc::kMemberIdRequired)) {
-      client.name.id = answer.member_id;
-    } else if (MustRejoin(answer.status)) {
+               id = Begin("JoinGroup", client, 0)](const JoinAnswer& result) {
+    host_.Complete(id, result.status);
+    EXPECT_LE(result.member_id.size(), kWireStringBytesMax);
+    if (HasErrorCode(result.status, Errc::kMemberIdRequired)) {
+      client.name.id = result.member_id;
+    } else if (MustRejoin(result.status)) {
       client.name.id.clear();
     }
-    if (!answer.status.ok()) return;
+    if (!result.status.ok()) return;
     EXPECT_THAT(offered, ::testing::Contains(::testing::Field(&ClassicProtocol::name,
-                                                              answer.protocol.value_or(""))));
-    client.name.id = answer.member_id;
-    client.epoch = answer.generation;
+                                                              result.protocol.value_or(""))));
+    client.name.id = result.member_id;
+    client.epoch = result.generation;
     client.must_sync = true;
     client.peers.clear();
-    for (const JoinedMember& member : answer.members) client.peers.push_back(member.id);
+    for (const JoinedMember& member : result.members) client.peers.push_back(member.id);
   };
   coordinator_.Join(client.group, std::move(request), std::move(done));
 }
@@ -170,10 +170,10 @@ void GroupClients::Sync(Client& client) {
   }
   coordinator_.Sync(
       client.group, std::move(request),
-      [this, &client, id = Begin("SyncGroup", client, client.epoch)](const SyncAnswer& answer) {
-        host_.Complete(id, answer.status);
+      [this, &client, id = Begin("SyncGroup", client, client.epoch)](const SyncAnswer& result) {
+        host_.Complete(id, result.status);
         client.must_sync = false;
-        if (!answer.status.ok()) client.epoch = 0;
+        if (!result.status.ok()) client.epoch = 0;
       });
 }
 
@@ -223,12 +223,12 @@ void GroupClients::HeartbeatAsConsumer(Client& client) {
   }
   ASSERT_THAT(CheckHeartbeat(client.group, request, true, limits_.consumers), IsOk());
   auto done = [this, &client, id = Begin("ConsumerGroupHeartbeat", client, request.epoch)](
-                  const absl::StatusOr<ConsumerHeartbeatAnswer>& answer) {
-    host_.Complete(id, answer.status());
-    if (MustRejoin(answer.status())) client.epoch = 0;
-    if (!answer.ok()) return;
-    client.epoch = std::max(answer->epoch, 0);
-    if (answer->assignment) client.partitions = *answer->assignment;
+                  const absl::StatusOr<ConsumerHeartbeatAnswer>& result) {
+    host_.Complete(id, result.status());
+    if (MustRejoin(result.status())) client.epoch = 0;
+    if (!result.ok()) return;
+    client.epoch = std::max(result->epoch, 0);
+    if (result->assignment) client.partitions = *result->assignment;
   };
   coordinator_.Heartbeat(client.group, std::move(request), std::move(done));
 }
@@ -246,18 +246,18 @@ void GroupClients::HeartbeatAsStreams(Client& client) {
     request.process_id = host_.Pick({"p", "q"});
     if (host_.OneIn(2)) request.endpoint = StreamsEndpoint{*request.process_id, 80};
     if (host_.OneIn(2)) request.tags = {{"zone", *request.process_id}};
-    if (host_.OneIn(2)) request.restored = {{host_.Pick({"0", "7"}), host_.Pick({-1, 1, 9})}};
+    if (host_.OneIn(2)) request.tasks_on_disk = {{host_.Pick({"0", "7"}), host_.Pick({-1, 1, 9})}};
   }
-  request.shuts_down = host_.OneIn(30);
+  request.shutdown_application = host_.OneIn(30);
   ASSERT_THAT(CheckHeartbeat(client.group, request), IsOk());
   auto done = [this, &client, id = Begin("StreamsGroupHeartbeat", client, request.epoch)](
-                  const absl::StatusOr<StreamsAnswer>& answer) {
-    host_.Complete(id, answer.status());
-    if (MustRejoin(answer.status())) client.epoch = 0;
-    if (!answer.ok()) return;
-    client.epoch = std::max(answer->epoch, 0);
-    if (answer->tasks) client.tasks = *answer->tasks;
-    for (const InternalTopic& topic : answer->missing_topics) {
+                  const absl::StatusOr<StreamsHeartbeatResult>& result) {
+    host_.Complete(id, result.status());
+    if (MustRejoin(result.status())) client.epoch = 0;
+    if (!result.ok()) return;
+    client.epoch = std::max(result->epoch, 0);
+    if (result->tasks) client.tasks = *result->tasks;
+    for (const InternalTopic& topic : result->missing_topics) {
       topics_.Set(topic.name, topic.partitions);
     }
   };

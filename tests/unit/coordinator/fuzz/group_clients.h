@@ -2,7 +2,7 @@
 // usually continues from its last response, and sometimes sends another client's id or a wrong
 // epoch. Every request passes the checks that the gateway makes.
 //
-// Threads:   the test's one.
+// Threads:   the test's thread.
 // Ownership: the constructor's arguments outlive it; it outlives the completions of its requests.
 #pragma once
 

@@ -1,8 +1,10 @@
 # Unit tests of coordinator/groups.
 garam_test(groups_test
-  SOURCES assignors/assignor_property_test.cc classic/classic_group_test.cc consumer/consumer_coordinator_test.cc
-          consumer/consumer_group_random_test.cc consumer/consumer_group_test.cc assignors/even_flow_test.cc
-          group_coordinator_test.cc pending_offsets_test.cc assignors/range_assignor_test.cc
+  SOURCES group_coordinator_test.cc pending_offsets_test.cc topic_regex_test.cc
+          assignors/assignor_property_test.cc assignors/even_flow_test.cc assignors/range_assignor_test.cc
+          assignors/uniform_assignor_test.cc
+          classic/classic_group_test.cc
+          consumer/consumer_coordinator_test.cc consumer/consumer_group_random_test.cc consumer/consumer_group_test.cc
           streams/streams_coordinator_test.cc streams/streams_group_test.cc streams/streams_topology_test.cc
-          assignors/task_assignor_test.cc topic_regex_test.cc assignors/uniform_assignor_test.cc
+          streams/task_assignor_test.cc
   DEPS garam_groups)

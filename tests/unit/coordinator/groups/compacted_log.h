@@ -1,4 +1,4 @@
-// What a broker reads that starts after compaction.
+// Simulates the log that a broker reads when it starts after a compaction.
 #pragma once
 
 #include <algorithm>

@@ -12,9 +12,9 @@ using enum TransactionResult;
 
 class PendingOffsetsTest : public GroupTest {
  protected:
-  // One that is committed to the log.
-  std::optional<Errc> Offer(int64_t offset, int64_t producer, const std::string& member = "",
-                            int32_t generation = -1) {
+  // Commits an offset in the producer's transaction, and replicates its record.
+  std::optional<Errc> CommitInTransaction(int64_t offset, int64_t producer,
+                                          const std::string& member = "", int32_t generation = -1) {
     const Done done =
         CommitOffset(offset, member, generation, "g", {}, ProducerIdentity{producer, 0});
     Commit();
@@ -30,9 +30,9 @@ class PendingOffsetsTest : public GroupTest {
   }
 };
 
-TEST_F(PendingOffsetsTest, AreSeenOnceTheTransactionIsCommitted) {
+TEST_F(PendingOffsetsTest, AreVisibleOnceTheTransactionCommits) {
   CommitOffset(3);
-  EXPECT_EQ(Offer(7, 1), std::nullopt);
+  EXPECT_EQ(CommitInTransaction(7, 1), std::nullopt);
   EXPECT_EQ(OffsetOf(), 3);
   EXPECT_TRUE(Pending());
   EndTransaction(1, kCommit);
@@ -40,8 +40,8 @@ TEST_F(PendingOffsetsTest, AreSeenOnceTheTransactionIsCommitted) {
   EXPECT_FALSE(Pending());
 }
 
-TEST_F(PendingOffsetsTest, GoWithAnAbortedTransactionAndSoDoesAGroupThatHasNothingElse) {
-  EXPECT_EQ(Offer(7, 1), std::nullopt);
+TEST_F(PendingOffsetsTest, AnAbortRemovesThemAndAnOtherwiseEmptyGroup) {
+  EXPECT_EQ(CommitInTransaction(7, 1), std::nullopt);
   EXPECT_EQ(coordinator_->List()->size(), 1U);
   EndTransaction(1, kAbort);
   EXPECT_EQ(OffsetOf(), -1);
@@ -51,7 +51,7 @@ TEST_F(PendingOffsetsTest, GoWithAnAbortedTransactionAndSoDoesAGroupThatHasNothi
 }
 
 TEST_F(PendingOffsetsTest, AreKnownToTheNextCoordinator) {
-  EXPECT_EQ(Offer(7, 1), std::nullopt);
+  EXPECT_EQ(CommitInTransaction(7, 1), std::nullopt);
   Open();
   EXPECT_TRUE(Pending());
   EndTransaction(1, kCommit);
@@ -62,9 +62,9 @@ TEST_F(PendingOffsetsTest, AreKnownToTheNextCoordinator) {
 
 // Compaction leaves the last record of a key, whichever transaction ended first.
 TEST_F(PendingOffsetsTest, TheLastOneInTheLogCounts) {
-  EXPECT_EQ(Offer(7, 1), std::nullopt);
-  EXPECT_EQ(Offer(8, 2), std::nullopt);
-  EXPECT_EQ(Offer(9, 3), std::nullopt);
+  EXPECT_EQ(CommitInTransaction(7, 1), std::nullopt);
+  EXPECT_EQ(CommitInTransaction(8, 2), std::nullopt);
+  EXPECT_EQ(CommitInTransaction(9, 3), std::nullopt);
   EndTransaction(2, kCommit);
   EndTransaction(1, kCommit);
   EXPECT_EQ(OffsetOf(), 8);
@@ -72,24 +72,24 @@ TEST_F(PendingOffsetsTest, TheLastOneInTheLogCounts) {
   EndTransaction(3, kCommit);
   EXPECT_EQ(OffsetOf(), 9);
 
-  EXPECT_EQ(Offer(10, 1), std::nullopt);
+  EXPECT_EQ(CommitInTransaction(10, 1), std::nullopt);
   CommitOffset(11);
   EndTransaction(1, kCommit);
   EXPECT_EQ(OffsetOf(), 11);
 }
 
 TEST_F(PendingOffsetsTest, ATransactionMayCommitAPartitionTwice) {
-  EXPECT_EQ(Offer(7, 1), std::nullopt);
-  EXPECT_EQ(Offer(8, 1), std::nullopt);
+  EXPECT_EQ(CommitInTransaction(7, 1), std::nullopt);
+  EXPECT_EQ(CommitInTransaction(8, 1), std::nullopt);
   const size_t bytes = coordinator_->store().bytes();
   EndTransaction(1, kCommit);
   EXPECT_EQ(OffsetOf(), 8);
   EXPECT_EQ(coordinator_->store().bytes(), bytes);
 }
 
-TEST_F(PendingOffsetsTest, KeepTheirGroupAndWhatItHasCommitted) {
+TEST_F(PendingOffsetsTest, PreventDeletionAndExpirationOfTheirGroup) {
   CommitOffset(3);
-  EXPECT_EQ(Offer(7, 1), std::nullopt);
+  EXPECT_EQ(CommitInTransaction(7, 1), std::nullopt);
   EXPECT_EQ(Delete(), Errc::kGroupNotEmpty);
   std::optional<absl::StatusOr<std::vector<absl::Status>>> deleted;
   coordinator_->DeleteOffsets("g", {{"t", 0}}, [&](auto statuses) { deleted = statuses; });
@@ -105,14 +105,17 @@ TEST_F(PendingOffsetsTest, KeepTheirGroupAndWhatItHasCommitted) {
   EXPECT_EQ(OffsetOf(), -1);
 }
 
-// KIP-447: whoever has lost its partitions commits no offsets for them, in a transaction either.
+// KIP-447: a member that has lost its partitions cannot commit their offsets, even in a
+// transaction.
 TEST_F(PendingOffsetsTest, TheMemberAndItsGenerationAreChecked) {
-  EXPECT_EQ(Offer(1, 1, "m", 1), Errc::kIllegalGeneration) << "there is no such group";
+  EXPECT_EQ(CommitInTransaction(1, 1, "m", 1), Errc::kIllegalGeneration)
+      << "there is no such group";
   const std::string member = Form(1)[0];
-  EXPECT_EQ(Offer(1, 1, member, generation_), std::nullopt);
-  EXPECT_EQ(Offer(1, 1, member, generation_ + 1), Errc::kIllegalGeneration);
-  EXPECT_EQ(Offer(1, 1, "other", generation_), Errc::kUnknownMemberId);
-  EXPECT_EQ(Offer(1, 1), std::nullopt) << "producers before KIP-447 do not say who they are";
+  EXPECT_EQ(CommitInTransaction(1, 1, member, generation_), std::nullopt);
+  EXPECT_EQ(CommitInTransaction(1, 1, member, generation_ + 1), Errc::kIllegalGeneration);
+  EXPECT_EQ(CommitInTransaction(1, 1, "other", generation_), Errc::kUnknownMemberId);
+  EXPECT_EQ(CommitInTransaction(1, 1), std::nullopt)
+      << "producers before KIP-447 do not send a member id";
 }
 
 }  // namespace

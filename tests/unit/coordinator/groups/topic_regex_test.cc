@@ -6,7 +6,7 @@
 namespace garam {
 namespace {
 
-TEST(TopicRegex, SaysWhatIsWrongInKafkasWords) {
+TEST(TopicRegex, ReportsErrorsWithKafkasMessages) {
   for (const auto& [expression, fault] : {std::pair<std::string, std::string>{"orders-.*", ""},
                                           {"(a", "missing closing )"},
                                           {"[a", "missing closing ]"},

@@ -51,8 +51,8 @@ TEST_F(CommittedOffsetsTest, CommitsAndFetchesInEveryVersion) {
   }
 }
 
-TEST_F(CommittedOffsetsTest, StableOffsetsComeFromTheCoordinatorThatAMajorityKnows) {
-  offsets_->still_leads = MakeError(Errc::kTimedOut, "nobody answers");
+TEST_F(CommittedOffsetsTest, StableOffsetsRequireConfirmedLeadership) {
+  offsets_->still_leads = MakeError(Errc::kTimedOut, "no response");
   kafka::OffsetFetchRequest fetch;
   fetch.groups.emplace_back().group_id = "g";
   EXPECT_EQ(Ask<kafka::OffsetFetchResponse>(fetch, 9).groups[0].error_code, ErrorCode::kNone);
@@ -61,7 +61,7 @@ TEST_F(CommittedOffsetsTest, StableOffsetsComeFromTheCoordinatorThatAMajorityKno
             ErrorCode::kNotCoordinator);
 }
 
-TEST_F(CommittedOffsetsTest, WhatATransactionCommitsIsUnstableUntilItEnds) {
+TEST_F(CommittedOffsetsTest, TransactionalOffsetsAreUnstableUntilTheTransactionEnds) {
   const auto fetch = [this](bool stable) {
     kafka::OffsetFetchRequest message;
     message.require_stable = stable;
@@ -100,12 +100,12 @@ TEST_F(CommittedOffsetsTest, OffsetsOfATransactionThatIsNotOpenAreRefused) {
   EXPECT_EQ(code(Errc::kTransactionAbortable, 4), ErrorCode::kTransactionAbortable);
   EXPECT_EQ(code(Errc::kTimedOut, 3), ErrorCode::kCoordinatorLoadInProgress);
   Join();
-  EXPECT_EQ(code(std::nullopt, 2), ErrorCode::kNone) << "it cannot say which member it is";
+  EXPECT_EQ(code(std::nullopt, 2), ErrorCode::kNone) << "this version has no member id";
   generation_of_commits_ = 99;
   EXPECT_EQ(code(std::nullopt, 3), ErrorCode::kUnknownMemberId);
 }
 
-TEST_F(CommittedOffsetsTest, ACommitIsRefusedForWhatIsNotThereOrTooLong) {
+TEST_F(CommittedOffsetsTest, AnInvalidCommitIsRejected) {
   auto unknown = CommitMessage(1);
   unknown.topics[0].partitions[0].partition_index = 9;
   EXPECT_EQ(Commit(unknown, 7), ErrorCode::kUnknownTopicOrPartition);
@@ -117,7 +117,7 @@ TEST_F(CommittedOffsetsTest, ACommitIsRefusedForWhatIsNotThereOrTooLong) {
   EXPECT_EQ(Commit(CommitMessage(1), 7), ErrorCode::kUnknownMemberId);
 }
 
-TEST_F(CommittedOffsetsTest, CommittedOffsetsAreForgottenOnRequest) {
+TEST_F(CommittedOffsetsTest, OffsetDeleteRemovesCommittedOffsets) {
   EXPECT_EQ(Commit(CommitMessage(5), 7), ErrorCode::kNone);
   kafka::OffsetDeleteRequest forget;
   forget.group_id = "g";
@@ -164,7 +164,7 @@ TEST_F(CommittedOffsetsTest, ConsumersCommitAndFetchInTheirEpoch) {
 
 TEST_F(CommittedOffsetsTest, OffsetsBelongToATopicAndNotToItsName) {
   ASSERT_EQ(Commit(CommitMessage(5), 10), ErrorCode::kNone);
-  // Nobody coordinates while the topic goes, and another one comes.
+  // The topic is deleted and created again without the coordinator being notified.
   Apply(PlanDeleteTopics(*image_, defaults_, {image_->FindTopic("t")->id})[0]);
   Create({.name = "t", .num_partitions = 2});
   UseImage();
@@ -210,7 +210,7 @@ TEST_F(CommittedOffsetsTest, StaleMetadataHidesNoOffset) {
   }
 }
 
-TEST_F(CommittedOffsetsTest, WhatIsNamedAgainIsAnsweredOnce) {
+TEST_F(CommittedOffsetsTest, ARepeatedNameAppearsOnceInTheResponse) {
   const std::vector<std::string_view> names = {"g", "h", "g", "g", "h"};
   kafka::DescribeGroupsRequest describe;
   describe.groups = names;
@@ -239,7 +239,7 @@ TEST_F(CommittedOffsetsTest, WhatIsNamedAgainIsAnsweredOnce) {
   EXPECT_THAT(Ask<kafka::OffsetFetchResponse>(many, 8).groups, SizeIs(2));
 }
 
-TEST_F(CommittedOffsetsTest, MetadataIsCountedAsJavaCounts) {
+TEST_F(CommittedOffsetsTest, MetadataLengthIsCountedInUtf16Units) {
   std::string text;
   for (int i = 0; i < 4096; ++i) text += "메";
   auto message = CommitMessage(1, text);
@@ -253,7 +253,7 @@ TEST_F(CommittedOffsetsTest, MetadataIsCountedAsJavaCounts) {
   EXPECT_THAT(groups_.store().Find("g")->offsets, SizeIs(1)) << "the other one is stored";
 }
 
-TEST_F(CommittedOffsetsTest, ACommitOfNothingMakesNoGroup) {
+TEST_F(CommittedOffsetsTest, ACommitWithoutValidOffsetsCreatesNoGroup) {
   EXPECT_EQ(Commit(CommitMessage(1, std::string(5000, 'x')), 9),
             ErrorCode::kOffsetMetadataTooLarge);
   EXPECT_THAT(Ask<kafka::ListGroupsResponse>(kafka::ListGroupsRequest(), 5).groups, SizeIs(0));

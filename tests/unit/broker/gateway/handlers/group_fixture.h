@@ -1,4 +1,4 @@
-// One broker that coordinates groups, whose log commits at once.
+// One broker with a group coordinator whose appends commit immediately.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -26,7 +26,7 @@ namespace garam {
 
 class GroupFixture : public HandlerFixture {
  protected:
-  // One broker, a topic that is read, and __consumer_offsets with one partition, on shard 1.
+  // Creates a topic to consume, and __consumer_offsets with one partition on shard 1.
   void SetUp() override {
     StartCluster(1);
     Create({.name = "t", .num_partitions = 2});
@@ -83,7 +83,7 @@ class GroupFixture : public HandlerFixture {
     message.protocols.push_back({"range", Bytes::Copy("m")});
     return message;
   }
-  // A member that is in a stable generation.
+  // Joins and syncs one member, and returns its id.
   std::string Join() {
     const auto joined = Ask<kafka::JoinGroupResponse>(JoinMessage(), 3);
     kafka::SyncGroupRequest sync;
@@ -95,7 +95,7 @@ class GroupFixture : public HandlerFixture {
     generation_ = joined.generation_id;
     return joined.member_id;
   }
-  // Of partition 1, to either kind of commit.
+  // Adds an offset for partition 1 to an OffsetCommit or TxnOffsetCommit request.
   template <class Message>
   void AddOffset(Message& message, int64_t offset, std::string_view metadata) {
     auto& topic = message.topics.emplace_back();
@@ -126,7 +126,7 @@ class GroupFixture : public HandlerFixture {
     return Ask<kafka::OffsetCommitResponse>(message, version).topics[0].partitions[0].error_code;
   }
 
-  // A member of the consumer protocol, at `epoch`.
+  // A heartbeat of a consumer protocol member at `epoch`.
   kafka::ConsumerGroupHeartbeatRequest HeartbeatMessage(int32_t epoch) {
     kafka::ConsumerGroupHeartbeatRequest message;
     message.group_id = "g";

@@ -7,25 +7,25 @@
 namespace garam {
 namespace {
 
-TEST(PartialAnswersTest, AnswersWithTheLastPart) {
+TEST(PartialResponsesTest, RespondsAfterTheLastPart) {
   int sum = 0;
-  int answered_with = 0;
-  PartialResponses parts([&] { answered_with = sum; });
+  int responded_with = 0;
+  PartialResponses parts([&] { responded_with = sum; });
   const auto add = [&sum](int part) { sum += part; };
-  parts.Expect(add)(1);  // At once, before the others are asked for.
+  parts.Expect(add)(1);  // Completes before the other parts are requested.
   auto second = parts.Expect(add);
   auto third = parts.Expect(add);
   parts.AllRequested();
   third(20);
-  EXPECT_EQ(answered_with, 0);
+  EXPECT_EQ(responded_with, 0);
   second(300);
-  EXPECT_EQ(answered_with, 321);
+  EXPECT_EQ(responded_with, 321);
 }
 
-TEST(PartialAnswersTest, AnswersAtOnceWhenNothingIsAskedFor) {
-  bool answered = false;
-  PartialResponses([&] { answered = true; }).AllRequested();
-  EXPECT_TRUE(answered);
+TEST(PartialResponsesTest, RespondsImmediatelyWithoutParts) {
+  bool responded = false;
+  PartialResponses([&] { responded = true; }).AllRequested();
+  EXPECT_TRUE(responded);
 }
 
 }  // namespace

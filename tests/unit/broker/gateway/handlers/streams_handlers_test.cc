@@ -31,7 +31,7 @@ class StreamsHandlersTest : public GroupFixture {
   kafka::StreamsGroupHeartbeatRequest message_;
 };
 
-TEST_F(StreamsHandlersTest, TheFirstHeartbeatPutsTheClusterLevelInForce) {
+TEST_F(StreamsHandlersTest, TheFirstHeartbeatRaisesTheClusterLevel) {
   EXPECT_EQ(Heartbeat().error_code, kafka::ErrorCode::kNone);
   Apply(PlanFeatureUpdates(*image_, std::exchange(broker_.feature_updates, {})));
   EXPECT_EQ(ClusterLevelOf(*image_), kTransactionsLevel);
@@ -47,7 +47,7 @@ TEST_F(StreamsHandlersTest, AHeartbeatOnStaleMetadataCannotEnableTheFeatureAgain
               FailsWith(Errc::kInvalidUpdateVersion));
 }
 
-TEST_F(StreamsHandlersTest, NothingIsStoredWhileTheLevelCannotBePutInForce) {
+TEST_F(StreamsHandlersTest, NothingIsStoredWhileTheLevelCannotBeRaised) {
   broker_.change_error = MakeError(Errc::kTimedOut, "no controller");
   EXPECT_EQ(Heartbeat().error_code, kafka::ErrorCode::kCoordinatorNotAvailable);
   broker_.change_error = absl::OkStatus();

@@ -1,4 +1,4 @@
-// The handlers of transactions, over a coordinator whose log commits at once.
+// The transaction handlers, with a coordinator whose appends commit immediately.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -23,7 +23,7 @@ using ::testing::SizeIs;
 
 class TransactionHandlersTest : public HandlerFixture {
  protected:
-  // One broker, a topic that is written to, and the internal ones with one partition, on shard 1.
+  // Creates a topic to write to, and the internal topics with one partition each on shard 1.
   void SetUp() override {
     StartNewCluster(1);
     Create({.name = "t", .num_partitions = 2});
@@ -151,7 +151,7 @@ TEST_F(TransactionHandlersTest, CommitInEveryVersion) {
   }
 }
 
-TEST_F(TransactionHandlersTest, TellOldClientsOfFencingInTheirOwnWord) {
+TEST_F(TransactionHandlersTest, OldVersionsReportFencingAsInvalidProducerEpoch) {
   ++producer_.epoch;
   EXPECT_THAT(Add(AddMessage(), 1), ElementsAre(ErrorCode::kInvalidProducerEpoch));
   EXPECT_THAT(Add(AddMessage(), 2), ElementsAre(ErrorCode::kProducerFenced));
@@ -169,7 +169,7 @@ TEST_F(TransactionHandlersTest, AllPartitionsJoinOrNone) {
   EXPECT_THAT((*coordinator_.Describe("id"))->partitions, IsEmpty());
 }
 
-TEST_F(TransactionHandlersTest, BrokersAskForManyTransactions) {
+TEST_F(TransactionHandlersTest, ARequestMayBatchSeveralTransactions) {
   kafka::AddPartitionsToTxnRequest message;
   for (const bool verify_only : {false, true}) {
     auto& transaction = message.transactions.emplace_back();
@@ -205,7 +205,7 @@ TEST_F(TransactionHandlersTest, TheOffsetsOfAGroupJoinAsAPartition) {
             ErrorCode::kInvalidProducerEpoch);
 }
 
-TEST_F(TransactionHandlersTest, DescribeWhatIsOpen) {
+TEST_F(TransactionHandlersTest, DescribesAnOpenTransaction) {
   Add(AddMessage({0, 1}), 3);
   kafka::DescribeTransactionsRequest message;
   message.transactional_ids = {"id", "other", "id", ""};

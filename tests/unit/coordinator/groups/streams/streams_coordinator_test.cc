@@ -1,5 +1,4 @@
-// Streams groups as the coordinator runs them: what is answered when, and groups that become
-// another kind of group.
+// Streams groups in the coordinator: when it responds, and how a group changes its type.
 #include "common/testing/status_matchers.h"
 #include "coordinator/groups/group_memory.h"
 #include "tests/unit/coordinator/groups/group_fixture.h"
@@ -10,7 +9,7 @@ namespace {
 
 class StreamsCoordinatorTest : public GroupTest {
  protected:
-  using Answer = std::shared_ptr<std::optional<absl::StatusOr<StreamsAnswer>>>;
+  using PendingResult = std::shared_ptr<std::optional<absl::StatusOr<StreamsHeartbeatResult>>>;
 
   StreamsCoordinatorTest() {
     limits_.streams.assignment_interval = limits_.streams.initial_rebalance_delay = Duration(0);
@@ -33,35 +32,36 @@ class StreamsCoordinatorTest : public GroupTest {
     request.owned.emplace();
     return request;
   }
-  Answer Send(const StreamsHeartbeat& request) {
-    auto answer = std::make_shared<std::optional<absl::StatusOr<StreamsAnswer>>>();
-    coordinator_->Heartbeat("g", request, [answer](auto result) { *answer = std::move(result); });
-    return answer;
+  PendingResult Send(const StreamsHeartbeat& request) {
+    auto result = std::make_shared<std::optional<absl::StatusOr<StreamsHeartbeatResult>>>();
+    coordinator_->Heartbeat("g", request, [result](auto value) { *result = std::move(value); });
+    return result;
   }
   std::optional<Errc> ErrorOf(const StreamsHeartbeat& request) {
-    const Answer answer = Send(request);
+    const PendingResult result = Send(request);
     Commit();
-    return ErrorIn((*answer)->status());
+    return ErrorIn((*result)->status());
   }
   std::string ListedType() const { return coordinator_->List()->at(0).type; }
 };
 
-TEST_F(StreamsCoordinatorTest, AnswersComeOnceTheyAreCommitted) {
-  const Answer joined = Send(Joining("a"));
+TEST_F(StreamsCoordinatorTest, RespondsOnceTheRecordsAreCommitted) {
+  const PendingResult joined = Send(Joining("a"));
   EXPECT_FALSE(joined->has_value());
   Commit();
   ASSERT_TRUE(joined->has_value() && (*joined)->ok());
   EXPECT_EQ((**joined)->tasks->active.size(), 4u);
   EXPECT_EQ(ListedType(), "streams");
   Open();
-  EXPECT_EQ(ErrorOf(At("a", (**joined)->epoch)), std::nullopt) << "the next coordinator knows it";
+  EXPECT_EQ(ErrorOf(At("a", (**joined)->epoch)), std::nullopt)
+      << "the next coordinator knows the member";
   EXPECT_EQ(coordinator_->DescribeStreams("g")->state, "Stable");
   EXPECT_EQ(ErrcOf(coordinator_->DescribeConsumers("g").status()), Errc::kGroupNotFound);
-  EXPECT_EQ(State(), "Dead") << "of the classic protocol there is none";
+  EXPECT_EQ(State(), "Dead") << "it is not a classic group";
 }
 
-TEST_F(StreamsCoordinatorTest, AnAppendThatFailsIsForgotten) {
-  const Answer joined = Send(Joining("a"));
+TEST_F(StreamsCoordinatorTest, AFailedAppendIsRolledBack) {
+  const PendingResult joined = Send(Joining("a"));
   FailAppends(Errc::kNotEnoughReplicas);
   Commit();
   EXPECT_FALSE((*joined)->ok());
@@ -76,7 +76,7 @@ TEST_F(StreamsCoordinatorTest, TasksCountAsMemoryOfGroups) {
     }
   };
   MemoryBudget memory(1000 * kTaskBytes);
-  const auto of_others = memory.ChargeAnyway(1);  // An empty budget takes anything.
+  const auto other_charge = memory.ChargeAnyway(1);  // An unused budget accepts any size.
   memory_ = &memory;
   Open();
   set_partitions(600);
@@ -84,11 +84,11 @@ TEST_F(StreamsCoordinatorTest, TasksCountAsMemoryOfGroups) {
   set_partitions(300);
   EXPECT_EQ(ErrorOf(Joining("a")), std::nullopt);
   EXPECT_GT(memory.used(), 600 * kTaskBytes);
-  EXPECT_EQ(ErrorOf(Joining("b")), std::nullopt) << "it shares the tasks that there are";
-  coordinator_.reset();  // Before its budget.
+  EXPECT_EQ(ErrorOf(Joining("b")), std::nullopt) << "it shares the existing tasks";
+  coordinator_.reset();  // It must not outlive the budget.
 }
 
-TEST_F(StreamsCoordinatorTest, AGroupChangesItsKindWhenItIsEmpty) {
+TEST_F(StreamsCoordinatorTest, AnEmptyGroupCanChangeItsType) {
   EXPECT_EQ(ErrorOf(At("a", 3)), Errc::kGroupNotFound);
   const std::vector<std::string> members = Form(1);
   EXPECT_EQ(ErrorOf(Joining("a")), Errc::kGroupNotFound) << "it has members";
@@ -108,10 +108,10 @@ TEST_F(StreamsCoordinatorTest, AGroupChangesItsKindWhenItIsEmpty) {
   Form(1);
   EXPECT_EQ(ListedType(), "classic");
   Open();
-  EXPECT_EQ(ListedType(), "classic") << "nothing is left of the other one";
+  EXPECT_EQ(ListedType(), "classic") << "no records of the streams group remain";
 }
 
-TEST_F(StreamsCoordinatorTest, ItsOffsetsAreItsMembers) {
+TEST_F(StreamsCoordinatorTest, OnlyMembersCommitOffsetsAndOnlyAnEmptyGroupIsDeleted) {
   EXPECT_EQ(ErrorOf(Joining("a")), std::nullopt);
   const int32_t epoch = coordinator_->DescribeStreams("g")->members.at(0).epoch;
   const auto commit = [&](const std::string& member, int32_t of, bool knows_epochs) {

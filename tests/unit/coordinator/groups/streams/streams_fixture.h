@@ -1,4 +1,4 @@
-// One streams group, its topics, and threads that do what real ones do.
+// One streams group, its topics, and simulated Kafka Streams threads.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -21,8 +21,8 @@
 
 namespace garam {
 
-// A topology that counts words: subtopology 0 reads `lines` and writes to a repartition topic,
-// which subtopology 1 reads; what that has counted is in a changelog.
+// A word count topology. Subtopology 0 reads `lines` and writes to a repartition topic. Subtopology
+// 1 reads that topic and keeps its counts in a changelog.
 inline StreamsTopology WordCount() {
   StreamsTopology topology;
   auto& split = topology.subtopologies.emplace_back();
@@ -39,11 +39,11 @@ inline StreamsTopology WordCount() {
 
 class StreamsGroupTest : public ::testing::Test {
  protected:
-  // A thread: it works on what it was told last, unless the test says that it is slow.
+  // A thread. It applies each assignment immediately, unless the test delays it.
   struct Client {
     StreamsHeartbeat joined{};
-    TaskSet works_on{};
-    std::optional<TaskSet> told{};  // What it has not come to yet.
+    TaskSet owned_tasks{};
+    std::optional<TaskSet> pending{};  // An assignment that it has not applied yet.
     int32_t epoch = 0;
     std::vector<StreamsStatus> statuses{};
   };
@@ -55,7 +55,7 @@ class StreamsGroupTest : public ::testing::Test {
     Open();
   }
 
-  // Another coordinator: it knows what was stored.
+  // Loads the group from the log, as a new coordinator does.
   void Open() {
     GroupStore store;
     for (const GroupRecord& record : log_) EXPECT_TRUE(store.Apply(record).ok());
@@ -66,14 +66,14 @@ class StreamsGroupTest : public ::testing::Test {
                  : std::make_unique<StreamsGroup>(env);
   }
 
-  absl::StatusOr<StreamsAnswer> Beat(const StreamsHeartbeat& request) {
+  absl::StatusOr<StreamsHeartbeatResult> Beat(const StreamsHeartbeat& request) {
     EXPECT_TRUE(CheckHeartbeat("g", request).ok()) << CheckHeartbeat("g", request);
     AssignedGroup::Records records;
-    auto answer = group_->Heartbeat(request, now_, records);
-    EXPECT_TRUE(answer.ok() || records.empty());
-    Keep(std::move(records));
-    if (answer.ok()) MakeTopics(answer->missing_topics);
-    return answer;
+    auto result = group_->Heartbeat(request, now_, records);
+    EXPECT_TRUE(result.ok() || records.empty());
+    AppendToLog(std::move(records));
+    if (result.ok()) CreateTopics(result->missing_topics);
+    return result;
   }
   void Pass(Duration time) {
     now_.mono += time;
@@ -81,7 +81,7 @@ class StreamsGroupTest : public ::testing::Test {
     while (group_->NextDeadline() && *group_->NextDeadline() <= now_.mono) {
       AssignedGroup::Records records;
       group_->Tick(now_, records);
-      Keep(std::move(records));
+      AppendToLog(std::move(records));
     }
   }
 
@@ -105,10 +105,10 @@ class StreamsGroupTest : public ::testing::Test {
   Client& Add(const StreamsHeartbeat& request) {
     Client& client = clients_[request.member_id];
     client = Client{request};
-    const auto answer = Beat(request);
-    EXPECT_TRUE(answer.ok()) << answer.status();
-    if (answer.ok()) Hear(client, *answer);
-    Obey(client);
+    const auto result = Beat(request);
+    EXPECT_TRUE(result.ok()) << result.status();
+    if (result.ok()) Receive(client, *result);
+    ApplyAssignment(client);
     return client;
   }
   Client& Add(const std::string& id, const std::string& process) {
@@ -117,25 +117,25 @@ class StreamsGroupTest : public ::testing::Test {
   static StreamsHeartbeat NextOf(const Client& client) {
     StreamsHeartbeat request = At(client.joined.member_id, client.epoch);
     request.instance_id = client.joined.instance_id;
-    request.owned = client.works_on;
+    request.owned = client.owned_tasks;
     return request;
   }
   std::optional<Errc> Beat(Client& client) {
-    const auto answer = Beat(NextOf(client));
-    if (!answer.ok()) return ErrcOf(answer.status());
-    Hear(client, *answer);
-    Obey(client);
+    const auto result = Beat(NextOf(client));
+    if (!result.ok()) return ErrcOf(result.status());
+    Receive(client, *result);
+    ApplyAssignment(client);
     return std::nullopt;
   }
-  static void Hear(Client& client, const StreamsAnswer& answer) {
-    client.epoch = answer.epoch;
-    client.statuses = answer.statuses;
-    if (answer.tasks) client.told = answer.tasks;
+  static void Receive(Client& client, const StreamsHeartbeatResult& result) {
+    client.epoch = result.epoch;
+    client.statuses = result.statuses;
+    if (result.tasks) client.pending = result.tasks;
   }
-  static void Obey(Client& client) {
-    if (client.told) client.works_on = *std::exchange(client.told, std::nullopt);
+  static void ApplyAssignment(Client& client) {
+    if (client.pending) client.owned_tasks = *std::exchange(client.pending, std::nullopt);
   }
-  // Heartbeats of all until nothing changes.
+  // Sends heartbeats for all clients until the group is stable.
   void Settle() {
     for (int round = 0; round < 20 && group_->StateName() != "Stable"; ++round) {
       for (auto& [id, client] : clients_) EXPECT_EQ(Beat(client), std::nullopt) << id;
@@ -144,18 +144,18 @@ class StreamsGroupTest : public ::testing::Test {
     for (auto& [id, client] : clients_) EXPECT_EQ(Beat(client), std::nullopt) << id;
   }
 
-  // No active task has two members, and no process two copies of a task. Whom the group has given
-  // up as gone does not count: it will hear of it.
-  void ExpectOneWorkerEach() const {
-    std::map<TaskId, std::string> workers;
+  // No active task has two owners, and no process has two copies of a task. Fenced clients do not
+  // count: their next heartbeat makes them drop their tasks.
+  void ExpectSingleOwners() const {
+    std::map<TaskId, std::string> owners;
     std::map<std::pair<std::string, TaskId>, std::string> copies;
     for (const auto& [id, client] : clients_) {
       if (!group_->state().members.contains(id)) continue;
-      for (const TaskId& task : client.works_on.active) {
-        EXPECT_TRUE(workers.emplace(task, id).second)
-            << task.subtopology << "_" << task.partition << ": " << id << ", " << workers[task];
+      for (const TaskId& task : client.owned_tasks.active) {
+        EXPECT_TRUE(owners.emplace(task, id).second)
+            << task.subtopology << "_" << task.partition << ": " << id << ", " << owners[task];
       }
-      for (const auto* const tasks : {&client.works_on.active, &client.works_on.standby}) {
+      for (const auto* const tasks : {&client.owned_tasks.active, &client.owned_tasks.standby}) {
         for (const TaskId& task : *tasks) {
           EXPECT_TRUE(copies.emplace(std::pair(*client.joined.process_id, task), id).second)
               << *client.joined.process_id << " has " << task.subtopology << "_" << task.partition
@@ -164,18 +164,18 @@ class StreamsGroupTest : public ::testing::Test {
       }
     }
   }
-  // Of all clients together.
+  // Totals over all clients.
   size_t CountActive() const {
     size_t count = 0;
-    for (const auto& [id, client] : clients_) count += client.works_on.active.size();
+    for (const auto& [id, client] : clients_) count += client.owned_tasks.active.size();
     return count;
   }
   size_t CountStandby() const {
     size_t count = 0;
-    for (const auto& [id, client] : clients_) count += client.works_on.standby.size();
+    for (const auto& [id, client] : clients_) count += client.owned_tasks.standby.size();
     return count;
   }
-  // What is stored is what is at work.
+  // The log, compacted or not, reproduces the group's state.
   void ExpectStored() const {
     ExpectStoredIn(log_);
     ExpectStoredIn(Compacted(log_));
@@ -185,32 +185,32 @@ class StreamsGroupTest : public ::testing::Test {
     for (const GroupRecord& record : log) EXPECT_TRUE(store.Apply(record).ok());
     const GroupStore::Group* const stored = store.Find("g");
     ASSERT_TRUE(stored != nullptr && stored->streams);
-    const StreamsGroupState& there = *stored->streams;
-    const StreamsGroupState& here = group_->state();
-    EXPECT_EQ(there.epoch, here.epoch);
-    EXPECT_EQ(there.topics_hash, here.topics_hash);
-    EXPECT_EQ(there.validated_topology_epoch, here.validated_topology_epoch);
-    EXPECT_EQ(there.settings, here.settings);
-    EXPECT_EQ(there.assignment_epoch, here.assignment_epoch);
-    EXPECT_EQ(there.assigned_at_ms, here.assigned_at_ms);
-    EXPECT_EQ(there.members, here.members);
-    EXPECT_EQ(there.target, here.target);
-    ASSERT_EQ(there.topology.has_value(), here.topology.has_value());
-    EXPECT_EQ(StreamsTopologyRecord("g", *there.topology).value->view(),
-              StreamsTopologyRecord("g", *here.topology).value->view());
+    const StreamsGroupState& loaded = *stored->streams;
+    const StreamsGroupState& live = group_->state();
+    EXPECT_EQ(loaded.epoch, live.epoch);
+    EXPECT_EQ(loaded.topics_hash, live.topics_hash);
+    EXPECT_EQ(loaded.validated_topology_epoch, live.validated_topology_epoch);
+    EXPECT_EQ(loaded.settings, live.settings);
+    EXPECT_EQ(loaded.assignment_epoch, live.assignment_epoch);
+    EXPECT_EQ(loaded.assigned_at_ms, live.assigned_at_ms);
+    EXPECT_EQ(loaded.members, live.members);
+    EXPECT_EQ(loaded.target, live.target);
+    ASSERT_EQ(loaded.topology.has_value(), live.topology.has_value());
+    EXPECT_EQ(StreamsTopologyRecord("g", *loaded.topology).value->view(),
+              StreamsTopologyRecord("g", *live.topology).value->view());
   }
-  void Keep(AssignedGroup::Records records) {
+  void AppendToLog(AssignedGroup::Records records) {
     for (GroupRecord& record : records) log_.push_back(std::move(record));
   }
-  // As the door does.
-  void MakeTopics(const std::vector<InternalTopic>& missing) {
-    if (!makes_topics_) return;
+  // Creates the missing internal topics, as the gateway does.
+  void CreateTopics(const std::vector<InternalTopic>& missing) {
+    if (!creates_topics_) return;
     for (const InternalTopic& topic : missing) topics_.Set(topic.name, topic.partitions);
   }
 
   GroupLimits limits_;
   FakeTopics topics_;
-  bool makes_topics_ = true;
+  bool creates_topics_ = true;
   Moment now_{MonoTime(std::chrono::hours(1)), 1'700'000'000'000};
   std::vector<GroupRecord> log_;
   std::unique_ptr<StreamsGroup> group_;

@@ -15,43 +15,43 @@ using ::testing::SizeIs;
 
 auto HasStatus(StreamsStatusCode code) { return Contains(Field(&StreamsStatus::code, code)); }
 
-TEST_F(StreamsGroupTest, TheFirstMemberBringsTheTopologyAndItsTopicsAreMade) {
+TEST_F(StreamsGroupTest, TheFirstMemberSetsTheTopologyAndInternalTopicsAreCreated) {
   Client& first = Add("a", "p");
   EXPECT_THAT(first.statuses, HasStatus(StreamsStatusCode::kMissingInternalTopics));
   EXPECT_EQ(group_->StateName(), "NotReady");
   EXPECT_EQ(topics_.all().at("app-counts-changelog").partition_count, 4);
   EXPECT_EQ(Beat(first), std::nullopt);
   EXPECT_THAT(first.statuses, IsEmpty());
-  EXPECT_THAT(first.works_on.active, SizeIs(8));
+  EXPECT_THAT(first.owned_tasks.active, SizeIs(8));
   EXPECT_EQ(group_->StateName(), "Stable");
   ExpectStored();
 }
 
-TEST_F(StreamsGroupTest, MembersShareTheTasksAndNoneHasTwoWorkers) {
+TEST_F(StreamsGroupTest, MembersShareTheTasksAndNoTaskHasTwoOwners) {
   Add("a", "p");
   Settle();
   Client& second = Add("b", "q");
-  EXPECT_THAT(second.works_on.active, IsEmpty()) << "the other one has them still";
+  EXPECT_THAT(second.owned_tasks.active, IsEmpty()) << "the first member still owns them";
   Settle();
-  EXPECT_THAT(second.works_on.active, SizeIs(4));
+  EXPECT_THAT(second.owned_tasks.active, SizeIs(4));
   EXPECT_EQ(CountActive(), 8u);
-  ExpectOneWorkerEach();
+  ExpectSingleOwners();
   ExpectStored();
 }
 
-TEST_F(StreamsGroupTest, AStandbyTaskBecomesActiveWithoutBeingGivenUp) {
+TEST_F(StreamsGroupTest, AStandbyTaskBecomesActiveWithoutBeingRevoked) {
   limits_.streams.standby_replicas = 1;
   Add("a", "p");
   Client& second = Add("b", "q");
   Settle();
   EXPECT_EQ(CountStandby(), 4u) << "one for each stateful task";
-  const std::set<TaskId> copies = second.works_on.standby;
+  const std::set<TaskId> copies = second.owned_tasks.standby;
   ASSERT_THAT(copies, SizeIs(2));
   EXPECT_TRUE(Beat(At("a", kLeaveEpoch)).ok());
   clients_.erase("a");
   EXPECT_EQ(Beat(second), std::nullopt);
-  EXPECT_THAT(second.works_on.active, SizeIs(8)) << "with the next heartbeat";
-  EXPECT_THAT(second.works_on.standby, IsEmpty());
+  EXPECT_THAT(second.owned_tasks.active, SizeIs(8)) << "with the next heartbeat";
+  EXPECT_THAT(second.owned_tasks.standby, IsEmpty());
   EXPECT_EQ(group_->StateName(), "Stable");
 }
 
@@ -62,7 +62,7 @@ TEST_F(StreamsGroupTest, AnEmptyGroupWaitsForMoreMembers) {
   EXPECT_THAT(joined->statuses, HasStatus(StreamsStatusCode::kAssignmentDelayed));
   EXPECT_THAT(joined->tasks->active, IsEmpty());
   EXPECT_EQ(joined->epoch, 1) << "a member in epoch 0 has not joined";
-  EXPECT_EQ(joined->heartbeat_interval_ms, 3000) << "it comes back when its tasks are due";
+  EXPECT_EQ(joined->heartbeat_interval_ms, 3000) << "the next heartbeat is due when the delay ends";
   Pass(Millis(1000));
   const auto other = Beat(JoinOf("b", "q"));
   ASSERT_TRUE(other.ok());
@@ -74,7 +74,7 @@ TEST_F(StreamsGroupTest, AnEmptyGroupWaitsForMoreMembers) {
   EXPECT_EQ(next->heartbeat_interval_ms, 5000);
 }
 
-TEST_F(StreamsGroupTest, WhatCannotRunSaysWhy) {
+TEST_F(StreamsGroupTest, AMissingSourceTopicIsReportedAsAStatus) {
   topics_.Delete("lines");
   Client& first = Add("a", "p");
   EXPECT_THAT(first.statuses, HasStatus(StreamsStatusCode::kMissingSourceTopics));
@@ -84,10 +84,10 @@ TEST_F(StreamsGroupTest, WhatCannotRunSaysWhy) {
   topics_.Delete("lines");
   EXPECT_EQ(Beat(first), std::nullopt);
   EXPECT_THAT(first.statuses, HasStatus(StreamsStatusCode::kMissingSourceTopics));
-  EXPECT_THAT(first.works_on.active, IsEmpty());
+  EXPECT_THAT(first.owned_tasks.active, IsEmpty());
 }
 
-TEST_F(StreamsGroupTest, AnotherTopologyWaitsUntilNobodyHasTheOldOne) {
+TEST_F(StreamsGroupTest, ANewTopologyIsAcceptedOnlyByAnEmptyGroup) {
   Client& first = Add("a", "p");
   StreamsTopology changed = WordCount();
   changed.subtopologies[0].source_topics.emplace_back("pages");
@@ -107,11 +107,11 @@ TEST_F(StreamsGroupTest, AnotherTopologyWaitsUntilNobodyHasTheOldOne) {
   ExpectStored();
 }
 
-TEST_F(StreamsGroupTest, EverybodyHearsThatTheApplicationIsToStop) {
+TEST_F(StreamsGroupTest, AShutdownRequestReachesAllMembers) {
   Add("a", "p");
   Client& second = Add("b", "q");
   StreamsHeartbeat last = NextOf(second);
-  last.shuts_down = true;
+  last.shutdown_application = true;
   EXPECT_TRUE(Beat(last).ok());
   for (auto& [id, client] : clients_) {
     EXPECT_EQ(Beat(client), std::nullopt);
@@ -134,7 +134,7 @@ TEST_F(StreamsGroupTest, AMemberThatMovedKeepsItsTasksInACompactedLog) {
   ExpectStored();
 }
 
-TEST_F(StreamsGroupTest, IdsThatEachTaskHasAreShort) {
+TEST_F(StreamsGroupTest, ProcessAndSubtopologyIdsAreLimitedInLength) {
   const std::string id(kStreamsIdBytesMax + 1, 'x');
   EXPECT_EQ(ErrcOf(CheckHeartbeat("g", JoinOf("a", id))), Errc::kInvalidRequest);
   StreamsHeartbeat join = JoinOf("a", "p");
@@ -142,49 +142,50 @@ TEST_F(StreamsGroupTest, IdsThatEachTaskHasAreShort) {
   EXPECT_EQ(ErrcOf(CheckHeartbeat("g", join)), Errc::kStreamsInvalidTopology);
 }
 
-TEST_F(StreamsGroupTest, MembersKnowWhereToAskForState) {
-  StreamsHeartbeat asked = JoinOf("a", "p");
-  asked.endpoint = {"one", 8080};
-  Add(asked);
+TEST_F(StreamsGroupTest, MembersReceiveInteractiveQueryEndpoints) {
+  StreamsHeartbeat with_endpoint = JoinOf("a", "p");
+  with_endpoint.endpoint = {"one", 8080};
+  Add(with_endpoint);
   Settle();
   Add("b", "q");
   Settle();
-  const auto answer = Beat(At("b", clients_["b"].epoch));
-  ASSERT_TRUE(answer.ok() && answer->endpoints);
-  ASSERT_THAT(*answer->endpoints, SizeIs(1));
-  EXPECT_EQ(answer->endpoints->front().endpoint, *asked.endpoint);
-  EXPECT_THAT(answer->endpoints->front().active.at("lines"), SizeIs(2));
-  StreamsHeartbeat knows = At("b", clients_["b"].epoch);
-  knows.endpoints_epoch = answer->endpoints_epoch;
-  EXPECT_FALSE(Beat(knows)->endpoints.has_value()) << "nothing has changed";
+  const auto result = Beat(At("b", clients_["b"].epoch));
+  ASSERT_TRUE(result.ok() && result->endpoints);
+  ASSERT_THAT(*result->endpoints, SizeIs(1));
+  EXPECT_EQ(result->endpoints->front().endpoint, *with_endpoint.endpoint);
+  EXPECT_THAT(result->endpoints->front().active.at("lines"), SizeIs(2));
+  StreamsHeartbeat up_to_date = At("b", clients_["b"].epoch);
+  up_to_date.endpoints_epoch = result->endpoints_epoch;
+  EXPECT_FALSE(Beat(up_to_date)->endpoints.has_value()) << "nothing has changed";
   Open();
-  EXPECT_TRUE(Beat(knows)->endpoints.has_value()) << "another coordinator counts anew";
+  EXPECT_TRUE(Beat(up_to_date)->endpoints.has_value())
+      << "a new coordinator uses a new endpoints epoch";
 }
 
-TEST_F(StreamsGroupTest, WhoIsSilentOrGivesNothingUpIsGone) {
+TEST_F(StreamsGroupTest, AMemberIsFencedAfterItsSessionOrRebalanceTimeout) {
   Add("a", "p");
   Settle();
   Client& second = Add("b", "q");
   StreamsHeartbeat slow = NextOf(clients_["a"]);
-  EXPECT_TRUE(Beat(slow).ok());  // It is told to give up four, and says that it has all of them.
+  EXPECT_TRUE(Beat(slow).ok());  // It must revoke four tasks, but keeps reporting all eight.
   for (int i = 0; i < 7; ++i) {
     Pass(Millis(10'000));
     EXPECT_EQ(Beat(second), std::nullopt);
     const auto still = Beat(slow);
     EXPECT_EQ(still.ok(), i < 5) << i;
   }
-  EXPECT_THAT(second.works_on.active, SizeIs(8));
+  EXPECT_THAT(second.owned_tasks.active, SizeIs(8));
   Pass(limits_.streams.session_timeout);
   EXPECT_EQ(group_->StateName(), "Empty");
 }
 
-TEST_F(StreamsGroupTest, AStaticMemberFindsItsTasks) {
+TEST_F(StreamsGroupTest, AReturningStaticMemberKeepsItsTasks) {
   StreamsHeartbeat request = JoinOf("a", "p");
   request.instance_id = "one";
   Add(request);
   Add("b", "q");
   Settle();
-  const TaskSet had = clients_["a"].works_on;
+  const TaskSet previous = clients_["a"].owned_tasks;
   const int32_t epoch = group_->epoch();
   request.member_id = "a2";
   EXPECT_EQ(ErrcOf(Beat(request).status()), Errc::kUnreleasedInstanceId);
@@ -192,8 +193,8 @@ TEST_F(StreamsGroupTest, AStaticMemberFindsItsTasks) {
   pause.instance_id = "one";
   EXPECT_TRUE(Beat(pause).ok());
   clients_.erase("a");
-  EXPECT_EQ(Add(request).works_on, had);
-  EXPECT_EQ(group_->epoch(), epoch) << "nobody else notices";
+  EXPECT_EQ(Add(request).owned_tasks, previous);
+  EXPECT_EQ(group_->epoch(), epoch) << "the group does not rebalance";
   StreamsHeartbeat old = At("a", epoch);
   old.instance_id = "one";
   EXPECT_EQ(ErrcOf(Beat(old).status()), Errc::kFencedInstanceId);
@@ -212,7 +213,7 @@ TEST_F(StreamsGroupTest, EpochsAreChecked) {
   EXPECT_EQ(ErrcOf(Beat(JoinOf("b", "q")).status()), Errc::kGroupFull);
 }
 
-TEST_F(StreamsGroupTest, OffsetsAreCommittedByWhoHasTheTask) {
+TEST_F(StreamsGroupTest, AnOlderEpochCommitsOnlyForTasksOwnedSinceThen) {
   Client& first = Add("a", "p");
   Settle();
   const int32_t since = first.epoch;
@@ -224,9 +225,9 @@ TEST_F(StreamsGroupTest, OffsetsAreCommittedByWhoHasTheTask) {
     const absl::Status status = group_->CheckCommit(member, epoch, offsets);
     return ErrorIn(status);
   };
-  const int32_t kept = first.works_on.active.begin()->partition;
-  const int32_t lost = clients_["b"].works_on.active.begin()->partition;
-  ASSERT_EQ(first.works_on.active.begin()->subtopology, "0");
+  const int32_t kept = first.owned_tasks.active.begin()->partition;
+  const int32_t lost = clients_["b"].owned_tasks.active.begin()->partition;
+  ASSERT_EQ(first.owned_tasks.active.begin()->subtopology, "0");
   EXPECT_EQ(commit("a", since, kept), std::nullopt) << "it has had the task all the time";
   EXPECT_EQ(commit("a", since, lost), Errc::kStaleMemberEpoch);
   EXPECT_EQ(commit("a", first.epoch, kept), std::nullopt);
@@ -238,15 +239,15 @@ TEST_F(StreamsGroupTest, OffsetsAreCommittedByWhoHasTheTask) {
 TEST_F(StreamsGroupTest, TasksGoWhereTheirStateIs) {
   limits_.streams.initial_rebalance_delay = Millis(3000);
   StreamsHeartbeat request = JoinOf("a", "p");
-  request.restored = {{"1", 3}, {"1", 2}};
+  request.tasks_on_disk = {{"1", 3}, {"1", 2}};
   Add(request);
   Add("b", "q");
   Pass(Millis(3000));
   Settle();
-  EXPECT_THAT(clients_["a"].works_on.active, testing::IsSupersetOf(*request.restored));
+  EXPECT_THAT(clients_["a"].owned_tasks.active, testing::IsSupersetOf(*request.tasks_on_disk));
 }
 
-TEST_F(StreamsGroupTest, ALostAnswerIsGivenAgain) {
+TEST_F(StreamsGroupTest, TheAssignmentIsResentAfterALostResponse) {
   Client& first = Add("a", "p");
   const StreamsHeartbeat request = NextOf(first);
   const auto lost = Beat(request);
@@ -254,19 +255,19 @@ TEST_F(StreamsGroupTest, ALostAnswerIsGivenAgain) {
   EXPECT_EQ(Beat(request)->tasks, lost->tasks);
 }
 
-TEST_F(StreamsGroupTest, ItsTombstonesLeaveNothing) {
+TEST_F(StreamsGroupTest, TombstonesDeleteAllStoredState) {
   Add("a", "p");
   Settle();
   AssignedGroup::Records records;
   group_->AddTombstones(records);
-  Keep(std::move(records));
+  AppendToLog(std::move(records));
   GroupStore store;
   for (const GroupRecord& record : log_) EXPECT_TRUE(store.Apply(record).ok());
   EXPECT_EQ(store.Find("g"), nullptr);
   EXPECT_EQ(store.bytes(), 0u);
 }
 
-// Threads that come, go and are slow, topics that grow, and coordinators that are replaced.
+// Random joins, leaves, slow threads, topic changes and coordinator changes.
 class StreamsGroupRandomTest : public StreamsGroupTest {
  protected:
   void Join() {
@@ -276,45 +277,45 @@ class StreamsGroupRandomTest : public StreamsGroupTest {
     Add(request);
   }
   void Heartbeat(Client& client) {
-    const auto answer = Beat(NextOf(client));
-    if (!answer.ok()) {
-      // It was taken for gone: it abandons everything, and comes back as another one.
-      EXPECT_TRUE(ErrcOf(answer.status()) == Errc::kUnknownMemberId ||
-                  ErrcOf(answer.status()) == Errc::kFencedMemberEpoch)
-          << answer.status();
+    const auto result = Beat(NextOf(client));
+    if (!result.ok()) {
+      // The member was fenced. It drops its tasks, and a later Join replaces it.
+      EXPECT_TRUE(ErrcOf(result.status()) == Errc::kUnknownMemberId ||
+                  ErrcOf(result.status()) == Errc::kFencedMemberEpoch)
+          << result.status();
       clients_.erase(client.joined.member_id);
       return;
     }
-    if (random_.Below(8) == 0) return client.told.reset();  // Lost.
-    Hear(client, *answer);
-    if (random_.Below(3) != 0) Obey(client);
+    if (random_.Below(8) == 0) return client.pending.reset();  // The response is lost.
+    Receive(client, *result);
+    if (random_.Below(3) != 0) ApplyAssignment(client);
   }
   void Step() {
-    const uint64_t what = random_.Below(20);
-    if (what < 2 && clients_.size() < 10) return Join();
-    if (what == 2) return topics_.Set("lines", topics_.all().at("lines").partition_count);
-    if (what == 3) return Pass(Millis(static_cast<int64_t>(random_.Below(4000))));
-    if (what == 4) return Open();
-    if (what == 5) {
+    const uint64_t action = random_.Below(20);
+    if (action < 2 && clients_.size() < 10) return Join();
+    if (action == 2) return topics_.Set("lines", topics_.all().at("lines").partition_count);
+    if (action == 3) return Pass(Millis(static_cast<int64_t>(random_.Below(4000))));
+    if (action == 4) return Open();
+    if (action == 5) {
       limits_.streams.standby_replicas = static_cast<int32_t>(random_.Below(3));
       return;
     }
     if (clients_.empty()) return;
     Client& client = std::next(clients_.begin(), random_.Below(clients_.size()))->second;
-    if (what > 6) return Heartbeat(client);
+    if (action > 6) return Heartbeat(client);
     const std::string id = client.joined.member_id;
     clients_.erase(id);
     static_cast<void>(Beat(At(id, kLeaveEpoch)));
   }
-  void Quiet() {
+  void RunUntilQuiet() {
     for (int round = 0; round < 40; ++round) {
       std::vector<std::string> ids;
       for (const auto& [id, client] : clients_) ids.push_back(id);
       for (const std::string& id : ids) {
-        Obey(clients_.at(id));
+        ApplyAssignment(clients_.at(id));
         if (Beat(clients_.at(id)).has_value()) clients_.erase(id);
       }
-      ExpectOneWorkerEach();
+      ExpectSingleOwners();
       Pass(Millis(2000));
     }
   }
@@ -323,7 +324,7 @@ class StreamsGroupRandomTest : public StreamsGroupTest {
   int joined_ = 0;
 };
 
-TEST_F(StreamsGroupRandomTest, NoTaskHasTwoWorkersAndAllAreWorkedOnInTheEnd) {
+TEST_F(StreamsGroupRandomTest, NoTaskHasTwoOwnersAndAllAreEventuallyAssigned) {
   const uint64_t seeds = SeedsToRun(100);
   for (uint64_t seed = 1; seed <= seeds && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
@@ -335,9 +336,9 @@ TEST_F(StreamsGroupRandomTest, NoTaskHasTwoWorkersAndAllAreWorkedOnInTheEnd) {
     Open();
     for (int step = 0; step < 300 && !HasFailure(); ++step) {
       Step();
-      ExpectOneWorkerEach();
+      ExpectSingleOwners();
     }
-    Quiet();
+    RunUntilQuiet();
     if (clients_.empty()) continue;
     EXPECT_EQ(group_->StateName(), "Stable");
     EXPECT_EQ(CountActive(), 8u);

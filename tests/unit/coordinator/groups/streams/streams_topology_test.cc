@@ -26,21 +26,21 @@ class StreamsTopologyTest : public ::testing::Test {
     const absl::StatusOr<TopologyPlan> plan = PlanTopology(topology_, *topics_.Now());
     return ErrorIn(plan.status());
   }
-  void ExpectTrouble(StreamsStatusCode code, const std::string& detail) {
+  void ExpectTopicError(StreamsStatusCode code, const std::string& detail) {
     const TopologyPlan plan = Plan();
-    ASSERT_TRUE(plan.trouble.has_value());
-    EXPECT_EQ(plan.trouble->code, code);
-    EXPECT_THAT(plan.trouble->detail, HasSubstr(detail));
-    EXPECT_THAT(plan.subtopologies, IsEmpty()) << "nothing to work on";
+    ASSERT_TRUE(plan.topic_error.has_value());
+    EXPECT_EQ(plan.topic_error->code, code);
+    EXPECT_THAT(plan.topic_error->detail, HasSubstr(detail));
+    EXPECT_THAT(plan.subtopologies, IsEmpty()) << "no tasks to assign";
   }
 
   StreamsTopology topology_ = WordCount();
   FakeTopics topics_;
 };
 
-TEST_F(StreamsTopologyTest, InternalTopicsHaveAsManyPartitionsAsWhatGoesIn) {
+TEST_F(StreamsTopologyTest, InternalTopicsHaveAsManyPartitionsAsTheirInput) {
   topics_.Set("lines", 6);
-  ExpectTrouble(StreamsStatusCode::kMissingInternalTopics, "app-counts-changelog, app-words");
+  ExpectTopicError(StreamsStatusCode::kMissingInternalTopics, "app-counts-changelog, app-words");
   const TopologyPlan plan = Plan();
   ASSERT_THAT(plan.missing, SizeIs(2));
   for (const InternalTopic& topic : plan.missing) {
@@ -50,29 +50,29 @@ TEST_F(StreamsTopologyTest, InternalTopicsHaveAsManyPartitionsAsWhatGoesIn) {
   EXPECT_THAT(plan.missing[1].configs,
               testing::ElementsAre(std::pair("cleanup.policy", "compact")));
   const TopologyPlan ready = Plan();
-  EXPECT_FALSE(ready.trouble.has_value());
+  EXPECT_FALSE(ready.topic_error.has_value());
   EXPECT_EQ(ready.subtopologies.at("0").tasks, 6);
   EXPECT_FALSE(ready.subtopologies.at("0").is_stateful);
   EXPECT_EQ(ready.subtopologies.at("1").tasks, 6);
   EXPECT_TRUE(ready.subtopologies.at("1").is_stateful);
 }
 
-TEST_F(StreamsTopologyTest, TheApplicationMaySayHowManyPartitions) {
+TEST_F(StreamsTopologyTest, TheApplicationMaySpecifyThePartitionCount) {
   topics_.Set("lines", 6);
   topology_.subtopologies[1].repartition_source_topics[0].partitions = 2;
   const TopologyPlan plan = Plan();
   for (const InternalTopic& topic : plan.missing) EXPECT_EQ(topic.partitions, 2) << topic.name;
 }
 
-TEST_F(StreamsTopologyTest, SourceTopicsMustBeThere) {
-  ExpectTrouble(StreamsStatusCode::kMissingSourceTopics, "lines");
-  EXPECT_THAT(Plan().missing, IsEmpty()) << "nobody knows how large they must be";
+TEST_F(StreamsTopologyTest, SourceTopicsMustExist) {
+  ExpectTopicError(StreamsStatusCode::kMissingSourceTopics, "lines");
+  EXPECT_THAT(Plan().missing, IsEmpty()) << "their partition counts are unknown";
 }
 
 TEST_F(StreamsTopologyTest, AnInternalTopicOfAnotherSizeIsNotUsed) {
   topics_.Set("lines", 6);
   topics_.Set("app-words-repartition", 5);
-  ExpectTrouble(StreamsStatusCode::kIncorrectlyPartitionedTopics, "expected 6, found 5");
+  ExpectTopicError(StreamsStatusCode::kIncorrectlyPartitionedTopics, "expected 6, found 5");
 }
 
 TEST_F(StreamsTopologyTest, JoinedTopicsHaveTheSameNumberOfPartitions) {
@@ -80,9 +80,9 @@ TEST_F(StreamsTopologyTest, JoinedTopicsHaveTheSameNumberOfPartitions) {
   topics_.Set("users", 4);
   topology_.subtopologies[0].source_topics.emplace_back("users");
   topology_.subtopologies[0].copartition_groups.push_back({{0, 1}, {}, {}});
-  ExpectTrouble(StreamsStatusCode::kIncorrectlyPartitionedTopics, "lines=6, users=4");
+  ExpectTopicError(StreamsStatusCode::kIncorrectlyPartitionedTopics, "lines=6, users=4");
   topics_.Set("users", 6);
-  EXPECT_EQ(Plan().trouble->code, StreamsStatusCode::kMissingInternalTopics);
+  EXPECT_EQ(Plan().topic_error->code, StreamsStatusCode::kMissingInternalTopics);
 }
 
 TEST_F(StreamsTopologyTest, ARepartitionTopicFollowsTheTopicThatItIsJoinedWith) {
@@ -94,7 +94,7 @@ TEST_F(StreamsTopologyTest, ARepartitionTopicFollowsTheTopicThatItIsJoinedWith) 
   ASSERT_THAT(plan.missing, SizeIs(2));
   EXPECT_EQ(plan.missing[0].partitions, 8);
   topology_.subtopologies[1].repartition_source_topics[0].partitions = 6;
-  ExpectTrouble(StreamsStatusCode::kIncorrectlyPartitionedTopics, "users=8");
+  ExpectTopicError(StreamsStatusCode::kIncorrectlyPartitionedTopics, "users=8");
 }
 
 // Each of two subtopologies writes what the other reads.
@@ -109,18 +109,18 @@ TEST_F(StreamsTopologyTest, ALoopNeedsAnInputFromOutside) {
   for (const InternalTopic& topic : Plan().missing) EXPECT_EQ(topic.partitions, 3) << topic.name;
 }
 
-TEST_F(StreamsTopologyTest, WhatNobodyWritesToHasNoSize) {
+TEST_F(StreamsTopologyTest, ARepartitionTopicWithoutAWriterIsInvalid) {
   topics_.Set("lines", 3);
   topology_.subtopologies[0].repartition_sink_topics.clear();
   EXPECT_EQ(ErrorOfPlan(), Errc::kStreamsInvalidTopology);
 }
 
-TEST_F(StreamsTopologyTest, ItsTasksAreBounded) {
+TEST_F(StreamsTopologyTest, TheNumberOfTasksIsLimited) {
   topics_.Set("lines", static_cast<int32_t>(kTasksMax));
   EXPECT_EQ(ErrorOfPlan(), Errc::kStreamsInvalidTopology);
 }
 
-TEST_F(StreamsTopologyTest, WhatDoesNotAddUpIsRefused) {
+TEST_F(StreamsTopologyTest, AMalformedTopologyIsRejected) {
   const auto error_after = [](auto change) {
     StreamsTopology topology = WordCount();
     change(topology);
@@ -148,7 +148,7 @@ TEST_F(StreamsTopologyTest, AStatusListsTheFirstOfManyMissingTopics) {
   for (int i = 100; i < 400; ++i) {
     topology_.subtopologies[0].source_topics.push_back("t" + std::to_string(i));
   }
-  ExpectTrouble(StreamsStatusCode::kMissingSourceTopics, "t117, t118 and 281 more are missing.");
+  ExpectTopicError(StreamsStatusCode::kMissingSourceTopics, "t117, t118 and 281 more are missing.");
 }
 
 }  // namespace

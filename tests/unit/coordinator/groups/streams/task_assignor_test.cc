@@ -1,4 +1,4 @@
-#include "coordinator/groups/assignors/task_assignor.h"
+#include "coordinator/groups/streams/task_assignor.h"
 
 #include <gtest/gtest.h>
 
@@ -26,9 +26,9 @@ class TaskAssignorTest : public ::testing::Test {
   }
   void Assign() {
     assigned_ = AssignTasks(members_, subtopologies_, standby_);
-    ExpectSound();
+    ExpectValid();
   }
-  void Again() {
+  void Reassign() {
     for (TaskAssignorMember& member : members_) member.current = assigned_[member.id];
     Assign();
   }
@@ -66,8 +66,8 @@ class TaskAssignorTest : public ::testing::Test {
     }
   }
 
-  // What holds for every group.
-  void ExpectSound() const {
+  // Checks the guarantees that hold for every assignment.
+  void ExpectValid() const {
     ASSERT_EQ(assigned_.size(), members_.size());
     std::map<TaskId, int> active;
     std::map<std::pair<TaskId, std::string>, int> copies;
@@ -117,7 +117,7 @@ TEST_F(TaskAssignorTest, ANewMemberTakesItsShareAndNothingElseMoves) {
   Assign();
   const TaskAssignment before = assigned_;
   Member("c", "r");
-  Again();
+  Reassign();
   EXPECT_EQ(assigned_["c"].active.size(), 4u);
   for (const char* const id : {"a", "b"}) {
     for (const TaskId& task : assigned_[id].active) {
@@ -149,7 +149,7 @@ TEST_F(TaskAssignorTest, ANewProcessGetsTasksAlthoughNoThreadHasTwo) {
   Threads("p", 4);
   Assign();
   Threads("q", 4);
-  Again();
+  Reassign();
   EXPECT_EQ(ActiveByProcess(), (TaskCounts{{"p", 2}, {"q", 2}}));
 }
 
@@ -161,19 +161,19 @@ TEST_F(TaskAssignorTest, ATaskGoesToItsStandbyWhenItsMemberIsGone) {
   const TaskSet gone = assigned_["a"];
   const TaskAssignment before = assigned_;
   members_.erase(members_.begin());
-  Again();
+  Reassign();
   for (const TaskId& task : gone.active) {
     const bool was_standby_of_b = before.at("b").standby.contains(task);
     EXPECT_TRUE(assigned_[was_standby_of_b ? "b" : "c"].active.contains(task)) << task.partition;
   }
 }
 
-TEST_F(TaskAssignorTest, AMemberThatComesBackHasWhatIsOnItsDisk) {
+TEST_F(TaskAssignorTest, AReturningMemberGetsTheTasksOnItsDisk) {
   Subtopology("full", 8, true);
   Member("a", "p");
-  Member("b", "q").restored = {{"full", 1}, {"full", 3}, {"full", 5}, {"full", 7}};
+  Member("b", "q").tasks_on_disk = {{"full", 1}, {"full", 3}, {"full", 5}, {"full", 7}};
   Assign();
-  EXPECT_EQ(assigned_["b"].active, members_[1].restored);
+  EXPECT_EQ(assigned_["b"].active, members_[1].tasks_on_disk);
 }
 
 TEST_F(TaskAssignorTest, StandbyTasksAreInOtherZones) {
@@ -193,8 +193,8 @@ TEST_F(TaskAssignorTest, StandbyTasksAreInOtherZones) {
   for (const auto& [task, in] : zones) EXPECT_EQ(in.size(), 2u) << task.partition;
 }
 
-// Members that come and go, with some of what they may have, some of it gone.
-TEST_F(TaskAssignorTest, ItIsEvenAndStaysAsItIs) {
+// Random members with random previous tasks, some of which no longer exist.
+TEST_F(TaskAssignorTest, AssignmentsAreBalancedAndSticky) {
   const uint64_t seeds = SeedsToRun(500);
   for (uint64_t seed = 1; seed <= seeds && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
@@ -216,13 +216,13 @@ TEST_F(TaskAssignorTest, ItIsEvenAndStaysAsItIs) {
         for (int32_t task = 0; task < subtopology.tasks + 2; ++task) {
           if (random.Below(4) == 0) member.current.active.insert({id, task});
           if (random.Below(6) == 0) member.current.standby.insert({id, task});
-          if (random.Below(9) == 0) member.restored.insert({id, task});
+          if (random.Below(9) == 0) member.tasks_on_disk.insert({id, task});
         }
       }
     }
     Assign();
     const TaskAssignment before = assigned_;
-    Again();
+    Reassign();
     for (const auto& [id, tasks] : before) {
       EXPECT_EQ(assigned_.at(id).active, tasks.active) << id << ": nothing had changed";
     }

@@ -1,0 +1,54 @@
+// The common part of the handlers that describe broker-assigned groups: ConsumerGroupDescribe and
+// StreamsGroupDescribe.
+//
+// Threads: the request's shard.
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "broker/gateway/error_map.h"
+#include "broker/gateway/handlers/cluster_view.h"
+#include "broker/gateway/handlers/group_calls.h"
+
+namespace garam {
+
+// Decodes a `Message`, calls `describe` on the coordinator of each group, and responds.
+// `fill_group` and `fill_member` set the response fields that are specific to the group type.
+template <class Message, class Response, class Description, class FillGroup, class FillMember>
+void DescribeAssignedGroups(
+    const RequestPtr& request,
+    absl::StatusOr<Description> (GroupCoordinator::*describe)(const std::string&) const,
+    FillGroup fill_group, FillMember fill_member) {
+  const auto message = request->Decode<Message>();
+  if (!message.has_value()) return;
+  AnswerEachGroup<Description>(
+      request, message->group_ids, &Response::groups,
+      [describe](const GroupCoordinator& coordinator, const std::string& group,
+                 DoneWith<Description> done) { std::move(done)((coordinator.*describe)(group)); },
+      [operations = message->include_authorized_operations, fill_group, fill_member](
+          auto& described, absl::StatusOr<Description> group) {
+        if (!group.ok()) {
+          described.error_code = ToErrorCode(group.status());
+          described.error_message = std::string(group.status().message());
+          return;
+        }
+        if (operations) described.authorized_operations = kAllGroupOperations;
+        described.group_state = std::move(group->state);
+        described.group_epoch = group->epoch;
+        described.assignment_epoch = group->assignment_epoch;
+        fill_group(described, *group);
+        for (auto& member : group->members) {
+          auto& entry = described.members.emplace_back();
+          entry.member_id = std::move(member.id);
+          entry.member_epoch = member.epoch;
+          entry.instance_id = std::move(member.facts.instance_id);
+          entry.rack_id = std::move(member.facts.rack);
+          entry.client_id = std::move(member.facts.client_id);
+          entry.client_host = std::move(member.facts.client_host);
+          fill_member(entry, member);
+        }
+      });
+}
+
+}  // namespace garam
