@@ -3,7 +3,9 @@
 #include <limits>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "common/status.h"
+#include "coordinator/metadata/cluster_level.h"
 
 namespace garam {
 namespace {
@@ -210,6 +212,22 @@ metadata::Command NewCommand(uint32_t level) {
   metadata::Command command;
   command.set_format(level);
   return command;
+}
+
+absl::Status DamagedMetadata(std::string_view what) {
+  return MakeError(Errc::kCorruptRecord,
+                   absl::StrCat("corrupt cluster metadata: ", std::string(what)));
+}
+
+absl::Status CheckMetadataLevel(uint32_t level) {
+  if (level > kClusterLevelMax) {
+    return MakeError(
+        Errc::kUnsupportedVersion,
+        absl::StrCat("cluster metadata of level ", level, ", but this build supports up to ",
+                     kClusterLevelMax, ": start a newer garamd"));
+  }
+  if (level < kMetadataFormatMin) return DamagedMetadata("level 0");
+  return absl::OkStatus();
 }
 
 }  // namespace garam

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -51,5 +52,11 @@ absl::StatusOr<TopicId> TopicIdFromProto(const std::string& raw);
 // A command of the level that what it will hold needs, which must have been asked for: see
 // RequireLevel in coordinator/metadata/cluster_level.h.
 metadata::Command NewCommand(uint32_t level = kMetadataFormatMin);
+
+// The kCorruptRecord error for a command or snapshot that no encoder writes.
+absl::Status DamagedMetadata(std::string_view what);
+
+// Fails unless this build supports commands and snapshots of this cluster level.
+absl::Status CheckMetadataLevel(uint32_t level);
 
 }  // namespace garam

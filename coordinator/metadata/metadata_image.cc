@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "common/check.h"
 #include "common/status.h"
 #include "coordinator/metadata/cluster_level.h"
 #include "coordinator/metadata/controller.h"
@@ -20,22 +21,6 @@ std::string Folded(std::string_view name) {
   std::string folded(name);
   std::replace(folded.begin(), folded.end(), '.', '_');
   return folded;
-}
-
-absl::Status Damaged(std::string_view what) {
-  return MakeError(Errc::kCorruptRecord,
-                   absl::StrCat("damaged cluster metadata: ", std::string(what)));
-}
-
-absl::Status CheckLevel(uint32_t level) {
-  if (level > kClusterLevelMax) {
-    return MakeError(
-        Errc::kUnsupportedVersion,
-        absl::StrCat("cluster metadata of level ", level, ", but this build understands up to ",
-                     kClusterLevelMax, ": start a newer garamd"));
-  }
-  if (level < kMetadataFormatMin) return Damaged("level 0");
-  return absl::OkStatus();
 }
 
 // At least one, and each on another broker.
@@ -64,13 +49,14 @@ absl::Status CheckPartitions(const std::vector<PartitionImage>& partitions,
   for (const PartitionImage& partition : partitions) {
     if (partition.group < next_group) {
       return MakeError(Errc::kInvalidRequest,
-                       absl::StrCat("group id ", partition.group.value(),
-                                    " has been given away before; ask again"));
+                       absl::StrCat("Raft group id ", partition.group.value(),
+                                    " is already in use; retry the request"));
     }
     next_group = partition.group + 1;
     if (!AreReplicas(partition.replicas)) {
-      return MakeError(Errc::kInvalidReplicaAssignment,
-                       "a partition needs replicas, each on another broker");
+      return MakeError(
+          Errc::kInvalidReplicaAssignment,
+          "a partition needs at least one replica, and each must be on a different broker");
     }
   }
   return absl::OkStatus();
@@ -110,7 +96,7 @@ std::shared_ptr<const MetadataImage> MetadataImage::Empty() {
 
 absl::StatusOr<MetadataImage::Applied> MetadataImage::Apply(
     LogIndex index, const metadata::Command& command) const {
-  RETURN_IF_ERROR(CheckLevel(command.format()));
+  RETURN_IF_ERROR(CheckMetadataLevel(command.format()));
   auto next = std::make_shared<MetadataImage>(*this);
   next->applied_index_ = index;
   if (command.format() > ClusterLevelOf(*this)) {
@@ -130,7 +116,7 @@ absl::StatusOr<MetadataImage::Applied> MetadataImage::ApplyBytes(LogIndex index,
                                                                  std::string_view bytes) const {
   metadata::Command command;
   if (!command.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return Damaged("a command that does not parse");
+    return DamagedMetadata("a command cannot be parsed");
   }
   return Apply(index, command);
 }
@@ -203,15 +189,16 @@ absl::Status MetadataImage::Change(const metadata::Command& command, Applied& ap
     case metadata::Command::COMMAND_NOT_SET:
       break;
   }
-  return Damaged("a command of no known kind");
+  return DamagedMetadata("a command of an unknown kind");
 }
 
 absl::Status MetadataImage::Form(const metadata::FormCluster& command) {
   if (command.cluster_id().empty() || command.voters().empty()) {
-    return Damaged("a cluster without an id or voters");
+    return DamagedMetadata("a cluster without an id or voters");
   }
   if (!cluster_id_.empty()) {
-    return MakeError(Errc::kInvalidRequest, absl::StrCat("cluster ", cluster_id_, " is formed"));
+    return MakeError(Errc::kInvalidRequest,
+                     absl::StrCat("cluster ", cluster_id_, " is already formed"));
   }
   cluster_id_ = command.cluster_id();
   for (const metadata::Voter& voter : command.voters()) voters_.push_back(FromProto(voter));
@@ -325,7 +312,8 @@ absl::Status MetadataImage::Replace(const metadata::ReplaceVoter& command) {
   if (voter == voters_.end() || voter->incarnation != Incarnation(command.incarnation()) ||
       find(successor->node) != voters_.end()) {
     return MakeError(Errc::kInvalidRequest,
-                     absl::StrCat("the vote of broker ", command.node(), " has gone elsewhere"));
+                     absl::StrCat("cannot replace metadata voter ", command.node(),
+                                  ": the voters have changed"));
   }
   *voter = {successor->node, successor->incarnation, successor->control_address};
   members_index_ = applied_index_;
@@ -438,6 +426,7 @@ void MetadataImage::AddTopic(std::shared_ptr<const TopicImage> topic) {
     const PartitionImage* replaced = before == nullptr ? nullptr : before->Find(index);
     if (replaced != nullptr && *replaced == partition) continue;
     if (replaced != nullptr) {
+      GARAM_CHECK(replaced->group == partition.group, "{}-{}", topic->name, i);
       Count(*replaced, -1);
     } else {
       groups_ = groups_.Set(partition.group, {topic->id, i});
@@ -449,6 +438,7 @@ void MetadataImage::AddTopic(std::shared_ptr<const TopicImage> topic) {
   topics_by_folded_name_ = topics_by_folded_name_.Set(Folded(topic->name), topic);
   const TopicId id = topic->id;
   topics_by_id_ = topics_by_id_.Set(id, {std::move(topic), std::move(places)});
+  GARAM_CHECK(topics_by_name_.size() == topics_by_id_.size());
 }
 
 void MetadataImage::Count(const PartitionImage& partition, int64_t sign) {
@@ -458,6 +448,7 @@ void MetadataImage::Count(const PartitionImage& partition, int64_t sign) {
   for (size_t i = 0; i < replicas.size(); ++i) {
     AssignedCounts& counts = assigned_[replicas[i].node];
     counts.replicas += sign;
+    GARAM_CHECK(counts.replicas >= 0, "broker {}", replicas[i].node.value());
     if (i == 0) counts.preferred_leaders += sign;
     if (lacks_witness) counts.replicas_without_witness += sign;
   }
@@ -485,7 +476,7 @@ absl::Status MetadataImage::Delete(const TopicId& id) {
 absl::StatusOr<TopicId> MetadataImage::Change(const metadata::ChangeReplicas& command) {
   const GroupPlace* place = FindGroup(RaftGroupId(command.group()));
   if (place == nullptr) {
-    return MakeError(Errc::kUnknownTopic, "the partition to be moved is not there any more");
+    return MakeError(Errc::kUnknownTopic, "the partition to be reassigned has been deleted");
   }
   TopicImage topic = *place->topic;
   PartitionImage& partition = topic.partitions[static_cast<size_t>(place->partition)];
@@ -503,8 +494,9 @@ absl::StatusOr<TopicId> MetadataImage::Change(const metadata::ChangeReplicas& co
   partition.wish = applied_index_;
   if (!AreReplicas(partition.replicas) ||
       (!partition.target.empty() && !AreReplicas(partition.target))) {
-    return MakeError(Errc::kInvalidReplicaAssignment,
-                     "a partition needs replicas, each on another broker");
+    return MakeError(
+        Errc::kInvalidReplicaAssignment,
+        "a partition needs at least one replica, and each must be on a different broker");
   }
   DropUselessWitness(partition);
   const TopicId id = topic.id;
@@ -585,7 +577,9 @@ const GroupPlace* MetadataImage::FindGroup(RaftGroupId group) const {
   const auto* found = groups_.Find(group);
   if (found == nullptr) return nullptr;
   const auto& [topic, partition] = *found;
-  return &(*topics_by_id_.Find(topic)->places)[partition];
+  const TopicEntry* const entry = topics_by_id_.Find(topic);
+  GARAM_CHECK(entry != nullptr && partition < entry->places->size());
+  return &(*entry->places)[partition];
 }
 
 bool MetadataImage::IsDeleted(RaftGroupId group) const {
@@ -606,75 +600,6 @@ void MetadataImage::ForEachTopic(
     absl::FunctionRef<void(const std::shared_ptr<const TopicImage>&)> visit) const {
   topics_by_name_.ForEach(
       [&](const std::string&, const std::shared_ptr<const TopicImage>& topic) { visit(topic); });
-}
-
-std::string MetadataImage::EncodeSnapshot() const {
-  metadata::Snapshot snapshot;
-  snapshot.set_format(ClusterLevelOf(*this));
-  snapshot.set_applied_index(applied_index_.value());
-  snapshot.set_cluster_id(cluster_id_);
-  for (const FormationVoter& voter : voters_) *snapshot.add_voters() = ToProto(voter);
-  snapshot.set_members_index(static_cast<uint64_t>(members_index_.value()));
-  snapshot.set_next_group(next_group_.value());
-  snapshot.set_next_producer_id(static_cast<uint64_t>(next_producer_id_));
-  for (const auto& [node, broker] : nodes_) *snapshot.add_brokers() = ToProto(*broker);
-  for (const auto& [node, configs] : broker_configs_) {
-    metadata::SetBrokerConfigs& to = *snapshot.add_broker_configs();
-    to.set_node(node.value());
-    *to.mutable_configs() = ToProto(configs);
-  }
-  for (const auto& [entity, values] : *client_quotas_) {
-    *snapshot.add_client_quotas() = ToProto(entity, values);
-  }
-  for (const auto& [name, level] : feature_levels_) {
-    metadata::FeatureLevel& to = *snapshot.mutable_feature_levels()->add_features();
-    to.set_name(name);
-    to.set_level(level);
-  }
-  for (const auto& [kind, all] : resource_configs_) {
-    all.ForEach([&snapshot, kind = kind](const std::string& name, const ConfigMap& configs) {
-      *snapshot.add_resource_configs() = ToProto(kind, name, configs);
-    });
-  }
-  ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
-    *snapshot.add_topics() = ToProto(*topic);
-  });
-  return snapshot.SerializeAsString();
-}
-
-absl::StatusOr<std::shared_ptr<const MetadataImage>> MetadataImage::DecodeSnapshot(
-    std::string_view blob) {
-  metadata::Snapshot snapshot;
-  if (!snapshot.ParseFromArray(blob.data(), static_cast<int>(blob.size()))) {
-    return Damaged("a snapshot that does not parse");
-  }
-  RETURN_IF_ERROR(CheckLevel(snapshot.format()));
-  auto image = std::make_shared<MetadataImage>();
-  image->applied_index_ = LogIndex(static_cast<int64_t>(snapshot.applied_index()));
-  image->cluster_id_ = snapshot.cluster_id();
-  image->members_index_ = LogIndex(static_cast<int64_t>(snapshot.members_index()));
-  for (const metadata::Voter& voter : snapshot.voters()) {
-    image->voters_.push_back(FromProto(voter));
-  }
-  for (const metadata::RegisterBroker& from : snapshot.brokers()) {
-    ASSIGN_OR_RETURN(BrokerImage broker, FromProto(from));
-    image->PutNode(std::move(broker));
-  }
-  for (const metadata::SetBrokerConfigs& from : snapshot.broker_configs()) image->Change(from);
-  for (const metadata::SetClientQuotas& from : snapshot.client_quotas()) image->Change(from);
-  image->Change(snapshot.feature_levels());
-  for (const metadata::SetResourceConfigs& from : snapshot.resource_configs()) image->Change(from);
-  for (const metadata::CreateTopic& from : snapshot.topics()) {
-    ASSIGN_OR_RETURN(TopicImage topic, FromProto(from));
-    if (!image->IsNew(topic)) return Damaged("a snapshot that has a topic or a group twice");
-    image->AddTopic(std::make_shared<const TopicImage>(std::move(topic)));
-  }
-  if (RaftGroupId(snapshot.next_group()) < image->next_group_) {
-    return Damaged("a snapshot whose groups are above its counter");
-  }
-  image->next_group_ = RaftGroupId(snapshot.next_group());
-  image->next_producer_id_ = static_cast<int64_t>(snapshot.next_producer_id());
-  return image;
 }
 
 }  // namespace garam
