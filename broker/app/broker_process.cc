@@ -30,13 +30,13 @@ namespace {
 
 const MetricFamily kBuildInfo{
     MetricKind::kGauge,
-    {"garam_build_info", "", "1, with the broker's version and its node.id",
+    {"garam_build_info", "", "Always 1. The labels give the broker's version and node.id",
      "count by (version) (garam_build_info)"}};
 
 const MetricFamily kMemoryLimit{
     MetricKind::kGauge,
     {"garam_memory_limit_bytes", "bytes",
-     "Memory that the process may use: of its container, or of the machine",
+     "Memory available to the process: the container's limit, or the machine's memory",
      "process_resident_memory_bytes / garam_memory_limit_bytes > 0.9"}};
 
 // How many syncs run side by side; threads are started when first needed.
@@ -74,7 +74,7 @@ bool EndsBy(MonoTime deadline, std::string_view what, const std::function<void(T
   auto ended = std::make_shared<std::promise<void>>();
   step([ended] { ended->set_value(); });
   if (ended->get_future().wait_until(deadline) == std::future_status::ready) return true;
-  LogWarn("{} takes too long: stopping goes on without it", what);
+  LogWarn("timed out while {}; continuing the shutdown", what);
   return false;
 }
 
@@ -152,7 +152,7 @@ absl::Status BrokerProcess::ListenToMonitors() {
   metrics_.AddSource([this](MetricSink& sink) {
     sink.Add(kBuildInfo,
              {{"version", GARAM_VERSION}, {"node_id", absl::StrCat(config_.node_id.value())}}, 1);
-    sink.Add(kMemoryLimit, AskMachine().memory_bytes);
+    sink.Add(kMemoryLimit, DetectMachineFacts().memory_bytes);
   });
   core_->AddMetrics(metrics_, cluster_metrics_);
   return http_->Start();
@@ -262,7 +262,7 @@ void BrokerProcess::EndThreads() {
 BrokerProcess::Stopped BrokerProcess::Stop() {
   const MonoTime handed_over = clock_.Mono() + config_.shutdown_max;
   const MonoTime closed = handed_over + kCloseMax;
-  EndsBy(handed_over + kHandOverGrace, "handing over leaderships",
+  EndsBy(handed_over + kHandOverGrace, "transferring leaderships",
          [&](Task done) { core_->HandOver(handed_over, std::move(done)); });
   // Whoever does not go must not keep the logs from being closed.
   bool whole = EndsBy(clock_.Mono() + kDoorsMax, "closing connections",
@@ -270,7 +270,7 @@ BrokerProcess::Stopped BrokerProcess::Stop() {
   if (!EndsBy(closed, "closing the logs", [this](Task done) { core_->Stop(std::move(done)); })) {
     return Stopped::kNotClosed;
   }
-  whole = whole && EndsBy(clock_.Mono() + kThreadsMax, "ending threads",
+  whole = whole && EndsBy(clock_.Mono() + kThreadsMax, "stopping threads",
                           OnItsOwnThread([this] { EndThreads(); }));
   return whole ? Stopped::kWhole : Stopped::kLeftBehind;
 }

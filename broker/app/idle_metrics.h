@@ -1,6 +1,6 @@
-// How much of their time the threads have had nothing to do lately, for monitors.
+// Metrics for the recent idle time of the event loops and the thread pool.
 //
-// Threads:   Collect from any.
+// Threads:   Collect may be called on any thread.
 // Ownership: `pool` outlives it.
 #pragma once
 
@@ -19,21 +19,21 @@ namespace garam {
 
 class IdleMetrics {
  public:
-  // The loops are running.
+  // The loops must be running.
   IdleMetrics(const std::vector<std::unique_ptr<ShardLoop>>& loops, ThreadPool& pool);
 
   void Collect(MetricSink& sink);
 
  private:
-  // How long the loops have had something to do, all together; nothing where the system does not
-  // tell. `sink` is told of each.
+  // The total busy time of all loops, or nothing if /proc does not provide it. Adds each loop's CPU
+  // time to `sink`, unless that is null.
   std::optional<Duration> LoopTime(MetricSink* sink = nullptr) const;
 
-  const std::vector<std::string> loops_;  // Where /proc tells of their threads.
+  const std::vector<std::string> schedstat_paths_;  // One per loop.
   ThreadPool& pool_;
   std::mutex mutex_;
-  Recent<Duration> loop_time_;  // Guarded by mutex_, as the next.
-  Recent<Duration> pool_time_;
+  Recent<Duration> loop_time_;  // Guarded by mutex_.
+  Recent<Duration> pool_time_;  // Guarded by mutex_.
 };
 
 }  // namespace garam

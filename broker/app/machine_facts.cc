@@ -28,12 +28,12 @@ std::vector<std::string> AddressesOfInterfaces() {
   std::vector<std::string> addresses;
   ifaddrs* first = nullptr;
   if (getifaddrs(&first) != 0) return addresses;
-  for (const ifaddrs* one = first; one != nullptr; one = one->ifa_next) {
-    if (one->ifa_addr == nullptr) continue;
+  for (const ifaddrs* entry = first; entry != nullptr; entry = entry->ifa_next) {
+    if (entry->ifa_addr == nullptr) continue;
     const void* bytes = nullptr;
-    const sa_family_t family = one->ifa_addr->sa_family;
-    if (family == AF_INET) bytes = &reinterpret_cast<sockaddr_in*>(one->ifa_addr)->sin_addr;
-    if (family == AF_INET6) bytes = &reinterpret_cast<sockaddr_in6*>(one->ifa_addr)->sin6_addr;
+    const sa_family_t family = entry->ifa_addr->sa_family;
+    if (family == AF_INET) bytes = &reinterpret_cast<sockaddr_in*>(entry->ifa_addr)->sin_addr;
+    if (family == AF_INET6) bytes = &reinterpret_cast<sockaddr_in6*>(entry->ifa_addr)->sin6_addr;
     char text[INET6_ADDRSTRLEN] = {};
     if (bytes == nullptr || inet_ntop(family, bytes, text, sizeof(text)) == nullptr) continue;
     addresses.emplace_back(text);
@@ -44,7 +44,7 @@ std::vector<std::string> AddressesOfInterfaces() {
 
 }  // namespace
 
-MachineFacts AskMachine() {
+MachineFacts DetectMachineFacts() {
   MachineFacts facts;
   const ControlGroupLimits limits = ReadControlGroupLimits(ReadSystemFile);
   const double cores = std::max(1u, std::thread::hardware_concurrency());

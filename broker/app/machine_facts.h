@@ -1,12 +1,13 @@
-// What the machine says about itself; of a container, what it may use of the machine.
+// Detects the machine's cores, memory, host name and addresses. In a container, the cgroup's limits
+// cap the cores and the memory.
 //
-// Threads: any. What cannot be found out is left as MachineFacts has it.
+// Threads: any. A value that cannot be detected keeps its default from MachineFacts.
 #pragma once
 
 #include "broker/config/broker_config.h"
 
 namespace garam {
 
-MachineFacts AskMachine();
+MachineFacts DetectMachineFacts();
 
 }  // namespace garam

@@ -41,7 +41,7 @@ absl::StatusOr<LoadedConfig> Load(const CommandLine& command_line) {
   }
   sources.environment = Environment();
   sources.sets = command_line.sets;
-  sources.machine = AskMachine();
+  sources.machine = DetectMachineFacts();
   ASSIGN_OR_RETURN(LoadedConfig loaded, LoadBrokerConfig(sources));
   // kafka-storage format may have said who forms the cluster.
   sources.meta_properties = ReadFileBytes(loaded.config.data_dir + "/meta.properties").value_or("");
@@ -58,7 +58,7 @@ void RaiseFileLimit() {
 }
 
 int Fail(const absl::Status& status) {
-  LogError("garamd cannot go on: {}", std::string(status.message()));
+  LogError("garamd cannot continue: {}", std::string(status.message()));
   return EXIT_FAILURE;
 }
 
@@ -66,7 +66,7 @@ int Stop(BrokerProcess& process) {
   LogInfo("stopping");
   const BrokerProcess::Stopped stopped = process.Stop();
   if (stopped == BrokerProcess::Stopped::kNotClosed) {
-    LogError("stopped without closing the logs: the next start checks their ends");
+    LogError("stopped without closing the logs; they will be recovered at the next start");
     std::_Exit(EXIT_FAILURE);
   }
   LogInfo("stopped");

@@ -212,7 +212,8 @@ void ControlPlane::Call(const std::shared_ptr<ControlPeer>& peer, Duration timeo
     executor.Post([call, shared_done, status] { (*shared_done)(status, call->reply); });
   };
   if (peer == nullptr) {
-    return finish(MakeError(Errc::kBrokerIdNotRegistered, "that broker is no peer of this one"));
+    return finish(
+        MakeError(Errc::kBrokerIdNotRegistered, "that broker is not a peer of this broker"));
   }
   call->stub = ((*peer).*stub_of)();
   call->request = std::move(request);
@@ -318,7 +319,7 @@ void ControlPlane::RequestUncleanElections(NodeId node, std::vector<RaftGroupId>
       [](auto* async, auto... args) { async->ElectUncleanly(args...); },
       [node](const absl::Status& status, const Reply&) {
         if (status.ok()) return;
-        LogWarn("broker {} did not take the request for an unclean election: {}", node.value(),
+        LogWarn("broker {} did not accept the request for an unclean election: {}", node.value(),
                 status.ToString());
       });
 }

@@ -69,7 +69,7 @@ void OutgoingStream::Attempt() {
                         [self = shared_from_this(), attempt] {
                           if (attempt != self->attempt_) return;
                           self->timer_ = kNoTimer;
-                          self->Broken(absl::DeadlineExceededError("no answer"));
+                          self->Broken(absl::DeadlineExceededError("no response"));
                         });
   boost::system::error_code not_literal;
   const auto literal = boost::asio::ip::make_address(address_.host, not_literal);
@@ -113,7 +113,8 @@ void OutgoingStream::OnWelcome(const StreamHello& welcome) {
   if (open_) return;
   absl::Status status = absl::OkStatus();
   if (!welcome.refusal.empty()) {
-    status = absl::FailedPreconditionError(absl::StrCat("it refuses: ", welcome.refusal));
+    status = absl::FailedPreconditionError(
+        absl::StrCat("the peer rejected the stream: ", welcome.refusal));
   }
   if (status.ok()) status = CheckReached(address_.node, welcome.self.node);
   if (status.ok()) status = CheckPeer(options_.self(), welcome.self, welcome.protocol);

@@ -36,7 +36,7 @@ StreamListener::StreamListener(ShardLoop& loop, Options options, AcceptedFn acce
       }) {}
 
 void StreamListener::Adopt(TcpSocket socket) {
-  tasks_.Spawn("greeting a replication stream", Greet(std::move(socket)));
+  tasks_.Spawn("accepting a replication stream", Greet(std::move(socket)));
 }
 
 absl::Status StreamListener::Listen() {
@@ -83,7 +83,8 @@ asio::awaitable<void> StreamListener::Greet(TcpSocket accepted) {
   const absl::StatusOr<StreamHello> hello =
       header.ok() ? DecodeHello(frame) : absl::StatusOr<StreamHello>(header.status());
   if (!hello.ok()) {
-    LogWarn("a replication stream did not begin with a hello: {}", hello.status().ToString());
+    LogWarn("a replication stream did not begin with a valid handshake: {}",
+            hello.status().ToString());
     co_return;
   }
   StreamHello welcome;

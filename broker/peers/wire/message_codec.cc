@@ -197,7 +197,7 @@ absl::Status GetEntries(ByteReader& reader, std::string_view body, KeepFn keep,
                         std::vector<LogEntry>& entries) {
   const size_t count = reader.Get<uint32_t>();
   if (!reader.ok() || count > reader.left() / kEntryRowBytes) {
-    return CorruptMessage("an append with fewer entries than it says");
+    return CorruptMessage("an append with fewer entries than its header declares");
   }
   entries.resize(count);
   const Bytes kept = body.empty() ? Bytes() : keep(body);
@@ -208,13 +208,13 @@ absl::Status GetEntries(ByteReader& reader, std::string_view body, KeepFn keep,
     const auto kind = reader.Get<uint8_t>();
     const size_t size = reader.Get<uint32_t>();
     if (kind > static_cast<uint8_t>(EntryKind::kCommand))
-      return CorruptMessage("an entry of no kind");
-    if (size > body.size() - at) return CorruptMessage("an entry beyond its frame");
+      return CorruptMessage("an entry of an unknown kind");
+    if (size > body.size() - at) return CorruptMessage("an entry that extends beyond its frame");
     entry.kind = static_cast<EntryKind>(kind);
     if (size > 0) entry.bytes = kept.Slice(at, size);
     at += size;
   }
-  if (at != body.size()) return CorruptMessage("a frame with bytes of no entry");
+  if (at != body.size()) return CorruptMessage("a frame with extra bytes after its last entry");
   return absl::OkStatus();
 }
 
@@ -227,10 +227,10 @@ absl::StatusOr<raft::Message> ReadMessage(ByteReader& reader, uint16_t protocol,
   if constexpr (std::is_same_v<M, raft::Append>) {
     RETURN_IF_ERROR(GetEntries(reader, body, keep, message.entries));
   } else if (!body.empty()) {
-    return CorruptMessage("entries in a message that has none");
+    return CorruptMessage("entries in a kind of message that cannot have any");
   }
   // A later protocol may say more after this; what it must not do is say less.
-  if (!reader.ok()) return CorruptMessage("a message that ends early");
+  if (!reader.ok()) return CorruptMessage("a truncated message");
   return message;
 }
 

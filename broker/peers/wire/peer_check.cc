@@ -12,8 +12,8 @@ absl::Status CheckPeer(const NodeIdentity& self, const NodeIdentity& peer, Proto
   if (theirs.min > ours.max || theirs.max < ours.min) {
     return MakeError(
         Errc::kUnsupportedVersion,
-        absl::StrCat("broker ", peer.node.value(), " speaks the peer protocol ", theirs.min, " to ",
-                     theirs.max, ", this broker ", ours.min, " to ", ours.max,
+        absl::StrCat("broker ", peer.node.value(), " supports peer protocol versions ", theirs.min,
+                     " to ", theirs.max, ", this broker ", ours.min, " to ", ours.max,
                      theirs.min > ours.max ? ": upgrade this broker" : ": upgrade that broker"));
   }
   if (!self.cluster_id.empty() && !peer.cluster_id.empty() && self.cluster_id != peer.cluster_id) {
@@ -22,9 +22,9 @@ absl::Status CheckPeer(const NodeIdentity& self, const NodeIdentity& peer, Proto
                                   peer.cluster_id, ", this broker to ", self.cluster_id));
   }
   if (self.node == peer.node && self.incarnation != peer.incarnation) {
-    return MakeError(
-        Errc::kInvalidRequest,
-        absl::StrCat("another broker calls itself ", peer.node.value(), ": node ids must differ"));
+    return MakeError(Errc::kInvalidRequest,
+                     absl::StrCat("another broker also has node.id ", peer.node.value(),
+                                  ": node ids must be unique"));
   }
   return absl::OkStatus();
 }

@@ -52,11 +52,11 @@ uint16_t ProtocolOf(std::string_view frame) { return static_cast<uint8_t>(frame[
 absl::StatusOr<std::string_view> CheckedHead(std::string_view frame, FrameKind kind) {
   ASSIGN_OR_RETURN(const FrameHeader header, ParseFrameHeader(frame, frame.size()));
   if (header.kind != kind || header.frame_bytes() != frame.size()) {
-    return CorruptFrame("a frame of another kind or size than expected");
+    return CorruptFrame("a frame of an unexpected kind or size");
   }
   const std::string_view head = frame.substr(kFrameHeaderBytes, header.head_bytes);
   if (Crc32c(head, Crc32c(frame.substr(0, kCrcAt))) != LoadBigEndian<uint32_t>(&frame[kCrcAt])) {
-    return CorruptFrame("the checksum of a frame's head does not match");
+    return CorruptFrame("the checksum of a frame header does not match");
   }
   return head;
 }
@@ -74,8 +74,8 @@ absl::StatusOr<FrameHeader> ParseFrameHeader(std::string_view bytes, size_t fram
   const ProtocolRange ours;
   if (protocol < ours.min || protocol > ours.max) {
     return MakeError(Errc::kUnsupportedVersion,
-                     absl::StrCat("a frame of the peer protocol ", protocol,
-                                  ", this broker speaks ", ours.min, " to ", ours.max));
+                     absl::StrCat("a frame of peer protocol version ", protocol,
+                                  ", but this broker supports ", ours.min, " to ", ours.max));
   }
   if (header.kind != FrameKind::kHello && header.kind != FrameKind::kMessage) {
     return CorruptFrame("a frame of an unknown kind");
@@ -118,7 +118,7 @@ absl::StatusOr<StreamHello> DecodeHello(std::string_view frame) {
   hello.shard = reader.Get<uint32_t>();
   hello.refusal = std::string(reader.GetText());
   // A later protocol may say more after this; what it must not do is say less.
-  if (!reader.ok()) return CorruptFrame("a hello that ends early");
+  if (!reader.ok()) return CorruptFrame("a truncated handshake");
   return hello;
 }
 

@@ -11,9 +11,9 @@
 
 namespace garam {
 
-class ZooKeeperMeetingPoint::Visitor {
+class ZooKeeperMeetingPoint::Worker {
  public:
-  Visitor(ZooKeeperSettings settings, Executor& executor)
+  Worker(ZooKeeperSettings settings, Executor& executor)
       : settings_(std::move(settings)), executor_(executor) {}
 
   void Request(NodeIdentity self, Done done) {
@@ -23,7 +23,7 @@ class ZooKeeperMeetingPoint::Visitor {
     changed_.notify_all();
   }
 
-  // Whether the thread has ended.
+  // Returns whether the thread ended within kCloseMax.
   bool Stop() {
     constexpr Duration kCloseMax = Millis(200);
     std::unique_lock lock(mutex_);
@@ -34,7 +34,7 @@ class ZooKeeperMeetingPoint::Visitor {
   }
 
   void Run() {
-    while (const std::optional<NodeIdentity> self = NextRequest()) Finish(VisitAs(*self));
+    while (const std::optional<NodeIdentity> self = NextRequest()) Finish(RefreshAs(*self));
     session_.reset();
     std::lock_guard lock(mutex_);
     ended_ = true;
@@ -49,7 +49,7 @@ class ZooKeeperMeetingPoint::Visitor {
   }
 
   // Any failure ends the session: a ZooKeeper that has lost its data never accepts an old one.
-  absl::StatusOr<Roster> VisitAs(const NodeIdentity& self) {
+  absl::StatusOr<Roster> RefreshAs(const NodeIdentity& self) {
     if (session_ == nullptr) {
       ASSIGN_OR_RETURN(session_, ZooKeeperSession::Open(settings_.servers));
     }
@@ -69,7 +69,7 @@ class ZooKeeperMeetingPoint::Visitor {
 
   const ZooKeeperSettings settings_;
   Executor& executor_;
-  std::unique_ptr<ZooKeeperSession> session_;  // The thread's.
+  std::unique_ptr<ZooKeeperSession> session_;  // Used only by the worker thread.
 
   std::mutex mutex_;  // Guards the rest.
   std::condition_variable changed_;
@@ -80,18 +80,18 @@ class ZooKeeperMeetingPoint::Visitor {
 };
 
 ZooKeeperMeetingPoint::ZooKeeperMeetingPoint(ZooKeeperSettings settings, Executor& executor)
-    : visitor_(std::make_shared<Visitor>(std::move(settings), executor)),
-      thread_([visitor = visitor_] { visitor->Run(); }) {}
+    : worker_(std::make_shared<Worker>(std::move(settings), executor)),
+      thread_([worker = worker_] { worker->Run(); }) {}
 
 ZooKeeperMeetingPoint::~ZooKeeperMeetingPoint() { Stop(); }
 
 void ZooKeeperMeetingPoint::Visit(NodeIdentity self, Done done) {
-  visitor_->Request(std::move(self), std::move(done));
+  worker_->Request(std::move(self), std::move(done));
 }
 
 void ZooKeeperMeetingPoint::Stop() {
   if (!thread_.joinable()) return;
-  if (visitor_->Stop()) {
+  if (worker_->Stop()) {
     thread_.join();
   } else {
     thread_.detach();

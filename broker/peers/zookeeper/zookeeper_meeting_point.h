@@ -1,7 +1,6 @@
-// ZooKeeper as the meeting point of brokers. Its client blocks, so the visits have their own
-// thread.
+// Broker discovery through ZooKeeper. The ZooKeeper client blocks, so it runs on its own thread.
 //
-// Threads:   Visit on executor 0; the rest on the owner's thread.
+// Threads:   Refresh on executor 0; the rest on the owner's thread.
 // Ownership: the executor is used until Stop.
 #pragma once
 
@@ -25,9 +24,9 @@ class ZooKeeperMeetingPoint final : public MeetingPoint {
   void Stop();
 
  private:
-  class Visitor;
+  class Worker;
 
-  const std::shared_ptr<Visitor> visitor_;  // Shared with the thread.
+  const std::shared_ptr<Worker> worker_;  // Shared with the thread.
   std::thread thread_;
 };
 

@@ -13,14 +13,14 @@
 namespace garam {
 namespace {
 
-using Lifetime = ZooKeeperSession::Lifetime;
+using CreateMode = ZooKeeperSession::CreateMode;
 using Znodes = std::map<std::string, ZooKeeperSession::Znode>;
 
 constexpr char kBrokersPath[] = "/garam/brokers";
 constexpr char kRunningPath[] = "/garam/running";
 constexpr char kKafkaBrokersPath[] = "/brokers/ids";
 
-// By name. A missing parent has none.
+// Returns the children by name. A missing parent has no children.
 absl::StatusOr<Znodes> ReadChildren(ZooKeeperSession& session, const std::string& parent) {
   const absl::StatusOr<std::vector<std::string>> names = session.Children(parent);
   if (absl::IsNotFound(names.status())) return Znodes();
@@ -34,7 +34,7 @@ absl::StatusOr<Znodes> ReadChildren(ZooKeeperSession& session, const std::string
   return children;
 }
 
-// Znodes with other names than Garam's are ignored.
+// Znodes whose names are not in Garam's format are ignored.
 absl::StatusOr<Roster> ReadRoster(ZooKeeperSession& session, const std::string& chroot) {
   Roster roster;
   ASSIGN_OR_RETURN(const Znodes brokers, ReadChildren(session, chroot + kBrokersPath));
@@ -56,22 +56,22 @@ absl::StatusOr<Roster> ReadRoster(ZooKeeperSession& session, const std::string& 
                               .incarnation = Incarnation(incarnation),
                               .cluster_id = IsClusterId(znode.data) ? znode.data : ""});
   }
-  // An error here, such as one of an ACL, says nothing about Garam's brokers.
+  // Errors are ignored here: an ACL on Kafka's znodes does not affect Garam's brokers.
   roster.kafka_brokers =
       session.Children(chroot + kKafkaBrokersPath).value_or(std::vector<std::string>()).size();
   return roster;
 }
 
 absl::Status Put(ZooKeeperSession& session, const std::string& path, const std::string& data,
-                 Lifetime lifetime) {
+                 CreateMode create_mode) {
   for (size_t end = path.find('/', 1); end != std::string::npos; end = path.find('/', end + 1)) {
     const std::string parent = path.substr(0, end);
     if (session.Get(parent).ok()) continue;
-    const absl::Status made = session.Create(parent, "", Lifetime::kPermanent);
-    if (!absl::IsAlreadyExists(made)) RETURN_IF_ERROR(made);
+    const absl::Status created = session.Create(parent, "", CreateMode::kPersistent);
+    if (!absl::IsAlreadyExists(created)) RETURN_IF_ERROR(created);
   }
-  const absl::Status made = session.Create(path, data, lifetime);
-  return absl::IsAlreadyExists(made) ? session.Set(path, data) : made;
+  const absl::Status created = session.Create(path, data, create_mode);
+  return absl::IsAlreadyExists(created) ? session.Set(path, data) : created;
 }
 
 }  // namespace
@@ -79,7 +79,7 @@ absl::Status Put(ZooKeeperSession& session, const std::string& path, const std::
 absl::StatusOr<Roster> RegisterAndRead(ZooKeeperSession& session, const std::string& chroot,
                                        const NodeIdentity& self) {
   ASSIGN_OR_RETURN(Roster roster, ReadRoster(session, chroot));
-  // The address of a broker that runs is not given to another one with the same id.
+  // A second broker with the same id must not overwrite the address of the running one.
   const bool is_registered =
       std::ranges::count(roster.registered, ListedNode{self.node, self.control_address}) > 0 ||
       roster.HasOtherProcessOf(self);
@@ -90,11 +90,11 @@ absl::StatusOr<Roster> RegisterAndRead(ZooKeeperSession& session, const std::str
   if (!is_running) {
     const std::string path =
         absl::StrCat(chroot, kRunningPath, "/", self.node.value(), "-", self.incarnation.value());
-    RETURN_IF_ERROR(Put(session, path, self.cluster_id, Lifetime::kSession));
+    RETURN_IF_ERROR(Put(session, path, self.cluster_id, CreateMode::kEphemeral));
   }
   if (!is_registered) {
     RETURN_IF_ERROR(Put(session, absl::StrCat(chroot, kBrokersPath, "/", self.node.value()),
-                        self.control_address, Lifetime::kPermanent));
+                        self.control_address, CreateMode::kPersistent));
   }
   return ReadRoster(session, chroot);
 }

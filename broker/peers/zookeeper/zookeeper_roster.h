@@ -1,9 +1,9 @@
-// The roster of a meeting point, as znodes under the chroot:
+// The roster of brokers, stored as znodes under the chroot:
 //
-//   /garam/brokers/ID               permanent; the broker's control address
-//   /garam/running/ID-INCARNATION   ephemeral; its cluster id, or nothing while it is blank
+//   /garam/brokers/ID               persistent; the broker's control address
+//   /garam/running/ID-INCARNATION   ephemeral; its cluster id, or empty while it has none
 //
-// Threads: the session's. Errors: as the session's.
+// Threads: the session's. Errors: those of ZooKeeperSession.
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@
 
 namespace garam {
 
-// Writes only if the roster does not show `self` as it is, so most visits only read.
+// Writes only if the entries for `self` are missing or outdated, so most calls only read.
 absl::StatusOr<Roster> RegisterAndRead(ZooKeeperSession& session, const std::string& chroot,
                                        const NodeIdentity& self);
 

@@ -12,7 +12,7 @@
 namespace garam {
 namespace {
 
-// A server accepts 2 to 20 of its ticks, which last 2 or 3 s in the usual configurations.
+// A server accepts timeouts of 2 to 20 ticks, and a tick is usually 2 or 3 s.
 constexpr int kSessionTimeoutMs = 6000;
 constexpr absl::Duration kConnectTimeout = absl::Seconds(2);
 constexpr int kDataBytesMax = 512;
@@ -63,8 +63,8 @@ absl::StatusOr<std::unique_ptr<ZooKeeperSession>> ZooKeeperSession::Open(
 }
 
 absl::Status ZooKeeperSession::Create(const std::string& path, const std::string& data,
-                                      Lifetime lifetime) {
-  const int mode = lifetime == Lifetime::kSession ? ZOO_EPHEMERAL : 0;
+                                      CreateMode create_mode) {
+  const int mode = create_mode == CreateMode::kEphemeral ? ZOO_EPHEMERAL : 0;
   return StatusOfCall(
       zoo_create(handle_->client, path.c_str(), data.data(), static_cast<int>(data.size()),
                  &ZOO_OPEN_ACL_UNSAFE, mode, nullptr, 0),

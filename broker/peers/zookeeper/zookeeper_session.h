@@ -1,6 +1,6 @@
 // One session with ZooKeeper, through its C client.
 //
-// Threads: one. Every call blocks, Open also in the lookup of host names.
+// Threads: one. Every call blocks; Open also blocks while it resolves host names.
 // Errors:  NotFound for a missing znode or an unknown host, AlreadyExists, or else Unavailable.
 #pragma once
 
@@ -19,18 +19,18 @@ class ZooKeeperSession {
  public:
   struct Znode {
     std::string data;
-    int64_t created = 0;  // A later znode has a larger number.
+    int64_t created = 0;  // The creation zxid; a later znode has a larger one.
   };
-  enum class Lifetime { kPermanent, kSession };
+  enum class CreateMode { kPersistent, kEphemeral };
 
   static absl::StatusOr<std::unique_ptr<ZooKeeperSession>> Open(
       const std::vector<HostPort>& servers);
-  // Ends the session, which deletes its znodes.
+  // Ends the session, which deletes its ephemeral znodes.
   ~ZooKeeperSession();
 
-  absl::Status Create(const std::string& path, const std::string& data, Lifetime lifetime);
+  absl::Status Create(const std::string& path, const std::string& data, CreateMode create_mode);
   absl::Status Set(const std::string& path, const std::string& data);
-  // Longer data than a few hundred bytes is cut.
+  // Truncates the data to 512 bytes.
   absl::StatusOr<Znode> Get(const std::string& path);
   absl::StatusOr<std::vector<std::string>> Children(const std::string& path);
 

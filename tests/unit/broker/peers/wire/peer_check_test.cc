@@ -26,8 +26,9 @@ TEST(PeerCheckTest, AnotherClusterIsRefused) {
 TEST(PeerCheckTest, AProtocolThatOnlyOneSideSpeaksIsRefused) {
   const absl::Status newer = CheckPeer(Identity(1, "c"), Identity(2, "c"), {7, 9});
   EXPECT_EQ(ErrcOf(newer), Errc::kUnsupportedVersion);
-  EXPECT_EQ(newer.message(),
-            "broker 2 speaks the peer protocol 7 to 9, this broker 1 to 1: upgrade this broker");
+  EXPECT_EQ(
+      newer.message(),
+      "broker 2 supports peer protocol versions 7 to 9, this broker 1 to 1: upgrade this broker");
   EXPECT_TRUE(CheckPeer(Identity(1, "c"), Identity(2, "c"), {1, 9}).ok());
   EXPECT_EQ(ErrcOf(CheckPeer(Identity(1, "c"), Identity(2, "c"), {0, 0})),
             Errc::kUnsupportedVersion);

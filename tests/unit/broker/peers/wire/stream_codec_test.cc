@@ -254,7 +254,8 @@ TEST(StreamCodecTest, AFrameSaysWhichVersionItIsInAndANewerOneIsRefusedByName) {
   EncodeMessage(SomeAppend(), kProtocol + 1, frame);
   const absl::Status status = ParseFrameHeader(frame, kNoLimit).status();
   EXPECT_EQ(ErrcOf(status), Errc::kUnsupportedVersion);
-  EXPECT_EQ(status.message(), "a frame of the peer protocol 2, this broker speaks 1 to 1");
+  EXPECT_EQ(status.message(),
+            "a frame of peer protocol version 2, but this broker supports 1 to 1");
 }
 
 TEST(StreamCodecTest, OnlyAppendRepliesGoBackOnTheConnection) {
