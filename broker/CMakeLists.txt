@@ -1,6 +1,6 @@
 add_subdirectory(asio)
 
-# The registry of configuration keys and what is made of it.
+# The registry of configuration keys, and the broker and topic configurations parsed with it.
 garam_library(garam_config
   SOURCES
     config/broker_config.cc config/config_broker_options.cc config/config_cluster.cc
@@ -11,7 +11,7 @@ garam_library(garam_config
     config/throttled_replicas.cc config/topic_config_parse.cc
   DEPS garam_common garam_metadata absl::strings)
 
-# What the doors need of the core: no threads, no I/O.
+# The parts that the gateway and the HTTP server share with the core. They use no threads and no I/O.
 garam_library(garam_fetch
   SOURCES
     broker_status.cc
@@ -20,11 +20,12 @@ garam_library(garam_fetch
     quota/quota_manager.cc
   DEPS garam_common garam_metadata garam_metrics absl::flat_hash_map absl::hash absl::strings)
 
-# The core, and the rooms that only it joins.
+# The broker core, and the modules that only it uses.
 garam_library(garam_broker
   SOURCES
     broker_core.cc broker_core_stop.cc quorum_metrics.cc cluster/cluster.cc
-    cluster/change_log.cc cluster/cluster_joining.cc cluster/cluster_leaders.cc cluster/node_finder.cc
+    cluster/broker_registration.cc cluster/change_log.cc cluster/cluster_formation.cc
+    cluster/leader_tracker.cc cluster/message_router.cc cluster/metadata_host.cc cluster/node_finder.cc
     cluster/controller_answers.cc cluster/controller_client.cc cluster/data_folder.cc
     cluster/formation_driver.cc cluster/leader_history.cc cluster/leader_table.cc cluster/lost_rows.cc
     cluster/metadata_group.cc cluster/metadata_snapshot.cc cluster/node_manager.cc

@@ -14,21 +14,21 @@
 namespace garam {
 namespace {
 
-const MetricFamily kElections{
-    MetricKind::kCounter,
-    {"garam_raft_elections_total", "elections", "Elections that replicas of this broker stood for",
-     "sum(rate(garam_raft_elections_total[1m]))"}};
+const MetricFamily kElections{MetricKind::kCounter,
+                              {"garam_raft_elections_total", "elections",
+                               "Elections in which a replica on this broker was a candidate",
+                               "sum(rate(garam_raft_elections_total[1m]))"}};
 
 const MetricFamily kWitnessMessages{
     MetricKind::kCounter,
     {"garam_witness_messages_total", "messages",
-     "To witnesses of partitions; none while all replicas are there",
+     "Messages sent to witnesses. None are sent while all replicas are available",
      "sum(rate(garam_witness_messages_total[1m]))"}};
 
 const MetricFamily kReplicatedIn{
     MetricKind::kCounter,
     {"kafka_server_brokertopicmetrics_replicationbytesin_total", "bytes",
-     "Bytes of log entries that came from leaders on other brokers",
+     "Bytes of log entries received from leaders on other brokers",
      "rate(kafka_server_brokertopicmetrics_replicationbytesin_total[1m])"}};
 
 const MetricFamily kReplicatedOut{
@@ -40,22 +40,21 @@ const MetricFamily kReplicatedOut{
 const MetricFamily kAppended{
     MetricKind::kCounter,
     {"garam_log_append_bytes_total", "bytes",
-     "Bytes of entries appended to the logs of this broker, by itself and by leaders elsewhere",
+     "Bytes of entries appended to this broker's logs, as leader or follower",
      "rate(garam_log_append_bytes_total[1m])"}};
 const MetricFamily kAppendSeconds{
     MetricKind::kHistogram,
     {"garam_raft_append_duration_seconds", "seconds",
-     "Time from a leader's append until it is committed. Of each partition one is timed at a time",
+     "Time from a leader's append to its commit, sampled for one append at a time per partition",
      "histogram_quantile(0.99, sum by (le) "
      "(rate(garam_raft_append_duration_seconds_bucket[5m])))"}};
 const MetricFamily kDiskFree{
     MetricKind::kGauge,
-    {"garam_disk_free_bytes", "bytes", "What may still be written to the disk of the data folder",
+    {"garam_disk_free_bytes", "bytes", "Usable free space on the disk of the data directory",
      "garam_disk_free_bytes / garam_disk_total_bytes < 0.15"}};
-const MetricFamily kDiskTotal{
-    MetricKind::kGauge,
-    {"garam_disk_total_bytes", "bytes", "Size of the disk that has the data folder",
-     "garam_disk_total_bytes"}};
+const MetricFamily kDiskTotal{MetricKind::kGauge,
+                              {"garam_disk_total_bytes", "bytes",
+                               "Size of the disk of the data directory", "garam_disk_total_bytes"}};
 
 constexpr Duration kProducerIdsTimeout = std::chrono::seconds(5);
 
@@ -150,7 +149,8 @@ PartitionSet::Options BrokerCore::SetOptions() {
             if (!stopping_) partitions_->Reconcile(group);
           },
           [this](RaftGroupId group, LogIndex wish) {
-            env_.executors[0]->Post([this, group, wish] { cluster_.TellMembers(group, wish); });
+            env_.executors[0]->Post(
+                [this, group, wish] { cluster_.ReportMembersReached(group, wish); });
           },
           [this](RaftGroupId group, const absl::Status& status) {
             cluster_.leaders().SetFailed(config_.node_id, group, !status.ok());

@@ -30,6 +30,7 @@
 #include "broker/replica/shard.h"
 #include "broker/transactions/transaction_calls.h"
 #include "broker/upkeep/background_tasks.h"
+#include "common/lifetime.h"
 #include "common/metrics.h"
 #include "common/topic_partition.h"
 #include "common/transaction.h"
@@ -163,7 +164,7 @@ class BrokerCore final : public Broker {
   std::map<NodeId, std::set<RaftGroupId>> failed_replicas_;             // By OnFailedList.
   bool stopping_ = false;
   Task handed_over_;  // Runs once its leaderships are others', or time is up.
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace garam

@@ -1,4 +1,4 @@
-// How a broker's core goes: first its leaderships, then everything else.
+// The shutdown of BrokerCore: it hands over its leaderships, and then closes everything.
 #include <utility>
 
 #include "broker/broker_core.h"
@@ -6,9 +6,9 @@
 namespace garam {
 namespace {
 
-// Clients learn by their next request that the leader has moved, and ask where to: librdkafka
-// within 100 ms. Were the connection gone by then, they would wait for it to come back.
-constexpr Duration kClientsFollow = Millis(200);
+// A client learns from its next response that the leader has moved, and then refreshes its metadata
+// (librdkafka within 100 ms). If the connection closed earlier, the client would wait to reconnect.
+constexpr Duration kClientRefreshWait = Millis(200);
 
 }  // namespace
 
@@ -18,15 +18,13 @@ void BrokerCore::HandOver(MonoTime deadline, Task done) {
     cluster_.BeginStop();
     background_tasks_->Stop();
     handed_over_ = std::move(done);
-    env_.executors[0]->PostAt(deadline, [this, weak = std::weak_ptr<bool>(alive_)] {
-      if (!weak.expired()) FinishHandOver();
-    });
-    auto left = std::make_shared<size_t>(shards_.size());
+    env_.executors[0]->PostAt(deadline, lifetime_.Guard([this] { FinishHandOver(); }));
+    auto pending_shards = std::make_shared<size_t>(shards_.size());
     for (const auto& shard : shards_) {
-      shard->executor().Post([this, shard = shard.get(), left] {
-        shard->HandOverLeaderships([this, left] {
-          env_.executors[0]->Post([this, left] {
-            if (--*left == 0) FinishHandOver();
+      shard->executor().Post([this, shard = shard.get(), pending_shards] {
+        shard->HandOverLeaderships([this, pending_shards] {
+          env_.executors[0]->Post([this, pending_shards] {
+            if (--*pending_shards == 0) FinishHandOver();
           });
         });
       });
@@ -37,16 +35,16 @@ void BrokerCore::HandOver(MonoTime deadline, Task done) {
 void BrokerCore::FinishHandOver() {
   if (handed_over_ == nullptr) return;
   Task done = std::exchange(handed_over_, nullptr);
-  bool led = false;
-  for (const auto& shard : shards_) led = led || shard->gave_leaderships();
-  if (!led) return std::move(done)();
-  env_.executors[0]->PostAt(env_.clock.Mono() + kClientsFollow, std::move(done));
+  bool transferred = false;
+  for (const auto& shard : shards_) transferred = transferred || shard->gave_leaderships();
+  if (!transferred) return std::move(done)();
+  env_.executors[0]->PostAt(env_.clock.Mono() + kClientRefreshWait, std::move(done));
 }
 
 void BrokerCore::Stop(Task done) {
   env_.executors[0]->Post([this, done = std::move(done)]() mutable {
     stopping_ = true;
-    alive_.reset();
+    lifetime_.End();
     background_tasks_->Stop();
     cluster_.Disconnect();
     transactions_->Stop();
@@ -59,8 +57,8 @@ void BrokerCore::Stop(Task done) {
   });
 }
 
-// A job that ends posts what comes of it, which may submit another: quiet is when a walk through
-// all shards after the last job has found no new one.
+// A pool job posts its completion to a shard, and the completion may submit another job. The core
+// is idle when no job was submitted during one pass over all shards that began with an idle pool.
 void BrokerCore::AwaitQuiet(Task done) {
   pool_.WhenIdle([this, done = std::move(done)]() mutable {
     VisitExecutors(0, [this, before = pool_.submitted(), done = std::move(done)]() mutable {

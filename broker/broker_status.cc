@@ -21,25 +21,27 @@ const MetricFamily kClusterBrokers{
     {"garam_cluster_brokers", "brokers", "Registered brokers", "max(garam_cluster_brokers)"}};
 const MetricFamily kLiveBrokers{
     kGauge,
-    {"garam_cluster_live_brokers", "brokers", "Brokers that this one sees alive",
+    {"garam_cluster_live_brokers", "brokers", "Brokers that this broker considers live",
      "garam_cluster_brokers - garam_cluster_live_brokers"}};
 const MetricFamily kTopics{
-    kGauge, {"garam_cluster_topics", "topics", "Topics", "max(garam_cluster_topics)"}};
-const MetricFamily kPartitions{
     kGauge,
-    {"garam_cluster_partitions", "partitions", "Partitions", "max(garam_cluster_partitions)"}};
+    {"garam_cluster_topics", "topics", "Topics in the cluster", "max(garam_cluster_topics)"}};
+const MetricFamily kPartitions{kGauge,
+                               {"garam_cluster_partitions", "partitions",
+                                "Partitions in the cluster", "max(garam_cluster_partitions)"}};
 const MetricFamily kMetadataIndex{
     kGauge,
-    {"garam_cluster_metadata_index", "entries", "Index of the last metadata command applied here",
+    {"garam_cluster_metadata_index", "entries",
+     "Index of the last metadata entry that this broker has applied",
      "max(garam_cluster_metadata_index) - garam_cluster_metadata_index"}};
 const MetricFamily kShards{kGauge, {"garam_shards", "loops", "Event loops", "garam_shards"}};
-const MetricFamily kReplicasHere{
+const MetricFamily kLocalReplicas{
     kGauge,
     {"garam_replicas", "partitions", "Partitions with a replica on this broker", "garam_replicas"}};
 const MetricFamily kLeaders{kGauge,
                             {"garam_raft_leaders", "partitions",
                              "Partitions that this broker leads", "garam_raft_leaders"}};
-const MetricFamily kUnderReplicatedHere{
+const MetricFamily kLocalUnderReplicated{
     kGauge,
     {"garam_under_replicated_partitions", "partitions",
      "Partitions led by this broker with replicas out of the ISR",
@@ -48,11 +50,11 @@ const MetricFamily kLeaderless{kGauge,
                                {"garam_leaderless_partitions", "partitions",
                                 "Partitions without a leader, counted by their first live replica",
                                 "sum(garam_leaderless_partitions)"}};
-const MetricFamily kReplicasHereToo{
+const MetricFamily kKafkaPartitionCount{
     kGauge,
     {"kafka_server_replicamanager_partitioncount", "partitions",
      "Partitions with a replica on this broker", "kafka_server_replicamanager_partitioncount"}};
-const MetricFamily kLeadersToo{
+const MetricFamily kKafkaLeaderCount{
     kGauge,
     {"kafka_server_replicamanager_leadercount", "partitions", "Partitions that this broker leads",
      "kafka_server_replicamanager_leadercount"}};
@@ -63,43 +65,45 @@ const MetricFamily kActiveController{
 const MetricFamily kOfflinePartitions{
     kGauge,
     {"kafka_controller_kafkacontroller_offlinepartitionscount", "partitions",
-     "Partitions without a leader, by the controller",
+     "Partitions without a leader. Reported only by the controller",
      "sum(kafka_controller_kafkacontroller_offlinepartitionscount) > 0"}};
 const MetricFamily kImbalanced{
     kGauge,
     {"kafka_controller_kafkacontroller_preferredreplicaimbalancecount", "partitions",
-     "Partitions led by another than their preferred replica, by the controller",
+     "Partitions not led by their preferred replica. Reported only by the controller",
      "sum(kafka_controller_kafkacontroller_preferredreplicaimbalancecount)"}};
-const MetricFamily kGlobalTopics{
-    kGauge,
-    {"kafka_controller_kafkacontroller_globaltopiccount", "topics", "Topics, by the controller",
-     "sum(kafka_controller_kafkacontroller_globaltopiccount)"}};
+const MetricFamily kGlobalTopics{kGauge,
+                                 {"kafka_controller_kafkacontroller_globaltopiccount", "topics",
+                                  "Topics in the cluster. Reported only by the controller",
+                                  "sum(kafka_controller_kafkacontroller_globaltopiccount)"}};
 const MetricFamily kGlobalPartitions{
     kGauge,
     {"kafka_controller_kafkacontroller_globalpartitioncount", "partitions",
-     "Partitions, by the controller",
+     "Partitions in the cluster. Reported only by the controller",
      "sum(kafka_controller_kafkacontroller_globalpartitioncount)"}};
-const MetricFamily kActiveBrokers{
+const MetricFamily kActiveBrokers{kGauge,
+                                  {"kafka_controller_kafkacontroller_activebrokercount", "brokers",
+                                   "Live brokers. Reported only by the controller",
+                                   "sum(kafka_controller_kafkacontroller_activebrokercount)"}};
+const MetricFamily kFencedBrokers{
     kGauge,
-    {"kafka_controller_kafkacontroller_activebrokercount", "brokers",
-     "Live brokers, by the controller", "sum(kafka_controller_kafkacontroller_activebrokercount)"}};
-const MetricFamily kFencedBrokers{kGauge,
-                                  {"kafka_controller_kafkacontroller_fencedbrokercount", "brokers",
-                                   "Registered brokers that are not alive, by the controller",
-                                   "sum(kafka_controller_kafkacontroller_fencedbrokercount) > 0"}};
+    {"kafka_controller_kafkacontroller_fencedbrokercount", "brokers",
+     "Registered brokers that are not live. Reported only by the controller",
+     "sum(kafka_controller_kafkacontroller_fencedbrokercount) > 0"}};
 
 struct PartitionCounts {
-  int64_t replicas = 0;  // Here.
-  int64_t leaders = 0;   // Here.
+  // On this broker.
+  int64_t replicas = 0;
+  int64_t leaders = 0;
   int64_t under_replicated = 0;
   int64_t without_leader = 0;
-  // Of the whole cluster.
+  // In the whole cluster.
   int64_t offline = 0;
-  int64_t strays = 0;  // Led by another than the preferred replica.
+  int64_t imbalanced = 0;  // Not led by the preferred replica.
 };
 
-// What concerns a partition as a whole is counted by its leader, so that a sum over brokers is
-// right. One without a leader is counted by its first replica.
+// Only a partition's leader counts its state, so that sums over brokers are correct. A partition
+// without a leader is counted by its first live replica.
 PartitionCounts Count(const Broker& broker) {
   PartitionCounts counts;
   const NodeId self = broker.config().node_id;
@@ -109,7 +113,7 @@ PartitionCounts Count(const Broker& broker) {
       const std::vector<ReplicaImage>& replicas = topic->partitions[i].replicas;
       const PartitionState state = broker.StateOf(*topic, static_cast<int32_t>(i));
       if (state.leader == kNoNode) ++counts.offline;
-      if (state.leader != kNoNode && state.leader != replicas.front().node) ++counts.strays;
+      if (state.leader != kNoNode && state.leader != replicas.front().node) ++counts.imbalanced;
       if (std::none_of(replicas.begin(), replicas.end(),
                        [&](const ReplicaImage& replica) { return replica.node == self; })) {
         continue;
@@ -148,26 +152,27 @@ absl::Status BrokerIsReady(const Broker& broker) {
 void CollectBrokerMetrics(const Broker& broker, MetricSink& sink) {
   const auto image = broker.image();
   const PartitionCounts counts = Count(broker);
-  const bool controls = broker.controller() == broker.config().node_id;
+  const bool is_controller = broker.controller() == broker.config().node_id;
   const size_t live = broker.live_brokers().size();
   sink.Add(kReady, BrokerIsReady(broker).ok());
-  sink.Add(kController, controls);
-  sink.Add(kActiveController, controls);
+  sink.Add(kController, is_controller);
+  sink.Add(kActiveController, is_controller);
   sink.Add(kClusterBrokers, image->brokers().size());
   sink.Add(kLiveBrokers, live);
   sink.Add(kTopics, image->topic_count());
   sink.Add(kPartitions, image->partition_count());
   sink.Add(kMetadataIndex, image->applied_index().value());
   sink.Add(kShards, broker.shard_count());
-  sink.Add(kReplicasHere, counts.replicas);
-  sink.Add(kReplicasHereToo, counts.replicas);
+  sink.Add(kLocalReplicas, counts.replicas);
+  sink.Add(kKafkaPartitionCount, counts.replicas);
   sink.Add(kLeaders, counts.leaders);
-  sink.Add(kLeadersToo, counts.leaders);
-  sink.Add(kUnderReplicatedHere, counts.under_replicated);
+  sink.Add(kKafkaLeaderCount, counts.leaders);
+  sink.Add(kLocalUnderReplicated, counts.under_replicated);
   sink.Add(kLeaderless, counts.without_leader);
-  if (!controls) return;  // Or sums over brokers would count the cluster several times.
+  // Only the controller reports the rest, so that sums over brokers count the cluster once.
+  if (!is_controller) return;
   sink.Add(kOfflinePartitions, counts.offline);
-  sink.Add(kImbalanced, counts.strays);
+  sink.Add(kImbalanced, counts.imbalanced);
   sink.Add(kGlobalTopics, image->topic_count());
   sink.Add(kGlobalPartitions, image->partition_count());
   sink.Add(kActiveBrokers, live);

@@ -1,4 +1,4 @@
-// What monitors are told of a broker.
+// A broker's readiness and its cluster metrics.
 //
 // Threads: any.
 #pragma once
@@ -9,10 +9,10 @@
 
 namespace garam {
 
-// Ok once the broker belongs to a cluster that has it registered and has a controller.
+// OK if the broker is registered in a cluster that has a controller.
 absl::Status BrokerIsReady(const Broker& broker);
 
-// The cluster as this broker sees it, and its own part of it.
+// Adds the metrics for this broker's view of the cluster and for its own partitions.
 void CollectBrokerMetrics(const Broker& broker, MetricSink& sink);
 
 }  // namespace garam

@@ -1,6 +1,6 @@
 // Brings this broker's metadata up to date. A topic that the local image lacks may be deleted, or
-// newer than the image, and no amount of waiting tells the two apart. Catch up before an action or
-// a final error depends on the topic's absence.
+// newer than the image, and waiting cannot distinguish the two. Catch up before an action or a
+// final error depends on the topic's absence.
 //
 // Threads: any.
 #pragma once
@@ -15,7 +15,7 @@
 namespace garam {
 
 // `done` runs on executor `shard` once the image has every change that was committed before this
-// call. kTimedOut when no controller responds, or the image does not follow in time.
+// call. Fails with kTimedOut if no controller responds or the image does not catch up in time.
 inline void CatchUpMetadata(Broker& broker, size_t shard,
                             absl::AnyInvocable<void(absl::Status) &&> done) {
   constexpr Duration kTimeout = Millis(2000);

@@ -10,45 +10,45 @@ using enum MetricKind;
 
 const MetricFamily kQuorumLeader{kGauge,
                                  {"kafka_server_raftmetrics_current_leader", "broker",
-                                  "Who leads the metadata's group; -1: it is not known",
+                                  "Node ID of the metadata group's leader, or -1 if it is unknown",
                                   "kafka_server_raftmetrics_current_leader"}};
 const MetricFamily kQuorumEpoch{
     kGauge,
-    {"kafka_server_raftmetrics_current_epoch", "terms", "Term of the metadata's group",
+    {"kafka_server_raftmetrics_current_epoch", "terms", "Current term of the metadata group",
      "changes(kafka_server_raftmetrics_current_epoch[5m])"}};
 const MetricFamily kQuorumState{
     kGauge,
     {"kafka_server_raftmetrics_current_state", "",
-     "1 for this broker's part in the metadata's group", "kafka_server_raftmetrics_current_state"}};
+     "Always 1. The label gives this broker's role in the metadata group",
+     "kafka_server_raftmetrics_current_state"}};
 const MetricFamily kQuorumCommit{kGauge,
                                  {"kafka_server_raftmetrics_high_watermark", "entries",
-                                  "What is committed of the metadata, as this broker knows",
+                                  "Commit index of the metadata log, as known to this broker",
                                   "max(kafka_server_raftmetrics_high_watermark)"}};
 const MetricFamily kQuorumEnd{
     kGauge,
-    {"kafka_server_raftmetrics_log_end_offset", "entries", "What this broker has of the metadata",
-     "kafka_server_raftmetrics_log_end_offset"}};
-const MetricFamily kQuorumVote{
-    kGauge,
-    {"kafka_server_raftmetrics_current_vote", "broker",
-     "Whom this broker has voted for in the term of the metadata's group; -1: for nobody",
-     "kafka_server_raftmetrics_current_vote"}};
-const MetricFamily kQuorumAppends{
-    kGauge,
-    {"kafka_server_raftmetrics_append_records_rate", "entries/s",
-     "Entries that the leader of the metadata's group has appended, in the last minute or two",
-     "max(kafka_server_raftmetrics_append_records_rate)"}};
-const MetricFamily kQuorumFetches{
-    kGauge,
-    {"kafka_server_raftmetrics_fetch_records_rate", "entries/s",
-     "Entries of the metadata that this broker has had from the leader, in the last minute or two",
-     "kafka_server_raftmetrics_fetch_records_rate"}};
-const MetricFamily kQuorumCommitTime{
-    kGauge,
-    {"kafka_server_raftmetrics_commit_latency_avg", "milliseconds",
-     "Time until what the leader of the metadata's group appends is committed, of the last minute "
-     "or two",
-     "max(kafka_server_raftmetrics_commit_latency_avg)"}};
+    {"kafka_server_raftmetrics_log_end_offset", "entries",
+     "Last index of this broker's metadata log", "kafka_server_raftmetrics_log_end_offset"}};
+const MetricFamily kQuorumVote{kGauge,
+                               {"kafka_server_raftmetrics_current_vote", "broker",
+                                "Node ID that this broker voted for in the metadata group's "
+                                "current term, or -1 if it has not voted",
+                                "kafka_server_raftmetrics_current_vote"}};
+const MetricFamily kQuorumAppends{kGauge,
+                                  {"kafka_server_raftmetrics_append_records_rate", "entries/s",
+                                   "Metadata entries per second that this broker appended as "
+                                   "leader, over the last one to two minutes",
+                                   "max(kafka_server_raftmetrics_append_records_rate)"}};
+const MetricFamily kQuorumFetches{kGauge,
+                                  {"kafka_server_raftmetrics_fetch_records_rate", "entries/s",
+                                   "Metadata entries per second that this broker received from the "
+                                   "leader, over the last one to two minutes",
+                                   "kafka_server_raftmetrics_fetch_records_rate"}};
+const MetricFamily kQuorumCommitTime{kGauge,
+                                     {"kafka_server_raftmetrics_commit_latency_avg", "milliseconds",
+                                      "Average time from append to commit on the metadata group's "
+                                      "leader, over the last one to two minutes",
+                                      "max(kafka_server_raftmetrics_commit_latency_avg)"}};
 
 }  // namespace
 

@@ -1,7 +1,7 @@
-// What this broker's replica of the metadata's group tells monitors, under the names of Kafka's
-// controllers.
+// The metrics of this broker's replica of the metadata group, under the names that Kafka's
+// controllers use.
 //
-// Threads: executor 0; what Gather returns runs on any.
+// Threads: executor 0; the function that Gather returns may run on any thread.
 #pragma once
 
 #include <cstdint>
@@ -16,16 +16,16 @@ namespace garam {
 
 class QuorumMetrics {
  public:
-  // As it is at this moment. `replica` is null while there is none.
+  // Captures the replica's current state. `replica` is null until it is open.
   Metrics::Write Gather(const Replica* replica, MonoTime now);
 
  private:
   struct Totals {
-    int64_t entries = 0;  // Of the log.
+    int64_t entries = 0;  // The last index of the log.
     Replica::CommitTimes commits{};
   };
 
-  std::optional<Recent<Totals>> recent_;  // From the first time on.
+  std::optional<Recent<Totals>> recent_;  // Set by the first Gather that has a replica.
 };
 
 }  // namespace garam

@@ -1,5 +1,5 @@
-// Collects what happens to partitions, so that the log has one line for each kind of change and not
-// one for each partition.
+// Collects changes to partitions, so that the log has one line per kind of change and not one per
+// partition.
 //
 // Threads: any; one mutex.
 #pragma once
@@ -13,11 +13,11 @@ namespace garam {
 
 class ChangeLog {
  public:
-  static constexpr size_t kNamesMax = 10;  // In one line; the others are counted.
+  static constexpr size_t kNamesMax = 10;  // Partitions named per line; the rest are counted.
 
   // Returns whether this is the first change since the last TakeLines.
   bool Add(std::string change, std::string partition);
-  // In the order in which each kind of change first occurred.
+  // The lines are in the order in which each kind of change first occurred.
   std::vector<std::string> TakeLines();
 
  private:

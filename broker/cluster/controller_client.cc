@@ -23,7 +23,7 @@ void TakeAsDone(ControllerReply& reply) {
 }  // namespace
 
 void ControllerClient::Stop() {
-  alive_.reset();
+  lifetime_.End();
   for (auto& [id, pending] : std::exchange(pending_, {})) {
     options_.executor.Cancel(pending.timer);
     std::move(pending.done)(MakeError(Errc::kShuttingDown, "the broker is stopping"));
@@ -31,7 +31,7 @@ void ControllerClient::Stop() {
 }
 
 void ControllerClient::Call(const ControllerRequest& request, MonoTime deadline, Done done) {
-  if (alive_ == nullptr) {
+  if (lifetime_.ended()) {
     std::move(done)(MakeError(Errc::kShuttingDown, "the broker is stopping"));
     return;
   }
@@ -47,13 +47,12 @@ void ControllerClient::Try(uint64_t id) {
   Pending& pending = pending_.at(id);
   MonoTime now = options_.clock.Mono();
   if (now >= pending.deadline) {
-    Finish(id, MakeError(Errc::kTimedOut, "the controller did not answer in time"));
+    Finish(id, MakeError(Errc::kTimedOut, "the controller did not respond in time"));
     return;
   }
   NodeId controller = options_.controller();
-  auto answer = [this, weak = std::weak_ptr<bool>(alive_), id](absl::StatusOr<std::string> bytes) {
-    if (!weak.expired()) OnAnswer(id, std::move(bytes));
-  };
+  auto answer = lifetime_.Guard(
+      [this, id](absl::StatusOr<std::string> bytes) { OnAnswer(id, std::move(bytes)); });
   if (controller == options_.self) {
     options_.handle_here(pending.request, std::move(answer));
   } else if (controller == kNoNode) {
@@ -67,9 +66,9 @@ void ControllerClient::Try(uint64_t id) {
 void ControllerClient::Retry(uint64_t id) {
   Pending& pending = pending_.at(id);
   MonoTime at = std::min(options_.clock.Mono() + kRetryAfter, pending.deadline);
-  pending.timer = options_.executor.PostAt(at, [this, weak = std::weak_ptr<bool>(alive_), id] {
-    if (!weak.expired() && pending_.contains(id)) Try(id);
-  });
+  pending.timer = options_.executor.PostAt(at, lifetime_.Guard([this, id] {
+    if (pending_.contains(id)) Try(id);
+  }));
 }
 
 void ControllerClient::OnAnswer(uint64_t id, absl::StatusOr<std::string> bytes) {
@@ -107,10 +106,9 @@ void ControllerClient::AwaitImage(uint64_t id) {
                   MakeError(Errc::kTimedOut, "this broker's metadata is behind the controller's"));
   }
   pending.timer = options_.executor.PostAt(std::min(now + kRetryAfter, pending.deadline),
-                                           [this, weak = std::weak_ptr<bool>(alive_), id] {
-                                             if (!weak.expired() && pending_.contains(id))
-                                               AwaitImage(id);
-                                           });
+                                           lifetime_.Guard([this, id] {
+                                             if (pending_.contains(id)) AwaitImage(id);
+                                           }));
 }
 
 void ControllerClient::OnApplied() {

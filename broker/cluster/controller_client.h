@@ -18,6 +18,7 @@
 #include "common/clock.h"
 #include "common/executor.h"
 #include "common/ids.h"
+#include "common/lifetime.h"
 #include "coordinator/metadata/controller_messages.h"
 
 namespace garam {
@@ -68,7 +69,7 @@ class ControllerClient {
   PeerControl* control_ = nullptr;
   uint64_t last_id_ = 0;
   std::map<uint64_t, Pending> pending_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace garam

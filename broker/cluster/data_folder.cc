@@ -20,7 +20,7 @@ constexpr char kMetaProperties[] = "meta.properties";  // Kafka's name.
 std::string WhyNotWritten(const absl::Status& why) {
   if (!absl::IsPermissionDenied(why)) return std::string(why.message());
   return absl::StrCat(why.message(), "; the broker runs as user ", geteuid(),
-                      ", who must own the folder");
+                      ", which must own the directory");
 }
 
 // Kafka writes these files when it runs; `kafka-storage format` alone does not. A directory in
@@ -50,17 +50,17 @@ absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(storage::FileSystem
   RETURN_IF_ERROR(CheckNotKafkas(files, folder->path_));
   if (absl::Status made = folder->MakeParents(); !made.ok()) {
     return MakeError(Errc::kInvalidConfig,
-                     absl::StrCat("log.dirs: the data folder ", folder->path_,
-                                  " cannot be made or written: ", WhyNotWritten(made)));
+                     absl::StrCat("log.dirs: the data directory ", folder->path_,
+                                  " cannot be created or written: ", WhyNotWritten(made)));
   }
   auto lock = files.Lock(folder->path_ + "/.lock");
   if (!lock.ok()) {
     bool taken = absl::IsAlreadyExists(lock.status());
     return MakeError(
         Errc::kInvalidConfig,
-        taken ? absl::StrCat("log.dirs: the data folder ", folder->path_,
-                             " is in use by another process; stop it or choose another folder")
-              : absl::StrCat("log.dirs: the data folder ", folder->path_,
+        taken ? absl::StrCat("log.dirs: the data directory ", folder->path_,
+                             " is in use by another process; stop it or choose another directory")
+              : absl::StrCat("log.dirs: the data directory ", folder->path_,
                              " cannot be written: ", WhyNotWritten(lock.status())));
   }
   folder->lock_ = *std::move(lock);
@@ -108,7 +108,7 @@ absl::Status DataFolder::LoadWantedCluster() {
   if (wanted_cluster_.empty() || IsClusterId(wanted_cluster_)) return absl::OkStatus();
   return MakeError(
       Errc::kInvalidConfig,
-      absl::StrCat(file, ": cluster.id is no id; kafka-storage random-uuid makes one"));
+      absl::StrCat(file, ": cluster.id is invalid; generate one with kafka-storage random-uuid"));
 }
 
 absl::Status DataFolder::TakeNewIncarnation(Random& random) {

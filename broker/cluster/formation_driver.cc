@@ -14,7 +14,7 @@ void FormationDriver::Start(PeerControl& control) {
 }
 
 void FormationDriver::Stop() {
-  alive_.reset();
+  lifetime_.End();
   options_.executor.Cancel(std::exchange(timer_, kNoTimer));
 }
 
@@ -31,12 +31,12 @@ void FormationDriver::OnOffer(FormationProposal proposal, Formation::OfferDone d
 void FormationDriver::ArmRound() {
   if (formation_.done()) return;
   timer_ = options_.executor.PostAt(options_.clock.Mono() + Formation::kRoundInterval,
-                                    [this, weak = std::weak_ptr<bool>(alive_)] {
-                                      if (weak.expired() || formation_.done()) return;
+                                    lifetime_.Guard([this] {
+                                      if (formation_.done()) return;
                                       formation_.Tick();
                                       CarryOut();
                                       ArmRound();
-                                    });
+                                    }));
 }
 
 void FormationDriver::CarryOut() {
@@ -46,24 +46,22 @@ void FormationDriver::CarryOut() {
 }
 
 void FormationDriver::CarryOut(Formation::Ask ask) {
-  control_->FetchFormation(ask.node, [this, weak = std::weak_ptr<bool>(alive_),
-                                      node = ask.node](absl::StatusOr<FormationStatus> status) {
-    if (weak.expired()) return;
-    formation_.OnStatus(node, status);
-    CarryOut();
-  });
+  control_->FetchFormation(
+      ask.node, lifetime_.Guard([this, node = ask.node](absl::StatusOr<FormationStatus> status) {
+        formation_.OnStatus(node, status);
+        CarryOut();
+      }));
 }
 
 void FormationDriver::CarryOut(Formation::Store store) {
-  options_.pool.Submit(
-      [this, weak = std::weak_ptr<bool>(alive_), proposal = std::move(store.proposal)] {
-        absl::Status status = options_.store(proposal);
-        options_.executor.Post([this, weak, status] {
-          if (weak.expired()) return;
-          formation_.OnStored(status);
-          CarryOut();
-        });
-      });
+  options_.pool.Submit([this, owner = lifetime_.token(), proposal = std::move(store.proposal)] {
+    absl::Status status = options_.store(proposal);
+    options_.executor.Post([this, owner, status] {
+      if (owner.ended()) return;
+      formation_.OnStored(status);
+      CarryOut();
+    });
+  });
 }
 
 void FormationDriver::CarryOut(Formation::Offer offer) {

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "broker/peers/peers.h"
 #include "common/executor.h"
+#include "common/lifetime.h"
 #include "coordinator/metadata/formation.h"
 
 namespace garam {
@@ -50,7 +51,7 @@ class FormationDriver {
   Formation formation_;
   PeerControl* control_ = nullptr;
   TimerId timer_ = kNoTimer;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace garam

@@ -10,26 +10,25 @@ using enum MetricKind;
 const MetricFamily kLeaderChanges{
     kCounter,
     {"garam_raft_leader_changes_total", "changes",
-     "Partitions that this broker has come to lead. reason: timeout (the leader before was gone), "
-     "transfer (it handed over), start (there was none), unclean (others may have had more "
-     "records)",
+     "Times that this broker became a partition's leader. reason: timeout (the previous leader was "
+     "lost), transfer (it transferred leadership), start (there was no previous leader), unclean "
+     "(records may have been lost)",
      "sum by (reason) (increase(garam_raft_leader_changes_total[5m]))"}};
 const MetricFamily kElectionSeconds{
     kHistogram,
     {"garam_raft_election_duration_seconds", "seconds",
-     "Time from missing the leader before to being elected in its place",
+     "Time from detecting the loss of a leader until this broker was elected to replace it",
      "histogram_quantile(0.99, sum by (le) "
      "(rate(garam_raft_election_duration_seconds_bucket[5m])))"}};
 const MetricFamily kUnavailable{
     kCounter,
     {"garam_partition_unavailable_seconds_total", "seconds",
-     "Time from missing a partition's leader until the next one could commit",
+     "Time from detecting the loss of a partition's leader until the next leader could commit",
      "sum by (topic) (increase(garam_partition_unavailable_seconds_total[5m]))"}};
 const MetricFamily kUncleanElections{
     kCounter,
     {"kafka_controller_controllerstats_uncleanleaderelections_total", "changes",
-     "Partitions that this broker has come to lead though records may be lost by it: "
-     "unclean.leader.election.enable allowed it",
+     "Unclean elections that this broker won. Each may have lost records",
      "sum(increase(kafka_controller_controllerstats_uncleanleaderelections_total[5m])) > 0"}};
 const MetricFamily kIsrShrinks{
     kCounter,
@@ -51,8 +50,8 @@ std::vector<NodeId> NodesMissingIn(const std::vector<NodeId>& nodes, std::vector
 
 }  // namespace
 
-LeaderHistory::Changes LeaderHistory::Heard(const LeaderState& state, const std::string& topic,
-                                            const std::vector<NodeId>& isr, MonoTime now) {
+LeaderHistory::Changes LeaderHistory::Record(const LeaderState& state, const std::string& topic,
+                                             const std::vector<NodeId>& isr, MonoTime now) {
   std::lock_guard lock(mutex_);
   Group& group = groups_[state.group];
   if (state.leader == kNoNode) {
@@ -76,7 +75,7 @@ LeaderHistory::Changes LeaderHistory::Heard(const LeaderState& state, const std:
     if (outage != outages_.end()) elections_.Observe(now - outage->second.since);
     group = {self_, state.term};
   }
-  if (state.isr_version == 0) return changes;  // It cannot commit yet.
+  if (state.isr_version == 0) return changes;  // The new leader cannot commit yet.
   if (outage != outages_.end()) {
     topics_[topic].unavailable += now - std::min(now, outage->second.counted_until);
     outages_.erase(outage);
@@ -104,7 +103,7 @@ std::vector<RaftGroupId> LeaderHistory::CountOutages(
     const Duration uncounted = now - std::exchange(outage.counted_until, now);
     if (!counts_here(group)) continue;
     topics_[outage.topic].unavailable += uncounted;
-    if (!std::exchange(outage.returned, true)) first_counted.push_back(group);
+    if (!std::exchange(outage.reported, true)) first_counted.push_back(group);
   }
   std::ranges::sort(first_counted);
   return first_counted;

@@ -1,5 +1,5 @@
-// How leaderships have come and gone on this broker, for monitors. Who comes to lead a partition
-// counts the change and the gap before it, so sums over brokers are right.
+// Counts leader changes, ISR changes and time without a leader, for metrics. Only the new leader of
+// a partition counts an election and the outage before it, so sums over brokers are correct.
 //
 // Threads: any; one mutex. Time is passed in.
 #pragma once
@@ -25,7 +25,7 @@ class LeaderHistory {
  public:
   // The changes to a partition that this broker leads.
   struct Changes {
-    std::string_view elected{};  // The reason, as the metric has it; empty: it led before.
+    std::string_view elected{};  // The metric's reason label; empty if it already led.
     NodeId previous_leader = kNoNode;
     std::vector<NodeId> left_isr{};
     std::vector<NodeId> joined_isr{};
@@ -33,30 +33,30 @@ class LeaderHistory {
 
   explicit LeaderHistory(NodeId self) : self_(self) {}
 
-  // A replica here has learnt `state` of its group, which is a partition of `topic`. `isr`: as it
-  // was known before; empty: it was not.
-  Changes Heard(const LeaderState& state, const std::string& topic, const std::vector<NodeId>& isr,
-                MonoTime now);
+  // Records the `state` that a local replica has learned for its partition of `topic`. `isr` is the
+  // previously known ISR, or empty if none was known.
+  Changes Record(const LeaderState& state, const std::string& topic, const std::vector<NodeId>& isr,
+                 MonoTime now);
   void Forget(RaftGroupId group);
-  // Counts the time so far of outages that have lasted for a second, for the groups for which
-  // `counts_here` holds; it must hold on one replica of each. Returns those of them that it has not
-  // returned before.
+  // Adds the elapsed time of outages that have lasted at least a second, for the groups that
+  // `counts_here` selects. It must select each group on one replica only. Returns the groups whose
+  // outage is counted for the first time.
   std::vector<RaftGroupId> CountOutages(MonoTime now,
                                         absl::FunctionRef<bool(RaftGroupId)> counts_here);
 
-  // Of topics that there are no more, nothing is shown.
+  // Drops the series of topics that have been deleted.
   void CollectMetrics(absl::FunctionRef<bool(const std::string& topic)> exists, MetricSink& sink);
 
  private:
   struct Group {
-    NodeId leader = kNoNode;  // The last one.
-    Term term{};              // In which it was this broker.
+    NodeId leader = kNoNode;  // The last known leader.
+    Term term{};              // Set only while `leader` is this broker.
   };
   struct Outage {
     std::string topic;
     MonoTime since;
     MonoTime counted_until;
-    bool returned = false;
+    bool reported = false;
   };
   struct Topic {
     std::map<std::string, uint64_t> changes;  // By reason.
@@ -66,7 +66,7 @@ class LeaderHistory {
   const NodeId self_;
   Histogram elections_;
   std::mutex mutex_;
-  absl::flat_hash_map<RaftGroupId, Group> groups_;  // Guarded by mutex_, as what follows.
+  absl::flat_hash_map<RaftGroupId, Group> groups_;  // This and the rest: guarded by mutex_.
   absl::flat_hash_map<RaftGroupId, Outage> outages_;
   std::map<std::string, Topic> topics_;
   uint64_t unclean_elections_ = 0;

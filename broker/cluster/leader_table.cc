@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "common/check.h"
+
 namespace garam {
 namespace {
 
@@ -125,6 +127,7 @@ HeartbeatDigests LeaderTable::DigestsOf(NodeId node) const {
   auto found = nodes_.find(node);
   if (found == nodes_.end()) return {};
   const NodeRecord& about = found->second;
+  GARAM_CHECK(about.failed_digest.count() == about.failed.size(), "broker {}", node.value());
   return {about.led.count(), about.led.hash(), about.failed_digest.count(),
           about.failed_digest.hash()};
 }
@@ -140,6 +143,7 @@ void LeaderTable::Account(const LeaderState& state, bool add) {
   if (add) {
     led.AddLed(state.group, state.term, state.isr_version);
   } else {
+    GARAM_CHECK(led.count() > 0, "broker {}", state.leader.value());
     led.RemoveLed(state.group, state.term, state.isr_version);
   }
 }

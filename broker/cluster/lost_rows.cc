@@ -39,8 +39,8 @@ absl::StatusOr<bool> IsAlone(storage::FileSystem& files, storage::KvStore& kv,
   if (only_voter && !members.learners.empty()) {
     return MakeError(Errc::kStorage,
                      absl::StrCat(folder.kv_path(),
-                                  " is lost, and with it the votes of the cluster's only metadata "
-                                  "voter; bring the folder back"));
+                                  " is lost, and it held the term and vote of the cluster's only "
+                                  "metadata voter; restore that directory"));
   }
   return only_voter;
 }
@@ -54,7 +54,7 @@ absl::StatusOr<std::unique_ptr<storage::KvStore>> OpenRows(storage::FileSystem& 
   absl::StatusOr<std::unique_ptr<storage::KvStore>> store = open(dir);
   if (!storage::IsDamaged(store.status())) return store;
   const std::string aside = storage::AsideFolder(dir);
-  LogError("{}; it is kept in {}", std::string(store.status().message()), aside);
+  LogError("{}; moving the corrupt store to {}", std::string(store.status().message()), aside);
   RETURN_IF_ERROR(files.RemoveTree(aside));
   RETURN_IF_ERROR(files.Rename(dir, aside));
   RETURN_IF_ERROR(files.SyncDirectory(folder.path()));
@@ -69,8 +69,8 @@ absl::Status CheckForLostRows(storage::FileSystem& files, storage::KvStore& kv, 
   if (folder.fresh()) return store.SaveOwner({folder.identity().incarnation, false});
   ASSIGN_OR_RETURN(const bool alone, IsAlone(files, kv, folder));
   if (!alone) RETURN_IF_ERROR(folder.TakeNewIncarnation(random));
-  LogError("{} is lost or another node's: the logs are read anew from their segments{}",
-           folder.kv_path(), alone ? "" : ", and this node begins anew as a learner of its groups");
+  LogError("{} is lost or belongs to another node: recovering the logs from their segments{}",
+           folder.kv_path(), alone ? "" : "; this node rejoins its partitions as a new replica");
   return store.SaveOwner({folder.identity().incarnation, true});
 }
 

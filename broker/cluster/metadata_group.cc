@@ -125,7 +125,9 @@ void MetadataGroup::OnStorageFailed(const absl::Status& reason) {
 // It goes on as a follower: what is damaged here has been applied, and is read by nobody who
 // follows.
 void MetadataGroup::OnReplaceable() {
-  LogError("the metadata log is damaged; delete the data folder to have this broker start anew");
+  LogError(
+      "the metadata log is corrupt; stop this broker and empty its data directory, and it will "
+      "rejoin as a new broker");
 }
 
 void MetadataGroup::ApplyNext() {
@@ -146,11 +148,12 @@ void MetadataGroup::ApplyNext() {
 
 void MetadataGroup::ApplyEntries(absl::StatusOr<std::vector<LogEntry>> entries) {
   if (storage::IsPassing(entries.status())) {
-    LogWarn("the metadata log is read again later: {}", entries.status().ToString());
+    LogWarn("cannot read the metadata log, will retry: {}", entries.status().ToString());
     return ApplyAt(shard_.now() + storage::kPassingErrorRetry);
   }
   if (!entries.ok() || entries->empty()) {
-    options_.on_fatal(entries.ok() ? MakeError(Errc::kStorage, "a committed metadata entry is gone")
+    options_.on_fatal(entries.ok() ? MakeError(Errc::kStorage,
+                                               "a committed entry is missing from the metadata log")
                                    : entries.status());
     return;
   }
@@ -218,7 +221,7 @@ void MetadataGroup::MaybeDropPrefix() {
 
 absl::StatusOr<CopyReply> MetadataGroup::GiveCopy() const {
   if (!open_ || !replica_.leads()) {
-    return MakeError(Errc::kNotLeader, "this broker does not lead the metadata");
+    return MakeError(Errc::kNotLeader, "this broker is not the leader of the metadata group");
   }
   storage::Manifest manifest;
   manifest.next = {kMetadataGroup, applied_ + 1, Offset(0), applied_term_};
@@ -332,7 +335,7 @@ void MetadataGroup::Reconfigure() {
                        Bytes::Take(next->Encode())};
   // Refused while leadership is being handed over: whoever leads then goes on with it.
   absl::Status proposed = replica_.Propose(core.term(), {entry}).status();
-  if (!proposed.ok()) LogDebug("group 0: {}", proposed.ToString());
+  if (!proposed.ok()) LogDebug("cannot append to the metadata log: {}", proposed.ToString());
 }
 
 void MetadataGroup::SayVoters() {
@@ -342,7 +345,7 @@ void MetadataGroup::SayVoters() {
   for (const raft::Member& voter : core.configuration().voters) {
     absl::StrAppend(&voters, " ", voter.node.value());
   }
-  LogInfo("voters of the cluster's metadata:{}", voters);
+  LogInfo("metadata voters:{}", voters);
 }
 
 // Whoever is to leave hears why first: from then on nothing is sent to it.
@@ -372,9 +375,9 @@ void MetadataGroup::WatchBrokers() {
     RaiseInternalTopics();
     return ChooseWitnesses();
   }
-  LogWarn("a voter of the cluster's metadata has been away for long: another broker is to vote");
+  LogWarn("a metadata voter has been down for too long; replacing it with another node");
   const absl::Status proposed = Propose(*command);
-  if (!proposed.ok()) LogDebug("group 0: {}", proposed.ToString());
+  if (!proposed.ok()) LogDebug("cannot append to the metadata log: {}", proposed.ToString());
 }
 
 void MetadataGroup::RaiseLevel() {
@@ -390,13 +393,13 @@ void MetadataGroup::RaiseInternalTopics() {
     absl::StatusOr<std::string> command = PlanMove(*planned_, move);
     if (!command.ok() || !Propose(*std::move(command)).ok()) return;
   }
-  if (!moves.empty()) LogInfo("{} partitions of internal topics get more replicas", moves.size());
+  if (!moves.empty()) LogInfo("adding replicas to {} partitions of internal topics", moves.size());
 }
 
 void MetadataGroup::ChooseWitnesses() {
   const absl::Status proposed =
-      Propose(witness_watch_.Look(*planned_, options_.live(), voter_watch_.dead()));
-  if (!proposed.ok()) LogDebug("group 0: {}", proposed.ToString());
+      Propose(witness_watch_.Plan(*planned_, options_.live(), voter_watch_.dead()));
+  if (!proposed.ok()) LogDebug("cannot append to the metadata log: {}", proposed.ToString());
 }
 
 void MetadataGroup::Handle(std::string request,

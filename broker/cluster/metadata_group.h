@@ -38,6 +38,8 @@ std::vector<raft::Member> VotersOf(const std::vector<FormationVoter>& voters);
 
 class MetadataGroup final : public ReplicaEvents {
  public:
+  static constexpr char kTopicName[] = "__cluster_metadata";  // Kafka's name for this group.
+
   struct Options {
     ControllerDefaults defaults;
     Duration voter_dead_max;

@@ -24,8 +24,8 @@ std::string EncodeMetadataSnapshot(const MetadataSnapshot& snapshot) {
 absl::StatusOr<MetadataSnapshot> DecodeMetadataSnapshot(std::string_view bytes) {
   if (bytes.size() < kSnapshotHeadBytes || bytes.front() != kSnapshotFormat) {
     return MakeError(Errc::kUnsupportedVersion,
-                     "the metadata snapshot is of a format this build does not know; start the "
-                     "newer build");
+                     "the metadata snapshot has a format that this version does not support: start "
+                     "a newer garamd");
   }
   MetadataSnapshot snapshot;
   snapshot.term = Term(static_cast<int32_t>(LoadBigEndian<uint32_t>(bytes.data() + 1)));

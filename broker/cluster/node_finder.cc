@@ -9,76 +9,74 @@ namespace garam {
 namespace {
 
 // A broker that has a cluster must register with a new ZooKeeper before a blank broker stops
-// waiting for it (MeetingDiscovery::kRosterSettles).
-constexpr Duration kFindEvery = Millis(250);
-constexpr Duration kFindOftenFor = std::chrono::minutes(1);
-constexpr Duration kVisitLaterEvery = Millis(1000);
+// waiting for it (RosterDiscovery::kRosterSettleTime).
+constexpr Duration kFastPollInterval = Millis(250);
+constexpr Duration kFastPollPeriod = std::chrono::minutes(1);
+constexpr Duration kSlowPollInterval = Millis(1000);
 
 }  // namespace
 
 NodeFinder::NodeFinder(Options options)
     : options_(std::move(options)),
       started_at_(options_.clock.Mono()),
-      next_round_(options_.executor, [this] { Round(); }) {
+      next_poll_(options_.executor, [this] { Poll(); }) {
   for (const HostPort& server : options_.config.bootstrap_servers) {
     servers_.push_back({server.ToString()});
   }
-  asking_.resize(servers_.size());
+  querying_.resize(servers_.size());
 }
 
 void NodeFinder::Start(PeerControl& control) {
   control_ = &control;
   if (const std::optional<ZooKeeperSettings>& zookeeper = options_.config.zookeeper) {
-    meeting_.emplace(MeetingDiscovery::Options{options_.self(), zookeeper->several_brokers_key,
-                                               zookeeper->is_local},
-                     started_at_);
+    roster_discovery_.emplace(
+        RosterDiscovery::Options{options_.self(), zookeeper->several_brokers_key,
+                                 zookeeper->is_local},
+        started_at_);
   }
-  Round();
+  Poll();
 }
 
 void NodeFinder::Stop() {
-  alive_.reset();
-  next_round_.Cancel();
+  lifetime_.End();
+  next_poll_.Cancel();
 }
 
-void NodeFinder::Round() {
-  if (!meeting_ && (servers_.empty() || !IsBlank())) return;
+void NodeFinder::Poll() {
+  if (!roster_discovery_ && (servers_.empty() || !IsBlank())) return;
   const MonoTime now = options_.clock.Mono();
-  const bool often = IsBlank() || now - started_at_ < kFindOftenFor;
-  next_round_.ArmNoLaterThan(now + (often ? kFindEvery : kVisitLaterEvery));
-  if (meeting_) Visit();
-  AskBootstrapServers();
+  const bool fast = IsBlank() || now - started_at_ < kFastPollPeriod;
+  next_poll_.ArmNoLaterThan(now + (fast ? kFastPollInterval : kSlowPollInterval));
+  if (roster_discovery_) RefreshRoster();
+  QueryBootstrapServers();
   Report();
 }
 
-void NodeFinder::AskBootstrapServers() {
+void NodeFinder::QueryBootstrapServers() {
   for (size_t i = 0; i < servers_.size(); ++i) {
-    if (asking_[i]) continue;
-    asking_[i] = true;
+    if (querying_[i]) continue;
+    querying_[i] = true;
     const HostPort& server = options_.config.bootstrap_servers[i];
-    control_->FetchFormationAt(
-        server.host, server.port,
-        [this, weak = std::weak_ptr<bool>(alive_), i](absl::StatusOr<FormationStatus> response) {
-          if (weak.expired()) return;
-          asking_[i] = false;
-          servers_[i].response = std::move(response);
-          Report();
-        });
+    control_->FetchFormationAt(server.host, server.port,
+                               lifetime_.Guard([this, i](absl::StatusOr<FormationStatus> response) {
+                                 querying_[i] = false;
+                                 servers_[i].response = std::move(response);
+                                 Report();
+                               }));
   }
 }
 
-void NodeFinder::Visit() {
-  if (std::exchange(visiting_, true)) return;
+void NodeFinder::RefreshRoster() {
+  if (std::exchange(refreshing_, true)) return;
   options_.meeting_point->Visit(
-      options_.self(), [this, weak = std::weak_ptr<bool>(alive_)](absl::StatusOr<Roster> roster) {
-        if (!weak.expired()) OnVisit(std::move(roster));
-      });
+      options_.self(),
+      lifetime_.Guard([this](absl::StatusOr<Roster> roster) { OnRoster(std::move(roster)); }));
 }
 
-void NodeFinder::OnVisit(absl::StatusOr<Roster> roster) {
-  visiting_ = false;
+void NodeFinder::OnRoster(absl::StatusOr<Roster> roster) {
+  refreshing_ = false;
   if (roster.ok() && !IsBlank()) FollowRoster(*roster);
-  meeting_->OnVisit(std::move(roster), options_.clock.Mono());
+  roster_discovery_->OnRoster(std::move(roster), options_.clock.Mono());
   Report();
 }
 
@@ -100,9 +98,10 @@ void NodeFinder::Report() {
   if (!IsBlank()) return;
   const BrokerConfig& config = options_.config;
   const Discovered discovered =
-      meeting_ ? meeting_->Look(options_.clock.Mono())
-               : DiscoverByBootstrap(servers_, {config.node_id, config.control_address.ToString()},
-                                     config.founders);
+      roster_discovery_
+          ? roster_discovery_->Evaluate(options_.clock.Mono())
+          : DiscoverByBootstrap(servers_, {config.node_id, config.control_address.ToString()},
+                                config.founders);
   if (!discovered.waiting_for.empty() && discovered.waiting_for != waiting_for_) {
     waiting_for_ = discovered.waiting_for;
     LogInfo("{}", waiting_for_);
@@ -118,19 +117,17 @@ void NodeFinder::CheckNamedNodes(const FormationProposal& own,
   }
   if (named.empty()) return done(absl::OkStatus());
   struct Check {
-    size_t left;
+    size_t pending;
     absl::Status outcome;
   };
   const auto check = std::make_shared<Check>(Check{named.size(), absl::OkStatus()});
   for (const HostPort& address : named) {
-    control_->FetchFormationAt(address.host, address.port,
-                               [weak = std::weak_ptr<bool>(alive_), own, check,
-                                done](const absl::StatusOr<FormationStatus>& response) {
-                                 if (weak.expired()) return;
-                                 if (response.ok())
-                                   check->outcome.Update(CheckSameCluster(own, *response));
-                                 if (--check->left == 0) done(check->outcome);
-                               });
+    control_->FetchFormationAt(
+        address.host, address.port,
+        lifetime_.Guard([own, check, done](const absl::StatusOr<FormationStatus>& response) {
+          if (response.ok()) check->outcome.Update(CheckSameCluster(own, *response));
+          if (--check->pending == 0) done(check->outcome);
+        }));
   }
 }
 

@@ -1,8 +1,8 @@
-// Asks the bootstrap servers or the meeting point for the other nodes, and checks that they belong
-// to this node's cluster. coordinator/metadata/discovery.h has the decisions.
+// Polls the bootstrap servers or ZooKeeper for the other nodes, and checks that they belong to this
+// node's cluster. The decisions are made in coordinator/metadata/discovery.h.
 //
-// Threads:   executor 0, but for what says "any thread".
-// Ownership: what Options refers to outlives it.
+// Threads:   executor 0, except where marked "any thread".
+// Ownership: the objects that Options refers to outlive it.
 #pragma once
 
 #include <functional>
@@ -16,6 +16,7 @@
 #include "broker/peers/meeting_point.h"
 #include "broker/peers/peers.h"
 #include "common/alarm.h"
+#include "common/lifetime.h"
 #include "coordinator/metadata/discovery.h"
 
 namespace garam {
@@ -28,9 +29,9 @@ class NodeFinder {
     const BrokerConfig& config;
     MeetingPoint* meeting_point;  // Null without ZooKeeper.
     std::function<NodeIdentity()> self;
-    // While this node is blank; again and again.
+    // Called repeatedly while this node belongs to no cluster.
     std::function<void(const Discovered&)> on_discovered;
-    // Afterwards: where the meeting point has the running nodes of this node's cluster.
+    // Called afterwards, with the running nodes of this node's cluster that ZooKeeper lists.
     std::function<void(const std::vector<ListedNode>&)> on_members;
   };
 
@@ -39,32 +40,32 @@ class NodeFinder {
   void Start(PeerControl& control);
   void Stop();
 
-  // Asks each voter and bootstrap server of the configuration once, and fails if one of them
-  // belongs to another cluster than `own`.
+  // Queries each configured voter and bootstrap server once, and fails if one of them belongs to a
+  // cluster other than `own`.
   void CheckNamedNodes(const FormationProposal& own, const std::function<void(absl::Status)>& done);
 
-  // As ConflictIn, at the last visit. Any thread.
+  // The result of ConflictIn for the latest roster. Any thread.
   std::string conflict() const;
 
  private:
   bool IsBlank() const { return options_.self().cluster_id.empty(); }
-  void Round();
-  void AskBootstrapServers();
-  void Visit();
-  void OnVisit(absl::StatusOr<Roster> roster);
+  void Poll();
+  void QueryBootstrapServers();
+  void RefreshRoster();
+  void OnRoster(absl::StatusOr<Roster> roster);
   void FollowRoster(const Roster& roster);
   void Report();
 
   const Options options_;
   const MonoTime started_at_;
   PeerControl* control_ = nullptr;
-  Alarm next_round_;
+  Alarm next_poll_;
   std::vector<BootstrapServer> servers_;
-  std::vector<bool> asking_;  // By server.
-  std::optional<MeetingDiscovery> meeting_;
-  bool visiting_ = false;
-  std::string waiting_for_;  // As logged last.
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  std::vector<bool> querying_;  // Whether a request is in flight, per server.
+  std::optional<RosterDiscovery> roster_discovery_;
+  bool refreshing_ = false;
+  std::string waiting_for_;  // As last logged.
+  Lifetime lifetime_;
 
   mutable std::mutex mutex_;
   std::string conflict_;  // Guarded by mutex_.

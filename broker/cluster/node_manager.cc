@@ -26,11 +26,11 @@ constexpr Duration kStaysListed = Millis(9000);
 constexpr uint64_t kControlStreamId = 0;
 constexpr uint64_t kFirstEntryStreamId = 1;
 
-const MetricFamily kSilences{
-    MetricKind::kCounter,
-    {"garam_peer_silences_total", "silences",
-     "Times that this broker has not heard from another one for garam.suspect.ms, by its node.id",
-     "sum by (peer) (increase(garam_peer_silences_total[5m])) > 0"}};
+const MetricFamily kSilences{MetricKind::kCounter,
+                             {"garam_peer_silences_total", "silences",
+                              "Times that this broker received no heartbeat from a peer for "
+                              "garam.suspect.ms, by the peer's node.id",
+                              "sum by (peer) (increase(garam_peer_silences_total[5m])) > 0"}};
 
 }  // namespace
 
@@ -53,7 +53,7 @@ void NodeManager::Stop() {
   stopped_ = true;
   options_.executor.Cancel(std::exchange(beat_timer_, kNoTimer));
   options_.executor.Cancel(std::exchange(liveness_timer_, kNoTimer));
-  alive_.reset();
+  lifetime_.End();
 }
 
 void NodeManager::SetPeer(NodeId node, const HostPort& address, AddressSource source) {
@@ -195,14 +195,14 @@ absl::Status NodeManager::Admit(const NodeIdentity& peer) {
     reached.still_there = false;
   }
   if (reached.still_there) {
-    return MakeError(Errc::kInvalidRequest,
-                     fmt::format("another broker with node.id {} is running: give this one a "
-                                 "node.id of its own",
-                                 peer.node.value()));
+    return MakeError(
+        Errc::kInvalidRequest,
+        fmt::format("another broker with node.id {} is running: give this broker a unique node.id",
+                    peer.node.value()));
   }
   return MakeError(
       Errc::kTimedOut,
-      fmt::format("finding out whether another broker with node.id {} runs", peer.node.value()));
+      fmt::format("checking whether another broker with node.id {} is running", peer.node.value()));
 }
 
 bool NodeManager::IsThere(NodeId node) const {
@@ -244,9 +244,7 @@ void NodeManager::Beat() {
   }
   TakeLivenessNews();
   beat_timer_ = options_.executor.PostAt(options_.clock.Mono() + options_.timing.heartbeat,
-                                         [this, weak = std::weak_ptr<bool>(alive_)] {
-                                           if (!weak.expired()) Beat();
-                                         });
+                                         lifetime_.Guard([this] { Beat(); }));
 }
 
 void NodeManager::TakeLivenessNews() {
@@ -254,18 +252,17 @@ void NodeManager::TakeLivenessNews() {
   for (NodeId node : liveness_.TakeProbes()) Probe(node);
   for (NodeId node : liveness_.TakeRedials()) {
     if (Mutated(Mutation::kNoRedial)) continue;
-    LogWarn("node {} does not hear us: dialling it anew", node.value());
+    LogWarn("node {} is not receiving this node's heartbeats; reconnecting", node.value());
     control_->Redial(node);
   }
   options_.executor.Cancel(std::exchange(liveness_timer_, kNoTimer));
   std::optional<MonoTime> next = liveness_.NextDeadline();
   if (!next || stopped_) return;
-  liveness_timer_ = options_.executor.PostAt(*next, [this, weak = std::weak_ptr<bool>(alive_)] {
-    if (weak.expired()) return;
+  liveness_timer_ = options_.executor.PostAt(*next, lifetime_.Guard([this] {
     liveness_timer_ = kNoTimer;
     liveness_.Tick(options_.clock.Mono());
     TakeLivenessNews();
-  });
+  }));
 }
 
 void NodeManager::Tell(const raft::LivenessEvent& event) {
@@ -278,7 +275,7 @@ void NodeManager::Tell(const raft::LivenessEvent& event) {
       FetchFull(event.node);
       break;
     case raft::LivenessEvent::Kind::kSuspect:
-      LogWarn("node {} is silent", event.node.value());
+      LogWarn("node {} has stopped sending heartbeats", event.node.value());
       CountSilence(event.node);
       SetLive(event.node, false);
       options_.on_event(event.node, NodeEvent::kSuspect);
@@ -307,11 +304,10 @@ void NodeManager::Probe(NodeId node) {
   found->second.handshaking = true;
   const MonoTime asked_at = options_.clock.Mono();
   const HostPort where = found->second.addresses.current();
-  control_->Handshake(
-      node, options_.timing.handshake_wait,
-      [this, weak = std::weak_ptr<bool>(alive_), node, where, asked_at](HandshakeResult result) {
-        if (!weak.expired()) OnProbed(node, where, asked_at, std::move(result));
-      });
+  control_->Handshake(node, options_.timing.handshake_wait,
+                      lifetime_.Guard([this, node, where, asked_at](HandshakeResult result) {
+                        OnProbed(node, where, asked_at, std::move(result));
+                      }));
 }
 
 void NodeManager::OnProbed(NodeId node, const HostPort& where, MonoTime asked_at,
@@ -321,7 +317,7 @@ void NodeManager::OnProbed(NodeId node, const HostPort& where, MonoTime asked_at
   Peer& peer = found->second;
   peer.handshaking = false;
   MonoTime now = options_.clock.Mono();
-  peer.addresses.OnAsked(where, result.outcome);
+  peer.addresses.OnHandshake(where, result.outcome);
   Dial(node, peer);
   switch (result.outcome) {
     case HandshakeOutcome::kDone:
@@ -358,7 +354,7 @@ void NodeManager::OnRejected(NodeId node, const HostPort& where, const std::stri
     LogInfo("node {} is no longer at {}: {}", node.value(), where.ToString(), reason);
     return;
   }
-  LogWarn("node {} does not take us: {}", node.value(), reason);
+  LogWarn("node {} rejected this node's handshake: {}", node.value(), reason);
   rejected_by_.insert(node);
   if (2 * rejected_by_.size() > peers_.size()) options_.on_rejected(reason);
 }
@@ -366,9 +362,7 @@ void NodeManager::OnRejected(NodeId node, const HostPort& where, const std::stri
 void NodeManager::Push(LeaderState state) {
   pushes_.push_back(std::move(state));
   if (std::exchange(push_scheduled_, true)) return;
-  options_.executor.Post([this, weak = std::weak_ptr<bool>(alive_)] {
-    if (!weak.expired()) FlushPushes();
-  });
+  options_.executor.Post(lifetime_.Guard([this] { FlushPushes(); }));
 }
 
 void NodeManager::FlushPushes() {
@@ -395,16 +389,14 @@ void NodeManager::FetchFull(NodeId node) {
   auto found = peers_.find(node);
   if (found == peers_.end() || found->second.fetching || stopped_) return;
   found->second.fetching = true;
-  control_->FetchFullState(
-      node, [this, weak = std::weak_ptr<bool>(alive_), node](absl::StatusOr<FullState> state) {
-        if (weak.expired()) return;
-        auto peer = peers_.find(node);
-        if (peer == peers_.end()) return;
-        peer->second.fetching = false;
-        peer->second.digest_mismatches = 0;
-        if (!state.ok()) return;
-        TakeFullState(node, *state);
-      });
+  control_->FetchFullState(node, lifetime_.Guard([this, node](absl::StatusOr<FullState> state) {
+    auto peer = peers_.find(node);
+    if (peer == peers_.end()) return;
+    peer->second.fetching = false;
+    peer->second.digest_mismatches = 0;
+    if (!state.ok()) return;
+    TakeFullState(node, *state);
+  }));
 }
 
 void NodeManager::AskAround() {

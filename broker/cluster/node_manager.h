@@ -21,6 +21,7 @@
 #include "common/clock.h"
 #include "common/executor.h"
 #include "common/ids.h"
+#include "common/lifetime.h"
 #include "common/metrics.h"
 #include "raft/liveness.h"
 
@@ -198,7 +199,7 @@ class NodeManager final : public PeerEvents {
   TimerId liveness_timer_ = kNoTimer;
   bool push_scheduled_ = false;
   bool stopped_ = false;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 
   mutable std::mutex mutex_;
   std::set<NodeId> live_;                // Guarded by mutex_.

@@ -43,12 +43,12 @@ void SnapshotKeeper::MaybeWrite() {
   pause_end_.Cancel();
   unwritten_ = false;
   writing_ = true;
-  pool_.Submit([this, weak = std::weak_ptr<bool>(alive_), &kv = kv_, &home = home_,
-                snapshot = *newest_, waiting = std::exchange(waiting_, {})]() mutable {
+  pool_.Submit([this, owner = lifetime_.token(), &kv = kv_, &home = home_, snapshot = *newest_,
+                waiting = std::exchange(waiting_, {})]() mutable {
     absl::Status saved = SaveMetadataSnapshot(kv, snapshot, /*sync=*/!waiting.empty());
-    if (!saved.ok()) LogWarn("the metadata snapshot is not saved: {}", saved.ToString());
-    home.Post([this, weak, saved, waiting = std::move(waiting)]() mutable {
-      if (weak.expired()) return;
+    if (!saved.ok()) LogWarn("cannot save the metadata snapshot: {}", saved.ToString());
+    home.Post([this, owner, saved, waiting = std::move(waiting)]() mutable {
+      if (owner.ended()) return;
       writing_ = false;
       const size_t pause_ms = newest_->image->partition_count() / kPartitionsPerPauseMs;
       paused_until_ = clock_.Mono() + Millis(static_cast<int64_t>(pause_ms));

@@ -19,6 +19,7 @@
 #include "common/alarm.h"
 #include "common/clock.h"
 #include "common/executor.h"
+#include "common/lifetime.h"
 #include "storage/kv_store.h"
 
 namespace garam {
@@ -54,7 +55,7 @@ class SnapshotKeeper {
   bool unwritten_ = false;
   bool writing_ = false;
   std::vector<Done> waiting_;  // For the next write.
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace garam

@@ -1,5 +1,5 @@
-// A service where brokers that know nothing of each other register: ZooKeeper, or the simulator's
-// stand-in for it.
+// A service through which brokers without a list of each other's addresses find each other:
+// ZooKeeper, or the simulator's fake of it.
 #pragma once
 
 #include "absl/functional/any_invocable.h"
@@ -13,8 +13,9 @@ class MeetingPoint {
   using Done = absl::AnyInvocable<void(absl::StatusOr<Roster>) &&>;
 
   virtual ~MeetingPoint() = default;
-  // Registers `self` permanently, marks it as running while this process does, and then reads the
-  // roster. One visit at a time. `done` runs on executor 0; NotFound means an unknown host name.
+  // Registers `self` permanently, marks it as running for the life of this process, and then reads
+  // the roster. Only one call may be in flight. `done` runs on executor 0; NotFound means an
+  // unknown host name.
   virtual void Visit(NodeIdentity self, Done done) = 0;
 };
 

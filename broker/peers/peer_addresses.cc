@@ -6,57 +6,57 @@
 namespace garam {
 namespace {
 
-// One answer that does not come in time says little: the machine may be busy.
-constexpr int kSilentMax = 3;
+// A single timeout does not show that the address is wrong: the machine may be busy.
+constexpr int kTimeoutsMax = 3;
 
 }  // namespace
 
 void PeerAddresses::Set(AddressSource source, const HostPort& address) {
-  Word& word = words_[static_cast<size_t>(source)];
-  if (word.address == address) return;
-  const bool first = Places().empty();
-  word = {.address = address, .stands = true};
-  if (first || (source == AddressSource::kPeer && !answers_)) Choose(address);
+  Report& report = reports_[static_cast<size_t>(source)];
+  if (report.address == address) return;
+  const bool first = Candidates().empty();
+  report = {.address = address, .is_candidate = true};
+  if (first || (source == AddressSource::kPeer && !responding_)) Choose(address);
 }
 
-void PeerAddresses::OnAsked(const HostPort& address, HandshakeOutcome outcome) {
+void PeerAddresses::OnHandshake(const HostPort& address, HandshakeOutcome outcome) {
   if (outcome == HandshakeOutcome::kDone) {
-    answers_ = true;
-    answered_at_ = address;
-    // What the peer itself says stays good: it may be a name that leads elsewhere tomorrow.
-    words_[static_cast<size_t>(AddressSource::kConfiguration)].stands = false;
-    words_[static_cast<size_t>(AddressSource::kMetadata)].stands = false;
+    responding_ = true;
+    responded_at_ = address;
+    // The peer's own report is kept: it may be a host name that later resolves to a new address.
+    reports_[static_cast<size_t>(AddressSource::kConfiguration)].is_candidate = false;
+    reports_[static_cast<size_t>(AddressSource::kMetadata)].is_candidate = false;
     return Choose(address);
   }
   if (address != current_) return;
-  answers_ = false;
-  if (outcome == HandshakeOutcome::kTimedOut && ++silent_ < kSilentMax) return;
-  const std::vector<HostPort> places = Places();
-  auto next = std::find(places.begin(), places.end(), current_);
-  if (next == places.end() || ++next == places.end()) next = places.begin();
+  responding_ = false;
+  if (outcome == HandshakeOutcome::kTimedOut && ++timeouts_ < kTimeoutsMax) return;
+  const std::vector<HostPort> candidates = Candidates();
+  auto next = std::find(candidates.begin(), candidates.end(), current_);
+  if (next == candidates.end() || ++next == candidates.end()) next = candidates.begin();
   Choose(*next);
 }
 
 bool PeerAddresses::IsCertain(const HostPort& address) const {
-  const Word& configured = words_[static_cast<size_t>(AddressSource::kConfiguration)];
+  const Report& configured = reports_[static_cast<size_t>(AddressSource::kConfiguration)];
   return !configured.address.has_value() || *configured.address == address;
 }
 
-std::vector<HostPort> PeerAddresses::Places() const {
-  std::vector<HostPort> places;
-  if (answered_at_.has_value()) places.push_back(*answered_at_);
-  for (const Word& word : words_) {
-    if (!word.stands) continue;
-    if (std::find(places.begin(), places.end(), *word.address) == places.end()) {
-      places.push_back(*word.address);
+std::vector<HostPort> PeerAddresses::Candidates() const {
+  std::vector<HostPort> candidates;
+  if (responded_at_.has_value()) candidates.push_back(*responded_at_);
+  for (const Report& report : reports_) {
+    if (!report.is_candidate) continue;
+    if (std::find(candidates.begin(), candidates.end(), *report.address) == candidates.end()) {
+      candidates.push_back(*report.address);
     }
   }
-  return places;
+  return candidates;
 }
 
 void PeerAddresses::Choose(HostPort address) {
   current_ = std::move(address);
-  silent_ = 0;
+  timeouts_ = 0;
 }
 
 }  // namespace garam

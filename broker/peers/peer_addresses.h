@@ -1,9 +1,10 @@
-// Where one peer is looked for, of all the places where it is said to be.
+// Chooses the address at which to contact one peer, among those that the configuration, the cluster
+// metadata and the peer itself have reported.
 //
-// The configuration's is asked first; what the cluster's metadata remembers may be from before
-// everybody moved. Until the peer answers at one, its places are asked round and round, and one
-// that it names itself next. Where it answers it is looked for from then on, until something else
-// is said of it.
+// The configured address is tried first, because the metadata may predate a move of all brokers.
+// Until the peer responds, its addresses are tried round-robin, and a new address from the peer
+// itself is tried next. Once it responds at an address, the other addresses from the configuration
+// and the metadata are dropped until their source reports a different one.
 //
 // Threads: one at a time. Pure.
 #pragma once
@@ -21,32 +22,32 @@ enum class AddressSource : uint8_t { kPeer, kConfiguration, kMetadata };
 
 class PeerAddresses {
  public:
-  // Where the peer is now, as `source` has it.
+  // Records the address that `source` reports for the peer.
   void Set(AddressSource source, const HostPort& address);
-  // How a handshake at `address` has ended.
-  void OnAsked(const HostPort& address, HandshakeOutcome outcome);
+  // Records the outcome of a handshake at `address`.
+  void OnHandshake(const HostPort& address, HandshakeOutcome outcome);
 
-  // Where to ask next; after the first Set.
+  // The address to try next. Valid after the first Set.
   const HostPort& current() const { return current_; }
-  bool HasAlternatives() const { return Places().size() > 1; }
-  // Whether the peer has to be there, if this broker is configured right. At a place that was only
-  // remembered there may be a stranger by now.
+  bool HasAlternatives() const { return Candidates().size() > 1; }
+  // Whether the peer must be at `address`, provided that this broker's configuration is correct.
+  // Any other address may have been taken over by a different node.
   bool IsCertain(const HostPort& address) const;
 
  private:
-  struct Word {
+  struct Report {
     std::optional<HostPort> address{};
-    bool stands = false;  // The peer has not answered since, at another address perhaps.
+    bool is_candidate = false;  // False once a successful handshake has superseded it.
   };
 
-  std::vector<HostPort> Places() const;  // Where it may be, each once.
+  std::vector<HostPort> Candidates() const;  // Without duplicates.
   void Choose(HostPort address);
 
-  std::array<Word, 3> words_{};  // By source.
-  std::optional<HostPort> answered_at_{};
+  std::array<Report, 3> reports_{};  // By source.
+  std::optional<HostPort> responded_at_{};
   HostPort current_{};
-  bool answers_ = false;  // The peer did, when it was last asked.
-  int silent_ = 0;        // How often `current_` has not answered in time since it was chosen.
+  bool responding_ = false;  // Whether the last handshake succeeded.
+  int timeouts_ = 0;         // At `current_`, since it was chosen.
 };
 
 }  // namespace garam

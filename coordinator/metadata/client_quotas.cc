@@ -59,8 +59,8 @@ absl::StatusOr<QuotaEntity> EntityOf(const QuotaChange& change) {
     if (!name.has_value()) continue;
     if (name->empty()) return InvalidRequest(absl::StrCat("Empty ", type, " not supported"));
     if (name->size() > kNameCharactersMax) {
-      return InvalidRequest(absl::StrCat("The name of a ", type, " has at most ",
-                                         kNameCharactersMax, " characters here."));
+      return InvalidRequest(absl::StrCat("The name of a ", type, " must have at most ",
+                                         kNameCharactersMax, " characters."));
     }
   }
   const auto ip = entity.find(std::string(kQuotaIp));

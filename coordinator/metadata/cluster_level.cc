@@ -24,13 +24,13 @@ absl::Status RequireLevel(const MetadataImage& image, uint32_t level, std::strin
   return absl::OkStatus();
 }
 
-absl::Status CheckUnderstands(const BrokerImage& broker, uint32_t level) {
+absl::Status CheckSupportsLevel(const BrokerImage& broker, uint32_t level) {
   if (broker.format_min <= level && level <= broker.format_max) return absl::OkStatus();
   const bool older = broker.format_max < level;
   return MakeError(
       Errc::kUnsupportedVersion,
       absl::StrCat("broker ", broker.node.value(), " is too ", older ? "old" : "new",
-                   " for this cluster, which is at level ", level, ": that garamd understands ",
+                   " for this cluster, which is at level ", level, ": its garamd supports levels ",
                    broker.format_min, " to ", broker.format_max, "; start ",
                    older ? "a newer" : "an older", " one"));
 }
@@ -39,7 +39,7 @@ std::string PlanLevel(const MetadataImage& image, uint32_t wanted) {
   if (ClusterLevelOf(image) >= wanted || !RequireLevel(image, wanted, "").ok())
     return std::string();
   metadata::Command command = NewCommand(wanted);
-  command.mutable_set_feature_levels();  // Of none: the command's own level is what counts.
+  command.mutable_set_feature_levels();  // Empty: only the command's own level matters.
   return command.SerializeAsString();
 }
 

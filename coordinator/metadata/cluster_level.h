@@ -1,31 +1,30 @@
-// The cluster's level: what may be stored or said because every broker understands it.
+// The cluster level: the version of the stored formats that every broker must support.
 //
-// A broker's registration says which levels it understands. A level is in force once group 0 has a
-// command of that level, which is made only while all registered brokers understand it. From then
-// on it stays in force, and older brokers are refused. So a cluster can go back to the older build
-// until something of the new one has been used.
+// A broker's registration states the range of levels that it supports. A level takes effect once
+// the metadata log has a command of that level, and the controller writes such a command only while
+// all registered brokers support it. The level never decreases, and brokers that do not support it
+// are rejected. So a cluster can roll back to an older release until it uses a newer feature.
 //
-//   level  what it brought
+//   level  what it added
 //   1      the first release
-//   2      more settings of topics (coordinator/metadata/config_level.h)
+//   2      more topic configuration keys (coordinator/metadata/config_level.h)
 //   3      witnesses (coordinator/metadata/witnesses.h)
-//   4      transactions: __transaction_state, and what they write to partitions; streams groups
+//   4      transactions (__transaction_state and their writes to partitions); streams groups
 //   5      dedicated controllers
 //
-// To add something that the last release would not understand, or would lose:
+// To add something that the previous release would not understand, or would lose:
 //
-//   In group 0's commands: a new command, or a new field, which brokers that do not know it would
-//   drop from their images. In the planner:
+//   In the metadata log: a new command, or a new field, which older brokers would drop from their
+//   images. In the planner, write:
 //     RETURN_IF_ERROR(RequireLevel(image, 2, "compression levels"));
-//     metadata::Command command = NewCommand(2);  // Puts level 2 in force.
+//     metadata::Command command = NewCommand(2);  // Raises the cluster level to 2.
 //
-//   In partitions' logs and in rows: a new kind of entry, another format.
-//     if (ClusterLevelOf(*image) >= 2) { /* the new one */ } else { /* the one that all know */ }
-//   and kClusterLevelWanted becomes 2, so that the controller puts it in force by itself.
+//   In partition logs and RocksDB: a new kind of entry, or a new format. Write:
+//     if (ClusterLevelOf(*image) >= 2) { /* the new format */ } else { /* the old format */ }
+//   and set kClusterLevelWanted to 2, so that the controller raises the level automatically.
 //
-//   In messages between two brokers none of this is needed: these are in the version of the
-//   protocol that the two have agreed on (broker/peers/wire/peer_check.h), and new fields of
-//   protocol buffers may simply be absent.
+//   Messages between two brokers need no level. They use the protocol version that the two have
+//   negotiated (broker/peers/wire/peer_check.h), and new protobuf fields may be absent.
 //
 // Threads: any. Pure.
 #pragma once
@@ -39,35 +38,34 @@
 
 namespace garam {
 
-// The highest level that this build understands; kMetadataFormatMin is the lowest.
+// The highest level that this build supports; kMetadataFormatMin is the lowest.
 inline constexpr uint32_t kClusterLevelMax = 5;
 
-// An older leader would take no markers, and its readers would see what was aborted.
+// An older leader would reject transaction markers, and its consumers would see aborted records.
 inline constexpr uint32_t kTransactionsLevel = 4;
 
-// An older broker would take a dedicated controller for a damaged registration.
+// An older broker would treat the registration of a dedicated controller as corrupt.
 inline constexpr uint32_t kControllersLevel = 5;
 
-// What the controller puts in force as soon as every broker understands it. There is no way back to
-// an older build after that, so it is raised only for what is used without anybody's asking.
+// The controller raises the cluster to this level as soon as every broker supports it. That rules
+// out a rollback, so increase it only for formats that brokers use without a user's request.
 inline constexpr uint32_t kClusterLevelWanted = 1;
 
-// Where the image keeps the level, among those of features; clients neither see nor set it.
+// The image stores the level as the level of this feature. Clients can neither see nor set it.
 inline constexpr std::string_view kClusterLevelFeature = "garam.level";
 
-// The level in force.
+// The current cluster level.
 uint32_t ClusterLevelOf(const MetadataImage& image);
 
-// Ok when every registered broker understands `level`. Else kUnsupportedVersion: `what` needs newer
-// brokers, and which one is not.
+// OK if every registered broker supports `level`. Otherwise kUnsupportedVersion, with a message
+// that names the feature (`what`) and a broker that is too old.
 absl::Status RequireLevel(const MetadataImage& image, uint32_t level, std::string_view what);
 
-// Ok when the broker may belong to a cluster where `level` is in force; kUnsupportedVersion, with
-// what to do.
-absl::Status CheckUnderstands(const BrokerImage& broker, uint32_t level);
+// OK if the broker may join a cluster at `level`. Otherwise kUnsupportedVersion, with advice.
+absl::Status CheckSupportsLevel(const BrokerImage& broker, uint32_t level);
 
-// The command that puts `wanted` in force; empty when it is, or while a broker does not understand
-// it.
+// Returns the command that raises the cluster level to `wanted`. It is empty if the cluster has
+// that level already, or if a broker does not support it.
 std::string PlanLevel(const MetadataImage& image, uint32_t wanted);
 
 }  // namespace garam

@@ -122,8 +122,8 @@ absl::StatusOr<std::string> ChangeResource(const MetadataImage& image,
   constexpr size_t kResourceNameCharactersMax = 1024;
   if (name.size() > kResourceNameCharactersMax) {
     return MakeError(Errc::kInvalidRequest,
-                     absl::StrCat("Names of what has configs have at most ",
-                                  kResourceNameCharactersMax, " characters here."));
+                     absl::StrCat("The name of a config resource must have at most ",
+                                  kResourceNameCharactersMax, " characters."));
   }
   const ConfigMap& before = image.ConfigsOf(kind, name);
   const ConfigScope scope =
@@ -191,7 +191,7 @@ absl::StatusOr<AlterConfigs> AlterConfigs::Read(const controller::Request& proto
     change.replaces = from.replaces();
     for (const controller::ConfigEdit& edit : from.edits()) {
       if (edit.op() < 0 || edit.op() > static_cast<int32_t>(ConfigOp::kSubtract)) {
-        return MakeError(Errc::kInvalidRequest, "a change of a config of no known kind");
+        return MakeError(Errc::kInvalidRequest, "unknown kind of configuration change");
       }
       change.edits.push_back({edit.name(), static_cast<ConfigOp>(edit.op()), edit.value()});
     }

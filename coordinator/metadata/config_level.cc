@@ -13,7 +13,7 @@ constexpr uint32_t kLevel = 2;
 
 struct NewSetting {
   std::string_view name;
-  // The value that the first release takes; nothing: it does not know the name.
+  // The only value that the first release accepts, or nothing if it does not know the key.
   std::optional<std::string_view> known;
 };
 

@@ -1,6 +1,6 @@
-// Which settings of topics the first release does not take. Its brokers would take none of the
-// topic's other settings either, retention among them: so these are stored once every broker takes
-// them (coordinator/metadata/cluster_level.h).
+// The topic configurations that the first release does not accept. Given one of them, its brokers
+// would ignore the topic's whole configuration, including retention. So they may be stored only
+// when every broker supports them (coordinator/metadata/cluster_level.h).
 //
 // Threads: any. Pure.
 #pragma once
@@ -14,8 +14,8 @@
 
 namespace garam {
 
-// The level of a command that gives a topic these settings. kUnsupportedVersion, naming one of
-// them, while a broker of the cluster does not take it.
+// The cluster level of a command that gives a topic this configuration. Fails with
+// kUnsupportedVersion, naming the key, if a registered broker does not support that level.
 absl::StatusOr<uint32_t> LevelOfTopicConfigs(const MetadataImage& image,
                                              const std::map<std::string, std::string>& configs);
 

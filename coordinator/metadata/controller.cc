@@ -17,9 +17,10 @@ namespace {
 absl::Status CheckDedicatedController(const MetadataImage& image, NodeId node) {
   RETURN_IF_ERROR(RequireLevel(image, kControllersLevel, "dedicated controllers"));
   if (image.AssignedTo(node).replicas == 0) return absl::OkStatus();
-  return MakeError(Errc::kInvalidRequest,
-                   absl::StrCat("node ", node.value(), " has partitions: add broker to ",
-                                "process.roles, and drain it before it becomes a controller only"));
+  return MakeError(
+      Errc::kInvalidRequest,
+      absl::StrCat("node ", node.value(), " has partitions: add broker to ",
+                   "process.roles, and drain it before making it a dedicated controller"));
 }
 
 }  // namespace
@@ -55,7 +56,7 @@ absl::StatusOr<std::string> PlanRegisterBroker(const MetadataImage& image,
                      absl::StrCat("broker ", node, " belongs to cluster ", cluster_id,
                                   ", but this is cluster ", image.cluster_id()));
   }
-  RETURN_IF_ERROR(CheckUnderstands(broker, ClusterLevelOf(image)));
+  RETURN_IF_ERROR(CheckSupportsLevel(broker, ClusterLevelOf(image)));
   if (broker.node < NodeId(0) || broker.endpoints.empty() != broker.controller_only) {
     return MakeError(Errc::kInvalidRequest, "a registration needs a node id and an endpoint");
   }
@@ -63,10 +64,9 @@ absl::StatusOr<std::string> PlanRegisterBroker(const MetadataImage& image,
     if (*known == broker) return std::string();
     // Otherwise it has lost its disk, and starts anew with another one.
     if (known->incarnation != broker.incarnation && live.contains(broker.node)) {
-      return MakeError(
-          Errc::kInvalidRequest,
-          absl::StrCat("another broker with node.id ", node, " is running at ",
-                       known->control_address, ": give this one a node.id of its own"));
+      return MakeError(Errc::kInvalidRequest,
+                       absl::StrCat("another broker with node.id ", node, " is running at ",
+                                    known->control_address, ": give this broker a unique node.id"));
     }
   }
   if (broker.controller_only) RETURN_IF_ERROR(CheckDedicatedController(image, broker.node));
@@ -84,7 +84,7 @@ absl::StatusOr<std::string> PlanUnregisterBroker(const MetadataImage& image,
   }
   if (image.nodes().size() == 1 || (!known->controller_only && image.brokers().size() == 1)) {
     return MakeError(Errc::kInvalidRequest,
-                     absl::StrCat("broker ", node.value(), " is the only one of the cluster"));
+                     absl::StrCat("broker ", node.value(), " is the only broker in the cluster"));
   }
   const size_t partitions = LoadOf(image, node).partitions;
   if (live.contains(node) && partitions > 0) {
@@ -103,7 +103,7 @@ absl::StatusOr<std::string> PlanProducerIds(uint32_t count) {
   constexpr uint32_t kCountMax = 1'000'000;
   if (count == 0 || count > kCountMax) {
     return MakeError(Errc::kInvalidRequest,
-                     absl::StrCat("blocks of producer ids have 1 to ", kCountMax, " of them"));
+                     absl::StrCat("a block of producer ids must have 1 to ", kCountMax, " ids"));
   }
   metadata::Command command = NewCommand();
   command.mutable_allocate_producer_ids()->set_count(count);

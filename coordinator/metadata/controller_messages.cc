@@ -47,17 +47,17 @@ void MendStrings(google::protobuf::Message& message) {
 }
 
 absl::Status CheckEnvelope(bool parsed, uint32_t format) {
-  if (!parsed) return MakeError(Errc::kInvalidRequest, "a controller message that does not parse");
+  if (!parsed) return MakeError(Errc::kInvalidRequest, "cannot parse a controller message");
   if (format > kFormat) {
     return MakeError(Errc::kUnsupportedVersion,
                      absl::StrCat("a controller message of format ", format, ", but this build ",
-                                  "understands up to ", kFormat));
+                                  "supports up to ", kFormat));
   }
   return absl::OkStatus();
 }
 
 absl::Status Empty() {
-  return MakeError(Errc::kInvalidRequest, "a controller message of no known kind");
+  return MakeError(Errc::kInvalidRequest, "unknown kind of controller message");
 }
 
 controller::CreatedTopic ToProto(const CreatedTopic& topic) {

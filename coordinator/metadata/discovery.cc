@@ -35,9 +35,9 @@ Discovered DiscoverByBootstrap(const std::vector<BootstrapServer>& servers, cons
   }
   if (!members.empty()) return {.listed = members};
   if (founders == Founders::kThisNode) {
-    const bool all_asked = std::ranges::all_of(
+    const bool all_queried = std::ranges::all_of(
         servers, [](const BootstrapServer& server) { return server.response.has_value(); });
-    return all_asked ? Discovered{.listed = {self}, .proposer = self.node} : Discovered{};
+    return all_queried ? Discovered{.listed = {self}, .proposer = self.node} : Discovered{};
   }
   if (!missing.empty()) {
     return {.waiting_for = absl::StrCat("waiting for ", absl::StrJoin(missing, ", "),
@@ -55,10 +55,10 @@ bool Roster::HasOtherProcessOf(const NodeIdentity& self) const {
   });
 }
 
-void MeetingDiscovery::OnVisit(absl::StatusOr<Roster> roster, MonoTime now) {
+void RosterDiscovery::OnRoster(absl::StatusOr<Roster> roster, MonoTime now) {
   if (roster.ok()) {
     was_reached_ = true;
-    visited_at_ = now;
+    read_at_ = now;
     if (!roster_.ok() || roster_->registered != roster->registered) changed_at_ = now;
     if (!roster->HasOtherProcessOf(options_.self)) {
       same_id_since_.reset();
@@ -71,27 +71,27 @@ void MeetingDiscovery::OnVisit(absl::StatusOr<Roster> roster, MonoTime now) {
 
 // Only the first registered node proposes, and only if every node that was ever registered is
 // blank. So a node that has lost its disk cannot form a second cluster while the others are down.
-Discovered MeetingDiscovery::Look(MonoTime now) const {
+Discovered RosterDiscovery::Evaluate(MonoTime now) const {
   if (!roster_.ok()) return WithoutRoster(now);
   if (same_id_since_) {
     const std::string line = absl::StrCat("ZooKeeper lists another running broker with broker.id ",
                                           options_.self.node.value());
-    if (visited_at_ - *same_id_since_ < kSameIdWait) {
+    if (read_at_ - *same_id_since_ < kSameIdWait) {
       return {.waiting_for = absl::StrCat(line, "; waiting for its session to expire")};
     }
     return {.refusal = MakeError(Errc::kInvalidConfig,
-                                 absl::StrCat(line, ": give each broker an id of its own"))};
+                                 absl::StrCat(line, ": give each broker a unique id"))};
   }
   if (const std::set<std::string> clusters = ClustersIn(*roster_); clusters.size() > 1) {
     return {.waiting_for =
                 absl::StrCat("waiting, because ", ConflictIn(*roster_, *clusters.begin()))};
   }
-  const bool settled = visited_at_ - changed_at_ >= kRosterSettles && !roster_->registered.empty();
+  const bool settled = read_at_ - changed_at_ >= kRosterSettleTime && !roster_->registered.empty();
   return {.listed = roster_->registered,
           .proposer = settled ? roster_->registered.front().node : kNoNode};
 }
 
-Discovered MeetingDiscovery::WithoutRoster(MonoTime now) const {
+Discovered RosterDiscovery::WithoutRoster(MonoTime now) const {
   const std::string line = absl::StrCat("waiting for ZooKeeper (", roster_.status().message(), ")");
   if (!options_.several_brokers_key.empty()) {
     return {.waiting_for = absl::StrCat(

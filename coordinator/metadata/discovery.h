@@ -1,5 +1,6 @@
-// How a blank node learns which nodes to ask for its cluster, where its configuration does not list
-// them by id (docs/design/membership.md#formation). The result goes to Formation::Relist.
+// Decides which nodes a blank node (one that belongs to no cluster yet) contacts to find its
+// cluster, when its configuration does not list them by id (docs/design/membership.md#formation).
+// The result goes to Formation::Relist.
 //
 // Threads: one at a time. No I/O, clock or lock inside.
 #pragma once
@@ -21,7 +22,7 @@ struct Discovered {
   std::vector<ListedNode> listed{};
   NodeId proposer = kNoNode;
   std::string waiting_for{};  // A line for the log; may be empty.
-  absl::Status refusal{};     // Not OK: this node must not start.
+  absl::Status refusal{};     // If not OK, this node must not start.
 };
 
 // --- controller.quorum.bootstrap.servers ---
@@ -43,9 +44,9 @@ Discovered DiscoverByBootstrap(const std::vector<BootstrapServer>& servers, cons
 
 // --- zookeeper.connect ---
 
-// The brokers that are registered at a meeting point, including this one.
+// The brokers that are registered in ZooKeeper, including this one.
 struct Roster {
-  std::vector<ListedNode> registered{};  // Running or not, in the order of their first visits.
+  std::vector<ListedNode> registered{};  // Running or not, in the order of registration.
   std::vector<NodeIdentity> running{};   // With node, incarnation and cluster id.
   size_t kafka_brokers = 0;              // Running brokers of Apache Kafka.
 
@@ -53,12 +54,12 @@ struct Roster {
   bool HasOtherProcessOf(const NodeIdentity& self) const;
 };
 
-class MeetingDiscovery {
+class RosterDiscovery {
  public:
   // Brokers that start together, or that already have a cluster, register within this time.
-  static constexpr Duration kRosterSettles = Millis(1500);
-  // How long a single broker waits for a ZooKeeper that may be starting, and for one that is
-  // probably not there at all.
+  static constexpr Duration kRosterSettleTime = Millis(1500);
+  // How long a single broker waits for a ZooKeeper that may be starting, and for one that
+  // probably does not exist.
   static constexpr Duration kStartingWait = std::chrono::seconds(18);
   static constexpr Duration kAbsentWait = std::chrono::seconds(3);
   // Longer than the ZooKeeper session of a process that was killed.
@@ -67,14 +68,14 @@ class MeetingDiscovery {
   struct Options {
     NodeIdentity self{};
     std::string several_brokers_key{};  // As in ZooKeeperSettings.
-    bool is_local = false;              // The same.
+    bool is_local = false;              // As in ZooKeeperSettings.
   };
 
-  MeetingDiscovery(Options options, MonoTime now) : options_(std::move(options)), started_(now) {}
+  RosterDiscovery(Options options, MonoTime now) : options_(std::move(options)), started_(now) {}
 
-  // An error of the kind NotFound means that the name of the host is unknown.
-  void OnVisit(absl::StatusOr<Roster> roster, MonoTime now);
-  Discovered Look(MonoTime now) const;
+  // Records the result of reading the roster. NotFound means an unknown host name.
+  void OnRoster(absl::StatusOr<Roster> roster, MonoTime now);
+  Discovered Evaluate(MonoTime now) const;
 
  private:
   Discovered WithoutRoster(MonoTime now) const;
@@ -83,17 +84,17 @@ class MeetingDiscovery {
   const MonoTime started_;
   absl::StatusOr<Roster> roster_ = absl::UnavailableError("no response yet");
   bool was_reached_ = false;
-  MonoTime changed_at_{};  // When `registered` was first seen as it is.
-  MonoTime visited_at_{};
+  MonoTime changed_at_{};  // When `registered` last changed.
+  MonoTime read_at_{};
   std::optional<MonoTime> same_id_since_;
 };
 
-// One line if brokers of another cluster than `cluster_id` use the meeting point; otherwise empty.
+// A message if the roster has brokers of a cluster other than `cluster_id`; otherwise empty.
 std::string ConflictIn(const Roster& roster, const std::string& cluster_id);
 
 // --- A node that has run alone ---
 
-// Fails if one of the nodes that the configuration names holds another proposal than `own`.
+// Fails if `named`, a node from the configuration, has adopted a proposal other than `own`.
 absl::Status CheckSameCluster(const FormationProposal& own, const FormationStatus& named);
 
 }  // namespace garam

@@ -122,8 +122,9 @@ absl::StatusOr<std::string> PlanFeatureUpdates(const MetadataImage& image,
   std::set<std::string_view> named;
   for (const FeatureUpdate& update : updates) {
     if (!named.insert(update.name).second) {
-      return MakeError(Errc::kInvalidRequest,
-                       absl::StrCat("The feature ", update.name, " is named twice."));
+      return MakeError(
+          Errc::kInvalidRequest,
+          absl::StrCat("The feature ", update.name, " appears more than once in the request."));
     }
     const int16_t current = FeatureLevelOf(image, update.name);
     RETURN_IF_ERROR(Check(update, current));
@@ -167,7 +168,7 @@ absl::StatusOr<UpdateFeatures> UpdateFeatures::Read(const controller::Request& p
     if (from.kind() < static_cast<int32_t>(FeatureUpdateKind::kUpgrade) ||
         from.kind() > static_cast<int32_t>(FeatureUpdateKind::kUnsafeDowngrade) ||
         from.level() != static_cast<int16_t>(from.level())) {
-      return MakeError(Errc::kInvalidRequest, "an update of a feature of no known kind");
+      return MakeError(Errc::kInvalidRequest, "unknown kind of feature update");
     }
     request.updates.push_back({from.name(), static_cast<int16_t>(from.level()),
                                static_cast<FeatureUpdateKind>(from.kind())});

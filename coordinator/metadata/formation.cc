@@ -87,7 +87,7 @@ void Formation::OnStatus(NodeId node, const absl::StatusOr<FormationStatus>& sta
   }
   if (status.ok() && status->self.node != node) {
     Say(absl::StrCat("the address of node.id ", node.value(), " in ", rules_.source,
-                     " is that of node.id ", status->self.node.value()));
+                     " belongs to node.id ", status->self.node.value()));
   }
   Decide();
 }
@@ -130,7 +130,7 @@ void Formation::Take(FormationProposal proposal) {
   if (!self_.cluster_id.empty() && self_.cluster_id != proposal.cluster_id) {
     return Finish(MakeError(
         Errc::kInconsistentClusterId,
-        absl::StrCat("the data folder was formatted for cluster ", self_.cluster_id,
+        absl::StrCat("the data directory was formatted for cluster ", self_.cluster_id,
                      ", but the others belong to cluster ", proposal.cluster_id,
                      ": delete its meta.properties, or format all brokers with the same id")));
   }
@@ -166,9 +166,9 @@ void Formation::OnOffer(FormationProposal proposal, OfferDone done) {
   }
   if (phase_ == Phase::kRefused || StandingIn(proposal) != Standing::kNamed) {
     return std::move(done)(
-        MakeError(Errc::kInvalidRequest, absl::StrCat("the proposal is not for this data folder of "
-                                                      "node ",
-                                                      self_.node.value())));
+        MakeError(Errc::kInvalidRequest,
+                  absl::StrCat("the proposal does not match the data directory of node ",
+                               self_.node.value())));
   }
   if (phase_ == Phase::kAsking) Take(proposal);
   if (proposal != storing_) {

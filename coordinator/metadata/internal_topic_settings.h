@@ -1,4 +1,4 @@
-// How an internal topic is made, where whoever makes it does not say.
+// The defaults for creating an internal topic, used where the request gives no value.
 //
 // Threads: plain values.
 #pragma once
@@ -10,7 +10,7 @@ namespace garam {
 
 struct InternalTopicSettings {
   int32_t partitions = 50;
-  // Nothing: as any topic's.
+  // If unset, the defaults for ordinary topics apply.
   std::optional<int32_t> replication_factor{};
   std::optional<int32_t> min_insync_replicas{};
   int32_t segment_bytes = 104857600;

@@ -27,9 +27,10 @@ absl::Status CheckCount(const TopicImage& topic, int32_t count) {
   }
   // A group is found by the hash of its name over the partitions of this topic.
   if (topic.internal()) {
-    return MakeError(Errc::kInvalidPartitions,
-                     absl::StrCat("The number of partitions of ", topic.name,
-                                  " cannot change: what is kept there is found by it."));
+    return MakeError(
+        Errc::kInvalidPartitions,
+        absl::StrCat("The number of partitions of ", topic.name,
+                     " cannot change, because it determines which partition stores each key."));
   }
   return absl::OkStatus();
 }
@@ -154,7 +155,7 @@ absl::Status CheckPartitionLimits(const MetadataImage& image, const ControllerDe
   const auto existing = static_cast<int64_t>(image.partition_count());
   if (existing + partitions > defaults.partitions_per_cluster_max) {
     return MakeError(Errc::kInvalidPartitions,
-                     absl::StrCat("The cluster has ", existing, " partitions and takes at most ",
+                     absl::StrCat("The cluster has ", existing, " partitions, and the limit is ",
                                   defaults.partitions_per_cluster_max));
   }
   return absl::OkStatus();

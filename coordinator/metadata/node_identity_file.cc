@@ -16,7 +16,7 @@ constexpr char kChecksum[] = "crc32c=";
 
 absl::Status DamagedFile(std::string_view what) {
   return MakeError(Errc::kStorage, absl::StrCat("the identity file ", kNodeIdentityFile,
-                                                " is damaged: ", std::string(what)));
+                                                " is corrupt: ", std::string(what)));
 }
 
 std::string Hex(uint64_t value) { return absl::StrCat(absl::Hex(value, absl::kZeroPad16)); }
@@ -103,11 +103,12 @@ absl::StatusOr<StoredIdentity> DecodeNodeIdentity(std::string_view text) {
     if (line.empty() || line.front() == '#') continue;
     const std::pair<std::string, std::string> parts = absl::StrSplit(line, absl::MaxSplits('=', 1));
     if (parts.first == "version") {
-      if (!ParseNumber(parts.second, 10, version) || version < 1) return DamagedFile("its version");
+      if (!ParseNumber(parts.second, 10, version) || version < 1)
+        return DamagedFile("its version is invalid");
       if (version > kVersion) {
         return MakeError(Errc::kUnsupportedVersion,
-                         absl::StrCat("the identity file is of version ", version,
-                                      ", this build understands up to ", kVersion));
+                         absl::StrCat("the identity file has version ", version,
+                                      ", but this build supports up to ", kVersion));
       }
       continue;
     }
@@ -121,9 +122,9 @@ absl::StatusOr<StoredIdentity> DecodeNodeIdentity(std::string_view text) {
 absl::Status CheckDataFolder(const StoredIdentity& stored, NodeId node, std::string_view data_dir) {
   if (stored.node == node) return absl::OkStatus();
   return MakeError(Errc::kInvalidConfig,
-                   absl::StrCat("the data folder ", std::string(data_dir), " belongs to node.id ",
-                                stored.node.value(), ", but this broker is configured as node.id ",
-                                node.value()));
+                   absl::StrCat("the data directory ", std::string(data_dir),
+                                " belongs to node.id ", stored.node.value(),
+                                ", but this broker is configured as node.id ", node.value()));
 }
 
 }  // namespace garam

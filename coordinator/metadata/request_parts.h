@@ -1,6 +1,6 @@
 // Splits a request with many items into parts that are sent to the controller one after the other,
-// and joins their replies. The controller plans a request in one turn of its event loop, so the
-// size of a part bounds how long heartbeats and other partitions wait for it.
+// and joins their replies. The controller plans a request in one iteration of its event loop, so
+// the size of a part bounds how long heartbeats and other partitions wait for it.
 //
 // Threads: one at a time. Pure.
 #pragma once
@@ -19,7 +19,7 @@ class RequestParts {
 
   explicit RequestParts(ControllerRequest request);
 
-  // The next part to send, once Add has the reply to the one before.
+  // Returns the next part to send. Pass the reply to the previous part to Add first.
   ControllerRequest Next();
   // Takes the reply to the last part. Returns the reply to the whole request when it is complete.
   // When a later part fails, its items and all after it get that error, and the earlier items keep
@@ -27,7 +27,7 @@ class RequestParts {
   std::optional<absl::StatusOr<ControllerResult>> Add(absl::StatusOr<ControllerResult> reply);
 
  private:
-  ControllerRequest request_;  // Its items that have been sent are moved from.
+  ControllerRequest request_;  // Items that have been sent are in the moved-from state.
   size_t sent_ = 0;
   ControllerResult joined_;
 };

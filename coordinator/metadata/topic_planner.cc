@@ -87,8 +87,8 @@ absl::StatusOr<PlannedTopic> TopicPlanner::Plan(const TopicSpec& spec) {
   if (planned.topic.replication_factor == 2 && image_->brokers().size() == 2) {
     planned.warning =
         absl::StrCat("topic ", spec.name,
-                     " has 2 replicas and the cluster 2 brokers: it stops when either "
-                     "does, until a third broker joins the cluster");
+                     " has 2 replicas in a cluster of 2 brokers: it is unavailable while either "
+                     "broker is down, until a third broker joins the cluster");
   }
   planned_partitions_ += planned.topic.num_partitions;
   if (validate_only_) return planned;

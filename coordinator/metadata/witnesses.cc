@@ -16,12 +16,12 @@ namespace {
 
 constexpr uint32_t kWitnessLevel = 3;
 
-// A live broker.
-struct Taker {
-  bool is_empty = true;   // Has no replica: it may have been drained, and be about to go.
-  size_t witness_of = 0;  // So many partitions.
+// A live broker that may become a witness.
+struct WitnessCandidate {
+  bool is_empty = true;  // It has no replicas, so it may be drained and about to leave.
+  size_t witness_count = 0;
 };
-using Takers = std::map<NodeId, Taker>;
+using WitnessCandidates = std::map<NodeId, WitnessCandidate>;
 
 bool HasWitness(const MetadataImage& image, const PartitionImage& partition,
                 const std::set<NodeId>& dead) {
@@ -30,8 +30,8 @@ bool HasWitness(const MetadataImage& image, const PartitionImage& partition,
 }
 
 bool HasReplica(const PartitionImage& partition, NodeId node) {
-  for (const auto* some : {&partition.replicas, &partition.target, &partition.leaving}) {
-    for (const ReplicaImage& replica : *some) {
+  for (const auto* list : {&partition.replicas, &partition.target, &partition.leaving}) {
+    for (const ReplicaImage& replica : *list) {
       if (replica.node == node) return true;
     }
   }
@@ -47,57 +47,61 @@ bool SharesRack(const MetadataImage& image, const PartitionImage& partition, Nod
          });
 }
 
-// Null when there is nobody.
-Takers::value_type* TakerOf(const MetadataImage& image, const PartitionImage& partition,
-                            Takers& takers) {
-  Takers::value_type* best = nullptr;
+// Returns null if every candidate has a replica of the partition.
+WitnessCandidates::value_type* ChooseWitness(const MetadataImage& image,
+                                             const PartitionImage& partition,
+                                             WitnessCandidates& candidates) {
+  WitnessCandidates::value_type* best = nullptr;
   std::tuple<bool, size_t, bool> least;
-  for (Takers::value_type& taker : takers) {
-    if (HasReplica(partition, taker.first)) continue;
-    const std::tuple rank(taker.second.is_empty, taker.second.witness_of,
-                          SharesRack(image, partition, taker.first));
+  for (WitnessCandidates::value_type& candidate : candidates) {
+    if (HasReplica(partition, candidate.first)) continue;
+    const std::tuple rank(candidate.second.is_empty, candidate.second.witness_count,
+                          SharesRack(image, partition, candidate.first));
     if (best != nullptr && rank >= least) continue;
-    best = &taker;
+    best = &candidate;
     least = rank;
   }
   return best;
 }
 
-// The brokers whose witnesses should go elsewhere: unregistered, dead or drained ones. A broker
-// that is only away keeps them, because it may be back soon.
+// The brokers whose witnesses should be replaced: unregistered, dead or drained ones. A broker
+// that has been down only briefly keeps its witnesses, because it may return soon.
 std::set<NodeId> UnfitWitnesses(const MetadataImage& image, const std::set<NodeId>& dead,
-                                const Takers& takers) {
+                                const WitnessCandidates& candidates) {
   std::set<NodeId> unfit;
   for (const auto& [node, assigned] : image.assigned()) {
-    const bool drained = takers.contains(node) && assigned.replicas == 0;
+    const bool drained = candidates.contains(node) && assigned.replicas == 0;
     const bool gone = dead.contains(node) || image.FindBroker(node) == nullptr;
     if (assigned.witnesses > 0 && (drained || gone)) unfit.insert(node);
   }
   return unfit;
 }
 
-// The partitions that need another witness, or are better off with one. Only the replacement of
-// witnesses visits all partitions.
-std::vector<const PartitionImage*> FindOpen(const MetadataImage& image,
-                                            const std::set<NodeId>& dead, const Takers& takers) {
-  std::vector<const PartitionImage*> open;
-  // A broker with a replica of each of them can take none, as in a cluster of two.
+// The partitions that lack a witness or whose witness should be replaced. All partitions are
+// scanned only if there are witnesses to replace.
+std::vector<const PartitionImage*> PartitionsNeedingWitness(const MetadataImage& image,
+                                                            const std::set<NodeId>& dead,
+                                                            const WitnessCandidates& candidates) {
+  std::vector<const PartitionImage*> needing;
+  // Skip them if every candidate has a replica of each of them, as in a cluster of two brokers.
   const auto lacking = static_cast<int64_t>(image.without_witness().size());
-  if (std::any_of(takers.begin(), takers.end(), [&](const Takers::value_type& taker) {
-        return image.AssignedTo(taker.first).replicas_without_witness < lacking;
-      })) {
+  if (std::any_of(candidates.begin(), candidates.end(),
+                  [&](const WitnessCandidates::value_type& candidate) {
+                    return image.AssignedTo(candidate.first).replicas_without_witness < lacking;
+                  })) {
     image.without_witness().ForEach([&](const RaftGroupId& group, const std::monostate&) {
-      open.push_back(&image.FindGroup(group)->image());
+      needing.push_back(&image.FindGroup(group)->image());
     });
   }
-  const std::set<NodeId> unfit = UnfitWitnesses(image, dead, takers);
-  if (unfit.empty()) return open;
+  const std::set<NodeId> unfit = UnfitWitnesses(image, dead, candidates);
+  if (unfit.empty()) return needing;
   image.ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
     for (const PartitionImage& partition : topic->partitions) {
-      if (partition.witness && unfit.contains(partition.witness->node)) open.push_back(&partition);
+      if (partition.witness && unfit.contains(partition.witness->node))
+        needing.push_back(&partition);
     }
   });
-  return open;
+  return needing;
 }
 
 }  // namespace
@@ -105,36 +109,38 @@ std::vector<const PartitionImage*> FindOpen(const MetadataImage& image,
 std::string PlanWitnesses(const MetadataImage& image, const std::set<NodeId>& live,
                           const std::set<NodeId>& dead) {
   if (!RequireLevel(image, kWitnessLevel, "witnesses").ok()) return std::string();
-  Takers takers;
+  WitnessCandidates candidates;
   for (const auto& [node, broker] : image.brokers()) {
     if (!live.contains(node)) continue;
     const AssignedCounts assigned = image.AssignedTo(node);
-    takers.emplace(node, Taker{.is_empty = assigned.replicas == 0,
-                               .witness_of = static_cast<size_t>(assigned.witnesses)});
+    candidates.emplace(node,
+                       WitnessCandidate{.is_empty = assigned.replicas == 0,
+                                        .witness_count = static_cast<size_t>(assigned.witnesses)});
   }
-  const std::vector<const PartitionImage*> open = FindOpen(image, dead, takers);
+  const std::vector<const PartitionImage*> needing =
+      PartitionsNeedingWitness(image, dead, candidates);
   metadata::Command command = NewCommand(kWitnessLevel);
   auto& witnesses = *command.mutable_set_witnesses()->mutable_witnesses();
-  for (const PartitionImage* partition : open) {
-    if (static_cast<size_t>(witnesses.size()) == kWitnessesAtOnceMax) break;
-    Takers::value_type* taker = TakerOf(image, *partition, takers);
-    if (taker == nullptr) continue;
-    if (taker->second.is_empty && HasWitness(image, *partition, dead)) continue;
-    ++taker->second.witness_of;
+  for (const PartitionImage* partition : needing) {
+    if (static_cast<size_t>(witnesses.size()) == kWitnessesPerCommandMax) break;
+    WitnessCandidates::value_type* candidate = ChooseWitness(image, *partition, candidates);
+    if (candidate == nullptr) continue;
+    if (candidate->second.is_empty && HasWitness(image, *partition, dead)) continue;
+    ++candidate->second.witness_count;
     metadata::PartitionWitness& set = *witnesses.Add();
     set.set_group(partition->group.value());
     *set.mutable_witness() = ToProto(ReplicaImage{
-        .node = taker->first, .incarnation = image.FindBroker(taker->first)->incarnation});
+        .node = candidate->first, .incarnation = image.FindBroker(candidate->first)->incarnation});
   }
   return witnesses.empty() ? std::string() : command.SerializeAsString();
 }
 
-std::string WitnessWatch::Look(const MetadataImage& image, const std::set<NodeId>& live,
+std::string WitnessWatch::Plan(const MetadataImage& image, const std::set<NodeId>& live,
                                const std::set<NodeId>& dead) {
-  Seen now{image.applied_index(), live, dead};
-  if (now == complete_) return std::string();
+  Inputs inputs{image.applied_index(), live, dead};
+  if (inputs == settled_) return std::string();
   std::string command = PlanWitnesses(image, live, dead);
-  if (command.empty()) complete_ = std::move(now);
+  if (command.empty()) settled_ = std::move(inputs);
   return command;
 }
 

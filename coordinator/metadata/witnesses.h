@@ -1,7 +1,7 @@
-// Which broker is the witness of a partition (docs/design/witness.md): one that is alive and has
-// nothing else of it, for each partition with an even number of replicas.
+// Chooses a witness (docs/design/witness.md) for each partition with an even number of replicas: a
+// live broker that has no replica of that partition.
 //
-// Threads: one at a time. Pure: who is alive is passed in.
+// Threads: one at a time. Pure: the caller passes in the live brokers.
 #pragma once
 
 #include <cstddef>
@@ -13,32 +13,30 @@
 
 namespace garam {
 
-// Partitions in one command.
-inline constexpr size_t kWitnessesAtOnceMax = 1000;
+inline constexpr size_t kWitnessesPerCommandMax = 1000;
 
-// The command that gives partitions their witnesses, and others in the place of those whose broker
-// has been unregistered, has been drained or is `dead`: spread evenly, in other racks than the
-// replicas if possible.
-// Empty when there is nothing to do, nobody to take it, or a broker that does not understand it
-// yet.
+// Returns the command that assigns missing witnesses, and replaces those whose broker is
+// unregistered, drained or `dead`. Witnesses are spread evenly and, if possible, placed in racks
+// without a replica. The command is empty if nothing needs to change, if no broker is eligible, or
+// if a broker does not support witnesses.
 std::string PlanWitnesses(const MetadataImage& image, const std::set<NodeId>& live,
                           const std::set<NodeId>& dead);
 
 class WitnessWatch {
  public:
-  // PlanWitnesses, without a look at the partitions while nothing has changed. Call it every second
-  // or so, and after topics were created or moved.
-  std::string Look(const MetadataImage& image, const std::set<NodeId>& live,
+  // Calls PlanWitnesses, unless its last result was empty and the inputs are unchanged. Call it
+  // about once a second, and after topics are created or reassigned.
+  std::string Plan(const MetadataImage& image, const std::set<NodeId>& live,
                    const std::set<NodeId>& dead);
 
  private:
-  struct Seen {
+  struct Inputs {
     LogIndex index{};
     std::set<NodeId> live{};
     std::set<NodeId> dead{};
-    friend bool operator==(const Seen&, const Seen&) = default;
+    friend bool operator==(const Inputs&, const Inputs&) = default;
   };
-  Seen complete_;  // When there was nothing to do last.
+  Inputs settled_;  // The inputs of the last plan that was empty.
 };
 
 }  // namespace garam

@@ -1,4 +1,4 @@
-// Whole brokers on fakes: leaderships that go to others while their leader is alive.
+// Tests of leader changes, mainly leadership transfers, with complete brokers on fakes.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -14,27 +14,27 @@ class LeadersClusterTest : public ::testing::Test {
     cluster_.adjust = [](BrokerConfig& config) { config.auto_leader_rebalance = false; };
     cluster_.StartAll();
     EXPECT_TRUE(cluster_.CreateTopic("t"));
-    EXPECT_TRUE(cluster_.RunUntil([this] { return EverybodyNames(cluster_.LeaderOf("t")); }));
+    EXPECT_TRUE(cluster_.RunUntil([this] { return AllBrokersReport(cluster_.LeaderOf("t")); }));
   }
 
-  NodeId NamedBy(int32_t node) {
+  NodeId LeaderReportedBy(int32_t node) {
     BrokerCore& core = cluster_.core(NodeId(node));
     return core.StateOf(*core.image()->FindTopic("t"), 0).leader;
   }
-  bool EverybodyNames(NodeId leader) {
-    return leader != kNoNode && NamedBy(1) == leader && NamedBy(2) == leader &&
-           NamedBy(3) == leader;
+  bool AllBrokersReport(NodeId leader) {
+    return leader != kNoNode && LeaderReportedBy(1) == leader && LeaderReportedBy(2) == leader &&
+           LeaderReportedBy(3) == leader;
   }
-  // Steps until everybody names another leader of the topic than `before`; whether each named one
-  // after every step.
+  // Runs until all brokers report a leader other than `before`. Returns whether every broker
+  // reported some leader after every step.
   bool NoGapUntilAnotherLeads(NodeId before) {
     bool gap = false;
     EXPECT_TRUE(cluster_.RunUntil([&] {
       for (int32_t node = 1; node <= 3; ++node) {
-        gap = gap || NamedBy(node) == kNoNode;
+        gap = gap || LeaderReportedBy(node) == kNoNode;
       }
       const NodeId leader = cluster_.LeaderOf("t");
-      return leader != before && EverybodyNames(leader);
+      return leader != before && AllBrokersReport(leader);
     }));
     return !gap;
   }
@@ -53,7 +53,7 @@ class LeadersClusterTest : public ::testing::Test {
   TestCluster cluster_{3};
 };
 
-TEST_F(LeadersClusterTest, ALeaderThatHandsOverIsNamedUntilTheNextOneLeads) {
+TEST_F(LeadersClusterTest, TheOldLeaderIsReportedUntilATransferCompletes) {
   const NodeId leader = cluster_.LeaderOf("t");
   const NodeId other(leader.value() % 3 + 1);
   auto partition = std::dynamic_pointer_cast<DataPartition>(cluster_.PartitionOn(leader, "t"));
@@ -100,17 +100,18 @@ TEST_F(LeadersClusterTest, TheIsrIsInTheOrderOfTheReplicas) {
   EXPECT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t") == replicas; }));
 }
 
-TEST_F(LeadersClusterTest, ABrokerThatStopsIsNamedUntilOthersLead) {
+TEST_F(LeadersClusterTest, AStoppingBrokerIsReportedAsLeaderUntilAnotherLeads) {
   const NodeId leader = cluster_.LeaderOf("t");
   bool handed_over = false;
   const MonoTime began = cluster_.clock().Mono();
   cluster_.core(leader).HandOver(began + Millis(4000), [&] { handed_over = true; });
   EXPECT_TRUE(NoGapUntilAnotherLeads(leader));
-  EXPECT_TRUE(cluster_.RunUntil([&] { return handed_over; }, 300)) << "and it waits no longer";
+  EXPECT_TRUE(cluster_.RunUntil([&] { return handed_over; }, 300))
+      << "the shutdown does not wait for its deadline";
   EXPECT_NE(cluster_.core(leader).controller(), leader);
 }
 
-TEST_F(LeadersClusterTest, ABrokerWhoseLeadershipsNobodyCanTakeWaitsUntilItsTimeIsUp) {
+TEST_F(LeadersClusterTest, AStoppingBrokerWithoutSuccessorsWaitsUntilItsDeadline) {
   const NodeId leader = cluster_.LeaderOf("t");
   for (int32_t node = 1; node <= 3; ++node) {
     if (NodeId(node) != leader) cluster_.Kill(NodeId(node));
@@ -122,19 +123,19 @@ TEST_F(LeadersClusterTest, ABrokerWhoseLeadershipsNobodyCanTakeWaitsUntilItsTime
   EXPECT_TRUE(cluster_.RunUntil([&] { return handed_over; }, 300));
 }
 
-// Clients whose connections it refused while it was away may still wait before they try it again.
-TEST_F(LeadersClusterTest, WhoHasJustComeBackLeadsNothingNewWhereAnotherCan) {
+// Clients that could not connect while the broker was down may still be in their reconnect backoff.
+TEST_F(LeadersClusterTest, AJustRestartedBrokerIsNotElectedIfAnotherCanLead) {
   ASSERT_FALSE(cluster_.RunUntil([] { return false; }, 20'000));
   const NodeId leader = cluster_.LeaderOf("t");
-  const NodeId young(leader.value() % 3 + 1);
-  const NodeId old(young.value() % 3 + 1);
-  cluster_.Kill(young);
-  cluster_.Start(young);
+  const NodeId restarted(leader.value() % 3 + 1);
+  const NodeId long_running(restarted.value() % 3 + 1);
+  cluster_.Kill(restarted);
+  cluster_.Start(restarted);
   ASSERT_FALSE(cluster_.RunUntil([] { return false; }, 6'000));
   ASSERT_EQ(cluster_.IsrOf("t").size(), 3U);
   cluster_.Kill(leader);
   ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.LeaderOf("t") != kNoNode; }));
-  EXPECT_EQ(cluster_.LeaderOf("t"), old);
+  EXPECT_EQ(cluster_.LeaderOf("t"), long_running);
 }
 
 TEST_F(LeadersClusterTest, ANewLeaderDoesNotShowALongDeadReplicaInTheIsrOfItsPredecessor) {
@@ -158,7 +159,7 @@ TEST_F(LeadersClusterTest, NoReplicaIsPlacedOnADiskThatIsKnownToBeLost) {
   cluster_.Kill(emptied);
   ASSERT_TRUE(cluster_.RunUntil([&] { return !core.live_brokers().contains(emptied); }));
   cluster_.LoseRows(emptied);
-  // It responds to the others, but cannot open its metadata and register.
+  // The broker responds to the others, but cannot open its metadata and register.
   cluster_.StallDisk(emptied, cluster_.clock().Mono() + std::chrono::minutes(1));
   cluster_.Start(emptied);
   cluster_.RunUntil([] { return false; }, 2000);
@@ -168,7 +169,7 @@ TEST_F(LeadersClusterTest, NoReplicaIsPlacedOnADiskThatIsKnownToBeLost) {
       CreateTopics{{{.name = "pairs", .num_partitions = 6, .replication_factor = 2}}},
       cluster_.clock().Mono() + Millis(10000), 0, [](const auto&) {});
   ASSERT_TRUE(cluster_.RunUntil([&] { return core.image()->FindTopic("pairs") != nullptr; }));
-  EXPECT_EQ(core.image()->AssignedTo(emptied).replicas, 1) << "of the first topic";
+  EXPECT_EQ(core.image()->AssignedTo(emptied).replicas, 1) << "only the replica of the first topic";
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Whole brokers on fakes: replication takes a bounded amount of memory, however many partitions
-// lag.
+// Tests with complete brokers on fakes: replication uses a bounded amount of memory, however many
+// partitions lag.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -28,20 +28,20 @@ class MemoryClusterTest : public ::testing::Test {
     cluster_.StartAll();
     EXPECT_TRUE(cluster_.CreateTopic("t"));
     EXPECT_THAT(cluster_.Enlarge({.topic = "t", .count = kPartitions}), IsOk());
-    EXPECT_TRUE(RunUntilAllAreEqual());
+    EXPECT_TRUE(RunUntilReplicated());
   }
 
   std::vector<std::shared_ptr<DataPartition>> AllReplicas() {
     std::vector<std::shared_ptr<DataPartition>> all;
     for (const NodeId node : {NodeId(1), NodeId(2), NodeId(3)}) {
       if (!cluster_.running(node)) continue;
-      const auto here = cluster_.core(node).partitions();
-      all.insert(all.end(), here.begin(), here.end());
+      const auto local = cluster_.core(node).partitions();
+      all.insert(all.end(), local.begin(), local.end());
     }
     return all;
   }
-  // Offers kBatchesEach batches to every leader, all at once.
-  void Offer(Acks acks) {
+  // Produces kBatchesEach batches to every leader, all at once.
+  void ProduceToAll(Acks acks) {
     BatchBuilder builder;
     builder.records = {TestRecord{std::string(kValueBytes, 'x')}};
     for (const auto& partition : AllReplicas()) {
@@ -52,18 +52,18 @@ class MemoryClusterTest : public ::testing::Test {
       }
     }
   }
-  // Steps as TestCluster::RunUntil does, and notes the peaks of any broker.
+  // Like TestCluster::RunUntil, but also records the peak memory use of any broker.
   bool RunUntil(const std::function<bool()>& condition, int virtual_ms = 20'000) {
     return cluster_.RunUntil(
         [&] {
           for (const NodeId node : {NodeId(1), NodeId(2), NodeId(3)}) {
-            if (cluster_.running(node)) NotePeaks(cluster_.core(node));
+            if (cluster_.running(node)) RecordPeaks(cluster_.core(node));
           }
           return condition();
         },
         virtual_ms);
   }
-  void NotePeaks(const BrokerCore& broker) {
+  void RecordPeaks(const BrokerCore& broker) {
     size_t tails = 0;
     size_t in_flight = 0;
     for (const auto& [group, replica] : broker.replicas(0)) {
@@ -75,17 +75,17 @@ class MemoryClusterTest : public ::testing::Test {
   }
   size_t Leaders() {
     const auto all = AllReplicas();
-    return static_cast<size_t>(
-        std::count_if(all.begin(), all.end(), [](const auto& one) { return one->confirmed(); }));
+    return static_cast<size_t>(std::count_if(
+        all.begin(), all.end(), [](const auto& partition) { return partition->confirmed(); }));
   }
-  bool RunUntilAllAreEqual(size_t batches_each = 0, int virtual_ms = 20'000) {
+  bool RunUntilReplicated(size_t batches_each = 0, int virtual_ms = 20'000) {
     return RunUntil(
         [&] {
           const auto all = AllReplicas();
           return all.size() == 3 * kPartitions &&
                  std::all_of(all.begin(), all.end(),
-                             [&](const auto& one) {
-                               return one->high_watermark() ==
+                             [&](const auto& partition) {
+                               return partition->high_watermark() ==
                                       Offset(static_cast<int64_t>(batches_each));
                              }) &&
                  Leaders() == kPartitions;
@@ -106,11 +106,11 @@ class MemoryClusterTest : public ::testing::Test {
 TEST_F(MemoryClusterTest, ABrokerThatReturnsIsSentOneWindowForAllPartitions) {
   cluster_.Kill(NodeId(3));
   ASSERT_TRUE(RunUntil([this] { return Leaders() == kPartitions; }));
-  Offer(Acks::kAll);
+  ProduceToAll(Acks::kAll);
   ASSERT_TRUE(RunUntilAllAreAcknowledged());
   in_flight_peak_ = 0;
   cluster_.Start(NodeId(3));
-  EXPECT_TRUE(RunUntilAllAreEqual(kBatchesEach));
+  EXPECT_TRUE(RunUntilReplicated(kBatchesEach));
   EXPECT_LT(in_flight_peak_, kBudgetBytes / 4);
   EXPECT_LT(tails_peak_, kBudgetBytes);
 }
@@ -121,9 +121,9 @@ TEST_F(MemoryClusterTest, AStalledFollowerStaysWithinItsBudgetAndDelaysNoCommit)
   cluster_.Start(NodeId(3));
   RunUntil([] { return false; }, 1500);
   Stall(NodeId(3));
-  Offer(Acks::kAll);
+  ProduceToAll(Acks::kAll);
   EXPECT_TRUE(RunUntilAllAreAcknowledged());
-  EXPECT_TRUE(RunUntilAllAreEqual(kBatchesEach, 600)) << "without waiting for the leaders' retries";
+  EXPECT_TRUE(RunUntilReplicated(kBatchesEach, 600)) << "without waiting for the leaders' retries";
   EXPECT_LT(tails_peak_, kBudgetBytes);
 }
 
@@ -131,11 +131,11 @@ TEST_F(MemoryClusterTest, ALeaderWithoutAQuorumOfDisksEvictsWhatItHasWritten) {
   cluster_.Kill(NodeId(3));
   ASSERT_TRUE(RunUntil([this] { return Leaders() == kPartitions; }));
   Stall(NodeId(2));
-  Offer(Acks::kLeader);
+  ProduceToAll(Acks::kLeader);
   RunUntil([] { return false; }, 300);
   EXPECT_GE(acked_, kBatchesEach) << "by broker 1";
   cluster_.Start(NodeId(3));
-  EXPECT_TRUE(RunUntilAllAreEqual(kBatchesEach));
+  EXPECT_TRUE(RunUntilReplicated(kBatchesEach));
   EXPECT_LT(tails_peak_, kBudgetBytes);
 }
 

@@ -20,7 +20,7 @@ size_t allocated_bytes = 0;
 
 }  // namespace
 
-// Not inlined: the compiler would take `free` for a mismatch with `new`.
+// Not inlined: the compiler would warn that `free` does not match `new`.
 [[gnu::noinline]] void* operator new(size_t size, const std::nothrow_t&) noexcept {
   allocated_bytes += size;
   return std::malloc(std::max<size_t>(size, 1));
@@ -82,15 +82,15 @@ class TopicCostTest : public ::testing::Test {
   }
 
   template <class Request>
-  Work Ask(Request request) {
+  Work Send(Request request) {
     const size_t items = request.size();
-    bool answered = false;
+    bool responded = false;
     core().AskController(std::move(request), In(60'000), 0, [&](const auto& results) {
-      answered = true;
+      responded = true;
       EXPECT_THAT(results, SizeIs(items));
       EXPECT_THAT(results, Each(IsOk()));
     });
-    return Measure([&] { return answered; });
+    return Measure([&] { return responded; });
   }
 
   Work Create(const std::string& prefix, int topics, int32_t partitions = 1) {
@@ -98,7 +98,7 @@ class TopicCostTest : public ::testing::Test {
     for (int i = 0; i < topics; ++i) {
       request.topics.push_back({.name = absl::StrCat(prefix, i), .num_partitions = partitions});
     }
-    return Ask(std::move(request));
+    return Send(std::move(request));
   }
 
   DeleteTopics Deletion(const std::string& prefix, int topics) {
@@ -126,15 +126,15 @@ class TopicCostTest : public ::testing::Test {
   TestCluster cluster_{1};
 };
 
-TEST_F(TopicCostTest, TopicsCostTheSameBesideManyPartitions) {
-  const Work created_alone = Create("a", 20);
-  const Work deleted_alone = Ask(Deletion("a", 20));
+TEST_F(TopicCostTest, TopicChangesCostTheSameInALargeCluster) {
+  const Work created_in_small = Create("a", 20);
+  const Work deleted_in_small = Send(Deletion("a", 20));
   Create("wide", 1, 500);
-  const Work created_beside = Create("b", 20);
-  const Work deleted_beside = Ask(Deletion("b", 20));
-  // The trees of the image are deeper now.
-  EXPECT_LT(created_beside.bytes, created_alone.bytes * 5 / 4);
-  EXPECT_LT(deleted_beside.bytes, deleted_alone.bytes * 3 / 2);
+  const Work created_in_large = Create("b", 20);
+  const Work deleted_in_large = Send(Deletion("b", 20));
+  // The larger image has deeper trees.
+  EXPECT_LT(created_in_large.bytes, created_in_small.bytes * 5 / 4);
+  EXPECT_LT(deleted_in_large.bytes, deleted_in_small.bytes * 3 / 2);
 }
 
 TEST_F(TopicCostTest, TheLeaderBalancerWorksInShortTasks) {
@@ -151,10 +151,10 @@ TEST_F(TopicCostTest, TheLeaderBalancerWorksInShortTasks) {
 TEST_F(TopicCostTest, ALargeRequestIsDoneInShortTasksAndFewJobsAtATime) {
   constexpr int kSome = RequestParts::kItemsMax;
   const Work created_some = Create("a", kSome);
-  const Work deleted_some = Ask(Deletion("a", kSome));
+  const Work deleted_some = Send(Deletion("a", kSome));
   const Work created_many = Create("b", 4 * kSome);
   EXPECT_THAT(core().partitions(), SizeIs(1 + 4 * kSome));
-  const Work deleted_many = Ask(Deletion("b", 4 * kSome));
+  const Work deleted_many = Send(Deletion("b", 4 * kSome));
   EXPECT_THAT(core().partitions(), SizeIs(1));
   EXPECT_LT(created_many.task_bytes_max, 2 * created_some.task_bytes_max);
   EXPECT_LT(deleted_many.task_bytes_max, 2 * deleted_some.task_bytes_max);
@@ -235,8 +235,8 @@ TEST_F(TopicCostTest, AStopWhileLogsWaitToBeOpenedAndRemovedEndsAndLeavesNothing
 
 TEST_F(TopicCostTest, TheNextStartRemovesLogsOfTopicsThatWereBeingDeleted) {
   Create("gone", 1, 40);
-  const MonoTime rested = In(100);
-  Measure([&] { return cluster_.clock().Mono() >= rested; });
+  const MonoTime idle_until = In(100);
+  Measure([&] { return cluster_.clock().Mono() >= idle_until; });
   core().AskController(Deletion("gone", 1), In(60'000), 0, [](const auto&) {});
   ASSERT_TRUE(cluster_.RunUntil([&] { return StoredTopics() == 1; }));
   ASSERT_THAT(Directories("gone"), Contains(::testing::Not(::testing::EndsWith(".deleted"))));
@@ -250,7 +250,7 @@ TEST_F(TopicCostTest, ATopicThatIsDeletedBeforeItsLogsAreOpenLeavesNothingBehind
   core().AskController(CreateTopics{{{.name = "brief0", .num_partitions = 60}}}, In(60'000), 0,
                        [](const auto&) {});
   ASSERT_TRUE(cluster_.RunUntil([&] { return core().image()->FindTopic("brief0") != nullptr; }));
-  Ask(Deletion("brief", 1));
+  Send(Deletion("brief", 1));
   EXPECT_THAT(core().partitions(), SizeIs(1));
   EXPECT_THAT(Directories("brief"), Each(::testing::EndsWith(".deleted")));
 }

@@ -1,4 +1,4 @@
-// Whole brokers on fakes: topics with two replicas, and the witness that the controller gives them.
+// Tests of topics with two replicas and a witness, with complete brokers on fakes.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -10,14 +10,14 @@ namespace {
 
 class WitnessClusterTest : public ::testing::Test {
  protected:
-  // The topic is on nodes 1 and 2, both in sync; says who is the witness.
+  // Creates the topic with in-sync replicas on nodes 1 and 2. Returns the witness's node.
   NodeId Start(TestCluster& cluster) {
     cluster.StartAll();
     EXPECT_TRUE(cluster.CreateTopic("t"));
     EXPECT_TRUE(cluster.Move("t", {NodeId(1), NodeId(2)}));
     EXPECT_TRUE(cluster.RunUntil([&] { return Witness(cluster).node != kNoNode; }));
     EXPECT_TRUE(cluster.RunUntil([&] { return cluster.IsrOf("t").size() == 2; }));
-    Pass(cluster, 1000);  // The group has taken it in.
+    RunFor(cluster, 1000);  // The Raft group adds the witness.
     return Witness(cluster).node;
   }
   static ReplicaImage Witness(TestCluster& cluster) {
@@ -26,10 +26,10 @@ class WitnessClusterTest : public ::testing::Test {
     const auto topic = cluster.core(leader).image()->FindTopic("t");
     return topic->partitions[0].witness.value_or(ReplicaImage{kNoNode, Incarnation(0)});
   }
-  static void Pass(TestCluster& cluster, int virtual_ms) {
+  static void RunFor(TestCluster& cluster, int virtual_ms) {
     cluster.RunUntil([] { return false; }, virtual_ms);
   }
-  static bool Writes(TestCluster& cluster) {
+  static bool CanWrite(TestCluster& cluster) {
     std::optional<Offset> acked;
     return cluster.RunUntil([&] { return cluster.LeaderOf("t") != kNoNode; }, 2000) &&
            cluster.Produce("t", "value", &acked) &&
@@ -42,10 +42,10 @@ TEST_F(WitnessClusterTest, TwoReplicasSurviveTheLossOfEither) {
   for (const bool leader_dies : {true, false}) {
     TestCluster cluster(3);
     EXPECT_EQ(Start(cluster), NodeId(3));
-    ASSERT_TRUE(Writes(cluster));
+    ASSERT_TRUE(CanWrite(cluster));
     const NodeId leader = cluster.LeaderOf("t");
     cluster.Kill(leader_dies ? leader : Other(leader));
-    EXPECT_TRUE(Writes(cluster));
+    EXPECT_TRUE(CanWrite(cluster));
     cluster.StartAll();
     EXPECT_TRUE(cluster.RunUntil([&] { return cluster.IsrOf("t").size() == 2; }));
     EXPECT_EQ(cluster.ReadAll("t").size(), 2u);
@@ -59,40 +59,40 @@ TEST_F(WitnessClusterTest, ARequestedUncleanElectionElectsTheReplicaThatIsLeftOn
   const auto leave_only_the_laggard = [&] {
     const NodeId leader = cluster.LeaderOf("t");
     cluster.Kill(Other(leader));
-    EXPECT_TRUE(Writes(cluster));
+    EXPECT_TRUE(CanWrite(cluster));
     cluster.Kill(leader);
     cluster.Start(Other(leader));
     return Other(leader);
   };
-  ASSERT_TRUE(Writes(cluster));
+  ASSERT_TRUE(CanWrite(cluster));
   const NodeId laggard = leave_only_the_laggard();
-  ASSERT_FALSE(Writes(cluster));
+  ASSERT_FALSE(CanWrite(cluster));
   cluster.core(witness).RequestUncleanElections({group});
-  ASSERT_TRUE(Writes(cluster));
+  ASSERT_TRUE(CanWrite(cluster));
   EXPECT_EQ(cluster.LeaderOf("t"), laggard);
   cluster.StartAll();
   ASSERT_TRUE(cluster.RunUntil([&] { return cluster.IsrOf("t").size() == 2; }));
-  EXPECT_EQ(cluster.ReadAll("t").size(), 2u) << "the record that it lacked is given up";
+  EXPECT_EQ(cluster.ReadAll("t").size(), 2u) << "the record that it lacked is lost";
   leave_only_the_laggard();
-  EXPECT_FALSE(Writes(cluster));
+  EXPECT_FALSE(CanWrite(cluster));
 }
 
-// Whoever goes on alone with a witness that has died must not wait for it when it is replaced.
+// A leader that continues alone must not wait for a dead witness while that witness is replaced.
 TEST_F(WitnessClusterTest, ADeadWitnessIsReplacedWithoutAGap) {
   TestCluster cluster(5);
   const NodeId witness = Start(cluster);
   const NodeId leader = cluster.LeaderOf("t");
   cluster.Kill(Other(leader));
-  ASSERT_TRUE(Writes(cluster));
+  ASSERT_TRUE(CanWrite(cluster));
   cluster.Kill(witness);
   ASSERT_TRUE(cluster.RunUntil([&] { return Witness(cluster).node != witness; }));
-  Pass(cluster, 1000);
-  EXPECT_TRUE(Writes(cluster));
+  RunFor(cluster, 1000);
+  EXPECT_TRUE(CanWrite(cluster));
   cluster.Start(Other(leader));
   ASSERT_TRUE(cluster.RunUntil([&] { return cluster.IsrOf("t").size() == 2; }));
-  Pass(cluster, 1000);
+  RunFor(cluster, 1000);
   cluster.Kill(leader);
-  EXPECT_TRUE(Writes(cluster)) << "with the new witness";
+  EXPECT_TRUE(CanWrite(cluster)) << "with the new witness";
 }
 
 TEST_F(WitnessClusterTest, AWitnessThatHasLostItsDiskIsReplacedWithoutAGap) {
@@ -101,38 +101,38 @@ TEST_F(WitnessClusterTest, AWitnessThatHasLostItsDiskIsReplacedWithoutAGap) {
   const Incarnation before = Witness(cluster).incarnation;
   const NodeId leader = cluster.LeaderOf("t");
   cluster.Kill(Other(leader));
-  ASSERT_TRUE(Writes(cluster));
+  ASSERT_TRUE(CanWrite(cluster));
   cluster.Kill(witness);
   cluster.LoseRows(witness);
   cluster.Start(witness);
   ASSERT_TRUE(cluster.RunUntil([&] { return Witness(cluster).incarnation != before; }));
-  Pass(cluster, 1000);
-  EXPECT_TRUE(Writes(cluster));
+  RunFor(cluster, 1000);
+  EXPECT_TRUE(CanWrite(cluster));
   cluster.Start(Other(leader));
   ASSERT_TRUE(cluster.RunUntil([&] { return cluster.IsrOf("t").size() == 2; }));
-  Pass(cluster, 1000);
+  RunFor(cluster, 1000);
   cluster.Kill(leader);
-  EXPECT_TRUE(Writes(cluster)) << "with the new witness";
+  EXPECT_TRUE(CanWrite(cluster)) << "with the new witness";
 }
 
-TEST_F(WitnessClusterTest, AMoveToTheWitnessEndsWithAnotherOne) {
+TEST_F(WitnessClusterTest, AReassignmentToTheWitnessBrokerChoosesANewWitness) {
   TestCluster cluster(3);
   Start(cluster);
   ASSERT_TRUE(cluster.Move("t", {NodeId(1), NodeId(3)}));
   ASSERT_TRUE(cluster.RunUntil([&] { return Witness(cluster).node == NodeId(2); }));
   ASSERT_TRUE(cluster.RunUntil([&] { return cluster.IsrOf("t").size() == 2; }));
-  Pass(cluster, 1000);
+  RunFor(cluster, 1000);
   cluster.Kill(cluster.LeaderOf("t"));
-  EXPECT_TRUE(Writes(cluster));
+  EXPECT_TRUE(CanWrite(cluster));
 }
 
-TEST_F(WitnessClusterTest, AThirdReplicaTakesItsPlace) {
+TEST_F(WitnessClusterTest, AThirdReplicaReplacesTheWitness) {
   TestCluster cluster(3);
   Start(cluster);
   ASSERT_TRUE(cluster.Move("t", {NodeId(1), NodeId(2), NodeId(3)}));
   EXPECT_EQ(Witness(cluster).node, kNoNode);
   cluster.Kill(cluster.LeaderOf("t"));
-  EXPECT_TRUE(Writes(cluster));
+  EXPECT_TRUE(CanWrite(cluster));
 }
 
 }  // namespace

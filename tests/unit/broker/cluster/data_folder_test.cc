@@ -24,25 +24,25 @@ class DataFolderTest : public testing::Test {
   SystemRandom random_;
 };
 
-TEST_F(DataFolderTest, AFormattedFolderNamesItsCluster) {
-  const auto folder = OpenWith("#\n#Sat Dec 19\nnode.id=1\nversion=1\ncluster.id=the-id\n");
-  ASSERT_TRUE(folder.ok()) << folder.status();
-  EXPECT_EQ((*folder)->wanted_cluster(), "the-id");
+TEST_F(DataFolderTest, AFormattedDirectoryNamesItsCluster) {
+  const auto directory = OpenWith("#\n#Sat Dec 19\nnode.id=1\nversion=1\ncluster.id=the-id\n");
+  ASSERT_TRUE(directory.ok()) << directory.status();
+  EXPECT_EQ((*directory)->wanted_cluster(), "the-id");
 }
 
-TEST_F(DataFolderTest, AnyClusterWillDoForOthers) {
-  const auto folder = DataFolder::Open(files_, "/data", NodeId(1), random_);
-  ASSERT_TRUE(folder.ok()) << folder.status();
-  EXPECT_EQ((*folder)->wanted_cluster(), "");
+TEST_F(DataFolderTest, AnUnformattedDirectoryAcceptsAnyCluster) {
+  const auto directory = DataFolder::Open(files_, "/data", NodeId(1), random_);
+  ASSERT_TRUE(directory.ok()) << directory.status();
+  EXPECT_EQ((*directory)->wanted_cluster(), "");
 }
 
-TEST_F(DataFolderTest, WhoBelongsToAClusterStaysThere) {
-  auto folder = OpenWith("cluster.id=the-id\n");
-  ASSERT_TRUE((*folder)->StoreProposal({.cluster_id = "formed"}).ok());
-  folder->reset();
-  folder = OpenWith("cluster.id=another\n");
-  ASSERT_TRUE(folder.ok()) << folder.status();
-  EXPECT_EQ((*folder)->wanted_cluster(), "");
+TEST_F(DataFolderTest, AMemberOfAClusterIgnoresMetaProperties) {
+  auto directory = OpenWith("cluster.id=the-id\n");
+  ASSERT_TRUE((*directory)->StoreProposal({.cluster_id = "formed"}).ok());
+  directory->reset();
+  directory = OpenWith("cluster.id=another\n");
+  ASSERT_TRUE(directory.ok()) << directory.status();
+  EXPECT_EQ((*directory)->wanted_cluster(), "");
 }
 
 TEST_F(DataFolderTest, AnIdThatWouldBreakOtherFilesIsRefused) {

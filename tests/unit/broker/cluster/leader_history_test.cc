@@ -19,11 +19,11 @@ class LeaderHistoryTest : public testing::Test {
   static constexpr NodeId kOther{2};
   static constexpr RaftGroupId kGroup{7};
 
-  // With an ISR: the leader can commit.
-  void Hear(int64_t at_ms, int32_t term, NodeId leader, const std::vector<NodeId>& isr = {}) {
+  // A non-empty `isr` means that the leader can commit.
+  void Record(int64_t at_ms, int32_t term, NodeId leader, const std::vector<NodeId>& isr = {}) {
     const uint64_t version = isr.empty() ? 0 : ++isr_version_;
-    history_.Heard({kGroup, Term(term), leader, version, isr, unclean_}, "t", known_isr_,
-                   MonoTime(Millis(at_ms)));
+    history_.Record({kGroup, Term(term), leader, version, isr, unclean_}, "t", known_isr_,
+                    MonoTime(Millis(at_ms)));
     if (!isr.empty()) known_isr_ = isr;
   }
   std::string Scrape() {
@@ -43,15 +43,15 @@ class LeaderHistoryTest : public testing::Test {
   bool unclean_ = false;
 };
 
-TEST_F(LeaderHistoryTest, WhoTakesOverFromADeadLeaderCountsTheGap) {
-  Hear(0, 1, kOther);
+TEST_F(LeaderHistoryTest, TheSuccessorOfADeadLeaderCountsTheOutage) {
+  Record(0, 1, kOther);
   known_isr_ = {kSelf, kOther};
-  Hear(1000, 1, kNoNode);
-  Hear(1100, 2, kNoNode);  // An election.
-  Hear(1250, 2, kSelf);
+  Record(1000, 1, kNoNode);
+  Record(1100, 2, kNoNode);  // An election.
+  Record(1250, 2, kSelf);
   EXPECT_THAT(Scrape(), HasSubstr("garam_partition_unavailable_seconds_total{topic=\"t\"} 0\n"));
-  Hear(1500, 2, kSelf, {kSelf});
-  Hear(9000, 2, kSelf, {kSelf, kOther});
+  Record(1500, 2, kSelf, {kSelf});
+  Record(9000, 2, kSelf, {kSelf, kOther});
   const std::string page = Scrape();
   EXPECT_THAT(page, HasSubstr(Changes("timeout")));
   EXPECT_THAT(page, HasSubstr("garam_partition_unavailable_seconds_total{topic=\"t\"} 0.5\n"));
@@ -61,40 +61,40 @@ TEST_F(LeaderHistoryTest, WhoTakesOverFromADeadLeaderCountsTheGap) {
 }
 
 TEST_F(LeaderHistoryTest, AnUncleanElectionIsCountedOnce) {
-  Hear(0, 1, kOther);
-  Hear(1000, 1, kNoNode);
+  Record(0, 1, kOther);
+  Record(1000, 1, kNoNode);
   unclean_ = true;
-  Hear(2000, 2, kSelf);
-  Hear(2001, 2, kSelf, {kSelf});
+  Record(2000, 2, kSelf);
+  Record(2001, 2, kSelf, {kSelf});
   const std::string page = Scrape();
   EXPECT_THAT(page, HasSubstr(Changes("unclean")));
   EXPECT_THAT(page, Not(HasSubstr(Changes("timeout"))));
   EXPECT_THAT(page, HasSubstr("kafka_controller_controllerstats_uncleanleaderelections_total 1\n"));
 }
 
-TEST_F(LeaderHistoryTest, AHandOverLeavesNoGap) {
-  Hear(0, 1, kOther);
-  Hear(1000, 2, kSelf);
-  Hear(1001, 2, kSelf, {kSelf, kOther});
+TEST_F(LeaderHistoryTest, ALeadershipTransferIsNotAnOutage) {
+  Record(0, 1, kOther);
+  Record(1000, 2, kSelf);
+  Record(1001, 2, kSelf, {kSelf, kOther});
   const std::string page = Scrape();
   EXPECT_THAT(page, HasSubstr(Changes("transfer")));
   EXPECT_THAT(page, HasSubstr("garam_raft_election_duration_seconds_count 0\n"));
 }
 
-TEST_F(LeaderHistoryTest, TheFirstLeaderEndsNoGap) {
-  Hear(0, 1, kNoNode);
-  Hear(500, 1, kSelf);
-  Hear(501, 1, kSelf, {kSelf});
+TEST_F(LeaderHistoryTest, TheTimeBeforeTheFirstLeaderIsNotAnOutage) {
+  Record(0, 1, kNoNode);
+  Record(500, 1, kSelf);
+  Record(501, 1, kSelf, {kSelf});
   const std::string page = Scrape();
   EXPECT_THAT(page, HasSubstr(Changes("start")));
   EXPECT_THAT(page, HasSubstr("garam_partition_unavailable_seconds_total{topic=\"t\"} 0\n"));
 }
 
-TEST_F(LeaderHistoryTest, OthersAndTopicsThatAreGoneDoNotCount) {
-  Hear(0, 1, kSelf);
-  Hear(1000, 1, kNoNode);
-  Hear(2000, 2, kOther);
-  Hear(3000, 2, kOther, {kOther});
+TEST_F(LeaderHistoryTest, OtherLeadersAndDeletedTopicsAreNotCounted) {
+  Record(0, 1, kSelf);
+  Record(1000, 1, kNoNode);
+  Record(2000, 2, kOther);
+  Record(3000, 2, kOther, {kOther});
   EXPECT_THAT(Scrape(), HasSubstr("garam_partition_unavailable_seconds_total{topic=\"t\"} 0\n"));
   topic_exists_ = false;
   EXPECT_THAT(Scrape(), Not(HasSubstr("topic=\"t\"")));
@@ -104,14 +104,14 @@ TEST_F(LeaderHistoryTest, ALongOutageIsCountedWhileItLastsAndOnlyOnce) {
   const auto count_at = [this](int64_t ms, bool here) {
     return history_.CountOutages(MonoTime(Millis(ms)), [here](RaftGroupId) { return here; });
   };
-  Hear(0, 1, kOther);
-  Hear(1000, 1, kNoNode);
+  Record(0, 1, kOther);
+  Record(1000, 1, kNoNode);
   EXPECT_THAT(count_at(1500, true), testing::IsEmpty());
   EXPECT_THAT(count_at(3000, true), testing::ElementsAre(kGroup));
   EXPECT_THAT(Scrape(), HasSubstr("garam_partition_unavailable_seconds_total{topic=\"t\"} 2\n"));
   EXPECT_THAT(count_at(4000, true), testing::IsEmpty());
   count_at(9000, false);  // Another replica counts these seconds.
-  Hear(9500, 2, kSelf, {kSelf});
+  Record(9500, 2, kSelf, {kSelf});
   EXPECT_THAT(Scrape(), HasSubstr("garam_partition_unavailable_seconds_total{topic=\"t\"} 3.5\n"));
 }
 

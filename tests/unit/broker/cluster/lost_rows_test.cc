@@ -13,14 +13,14 @@ class OpenRowsTest : public ::testing::Test {
  protected:
   OpenRowsTest() {
     EXPECT_TRUE(files_.MakeDirectory("/data").ok());
-    folder_ = *DataFolder::Open(files_, "/data", NodeId(1), random_);
+    directory_ = *DataFolder::Open(files_, "/data", NodeId(1), random_);
     EXPECT_TRUE(files_.MakeDirectory("/data/kv").ok());
     EXPECT_TRUE(storage::ReplaceFile(files_, "/data/kv/000001.log", "rows").ok());
   }
-  // The store's folder must be gone before it opens.
+  // Opening the store fails with `status` for as long as its directory exists.
   absl::Status Open(const absl::Status& status) {
     return OpenRows(
-               files_, *folder_,
+               files_, *directory_,
                [&](const std::string& dir) -> absl::StatusOr<std::unique_ptr<storage::KvStore>> {
                  if (files_.List(dir).ok()) return status;
                  return std::make_unique<storage::FakeKvStore>();
@@ -30,15 +30,15 @@ class OpenRowsTest : public ::testing::Test {
 
   storage::FakeFileSystem files_;
   SystemRandom random_;
-  std::unique_ptr<DataFolder> folder_;
+  std::unique_ptr<DataFolder> directory_;
 };
 
-TEST_F(OpenRowsTest, ADamagedStoreIsKeptAsideAndANewOneBegins) {
+TEST_F(OpenRowsTest, ACorruptStoreIsMovedAsideAndANewOneIsCreated) {
   ASSERT_TRUE(Open(MakeError(Errc::kCorruptRecord, "damaged")).ok());
   EXPECT_EQ(files_.Content("/data/kv.damaged/000001.log"), "rows");
 }
 
-TEST_F(OpenRowsTest, AnotherErrorLeavesItWhereItIs) {
+TEST_F(OpenRowsTest, OtherErrorsLeaveTheStoreInPlace) {
   EXPECT_FALSE(Open(MakeError(Errc::kStorage, "the disk fails")).ok());
   EXPECT_EQ(files_.Content("/data/kv/000001.log"), "rows");
 }

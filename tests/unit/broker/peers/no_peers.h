@@ -1,5 +1,5 @@
-// A broker without others: for tests of what does not speak with them, and to be derived from where
-// only a part of the peers matters.
+// Peer transports that drop every message and never complete a call. Use them in tests that involve
+// no other broker, or derive from them to override only the calls that matter.
 #pragma once
 
 #include <utility>
@@ -9,7 +9,6 @@
 
 namespace garam {
 
-// Nobody else is there.
 class NoPeers : public PeerControl, public PeerStreams {
  public:
   void SetPeer(PeerAddress) override {}

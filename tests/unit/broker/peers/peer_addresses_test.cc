@@ -9,91 +9,91 @@ namespace {
 
 using enum HandshakeOutcome;
 
-const HostPort kTold{"told", 1};
+const HostPort kFromPeer{"peer", 1};
 const HostPort kConfigured{"configured", 1};
 const HostPort kStored{"stored", 1};
 
 class PeerAddressesTest : public testing::Test {
  protected:
-  // Where the peer is asked one time after the other, while each time ends like this.
-  std::string Asked(HandshakeOutcome outcome, int times) {
-    std::string asked;
+  // Makes `times` handshakes that end with `outcome`. Returns the first letter of each host tried.
+  std::string Tried(HandshakeOutcome outcome, int times) {
+    std::string tried;
     for (int i = 0; i < times; ++i) {
       const HostPort at = addresses_.current();
-      asked += at.host.front();
-      addresses_.OnAsked(at, outcome);
+      tried += at.host.front();
+      addresses_.OnHandshake(at, outcome);
     }
-    return asked;
+    return tried;
   }
 
   PeerAddresses addresses_;
 };
 
-TEST_F(PeerAddressesTest, TheFirstAddressIsAskedWhateverIsRememberedBeside) {
+TEST_F(PeerAddressesTest, TheConfiguredAddressIsTriedBeforeTheStoredOne) {
   addresses_.Set(AddressSource::kConfiguration, kConfigured);
   addresses_.Set(AddressSource::kMetadata, kStored);
   EXPECT_EQ(addresses_.current(), kConfigured);
 }
 
-TEST_F(PeerAddressesTest, UntilOneAnswersTheyAreAskedInTurn) {
+TEST_F(PeerAddressesTest, AddressesAreTriedRoundRobinUntilOneResponds) {
   addresses_.Set(AddressSource::kConfiguration, kConfigured);
-  EXPECT_EQ(Asked(kRefused, 3), "ccc");
+  EXPECT_EQ(Tried(kRefused, 3), "ccc");
   addresses_.Set(AddressSource::kMetadata, kStored);
-  EXPECT_EQ(Asked(kRefused, 5), "cscsc");
-  EXPECT_EQ(Asked(kRejected, 4), "scsc");
-  EXPECT_EQ(Asked(kTimedOut, 8), "ssscccss");
+  EXPECT_EQ(Tried(kRefused, 5), "cscsc");
+  EXPECT_EQ(Tried(kRejected, 4), "scsc");
+  EXPECT_EQ(Tried(kTimedOut, 8), "ssscccss");
 }
 
-TEST_F(PeerAddressesTest, OneThatAnswersIsKeptUntilItNoLongerDoes) {
+TEST_F(PeerAddressesTest, AnAddressIsKeptWhileItResponds) {
   addresses_.Set(AddressSource::kConfiguration, kConfigured);
-  EXPECT_EQ(Asked(kDone, 1), "c");
+  EXPECT_EQ(Tried(kDone, 1), "c");
   addresses_.Set(AddressSource::kMetadata, kStored);
-  addresses_.Set(AddressSource::kPeer, kTold);
-  EXPECT_EQ(Asked(kDone, 2), "cc");
-  EXPECT_EQ(Asked(kRefused, 4), "ctct");
+  addresses_.Set(AddressSource::kPeer, kFromPeer);
+  EXPECT_EQ(Tried(kDone, 2), "cc");
+  EXPECT_EQ(Tried(kRefused, 4), "cpcp");
 }
 
-TEST_F(PeerAddressesTest, WhatWasSaidBeforeAnAnswerIsForgotten) {
+TEST_F(PeerAddressesTest, AResponseDropsTheOtherAddresses) {
   addresses_.Set(AddressSource::kConfiguration, kConfigured);
   addresses_.Set(AddressSource::kMetadata, kStored);
-  EXPECT_EQ(Asked(kDone, 1), "c");
+  EXPECT_EQ(Tried(kDone, 1), "c");
   addresses_.Set(AddressSource::kMetadata, kStored);
-  EXPECT_EQ(Asked(kRefused, 3), "ccc");
+  EXPECT_EQ(Tried(kRefused, 3), "ccc");
 }
 
-TEST_F(PeerAddressesTest, WhatThePeerSaysIsTriedAtOnceButNotAgainBeforeItsTurn) {
+TEST_F(PeerAddressesTest, OnlyANewAddressFromThePeerIsTriedImmediately) {
   addresses_.Set(AddressSource::kConfiguration, kConfigured);
   addresses_.Set(AddressSource::kMetadata, kStored);
-  addresses_.Set(AddressSource::kPeer, kTold);
-  EXPECT_EQ(addresses_.current(), kTold);
-  EXPECT_EQ(Asked(kRefused, 4), "tcst");
-  addresses_.Set(AddressSource::kPeer, kTold);
+  addresses_.Set(AddressSource::kPeer, kFromPeer);
+  EXPECT_EQ(addresses_.current(), kFromPeer);
+  EXPECT_EQ(Tried(kRefused, 4), "pcsp");
+  addresses_.Set(AddressSource::kPeer, kFromPeer);
   EXPECT_EQ(addresses_.current(), kConfigured);
   addresses_.Set(AddressSource::kPeer, kStored);
   EXPECT_EQ(addresses_.current(), kStored);
 }
 
-// The configuration has a number, and the peer says the name that it goes by.
-TEST_F(PeerAddressesTest, WhatThePeerSaysIsTriedWhereItNoLongerAnswers) {
+// For example, the configuration has an IP address, and the peer reports its host name.
+TEST_F(PeerAddressesTest, TheAddressFromThePeerIsTriedWhenTheCurrentOneFails) {
   addresses_.Set(AddressSource::kConfiguration, kConfigured);
-  EXPECT_EQ(Asked(kDone, 1), "c");
-  addresses_.Set(AddressSource::kPeer, kTold);
-  EXPECT_EQ(Asked(kDone, 1), "c");
-  EXPECT_EQ(Asked(kRefused, 3), "ctc");
+  EXPECT_EQ(Tried(kDone, 1), "c");
+  addresses_.Set(AddressSource::kPeer, kFromPeer);
+  EXPECT_EQ(Tried(kDone, 1), "c");
+  EXPECT_EQ(Tried(kRefused, 3), "cpc");
 }
 
-TEST_F(PeerAddressesTest, AnAnswerFromAPlaceThatWasGivenUpCountsToo) {
+TEST_F(PeerAddressesTest, ALateResponseFromAnEarlierAddressSelectsIt) {
   addresses_.Set(AddressSource::kConfiguration, kConfigured);
-  addresses_.Set(AddressSource::kPeer, kTold);
-  addresses_.OnAsked(kConfigured, kRefused);
-  EXPECT_EQ(addresses_.current(), kTold);
-  addresses_.OnAsked(kConfigured, kDone);
+  addresses_.Set(AddressSource::kPeer, kFromPeer);
+  addresses_.OnHandshake(kConfigured, kRefused);
+  EXPECT_EQ(addresses_.current(), kFromPeer);
+  addresses_.OnHandshake(kConfigured, kDone);
   EXPECT_EQ(addresses_.current(), kConfigured);
 }
 
-TEST_F(PeerAddressesTest, OnlyWhereItIsConfiguredThePeerHasToBe) {
+TEST_F(PeerAddressesTest, OnlyTheConfiguredAddressIsCertain) {
   addresses_.Set(AddressSource::kMetadata, kStored);
-  EXPECT_TRUE(addresses_.IsCertain(kStored));  // There is nothing better.
+  EXPECT_TRUE(addresses_.IsCertain(kStored));  // No address is configured.
   addresses_.Set(AddressSource::kConfiguration, kConfigured);
   EXPECT_TRUE(addresses_.IsCertain(kConfigured));
   EXPECT_FALSE(addresses_.IsCertain(kStored));

@@ -1,4 +1,4 @@
-// The totals that a MetadataImage keeps, against a count of all its partitions.
+// Compares the totals that a MetadataImage maintains with a count over all its partitions.
 #include "absl/strings/str_cat.h"
 #include "common/testing/status_matchers.h"
 #include "coordinator/metadata/witnesses.h"
@@ -66,7 +66,7 @@ class AssignedCountsTest : public ClusterFixture {
   }
 };
 
-TEST_F(AssignedCountsTest, TheyFollowEveryCommandAndSurviveASnapshot) {
+TEST_F(AssignedCountsTest, TotalsFollowEveryCommandAndSurviveASnapshot) {
   StartNewCluster(kNodes);
   for (int i = 0; i < 500 && !HasFailure(); ++i) {
     ChangeSomething();

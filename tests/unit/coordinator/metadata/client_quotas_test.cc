@@ -75,7 +75,7 @@ TEST_F(ClientQuotasTest, EntitiesThatAreNoneAreRefused) {
   EXPECT_EQ(Refusal({.entity = {{"ip", "nowhere"}}, .ops = {{"connection_creation_rate", 1.0}}}),
             "nowhere is not a valid IP or resolvable host: write its address.");
   EXPECT_EQ(Refusal({.entity = {{"user", std::string(1025, 'u')}}, .ops = ops}),
-            "The name of a user has at most 1024 characters here.");
+            "The name of a user must have at most 1024 characters.");
 }
 
 TEST_F(ClientQuotasTest, ValuesAreChecked) {

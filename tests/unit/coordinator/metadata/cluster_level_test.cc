@@ -11,7 +11,7 @@ using ::testing::HasSubstr;
 
 class ClusterLevelTest : public ClusterFixture {
  protected:
-  // One that needs level 2, whatever it does.
+  // Applies an arbitrary command of level 2.
   void UseLevelTwo() {
     metadata::Command command = NewCommand(2);
     command.mutable_allocate_producer_ids()->set_count(1);
@@ -45,36 +45,37 @@ TEST_F(ClusterLevelTest, TransactionsNeedEveryBroker) {
   EXPECT_EQ(ClusterLevelOf(*image_), kTransactionsLevel);
 }
 
-TEST_F(ClusterLevelTest, ABrokerGoesBackWhileNothingNewWasUsed) {
+TEST_F(ClusterLevelTest, ABrokerCanRollBackUntilANewFeatureIsUsed) {
   StartNewCluster(3);
   Register(BrokerOf(3));
   EXPECT_EQ(ClusterLevelOf(*image_), 1u);
   EXPECT_FALSE(RequireLevel(*image_, 2, "").ok());
 }
 
-TEST_F(ClusterLevelTest, ABrokerThatIsTooOldIsRefusedOnceSomethingNewWasUsed) {
+TEST_F(ClusterLevelTest, AnOldBrokerIsRejectedOnceANewFeatureIsUsed) {
   StartNewCluster(3);
   UseLevelTwo();
   const absl::Status refused =
       PlanRegisterBroker(*image_, live_, image_->cluster_id(), BrokerOf(3)).status();
   EXPECT_THAT(refused, HasErrc(Errc::kUnsupportedVersion));
-  EXPECT_EQ(refused.message(),
-            "broker 3 is too old for this cluster, which is at level 2: that garamd understands 1 "
-            "to 1; start a newer one");
+  EXPECT_EQ(
+      refused.message(),
+      "broker 3 is too old for this cluster, which is at level 2: its garamd supports levels 1 "
+      "to 1; start a newer one");
 }
 
-TEST_F(ClusterLevelTest, ALevelThatIsInForceStaysSo) {
+TEST_F(ClusterLevelTest, TheLevelNeverDecreases) {
   StartNewCluster(1);
   EXPECT_EQ(ClusterLevelOf(*image_), 1u);
   UseLevelTwo();
-  Apply(PlanProducerIds(5));  // Of level 1.
+  Apply(PlanProducerIds(5));  // A command of level 1.
   EXPECT_EQ(ClusterLevelOf(*image_), 2u);
   const auto copy = MetadataImage::DecodeSnapshot(image_->EncodeSnapshot());
   ASSERT_TRUE(copy.ok()) << copy.status();
   EXPECT_EQ(ClusterLevelOf(**copy), 2u);
 }
 
-TEST_F(ClusterLevelTest, OlderBuildsCanReadWhatUsesNothingNew) {
+TEST_F(ClusterLevelTest, OlderBuildsCanReadMetadataWithoutNewFeatures) {
   StartNewCluster(1);
   metadata::Snapshot snapshot;
   ASSERT_TRUE(snapshot.ParseFromString(image_->EncodeSnapshot()));

@@ -19,7 +19,7 @@ class ConfigLevelTest : public ClusterFixture {
   }
 };
 
-TEST_F(ConfigLevelTest, WhatTheFirstReleaseTakesIsForEveryBroker) {
+TEST_F(ConfigLevelTest, ConfigsOfTheFirstReleaseNeedNoNewLevel) {
   Register(BrokerOf(3));
   for (const ConfigMap& configs :
        {ConfigMap{}, ConfigMap{{"compression.type", "producer"}, {"retention.ms", "5"}}}) {
@@ -27,7 +27,7 @@ TEST_F(ConfigLevelTest, WhatTheFirstReleaseTakesIsForEveryBroker) {
   }
 }
 
-TEST_F(ConfigLevelTest, WhatAnOlderBrokerDoesNotTakeWaitsUntilItIsUpgraded) {
+TEST_F(ConfigLevelTest, NewConfigsAreRejectedUntilEveryBrokerIsUpgraded) {
   Register(BrokerOf(3));
   for (const ConfigMap& configs : {ConfigMap{{"compression.type", "zstd"}},
                                    ConfigMap{{"max.decompressed.message.bytes", "5"}}}) {
@@ -38,7 +38,7 @@ TEST_F(ConfigLevelTest, WhatAnOlderBrokerDoesNotTakeWaitsUntilItIsUpgraded) {
   EXPECT_EQ(LevelOfTopicConfigs(*image_, {{"compression.type", "zstd"}}).value(), 2u);
 }
 
-TEST_F(ConfigLevelTest, ATopicThatHasOneKeepsOlderBrokersOut) {
+TEST_F(ConfigLevelTest, ATopicWithANewConfigRaisesTheLevel) {
   Create({.name = "t",
           .num_partitions = 1,
           .replication_factor = 1,

@@ -57,18 +57,18 @@ TEST(BootstrapDiscoveryTest, ANodeWithoutInitialControllersNeverProposes) {
             kNoNode);
 }
 
-class MeetingDiscoveryTest : public testing::Test {
+class RosterDiscoveryTest : public testing::Test {
  protected:
   static NodeIdentity Process(int node, uint64_t incarnation, const std::string& cluster = "") {
     return {.node = NodeId(node), .incarnation = Incarnation(incarnation), .cluster_id = cluster};
   }
-  MeetingDiscovery Make(const std::string& several_brokers_key = "", bool is_local = false) const {
-    return MeetingDiscovery({self_, several_brokers_key, is_local}, start_);
+  RosterDiscovery Make(const std::string& several_brokers_key = "", bool is_local = false) const {
+    return RosterDiscovery({self_, several_brokers_key, is_local}, start_);
   }
-  Discovered VisitAt(MeetingDiscovery& discovery, Duration time,
-                     absl::StatusOr<Roster> roster) const {
-    discovery.OnVisit(std::move(roster), start_ + time);
-    return discovery.Look(start_ + time);
+  Discovered ReadRosterAt(RosterDiscovery& discovery, Duration time,
+                          absl::StatusOr<Roster> roster) const {
+    discovery.OnRoster(std::move(roster), start_ + time);
+    return discovery.Evaluate(start_ + time);
   }
 
   const NodeIdentity self_ = Process(1, 100);
@@ -76,59 +76,62 @@ class MeetingDiscoveryTest : public testing::Test {
   const absl::Status refused_ = absl::UnavailableError("no connection");
 };
 
-TEST_F(MeetingDiscoveryTest, TheFirstRegisteredNodeProposesOnceTheRosterHasSettled) {
-  MeetingDiscovery discovery = Make();
-  EXPECT_EQ(VisitAt(discovery, seconds(0), Roster{{ListedAs(2), ListedAs(1)}}).proposer, kNoNode);
+TEST_F(RosterDiscoveryTest, TheFirstRegisteredNodeProposesOnceTheRosterHasSettled) {
+  RosterDiscovery discovery = Make();
+  EXPECT_EQ(ReadRosterAt(discovery, seconds(0), Roster{{ListedAs(2), ListedAs(1)}}).proposer,
+            kNoNode);
   const Roster three{{ListedAs(2), ListedAs(1), ListedAs(3)}};
-  EXPECT_EQ(VisitAt(discovery, seconds(1), three).listed.size(), 3U);
-  EXPECT_EQ(VisitAt(discovery, seconds(2), three).proposer, kNoNode);
-  EXPECT_EQ(discovery.Look(start_ + seconds(9)).proposer, kNoNode) << "without a new visit";
-  EXPECT_EQ(VisitAt(discovery, seconds(9), three).proposer, NodeId(2));
+  EXPECT_EQ(ReadRosterAt(discovery, seconds(1), three).listed.size(), 3U);
+  EXPECT_EQ(ReadRosterAt(discovery, seconds(2), three).proposer, kNoNode);
+  EXPECT_EQ(discovery.Evaluate(start_ + seconds(9)).proposer, kNoNode)
+      << "without reading the roster again";
+  EXPECT_EQ(ReadRosterAt(discovery, seconds(9), three).proposer, NodeId(2));
 }
 
-TEST_F(MeetingDiscoveryTest, OneOfSeveralBrokersWaitsForZooKeeperAndSaysWhy) {
-  MeetingDiscovery discovery = Make("broker.id");
-  const Discovered found = VisitAt(discovery, std::chrono::hours(1), refused_);
+TEST_F(RosterDiscoveryTest, OneOfSeveralBrokersWaitsForZooKeeperAndSaysWhy) {
+  RosterDiscovery discovery = Make("broker.id");
+  const Discovered found = ReadRosterAt(discovery, std::chrono::hours(1), refused_);
   EXPECT_THAT(found.listed, IsEmpty());
   EXPECT_THAT(found.waiting_for, HasSubstr("(no connection), because broker.id implies several"));
 }
 
-TEST_F(MeetingDiscoveryTest, ASingleBrokerStartsAloneSoonerIfZooKeeperIsAbsent) {
-  MeetingDiscovery starting = Make();
-  EXPECT_EQ(VisitAt(starting, seconds(17), refused_).proposer, kNoNode);
-  EXPECT_EQ(VisitAt(starting, seconds(18), refused_).proposer, NodeId(1));
-  MeetingDiscovery unknown = Make();
-  EXPECT_EQ(VisitAt(unknown, seconds(3), absl::NotFoundError("host")).proposer, NodeId(1));
-  MeetingDiscovery local = Make("", /*is_local=*/true);
-  EXPECT_EQ(VisitAt(local, seconds(3), refused_).proposer, NodeId(1));
+TEST_F(RosterDiscoveryTest, ASingleBrokerStartsAloneSoonerIfZooKeeperIsAbsent) {
+  RosterDiscovery starting = Make();
+  EXPECT_EQ(ReadRosterAt(starting, seconds(17), refused_).proposer, kNoNode);
+  EXPECT_EQ(ReadRosterAt(starting, seconds(18), refused_).proposer, NodeId(1));
+  RosterDiscovery unknown = Make();
+  EXPECT_EQ(ReadRosterAt(unknown, seconds(3), absl::NotFoundError("host")).proposer, NodeId(1));
+  RosterDiscovery local = Make("", /*is_local=*/true);
+  EXPECT_EQ(ReadRosterAt(local, seconds(3), refused_).proposer, NodeId(1));
 }
 
-TEST_F(MeetingDiscoveryTest, ABrokerThatHasReachedZooKeeperNeverStartsWithoutIt) {
-  MeetingDiscovery discovery = Make();
-  VisitAt(discovery, seconds(0), Roster{{ListedAs(2), ListedAs(1)}});
-  EXPECT_EQ(VisitAt(discovery, std::chrono::hours(1), refused_).proposer, kNoNode);
+TEST_F(RosterDiscoveryTest, ABrokerThatHasReachedZooKeeperNeverStartsWithoutIt) {
+  RosterDiscovery discovery = Make();
+  ReadRosterAt(discovery, seconds(0), Roster{{ListedAs(2), ListedAs(1)}});
+  EXPECT_EQ(ReadRosterAt(discovery, std::chrono::hours(1), refused_).proposer, kNoNode);
 }
 
-TEST_F(MeetingDiscoveryTest, AnotherProcessWithTheSameIdIsAwaitedAndThenAnError) {
-  MeetingDiscovery discovery = Make();
+TEST_F(RosterDiscoveryTest, AnotherProcessWithTheSameIdIsAwaitedAndThenAnError) {
+  RosterDiscovery discovery = Make();
   const Roster twice{{ListedAs(1)}, {Process(1, 99, "old"), self_}};
-  VisitAt(discovery, seconds(0), twice);
-  const Discovered waiting = VisitAt(discovery, seconds(19), twice);
+  ReadRosterAt(discovery, seconds(0), twice);
+  const Discovered waiting = ReadRosterAt(discovery, seconds(19), twice);
   EXPECT_THAT(waiting.listed, IsEmpty());
   EXPECT_THAT(waiting.refusal, IsOk());
-  EXPECT_THAT(VisitAt(discovery, seconds(20), twice).refusal, FailsWith(Errc::kInvalidConfig));
-  EXPECT_EQ(VisitAt(discovery, seconds(21), Roster{{ListedAs(1)}, {self_}}).proposer, NodeId(1));
+  EXPECT_THAT(ReadRosterAt(discovery, seconds(20), twice).refusal, FailsWith(Errc::kInvalidConfig));
+  EXPECT_EQ(ReadRosterAt(discovery, seconds(21), Roster{{ListedAs(1)}, {self_}}).proposer,
+            NodeId(1));
 }
 
-TEST_F(MeetingDiscoveryTest, ABlankBrokerDoesNotChooseBetweenTwoClusters) {
-  MeetingDiscovery discovery = Make();
+TEST_F(RosterDiscoveryTest, ABlankBrokerDoesNotChooseBetweenTwoClusters) {
+  RosterDiscovery discovery = Make();
   const Roster roster{{ListedAs(2), ListedAs(3), ListedAs(1)},
                       {Process(2, 200, "a"), Process(3, 300, "b"), self_}};
-  EXPECT_THAT(VisitAt(discovery, seconds(0), roster).listed, IsEmpty());
+  EXPECT_THAT(ReadRosterAt(discovery, seconds(0), roster).listed, IsEmpty());
   EXPECT_THAT(ConflictIn(roster, "a"), HasSubstr("broker 3 belongs to b, not to a"));
 }
 
-TEST_F(MeetingDiscoveryTest, BrokersOfKafkaAreAnotherClusterAndBlankOnesAreNot) {
+TEST_F(RosterDiscoveryTest, BrokersOfKafkaAreAnotherClusterAndBlankOnesAreNot) {
   Roster roster{{ListedAs(1), ListedAs(2)}, {self_, Process(2, 200, "a")}};
   EXPECT_EQ(ConflictIn(roster, "a"), "");
   roster.kafka_brokers = 1;

@@ -382,7 +382,7 @@ TEST_F(FormationTest, AnAddressThatIsAnotherNodesIsNotAVoter) {
   Collect(1);
   Settle(0);
   EXPECT_FALSE(nodes_[1].adopted.has_value());
-  EXPECT_THAT(nodes_[1].note, HasSubstr("is that of node.id 3"));
+  EXPECT_THAT(nodes_[1].note, HasSubstr("belongs to node.id 3"));
 }
 
 }  // namespace

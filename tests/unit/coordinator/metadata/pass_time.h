@@ -1,4 +1,4 @@
-// Time that passes for a coordinator, deadline by deadline.
+// Advances a test's clock, and calls the coordinator's Tick at each deadline on the way.
 #pragma once
 
 #include <algorithm>

@@ -19,7 +19,7 @@ class RequestPartsTest : public ClusterFixture {
     return request;
   }
 
-  // As the controller replies, after the request has travelled there.
+  // Encodes and decodes the request, and returns the controller's reply.
   absl::StatusOr<ControllerResult> Reply(const ControllerRequest& part) {
     ControllerTurn turn{image_,
                         live_,

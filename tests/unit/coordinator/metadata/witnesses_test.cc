@@ -1,5 +1,4 @@
-// Every partition with an even number of replicas has a witness, as long as there is a broker for
-// it.
+// Every partition with an even number of replicas gets a witness if a broker is eligible.
 #include "coordinator/metadata/witnesses.h"
 
 #include <map>
@@ -28,9 +27,9 @@ class WitnessesTest : public ClusterFixture {
     for (int node : nodes) move.replicas->push_back(NodeId(node));
     Apply(PlanMove(*image_, move));
   }
-  // Whether there was something to do.
-  bool Look() {
-    const std::string command = watch_.Look(*image_, live_, dead_);
+  // Plans witnesses and applies the command. Returns false if there was none.
+  bool AssignWitnesses() {
+    const std::string command = watch_.Plan(*image_, live_, dead_);
     if (command.empty()) return false;
     EXPECT_TRUE(Apply(command).outcome.ok());
     return true;
@@ -38,7 +37,7 @@ class WitnessesTest : public ClusterFixture {
   const PartitionImage& partition(const std::string& topic) const {
     return image_->FindTopic(topic)->partitions[0];
   }
-  // 0: none.
+  // Returns 0 if the partition has no witness.
   int WitnessOf(const std::string& topic) const {
     const std::optional<ReplicaImage>& witness = partition(topic).witness;
     return witness ? witness->node.value() : 0;
@@ -64,8 +63,8 @@ TEST_F(WitnessesTest, AnEvenNumberOfReplicasHasAWitnessOnAnotherBroker) {
   CreateOn("two", {1, 2});
   CreateOn("three", {1, 2, 3});
   CreateOn("four", {1, 2, 3, 4});
-  EXPECT_TRUE(Look());
-  EXPECT_FALSE(Look());
+  EXPECT_TRUE(AssignWitnesses());
+  EXPECT_FALSE(AssignWitnesses());
   EXPECT_EQ(WitnessOf("one"), 0);
   EXPECT_EQ(WitnessOf("three"), 0);
   EXPECT_EQ(WitnessOf("four"), 5);
@@ -75,34 +74,34 @@ TEST_F(WitnessesTest, AnEvenNumberOfReplicasHasAWitnessOnAnotherBroker) {
   EXPECT_EQ(partition("two").Find(NodeId(3), Incarnation(1003)), nullptr);
 }
 
-TEST_F(WitnessesTest, TwoBrokersHaveNoneUntilThereIsAThird) {
+TEST_F(WitnessesTest, TwoBrokersHaveNoWitnessUntilAThirdJoins) {
   Start(2);
   CreateOn("t", {1, 2});
-  EXPECT_FALSE(Look());
+  EXPECT_FALSE(AssignWitnesses());
   Register(NewBroker(3));
-  EXPECT_TRUE(Look());
+  EXPECT_TRUE(AssignWitnesses());
   EXPECT_EQ(WitnessOf("t"), 3);
 }
 
-TEST_F(WitnessesTest, AnOlderBrokerHoldsThemBack) {
+TEST_F(WitnessesTest, NoWitnessIsAssignedWhileABrokerIsTooOld) {
   Start(3);
   Register(BrokerOf(4));
   CreateOn("t", {1, 2});
-  EXPECT_FALSE(Look());
+  EXPECT_FALSE(AssignWitnesses());
   EXPECT_EQ(ClusterLevelOf(*image_), 1U);
   Register(NewBroker(4));
-  EXPECT_TRUE(Look());
+  EXPECT_TRUE(AssignWitnesses());
   EXPECT_EQ(ClusterLevelOf(*image_), 3U);
 }
 
-TEST_F(WitnessesTest, TheyAreSpreadEvenly) {
+TEST_F(WitnessesTest, WitnessesAreSpreadEvenly) {
   Start(4);
   Create({.name = "t", .num_partitions = 40, .replication_factor = 2});
-  EXPECT_TRUE(Look());
+  EXPECT_TRUE(AssignWitnesses());
   EXPECT_THAT(Load(), ElementsAre(10, 10, 10, 10));
 }
 
-TEST_F(WitnessesTest, AnotherRackThanTheReplicasIsBetter) {
+TEST_F(WitnessesTest, ARackWithoutReplicasIsPreferred) {
   Form();
   for (const auto& [node, rack] :
        std::map<int, std::string>{{1, "a"}, {2, "b"}, {3, "a"}, {4, "c"}}) {
@@ -111,92 +110,92 @@ TEST_F(WitnessesTest, AnotherRackThanTheReplicasIsBetter) {
     Register(broker);
   }
   CreateOn("t", {1, 2});
-  Look();
+  AssignWitnesses();
   EXPECT_EQ(WitnessOf("t"), 4);
 }
 
-TEST_F(WitnessesTest, OneThatIsAwayIsReplacedOnceItIsDead) {
+TEST_F(WitnessesTest, AnUnreachableWitnessIsReplacedOnlyOnceItIsDead) {
   Start(4);
   CreateOn("t", {1, 2});
-  Look();
+  AssignWitnesses();
   live_.erase(NodeId(3));
-  EXPECT_FALSE(Look());
+  EXPECT_FALSE(AssignWitnesses());
   dead_.insert(NodeId(3));
-  EXPECT_TRUE(Look());
+  EXPECT_TRUE(AssignWitnesses());
   EXPECT_EQ(WitnessOf("t"), 4);
 }
 
-TEST_F(WitnessesTest, ADrainedBrokerIsOneOnlyWhereNobodyElseCanBe) {
+TEST_F(WitnessesTest, ADrainedBrokerIsAWitnessOnlyAsALastResort) {
   Start(4);
   CreateOn("a", {1, 2});
   CreateOn("b", {3});
   CreateOn("c", {4});
-  Look();
+  AssignWitnesses();
   EXPECT_EQ(WitnessOf("a"), 3);
   Move("b", {1});  // Nothing is left on 3.
-  EXPECT_TRUE(Look());
+  EXPECT_TRUE(AssignWitnesses());
   EXPECT_EQ(WitnessOf("a"), 4);
   Move("c", {1});
-  EXPECT_FALSE(Look());
+  EXPECT_FALSE(AssignWitnesses());
   EXPECT_EQ(WitnessOf("a"), 4);
 }
 
-TEST_F(WitnessesTest, WithNobodyToTakeItADeadOneStays) {
+TEST_F(WitnessesTest, ADeadWitnessStaysIfNoBrokerCanReplaceIt) {
   Start(3);
   CreateOn("t", {1, 2});
-  Look();
+  AssignWitnesses();
   live_.erase(NodeId(3));
   dead_.insert(NodeId(3));
-  EXPECT_FALSE(Look());
+  EXPECT_FALSE(AssignWitnesses());
   EXPECT_EQ(WitnessOf("t"), 3);
 }
 
-TEST_F(WitnessesTest, OneThatIsUnregisteredIsReplaced) {
+TEST_F(WitnessesTest, AnUnregisteredWitnessIsReplaced) {
   Start(4);
   CreateOn("t", {1, 2});
-  Look();
+  AssignWitnesses();
   Apply(PlanUnregisterBroker(*image_, live_, NodeId(3)));
   live_.erase(NodeId(3));
-  EXPECT_TRUE(Look());
+  EXPECT_TRUE(AssignWitnesses());
   EXPECT_EQ(WitnessOf("t"), 4);
 }
 
-TEST_F(WitnessesTest, OneThatHasLostItsDiskStaysAsANewOne) {
+TEST_F(WitnessesTest, AWitnessThatLostItsDiskStaysWithANewIncarnation) {
   Start(3);
   CreateOn("t", {1, 2});
-  Look();
+  AssignWitnesses();
   BrokerImage wiped = NewBroker(3);
   wiped.incarnation = Incarnation(7);
   live_.erase(NodeId(3));
   Register(wiped);
-  EXPECT_FALSE(Look());
+  EXPECT_FALSE(AssignWitnesses());
   EXPECT_EQ(partition("t").witness, (ReplicaImage{NodeId(3), Incarnation(7)}));
   EXPECT_EQ(partition("t").wish, image_->applied_index());
   EXPECT_THAT(partition("t").target, IsEmpty());
 }
 
-TEST_F(WitnessesTest, AMoveToItsBrokerTakesItAway) {
+TEST_F(WitnessesTest, AReassignmentToItsBrokerRemovesTheWitness) {
   Start(3);
   CreateOn("t", {1, 2});
-  Look();
+  AssignWitnesses();
   Move("t", {1, 3});
   EXPECT_EQ(WitnessOf("t"), 0);
-  EXPECT_FALSE(Look());  // Broker 2 is still a replica.
+  EXPECT_FALSE(AssignWitnesses());  // Broker 2 is still a replica.
   Arrive();
-  EXPECT_TRUE(Look());
+  EXPECT_TRUE(AssignWitnesses());
   EXPECT_EQ(WitnessOf("t"), 2);
 }
 
-TEST_F(WitnessesTest, AThirdReplicaNeedsNone) {
+TEST_F(WitnessesTest, ThreeReplicasNeedNoWitness) {
   Start(4);
   CreateOn("t", {1, 2});
-  Look();
+  AssignWitnesses();
   Move("t", {1, 2, 4});
   EXPECT_EQ(WitnessOf("t"), 0);
   Arrive();
-  EXPECT_FALSE(Look());
+  EXPECT_FALSE(AssignWitnesses());
   Move("t", {1, 2});
-  EXPECT_TRUE(Look());
+  EXPECT_TRUE(AssignWitnesses());
   EXPECT_EQ(WitnessOf("t"), 3);
   EXPECT_THAT(partition("t").target, testing::SizeIs(2));
   Arrive();
@@ -204,19 +203,19 @@ TEST_F(WitnessesTest, AThirdReplicaNeedsNone) {
   EXPECT_EQ(WitnessOf("t"), 3);
 }
 
-TEST_F(WitnessesTest, ManyAreChosenByAndBy) {
+TEST_F(WitnessesTest, ManyWitnessesAreAssignedInSeveralCommands) {
   Start(3);
   Create({.name = "t", .num_partitions = 2500, .replication_factor = 2});
   size_t commands = 0;
-  while (Look()) ++commands;
+  while (AssignWitnesses()) ++commands;
   EXPECT_EQ(commands, 3U);
   ForEachPartition([](const PartitionImage& partition) { EXPECT_TRUE(partition.witness); });
 }
 
-TEST_F(WitnessesTest, SnapshotsHaveThem) {
+TEST_F(WitnessesTest, SnapshotsIncludeWitnesses) {
   Start(3);
   CreateOn("t", {1, 2});
-  Look();
+  AssignWitnesses();
   const auto copy = MetadataImage::DecodeSnapshot(image_->EncodeSnapshot());
   ASSERT_TRUE(copy.ok()) << copy.status();
   EXPECT_EQ((*copy)->FindTopic("t")->partitions[0], partition("t"));

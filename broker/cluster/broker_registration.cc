@@ -1,0 +1,79 @@
+#include "broker/cluster/broker_registration.h"
+
+#include <utility>
+
+#include "common/logging.h"
+#include "common/status.h"
+#include "coordinator/metadata/cluster_level.h"
+
+namespace garam {
+namespace {
+
+constexpr Duration kRegistrationTimeout = Millis(2000);
+
+}  // namespace
+
+BrokerImage RegistrationOf(const BrokerConfig& config, Incarnation incarnation) {
+  BrokerImage broker;
+  broker.node = config.node_id;
+  broker.incarnation = incarnation;
+  for (const Listener& listener : config.advertised_listeners) {
+    broker.endpoints.push_back({listener.name, listener.address.host, listener.address.port});
+  }
+  broker.rack = config.rack;
+  broker.control_address = config.control_address.ToString();
+  broker.format_max = kClusterLevelMax;
+  broker.controller_only = config.controller_only;
+  return broker;
+}
+
+void BrokerRegistration::Register() {
+  MaybeBecomeReady();
+  if (registering_ || stopping_) return;
+  registering_ = true;
+  options_.controller.Call(
+      RegisterBroker{options_.formation.identity().cluster_id, options_.self},
+      options_.clock.Mono() + kRegistrationTimeout,
+      [this](const absl::StatusOr<ControllerResult>& reply) { OnReply(reply.status()); });
+}
+
+void BrokerRegistration::OnReply(const absl::Status& status) {
+  registering_ = false;
+  caught_up_once_ = caught_up_once_ || status.ok();
+  if (status.ok() || stopping_) return MaybeBecomeReady();
+  const Errc errc = ErrcOf(status);
+  if (errc != Errc::kTimedOut && errc != Errc::kShuttingDown) return options_.on_fatal(status);
+  LogInfo("waiting for a controller to register with");
+  options_.nodes.AskAround();  // The controller may have changed.
+  Register();
+}
+
+void BrokerRegistration::WarnIfUnregistered(const MetadataImage& image) {
+  const bool registered = image.FindNode(options_.self.node) != nullptr;
+  if (std::exchange(was_registered_, registered) && !registered) {
+    LogWarn("this broker has been unregistered: it serves no clients until it is restarted");
+  }
+}
+
+void BrokerRegistration::MaybeBecomeReady() {
+  if (ready_ || stopping_) return;
+  const std::shared_ptr<const MetadataImage> image = options_.image();
+  const BrokerImage* const registered = image->FindNode(options_.self.node);
+  if (registered == nullptr || *registered != options_.self) return;
+  if (lone_check_ != LoneCheck::kPassed && options_.formation.HasOnlyRunAlone(*image)) {
+    return StartLoneCheck();
+  }
+  ready_ = true;
+  options_.on_ready();
+}
+
+void BrokerRegistration::StartLoneCheck() {
+  if (std::exchange(lone_check_, LoneCheck::kRunning) == LoneCheck::kRunning) return;
+  options_.formation.CheckLoneStart([this](const absl::Status& outcome) {
+    if (!outcome.ok()) return options_.on_fatal(outcome);
+    lone_check_ = LoneCheck::kPassed;
+    MaybeBecomeReady();
+  });
+}
+
+}  // namespace garam

@@ -1,0 +1,138 @@
+#include "broker/cluster/leader_tracker.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "broker/cluster/metadata_group.h"
+#include "common/logging.h"
+
+namespace garam {
+namespace {
+
+// Changes are collected for this long, so that equal ones share a log line.
+constexpr Duration kChangeLogDelay = Millis(100);
+
+const MetricFamily kOfflineDirectories{
+    MetricKind::kGauge,
+    {"kafka_log_logmanager_offlinelogdirectorycount", "directories",
+     "1 while any replica on this broker cannot write to the data directory",
+     "sum(kafka_log_logmanager_offlinelogdirectorycount) > 0"}};
+const MetricFamily kFailedReplicas{MetricKind::kGauge,
+                                   {"kafka_server_replicamanager_offlinereplicacount", "replicas",
+                                    "Replicas on this broker that cannot write, for example "
+                                    "because the disk is full or has failed",
+                                    "sum(kafka_server_replicamanager_offlinereplicacount) > 0"}};
+
+std::string WhyElected(const LeaderHistory::Changes& changes, NodeId self) {
+  if (changes.elected == "start") return "this broker is the leader";
+  const std::string became = "this broker became the leader, because ";
+  if (changes.elected == "unclean") {
+    return became + "an unclean election was allowed; records may be lost";
+  }
+  if (changes.previous_leader == self) return became + "it has a majority again";
+  return absl::StrCat(became, "broker ", changes.previous_leader.value(),
+                      changes.elected == "transfer" ? " transferred leadership" : " was lost");
+}
+
+}  // namespace
+
+LeaderTracker::LeaderTracker(Options options)
+    : options_(std::move(options)),
+      history_(options_.self),
+      flush_alarm_(options_.executor, [this] { FlushLog(); }) {}
+
+void LeaderTracker::Announce(const LeaderState& state) {
+  const std::shared_ptr<const MetadataImage> image = options_.image();
+  const GroupPlace* const place = image->FindGroup(state.group);
+  if (place != nullptr || state.group == kMetadataGroup) {
+    const LeaderHistory::Changes changes =
+        history_.Record(state, place == nullptr ? MetadataGroup::kTopicName : place->topic->name,
+                        options_.leaders.Get(state.group).isr, options_.clock.Mono());
+    if (place != nullptr) LogChanges(*place, changes);
+  }
+  // A leader that lost its majority steps down within its term.
+  if (state.leader != options_.self)
+    options_.leaders.Resign(options_.self, state.group, state.term);
+  if (!options_.leaders.Merge(state) || state.leader != options_.self) return;
+  options_.executor.Post([this, state] { options_.nodes.Push(state); });
+}
+
+void LeaderTracker::Forget(RaftGroupId group) {
+  options_.leaders.Forget(group);
+  history_.Forget(group);
+}
+
+LeaderState LeaderTracker::StateOf(RaftGroupId group) const {
+  LeaderState known = options_.leaders.Get(group);
+  if (!options_.nodes.IsThere(known.leader)) known.leader = kNoNode;
+  return known;
+}
+
+void LeaderTracker::CollectMetrics(MetricSink& sink) {
+  const std::shared_ptr<const MetadataImage> image = options_.image();
+  const auto exists = [&image](const std::string& topic) {
+    return topic == MetadataGroup::kTopicName || image->FindTopic(topic) != nullptr;
+  };
+  history_.CollectMetrics(exists, sink);
+  options_.nodes.CollectMetrics(sink);
+  const size_t failed = options_.leaders.FailedOf(options_.self).size();
+  sink.Add(kFailedReplicas, failed);
+  sink.Add(kOfflineDirectories, failed > 0);
+}
+
+void LeaderTracker::LogChanges(const GroupPlace& place, const LeaderHistory::Changes& changes) {
+  if (!changes.elected.empty()) LogChange(place, WhyElected(changes, options_.self));
+  for (const NodeId node : changes.left_isr) {
+    const PartitionImage& partition = place.image();
+    const bool stays = std::ranges::count(partition.destination(), node, &ReplicaImage::node) > 0;
+    const char* const why = !stays ? "the partition was reassigned"
+                            : !options_.nodes.IsThere(node)
+                                ? "it is unreachable"
+                                : "it is behind, stopping or cannot write";
+    LogChange(place, absl::StrCat("broker ", node.value(), " left the ISR, because ", why));
+  }
+  for (const NodeId node : changes.joined_isr) {
+    LogChange(place, absl::StrCat("broker ", node.value(), " caught up and joined the ISR"));
+  }
+}
+
+void LeaderTracker::LogChange(const GroupPlace& place, std::string change) {
+  if (!LogEnabled(LogLevel::kInfo)) return;
+  if (!changes_.Add(std::move(change), absl::StrCat(place.topic->name, "-", place.partition)))
+    return;
+  options_.executor.Post(
+      [this] { flush_alarm_.ArmNoLaterThan(options_.clock.Mono() + kChangeLogDelay); });
+}
+
+void LeaderTracker::FlushLog() {
+  for (const std::string& line : changes_.TakeLines()) LogInfo("{}", line);
+}
+
+void LeaderTracker::LogOutages() {
+  const std::shared_ptr<const MetadataImage> image = options_.image();
+  const std::set<NodeId> live = options_.nodes.live();
+  const auto is_live = [&live](const auto& member) { return live.contains(member.node); };
+  // Only the first live replica reports an outage of its partition.
+  const auto reports_here = [&](RaftGroupId group) {
+    const GroupPlace* const place = image->FindGroup(group);
+    if (place == nullptr) return group == kMetadataGroup && *live.begin() == options_.self;
+    const auto first = std::ranges::find_if(place->image().replicas, is_live);
+    return first != place->image().replicas.end() && first->node == options_.self;
+  };
+  for (const RaftGroupId group : history_.CountOutages(options_.clock.Mono(), reports_here)) {
+    const GroupPlace* const place = image->FindGroup(group);
+    if (place == nullptr) continue;
+    const std::vector<ReplicaImage>& replicas = place->image().replicas;
+    LogChange(*place, absl::StrCat("no leader, with ", std::ranges::count_if(replicas, is_live),
+                                   " of ", replicas.size(), " replicas reachable"));
+  }
+  const auto reachable = static_cast<size_t>(std::ranges::count_if(image->voters(), is_live));
+  const bool majority = 2 * reachable > image->voters().size();
+  if (std::exchange(has_majority_, majority) == majority) return;
+  if (majority) return LogInfo("a majority of the metadata voters is reachable again");
+  LogWarn("only {} of {} metadata voters are reachable: without a majority there is no controller",
+          reachable, image->voters().size());
+}
+
+}  // namespace garam

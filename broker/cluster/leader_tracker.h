@@ -1,0 +1,62 @@
+// Tracks the leaders and ISRs that local replicas report. It records each change in the leader
+// table, pushes it to the other brokers if this broker is the leader, counts it for metrics, and
+// logs it.
+//
+// Threads:   any, except where marked "executor 0".
+// Ownership: the objects that Options refers to outlive it.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "broker/cluster/change_log.h"
+#include "broker/cluster/leader_history.h"
+#include "broker/cluster/leader_table.h"
+#include "broker/cluster/node_manager.h"
+#include "common/alarm.h"
+#include "common/metrics.h"
+#include "coordinator/metadata/metadata_image.h"
+
+namespace garam {
+
+class LeaderTracker {
+ public:
+  struct Options {
+    Executor& executor;  // Executor 0.
+    const Clock& clock;
+    NodeId self;
+    LeaderTable& leaders;
+    NodeManager& nodes;
+    std::function<std::shared_ptr<const MetadataImage>()> image;  // Any thread.
+  };
+
+  explicit LeaderTracker(Options options);
+
+  // Records the leader and ISR that a local replica has learned for its group.
+  void Announce(const LeaderState& state);
+  // The group's replica has been removed from this broker.
+  void Forget(RaftGroupId group);
+  // The group's entry in the leader table, but with kNoNode for a leader that is probably down.
+  LeaderState StateOf(RaftGroupId group) const;
+  // Includes the metrics of NodeManager.
+  void CollectMetrics(MetricSink& sink);
+
+  // Counts and logs partitions without a leader, and logs when the majority of the metadata voters
+  // is lost or regained. Call it about once a second, on executor 0.
+  void LogOutages();
+  // Logs the changes that are still being collected. Executor 0.
+  void FlushLog();
+
+ private:
+  void LogChanges(const GroupPlace& place, const LeaderHistory::Changes& changes);
+  void LogChange(const GroupPlace& place, std::string change);
+
+  const Options options_;
+  LeaderHistory history_;
+  ChangeLog changes_;
+  Alarm flush_alarm_;         // Executor 0.
+  bool has_majority_ = true;  // As last logged. Executor 0.
+};
+
+}  // namespace garam
