@@ -1,10 +1,11 @@
-// How long a peer may be silent before it is suspected: `suspect_after`, while its heartbeats
-// come in time. Where some have lately come late, as from a busy machine or to one, the same number
-// of heartbeats takes longer; 1.2 s at most. A peer that was away for longer than that was not
-// busy but stopped, or cut off, and is given no more time for it.
+// How long a peer may be silent before it is suspected. While its heartbeats arrive on time, the
+// timeout is `suspect_after`, which equals some number of heartbeat intervals. If recent heartbeats
+// arrived late, as on a busy machine, the timeout is that number times the longest recent gap, up
+// to 1.2 s. A longer gap is ignored: the peer was stopped or disconnected, not busy.
 //
-// A process that dies closes its streams: only one that is stopped, or cut off, is noticed by its
-// silence, and an election for nothing costs more than some tenths of a second there.
+// A longer timeout does not delay the detection of a crash, because a dead process closes its
+// connections. It only delays the detection of a stopped or disconnected peer by some tenths of a
+// second, which costs less than a needless election.
 #pragma once
 
 #include "common/clock.h"
@@ -16,18 +17,18 @@ class AdaptiveTimeout {
  public:
   explicit AdaptiveTimeout(const Timing& timing) : timing_(timing) {}
 
-  // `gap` lay between two heartbeats of the peer, the second of which has just come.
-  void Note(Duration gap, MonoTime now);
+  // Records the time between the peer's previous heartbeat and the one that arrived at `now`.
+  void RecordGap(Duration gap, MonoTime now);
   Duration silence_max() const;
 
  private:
-  Duration most() const;
+  Duration upper_limit() const;
 
   const Timing timing_;
-  // The longest gaps of this stretch of time and of the one before it.
-  MonoTime stretch_began_{};
+  // The longest gap in the current window and in the previous one.
+  MonoTime window_start_{};
   Duration longest_{};
-  Duration longest_before_{};
+  Duration previous_longest_{};
 };
 
 }  // namespace garam::raft

@@ -16,7 +16,7 @@ constexpr size_t kMemberBytes = 4 + 8 + 1;
 constexpr size_t kSeatBytes = 4 + 8 + 4;
 
 absl::Status Incomplete() {
-  return MakeError(Errc::kCorruptRecord, "raft configuration does not add up");
+  return MakeError(Errc::kCorruptRecord, "the Raft configuration is malformed");
 }
 
 bool Holds(const std::vector<Member>& members, NodeId node) {
@@ -248,12 +248,12 @@ std::string Configuration::Encode() const {
 }
 
 absl::StatusOr<Configuration> Configuration::Decode(std::string_view encoded) {
-  if (encoded.empty()) return MakeError(Errc::kCorruptRecord, "empty raft configuration");
+  if (encoded.empty()) return MakeError(Errc::kCorruptRecord, "the Raft configuration is empty");
   const auto format = static_cast<uint8_t>(encoded[0]);
   if (format != kFormat && format != kFormatWithWitness) {
     return MakeError(Errc::kUnsupportedVersion,
-                     absl::StrCat("raft configuration of format ", int{format},
-                                  ", this release reads up to ", int{kFormatWithWitness}));
+                     absl::StrCat("the Raft configuration has format ", int{format},
+                                  "; this release reads formats up to ", int{kFormatWithWitness}));
   }
   encoded.remove_prefix(1);
   Configuration configuration;

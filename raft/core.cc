@@ -3,10 +3,10 @@
 #include "raft/core.h"
 
 #include <algorithm>
-#include <cassert>
 #include <utility>
 #include <variant>
 
+#include "common/check.h"
 #include "common/mutation.h"
 #include "common/status.h"
 
@@ -80,6 +80,9 @@ bool Core::has_ready() const {
 }
 
 Ready Core::TakeReady() {
+  GARAM_CHECK(commit_told_ <= commit_ && commit_ <= last_index(),
+              "commit index {}, reported {}, last index {}", commit_.value(), commit_told_.value(),
+              last_index().value());
   Ready ready;
   ready.seq = ++last_seq_;
   if (hard_state_pending_) {
@@ -212,6 +215,10 @@ void Core::Send(NodeId to, Message message) {
 
 void Core::SetHardState(HardState state) {
   if (state == hard_state_) return;
+  // The term never decreases, and a replica votes once per term.
+  GARAM_CHECK(state.term > term() || (state.term == term() && voted_for() == kNoNode),
+              "term {} with a vote for {} would become term {} with a vote for {}", term().value(),
+              voted_for().value(), state.term.value(), state.voted_for.value());
   hard_state_ = state;
   if (Mutated(Mutation::kVoteNotStored)) return;
   ++hard_state_version_;
@@ -220,7 +227,8 @@ void Core::SetHardState(HardState state) {
 
 void Core::MoveCommit(LogIndex to, MonoTime now) {
   if (to <= commit_) return;
-  assert(to <= last_index());
+  GARAM_CHECK(to <= last_index(), "commit index {}, last index {}", to.value(),
+              last_index().value());
   while (!uncommitted_.empty() && uncommitted_.front().first <= to) {
     uncommitted_bytes_ -= uncommitted_.front().second;
     uncommitted_.pop_front();
@@ -237,6 +245,8 @@ void Core::MoveCommit(LogIndex to, MonoTime now) {
 }
 
 void Core::AppendToLog(LogEntry entry) {
+  GARAM_CHECK(is_leader() ? entry.term == term() : entry.term <= term(),
+              "entry of term {} in term {}", entry.term.value(), term().value());
   if (entry.kind == EntryKind::kConfiguration) {
     // In force from the moment it is in the log (thesis 4.1). Callers checked that it decodes.
     absl::StatusOr<Configuration> decoded = Configuration::Decode(entry.bytes.view());
@@ -253,7 +263,9 @@ void Core::CountUncommitted(size_t bytes) {
 }
 
 void Core::TruncateLog(LogIndex from) {
-  assert(from > commit_);
+  // Committed entries are never truncated, and a leader only appends.
+  GARAM_CHECK(from > commit_ && !is_leader(), "truncation from {}, commit index {}", from.value(),
+              commit_.value());
   log_.TruncateFrom(from);
   while (configurations_.size() > 1 && configurations_.back().index >= from) {
     configurations_.pop_back();  // Pitfall 12.

@@ -1,9 +1,11 @@
 // How a core comes to lead, and how it lets another: Raft thesis 3.4, 9.6 (pre-vote), 3.10
 // (transfer), and staggered candidates (docs/design/replication.md#elections).
 #include <algorithm>
+#include <limits>
 #include <tuple>
 #include <utility>
 
+#include "common/check.h"
 #include "common/mutation.h"
 #include "common/status.h"
 #include "common/unclean_election.h"
@@ -15,6 +17,9 @@ namespace {
 
 // Of processes that run for longer than this none is the younger one.
 constexpr Duration kGrownUp = std::chrono::minutes(1);
+
+// No election can follow this term. Only an invalid message brings a replica there.
+constexpr Term kLastTerm{std::numeric_limits<Term::rep>::max()};
 
 }  // namespace
 
@@ -156,7 +161,7 @@ void Core::StartElection(Round round, MonoTime now) {
   doubtful_.clear();
   ballot_ = {};
   last_resort_ = round == Round::kLastResort;
-  if (!MayStand() || !QuorumAmong(NodeState::kSuspect)) {
+  if (!MayStand() || !QuorumAmong(NodeState::kSuspect) || term() == kLastTerm) {
     role_ = Role::kFollower;
     return ArmElection(timing.election, timing.election_jitter, now);
   }
@@ -240,6 +245,7 @@ bool Core::EverybodyIn(const std::set<NodeId>& nodes) const {
 }
 
 void Core::BecomeLeader(MonoTime now) {
+  GARAM_CHECK(role_ == Role::kCandidate && voted_for() == self(), "term {}", term().value());
   role_ = Role::kLeader;
   leader_ = self();
   options_.in_doubt = false;  // Elected by all: what is lost is lost, this log is the group's.
@@ -268,12 +274,13 @@ void Core::Campaign(MonoTime now) {
 }
 
 absl::Status Core::Transfer(NodeId target, MonoTime now) {
-  if (!is_leader()) return MakeError(Errc::kNotLeader, "only the leader can hand over");
+  if (!is_leader())
+    return MakeError(Errc::kNotLeader, "only the leader can transfer the leadership");
   if (target == self()) return absl::OkStatus();
   if (target == kNoNode) target = BestSuccessor(now);
   const std::optional<Member> member = configuration().Find(target);
   if (!member || !configuration().MayStand(target, member->incarnation)) {
-    return MakeError(Errc::kInvalidRequest, "no voter to hand the leadership to");
+    return MakeError(Errc::kInvalidRequest, "no voter can take over the leadership");
   }
   transferee_ = target;
   timeout_now_sent_ = false;

@@ -1,8 +1,8 @@
 // What a follower does with appends: Raft thesis 3.5, with acknowledgements by stage.
 #include <algorithm>
-#include <cassert>
 #include <utility>
 
+#include "common/check.h"
 #include "common/mutation.h"
 #include "raft/core.h"
 
@@ -145,7 +145,11 @@ bool Core::NeedsInstall(LogIndex last, Term last_term) const {
 }
 
 void Core::Install(InitialState state, MonoTime now) {
-  assert(NeedsInstall(state.last_index, state.terms.TermAt(state.last_index)));
+  // Pitfall 15. The replica may have begun a pre-vote since its owner called NeedsInstall.
+  GARAM_CHECK(!is_leader() && state.last_index > commit_ &&
+                  log_.TermAt(state.last_index) != state.terms.TermAt(state.last_index),
+              "the copy ends at {}; commit index {}, last index {}", state.last_index.value(),
+              commit_.value(), last_index().value());
   log_ = RaftLog(state.first_index, state.last_index, std::move(state.terms));
   if (!state.configurations.empty()) {
     const bool newer = state.configurations.back().index > configurations_.back().index;

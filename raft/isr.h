@@ -40,7 +40,6 @@ class IsrTracker {
   // The no-op of this leadership is committed: from now on lag is judged.
   void Confirm(MonoTime now);
   void SetReplicas(const std::vector<NodeId>& replicas, MonoTime now);
-  void SetLagMax(Duration lag_max) { lag_max_ = lag_max; }
 
   // The leader appended: its log ends at `last`.
   void OnLeaderEnd(LogIndex last, MonoTime now);

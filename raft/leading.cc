@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/check.h"
 #include "common/mutation.h"
 #include "common/status.h"
 #include "raft/core.h"
@@ -19,20 +20,21 @@ constexpr size_t kEntryOverhead = 64;
 absl::StatusOr<LogIndex> Core::Propose(Term expected_term, std::vector<LogEntry> entries,
                                        MonoTime now) {
   if (!is_leader() || expected_term != term()) {
-    return MakeError(Errc::kNotLeader, absl::StrCat("does not lead term ", expected_term.value()));
+    return MakeError(Errc::kNotLeader, absl::StrCat("this replica is not the leader in epoch ",
+                                                    expected_term.value()));
   }
-  if (transferring()) return MakeError(Errc::kNotLeader, "leadership is being handed over");
-  if (entries.empty()) return MakeError(Errc::kInvalidRequest, "nothing proposed");
+  if (transferring()) return MakeError(Errc::kNotLeader, "the leadership is being transferred");
+  if (entries.empty()) return MakeError(Errc::kInvalidRequest, "the proposal has no entries");
   const size_t bytes = PayloadBytes(entries);
   if (uncommitted_bytes_ > 0 && uncommitted_bytes_ + bytes > options_.uncommitted_bytes_max) {
-    return MakeError(Errc::kThrottled, "too much waits for a quorum");
+    return MakeError(Errc::kThrottled, "too many uncommitted bytes are waiting for a quorum");
   }
   bool new_members = false;
   for (const LogEntry& entry : entries) {
     if (entry.bytes.size() > kEntryBytesMax) {
       return MakeError(Errc::kRecordTooLarge,
-                       absl::StrCat("an entry of ", entry.bytes.size(), " bytes; replicas take ",
-                                    kEntryBytesMax));
+                       absl::StrCat("an entry of ", entry.bytes.size(),
+                                    " bytes exceeds the replication limit of ", kEntryBytesMax));
     }
     if (entry.kind != EntryKind::kConfiguration) continue;
     // Pitfall 11: one at a time, and none before our own term has committed something.
@@ -116,6 +118,10 @@ void Core::SendEntries(NodeId node, Progress& peer, std::vector<LogEntry> entrie
   }
   const LogIndex last = prev + static_cast<int64_t>(entries.size());
   if (!entries.empty()) {
+    GARAM_CHECK(entries.front().index == peer.next && last <= last_index(),
+                "sending entries {} to {}; next index {}, last index {}",
+                entries.front().index.value(), last.value(), peer.next.value(),
+                last_index().value());
     const size_t bytes = PayloadBytes(entries) + entries.size() * kEntryOverhead;
     peer.inflight.push_back({last, bytes});
     peer.inflight_bytes += bytes;
@@ -223,7 +229,7 @@ void Core::LeaveBehind(Progress& peer, MonoTime now) {
 }
 
 absl::StatusOr<uint64_t> Core::AskStillLeader(MonoTime now) {
-  if (!confirmed()) return MakeError(Errc::kNotLeader, "does not lead, or not for sure yet");
+  if (!confirmed()) return MakeError(Errc::kNotLeader, "this replica is not the confirmed leader");
   const uint64_t round = ++last_round_;
   for (auto& [node, peer] : progress_) {
     if (StateOf(node) != NodeState::kDown) SendEmpty(node, peer, now);

@@ -21,7 +21,7 @@ void Liveness::HeartbeatReceived(NodeId node, StartId start_id, uint32_t unheard
   if (found == peers_.end()) return;
   Peer& peer = found->second;
   if (peer.start_id == start_id) {
-    if (peer.beat_at) peer.patience.Note(now - *peer.beat_at, now);
+    if (peer.beat_at) peer.timeout.RecordGap(now - *peer.beat_at, now);
     peer.beat_at = now;
   }
   Heard(node, peer, start_id, now);
@@ -78,7 +78,7 @@ void Liveness::Heard(NodeId node, Peer& peer, StartId start_id, MonoTime now) {
     peer.beat_at.reset();
   }
   peer.start_id = start_id;
-  peer.silence_at = now + peer.patience.silence_max();
+  peer.silence_at = now + peer.timeout.silence_max();
   peer.pause_credited = false;
   peer.probing = false;
   peer.probe_at.reset();
@@ -179,14 +179,6 @@ NodeState Liveness::StateOf(NodeId node) const {
 std::optional<StartId> Liveness::StartIdOf(NodeId node) const {
   auto found = peers_.find(node);
   return found == peers_.end() ? std::nullopt : found->second.start_id;
-}
-
-std::vector<NodeId> Liveness::Up() const {
-  std::vector<NodeId> up;
-  for (const auto& [node, peer] : peers_) {
-    if (peer.state == NodeState::kUp) up.push_back(node);
-  }
-  return up;
 }
 
 }  // namespace garam::raft

@@ -1,9 +1,8 @@
 // Whether the other nodes are alive, as seen from this one: one small machine for each pair.
 //
 //   up       heartbeats come, or a handshake succeeded.
-//   suspect  silent for longer than `AdaptiveTimeout` allows, but something may still be open: the
-//   normal
-//            election timeouts run.
+//   suspect  silent for longer than `AdaptiveTimeout` allows, but a stream may still be open: the
+//            normal election timeouts run.
 //   down     all streams of the pair are closed AND a handshake made after that was refused or not
 //            answered within `handshake_wait`. Never on one reset alone.
 // A new start id is a restart, whatever the state was. An old process's messages may arrive after
@@ -81,18 +80,17 @@ class Liveness {
   // kDown for a node that was never added.
   NodeState StateOf(NodeId node) const;
   std::optional<StartId> StartIdOf(NodeId node) const;
-  std::vector<NodeId> Up() const;
 
  private:
   struct Peer {
-    explicit Peer(const Timing& timing) : patience(timing) {}
+    explicit Peer(const Timing& timing) : timeout(timing) {}
 
     NodeState state = NodeState::kSuspect;
     std::optional<StartId> start_id;
     MonoTime known_since{};                    // The start id.
     std::optional<StartId> previous_start_id;  // Its last words may still come in.
     std::set<uint64_t> streams;
-    AdaptiveTimeout patience;
+    AdaptiveTimeout timeout;
     std::optional<MonoTime> beat_at;     // Its last heartbeat came; of this process.
     std::optional<MonoTime> silence_at;  // Becomes suspect then.
     bool pause_credited = false;         // Since it was last heard.

@@ -1,4 +1,5 @@
 #include "raft/log_tail.h"
+#include "common/check.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,6 +7,7 @@
 namespace garam::raft {
 
 void LogTail::Append(LogEntry entry) {
+  GARAM_CHECK(entry.index == last() + 1, "entry {} after {}", entry.index.value(), last().value());
   const size_t position = std::exchange(end_, end_ + entry.bytes.size());
   entries_.push_back({std::move(entry), position});
 }
@@ -30,6 +32,8 @@ void LogTail::DropThrough(LogIndex limit) {
 }
 
 std::vector<LogEntry> LogTail::Copy(LogIndex from, size_t bytes_max) const {
+  GARAM_CHECK(Has(from), "entry {} is outside [{}, {}]", from.value(), first_.value(),
+              last().value());
   std::vector<LogEntry> entries;
   size_t bytes = 0;
   for (LogIndex index = from; index <= last(); ++index) {

@@ -1,4 +1,5 @@
 #include "raft/raft_log.h"
+#include "common/check.h"
 #include "common/mutation.h"
 
 #include <algorithm>
@@ -30,6 +31,8 @@ LogIndex RaftLog::LastAtOrBelow(LogIndex index, Term term) const {
 }
 
 void RaftLog::Append(LogEntry entry) {
+  GARAM_CHECK(entry.index == last_index_ + 1, "entry {} after {}", entry.index.value(),
+              last_index_.value());
   last_index_ = entry.index;
   terms_.Append(entry.term, entry.index, Offset(0));
   tail_.Append(entry);
@@ -56,6 +59,8 @@ void RaftLog::TruncateFrom(LogIndex from) {
 
 void RaftLog::DropPrefix(LogIndex first_index) {
   if (first_index <= first_index_) return;
+  GARAM_CHECK(first_index <= last_index_ + 1, "first index {}, last index {}", first_index.value(),
+              last_index_.value());
   first_index_ = first_index;
   terms_.DropBefore(first_index);
   tail_.Trim(0, first_index - 1);
@@ -80,6 +85,8 @@ bool RaftLog::OnWritten(uint64_t seq) {
   for (; written_count_ < writes_.size() && writes_[written_count_].seq <= seq; ++written_count_) {
     written_index_ = std::max(written_index_, writes_[written_count_].end);
   }
+  GARAM_CHECK(written_index_ <= last_index_, "written index {}, last index {}",
+              written_index_.value(), last_index_.value());
   return written_index_ != before;
 }
 
@@ -91,6 +98,8 @@ bool RaftLog::OnDurable(uint64_t seq) {
     writes_.pop_front();
     --written_count_;
   }
+  GARAM_CHECK(durable_index_ <= written_index_, "durable index {}, written index {}",
+              durable_index_.value(), written_index_.value());
   return durable_index_ != before;
 }
 

@@ -1,5 +1,5 @@
-// What a core does where its group has a witness (raft/witness.h): asks for its vote, and keeps the
-// replication set to those who are there.
+// The parts of Core for a group with a witness (raft/witness.h): requesting the witness's vote, and
+// keeping unavailable replicas out of the replication set.
 #include <algorithm>
 #include <utility>
 
@@ -10,12 +10,13 @@ namespace garam::raft {
 
 // --- Elections ---
 
-// Asked once in a round, and only where its vote decides: what it says depends on who else votes.
+// Requests the witnesses' votes at most once per election round, and only if they decide it. The
+// request lists the other voters, because a witness's decision depends on them.
 void Core::AskWitnesses() {
   const Configuration& members = configuration();
-  const bool standing = role_ == Role::kPreCandidate || role_ == Role::kCandidate;
-  if (!members.has_witness() || !standing || !ballot_.asked_with.empty()) return;
-  if (!votes_.contains(self())) return;  // In doubt.
+  const bool campaigning = role_ == Role::kPreCandidate || role_ == Role::kCandidate;
+  if (!members.has_witness() || !campaigning || !ballot_.asked_with.empty()) return;
+  if (!votes_.contains(self())) return;  // A candidate in doubt has not voted for itself.
   const bool decided = !last_resort_ && members.Count(votes_, {}) == VoteResult::kWon;
   const bool decides = members.Count(votes_, {}, {WitnessNodes(), {}}) == VoteResult::kWon;
   if (decided || !decides || (last_resort_ && !EverybodyIn(votes_))) return;
@@ -24,12 +25,13 @@ void Core::AskWitnesses() {
   WitnessVoteRequest request;
   request.term = pre ? term() + 1 : term();
   request.pre = pre;
-  // Only after a refusal: so we know whether the election was a clean one.
+  // Request an unclean vote only after a refusal, so that clean elections are reported as clean.
   request.unclean = ballot_.unclean = lacks_records_ && MayElectUncleanly();
   request.incarnation = options_.incarnation;
   request.last_term = log_.last_term();
   request.configuration_index = configuration_index();
-  // In a vote of last resort the others have only agreed that nobody has more than we.
+  // In a last-resort election the other voters only confirm that their logs are no better than
+  // ours. They may have lost entries, so their votes prove nothing to the witness.
   request.voters = last_resort_ ? std::vector<NodeId>{self()}
                                 : std::vector<NodeId>(votes_.begin(), votes_.end());
   for (const auto& [witness, incarnation] : members.Witnesses()) {
@@ -41,13 +43,14 @@ void Core::AskWitnesses() {
 void Core::StepWitnessVoteReply(NodeId from, const WitnessVoteReply& reply, MonoTime now) {
   if (!reply.granted && reply.term > term()) return BecomeFollower(reply.term, kNoNode, now);
   if (role_ != (reply.pre ? Role::kPreCandidate : Role::kCandidate)) return;
-  const Term asked = reply.pre ? term() + 1 : term();
-  if (reply.granted && reply.term == asked) {
+  const Term requested_term = reply.pre ? term() + 1 : term();
+  if (reply.granted && reply.term == requested_term) {
     ballot_.votes.yes.insert(from);
   } else if (!reply.granted) {
     ballot_.votes.no.insert(from);
     lacks_records_ = true;
-    // That does not change soon, and who has more stands by itself. If nobody does, we ask again.
+    // An immediate retry would be refused too, and a replica with a more complete log starts its
+    // own election. Retry after a full election timeout in case none does.
     if (!MayElectUncleanly()) {
       ArmElection(options_.timing.election, options_.timing.election_jitter, now);
     }
@@ -55,7 +58,7 @@ void Core::StepWitnessVoteReply(NodeId from, const WitnessVoteReply& reply, Mono
   CountVotes(now);
 }
 
-// A witness's vote counts with those that it was told of, and with no others.
+// A witness's vote counts only together with the votes that the request to it listed.
 VoteResult Core::CountWithWitnesses() const {
   const Configuration& members = configuration();
   const VoteResult all = members.Count(votes_, refusals_, ballot_.votes);
@@ -64,10 +67,10 @@ VoteResult Core::CountWithWitnesses() const {
     const bool agreed = ballot_.votes.yes == WitnessNodes();
     return agreed || MayElectUncleanly() ? VoteResult::kWon : VoteResult::kPending;
   }
-  const bool with_those_told =
+  const bool won_with_witness =
       members.Count(ballot_.asked_with, {}, ballot_.votes) == VoteResult::kWon;
-  const bool without = members.Count(votes_, {}) == VoteResult::kWon;
-  return with_those_told || without ? VoteResult::kWon : VoteResult::kPending;
+  const bool won_without_witness = members.Count(votes_, {}) == VoteResult::kWon;
+  return won_with_witness || won_without_witness ? VoteResult::kWon : VoteResult::kPending;
 }
 
 bool Core::MayElectUncleanly() const {
@@ -78,7 +81,7 @@ bool Core::MayElectUncleanly() const {
   });
 }
 
-// Whether the vote that we have won would have been lost if elections had to be clean.
+// Whether the election just won would have been lost if unclean elections were not allowed.
 bool Core::IsUnclean() const {
   if (ballot_.unclean && !ballot_.votes.yes.empty()) return true;
   const bool all_agreed =
@@ -100,23 +103,26 @@ void Core::SetCanAppend(NodeId node, bool can_append, MonoTime now) {
   if (changed && is_leader()) FitReplicationSet(now);
 }
 
-// One whose node has another replica by now never answers again, be it this node.
+// Whether `voter` can remain in the replication set. A voter that a newer incarnation on its node
+// has replaced never responds again, even if that node is this one.
 bool Core::Stays(const Member& voter) const {
   if (configuration().IsReplaced(voter)) return false;
   return voter.node == self() ||
          (StateOf(voter.node) == NodeState::kUp && !cannot_append_.contains(voter.node));
 }
 
-// Nothing may wait for one that has yet to catch up: up to where it was left out, at least, and to
-// our first entry, behind all that was committed before.
+// Whether the excluded `voter` can rejoin the replication set. Commits will wait for it and it will
+// be electable, so it must have all committed entries, the current configuration, and this leader's
+// first entry, which follows everything that earlier leaders committed.
 bool Core::Returns(const Member& voter) const {
   if (!Stays(voter)) return false;
-  const LogIndex wanted = std::max({commit_, configuration_index(), term_start_});
-  return voter.node == self() ||  // A leader has all that is committed.
-         MatchOf(voter.node) >= wanted || Mutated(Mutation::kSetGrowsEarly);
+  const LogIndex required = std::max({commit_, configuration_index(), term_start_});
+  return voter.node == self() ||  // A leader has all committed entries.
+         MatchOf(voter.node) >= required || Mutated(Mutation::kSetGrowsEarly);
 }
 
-// One that is missing; nobody, when all are there or nobody can take the place.
+// The voter to exclude. An excluded voter stays excluded until it can rejoin. Returns kNoNode if
+// all voters are available, or if the witness is not available to take the place of one.
 NodeId Core::WhomToExclude(const std::vector<Member>& voters,
                            const std::optional<WitnessSeat>& witness) const {
   if (!witness) return kNoNode;
@@ -131,8 +137,9 @@ NodeId Core::WhomToExclude(const std::vector<Member>& voters,
   return missing == voters.end() ? kNoNode : missing->node;
 }
 
-// Each change is a configuration of its own, and in force from the moment it is in the log. Other
-// members would have to wait until the last change is committed; here they are the same.
+// Appends a configuration if the replication set must change. It takes effect immediately. Unlike a
+// membership change, it need not wait for the previous configuration to commit, because the members
+// stay the same.
 void Core::FitReplicationSet(MonoTime now) {
   const Configuration& members = configuration();
   if (!members.has_witness()) return;
@@ -149,7 +156,7 @@ void Core::FitReplicationSet(MonoTime now) {
   AppendToLog({last_index() + 1, term(), EntryKind::kConfiguration, encoded});
   CountUncommitted(encoded.size());
   ForgetTold();
-  CheckQuorum(now);  // A witness that is away counted only for what it was told.
+  CheckQuorum(now);  // An unreachable witness counted only for the previous set.
   SendToAll(now);
 }
 
@@ -177,8 +184,9 @@ LogIndex Core::DurableOn(NodeId node) const {
   return found == progress_.end() ? LogIndex(0) : found->second.durable;
 }
 
-// The witness is told once its word would commit the configuration, and no loss of power can take
-// that back: otherwise it might let nobody lead who is left.
+// Sends the replication set to the witnesses, but only once their acknowledgement would commit its
+// configuration and this leader's first entry, counting only durable copies. If a power loss could
+// still erase that configuration, a witness might refuse its vote to every surviving replica.
 void Core::TellWitnesses(MonoTime now) {
   const Configuration& members = configuration();
   if (!is_leader() || !members.has_excluded() || tell_again_at_) return;

@@ -1,4 +1,5 @@
 // Who leads: Raft thesis 3.4 and 9.6, staggered candidates, and pitfalls 2, 3, 16, 30-34.
+#include <limits>
 #include <set>
 
 #include "tests/unit/raft/core_fixture.h"
@@ -446,6 +447,14 @@ TEST_F(ElectionTest, ALeaderWhoseStorageFailedMakesAnotherStandAtOnce) {
   EXPECT_EQ(now(), start);
   cluster().RunFor(Millis(3000));
   EXPECT_NE(cluster().Leader(), kA);
+}
+
+TEST_F(ElectionTest, TheTermDoesNotOverflow) {
+  MakeWith(1);
+  const Term last(std::numeric_limits<Term::rep>::max());
+  cluster().Step(kA, kB, TimeoutNow{last});
+  cluster().RunFor(Millis(2000));
+  EXPECT_EQ(core(kA).term(), last);
 }
 
 TEST_F(ElectionTest, AMajorityOfDeadVotersIsNotAskedAgainAndAgain) {

@@ -137,5 +137,11 @@ TEST_F(RaftLogTest, Pitfall27KeepsTheTermJustBelowItsStart) {
   EXPECT_EQ(log_.TermAt(LogIndex(7)), std::nullopt);
 }
 
+TEST(RaftLogDeathTest, AnAppendThatLeavesAGapStopsTheProcess) {
+  RaftLog log(LogIndex(1), LogIndex(0), {});
+  const LogEntry second{LogIndex(2), Term(1), EntryKind::kNoop, Bytes()};
+  EXPECT_DEATH(log.Append(second), "entry 2 after 0");
+}
+
 }  // namespace
 }  // namespace garam::raft

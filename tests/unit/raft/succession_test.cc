@@ -1,4 +1,4 @@
-// Who leads next.
+// Which replica becomes the next leader.
 #include "tests/unit/raft/core_fixture.h"
 
 namespace garam::raft {
@@ -6,19 +6,19 @@ namespace {
 
 class SuccessionTest : public CoreTest {
  protected:
-  void SayStarted(NodeId node, Duration ago) {
-    for (NodeId told : cluster().ids()) {
-      if (cluster().alive(told)) core(told).NodeStarted(node, now() - ago);
+  void AnnounceStarted(NodeId node, Duration ago) {
+    for (NodeId observer : cluster().ids()) {
+      if (cluster().alive(observer)) core(observer).NodeStarted(node, now() - ago);
     }
   }
-  // Who leads after A, of a group that would rather have C.
-  NodeId HeirOfA() {
+  // Kills A and returns the next leader.
+  NodeId SuccessorOfA() {
     cluster().Crash(kA, Cluster::Loss::kProcess);
     cluster().AnnounceDown(kA);
     cluster().RunFor(Millis(30));
     return cluster().Leader();
   }
-  void MakeLedFor(NodeId preferred) {
+  void MakeLedPreferring(NodeId preferred) {
     ClusterOptions options;
     options.adjust = [preferred](CoreOptions& core) { core.preferred = preferred; };
     MakeLed(options);
@@ -26,25 +26,25 @@ class SuccessionTest : public CoreTest {
   }
 };
 
-TEST_F(SuccessionTest, WhoHasJustComeIsLastInRank) {
-  MakeLedFor(kC);
-  SayStarted(kC, std::chrono::seconds(6));
-  EXPECT_EQ(HeirOfA(), kB);
+TEST_F(SuccessionTest, ARecentlyRestartedReplicaRanksLast) {
+  MakeLedPreferring(kC);
+  AnnounceStarted(kC, std::chrono::seconds(6));
+  EXPECT_EQ(SuccessorOfA(), kB);
 }
 
-TEST_F(SuccessionTest, WhoCameWithTheOthersOrLongAgoIsNot) {
-  MakeLedFor(kC);
-  SayStarted(kC, std::chrono::minutes(2));
-  EXPECT_EQ(HeirOfA(), kC);
-  MakeLedFor(kC);
-  SayStarted(kB, std::chrono::seconds(7));
-  SayStarted(kC, std::chrono::seconds(6));
-  EXPECT_EQ(HeirOfA(), kC);
+TEST_F(SuccessionTest, AReplicaStartedLongAgoOrWithTheOthersKeepsItsRank) {
+  MakeLedPreferring(kC);
+  AnnounceStarted(kC, std::chrono::minutes(2));
+  EXPECT_EQ(SuccessorOfA(), kC);
+  MakeLedPreferring(kC);
+  AnnounceStarted(kB, std::chrono::seconds(7));
+  AnnounceStarted(kC, std::chrono::seconds(6));
+  EXPECT_EQ(SuccessorOfA(), kC);
 }
 
-TEST_F(SuccessionTest, LeadershipIsNotHandedToWhoHasJustCome) {
-  MakeLedFor(kC);
-  SayStarted(kC, std::chrono::seconds(6));
+TEST_F(SuccessionTest, ATransferAvoidsARecentlyRestartedReplica) {
+  MakeLedPreferring(kC);
+  AnnounceStarted(kC, std::chrono::seconds(6));
   cluster().Do(kA, [&](Core& a) { EXPECT_TRUE(a.Transfer(kNoNode, now()).ok()); });
   cluster().Run();
   EXPECT_EQ(cluster().Leader(), kB);

@@ -1,4 +1,4 @@
-// Groups with a witness: raft/witness.h and what a core does beside one.
+// Groups with a witness: raft/witness.h and raft/replication_set.cc.
 #include "raft/witness.h"
 
 #include "common/unclean_election.h"
@@ -23,15 +23,15 @@ WitnessVoteRequest Request(int term, int last_term, int configuration, std::vect
 }
 
 bool Grants(Witness& witness, NodeId from, const WitnessVoteRequest& request) {
-  const std::optional<Message> answer = witness.Step(from, request);
-  return answer && std::get<WitnessVoteReply>(*answer).granted;
+  const std::optional<Message> response = witness.Step(from, request);
+  return response && std::get<WitnessVoteReply>(*response).granted;
 }
 
 TEST(WitnessTest, VotesOnceInATerm) {
   Witness witness(kSelf, {});
   EXPECT_TRUE(Grants(witness, NodeId(1), Request(3, 2, 0, {NodeId(1)})));
   EXPECT_FALSE(Grants(witness, NodeId(2), Request(3, 2, 0, {NodeId(2)})));
-  EXPECT_TRUE(Grants(witness, NodeId(1), Request(3, 2, 0, {NodeId(1)}))) << "an answer was lost";
+  EXPECT_TRUE(Grants(witness, NodeId(1), Request(3, 2, 0, {NodeId(1)}))) << "a retry";
   EXPECT_TRUE(Grants(witness, NodeId(2), Request(4, 2, 0, {NodeId(2)})));
 }
 
@@ -43,7 +43,7 @@ TEST(WitnessTest, APreVoteChangesNothing) {
   EXPECT_EQ(witness.state(), WitnessState());
 }
 
-TEST(WitnessTest, WhoWasLeftOutIsNotElectedBeforeItHasALaterConfiguration) {
+TEST(WitnessTest, AnExcludedReplicaNeedsANewerConfigurationToBeElected) {
   Witness witness(kSelf, {});
   ASSERT_TRUE(witness.Step(NodeId(1), WitnessUpdate{Term(3), kSelf, LogIndex(7), {NodeId(2)}}));
   EXPECT_FALSE(Grants(witness, NodeId(2), Request(4, 3, 6, {NodeId(2)})));
@@ -52,7 +52,7 @@ TEST(WitnessTest, WhoWasLeftOutIsNotElectedBeforeItHasALaterConfiguration) {
   EXPECT_TRUE(Grants(witness, NodeId(1), Request(5, 3, 7, {NodeId(1)})));
 }
 
-TEST(WitnessTest, WhatWasToldLaterIsKept) {
+TEST(WitnessTest, ADelayedUpdateDoesNotOverwriteANewerOne) {
   Witness witness(kSelf, {});
   ASSERT_TRUE(witness.Step(NodeId(1), WitnessUpdate{Term(3), kSelf, LogIndex(9), {NodeId(2)}}));
   ASSERT_TRUE(witness.Step(NodeId(1), WitnessUpdate{Term(3), kSelf, LogIndex(7), {NodeId(4)}}));
@@ -60,16 +60,16 @@ TEST(WitnessTest, WhatWasToldLaterIsKept) {
   EXPECT_THAT(witness.state().excluded, ElementsAre(NodeId(2)));
 }
 
-TEST(WitnessTest, ALeaderOfThePastIsToldSo) {
+TEST(WitnessTest, ADeposedLeaderLearnsTheNewTerm) {
   Witness witness(kSelf, {});
   ASSERT_TRUE(Grants(witness, NodeId(2), Request(4, 3, 0, {NodeId(2)})));
-  const auto answer = witness.Step(NodeId(1), WitnessUpdate{Term(3), kSelf, LogIndex(9), {}});
-  ASSERT_TRUE(answer);
-  EXPECT_EQ(std::get<WitnessUpdateReply>(*answer).term, Term(4));
+  const auto response = witness.Step(NodeId(1), WitnessUpdate{Term(3), kSelf, LogIndex(9), {}});
+  ASSERT_TRUE(response);
+  EXPECT_EQ(std::get<WitnessUpdateReply>(*response).term, Term(4));
   EXPECT_EQ(witness.state().told_index, LogIndex(0));
 }
 
-TEST(WitnessTest, SpeaksForNoEarlierOneOfItsNode) {
+TEST(WitnessTest, IgnoresMessagesForAnEarlierIncarnation) {
   Witness witness(Incarnation(10), {});
   EXPECT_FALSE(witness.Step(NodeId(1), Request(3, 2, 0, {NodeId(1)})));
 }
@@ -104,29 +104,29 @@ class WithWitnessTest : public CoreTest {
     const LogIndex written = Write(node);
     return core(node).commit_index() == written;
   }
-  size_t ToWitness() {
+  size_t MessagesToWitness() {
     return static_cast<size_t>(
         std::count_if(cluster().sent().begin(), cluster().sent().end(),
                       [](const Envelope& envelope) { return IsForWitness(envelope.message); }));
   }
 };
 
-TEST_F(WithWitnessTest, HearsNothingWhileBothReplicasAreThere) {
+TEST_F(WithWitnessTest, TheWitnessGetsNoMessagesWhileBothReplicasAreUp) {
   MakeTwo();
   for (int i = 0; i < 20; ++i) EXPECT_TRUE(CommitsAWrite(kA));
-  EXPECT_EQ(ToWitness(), 0U);
+  EXPECT_EQ(MessagesToWitness(), 0U);
 }
 
-TEST_F(WithWitnessTest, TheFollowerDiesAndTheLeaderGoesOn) {
+TEST_F(WithWitnessTest, TheLeaderCommitsAfterTheFollowerDies) {
   MakeTwo();
   Kill(kB);
   EXPECT_FALSE(core(kA).InReplicationSet(kB));
   cluster().ClearSent();
   EXPECT_TRUE(CommitsAWrite(kA));
-  EXPECT_EQ(ToWitness(), 0U) << "told once is enough";
+  EXPECT_EQ(MessagesToWitness(), 0U) << "the witness needs only one update";
 }
 
-TEST_F(WithWitnessTest, TheLeaderDiesAndTheFollowerGoesOn) {
+TEST_F(WithWitnessTest, TheFollowerTakesOverAfterTheLeaderDies) {
   MakeTwo();
   Write(kA);
   Kill(kA);
@@ -134,7 +134,7 @@ TEST_F(WithWitnessTest, TheLeaderDiesAndTheFollowerGoesOn) {
   EXPECT_TRUE(CommitsAWrite(kB));
 }
 
-TEST_F(WithWitnessTest, WhoLacksRecordsIsNotElected) {
+TEST_F(WithWitnessTest, AReplicaThatLacksRecordsIsNotElected) {
   MakeTwo();
   Kill(kB);
   Write(kA);
@@ -147,7 +147,7 @@ TEST_F(WithWitnessTest, WhoLacksRecordsIsNotElected) {
   EXPECT_FALSE(core(kB).lacks_records());
 }
 
-TEST_F(WithWitnessTest, WhoHasCaughtUpCountsAgain) {
+TEST_F(WithWitnessTest, ACaughtUpReplicaRejoinsTheReplicationSet) {
   MakeTwo();
   Kill(kB);
   const LogIndex written = Write(kA);
@@ -158,7 +158,7 @@ TEST_F(WithWitnessTest, WhoHasCaughtUpCountsAgain) {
   EXPECT_TRUE(core(kB).is_leader());
 }
 
-TEST_F(WithWitnessTest, OnceToldItNeedNotBeThere) {
+TEST_F(WithWitnessTest, TheWitnessMayFailAfterItHasStoredTheSet) {
   MakeTwo();
   Kill(kB);
   cluster().StopWitness();
@@ -168,7 +168,7 @@ TEST_F(WithWitnessTest, OnceToldItNeedNotBeThere) {
   EXPECT_TRUE(CommitsAWrite(kA));
 }
 
-TEST_F(WithWitnessTest, WhoHasEverythingIsElectedCleanlyWhereItNeedNotBe) {
+TEST_F(WithWitnessTest, ACompleteReplicaIsElectedCleanlyEvenIfUncleanIsAllowed) {
   MakeTwo(/*unclean=*/true);
   Write(kA);
   Kill(kA);
@@ -176,7 +176,7 @@ TEST_F(WithWitnessTest, WhoHasEverythingIsElectedCleanlyWhereItNeedNotBe) {
   EXPECT_FALSE(core(kB).elected_uncleanly());
 }
 
-TEST_F(WithWitnessTest, AnUncleanElectionTakesWhoIsThere) {
+TEST_F(WithWitnessTest, AnUncleanElectionElectsTheSurvivingReplica) {
   MakeTwo(/*unclean=*/true);
   Kill(kB);
   Kill(kA);
@@ -186,7 +186,7 @@ TEST_F(WithWitnessTest, AnUncleanElectionTakesWhoIsThere) {
   cluster().RunFor(Millis(1500));
   EXPECT_TRUE(core(kB).is_leader());
   EXPECT_TRUE(core(kB).elected_uncleanly());
-  EXPECT_FALSE(cluster().oracle().violations().empty()) << "what only A had is given up";
+  EXPECT_FALSE(cluster().oracle().violations().empty()) << "the records that only A had are lost";
   cluster_.reset();
 }
 
@@ -202,7 +202,7 @@ TEST_F(WithWitnessTest, ARequestForAnUncleanElectionThatFailedDoesNotTakeEffectL
   EXPECT_FALSE(core(kB).is_leader());
 }
 
-TEST_F(WithWitnessTest, OneThatLagsIsLeftOutUntilItHasCaughtUp) {
+TEST_F(WithWitnessTest, ALaggingReplicaIsExcludedUntilItHasCaughtUp) {
   MakeTwo();
   cluster().HoldDisk(kB, true);
   Write(kA);
@@ -216,7 +216,7 @@ TEST_F(WithWitnessTest, OneThatLagsIsLeftOutUntilItHasCaughtUp) {
   EXPECT_TRUE(core(kA).InReplicationSet(kB));
 }
 
-TEST_F(WithWitnessTest, FourReplicasSurviveTwo) {
+TEST_F(WithWitnessTest, FourReplicasSurviveTheLossOfTwo) {
   ClusterOptions options;
   options.nodes = 4;
   options.witness = true;
