@@ -9,7 +9,7 @@ target_link_libraries(garam_storage PRIVATE RocksDB::rocksdb-shared)
 
 add_subdirectory(compaction)
 
-# Doubles of the seams, for tests and the simulator.
+# Fakes of FileSystem and KvStore, for tests and the simulator.
 garam_library(garam_storage_fakes
   SOURCES fake_file_system.cc fake_kv_store.cc
   DEPS garam_storage)

@@ -18,7 +18,7 @@
 namespace garam::storage {
 namespace {
 
-// One more than an open adds, so that the cache follows a bound that has fallen.
+// One more than an open adds, so that the cache shrinks after its limit has fallen.
 constexpr int kClosedPerOpenMax = 2;
 
 // Whether `path` is `tree`, or inside that directory.
@@ -28,7 +28,7 @@ bool IsWithin(std::string_view path, std::string_view tree) {
 
 }  // namespace
 
-// Which files have descriptors. The mutex is never held across a call to the disk.
+// Tracks which files have descriptors. The mutex is never held during disk I/O.
 class DescriptorCache::Table {
  public:
   struct Slot;
@@ -40,18 +40,18 @@ class DescriptorCache::Table {
     std::optional<Names::iterator> name;  // Unset: removed or replaced.
     Mode mode = Mode::kRead;
     std::unique_ptr<File> file;              // Null: it has no descriptor.
-    std::list<SlotPtr>::iterator recent_at;  // While it has one.
-    bool switching = false;                  // Its descriptor is being opened or closed.
+    std::list<SlotPtr>::iterator recent_at;  // Valid while `file` is set.
+    bool opening_or_closing = false;         // Its descriptor is being opened or closed.
     int users = 0;
-    uint64_t writes = 0;  // That have ended.
-    uint64_t synced = 0;  // Of those.
+    uint64_t writes = 0;  // Completed writes.
+    uint64_t synced = 0;  // How many of them are synced.
     absl::Status sync_error;
   };
 
-  // A call to a file that is under way. The descriptor stays open until End.
+  // A file operation in progress. The descriptor stays open until End.
   struct Use {
     File* file;
-    uint64_t writes;  // That had ended before it.
+    uint64_t writes;  // Writes that had completed when it began.
     absl::Status sync_error;
   };
   enum class Effect { kNone, kWrote, kSynced };
@@ -63,12 +63,13 @@ class DescriptorCache::Table {
   void Drop(Slot& slot);
 
   absl::StatusOr<Use> Begin(const SlotPtr& slot);
-  // Nothing when the slot has no descriptor.
+  // Returns nullopt if the slot has no descriptor.
   std::optional<Use> BeginIfOpen(Slot& slot);
   void End(Slot& slot, const Use& use, Effect effect);
   bool IsOpen(const Slot& slot);
 
-  // Runs `change`, which removes what is at `to` and, unless `from` is empty, moves `from` there.
+  // Runs `change`, which removes the file or directory `to` and, unless `from` is empty, renames
+  // `from` to `to`.
   absl::Status ChangeName(const std::string& from, const std::string& to,
                           absl::FunctionRef<absl::Status()> change);
 
@@ -80,16 +81,16 @@ class DescriptorCache::Table {
   bool CloseOldest(Guard& lock);
   bool IsChanging(std::string_view path) const;
   std::vector<SlotPtr> SlotsWithin(const std::string& tree) const;
-  void Unname(Slot& slot);
+  void ClearName(Slot& slot);
 
   FileSystem& files_;
   const std::function<size_t()> descriptors_max_;
   std::mutex mutex_;
-  std::condition_variable settled_;  // A slot has switched, or a name has changed.
+  std::condition_variable state_changed_;  // Signals the end of an open, a close or a name change.
   Names names_;
-  std::list<SlotPtr> recent_;  // With descriptors, the least recently used one first.
+  std::list<SlotPtr> recent_;  // Slots with descriptors, least recently used first.
   size_t opening_ = 0;
-  std::vector<std::string> changing_;  // Nothing is opened there until the change has ended.
+  std::vector<std::string> changing_;  // Paths being renamed or removed; opens there wait.
 };
 
 absl::StatusOr<DescriptorCache::Table::SlotPtr> DescriptorCache::Table::Add(const std::string& path,
@@ -97,10 +98,10 @@ absl::StatusOr<DescriptorCache::Table::SlotPtr> DescriptorCache::Table::Add(cons
   auto slot = std::make_shared<Slot>();
   slot->mode = mode;
   Guard lock(mutex_);
-  settled_.wait(lock, [&] { return !IsChanging(path); });
+  state_changed_.wait(lock, [&] { return !IsChanging(path); });
   slot->name = names_.emplace(path, slot);
   if (absl::Status opened = OpenDescriptor(lock, slot); !opened.ok()) {
-    Unname(*slot);
+    ClearName(*slot);
     return opened;
   }
   if (mode == Mode::kCreate) slot->mode = Mode::kReadWrite;
@@ -108,9 +109,9 @@ absl::StatusOr<DescriptorCache::Table::SlotPtr> DescriptorCache::Table::Add(cons
 }
 
 void DescriptorCache::Table::Drop(Slot& slot) {
-  std::unique_ptr<File> closed;  // After the mutex is released.
+  std::unique_ptr<File> closed;  // Destroyed after the mutex is released.
   const Guard lock(mutex_);
-  Unname(slot);
+  ClearName(slot);
   if (slot.file == nullptr) return;
   closed = std::move(slot.file);
   recent_.erase(slot.recent_at);
@@ -118,10 +119,10 @@ void DescriptorCache::Table::Drop(Slot& slot) {
 
 absl::StatusOr<DescriptorCache::Table::Use> DescriptorCache::Table::Begin(const SlotPtr& slot) {
   Guard lock(mutex_);
-  // A Sync must also wait for one that closes the descriptor: only one of the two would see an
-  // error.
-  settled_.wait(lock, [&] {
-    if (slot->switching) return false;
+  // Also wait while the descriptor is being closed. Of two concurrent syncs only one would see an
+  // error, so a Sync must not overlap the sync in CloseOldest.
+  state_changed_.wait(lock, [&] {
+    if (slot->opening_or_closing) return false;
     return slot->file != nullptr || !slot->name || !IsChanging((*slot->name)->first);
   });
   if (slot->file == nullptr) RETURN_IF_ERROR(OpenDescriptor(lock, slot));
@@ -158,7 +159,7 @@ absl::Status DescriptorCache::Table::OpenDescriptor(Guard& lock, const SlotPtr& 
                      "the file has been removed or replaced");
   }
   const std::string path = (*slot->name)->first;
-  slot->switching = true;
+  slot->opening_or_closing = true;
   ++opening_;
   const size_t descriptors_max = descriptors_max_();
   for (int i = 0; i < kClosedPerOpenMax && recent_.size() + opening_ > descriptors_max; ++i) {
@@ -174,15 +175,15 @@ absl::Status DescriptorCache::Table::OpenDescriptor(Guard& lock, const SlotPtr& 
   } while (absl::IsUnavailable(file.status()) && ++attempts <= kClosedPerOpenMax &&
            CloseOldest(lock));
   --opening_;
-  slot->switching = false;
-  settled_.notify_all();
+  slot->opening_or_closing = false;
+  state_changed_.notify_all();
   RETURN_IF_ERROR(file.status());
   slot->file = *std::move(file);
   slot->recent_at = recent_.insert(recent_.end(), slot);
   return absl::OkStatus();
 }
 
-// Whether there was a descriptor that nobody uses.
+// Closes the least recently used idle descriptor. Returns false if all are in use.
 bool DescriptorCache::Table::CloseOldest(Guard& lock) {
   const auto oldest = std::find_if(recent_.begin(), recent_.end(),
                                    [](const SlotPtr& slot) { return slot->users == 0; });
@@ -191,15 +192,15 @@ bool DescriptorCache::Table::CloseOldest(Guard& lock) {
   recent_.erase(oldest);
   std::unique_ptr<File> file = std::move(slot->file);
   const bool unsynced = slot->name && slot->synced < slot->writes;
-  slot->switching = true;
+  slot->opening_or_closing = true;
   lock.unlock();
   const absl::Status synced = unsynced ? file->Sync() : absl::OkStatus();
   file = nullptr;
   lock.lock();
   slot->sync_error.Update(synced);
   slot->synced = slot->writes;
-  slot->switching = false;
-  settled_.notify_all();
+  slot->opening_or_closing = false;
+  state_changed_.notify_all();
   return true;
 }
 
@@ -208,32 +209,32 @@ absl::Status DescriptorCache::Table::ChangeName(const std::string& from, const s
   std::vector<std::string> trees{to};
   if (!from.empty()) trees.push_back(from);
   Guard lock(mutex_);
-  settled_.wait(lock, [&] {
+  state_changed_.wait(lock, [&] {
     return std::none_of(trees.begin(), trees.end(),
                         [this](const std::string& tree) { return IsChanging(tree); });
   });
   changing_.insert(changing_.end(), trees.begin(), trees.end());
-  // An open that is under way must find the file that its slot stands for.
+  // Wait for opens in progress, which must still find their files under the old names.
   for (const std::string& tree : trees) {
     for (const SlotPtr& slot : SlotsWithin(tree)) {
-      settled_.wait(lock, [&slot] { return !slot->switching; });
+      state_changed_.wait(lock, [&slot] { return !slot->opening_or_closing; });
     }
   }
   lock.unlock();
   absl::Status changed = change();
   lock.lock();
   if (changed.ok()) {
-    for (const SlotPtr& slot : SlotsWithin(to)) Unname(*slot);
+    for (const SlotPtr& slot : SlotsWithin(to)) ClearName(*slot);
   }
   if (changed.ok() && !from.empty()) {
     for (const SlotPtr& slot : SlotsWithin(from)) {
       std::string path = absl::StrCat(to, (*slot->name)->first.substr(from.size()));
-      Unname(*slot);
+      ClearName(*slot);
       slot->name = names_.emplace(std::move(path), slot);
     }
   }
   for (const std::string& tree : trees) std::erase(changing_, tree);
-  settled_.notify_all();
+  state_changed_.notify_all();
   return changed;
 }
 
@@ -253,7 +254,7 @@ std::vector<DescriptorCache::Table::SlotPtr> DescriptorCache::Table::SlotsWithin
   return slots;
 }
 
-void DescriptorCache::Table::Unname(Slot& slot) {
+void DescriptorCache::Table::ClearName(Slot& slot) {
   if (slot.name) names_.erase(*std::exchange(slot.name, std::nullopt));
 }
 

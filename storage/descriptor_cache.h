@@ -3,11 +3,11 @@
 // opened again on their next use.
 //
 // - A file with unsynced writes is synced before its descriptor is closed, because the kernel may
-//   report a failed write-back to no later descriptor. If that sync fails, so does every later
+//   not report a failed write-back to a later descriptor. If that sync fails, so does every later
 //   Sync.
-// - Files follow renames, also those of their directories.
+// - Files follow renames, including renames of their directories.
 // - A file that was removed or replaced is usable while its descriptor stays open. After that its
-//   calls fail with an error that IsPassing: it never reads another file of the same name.
+//   calls fail with a transient error (IsPassing): it never reads another file of the same name.
 //
 // Threads:   any. A call to a file without a descriptor blocks, perhaps for the sync of another
 //            file; TryRead and IsOpen do not. Files that are in use are not closed, so the bound
@@ -28,8 +28,8 @@ namespace garam::storage {
 
 class DescriptorCache final : public FileSystem {
  public:
-  // `descriptors_max` is asked whenever a descriptor is needed, on any thread. When it falls, the
-  // cache shrinks by one descriptor for each that it opens.
+  // `descriptors_max` is called, on any thread, whenever a descriptor is needed. If the limit
+  // falls, the cache shrinks by one descriptor for each one that it opens.
   DescriptorCache(FileSystem& files, std::function<size_t()> descriptors_max);
 
   absl::StatusOr<std::unique_ptr<File>> Open(const std::string& path, Mode mode) override;

@@ -78,7 +78,7 @@ bool FileReaper::FreePiece(FileSystem& fs, Victim& victim) {
     auto [name, file] = FindLarge(fs, victim.path);
     absl::Status removed = file == nullptr ? fs.RemoveTree(victim.path) : fs.Remove(name);
     if (!removed.ok())
-      LogWarn("{} stays until the next start: {}", victim.path, removed.ToString());
+      LogWarn("cannot delete {}; retrying at the next start: {}", victim.path, removed.ToString());
     if (file == nullptr || !removed.ok()) return true;
     victim.file = std::move(file);
   }

@@ -18,6 +18,11 @@ constexpr size_t kOwnerBytes = 1 + 8 + 1;
 constexpr size_t kStateBytes = 1 + 4 + 4 + 8;
 constexpr size_t kWitnessBytes = kStateBytes + 4 + 8;  // And 4 for each excluded voter.
 
+absl::Status UnknownReplicaFormat(const char* what, RaftGroupId group) {
+  return MakeError(Errc::kStorage, absl::StrCat("RocksDB holds ", what, " (Raft ID ", group.value(),
+                                                ") in an unknown format"));
+}
+
 std::string KeyOf(char prefix, RaftGroupId group) { return GroupKey(prefix, group); }
 
 std::string EncodeState(const HardState& state) {
@@ -31,8 +36,7 @@ std::string EncodeState(const HardState& state) {
 
 absl::StatusOr<HardState> DecodeState(RaftGroupId group, const std::string& value) {
   if (value.size() != kStateBytes || value[0] != kStateFormat) {
-    return MakeError(Errc::kStorage,
-                     absl::StrCat("hard state of group ", group.value(), " has an unknown format"));
+    return UnknownReplicaFormat("the term and vote", group);
   }
   return HardState{Term(LoadBigEndian<int32_t>(&value[1])),
                    NodeId(LoadBigEndian<int32_t>(&value[5])),
@@ -55,8 +59,7 @@ std::string EncodeWitness(const WitnessState& state) {
 
 absl::StatusOr<WitnessState> DecodeWitness(RaftGroupId group, const std::string& value) {
   if (value.size() < kWitnessBytes || (value.size() - kWitnessBytes) % 4 != 0) {
-    return MakeError(Errc::kStorage, absl::StrCat("the witness row of group ", group.value(),
-                                                  " has an unknown format"));
+    return UnknownReplicaFormat("the witness state", group);
   }
   WitnessState state;
   ASSIGN_OR_RETURN(state.hard_state, DecodeState(group, value.substr(0, kStateBytes)));
@@ -129,8 +132,7 @@ absl::StatusOr<std::optional<std::string>> HardStateStore::LoadUnflushed(RaftGro
                    kv_.Get(KvFamily::kHardState, KeyOf(kUnflushedPrefix, group)));
   if (!value) return std::optional<std::string>();
   if (value->empty() || (*value)[0] != kStateFormat) {
-    return MakeError(Errc::kStorage, absl::StrCat("the row of group ", group.value(),
-                                                  "'s unflushed log has an unknown format"));
+    return UnknownReplicaFormat("the log's unflushed flag", group);
   }
   return std::optional<std::string>(value->substr(1));
 }
@@ -148,8 +150,7 @@ absl::StatusOr<std::optional<LogIndex>> HardStateStore::LoadSince(RaftGroupId gr
                    kv_.Get(KvFamily::kHardState, KeyOf(kSincePrefix, group)));
   if (!value) return std::optional<LogIndex>();
   if (value->size() != 9 || (*value)[0] != kStateFormat) {
-    return MakeError(Errc::kStorage, absl::StrCat("the replica row of group ", group.value(),
-                                                  " has an unknown format"));
+    return UnknownReplicaFormat("the replica's assignment index", group);
   }
   return LogIndex(LoadBigEndian<int64_t>(value->data() + 1));
 }
@@ -167,7 +168,7 @@ absl::StatusOr<std::optional<RowsOwner>> HardStateStore::LoadOwner() {
   ASSIGN_OR_RETURN(std::optional<std::string> value, kv_.Get(KvFamily::kHardState, kOwnerKey));
   if (!value) return std::optional<RowsOwner>();
   if (value->size() != kOwnerBytes || value->front() != kStateFormat) {
-    return MakeError(Errc::kStorage, "the row of the store's owner has an unknown format");
+    return MakeError(Errc::kStorage, "RocksDB holds its owner's incarnation in an unknown format");
   }
   return std::optional<RowsOwner>(
       {Incarnation(LoadBigEndian<uint64_t>(value->data() + 1)), value->back() != 0});

@@ -1,6 +1,6 @@
-// Tells a journal of RocksDB that is damaged from one whose end a crash has torn. RocksDB cannot be
-// asked: each of its recovery modes takes some flipped bytes for the journal's end, and says
-// nothing of the rows behind it (docs/design/disks.md#damaged-journals).
+// Distinguishes a damaged RocksDB write-ahead log (journal) from one whose tail a crash has torn.
+// RocksDB cannot do this: each of its recovery modes mistakes some corruption for the end of the
+// journal, and silently drops the writes after it (docs/design/disks.md#damaged-journals).
 //
 // Threads: any; a pure function.
 #pragma once
@@ -11,8 +11,9 @@
 
 namespace garam::storage {
 
-// Where `journal`, a whole file, is damaged; nothing when all of it is there but for a torn end:
-// one that stops in the middle of a record, or is zeros from a sector on.
+// Returns the position of the damage in `journal`, the content of a whole file. Returns nullopt if
+// the journal is intact or only has a torn tail: one that ends in the middle of a record, or is all
+// zeros from a sector boundary on.
 std::optional<size_t> FindJournalDamage(std::string_view journal);
 
 }  // namespace garam::storage

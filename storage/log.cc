@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
+#include "common/check.h"
 #include "common/log_start.h"
 #include "common/logging.h"
 #include "common/record_batch.h"
@@ -25,8 +26,10 @@ absl::Status PrepareFolder(FileSystem& fs, const std::string& dir, const LogIden
   absl::StatusOr<LogIdentity> found = ReadLogIdentity(fs, dir);
   if (found.ok()) {
     if (found->group == identity.group) return absl::OkStatus();
-    return MakeError(Errc::kStorage, absl::StrCat(dir, " belongs to group ", found->group.value(),
-                                                  ", not ", identity.group.value()));
+    return MakeError(Errc::kStorage,
+                     absl::StrCat(dir, " holds the log of ", PartitionName(*found), " (Raft ID ",
+                                  found->group.value(), "), not of ", PartitionName(identity),
+                                  " (Raft ID ", identity.group.value(), ")"));
   }
   if (!absl::IsNotFound(found.status())) return found.status();
   RETURN_IF_ERROR(fs.SyncDirectory(ParentOf(dir)));
@@ -155,7 +158,7 @@ void Log::Notify(absl::AnyInvocable<void(LogObserver&) &&> call) {
 
 void Log::Fail(const absl::Status& status) {
   if (!failed_.ok()) return;
-  LogError("{}: the log has failed and takes no more writes: {}", dir_,
+  LogError("{}: the log has failed and accepts no more writes: {}", dir_,
            std::string(status.message()));
   failed_ = status;
   ops_.clear();
@@ -172,20 +175,23 @@ void Log::HoldWrites(const absl::Status& status) {
     });
   }
   if (!held_.ok()) return;
-  LogError("{}: refusing records until this has passed: {}", dir_, std::string(status.message()));
+  LogError("{}: rejecting records until this error clears: {}", dir_,
+           std::string(status.message()));
   held_ = status;
   Notify([status](LogObserver& observer) { observer.OnWritesHeld(status); });
 }
 
 void Log::ResumeWrites() {
   if (held_.ok()) return;
-  LogInfo("{}: it can be written again", dir_);
+  LogInfo("{}: the log accepts writes again", dir_);
   held_ = absl::OkStatus();
   Notify([](LogObserver& observer) { observer.OnWritesResumed(); });
 }
 
 uint64_t Log::Write(LogWrite write) {
   if (!failed_.ok()) return written_seq_;
+  GARAM_CHECK(!installing_, "{}", dir_);
+  GARAM_CHECK(write.seq > appended_seq_, "{}: write {} after {}", dir_, write.seq, appended_seq_);
   appended_seq_ = write.seq;
   if (write.truncate_from && *write.truncate_from <= last_index()) {
     if (absl::Status cut = Truncate(*write.truncate_from); !cut.ok()) {
@@ -206,30 +212,33 @@ uint64_t Log::Write(LogWrite write) {
 
 absl::Status Log::CheckEntry(const LogEntry& entry) const {
   const char* wrong = nullptr;
-  if (entry.index != appended_.at.index) wrong = "its index is not the next one";
-  if (entry.term < segments_.back()->last_term) wrong = "its term is older than the last one";
+  if (entry.index != appended_.at.index) wrong = "its index does not follow the last entry's";
+  if (entry.term < segments_.back()->last_term) wrong = "its term is older than the last entry's";
   if (entry.kind == EntryKind::kBatch && wrong == nullptr) {
     const RecordBatchView batch(entry.bytes.data());
     if (entry.bytes.size() < RecordBatchView::kHeaderBytes ||
         batch.size_bytes() != entry.bytes.size() || batch.magic() != RecordBatchView::kMagic) {
-      wrong = "it is not one whole batch";
+      wrong = "it is not exactly one record batch";
     } else if (batch.base_offset() != appended_.at.offset || batch.last_offset_delta() < 0) {
-      wrong = "its base offset is not the next one";
+      wrong = "its base offset is not the log end offset";
     } else if (batch.leader_epoch() != entry.term) {
-      wrong = "its leader epoch is not its term";
+      wrong = "its leader epoch differs from its term";
     }
   }
   if (entry.kind == EntryKind::kSetLogStart && !DecodeLogStart(entry.bytes.view())) {
-    wrong = "it has no log start";
+    wrong = "it contains no valid log start offset";
   }
   if (wrong == nullptr) return absl::OkStatus();
   return MakeError(Errc::kStorage, absl::StatusCode::kInternal,
-                   absl::StrCat(dir_, ": entry ", entry.index.value(), " refused: ", wrong));
+                   absl::StrCat(dir_, ": entry ", entry.index.value(), " was rejected: ", wrong));
 }
 
 absl::Status Log::Append(const LogEntry& entry) {
   RETURN_IF_ERROR(CheckEntry(entry));
   Segment& segment = active();
+  GARAM_CHECK(!segment.rolled && !segment.sealed && segment.end.index == entry.index,
+              "{}: entry {}, but the active segment ends before {}", dir_, entry.index.value(),
+              segment.end.index.value());
   const Bytes bytes = FrameOfEntry(entry, appended_.at.offset);
   Frame frame;
   PeekFrame(bytes.view(), /*last=*/true, &frame);
@@ -265,6 +274,13 @@ absl::Status Log::Append(const LogEntry& entry) {
 }
 
 void Log::BeginSegment(const SegmentHeader& header) {
+  if (!segments_.empty()) {
+    const Segment& previous = active();
+    GARAM_CHECK(previous.rolled && previous.end.index == header.base_index &&
+                    previous.end.offset == header.base_offset,
+                "{}: new segment at offset {}, but the previous one ends at {}", dir_,
+                header.base_offset.value(), previous.end.offset.value());
+  }
   const bool taken = std::any_of(segments_.begin(), segments_.end(), [&](const SegmentPtr& other) {
     return other->header.base_offset == header.base_offset;
   });
@@ -355,7 +371,7 @@ absl::StatusOr<LogPoint> Log::Locate(LogIndex index) {
   if (segment.sealed) {
     return MakeError(
         Errc::kStorage, absl::StatusCode::kInternal,
-        absl::StrCat(dir_, ": asked to cut the sealed segment of entry ", index.value()));
+        absl::StrCat(dir_, ": cannot truncate the sealed segment of entry ", index.value()));
   }
   ASSIGN_OR_RETURN(SegmentPoint at, WalkTo(segment, index));
   return LogPoint{segment.header.base_index, at};
@@ -364,8 +380,8 @@ absl::StatusOr<LogPoint> Log::Locate(LogIndex index) {
 absl::Status Log::Truncate(LogIndex from) {
   if (from <= committed_ || from < first_index()) {
     return MakeError(Errc::kStorage, absl::StatusCode::kInternal,
-                     absl::StrCat(dir_, ": asked to cut from entry ", from.value(),
-                                  ", but all up to ", committed_.value(), " is committed"));
+                     absl::StrCat(dir_, ": cannot truncate from entry ", from.value(),
+                                  ": the log is committed up to entry ", committed_.value()));
   }
   ASSIGN_OR_RETURN(LogPoint end, Locate(from));
   ++truncations_;
@@ -389,6 +405,7 @@ absl::Status Log::Truncate(LogIndex from) {
     segments_.pop_back();
   }
   Segment& segment = active();
+  GARAM_CHECK(!segment.sealed, "{}: truncation from entry {}", dir_, from.value());
   segment.rolled = false;
   segment.end = end.at;
   segment.last_term =

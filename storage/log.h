@@ -86,6 +86,7 @@ class Log {
   Log& operator=(const Log&) = delete;
 
   const std::string& dir() const { return dir_; }
+  const LogIdentity& identity() const { return identity_; }
   // The first entry still held; last_index() + 1 if there is none.
   LogIndex first_index() const { return segments_.front()->header.base_index; }
   // From here on every entry is there as it was appended. Below, compaction has made gaps.
@@ -234,7 +235,7 @@ class Log {
   void QueueSeal(Segment& segment);
   LogIndex LastSealedIndex() const;
   bool ApplyStarts();
-  void SaveStart();
+  void AdvanceStart(Offset start);
   bool DropSegments();
   void MaybeFinishClose();
   void FlightEnded();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/check.h"
 #include "common/status.h"
 #include "storage/log.h"
 
@@ -45,7 +46,8 @@ void Log::SaveClean() {
 // The first of the segments that `cleaned` replaces.
 absl::StatusOr<size_t> Log::FindReplaced(const CleanedSegment& cleaned) const {
   if (!failed_.ok() || closing_ || installing_) {
-    return absl::AbortedError(absl::StrCat(dir_, ": not to be changed now"));
+    return absl::AbortedError(
+        absl::StrCat(dir_, ": the log has failed, or is being closed or replaced"));
   }
   const size_t first = SegmentOfIndex(cleaned.header.base_index);
   const std::vector<SealedSegment> sealed = SealedSegments();
@@ -56,11 +58,20 @@ absl::StatusOr<size_t> Log::FindReplaced(const CleanedSegment& cleaned) const {
                  sealed.begin() + static_cast<std::ptrdiff_t>(first),
                  [](const auto& file, const SealedSegment& own) { return file == own.file; });
   if (there) return first;
-  return absl::AbortedError(absl::StrCat(dir_, ": what was compacted is not there any more"));
+  return absl::AbortedError(
+      absl::StrCat(dir_, ": the compacted segments have been deleted or replaced"));
 }
 
 absl::Status Log::Replace(CleanedSegment cleaned) {
   ASSIGN_OR_RETURN(const size_t first, FindReplaced(cleaned));
+  // The compacted segment spans exactly the replaced ones, so all segments stay adjacent.
+  const SegmentPoint& replaced_end = segments_[first + cleaned.replaces.size() - 1]->end;
+  GARAM_CHECK(cleaned.header == segments_[first]->header &&
+                  cleaned.end.index == replaced_end.index &&
+                  cleaned.end.offset == replaced_end.offset,
+              "{}: offsets [{}, {}) would replace [{}, {})", dir_,
+              cleaned.header.base_offset.value(), cleaned.end.offset.value(),
+              segments_[first]->header.base_offset.value(), replaced_end.offset.value());
   auto segment = std::make_shared<Segment>();
   segment->file = std::make_shared<SegmentFile>(env_.fs, cleaned.replaces.front()->path(),
                                                 std::move(cleaned.file));

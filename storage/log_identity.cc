@@ -23,6 +23,11 @@ absl::Status Damaged(const std::string& dir, const char* what) {
 
 }  // namespace
 
+std::string PartitionName(const LogIdentity& identity) {
+  if (identity.group == kMetadataGroup) return identity.topic;
+  return absl::StrCat(identity.topic, "-", identity.partition);
+}
+
 std::string LogFolderName(const LogIdentity& identity) {
   return absl::StrCat(identity.topic.substr(0, kTopicCharsMax), "-", identity.partition, ".",
                       identity.group.value());

@@ -26,6 +26,9 @@ struct LogIdentity {
   friend bool operator==(const LogIdentity&, const LogIdentity&) = default;
 };
 
+// The partition as log lines name it: `orders-3`, or `__cluster_metadata`.
+std::string PartitionName(const LogIdentity& identity);
+
 // `<topic, shortened where needed>-<partition>.<group id>`.
 std::string LogFolderName(const LogIdentity& identity);
 

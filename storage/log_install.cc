@@ -47,7 +47,7 @@ void Log::ReadSegment(LogIndex base, int64_t position, size_t bytes_max, BytesDo
   const int64_t left = segment.size_bytes() - position;
   if (segment.header.base_index != base || !segment.sealed || position < 0 || left <= 0) {
     return std::move(done)(
-        absl::NotFoundError(absl::StrCat("no sealed segment of entry ", base.value())));
+        absl::NotFoundError(absl::StrCat("no sealed segment begins at entry ", base.value())));
   }
   const size_t count = std::min(bytes_max, static_cast<size_t>(left));
   ++in_flight_;

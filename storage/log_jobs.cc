@@ -3,6 +3,7 @@
 #include <iterator>
 #include <utility>
 
+#include "common/check.h"
 #include "common/mutation.h"
 #include "storage/log.h"
 
@@ -14,6 +15,9 @@ constexpr Millis kMarkInterval{1000};
 }  // namespace
 
 void Log::MoveWritten(const LogPoint& end, uint64_t seq) {
+  GARAM_CHECK(written_.at.index <= end.at.index && end.at.index <= appended_.at.index,
+              "{}: written end {} would become {}; appended end {}", dir_,
+              written_.at.index.value(), end.at.index.value(), appended_.at.index.value());
   written_ = end;
   written_seq_ = seq;
   while (!unwritten_.empty() && unwritten_.front().at.index < end.at.index) unwritten_.pop_front();
@@ -123,6 +127,8 @@ void Log::JobSucceeded(Flight flight) {
   if (flight.writes) MoveWritten(flight.end, flight.seq);
   if (flight.sync) {
     if (flight.end.at.index > durable_.at.index) durable_ = flight.end;
+    GARAM_CHECK(durable_index() <= written_index(), "{}: durable index {}, written index {}", dir_,
+                durable_index().value(), written_index().value());
     durable_seq_ = flight.seq;
     dirty_bytes_ -= std::min(dirty_bytes_, flight.bytes);
     dirty_records_ -= std::min(dirty_records_, flight.records);
@@ -193,6 +199,9 @@ void Log::SealCommitted() {
 }
 
 void Log::QueueSeal(Segment& segment) {
+  GARAM_CHECK(segment.rolled && segment.end.index - 1 <= committed_,
+              "{}: sealing up to entry {}, commit index {}", dir_, segment.end.index.value() - 1,
+              committed_.value());
   QueueAppend(segment.file, segment.end.position, EncodeFooter(FooterOf(segment)));
   segment.sealed = true;
   // What was reserved behind it goes back.
@@ -217,8 +226,7 @@ bool Log::ApplyStarts() {
   }
   start = std::min(start, appended_.at.offset);
   if (start <= start_offset_) return false;
-  start_offset_ = start;
-  SaveStart();
+  AdvanceStart(start);
   return true;
 }
 
@@ -237,7 +245,11 @@ void Log::KeepFrom(LogIndex index) {
   MaybeStartJob();
 }
 
-void Log::SaveStart() {
+// Sets the log start offset and queues a synced write of it.
+void Log::AdvanceStart(Offset start) {
+  GARAM_CHECK(start >= start_offset_, "{}: log start offset {} would become {}", dir_,
+              start_offset_.value(), start.value());
+  start_offset_ = start;
   WriteOp row;
   row.kind = WriteOp::Kind::kRows;
   rows_.StageStart(start_offset_, row.rows);
@@ -262,9 +274,12 @@ bool Log::DropSegments() {
   }
   sync_wanted_ = sync_wanted_ || drop_waits_;
   if (count == 0) return false;
+  const SegmentHeader& first_kept = segments_[count]->header;
+  GARAM_CHECK(first_kept.base_index <= committed_ + 1,
+              "{}: deleting entries before {}, commit index {}", dir_,
+              first_kept.base_index.value(), committed_.value());
   // Says that the first segments are gone on purpose, and is synced, with the mark before it.
-  start_offset_ = std::max(start_offset_, segments_[count]->header.base_offset);
-  SaveStart();
+  AdvanceStart(std::max(start_offset_, first_kept.base_offset));
   for (size_t i = 0; i < count; ++i) {
     WriteOp removal;
     removal.kind = WriteOp::Kind::kGiveUp;

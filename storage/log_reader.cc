@@ -23,12 +23,12 @@ absl::Status Damaged(const SegmentView& view, const SegmentPoint& at, const char
 // Density and terms: they protect what a batch's own CRC does not cover.
 absl::Status CheckPlace(const ReadPlan& plan, const SegmentView& view, const SegmentPoint& at,
                         const Frame& frame) {
-  if (frame.offset != at.offset) return Damaged(view, at, "the base offset is not the next one");
+  if (frame.offset != at.offset) return Damaged(view, at, "the base offset is out of sequence");
   if (frame.term != plan.terms->TermAt(at.index)) {
-    return Damaged(view, at, "the leader epoch is not that of this place");
+    return Damaged(view, at, "the leader epoch differs from the stored one");
   }
   if (!frame.batch && frame.index != at.index) {
-    return Damaged(view, at, "the Raft index is not the next one");
+    return Damaged(view, at, "the Raft index is out of sequence");
   }
   return absl::OkStatus();
 }
@@ -63,7 +63,7 @@ class BufferedWalk {
     }
     const int64_t left = view_.end_position - at_.position;
     if (found == FrameFound::kMore && static_cast<int64_t>(Rest().size()) == left) {
-      return Damaged(view_, at_, "the frame reaches beyond the end");
+      return Damaged(view_, at_, "the frame extends past the end of the segment");
     }
     return found;
   }
@@ -149,7 +149,8 @@ absl::Status CollectFrames(const ReadPlan& plan, const SegmentView& view, Buffer
     walk.Skip(frame);
   }
   // What is asked for begins in this segment: a frame whose length is wrong has led past it.
-  return taken > 0 ? absl::OkStatus() : Damaged(view, walk.at(), "it ends before what was asked");
+  return taken > 0 ? absl::OkStatus()
+                   : Damaged(view, walk.at(), "the segment ends before the requested data");
 }
 
 // kTimestamp and kMaxTimestamp: headers only; leaves the found batch's place in `found_at`.
@@ -236,7 +237,8 @@ absl::StatusOr<std::shared_ptr<const SegmentIndex>> LogReader::LoadIndex(const S
   }
   const absl::Status saved = rows_.SaveSealed(view.header.base_index, view.stamp, *index);
   if (!saved.ok()) {
-    LogWarn("{}: index rows not written: {}", view.file->path(), std::string(saved.message()));
+    LogWarn("{}: cannot store a segment index: {}", view.file->path(),
+            std::string(saved.message()));
   }
   return index;
 }

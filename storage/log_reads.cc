@@ -85,7 +85,7 @@ void Log::Finish(absl::StatusOr<ReadResult> result, ResultDone done) {
   if (result.ok()) KeepIndexes(*result);
   // Retention removed the segment while the read waited.
   if (absl::IsNotFound(result.status())) {
-    result = MakeError(Errc::kOffsetOutOfRange, "below the start of the log");
+    result = MakeError(Errc::kOffsetOutOfRange, "the offset is below the log start offset");
   }
   std::move(done)(std::move(result));
 }

@@ -24,7 +24,7 @@ constexpr size_t kFirstBatchWindowBytes = 512;
 absl::Status LogRecovery::Damaged(const std::string& path, int64_t position,
                                   const char* what) const {
   return MakeError(Errc::kCorruptRecord, absl::StrCat(path, " is damaged at byte ", position,
-                                                      ", below what was synced (", what, ")"));
+                                                      ", in data that was synced (", what, ")"));
 }
 
 bool LogRecovery::BelowMark(const SegmentPoint& at) const {
@@ -56,16 +56,16 @@ absl::Status LogRecovery::ReadHeader(Candidate& candidate) {
   ASSIGN_OR_RETURN(candidate.header, storage::ReadHeader(*file, candidate.size));
   if (candidate.header && candidate.header->group != group_) {
     return MakeError(Errc::kStorage,
-                     absl::StrCat(candidate.path, " belongs to group ",
+                     absl::StrCat(candidate.path, " belongs to another partition: its Raft ID is ",
                                   candidate.header->group.value(), ", not ", group_.value()));
   }
   // Files are taken in the order of their names.
   const auto [offset, index] = candidate.place;
   if (candidate.header && (candidate.header->base_offset != offset ||
                            (index != LogIndex(0) && candidate.header->base_index != index))) {
-    return MakeError(Errc::kStorage,
-                     absl::StrCat(candidate.path, " begins at offset ",
-                                  candidate.header->base_offset.value(), ", not as it is named"));
+    return MakeError(Errc::kStorage, absl::StrCat(candidate.path, " begins at offset ",
+                                                  candidate.header->base_offset.value(),
+                                                  ", which differs from its name"));
   }
   return absl::OkStatus();
 }
@@ -183,7 +183,7 @@ absl::Status LogRecovery::ScanSegment(Candidate& candidate, Segment& segment) {
       }
     }
     if (found != FrameFound::kFrame) {
-      if (damaged) return Damaged(candidate.path, at.position, "a frame is bad or missing");
+      if (damaged) return Damaged(candidate.path, at.position, "a frame is invalid or missing");
       tail_bad_ = found == FrameFound::kBad;
       break;
     }
@@ -194,7 +194,7 @@ absl::Status LogRecovery::ScanSegment(Candidate& candidate, Segment& segment) {
     at = at.After(frame);
     scanner.Skip(frame);
     if (mark_ && at.index == mark_->point.at.index && at.offset != mark_->point.at.offset) {
-      return Damaged(candidate.path, at.position, "offsets differ from what was synced");
+      return Damaged(candidate.path, at.position, "the offsets differ from those that were synced");
     }
   }
   segment.end = at;
@@ -225,7 +225,7 @@ void LogRecovery::DropGivenUp() {
   if (!paths.ok()) return;
   for (const std::string& path : *paths) {
     const absl::Status removed = fs_.RemoveTree(path);
-    if (!removed.ok()) LogWarn("{} stays: {}", path, removed.ToString());
+    if (!removed.ok()) LogWarn("cannot delete {}: {}", path, removed.ToString());
   }
 }
 
@@ -252,7 +252,8 @@ absl::StatusOr<std::shared_ptr<Segment>> LogRecovery::TakeSegment(Candidate& can
   if (!terms_known && segment->end.position > footer_at) footer.reset();
   if (footer) {
     if (terms_known ? !FooterFollows(*segment, *footer) : !FooterFits(*segment, *footer)) {
-      return Damaged(candidate.path, segment->end.position, "the footer does not fit");
+      return Damaged(candidate.path, segment->end.position,
+                     "the footer does not match the segment");
     }
     RETURN_IF_ERROR(TakeSealed(*segment, *footer));
     segment->end.position = footer_at;
@@ -273,7 +274,7 @@ absl::Status LogRecovery::TakeSegments(std::vector<Candidate> candidates,
           mark_ ? candidate.header && candidate.header->base_index < mark_->point.at.index
                 : candidate.header && rows_lost_;
       if (vouched) {
-        return Damaged(candidate.path, 0, "it does not continue the segment before it");
+        return Damaged(candidate.path, 0, "it does not continue the previous segment");
       }
       cut.push_back(std::move(candidate));
       continue;
@@ -289,13 +290,14 @@ absl::Status LogRecovery::CheckMarkReached() const {
   const LogIndex end = found_.segments.empty() ? LogIndex(0) : found_.segments.back()->end.index;
   if (found_.segments.empty() || end < mark_->point.at.index) {
     return Damaged(
-        dir_, 0, found_.segments.empty() ? "its segments are gone" : "its last segments are gone");
+        dir_, 0,
+        found_.segments.empty() ? "its segments are missing" : "its last segments are missing");
   }
   // The start's row is synced before the first segment below it goes.
   const SegmentHeader& first = found_.segments.front()->header;
   const bool whole =
       found_.start ? first.base_offset <= *found_.start : first.base_index == LogIndex(1);
-  return whole ? absl::OkStatus() : Damaged(dir_, 0, "its first segments are gone");
+  return whole ? absl::OkStatus() : Damaged(dir_, 0, "its first segments are missing");
 }
 
 absl::Status LogRecovery::NoteStart() {
@@ -308,11 +310,11 @@ absl::Status LogRecovery::NoteStart() {
 
 absl::Status LogRecovery::Settle(const std::vector<Candidate>& cut) {
   for (const Candidate& candidate : cut) {
-    LogInfo("{}: removed: it lies behind a torn tail", candidate.path);
+    LogInfo("{}: deleted, because it follows an incomplete write", candidate.path);
     RETURN_IF_ERROR(fs_.Remove(candidate.path));
   }
   for (const std::string& path : replaced_) {
-    LogInfo("{}: removed: compaction had replaced it", path);
+    LogInfo("{}: deleted, because compaction had replaced it", path);
     RETURN_IF_ERROR(fs_.Remove(path));
   }
   const bool all_below_mark = mark_ && !found_.segments.empty() &&
@@ -354,8 +356,8 @@ absl::StatusOr<RecoveredLog> LogRecovery::Run() {
   RETURN_IF_ERROR(CheckMarkReached());
   if (tail_bad_) {
     const Segment& last = *found_.segments.back();
-    LogInfo("{}: torn tail cut at byte {} (offset {})", last.file->path(), last.end.position,
-            last.end.offset.value());
+    LogInfo("{}: truncated an incomplete write at byte {} (offset {})", last.file->path(),
+            last.end.position, last.end.offset.value());
   }
   RETURN_IF_ERROR(Settle(cut));
   RETURN_IF_ERROR(NoteStart());

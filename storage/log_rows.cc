@@ -55,13 +55,13 @@ std::string PieceHead(IndexStamp stamp) {
 }
 
 absl::Status OutOfOrder(const char* what, RaftGroupId group) {
-  return MakeError(Errc::kStorage, absl::StrCat(what, " of the log of group ", group.value(),
-                                                " in the key-value store do not ascend"));
+  return MakeError(Errc::kStorage, absl::StrCat("RocksDB holds ", what, " of the log (Raft ID ",
+                                                group.value(), ") out of order"));
 }
 
 absl::Status UnknownFormat(const char* what, RaftGroupId group) {
-  return MakeError(Errc::kStorage, absl::StrCat(what, " of the log of group ", group.value(),
-                                                " in the key-value store has an unknown format"));
+  return MakeError(Errc::kStorage, absl::StrCat("RocksDB holds ", what, " of the log (Raft ID ",
+                                                group.value(), ") in an unknown format"));
 }
 
 }  // namespace
@@ -93,7 +93,7 @@ absl::StatusOr<TermRows> LogRows::LoadTerms() {
                    kv_.Get(KvFamily::kPartition, GroupKey(kTerms, group_)));
   if (!value) return TermRows();
   if (value->size() % kTermRowBytes != 1 || (*value)[0] != kRowFormat) {
-    return UnknownFormat("the term rows", group_);
+    return UnknownFormat("the terms", group_);
   }
   std::vector<TermRow> rows;
   for (size_t at = 1; at < value->size(); at += kTermRowBytes) {
@@ -102,7 +102,7 @@ absl::StatusOr<TermRows> LogRows::LoadTerms() {
                        Offset(LoadBigEndian<int64_t>(row + 12))};
     if (!rows.empty() &&
         (next.term <= rows.back().term || next.first_index <= rows.back().first_index)) {
-      return OutOfOrder("the term rows", group_);
+      return OutOfOrder("the terms", group_);
     }
     rows.push_back(next);
   }
@@ -135,7 +135,8 @@ absl::StatusOr<std::optional<Offset>> LogRows::LoadStart() {
   ASSIGN_OR_RETURN(std::optional<std::string> value,
                    kv_.Get(KvFamily::kPartition, GroupKey(kStart, group_)));
   if (!value) return std::optional<Offset>();
-  if (value->size() != 9 || (*value)[0] != kRowFormat) return UnknownFormat("the start", group_);
+  if (value->size() != 9 || (*value)[0] != kRowFormat)
+    return UnknownFormat("the start offset", group_);
   return std::optional<Offset>(Offset(LoadBigEndian<int64_t>(value->data() + 1)));
 }
 
@@ -145,12 +146,12 @@ absl::StatusOr<LogStartRows> LogRows::LoadPendingStarts() {
   LogStartRows rows;
   if (!value) return rows;
   if (value->size() % kStartRowBytes != 1 || (*value)[0] != kRowFormat) {
-    return UnknownFormat("the pending starts", group_);
+    return UnknownFormat("the uncommitted start offsets", group_);
   }
   for (size_t at = 1; at < value->size(); at += kStartRowBytes) {
     const LogIndex index(LoadBigEndian<int64_t>(value->data() + at));
     if (!rows.empty() && index <= rows.back().index) {
-      return OutOfOrder("the pending starts", group_);
+      return OutOfOrder("the uncommitted start offsets", group_);
     }
     rows.push_back({index, Offset(LoadBigEndian<int64_t>(value->data() + at + 8))});
   }
@@ -162,7 +163,7 @@ absl::StatusOr<CleanPoint> LogRows::LoadClean() {
                    kv_.Get(KvFamily::kPartition, GroupKey(kClean, group_)));
   if (!value) return CleanPoint();
   if (value->size() != kCleanBytes || (*value)[0] != kRowFormat) {
-    return UnknownFormat("the compaction's progress", group_);
+    return UnknownFormat("the compaction checkpoint", group_);
   }
   return CleanPoint{Offset(LoadBigEndian<int64_t>(value->data() + 1)),
                     LoadBigEndian<int64_t>(value->data() + 9)};

@@ -14,7 +14,7 @@ constexpr size_t kSegmentBytes = kHeaderBytes + kFooterBytes + sizeof(int64_t);
 constexpr size_t kTermBytes = sizeof(int32_t) + 2 * sizeof(int64_t);
 
 absl::Status Damaged(const char* what) {
-  return MakeError(Errc::kStorage, std::string("a manifest of segments is damaged: ") + what);
+  return MakeError(Errc::kStorage, std::string("a segment manifest is damaged: ") + what);
 }
 
 // The next `bytes` as one frame; not `batch` and whole, or nothing.
@@ -31,7 +31,7 @@ std::optional<Frame> TakeFrame(ByteReader& reader, size_t bytes) {
 absl::StatusOr<SegmentHeader> TakeHeader(ByteReader& reader) {
   const std::optional<Frame> frame = TakeFrame(reader, kHeaderBytes);
   const std::optional<SegmentHeader> header = frame ? DecodeHeader(*frame) : std::nullopt;
-  return header ? absl::StatusOr<SegmentHeader>(*header) : Damaged("a header");
+  return header ? absl::StatusOr<SegmentHeader>(*header) : Damaged("a header is invalid");
 }
 
 absl::StatusOr<ManifestSegment> TakeSegment(ByteReader& reader) {
@@ -39,7 +39,7 @@ absl::StatusOr<ManifestSegment> TakeSegment(ByteReader& reader) {
   ASSIGN_OR_RETURN(segment.header, TakeHeader(reader));
   const std::optional<Frame> frame = TakeFrame(reader, kFooterBytes);
   const std::optional<SegmentFooter> footer = frame ? DecodeFooter(*frame) : std::nullopt;
-  if (!footer) return Damaged("a footer");
+  if (!footer) return Damaged("a footer is invalid");
   segment.footer = *footer;
   segment.size_bytes = reader.Get<int64_t>();
   return segment;
@@ -47,7 +47,7 @@ absl::StatusOr<ManifestSegment> TakeSegment(ByteReader& reader) {
 
 absl::StatusOr<TermRows> TakeTerms(ByteReader& reader) {
   const size_t count = reader.Get<uint32_t>();
-  if (count > reader.left() / kTermBytes) return Damaged("its terms");
+  if (count > reader.left() / kTermBytes) return Damaged("its term count is invalid");
   std::vector<TermRow> rows;
   for (size_t i = 0; i < count; ++i) {
     const Term term(reader.Get<int32_t>());
@@ -55,7 +55,7 @@ absl::StatusOr<TermRows> TakeTerms(ByteReader& reader) {
     const TermRow row{term, first_index, Offset(reader.Get<int64_t>())};
     if (!rows.empty() &&
         (row.term <= rows.back().term || row.first_index <= rows.back().first_index)) {
-      return Damaged("its terms do not ascend");
+      return Damaged("its terms are out of order");
     }
     rows.push_back(row);
   }
@@ -110,10 +110,10 @@ std::string EncodeManifest(const Manifest& manifest) {
 }
 
 absl::StatusOr<Manifest> DecodeManifest(std::string_view bytes) {
-  if (bytes.size() <= sizeof(uint32_t)) return Damaged("it is cut short");
+  if (bytes.size() <= sizeof(uint32_t)) return Damaged("its length is wrong");
   if (static_cast<uint8_t>(bytes[0]) > kManifestFormat) {
     return MakeError(Errc::kUnsupportedVersion,
-                     "a manifest of segments is of a newer format; start the newer build");
+                     "a segment manifest has a newer format; upgrade this broker");
   }
   ByteReader crc(bytes.substr(bytes.size() - sizeof(uint32_t)));
   bytes.remove_suffix(sizeof(uint32_t));
@@ -121,7 +121,7 @@ absl::StatusOr<Manifest> DecodeManifest(std::string_view bytes) {
   ByteReader reader(bytes.substr(1));
   Manifest manifest;
   const size_t count = reader.Get<uint32_t>();
-  if (count > reader.left() / kSegmentBytes) return Damaged("its segments");
+  if (count > reader.left() / kSegmentBytes) return Damaged("its segment count is invalid");
   for (size_t i = 0; i < count; ++i) {
     ASSIGN_OR_RETURN(ManifestSegment segment, TakeSegment(reader));
     manifest.segments.push_back(segment);
@@ -132,10 +132,10 @@ absl::StatusOr<Manifest> DecodeManifest(std::string_view bytes) {
   if (reader.Get<uint8_t>() != 0) {
     const LogIndex index(reader.Get<int64_t>());
     manifest.configuration = {index, std::string(reader.GetBytes(reader.left()))};
-    if (index > manifest.last_index()) return Damaged("its configuration");
+    if (index > manifest.last_index()) return Damaged("its configuration index is invalid");
   }
-  if (!reader.done()) return Damaged("it is cut short");
-  if (!HangsTogether(manifest)) return Damaged("its segments do not follow one another");
+  if (!reader.done()) return Damaged("its length is wrong");
+  if (!HangsTogether(manifest)) return Damaged("its segments are not contiguous");
   return manifest;
 }
 

@@ -23,7 +23,7 @@ namespace {
 Histogram sync_times;
 const MetricFamily kSyncSeconds{
     MetricKind::kHistogram,
-    {"garam_log_fsync_duration_seconds", "seconds", "Time that flushing a file to the disk takes",
+    {"garam_log_fsync_duration_seconds", "seconds", "Duration of fsync calls on files",
      "histogram_quantile(0.99, sum by (le) (rate(garam_log_fsync_duration_seconds_bucket[5m])))"}};
 
 // What a signal has interrupted has done nothing, and is called again.
@@ -251,7 +251,7 @@ absl::StatusOr<std::unique_ptr<FileLock>> PosixFileSystem::Lock(const std::strin
   if (::flock(fd, LOCK_EX | LOCK_NB) == 0) return lock;
   if (errno != EWOULDBLOCK) return PathError("lock", path);
   return MakeError(Errc::kStorage, absl::StatusCode::kAlreadyExists,
-                   absl::StrCat(path, " is locked: another process uses this data folder"));
+                   absl::StrCat(path, " is locked: another process uses this data directory"));
 }
 
 absl::StatusOr<FileSystem::Space> PosixFileSystem::SpaceOf(const std::string& path) {

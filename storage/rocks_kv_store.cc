@@ -194,7 +194,7 @@ absl::Status CheckSpace(const std::string& dir) {
   if (space.usable_bytes >= needed) return absl::OkStatus();
   return MakeError(Errc::kStorage, absl::StatusCode::kResourceExhausted,
                    absl::StrCat("the disk of ", dir, " has ", space.usable_bytes >> 10,
-                                " KiB left: free ", needed >> 10, " KiB"));
+                                " KiB left: free at least ", needed >> 10, " KiB"));
 }
 
 absl::Status CheckJournals(const std::string& dir) {

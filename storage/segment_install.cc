@@ -169,7 +169,7 @@ absl::Status SegmentInstall::Add(std::string_view bytes) {
   Incoming& incoming = incoming_[at_];
   const int64_t end = incoming.size + static_cast<int64_t>(bytes.size());
   if (bytes.empty() || end > incoming.segment.size_bytes) {
-    return MakeError(Errc::kCorruptRecord, "a piece of a segment has another size than asked for");
+    return MakeError(Errc::kCorruptRecord, "a copied chunk of a segment has an unexpected size");
   }
   RETURN_IF_ERROR(incoming.file->Allocate(incoming.size, static_cast<int64_t>(bytes.size())));
   RETURN_IF_ERROR(incoming.file->Write(incoming.size, {&bytes, 1}));
@@ -193,7 +193,7 @@ absl::Status SegmentInstall::SyncKept() {
     if (found && std::erase(kept, *found) > 0) RETURN_IF_ERROR(file->Sync());
   }
   if (kept.empty()) return absl::OkStatus();
-  return absl::AbortedError("a segment that was to stay is gone");
+  return absl::AbortedError("a local segment that the copy reuses has been deleted");
 }
 
 absl::Status SegmentInstall::Commit() {
@@ -201,12 +201,6 @@ absl::Status SegmentInstall::Commit() {
   for (Incoming& incoming : incoming_) incoming.file = nullptr;
   RETURN_IF_ERROR(fs_.SyncDirectory(dir_));
   return ReplaceFile(fs_, dir_ + kPlanFile, EncodeManifest(manifest_));
-}
-
-absl::Status AbandonInstall(FileSystem& fs, const std::string& dir) {
-  ASSIGN_OR_RETURN(std::set<std::string> incoming, ListIncoming(fs, dir));
-  for (const std::string& path : incoming) RETURN_IF_ERROR(fs.Remove(path));
-  return absl::OkStatus();
 }
 
 absl::Status CarryOutInstall(FileSystem& fs, KvStore& kv, RaftGroupId group,
@@ -225,7 +219,7 @@ absl::Status CarryOutInstall(FileSystem& fs, KvStore& kv, RaftGroupId group,
   // Gone for good before the log may grow: what it has then must not be replaced.
   RETURN_IF_ERROR(fs.Remove(dir + kPlanFile));
   RETURN_IF_ERROR(fs.SyncDirectory(dir));
-  LogInfo("{}: now begins with entry {} and was brought up to {}", dir,
+  LogInfo("{}: installed a copy of the leader's log, entries {} to {}", dir,
           manifest.segments.empty() ? manifest.next.base_index.value()
                                     : manifest.segments.front().header.base_index.value(),
           manifest.last_index().value());

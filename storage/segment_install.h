@@ -71,9 +71,6 @@ class SegmentInstall {
   size_t at_ = 0;  // The one that is being filled.
 };
 
-// Gives an install up that has not been committed: its files go.
-absl::Status AbandonInstall(FileSystem& fs, const std::string& dir);
-
 // Replaces the log in `dir`, which nobody has open, if an install was committed. Its rows are
 // synced on return. May be cut short anywhere and called again.
 absl::Status CarryOutInstall(FileSystem& fs, KvStore& kv, RaftGroupId group,

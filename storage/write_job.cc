@@ -116,13 +116,13 @@ absl::Status WriteJob::Run(FileSystem& fs, LogRows& rows, KvStore& kv, const std
     if (!mark.empty()) {
       // Without it a restart only looks at more of the log.
       if (absl::Status written = kv.Write(mark, /*sync=*/false); !written.ok()) {
-        LogWarn("{}: durable mark not written: {}", dir, std::string(written.message()));
+        LogWarn("{}: cannot store the recovery point: {}", dir, std::string(written.message()));
       }
     }
   }
   for (const auto& [base, stamp, index] : sealed) {
     if (absl::Status saved = rows.SaveSealed(base, stamp, *index); !saved.ok()) {
-      LogWarn("{}: index rows not written: {}", dir, std::string(saved.message()));
+      LogWarn("{}: cannot store a segment index: {}", dir, std::string(saved.message()));
     }
   }
   return absl::OkStatus();

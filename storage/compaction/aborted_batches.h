@@ -1,6 +1,6 @@
-// Which batches of a log belong to aborted transactions.
+// Identifies the batches of a log that belong to aborted transactions.
 //
-// Threads: any; it does not change.
+// Threads: any; immutable.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +15,7 @@ namespace garam::storage {
 
 class AbortedBatches {
  public:
-  // By the offset of their markers.
+  // `transactions` must be sorted by the offsets of their abort markers.
   explicit AbortedBatches(const std::vector<AbortedTransaction>& transactions) {
     for (const AbortedTransaction& transaction : transactions) {
       by_producer_[transaction.producer_id].push_back(transaction);
@@ -26,10 +26,12 @@ class AbortedBatches {
     if (!batch.transactional() || batch.control()) return false;
     const auto found = by_producer_.find(batch.producer_id());
     if (found == by_producer_.end()) return false;
-    const auto ended = std::upper_bound(
-        found->second.begin(), found->second.end(), batch.base_offset(),
-        [](Offset offset, const AbortedTransaction& of) { return offset < of.last_offset; });
-    return ended != found->second.end() && ended->first_offset <= batch.base_offset();
+    const auto next_abort =
+        std::upper_bound(found->second.begin(), found->second.end(), batch.base_offset(),
+                         [](Offset offset, const AbortedTransaction& aborted) {
+                           return offset < aborted.last_offset;
+                         });
+    return next_abort != found->second.end() && next_abort->first_offset <= batch.base_offset();
   }
 
  private:

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_format.h"
+#include "common/check.h"
 #include "common/record_batch.h"
 #include "common/status.h"
 
@@ -166,6 +167,10 @@ absl::Status SegmentCleaner::CleanBatch(const Frame& frame) {
 void SegmentCleaner::Emit(std::string_view bytes) {
   Frame frame;
   PeekFrame(bytes, /*last=*/true, &frame);
+  // Batches and gaps together cover every offset and every index, in order.
+  GARAM_CHECK(frame.offset == at_.offset && (frame.batch || frame.index == at_.index),
+              "{}: frame at offset {}, expected {}", path_, frame.offset.value(),
+              at_.offset.value());
   index_->Note(at_, index_interval_bytes_);
   at_ = at_.After(frame);
   last_term_ = frame.term;
@@ -182,6 +187,7 @@ absl::Status SegmentCleaner::WriteOut() {
 }
 
 absl::Status SegmentCleaner::Finish() {
+  WritePending();  // Frames are pending only if the source did not end with a kRoll.
   SegmentFooter footer;
   footer.last_index = at_.index - 1;
   footer.last_term = last_term_;

@@ -40,18 +40,18 @@ class DescriptorCacheTest : public ::testing::Test {
     EXPECT_THAT(cache_.MakeDirectory("other"), IsOk());
   }
 
-  // Has every other file lose its descriptor.
-  void PushOut() {
+  // Evicts the descriptors of all other files.
+  void EvictAll() {
     std::vector<std::unique_ptr<File>> files;
     while (files.size() < max_) {
-      files.push_back(cache_.Open(absl::StrCat("other/", ++made_), Mode::kCreate).value());
+      files.push_back(cache_.Open(absl::StrCat("other/", ++created_), Mode::kCreate).value());
     }
   }
 
   FakeFileSystem disk_;
   size_t max_ = 2;
   DescriptorCache cache_{disk_, [this] { return max_; }};
-  int made_ = 0;
+  int created_ = 0;
 };
 
 TEST_F(DescriptorCacheTest, TheLeastRecentlyUsedFileLosesItsDescriptorAndGetsOneAgain) {
@@ -68,7 +68,7 @@ TEST_F(DescriptorCacheTest, TheLeastRecentlyUsedFileLosesItsDescriptorAndGetsOne
   EXPECT_FALSE(a->IsOpen());
 }
 
-TEST_F(DescriptorCacheTest, ItShrinksToABoundThatHasFallen) {
+TEST_F(DescriptorCacheTest, ShrinksAfterItsLimitHasFallen) {
   max_ = 8;
   std::vector<std::unique_ptr<File>> files;
   for (int i = 0; i < 16; ++i) {
@@ -83,45 +83,45 @@ TEST_F(DescriptorCacheTest, OnlyAFileWithUnsyncedChangesIsSyncedBeforeItIsClosed
   const auto synced = MakeFile(cache_, "d/synced", "S");
   ASSERT_THAT(synced->Sync(), IsOk());
   const auto unsynced = MakeFile(cache_, "d/unsynced", "U");
-  PushOut();
+  EvictAll();
   EXPECT_FALSE(disk_.HasUnsynced("d/unsynced"));
   EXPECT_EQ(disk_.CountOf(Call::kSync), 2);
   ASSERT_THAT(synced->Truncate(0), IsOk());
-  PushOut();
+  EvictAll();
   EXPECT_FALSE(disk_.HasUnsynced("d/synced"));
 }
 
 TEST_F(DescriptorCacheTest, ASyncThatFailedAtTheCloseFailsEveryLaterSync) {
   const auto file = MakeFile(cache_, "d/a", "A");
   disk_.SetFaults([](Call call, const std::string&) { return call == Call::kSync ? ENOSPC : 0; });
-  PushOut();
+  EvictAll();
   disk_.SetFaults(nullptr);
   for (int i = 0; i < 2; ++i) {
     EXPECT_TRUE(absl::IsDataLoss(file->Sync()));
-    PushOut();
+    EvictAll();
   }
 }
 
-TEST_F(DescriptorCacheTest, ASyncCoversWhatAnEarlierProcessHasWritten) {
+TEST_F(DescriptorCacheTest, ASyncCoversTheWritesOfAnEarlierProcess) {
   MakeFile(disk_, "d/a", "A");
   const auto file = cache_.Open("d/a", Mode::kReadWrite).value();
-  PushOut();
+  EvictAll();
   ASSERT_THAT(file->Sync(), IsOk());
   EXPECT_FALSE(disk_.HasUnsynced("d/a"));
 }
 
 TEST_F(DescriptorCacheTest, AFileFollowsItsRenameAndThatOfItsDirectory) {
   ASSERT_THAT(cache_.MakeDirectory("d2"), IsOk());
-  const auto beside = MakeFile(cache_, "d2/a", "beside");
+  const auto sibling = MakeFile(cache_, "d2/a", "sibling");
   const auto file = MakeFile(cache_, "d/a", "A");
-  PushOut();
+  EvictAll();
   ASSERT_THAT(cache_.Rename("d/a", "d/a.deleted"), IsOk());
   MakeFile(cache_, "d/a", "another");
   EXPECT_EQ(ContentOf(*file).value(), "A");
   ASSERT_THAT(cache_.Rename("d", "e"), IsOk());
-  PushOut();
+  EvictAll();
   EXPECT_EQ(ContentOf(*file).value(), "A");
-  EXPECT_EQ(ContentOf(*beside).value(), "beside");
+  EXPECT_EQ(ContentOf(*sibling).value(), "sibling");
 }
 
 TEST_F(DescriptorCacheTest, AReplacedFileNeverReadsItsSuccessor) {
@@ -129,15 +129,15 @@ TEST_F(DescriptorCacheTest, AReplacedFileNeverReadsItsSuccessor) {
   const auto cleaned = MakeFile(cache_, "d/a.cleaned", "new");
   ASSERT_THAT(cache_.Rename("d/a.cleaned", "d/a"), IsOk());
   EXPECT_EQ(ContentOf(*old).value(), "old");
-  PushOut();
-  EXPECT_TRUE(IsPassing(ContentOf(*old).status())) << "which is not taken for damage";
+  EvictAll();
+  EXPECT_TRUE(IsPassing(ContentOf(*old).status())) << "a transient error, not damage";
   EXPECT_EQ(ContentOf(*cleaned).value(), "new");
 }
 
 TEST_F(DescriptorCacheTest, ARemovedFileNeverWritesToALaterOneOfItsName) {
   const auto a = MakeFile(cache_, "d/a", "old");
   const auto b = MakeFile(cache_, "d/b", "old");
-  PushOut();
+  EvictAll();
   ASSERT_THAT(cache_.Remove("d/a"), IsOk());
   MakeFile(cache_, "d/a", "new");
   EXPECT_TRUE(IsPassing(a->Truncate(0)));
@@ -152,18 +152,18 @@ TEST_F(DescriptorCacheTest, AFileWhoseRemovalFailedKeepsItsName) {
   const auto file = MakeFile(cache_, "d/a", "A");
   disk_.SetFaults([](Call call, const std::string&) { return call == Call::kRemove ? EIO : 0; });
   ASSERT_THAT(cache_.Remove("d/a"), FailsWith(Errc::kStorage));
-  PushOut();
+  EvictAll();
   EXPECT_EQ(ContentOf(*file).value(), "A");
 }
 
-TEST(DescriptorCacheOnDiskTest, ItGivesUpADescriptorWhenTheProcessHasNone) {
+TEST(DescriptorCacheOnDiskTest, ClosesADescriptorWhenTheProcessRunsOut) {
   SKIP_WHERE_CHECKS_NEED_DESCRIPTORS();
-  const TemporaryFolder folder;
+  const TemporaryFolder directory;
   PosixFileSystem disk;
   DescriptorCache cache(disk, [] { return size_t{100}; });
-  const auto first = MakeFile(cache, folder.path() + "/a", "A");
+  const auto first = MakeFile(cache, directory.path() + "/a", "A");
   const NoDescriptors none;
-  EXPECT_THAT(cache.Open(folder.path() + "/b", Mode::kCreate), IsOk());
+  EXPECT_THAT(cache.Open(directory.path() + "/b", Mode::kCreate), IsOk());
   EXPECT_FALSE(first->IsOpen());
 }
 
@@ -186,7 +186,7 @@ TEST(DescriptorCacheThreadsTest, ReadersSeeTheirOwnFilesWhileNamesChange) {
       --reading;
     });
   }
-  // The first two swap their names again and again.
+  // The first two files swap their names repeatedly.
   while (reading > 0) {
     EXPECT_THAT(cache.Rename("0", "aside"), IsOk());
     EXPECT_THAT(cache.Rename("1", "0"), IsOk());
@@ -205,11 +205,11 @@ class LogOverCacheTest : public LogFixture {
 };
 
 TEST_F(LogOverCacheTest, ManySegmentsAreWrittenRecoveredAndReadWithFewDescriptors) {
-  const TemporaryFolder folder;
+  const TemporaryFolder directory;
   PosixFileSystem disk;
   DescriptorCache cache(disk, [] { return size_t{3}; });
   const size_t before = ProcessDescriptors();
-  OpenIn(cache, folder.path() + "/log");
+  OpenIn(cache, directory.path() + "/log");
   std::vector<std::string> payloads;
   for (int i = 0; i < 20; ++i) {
     Append(payloads.emplace_back(absl::StrCat("record ", i)));
@@ -218,7 +218,7 @@ TEST_F(LogOverCacheTest, ManySegmentsAreWrittenRecoveredAndReadWithFewDescriptor
   }
   EXPECT_LE(ProcessDescriptors(), before + 3);
   Close();
-  OpenIn(cache, folder.path() + "/log");
+  OpenIn(cache, directory.path() + "/log");
   EXPECT_EQ(Payloads(), payloads);
   EXPECT_LE(ProcessDescriptors(), before + 3);
   Drop();

@@ -1,4 +1,4 @@
-// Journals that RocksDB has written, cut and flipped.
+// Journals that RocksDB has written, then truncated or corrupted.
 #include "storage/journal_check.h"
 
 #include <gtest/gtest.h>
@@ -13,16 +13,16 @@
 namespace garam::storage {
 namespace {
 
-constexpr int kRows = 6;
+constexpr int kEntries = 6;
 constexpr size_t kSector = 512;
 
 class JournalTest : public ::testing::Test {
  protected:
-  // Rows of a journal as a killed process leaves it: one of them is in two blocks.
+  // Creates a journal as a killed process leaves it. One of its records spans two blocks.
   void SetUp() override {
     auto kv = OpenRocksKvStore(Dir("made"));
     ASSERT_TRUE(kv.ok()) << kv.status();
-    for (int i = 0; i < kRows; ++i) {
+    for (int i = 0; i < kEntries; ++i) {
       KvBatch batch;
       batch.Put(KvFamily::kHardState, "row" + std::to_string(i),
                 std::string(i == 3 ? 33'000 : 20, 'v'));
@@ -36,28 +36,28 @@ class JournalTest : public ::testing::Test {
     journal_.assign(std::istreambuf_iterator<char>(file), {});
     ASSERT_GT(journal_.size(), 33'000u);
   }
-  std::string Dir(const char* name) const { return folder_.path() + "/" + name; }
+  std::string Dir(const char* name) const { return directory_.path() + "/" + name; }
   std::string Flipped(size_t at, int bit = 4) const {
     std::string journal = journal_;
     journal[at] = static_cast<char>(journal[at] ^ (1 << bit));
     return journal;
   }
-  // How many rows there are when a store is opened on this journal, the first ones; -1: none is
-  // opened, for damage.
-  int RowsWith(const std::string& journal) {
+  // Opens a store on `journal` and returns its number of entries, which must be the first ones
+  // written. Returns -1 if the open reports damage, and -2 for any other error.
+  int EntriesRecoveredFrom(const std::string& journal) {
     std::filesystem::remove_all(Dir("opened"));
     std::filesystem::copy(Dir("killed"), Dir("opened"));
     std::ofstream(std::filesystem::path(Dir("opened")) / path_.filename(), std::ios::binary)
         << journal;
     auto kv = OpenRocksKvStore(Dir("opened"));
     if (!kv.ok()) return IsDamaged(kv.status()) ? -1 : -2;
-    const auto rows = (*kv)->Scan(KvFamily::kHardState, "row", "s", 100);
-    for (size_t i = 0; i < rows->size(); ++i)
-      EXPECT_EQ((*rows)[i].first, "row" + std::to_string(i));
-    return static_cast<int>(rows->size());
+    const auto entries = (*kv)->Scan(KvFamily::kHardState, "row", "s", 100);
+    for (size_t i = 0; i < entries->size(); ++i)
+      EXPECT_EQ((*entries)[i].first, "row" + std::to_string(i));
+    return static_cast<int>(entries->size());
   }
 
-  TemporaryFolder folder_;
+  TemporaryFolder directory_;
   std::filesystem::path path_;
   std::string journal_;
 };
@@ -70,11 +70,11 @@ TEST_F(JournalTest, EveryFlippedBitIsDamage) {
   }
 }
 
-TEST_F(JournalTest, NoCutIsDamage) {
+TEST_F(JournalTest, TruncationIsNeverDamage) {
   for (size_t size = 0; size <= journal_.size(); size += size < 300 ? 1 : 311) {
     const std::string cut = journal_.substr(0, size);
     ASSERT_FALSE(FindJournalDamage(cut)) << "cut at " << size;
-    // The file has got its new size, and not what is there.
+    // The file's new size reached the disk, but its data did not.
     const std::string sectors = journal_.substr(0, size / kSector * kSector);
     ASSERT_FALSE(FindJournalDamage(sectors + std::string(3000, '\0'))) << "zeros from " << size;
   }
@@ -86,15 +86,16 @@ TEST_F(JournalTest, AHoleIsDamage) {
   EXPECT_TRUE(FindJournalDamage(journal));
 }
 
-TEST_F(JournalTest, AStoreOpensWithATornEndAndRefusesDamage) {
-  EXPECT_EQ(RowsWith(journal_), kRows);
-  EXPECT_EQ(RowsWith(journal_.substr(0, journal_.size() - 1)), kRows - 1);
-  EXPECT_EQ(RowsWith(journal_.substr(0, 20'000)), 3);
-  EXPECT_EQ(RowsWith(journal_.substr(0, 32'256) + std::string(2000, '\0')), 3);
-  // A payload, a length and a type: RocksDB itself takes each for the end.
-  EXPECT_EQ(RowsWith(Flipped(30)), -1);
-  EXPECT_EQ(RowsWith(Flipped(5, 7)), -1);
-  EXPECT_EQ(RowsWith(Flipped(6, 2)), -1);
+TEST_F(JournalTest, AStoreOpensWithATornTailAndRejectsDamage) {
+  EXPECT_EQ(EntriesRecoveredFrom(journal_), kEntries);
+  EXPECT_EQ(EntriesRecoveredFrom(journal_.substr(0, journal_.size() - 1)), kEntries - 1);
+  EXPECT_EQ(EntriesRecoveredFrom(journal_.substr(0, 20'000)), 3);
+  EXPECT_EQ(EntriesRecoveredFrom(journal_.substr(0, 32'256) + std::string(2000, '\0')), 3);
+  // Corrupt a payload, a length and a type. RocksDB itself mistakes each for the end of the
+  // journal.
+  EXPECT_EQ(EntriesRecoveredFrom(Flipped(30)), -1);
+  EXPECT_EQ(EntriesRecoveredFrom(Flipped(5, 7)), -1);
+  EXPECT_EQ(EntriesRecoveredFrom(Flipped(6, 2)), -1);
 }
 
 }  // namespace

@@ -125,6 +125,15 @@ TEST_P(KvStoreTest, UnflushedRowsAreApartFromHardStates) {
 }
 
 // Its journal needs a new file every 2 MiB.
+TEST(RocksKvStoreTest, CreatingAStoreLogsNoError) {
+  const TemporaryFolder directory;
+  testing::internal::CaptureStderr();
+  const absl::Status opened = OpenRocksKvStore(directory.path() + "/kv").status();
+  const std::string logged = testing::internal::GetCapturedStderr();
+  EXPECT_TRUE(opened.ok()) << opened;
+  EXPECT_THAT(logged, testing::Not(testing::HasSubstr("[ERROR]")));
+}
+
 TEST(RocksKvStoreTest, ItGoesOnWhenThereAreDescriptorsAgain) {
   SKIP_WHERE_CHECKS_NEED_DESCRIPTORS();
   TemporaryFolder folder;

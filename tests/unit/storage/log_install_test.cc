@@ -322,13 +322,18 @@ TEST_F(LogInstallTest, ALogThatWasGivenUpForgetsWhatItWasGivenBefore) {
   EXPECT_EQ(observer_.durable, seq_);
 }
 
-TEST_F(LogInstallTest, AbandonedFilesGo) {
+TEST_F(LogInstallTest, AnAbandonedCopyLeavesTheLogIntactAndTheNextCopyDeletesItsFiles) {
   MakeLeader();
   MakeFollower();
   std::unique_ptr<SegmentInstall> install = Begin();
   ASSERT_TRUE(FetchPiece(*install, 100).ok());
   install.reset();
-  ASSERT_TRUE(AbandonInstall(fs_, kDir).ok());
+  Close();
+  Open();
+  EXPECT_THAT(Payloads(), ElementsAre("old", "older"));
+  // The leader has deleted these segments in the meantime.
+  manifest_.segments.clear();
+  ASSERT_NE(Begin(), nullptr);
   const auto names = fs_.List(kDir);
   for (const std::string& name : *names) EXPECT_FALSE(name.ends_with(".incoming")) << name;
   EXPECT_THAT(Payloads(), ElementsAre("old", "older"));

@@ -289,7 +289,7 @@ TEST_F(LogRecoveryTest, ASegmentUnderAnothersNameIsRefused) {
   ASSERT_TRUE(fs_.Rename(path, std::string(kDir) + "/00000000000000000005.log").ok());
   const absl::Status opened = TryOpen();
   EXPECT_EQ(opened.code(), absl::StatusCode::kDataLoss);
-  EXPECT_THAT(std::string(opened.message()), HasSubstr("not as it is named"));
+  EXPECT_THAT(std::string(opened.message()), HasSubstr("differs from its name"));
 }
 
 TEST_F(LogRecoveryTest, AFolderOfAnotherGroupIsRefused) {

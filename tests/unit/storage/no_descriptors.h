@@ -1,4 +1,4 @@
-// The process can open no file while one of these lives.
+// While a NoDescriptors exists, the process cannot open any file.
 #pragma once
 
 #include <fcntl.h>
@@ -8,7 +8,7 @@
 
 namespace garam::storage {
 
-// To see whether an object is of its type UBSan opens a pipe; without one it reports any.
+// UBSan opens a pipe to check an object's dynamic type, and reports a false error if it cannot.
 #ifdef __SANITIZE_ADDRESS__
 #define SKIP_WHERE_CHECKS_NEED_DESCRIPTORS() GTEST_SKIP() << "UBSan needs descriptors itself"
 #else
@@ -19,7 +19,7 @@ class NoDescriptors {
  public:
   NoDescriptors() {
     EXPECT_EQ(getrlimit(RLIMIT_NOFILE, &before_), 0);
-    // The lowest that is free: all below it are taken.
+    // open returns the lowest free descriptor, so all lower ones are in use.
     const int free = open("/dev/null", O_RDONLY | O_CLOEXEC);
     close(free);
     const rlimit none{static_cast<rlim_t>(free), before_.rlim_max};
