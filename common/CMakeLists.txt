@@ -7,7 +7,7 @@ garam_library(garam_common
 target_link_libraries(garam_common PRIVATE spdlog::spdlog ZLIB::ZLIB PkgConfig::SNAPPY
                       PkgConfig::LZ4 PkgConfig::ZSTD)
 
-# Doubles of the seams in common/, for every room's tests and the simulator.
+# Fakes of the interfaces in common/, for all tests and the simulator.
 garam_library(garam_testing
   SOURCES testing/fake_executor.cc
   DEPS garam_common)

@@ -1,8 +1,8 @@
-// A timer that is set again and again. It rings once, at the earliest time that was asked for since
-// it last rang.
+// A reusable one-shot timer. It fires once, at the earliest time that was requested since it last
+// fired.
 //
 // Threads:   the executor's.
-// Ownership: the executor outlives it. A destroyed alarm does not ring.
+// Ownership: the executor outlives it. A destroyed alarm does not fire.
 #pragma once
 
 #include <functional>
@@ -10,13 +10,14 @@
 #include <utility>
 
 #include "common/executor.h"
+#include "common/lifetime.h"
 
 namespace garam {
 
 class Alarm {
  public:
-  Alarm(Executor& executor, std::function<void()> ring)
-      : executor_(executor), ring_(std::move(ring)) {}
+  Alarm(Executor& executor, std::function<void()> on_fire)
+      : executor_(executor), on_fire_(std::move(on_fire)) {}
   Alarm(const Alarm&) = delete;
   Alarm& operator=(const Alarm&) = delete;
 
@@ -24,11 +25,10 @@ class Alarm {
     if (set() && when_ <= when) return;
     Cancel();
     when_ = when;
-    timer_ = executor_.PostAt(when, [this, weak = std::weak_ptr<bool>(alive_)] {
-      if (weak.expired()) return;
+    timer_ = executor_.PostAt(when, lifetime_.Guard([this] {
       timer_ = kNoTimer;
-      ring_();
-    });
+      on_fire_();
+    }));
   }
   void Cancel() {
     if (set()) executor_.Cancel(std::exchange(timer_, kNoTimer));
@@ -37,10 +37,10 @@ class Alarm {
 
  private:
   Executor& executor_;
-  const std::function<void()> ring_;
+  const std::function<void()> on_fire_;
   TimerId timer_ = kNoTimer;
   MonoTime when_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace garam

@@ -255,7 +255,7 @@ absl::Status Repack(Decompressor& from, size_t plain_bytes, const Packing& packi
     ASSIGN_OR_RETURN(count, from.Read(piece.get(), kPieceBytes));
     packer->Write({piece.get(), count}, /*last=*/count == 0);
     if (out.size() > out_bytes_max) {
-      return MakeError(Errc::kRecordTooLarge, "the batch is too large once it is packed anew");
+      return MakeError(Errc::kRecordTooLarge, "the batch is too large after recompression");
     }
   } while (count > 0);
   return absl::OkStatus();

@@ -1,5 +1,5 @@
-// What the control groups of Linux leave to this process: how a container, a pod or a systemd unit
-// is limited. Versions 1 and 2.
+// The memory and CPU limits that Linux control groups (cgroups v1 and v2) impose on this process,
+// as in a container, a pod or a systemd unit.
 //
 // Threads: any.
 #pragma once
@@ -14,13 +14,13 @@ namespace garam {
 
 struct ControlGroupLimits {
   std::optional<int64_t> memory_bytes{};
-  std::optional<double> cores{};  // As time of cores: 0.5 is half of one.
+  std::optional<double> cores{};  // The CPU quota; 0.5 is half a core.
 };
 
-// The content of a file; nothing where it cannot be read.
+// Returns the content of a file, or nullopt if it cannot be read.
 using FileReader = absl::FunctionRef<std::optional<std::string>(const std::string& path)>;
 
-// The tightest limits of the process's own group and of those around it. Unset: there is none.
+// The tightest limits of the process's cgroup and its ancestors. An unset field means no limit.
 ControlGroupLimits ReadControlGroupLimits(FileReader read);
 
 }  // namespace garam

@@ -1,7 +1,7 @@
-// Unpacks the records of a batch piece by piece: a few bytes may stand for very many, and nobody
-// has to hold these all at once.
+// Decompresses the records of a batch incrementally. A small input may expand enormously, and the
+// caller need not hold the whole output at once.
 //
-// Output grows only as bytes really come out, never by a length that the input merely claims.
+// Memory grows only with the bytes actually produced, never with a length that the input claims.
 //
 // Threads: one at a time.
 #pragma once
@@ -19,26 +19,28 @@ class Decompressor {
  public:
   virtual ~Decompressor() = default;
 
-  // Writes what comes next to `out`, `room` bytes at most (above 0), and says how many; 0: that was
-  // all. kCorruptRecord when the bytes are not what the codec says, kRecordTooLarge when there is
-  // more than the limit.
-  absl::StatusOr<size_t> Read(char* out, size_t room);
+  // Writes up to `capacity` (> 0) decompressed bytes to `out`. Returns their number, or 0 at the
+  // end. Fails with kCorruptRecord if the input is invalid for the codec, and with kRecordTooLarge
+  // if the total output exceeds the limit.
+  absl::StatusOr<size_t> Read(char* out, size_t capacity);
 
  protected:
   explicit Decompressor(size_t bytes_max) : bytes_left_(bytes_max) {}
-  // As Read, without the limit for all of it.
-  virtual absl::StatusOr<size_t> Next(char* out, size_t room) = 0;
+  // As Read, but without the limit on the total output.
+  virtual absl::StatusOr<size_t> Next(char* out, size_t capacity) = 0;
 
  private:
   size_t bytes_left_;
 };
 
-// Of `packed`, which must outlive it, `bytes_max` at most. Snappy may be raw or in Java's (xerial)
-// frames; raw, its one block is held as a whole. lz4 is the frame format.
-std::unique_ptr<Decompressor> NewDecompressor(Compression codec, std::string_view packed,
+// Decompresses `compressed`, which must outlive the decompressor, to at most `bytes_max` bytes.
+// Snappy input may be raw or in Java's (xerial) framing; raw snappy is a single block, which is
+// decompressed as a whole. lz4 input is in the frame format.
+std::unique_ptr<Decompressor> NewDecompressor(Compression codec, std::string_view compressed,
                                               size_t bytes_max);
 
-// Whether an lz4 frame has blocks that need the ones before them: Java's clients cannot read those.
+// Whether the blocks of an lz4 frame depend on earlier blocks. Java clients cannot read such
+// frames.
 bool HasLinkedBlocks(std::string_view lz4_frame);
 
 }  // namespace garam

@@ -1,4 +1,4 @@
-// How far apart two words are: to guess which one somebody meant.
+// The edit distance between two words, used to suggest a correction for a mistyped name.
 #pragma once
 
 #include <algorithm>
@@ -9,7 +9,7 @@
 
 namespace garam {
 
-// Levenshtein's distance: how many letters are to be put in, taken out or exchanged.
+// The Levenshtein distance: the number of characters to insert, delete or substitute.
 inline size_t EditDistance(std::string_view a, std::string_view b) {
   std::vector<size_t> row(b.size() + 1);
   std::iota(row.begin(), row.end(), 0);

@@ -36,7 +36,7 @@ std::string EscapesOf(std::string_view bytes) {
   return escapes;
 }
 
-// `escape` returns what stands for a control character or an invalid byte.
+// `escape` returns the replacement for a control character or an invalid byte.
 template <class Escape>
 std::string Escaped(std::string_view text, Escape escape) {
   std::string escaped;

@@ -14,12 +14,12 @@ namespace garam {
 // `text` with \xNN for each byte that is not UTF-8.
 std::string EscapeInvalidUtf8(std::string_view text);
 
-// The same, and with \n, \r, \t or \xNN for control characters (C0, DEL, C1) that are not in
-// `kept`.
+// As EscapeInvalidUtf8, and also with \n, \r, \t or \xNN for control characters (C0, DEL, C1) that
+// are not in `kept`.
 std::string EscapeControls(std::string_view text, std::string_view kept = {});
 
-// Serialized JSON whose strings may hold any bytes, as valid JSON without control characters. A
-// string then says \xNN for each byte that was not UTF-8.
+// Turns serialized JSON whose strings may hold any bytes into valid JSON without control
+// characters. Each byte that was not UTF-8 becomes the text \xNN in its string.
 std::string EscapeSerializedJson(std::string_view json);
 
 }  // namespace garam

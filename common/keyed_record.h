@@ -10,8 +10,8 @@ namespace garam {
 
 struct KeyedRecord {
   Bytes key{};
-  std::optional<Bytes> value{};  // Nothing: a tombstone.
-  Offset offset{-1};             // Of one that is read from the log.
+  std::optional<Bytes> value{};  // Unset for a tombstone.
+  Offset offset{-1};             // Set only for a record that was read from the log.
 };
 
 }  // namespace garam

@@ -3,8 +3,7 @@
 //   executor.PostAt(deadline, lifetime_.Guard([this] { OnTimeout(); }));
 //
 // Threads:   the owner's. A token or a guarded callback may be moved to and destroyed on any
-// thread,
-//            but must be tested or called on the owner's.
+//            thread, but must be tested or called on the owner's.
 // Ownership: a member of the object that the callbacks use.
 #pragma once
 

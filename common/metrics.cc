@@ -22,7 +22,7 @@ constinit const MetricFamily* last_family = nullptr;
 const MetricFamily kLeftOutSeries{
     MetricKind::kGauge,
     {"garam_metrics_left_out_series", "series",
-     "Series that garam.metrics.series.max has kept out of this scrape",
+     "Series omitted from this scrape because of garam.metrics.series.max",
      "garam_metrics_left_out_series > 0"}};
 
 prometheus::MetricType TypeOf(MetricKind kind) {

@@ -72,29 +72,31 @@ std::pair<uint64_t, uint64_t> DiskBytes() {
 
 using enum MetricKind;
 
-const MetricFamily kCpuSeconds{kCounter,
-                               {"process_cpu_seconds_total", "seconds", "CPU time, user and system",
-                                "rate(process_cpu_seconds_total[1m])"}};
+const MetricFamily kCpuSeconds{
+    kCounter,
+    {"process_cpu_seconds_total", "seconds", "User and system CPU time of the process",
+     "rate(process_cpu_seconds_total[1m])"}};
 const MetricFamily kResidentBytes{
     kGauge,
-    {"process_resident_memory_bytes", "bytes", "Resident memory", "process_resident_memory_bytes"}};
+    {"process_resident_memory_bytes", "bytes", "Resident memory of the process",
+     "process_resident_memory_bytes"}};
 const MetricFamily kOpenFiles{
     kGauge,
     {"process_open_fds", "files", "Open file descriptors", "process_open_fds / process_max_fds"}};
 const MetricFamily kMaxFiles{
     kGauge,
-    {"process_max_fds", "files", "The most file descriptors that may be open", "process_max_fds"}};
-const MetricFamily kStartSeconds{
-    kGauge,
-    {"process_start_time_seconds", "seconds", "When the process started, since 1970",
-     "time() - process_start_time_seconds"}};
+    {"process_max_fds", "files", "Maximum number of open file descriptors", "process_max_fds"}};
+const MetricFamily kStartSeconds{kGauge,
+                                 {"process_start_time_seconds", "seconds",
+                                  "Start time of the process, in seconds since the Unix epoch",
+                                  "time() - process_start_time_seconds"}};
 const MetricFamily kDiskReadBytes{kGauge,
                                   {"kafka_server_kafkaserver_linux_disk_read_bytes", "bytes",
-                                   "Bytes that the process has had read from disks",
+                                   "Bytes that the process has read from disk",
                                    "rate(kafka_server_kafkaserver_linux_disk_read_bytes[1m])"}};
 const MetricFamily kDiskWriteBytes{kGauge,
                                    {"kafka_server_kafkaserver_linux_disk_write_bytes", "bytes",
-                                    "Bytes that the process has had written to disks",
+                                    "Bytes that the process has written to disk",
                                     "rate(kafka_server_kafkaserver_linux_disk_write_bytes[1m])"}};
 
 }  // namespace

@@ -1,4 +1,4 @@
-// An answer that is gathered from several places.
+// Assembles a response from parts that arrive separately.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +9,7 @@
 
 namespace garam {
 
-// Counts the parts that are still missing, and runs `all_here` after the last has come.
+// Counts the outstanding parts, and runs `on_complete` after the last one has arrived.
 //
 //   PartialResponses parts([request, response] { request->Answer(*response); });
 //   for (…) Ask(…, parts.Expect([response, i](Result part) { … }));
@@ -18,31 +18,31 @@ namespace garam {
 // Threads: one at a time.
 class PartialResponses {
  public:
-  // `all_here` may use what each `take` keeps alive.
-  explicit PartialResponses(absl::AnyInvocable<void() &&> all_here)
-      : state_(std::make_shared<State>(std::move(all_here))) {}
+  // `on_complete` may use any object that every `take` keeps alive.
+  explicit PartialResponses(absl::AnyInvocable<void() &&> on_complete)
+      : state_(std::make_shared<State>(std::move(on_complete))) {}
 
-  // The completion of one more part, to be called once. It hands the part to `take`.
+  // Returns the callback for one more part. It must be called once, and passes the part to `take`.
   template <class Take>
   [[nodiscard]] auto Expect(Take take) {
     ++state_->missing;
     return [state = state_, take = std::move(take)](auto&& part) mutable {
       take(std::forward<decltype(part)>(part));
-      state->OneHere();
+      state->CountDown();
     };
   }
 
-  // Call it once, when all parts have been asked for. Only a `take` may Expect more after that.
-  void AllRequested() { state_->OneHere(); }
+  // Call once, after requesting all parts. Afterwards only a `take` may call Expect.
+  void AllRequested() { state_->CountDown(); }
 
  private:
   struct State {
-    explicit State(absl::AnyInvocable<void() &&> done) : all_here(std::move(done)) {}
-    void OneHere() {
-      if (--missing == 0) std::move(all_here)();
+    explicit State(absl::AnyInvocable<void() &&> done) : on_complete(std::move(done)) {}
+    void CountDown() {
+      if (--missing == 0) std::move(on_complete)();
     }
 
-    absl::AnyInvocable<void() &&> all_here;
+    absl::AnyInvocable<void() &&> on_complete;
     size_t missing = 1;  // AllRequested counts as one.
   };
 

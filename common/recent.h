@@ -1,4 +1,4 @@
-// For gauges that speak of the last minute or so: what a running total was then.
+// Remembers an earlier value of a running total, for gauges that cover about the last minute.
 //
 // Threads: one at a time.
 #pragma once
@@ -19,7 +19,8 @@ class Recent {
 
   explicit Recent(Point start) : older_(start), newer_(std::move(start)) {}
 
-  // The point to compare `now` with: one to two minutes before it, where somebody asks as often.
+  // The point to compare `now` with. It is one to two minutes old if this is called at least once a
+  // minute.
   const Point& Before(const Point& now) {
     if (now.at - newer_.at >= std::chrono::minutes(1)) older_ = std::exchange(newer_, now);
     return older_;

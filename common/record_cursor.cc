@@ -56,7 +56,7 @@ absl::StatusOr<std::string_view> PlainRecords(std::string_view batch, std::strin
   const RecordBatchView header(batch.data());
   if (header.codec_bits() == 0) return header.records();
   if (header.codec_bits() > static_cast<uint8_t>(Compression::kZstd))
-    return MakeError(Errc::kCorruptRecord, "an unknown compression codec");
+    return MakeError(Errc::kCorruptRecord, "unknown compression codec");
   RETURN_IF_ERROR(DecompressInto(static_cast<Compression>(header.codec_bits()), header.records(),
                                  kDecompressedBytesMax, scratch));
   return scratch;
@@ -69,7 +69,7 @@ absl::Status ForEachRecordFields(std::string_view batch, std::string& scratch,
   RecordFields fields;
   for (int32_t i = RecordBatchView(batch.data()).record_count(); i > 0; --i) {
     if (!cursor.Next(fields))
-      return MakeError(Errc::kCorruptRecord, "a record in the batch does not add up");
+      return MakeError(Errc::kCorruptRecord, "a record in the batch is malformed");
     if (!visit(fields)) break;
   }
   return absl::OkStatus();

@@ -1,5 +1,6 @@
-// Reads the heads of records that are unpacked piece by piece: no more than a piece is held,
-// however large a record is. common/record_cursor.h reads what lies in memory as a whole.
+// Reads the fixed fields of records (RecordHead) while decompressing them. It holds one fixed-size
+// buffer, however large a record is. For records that are completely in memory, see
+// common/record_cursor.h.
 //
 // Threads: one at a time.
 #pragma once
@@ -17,39 +18,40 @@ namespace garam {
 
 class RecordStream {
  public:
-  explicit RecordStream(std::unique_ptr<Decompressor> from);
+  explicit RecordStream(std::unique_ptr<Decompressor> input);
 
-  // False when the next record does not add up, or cannot be unpacked: status() is not ok then.
+  // Returns false if the next record is malformed or cannot be decompressed. In the latter case
+  // status() is the error.
   bool Next(RecordHead& record);
-  // Nothing comes behind what was read.
+  // Whether the whole input has been read without an error.
   bool at_end();
   const absl::Status& status() const { return status_; }
-  // Of what was unpacked so far.
+  // The number of bytes decompressed so far.
   size_t plain_bytes() const { return plain_bytes_; }
 
  private:
-  // Sees that `count` bytes lie ready, or all that there are.
+  // Buffers `count` bytes, or all remaining bytes if there are fewer.
   void Fill(size_t count);
-  size_t ready() const { return end_ - at_; }
+  size_t buffered() const { return end_ - at_; }
 
-  // Within the record that is read piece by piece.
-  bool WalkLarge(RecordHead& record);
-  bool TakeNumber(int64_t& value);
-  bool TakeBlob(bool nullable, int64_t& length);
+  // These parse a record that is too large to buffer as a whole.
+  bool ParseLargeRecord(RecordHead& record);
+  bool TakeVarlong(int64_t& value);
+  bool SkipField(bool nullable, int64_t& length);
   bool Skip(int64_t count);
 
-  const std::unique_ptr<Decompressor> from_;
-  const std::unique_ptr<char[]> piece_;
+  const std::unique_ptr<Decompressor> input_;
+  const std::unique_ptr<char[]> buffer_;
   size_t at_ = 0;
   size_t end_ = 0;
-  int64_t left_ = 0;  // Of that record.
+  int64_t left_ = 0;  // Unread bytes of the large record.
   size_t plain_bytes_ = 0;
   bool ended_ = false;
   absl::Status status_;
 };
 
-// The records of `batch` (a whole batch), as common/record_cursor.h's ForEachRecordFields, but
-// without what is in them, and in little memory.
+// Visits the records of `batch`, a whole batch. Unlike ForEachRecordFields
+// (common/record_cursor.h), it skips keys, values and headers, and needs little memory.
 absl::Status ForEachRecordHead(std::string_view batch,
                                absl::FunctionRef<bool(const RecordHead&)> visit);
 

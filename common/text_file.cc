@@ -18,9 +18,9 @@ namespace {
 
 namespace utf = boost::locale::utf;
 
-constexpr std::string_view kHalf = "half a character of UTF-16: save the file as UTF-8";
+constexpr std::string_view kInvalidUtf16 = "incomplete UTF-16 character: save the file as UTF-8";
 
-absl::Status Refuse(std::string_view what) { return MakeError(Errc::kInvalidConfig, what); }
+absl::Status InvalidFile(std::string_view what) { return MakeError(Errc::kInvalidConfig, what); }
 
 // Ends every line in '\n'.
 void UnifyLineEnds(std::string& text) {
@@ -35,39 +35,38 @@ void UnifyLineEnds(std::string& text) {
   text.erase(to, text.end());
 }
 
-// An error of the line in which `before` ends.
-absl::Status RefuseLine(std::string before, std::string_view what) {
+// An error for the line in which the text `before` ends.
+absl::Status InvalidLine(std::string before, std::string_view what) {
   UnifyLineEnds(before);
   const auto line = std::count(before.begin(), before.end(), '\n') + 1;
-  return Refuse(absl::StrCat("line ", line, ": ", std::string(what)));
+  return InvalidFile(absl::StrCat("line ", line, ": ", std::string(what)));
 }
 
-absl::StatusOr<std::string> FromUtf16(std::string_view bytes, bool big) {
+absl::StatusOr<std::string> FromUtf16(std::string_view bytes, bool big_endian) {
   std::u16string units;
   units.reserve(bytes.size() / 2);
   for (size_t at = 0; at + 1 < bytes.size(); at += 2) {
     const auto first = static_cast<uint8_t>(bytes[at]);
     const auto second = static_cast<uint8_t>(bytes[at + 1]);
-    units += static_cast<char16_t>(big ? first << 8 | second : second << 8 | first);
+    units += static_cast<char16_t>(big_endian ? first << 8 | second : second << 8 | first);
   }
   std::string text;
   text.reserve(units.size());
   for (auto at = units.cbegin(); at != units.cend();) {
     const utf::code_point point = utf::utf_traits<char16_t>::decode(at, units.cend());
-    if (point == utf::illegal || point == utf::incomplete) return RefuseLine(text, kHalf);
+    if (point == utf::illegal || point == utf::incomplete) return InvalidLine(text, kInvalidUtf16);
     utf::utf_traits<char>::encode(point, std::back_inserter(text));
   }
-  if (bytes.size() % 2 != 0) return RefuseLine(text, kHalf);
+  if (bytes.size() % 2 != 0) return InvalidLine(text, kInvalidUtf16);
   return text;
 }
 
-// What the bytes say before line ends are unified.
-absl::StatusOr<std::string> WithoutEncoding(std::string_view bytes) {
+// Converts UTF-16 to UTF-8 and removes the byte-order mark. Line endings are unchanged.
+absl::StatusOr<std::string> ToUtf8(std::string_view bytes) {
   if (bytes.starts_with(kUtf8Mark)) return std::string(bytes.substr(kUtf8Mark.size()));
   if (bytes.starts_with(kUtf16LittleMark)) return FromUtf16(bytes.substr(2), false);
   if (bytes.starts_with(kUtf16BigMark)) return FromUtf16(bytes.substr(2), true);
-  // The files that are read here begin with a character of ASCII, which has a zero beside it in
-  // UTF-16 and nowhere else.
+  // These files begin with an ASCII character, which has a zero byte next to it only in UTF-16.
   if (bytes.size() >= 2 && (bytes[0] == '\0') != (bytes[1] == '\0')) {
     return FromUtf16(bytes, bytes[0] == '\0');
   }
@@ -85,15 +84,15 @@ absl::Status CheckUtf8(std::string_view text) {
     const auto from = at;
     const utf::code_point point = utf::utf_traits<char>::decode(at, text.end());
     if (point != utf::illegal && point != utf::incomplete) continue;
-    return Refuse(absl::StrCat("the byte 0x", absl::Hex(static_cast<uint8_t>(*from)),
-                               " is not UTF-8: save it as UTF-8"));
+    return InvalidFile(absl::StrCat("the byte 0x", absl::Hex(static_cast<uint8_t>(*from)),
+                                    " is not UTF-8: save it as UTF-8"));
   }
   return absl::OkStatus();
 }
 
 std::string MendUtf8(std::string_view text) {
   constexpr utf::code_point kReplacement = 0xFFFD;
-  std::string mended;
+  std::string result;
   for (auto at = text.begin(); at != text.end();) {
     const auto from = at;
     utf::code_point point = utf::utf_traits<char>::decode(at, text.end());
@@ -101,16 +100,16 @@ std::string MendUtf8(std::string_view text) {
       at = std::next(from);
       point = kReplacement;
     }
-    utf::utf_traits<char>::encode(point, std::back_inserter(mended));
+    utf::utf_traits<char>::encode(point, std::back_inserter(result));
   }
-  return mended;
+  return result;
 }
 
 absl::StatusOr<std::string> DecodeLines(std::string_view bytes) {
-  ASSIGN_OR_RETURN(std::string text, WithoutEncoding(bytes));
+  ASSIGN_OR_RETURN(std::string text, ToUtf8(bytes));
   UnifyLineEnds(text);
   if (const size_t zero = text.find('\0'); zero != std::string::npos) {
-    return RefuseLine(text.substr(0, zero), "a zero byte: this is not a text file");
+    return InvalidLine(text.substr(0, zero), "a zero byte: this is not a text file");
   }
   return text;
 }
@@ -139,7 +138,7 @@ absl::StatusOr<std::string> ReadFileBytes(const std::string& path) {
     bytes.append(part.data(), count);
   }
   if (file == nullptr || std::ferror(file.get()) != 0) {
-    return Refuse(absl::StrCat("cannot read ", path, ": ", std::strerror(errno)));
+    return InvalidFile(absl::StrCat("cannot read ", path, ": ", std::strerror(errno)));
   }
   return bytes;
 }

@@ -1,11 +1,12 @@
-// What the handler of ElectLeaders and the replicas both know of a requested unclean election.
+// The duration of a requested unclean election, shared by the ElectLeaders handler and the
+// replicas.
 #pragma once
 
 #include <chrono>
 
 namespace garam {
 
-// How long a replica acts on the request. A request that has failed must not give up records later.
+// How long a replica acts on the request. A request that has failed must not discard records later.
 inline constexpr std::chrono::seconds kUncleanRequestLasts{5};
 
 }  // namespace garam

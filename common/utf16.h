@@ -1,4 +1,5 @@
-// UTF-8 text as Java sees it: in UTF-16 units, which its lengths and hashes go by.
+// Iterates over UTF-8 text in UTF-16 code units, on which Java's string lengths and hashes are
+// based.
 //
 // Threads: any; no state.
 #pragma once
@@ -11,7 +12,7 @@
 
 namespace garam {
 
-// Calls `visit` for each unit. What is not UTF-8 gives some units, always the same.
+// Calls `visit` for each code unit. Invalid UTF-8 yields unspecified but deterministic units.
 inline void ForEachUtf16Unit(std::string_view text, absl::FunctionRef<void(uint32_t unit)> visit) {
   constexpr uint32_t kFirstBeyondOneUnit = 0x10000;
   for (size_t at = 0; at < text.size();) {
@@ -23,7 +24,7 @@ inline void ForEachUtf16Unit(std::string_view text, absl::FunctionRef<void(uint3
     }
     if (point < kFirstBeyondOneUnit) {
       visit(point);
-    } else {  // These are written as two.
+    } else {  // A surrogate pair.
       visit(0xd800U + ((point - kFirstBeyondOneUnit) >> 10));
       visit(0xdc00U + ((point - kFirstBeyondOneUnit) & 0x3ffU));
     }

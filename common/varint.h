@@ -1,6 +1,6 @@
-// Reads the numbers of variable length that records are made of (common/batch_bytes.h writes them).
+// Reads the variable-length integers in records (common/batch_bytes.h writes them).
 //
-// Each moves `at` behind the number; false when it is torn or longer than it may be.
+// Each function advances `at` past the number, and returns false if it is truncated or too long.
 // Threads: any; no state.
 #pragma once
 
@@ -9,7 +9,7 @@
 
 namespace garam {
 
-// The most bytes that one takes.
+// The maximum size of an encoded number.
 inline constexpr size_t kVarintBytesMax = 10;
 
 // Unsigned, of at most `bits` bits.
@@ -28,7 +28,7 @@ inline int64_t ZigZag(uint64_t raw) {
   return static_cast<int64_t>(raw >> 1) ^ -static_cast<int64_t>(raw & 1);
 }
 
-// Called for most fields of every record. In a large unit of compilation GCC stops inlining it.
+// Called for most fields of every record. GCC would not inline it in a large translation unit.
 [[gnu::always_inline]] inline bool ReadVarint(const char*& at, const char* end, int32_t& value) {
   if (at != end && static_cast<uint8_t>(*at) < 0x80) [[likely]] {
     value = static_cast<int32_t>(ZigZag(static_cast<uint8_t>(*at++)));

@@ -1,5 +1,5 @@
-// The frames that Java's snappy puts around its blocks: a header of 16 bytes, then each block
-// behind its length in 4 bytes.
+// The framing of Java's snappy library (xerial): a 16-byte header, then blocks that each have a
+// 4-byte length prefix.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// What a source of metrics writes at one scrape.
+// Scrapes one source of metrics and returns the page.
 //
 // Threads: the test's.
 #pragma once

@@ -18,7 +18,7 @@ const absl::Status& StatusIn(const absl::StatusOr<T>& result) {
   return result.status();
 }
 
-// Nothing for success.
+// The error code, or nullopt for success.
 template <typename Result>
 std::optional<Errc> ErrorIn(const Result& result) {
   const absl::Status& status = StatusIn(result);

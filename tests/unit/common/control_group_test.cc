@@ -43,7 +43,7 @@ TEST_F(ControlGroupTest, AContainerOfVersion1ReadsThePathOfTheHost) {
   EXPECT_EQ(Limits().cores, 0.5);
 }
 
-TEST_F(ControlGroupTest, TheTightestGroupAroundAUnitCounts) {
+TEST_F(ControlGroupTest, TheTightestLimitOfAnyAncestorApplies) {
   files_ = {{"/proc/self/cgroup", "0::/system.slice/garamd.service\n"},
             {"/sys/fs/cgroup/system.slice/garamd.service/memory.max", "max\n"},
             {"/sys/fs/cgroup/system.slice/garamd.service/cpu.max", "max 100000\n"},
@@ -53,7 +53,7 @@ TEST_F(ControlGroupTest, TheTightestGroupAroundAUnitCounts) {
   EXPECT_EQ(Limits().cores, std::nullopt);
 }
 
-TEST_F(ControlGroupTest, WhatIsNoLimitIsNone) {
+TEST_F(ControlGroupTest, UnlimitedAndMalformedValuesMeanNoLimit) {
   files_ = {{"/proc/self/cgroup", "9:memory:/\n4:cpu,cpuacct:/\nnot a line\n0::relative"},
             {"/sys/fs/cgroup/memory/memory.limit_in_bytes", "many"},
             {"/sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n"},

@@ -14,7 +14,7 @@ namespace {
 using testing::ElementsAre;
 using testing::Pair;
 
-std::string ParseRefusal(std::string_view text) {
+std::string ParseError(std::string_view text) {
   const auto properties = ParseProperties(text);
   EXPECT_FALSE(properties.ok()) << text;
   return std::string(properties.status().message());
@@ -47,7 +47,7 @@ TEST(PropertiesTest, ABackslashContinuesTheLine) {
   EXPECT_THAT(Parse("a=1,\\\n   2\nb=3\\"), ElementsAre(Pair("a", "1,2"), Pair("b", "3")));
 }
 
-TEST(PropertiesTest, EscapesAreUndone) {
+TEST(PropertiesTest, EscapesAreDecoded) {
   EXPECT_THAT(Parse("a\\=b=c\\td\\u00e9\\\\"), ElementsAre(Pair("a=b", "c\td\xc3\xa9\\")));
 }
 
@@ -55,14 +55,14 @@ TEST(PropertiesTest, ACharacterBeyond16BitsIsTwoEscapes) {
   EXPECT_THAT(Parse("a=\\uD83D\\uDE00!"), ElementsAre(Pair("a", "😀!")));
 }
 
-TEST(PropertiesTest, ABrokenEscapeIsNamedByItsLine) {
+TEST(PropertiesTest, AnInvalidEscapeIsReportedWithItsLine) {
   for (const char* value : {"\\u12", "\\u12x4", "\\u", "\\uD83D", "\\uD83D\\u0041", "\\uDE00"}) {
-    EXPECT_EQ(ParseRefusal(std::string("a=1\nb=") + value),
+    EXPECT_EQ(ParseError(std::string("a=1\nb=") + value),
               "line 2: \\u needs the four hexadecimal digits of a character");
   }
 }
 
-TEST(PropertiesTest, AContinuedLineBeginsBehindItsBlanksAndMayLookLikeAComment) {
+TEST(PropertiesTest, AContinuationLineSkipsLeadingBlanksAndIsNeverAComment) {
   EXPECT_THAT(Parse("a=1\\\r\n\t #2\r\nb\\\n=3\n"), ElementsAre(Pair("a", "1#2"), Pair("b", "3")));
 }
 
@@ -75,11 +75,11 @@ TEST(PropertiesTest, TextOfAnotherCodePageMattersOutsideComments) {
   EXPECT_EQ(ReadProperties(path).status().message(),
             path + " line 2: client.id: the byte 0xbc is not UTF-8: save it as UTF-8");
   unlink(path.c_str());
-  EXPECT_EQ(ParseRefusal(korean + "=1"), "line 1: the byte 0xbc is not UTF-8: save it as UTF-8");
+  EXPECT_EQ(ParseError(korean + "=1"), "line 1: the byte 0xbc is not UTF-8: save it as UTF-8");
 }
 
 // Each is the same file, as an editor or a shell of some system writes it.
-TEST(PropertiesTest, AFileSaysTheSameHoweverItWasSaved) {
+TEST(PropertiesTest, EncodingAndLineEndingsDoNotChangeTheResult) {
   using std::string_literals::operator""s;
   const std::pair<const char*, std::string> kSaved[] = {
       {"as typed", "# 서울\nnode.id=1\nbroker.rack=a\n"},
@@ -93,7 +93,7 @@ TEST(PropertiesTest, AFileSaysTheSameHoweverItWasSaved) {
       {"without a last line end", "node.id=1\nbroker.rack=a"},
       {"with blank lines", "node.id=1\n   \n\t\nbroker.rack=a\n\n\n"},
       {"with a comment of code page 949", "# \xBC\xAD\xBF\xEF\nnode.id=1\nbroker.rack=a\n"},
-      // The second byte of a character is a backslash, which continues no comment.
+      // The character's second byte is a backslash, which must not continue the comment.
       {"with a comment of code page 932", "# \x83\x5C\nnode.id=1\nbroker.rack=a\n"},
       {"with a comment of code page 1252", "# caf\xE9\nnode.id=1\nbroker.rack=a\n"},
   };

@@ -18,7 +18,7 @@ std::vector<RecordHead> HeadsOf(const std::string& batch) {
   return heads;
 }
 
-// Sizes on both sides of what a piece holds, keys and values alike.
+// Keys and values both smaller and larger than the stream's buffer.
 TEST(RecordStreamTest, ReadsTheHeadsOfRecordsOfAnySize) {
   BatchBuilder builder;
   builder.records.clear();
@@ -48,15 +48,15 @@ TEST(RecordStreamTest, ReadsTheHeadsOfRecordsOfAnySize) {
   }
 }
 
-TEST(RecordStreamTest, ALargeRecordMustAddUp) {
+TEST(RecordStreamTest, ALargeRecordWithInconsistentLengthsIsCorrupt) {
   BatchBuilder builder;
   builder.records = {{.value = std::string(100'000, 'v'), .key = "k"}};
-  const std::string sound = builder.String();
+  const std::string valid = builder.String();
   constexpr size_t kLengthBytes = 3;
   const size_t key_length_at = RecordBatchView::kHeaderBytes + kLengthBytes + 3;
-  ASSERT_EQ(sound[key_length_at], 2);
+  ASSERT_EQ(valid[key_length_at], 2);
   for (const char length : {char{4}, char{3}, char{0}, '\x7e'}) {
-    std::string bad = sound;
+    std::string bad = valid;
     bad[key_length_at] = length;
     const absl::Status status = ForEachRecordHead(bad, [](const RecordHead&) { return true; });
     EXPECT_EQ(ErrcOf(status), Errc::kCorruptRecord) << static_cast<int>(length);
