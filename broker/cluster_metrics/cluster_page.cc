@@ -1,4 +1,4 @@
-// kafka_exporter's names for the whole cluster.
+// The cluster-wide metrics, under kafka_exporter's names.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -21,17 +21,16 @@ const MetricFamily kTopicPartitions{kGauge,
                                      "Partitions of a topic", "sum(kafka_topic_partitions)"}};
 const MetricFamily kCurrentOffset{
     kGauge,
-    {"kafka_topic_partition_current_offset", "offset",
-     "Where the committed records of a partition end",
+    {"kafka_topic_partition_current_offset", "offset", "High watermark of a partition",
      "sum by (topic) (rate(kafka_topic_partition_current_offset[1m]))"}};
 const MetricFamily kOldestOffset{
     kGauge,
-    {"kafka_topic_partition_oldest_offset", "offset", "The first record that a partition still has",
+    {"kafka_topic_partition_oldest_offset", "offset", "Log start offset of a partition",
      "kafka_topic_partition_current_offset - kafka_topic_partition_oldest_offset"}};
-const MetricFamily kLeader{
-    kGauge,
-    {"kafka_topic_partition_leader", "broker", "The broker that leads a partition; -1: nobody does",
-     "count by (topic) (kafka_topic_partition_leader < 0)"}};
+const MetricFamily kLeader{kGauge,
+                           {"kafka_topic_partition_leader", "broker",
+                            "ID of the broker that leads a partition, or -1 if it has no leader",
+                            "count by (topic) (kafka_topic_partition_leader < 0)"}};
 const MetricFamily kLeaderPreferred{kGauge,
                                     {"kafka_topic_partition_leader_is_preferred", "",
                                      "1 if a partition is led by its preferred replica",
@@ -40,48 +39,48 @@ const MetricFamily kPartitionReplicas{
     kGauge,
     {"kafka_topic_partition_replicas", "replicas", "Replicas of a partition",
      "kafka_topic_partition_replicas"}};
-const MetricFamily kPartitionInSync{kGauge,
-                                    {"kafka_topic_partition_in_sync_replica", "replicas",
-                                     "Replicas of a partition that are in sync",
-                                     "min by (topic) (kafka_topic_partition_in_sync_replica)"}};
+const MetricFamily kPartitionInSync{
+    kGauge,
+    {"kafka_topic_partition_in_sync_replica", "replicas", "In-sync replicas of a partition",
+     "min by (topic) (kafka_topic_partition_in_sync_replica)"}};
 const MetricFamily kPartitionUnder{kGauge,
                                    {"kafka_topic_partition_under_replicated_partition", "",
-                                    "1 while some replica of a partition is not in sync",
+                                    "1 if a partition has a replica that is not in sync",
                                     "sum(kafka_topic_partition_under_replicated_partition)"}};
 const MetricFamily kGroupOffset{
     kGauge,
-    {"kafka_consumergroup_current_offset", "offset", "What a group has committed for a partition",
+    {"kafka_consumergroup_current_offset", "offset",
+     "Committed offset of a consumer group for a partition",
      "sum by (consumergroup) (rate(kafka_consumergroup_current_offset[1m]))"}};
 const MetricFamily kGroupLag{
     kGauge,
-    {"kafka_consumergroup_lag", "records", "Records of a partition that a group has not read",
+    {"kafka_consumergroup_lag", "records", "Lag of a consumer group on a partition",
      "sum by (consumergroup, topic) (kafka_consumergroup_lag)"}};
 const MetricFamily kGroupOffsetSum{
     kGauge,
     {"kafka_consumergroup_current_offset_sum", "offset",
-     "What a group has committed for a topic, all partitions together",
+     "Sum of a consumer group's committed offsets over the partitions of a topic",
      "rate(kafka_consumergroup_current_offset_sum[1m])"}};
-const MetricFamily kGroupLagSum{
-    kGauge,
-    {"kafka_consumergroup_lag_sum", "records",
-     "Records of a topic that a group has not read, all partitions together",
-     "kafka_consumergroup_lag_sum > 1000"}};
+const MetricFamily kGroupLagSum{kGauge,
+                                {"kafka_consumergroup_lag_sum", "records",
+                                 "Sum of a consumer group's lag over the partitions of a topic",
+                                 "kafka_consumergroup_lag_sum > 1000"}};
 const MetricFamily kGroupMembers{kGauge,
-                                 {"kafka_consumergroup_members", "members", "Members of a group",
-                                  "kafka_consumergroup_members"}};
-const MetricFamily kPartial{
-    kGauge,
-    {"garam_cluster_scrape_partial", "brokers",
-     "Registered brokers that this page knows nothing from: down, too slow, or of an older release",
-     "garam_cluster_scrape_partial > 0"}};
+                                 {"kafka_consumergroup_members", "members",
+                                  "Members of a consumer group", "kafka_consumergroup_members"}};
+const MetricFamily kPartial{kGauge,
+                            {"garam_cluster_scrape_partial", "brokers",
+                             "Registered brokers missing from this scrape because they are down, "
+                             "too slow or of an older release",
+                             "garam_cluster_scrape_partial > 0"}};
 
-using Led = absl::flat_hash_map<RaftGroupId, const LedPartition*>;
+using LedPartitionMap = absl::flat_hash_map<RaftGroupId, const LedPartition*>;
 
 void WriteBrokers(const ClusterView& view, MetricSink& sink) {
   sink.Add(kBrokers, view.live.size());
-  size_t silent = 0;
+  size_t missing = 0;
   for (const auto& [node, broker] : view.image->brokers()) {
-    if (!view.answers.contains(node)) ++silent;
+    if (!view.responses.contains(node)) ++missing;
     if (!view.live.contains(node)) continue;
     const BrokerEndpoint& endpoint = broker->endpoints.front();
     sink.Add(kBrokerInfo,
@@ -89,10 +88,10 @@ void WriteBrokers(const ClusterView& view, MetricSink& sink) {
               {"address", absl::StrCat(endpoint.host, ":", endpoint.port)}},
              1);
   }
-  sink.Add(kPartial, silent);
+  sink.Add(kPartial, missing);
 }
 
-void WriteTopic(const ClusterView& view, const TopicImage& topic, const Led& led,
+void WriteTopic(const ClusterView& view, const TopicImage& topic, const LedPartitionMap& led,
                 MetricSink& sink) {
   sink.Add(kTopicPartitions, {{"topic", topic.name}}, topic.partitions.size());
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
@@ -107,14 +106,14 @@ void WriteTopic(const ClusterView& view, const TopicImage& topic, const Led& led
     gauge(kPartitionReplicas, partition.replicas.size());
     gauge(kPartitionInSync, state.isr.size());
     gauge(kPartitionUnder, state.isr.size() < partition.replicas.size());
-    const auto told = led.find(partition.group);
-    if (told == led.end()) continue;
-    gauge(kCurrentOffset, told->second->high_watermark.value());
-    gauge(kOldestOffset, told->second->start.value());
+    const auto reported = led.find(partition.group);
+    if (reported == led.end()) continue;
+    gauge(kCurrentOffset, reported->second->high_watermark.value());
+    gauge(kOldestOffset, reported->second->start.value());
   }
 }
 
-void WriteGroup(const ClusterView& view, const GroupReport& group, const Led& led,
+void WriteGroup(const ClusterView& view, const GroupReport& group, const LedPartitionMap& led,
                 MetricSink& sink) {
   struct Sums {
     int64_t offset = 0;
@@ -134,10 +133,10 @@ void WriteGroup(const ClusterView& view, const GroupReport& group, const Led& le
     Sums& sums = topics[place->topic->name];
     gauge(kGroupOffset, offset.value());
     sums.offset += offset.value();
-    const auto told = led.find(partition);
-    if (told == led.end()) continue;
-    // The leader may have answered before the coordinator.
-    const int64_t lag = std::max<int64_t>(told->second->high_watermark - offset, 0);
+    const auto reported = led.find(partition);
+    if (reported == led.end()) continue;
+    // The leader may have responded before the coordinator did.
+    const int64_t lag = std::max<int64_t>(reported->second->high_watermark - offset, 0);
     gauge(kGroupLag, lag);
     sums.lag += lag;
   }
@@ -150,17 +149,17 @@ void WriteGroup(const ClusterView& view, const GroupReport& group, const Led& le
 }  // namespace
 
 void WriteCluster(const ClusterView& view, MetricSink& sink) {
-  Led led;
-  for (const auto& [node, answer] : view.answers) {
-    for (const LedPartition& partition : answer.report.led) led[partition.id] = &partition;
+  LedPartitionMap led;
+  for (const auto& [node, response] : view.responses) {
+    for (const LedPartition& partition : response.report.led) led[partition.id] = &partition;
   }
   WriteBrokers(view, sink);
   view.image->ForEachTopic(
       [&](const std::shared_ptr<const TopicImage>& topic) { WriteTopic(view, *topic, led, sink); });
-  // While a coordinator moves, two brokers may tell of its groups.
+  // While a coordinator moves, two brokers may report the same group.
   std::set<std::string_view> written;
-  for (const auto& [node, answer] : view.answers) {
-    for (const GroupReport& group : answer.report.groups) {
+  for (const auto& [node, response] : view.responses) {
+    for (const GroupReport& group : response.report.groups) {
       if (written.insert(group.name).second) WriteGroup(view, group, led, sink);
     }
   }

@@ -7,100 +7,103 @@
 namespace garam {
 namespace {
 
-// A broker that takes longer is left out.
-constexpr Duration kAnswerMax = Millis(1000);
-// Retention may drop the record whose time is known.
-constexpr Duration kTimeKept = std::chrono::seconds(60);
+// A broker that takes longer to respond is omitted.
+constexpr Duration kResponseTimeout = Millis(1000);
+// How long a record's timestamp is cached. Retention may delete the record in the meantime.
+constexpr Duration kTimestampCacheTime = std::chrono::seconds(60);
 
 }  // namespace
 
-void ClusterMetricsCollector::Answer(MetricsRequest question, MetricsDone done) {
-  ReportLocalMetrics(env_.executors, env_.partitions, env_.image(), std::move(question),
+void ClusterMetricsCollector::Answer(MetricsRequest request, MetricsDone done) {
+  ReportLocalMetrics(env_.executors, env_.partitions, env_.image(), std::move(request),
                      std::move(done));
 }
 
-// `done` once everybody has answered, or time is up.
-void ClusterMetricsCollector::Ask(const Questions& questions,
-                                  absl::AnyInvocable<void(Answers) &&> done) {
-  struct Asking {
-    absl::AnyInvocable<void(Answers) &&> done;
+// Calls `done` when all brokers have responded or the timeout has expired.
+void ClusterMetricsCollector::SendRequests(const Requests& requests,
+                                           absl::AnyInvocable<void(Responses) &&> done) {
+  struct Pending {
+    absl::AnyInvocable<void(Responses) &&> done;
     size_t missing;
-    Answers answers{};
+    Responses responses{};
     TimerId timer = kNoTimer;
   };
-  const auto asking = std::make_shared<Asking>(Asking{std::move(done), questions.size()});
-  const auto finish = [asking] {
-    if (asking->done != nullptr) {
-      std::exchange(asking->done, nullptr)(std::move(asking->answers));
+  const auto pending = std::make_shared<Pending>(Pending{std::move(done), requests.size()});
+  const auto finish = [pending] {
+    if (pending->done != nullptr) {
+      std::exchange(pending->done, nullptr)(std::move(pending->responses));
     }
   };
-  if (questions.empty()) return finish();
-  asking->timer = home().PostAt(env_.clock.Mono() + kAnswerMax, finish);
-  for (const auto& [node, question] : questions) {
-    MetricsDone take = [this, asking, finish, node = node](absl::StatusOr<MetricsResponse> answer) {
-      if (answer.ok()) asking->answers[node] = *std::move(answer);
-      if (--asking->missing > 0) return;
-      home().Cancel(asking->timer);
+  if (requests.empty()) return finish();
+  pending->timer = home().PostAt(env_.clock.Mono() + kResponseTimeout, finish);
+  for (const auto& [node, request] : requests) {
+    MetricsDone on_response = [this, pending, finish,
+                               node = node](absl::StatusOr<MetricsResponse> response) {
+      if (response.ok()) pending->responses[node] = *std::move(response);
+      if (--pending->missing > 0) return;
+      home().Cancel(pending->timer);
       finish();
     };
     if (node == env_.self) {
-      Answer(question, std::move(take));
+      Answer(request, std::move(on_response));
     } else {
-      env_.control.RequestMetrics(node, question, std::move(take));
+      env_.control.RequestMetrics(node, request, std::move(on_response));
     }
   }
 }
 
-// One question for each offset that some group has committed, to the partition's leader. What is
-// not asked for any more is forgotten.
-ClusterMetricsCollector::Questions ClusterMetricsCollector::QuestionsAbout(
+// Builds the requests to the partition leaders, with one position for each distinct committed
+// offset. Drops the cached results for all other offsets.
+ClusterMetricsCollector::Requests ClusterMetricsCollector::LagRequestsFor(
     const std::vector<GroupReport>& groups) {
   const MonoTime now = env_.clock.Mono();
-  Questions questions;
-  UnreadMap wanted;
+  Requests requests;
+  UnreadMap current;
   for (const GroupReport& group : groups) {
     for (const auto& position : group.committed) {
-      const auto [place, added] = wanted.try_emplace(position);
+      const auto [entry, added] = current.try_emplace(position);
       if (!added) continue;
-      KnownUnread& known = place->second;
+      CachedUnread& cached = entry->second;
       if (const auto before = unread_.find(position); before != unread_.end()) {
-        known = before->second;
+        cached = before->second;
       }
-      const bool timed = known.unread.timestamp_ms < 0 || now - known.timed_at > kTimeKept;
+      const bool timed =
+          cached.unread.timestamp_ms < 0 || now - cached.looked_up_at > kTimestampCacheTime;
       const NodeId leader = env_.state_of(position.first).leader;
       if (leader == kNoNode) continue;
-      questions[leader].positions.push_back({position.first, position.second, timed});
+      requests[leader].positions.push_back({position.first, position.second, timed});
     }
   }
-  unread_ = std::move(wanted);
-  return questions;
+  unread_ = std::move(current);
+  return requests;
 }
 
-void ClusterMetricsCollector::Learn(const Questions& questions, const Answers& answers) {
+void ClusterMetricsCollector::UpdateUnread(const Requests& requests, const Responses& responses) {
   const MonoTime now = env_.clock.Mono();
-  for (const auto& [node, answer] : answers) {
-    const std::vector<MetricsRequest::Position>& positions = questions.at(node).positions;
-    if (answer.unread.size() != positions.size()) continue;
+  for (const auto& [node, response] : responses) {
+    const std::vector<MetricsRequest::Position>& positions = requests.at(node).positions;
+    if (response.unread.size() != positions.size()) continue;
     for (size_t i = 0; i < positions.size(); ++i) {
-      const auto known = unread_.find({positions[i].partition, positions[i].offset});
-      if (known == unread_.end() || answer.unread[i].end < Offset(0)) continue;
-      known->second.unread.end = answer.unread[i].end;
+      const auto cached = unread_.find({positions[i].partition, positions[i].offset});
+      if (cached == unread_.end() || response.unread[i].end < Offset(0)) continue;
+      cached->second.unread.end = response.unread[i].end;
       if (!positions[i].timed) continue;
-      known->second.unread.timestamp_ms = answer.unread[i].timestamp_ms;
-      known->second.timed_at = now;
+      cached->second.unread.timestamp_ms = response.unread[i].timestamp_ms;
+      cached->second.looked_up_at = now;
     }
   }
 }
 
 void ClusterMetricsCollector::GatherOwn(Metrics::Gathered done) {
   home().Post([this, done = std::move(done)]() mutable {
-    // What is committed first, then where the logs end: so nobody seems to be ahead.
-    Answer({.report = true}, [this,
-                              done = std::move(done)](absl::StatusOr<MetricsResponse> own) mutable {
-      Questions questions = QuestionsAbout(own->report.groups);
-      Ask(questions, [this, questions, report = std::move(own->report),
-                      done = std::move(done)](const Answers& answers) mutable {
-        Learn(questions, answers);
+    // Read the committed offsets before the high watermarks, so that no group appears to be ahead
+    // of its partition.
+    Answer({.report = true}, [this, done = std::move(done)](
+                                 absl::StatusOr<MetricsResponse> local) mutable {
+      Requests requests = LagRequestsFor(local->report.groups);
+      SendRequests(requests, [this, requests, report = std::move(local->report),
+                              done = std::move(done)](const Responses& responses) mutable {
+        UpdateUnread(requests, responses);
         std::move(done)([image = env_.image(), state_of = env_.state_of, report = std::move(report),
                          unread = unread_, now_ms = env_.clock.WallMs()](MetricSink& sink) {
           WritePartitions(*image, state_of, report.led, sink);
@@ -115,11 +118,12 @@ void ClusterMetricsCollector::GatherOwn(Metrics::Gathered done) {
 void ClusterMetricsCollector::GatherCluster(Metrics::Gathered done) {
   home().Post([this, done = std::move(done)]() mutable {
     std::set<NodeId> live = env_.live_brokers();
-    Questions questions;
-    for (NodeId node : live) questions[node].report = true;
-    Ask(questions, [this, live = std::move(live), done = std::move(done)](Answers answers) mutable {
+    Requests requests;
+    for (NodeId node : live) requests[node].report = true;
+    SendRequests(requests, [this, live = std::move(live),
+                            done = std::move(done)](Responses responses) mutable {
       std::move(done)(
-          [view = ClusterView{env_.image(), env_.state_of, std::move(live), std::move(answers)}](
+          [view = ClusterView{env_.image(), env_.state_of, std::move(live), std::move(responses)}](
               MetricSink& sink) { WriteCluster(view, sink); });
     });
   });

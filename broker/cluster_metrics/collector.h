@@ -1,12 +1,13 @@
-// Gathers for monitors what no thread, and no broker, knows alone: how far groups are behind, and
-// the cluster as a whole.
+// Collects the metrics that need data from several shards or brokers: consumer lag, and the
+// cluster-wide page.
 //
-// Lag takes a group's coordinator, which has what was committed, and the partitions' leaders. The
-// coordinator asks them when somebody scrapes, each broker once; nobody is asked otherwise.
+// Lag needs the committed offsets, which a group's coordinator has, and the high watermarks, which
+// the partition leaders have. On each scrape the coordinator sends one request to each leading
+// broker. No requests are sent between scrapes.
 //
-// Threads:   executor 0, but for the gatherers: any.
-// Ownership: what Env refers to outlives it.
-// Errors:    who does not answer in time is left out.
+// Threads:   executor 0. GatherOwn and GatherCluster may be called on any thread.
+// Ownership: the objects that Env refers to outlive it.
+// Errors:    a broker that does not respond in time is omitted.
 #pragma once
 
 #include <functional>
@@ -30,7 +31,7 @@ namespace garam {
 class ClusterMetricsCollector {
  public:
   struct Env {
-    std::vector<Executor*> executors;  // One a shard.
+    std::vector<Executor*> executors;  // One per shard.
     const Clock& clock;
     const PartitionSet& partitions;
     PeerControl& control;
@@ -43,26 +44,27 @@ class ClusterMetricsCollector {
 
   explicit ClusterMetricsCollector(Env env) : env_(std::move(env)) {}
 
-  // What a peer asks for.
-  void Answer(MetricsRequest question, MetricsDone done);
+  // Handles a request from a peer or from this broker.
+  void Answer(MetricsRequest request, MetricsDone done);
 
   // For Metrics::AddGatherer: the partitions that this broker leads, and the groups that it
   // coordinates, with their lag.
   void GatherOwn(Metrics::Gathered done);
-  // The same for the whole cluster, under kafka_exporter's names.
+  // As GatherOwn, but for the whole cluster and under kafka_exporter's metric names.
   void GatherCluster(Metrics::Gathered done);
 
  private:
-  using Questions = std::map<NodeId, MetricsRequest>;
-  using Answers = std::map<NodeId, MetricsResponse>;
+  using Requests = std::map<NodeId, MetricsRequest>;
+  using Responses = std::map<NodeId, MetricsResponse>;
 
   Executor& home() const { return *env_.executors[0]; }
-  void Ask(const Questions& questions, absl::AnyInvocable<void(Answers) &&> done);
-  Questions QuestionsAbout(const std::vector<GroupReport>& groups);
-  void Learn(const Questions& questions, const Answers& answers);
+  void SendRequests(const Requests& requests, absl::AnyInvocable<void(Responses) &&> done);
+  Requests LagRequestsFor(const std::vector<GroupReport>& groups);
+  void UpdateUnread(const Requests& requests, const Responses& responses);
 
   const Env env_;
-  UnreadMap unread_;  // As last asked for; a group that stands still is not looked up each time.
+  // From the last scrape. It saves repeated timestamp lookups for a group that is not advancing.
+  UnreadMap unread_;
 };
 
 }  // namespace garam

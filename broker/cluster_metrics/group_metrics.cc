@@ -10,70 +10,76 @@ namespace {
 
 using enum MetricKind;
 
-const MetricFamily kLagRecords{kGauge,
-                               {"garam_group_lag_records", "records",
-                                "Records of a partition that a group has not read, by its commits",
-                                "sum by (group, topic) (garam_group_lag_records)"}};
-const MetricFamily kLagSeconds{
+const MetricFamily kLagRecords{
     kGauge,
-    {"garam_group_lag_seconds", "seconds",
-     "Age of the first record of a partition that a group has not read; 0: it has read them all",
-     "max by (group) (garam_group_lag_seconds)"}};
+    {"garam_group_lag_records", "records",
+     "Records between a consumer group's committed offset and the partition's high watermark",
+     "sum by (group, topic) (garam_group_lag_records)"}};
+const MetricFamily kLagSeconds{kGauge,
+                               {"garam_group_lag_seconds", "seconds",
+                                "Age of the first record in a partition that a consumer group has "
+                                "not read, or 0 if there is none",
+                                "max by (group) (garam_group_lag_seconds)"}};
 const MetricFamily kState{kGauge,
-                          {"garam_group_state", "", "1 for the state that a group is in",
+                          {"garam_group_state", "", "1 for the current state of a consumer group",
                            "garam_group_state{state=\"PreparingRebalance\"}"}};
 const MetricFamily kMembers{
-    kGauge, {"garam_group_members", "members", "Members of a group", "garam_group_members"}};
-const MetricFamily kRebalances{kCounter,
-                               {"garam_group_rebalances_total", "rebalances",
-                                "Rebalances since a group was made: its generation, or epoch",
-                                "sum by (group) (increase(garam_group_rebalances_total[5m])) > 3"}};
-const MetricFamily kCommits{kCounter,
-                            {"garam_group_offset_commits_total", "commits",
-                             "Requests of a group that have committed offsets, by its coordinator",
-                             "sum by (group) (rate(garam_group_offset_commits_total[5m]))"}};
-const MetricFamily kLastCommit{kGauge,
-                               {"garam_group_last_commit_timestamp_seconds", "seconds",
-                                "When a group committed last, since 1970",
-                                "time() - garam_group_last_commit_timestamp_seconds"}};
+    kGauge,
+    {"garam_group_members", "members", "Members of a consumer group", "garam_group_members"}};
+const MetricFamily kRebalances{
+    kCounter,
+    {"garam_group_rebalances_total", "rebalances",
+     "Rebalances since a consumer group was created (its generation or group epoch)",
+     "sum by (group) (increase(garam_group_rebalances_total[5m])) > 3"}};
+const MetricFamily kCommits{
+    kCounter,
+    {"garam_group_offset_commits_total", "commits",
+     "Successful offset commit requests of a consumer group at its current coordinator",
+     "sum by (group) (rate(garam_group_offset_commits_total[5m]))"}};
+const MetricFamily kLastCommit{
+    kGauge,
+    {"garam_group_last_commit_timestamp_seconds", "seconds",
+     "Time of a consumer group's last offset commit, in seconds since the Unix epoch",
+     "time() - garam_group_last_commit_timestamp_seconds"}};
 const MetricFamily kGroups{kGauge,
                            {"kafka_coordinator_group_groupmetadatamanager_numgroups", "groups",
                             "Groups that this broker coordinates",
                             "sum(kafka_coordinator_group_groupmetadatamanager_numgroups)"}};
 const MetricFamily kOffsets{kGauge,
                             {"kafka_coordinator_group_groupmetadatamanager_numoffsets", "offsets",
-                             "Committed offsets that this broker coordinates",
+                             "Committed offsets of the groups that this broker coordinates",
                              "sum(kafka_coordinator_group_groupmetadatamanager_numoffsets)"}};
 const MetricFamily kGroupsStable{
     kGauge,
     {"kafka_coordinator_group_groupmetadatamanager_numgroupsstable", "groups",
-     "Those of them in which every member has its partitions",
+     "Groups in the Stable state that this broker coordinates",
      "sum(kafka_coordinator_group_groupmetadatamanager_numgroupsstable)"}};
 const MetricFamily kGroupsEmpty{
     kGauge,
     {"kafka_coordinator_group_groupmetadatamanager_numgroupsempty", "groups",
-     "Those of them without members",
+     "Groups in the Empty state (without members) that this broker coordinates",
      "sum(kafka_coordinator_group_groupmetadatamanager_numgroupsempty)"}};
 const MetricFamily kGroupsPreparing{
     kGauge,
     {"kafka_coordinator_group_groupmetadatamanager_numgroupspreparingrebalance", "groups",
-     "Those of them that wait for members to join",
+     "Groups in the PreparingRebalance state (waiting for members) that this broker coordinates",
      "sum(kafka_coordinator_group_groupmetadatamanager_numgroupspreparingrebalance)"}};
 const MetricFamily kGroupsCompleting{
     kGauge,
     {"kafka_coordinator_group_groupmetadatamanager_numgroupscompletingrebalance", "groups",
-     "Those of them that wait for an assignment",
+     "Groups in the CompletingRebalance state (waiting for an assignment) that this broker "
+     "coordinates",
      "sum(kafka_coordinator_group_groupmetadatamanager_numgroupscompletingrebalance)"}};
 
 void WriteLag(const MetadataImage& image, const GroupReport& group, const UnreadMap& unread,
               int64_t now_ms, MetricSink& sink) {
-  constexpr double kMillisASecond = 1000;
+  constexpr double kMillisPerSecond = 1000;
   for (const auto& position : group.committed) {
     const GroupPlace* const place = image.FindGroup(position.first);
-    const auto known = unread.find(position);
-    if (place == nullptr || known == unread.end()) continue;
-    const auto& [end, timestamp_ms] = known->second.unread;
-    if (end < Offset(0)) continue;  // Its leader has not said it yet.
+    const auto cached = unread.find(position);
+    if (place == nullptr || cached == unread.end()) continue;
+    const auto& [end, timestamp_ms] = cached->second.unread;
+    if (end < Offset(0)) continue;  // The leader has not reported it yet.
     const int64_t lag = std::max<int64_t>(end - position.second, 0);
     const std::string index = absl::StrCat(place->partition);
     const auto gauge = [&](const MetricFamily& family, auto value) {
@@ -81,9 +87,9 @@ void WriteLag(const MetadataImage& image, const GroupReport& group, const Unread
                value);
     };
     gauge(kLagRecords, lag);
-    if (lag > 0 && timestamp_ms < 0) continue;  // Records without a time.
+    if (lag > 0 && timestamp_ms < 0) continue;  // The record has no timestamp.
     const int64_t age_ms = lag > 0 ? std::max<int64_t>(now_ms - timestamp_ms, 0) : 0;
-    gauge(kLagSeconds, static_cast<double>(age_ms) / kMillisASecond);
+    gauge(kLagSeconds, static_cast<double>(age_ms) / kMillisPerSecond);
   }
 }
 
@@ -106,7 +112,7 @@ void WriteCounts(const std::vector<GroupReport>& groups, MetricSink& sink) {
 
 void WriteGroups(const MetadataImage& image, const std::vector<GroupReport>& groups,
                  const UnreadMap& unread, int64_t now_ms, MetricSink& sink) {
-  constexpr double kMillisASecond = 1000;
+  constexpr double kMillisPerSecond = 1000;
   for (const GroupReport& group : groups) {
     sink.Add(kState, {{"group", group.name}, {"state", group.state}}, 1);
     sink.Add(kMembers, {{"group", group.name}}, group.members);
@@ -114,7 +120,7 @@ void WriteGroups(const MetadataImage& image, const std::vector<GroupReport>& gro
     sink.Add(kCommits, {{"group", group.name}}, group.offset_commits);
     if (group.last_commit_ms >= 0) {
       sink.Add(kLastCommit, {{"group", group.name}},
-               static_cast<double>(group.last_commit_ms) / kMillisASecond);
+               static_cast<double>(group.last_commit_ms) / kMillisPerSecond);
     }
     WriteLag(image, group, unread, now_ms, sink);
   }

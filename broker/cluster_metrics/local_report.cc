@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/cluster_metrics/turns.h"
+#include "common/run_in_steps.h"
 #include "coordinator/groups/group_coordinator.h"
 #include "coordinator/transactions/transaction_coordinator.h"
 
@@ -12,32 +12,35 @@ namespace {
 
 using PartitionPtr = std::shared_ptr<DataPartition>;
 
-// What one shard adds to the answer.
-struct Part {
+// One shard's share of a request.
+struct ShardWork {
   std::vector<PartitionPtr> partitions{};                    // To be reported.
-  std::vector<std::pair<size_t, PartitionPtr>> positions{};  // With their places in the question.
+  std::vector<std::pair<size_t, PartitionPtr>> positions{};  // With their request indexes.
   BrokerReport report{};
+  size_t pending = 1;  // Unfinished items, plus one until all have started.
 };
 
-struct Answering {
+struct LocalQuery {
   std::shared_ptr<const MetadataImage> image;
-  MetricsRequest question;
+  MetricsRequest request;
   MetricsDone done;
-  MetricsResponse answer{};
-  std::vector<Part> parts{};
-  size_t missing = 0;  // Parts.
+  MetricsResponse response{};
+  std::vector<ShardWork> shards{};
+  size_t missing = 0;  // Shards that have not finished.
 };
 
-// Of partitions that exist; what was committed for another topic of that name does not count.
+// Adds the offsets of existing partitions. Offsets that were committed for an earlier topic of the
+// same name are skipped.
 void AddCommitted(const MetadataImage& image, const GroupStore::Offsets& offsets,
                   GroupReport& group) {
   std::shared_ptr<const TopicImage> topic;
   group.committed.reserve(offsets.size());
-  for (const auto& [place, committed] : offsets) {
+  for (const auto& [topic_partition, committed] : offsets) {
     group.last_commit_ms = std::max(group.last_commit_ms, committed.commit_timestamp_ms);
-    if (topic == nullptr || topic->name != place.first) topic = image.FindTopic(place.first);
+    if (topic == nullptr || topic->name != topic_partition.first)
+      topic = image.FindTopic(topic_partition.first);
     if (topic == nullptr || !committed.IsOf(topic->id)) continue;
-    const PartitionImage* const partition = topic->Find(place.second);
+    const PartitionImage* const partition = topic->Find(topic_partition.second);
     if (partition != nullptr) group.committed.emplace_back(partition->group, committed.offset);
   }
 }
@@ -73,8 +76,8 @@ void AddPartition(const MetadataImage& image, DataPartition& partition, BrokerRe
                    partition.config()->min_insync_replicas});
   const raft::Core& core = partition.replica().core();
   for (const auto& [node, progress] : core.progress()) {
-    const int64_t lacks = core.commit_index() - core.MatchOf(node);
-    if (lacks > 0) led.behind.emplace_back(node, lacks);
+    const int64_t lag = core.commit_index() - core.MatchOf(node);
+    if (lag > 0) led.behind.emplace_back(node, lag);
   }
   partition.WithGroups([&](GroupCoordinator& groups) { AddGroups(image, groups, report); });
   partition.WithTransactions(
@@ -93,60 +96,74 @@ void FindUnread(DataPartition& partition, const MetricsRequest::Position& positi
   });
 }
 
-void DoItem(Answering& answering, Part& part, size_t item, Task done) {
-  if (item < part.partitions.size()) {
-    AddPartition(*answering.image, *part.partitions[item], part.report);
+void StartItem(LocalQuery& query, ShardWork& work, size_t item, Task done) {
+  if (item < work.partitions.size()) {
+    AddPartition(*query.image, *work.partitions[item], work.report);
     return std::move(done)();
   }
-  const auto& [place, partition] = part.positions[item - part.partitions.size()];
-  FindUnread(*partition, answering.question.positions[place], answering.answer.unread[place],
+  const auto& [index, partition] = work.positions[item - work.partitions.size()];
+  FindUnread(*partition, query.request.positions[index], query.response.unread[index],
              std::move(done));
 }
 
-void Finish(Answering& answering) {
-  if (--answering.missing > 0) return;
-  BrokerReport& report = answering.answer.report;
-  for (Part& part : answering.parts) {
-    std::move(part.report.led.begin(), part.report.led.end(), std::back_inserter(report.led));
-    std::move(part.report.groups.begin(), part.report.groups.end(),
+void Finish(LocalQuery& query) {
+  if (--query.missing > 0) return;
+  BrokerReport& report = query.response.report;
+  for (ShardWork& work : query.shards) {
+    std::move(work.report.led.begin(), work.report.led.end(), std::back_inserter(report.led));
+    std::move(work.report.groups.begin(), work.report.groups.end(),
               std::back_inserter(report.groups));
-    report.unfinished_transactions += part.report.unfinished_transactions;
+    report.unfinished_transactions += work.report.unfinished_transactions;
     report.oldest_transaction_ms =
-        std::min(report.oldest_transaction_ms, part.report.oldest_transaction_ms);
-    report.producers += part.report.producers;
+        std::min(report.oldest_transaction_ms, work.report.oldest_transaction_ms);
+    report.producers += work.report.producers;
   }
-  std::move(answering.done)(std::move(answering.answer));
+  std::move(query.done)(std::move(query.response));
+}
+
+// Starts a few of the shard's items per iteration of its event loop, and calls Finish on `home`
+// when all have completed.
+void StartShard(Executor& executor, Executor& home, std::shared_ptr<LocalQuery> query,
+                size_t shard) {
+  RunInSteps(executor, [&home, query = std::move(query), shard, next = size_t{0}]() mutable {
+    constexpr size_t kItemsPerStep = 16;
+    ShardWork& work = query->shards[shard];
+    const auto count_down = [&home, &work, query] {
+      if (--work.pending == 0) home.Post([query] { Finish(*query); });
+    };
+    const size_t items = work.partitions.size() + work.positions.size();
+    for (const size_t end = std::min(next + kItemsPerStep, items); next < end; ++next) {
+      ++work.pending;
+      StartItem(*query, work, next, count_down);
+    }
+    if (next == items) count_down();
+    return next < items;
+  });
 }
 
 }  // namespace
 
 void ReportLocalMetrics(const std::vector<Executor*>& executors, const PartitionSet& partitions,
-                        std::shared_ptr<const MetadataImage> image, MetricsRequest question,
+                        std::shared_ptr<const MetadataImage> image, MetricsRequest request,
                         MetricsDone done) {
-  const auto answering = std::make_shared<Answering>(
-      Answering{std::move(image), std::move(question), std::move(done)});
-  answering->parts.resize(executors.size());
-  answering->missing = executors.size();
-  const std::vector<MetricsRequest::Position>& positions = answering->question.positions;
-  answering->answer.unread.resize(positions.size());
+  const auto query = std::make_shared<LocalQuery>(
+      LocalQuery{std::move(image), std::move(request), std::move(done)});
+  query->shards.resize(executors.size());
+  query->missing = executors.size();
+  const std::vector<MetricsRequest::Position>& positions = query->request.positions;
+  query->response.unread.resize(positions.size());
   for (size_t i = 0; i < positions.size(); ++i) {
     PartitionPtr partition = partitions.Find(positions[i].partition);
     if (partition == nullptr) continue;
-    answering->parts[partition->shard()].positions.emplace_back(i, std::move(partition));
+    query->shards[partition->shard()].positions.emplace_back(i, std::move(partition));
   }
-  if (answering->question.report) {
+  if (query->request.report) {
     for (PartitionPtr& partition : partitions.All()) {
-      answering->parts[partition->shard()].partitions.push_back(std::move(partition));
+      query->shards[partition->shard()].partitions.push_back(std::move(partition));
     }
   }
   for (size_t shard = 0; shard < executors.size(); ++shard) {
-    const Part& part = answering->parts[shard];
-    RunInTurns(
-        *executors[shard], part.partitions.size() + part.positions.size(),
-        [answering, shard](size_t item, Task begun) {
-          DoItem(*answering, answering->parts[shard], item, std::move(begun));
-        },
-        [&home = *executors[0], answering] { home.Post([answering] { Finish(*answering); }); });
+    StartShard(*executors[shard], *executors[0], query, shard);
   }
 }
 

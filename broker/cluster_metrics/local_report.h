@@ -1,7 +1,7 @@
-// What this broker says of its own partitions and groups when monitors ask, here or by a peer.
+// Reports this broker's partitions and groups, for its own metrics pages or for a peer's request.
 //
 // Threads:   executor 0, where `done` runs too.
-// Ownership: the executors and the partitions outlive what is under way.
+// Ownership: the executors and the partitions outlive any request in progress.
 #pragma once
 
 #include <memory>
@@ -14,9 +14,9 @@
 
 namespace garam {
 
-// Always ends well, unless a disk hangs.
+// Never fails, but `done` waits for timestamp lookups, which may read from disk.
 void ReportLocalMetrics(const std::vector<Executor*>& executors, const PartitionSet& partitions,
-                        std::shared_ptr<const MetadataImage> image, MetricsRequest question,
+                        std::shared_ptr<const MetadataImage> image, MetricsRequest request,
                         MetricsDone done);
 
 }  // namespace garam

@@ -1,4 +1,4 @@
-// What a survey has gathered, as metrics.
+// Writes the data that ClusterMetricsCollector has collected as metrics.
 //
 // Threads: any; no state.
 #pragma once
@@ -19,12 +19,12 @@
 
 namespace garam {
 
-// What is known of the records that somebody who has committed this offset has not read.
-struct KnownUnread {
+// The cached state of the unread records after one committed offset.
+struct CachedUnread {
   MetricsResponse::Unread unread{};
-  MonoTime timed_at{};  // When its timestamp was looked up.
+  MonoTime looked_up_at{};  // When the timestamp was looked up.
 };
-using UnreadMap = absl::flat_hash_map<std::pair<RaftGroupId, Offset>, KnownUnread>;
+using UnreadMap = absl::flat_hash_map<std::pair<RaftGroupId, Offset>, CachedUnread>;
 
 using StateOf = std::function<LeaderState(RaftGroupId)>;
 
@@ -38,7 +38,7 @@ struct ClusterView {
   std::shared_ptr<const MetadataImage> image;
   StateOf state_of;
   std::set<NodeId> live;
-  std::map<NodeId, MetricsResponse> answers;  // Of those who have answered.
+  std::map<NodeId, MetricsResponse> responses;  // From the brokers that responded in time.
 };
 void WriteCluster(const ClusterView& view, MetricSink& sink);
 

@@ -12,40 +12,39 @@ using enum MetricKind;
 const MetricFamily kLogSize{kGauge,
                             {"kafka_log_log_size", "bytes", "Size of a partition's log",
                              "sum by (topic) (kafka_log_log_size)"}};
-const MetricFamily kLogStart{
-    kGauge,
-    {"kafka_log_log_logstartoffset", "offset", "The first record that a partition still has",
-     "kafka_log_log_logstartoffset"}};
+const MetricFamily kLogStart{kGauge,
+                             {"kafka_log_log_logstartoffset", "offset",
+                              "Log start offset of a partition", "kafka_log_log_logstartoffset"}};
 const MetricFamily kLogEnd{kGauge,
-                           {"kafka_log_log_logendoffset", "offset", "Where a partition's log ends",
+                           {"kafka_log_log_logendoffset", "offset", "Log end offset of a partition",
                             "sum by (topic) (rate(kafka_log_log_logendoffset[1m]))"}};
 const MetricFamily kSegments{
     kGauge,
-    {"kafka_log_log_numlogsegments", "segments", "Files that a partition's log is made of",
+    {"kafka_log_log_numlogsegments", "segments", "Segments in a partition's log",
      "sum(kafka_log_log_numlogsegments)"}};
 const MetricFamily kReplicas{kGauge,
                              {"kafka_cluster_partition_replicascount", "replicas",
                               "Replicas of a partition", "kafka_cluster_partition_replicascount"}};
 const MetricFamily kInSync{
     kGauge,
-    {"kafka_cluster_partition_insyncreplicascount", "replicas", "Replicas that are in sync",
+    {"kafka_cluster_partition_insyncreplicascount", "replicas", "In-sync replicas of a partition",
      "min by (topic) (kafka_cluster_partition_insyncreplicascount)"}};
-const MetricFamily kUnderReplicated{
-    kGauge,
-    {"kafka_cluster_partition_underreplicated", "", "1 while some replica is not in sync",
-     "kafka_cluster_partition_underreplicated > 0"}};
+const MetricFamily kUnderReplicated{kGauge,
+                                    {"kafka_cluster_partition_underreplicated", "",
+                                     "1 if a partition has a replica that is not in sync",
+                                     "kafka_cluster_partition_underreplicated > 0"}};
 const MetricFamily kUnderMinimum{
     kGauge,
     {"kafka_cluster_partition_underminisr", "",
-     "1 while fewer than min.insync.replicas are in sync: acks=all is refused",
+     "1 if a partition's ISR is smaller than min.insync.replicas, so that acks=all is rejected",
      "kafka_cluster_partition_underminisr > 0"}};
-const MetricFamily kAtMinimum{
-    kGauge,
-    {"kafka_cluster_partition_atminisr", "", "1 while just min.insync.replicas are in sync",
-     "kafka_cluster_partition_atminisr > 0"}};
+const MetricFamily kAtMinimum{kGauge,
+                              {"kafka_cluster_partition_atminisr", "",
+                               "1 if the size of a partition's ISR equals min.insync.replicas",
+                               "kafka_cluster_partition_atminisr > 0"}};
 const MetricFamily kFollowerLag{kGauge,
                                 {"garam_raft_follower_lag_entries", "entries",
-                                 "Log entries that a replica which is not in sync still lacks",
+                                 "Committed log entries that an out-of-sync follower lacks",
                                  "max by (follower) (garam_raft_follower_lag_entries)"}};
 const MetricFamily kUnderReplicatedSum{
     kGauge,
@@ -60,7 +59,7 @@ const MetricFamily kUnderMinimumSum{
 const MetricFamily kAtMinimumSum{
     kGauge,
     {"kafka_server_replicamanager_atminisrpartitioncount", "partitions",
-     "Partitions led by this broker with just min.insync.replicas in sync",
+     "Partitions led by this broker with exactly min.insync.replicas in sync",
      "sum(kafka_server_replicamanager_atminisrpartitioncount)"}};
 
 }  // namespace

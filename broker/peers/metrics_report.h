@@ -1,5 +1,5 @@
-// What brokers tell each other for monitors: the partitions that one leads, the groups that it
-// coordinates, and what groups have not read yet.
+// The data that brokers exchange for metrics: the partitions that a broker leads, the groups that
+// it coordinates, and the records that groups have not read yet.
 //
 // Threads: plain values.
 #pragma once
@@ -16,48 +16,48 @@
 
 namespace garam {
 
-// By its leader.
+// A partition, as reported by its leader.
 struct LedPartition {
   RaftGroupId id;
   Offset start;
   Offset high_watermark;
   Offset log_end;
-  int64_t bytes = 0;  // Of the log.
+  int64_t bytes = 0;  // The size of the log.
   int64_t segments = 0;
   int64_t min_in_sync = 1;  // min.insync.replicas.
-  std::vector<std::pair<NodeId, int64_t>>
-      behind{};  // Entries that members lack of what is committed.
+  // For each lagging follower, the number of committed entries that it lacks.
+  std::vector<std::pair<NodeId, int64_t>> behind{};
   friend bool operator==(const LedPartition&, const LedPartition&) = default;
 };
 
-// By its coordinator.
+// A consumer group, as reported by its coordinator.
 struct GroupReport {
   std::string name;
-  std::string state;  // As Kafka's tools write it.
+  std::string state;  // As Kafka's tools print it.
   int64_t members = 0;
   int64_t generation = 0;
-  int64_t last_commit_ms = -1;  // Wall time; -1: it has committed nothing.
+  int64_t last_commit_ms = -1;  // Wall time; -1 if the group has committed no offset.
   std::vector<std::pair<RaftGroupId, Offset>> committed{};
-  uint64_t offset_commits = 0;  // Since this coordinator has led the group.
+  uint64_t offset_commits = 0;  // Since this broker became the group's coordinator.
   friend bool operator==(const GroupReport&, const GroupReport&) = default;
 };
 
 struct BrokerReport {
   std::vector<LedPartition> led{};
   std::vector<GroupReport> groups{};
-  // For this broker's own page: no peer is told.
+  // Used only for this broker's own /metrics page; not sent to peers.
   size_t unfinished_transactions = 0;
-  int64_t oldest_transaction_ms = INT64_MAX;  // When the oldest of them began, wall time.
-  size_t producers = 0;                       // That partitions remember.
+  int64_t oldest_transaction_ms = INT64_MAX;  // Start of the oldest one, in wall time.
+  size_t producers = 0;                       // Producer states, summed over all partitions.
   friend bool operator==(const BrokerReport&, const BrokerReport&) = default;
 };
 
 struct MetricsRequest {
-  // A partition that the asked broker leads, and what a group has committed there.
+  // A partition that the receiving broker leads, and an offset that a group has committed for it.
   struct Position {
     RaftGroupId partition;
     Offset offset;
-    bool timed = true;  // Whether the time of the first record from there on is asked, too.
+    bool timed = true;  // Also request the timestamp of the first record from `offset` on.
     friend bool operator==(const Position&, const Position&) = default;
   };
 
@@ -68,13 +68,13 @@ struct MetricsRequest {
 
 struct MetricsResponse {
   struct Unread {
-    Offset end{-1};             // The high watermark; -1: it is not known here.
-    int64_t timestamp_ms = -1;  // -1: there is no such record, or it was not asked for.
+    Offset end{-1};             // The high watermark; -1 if this broker does not know it.
+    int64_t timestamp_ms = -1;  // -1 if there is no such record, or it was not requested.
     friend bool operator==(const Unread&, const Unread&) = default;
   };
 
   BrokerReport report{};
-  std::vector<Unread> unread{};  // As the question's positions.
+  std::vector<Unread> unread{};  // One for each of the request's positions, in order.
   friend bool operator==(const MetricsResponse&, const MetricsResponse&) = default;
 };
 

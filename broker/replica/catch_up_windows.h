@@ -1,8 +1,8 @@
-// Bounds what the leaders of one shard read from their logs for followers that lag. Each follower
-// has one window for all partitions, so a slow follower delays only its own reads. Bytes occupy the
-// window from the start of the read until the follower has acknowledged them.
+// Limits how much the leaders of one shard read from their logs for lagging followers. Each
+// follower has one window for all partitions, so a slow follower delays only its own reads. Bytes
+// occupy the window from the start of the read until the follower has acknowledged them.
 //
-// Threads: the shard's. Pure.
+// Threads: the shard's. No I/O or clock.
 #pragma once
 
 #include <cstddef>
@@ -35,13 +35,14 @@ class CatchUpWindows {
   explicit CatchUpWindows(size_t bytes_max) : bytes_max_(bytes_max) {}
 
   void Enqueue(const Read& read, Priority priority);
-  // The next read whose follower has room. It occupies request.bytes_max until EndRead.
+  // The next read whose follower's window has space. It occupies request.bytes_max until EndRead.
   std::optional<Read> BeginRead();
   void EndRead(const Read& read);
 
-  // Entries up to `last`, of `bytes`, were read and given to the group's core.
+  // Entries up to `last`, `bytes` in total, were read and passed to the group's core.
   void OnSent(const Read& read, LogIndex last, size_t bytes, MonoTime now);
-  // Releases what the group's leader, which knows `progress`, no longer has in flight.
+  // Releases the group's bytes that have expired or, according to its leader's `progress`, are no
+  // longer in flight.
   void Release(RaftGroupId group, const std::map<NodeId, raft::Progress>& progress, MonoTime now);
 
  private:

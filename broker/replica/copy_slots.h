@@ -1,5 +1,5 @@
-// Bounds the pieces of segments that the replicas of one shard are copying at once. Each source
-// broker has its own slots, so a slow source delays only the copies from it.
+// Limits how many segment chunks the replicas of one shard copy at once. Each source broker has its
+// own slots, so a slow source delays only the copies from it.
 //
 // Threads:   the shard's.
 // Ownership: the executor outlives it.
@@ -21,7 +21,8 @@ class CopySlots {
 
   explicit CopySlots(Executor& executor) : executor_(executor) {}
 
-  // Posts `granted` when the caller has a slot, in the order of the calls. It must then Release.
+  // Posts `granted` when a slot is free, in the order of the calls. The caller must then call
+  // Release.
   void Acquire(NodeId source, Task granted) {
     Source& slots = sources_[source];
     if (slots.taken == kSlotsPerSource) return slots.waiting.push_back(std::move(granted));

@@ -66,7 +66,7 @@ void HardStateWriter::Submit() {
 void HardStateWriter::Finish(absl::Status status, Waiting written) {
   if (storage::IsPassing(status)) {
     if (!std::exchange(held_, true))
-      LogError("terms and votes wait until this has passed: {}", std::string(status.message()));
+      LogError("cannot store Raft terms and votes; retrying: {}", std::string(status.message()));
     return TryAgainLater(std::move(written));
   }
   busy_ = false;
@@ -75,7 +75,7 @@ void HardStateWriter::Finish(absl::Status status, Waiting written) {
     on_failed_(std::move(status));
     return;
   }
-  if (std::exchange(held_, false)) LogInfo("terms and votes have been stored again");
+  if (std::exchange(held_, false)) LogInfo("Raft terms and votes can be stored again");
   if (!waiting_.completions.empty()) Submit();
   for (Task& completion : written.completions) std::move(completion)();
 }
@@ -87,10 +87,7 @@ void HardStateWriter::TryAgainLater(Waiting refused) {
   MoveToEnd(waiting_.records.unflushed, refused.records.unflushed);
   MoveToEnd(waiting_.completions, refused.completions);
   waiting_ = std::move(refused);
-  home_.PostAt(clock_.Mono() + storage::kPassingErrorRetry,
-               [this, weak = std::weak_ptr<bool>(alive_)] {
-                 if (!weak.expired()) Submit();
-               });
+  home_.PostAt(clock_.Mono() + storage::kPassingErrorRetry, lifetime_.Guard([this] { Submit(); }));
 }
 
 }  // namespace garam

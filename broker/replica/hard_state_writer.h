@@ -20,6 +20,7 @@
 #include "common/executor.h"
 #include "common/hard_state.h"
 #include "common/ids.h"
+#include "common/lifetime.h"
 
 namespace garam {
 
@@ -64,7 +65,7 @@ class HardStateWriter {
   bool held_ = false;
   bool scheduled_ = false;
   bool failed_ = false;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // Timers may come later than that.
+  Lifetime lifetime_;  // The retry timer may outlive the writer.
 };
 
 }  // namespace garam

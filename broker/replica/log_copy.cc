@@ -7,6 +7,7 @@
 #include "broker/replica/shard.h"
 #include "common/logging.h"
 #include "common/status.h"
+#include "raft/configuration.h"
 
 namespace garam {
 namespace {
@@ -64,13 +65,18 @@ void LogCopy::OnManifest(absl::StatusOr<CopyReply> reply) {
   absl::StatusOr<storage::Manifest> manifest = storage::DecodeManifest(reply->bytes);
   if (!manifest.ok()) return End(manifest.status());
   if (manifest->next.group != replica_.group()) {
-    return End(MakeError(Errc::kInvalidRequest, "the manifest is another group's"));
+    return End(MakeError(Errc::kInvalidRequest, "the manifest belongs to another partition"));
+  }
+  // Once the log is replaced, the Raft core must be able to follow it.
+  if (manifest->configuration) {
+    const auto decoded = raft::Configuration::Decode(manifest->configuration->payload);
+    if (!decoded.ok()) return End(decoded.status());
   }
   if (!replica_.core().NeedsInstall(manifest->last_index(), manifest->next.term_before)) {
     return End(absl::OkStatus());
   }
   snapshot_ = std::move(reply->snapshot);
-  LogInfo("group {}: copying entries {} to {} from broker {}", replica_.group().value(),
+  LogInfo("{}: copying entries {} to {} from broker {}", replica_.name(),
           replica_.core().last_index().value() + 1, manifest->last_index().value(), from_.value());
   InPool<absl::StatusOr<InstallPtr>>(
       [&files = shard_.log_env().fs, dir = replica_.log().dir(), manifest = *std::move(manifest),
@@ -145,8 +151,8 @@ void LogCopy::End(const absl::Status& status) {
   install_ = nullptr;
   snapshot_.clear();
   if (status.ok()) return;
-  LogWarn("group {}: copying from broker {} stopped and is tried again: {}",
-          replica_.group().value(), from_.value(), status.ToString());
+  LogWarn("{}: copying the log from broker {} failed and will be retried: {}", replica_.name(),
+          from_.value(), status.ToString());
 }
 
 }  // namespace garam

@@ -7,6 +7,7 @@
 #include "broker/replica/initial_state.h"
 #include "broker/replica/log_copy.h"
 #include "broker/replica/shard.h"
+#include "common/check.h"
 #include "common/logging.h"
 #include "common/mutation.h"
 #include "common/record_batch.h"
@@ -58,6 +59,7 @@ Replica::~Replica() {
 
 void Replica::Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<storage::Log> log,
                      bool noted) {
+  GARAM_CHECK(!attached(), "{}", name());
   core_ = std::move(core);
   log_ = std::move(log);
   note_ = noted ? Note::kDurable : Note::kNone;
@@ -68,9 +70,11 @@ void Replica::Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<storage::
 
 absl::StatusOr<LogIndex> Replica::Propose(Term term, std::vector<LogEntry> entries) {
   if (failed_) return MakeError(Errc::kStorage, "the partition's log failed; see the broker's log");
-  if (held_) return MakeError(Errc::kStorage, "the broker cannot write now; see its log");
+  if (held_)
+    return MakeError(Errc::kStorage,
+                     "the broker temporarily cannot write to its disk; see its log");
   if (leads() && HasBatch(entries) && !shard_.tail_memory().AdmitProposal(group_, MeasureTail())) {
-    return MakeError(Errc::kThrottled, "too many records wait for the disk or for a quorum");
+    return MakeError(Errc::kThrottled, "too many records are waiting for the disk or for a quorum");
   }
   absl::StatusOr<LogIndex> index = core_->Propose(term, std::move(entries), shard_.now());
   if (!index.ok()) return index;
@@ -92,7 +96,7 @@ void Replica::HandOver(NodeId target) {
 
 void Replica::RequestUncleanElection() {
   if (closed_ || core_->leader() != kNoNode) return;
-  LogWarn("group {}: an unclean election was requested; records may be lost", group_.value());
+  LogWarn("{}: an unclean election was requested; records may be lost", name());
   core_->RequestUncleanElection(shard_.now());
 }
 
@@ -103,8 +107,9 @@ void Replica::Step(NodeId from, raft::Message message) {
   core_->Step(from, std::move(message), shard_.now());
   ReportTail();
   if (core_->diverged() && !std::exchange(replaceable_, true)) {
-    LogWarn("group {}: an unclean election has given up records of this replica: it begins anew",
-            group_.value());
+    LogWarn(
+        "{}: an unclean election discarded records of this replica; rebuilding it from the leader",
+        name());
     events_.OnReplaceable();
   }
   MarkDirty();
@@ -177,6 +182,7 @@ void Replica::Drain() {
   dirty_ = false;
   if (closed_ || installing_) return;
   while (!failed_ && core_->has_ready()) Carry(core_->TakeReady());
+  CheckLogMatchesCore();
   if (was_in_doubt_ && !core_->in_doubt()) AfterDoubt();
   events_.OnProgress();
   if (closed_) return;
@@ -186,16 +192,28 @@ void Replica::Drain() {
   shard_.Touch(group_);
 }
 
+// Once every Ready is carried out, the core and a healthy log end at the same entry. The core
+// acknowledges entries by its written and durable indexes, so they must not be ahead of the log's.
+void Replica::CheckLogMatchesCore() const {
+  if (failed_ || !log_->status().ok()) return;
+  GARAM_CHECK(core_->last_index() == log_->last_index(), "{}: Raft ends at {}, the log at {}",
+              name(), core_->last_index().value(), log_->last_index().value());
+  GARAM_CHECK(core_->written_index() <= log_->written_index(),
+              "{}: Raft counts {} as written, the log {}", name(), core_->written_index().value(),
+              log_->written_index().value());
+  GARAM_CHECK(core_->durable_index() <= log_->durable_index(),
+              "{}: Raft counts {} as durable, the log {}", name(), core_->durable_index().value(),
+              log_->durable_index().value());
+}
+
 void Replica::Carry(raft::Ready ready) {
   // Entries leave first: they travel beside our own write.
   for (raft::Outgoing& outgoing : ready.messages) shard_.Send(group_, std::move(outgoing));
   if (ready.hard_state) {
-    shard_.SaveHardState(group_, *ready.hard_state,
-                         [this, weak = std::weak_ptr<Replica*>(alive_), seq = ready.seq] {
-                           if (weak.expired()) return;
-                           core_->OnHardStateDurable(seq, shard_.now());
-                           MarkDirty();
-                         });
+    shard_.SaveHardState(group_, *ready.hard_state, lifetime_.Guard([this, seq = ready.seq] {
+      core_->OnHardStateDurable(seq, shard_.now());
+      MarkDirty();
+    }));
   }
   if (ready.has_log_write()) Persist(ready);
   if (ready.role) {
@@ -204,6 +222,9 @@ void Replica::Carry(raft::Ready ready) {
     events_.OnRole();
   }
   if (ready.commit) {
+    GARAM_CHECK(*ready.commit <= log_->last_index() || !log_->status().ok(),
+                "{}: commit index {}, but the log ends at {}", name(), ready.commit->value(),
+                log_->last_index().value());
     log_->OnCommitted(*ready.commit);
     TimeCommit(*ready.commit);
     DropPrefix();
@@ -263,7 +284,8 @@ Term Replica::TermAt(LogIndex index) const {
 
 void Replica::GiveCopy(std::optional<CopyRequest::Piece> piece, CopyDone done) {
   if (closed_ || !core_->is_leader()) {
-    return std::move(done)(MakeError(Errc::kNotLeader, "this broker does not lead the group"));
+    return std::move(done)(
+        MakeError(Errc::kNotLeader, "this broker is not the partition's leader"));
   }
   if (!piece) {
     absl::StatusOr<std::string> snapshot = events_.SnapshotForCopy();
@@ -281,36 +303,36 @@ void Replica::GiveCopy(std::optional<CopyRequest::Piece> piece, CopyDone done) {
 void Replica::Install(std::unique_ptr<storage::SegmentInstall> install, std::string snapshot,
                       storage::Log::InstallDone done) {
   // The snapshot first: a log without it would begin nowhere.
-  events_.KeepSnapshot(std::move(snapshot),
-                       [this, weak = std::weak_ptr<Replica*>(alive_), install = std::move(install),
-                        done = std::move(done)](const absl::Status& kept) mutable {
-                         if (!kept.ok() || weak.expired()) {
-                           return std::move(done)(kept.ok() ? absl::AbortedError("closed") : kept);
-                         }
-                         ReplaceLog(std::move(install), std::move(done));
-                       });
+  events_.KeepSnapshot(
+      std::move(snapshot), [this, owner = lifetime_.token(), install = std::move(install),
+                            done = std::move(done)](const absl::Status& kept) mutable {
+        if (!kept.ok() || owner.ended()) {
+          return std::move(done)(kept.ok() ? absl::AbortedError("the replica is closed") : kept);
+        }
+        ReplaceLog(std::move(install), std::move(done));
+      });
 }
 
 void Replica::ReplaceLog(std::unique_ptr<storage::SegmentInstall> install,
                          storage::Log::InstallDone done) {
   const storage::Manifest& manifest = install->manifest();
   if (failed_ || !core_->NeedsInstall(manifest.last_index(), manifest.next.term_before)) {
-    return std::move(done)(absl::AbortedError("the log has it by now, or takes no writes"));
+    return std::move(done)(
+        absl::AbortedError("the log has caught up in the meantime, or has failed"));
   }
   installing_ = true;
   core_->SetStanding(raft::Standing::kVoteOnly, shard_.now());
-  log_->Install(std::move(install),
-                [this, weak = std::weak_ptr<Replica*>(alive_),
-                 done = std::move(done)](const absl::Status& installed) mutable {
-                  absl::Status status = installed;
-                  if (!weak.expired()) {
-                    installing_ = false;
-                    if (status.ok()) status = TakeInstalled();
-                    if (!failed_ && !held_) core_->SetStanding(raft::Standing::kFull, shard_.now());
-                    MarkDirty();
-                  }
-                  std::move(done)(status);
-                });
+  log_->Install(std::move(install), [this, owner = lifetime_.token(), done = std::move(done)](
+                                        const absl::Status& installed) mutable {
+    absl::Status status = installed;
+    if (!owner.ended()) {
+      installing_ = false;
+      if (status.ok()) status = TakeInstalled();
+      if (!failed_ && !held_) core_->SetStanding(raft::Standing::kFull, shard_.now());
+      MarkDirty();
+    }
+    std::move(done)(status);
+  });
 }
 
 absl::Status Replica::TakeInstalled() {
@@ -348,14 +370,13 @@ void Replica::TellWritten(uint64_t seq) {
 
 void Replica::NoteUnflushed() {
   if (std::exchange(note_, Note::kUnderWay) == Note::kUnderWay) return;
-  shard_.SaveUnflushed(group_, [this, weak = std::weak_ptr<Replica*>(alive_)] {
-    if (weak.expired()) return;
+  shard_.SaveUnflushed(group_, lifetime_.Guard([this] {
     note_ = Note::kDurable;
     FollowStage();
     if (written_held_ == 0) return;
     core_->OnWritten(std::exchange(written_held_, 0), shard_.now());
     MarkDirty();
-  });
+  }));
 }
 
 void Replica::SetOptions(const storage::LogOptions& log, raft::Stage stage, bool unclean_election) {
@@ -381,11 +402,11 @@ void Replica::FollowStage() {
 // The old row stands until this one replaces it: a crash in between means doubt again.
 void Replica::AfterDoubt() {
   was_in_doubt_ = false;
-  LogInfo("group {}: has again what it may have lost", group_.value());
+  LogInfo("{}: this replica has recovered any records that it had lost, and votes again", name());
   if (core_->stage() == raft::Stage::kWritten) {
     NoteUnflushed();
   } else {
-    shard_.ClearUnflushed(group_, [] {});
+    shard_.ClearUnflushed(group_, name(), [] {});
   }
 }
 
@@ -408,12 +429,12 @@ bool Replica::ServeRead(const raft::ReadRequest& request) {
   if (follower == core_->progress().end() || follower->second.reading != request.from) return false;
   log_->ReadEntries(
       request.from, log_->written_index(), request.bytes_max,
-      [this, &shard = shard_, weak = std::weak_ptr<Replica*>(alive_),
+      [this, &shard = shard_, owner = lifetime_.token(),
        read =
            CatchUpWindows::Read{group_, request}](absl::StatusOr<std::vector<LogEntry>> entries) {
         CatchUpWindows& windows = shard.catch_up_windows();
         windows.EndRead(read);
-        if (weak.expired()) return shard.ScheduleTurnEnd();
+        if (owner.ended()) return shard.ScheduleTurnEnd();
         if (entries.ok() && !entries->empty()) {
           const size_t bytes = PayloadBytes(*entries) + entries->size() * kTailEntryBytes;
           windows.OnSent(read, entries->back().index, bytes, shard.now());
@@ -435,10 +456,10 @@ void Replica::ReadEntries(LogIndex from, LogIndex last, size_t bytes_max,
     return;
   }
   log_->ReadEntries(from, last, bytes_max,
-                    [weak = std::weak_ptr<Replica*>(alive_), done = std::move(done)](
-                        absl::StatusOr<std::vector<LogEntry>> entries) mutable {
-                      if (!weak.expired()) std::move(done)(std::move(entries));
-                    });
+                    lifetime_.Guard([done = std::move(done)](
+                                        absl::StatusOr<std::vector<LogEntry>> entries) mutable {
+                      std::move(done)(std::move(entries));
+                    }));
 }
 
 void Replica::Close(Task closed) {
@@ -446,7 +467,7 @@ void Replica::Close(Task closed) {
   shard_.Remove(this);
   ReleaseMemory();
   shard_.executor().Cancel(std::exchange(replacement_timer_, kNoTimer));
-  alive_.reset();
+  lifetime_.End();
   copy_->Stop([this, closed = std::move(closed)]() mutable { CloseLog(std::move(closed)); });
 }
 
@@ -457,7 +478,7 @@ void Replica::CloseLog(Task closed) {
   }
   log_->Close([this, closed = std::move(closed)]() mutable {
     if (!log_->status().ok()) return std::move(closed)();
-    shard_.ClearUnflushed(group_, std::move(closed));
+    shard_.ClearUnflushed(group_, name(), std::move(closed));
   });
 }
 
@@ -477,7 +498,7 @@ void Replica::OnDurable(uint64_t seq) {
 void Replica::OnFailed(const absl::Status& status) {
   if (closed_) return;
   failed_ = true;
-  LogError("group {}: {}; it takes no more writes until the broker is restarted", group_.value(),
+  LogError("{}: {}; the replica accepts no writes until the broker is restarted", name(),
            std::string_view(status.message().data(), status.message().size()));
   core_->SetStanding(raft::Standing::kNone, shard_.now());
   // What the core wants persisted can no longer be, but others must hear that it steps down.
@@ -492,7 +513,7 @@ void Replica::OnFailed(const absl::Status& status) {
 
 void Replica::OnWritesHeld(const absl::Status& status) {
   if (closed_) return;
-  LogError("group {}: {}; writes are refused until that has passed", group_.value(),
+  LogError("{}: {}; the replica rejects writes until this error clears", name(),
            std::string_view(status.message().data(), status.message().size()));
   held_ = true;
   core_->SetStanding(raft::Standing::kVoteOnly, shard_.now());
@@ -503,7 +524,7 @@ void Replica::OnWritesHeld(const absl::Status& status) {
 
 void Replica::OnWritesResumed() {
   if (closed_) return;
-  LogInfo("group {}: it takes writes again", group_.value());
+  LogInfo("{}: the replica accepts writes again", name());
   held_ = false;
   core_->SetStanding(raft::Standing::kFull, shard_.now());
   Resume();
@@ -513,10 +534,9 @@ void Replica::OnWritesResumed() {
 void Replica::OnDamaged(const absl::Status& status) {
   if (closed_ || failed_) return;
   const bool alone = core_->configuration().VoterNodes().size() <= 1;
-  LogError("group {}: {}; {}", group_.value(),
-           std::string_view(status.message().data(), status.message().size()),
-           alone ? "no other replica has it, and it cannot be read"
-                 : "this replica is copied again from the others");
+  LogError("{}: {}; {}", name(), std::string_view(status.message().data(), status.message().size()),
+           alone ? "the damaged records cannot be read, and there is no other replica"
+                 : "this replica will be rebuilt from the others");
   if (!alone) AskForReplacement();
 }
 
@@ -531,9 +551,7 @@ void Replica::AskForReplacement() {
     return events_.OnReplaceable();
   }
   replacement_timer_ = shard_.executor().PostAt(shard_.now() + kAskForReplacement,
-                                                [this, weak = std::weak_ptr<Replica*>(alive_)] {
-                                                  if (!weak.expired()) AskForReplacement();
-                                                });
+                                                lifetime_.Guard([this] { AskForReplacement(); }));
 }
 
 // Whether those who have all that is committed, and this replica as it will be, are a quorum.

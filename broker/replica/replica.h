@@ -21,6 +21,7 @@
 #include "broker/replica/tail_memory.h"
 #include "common/clock.h"
 #include "common/ids.h"
+#include "common/lifetime.h"
 #include "common/log_entry.h"
 #include "raft/core.h"
 #include "storage/log.h"
@@ -86,6 +87,8 @@ class Replica final : public storage::LogObserver {
               bool noted = false);
 
   RaftGroupId group() const { return group_; }
+  // The partition as log lines name it (`orders-3`). After Attach.
+  std::string name() const { return storage::PartitionName(log_->identity()); }
   ReplicaEvents& events() const { return events_; }
   // Whether Attach has been called: there is a core and a log.
   bool attached() const { return core_ != nullptr; }
@@ -171,6 +174,7 @@ class Replica final : public storage::LogObserver {
 
  private:
   void Carry(raft::Ready ready);
+  void CheckLogMatchesCore() const;
   void Persist(const raft::Ready& ready);
   void TimeCommit(LogIndex commit);
   void TellWritten(uint64_t seq);
@@ -217,8 +221,7 @@ class Replica final : public storage::LogObserver {
   std::optional<std::pair<LogIndex, MonoTime>> timed_;
   CommitTimes commit_times_;
   TimerId replacement_timer_ = kNoTimer;  // Armed while damaged and not replaceable yet.
-  // Ends completions that arrive after Close: they hold a weak reference.
-  std::shared_ptr<Replica*> alive_ = std::make_shared<Replica*>(this);
+  Lifetime lifetime_;                     // Ended by Close.
 };
 
 }  // namespace garam

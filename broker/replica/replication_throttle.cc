@@ -10,11 +10,11 @@
 namespace garam {
 namespace {
 
-// Nothing: no limit.
+// Returns nullopt if there is no limit.
 std::optional<int64_t> RateOf(const MetadataImage& image, NodeId node, const std::string& key) {
   const std::optional<std::string> set = SetWhileRunning(image, node, key);
   if (!set) return std::nullopt;
-  return std::max<int64_t>(1, ConfigInt(*set));  // To a pacer, 0 is no limit.
+  return std::max<int64_t>(1, ConfigInt(*set));  // CopyPacer treats 0 as no limit.
 }
 
 }  // namespace

@@ -1,8 +1,9 @@
-// How fast the replicas that a topic names are filled (leader.replication.throttled.rate and
-// follower.replication.throttled.rate, which kafka-reassign-partitions --throttle sets): whoever
-// fills one counts here what it sends, and waits.
+// Limits the replication rate of a topic's throttled replicas (leader.replication.throttled.rate
+// and follower.replication.throttled.rate, which kafka-reassign-partitions --throttle sets). Code
+// that transfers data to such a replica counts the bytes here, and waits until the returned time.
 //
-// This broker's own traffic only: what others send to the same replica, they count themselves.
+// It counts only this broker's traffic. Other brokers count what they send to the same replica
+// themselves.
 //
 // Threads: any.
 #pragma once
@@ -23,9 +24,10 @@ class ReplicationThrottle {
  public:
   enum class Side { kLeader, kFollower };
 
-  // Takes the rates over that the image has for its brokers.
+  // Adopts the brokers' rates from `image`.
   void Follow(const MetadataImage& image);
-  // Counts `bytes` that went out of `node`, or came to it; returns when more may.
+  // Counts `bytes` that `node` sent (kLeader) or received (kFollower). Returns when the next bytes
+  // may be transferred.
   MonoTime Count(NodeId node, Side side, size_t bytes, MonoTime now);
 
  private:
@@ -35,8 +37,8 @@ class ReplicationThrottle {
   };
 
   std::mutex mutex_;
-  std::map<std::pair<NodeId, Side>, Limit>
-      limits_;  // Guarded by mutex_. Who has none is not in it.
+  // Guarded by mutex_. Brokers without a limit have no entry.
+  std::map<std::pair<NodeId, Side>, Limit> limits_;
 };
 
 }  // namespace garam

@@ -41,7 +41,8 @@ Shard::Shard(ShardEnv env)
           env_.on_fatal),
       witnesses_(
           {env_.executor, env_.pool, hard_state_store_, hard_states_, env_.incarnation, env_.exists,
-           [this](RaftGroupId group, raft::Outgoing answer) { Send(group, std::move(answer)); }}) {
+           [this](RaftGroupId group, raft::Outgoing reply) { Send(group, std::move(reply)); },
+           env_.partition_name}) {
   table_.NodeStarted(env_.self, now());
 }
 
@@ -102,10 +103,11 @@ void Shard::SaveUnflushed(RaftGroupId group, Task durable) {
   hard_states_.SaveUnflushed(group, std::move(durable));
 }
 
-void Shard::ClearUnflushed(RaftGroupId group, Task done) {
-  env_.pool.Submit([this, group, done = std::move(done)]() mutable {
+void Shard::ClearUnflushed(RaftGroupId group, std::string name, Task done) {
+  env_.pool.Submit([this, group, name = std::move(name), done = std::move(done)]() mutable {
     absl::Status cleared = hard_state_store_.ClearUnflushed({group});
-    if (!cleared.ok()) LogWarn("group {}: {}", group.value(), cleared.ToString());
+    if (!cleared.ok())
+      LogWarn("{}: cannot record that the log is flushed: {}", name, cleared.ToString());
     env_.executor.Post(std::move(done));
   });
 }
@@ -130,11 +132,10 @@ void Shard::Send(RaftGroupId group, raft::Outgoing outgoing) {
 void Shard::ScheduleTurnEnd() {
   if (turn_end_scheduled_ || ending_turn_) return;
   turn_end_scheduled_ = true;
-  env_.executor.Post([this, weak = std::weak_ptr<bool>(alive_)] {
-    if (weak.expired()) return;
+  env_.executor.Post(lifetime_.Guard([this] {
     turn_end_scheduled_ = false;
     EndTurn();
-  });
+  }));
 }
 
 void Shard::EndTurn() {
@@ -172,11 +173,10 @@ bool Shard::ResumeNextWaiting() {
 // In a task of its own, so that this turn's messages leave first.
 void Shard::ScheduleEviction() {
   if (std::exchange(eviction_scheduled_, true)) return;
-  env_.executor.Post([this, weak = std::weak_ptr<bool>(alive_)] {
-    if (weak.expired()) return;
+  env_.executor.Post(lifetime_.Guard([this] {
     eviction_scheduled_ = false;
     EvictTails();
-  });
+  }));
 }
 
 // Committed entries go first: followers that keep up do not need them.
@@ -215,9 +215,7 @@ void Shard::ArmTimer() {
     env_.executor.Cancel(timer_);
   }
   timer_for_ = *next;
-  timer_ = env_.executor.PostAt(*next, [this, weak = std::weak_ptr<bool>(alive_)] {
-    if (!weak.expired()) OnTimer();
-  });
+  timer_ = env_.executor.PostAt(*next, lifetime_.Guard([this] { OnTimer(); }));
 }
 
 void Shard::OnTimer() {

@@ -31,6 +31,7 @@
 #include "broker/replica/witnesses.h"
 #include "common/clock.h"
 #include "common/executor.h"
+#include "common/lifetime.h"
 #include "common/metrics.h"
 #include "common/random.h"
 #include "common/transaction.h"
@@ -63,6 +64,8 @@ struct ShardEnv {
   std::function<bool(RaftGroupId)> exists{};
   TransactionLimits transaction_limits{};
   TailMemory::Limits tail_limits{};
+  // Names the group's partition in log lines (`orders-3`). Any thread.
+  std::function<std::string(RaftGroupId)> partition_name{};
 };
 
 class Shard {
@@ -109,8 +112,8 @@ class Shard {
   void SaveHardState(RaftGroupId group, HardState state, Task durable);
   // Likewise notes that the group's log is not flushed.
   void SaveUnflushed(RaftGroupId group, Task durable);
-  // Takes that note away; `done` on this shard.
-  void ClearUnflushed(RaftGroupId group, Task done);
+  // Deletes that flag, then runs `done` on this shard. `name` is the partition's, for the log.
+  void ClearUnflushed(RaftGroupId group, std::string name, Task done);
   // Queues a message for the end of the turn: entries and their answers on the streams, the rest on
   // the control plane. Nobody is told when it is lost.
   void Send(RaftGroupId group, raft::Outgoing outgoing);
@@ -216,7 +219,7 @@ class Shard {
   std::atomic<uint64_t> appended_{0};
   Histogram append_times_;
   Witnesses witnesses_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace garam

@@ -17,26 +17,26 @@ bool TailMemory::AdmitProposal(RaftGroupId group, const Usage& usage) {
       usage.uncommitted_entries >= kUncommittedEntriesEach) {
     return false;
   }
-  const bool has_turn = leaders_in_line_.empty() || admitted_leader_ == group;
-  if (has_turn && HasRoom(total_.proposed_bytes)) return true;
-  if (waiting_leaders_.insert(group).second) leaders_in_line_.push_back(group);
+  const bool is_next = leader_queue_.empty() || admitted_leader_ == group;
+  if (is_next && IsBelowLimit(total_.proposed_bytes)) return true;
+  if (waiting_leaders_.insert(group).second) leader_queue_.push_back(group);
   return false;
 }
 
 bool TailMemory::AdmitAppend(RaftGroupId group) {
-  if (HasRoom(total_.received_bytes)) return true;
+  if (IsBelowLimit(total_.received_bytes)) return true;
   waiting_followers_.insert(group);
   return false;
 }
 
 std::optional<RaftGroupId> TailMemory::TakeNextWaiting() {
   admitted_leader_.reset();
-  if (!waiting_followers_.empty() && HasRoom(total_.received_bytes)) {
+  if (!waiting_followers_.empty() && IsBelowLimit(total_.received_bytes)) {
     return waiting_followers_.extract(waiting_followers_.begin()).value();
   }
-  if (leaders_in_line_.empty() || !HasRoom(total_.proposed_bytes)) return std::nullopt;
-  const RaftGroupId next = leaders_in_line_.front();
-  leaders_in_line_.pop_front();
+  if (leader_queue_.empty() || !IsBelowLimit(total_.proposed_bytes)) return std::nullopt;
+  const RaftGroupId next = leader_queue_.front();
+  leader_queue_.pop_front();
   waiting_leaders_.erase(next);
   admitted_leader_ = next;
   return next;

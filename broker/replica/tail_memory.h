@@ -6,7 +6,7 @@
 // has caught up. Leaders and followers have a limit each, so neither starves the other. The batch
 // or append that reaches a limit may exceed it.
 //
-// Threads: the shard's. Pure.
+// Threads: the shard's. No I/O or clock.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +24,7 @@ class TailMemory {
     size_t written_bytes_max = size_t{32} << 20;
     size_t unwritten_bytes_max = size_t{96} << 20;
   };
-  // Of one replica, or of all.
+  // The usage of one replica, or the total of all.
   struct Usage {
     size_t written_bytes = 0;
     size_t proposed_bytes = 0;       // Unwritten, as leader.
@@ -44,29 +44,30 @@ class TailMemory {
   const Usage& total() const { return total_; }
 
   bool NeedsEviction() const { return total_.written_bytes > limits_.written_bytes_max; }
-  // Eviction frees half of the limit, so that it is not needed in every turn.
+  // Eviction frees half of the limit, so that it does not run in every iteration of the event loop.
   bool HasEvictedEnough() const { return total_.written_bytes <= limits_.written_bytes_max / 2; }
   // The groups that hold written entries.
   const std::set<RaftGroupId>& holders() const { return holders_; }
 
-  // Whether the leader of `group`, which has `usage`, may propose a batch now. If the local disk is
-  // the reason why not, the group waits in line.
+  // Whether the leader of `group`, which has `usage`, may propose a batch now. If it must wait for
+  // the local disk, the group is queued.
   bool AdmitProposal(RaftGroupId group, const Usage& usage);
   // The same for a follower that receives batches.
   bool AdmitAppend(RaftGroupId group);
-  // The next waiting group for which there is room. A leader is admitted until the next call.
+  // Dequeues the next group that fits within its limit. A leader stays admitted until the next
+  // call.
   std::optional<RaftGroupId> TakeNextWaiting();
 
  private:
-  bool HasRoom(size_t unwritten_bytes) const {
+  bool IsBelowLimit(size_t unwritten_bytes) const {
     return unwritten_bytes == 0 || unwritten_bytes < limits_.unwritten_bytes_max;
   }
 
   const Limits limits_;
   Usage total_;
   std::set<RaftGroupId> holders_;
-  std::deque<RaftGroupId> leaders_in_line_;
-  std::set<RaftGroupId> waiting_leaders_;  // The same groups.
+  std::deque<RaftGroupId> leader_queue_;
+  std::set<RaftGroupId> waiting_leaders_;  // The groups in leader_queue_.
   std::optional<RaftGroupId> admitted_leader_;
   std::set<RaftGroupId> waiting_followers_;
 };

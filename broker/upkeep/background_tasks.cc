@@ -16,34 +16,33 @@ using enum MetricKind;
 
 const MetricFamily kPasses{
     kCounter,
-    {"garam_compaction_passes_total", "passes", "Passes of compaction that have ended",
+    {"garam_compaction_passes_total", "passes", "Completed compaction passes",
      "rate(garam_compaction_passes_total[5m])"}};
 const MetricFamily kFailures{
     kCounter,
-    {"garam_compaction_failures_total", "passes", "Passes that could not be ended",
+    {"garam_compaction_failures_total", "passes", "Failed compaction passes",
      "increase(garam_compaction_failures_total[1h]) > 0"}};
 const MetricFamily kBytesRead{
     kCounter,
-    {"garam_compaction_read_bytes_total", "bytes", "Bytes of log that compaction has read",
+    {"garam_compaction_read_bytes_total", "bytes", "Log bytes read by compaction",
      "rate(garam_compaction_read_bytes_total[5m])"}};
 const MetricFamily kBytesWritten{
     kCounter,
-    {"garam_compaction_written_bytes_total", "bytes", "Bytes of log that compaction has written",
+    {"garam_compaction_written_bytes_total", "bytes", "Log bytes written by compaction",
      "rate(garam_compaction_written_bytes_total[5m])"}};
 const MetricFamily kRecordsDropped{
     kCounter,
-    {"garam_compaction_dropped_records_total", "records", "Records that compaction has dropped",
+    {"garam_compaction_dropped_records_total", "records", "Records removed by compaction",
      "rate(garam_compaction_dropped_records_total[5m])"}};
 
-const MetricFamily kDirtyRatio{
-    kGauge,
-    {"garam_compaction_dirty_ratio", "",
-     "Part of a topic's log that compaction has not looked at, 0 to 1: of its dirtiest partition "
-     "here, without the segment that is written to",
-     "max by (topic) (garam_compaction_dirty_ratio)"}};
+const MetricFamily kDirtyRatio{kGauge,
+                               {"garam_compaction_dirty_ratio", "",
+                                "Largest uncompacted fraction (0 to 1) among a topic's partitions "
+                                "on this broker, excluding the active segment",
+                                "max by (topic) (garam_compaction_dirty_ratio)"}};
 
 constexpr Duration kBalanceEvery = Millis(1000);
-constexpr size_t kSearchedPerTurn = 128;  // Partitions.
+constexpr size_t kPartitionsPerSearchStep = 128;
 
 }  // namespace
 
@@ -76,7 +75,7 @@ void BackgroundTasks::Follow(const MetadataImage& image) {
   if (cleaner_) cleaner_->SetSettings(CleanerSettingsOf(image, config_));
 }
 
-// Each broker returns the leaderships that it has itself; see LeaderBalancer.
+// Each broker transfers only its own leaderships; see LeaderBalancer.
 void BackgroundTasks::Balance() {
   if (!search_) {
     BalanceInput input{env_.image()->applied_index(), env_.leaders.DigestsOf(config_.node_id),
@@ -90,14 +89,15 @@ void BackgroundTasks::Balance() {
   for (RaftGroupId group : balancer_.Pick(search.strays, balance_->now())) {
     const Sweep::PartitionPtr partition = env_.sweep.partitions.Find(group);
     if (partition == nullptr) continue;
-    balance_->Visit(partition, [](DataPartition& here) { here.LetPreferredLead(); });
+    balance_->Visit(partition, [](DataPartition& local) { local.LetPreferredLead(); });
   }
   balanced_ = search.strays.empty() ? std::optional(search.input) : std::nullopt;
 }
 
 bool BackgroundTasks::ContinueSearch(StraySearch& search) const {
   const std::shared_ptr<const MetadataImage> image = env_.image();
-  const std::vector<LeaderState> states = env_.leaders.StatesFrom(search.next, kSearchedPerTurn);
+  const std::vector<LeaderState> states =
+      env_.leaders.StatesFrom(search.next, kPartitionsPerSearchStep);
   for (const LeaderState& state : states) {
     search.next = RaftGroupId(state.group.value() + 1);
     if (state.leader != config_.node_id) continue;
@@ -112,7 +112,7 @@ bool BackgroundTasks::ContinueSearch(StraySearch& search) const {
       search.strays.push_back({state.group, preferred});
     }
   }
-  return states.size() < kSearchedPerTurn;
+  return states.size() < kPartitionsPerSearchStep;
 }
 
 void BackgroundTasks::CollectMetrics(MetricSink& sink) const {

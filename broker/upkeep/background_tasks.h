@@ -1,9 +1,9 @@
-// A broker's background work on its own replicas: compaction, retention, the search for damage, and
-// the return of leaderships to preferred replicas.
+// A broker's background work on its own replicas: compaction, retention, scrubbing, and
+// transferring leaderships back to preferred replicas.
 //
-// Threads:   executor 0, but for CollectMetrics.
-// Ownership: what Env refers to, and the configuration, outlive it.
-// Errors:    none reach the caller. What fails is logged and counted, and tried again later.
+// Threads:   executor 0, except CollectMetrics.
+// Ownership: the configuration and the objects that Env refers to outlive it.
+// Errors:    none reach the caller. Failures are logged, counted and retried later.
 #pragma once
 
 #include <functional>
@@ -37,12 +37,12 @@ class BackgroundTasks {
 
   BackgroundTasks(const BrokerConfig& config, Env env);
 
-  // Begins what the configuration asks for.
+  // Starts the tasks that the configuration enables.
   void Start();
-  // Begins nothing more. A pass of compaction that is under way ends with its partition.
+  // Starts no further work. A running compaction pass ends when its partition closes.
   void Stop();
 
-  // Takes over the settings that can be changed while the broker runs.
+  // Adopts the dynamic settings from `image`.
   void Follow(const MetadataImage& image);
   void NodeDown(NodeId node) { balancer_.NodeDown(node, env_.sweep.clock.Mono()); }
 
@@ -50,7 +50,7 @@ class BackgroundTasks {
   void CollectMetrics(MetricSink& sink) const;
 
  private:
-  // All that decides which leaderships are away from their preferred replicas.
+  // The inputs that determine which partitions are not led by their preferred replicas.
   struct BalanceInput {
     LogIndex image;
     HeartbeatDigests led;
@@ -58,9 +58,9 @@ class BackgroundTasks {
     friend bool operator==(const BalanceInput&, const BalanceInput&) = default;
   };
 
-  // A search for such leaderships, which takes several turns of the event loop in a large cluster.
+  // A search for such partitions. In a large cluster it takes several iterations of the event loop.
   struct StraySearch {
-    BalanceInput input;  // At its start.
+    BalanceInput input;  // As of the start of the search.
     RaftGroupId next{0};
     std::vector<LeaderBalancer::Stray> strays{};
   };
@@ -72,10 +72,10 @@ class BackgroundTasks {
   const BrokerConfig& config_;
   const Env env_;
   LeaderBalancer balancer_;
-  std::optional<BalanceInput> balanced_;  // Of the last look, if it found nothing to return.
+  std::optional<BalanceInput> balanced_;  // The last search's input, if it found nothing.
   std::optional<StraySearch> search_;
   CleanerCounts cleaner_counts_;
-  // Set between Start and Stop, where the configuration asks for it.
+  // Set between Start and Stop, if the configuration enables the task.
   std::optional<Sweep> balance_;
   std::optional<RetentionSweep> retention_;
   std::optional<Scrubber> scrubber_;

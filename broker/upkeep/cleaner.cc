@@ -45,8 +45,8 @@ void Cleaner::Look() {
                        !under_way_.contains(group);
     if (!wants) continue;
     ++unheard_;
-    auto offer =
-        sweep_.AtHome([this, partition](const auto& choice) { OnOffer(partition, choice); });
+    auto offer = sweep_.OnHomeExecutor(
+        [this, partition](const auto& choice) { OnOffer(partition, choice); });
     sweep_.Visit(partition, [offer = std::move(offer)](DataPartition& here) mutable {
       offer(here.OfferCompaction());
     });
@@ -95,7 +95,8 @@ void Cleaner::Clean(const Sweep::PartitionPtr& partition) {
   }
   limits.secret = {random_.Next(), random_.Next()};
   // The partition keeps `done`, which must not keep the partition.
-  auto done = sweep_.AtHome([this, group = partition->group(),
+  auto done =
+      sweep_.OnHomeExecutor([this, group = partition->group(),
                              name = absl::StrCat(partition->topic(), "-", partition->index())](
                                 const auto& did) { OnCleaned(group, name, did); });
   sweep_.Visit(partition, [limits, done = std::move(done)](DataPartition& here) mutable {
@@ -119,7 +120,7 @@ void Cleaner::OnCleaned(RaftGroupId group, const std::string& name,
   }
   if (!absl::IsAborted(done.status())) {
     ++counts_.failures;
-    LogWarn("{}: not compacted: {}", name, done.status().ToString());
+    LogWarn("{}: compaction failed: {}", name, done.status().ToString());
     held_back_[group] = sweep_.now() + kHeldBackRests * settings_.backoff;
   }
   return more_offered ? CleanOffered() : Rest();

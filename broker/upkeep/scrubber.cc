@@ -18,7 +18,7 @@ void Scrubber::Step() {
   };
   const std::optional<ScrubSchedule::Step> step = schedule_.Next(group_from, sweep_.now());
   if (!step) return sweep_.StepAt(schedule_.due());
-  auto done = sweep_.AtHome([this](const auto& check) { OnChecked(check); });
+  auto done = sweep_.OnHomeExecutor([this](const auto& check) { OnChecked(check); });
   sweep_.Visit(partition, [step = *step, done = std::move(done)](DataPartition& here) mutable {
     here.Check(step.from, step.bytes_max, std::move(done));
   });

@@ -1,8 +1,10 @@
-// What all background work over the partitions of this broker is made of: steps at times of its own
-// choice, and visits to partitions on their shards, whose answers come back.
+// The common part of the background tasks that iterate over this broker's partitions. It schedules
+// a task's steps, runs work on a partition's shard, and returns the results to executor 0.
 //
-// Threads:   executor 0, where it is made and destroyed, but for what AtHome returns.
-// Ownership: what Env refers to outlives it. No step and no answer runs once it is destroyed.
+// Threads:   executor 0, including construction and destruction. The callbacks that OnHomeExecutor
+//            returns may be called on any thread.
+// Ownership: the objects that Env refers to outlive it. No step or result callback runs after it is
+//            destroyed.
 #pragma once
 
 #include <functional>
@@ -15,6 +17,7 @@
 #include "common/alarm.h"
 #include "common/clock.h"
 #include "common/executor.h"
+#include "common/lifetime.h"
 
 namespace garam {
 
@@ -23,7 +26,7 @@ class Sweep {
   using PartitionPtr = std::shared_ptr<DataPartition>;
 
   struct Env {
-    std::vector<Executor*> executors;  // One a shard.
+    std::vector<Executor*> executors;  // One per shard.
     const Clock& clock;
     const PartitionSet& partitions;
   };
@@ -32,12 +35,12 @@ class Sweep {
       : env_(env), next_(*env_.executors[0], std::move(step)) {}
 
   MonoTime now() const { return env_.clock.Mono(); }
-  // Those that are open here, by group.
+  // The partitions that are open on this broker, ordered by Raft group ID.
   std::vector<PartitionPtr> partitions() const { return env_.partitions.All(); }
-  // The first of them from `group` on; null when there is none.
+  // The first open partition whose ID is at least `group`, or null.
   PartitionPtr PartitionFrom(RaftGroupId group) const { return env_.partitions.FindFrom(group); }
 
-  // Takes the next step once `when` has come. A step that is already planned stays the next one.
+  // Schedules the next step for `when`, unless a step is already scheduled.
   void StepAt(MonoTime when) {
     if (!next_.set()) next_.ArmNoLaterThan(when);
   }
@@ -45,13 +48,13 @@ class Sweep {
   // Runs `work` on the partition's shard.
   void Visit(const PartitionPtr& partition, absl::AnyInvocable<void(DataPartition&) &&> work) const;
 
-  // A function for any thread that passes its argument on to `answer` on executor 0.
-  template <class Answer>
-  auto AtHome(Answer answer) const {
-    return [&home = *env_.executors[0], weak = std::weak_ptr<bool>(alive_),
-            answer = std::move(answer)](auto result) mutable {
-      home.Post([weak, answer = std::move(answer), result = std::move(result)] {
-        if (!weak.expired()) answer(result);
+  // Returns a callback for any thread, which passes its argument to `on_result` on executor 0.
+  template <class OnResult>
+  auto OnHomeExecutor(OnResult on_result) const {
+    return [&home = *env_.executors[0], owner = lifetime_.token(),
+            on_result = std::move(on_result)](auto result) mutable {
+      home.Post([owner, on_result = std::move(on_result), result = std::move(result)] {
+        if (!owner.ended()) on_result(result);
       });
     };
   }
@@ -59,7 +62,7 @@ class Sweep {
  private:
   const Env env_;
   Alarm next_;  // The next step.
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace garam

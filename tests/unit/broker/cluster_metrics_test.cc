@@ -1,4 +1,4 @@
-// What whole brokers tell monitors of groups and partitions that no broker knows alone.
+// Metrics that combine data from several brokers, scraped from complete in-process brokers.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -26,7 +26,7 @@ class ClusterMetricsTest : public ::testing::Test {
     }
   }
 
-  // Three records, a minute, 50 and 40 seconds old.
+  // Produces three records that are 60, 50 and 40 seconds old.
   void Fill(const std::string& topic) {
     BatchBuilder batch;
     batch.records = {{}, {.timestamp_delta_ms = 10'000}, {.timestamp_delta_ms = 20'000}};
@@ -41,22 +41,23 @@ class ClusterMetricsTest : public ::testing::Test {
 
   void Commit(int64_t offset) {
     auto committed = std::make_shared<bool>(false);
-    bool asked = false;
+    bool requested = false;
     ASSERT_TRUE(cluster_.RunUntil([&] {
       const NodeId leader = cluster_.LeaderOf(kGroupsTopic);
       if (leader == kNoNode) return false;
       cluster_.PartitionOn(leader, kGroupsTopic)->WithGroups([&](GroupCoordinator& groups) {
         if (!groups.leads()) return;
         GroupCoordinator::OffsetCommit commit;
-        CommittedOffset row;
-        row.offset = Offset(offset);
-        row.commit_timestamp_ms = cluster_.clock().WallMs();
-        for (const std::string& topic : kTopics) commit.offsets.push_back({{topic, 0}, row});
+        CommittedOffset committed_offset;
+        committed_offset.offset = Offset(offset);
+        committed_offset.commit_timestamp_ms = cluster_.clock().WallMs();
+        for (const std::string& topic : kTopics)
+          commit.offsets.push_back({{topic, 0}, committed_offset});
         groups.CommitOffsets("g", std::move(commit),
                              [committed](const absl::Status& status) { *committed = status.ok(); });
-        asked = true;
+        requested = true;
       });
-      return asked;
+      return requested;
     }));
     ASSERT_TRUE(cluster_.RunUntil([&] { return *committed; }));
   }
@@ -64,17 +65,17 @@ class ClusterMetricsTest : public ::testing::Test {
   enum class Page { kOwn, kCluster };
   std::string Scrape(NodeId node, Page which) {
     Metrics own;
-    Metrics whole;
-    cluster_.core(node).AddMetrics(own, whole);
+    Metrics cluster_wide;
+    cluster_.core(node).AddMetrics(own, cluster_wide);
     FakeBlockingPool pool;
     std::optional<std::string> page;
-    (which == Page::kOwn ? own : whole).Scrape(pool, [&](std::string text) {
+    (which == Page::kOwn ? own : cluster_wide).Scrape(pool, [&](std::string text) {
       page = std::move(text);
     });
     EXPECT_TRUE(cluster_.RunUntil([&] { return pool.RunAll() > 0 || page.has_value(); }));
     return page.value_or("");
   }
-  // The value of a series; nothing when the page does not have it.
+  // The value of a series, or nullopt if the page lacks it.
   static std::optional<double> ValueOf(const std::string& page, const std::string& series) {
     const size_t at = page.find("\n" + series + " ");
     if (at == std::string::npos) return std::nullopt;
@@ -94,8 +95,8 @@ TEST_F(ClusterMetricsTest, TheCoordinatorKnowsTheLagOfPartitionsThatOthersLead) 
   const NodeId coordinator = cluster_.LeaderOf(kGroupsTopic);
   std::set<NodeId> leaders;
   for (const std::string& topic : kTopics) leaders.insert(cluster_.LeaderOf(topic));
-  ASSERT_GT(leaders.size(), 1u) << "or this test shows nothing";
-  for (int scrape = 0; scrape < 2; ++scrape) {  // The second one has some of it from the first.
+  ASSERT_GT(leaders.size(), 1u) << "the test needs leaders on several brokers";
+  for (int scrape = 0; scrape < 2; ++scrape) {  // The second scrape uses cached timestamps.
     const std::string page = Scrape(coordinator, Page::kOwn);
     for (const std::string& topic : kTopics) {
       EXPECT_EQ(ValueOf(page, Lag("records", topic)), 2);
@@ -116,7 +117,7 @@ TEST_F(ClusterMetricsTest, TheCoordinatorCountsCommits) {
             2);
 }
 
-TEST_F(ClusterMetricsTest, AppendsAreTimedByLeadersAndTheirBytesCountedByEverybody) {
+TEST_F(ClusterMetricsTest, LeadersTimeAppendsAndAllReplicasCountTheirBytes) {
   double timed = 0;
   for (int node = 1; node <= 3; ++node) {
     const std::string page = Scrape(NodeId(node), Page::kOwn);
@@ -126,7 +127,7 @@ TEST_F(ClusterMetricsTest, AppendsAreTimedByLeadersAndTheirBytesCountedByEverybo
   EXPECT_GE(timed, static_cast<double>(kTopics.size()));
 }
 
-TEST_F(ClusterMetricsTest, WhoeverHasReadEverythingHasNoLag) {
+TEST_F(ClusterMetricsTest, AGroupThatHasReadEverythingHasNoLag) {
   Commit(3);
   std::string page = Scrape(cluster_.LeaderOf(kGroupsTopic), Page::kOwn);
   EXPECT_EQ(ValueOf(page, Lag("records", "a")), 0);
@@ -135,12 +136,12 @@ TEST_F(ClusterMetricsTest, WhoeverHasReadEverythingHasNoLag) {
   page = Scrape(cluster_.LeaderOf(kGroupsTopic), Page::kOwn);
   EXPECT_EQ(ValueOf(page, Lag("records", "a")), 3);
   EXPECT_NEAR(ValueOf(page, Lag("seconds", "a")).value_or(0), 60, 5);
-  Commit(100);  // Beyond the end, as after a topic was made anew.
+  Commit(100);  // Beyond the log end, as after a topic was recreated.
   page = Scrape(cluster_.LeaderOf(kGroupsTopic), Page::kOwn);
   EXPECT_EQ(ValueOf(page, Lag("records", "a")), 0);
 }
 
-TEST_F(ClusterMetricsTest, EveryBrokerTellsOfTheWholeCluster) {
+TEST_F(ClusterMetricsTest, EveryBrokerReportsTheWholeCluster) {
   Commit(1);
   for (int node = 1; node <= 3; ++node) {
     const std::string page = Scrape(NodeId(node), Page::kCluster);
@@ -158,7 +159,7 @@ TEST_F(ClusterMetricsTest, EveryBrokerTellsOfTheWholeCluster) {
   }
 }
 
-TEST_F(ClusterMetricsTest, EveryBrokerTellsOfItsPartInTheMetadatasGroup) {
+TEST_F(ClusterMetricsTest, EveryBrokerReportsItsRoleInTheMetadataQuorum) {
   for (int node = 1; node <= 3; ++node) {
     const std::string page = Scrape(NodeId(node), Page::kOwn);
     const NodeId controller = cluster_.core(NodeId(node)).controller();
@@ -171,7 +172,7 @@ TEST_F(ClusterMetricsTest, EveryBrokerTellsOfItsPartInTheMetadatasGroup) {
   }
 }
 
-TEST_F(ClusterMetricsTest, WithoutOneBrokerTheOthersStillTell) {
+TEST_F(ClusterMetricsTest, TheClusterPageOmitsOnlyADeadBroker) {
   Commit(1);
   const NodeId dead = cluster_.LeaderOf("a");
   cluster_.Kill(dead);

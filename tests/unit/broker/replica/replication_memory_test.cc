@@ -17,7 +17,7 @@ class TailMemoryTest : public ::testing::Test {
   TailMemory memory_{{.written_bytes_max = 100, .unwritten_bytes_max = 100}};
 };
 
-TEST_F(TailMemoryTest, LeadersThatWaitForTheDiskProposeInTurn) {
+TEST_F(TailMemoryTest, LeadersThatWaitForTheDiskAreAdmittedInOrder) {
   const TailMemory::Usage full{.proposed_bytes = 100};
   memory_.Update(kOne, {}, full);
   EXPECT_FALSE(memory_.AdmitProposal(kTwo, {}));

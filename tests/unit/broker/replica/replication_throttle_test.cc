@@ -24,12 +24,12 @@ class ReplicationThrottleTest : public ClusterFixture {
   ReplicationThrottle throttle_;
 };
 
-TEST_F(ReplicationThrottleTest, WithoutALimitNobodyWaits) {
+TEST_F(ReplicationThrottleTest, ThereIsNoDelayWithoutALimit) {
   throttle_.Follow(*image_);
   EXPECT_EQ(throttle_.Count(NodeId(1), kLeader, 1 << 30, now_), now_);
 }
 
-TEST_F(ReplicationThrottleTest, EachSideOfEachBrokerHasItsOwn) {
+TEST_F(ReplicationThrottleTest, EachSideOfEachBrokerHasItsOwnLimit) {
   Set(NodeId(1), "leader.replication.throttled.rate", "1000");
   Set(kNoNode, "follower.replication.throttled.rate", "100");
   EXPECT_EQ(throttle_.Count(NodeId(1), kLeader, 500, now_), now_ + Millis(500));
@@ -39,11 +39,12 @@ TEST_F(ReplicationThrottleTest, EachSideOfEachBrokerHasItsOwn) {
   EXPECT_EQ(throttle_.Count(NodeId(1), kLeader, 0, now_ + Millis(2000)), now_ + Millis(2000));
 }
 
-TEST_F(ReplicationThrottleTest, WhatIsOwedIsForgottenWithItsRate) {
+TEST_F(ReplicationThrottleTest, ChangingARateResetsItsDelay) {
   Set(NodeId(1), "leader.replication.throttled.rate", "1");
   EXPECT_GT(throttle_.Count(NodeId(1), kLeader, 1000, now_), now_ + Millis(900'000));
   Set(NodeId(2), "leader.replication.throttled.rate", "5");
-  EXPECT_GT(throttle_.Count(NodeId(1), kLeader, 0, now_), now_) << "it is another broker's";
+  EXPECT_GT(throttle_.Count(NodeId(1), kLeader, 0, now_), now_)
+      << "another broker's rate has changed";
   Set(NodeId(1), "leader.replication.throttled.rate", "1000");
   EXPECT_EQ(throttle_.Count(NodeId(1), kLeader, 0, now_), now_);
 }

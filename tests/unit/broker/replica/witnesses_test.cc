@@ -22,12 +22,12 @@ class WitnessesTest : public ::testing::Test {
   void Start() {
     witnesses_ = std::make_unique<Witnesses>(Witnesses::Env{
         executor_, pool_, store_, writer_, kSelf, [this](RaftGroupId) { return exists_; },
-        [this](RaftGroupId group, raft::Outgoing answer) {
-          EXPECT_TRUE(store_.LoadWitness(group)->has_value()) << "an answer left too early";
-          sent_.push_back(std::move(answer));
+        [this](RaftGroupId group, raft::Outgoing response) {
+          EXPECT_TRUE(store_.LoadWitness(group)->has_value()) << "responded before storing";
+          sent_.push_back(std::move(response));
         }});
   }
-  void Ask(int node, int term) {
+  void RequestVote(int node, int term) {
     raft::WitnessVoteRequest request;
     request.term = Term(term);
     request.incarnation = Incarnation(static_cast<uint64_t>(100 + node));
@@ -35,8 +35,8 @@ class WitnessesTest : public ::testing::Test {
     request.voters = {NodeId(node)};
     witnesses_->Deliver(NodeId(node), {kGroup, request});
   }
-  bool Granted(size_t answer) {
-    return std::get<raft::WitnessVoteReply>(sent_.at(answer).message).granted;
+  bool Granted(size_t index) {
+    return std::get<raft::WitnessVoteReply>(sent_.at(index).message).granted;
   }
 
   FakeClock clock_;
@@ -54,26 +54,26 @@ class WitnessesTest : public ::testing::Test {
   std::unique_ptr<Witnesses> witnesses_;
 };
 
-TEST_F(WitnessesTest, NoVoteLeavesBeforeItIsStored) {
-  Ask(1, 3);
-  Ask(1, 3);  // The same again, while the first is on its way to the disk.
+TEST_F(WitnessesTest, AVoteIsSentOnlyAfterItIsStored) {
+  RequestVote(1, 3);
+  RequestVote(1, 3);  // A duplicate, while the first vote is being stored.
   Settle(executor_, pool_);
   ASSERT_THAT(sent_, SizeIs(2));
   EXPECT_TRUE(Granted(0) && Granted(1));
 }
 
-TEST_F(WitnessesTest, AVoteOutlivesTheProcess) {
-  Ask(1, 3);
+TEST_F(WitnessesTest, AVoteSurvivesARestart) {
+  RequestVote(1, 3);
   Settle(executor_, pool_);
   Start();
-  Ask(2, 3);
+  RequestVote(2, 3);
   Settle(executor_, pool_);
   ASSERT_THAT(sent_, SizeIs(2));
   EXPECT_FALSE(Granted(1));
 }
 
-TEST_F(WitnessesTest, ADeletedGroupLeavesNoRow) {
-  Ask(1, 3);
+TEST_F(WitnessesTest, ADeletedGroupLeavesNoStoredState) {
+  RequestVote(1, 3);
   Settle(executor_, pool_);
   witnesses_->Forget({kGroup});
   Settle(executor_, pool_);
@@ -82,7 +82,7 @@ TEST_F(WitnessesTest, ADeletedGroupLeavesNoRow) {
 
 TEST_F(WitnessesTest, ADeletedGroupGetsNoVote) {
   exists_ = false;
-  Ask(1, 3);
+  RequestVote(1, 3);
   Settle(executor_, pool_);
   EXPECT_THAT(sent_, SizeIs(0));
 }
