@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Fails if the manual is cited where it has no such page or heading.
+"""Fails on a broken link to the manual, and on a word in a page that Kafka's documentation would not use.
 
-Looks at links between pages, and at every `docs/...` in pages, sources and scripts: the file or folder
-must exist, and so must the heading behind a `#`.
+The links are those between pages and every `docs/...` in pages, sources and scripts. The file or directory
+must exist, and so must the heading after a `#`. The words are listed in TERMS; code in a page is exempt.
 
-Prints file:line for each dead end.
+Prints file:line for each finding.
 """
 import functools
 import pathlib
@@ -13,17 +13,36 @@ import sys
 from collections.abc import Iterator
 
 KINDS = {".md", ".h", ".cc", ".py", ".sh", ".txt", ".cmake", ".yaml", ".yml", ".proto", ""}
-FREE = {"build"}  # So is what begins with a dot.
+SKIPPED = {"build"}  # Names that begin with a dot are skipped too.
 
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 CITE = re.compile(r"(?<![\w./-])(docs/[\w./-]*[\w/](?:#[\w-]+)?)")
 HEADING = re.compile(r"^#+ +(.+?) *$", re.MULTILINE)
 CODE_BLOCK = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
+INLINE_CODE = re.compile(r"`[^`]*`")
+
+# A pattern of whole words, and the term to write instead.
+TERMS = {
+    r"answer(s|ed|ing)?": "response, or respond",
+    r"folders?": "directory",
+    r"boards?": "dashboard",
+    r"rooms?": "module, or space",
+    r"doors?": "interface",
+    r"house": "architecture",
+    r"unpack(s|ed|ing)?": "decompress, or extract",
+    r"pack(s|ed|ing)?": "compress",
+    r"mend(s|ed|ing)?": "fix",
+    r"anew": "again",
+    r"(stand(s|ing)?|stood) for election": "become a candidate",
+    r"mode [FP]": "acknowledge after fsync, or before fsync",
+    r"group [1-9]\d*": "the topic and partition",  # Group 0 is the metadata log.
+    r"whoever": "the name of the subject",
+}
 
 
 @functools.cache
 def headings(page: pathlib.Path) -> set[str]:
-    """As the names that links call them by: lower case, without punctuation, with dashes for spaces."""
+    """Returns the anchors of the headings: lower case, without punctuation, with dashes for spaces."""
     text = CODE_BLOCK.sub("", page.read_text())
     return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in HEADING.findall(text)}
 
@@ -33,7 +52,7 @@ def exists(page: pathlib.Path, heading: str) -> bool:
 
 
 def cited(root: pathlib.Path, source: pathlib.Path, line: str) -> Iterator[tuple[str, pathlib.Path, str]]:
-    """Yields what the line says, the page that it means and the heading."""
+    """Yields the text, the target page and the anchor of each link in the line."""
     for cite in CITE.findall(line):
         path, _, heading = cite.partition("#")
         yield cite, root / path, heading
@@ -43,9 +62,18 @@ def cited(root: pathlib.Path, source: pathlib.Path, line: str) -> Iterator[tuple
             yield link, source.parent / path if path else source, heading
 
 
+def unusual_terms(page: str) -> Iterator[tuple[int, str]]:
+    """Yields the line number and a message for each word of TERMS in the prose of a page."""
+    prose = CODE_BLOCK.sub(lambda block: "\n" * block[0].count("\n"), page)
+    for number, line in enumerate(prose.splitlines(), start=1):
+        for pattern, term in TERMS.items():
+            if found := re.search(rf"\b(?:{pattern})\b", INLINE_CODE.sub("", line), re.IGNORECASE):
+                yield number, f'instead of "{found[0]}", write {term}'
+
+
 def sources(root: pathlib.Path) -> Iterator[pathlib.Path]:
     for path in sorted(root.iterdir()):
-        if path.name.startswith(".") or path.name in FREE or path.is_symlink():
+        if path.name.startswith(".") or path.name in SKIPPED or path.is_symlink():
             continue
         if path.is_dir():
             yield from sources(path)
@@ -57,7 +85,10 @@ def check_tree(root: pathlib.Path) -> list[str]:
     """Returns the list of complaints about the tree at root."""
     errors = []
     for source in sources(root):
-        for number, line in enumerate(source.read_text(errors="replace").splitlines(), start=1):
+        text = source.read_text(errors="replace")
+        if source.suffix == ".md":
+            errors += [f"{source.relative_to(root)}:{number}: {message}" for number, message in unusual_terms(text)]
+        for number, line in enumerate(text.splitlines(), start=1):
             for cite, page, heading in cited(root, source, line):
                 if not exists(page, heading):
                     errors.append(f"{source.relative_to(root)}:{number}: there is no {cite}")

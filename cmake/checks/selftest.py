@@ -98,6 +98,10 @@ class Pages(Tree):
     def test_refuses_a_link_to_no_page_or_heading(self):
         self.assertEqual(3, len(self.complaints(f"{self.DOCS}/a.md", "[a](b.md)\n[b](disks.md#b) [c](#c)\n")))
 
+    def test_refuses_an_unusual_term_in_prose_only(self):
+        text = "```sh\nls folder\n```\nCall `Answer()` for the dashboard package.\nThe Folder has it.\n"
+        self.assertEqual(['a.md:5: instead of "Folder", write directory'], self.complaints("a.md", text))
+
 
 class Functions(unittest.TestCase):
     LONG = "  f();\n" * 69  # With its two braces 71 lines.
