@@ -85,7 +85,9 @@ void TakeOwnPlace(const PartitionImage& partition, const ReplicaImage& here, Nod
 PartitionSet::PartitionSet(Options options)
     : options_(std::move(options)),
       reaper_(options_.shards[0]->log_env().fs, options_.shards[0]->pool(),
-              options_.shards[0]->executor(), options_.shards[0]->clock()) {}
+              options_.shards[0]->executor(), options_.shards[0]->clock()),
+      opens_(options_.shards[0]->executor(), options_.shards[0]->clock(), kAtOnceMax),
+      closes_(options_.shards[0]->executor(), options_.shards[0]->clock(), kAtOnceMax) {}
 
 PartitionSet::~PartitionSet() {
   for (auto& [group, entry] : entries_) {
@@ -294,13 +296,16 @@ void PartitionSet::TryOpen(Opening opening) {
   shard.pool().Submit([this, &shard, partition, opening = std::move(opening)] {
     auto found = std::make_shared<absl::StatusOr<Found>>(
         OpenFiles(shard.log_env(), opening, partition->observer()));
-    shard.executor().Post([this, partition, opening, found] {
+    shard.executor().Post([this, partition, opening, found, finished = shard.clock().Mono()] {
+      // A log that has entries opens without a pause, because clients are waiting for it.
+      const bool is_new =
+          found->ok() && (*found)->log != nullptr && (*found)->log->last_index() == LogIndex(0);
       const bool again =
           storage::IsPassing(found->status()) && !Mutated(Mutation::kUnopenedForgotten);
       OnOpened(partition, opening, std::move(*found));
-      options_.shards[0]->executor().Post([this, opening, again] {
+      options_.shards[0]->executor().Post([this, opening, again, is_new, finished] {
         if (again) OpenLater(opening);
-        opens_.Done();
+        is_new ? opens_.DoneAndPause(finished) : opens_.Done();
         OnTried(opening.identity.group);
       });
     });
@@ -565,7 +570,10 @@ void PartitionSet::StartClose(RaftGroupId group) {
       shard.pool().Submit([this, &shard, identity, since, why] {
         const absl::Status removed = RemoveFiles(shard.log_env(), identity, since, why);
         options_.shards[0]->executor().Post(
-            [this, group = identity.group, why, removed] { OnClosed(group, why, removed); });
+            [this, group = identity.group, why, removed, finished = shard.clock().Mono()] {
+              closes_.DoneAndPause(finished);
+              OnClosed(group, why, removed);
+            });
       });
     });
   });
@@ -597,7 +605,6 @@ absl::Status PartitionSet::RemoveFiles(const storage::LogEnv& env,
 
 void PartitionSet::OnClosed(RaftGroupId group, Leave why, const absl::Status& removed) {
   --busy_;
-  closes_.Done();
   if (stopped_) return MaybeStopped();
   {
     std::lock_guard lock(mutex_);

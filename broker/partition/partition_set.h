@@ -188,8 +188,8 @@ class PartitionSet {
   // Those that met an error that passes. Executor 0, as the timer.
   std::vector<Opening> unopened_;
   TimerId reopen_timer_ = kNoTimer;
-  BoundedStarts opens_{kAtOnceMax};  // Executor 0, as the next three.
-  BoundedStarts closes_{kAtOnceMax};
+  BoundedStarts opens_;  // Executor 0, as the next three.
+  BoundedStarts closes_;
   std::shared_ptr<const MetadataImage> image_ = MetadataImage::Empty();  // The newest.
   std::map<std::string, std::string> topic_defaults_;                    // By that image.
   mutable std::mutex mutex_;

@@ -12,7 +12,7 @@ garam_test(broker_parts_test
           peers/peer_addresses_test.cc replica/replication_memory_test.cc
           partition/produce_waiters_test.cc partition/producer_state_model_test.cc partition/producer_state_test.cc
           replica/replication_throttle_test.cc partition/retention_test.cc upkeep/scrub_schedule_test.cc partition/topic_traffic_test.cc
-          transactions/transaction_calls_test.cc partition/transaction_index_test.cc partition/chunked_queue_test.cc
+          transactions/transaction_calls_test.cc partition/transaction_index_test.cc partition/bounded_starts_test.cc partition/chunked_queue_test.cc
   DEPS garam_broker garam_storage_fakes garam_testing)
 
 garam_test(broker_config_test
