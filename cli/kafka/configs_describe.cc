@@ -3,12 +3,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
-#include <cmath>
 #include <ostream>
 #include <set>
 
 #include "cli/kafka/configs.h"
+#include "cli/kafka/java_number.h"
 #include "proto/kafka/describe_client_quotas.h"
 #include "proto/kafka/describe_user_scram_credentials.h"
 #include "proto/kafka/list_config_resources.h"
@@ -140,26 +139,6 @@ absl::Status DescribeResources(client::Client& client, const EntityType& type, c
   return absl::OkStatus();
 }
 
-// Formats `value` as Java's Double.toString does: 1024.0, 1.0E7.
-std::string JavaDouble(double value) {
-  if (std::isnan(value)) return "NaN";
-  if (std::isinf(value)) return value > 0 ? "Infinity" : "-Infinity";
-  const double size = std::abs(value);
-  if (value == 0 || (size >= 1e-3 && size < 1e7)) {
-    const std::string text = fmt::format("{}", value);
-    return text.find('.') == std::string::npos ? text + ".0" : text;
-  }
-  char digits[32];
-  const auto end =
-      std::to_chars(digits, digits + sizeof(digits), value, std::chars_format::scientific);
-  const std::string_view text(digits, static_cast<size_t>(end.ptr - digits));
-  const size_t e = text.find('e');
-  const std::string_view mantissa = text.substr(0, e);
-  const int exponent = std::stoi(std::string(text.substr(e + 1)));
-  return fmt::format("{}{}E{}", mantissa, mantissa.find('.') == std::string_view::npos ? ".0" : "",
-                     exponent);
-}
-
 std::string EntityText(const Quota& quota) {
   std::vector<std::string> parts;
   for (const std::string_view type : {"user", "client-id", "ip"}) {
@@ -231,7 +210,7 @@ absl::Status DescribeEntities(client::Client& client, const Options& options,
   for (const Quota& quota : quotas) {
     std::vector<std::string> values;
     for (const auto& [name, value] : quota.values) {
-      values.push_back(fmt::format("{}={}", name, JavaDouble(value)));
+      values.push_back(fmt::format("{}={}", name, JavaText(value)));
     }
     out << fmt::format("Quota configs for {} are {}\n", EntityText(quota), fmt::join(values, ", "));
   }

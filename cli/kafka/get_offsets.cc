@@ -57,7 +57,7 @@ absl::StatusOr<int64_t> ParseTime(const std::string& text) {
 struct Rule {
   TopicFilter topics;
   int32_t begin = 0;
-  int32_t end = INT32_MAX;
+  int64_t end = INT64_MAX;
   std::set<int32_t> partitions{};  // If not empty, only these match.
 
   bool Matches(const TopicPartition& each) const {
@@ -81,7 +81,7 @@ absl::StatusOr<Rule> ParseRule(const std::string& text) {
       (!to.empty() && !client::ParseNumber(to, rule.end)) || rule.begin < 0 || rule.end < 0) {
     return absl::InvalidArgumentError(fmt::format("Invalid rule specification: {}", text));
   }
-  if (dash == std::string::npos) rule.end = rule.begin + 1;
+  if (dash == std::string::npos) rule.end = int64_t{rule.begin} + 1;
   return rule;
 }
 

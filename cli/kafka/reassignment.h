@@ -84,7 +84,7 @@ struct CandidateBroker {
 };
 
 // Spreads the partitions of each topic over `brokers` and keeps the replication factor. The
-// replicas of a partition are placed on consecutive brokers of a list that alternates racks.
+// replicas of a partition are spread over as many racks as possible.
 absl::StatusOr<Assignment> Propose(const Assignment& current,
                                    const std::vector<CandidateBroker>& brokers,
                                    std::mt19937& random);

@@ -9,10 +9,10 @@ namespace garam::cli {
 namespace {
 
 // Orders the brokers round robin by rack, so that adjacent brokers are in different racks.
-Nodes Interleaved(const std::vector<CandidateBroker>& brokers) {
-  std::map<std::string, Nodes> racks;
-  for (const CandidateBroker& broker : brokers) racks[broker.rack].push_back(broker.id);
-  Nodes order;
+std::vector<CandidateBroker> Interleaved(const std::vector<CandidateBroker>& brokers) {
+  std::map<std::string, std::vector<CandidateBroker>> racks;
+  for (const CandidateBroker& broker : brokers) racks[broker.rack].push_back(broker);
+  std::vector<CandidateBroker> order;
   for (size_t i = 0; order.size() < brokers.size(); ++i) {
     for (const auto& [rack, nodes] : racks) {
       if (i < nodes.size()) order.push_back(nodes[i]);
@@ -21,12 +21,27 @@ Nodes Interleaved(const std::vector<CandidateBroker>& brokers) {
   return order;
 }
 
+// Takes `count` brokers. Each is the first of `candidates` whose rack has the fewest replicas so
+// far.
+Nodes ChooseReplicas(std::vector<CandidateBroker> candidates, size_t count) {
+  Nodes chosen;
+  std::map<std::string, size_t> replicas_in_rack;
+  while (chosen.size() < count) {
+    const auto next = std::ranges::min_element(
+        candidates, {}, [&](const CandidateBroker& each) { return replicas_in_rack[each.rack]; });
+    chosen.push_back(next->id);
+    ++replicas_in_rack[next->rack];
+    candidates.erase(next);
+  }
+  return chosen;
+}
+
 }  // namespace
 
 absl::StatusOr<Assignment> Propose(const Assignment& current,
                                    const std::vector<CandidateBroker>& brokers,
                                    std::mt19937& random) {
-  const Nodes order = Interleaved(brokers);
+  const std::vector<CandidateBroker> order = Interleaved(brokers);
   Assignment proposed;
   std::string topic;
   size_t first = 0;
@@ -45,8 +60,10 @@ absl::StatusOr<Assignment> Propose(const Assignment& current,
                       "cordoned.",
                       count, order.size()));
     }
-    Nodes& chosen = proposed[partition];
-    for (size_t i = 0; i < count; ++i) chosen.push_back(order[(first + i) % order.size()]);
+    std::vector<CandidateBroker> candidates;
+    for (size_t i = 0; i < order.size(); ++i)
+      candidates.push_back(order[(first + i) % order.size()]);
+    proposed[partition] = ChooseReplicas(std::move(candidates), count);
     ++first;
   }
   return proposed;

@@ -62,6 +62,15 @@ TEST(Propose, SpreadsLeadersAndRacks) {
   for (const int32_t broker : {1, 2, 3, 4}) EXPECT_EQ(led[broker], 2);
 }
 
+TEST(Propose, UsesBothRacksIfTheyDifferInSize) {
+  Assignment current;
+  for (int partition = 0; partition < 4; ++partition) current[{"a", partition}] = {1, 2};
+  std::mt19937 random(7);
+  const auto proposed = Propose(current, {{1, "x"}, {2, "x"}, {3, "x"}, {4, "y"}}, random);
+  ASSERT_TRUE(proposed.ok()) << proposed.status();
+  for (const auto& [partition, nodes] : *proposed) EXPECT_EQ(std::ranges::count(nodes, 4), 1);
+}
+
 TEST(Propose, NeedsABrokerForEachReplica) {
   std::mt19937 random(7);
   EXPECT_FALSE(Propose({{{"a", 0}, {1, 2, 3}}}, {{1, ""}, {2, ""}}, random).ok());
