@@ -217,19 +217,20 @@ absl::Status Client::Exchange(const Target& target, kafka::ApiKey api, Encode en
 absl::Status Client::Attempt(const Target& target, kafka::ApiKey api, Encode encode, Decode decode,
                              Time deadline) {
   ASSIGN_OR_RETURN(Link* const link, LinkTo(target, deadline));
-  const absl::Status status = CallOnce(*link, api, encode, decode, deadline);
-  if (IsConnectionGone(CodeOf(status))) {
-    std::erase_if(links_, [&](const auto& each) { return &each.second == link; });
-  }
-  return status;
+  return CallOnce(*link, api, encode, decode, deadline);
 }
 
+// Removes `link` from links_ if its connection fails.
 absl::Status Client::CallOnce(Link& link, kafka::ApiKey api, Encode encode, Decode decode,
                               Time deadline) {
   ASSIGN_OR_RETURN(const int16_t version, CommonVersion(link.versions, api));
   ASSIGN_OR_RETURN(const std::vector<Bytes> frame, encode(version));
-  ASSIGN_OR_RETURN(Bytes response, link.connection->Call(frame, deadline));
-  kafka::Reader reader(std::move(response));
+  absl::StatusOr<Bytes> response = link.connection->Call(frame, deadline);
+  if (!response.ok()) {
+    std::erase_if(links_, [&](const auto& each) { return &each.second == &link; });
+    return response.status();
+  }
+  kafka::Reader reader(*std::move(response));
   RETURN_IF_ERROR(kafka::DecodeResponseHeader(reader, api, version).status());
   return decode(reader, version);
 }

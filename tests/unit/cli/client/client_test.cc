@@ -67,6 +67,13 @@ TEST_F(ClientTest, KeepsItsConnections) {
   EXPECT_THAT(network_.connected, ElementsAre("b1:9092", "b3:9092"));
 }
 
+TEST_F(ClientTest, UsesAnotherBrokerIfTheConnectionBreaksDuringALookup) {
+  ASSERT_TRUE(Create(Target::Any()).ok());
+  network_.down = {"b1"};
+  EXPECT_TRUE(Create(Target::Controller()).ok());
+  EXPECT_THAT(hosts_, ElementsAre("b1", "b3"));
+}
+
 TEST_F(ClientTest, RetriesRetriableErrors) {
   errors_ = {ErrorCode::kNotController, ErrorCode::kNotController};
   EXPECT_TRUE(Create().ok());

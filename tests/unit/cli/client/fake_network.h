@@ -109,6 +109,7 @@ class FakeNetwork final : public Network {
       return Reply(request, response);
     }
     if (request.api == kafka::ApiKey::kMetadata) {
+      if (down.contains(request.to.host)) return KafkaError(kafka::ErrorCode::kNetworkException);
       ++metadata_requests;
       kafka::MetadataResponse response;
       response.controller_id = count_;
