@@ -26,6 +26,7 @@ class Failover {
     result_.done_ns = NowNs();
     ShowProgress("verifying all records");
     const absl::StatusOr<RecordCounts> counts = traffic_.Verify(NowNs() + plan_.timeout_ns);
+    result_.is_verified = counts.ok();
     if (counts.ok()) result_.counts = *counts;
     result_.status.Update(counts.status());
     result_.partitions = traffic_.partitions();

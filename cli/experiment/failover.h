@@ -59,6 +59,7 @@ struct FailoverResult {
   std::vector<Round> rounds;
   std::vector<Traffic::Partition> partitions;
   RecordCounts counts;
+  bool is_verified = false;  // The topic was read back. Otherwise `counts` is all zeros.
   // The error that ended the experiment early. The measurements up to then are valid.
   absl::Status status;
 };

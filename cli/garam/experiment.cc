@@ -219,6 +219,10 @@ void PrintFailoverResult(Session& session, const experiment::FailoverResult& res
            "WRITES, READS, COMMITS: the longest write, read and offset commit stall.\n"
            "IN-SYNC: time from the restart until all replicas were in sync.\n\n";
   }
+  if (!result.is_verified) {
+    out << session.terminal().Paint("The records could not be verified.", Colour::kBad) << "\n";
+    return;
+  }
   out << session.terminal().Paint(RecordCountsText(result.counts),
                                   result.counts.lost == 0 ? Colour::kGood : Colour::kBad)
       << "\n";

@@ -183,6 +183,7 @@ json::object ReportOf(const FailoverResult& result, const ExperimentSetup& setup
         {"lost", counts.lost},
         {"duplicated", counts.duplicated},
         {"reordered", counts.reordered}}},
+      {"verified", result.is_verified},
       {"trouble", is_complete ? json::value() : json::value(std::string(result.status.message()))},
       {"done_ms", InMs(result.done_ns - result.began_ns)},
       {"rounds", std::move(rounds)},

@@ -68,6 +68,7 @@ TEST(ExperimentReportTest, ReportsARunWithoutACompletedRound) {
   FailoverResult result;
   result.status = absl::CancelledError("stopped");
   const boost::json::object report = ReportOf(result, {});
+  EXPECT_EQ(report.at("verified"), false);
   EXPECT_EQ(report.at("trouble"), "stopped");
   EXPECT_TRUE(report.at("worst").is_null());
 }
