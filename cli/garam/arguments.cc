@@ -79,7 +79,11 @@ class CommandTableParser {
     for (const Option& option : options) {
       parser_.Add(SpecOf(option), [this, &option](const std::string& value) {
         std::vector<std::string>& values = values_[std::string(option.name)];
-        if (option.type == Type::kFlag) return absl::OkStatus();
+        if (option.type == Type::kFlag) {
+          const bool is_set = value.empty() || value == "true";
+          return is_set ? absl::OkStatus()
+                        : absl::InvalidArgumentError("the option takes no value");
+        }
         if (!option.is_repeatable) values.clear();
         values.push_back(value);
         return CheckOptionValue(option, value);

@@ -55,6 +55,11 @@ TEST(GaramArgumentsTest, ValuesMayBeSeparateOrAttached) {
   }
 }
 
+TEST(GaramArgumentsTest, AFlagDoesNotIgnoreAValue) {
+  EXPECT_THAT(ErrorOf({"look", "--json=false"}), HasSubstr("the option takes no value"));
+  EXPECT_TRUE(Parse({"look", "--json=true"}).ok());
+}
+
 TEST(GaramArgumentsTest, TheLastValueWinsUnlessRepeatable) {
   const auto parsed = Parse({"pot", "fill", "a", "-c1", "-c2", "--set=x", "--set=y"});
   ASSERT_TRUE(parsed.ok()) << parsed.status();
