@@ -2,7 +2,7 @@
 garam_library(garam_bench_lib
   SOURCES batch_encoder.cc fetch_load.cc histogram.cc produce_load.cc report.cc
           tail_reader.cc
-  DEPS garam_experiment absl::strings absl::str_format)
+  DEPS garam_experiment garam_boost_json absl::strings absl::str_format)
 add_executable(garam-bench main.cc)
 target_link_libraries(garam-bench PRIVATE garam_bench_lib)
 

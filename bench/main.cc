@@ -1,4 +1,5 @@
 // garam-bench: loads a cluster over the Kafka protocol. See README.md beside this file.
+#include <boost/json/serialize.hpp>
 #include <cstdio>
 #include <string>
 #include <vector>
@@ -38,8 +39,8 @@ struct Arguments {
   absl::Status (*run)(const Arguments& arguments) = nullptr;  // The selected subcommand.
 };
 
-void Print(const Arguments& arguments, const std::string& line, const JsonObject& json) {
-  std::printf("%s\n", (arguments.json ? json.Text() : line).c_str());
+void Print(const Arguments& arguments, const std::string& line, const boost::json::object& json) {
+  std::printf("%s\n", (arguments.json ? boost::json::serialize(json) : line).c_str());
 }
 
 absl::StatusOr<int16_t> AcksOf(const std::string& text) {
@@ -67,25 +68,22 @@ absl::Status RunProduce(const Arguments& arguments) {
   const double megabytes_per_s = static_cast<double>(result.record_bytes) / 1e6 / result.seconds;
   const double requests_per_s = static_cast<double>(result.requests) / result.seconds;
   const double records_per_s = static_cast<double>(result.records) / result.seconds;
-  JsonObject json;
-  json.Add("acks", arguments.acks);
-  json.Add("record_bytes", static_cast<int64_t>(options.record_bytes));
-  json.Add("records_per_batch", static_cast<int64_t>(options.records_per_batch));
-  json.Add("seconds", result.seconds);
-  json.Add("megabytes", static_cast<double>(result.record_bytes) / 1e6);
-  json.Add("megabytes_per_s", megabytes_per_s);
-  json.Add("requests_per_s", requests_per_s);
-  json.Add("records_per_s", records_per_s);
-  json.Add("errors", result.errors);
-  json.Add("first_error", int64_t{result.first_error});
-  json.Add("client_cpu_s", result.client_cpu_seconds);
-  json.AddRaw("latency_us", LatencyJson(result.latency_us));
-  if (options.consume) json.AddRaw("end_to_end_us", LatencyJson(result.end_to_end_us));
-  std::vector<std::string> seconds;
-  for (const double megabytes : result.megabytes_by_second) {
-    seconds.push_back(absl::StrFormat("%.1f", megabytes));
-  }
-  json.AddRaw("megabytes_by_second", JsonArray(seconds));
+  boost::json::object json;
+  json["acks"] = arguments.acks;
+  json["record_bytes"] = static_cast<int64_t>(options.record_bytes);
+  json["records_per_batch"] = static_cast<int64_t>(options.records_per_batch);
+  json["seconds"] = result.seconds;
+  json["megabytes"] = static_cast<double>(result.record_bytes) / 1e6;
+  json["megabytes_per_s"] = megabytes_per_s;
+  json["requests_per_s"] = requests_per_s;
+  json["records_per_s"] = records_per_s;
+  json["errors"] = result.errors;
+  json["first_error"] = int64_t{result.first_error};
+  json["client_cpu_s"] = result.client_cpu_seconds;
+  json["latency_us"] = LatencyJson(result.latency_us);
+  if (options.consume) json["end_to_end_us"] = LatencyJson(result.end_to_end_us);
+  json["megabytes_by_second"] =
+      boost::json::array(result.megabytes_by_second.begin(), result.megabytes_by_second.end());
   Print(arguments,
         absl::StrFormat(
             "%.1f MB/s  %.0f requests/s  %.0f records/s  %s  errors %d  client %.2f CPU-s",
@@ -104,13 +102,13 @@ absl::Status RunFetch(const Arguments& arguments) {
   options.again_from_start = arguments.again_from_start;
   ASSIGN_OR_RETURN(const FetchResult result, FetchLoad(options).Run());
   const double megabytes = static_cast<double>(result.batch_bytes) / 1e6;
-  JsonObject json;
-  json.Add("seconds", result.seconds);
-  json.Add("megabytes", megabytes);
-  json.Add("megabytes_per_s", megabytes / result.seconds);
-  json.Add("records", result.records);
-  json.Add("requests", result.requests);
-  json.Add("client_cpu_s", result.client_cpu_seconds);
+  boost::json::object json;
+  json["seconds"] = result.seconds;
+  json["megabytes"] = megabytes;
+  json["megabytes_per_s"] = megabytes / result.seconds;
+  json["records"] = result.records;
+  json["requests"] = result.requests;
+  json["client_cpu_s"] = result.client_cpu_seconds;
   Print(arguments,
         absl::StrFormat("%.1f MB/s  %d records in %.2f s  %d requests  client %.2f CPU-s",
                         megabytes / result.seconds, result.records, result.seconds, result.requests,

@@ -3,46 +3,20 @@
 #include <sys/resource.h>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
-#include "absl/strings/str_join.h"
 
 namespace garam::experiment {
 
-void JsonObject::Add(std::string_view name, std::string_view text) {
-  std::string escaped;
-  for (const char c : text) {
-    if (c == '"' || c == '\\') escaped.push_back('\\');
-    escaped.push_back(static_cast<unsigned char>(c) < 0x20 ? ' ' : c);
-  }
-  AddRaw(name, absl::StrCat("\"", escaped, "\""));
-}
-
-void JsonObject::Add(std::string_view name, int64_t value) { AddRaw(name, absl::StrCat(value)); }
-
-void JsonObject::Add(std::string_view name, double value) {
-  AddRaw(name, absl::StrFormat("%.6g", value));
-}
-
-void JsonObject::AddRaw(std::string_view name, std::string_view json) {
-  absl::StrAppend(&fields_, fields_.empty() ? "" : ",", "\"", std::string(name),
-                  "\":", std::string(json));
-}
-
-std::string JsonArray(const std::vector<std::string>& values) {
-  return absl::StrCat("[", absl::StrJoin(values, ","), "]");
-}
-
-std::string LatencyJson(const Histogram& latency_us) {
-  JsonObject json;
-  json.Add("count", latency_us.count());
-  json.Add("mean", latency_us.Mean());
-  json.Add("min", latency_us.min());
-  json.Add("p50", latency_us.Percentile(50));
-  json.Add("p90", latency_us.Percentile(90));
-  json.Add("p99", latency_us.Percentile(99));
-  json.Add("p999", latency_us.Percentile(99.9));
-  json.Add("max", latency_us.max());
-  return json.Text();
+boost::json::object LatencyJson(const Histogram& latency_us) {
+  boost::json::object json;
+  json["count"] = latency_us.count();
+  json["mean"] = latency_us.Mean();
+  json["min"] = latency_us.min();
+  json["p50"] = latency_us.Percentile(50);
+  json["p90"] = latency_us.Percentile(90);
+  json["p99"] = latency_us.Percentile(99);
+  json["p999"] = latency_us.Percentile(99.9);
+  json["max"] = latency_us.max();
+  return json;
 }
 
 std::string LatencyLine(const Histogram& latency_us) {

@@ -106,14 +106,14 @@ Cluster::Env BrokerCore::ClusterEnv() {
       [this](NodeId node) { OnFailedList(node); },
       [this](const CopyRequest& request, CopyDone done) { OnCopyAsked(request, std::move(done)); },
       [this](MetricsRequest question, MetricsDone done) {
-        metrics_collector_->Answer(std::move(question), std::move(done));
+        metrics_collector_->HandleRequest(std::move(question), std::move(done));
       },
       [this](std::vector<TransactionCall> calls, TransactionsDone done) {
         AnswerTransactions(std::move(calls), std::move(done));
       },
       env_.on_ready,
       env_.on_fatal,
-      env_.meeting_point};
+      env_.discovery_service};
 }
 
 PartitionSet::Options BrokerCore::SetOptions() {
@@ -165,11 +165,31 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
   const TailMemory::Limits tails{.written_bytes_max = recent - cache, .unwritten_bytes_max = cache};
   for (size_t id = 0; id < env_.executors.size(); ++id) {
     shards_.push_back(std::make_unique<Shard>(
-        ShardEnv{id, config_.node_id, *env_.executors[id], pool_, env_.clock, files_, env_.kv,
-                 streams, control, throttle_, env_.random.Next(), env_.boot_id, cache,
-                 config_.copy_bytes_per_second, env_.on_fatal, env_.folder.identity().incarnation,
+        ShardEnv{id,
+                 config_.node_id,
+                 *env_.executors[id],
+                 pool_,
+                 env_.clock,
+                 files_,
+                 env_.kv,
+                 streams,
+                 control,
+                 throttle_,
+                 env_.random.Next(),
+                 env_.boot_id,
+                 cache,
+                 config_.copy_bytes_per_second,
+                 env_.on_fatal,
+                 env_.folder.identity().incarnation,
                  [this](RaftGroupId group) { return image()->FindGroup(group) != nullptr; },
-                 config_.transactions.of_partition, tails}));
+                 config_.transactions.of_partition,
+                 tails,
+                 [this](RaftGroupId group) -> std::string {
+                   const std::shared_ptr<const MetadataImage> metadata = image();
+                   const GroupPlace* const place = metadata->FindGroup(group);
+                   if (place == nullptr) return "a deleted partition";
+                   return place->topic->name + "-" + std::to_string(place->partition);
+                 }}));
     shards_.back()->SetProducerExpiration(config_.producer_expiration);
   }
 }
@@ -256,8 +276,8 @@ void BrokerCore::OnApplied(const MetadataImage::Applied& applied) {
 
 // What can be changed of a broker while it runs, beside the defaults of topics.
 void BrokerCore::FollowSettings(const MetadataImage& image) {
-  throttle_.Follow(image);
-  background_tasks_->Follow(image);
+  throttle_.ApplyConfig(image);
+  background_tasks_->ApplyConfig(image);
   const auto set = SetWhileRunning(image, config_.node_id, "producer.id.expiration.ms");
   const Duration expiration = set ? Millis(ConfigInt(*set)) : config_.producer_expiration;
   for (const auto& shard : shards_) {

@@ -56,7 +56,8 @@ class BrokerCore final : public Broker {
     std::function<void(absl::Status)> on_fatal;
     // How many descriptors the files of all logs may have now; any thread.
     std::function<size_t()> log_descriptors_max = [] { return std::numeric_limits<size_t>::max(); };
-    MeetingPoint* meeting_point = nullptr;  // Set if and only if BrokerConfig::zookeeper is.
+    DiscoveryService* discovery_service =
+        nullptr;  // Set if and only if BrokerConfig::zookeeper is.
   };
 
   BrokerCore(BrokerConfig config, Env env);

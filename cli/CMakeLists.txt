@@ -21,15 +21,15 @@ garam_library(garam_client
 garam_library(garam_records
   SOURCES
     records/consumer.cc records/handle.cc records/partitioner.cc records/producer.cc records/settings.cc
-    records/start_offsets.cc records/subscription.cc records/trouble.cc
+    records/start_offsets.cc records/subscription.cc records/warning_text.cc
   DEPS garam_client)
 target_link_libraries(garam_records PRIVATE PkgConfig::RDKAFKA)
 
 # Experiments on a cluster: non-blocking clients, a ledger of records, and fault injection.
 garam_library(garam_experiment
   SOURCES
-    experiment/application.cc
-    experiment/auditor.cc
+    experiment/librdkafka_producer.cc
+    experiment/final_read.cc
     experiment/batch.cc
     experiment/brokers.cc
     experiment/checker.cc
@@ -39,7 +39,7 @@ garam_library(garam_experiment
     experiment/failover.cc
     experiment/history.cc
     experiment/host_addresses.cc
-    experiment/lanes.cc
+    experiment/leader_router.cc
     experiment/ledger.cc
     experiment/poller.cc
     experiment/probe.cc
@@ -50,7 +50,6 @@ garam_library(garam_experiment
 # Code shared by `garam` and the kafka-* commands.
 garam_library(garam_cli
   SOURCES
-    boost_json.cc
     broker_program.cc
     command.cc
     few_brokers.cc
@@ -65,7 +64,7 @@ garam_library(garam_cli
     stop_signal.cc
     subcommands.cc
     topic_filter.cc
-  DEPS garam_client garam_records garam_topic_regex)
+  DEPS garam_boost_json garam_client garam_records garam_topic_regex)
 target_compile_definitions(garam_cli PUBLIC GARAM_VERSION="${PROJECT_VERSION}")
 target_link_libraries(garam_cli PRIVATE PkgConfig::PCRE2)
 
@@ -84,7 +83,7 @@ add_custom_command(
 # The kafka-* commands.
 garam_library(garam_kafka_commands
   SOURCES
-    commands.cc
+    kafka/command_table.cc
     kafka/acls.cc
     kafka/broker_api_versions.cc
     kafka/cluster.cc
@@ -132,7 +131,7 @@ inline constexpr char kExperimentPage[] = R"page(@GARAM_EXPERIMENT_PAGE_TEXT@)pa
 # `garam` and its subcommands.
 garam_library(garam_own_commands
   SOURCES
-    garam/advice.cc
+    garam/hints.cc
     garam/command_groups.cc
     garam/cluster.cc garam/cluster_moves.cc garam/cluster_view.cc garam/move_plan.cc
     garam/completion.cc garam/completion_words.cc

@@ -32,7 +32,7 @@ absl::StatusOr<std::vector<TopicPartition>> ParsePartitions(const std::string& a
   return partitions;
 }
 
-int64_t NowForAges() {
+int64_t CurrentTimeMs() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   return std::chrono::ceil<std::chrono::milliseconds>(now).count();
 }

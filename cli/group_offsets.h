@@ -17,7 +17,7 @@ namespace garam::cli {
 absl::StatusOr<std::vector<client::TopicPartition>> ParsePartitions(const std::string& argument);
 
 // The time in ms since 1970, rounded up so that no record produced so far is newer.
-int64_t NowForAges();
+int64_t CurrentTimeMs();
 
 using OffsetResets = std::map<client::TopicPartition, OffsetReset>;
 

@@ -106,7 +106,7 @@ std::optional<PlannedOffset> PlanOffset(const OffsetReset& reset, const KnownOff
       return WithinLog(SaturatedSum(*known.committed, reset.number), known);
     case To::kTime:
       if (known.at_time) return PlannedOffset{*known.at_time};
-      return PlannedOffset{known.end, 0, Note::kNothingThatNew};
+      return PlannedOffset{known.end, 0, Note::kNoRecordAtTime};
   }
   return PlannedOffset{known.end};
 }

@@ -38,7 +38,7 @@ struct KnownOffsets {
 };
 
 struct PlannedOffset {
-  enum class Note { kNone, kAboveEnd, kBelowBegin, kNothingThatNew };
+  enum class Note { kNone, kAboveEnd, kBelowBegin, kNoRecordAtTime };
   int64_t offset = 0;
   int64_t asked = 0;  // The requested offset, if it was outside the log.
   Note note = Note::kNone;

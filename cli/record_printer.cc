@@ -52,7 +52,7 @@ absl::StatusOr<const records::Record*> RecordPrinter::Next() {
     ASSIGN_OR_RETURN(record, consumer_.Poll(kStopCheckInterval));
     if (record != nullptr) return record;
     if (IsPipeClosed(limits_.out_descriptor)) return CannotWrite();
-    if (limits_.patience && steady_clock::now() - begin > *limits_.patience) {
+    if (limits_.idle_timeout && steady_clock::now() - begin > *limits_.idle_timeout) {
       return absl::DeadlineExceededError("org.apache.kafka.common.errors.TimeoutException");
     }
   }

@@ -18,7 +18,7 @@ class RecordPrinter {
  public:
   struct Limits {
     int64_t records = -1;  // -1 for no limit.
-    std::optional<std::chrono::milliseconds> patience{};
+    std::optional<std::chrono::milliseconds> idle_timeout{};
     // Returns true to stop: after a signal, or at the end of a topic.
     std::function<bool()> is_over;
     // The descriptor behind `out`. It is polled to detect a closed pipe while no records arrive.

@@ -90,7 +90,7 @@ absl::Status CheckUtf8(std::string_view text) {
   return absl::OkStatus();
 }
 
-std::string MendUtf8(std::string_view text) {
+std::string ReplaceInvalidUtf8(std::string_view text) {
   constexpr utf::code_point kReplacement = 0xFFFD;
   std::string result;
   for (auto at = text.begin(); at != text.end();) {

@@ -41,7 +41,7 @@ absl::StatusOr<std::string> DecodeLines(std::string_view bytes);
 absl::Status CheckUtf8(std::string_view text);
 
 // `text` with U+FFFD for each invalid byte, which is how Kafka decodes the strings of requests.
-std::string MendUtf8(std::string_view text);
+std::string ReplaceInvalidUtf8(std::string_view text);
 
 // `error` with `place` ("moves.json ", "line 3: ") prepended to its message.
 absl::Status ErrorAt(std::string_view place, const absl::Status& error);

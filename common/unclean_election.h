@@ -7,6 +7,6 @@
 namespace garam {
 
 // How long a replica acts on the request. A request that has failed must not discard records later.
-inline constexpr std::chrono::seconds kUncleanRequestLasts{5};
+inline constexpr std::chrono::seconds kUncleanRequestDuration{5};
 
 }  // namespace garam

@@ -86,7 +86,7 @@ class Core {
   void SetStage(Stage stage, MonoTime now);
   void SetUncleanElection(bool unclean) { options_.unclean_election = unclean; }
   // An operator's request: the next election may be unclean. Ends as soon as a leader is known, and
-  // after kUncleanRequestLasts. Ignored while a leader is known.
+  // after kUncleanRequestDuration. Ignored while a leader is known.
   void RequestUncleanElection(MonoTime now);
   // Where there is a witness, a leader keeps its replication set without voters that it cannot
   // reach. These are others: `node` cannot append now, or has lagged for too long. The latter comes

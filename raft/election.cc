@@ -47,7 +47,7 @@ bool Core::MayVote() const {
 bool Core::MayHelpOut() const { return !options_.damaged || UncleanIsAllowed(); }
 
 void Core::RequestUncleanElection(MonoTime now) {
-  if (leader_ == kNoNode) unclean_until_ = now + kUncleanRequestLasts;
+  if (leader_ == kNoNode) unclean_until_ = now + kUncleanRequestDuration;
 }
 
 void Core::ExpireUncleanRequest(MonoTime now) {

@@ -120,8 +120,8 @@ absl::Status BrokerProcess::Start() {
                       [this](absl::Status reason) { events_.Fatal(reason); },
                       [this] { return LogDescriptorsMax(); }};
   if (config_.zookeeper) {
-    zookeeper_ = std::make_unique<ZooKeeperMeetingPoint>(*config_.zookeeper, *loops_[0]);
-    env.meeting_point = zookeeper_.get();
+    zookeeper_ = std::make_unique<ZooKeeperDiscovery>(*config_.zookeeper, *loops_[0]);
+    env.discovery_service = zookeeper_.get();
   }
   core_ = std::make_unique<BrokerCore>(config_, std::move(env));
   for (const auto& loop : loops_) loop->Start();

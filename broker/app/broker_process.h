@@ -20,7 +20,7 @@
 #include "broker/http/http_server.h"
 #include "broker/peers/grpc/control_plane.h"
 #include "broker/peers/streams/replication_plane.h"
-#include "broker/peers/zookeeper/zookeeper_meeting_point.h"
+#include "broker/peers/zookeeper/zookeeper_discovery.h"
 #include "common/clock.h"
 #include "common/metrics.h"
 #include "common/random.h"
@@ -69,7 +69,7 @@ class BrokerProcess {
   std::unique_ptr<storage::KvStore> kv_;
   ThreadPool pool_;
   std::vector<std::unique_ptr<ShardLoop>> loops_;
-  std::unique_ptr<ZooKeeperMeetingPoint> zookeeper_;  // May be null.
+  std::unique_ptr<ZooKeeperDiscovery> zookeeper_;  // May be null.
   std::unique_ptr<BrokerCore> core_;
   std::unique_ptr<ControlPlane> control_;
   std::unique_ptr<ReplicationPlane> streams_;

@@ -75,7 +75,7 @@ ClusterFormation::Options Cluster::FormationOptions() {
           .config = config_,
           .data_directory = env_.data_directory,
           .nodes = nodes_,
-          .meeting_point = env_.meeting_point,
+          .discovery_service = env_.discovery_service,
           .self = nodes_.self(),
           .metadata_caught_up = [this] { return caught_up_once(); },
           .on_formed = std::bind_front(&MetadataHost::Open, &metadata_),

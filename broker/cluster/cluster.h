@@ -71,7 +71,7 @@ class Cluster {
     std::function<void()> on_ready;  // Called once.
     // Any thread, possibly more than once.
     std::function<void(absl::Status)> on_fatal;
-    MeetingPoint* meeting_point = nullptr;
+    DiscoveryService* discovery_service = nullptr;
   };
 
   Cluster(const BrokerConfig& config, Env env);

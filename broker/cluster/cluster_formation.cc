@@ -65,7 +65,7 @@ NodeFinder::Options ClusterFormation::FinderOptions() {
   return {options_.executor,
           options_.clock,
           options_.config,
-          options_.meeting_point,
+          options_.discovery_service,
           [this] { return identity(); },
           [this](const Discovered& discovered) {
             if (!discovered.refusal.ok()) return options_.on_fatal(discovered.refusal);

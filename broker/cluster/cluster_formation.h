@@ -37,8 +37,8 @@ class ClusterFormation {
     const BrokerConfig& config;
     DataFolder& data_directory;
     NodeManager& nodes;
-    MeetingPoint* meeting_point;  // Null without ZooKeeper.
-    NodeIdentity self;            // From InitialIdentity.
+    DiscoveryService* discovery_service;  // Null without ZooKeeper.
+    NodeIdentity self;                    // From InitialIdentity.
     // Once this returns true, peer addresses come from the metadata and not from ZooKeeper.
     std::function<bool()> metadata_caught_up;
     // The cluster is known. `founders` is empty unless this node is one of them; any other node

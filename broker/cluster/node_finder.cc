@@ -68,7 +68,7 @@ void NodeFinder::QueryBootstrapServers() {
 
 void NodeFinder::RefreshRoster() {
   if (std::exchange(refreshing_, true)) return;
-  options_.meeting_point->Visit(
+  options_.discovery_service->Refresh(
       options_.self(),
       lifetime_.Guard([this](absl::StatusOr<Roster> roster) { OnRoster(std::move(roster)); }));
 }

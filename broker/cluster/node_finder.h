@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "broker/config/broker_config.h"
-#include "broker/peers/meeting_point.h"
+#include "broker/peers/discovery_service.h"
 #include "broker/peers/peers.h"
 #include "common/alarm.h"
 #include "common/lifetime.h"
@@ -27,7 +27,7 @@ class NodeFinder {
     Executor& executor;
     const Clock& clock;
     const BrokerConfig& config;
-    MeetingPoint* meeting_point;  // Null without ZooKeeper.
+    DiscoveryService* discovery_service;  // Null without ZooKeeper.
     std::function<NodeIdentity()> self;
     // Called repeatedly while this node belongs to no cluster.
     std::function<void(const Discovered&)> on_discovered;

@@ -14,7 +14,7 @@ constexpr Duration kTimestampCacheTime = std::chrono::seconds(60);
 
 }  // namespace
 
-void ClusterMetricsCollector::Answer(MetricsRequest request, MetricsDone done) {
+void ClusterMetricsCollector::HandleRequest(MetricsRequest request, MetricsDone done) {
   ReportLocalMetrics(env_.executors, env_.partitions, env_.image(), std::move(request),
                      std::move(done));
 }
@@ -45,7 +45,7 @@ void ClusterMetricsCollector::SendRequests(const Requests& requests,
       finish();
     };
     if (node == env_.self) {
-      Answer(request, std::move(on_response));
+      HandleRequest(request, std::move(on_response));
     } else {
       env_.control.RequestMetrics(node, request, std::move(on_response));
     }
@@ -98,8 +98,8 @@ void ClusterMetricsCollector::GatherOwn(Metrics::Gathered done) {
   home().Post([this, done = std::move(done)]() mutable {
     // Read the committed offsets before the high watermarks, so that no group appears to be ahead
     // of its partition.
-    Answer({.report = true}, [this, done = std::move(done)](
-                                 absl::StatusOr<MetricsResponse> local) mutable {
+    HandleRequest({.report = true}, [this, done = std::move(done)](
+                                        absl::StatusOr<MetricsResponse> local) mutable {
       Requests requests = LagRequestsFor(local->report.groups);
       SendRequests(requests, [this, requests, report = std::move(local->report),
                               done = std::move(done)](const Responses& responses) mutable {

@@ -45,7 +45,7 @@ class ClusterMetricsCollector {
   explicit ClusterMetricsCollector(Env env) : env_(std::move(env)) {}
 
   // Handles a request from a peer or from this broker.
-  void Answer(MetricsRequest request, MetricsDone done);
+  void HandleRequest(MetricsRequest request, MetricsDone done);
 
   // For Metrics::AddGatherer: the partitions that this broker leads, and the groups that it
   // coordinates, with their lag.

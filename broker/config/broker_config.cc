@@ -289,7 +289,8 @@ void Loader::LoadTransactions() {
   TransactionalIdLimits& limits = transactions.limits;
   limits.timeout_max = MillisOf("transaction.max.timeout.ms");
   limits.id_expiration = MillisOf("transactional.id.expiration.ms");
-  limits.abort_again = MillisOf("transaction.abort.timed.out.transaction.cleanup.interval.ms");
+  limits.abort_retry_interval =
+      MillisOf("transaction.abort.timed.out.transaction.cleanup.interval.ms");
   limits.wait_max = MillisOf("add.partitions.to.txn.retry.backoff.max.ms");
   limits.ids_max = static_cast<size_t>(*settings_.Int("garam.transactional.ids.max"));
   limits.partitions_max = static_cast<size_t>(*settings_.Int("garam.transaction.partitions.max"));

@@ -1,5 +1,7 @@
 #include "broker/http/admin_routes.h"
 
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
 #include <string>
 
 #include "absl/strings/match.h"
@@ -32,13 +34,13 @@ HttpResponse DescribeBroker(const Broker& broker, NodeId node) {
   const bool registered = image->FindBroker(node) != nullptr;
   const BrokerLoad load = LoadOf(*image, node);
   if (!registered && load.partitions == 0) return {.status = 404, .body = "no such broker\n"};
-  const auto boolean = [](bool value) { return value ? "true" : "false"; };
-  return {
-      .content_type = "application/json",
-      .body = absl::StrCat("{\"broker\":", node.value(), ",\"registered\":", boolean(registered),
-                           ",\"alive\":", boolean(broker.live_brokers().contains(node)),
-                           ",\"partitions\":", load.partitions, ",\"leaving\":", load.leaving,
-                           ",\"leading\":", LedBy(broker, *image, node), "}\n")};
+  const boost::json::object description{{"broker", node.value()},
+                                        {"registered", registered},
+                                        {"alive", broker.live_brokers().contains(node)},
+                                        {"partitions", load.partitions},
+                                        {"leaving", load.leaving},
+                                        {"leading", LedBy(broker, *image, node)}};
+  return {.content_type = "application/json", .body = boost::json::serialize(description) + "\n"};
 }
 
 // Once the controller has said of each move whether it takes it. Asked again, a drain goes on with

@@ -17,17 +17,17 @@
 namespace garam {
 
 struct TransactionCall {
-  RaftGroupId at;  // The partition whose leader handles the call.
-  std::variant<TransactionMarker, TransactionJoin> what{};
+  RaftGroupId destination;  // The partition whose leader handles the call.
+  std::variant<TransactionMarker, TransactionJoin> body{};
 
   friend bool operator==(const TransactionCall&, const TransactionCall&) = default;
 };
 
 // One status for a marker, or one status per partition for a join. A single status applies to all
 // partitions of a join.
-using TransactionAnswer = std::vector<absl::Status>;
+using TransactionCallResult = std::vector<absl::Status>;
 // One element per call.
-using TransactionAnswers = std::vector<TransactionAnswer>;
-using TransactionsDone = absl::AnyInvocable<void(absl::StatusOr<TransactionAnswers>) &&>;
+using TransactionCallResults = std::vector<TransactionCallResult>;
+using TransactionsDone = absl::AnyInvocable<void(absl::StatusOr<TransactionCallResults>) &&>;
 
 }  // namespace garam

@@ -19,7 +19,7 @@ std::optional<int64_t> RateOf(const MetadataImage& image, NodeId node, const std
 
 }  // namespace
 
-void ReplicationThrottle::Follow(const MetadataImage& image) {
+void ReplicationThrottle::ApplyConfig(const MetadataImage& image) {
   std::lock_guard lock(mutex_);
   std::map<std::pair<NodeId, Side>, Limit> limits;
   for (const auto& [node, broker] : image.brokers()) {

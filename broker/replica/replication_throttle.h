@@ -25,7 +25,7 @@ class ReplicationThrottle {
   enum class Side { kLeader, kFollower };
 
   // Adopts the brokers' rates from `image`.
-  void Follow(const MetadataImage& image);
+  void ApplyConfig(const MetadataImage& image);
   // Counts `bytes` that `node` sent (kLeader) or received (kFollower). Returns when the next bytes
   // may be transferred.
   MonoTime Count(NodeId node, Side side, size_t bytes, MonoTime now);

@@ -37,7 +37,7 @@ bool IsTransient(const absl::Status& status) {
 }
 
 size_t NameBytesOf(const TransactionCall& call) {
-  const auto* const join = std::get_if<TransactionJoin>(&call.what);
+  const auto* const join = std::get_if<TransactionJoin>(&call.body);
   if (join == nullptr) return 0;
   size_t bytes = join->transactional_id.size();
   for (const TopicPartition& partition : join->partitions) bytes += partition.first.size();
@@ -45,7 +45,7 @@ size_t NameBytesOf(const TransactionCall& call) {
 }
 
 size_t StatusCountOf(const TransactionCall& call) {
-  const auto* const join = std::get_if<TransactionJoin>(&call.what);
+  const auto* const join = std::get_if<TransactionJoin>(&call.body);
   return join == nullptr ? 1 : join->partitions.size();
 }
 
@@ -61,13 +61,14 @@ TransactionCalls::TransactionCalls(Env env, TransactionCallLimits limits)
 void TransactionCalls::WriteMarkers(const TransactionMarker& marker,
                                     const std::vector<TopicPartition>& partitions,
                                     MonoTime deadline, Done done) {
-  const auto result = std::make_shared<TransactionAnswer>(partitions.size());
+  const auto result = std::make_shared<TransactionCallResult>(partitions.size());
   PartialResponses parts(
       [result, done = std::move(done)]() mutable { std::move(done)(std::move(*result)); });
   for (size_t i = 0; i < partitions.size(); ++i) {
     Add(partitions[i], {RaftGroupId(0), marker}, deadline,
-        parts.Expect(
-            [result, i](const TransactionAnswer& statuses) { (*result)[i] = statuses.front(); }));
+        parts.Expect([result, i](const TransactionCallResult& statuses) {
+          (*result)[i] = statuses.front();
+        }));
   }
   parts.AllRequested();
 }
@@ -108,7 +109,7 @@ void TransactionCalls::Add(TopicPartition partition, TransactionCall call, MonoT
 // Returns nullopt if the metadata lacks the topic or the partition.
 std::optional<RaftGroupId> TransactionCalls::Locate(const PendingCall& pending) const {
   const std::shared_ptr<const MetadataImage> image = env_.image();
-  const auto* const join = std::get_if<TransactionJoin>(&pending.call.what);
+  const auto* const join = std::get_if<TransactionJoin>(&pending.call.body);
   const std::shared_ptr<const TopicImage> topic =
       image->FindTopic(join == nullptr ? pending.partition.first : kTransactionsTopic);
   if (topic == nullptr) return std::nullopt;
@@ -127,13 +128,13 @@ void TransactionCalls::Route(uint64_t id) {
   if (env_.clock.Mono() < pending.not_before) return RouteLater(id);
   // Metadata stored before a restart may name a topic that has been recreated since. The old
   // partition may still be open on this broker, and would receive the marker.
-  const bool is_marker = std::holds_alternative<TransactionMarker>(pending.call.what);
+  const bool is_marker = std::holds_alternative<TransactionMarker>(pending.call.body);
   if (is_marker && !env_.caught_up_once()) return RouteLater(id);
   const std::optional<RaftGroupId> group = Locate(pending);
   if (!group) return OnMissing(id, pending);
   const NodeId leader = env_.leader_of(*group);
   if (leader == kNoNode) return RouteLater(id);
-  pending.call.at = *group;
+  pending.call.destination = *group;
   lanes_[{leader, slow_.contains(BlockerOf(pending.call))}].queue.push_back(id);
   SendSoon();
 }
@@ -143,7 +144,7 @@ void TransactionCalls::Route(uint64_t id) {
 void TransactionCalls::OnMissing(uint64_t id, const PendingCall& pending) {
   if (id <= caught_up_through_ || (Mutated(Mutation::kUnknownMeansDeleted) &&
                                    env_.clock.Mono() - pending.started_at >= Millis(3000))) {
-    return Fail(id, std::holds_alternative<TransactionMarker>(pending.call.what)
+    return Fail(id, std::holds_alternative<TransactionMarker>(pending.call.body)
                         ? MakeError(Errc::kUnknownTopic, "the partition has been deleted")
                         : MakeError(Errc::kInvalidProducerIdMapping,
                                     "no transactional id has been used in this cluster"));
@@ -186,7 +187,7 @@ void TransactionCalls::SendTo(LaneId to, Lane& lane) {
     lane.queue.pop_front();
     const auto pending = pending_.find(id);
     if (pending == pending_.end()) continue;  // The call has timed out.
-    if (!calls.empty() && calls.front().what.index() != pending->second->call.what.index()) {
+    if (!calls.empty() && calls.front().body.index() != pending->second->call.body.index()) {
       other_kind.push_back(id);
       continue;
     }
@@ -197,8 +198,8 @@ void TransactionCalls::SendTo(LaneId to, Lane& lane) {
   lane.queue.insert(lane.queue.begin(), other_kind.begin(), other_kind.end());
   if (ids.empty()) return;
   ++lane.messages_in_flight;
-  TransactionsDone on_response =
-      lifetime_.Guard([this, to, ids = std::move(ids)](absl::StatusOr<TransactionAnswers> results) {
+  TransactionsDone on_response = lifetime_.Guard(
+      [this, to, ids = std::move(ids)](absl::StatusOr<TransactionCallResults> results) {
         OnResponse(to, ids, std::move(results));
       });
   if (to.first == env_.self) {
@@ -209,13 +210,13 @@ void TransactionCalls::SendTo(LaneId to, Lane& lane) {
 }
 
 void TransactionCalls::OnResponse(LaneId from, const std::vector<uint64_t>& ids,
-                                  absl::StatusOr<TransactionAnswers> results) {
+                                  absl::StatusOr<TransactionCallResults> results) {
   --lanes_.at(from).messages_in_flight;
   SendSoon();
   for (size_t i = 0; i < ids.size(); ++i) {
     const auto found = pending_.find(ids[i]);
     if (found == pending_.end()) continue;
-    TransactionAnswer result;
+    TransactionCallResult result;
     if (results.ok() && i < results->size()) result = std::move((*results)[i]);
     PendingCall& pending = *found->second;
     const size_t count = StatusCountOf(pending.call);
@@ -243,8 +244,8 @@ void TransactionCalls::OnResponse(LaneId from, const std::vector<uint64_t>& ids,
 }
 
 TransactionCalls::Blocker TransactionCalls::BlockerOf(const TransactionCall& call) {
-  const auto* const join = std::get_if<TransactionJoin>(&call.what);
-  return {call.at, join == nullptr ? -1 : join->producer.id};
+  const auto* const join = std::get_if<TransactionJoin>(&call.body);
+  return {call.destination, join == nullptr ? -1 : join->producer.id};
 }
 
 void TransactionCalls::UpdateSlowSet(const TransactionCall& call, const absl::Status& status) {
@@ -260,8 +261,9 @@ void TransactionCalls::UpdateSlowSet(const TransactionCall& call, const absl::St
   slow_.insert(BlockerOf(call));
 }
 
-bool TransactionCalls::IsFinal(const PendingCall& pending, const TransactionAnswer& result) const {
-  const auto* const join = std::get_if<TransactionJoin>(&pending.call.what);
+bool TransactionCalls::IsFinal(const PendingCall& pending,
+                               const TransactionCallResult& result) const {
+  const auto* const join = std::get_if<TransactionJoin>(&pending.call.body);
   const bool awaits_previous = join != nullptr && !join->verify_only &&
                                env_.clock.Mono() - pending.started_at < kPreviousTransactionWait;
   return std::none_of(result.begin(), result.end(), [&](const absl::Status& status) {
@@ -270,7 +272,7 @@ bool TransactionCalls::IsFinal(const PendingCall& pending, const TransactionAnsw
   });
 }
 
-void TransactionCalls::Finish(uint64_t id, TransactionAnswer result) {
+void TransactionCalls::Finish(uint64_t id, TransactionCallResult result) {
   const auto found = pending_.find(id);
   if (found == pending_.end()) return;
   const std::unique_ptr<PendingCall> pending = std::move(found->second);
@@ -282,7 +284,7 @@ void TransactionCalls::Finish(uint64_t id, TransactionAnswer result) {
 void TransactionCalls::Fail(uint64_t id, const absl::Status& reason) {
   const auto found = pending_.find(id);
   if (found == pending_.end()) return;
-  Finish(id, TransactionAnswer(StatusCountOf(found->second->call), reason));
+  Finish(id, TransactionCallResult(StatusCountOf(found->second->call), reason));
 }
 
 }  // namespace garam

@@ -44,7 +44,7 @@ struct TransactionCallLimits {
 
 class TransactionCalls {
  public:
-  using Done = absl::AnyInvocable<void(TransactionAnswer) &&>;
+  using Done = absl::AnyInvocable<void(TransactionCallResult) &&>;
 
   struct Env {
     Executor& executor;  // 0
@@ -100,11 +100,11 @@ class TransactionCalls {
   void SendSoon();
   void SendTo(LaneId to, Lane& lane);
   void OnResponse(LaneId from, const std::vector<uint64_t>& ids,
-                  absl::StatusOr<TransactionAnswers> results);
+                  absl::StatusOr<TransactionCallResults> results);
   static Blocker BlockerOf(const TransactionCall& call);
   void UpdateSlowSet(const TransactionCall& call, const absl::Status& status);
-  bool IsFinal(const PendingCall& pending, const TransactionAnswer& result) const;
-  void Finish(uint64_t id, TransactionAnswer result);
+  bool IsFinal(const PendingCall& pending, const TransactionCallResult& result) const;
+  void Finish(uint64_t id, TransactionCallResult result);
   void Fail(uint64_t id, const absl::Status& reason);
 
   const Env env_;

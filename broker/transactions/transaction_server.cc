@@ -30,7 +30,7 @@ class ServedCalls : public std::enable_shared_from_this<ServedCalls> {
   const std::vector<TransactionCall>& calls() const { return calls_; }
 
   // Called once per call, on any thread.
-  void SetResult(size_t call, TransactionAnswer result) {
+  void SetResult(size_t call, TransactionCallResult result) {
     std::unique_lock lock(mutex_);
     if (results_.empty()) return;
     results_[call] = std::move(result);
@@ -54,9 +54,9 @@ class ServedCalls : public std::enable_shared_from_this<ServedCalls> {
     if (done_ == nullptr) return;
     home_.Cancel(timer_);
     std::unique_lock lock(mutex_);
-    TransactionAnswers results = std::exchange(results_, {});
+    TransactionCallResults results = std::exchange(results_, {});
     lock.unlock();
-    for (TransactionAnswer& result : results) {
+    for (TransactionCallResult& result : results) {
       if (result.empty())
         result = {MakeError(Errc::kTimedOut, "the request is still in progress; try again")};
     }
@@ -68,15 +68,15 @@ class ServedCalls : public std::enable_shared_from_this<ServedCalls> {
   const std::vector<TransactionCall> calls_;
   TransactionsDone done_;  // On home_ only, as is timer_.
   TimerId timer_ = kNoTimer;
-  std::mutex mutex_;            // Guards everything below.
-  TransactionAnswers results_;  // Empty once the response has been sent.
+  std::mutex mutex_;                // Guards everything below.
+  TransactionCallResults results_;  // Empty once the response has been sent.
   size_t unfinished_;
 };
 
 // On the partition's shard.
 void ServeOne(Partition& partition, const TransactionCall& call, MonoTime deadline,
-              absl::AnyInvocable<void(TransactionAnswer) &&> done) {
-  if (const auto* const marker = std::get_if<TransactionMarker>(&call.what)) {
+              absl::AnyInvocable<void(TransactionCallResult) &&> done) {
+  if (const auto* const marker = std::get_if<TransactionMarker>(&call.body)) {
     return partition.EndTransaction(*marker, deadline,
                                     [done = std::move(done)](absl::Status status) mutable {
                                       std::move(done)({std::move(status)});
@@ -85,9 +85,10 @@ void ServeOne(Partition& partition, const TransactionCall& call, MonoTime deadli
   // A partition leader adds partitions only for clients that use transaction.version 2.
   const bool is_coordinator = partition.WithTransactions([&](TransactionCoordinator& coordinator) {
     coordinator.Join(
-        std::get<TransactionJoin>(call.what), kVersionWithNewEpochs,
-        [done = std::move(done)](absl::StatusOr<TransactionAnswer> joined) mutable {
-          std::move(done)(joined.ok() ? *std::move(joined) : TransactionAnswer{joined.status()});
+        std::get<TransactionJoin>(call.body), kVersionWithNewEpochs,
+        [done = std::move(done)](absl::StatusOr<TransactionCallResult> joined) mutable {
+          std::move(done)(joined.ok() ? *std::move(joined)
+                                      : TransactionCallResult{joined.status()});
         });
   });
   if (!is_coordinator) {
@@ -101,13 +102,13 @@ void ServeOne(Partition& partition, const TransactionCall& call, MonoTime deadli
 void ServeTransactions(const std::vector<Executor*>& executors, const Clock& clock,
                        const PartitionSet& partitions, std::vector<TransactionCall> calls,
                        TransactionsDone done) {
-  if (calls.empty()) return std::move(done)(TransactionAnswers());
+  if (calls.empty()) return std::move(done)(TransactionCallResults());
   const auto served =
       std::make_shared<ServedCalls>(*executors[0], clock, std::move(calls), std::move(done));
   std::vector<std::vector<std::pair<size_t, std::shared_ptr<DataPartition>>>> by_shard(
       executors.size());
   for (size_t i = 0; i < served->calls().size(); ++i) {
-    std::shared_ptr<DataPartition> partition = partitions.Find(served->calls()[i].at);
+    std::shared_ptr<DataPartition> partition = partitions.Find(served->calls()[i].destination);
     if (partition != nullptr) {
       by_shard[partition->shard()].emplace_back(i, std::move(partition));
     } else {
@@ -116,14 +117,15 @@ void ServeTransactions(const std::vector<Executor*>& executors, const Clock& clo
   }
   for (size_t shard = 0; shard < executors.size(); ++shard) {
     if (by_shard[shard].empty()) continue;
-    executors[shard]->Post([served, local = std::move(by_shard[shard]),
-                            deadline = clock.Mono() + kServeTimeout] {
-      for (const auto& [i, partition] : local) {
-        ServeOne(
-            *partition, served->calls()[i], deadline,
-            [served, i = i](TransactionAnswer result) { served->SetResult(i, std::move(result)); });
-      }
-    });
+    executors[shard]->Post(
+        [served, local = std::move(by_shard[shard]), deadline = clock.Mono() + kServeTimeout] {
+          for (const auto& [i, partition] : local) {
+            ServeOne(*partition, served->calls()[i], deadline,
+                     [served, i = i](TransactionCallResult result) {
+                       served->SetResult(i, std::move(result));
+                     });
+          }
+        });
   }
 }
 

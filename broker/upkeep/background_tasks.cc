@@ -71,7 +71,7 @@ void BackgroundTasks::Stop() {
   cleaner_.reset();
 }
 
-void BackgroundTasks::Follow(const MetadataImage& image) {
+void BackgroundTasks::ApplyConfig(const MetadataImage& image) {
   if (cleaner_) cleaner_->SetSettings(CleanerSettingsOf(image, config_));
 }
 

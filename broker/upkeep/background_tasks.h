@@ -43,7 +43,7 @@ class BackgroundTasks {
   void Stop();
 
   // Adopts the dynamic settings from `image`.
-  void Follow(const MetadataImage& image);
+  void ApplyConfig(const MetadataImage& image);
   void NodeDown(NodeId node) { balancer_.NodeDown(node, env_.sweep.clock.Mono()); }
 
   // Any thread.

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cli/experiment/auditor.h"
+#include "cli/experiment/final_read.h"
 #include "proto/kafka/error_code.h"
 
 namespace garam::experiment {

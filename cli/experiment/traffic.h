@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "cli/experiment/application.h"
 #include "cli/experiment/batch.h"
-#include "cli/experiment/lanes.h"
+#include "cli/experiment/leader_router.h"
 #include "cli/experiment/ledger.h"
+#include "cli/experiment/librdkafka_producer.h"
 #include "cli/experiment/probe.h"
 
 namespace garam::experiment {

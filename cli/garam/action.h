@@ -20,7 +20,7 @@ struct Action {
   std::string_view summary{};   // One line.
   std::string_view examples{};  // One command per line.
   std::span<const Option> options{};
-  // Returns the exit code. An error is printed with a hint (cli/garam/advice.h).
+  // Returns the exit code. An error is printed with a hint (cli/garam/hints.h).
   absl::StatusOr<int> (*run)(Session& session) = nullptr;
   std::string_view details{};  // Help text that follows the options.
 };

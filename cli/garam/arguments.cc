@@ -8,8 +8,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "cli/client/numbers.h"
-#include "cli/commands.h"
-#include "cli/garam/advice.h"
+#include "cli/garam/hints.h"
+#include "cli/kafka/command_table.h"
 
 namespace garam::cli {
 namespace {
@@ -60,8 +60,8 @@ class CommandTableParser {
   absl::StatusOr<ParsedArgs> Parse(const std::vector<std::string>& arguments, bool is_partial) {
     absl::Status status = parser_.Parse(arguments);
     if (!kafka_command_.empty()) {
-      return Refuse(fmt::format("{} must be the first argument", kafka_command_),
-                    fmt::format("Run `garam {} --help` for usage.", kafka_command_));
+      return ErrorWithHint(fmt::format("{} must be the first argument", kafka_command_),
+                           fmt::format("Run `garam {} --help` for usage.", kafka_command_));
     }
     parsed_.incomplete_option = FindOption(parsed_.action, parser_.incomplete_option());
     parsed_.options = Options(std::move(values_), std::move(positional_));
@@ -70,7 +70,7 @@ class CommandTableParser {
     } else if (status.ok() && parsed_.action != nullptr) {
       status = CheckPositionalCount(*parsed_.action, parsed_.options.words().size());
     }
-    if (!status.ok()) return Advise(status, parser_.Hint());
+    if (!status.ok()) return WithHint(status, parser_.Hint());
     return parsed_;
   }
 

@@ -2,7 +2,7 @@
 // the parser of common/arguments.h and the tables of cli/garam/action.h.
 //
 // Threads: any.
-// Errors:  each has a hint (cli/garam/advice.h).
+// Errors:  each has a hint (cli/garam/hints.h).
 #pragma once
 
 #include <span>

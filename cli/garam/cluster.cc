@@ -6,11 +6,11 @@
 #include <boost/json/array.hpp>
 #include <map>
 
-#include "cli/garam/advice.h"
 #include "cli/garam/cluster_moves.h"
 #include "cli/garam/cluster_view.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/controller.h"
+#include "cli/garam/hints.h"
 #include "cli/garam/session.h"
 #include "common/status.h"
 #include "proto/kafka/elect_leaders.h"

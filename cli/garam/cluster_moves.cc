@@ -10,8 +10,8 @@
 
 #include "absl/strings/str_split.h"
 #include "cli/client/numbers.h"
-#include "cli/garam/advice.h"
 #include "cli/garam/cluster_view.h"
+#include "cli/garam/hints.h"
 #include "cli/garam/move_plan.h"
 #include "common/status.h"
 #include "proto/kafka/alter_partition_reassignments.h"
@@ -69,8 +69,9 @@ absl::Status AwaitMoves(Session& session, client::Client& client,
   while (true) {
     const absl::StatusOr<Moving> moving = ReadMoving(client);
     if (!moving.ok()) {
-      return Advise(moving.status(),
-                    "The moves continue without this command; `garam cluster status` counts them.");
+      return WithHint(
+          moving.status(),
+          "The moves continue without this command; `garam cluster status` counts them.");
     }
     const auto left = std::count_if(partitions.begin(), partitions.end(),
                                     [&](const Partition& each) { return moving->contains(each); });
@@ -157,8 +158,8 @@ absl::StatusOr<std::set<int32_t>> ParseBrokerList(const std::string& list,
                         std::any_of(view.brokers.begin(), view.brokers.end(),
                                     [&](const auto& each) { return each.broker_id == broker; });
     if (!exists) {
-      return Refuse(fmt::format("broker '{}' does not exist", word),
-                    "`garam cluster brokers` lists the brokers.");
+      return ErrorWithHint(fmt::format("broker '{}' does not exist", word),
+                           "`garam cluster brokers` lists the brokers.");
     }
     brokers.insert(broker);
   }
@@ -226,7 +227,8 @@ absl::StatusOr<int> ReassignTopics(Session& session) {
   MoveGoal goal = GoalOf(view);
   goal.is_even = true;
   if (const auto replicas = options.Number("replicas")) {
-    if (*replicas < 1) return Refuse("--replicas must be at least 1", "For example: --replicas 3.");
+    if (*replicas < 1)
+      return ErrorWithHint("--replicas must be at least 1", "For example: --replicas 3.");
     goal.replicas = static_cast<size_t>(*replicas);
   }
   if (const auto list = options.Text("to")) {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "cli/garam/advice.h"
+#include "cli/garam/hints.h"
 #include "common/arguments.h"
 #include "common/status.h"
 
@@ -25,10 +25,11 @@ absl::StatusOr<Topic> FindTopic(const std::vector<Topic>& topics, const std::str
   others.reserve(topics.size());
   for (const Topic& each : topics) others.push_back(*each.name);
   const std::string suggestion = DidYouMean(name, others);
-  return Refuse(fmt::format("topic '{}' does not exist", name),
-                suggestion.empty()
-                    ? "`garam topic list` lists the topics, and `garam topic create` creates one."
-                    : suggestion);
+  return ErrorWithHint(
+      fmt::format("topic '{}' does not exist", name),
+      suggestion.empty()
+          ? "`garam topic list` lists the topics, and `garam topic create` creates one."
+          : suggestion);
 }
 
 absl::StatusOr<std::vector<Topic>> FindTopics(client::Client& client,
@@ -46,8 +47,8 @@ absl::Status CheckPartition(const Topic& topic, std::optional<int64_t> partition
   if (!partition || std::any_of(topic.partitions.begin(), topic.partitions.end(), matches)) {
     return absl::OkStatus();
   }
-  return Refuse(fmt::format("topic {} has no partition {}", *topic.name, *partition),
-                fmt::format("`garam topic describe {}` shows its partitions.", *topic.name));
+  return ErrorWithHint(fmt::format("topic {} has no partition {}", *topic.name, *partition),
+                       fmt::format("`garam topic describe {}` shows its partitions.", *topic.name));
 }
 
 std::string PartitionsWithoutLeader(const std::vector<Topic>& topics,

@@ -3,10 +3,10 @@
 #include <ostream>
 
 #include "cli/client/groups.h"
-#include "cli/garam/advice.h"
 #include "cli/garam/cluster_view.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/completion_words.h"
+#include "cli/garam/hints.h"
 #include "cli/garam/session.h"
 #include "common/escape.h"
 #include "common/status.h"
@@ -75,7 +75,7 @@ absl::StatusOr<int> Complete(Session& session) {
   const auto* const shell = std::find_if(std::begin(kShells), std::end(kShells),
                                          [&](const Shell& each) { return each.name == words[0]; });
   if (shell == std::end(kShells)) {
-    return Refuse("unsupported shell '" + words[0] + "'", "Choose bash, zsh or fish.");
+    return ErrorWithHint("unsupported shell '" + words[0] + "'", "Choose bash, zsh or fish.");
   }
   std::ostream& out = session.invocation().out;
   words.erase(words.begin());

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_split.h"
-#include "cli/commands.h"
+#include "cli/kafka/command_table.h"
 
 namespace garam::cli {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "cli/garam/advice.h"
 #include "cli/garam/commands.h"
+#include "cli/garam/hints.h"
 #include "cli/garam/session.h"
 #include "cli/garam/settings.h"
 #include "common/status.h"
@@ -45,8 +45,8 @@ absl::StatusOr<client::ConfigResource> ResourceOf(const Options& options) {
   if (const auto name = options.Text("group"))
     named.push_back({client::ResourceType::kGroup, *name});
   if (named.size() > 1) {
-    return Refuse("--topic, --broker and --group are mutually exclusive",
-                  "Use one of --topic, --broker and --group, or none for all brokers.");
+    return ErrorWithHint("--topic, --broker and --group are mutually exclusive",
+                         "Use one of --topic, --broker and --group, or none for all brokers.");
   }
   return named.empty() ? client::ConfigResource{client::ResourceType::kBroker} : named.front();
 }

@@ -11,10 +11,10 @@
 #include <set>
 #include <utility>
 
-#include "cli/garam/advice.h"
 #include "cli/garam/cluster_view.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/group_reset.h"
+#include "cli/garam/hints.h"
 #include "cli/garam/record_json.h"
 #include "cli/garam/session.h"
 #include "cli/group_offsets.h"
@@ -35,7 +35,8 @@ absl::StatusOr<OffsetReset> StartPositionOf(const Options& options) {
   const auto last = options.Number("last");
   if (!last) return ParseTarget(options.Text("from").value_or("earliest"));
   if (!options.Has("from") && *last >= 0) return OffsetReset{To::kShifted, -*last};
-  return Refuse("--last must not be negative or combined with --from", "For example: --last 10.");
+  return ErrorWithHint("--last must not be negative or combined with --from",
+                       "For example: --last 10.");
 }
 
 // Whether the start offset must be looked up for each partition.
@@ -144,12 +145,12 @@ absl::StatusOr<client::Properties> ConsumerProperties(const Session& session,
   const Options& options = session.options();
   const auto group = options.Text("group");
   if (group && options.Has("partition")) {
-    return Refuse(
+    return ErrorWithHint(
         "--group cannot be combined with --partition, because the group assigns the partitions",
         "Omit --partition or --group.");
   }
   if (group && NeedsOffsetLookup(begin)) {
-    return Refuse(
+    return ErrorWithHint(
         "--group resumes from the committed offsets, so it cannot start at an offset, a time or "
         "--last",
         "Omit --group, or change its offsets first with `garam group reset`.");
@@ -171,7 +172,7 @@ struct ConsumePlan {
 absl::StatusOr<ConsumePlan> PlanConsume(Session& session) {
   const Options& options = session.options();
   if (options.Number("count").value_or(0) < 0) {
-    return Refuse("--count must not be negative", "Omit --count to read without a limit.");
+    return ErrorWithHint("--count must not be negative", "Omit --count to read without a limit.");
   }
   ASSIGN_OR_RETURN(const OffsetReset begin, StartPositionOf(options));
   ConsumePlan plan;
@@ -185,8 +186,9 @@ absl::StatusOr<ConsumePlan> PlanConsume(Session& session) {
   ASSIGN_OR_RETURN(const auto partitions, PartitionsOf(found, options.Number("partition")));
   const std::string missing = PartitionsWithoutLeader(found, options.Number("partition"));
   if (!missing.empty() && (options.Has("end") || NeedsOffsetLookup(begin))) {
-    return Refuse(fmt::format("no leader for {}, so the end offset is unknown", missing),
-                  "`garam health` shows which brokers are down; --partition reads one partition.");
+    return ErrorWithHint(
+        fmt::format("no leader for {}, so the end offset is unknown", missing),
+        "`garam health` shows which brokers are down; --partition reads one partition.");
   }
   if (!missing.empty()) {
     session.invocation().err << "No leader for " << missing

@@ -11,9 +11,9 @@
 #include "cli/broker_program.h"
 #include "cli/experiment/cluster.h"
 #include "cli/experiment/failover.h"
-#include "cli/garam/advice.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/experiment_report.h"
+#include "cli/garam/hints.h"
 #include "cli/garam/session.h"
 #include "cli/json.h"
 #include "cli/stop_signal.h"
@@ -51,16 +51,16 @@ absl::StatusOr<Value> Chosen(const Options& options, std::string_view name,
     if (word == given) return value;
     all += fmt::format("{}{}", all.empty() ? "" : ", ", word);
   }
-  return Refuse(fmt::format("--{} cannot be '{}'", name, given),
-                fmt::format("It must be one of {}.", all));
+  return ErrorWithHint(fmt::format("--{} cannot be '{}'", name, given),
+                       fmt::format("It must be one of {}.", all));
 }
 
 absl::StatusOr<int64_t> NumberWithin(const Options& options, std::string_view name,
                                      int64_t fallback, int64_t max) {
   const int64_t number = options.Number(name).value_or(fallback);
   if (number >= 1 && number <= max) return number;
-  return Refuse(fmt::format("--{} cannot be {}", name, number),
-                fmt::format("It must be a number from 1 to {}.", max));
+  return ErrorWithHint(fmt::format("--{} cannot be {}", name, number),
+                       fmt::format("It must be a number from 1 to {}.", max));
 }
 
 // The cluster under test.
@@ -103,7 +103,7 @@ absl::StatusOr<TestedCluster> StartLocalCluster(Session& session, const std::ato
   const absl::Status status = AwaitLocalCluster(cluster, stopped);
   if (status.ok() || absl::IsCancelled(status)) return cluster;
   cluster.local->KeepDirectory();
-  return Advise(status, fmt::format("The brokers' logs are in {}.", cluster.local->directory()));
+  return WithHint(status, fmt::format("The brokers' logs are in {}.", cluster.local->directory()));
 }
 
 absl::StatusOr<TestedCluster> SetUpCluster(Session& session, const std::atomic<int>& stopped) {
@@ -113,10 +113,10 @@ absl::StatusOr<TestedCluster> SetUpCluster(Session& session, const std::atomic<i
   const std::optional<std::string> kill = options.Text("kill-command");
   if (brokers.empty() && !kill) return StartLocalCluster(session, stopped);
   if (brokers.empty() || !kill) {
-    return Refuse(brokers.empty() ? "--kill-command needs --bootstrap"
-                                  : "an existing cluster needs --kill-command",
-                  "Give both, for example --bootstrap localhost:9092 "
-                  "--kill-command 'docker kill --signal {signal} kafka{node}'.");
+    return ErrorWithHint(brokers.empty() ? "--kill-command needs --bootstrap"
+                                         : "an existing cluster needs --kill-command",
+                         "Give both, for example --bootstrap localhost:9092 "
+                         "--kill-command 'docker kill --signal {signal} kafka{node}'.");
   }
   TestedCluster cluster;
   cluster.brokers =
@@ -143,12 +143,12 @@ absl::StatusOr<std::unique_ptr<experiment::Traffic>> MakeTraffic(
   experiment::TrafficOptions options = wanted;
   const auto before = experiment::Describe(cluster.bootstrap, options.topic);
   if (!before.ok()) {
-    return Refuse("no broker responds",
-                  "Start the cluster, or check the address in --bootstrap HOST:PORT.");
+    return ErrorWithHint("no broker responds",
+                         "Start the cluster, or check the address in --bootstrap HOST:PORT.");
   }
   if (before->brokers.size() < 2) {
-    return Refuse("the cluster has only one broker, so it cannot fail over",
-                  "Without --bootstrap, the experiment starts its own three brokers.");
+    return ErrorWithHint("the cluster has only one broker, so it cannot fail over",
+                         "Without --bootstrap, the experiment starts its own three brokers.");
   }
   experiment::CreateTopicSpec spec{
       .name = options.topic, .partitions = static_cast<int32_t>(partitions), .configs = {}};
@@ -168,8 +168,8 @@ absl::Status CheckWritable(const Options& options) {
   for (const std::string_view name : {"json", "html"}) {
     const std::optional<std::string> path = options.Text(name);
     if (path && !std::ofstream(*path, std::ios::app)) {
-      return Refuse(fmt::format("cannot write {}", *path),
-                    "Choose a file in a writable directory.");
+      return ErrorWithHint(fmt::format("cannot write {}", *path),
+                           "Choose a file in a writable directory.");
     }
   }
   return absl::OkStatus();
@@ -181,8 +181,8 @@ absl::StatusOr<boost::json::array> EarlierReports(const Options& options) {
     ASSIGN_OR_RETURN(boost::json::value report, ReadJsonFile(path));
     const auto* const object = report.if_object();
     if (object == nullptr || !object->contains("experiment")) {
-      return Refuse(fmt::format("{} is not an experiment report", path),
-                    "--beside takes a file written by --json.");
+      return ErrorWithHint(fmt::format("{} is not an experiment report", path),
+                           "--beside takes a file written by --json.");
     }
     reports.push_back(std::move(report));
   }
@@ -194,7 +194,7 @@ absl::Status WriteFile(const std::string& path, const std::string& text) {
   file << text;
   file.close();
   return file ? absl::OkStatus()
-              : Refuse(fmt::format("cannot write {}", path), "Is the disk full?");
+              : ErrorWithHint(fmt::format("cannot write {}", path), "Is the disk full?");
 }
 
 absl::Status WriteReports(const Options& options, boost::json::object report,

@@ -6,8 +6,8 @@
 #include <map>
 #include <ostream>
 
-#include "cli/garam/advice.h"
 #include "cli/garam/group_list.h"
+#include "cli/garam/hints.h"
 
 namespace garam::cli {
 namespace {
@@ -126,8 +126,8 @@ Table LagTable(const std::vector<TopicLag>& now, const std::vector<TopicLag>* be
 absl::StatusOr<int> ShowLag(Session& session) {
   const std::optional<int64_t> most = session.options().Number("until");
   if (most && *most < 0) {
-    return Refuse(fmt::format("--until must not be negative: {}", *most),
-                  "Use --until 0 to wait until all records are consumed.");
+    return ErrorWithHint(fmt::format("--until must not be negative: {}", *most),
+                         "Use --until 0 to wait until all records are consumed.");
   }
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   client::Network& network = session.invocation().network;

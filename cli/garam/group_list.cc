@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "cli/garam/advice.h"
 #include "cli/garam/cluster_view.h"
+#include "cli/garam/hints.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -20,10 +20,10 @@ absl::Status AwaitGroupCoordinators(client::Client& client, client::Network& net
   ASSIGN_OR_RETURN(const auto topics, FindTopicsWithLeaders(client, network, names, {}));
   const PartitionCounts counts = CountPartitions(topics[0]);
   if (counts.leaderless == 0) return absl::OkStatus();
-  return Refuse(fmt::format("cannot list all groups: there is no leader for {} of the {} "
-                            "partitions of {}",
-                            counts.leaderless, counts.partitions, names[0]),
-                "Start the brokers that are down; `garam health` names them.");
+  return ErrorWithHint(fmt::format("cannot list all groups: there is no leader for {} of the {} "
+                                   "partitions of {}",
+                                   counts.leaderless, counts.partitions, names[0]),
+                       "Start the brokers that are down; `garam health` names them.");
 }
 
 }  // namespace

@@ -8,8 +8,8 @@
 
 #include "cli/client/numbers.h"
 #include "cli/client/times.h"
-#include "cli/garam/advice.h"
 #include "cli/garam/cluster_view.h"
+#include "cli/garam/hints.h"
 #include "cli/group_offsets.h"
 
 namespace garam::cli {
@@ -38,12 +38,12 @@ absl::StatusOr<OffsetReset> RequestedReset(const Options& options) {
   const std::optional<int64_t> shift = options.Number("shift");
   const int given = target.has_value() + age.has_value() + shift.has_value();
   if (given != 1) {
-    return Refuse(given == 0 ? "no reset target was specified"
-                             : "--to, --ago and --shift are mutually exclusive",
-                  "Use one of --to, --ago and --shift, for example --to earliest.");
+    return ErrorWithHint(given == 0 ? "no reset target was specified"
+                                    : "--to, --ago and --shift are mutually exclusive",
+                         "Use one of --to, --ago and --shift, for example --to earliest.");
   }
   if (target) return ParseTarget(*target);
-  if (age) return ParseAge(*age, NowForAges());
+  if (age) return ParseAge(*age, CurrentTimeMs());
   return OffsetReset{To::kShifted, *shift};
 }
 
@@ -56,7 +56,7 @@ std::string_view Explain(PlannedOffset::Note note) {
       return "Offsets beyond the end of a partition are set to its end offset.\n";
     case PlannedOffset::Note::kBelowBegin:
       return "Offsets before the start of a partition are set to its start offset.\n";
-    case PlannedOffset::Note::kNothingThatNew:
+    case PlannedOffset::Note::kNoRecordAtTime:
       return "Partitions without a record at or after that time are set to their end offset.\n";
   }
   return {};
@@ -88,15 +88,17 @@ absl::StatusOr<std::set<TopicPartition>> ResolvePartitions(client::Client& clien
     }
     const auto some = ParsePartitions(words[i]);
     if (!some.ok()) {
-      return Refuse(fmt::format("invalid partition list '{}'", words[i]),
-                    "Use orders for a whole topic, or orders:0,2 for some of its partitions.");
+      return ErrorWithHint(
+          fmt::format("invalid partition list '{}'", words[i]),
+          "Use orders for a whole topic, or orders:0,2 for some of its partitions.");
     }
     for (const TopicPartition& each : *some) {
       if (each.partition >= 0 && static_cast<size_t>(each.partition) < count) {
         partitions.insert(each);
       } else {
-        return Refuse(fmt::format("topic {} has no partition {}", each.topic, each.partition),
-                      fmt::format("`garam topic describe {}` shows its partitions.", each.topic));
+        return ErrorWithHint(
+            fmt::format("topic {} has no partition {}", each.topic, each.partition),
+            fmt::format("`garam topic describe {}` shows its partitions.", each.topic));
       }
     }
   }
@@ -111,10 +113,10 @@ absl::StatusOr<std::set<TopicPartition>> PartitionsToReset(
   std::set<TopicPartition> partitions;
   for (const auto& [partition, _] : committed) partitions.insert(partition);
   if (!partitions.empty()) return partitions;
-  return Refuse(fmt::format("group {} has no offsets", group),
-                fmt::format("Name the topics to reset: `garam group reset {} TOPIC …`. "
-                            "`garam group list` lists the groups.",
-                            group));
+  return ErrorWithHint(fmt::format("group {} has no offsets", group),
+                       fmt::format("Name the topics to reset: `garam group reset {} TOPIC …`. "
+                                   "`garam group list` lists the groups.",
+                                   group));
 }
 
 }  // namespace
@@ -126,9 +128,9 @@ absl::StatusOr<OffsetReset> ParseTarget(const std::string& text) {
   if (client::ParseNumber(text, offset) && offset >= 0) return OffsetReset{To::kOffset, offset};
   const absl::StatusOr<int64_t> time = client::ParseDateTime(CompleteDateTime(text));
   if (time.ok()) return OffsetReset{To::kTime, *time};
-  return Refuse(fmt::format("invalid position '{}'", text),
-                "Use earliest, latest, an offset, or a time like 2030-01-31T12:00 (UTC) or "
-                "2030-01-31T12:00+09:00.");
+  return ErrorWithHint(fmt::format("invalid position '{}'", text),
+                       "Use earliest, latest, an offset, or a time like 2030-01-31T12:00 (UTC) or "
+                       "2030-01-31T12:00+09:00.");
 }
 
 absl::StatusOr<OffsetReset> ParseAge(const std::string& text, int64_t now_ms) {
@@ -138,8 +140,8 @@ absl::StatusOr<OffsetReset> ParseAge(const std::string& text, int64_t now_ms) {
   const auto age =
       client::ParseDuration("P" + text.substr(0, clock) + (rest.empty() ? "" : "T" + rest));
   if (age.ok()) return OffsetReset{To::kTime, now_ms - age->count()};
-  return Refuse(fmt::format("invalid duration '{}'", text),
-                "Use a duration like 90s, 10m, 1h30m or 3d.");
+  return ErrorWithHint(fmt::format("invalid duration '{}'", text),
+                       "Use a duration like 90s, 10m, 1h30m or 3d.");
 }
 
 absl::StatusOr<int> ResetGroup(Session& session) {
@@ -159,8 +161,8 @@ absl::StatusOr<int> ResetGroup(Session& session) {
   for (const auto& [partition, now] : known) {
     const std::optional<PlannedOffset> planned = PlanOffset(reset, now);
     if (!planned) {
-      return Refuse(fmt::format("{} has no committed offset to shift", partition.ToString()),
-                    "Use --to for partitions that the group has not read yet.");
+      return ErrorWithHint(fmt::format("{} has no committed offset to shift", partition.ToString()),
+                           "Use --to for partitions that the group has not read yet.");
     }
     offsets[partition] = planned->offset;
     notes.insert(Explain(planned->note));

@@ -1,7 +1,7 @@
 // `garam group reset`, and the parsers of its targets.
 //
 // Threads: any.
-// Errors:  each has a hint (cli/garam/advice.h).
+// Errors:  each has a hint (cli/garam/hints.h).
 #pragma once
 
 #include <cstdint>

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "cli/commands.h"
+#include "cli/kafka/command_table.h"
 
 namespace garam::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <set>
 #include <tuple>
 
-#include "cli/garam/advice.h"
+#include "cli/garam/hints.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -83,7 +83,7 @@ class Planner {
   }
 
   static absl::Status TooFewBrokers(const Placement& placement, size_t wanted) {
-    return Refuse(
+    return ErrorWithHint(
         fmt::format("partition {} of topic {} needs {} brokers, but fewer are available",
                     placement.partition, placement.topic, wanted),
         "Start or specify more brokers, or lower the replication factor: `garam cluster reassign "

@@ -13,9 +13,9 @@
 #include "absl/strings/ascii.h"
 #include "cli/codec_names.h"
 #include "cli/flush_on_signal.h"
-#include "cli/garam/advice.h"
 #include "cli/garam/cluster_view.h"
 #include "cli/garam/commands.h"
+#include "cli/garam/hints.h"
 #include "cli/garam/record_json.h"
 #include "cli/garam/session.h"
 #include "cli/record_lines.h"
@@ -38,7 +38,7 @@ class RecordDefaults {
     for (const std::string& pair : options.Texts("header")) {
       const size_t end = pair.find('=');
       if (end == std::string::npos) {
-        return Refuse(fmt::format("invalid header '{}'", pair), "Use --header NAME=VALUE.");
+        return ErrorWithHint(fmt::format("invalid header '{}'", pair), "Use --header NAME=VALUE.");
       }
       defaults.headers_.emplace_back(pair.substr(0, end), pair.substr(end + 1));
     }
@@ -117,9 +117,9 @@ absl::Status SendJsonLines(LineSplitter& lines, const std::string& source, const
     if (absl::StripAsciiWhitespace(line).empty()) continue;
     const absl::StatusOr<ParsedRecord> parsed = ParsedRecord::Parse(line);
     if (!parsed.ok()) {
-      return Refuse(
+      return ErrorWithHint(
           fmt::format("{} line {}: {}", source, number, std::string(parsed.status().message())),
-          AdviceFor(parsed.status()));
+          HintFor(parsed.status()));
     }
     send(parsed->Get());
   }
@@ -130,9 +130,9 @@ absl::Status SendLines(const Options& options, std::istream& in, const Send& sen
   const std::string source = options.Text("file").value_or("standard input");
   LineSplitter lines(in);
   if (const absl::Status status = lines.ReadByteOrderMark(); !status.ok()) {
-    return Advise(ErrorAt(source + " ", status),
-                  "The input begins with the byte-order mark of UTF-16. Write binary values with "
-                  "--from-json.");
+    return WithHint(ErrorAt(source + " ", status),
+                    "The input begins with the byte-order mark of UTF-16. Write binary values with "
+                    "--from-json.");
   }
   if (options.Has("from-json")) return SendJsonLines(lines, source, send);
   client::Properties properties;
@@ -143,10 +143,10 @@ absl::Status SendLines(const Options& options, std::istream& in, const Send& sen
   for (std::string line; lines.Next(line);) {
     const absl::StatusOr<records::Record> record = parser.Parse(line);
     if (!record.ok()) {
-      return Advise(record.status(),
-                    fmt::format("Each line must be KEY{}VALUE. Correct this line, and "
-                                "resend the input from this line on.",
-                                separator));
+      return WithHint(record.status(),
+                      fmt::format("Each line must be KEY{}VALUE. Correct this line, and "
+                                  "resend the input from this line on.",
+                                  separator));
     }
     send(*record);
   }
@@ -178,21 +178,21 @@ absl::Status SendAll(Session& session, const std::string& file_text, const Send&
 absl::Status CheckProduceOptions(const Options& options) {
   const bool has_values = options.words().size() > 1;
   if (options.Has("delete") && !options.Has("key")) {
-    return Refuse("--delete needs a key", "Use --key KEY --delete.");
+    return ErrorWithHint("--delete needs a key", "Use --key KEY --delete.");
   }
   if (has_values + options.Has("delete") + options.Has("file") > 1) {
-    return Refuse("more than one source of values",
-                  "Use only one of VALUE arguments, --file, --delete and standard input.");
+    return ErrorWithHint("more than one source of values",
+                         "Use only one of VALUE arguments, --file, --delete and standard input.");
   }
   if ((has_values || options.Has("delete")) &&
       (options.Has("key-separator") || options.Has("from-json"))) {
-    return Refuse("--key-separator and --from-json apply only to --file and standard input",
-                  "Use --key to set the key of a VALUE argument.");
+    return ErrorWithHint("--key-separator and --from-json apply only to --file and standard input",
+                         "Use --key to set the key of a VALUE argument.");
   }
   const std::string compression = options.Text("compression").value_or("none");
   if (!CodecNamed(compression)) {
-    return Refuse(fmt::format("unknown compression type '{}'", compression),
-                  "Use gzip, snappy, lz4 or zstd.");
+    return ErrorWithHint(fmt::format("unknown compression type '{}'", compression),
+                         "Use gzip, snappy, lz4 or zstd.");
   }
   return absl::OkStatus();
 }

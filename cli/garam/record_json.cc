@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "cli/garam/advice.h"
+#include "cli/garam/hints.h"
 #include "cli/garam/terminal.h"
 #include "common/status.h"
 #include "common/text_file.h"
@@ -41,7 +41,7 @@ absl::StatusOr<std::optional<std::string>> BytesOf(const json::object& from, con
   }
   std::string bytes;
   if (absl::Base64Unescape(std::string(escaped->as_string()), &bytes)) return bytes;
-  return Refuse(fmt::format("\"{}\" is not valid base64", name), kExample);
+  return ErrorWithHint(fmt::format("\"{}\" is not valid base64", name), kExample);
 }
 
 }  // namespace
@@ -62,17 +62,17 @@ absl::StatusOr<ParsedRecord> ParsedRecord::Parse(const std::string& line) {
   const json::value parsed = json::parse(line, error);
   const json::object* const object = parsed.if_object();
   if (error || object == nullptr || !object->contains("value")) {
-    return Refuse(fmt::format("invalid record: {}", Shorten(line, kShownColumns)), kExample);
+    return ErrorWithHint(fmt::format("invalid record: {}", Shorten(line, kShownColumns)), kExample);
   }
   ParsedRecord record;
   ASSIGN_OR_RETURN(record.key_, BytesOf(*object, "key"));
   ASSIGN_OR_RETURN(record.value_, BytesOf(*object, "value"));
   const json::value* const headers = object->if_contains("headers");
   if (headers == nullptr || headers->is_null()) return record;
-  if (!headers->is_array()) return Refuse("\"headers\" is not an array", kExample);
+  if (!headers->is_array()) return ErrorWithHint("\"headers\" is not an array", kExample);
   for (const json::value& header : headers->as_array()) {
     const json::object* const pair = header.if_object();
-    if (pair == nullptr) return Refuse("a header is not an object", kExample);
+    if (pair == nullptr) return ErrorWithHint("a header is not an object", kExample);
     ASSIGN_OR_RETURN(const auto name, BytesOf(*pair, "key"));
     ASSIGN_OR_RETURN(auto value, BytesOf(*pair, "value"));
     record.headers_.emplace_back(name.value_or(""), std::move(value));

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "cli/garam/advice.h"
+#include "cli/garam/hints.h"
 #include "cli/json.h"
 #include "common/status.h"
 
@@ -67,8 +67,9 @@ absl::Status Session::CheckReachable(const client::ClientSettings& settings) {
     failures.push_back(
         fmt::format("{} ({})", endpoint.ToString(), std::string(connection.status().message())));
   }
-  return Refuse(fmt::format("cannot connect to a broker at {}", absl::StrJoin(failures, ", ")),
-                kBrokerAddressHint);
+  return ErrorWithHint(
+      fmt::format("cannot connect to a broker at {}", absl::StrJoin(failures, ", ")),
+      kBrokerAddressHint);
 }
 
 absl::StatusOr<client::Client*> Session::Connect() {
@@ -76,7 +77,7 @@ absl::StatusOr<client::Client*> Session::Connect() {
   ASSIGN_OR_RETURN(const client::Properties properties, ClientProperties());
   absl::StatusOr<client::ClientSettings> settings =
       client::SettingsOf(properties, invocation_.network);
-  if (!settings.ok()) return Advise(settings.status(), kBrokerAddressHint);
+  if (!settings.ok()) return WithHint(settings.status(), kBrokerAddressHint);
   RETURN_IF_ERROR(CheckReachable(*settings));
   const auto warn = [this](std::string_view line) {
     if (!IsAboutBootstrapAddress(line)) unreachable_ = line;
@@ -134,7 +135,7 @@ void Session::PrintError(const absl::Status& status, std::string_view about) {
   if (!about.empty() && text.find(fmt::format("'{}'", about)) == std::string::npos) {
     text = fmt::format("{}: {}", about, text);
   }
-  std::string hint = AdviceFor(status);
+  std::string hint = HintFor(status);
   if (!unreachable_.empty() && client::CodeOf(status) == kafka::ErrorCode::kRequestTimedOut) {
     hint = fmt::format(
         "{} The broker advertises this address to clients: correct its advertised.listeners.",

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "cli/garam/advice.h"
+#include "cli/garam/hints.h"
 
 namespace garam::cli {
 
@@ -12,8 +12,8 @@ absl::StatusOr<std::vector<client::ConfigChange>> ParseChanges(
   for (const std::string& text : set) {
     const size_t equals = text.find('=');
     if (equals == std::string::npos || equals == 0) {
-      return Refuse(fmt::format("invalid setting '{}'", text),
-                    "Use KEY=VALUE, for example retention.ms=3600000.");
+      return ErrorWithHint(fmt::format("invalid setting '{}'", text),
+                           "Use KEY=VALUE, for example retention.ms=3600000.");
     }
     changes.push_back({text.substr(0, equals), text.substr(equals + 1)});
   }

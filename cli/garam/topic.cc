@@ -8,10 +8,10 @@
 
 #include "cli/client/offsets.h"
 #include "cli/few_brokers.h"
-#include "cli/garam/advice.h"
 #include "cli/garam/cluster_view.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/controller.h"
+#include "cli/garam/hints.h"
 #include "cli/garam/session.h"
 #include "cli/garam/settings.h"
 #include "common/status.h"
@@ -179,7 +179,7 @@ absl::StatusOr<int> Alter(Session& session) {
                    ParseChanges(options.Texts("set"), options.Texts("unset")));
   const auto partitions = options.Number("partitions");
   if (!partitions && changes.empty()) {
-    return Refuse("no change was specified", "Add --partitions, --set or --unset.");
+    return ErrorWithHint("no change was specified", "Add --partitions, --set or --unset.");
   }
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(*client));

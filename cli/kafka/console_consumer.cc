@@ -207,7 +207,7 @@ RecordPrinter::Limits LimitsOf(const Options& options, const std::atomic<int>& s
                                .is_over = [&stopped] { return stopped != 0; },
                                .out_descriptor = STDOUT_FILENO};
   const int64_t timeout_ms = options.Number("timeout-ms").value_or(-1);
-  if (timeout_ms >= 0) limits.patience = std::chrono::milliseconds(timeout_ms);
+  if (timeout_ms >= 0) limits.idle_timeout = std::chrono::milliseconds(timeout_ms);
   return limits;
 }
 

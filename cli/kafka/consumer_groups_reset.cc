@@ -40,7 +40,7 @@ absl::StatusOr<OffsetFile> ReadOffsets(const Options& options) {
 void PrintNote(const TopicPartition& partition, const PlannedOffset& planned,
                Invocation& invocation) {
   using Note = PlannedOffset::Note;
-  if (planned.note == Note::kNothingThatNew) {
+  if (planned.note == Note::kNoRecordAtTime) {
     invocation.out << fmt::format(
         "\nWarn: Partition {} from topic {} is empty. Falling back to latest known offset.\n",
         partition.partition, partition.topic);
@@ -194,7 +194,7 @@ absl::StatusOr<OffsetReset> ParseReset(const Options& options) {
   }
   if (const auto text = options.Text("by-duration")) {
     ASSIGN_OR_RETURN(const std::chrono::milliseconds duration, client::ParseDuration(*text));
-    return OffsetReset{To::kTime, NowForAges() - duration.count()};
+    return OffsetReset{To::kTime, CurrentTimeMs() - duration.count()};
   }
   return UsageError(
       "Option '[reset-offsets]' requires one of the following scenarios: [[to-offset], "

@@ -11,7 +11,7 @@
 #include <filesystem>
 #include <ostream>
 
-#include "cli/commands.h"
+#include "cli/kafka/command_table.h"
 #include "cli/kafka/commands.h"
 
 namespace garam::cli {

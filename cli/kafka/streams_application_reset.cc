@@ -169,7 +169,7 @@ class ApplicationReset {
     // Kafka's tool uses a consumer's position, which is the log end if nothing is committed.
     known.committed = known.committed.value_or(known.end);
     const PlannedOffset planned = *PlanOffset(reset, known);
-    if (planned.note == PlannedOffset::Note::kNothingThatNew) {
+    if (planned.note == PlannedOffset::Note::kNoRecordAtTime) {
       out_ << fmt::format(
           "Partition {} from topic {} is empty, without a committed record. Falling back to latest "
           "known offset.\n",

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "cli/client/errors.h"
-#include "cli/records/trouble.h"
+#include "cli/records/warning_text.h"
 #include "common/status.h"
 
 namespace garam::records {

@@ -41,7 +41,7 @@ void MendStrings(google::protobuf::Message& message) {
       }
     } else if (field->type() == FieldDescriptor::TYPE_STRING) {
       const std::string text = reflection.GetString(message, field);
-      if (!CheckUtf8(text).ok()) reflection.SetString(&message, field, MendUtf8(text));
+      if (!CheckUtf8(text).ok()) reflection.SetString(&message, field, ReplaceInvalidUtf8(text));
     }
   }
 }

@@ -501,7 +501,7 @@ void TransactionCoordinator::OnDeadline(const std::string& id, MonoTime now) {
     SendMarkers(id);
   }
   if (pending.timeout_at && *pending.timeout_at <= now) {
-    pending.timeout_at = now + env_.limits.abort_again;  // In case this attempt fails.
+    pending.timeout_at = now + env_.limits.abort_retry_interval;  // In case this attempt fails.
     AbortTimedOut(id);
   }
   RetryWaiting(id);

@@ -13,7 +13,7 @@ struct TransactionalIdLimits {
   Duration timeout_max = Millis(900'000);  // The longest timeout that a producer may request.
   Duration id_expiration = std::chrono::hours(24 * 7);  // An id expires when unused for this long.
   // The interval between attempts to abort a transaction that has timed out.
-  Duration abort_again = Millis(10'000);
+  Duration abort_retry_interval = Millis(10'000);
   // How long a request waits for the previous transaction to complete before it fails with
   // kConcurrentTransactions.
   Duration wait_max = Millis(100);

@@ -80,7 +80,7 @@ def test_an_unwritable_data_directory_is_reported(engine: Engine, tmp_path: path
     ended = engine.run("docker", "run", "--volume", f"{tmp_path}:/var/lib/kafka/data", "garam", check=False)
     assert ended.returncode == 1
     (line,) = ended.stderr.splitlines()
-    assert "/var/lib/kafka/data" in line and "runs as user 1000, who must own the folder" in line
+    assert "/var/lib/kafka/data" in line and "runs as user 1000, which must own the directory" in line
 
 
 @pytest.mark.parametrize("variables, volume, server", [

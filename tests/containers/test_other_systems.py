@@ -45,7 +45,7 @@ def test_arm64_cross_builds_and_runs_emulated(tmp_path: pathlib.Path) -> None:
     listed = subprocess.run([ROOT / "dev", "packages"], capture_output=True, text=True, check=True).stdout.split()
     # ./dev chooses the Boost package for the host, but the packages are installed on Debian 12.
     listed = ["libboost1.81-dev" if name.startswith("libboost") else name for name in listed]
-    packages = [f"{name}:arm64" if name.endswith("-dev") and name != "libcli11-dev" else name for name in listed]
+    packages = [f"{name}:arm64" if name.endswith("-dev") else name for name in listed]
     commands = f"""
         apt-get install --yes --no-install-recommends g++-aarch64-linux-gnu iproute2 qemu-user {' '.join(packages)}
         PKG_CONFIG_LIBDIR=/usr/lib/aarch64-linux-gnu/pkgconfig cmake --preset release -D CMAKE_SYSTEM_NAME=Linux \\

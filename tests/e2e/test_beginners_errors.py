@@ -75,7 +75,7 @@ MISTAKES = {
         errors.UnknownTopicOrPartitionError, "does not host this topic"),
     "a record over max.message.bytes": (
         lambda my: my.send(b"x" * 2000),
-        errors.MessageSizeTooLargeError, "max.message.bytes, 1000: raise it or send less at once"),
+        errors.MessageSizeTooLargeError, "max.message.bytes, 1000: raise it or send smaller batches"),
     "an offset that is not there": (
         lambda my: my.read_from(99),
         errors.OffsetOutOfRangeError, "99"),
@@ -100,7 +100,7 @@ def test_a_mistake_gets_kafkas_error_and_a_helpful_message(healthy, beginner, mi
 TYPED = {
     "more replicas than brokers": (
         "kafka-topics --create --topic a --replication-factor 4", "only 3 broker(s) are registered",
-        "topic create a --replicas 4", "`garam cluster brokers` shows who is there"),
+        "topic create a --replicas 4", "`garam cluster brokers` lists the brokers"),
     "a name with a blank": (
         "kafka-topics --create --topic my+topic", "other than ASCII alphanumerics, '.', '_' and '-'",
         "topic create my+topic", "letters, digits, dots, underscores and hyphens"),
@@ -112,7 +112,7 @@ TYPED = {
         "topic create a --config retention=1", "`garam config list --topic TOPIC --all`"),
     "fewer partitions": (
         "kafka-topics --alter --topic lessons --partitions 1", "already has 1 partition(s)",
-        "topic alter lessons --partitions 1", "can be added, never taken away"),
+        "topic alter lessons --partitions 1", "can only increase"),
     "a topic that does not exist": (
         "kafka-topics --delete --topic lesson", "Topic 'lesson' does not exist as expected",
         "topic delete lesson", "Did you mean 'lessons'?"),
@@ -171,4 +171,4 @@ def test_a_mistake_on_the_command_line_while_a_group_reads(healthy, beginner) ->
 def test_an_unreachable_broker_is_reported() -> None:
     ended = garam_tools.run_words("topic", ["list", "--brokers", "127.0.0.1:1"])
     assert ended.code == 1
-    assert "no broker answers at 127.0.0.1:1" in ended.err and "Start the cluster, or say where it is" in ended.err
+    assert "cannot connect to a broker at 127.0.0.1:1" in ended.err and "Start the cluster, or specify its address" in ended.err

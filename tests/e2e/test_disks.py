@@ -76,7 +76,7 @@ def test_a_flipped_byte_is_found_said_and_healed(three, where):
     victim.start()
     three.wait_ready()
     eventually(lambda: f"{damaged.name} is damaged" in victim.log_text(), 60, "the damage is found")
-    eventually(lambda: "has again what it may have lost" in victim.log_text(), 60, "it is healed")
+    eventually(lambda: "has recovered any records" in victim.log_text(), 60, "it is healed")
     three.wait_whole(TOPIC, PARTITIONS)
     aside = list(victim.data.glob(f"{TOPIC}-{partition}.*.damaged/{damaged.name}"))
     assert len(aside) == 1, "the files are kept"
@@ -113,7 +113,7 @@ def test_a_reader_that_meets_damage_is_never_given_it(three):
 
     eventually(read_everything, 30, "all is read", pause=0.2)
     assert f"{damaged.name} is damaged" in victim.log_text()
-    eventually(lambda: "has again what it may have lost" in victim.log_text(), 60, "it is healed")
+    eventually(lambda: "has recovered any records" in victim.log_text(), 60, "it is healed")
     check_all_readable_through(three, VICTIM)
 
 
@@ -131,7 +131,7 @@ def test_a_damaged_key_value_store_makes_another_node_of_it(three):
     three.wait_ready()
     assert f"{journal} is damaged" in victim.log_text()
     assert (victim.data / "kv.damaged" / journal.name).exists()
-    assert "begins anew as a learner" in victim.log_text()
+    assert "rejoins its partitions as a new replica" in victim.log_text()
     for partition in range(3):
         (found,) = three.read_partition("single", partition)
         assert [record.value for record in wire.records(found)] == [b"kept"]
@@ -176,7 +176,7 @@ def test_a_sync_that_fails_is_final_and_the_isr_goes_on_without_it(three, trace)
         return VICTIM not in next(p.isr for p in shown.partitions if p.index == partition)
 
     eventually(is_out_of_the_isr, 5, "out of the ISR, long before replica.lag.time.max.ms")
-    assert "takes no more writes" in victim.log_text()
+    assert "accepts no more writes" in victim.log_text()
     failing.stop()
     produce(three, partition, RECORDS + 1)
     assert is_out_of_the_isr(), "a later sync proves nothing"

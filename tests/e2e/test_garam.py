@@ -47,7 +47,7 @@ def test_a_newcomers_tour(make_cluster):
     assert json.loads(garam("config list --topic orders --json")) == [
         {"key": "max.message.bytes", "value": "2000000", "from": "topic"}]
 
-    assert "Broker 4 has nothing left." in garam("cluster drain 4")
+    assert "Broker 4 has no replicas left." in garam("cluster drain 4")
     assert all(4 not in replicas for replicas in four.replicas("orders"))
     assert "spread evenly" in garam("cluster reassign")
     loads = {row["broker"]: row["replicas"] for row in json.loads(garam("cluster brokers --json"))}
@@ -63,12 +63,12 @@ def test_a_newcomers_tour(make_cluster):
 MISTAKES = [
     ("topic create orders", "Topic 'orders' already exists.", "Choose another name"),
     ("topic create a/b", "a/b", "letters, digits, dots"),
-    ("topic create wide -r 9", "9", "one replica a broker"),
-    ("topic describe ordres", "there is no topic 'ordres'", "Did you mean 'orders'?"),
-    ("topic alter orders -p 1", "not be an increase", "never taken away"),
+    ("topic create wide -r 9", "9", "one replica per broker"),
+    ("topic describe ordres", "topic 'ordres' does not exist", "Did you mean 'orders'?"),
+    ("topic alter orders -p 1", "not be an increase", "can only increase"),
     ("topic alter orders --set retention.sm=1", "did you mean", "garam config list"),
-    ("cluster drain 7", "there is no broker '7'", "garam cluster brokers"),
-    ("-b 127.0.0.1:1 topic list", "no broker answers at 127.0.0.1:1", "Start the cluster"),
+    ("cluster drain 7", "broker '7' does not exist", "garam cluster brokers"),
+    ("-b 127.0.0.1:1 topic list", "cannot connect to a broker at 127.0.0.1:1", "Start the cluster"),
     ("-b nowhere.invalid:9092 topic list", "nowhere.invalid", "--brokers HOST:PORT"),
 ]
 

@@ -165,7 +165,7 @@ def test_a_member_without_partitions_prints_a_notice(healthy):
     assert first.wait(WAIT) == 128 + signal.SIGTERM
     assert (second.returncode, out) == (0, b"")
     # The assignment decides which member prints this.
-    assert err + first.stderr.read() == b"The group's other members read all partitions.\n"
+    assert err + first.stderr.read() == b"All partitions are assigned to other members of the group.\n"
 
 
 def test_verbose_times_and_keys(healthy):
@@ -225,7 +225,7 @@ def test_a_producer_on_a_terminal_prints_instructions(healthy):
     master, slave = pty.openpty()
     producer = start(healthy.bootstrap(), "produce", "by-hand", stdin=slave)
     os.close(slave)
-    assert producer.stderr.readline() == b"Type a record a line; Ctrl-D ends.\n"
+    assert producer.stderr.readline() == b"Enter one record per line; press Ctrl-D to finish.\n"
     os.write(master, "안녕\n\x04".encode())
     assert producer.wait(WAIT) == 0
     assert producer.stdout.read() == b"Wrote 1 record to by-hand, partition 0, offset 0.\n"

@@ -158,7 +158,7 @@ def test_kafka_storage_formats_a_dynamic_quorum(make_cluster, way):
             "kafka-storage", words + options.get(node.node, ["--no-initial-controllers"])).code == 0
         node.start()
     assert_one_cluster(cluster, [1], "first")
-    eventually(lambda: any(re.search(r"voters of the cluster's metadata:( [234]){3}\n", node.log_text())
+    eventually(lambda: any(re.search(r"metadata voters:( [234]){3}\n", node.log_text())
                            for node in controllers))
 
 

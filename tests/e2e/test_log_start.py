@@ -77,7 +77,7 @@ def test_a_broker_that_was_away_for_long_gets_the_metadata_as_a_snapshot(make_cl
     cluster.wait_ready([1, 2, 3])
     eventually(lambda: not cluster.metadata(["topic-39"], node=3).topics["topic-39"].error,
                what="broker 3 knows the last topic")
-    assert "group 0: copying entries" in cluster[3].log_text()
+    assert "__cluster_metadata: copying entries" in cluster[3].log_text()
     cluster[3].kill()
     cluster[3].start()
     cluster.wait_ready([1, 2, 3])

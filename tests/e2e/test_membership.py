@@ -121,7 +121,7 @@ def test_a_fourth_broker_takes_a_dead_founders_vote(make_cluster):
     four.wait_ready([1, 2, 3, 4])
     four.create_topic("before", 1, 4)
     four[3].kill()
-    eventually(lambda: any("voters of the cluster's metadata: 1 2 4" in four[n].log_text()
+    eventually(lambda: any("metadata voters: 1 2 4" in four[n].log_text()
                            for n in (1, 2)), what="broker 4 votes")
     four[2].kill()  # Of the founders one is left: alone it could not decide anything.
     four.wait_ready([1, 4])

@@ -60,4 +60,4 @@ def test_a_returning_broker_replicates_while_a_dead_ones_name_is_looked_up(make_
     start(3)
     garam("produce", "orders", "pear")
     assert cluster[1].terminate() == 0
-    assert "takes too long" not in cluster[1].log_text()
+    assert "continuing the shutdown" not in cluster[1].log_text()

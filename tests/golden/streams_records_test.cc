@@ -54,7 +54,7 @@ std::vector<std::pair<std::string, GroupRecord>> StreamsRecords() {
   return {
       {"streams_group", StreamsGroupRecord("group", state)},
       {"streams_topology", StreamsTopologyRecord("group", *state.topology)},
-      {"streams_member", StreamsFactsRecord("group", "member", member.facts)},
+      {"streams_member", StreamsMemberMetadataRecord("group", "member", member.facts)},
       {"streams_target", StreamsTargetRecord("group", "member", state.target.at("member"))},
       {"streams_target_epoch", StreamsTargetEpochRecord("group", 11, kAssignedAtMs)},
       {"streams_assignment", StreamsAssignmentRecord("group", "member", member)},

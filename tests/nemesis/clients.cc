@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "cli/experiment/batch.h"
-#include "cli/experiment/lanes.h"
+#include "cli/experiment/leader_router.h"
 #include "proto/kafka/error_code.h"
 
 namespace garam::experiment {

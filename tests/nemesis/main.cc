@@ -19,9 +19,9 @@
 #include <sstream>
 
 #include "cli/client/numbers.h"
-#include "cli/experiment/auditor.h"
 #include "cli/experiment/checker.h"
 #include "cli/experiment/cluster.h"
+#include "cli/experiment/final_read.h"
 #include "cli/experiment/gap_tracker.h"
 #include "cli/experiment/poller.h"
 #include "cli/kafka/reassignment.h"

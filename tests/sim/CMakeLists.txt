@@ -1,8 +1,8 @@
 # Whole clusters in virtual time; ./dev sim runs them.
 garam_library(garam_sim
   SOURCES committed_reader.cc consumer_members.cc group_clients.cc group_workload.cc idempotent_client.cc nemesis.cc network.cc node.cc options.cc oracle.cc oracle_deletions.cc planes.cc sim_executor.cc simulation.cc
-          transaction_door.cc transaction_ledger.cc transaction_truth.cc transaction_workload.cc transactional_client.cc
-          isr_check.cc meeting_place.cc stale_metadata.cc workload.cc world.cc
+          transaction_gateway.cc transaction_ledger.cc transaction_model.cc transaction_workload.cc transactional_client.cc
+          isr_check.cc fake_zookeeper.cc stale_metadata.cc workload.cc world.cc
   DEPS garam_broker garam_storage_fakes)
 add_executable(sim main.cc shrink.cc)
 # The simulator spends a tenth of its time in malloc. Sanitizers have their own allocators.

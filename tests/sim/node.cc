@@ -23,7 +23,7 @@ struct SimNode::Life {
   SimPool pool;
   std::unique_ptr<DataFolder> folder;
   std::unique_ptr<Planes> planes;
-  std::unique_ptr<MeetingPoint> meeting_point;
+  std::unique_ptr<DiscoveryService> discovery_service;
   std::unique_ptr<BrokerCore> core;
   bool ready = false;
 };
@@ -151,8 +151,8 @@ void SimNode::Start() {
   // Not in every run: the syncs of a small cache would hide syncs that the logs omit.
   if (env_.options.seed % 4 == 3) core_env.log_descriptors_max = [] { return size_t{2}; };
   if (env_.options.discovery == Discovery::kZooKeeper) {
-    life_->meeting_point = env_.meeting_place.Connect(*this);
-    core_env.meeting_point = life_->meeting_point.get();
+    life_->discovery_service = env_.meeting_place.Connect(*this);
+    core_env.discovery_service = life_->discovery_service.get();
   }
   life_->core = std::make_unique<BrokerCore>(Config(), std::move(core_env));
   life_->core->Start(*life_->planes, *life_->planes);

@@ -16,7 +16,7 @@
 #include "common/random.h"
 #include "storage/fake_file_system.h"
 #include "storage/fake_kv_store.h"
-#include "tests/sim/meeting_place.h"
+#include "tests/sim/fake_zookeeper.h"
 #include "tests/sim/network.h"
 #include "tests/sim/options.h"
 #include "tests/sim/sim_executor.h"

@@ -28,7 +28,7 @@
 #include "raft/core.h"
 #include "storage/frame.h"
 #include "storage/kv_store.h"
-#include "tests/sim/transaction_truth.h"
+#include "tests/sim/transaction_model.h"
 #include "tests/sim/world.h"
 
 namespace garam::sim {

@@ -151,9 +151,9 @@ void Planes::RequestMetrics(NodeId node, MetricsRequest question, MetricsDone do
 std::vector<TransactionCall> Planes::LateMarkers(const std::vector<TransactionCall>& calls) {
   std::vector<TransactionCall> late;
   for (const TransactionCall& call : calls) {
-    const auto* const marker = std::get_if<TransactionMarker>(&call.what);
+    const auto* const marker = std::get_if<TransactionMarker>(&call.body);
     if (marker == nullptr) continue;
-    const auto [last, first] = markers_.try_emplace({call.at, marker->producer_id}, call);
+    const auto [last, first] = markers_.try_emplace({call.destination, marker->producer_id}, call);
     if (!first && ++markers_sent_ % kLateMarkerEvery == 0) late.push_back(last->second);
     last->second = call;
   }

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "tests/sim/transaction_door.h"
+#include "tests/sim/transaction_gateway.h"
 
 namespace garam::sim {
 namespace {

@@ -15,7 +15,7 @@
 
 #include "common/ids.h"
 #include "common/transaction.h"
-#include "tests/sim/transaction_truth.h"
+#include "tests/sim/transaction_model.h"
 
 namespace garam::sim {
 

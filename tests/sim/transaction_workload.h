@@ -13,7 +13,7 @@
 #include "tests/sim/committed_reader.h"
 #include "tests/sim/options.h"
 #include "tests/sim/oracle.h"
-#include "tests/sim/transaction_door.h"
+#include "tests/sim/transaction_gateway.h"
 #include "tests/sim/transaction_ledger.h"
 #include "tests/sim/transactional_client.h"
 #include "tests/sim/workload.h"

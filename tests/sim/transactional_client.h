@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "tests/sim/oracle.h"
-#include "tests/sim/transaction_door.h"
+#include "tests/sim/transaction_gateway.h"
 #include "tests/sim/transaction_ledger.h"
 #include "tests/sim/workload.h"
 #include "tests/sim/world.h"

@@ -143,7 +143,7 @@ void AskReplicas(const ElectionPtr& election, const MetadataImage& image) {
   if (groups.empty()) return Answer(*election);
   Broker& broker = election->request->broker();
   broker.RequestUncleanElections(std::move(groups));
-  const MonoTime given_up = broker.clock().Mono() + kUncleanRequestLasts + kElectionMax;
+  const MonoTime given_up = broker.clock().Mono() + kUncleanRequestDuration + kElectionMax;
   if (election->deadline < given_up) {
     return AnswerWhenDone(election, ErrorCode::kRequestTimedOut, "no replica was elected in time");
   }

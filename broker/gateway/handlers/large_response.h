@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/gateway/request.h"
+#include "common/run_in_steps.h"
 
 namespace garam {
 
@@ -37,10 +38,11 @@ template <class Step>
 void RunInChunks(RequestPtr request, Step step) {
   if (request->finished() || !step()) return;
   Executor& executor = request->services().executor();
-  executor.Post([request = std::move(request), step = std::move(step)]() mutable {
+  RunInSteps(executor, [request = std::move(request), step = std::move(step)]() mutable {
     request->StartClock();
-    RunInChunks(request, std::move(step));
+    const bool more = !request->finished() && step();
     request->StopClock();
+    return more;
   });
 }
 

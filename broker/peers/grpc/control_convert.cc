@@ -247,8 +247,8 @@ MetricsResponse FromProto(const control::SurveyReply& from) {
 void ToProto(const std::vector<TransactionCall>& from, control::TransactionsRequest& to) {
   for (const TransactionCall& call : from) {
     control::TransactionsRequest::Call& added = *to.add_calls();
-    added.set_at(call.at.value());
-    if (const auto* marker = std::get_if<TransactionMarker>(&call.what)) {
+    added.set_at(call.destination.value());
+    if (const auto* marker = std::get_if<TransactionMarker>(&call.body)) {
       control::TransactionsRequest::Marker& said = *added.mutable_marker();
       said.set_producer_id(marker->producer_id);
       said.set_producer_epoch(marker->producer_epoch);
@@ -256,7 +256,7 @@ void ToProto(const std::vector<TransactionCall>& from, control::TransactionsRequ
       said.set_commit(marker->result == TransactionResult::kCommit);
       said.set_raises_epoch(marker->raises_epoch);
       said.set_decision_offset(marker->decision_offset.value());
-    } else if (const auto* join = std::get_if<TransactionJoin>(&call.what)) {
+    } else if (const auto* join = std::get_if<TransactionJoin>(&call.body)) {
       control::TransactionsRequest::Join& said = *added.mutable_join();
       said.set_transactional_id(join->transactional_id);
       said.set_producer_id(join->producer.id);
@@ -278,7 +278,7 @@ std::vector<TransactionCall> FromProto(const control::TransactionsRequest& from)
     TransactionCall& added = to.emplace_back(TransactionCall{RaftGroupId(call.at())});
     if (call.has_marker()) {
       const control::TransactionsRequest::Marker& said = call.marker();
-      added.what =
+      added.body =
           TransactionMarker{said.producer_id(),
                             static_cast<int16_t>(said.producer_epoch()),
                             said.coordinator_epoch(),
@@ -293,14 +293,14 @@ std::vector<TransactionCall> FromProto(const control::TransactionsRequest& from)
       for (const auto& partition : said.partitions()) {
         join.partitions.emplace_back(partition.topic(), partition.index());
       }
-      added.what = std::move(join);
+      added.body = std::move(join);
     }
   }
   return to;
 }
 
-void ToProto(const TransactionAnswers& from, control::TransactionsReply& to) {
-  for (const TransactionAnswer& answer : from) {
+void ToProto(const TransactionCallResults& from, control::TransactionsReply& to) {
+  for (const TransactionCallResult& answer : from) {
     control::TransactionsReply::Answer& added = *to.add_answers();
     for (const absl::Status& status : answer) {
       control::TransactionsReply::Outcome& outcome = *added.add_outcomes();
@@ -311,11 +311,11 @@ void ToProto(const TransactionAnswers& from, control::TransactionsReply& to) {
   }
 }
 
-TransactionAnswers FromProto(const control::TransactionsReply& from) {
-  TransactionAnswers to;
+TransactionCallResults FromProto(const control::TransactionsReply& from) {
+  TransactionCallResults to;
   to.reserve(static_cast<size_t>(from.answers_size()));
   for (const auto& answer : from.answers()) {
-    TransactionAnswer& added = to.emplace_back();
+    TransactionCallResult& added = to.emplace_back();
     for (const auto& outcome : answer.outcomes()) {
       added.push_back(outcome.error().empty()
                           ? absl::OkStatus()

@@ -58,8 +58,8 @@ MetricsResponse FromProto(const control::SurveyReply& from);
 void ToProto(const std::vector<TransactionCall>& from, control::TransactionsRequest& to);
 std::vector<TransactionCall> FromProto(const control::TransactionsRequest& from);
 
-void ToProto(const TransactionAnswers& from, control::TransactionsReply& to);
-TransactionAnswers FromProto(const control::TransactionsReply& from);
+void ToProto(const TransactionCallResults& from, control::TransactionsReply& to);
+TransactionCallResults FromProto(const control::TransactionsReply& from);
 
 void ToProto(const FormationStatus& from, control::FormationReply& to);
 FormationStatus FromProto(const control::FormationReply& from);

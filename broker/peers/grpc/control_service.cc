@@ -139,7 +139,7 @@ grpc::ServerUnaryReactor* ControlService::Transactions(grpc::CallbackServerConte
       [context = context_, calls = FromProto(*request), kept = std::move(answer)]() mutable {
         context->events.OnTransactionsAsked(
             std::move(calls),
-            [kept = std::move(kept)](const absl::StatusOr<TransactionAnswers>& result) mutable {
+            [kept = std::move(kept)](const absl::StatusOr<TransactionCallResults>& result) mutable {
               kept.Finish(result.status(),
                           [&](control::TransactionsReply& to) { ToProto(*result, to); });
             });

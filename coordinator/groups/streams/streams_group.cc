@@ -102,7 +102,7 @@ bool StreamsGroup::UpdateMember(const StreamsHeartbeat& request, Records& record
   CountOwnership(member, -1);  // The counts are per process, and its id may change.
   member.facts = std::move(metadata);
   CountOwnership(member, +1);
-  records.push_back(StreamsFactsRecord(env_.name, id, member.facts));
+  records.push_back(StreamsMemberMetadataRecord(env_.name, id, member.facts));
   return true;
 }
 

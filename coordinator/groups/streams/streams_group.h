@@ -52,7 +52,7 @@ struct StreamsProtocolTraits {
   using Member = StreamsMember;
   using Target = TaskAssignment;
   using Request = StreamsHeartbeat;
-  static constexpr auto kMemberMetadataRecord = StreamsFactsRecord;
+  static constexpr auto kMemberMetadataRecord = StreamsMemberMetadataRecord;
   static constexpr auto kMemberAssignmentRecord = StreamsAssignmentRecord;
   static constexpr auto kMemberTargetRecord = StreamsTargetRecord;
   static constexpr auto kTargetEpochRecord = StreamsTargetEpochRecord;

@@ -188,8 +188,8 @@ GroupRecord StreamsTopologyRecord(const std::string& group, const StreamsTopolog
   return {StreamsTopologyKey(group), EncodeOnlyVersion(topology)};
 }
 
-GroupRecord StreamsFactsRecord(const std::string& group, const std::string& member,
-                               const StreamsMemberMetadata& metadata) {
+GroupRecord StreamsMemberMetadataRecord(const std::string& group, const std::string& member,
+                                        const StreamsMemberMetadata& metadata) {
   kafka::StreamsGroupMemberMetadataValue value;
   value.instance_id = metadata.instance_id;
   value.rack_id = metadata.rack;

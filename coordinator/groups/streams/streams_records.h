@@ -17,8 +17,8 @@ namespace garam {
 // The group epoch, with the topics hash and the settings that it is based on.
 GroupRecord StreamsGroupRecord(const std::string& group, const StreamsGroupState& state);
 GroupRecord StreamsTopologyRecord(const std::string& group, const StreamsTopology& topology);
-GroupRecord StreamsFactsRecord(const std::string& group, const std::string& member,
-                               const StreamsMemberMetadata& metadata);
+GroupRecord StreamsMemberMetadataRecord(const std::string& group, const std::string& member,
+                                        const StreamsMemberMetadata& metadata);
 GroupRecord StreamsTargetRecord(const std::string& group, const std::string& member,
                                 const TaskSet& target);
 // Follows the members' target records, and marks the target assignment as complete.

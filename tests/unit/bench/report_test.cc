@@ -2,21 +2,19 @@
 
 #include <gtest/gtest.h>
 
+#include <boost/json/serialize.hpp>
+
 namespace garam::experiment {
 namespace {
 
-TEST(ReportTest, FieldsStandInTheOrderTheyWereAdded) {
-  JsonObject json;
-  json.Add("b", int64_t{1});
-  json.Add("a", 2.5);
-  json.AddRaw("list", JsonArray({"1", "2"}));
-  EXPECT_EQ(json.Text(), R"({"b":1,"a":2.5,"list":[1,2]})");
-}
-
-TEST(ReportTest, TextIsEscaped) {
-  JsonObject json;
-  json.Add("text", "say \"hi\" \\ \n");
-  EXPECT_EQ(json.Text(), R"({"text":"say \"hi\" \\  "})");
+TEST(ReportTest, LatencyJsonHasTheFieldsThatTheDriverReads) {
+  Histogram latency_us;
+  latency_us.Record(7);
+  boost::json::object json = LatencyJson(latency_us);
+  EXPECT_EQ(json.at("mean").as_double(), 7.0);
+  json["mean"] = 7;  // The text of a double depends on the version of Boost.
+  EXPECT_EQ(boost::json::serialize(json),
+            R"({"count":1,"mean":7,"min":7,"p50":7,"p90":7,"p99":7,"p999":7,"max":7})");
 }
 
 }  // namespace

@@ -3,7 +3,7 @@
 
 #include <fstream>
 
-#include "cli/commands.h"
+#include "cli/kafka/command_table.h"
 #include "proto/kafka/alter_partition_reassignments.h"
 #include "proto/kafka/consumer_group_describe.h"
 #include "proto/kafka/create_partitions.h"
@@ -33,15 +33,15 @@ using kafka::ApiKey;
 using testing::HasSubstr;
 
 template <class... Responses>
-FakeNetwork::Answer EmptyResponseOf(const FakeNetwork::Request& request) {
-  FakeNetwork::Answer answer = absl::InternalError("the test has no response for this request");
+FakeNetwork::Result EmptyResponseOf(const FakeNetwork::Request& request) {
+  FakeNetwork::Result answer = absl::InternalError("the test has no response for this request");
   ((request.api == Responses::kApiKey ? void(answer = FakeNetwork::Reply(request, Responses()))
                                       : void()),
    ...);
   return answer;
 }
 
-FakeNetwork::Answer EmptyResponse(const FakeNetwork::Request& request) {
+FakeNetwork::Result EmptyResponse(const FakeNetwork::Request& request) {
   if (request.api == ApiKey::kFindCoordinator) return FakeNetwork::ReplyCoordinator(request, 1);
   return EmptyResponseOf<
       kafka::AlterPartitionReassignmentsResponse, kafka::ConsumerGroupDescribeResponse,
@@ -59,7 +59,7 @@ class IncompleteResponsesTest : public GaramTest {
  protected:
   IncompleteResponsesTest() {
     AddTopic("t", {1});
-    network_.answer = EmptyResponse;
+    network_.handler = EmptyResponse;
   }
 
   // Runs a `garam` or kafka-* command. Returns its exit code, followed by all its output.
@@ -81,7 +81,7 @@ class IncompleteResponsesTest : public GaramTest {
   // Responds to DescribeTopicPartitions with topic t and this cursor.
   void DescribeTopicWith(
       const std::optional<kafka::DescribeTopicPartitionsResponseCursor>& cursor) {
-    network_.answer = [cursor](const Request& request) {
+    network_.handler = [cursor](const Request& request) {
       if (request.api != ApiKey::kDescribeTopicPartitions) return EmptyResponse(request);
       kafka::DescribeTopicPartitionsResponse response;
       response.topics.emplace_back().name = "t";

@@ -52,7 +52,7 @@ TEST(PlanOffset, WithoutAnOffsetThereIsNothingToShift) {
 TEST(PlanOffset, ATimeAfterTheLastRecordGivesTheEndOffset) {
   const auto planned = PlanOffset({To::kTime, 1}, kKnown);
   EXPECT_EQ(planned->offset, 20);
-  EXPECT_EQ(planned->note, Note::kNothingThatNew);
+  EXPECT_EQ(planned->note, Note::kNoRecordAtTime);
 }
 
 TEST(DateTime, IsUtcOrHasAZone) {

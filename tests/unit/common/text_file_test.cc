@@ -76,10 +76,10 @@ TEST(TextFileTest, BinaryDataIsRejectedWithItsLine) {
 }
 
 TEST(TextFileTest, InvalidUtf8IsReplacedByteByByte) {
-  EXPECT_EQ(MendUtf8("가😀a"), "가😀a");
-  EXPECT_EQ(MendUtf8("\xBC\xAD!"), "\uFFFD\uFFFD!");
-  EXPECT_EQ(MendUtf8("\xEA\xB0"), "\uFFFD\uFFFD");
-  EXPECT_EQ(MendUtf8("\xC3z"), "\uFFFDz");
+  EXPECT_EQ(ReplaceInvalidUtf8("가😀a"), "가😀a");
+  EXPECT_EQ(ReplaceInvalidUtf8("\xBC\xAD!"), "\uFFFD\uFFFD!");
+  EXPECT_EQ(ReplaceInvalidUtf8("\xEA\xB0"), "\uFFFD\uFFFD");
+  EXPECT_EQ(ReplaceInvalidUtf8("\xC3z"), "\uFFFDz");
 }
 
 TEST(TextFileTest, AFileIsNamedInItsErrors) {

@@ -196,7 +196,7 @@ TEST_F(WithWitnessTest, ARequestForAnUncleanElectionThatFailedDoesNotTakeEffectL
   Kill(kA);
   Revive(kB);
   cluster().Do(kB, [this](Core& core) { core.RequestUncleanElection(cluster().now()); });
-  cluster().RunFor(kUncleanRequestLasts);
+  cluster().RunFor(kUncleanRequestDuration);
   cluster().AnnounceDown(kA);
   cluster().RunFor(Millis(1500));
   EXPECT_FALSE(core(kB).is_leader());

@@ -122,7 +122,7 @@ class FakePeerEvents final : public PeerEvents {
   FormationStatus formation;
   absl::StatusOr<CopyReply> copy_answer = CopyReply();
   absl::StatusOr<MetricsResponse> metrics_response = MetricsResponse();
-  absl::StatusOr<TransactionAnswers> transactions_answer = TransactionAnswers();
+  absl::StatusOr<TransactionCallResults> transactions_answer = TransactionCallResults();
   absl::Status offer_answer;
   std::function<void(std::string, absl::AnyInvocable<void(absl::StatusOr<std::string>) &&>)>
       on_controller_call;

@@ -17,7 +17,7 @@ class ReplicationThrottleTest : public ClusterFixture {
   void Set(NodeId broker, const std::string& key, const std::string& value) {
     Apply(PlanConfigChange(*image_, defaults_,
                            {.broker = broker, .edits = {{key, ConfigOp::kSet, value}}}));
-    throttle_.Follow(*image_);
+    throttle_.ApplyConfig(*image_);
   }
 
   const MonoTime now_ = MonoTime() + Millis(1000);
@@ -25,7 +25,7 @@ class ReplicationThrottleTest : public ClusterFixture {
 };
 
 TEST_F(ReplicationThrottleTest, ThereIsNoDelayWithoutALimit) {
-  throttle_.Follow(*image_);
+  throttle_.ApplyConfig(*image_);
   EXPECT_EQ(throttle_.Count(NodeId(1), kLeader, 1 << 30, now_), now_);
 }
 

@@ -56,20 +56,20 @@ class TransactionCallsTest : public ClusterFixture {
   MonoTime In(int milliseconds) const { return clock_.Mono() + Millis(milliseconds); }
 
   void SendMarkers(const std::vector<TopicPartition>& partitions, int milliseconds = 5000) {
-    calls_.WriteMarkers(kMarker, partitions, In(milliseconds), [this](TransactionAnswer result) {
-      results_.push_back(std::move(result));
-    });
+    calls_.WriteMarkers(
+        kMarker, partitions, In(milliseconds),
+        [this](TransactionCallResult result) { results_.push_back(std::move(result)); });
     executor_.RunReady();
   }
   void Join(const TransactionJoin& join) {
     calls_.Join(join, In(5000),
-                [this](TransactionAnswer result) { results_.push_back(std::move(result)); });
+                [this](TransactionCallResult result) { results_.push_back(std::move(result)); });
     executor_.RunReady();
   }
   // Responds to every call in flight with `status`.
   void Respond(const absl::Status& status) {
     for (Message& message : std::exchange(sent_, {})) {
-      std::move(message.done)(TransactionAnswers(message.calls.size(), {status}));
+      std::move(message.done)(TransactionCallResults(message.calls.size(), {status}));
     }
     executor_.RunReady();
   }
@@ -84,7 +84,7 @@ class TransactionCallsTest : public ClusterFixture {
   FakeExecutor executor_{clock_};
   std::map<RaftGroupId, int32_t> leaders_;
   std::vector<Message> sent_;
-  std::vector<TransactionAnswer> results_;
+  std::vector<TransactionCallResult> results_;
   std::vector<absl::AnyInvocable<void(absl::Status) &&>> catch_ups_;
   Peers peers_{sent_};
   TransactionCalls calls_{
@@ -103,7 +103,7 @@ TEST_F(TransactionCallsTest, ConcurrentMarkersForOneBrokerShareAMessage) {
   for (int i = 0; i < 2; ++i) {
     calls_.WriteMarkers(
         kMarker, {{"a", 0}, {"b", 0}, {"a", 1}, {"b", 1}}, In(5000),
-        [this](TransactionAnswer result) { results_.push_back(std::move(result)); });
+        [this](TransactionCallResult result) { results_.push_back(std::move(result)); });
   }
   executor_.RunReady();
   ASSERT_THAT(sent_, SizeIs(3));
@@ -114,14 +114,14 @@ TEST_F(TransactionCallsTest, ConcurrentMarkersForOneBrokerShareAMessage) {
   EXPECT_THAT(sent_[1].calls, ElementsAre(first, second, first, second));
   EXPECT_THAT(sent_[2].calls, SizeIs(2));
   Respond(absl::OkStatus());
-  EXPECT_THAT(results_, ElementsAre(TransactionAnswer(4), TransactionAnswer(4)));
+  EXPECT_THAT(results_, ElementsAre(TransactionCallResult(4), TransactionCallResult(4)));
 }
 
 TEST_F(TransactionCallsTest, ALeaderThatMovedIsFoundAgain) {
   SendMarkers({{"a", 0}, {"a", 1}});
   leaders_[GroupOf("a", 0)] = 3;
   std::move(sent_[0].done)(
-      TransactionAnswers{{MakeError(Errc::kNotLeader, "")}, {absl::OkStatus()}});
+      TransactionCallResults{{MakeError(Errc::kNotLeader, "")}, {absl::OkStatus()}});
   sent_.clear();
   executor_.RunFor(Millis(50));
   ASSERT_THAT(sent_, SizeIs(1)) << "only the failed call is retried";
@@ -129,7 +129,7 @@ TEST_F(TransactionCallsTest, ALeaderThatMovedIsFoundAgain) {
   EXPECT_THAT(sent_[0].calls, ElementsAre(TransactionCall{GroupOf("a", 0), kMarker}));
   EXPECT_THAT(results_, IsEmpty());
   Respond(absl::OkStatus());
-  EXPECT_THAT(results_, ElementsAre(TransactionAnswer(2)));
+  EXPECT_THAT(results_, ElementsAre(TransactionCallResult(2)));
 }
 
 TEST_F(TransactionCallsTest, AnUnreachableBrokerIsRetriedUntilTheDeadline) {
@@ -199,7 +199,7 @@ TEST_F(TransactionCallsTest, MessagesAndPendingCallsAreBounded) {
     Respond(absl::OkStatus());
   }
   ASSERT_THAT(results_, SizeIs(6));
-  EXPECT_EQ(results_[5], TransactionAnswer(4));
+  EXPECT_EQ(results_[5], TransactionCallResult(4));
 }
 
 TEST_F(TransactionCallsTest, AJoinGoesToTheLeaderOfTheCoordinatorsPartition) {
@@ -222,7 +222,7 @@ TEST_F(TransactionCallsTest, AJoinIsRetriedBrieflyWhileThePreviousTransactionCom
   Respond(ending);
   executor_.RunFor(Millis(30));
   Respond(absl::OkStatus());
-  EXPECT_THAT(results_, ElementsAre(TransactionAnswer(1)));
+  EXPECT_THAT(results_, ElementsAre(TransactionCallResult(1)));
   Join({"orders", {7, 1}, {{"a", 0}}});
   for (int i = 0; i < 8; ++i) {
     Respond(ending);

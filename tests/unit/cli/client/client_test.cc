@@ -25,7 +25,7 @@ class ClientTest : public testing::Test {
     settings.bootstrap = {{"b1", 9092}, {"b2", 9092}};
     client_ = std::make_unique<Client>(
         settings, network_, [this](std::string_view line) { warnings_.emplace_back(line); });
-    network_.answer = [this](const Request& request) {
+    network_.handler = [this](const Request& request) {
       hosts_.push_back(request.to.host);
       kafka::CreateTopicsResponse response;
       auto& topic = response.topics.emplace_back();
@@ -113,9 +113,9 @@ TEST_F(ClientTest, TimesOutWithoutAReachableBroker) {
 }
 
 TEST_F(ClientTest, ReconnectsAfterADisconnect) {
-  const auto usual = network_.answer;
-  network_.answer = [&](const Request&) {
-    network_.answer = usual;
+  const auto usual = network_.handler;
+  network_.handler = [&](const Request&) {
+    network_.handler = usual;
     return KafkaError(ErrorCode::kNetworkException);
   };
   EXPECT_TRUE(Create(Target::Node(1)).ok());
@@ -123,7 +123,7 @@ TEST_F(ClientTest, ReconnectsAfterADisconnect) {
 }
 
 TEST_F(ClientTest, FindsTheCoordinator) {
-  network_.answer = [this](const Request& request) {
+  network_.handler = [this](const Request& request) {
     if (request.api == kafka::ApiKey::kFindCoordinator) {
       const auto decoded = request.As<kafka::FindCoordinatorRequest>();
       return FakeNetwork::ReplyCoordinator(request, decoded.key_type == 0 ? 2 : 3);
@@ -142,7 +142,7 @@ TEST_F(ClientTest, FindsTheCoordinator) {
 class CoordinatorTest : public ClientTest {
  protected:
   CoordinatorTest() {
-    network_.answer = [this](const Request& request) -> FakeNetwork::Answer {
+    network_.handler = [this](const Request& request) -> FakeNetwork::Result {
       if (request.api == kafka::ApiKey::kFindCoordinator) {
         ++lookups_;
         return FakeNetwork::ReplyCoordinator(request, coordinator_);
@@ -205,7 +205,7 @@ TEST_F(ClientTest, LooksUpAllLeadersInOneRequest) {
     partition.partition_index = index;
     partition.leader_id = index + 1;
   }
-  network_.answer = [this](const Request& request) {
+  network_.handler = [this](const Request& request) {
     hosts_.push_back(request.to.host);
     return FakeNetwork::Reply(request, kafka::ListOffsetsResponse{});
   };
@@ -228,7 +228,7 @@ TEST_F(ClientTest, FollowsLeadersThatMove) {
   };
   show();
   leaders[2] = 3;  // Metadata shows this after the first response.
-  network_.answer = [&](const Request& request) {
+  network_.handler = [&](const Request& request) {
     hosts_.push_back(request.to.host);
     const auto decoded = request.As<kafka::ListOffsetsRequest>();
     kafka::ListOffsetsResponse response;

@@ -32,10 +32,10 @@ class FakeNetwork final : public Network {
     }
   };
   // A response frame, or a connection error.
-  using Answer = absl::StatusOr<Bytes>;
+  using Result = absl::StatusOr<Bytes>;
 
   template <class Response>
-  static Answer Reply(const Request& to, const Response& response) {
+  static Result Reply(const Request& to, const Response& response) {
     const std::vector<Bytes> pieces = *kafka::EncodeResponse(response, to.version, 0);
     std::string frame;
     for (const Bytes& piece : pieces) frame.append(piece.view());
@@ -43,7 +43,7 @@ class FakeNetwork final : public Network {
   }
 
   // A FindCoordinator response that names broker `node`.
-  static Answer ReplyCoordinator(const Request& to, int32_t node) {
+  static Result ReplyCoordinator(const Request& to, int32_t node) {
     kafka::FindCoordinatorResponse response;
     auto& found = response.coordinators.emplace_back();
     found.key = std::string(to.As<kafka::FindCoordinatorRequest>().coordinator_keys[0]);
@@ -72,7 +72,7 @@ class FakeNetwork final : public Network {
   void Pause(std::chrono::milliseconds duration) override { now += duration; }
 
   // Handles every request except ApiVersions and Metadata.
-  std::function<Answer(const Request&)> answer;
+  std::function<Result(const Request&)> handler;
   std::set<std::string> down;
   std::set<std::string> silent;
   std::vector<std::string> connected;
@@ -99,7 +99,7 @@ class FakeNetwork final : public Network {
     const Endpoint to_;
   };
 
-  Answer Dispatch(const Request& request) {
+  Result Dispatch(const Request& request) {
     if (request.api == kafka::ApiKey::kApiVersions) {
       kafka::ApiVersionsResponse response;
       for (const kafka::ApiInfo& api : kafka::kApis) {
@@ -122,7 +122,7 @@ class FakeNetwork final : public Network {
       AddTopics(request.As<kafka::MetadataRequest>(), response);
       return Reply(request, response);
     }
-    return answer(request);
+    return handler(request);
   }
 
   void AddTopics(const kafka::MetadataRequest& request, kafka::MetadataResponse& response) const {

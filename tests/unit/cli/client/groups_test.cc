@@ -27,7 +27,7 @@ using Request = FakeNetwork::Request;
 class GroupsTest : public testing::Test {
  protected:
   GroupsTest() {
-    network_.answer = [this](const Request& request) {
+    network_.handler = [this](const Request& request) {
       if (request.api != ApiKey::kFindCoordinator) return handler_(request);
       ++lookups_;
       return FakeNetwork::ReplyCoordinator(request, 2);
@@ -35,14 +35,14 @@ class GroupsTest : public testing::Test {
   }
 
   // The ConsumerGroupDescribe response for a classic group.
-  static FakeNetwork::Answer ReplyNotAConsumerGroup(const Request& request) {
+  static FakeNetwork::Result ReplyNotAConsumerGroup(const Request& request) {
     kafka::ConsumerGroupDescribeResponse response;
     response.groups.emplace_back().error_code = ErrorCode::kGroupIdNotFound;
     return FakeNetwork::Reply(request, response);
   }
 
   FakeNetwork network_{2};
-  std::function<FakeNetwork::Answer(const Request&)> handler_;
+  std::function<FakeNetwork::Result(const Request&)> handler_;
   int lookups_ = 0;  // For the coordinator.
   Client client_{{.bootstrap = {{"b1", 9092}}}, network_, [](std::string_view) {}};
 };
@@ -87,7 +87,7 @@ TEST_F(GroupsTest, DescribesTheNewProtocol) {
 }
 
 TEST_F(GroupsTest, DescribesAClassicGroupWithUserData) {
-  handler_ = [](const Request& request) -> FakeNetwork::Answer {
+  handler_ = [](const Request& request) -> FakeNetwork::Result {
     if (request.api == ApiKey::kConsumerGroupDescribe) return ReplyNotAConsumerGroup(request);
     kafka::DescribeGroupsResponse response;
     auto& group = response.groups.emplace_back();
@@ -123,7 +123,7 @@ TEST_F(GroupsTest, StreamsMembersHaveThePartitionsOfTheirTasks) {
   auto& orders = network_.topics.emplace_back();
   orders.name = "orders";
   orders.partitions.resize(2);
-  handler_ = [](const Request& request) -> FakeNetwork::Answer {
+  handler_ = [](const Request& request) -> FakeNetwork::Result {
     if (request.api == ApiKey::kConsumerGroupDescribe) return ReplyNotAConsumerGroup(request);
     if (request.api == ApiKey::kDescribeGroups) {
       kafka::DescribeGroupsResponse response;

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cli/garam/advice.h"
+#include "cli/garam/hints.h"
 
 namespace garam::cli {
 namespace {
@@ -30,7 +30,7 @@ absl::StatusOr<ParsedArgs> Parse(const std::vector<std::string>& words) {
 // The error message and its hint.
 std::string ErrorOf(const std::vector<std::string>& words) {
   const absl::Status status = Parse(words).status();
-  return std::string(status.message()) + " | " + AdviceFor(status);
+  return std::string(status.message()) + " | " + HintFor(status);
 }
 
 TEST(GaramArgumentsTest, OptionsMayAppearAnywhere) {

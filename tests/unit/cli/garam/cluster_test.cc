@@ -17,10 +17,10 @@ using testing::HasSubstr;
 class GaramClusterTest : public GaramTest {
  protected:
   GaramClusterTest() {
-    network_.answer = [this](const Request& request) { return Respond(request); };
+    network_.handler = [this](const Request& request) { return Respond(request); };
   }
 
-  FakeNetwork::Answer Respond(const Request& request) {
+  FakeNetwork::Result Respond(const Request& request) {
     if (request.api == ApiKey::kDescribeCluster) {
       kafka::DescribeClusterResponse response;
       response.cluster_id = "the-id";

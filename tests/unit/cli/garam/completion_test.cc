@@ -16,7 +16,7 @@ class GaramCompletionTest : public GaramTest {
   GaramCompletionTest() {
     AddTopic("orders", {1});
     AddTopic("events", {1});
-    network_.answer = [](const Request& request) {
+    network_.handler = [](const Request& request) {
       if (request.api == kafka::ApiKey::kListGroups) {
         kafka::ListGroupsResponse response;
         response.groups.emplace_back().group_id = "readers-" + request.to.host;

@@ -14,7 +14,7 @@ using testing::HasSubstr;
 class GaramConfigTest : public GaramTest {
  protected:
   GaramConfigTest() {
-    network_.answer = [this](const Request& request) {
+    network_.handler = [this](const Request& request) {
       contacted_ = request.to.host;
       if (request.api == kafka::ApiKey::kIncrementalAlterConfigs) {
         const auto sent = request.As<kafka::IncrementalAlterConfigsRequest>();

@@ -19,11 +19,11 @@ class GaramTest : public testing::Test {
   using Request = client::FakeNetwork::Request;
 
   GaramTest() {
-    network_.answer = [this](const Request& request) { return ReplyQuorum(request); };
+    network_.handler = [this](const Request& request) { return ReplyQuorum(request); };
   }
 
   // Brokers 1 to `voters` form the metadata quorum. Without a controller, the request times out.
-  client::FakeNetwork::Answer ReplyQuorum(const Request& request, int32_t voters = 3) const {
+  client::FakeNetwork::Result ReplyQuorum(const Request& request, int32_t voters = 3) const {
     EXPECT_EQ(request.api, kafka::ApiKey::kDescribeQuorum);
     if (controller_ < 0) return client::KafkaError(kafka::ErrorCode::kRequestTimedOut);
     kafka::DescribeQuorumResponse response;

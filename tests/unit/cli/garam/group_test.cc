@@ -102,10 +102,10 @@ class GaramGroupTest : public GaramTest {
  protected:
   GaramGroupTest() {
     AddTopic("orders", {1});
-    network_.answer = [this](const Request& request) { return Respond(request); };
+    network_.handler = [this](const Request& request) { return Respond(request); };
   }
 
-  FakeNetwork::Answer Respond(const Request& request) {
+  FakeNetwork::Result Respond(const Request& request) {
     if (request.api == ApiKey::kFindCoordinator) return FakeNetwork::ReplyCoordinator(request, 1);
     if (request.api == ApiKey::kConsumerGroupDescribe) {
       kafka::ConsumerGroupDescribeResponse response;
@@ -136,7 +136,7 @@ TEST_F(GaramGroupTest, WaitsForAMemberThatHasNoPartitionsYet) {
 
 TEST_F(GaramGroupTest, ContinuesAfterAGroupFails) {
   polls_ = 1;
-  network_.answer = [this](const Request& request) {
+  network_.handler = [this](const Request& request) {
     if (request.api == ApiKey::kDeleteGroups) {
       kafka::DeleteGroupsResponse response;
       const bool is_busy = request.As<kafka::DeleteGroupsRequest>().groups_names.at(0) == "busy";
@@ -164,7 +164,7 @@ TEST_F(GaramGroupTest, ContinuesAfterAGroupFails) {
 
 TEST_F(GaramGroupTest, ListsNoGroupsWhileACoordinatorIsMissing) {
   int32_t leader = 2;  // Becomes the leader of an offsets partition at the next ListGroups.
-  network_.answer = [&](const Request& request) {
+  network_.handler = [&](const Request& request) {
     network_.topics.back().partitions.back().leader_id = leader;
     return FakeNetwork::Reply(request, kafka::ListGroupsResponse());
   };

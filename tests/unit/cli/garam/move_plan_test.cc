@@ -5,7 +5,7 @@
 
 #include <set>
 
-#include "cli/garam/advice.h"
+#include "cli/garam/hints.h"
 
 namespace garam::cli {
 namespace {
@@ -75,7 +75,7 @@ TEST(MovePlanTest, ADownBrokerKeepsItsReplicasAndGetsNoMore) {
 TEST(MovePlanTest, TooFewBrokersAreAnError) {
   const absl::Status status = PlanMoves(Topic({{1, 2, 3}}), Brokers({1, 2})).status();
   EXPECT_THAT(std::string(status.message()), HasSubstr("partition 0 of topic t needs 3 brokers"));
-  EXPECT_THAT(AdviceFor(status), HasSubstr("--replicas"));
+  EXPECT_THAT(HintFor(status), HasSubstr("--replicas"));
 }
 
 TEST(MovePlanTest, ANewBrokerGetsItsShareAndNoMore) {

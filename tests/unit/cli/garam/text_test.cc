@@ -14,7 +14,7 @@ class GaramTextTest : public GaramTest {
   static constexpr char kName[] = "a\x1b[2J\n\xC1z";
 
   GaramTextTest() {
-    network_.answer = [](const Request& request) {
+    network_.handler = [](const Request& request) {
       kafka::ListGroupsResponse response;
       if (request.to.host == "b1") {
         response.groups.emplace_back().group_id = kName;

@@ -43,7 +43,7 @@ TEST_F(GaramTopicTest, WarnsThatAListWithoutAControllerMayBeOutOfDate) {
 }
 
 TEST_F(GaramTopicTest, CreatesWithTheGivenOptions) {
-  network_.answer = [&](const Request& request) {
+  network_.handler = [&](const Request& request) {
     const auto sent = request.As<kafka::CreateTopicsRequest>();
     const auto& topic = sent.topics.at(0);
     EXPECT_EQ(topic.num_partitions, 6);
@@ -65,7 +65,7 @@ TEST_F(GaramTopicTest, CreatesWithTheGivenOptions) {
 
 TEST_F(GaramTopicTest, WarnsAboutTwoReplicasOnTwoBrokers) {
   FakeNetwork two_brokers(2);
-  network_.answer = two_brokers.answer = [](const Request& request) {
+  network_.handler = two_brokers.handler = [](const Request& request) {
     kafka::CreateTopicsResponse response;
     response.topics.emplace_back().replication_factor = 2;
     return FakeNetwork::Reply(request, response);
@@ -80,7 +80,7 @@ TEST_F(GaramTopicTest, WarnsAboutTwoReplicasOnTwoBrokers) {
 }
 
 TEST_F(GaramTopicTest, GivesAHintIfTheTopicExists) {
-  network_.answer = [](const Request& request) {
+  network_.handler = [](const Request& request) {
     kafka::CreateTopicsResponse response;
     response.topics.emplace_back().error_code = kafka::ErrorCode::kTopicAlreadyExists;
     response.topics.back().error_message = "Topic 'orders' already exists.";
@@ -96,7 +96,7 @@ TEST_F(GaramTopicTest, GivesAHintIfTheTopicExists) {
 
 TEST_F(GaramTopicTest, DescribesPartitionsAndOwnSettings) {
   AddTopic("orders", {1, -1});
-  network_.answer = [](const Request& request) {
+  network_.handler = [](const Request& request) {
     if (request.api == kafka::ApiKey::kListOffsets) {
       const auto sent = request.As<kafka::ListOffsetsRequest>();
       EXPECT_EQ(sent.topics.at(0).partitions.size(), 1u);  // The one that has a leader.
@@ -139,7 +139,7 @@ TEST_F(GaramTopicTest, SuggestsASimilarTopic) {
 
 TEST_F(GaramTopicTest, ContinuesAfterATopicFails) {
   AddTopic("orders", {1});
-  network_.answer = [](const Request& request) {
+  network_.handler = [](const Request& request) {
     if (request.api == kafka::ApiKey::kDeleteTopics) {
       kafka::DeleteTopicsResponse done;
       done.responses.emplace_back();
@@ -164,7 +164,7 @@ TEST_F(GaramTopicTest, ContinuesAfterATopicFails) {
 TEST_F(GaramTopicTest, AltersSettingsAndPartitions) {
   AddTopic("orders", {1});
   std::vector<kafka::ApiKey> sent;
-  network_.answer = [&](const Request& request) {
+  network_.handler = [&](const Request& request) {
     sent.push_back(request.api);
     if (request.api == kafka::ApiKey::kCreatePartitions) {
       EXPECT_EQ(request.As<kafka::CreatePartitionsRequest>().topics.at(0).count, 9);

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
-#include "cli/commands.h"
+#include "cli/kafka/command_table.h"
 #include "tests/unit/cli/client/fake_network.h"
 
 namespace garam::cli {

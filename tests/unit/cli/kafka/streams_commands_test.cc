@@ -25,17 +25,17 @@ class StreamsCommandsTest : public KafkaCommandTest {
     auto& part = group_.topology.emplace().subtopologies.emplace().emplace_back();
     part.source_topics = {"lines"};
     part.state_changelog_topics.emplace_back().name = "app-counts-changelog";
-    network_.answer = [this](const FakeNetwork::Request& request) { return Respond(request); };
+    network_.handler = [this](const FakeNetwork::Request& request) { return Respond(request); };
   }
 
   template <class Response>
-  static FakeNetwork::Answer NoSuchGroup(const FakeNetwork::Request& request) {
+  static FakeNetwork::Result NoSuchGroup(const FakeNetwork::Request& request) {
     Response response;
     response.groups.emplace_back().error_code = kafka::ErrorCode::kGroupIdNotFound;
     return FakeNetwork::Reply(request, response);
   }
 
-  FakeNetwork::Answer Respond(const FakeNetwork::Request& request) {
+  FakeNetwork::Result Respond(const FakeNetwork::Request& request) {
     switch (request.api) {
       case ApiKey::kFindCoordinator:
         return FakeNetwork::ReplyCoordinator(request, 1);

@@ -23,10 +23,10 @@ class VerifiableTest : public KafkaCommandTest {
  protected:
   VerifiableTest() {
     AddTopicOnFirstBroker("t");
-    network_.answer = [this](const FakeNetwork::Request& request) { return Respond(request); };
+    network_.handler = [this](const FakeNetwork::Request& request) { return Respond(request); };
   }
 
-  FakeNetwork::Answer Respond(const FakeNetwork::Request& request) {
+  FakeNetwork::Result Respond(const FakeNetwork::Request& request) {
     if (request.api == kafka::ApiKey::kInitProducerId) {
       kafka::InitProducerIdResponse response;
       response.producer_id = ++producer_ids_;
@@ -104,7 +104,7 @@ TEST_F(VerifiableTest, RetriesKeepTheirSequenceAndAFailureTakesANewProducerId) {
 TEST_F(VerifiableTest, AMemberReportsOnlyChangesAndJoinsAgainWhenFenced) {
   std::deque<std::vector<int32_t>> assignments = {{0, 1}, {0, 1}, {1, 2}, {}, {3}};
   std::vector<std::string> events;
-  network_.answer = [&](const FakeNetwork::Request& request) {
+  network_.handler = [&](const FakeNetwork::Request& request) {
     if (request.api == kafka::ApiKey::kFindCoordinator)
       return FakeNetwork::ReplyCoordinator(request, 1);
     if (request.As<kafka::ConsumerGroupHeartbeatRequest>().member_epoch == 0)

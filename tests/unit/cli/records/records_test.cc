@@ -6,7 +6,7 @@
 
 #include "cli/records/partitioner.h"
 #include "cli/records/settings.h"
-#include "cli/records/trouble.h"
+#include "cli/records/warning_text.h"
 
 namespace garam::records {
 namespace {

@@ -24,7 +24,7 @@ class StartOffsetsTest : public testing::Test, public Clock {
       partition.partition_index = index;
       partition.leader_id = index == 2 ? -1 : 1;
     }
-    network_.answer = [](const client::FakeNetwork::Request& request) {
+    network_.handler = [](const client::FakeNetwork::Request& request) {
       const auto decoded = request.As<kafka::ListOffsetsRequest>();
       kafka::ListOffsetsResponse response;
       response.topics.emplace_back().name = "t";

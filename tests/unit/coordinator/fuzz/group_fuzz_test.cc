@@ -53,7 +53,7 @@ std::string TextOf(const StreamsGroupDescription& group) {
                                   TextOf(StreamsTopologyRecord("", group.topology.value())));
   for (const StreamsGroupDescription::Member& member : group.members) {
     absl::StrAppend(&text, member.id, " ", member.epoch, " ",
-                    TextOf(StreamsFactsRecord("", "", member.facts)),
+                    TextOf(StreamsMemberMetadataRecord("", "", member.facts)),
                     TextOf(StreamsTargetRecord("", "", member.assigned)),
                     TextOf(StreamsTargetRecord("", "", member.target)));
   }

@@ -111,7 +111,7 @@ TEST_F(ConfigHandlersTest, DescribesATopicOnEveryVersion) {
     if (version >= 3) {
       EXPECT_EQ(config.config_type, 3);
       EXPECT_EQ(result.configs[0].config_type, 5);
-      EXPECT_EQ(config.documentation, "The size at which a segment ends");
+      EXPECT_EQ(config.documentation, "The size at which a new segment is rolled");
     }
   }
 }

@@ -468,13 +468,13 @@ TEST(ControlPlaneTest, CallsForTransactionsAreAnsweredOneByOne) {
       {RaftGroupId(5), TransactionMarker{1'000'000'007, 32'000, 3, TransactionResult::kCommit}},
       {RaftGroupId(6), TransactionMarker{8, 0, 4, TransactionResult::kAbort, false, Offset(0)}},
       {RaftGroupId(7), TransactionJoin{"orders\xff", {9, 2}, {{"a", 0}, {"b", 3}}, true}}};
-  const TransactionAnswers answers{
+  const TransactionCallResults answers{
       {absl::OkStatus()},
       {MakeError(Errc::kTransactionCoordinatorFenced, "there is a newer one")},
       {absl::OkStatus(), MakeError(Errc::kTransactionAbortable, "it does not belong to it")}};
   two.core.Set([&] { two.core.transactions_answer = answers; });
   one.plane->SetPeer(two.address());
-  const auto reply = Await<absl::StatusOr<TransactionAnswers>>(
+  const auto reply = Await<absl::StatusOr<TransactionCallResults>>(
       [&](auto done) { one.plane->AskTransactions(NodeId(2), calls, std::move(done)); });
   ASSERT_TRUE(reply.ok()) << reply.status();
   EXPECT_EQ(*reply, answers);

@@ -1,4 +1,4 @@
-#include "cli/experiment/lanes.h"
+#include "cli/experiment/leader_router.h"
 
 #include <algorithm>
 #include <iterator>

@@ -1,4 +1,4 @@
-#include "cli/commands.h"
+#include "cli/kafka/command_table.h"
 
 #include <algorithm>
 

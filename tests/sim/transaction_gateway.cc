@@ -1,4 +1,4 @@
-#include "tests/sim/transaction_door.h"
+#include "tests/sim/transaction_gateway.h"
 
 #include <memory>
 #include <vector>

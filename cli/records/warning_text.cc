@@ -1,4 +1,4 @@
-#include "cli/records/trouble.h"
+#include "cli/records/warning_text.h"
 
 #include <fmt/format.h>
 #include <librdkafka/rdkafka.h>

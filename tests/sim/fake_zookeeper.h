@@ -8,7 +8,7 @@
 #include <memory>
 #include <vector>
 
-#include "broker/peers/meeting_point.h"
+#include "broker/peers/discovery_service.h"
 #include "tests/sim/network.h"
 #include "tests/sim/world.h"
 
@@ -22,7 +22,7 @@ class FakeZooKeeper {
   void Start();
   void Heal();
   // Returns a client for the current process of `node`.
-  std::unique_ptr<MeetingPoint> Connect(Endpoint& node);
+  std::unique_ptr<DiscoveryService> Connect(Endpoint& node);
 
  private:
   class Client;

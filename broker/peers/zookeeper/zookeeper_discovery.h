@@ -8,17 +8,17 @@
 #include <thread>
 
 #include "broker/config/broker_config.h"
-#include "broker/peers/meeting_point.h"
+#include "broker/peers/discovery_service.h"
 #include "common/executor.h"
 
 namespace garam {
 
-class ZooKeeperMeetingPoint final : public MeetingPoint {
+class ZooKeeperDiscovery final : public DiscoveryService {
  public:
-  ZooKeeperMeetingPoint(ZooKeeperSettings settings, Executor& executor);
-  ~ZooKeeperMeetingPoint() override;
+  ZooKeeperDiscovery(ZooKeeperSettings settings, Executor& executor);
+  ~ZooKeeperDiscovery() override;
 
-  void Visit(NodeIdentity self, Done done) override;
+  void Refresh(NodeIdentity self, Done done) override;
   // Ends the session. It does not wait for a thread that is connecting or looking up a name; no
   // completion is posted afterwards. Idempotent.
   void Stop();

@@ -1,4 +1,4 @@
-#include "cli/experiment/application.h"
+#include "cli/experiment/librdkafka_producer.h"
 
 #include <limits>
 #include <utility>

@@ -1,9 +1,9 @@
-#include "cli/experiment/auditor.h"
+#include "cli/experiment/final_read.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "cli/experiment/lanes.h"
+#include "cli/experiment/leader_router.h"
 
 namespace garam::experiment {
 namespace {

@@ -11,12 +11,12 @@
 namespace garam::cli {
 
 // Attaches a hint to `status`.
-absl::Status Advise(absl::Status status, std::string_view hint);
+absl::Status WithHint(absl::Status status, std::string_view hint);
 
 // A kInvalidArgument error with a hint.
-absl::Status Refuse(std::string_view message, std::string_view hint);
+absl::Status ErrorWithHint(std::string_view message, std::string_view hint);
 
 // The hint attached to `status`, or else a general hint for its Kafka error code.
-std::string AdviceFor(const absl::Status& status);
+std::string HintFor(const absl::Status& status);
 
 }  // namespace garam::cli

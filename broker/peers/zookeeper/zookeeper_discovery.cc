@@ -1,4 +1,4 @@
-#include "broker/peers/zookeeper/zookeeper_meeting_point.h"
+#include "broker/peers/zookeeper/zookeeper_discovery.h"
 
 #include <condition_variable>
 #include <mutex>
@@ -11,7 +11,7 @@
 
 namespace garam {
 
-class ZooKeeperMeetingPoint::Worker {
+class ZooKeeperDiscovery::Worker {
  public:
   Worker(ZooKeeperSettings settings, Executor& executor)
       : settings_(std::move(settings)), executor_(executor) {}
@@ -79,17 +79,17 @@ class ZooKeeperMeetingPoint::Worker {
   bool ended_ = false;
 };
 
-ZooKeeperMeetingPoint::ZooKeeperMeetingPoint(ZooKeeperSettings settings, Executor& executor)
+ZooKeeperDiscovery::ZooKeeperDiscovery(ZooKeeperSettings settings, Executor& executor)
     : worker_(std::make_shared<Worker>(std::move(settings), executor)),
       thread_([worker = worker_] { worker->Run(); }) {}
 
-ZooKeeperMeetingPoint::~ZooKeeperMeetingPoint() { Stop(); }
+ZooKeeperDiscovery::~ZooKeeperDiscovery() { Stop(); }
 
-void ZooKeeperMeetingPoint::Visit(NodeIdentity self, Done done) {
+void ZooKeeperDiscovery::Refresh(NodeIdentity self, Done done) {
   worker_->Request(std::move(self), std::move(done));
 }
 
-void ZooKeeperMeetingPoint::Stop() {
+void ZooKeeperDiscovery::Stop() {
   if (!thread_.joinable()) return;
   if (worker_->Stop()) {
     thread_.join();

@@ -1,16 +1,16 @@
-#include "tests/sim/meeting_place.h"
+#include "tests/sim/fake_zookeeper.h"
 
 #include <algorithm>
 #include <utility>
 
 namespace garam::sim {
 
-class FakeZooKeeper::Client final : public MeetingPoint {
+class FakeZooKeeper::Client final : public DiscoveryService {
  public:
   Client(FakeZooKeeper& server, Endpoint& node) : server_(server), node_(node) {}
 
   // The roster may be out of date by the time it arrives.
-  void Visit(NodeIdentity self, Done done) override {
+  void Refresh(NodeIdentity self, Done done) override {
     World& world = server_.world_;
     const Duration delay =
         world.Chance(0.05) ? world.Between(Millis(100), Millis(2000)) : Millis(1);
@@ -35,7 +35,7 @@ void FakeZooKeeper::Start() {
 
 void FakeZooKeeper::Heal() { healed_ = reachable_ = true; }
 
-std::unique_ptr<MeetingPoint> FakeZooKeeper::Connect(Endpoint& node) {
+std::unique_ptr<DiscoveryService> FakeZooKeeper::Connect(Endpoint& node) {
   return std::make_unique<Client>(*this, node);
 }
 

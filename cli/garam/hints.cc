@@ -1,4 +1,4 @@
-#include "cli/garam/advice.h"
+#include "cli/garam/hints.h"
 
 #include <algorithm>
 
@@ -57,16 +57,16 @@ constexpr ErrorHint kErrorHints[] = {
 
 }  // namespace
 
-absl::Status Advise(absl::Status status, std::string_view hint) {
+absl::Status WithHint(absl::Status status, std::string_view hint) {
   status.SetPayload(kHintPayload, absl::Cord(absl::string_view(hint.data(), hint.size())));
   return status;
 }
 
-absl::Status Refuse(std::string_view message, std::string_view hint) {
-  return Advise(absl::InvalidArgumentError({message.data(), message.size()}), hint);
+absl::Status ErrorWithHint(std::string_view message, std::string_view hint) {
+  return WithHint(absl::InvalidArgumentError({message.data(), message.size()}), hint);
 }
 
-std::string AdviceFor(const absl::Status& status) {
+std::string HintFor(const absl::Status& status) {
   if (const auto own = status.GetPayload(kHintPayload)) return std::string(*own);
   const ErrorCode code = client::CodeOf(status);
   const auto* const found = std::ranges::find(kErrorHints, code, &ErrorHint::code);

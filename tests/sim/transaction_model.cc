@@ -1,4 +1,4 @@
-#include "tests/sim/transaction_truth.h"
+#include "tests/sim/transaction_model.h"
 
 #include <algorithm>
 #include <optional>

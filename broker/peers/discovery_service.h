@@ -8,15 +8,15 @@
 
 namespace garam {
 
-class MeetingPoint {
+class DiscoveryService {
  public:
   using Done = absl::AnyInvocable<void(absl::StatusOr<Roster>) &&>;
 
-  virtual ~MeetingPoint() = default;
+  virtual ~DiscoveryService() = default;
   // Registers `self` permanently, marks it as running for the life of this process, and then reads
   // the roster. Only one call may be in flight. `done` runs on executor 0; NotFound means an
   // unknown host name.
-  virtual void Visit(NodeIdentity self, Done done) = 0;
+  virtual void Refresh(NodeIdentity self, Done done) = 0;
 };
 
 }  // namespace garam
