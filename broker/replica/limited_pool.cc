@@ -7,19 +7,19 @@ namespace garam {
 void LimitedPool::Submit(Task job) {
   {
     std::lock_guard lock(mutex_);
-    if (passed_ == jobs_max_) {
+    if (running_ == jobs_max_) {
       waiting_.push_back(std::move(job));
       return;
     }
-    ++passed_;
+    ++running_;
   }
-  Pass(std::move(job));
+  Forward(std::move(job));
 }
 
-void LimitedPool::Pass(Task job) {
+void LimitedPool::Forward(Task job) {
   pool_.Submit([this, job = std::move(job)]() mutable {
     std::move(job)();
-    job = nullptr;  // What it holds goes before the next one begins.
+    job = nullptr;  // Frees the job's memory before the next job starts.
     OnDone();
   });
 }
@@ -29,13 +29,13 @@ void LimitedPool::OnDone() {
   {
     std::lock_guard lock(mutex_);
     if (waiting_.empty()) {
-      --passed_;
+      --running_;
       return;
     }
     next = std::move(waiting_.front());
     waiting_.pop_front();
   }
-  Pass(std::move(next));
+  Forward(std::move(next));
 }
 
 }  // namespace garam

@@ -1,8 +1,8 @@
-// A pool for work that keeps a processor busy and that clients may ask for in any amount: it passes
-// on few jobs at a time, in the order of Submit, so that none of them holds up another kind.
+// Limits CPU-heavy jobs that clients can cause in any number. It submits a few jobs at a time to
+// the underlying pool, in the order of Submit, so that they cannot delay other work in that pool.
 //
 // Threads:   any.
-// Ownership: the pool behind it outlives it, and it outlives its jobs.
+// Ownership: the underlying pool outlives this object, which outlives its jobs.
 #pragma once
 
 #include <cstddef>
@@ -20,13 +20,13 @@ class LimitedPool final : public BlockingPool {
   void Submit(Task job) override;
 
  private:
-  void Pass(Task job);
+  void Forward(Task job);
   void OnDone();
 
   BlockingPool& pool_;
   const size_t jobs_max_;
   std::mutex mutex_;  // Guards everything below.
-  size_t passed_ = 0;
+  size_t running_ = 0;
   std::deque<Task> waiting_;
 };
 

@@ -20,7 +20,7 @@ namespace garam::experiment {
 enum class Role { kLeader, kRandom, kController, kCoordinator };
 
 struct FailoverPlan {
-  Role role = Role::kLeader;  // Of the broker to kill.
+  Role role = Role::kLeader;  // Selects the broker to kill.
   int signal = 9;
   int rounds = 5;
   // The time without faults at the beginning of each round.

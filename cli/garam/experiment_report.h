@@ -22,7 +22,7 @@ struct ExperimentSetup {
   std::string acks;
   std::string client;  // The producer: "direct" or "librdkafka".
   int64_t records_per_s = 0;
-  int64_t replicas = 0;  // Of each partition.
+  int64_t replicas = 0;  // The replication factor.
 };
 
 // The full report, from which the page is drawn. Times are relative to the start of the run, or to

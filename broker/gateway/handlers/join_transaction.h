@@ -34,7 +34,7 @@ inline JoinMode JoinModeOf(int16_t version, int16_t first_that_knows_abortable,
 // A partition that a request writes to.
 struct JoiningPartition {
   std::shared_ptr<Partition> partition;
-  int32_t base_sequence = -1;  // Of the request's batch; -1 for an offset commit.
+  int32_t base_sequence = -1;  // From the request's batch; -1 for an offset commit.
 };
 
 using JoinedPartitions = std::vector<absl::StatusOr<TransactionPermit>>;

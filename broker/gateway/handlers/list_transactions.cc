@@ -155,7 +155,7 @@ class ListTransactionsOperation : public std::enable_shared_from_this<ListTransa
   const TransactionFilter filter_;
   const std::string pattern_;
   std::optional<TopicRegex> regex_;
-  TransactionListings candidates_;  // Of one partition.
+  TransactionListings candidates_;  // The transactions of one partition.
   size_t next_ = 0;                 // The next candidate to match.
   kafka::ListTransactionsResponse response_;
 };

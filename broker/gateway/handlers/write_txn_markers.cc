@@ -16,7 +16,7 @@ namespace {
 using kafka::WriteTxnMarkersRequest;
 using kafka::WriteTxnMarkersResponse;
 
-constexpr int8_t kFirstVersionThatRaisesEpochs = 2;  // Of transaction.version.
+constexpr int8_t kFirstVersionThatRaisesEpochs = 2;  // A level of transaction.version.
 
 TransactionMarker MarkerOf(const WriteTxnMarkersRequest::WritableTxnMarker& requested) {
   return {.producer_id = requested.producer_id,

@@ -34,11 +34,11 @@ using testing::HasSubstr;
 
 template <class... Responses>
 FakeNetwork::Result EmptyResponseOf(const FakeNetwork::Request& request) {
-  FakeNetwork::Result answer = absl::InternalError("the test has no response for this request");
-  ((request.api == Responses::kApiKey ? void(answer = FakeNetwork::Reply(request, Responses()))
+  FakeNetwork::Result response = absl::InternalError("the test has no response for this request");
+  ((request.api == Responses::kApiKey ? void(response = FakeNetwork::Reply(request, Responses()))
                                       : void()),
    ...);
-  return answer;
+  return response;
 }
 
 FakeNetwork::Result EmptyResponse(const FakeNetwork::Request& request) {

@@ -101,7 +101,7 @@ func readAndCommit(stopped context.Context, client *kgo.Client) {
 		return
 	}
 	if err := client.CommitUncommittedOffsets(context.Background()); err != nil {
-		fmt.Fprintln(os.Stderr, "commit:", err) // What was read is read again.
+		fmt.Fprintln(os.Stderr, "commit:", err) // The records will be consumed again.
 		return
 	}
 	for partition, offset := range next {

@@ -23,7 +23,7 @@ TEST(LimitedPoolTest, PassesOnFewJobsAtATimeInOrder) {
   behind.RunAll();
   EXPECT_THAT(ran, ElementsAre(1, 0, 2, 3, 4));
   pool.Submit([&ran] { ran.push_back(5); });
-  EXPECT_EQ(behind.pending(), 1U) << "there is room again";
+  EXPECT_EQ(behind.pending(), 1U) << "a slot is free again";
 }
 
 }  // namespace

@@ -211,7 +211,7 @@ TEST_F(ClientTest, LooksUpAllLeadersInOneRequest) {
   };
   ListOffsets(*client_, {{"a", 0}, {"a", 1}, {"a", 2}}, kLatest);
   EXPECT_THAT(hosts_, ElementsAre("b1", "b2", "b3"));
-  EXPECT_EQ(network_.metadata_requests, 2);  // Of the topic, and of the cluster.
+  EXPECT_EQ(network_.metadata_requests, 2);  // One for the topic, one for the cluster.
 }
 
 TEST_F(ClientTest, FollowsLeadersThatMove) {
