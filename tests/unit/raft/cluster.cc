@@ -383,6 +383,7 @@ void Cluster::LoseLog(NodeId id) {
   NodeImage& image = images_.at(id);
   image.handed = image.written = image.durable = {};
   image.in_doubt = image.damaged = true;
+  nodes_.at(id).first_index = LogIndex(1);
   ++nodes_.at(id).log_life;
   Start(id);
 }
