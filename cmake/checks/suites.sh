@@ -133,7 +133,7 @@ named_tests() {
   fi
   if ((${#tests[@]})); then
     need_test_packages
-    build_broker
+    [[ -n "${GARAMD:-}" ]] || build_broker
     stage "end-to-end tests" parallel_pytest "${tests[@]}"
   fi
   finish_stages
