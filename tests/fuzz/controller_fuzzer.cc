@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/random.h"
 #include "common/status.h"
+#include "coordinator/metadata/cluster_level.h"
 #include "coordinator/metadata/controller_messages.h"
 #include "proto/controller.pb.h"
 #include "tests/fuzz/allocation_limit.h"
@@ -39,7 +40,8 @@ BrokerImage BrokerOf(int32_t node) {
           .incarnation = Incarnation(static_cast<uint64_t>(node)),
           .endpoints = {{.listener = "PLAINTEXT", .host = "h", .port = 9092}},
           .control_address = "h:9093",
-          .stream_port = 9094};
+          .stream_port = 9094,
+          .format_max = kClusterLevelMax};
 }
 
 std::set<NodeId> LiveBrokers() { return {NodeId(1), NodeId(2), NodeId(3)}; }
