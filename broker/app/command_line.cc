@@ -22,6 +22,8 @@ void AddGaramdOptions(ArgumentParser& parser, CommandLine& line) {
               line.file);
   parser.Bind({"set", "KEY=VALUE...", "Override the file and the environment; repeatable."},
               line.sets);
+  parser.Add({"keys", "", "Print the description of every key as Markdown, and exit."},
+             select(CommandLine::Action::kShowKeys));
   parser.Add({"metrics", "", "Print the description of every metric as Markdown, and exit."},
              select(CommandLine::Action::kShowMetrics));
   parser.Add({"version", "", "Print the version and exit."},

@@ -9,7 +9,7 @@
 namespace garam {
 
 struct CommandLine {
-  enum class Action { kRun, kShowHelp, kShowMetrics, kShowVersion };
+  enum class Action { kRun, kShowHelp, kShowKeys, kShowMetrics, kShowVersion };
   Action action = Action::kRun;
   std::string file;               // The path of server.properties, or empty.
   std::vector<std::string> sets;  // The key=value arguments of --set.

@@ -9,6 +9,7 @@
 
 #include "broker/app/broker_process.h"
 #include "broker/app/command_line.h"
+#include "broker/app/config_page.h"
 #include "broker/app/machine_facts.h"
 #include "broker/app/process_events.h"
 #include "broker/config/broker_config.h"
@@ -122,6 +123,9 @@ int main(int argc, char** argv) {
   switch (command_line->action) {
     case garam::CommandLine::Action::kShowHelp:
       std::cout << garam::CommandLineHelp() << garam::BrokerConfigHelp() << '\n';
+      return EXIT_SUCCESS;
+    case garam::CommandLine::Action::kShowKeys:
+      std::cout << garam::ConfigPage();
       return EXIT_SUCCESS;
     case garam::CommandLine::Action::kShowMetrics:
       std::cout << garam::MetricsPage();

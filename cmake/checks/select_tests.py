@@ -40,6 +40,7 @@ END_TO_END = {
     "deploy/": "dev_cluster",
     "deploy/monitoring/": "monitoring",
     "dev": "dev_cluster",
+    "docs/broker-configs.md": "configs",
     "docs/metrics.md": "metrics",
     "proto/": "clients upgrade",
     "raft/": "failover reassign two_replicas",

@@ -1,5 +1,7 @@
 """Configs and partitions, as Apache Kafka's own commands and librdkafka's administration change them."""
+import pathlib
 import re
+import subprocess
 
 import confluent_kafka
 import pytest
@@ -7,7 +9,7 @@ from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, 
                                    ConfigSource, NewPartitions, ResourceType)
 
 import kafka_tools
-from cluster import eventually
+from cluster import eventually, program
 
 MIB = 1 << 20
 
@@ -231,3 +233,10 @@ def test_a_batch_of_the_size_that_is_set_reaches_every_replica(healthy):
         assert producer.flush(40) == 0
     assert errors == [None, None]
     healthy.wait_whole("large", 1)
+
+
+def test_the_manual_lists_every_key():
+    printed = subprocess.run([program(), "--keys"], capture_output=True, text=True, check=True).stdout
+    page = pathlib.Path(__file__).parents[2] / "docs" / "broker-configs.md"
+    assert page.read_text() == printed, "run: garamd --keys > docs/broker-configs.md"
+    assert "| `log.retention.ms` | `retention.ms` | long | `604800000` |" in printed
