@@ -171,4 +171,5 @@ def test_a_mistake_on_the_command_line_while_a_group_reads(healthy, beginner) ->
 def test_an_unreachable_broker_is_reported() -> None:
     ended = garam_tools.run_words("topic", ["list", "--brokers", "127.0.0.1:1"])
     assert ended.code == 1
-    assert "cannot connect to a broker at 127.0.0.1:1" in ended.err and "Start the cluster, or specify its address" in ended.err
+    assert "cannot connect to a broker at 127.0.0.1:1" in ended.err
+    assert "Start the cluster, or specify its address" in ended.err
