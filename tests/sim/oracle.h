@@ -90,6 +90,8 @@ class Oracle {
   // An answer to somebody who reads committed records only.
   void OnReadCommitted(RaftGroupId group, const ReadResult& read);
 
+  // The offset of each key's last committed record, unless that record is a tombstone.
+  std::map<std::string, Offset> LiveKeys(RaftGroupId group);
   // What the node's log says of each key: the offset of its last record. The log is at its end.
   void CheckLive(NodeId node, RaftGroupId group, const std::map<std::string, Offset>& live);
 

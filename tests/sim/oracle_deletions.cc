@@ -37,13 +37,18 @@ void Oracle::CheckCompaction(NodeId node, const Replica& replica, const View& vi
                     bound.value()));
 }
 
-void Oracle::CheckLive(NodeId node, RaftGroupId group, const std::map<std::string, Offset>& live) {
+std::map<std::string, Offset> Oracle::LiveKeys(RaftGroupId group) {
   std::map<std::string, Offset> expected;
   const Truth& truth = truth_[group];
   for (const Entry& entry : truth.committed) {
     if (truth.transactions.StatusOf(entry.base_offset) == BatchStatus::kAborted) continue;
     for (const KeyChange& change : entry.changes) change.ApplyTo(expected);
   }
+  return expected;
+}
+
+void Oracle::CheckLive(NodeId node, RaftGroupId group, const std::map<std::string, Offset>& live) {
+  const std::map<std::string, Offset> expected = LiveKeys(group);
   if (live == expected) return;
   std::string differences;
   for (const auto& [key, offset] : expected) {

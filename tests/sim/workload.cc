@@ -461,7 +461,9 @@ void Workload::ReadReplica(SimNode& node, const Target& target, Offset from,
                   });
                 };
                 if (from >= oracle_.end_offset(group)) {
-                  if (world_.now() - live->since > kDeleteRetention) {
+                  // A slow read may have missed a tombstone, so a wrong result is read again.
+                  if (world_.now() - live->since > kDeleteRetention &&
+                      live->offsets != oracle_.LiveKeys(group)) {
                     *live = Live{world_.now()};
                     return again(Offset(0), Micros(10));
                   }
