@@ -169,7 +169,7 @@ void ControlPeer::OnWelcome(uint64_t stream, StartId start_id) {
   start_id_ = start_id;
   backoff_ = context_.backoff_min;
   last_reason_.clear();
-  LogDebug("the control stream to broker {} is open", address_.node.value());
+  LogDebug("the control connection to node {} is open", address_.node.value());
   context_.events.OnControlStream(address_.node, true);
 }
 
@@ -183,7 +183,7 @@ void ControlPeer::OnEnded(uint64_t stream, const absl::Status& reason) {
   std::string text(reason.message());
   // Every attempt fails alike: one line tells it.
   if (text != last_reason_) {
-    LogInfo("control stream to broker {} at {}:{}: {}", address_.node.value(), address_.host,
+    LogInfo("no control connection to node {} at {}:{}: {}", address_.node.value(), address_.host,
             address_.control_port, text);
     last_reason_ = std::move(text);
   }

@@ -125,7 +125,8 @@ void OutgoingStream::OnWelcome(const StreamHello& welcome) {
   connection_->Agree(welcome.protocol);
   backoff_ = options_.backoff_min;
   last_reason_.clear();
-  LogDebug("stream {} to broker {} is open", shard_, address_.node.value());
+  LogDebug("the replication connection to node {} (shard {}) is open", address_.node.value(),
+           shard_);
   events_.on_open(true);
 }
 
@@ -135,8 +136,8 @@ void OutgoingStream::Broken(const absl::Status& why) {
   std::string reason(why.message());
   // Every attempt at a dead peer fails alike: one line tells it.
   if (reason != last_reason_) {
-    LogInfo("stream {} to broker {} at {}:{}: {}", shard_, address_.node.value(), address_.host,
-            address_.stream_port, reason);
+    LogInfo("no replication connection to node {} at {}:{} (shard {}): {}", address_.node.value(),
+            address_.host, address_.stream_port, shard_, reason);
     last_reason_ = std::move(reason);
   }
   timer_ = loop_.PostAt(MonoTime::clock::now() + backoff_, [self = shared_from_this()] {

@@ -74,7 +74,8 @@ void StreamShard::Adopt(TcpSocket socket, const StreamHello& hello, const Stream
   handlers.on_closed = [this, node, from = hello.shard, id](const absl::Status& why) {
     // A peer that goes is told of by our own stream to it; one that talks nonsense is not.
     if (!absl::IsUnavailable(why)) {
-      LogWarn("closing stream {} of broker {}: {}", from, node.value(), std::string(why.message()));
+      LogWarn("closing the replication connection from node {} (shard {}): {}", node.value(), from,
+              std::string(why.message()));
     }
     Drop(node, from, id);
   };
