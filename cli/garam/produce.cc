@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "cli/client/errors.h"
 #include "cli/codec_names.h"
 #include "cli/flush_on_signal.h"
 #include "cli/garam/cluster_view.h"
@@ -94,7 +95,11 @@ class DeliveryReport {
                      << std::flush;
     }
     if (lost_ > 0) invocation.err << Counted(lost_, "record") << " not written.\n";
-    return error_;
+    if (client::CodeOf(error_) != kafka::ErrorCode::kRequestTimedOut) return error_;
+    // librdkafka retries NOT_ENOUGH_REPLICAS, and then reports only the timeout.
+    return WithHint(error_,
+                    "Run `garam health`, and check that the topic has at least as many replicas as "
+                    "its min.insync.replicas.");
   }
 
  private:
