@@ -108,6 +108,8 @@ absl::StatusOr<MetadataImage::Applied> MetadataImage::Apply(
   if (ErrcOf(applied.outcome) == Errc::kCorruptRecord && !applied.outcome.ok()) {
     return applied.outcome;
   }
+  // SetFeatureLevels can name the feature that stores the level.
+  RETURN_IF_ERROR(CheckMetadataLevel(ClusterLevelOf(*next)));
   applied.image = std::move(next);
   return applied;
 }

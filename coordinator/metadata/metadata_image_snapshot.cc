@@ -67,6 +67,7 @@ absl::StatusOr<std::shared_ptr<const MetadataImage>> MetadataImage::DecodeSnapsh
   for (const metadata::SetBrokerConfigs& from : snapshot.broker_configs()) image->Change(from);
   for (const metadata::SetClientQuotas& from : snapshot.client_quotas()) image->Change(from);
   image->Change(snapshot.feature_levels());
+  RETURN_IF_ERROR(CheckMetadataLevel(ClusterLevelOf(*image)));
   for (const metadata::SetResourceConfigs& from : snapshot.resource_configs()) image->Change(from);
   for (const metadata::CreateTopic& from : snapshot.topics()) {
     ASSIGN_OR_RETURN(TopicImage topic, FromProto(from));

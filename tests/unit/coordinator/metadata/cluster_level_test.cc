@@ -64,6 +64,22 @@ TEST_F(ClusterLevelTest, AnOldBrokerIsRejectedOnceANewFeatureIsUsed) {
       "to 1; start a newer one");
 }
 
+TEST_F(ClusterLevelTest, AnUnsupportedLevelAmongTheFeaturesIsRejected) {
+  StartNewCluster(1);
+  metadata::Command command = NewCommand(1);
+  metadata::FeatureLevel& feature = *command.mutable_set_feature_levels()->add_features();
+  feature.set_name(std::string(kClusterLevelFeature));
+  feature.set_level(kClusterLevelMax + 1);
+  EXPECT_THAT(image_->Apply(image_->applied_index() + 1, command).status(),
+              HasErrc(Errc::kUnsupportedVersion));
+
+  metadata::Snapshot snapshot;
+  ASSERT_TRUE(snapshot.ParseFromString(image_->EncodeSnapshot()));
+  *snapshot.mutable_feature_levels() = command.set_feature_levels();
+  EXPECT_THAT(MetadataImage::DecodeSnapshot(snapshot.SerializeAsString()).status(),
+              HasErrc(Errc::kUnsupportedVersion));
+}
+
 TEST_F(ClusterLevelTest, TheLevelNeverDecreases) {
   StartNewCluster(1);
   EXPECT_EQ(ClusterLevelOf(*image_), 1u);
