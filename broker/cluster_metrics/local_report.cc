@@ -73,7 +73,7 @@ void AddPartition(const MetadataImage& image, DataPartition& partition, BrokerRe
   LedPartition& led = report.led.emplace_back(
       LedPartition{partition.group(), log.start_offset(), partition.high_watermark(),
                    log.next_offset(), log.size_bytes(), static_cast<int64_t>(log.Segments().size()),
-                   partition.config()->min_insync_replicas});
+                   static_cast<int32_t>(partition.leadership().MinIsr())});
   const raft::Core& core = partition.replica().core();
   for (const auto& [node, progress] : core.progress()) {
     const int64_t lag = core.commit_index() - core.MatchOf(node);

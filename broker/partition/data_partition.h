@@ -68,6 +68,7 @@ class DataPartition final : public Partition,
 
   // Membership: see Leadership.
   void SetWanted(raft::WantedMembers wanted, NodeId preferred);
+  void SetReplicationFactor(size_t replicas) { leadership_.SetReplicationFactor(replicas); }
   void LetPreferredLead() { leadership_.LetPreferredLead(); }
   void SetCanAppend(NodeId node, bool can_append);
   bool confirmed() const { return leadership_.confirmed(); }

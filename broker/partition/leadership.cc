@@ -44,6 +44,7 @@ Leadership::Leadership(PartitionContext& context, std::vector<NodeId> replicas,
       replica_lag_max_(replica_lag_max),
       events_(std::move(events)),
       replicas_(std::move(replicas)),
+      replication_factor_(replicas_.size()),
       isr_(context.shard.self(), replica_lag_max, kOwnPauseMax),
       isr_alarm_(context.shard.executor(), [this] { TickIsr(); }),
       successor_alarm_(context.shard.executor(), [this] {
@@ -60,13 +61,15 @@ void Leadership::Close() {
   successor_alarm_.Cancel();
 }
 
-bool Leadership::HasMinIsr() const {
-  return isr_.expected_size() >= static_cast<size_t>(context_.config->min_insync_replicas);
+size_t Leadership::MinIsr() const {
+  return std::min(static_cast<size_t>(context_.config->min_insync_replicas), replication_factor_);
 }
+
+bool Leadership::HasMinIsr() const { return isr_.expected_size() >= MinIsr(); }
 
 bool Leadership::MinIsrHasStored(LogIndex index) const {
   if (Mutated(Mutation::kMinIsrIgnored)) return true;
-  return isr_.CountHaving(index) >= static_cast<size_t>(context_.config->min_insync_replicas);
+  return isr_.CountHaving(index) >= MinIsr();
 }
 
 bool Leadership::IsLongUnreachable(NodeId node) const {

@@ -50,10 +50,12 @@ class Leadership {
   // 0.
   Term confirmed_term() const { return confirmed_ && context_.open ? term_ : Term(0); }
   const raft::IsrTracker& isr() const { return isr_; }
-  // Whether the ISR has min.insync.replicas members. Followers that have not yet responded to a new
-  // leader count as members.
+  // min.insync.replicas, lowered to the replication factor as in Kafka.
+  size_t MinIsr() const;
+  // Whether the ISR has MinIsr() members. Followers that have not yet responded to a new leader
+  // count as members.
   bool HasMinIsr() const;
-  // Whether at least min.insync.replicas members of the ISR have stored the log up to `index`.
+  // Whether at least MinIsr() members of the ISR have stored the log up to `index`.
   bool MinIsrHasStored(LogIndex index) const;
   // Whether `node` has been unreachable for at least `replica_lag_max`. Compaction does not wait
   // for such a member.
@@ -72,6 +74,8 @@ class Leadership {
   // false if the witness changed and the preferred leader did not, which is no reason to transfer
   // leadership.
   bool SetWanted(raft::WantedMembers wanted, NodeId preferred);
+  // The number of replicas that the metadata assigns. The Raft group can have fewer voters.
+  void SetReplicationFactor(size_t replicas) { replication_factor_ = replicas; }
   // Transfers leadership to the preferred replica if it is in the ISR. If a new leader still awaits
   // that replica's response, the transfer happens when it joins the ISR.
   void LetPreferredLead();
@@ -98,8 +102,9 @@ class Leadership {
   const Duration replica_lag_max_;
   const Events events_;
   std::vector<NodeId> replicas_;  // The voters of the current Raft configuration.
-  raft::IsrTracker isr_;          // Valid while this replica is the leader.
-  Term term_;                     // The term in which this replica leads, or 0.
+  size_t replication_factor_;
+  raft::IsrTracker isr_;  // Valid while this replica is the leader.
+  Term term_;             // The term in which this replica leads, or 0.
   bool confirmed_ = false;
   Alarm isr_alarm_;
   bool with_witness_ = false;  // At the last check, there was a witness or an excluded replica.

@@ -210,8 +210,9 @@ bool PartitionSet::Redirect(const PartitionImage& image) {
   if (found == entries_.end()) return false;
   Entry& entry = found->second;
   raft::WantedMembers wanted = WantedBy(image);
-  if (entry.wanted == wanted) return true;
+  if (entry.wanted == wanted && entry.replication_factor == image.replicas.size()) return true;
   entry.wanted = wanted;
+  entry.replication_factor = image.replicas.size();
   entry.preferred = image.replicas.front().node;
   if (entry.partition != nullptr) Tell(entry);
   return true;
@@ -219,7 +220,9 @@ bool PartitionSet::Redirect(const PartitionImage& image) {
 
 void PartitionSet::Tell(const Entry& entry) {
   options_.shards[entry.partition->shard()]->executor().Post(
-      [partition = entry.partition, wanted = entry.wanted, preferred = entry.preferred] {
+      [partition = entry.partition, wanted = entry.wanted, preferred = entry.preferred,
+       replicas = entry.replication_factor] {
+        partition->SetReplicationFactor(replicas);
         partition->SetWanted(wanted, preferred);
       });
 }
@@ -258,6 +261,7 @@ void PartitionSet::AddPartition(const TopicImage& topic, int32_t index, const Re
     entry.config = config;
     entry.since = here.since;
     entry.wanted = WantedBy(image);
+    entry.replication_factor = image.replicas.size();
     entry.preferred = image.replicas.front().node;
     opening.life = lives_[image.group];
   }
@@ -377,10 +381,10 @@ void PartitionSet::RemoveLeftBehind(const storage::LogIdentity& identity) {
     shard.pool().Submit([this, &shard, identity] {
       const bool removed =
           !stopped_ && RemoveFiles(shard.log_env(), identity, LogIndex(0), Leave::kDeleted).ok();
-      shard.executor().Post([this, identity, removed] {
+      shard.executor().Post([this, identity, removed, finished = shard.clock().Mono()] {
         if (removed) reaper_.Reap(storage::GivenUpPath(FolderOf(identity)), Duration(0));
         --busy_;
-        closes_.Done();
+        closes_.DoneAndPause(finished);
         MaybeStopped();
       });
     });

@@ -104,6 +104,7 @@ class PartitionSet {
     LogIndex since;                             // Which of this node's replicas of the group it is.
     raft::WantedMembers wanted;                 // As the partition was told.
     NodeId preferred = kNoNode;                 // The same.
+    size_t replication_factor = 0;              // The same.
     bool open = false;
     bool leaving = false;
     bool closing = false;  // Its close waits or is under way.

@@ -97,9 +97,7 @@ class DeliveryReport {
     if (lost_ > 0) invocation.err << Counted(lost_, "record") << " not written.\n";
     if (client::CodeOf(error_) != kafka::ErrorCode::kRequestTimedOut) return error_;
     // librdkafka retries NOT_ENOUGH_REPLICAS, and then reports only the timeout.
-    return WithHint(error_,
-                    "Run `garam health`, and check that the topic has at least as many replicas as "
-                    "its min.insync.replicas.");
+    return WithHint(error_, "Too few replicas may be in sync; run `garam health`.");
   }
 
  private:

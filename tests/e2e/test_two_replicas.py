@@ -154,6 +154,16 @@ def test_failures_lose_nothing_and_stall_writes_only_briefly(
 # --- step by step ---------------------------------------------------------------------------------
 
 
+def test_min_insync_replicas_is_lowered_to_the_replication_factor(three: Cluster) -> None:
+    create(three, "capped", [1, 2], min_insync_replicas="3")
+
+    def acknowledged() -> bool:
+        with three[1].connect() as leader:
+            return leader.produce("capped", 0, wire.batch([b"all"])).error == wire.NONE
+
+    eventually(acknowledged, what="acks=all is acknowledged")
+
+
 def test_min_insync_replicas_is_kept_with_one_broker_dead(three: Cluster) -> None:
     create(three, "strict", [1, 2], min_insync_replicas="2")
     three[2].kill()

@@ -200,6 +200,7 @@ TEST_F(ProducerKeeperTest, NoIdempotentBatchOvertakesAFirstOneThatThePartitionRe
     config->min_insync_replicas = replicas;
     Leader().SetConfig(std::move(config));
   };
+  Leader().SetReplicationFactor(2);
   const ProducerIdentity gives_up{6, 0};
   require(2);
   EXPECT_THAT(Produce(Batch(kWriter, 7)), FailsWith(Errc::kNotEnoughReplicas));

@@ -67,6 +67,8 @@ TEST_F(WaitingProducersTest, AHealthyProducerDoesNotQueueBehindBlockedProducers)
   ASSERT_TRUE(cluster_.CreateTopic(std::string(kTransactionsTopic)));
   ASSERT_TRUE(cluster_.CreateTopic("good"));
   ASSERT_TRUE(cluster_.CreateTopic("bad", {{"min.insync.replicas", "2"}}));
+  // The partition behaves as if a second replica were out of sync.
+  dynamic_cast<DataPartition&>(*cluster_.PartitionOn(NodeId(1), "bad")).SetReplicationFactor(2);
   for (int i = 0; i < kWaiting; ++i) {
     const std::string id = absl::StrCat("waiting", i);
     KeepJoining({id, Transact(id, Init(id), "bad"), {{"good", 0}}}, Millis(i));

@@ -67,10 +67,21 @@ TEST_F(PartitionWriterTest, RejectsAcksAllWithTooFewInSyncReplicas) {
   TopicConfig config;
   config.min_insync_replicas = 2;
   context_.config = std::make_shared<TopicConfig>(config);
+  leadership_.SetReplicationFactor(2);
   Lead();
   Produce(Acks::kAll);
   EXPECT_THAT(failures_, ElementsAre(Errc::kNotEnoughReplicas));
   Produce(Acks::kLeader);
+  Settle(home_, pool_);
+  EXPECT_THAT(offsets_, ElementsAre(0));
+}
+
+TEST_F(PartitionWriterTest, LowersMinInSyncReplicasToTheReplicationFactor) {
+  TopicConfig config;
+  config.min_insync_replicas = 2;
+  context_.config = std::make_shared<TopicConfig>(config);
+  Lead();
+  Produce(Acks::kAll);
   Settle(home_, pool_);
   EXPECT_THAT(offsets_, ElementsAre(0));
 }
