@@ -3,7 +3,7 @@ import json
 import pathlib
 import typing
 
-from cluster import PATIENCE
+from cluster import eventually
 from conftest import ROOT
 from engine import Engine
 
@@ -25,5 +25,6 @@ class Compose:
         return self.engine.docker("exec", "--interactive", container, "garam", *words, **more)
 
     def await_healthy(self, container: str) -> None:
-        seconds = round(60 * PATIENCE)
-        self.garam(container, "health", "--wait", seconds, seconds=seconds + 60)
+        """A cluster is also healthy before its last broker has joined, so this counts the brokers."""
+        eventually(lambda: "\nhealthy: 3 brokers" in "\n" + self.garam(container, "health", check=False),
+                   60, f"{container} is in a healthy cluster of three brokers", pause=0.2)
