@@ -6,8 +6,8 @@
 #include <chrono>
 
 #include "absl/strings/str_split.h"
-#include "cli/client/numbers.h"
 #include "cli/command.h"
+#include "common/numbers.h"
 
 namespace garam::cli {
 
@@ -23,7 +23,7 @@ absl::StatusOr<std::vector<TopicPartition>> ParsePartitions(const std::string& a
   std::vector<TopicPartition> partitions;
   for (const auto part : absl::StrSplit(parts[1], ',', absl::SkipEmpty())) {
     int32_t partition = 0;
-    if (!client::ParseNumber({part.data(), part.size()}, partition)) {
+    if (!ParseNumber({part.data(), part.size()}, partition)) {
       return UsageError(fmt::format("Invalid partition '{}' specified in topic arg '{}''",
                                     std::string(part), argument));
     }

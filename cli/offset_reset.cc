@@ -9,7 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
-#include "cli/client/numbers.h"
+#include "common/numbers.h"
 #include "common/saturated.h"
 #include "common/status.h"
 
@@ -125,8 +125,8 @@ absl::StatusOr<OffsetFile> ParseOffsetFile(std::string_view text,
     if (values.size() == 3 && only_group) values.insert(values.begin(), *only_group);
     client::TopicPartition partition;
     int64_t offset = 0;
-    if (values.size() != 4 || !client::ParseNumber(values[2], partition.partition) ||
-        !client::ParseNumber(values[3], offset)) {
+    if (values.size() != 4 || !ParseNumber(values[2], partition.partition) ||
+        !ParseNumber(values[3], offset)) {
       return absl::InvalidArgumentError(
           fmt::format("line {}: expected {}topic,partition,offset: {}", line_number,
                       only_group ? "" : "group,", std::string(line)));

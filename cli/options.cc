@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "cli/client/numbers.h"
+#include "common/numbers.h"
 
 namespace garam::cli {
 namespace {
@@ -14,13 +14,13 @@ constexpr size_t kHelpColumns = 59;
 constexpr Option kOptionsHelp{.name = "help", .help = "Print usage information."};
 constexpr Option kVersion{.name = "version", .help = "Display the version."};
 
-std::optional<int64_t> ParseNumber(std::string_view text, Option::Type type) {
+std::optional<int64_t> ParseOfType(std::string_view text, Option::Type type) {
   int32_t integer = 0;
   int64_t number = 0;
   if (type != Option::Type::kInteger) {
-    return client::ParseNumber(text, number) ? std::optional(number) : std::nullopt;
+    return ParseNumber(text, number) ? std::optional(number) : std::nullopt;
   }
-  return client::ParseNumber(text, integer) ? std::optional<int64_t>(integer) : std::nullopt;
+  return ParseNumber(text, integer) ? std::optional<int64_t>(integer) : std::nullopt;
 }
 
 std::string Heading(const Option& option) {
@@ -136,7 +136,7 @@ absl::Status Options::Check(std::initializer_list<std::string_view> names) const
     }
     if (option->type == Option::Type::kFlag || option->type == Option::Type::kText) continue;
     for (const std::string& value : values) {
-      if (!ParseNumber(value, option->type)) {
+      if (!ParseOfType(value, option->type)) {
         return absl::InvalidArgumentError(
             fmt::format("Cannot parse argument '{}' of option {}", value, name));
       }
@@ -153,7 +153,7 @@ std::optional<std::string> Options::Text(std::string_view name) const {
 
 std::optional<int64_t> Options::Number(std::string_view name) const {
   const std::optional<std::string> text = Text(name);
-  return text ? ParseNumber(*text, Option::Type::kLong) : std::nullopt;
+  return text ? ParseOfType(*text, Option::Type::kLong) : std::nullopt;
 }
 
 std::vector<std::string> Options::Texts(std::string_view name) const {

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "cli/client/numbers.h"
+#include "common/numbers.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -42,8 +42,7 @@ std::string LetterAndName(const Option& option) {
 bool IsNumber(std::string_view text, Type type) {
   int32_t integer = 0;
   int64_t number = 0;
-  return type == Type::kInteger ? client::ParseNumber(text, integer)
-                                : client::ParseNumber(text, number);
+  return type == Type::kInteger ? ParseNumber(text, integer) : ParseNumber(text, number);
 }
 
 absl::Status CheckValue(const Option& option, const std::string& value) {

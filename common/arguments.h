@@ -10,7 +10,6 @@
 // Errors:    parsing stops at the first error. Hint() then says how to correct it.
 #pragma once
 
-#include <charconv>
 #include <concepts>
 #include <deque>
 #include <functional>
@@ -18,12 +17,12 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <system_error>
 #include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "common/numbers.h"
 
 namespace garam {
 
@@ -105,10 +104,7 @@ class ArgumentParser {
   template <std::integral Integer>
   static absl::Status Store(std::string_view text, Integer& target) {
     const bool is_hex = text.starts_with("0x");
-    text.remove_prefix(is_hex ? 2 : text.starts_with('+') ? 1 : 0);
-    const char* const end = text.data() + text.size();
-    const auto result = std::from_chars(text.data(), end, target, is_hex ? 16 : 10);
-    if (result.ec == std::errc() && result.ptr == end) return absl::OkStatus();
+    if (ParseNumber(text.substr(is_hex ? 2 : 0), target, is_hex ? 16 : 10)) return absl::OkStatus();
     return absl::InvalidArgumentError("expected an integer within the option's range");
   }
 

@@ -1,6 +1,6 @@
 #include "cli/client/configs.h"
 
-#include "cli/client/numbers.h"
+#include "common/numbers.h"
 #include "proto/kafka/incremental_alter_configs.h"
 
 namespace garam::client {

@@ -7,7 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
-#include "cli/client/numbers.h"
+#include "common/numbers.h"
 #include "common/properties.h"
 #include "common/status.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
-#include "cli/client/numbers.h"
+#include "common/numbers.h"
 
 namespace garam::client {
 namespace {

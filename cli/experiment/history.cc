@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "cli/client/numbers.h"
 #include "common/crc32c.h"
+#include "common/numbers.h"
 #include "common/record_batch.h"
 #include "common/record_cursor.h"
 
@@ -32,7 +32,7 @@ std::vector<Run> TakeRuns(std::string_view records, int64_t& next_offset) {
     const bool is_intact = Crc32c(batch.checked_bytes()) == batch.crc();
     const auto add = [&](const RecordFields& record) {
       int64_t number = kCorrupt;
-      if (!is_intact || !client::ParseNumber(record.key, number)) number = kCorrupt;
+      if (!is_intact || !ParseNumber(record.key, number)) number = kCorrupt;
       const int64_t offset = batch.base_offset().value() + record.offset_delta;
       Append(runs, {offset, batch.leader_epoch().value(), number});
       return true;

@@ -7,9 +7,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
-#include "cli/client/numbers.h"
 #include "cli/garam/hints.h"
 #include "cli/kafka/command_table.h"
+#include "common/numbers.h"
 
 namespace garam::cli {
 namespace {
@@ -20,8 +20,8 @@ absl::Status CheckOptionValue(const Option& option, std::string_view value) {
   int32_t integer = 0;
   int64_t number = 0;
   const bool is_valid = option.type == Type::kInteger
-                            ? client::ParseNumber(value, integer)
-                            : option.type != Type::kLong || client::ParseNumber(value, number);
+                            ? ParseNumber(value, integer)
+                            : option.type != Type::kLong || ParseNumber(value, number);
   return is_valid ? absl::OkStatus() : absl::InvalidArgumentError("expected an integer");
 }
 

@@ -9,10 +9,10 @@
 #include <set>
 
 #include "absl/strings/str_split.h"
-#include "cli/client/numbers.h"
 #include "cli/garam/cluster_view.h"
 #include "cli/garam/hints.h"
 #include "cli/garam/move_plan.h"
+#include "common/numbers.h"
 #include "common/status.h"
 #include "proto/kafka/alter_partition_reassignments.h"
 #include "proto/kafka/list_partition_reassignments.h"
@@ -154,7 +154,7 @@ absl::StatusOr<std::set<int32_t>> ParseBrokerList(const std::string& list,
   const std::vector<std::string> words = absl::StrSplit(list, ',');
   for (const std::string& word : words) {
     int32_t broker = -1;
-    const bool exists = client::ParseNumber(word, broker) &&
+    const bool exists = ParseNumber(word, broker) &&
                         std::any_of(view.brokers.begin(), view.brokers.end(),
                                     [&](const auto& each) { return each.broker_id == broker; });
     if (!exists) {

@@ -6,11 +6,11 @@
 #include <ostream>
 #include <set>
 
-#include "cli/client/numbers.h"
 #include "cli/client/times.h"
 #include "cli/garam/cluster_view.h"
 #include "cli/garam/hints.h"
 #include "cli/group_offsets.h"
+#include "common/numbers.h"
 
 namespace garam::cli {
 namespace {
@@ -125,7 +125,7 @@ absl::StatusOr<OffsetReset> ParseTarget(const std::string& text) {
   if (text == "earliest") return OffsetReset{To::kEarliest};
   if (text == "latest") return OffsetReset{To::kLatest};
   int64_t offset = 0;
-  if (client::ParseNumber(text, offset) && offset >= 0) return OffsetReset{To::kOffset, offset};
+  if (ParseNumber(text, offset) && offset >= 0) return OffsetReset{To::kOffset, offset};
   const absl::StatusOr<int64_t> time = client::ParseDateTime(CompleteDateTime(text));
   if (time.ok()) return OffsetReset{To::kTime, *time};
   return ErrorWithHint(fmt::format("invalid position '{}'", text),

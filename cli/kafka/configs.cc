@@ -8,8 +8,8 @@
 #include <ostream>
 #include <set>
 
-#include "cli/client/numbers.h"
 #include "cli/kafka/commands.h"
+#include "common/numbers.h"
 
 namespace garam::cli {
 namespace {
@@ -175,7 +175,7 @@ absl::StatusOr<std::vector<const EntityType*>> ChosenTypes(const Options& option
 absl::Status CheckName(const EntityType& type, const std::string& name, client::Network& network) {
   int32_t id = 0;
   if (name.empty()) return absl::OkStatus();
-  if (type.name.starts_with("broker") && !client::ParseNumber(name, id)) {
+  if (type.name.starts_with("broker") && !ParseNumber(name, id)) {
     return absl::InvalidArgumentError(
         fmt::format("The entity name for {} must be a valid integer broker id, but it is: {}",
                     type.name, name));

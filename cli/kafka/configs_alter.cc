@@ -8,8 +8,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
-#include "cli/client/numbers.h"
 #include "cli/kafka/configs.h"
+#include "common/numbers.h"
 #include "proto/kafka/alter_client_quotas.h"
 
 namespace garam::cli {
@@ -127,7 +127,7 @@ absl::Status CheckCredential(const std::string& mechanism, const std::string& te
   if (rest.starts_with(kIterations)) {
     rest.remove_prefix(kIterations.size());
     const std::string_view number = rest.substr(0, rest.find(','));
-    if (!client::ParseNumber(number, iterations)) rest = {};
+    if (!ParseNumber(number, iterations)) rest = {};
     rest.remove_prefix(std::min(rest.size(), number.size() + 1));
     if (iterations == -1) iterations = kIterationsMin;
   }

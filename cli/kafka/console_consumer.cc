@@ -9,13 +9,13 @@
 #include <set>
 
 #include "absl/strings/ascii.h"
-#include "cli/client/numbers.h"
 #include "cli/kafka/commands.h"
 #include "cli/kafka/console_formatter.h"
 #include "cli/kafka/console_properties.h"
 #include "cli/record_printer.h"
 #include "cli/records/consumer.h"
 #include "cli/stop_signal.h"
+#include "common/numbers.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -168,7 +168,7 @@ absl::StatusOr<int64_t> OffsetOf(const Options& options) {
   if (lower == "earliest") return records::kFromBeginning;
   if (lower == "latest") return records::kFromEnd;
   int64_t offset = -1;
-  if (client::ParseNumber(text, offset) && offset >= 0) return offset;
+  if (ParseNumber(text, offset) && offset >= 0) return offset;
   return UsageError(
       fmt::format("The provided offset value '{}' is incorrect. Valid values are "
                   "'earliest', 'latest', or a non-negative long.",

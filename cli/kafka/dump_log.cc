@@ -11,9 +11,9 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_split.h"
-#include "cli/client/numbers.h"
 #include "cli/kafka/commands.h"
 #include "cli/kafka/dump_log_segment.h"
+#include "common/numbers.h"
 
 namespace garam::cli {
 namespace {
@@ -88,7 +88,7 @@ absl::Status DumpSegmentAt(const std::string& path, const DumpSettings& settings
                            Invocation& invocation) {
   const std::string name = std::filesystem::path(path).filename();
   int64_t base_offset = 0;
-  if (!client::ParseNumber(name.substr(0, name.find('.')), base_offset)) {
+  if (!ParseNumber(name.substr(0, name.find('.')), base_offset)) {
     return CannotReadSegment(path, "the name of a segment begins with its first offset");
   }
   invocation.out << "Log starting offset: " << base_offset << "\n";

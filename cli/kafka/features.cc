@@ -6,9 +6,9 @@
 #include <ostream>
 
 #include "absl/strings/ascii.h"
-#include "cli/client/numbers.h"
 #include "cli/kafka/commands.h"
 #include "cli/kafka/feature_levels.h"
+#include "common/numbers.h"
 #include "proto/kafka/update_features.h"
 
 namespace garam::cli {
@@ -85,7 +85,7 @@ absl::StatusOr<std::pair<std::string, int16_t>> ParseLevel(const std::string& te
   const std::string name(absl::StripAsciiWhitespace(text.substr(0, equals)));
   const std::string value(absl::StripAsciiWhitespace(text.substr(equals + 1)));
   int16_t level = 0;
-  if (client::ParseNumber(value, level)) return std::pair(name, level);
+  if (ParseNumber(value, level)) return std::pair(name, level);
   return absl::InvalidArgumentError(fmt::format(
       "Can't parse feature=level string {}: unable to parse {} as a short.", text, value));
 }

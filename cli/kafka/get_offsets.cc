@@ -6,10 +6,10 @@
 #include <set>
 
 #include "absl/strings/str_split.h"
-#include "cli/client/numbers.h"
 #include "cli/client/offsets.h"
 #include "cli/kafka/commands.h"
 #include "cli/topic_filter.h"
+#include "common/numbers.h"
 
 namespace garam::cli {
 namespace {
@@ -45,7 +45,7 @@ absl::StatusOr<int64_t> ParseTime(const std::string& text) {
       {"earliest-local", -4}, {"latest-tiered", -5}, {"earliest-pending-upload", -6}};
   if (const auto name = kNames.find(text); name != kNames.end()) return name->second;
   int64_t time = 0;
-  if (client::ParseNumber(text, time)) return time;
+  if (ParseNumber(text, time)) return time;
   return absl::InvalidArgumentError(
       fmt::format("Malformed time argument {}. Please use -1 or latest / -2 or earliest / -3 or "
                   "max-timestamp / -4 or earliest-local / -5 or latest-tiered / -6 or "
@@ -77,8 +77,8 @@ absl::StatusOr<Rule> ParseRule(const std::string& text) {
   const size_t dash = range.find('-');
   const std::string from = range.substr(0, dash);
   const std::string to = dash == std::string::npos ? "" : range.substr(dash + 1);
-  if ((!from.empty() && !client::ParseNumber(from, rule.begin)) ||
-      (!to.empty() && !client::ParseNumber(to, rule.end)) || rule.begin < 0 || rule.end < 0) {
+  if ((!from.empty() && !ParseNumber(from, rule.begin)) ||
+      (!to.empty() && !ParseNumber(to, rule.end)) || rule.begin < 0 || rule.end < 0) {
     return absl::InvalidArgumentError(fmt::format("Invalid rule specification: {}", text));
   }
   if (dash == std::string::npos) rule.end = int64_t{rule.begin} + 1;
@@ -103,7 +103,7 @@ absl::StatusOr<std::vector<Rule>> ParseRules(const Options& options) {
   const std::string partitions = options.Text("partitions").value_or("");
   for (const auto part : absl::StrSplit(partitions, ',', absl::SkipEmpty())) {
     int32_t partition = 0;
-    if (!client::ParseNumber({part.data(), part.size()}, partition)) {
+    if (!ParseNumber({part.data(), part.size()}, partition)) {
       return absl::InvalidArgumentError(
           fmt::format("--partitions expects a comma separated list of numeric partition "
                       "ids, but received: {}",
@@ -162,7 +162,7 @@ absl::Status CheckAddresses(const std::string& list) {
     uint16_t port = 0;
     const std::string_view address(part.data(), part.size());
     const size_t colon = address.rfind(':');
-    if (colon == std::string_view::npos || !client::ParseNumber(address.substr(colon + 1), port)) {
+    if (colon == std::string_view::npos || !ParseNumber(address.substr(colon + 1), port)) {
       return UsageError("Please provide valid host:port like host1:9091,host2:9092\n");
     }
   }

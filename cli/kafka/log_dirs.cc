@@ -8,9 +8,9 @@
 #include <set>
 
 #include "absl/strings/str_split.h"
-#include "cli/client/numbers.h"
 #include "cli/json.h"
 #include "cli/kafka/commands.h"
+#include "common/numbers.h"
 #include "proto/kafka/describe_log_dirs.h"
 
 namespace garam::cli {
@@ -40,7 +40,7 @@ absl::StatusOr<std::set<int32_t>> ChosenBrokers(client::Client& client, const Op
   std::set<int32_t> chosen;
   for (const std::string& text : Listed(options, "broker-list")) {
     int32_t broker = 0;
-    if (!client::ParseNumber(text, broker)) {
+    if (!ParseNumber(text, broker)) {
       return absl::InvalidArgumentError(fmt::format("For input string: \"{}\"", text));
     }
     chosen.insert(broker);

@@ -6,9 +6,9 @@
 #include <ostream>
 
 #include "absl/strings/str_split.h"
-#include "cli/client/numbers.h"
 #include "cli/kafka/commands.h"
 #include "cli/kafka/reassignment.h"
+#include "common/numbers.h"
 
 namespace garam::cli {
 namespace {
@@ -117,7 +117,7 @@ absl::StatusOr<std::set<int32_t>> ParseBrokers(const std::string& list) {
   for (const auto part : absl::StrSplit(list, ',')) {
     const std::string_view text(part.data(), part.size());
     int32_t broker = 0;
-    if (!client::ParseNumber(text, broker)) {
+    if (!ParseNumber(text, broker)) {
       return absl::InvalidArgumentError(fmt::format("For input string: \"{}\"", text));
     }
     if (!brokers.insert(broker).second) duplicates.insert(broker);

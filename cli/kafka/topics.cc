@@ -10,11 +10,11 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
-#include "cli/client/numbers.h"
 #include "cli/client/topics.h"
 #include "cli/few_brokers.h"
 #include "cli/kafka/commands.h"
 #include "cli/topic_filter.h"
+#include "common/numbers.h"
 #include "proto/kafka/create_partitions.h"
 #include "proto/kafka/create_topics.h"
 
@@ -167,7 +167,7 @@ absl::StatusOr<Replicas> ParseReplicas(const std::string& text) {
     for (const std::string& word : words) {
       const std::string node(absl::StripAsciiWhitespace(word));
       int32_t id = 0;
-      if (!client::ParseNumber(node, id)) {
+      if (!ParseNumber(node, id)) {
         return absl::InvalidArgumentError(fmt::format("For input string: \"{}\"", node));
       }
       if (std::find(nodes.begin(), nodes.end(), id) != nodes.end()) {

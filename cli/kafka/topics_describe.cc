@@ -8,9 +8,9 @@
 #include <set>
 #include <tuple>
 
-#include "cli/client/numbers.h"
 #include "cli/kafka/reassignment.h"
 #include "cli/kafka/topics.h"
+#include "common/numbers.h"
 #include "common/uuid.h"
 #include "proto/kafka/describe_configs.h"
 #include "proto/kafka/describe_topic_partitions.h"
@@ -184,8 +184,7 @@ class TopicsReport {
   size_t MinInSync(const Topic& topic) const {
     for (const Config& config : configs_.at(*topic.name)) {
       size_t count = 0;
-      if (config.name == "min.insync.replicas" &&
-          client::ParseNumber(config.value.value_or(""), count))
+      if (config.name == "min.insync.replicas" && ParseNumber(config.value.value_or(""), count))
         return count;
     }
     return 1;

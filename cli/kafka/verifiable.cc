@@ -5,11 +5,11 @@
 #include <ostream>
 #include <utility>
 
-#include "cli/client/numbers.h"
 #include "cli/json.h"
 #include "cli/old_options.h"
 #include "cli/stop_signal.h"
 #include "common/clock.h"
+#include "common/numbers.h"
 
 namespace garam::cli {
 
@@ -44,7 +44,7 @@ absl::StatusOr<int32_t> CountProperty(const client::Properties& properties, std:
                                       int32_t otherwise) {
   const std::string text = client::TextProperty(properties, key, std::to_string(otherwise));
   int32_t count = 0;
-  if (client::ParseNumber(text, count) && count >= 0) return count;
+  if (ParseNumber(text, count) && count >= 0) return count;
   return absl::InvalidArgumentError(fmt::format(
       "Invalid value {} for configuration {}: Not a number from 0 to {}", text, key, INT32_MAX));
 }

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "cli/client/numbers.h"
+#include "common/numbers.h"
 
 namespace garam::records {
 
@@ -32,7 +32,7 @@ absl::StatusOr<Partitioner::Settings> Partitioner::Read(const client::Properties
         name));
   }
   size_t bytes = 0;
-  if (client::ParseNumber(client::TextProperty(properties, "batch.size"), bytes))
+  if (ParseNumber(client::TextProperty(properties, "batch.size"), bytes))
     settings.batch_bytes = bytes;
   return settings;
 }

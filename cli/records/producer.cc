@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "cli/client/configs.h"
-#include "cli/client/numbers.h"
 #include "cli/records/handle.h"
 #include "cli/records/partitioner.h"
+#include "common/numbers.h"
 #include "common/status.h"
 
 namespace garam::records {
@@ -50,13 +50,13 @@ client::Properties WithBatchesThatFit(client::Properties properties, const std::
   const auto response = client.Send<kafka::DescribeConfigsResponse>(client::Target::Any(), request);
   int64_t limit = 0;
   if (!response.ok() || response->results.size() != 1 || response->results[0].configs.size() != 1 ||
-      !client::ParseNumber(response->results[0].configs[0].value.value_or(""), limit)) {
+      !ParseNumber(response->results[0].configs[0].value.value_or(""), limit)) {
     return properties;  // Most likely the topic does not exist yet.
   }
   limit = std::max<int64_t>(1, limit - kBatchOverheadBytes);
   int64_t wanted = kBatchBytes;
   const auto given = properties.find("batch.size");
-  if (given != properties.end() && !client::ParseNumber(given->second, wanted)) return properties;
+  if (given != properties.end() && !ParseNumber(given->second, wanted)) return properties;
   properties["batch.size"] = std::to_string(std::min(wanted, limit));
   return properties;
 }

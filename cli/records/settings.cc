@@ -9,8 +9,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "cli/client/numbers.h"
 #include "cli/client/times.h"
+#include "common/numbers.h"
 #include "common/status.h"
 
 namespace garam::records {
@@ -31,7 +31,7 @@ constexpr std::string_view kCooperativeSticky = "cooperative-sticky";
 template <int64_t Min, int64_t Max, int64_t KafkaMin = 0>
 Value Clamped(const std::string& value) {
   int64_t number = 0;
-  if (!client::ParseNumber(value, number) || number < KafkaMin) return value;
+  if (!ParseNumber(value, number) || number < KafkaMin) return value;
   return std::to_string(std::clamp(number, Min, Max));
 }
 
@@ -40,7 +40,7 @@ constexpr auto kSocketBytes = Clamped<0, 100'000'000, -1>;
 
 Value KibibytesOf(const std::string& value) {
   int64_t bytes = 0;
-  if (!client::ParseNumber(value, bytes)) return value;
+  if (!ParseNumber(value, bytes)) return value;
   return std::to_string(std::clamp<int64_t>(bytes / 1024, 1, kIntMax));
 }
 
@@ -213,7 +213,7 @@ Properties DefaultsOf(Role role) {
 
 std::optional<int64_t> NumberIn(const Properties& properties, std::string_view name) {
   int64_t number = 0;
-  if (!client::ParseNumber(client::TextProperty(properties, name), number)) return std::nullopt;
+  if (!ParseNumber(client::TextProperty(properties, name), number)) return std::nullopt;
   return number;
 }
 

@@ -18,13 +18,13 @@
 #include <iterator>
 #include <sstream>
 
-#include "cli/client/numbers.h"
 #include "cli/experiment/checker.h"
 #include "cli/experiment/cluster.h"
 #include "cli/experiment/final_read.h"
 #include "cli/experiment/gap_tracker.h"
 #include "cli/experiment/poller.h"
 #include "cli/kafka/reassignment.h"
+#include "common/numbers.h"
 #include "proto/kafka/error_code.h"
 #include "tests/nemesis/clients.h"
 
@@ -35,7 +35,7 @@ using Arguments = std::vector<std::string>;
 
 int64_t NumberOf(const std::string& arg) {
   int64_t number = -1;
-  client::ParseNumber(arg, number);
+  ParseNumber(arg, number);
   return number;
 }
 
