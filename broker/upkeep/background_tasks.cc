@@ -42,7 +42,10 @@ const MetricFamily kDirtyRatio{kGauge,
                                 "max by (topic) (garam_compaction_dirty_ratio)"}};
 
 constexpr Duration kBalanceEvery = Millis(1000);
+// A search visits every partition, and restarts as long as topics or leaders change. The pause
+// limits its share of the event loop, whatever the number of partitions.
 constexpr size_t kPartitionsPerSearchStep = 128;
+constexpr Duration kSearchStepPause = Millis(10);
 
 }  // namespace
 
@@ -83,7 +86,7 @@ void BackgroundTasks::Balance() {
     if (balanced_ == input) return balance_->StepAt(balance_->now() + kBalanceEvery);
     search_ = {.input = std::move(input)};
   }
-  if (!ContinueSearch(*search_)) return balance_->StepAt(balance_->now());
+  if (!ContinueSearch(*search_)) return balance_->StepAt(balance_->now() + kSearchStepPause);
   balance_->StepAt(balance_->now() + kBalanceEvery);
   const StraySearch search = *std::exchange(search_, std::nullopt);
   for (RaftGroupId group : balancer_.Pick(search.strays, balance_->now())) {
