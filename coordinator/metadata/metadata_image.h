@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -249,9 +250,15 @@ class MetadataImage {
   }
 
  private:
+  // A topic's part of a snapshot. The first snapshot that contains the topic encodes it.
+  struct EncodedTopic {
+    std::once_flag once;
+    std::string bytes;
+  };
   struct TopicEntry {
     std::shared_ptr<const TopicImage> topic;
     std::shared_ptr<const std::vector<GroupPlace>> places;  // By partition.
+    std::shared_ptr<EncodedTopic> encoded = std::make_shared<EncodedTopic>();
   };
 
   absl::Status Form(const metadata::FormCluster& command);

@@ -40,10 +40,17 @@ std::string MetadataImage::EncodeSnapshot() const {
       *snapshot.add_resource_configs() = ToProto(kind, name, configs);
     });
   }
-  ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
-    *snapshot.add_topics() = ToProto(*topic);
+  // Protobuf parses concatenated messages as one, so an unchanged topic is not encoded again.
+  std::string blob = snapshot.SerializeAsString();
+  topics_by_id_.ForEach([&blob](const TopicId&, const TopicEntry& entry) {
+    std::call_once(entry.encoded->once, [&entry] {
+      metadata::Snapshot part;
+      *part.add_topics() = ToProto(*entry.topic);
+      entry.encoded->bytes = part.SerializeAsString();
+    });
+    blob += entry.encoded->bytes;
   });
-  return snapshot.SerializeAsString();
+  return blob;
 }
 
 absl::StatusOr<std::shared_ptr<const MetadataImage>> MetadataImage::DecodeSnapshot(

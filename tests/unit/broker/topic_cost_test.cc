@@ -17,12 +17,14 @@
 namespace {
 
 size_t allocated_bytes = 0;
+size_t allocations = 0;
 
 }  // namespace
 
 // Not inlined: the compiler would warn that `free` does not match `new`.
 [[gnu::noinline]] void* operator new(size_t size, const std::nothrow_t&) noexcept {
   allocated_bytes += size;
+  ++allocations;
   return std::malloc(std::max<size_t>(size, 1));
 }
 [[gnu::noinline]] void* operator new(size_t size) {
@@ -135,6 +137,16 @@ TEST_F(TopicCostTest, TopicChangesCostTheSameInALargeCluster) {
   // The larger image has deeper trees.
   EXPECT_LT(created_in_large.bytes, created_in_small.bytes * 5 / 4);
   EXPECT_LT(deleted_in_large.bytes, deleted_in_small.bytes * 3 / 2);
+}
+
+TEST_F(TopicCostTest, ASnapshotDoesNotEncodeUnchangedTopicsAgain) {
+  constexpr size_t kTopics = 200;
+  Create("a", kTopics);
+  const std::string first = core().image()->EncodeSnapshot();
+  Create("b", 1);
+  const size_t before = allocations;
+  EXPECT_GT(core().image()->EncodeSnapshot().size(), first.size());
+  EXPECT_LT(allocations - before, kTopics);
 }
 
 TEST_F(TopicCostTest, TheLeaderBalancerWorksInShortTasks) {
