@@ -377,12 +377,18 @@ void NodeManager::CompareDigests(NodeId from, const HeartbeatDigests& digests) {
   Peer& peer = found->second;
   const std::pair compared(digests, options_.leaders.DigestsOf(from));
   const bool changing = std::exchange(peer.compared, compared) != compared;
+  if (peer.beats_until_prompt_fetch > 0) --peer.beats_until_prompt_fetch;
   if (compared.first == compared.second || Mutated(Mutation::kDigestsIgnored)) {
     peer.digest_mismatches = 0;
     return;
   }
-  const uint64_t patience = kMismatchesMax + (changing ? digests.led_count / kLedPerHeartbeat : 0);
-  if (std::cmp_greater_equal(++peer.digest_mismatches, patience)) FetchFull(from);
+  // A difference that stays the same is normally a lost push, and is corrected promptly. It also
+  // appears whenever a long series of changes pauses, so only one fetch in each wait is prompt.
+  const uint64_t wait = digests.led_count / kLedPerHeartbeat;
+  const bool prompt = !changing && peer.beats_until_prompt_fetch == 0;
+  if (std::cmp_less(++peer.digest_mismatches, kMismatchesMax + (prompt ? 0 : wait))) return;
+  if (prompt) peer.beats_until_prompt_fetch = wait;
+  FetchFull(from);
 }
 
 void NodeManager::FetchFull(NodeId node) {

@@ -143,6 +143,7 @@ class NodeManager final : public PeerEvents {
     bool handshaking = false;
     bool fetching = false;
     int digest_mismatches = 0;
+    uint64_t beats_until_prompt_fetch = 0;  // See CompareDigests.
     // At its last heartbeat: what it said, and what the table had of it.
     std::pair<HeartbeatDigests, HeartbeatDigests> compared;
     std::optional<StartId> started{};  // Whose start `on_started` has told.

@@ -139,6 +139,9 @@ TEST_F(NodeManagerTest, DigestsThatKeepChangingCauseFewFullExchangesInALargeClus
   for (uint64_t led = 5000; led < 5060; ++led) fetches += fetches_after(led);
   EXPECT_EQ(fetches, 1);
   EXPECT_EQ(fetches_after(5059), 1) << "a difference that stays the same is a lost push";
+  fetches = 0;
+  for (uint64_t beat = 0; beat < 40; ++beat) fetches += fetches_after(5100 + beat / 4);
+  EXPECT_EQ(fetches, 0) << "changes with pauses between them are not lost pushes";
 }
 
 TEST_F(NodeManagerTest, HeartbeatsSayHowLongThePeerHasNotBeenHeard) {
