@@ -164,9 +164,9 @@ NodeState Core::StateOf(NodeId node) const {
   return found == nodes_.end() ? NodeState::kUp : found->second;
 }
 
+// A voter that lost its configuration in a power loss could not vote, even as a last resort.
 bool Core::IsCaughtUp(NodeId node) const {
-  const LogIndex match = MatchOf(node);
-  return match >= configuration_index() && match + kCaughtUpEntries >= commit_;
+  return DurableOn(node) >= configuration_index() && MatchOf(node) + kCaughtUpEntries >= commit_;
 }
 
 LogIndex Core::KnownCommit(NodeId node) const {

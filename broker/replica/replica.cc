@@ -25,9 +25,10 @@ constexpr size_t kTailEntryBytes = 128;
 // How often a damaged replica looks whether it can be done without.
 constexpr Duration kAskForReplacement = Millis(200);
 
-// A witness is told of it once it is on a disk, which may be far off in mode P.
-bool BeginsReplicationSet(const LogEntry& entry) {
-  return entry.kind == EntryKind::kConfiguration || entry.kind == EntryKind::kNoop;
+// A learner is promoted, and a witness is told of a replication set, only once the entry is synced.
+// In mode P that could otherwise take long.
+bool NeedsPromptSync(const LogEntry& entry, bool has_witness) {
+  return entry.kind == EntryKind::kConfiguration || (has_witness && entry.kind == EntryKind::kNoop);
 }
 
 }  // namespace
@@ -345,10 +346,10 @@ absl::Status Replica::TakeInstalled() {
 void Replica::Persist(const raft::Ready& ready) {
   uint64_t written = log_->Write({ready.seq, ready.truncate_from, ready.entries});
   if (ready.truncate_from) events_.OnTruncated(*ready.truncate_from, OffsetBefore(ready.entries));
-  if (core_->configuration().has_witness() &&
-      std::any_of(ready.entries.begin(), ready.entries.end(), BeginsReplicationSet)) {
-    log_->Flush();
-  }
+  const auto needs_sync = [this](const LogEntry& entry) {
+    return NeedsPromptSync(entry, core_->configuration().has_witness());
+  };
+  if (std::ranges::any_of(ready.entries, needs_sync)) log_->Flush();
   if (!ready.entries.empty()) {
     shard_.NoteWrite(ready.entries);
     if (leads() && !timed_) timed_.emplace(ready.entries.back().index, shard_.now());

@@ -166,6 +166,28 @@ TEST_F(MembershipTest, ALearnerIsSentEverythingAndCountsForNothing) {
   EXPECT_EQ(core(kD).NextDeadline(), std::nullopt) << "it never stands";
 }
 
+TEST_F(MembershipTest, ALearnerHasCaughtUpOnlyOnceItsConfigurationIsSynced) {
+  ClusterOptions options;
+  options.nodes = 4;
+  options.stage = Stage::kWritten;
+  options.configuration = Voters(3);
+  MakeLed(options);
+  cluster().HoldDisk(kD, true);
+  Configuration with_learner = Voters(3);
+  with_learner.learners.push_back({kD, Incarnation(104), MemberRole::kLearner});
+  ASSERT_TRUE(Change(kA, with_learner).ok());
+  for (int round_trip = 0; round_trip < 4; ++round_trip) {
+    cluster().RunFor(Millis(10));
+    cluster().FinishHardState(kD);
+    cluster().FinishWritten(kD);
+  }
+  ASSERT_EQ(core(kA).MatchOf(kD), core(kA).last_index());
+  EXPECT_FALSE(core(kA).IsCaughtUp(kD));
+  cluster().FinishDurable(kD);
+  cluster().Run();
+  EXPECT_TRUE(core(kA).IsCaughtUp(kD));
+}
+
 // One byte a millisecond for everybody who is asked about.
 Core::Pace ByteAMillisecond() {
   return [free_at = MonoTime()](NodeId, size_t bytes, MonoTime now) mutable {
