@@ -17,6 +17,14 @@ garam_library(garam_client
     client/topics.cc
   DEPS garam_common garam_kafka fmt::fmt)
 
+# Backup, restore and migration.
+garam_library(garam_backup
+  SOURCES
+    backup/backup.cc backup/backup_reader.cc backup/backup_writer.cc backup/batches.cc backup/chunk_format.cc
+    backup/destination.cc backup/fetcher.cc backup/file.cc backup/manifest.cc backup/meter.cc backup/migration.cc
+    backup/plan.cc backup/record_sender.cc backup/requests.cc backup/restore.cc backup/source.cc
+  DEPS garam_boost_json garam_client)
+
 # The producer and consumer of the commands, built on librdkafka.
 garam_library(garam_records
   SOURCES
@@ -132,6 +140,7 @@ inline constexpr char kExperimentPage[] = R"page(@GARAM_EXPERIMENT_PAGE_TEXT@)pa
 garam_library(garam_own_commands
   SOURCES
     garam/hints.cc
+    garam/backup.cc
     garam/command_groups.cc
     garam/cluster.cc garam/cluster_moves.cc garam/cluster_view.cc garam/move_plan.cc
     garam/completion.cc garam/completion_words.cc
@@ -151,7 +160,7 @@ garam_library(garam_own_commands
     garam/table.cc
     garam/terminal.cc
     garam/topic.cc
-  DEPS garam_kafka_commands garam_experiment)
+  DEPS garam_backup garam_kafka_commands garam_experiment)
 
 add_executable(garam garam/main.cc)
 target_link_libraries(garam PRIVATE garam_own_commands)

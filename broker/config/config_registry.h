@@ -21,6 +21,10 @@ struct TopicOption {
   void (*set)(TopicConfig& config, std::string_view value) = nullptr;
   // Not empty: any other value than the default is refused, for this reason.
   std::string_view fixed_because{};
+
+  // Garam's own keys are listed only for a topic that sets them, because tools copy the listed
+  // configuration to Kafka clusters.
+  bool IsListedIfUnset() const { return !option.name.starts_with("garam."); }
 };
 
 // By name.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/config/config_registry.h"
+#include "common/restore.h"
 
 namespace garam {
 namespace {
@@ -51,6 +52,10 @@ void SetTimestampType(TopicConfig& config, std::string_view value) {
   config.message_timestamp_type = ConfigTrim(value) == "LogAppendTime"
                                       ? TimestampType::kLogAppendTime
                                       : TimestampType::kCreateTime;
+}
+
+void SetRestoreId(TopicConfig& config, std::string_view value) {
+  config.restore_id = ConfigTrim(value);
 }
 
 template <auto Member>
@@ -108,6 +113,11 @@ constexpr std::array kTopicOptions = {
                  "partition:broker,…"},
                 "",
                 SetThrottled<&TopicConfig::follower_throttled>},
+    TopicOption{{kRestoreIdConfig, kString, "",
+                 "Set by garam restore and garam migrate. While it is set, the topic rejects "
+                 "producers"},
+                "",
+                SetRestoreId},
     TopicOption{{"index.interval.bytes", kInt, "4096",
                  "The number of log bytes between two index entries", 0},
                 "log.index.interval.bytes",

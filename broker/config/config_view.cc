@@ -147,6 +147,7 @@ std::vector<ShownConfig> ShowTopicConfigs(const TopicImage& topic, const Metadat
   std::vector<ShownConfig> all;
   for (const TopicOption& option : TopicOptions()) {
     const std::string name(option.option.name);
+    if (!option.IsListedIfUnset() && !topic.configs.contains(name)) continue;
     std::vector<ConfigSynonym> synonyms;
     AddIfSet(topic.configs, name, ConfigSource::kTopic, synonyms);
     for (ConfigSynonym& synonym :

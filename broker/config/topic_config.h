@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <limits>
 #include <optional>
+#include <string>
 
 #include "common/record_batch.h"
 
@@ -45,6 +46,7 @@ struct TopicConfig {
   bool unclean_leader_election = false;
   ThrottledReplicas leader_throttled{};    // What these send to others,
   ThrottledReplicas follower_throttled{};  // and what these are sent.
+  std::string restore_id{};                // Not empty while the topic is being restored.
 
   friend bool operator==(const TopicConfig&, const TopicConfig&) = default;
 };

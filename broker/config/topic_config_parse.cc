@@ -53,6 +53,7 @@ ParsedTopicConfig Combine(const Configs& given, const Configs& defaults) {
       effective.source = ConfigSource::kStaticBroker;
     }
     if (topic.set != nullptr) topic.set(parsed.config, *effective.value);
+    if (effective.source == ConfigSource::kDefault && !topic.IsListedIfUnset()) continue;
     parsed.effective.push_back(std::move(effective));
   }
   return parsed;

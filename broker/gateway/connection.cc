@@ -27,7 +27,8 @@ constexpr Duration kUnreadMax = std::chrono::seconds(2);
 constexpr size_t kListBytesMax = size_t{16} << 20;
 bool BringsData(kafka::ApiKey api) {
   return api == kafka::ApiKey::kProduce || api == kafka::ApiKey::kJoinGroup ||
-         api == kafka::ApiKey::kSyncGroup || api == kafka::ApiKey::kOffsetCommit;
+         api == kafka::ApiKey::kSyncGroup || api == kafka::ApiKey::kOffsetCommit ||
+         api == kafka::ApiKey::kRestoreRecords;
 }
 
 }  // namespace
@@ -234,7 +235,7 @@ void Connection::OnFinished(Request& request) {
   const MonoTime handled_at = request.handled_at().value_or(now);
   request.SetFinished(now);
   RequestCounts& counts = services_->counts;
-  counts.times[static_cast<size_t>(request.api_key())].Observe(now - request.started());
+  counts.times[RequestCounts::SlotOf(request.api_key())].Observe(now - request.started());
   counts.AddTime(request.api_key(), RequestPhase::kHandle, handled_at - request.started());
   counts.AddTime(request.api_key(), RequestPhase::kWait, now - handled_at);
   if (blocking_ == &request) blocking_ = nullptr;

@@ -52,6 +52,7 @@ void HandleOffsetDelete(RequestPtr request);
 void HandleOffsetFetch(RequestPtr request);
 void HandleOffsetForLeaderEpoch(RequestPtr request);
 void HandleProduce(RequestPtr request);
+void HandleRestoreRecords(RequestPtr request);
 void HandleStreamsGroupDescribe(RequestPtr request);
 void HandleStreamsGroupHeartbeat(RequestPtr request);
 void HandleSyncGroup(RequestPtr request);
@@ -138,6 +139,7 @@ constexpr ApiRow kRows[] = {
     {ApiKey::kDescribeTopicPartitions, HandleDescribeTopicPartitions, {.topic = kAclDescribe}},
     {ApiKey::kStreamsGroupHeartbeat, HandleStreamsGroupHeartbeat, {.group = kAclRead}},
     {ApiKey::kStreamsGroupDescribe, HandleStreamsGroupDescribe, {.group = kAclDescribe}},
+    {ApiKey::kRestoreRecords, HandleRestoreRecords, {.cluster = kAclAlter}},
 };
 
 constexpr int32_t AskedOf(int32_t Rights::*resource) {

@@ -10,6 +10,7 @@
 #include <cstdint>
 
 #include "common/metrics.h"
+#include "proto/kafka/api_key.h"
 #include "proto/kafka/error_code.h"
 
 namespace garam {
@@ -24,9 +25,16 @@ enum class RequestPhase : uint8_t {
 inline constexpr size_t kRequestPhases = 4;
 
 struct RequestCounts {
-  // Kafka's API keys are below; Produce is 0.
+  // Each API has a slot in the arrays. Kafka's APIs use their keys, and Garam's follow them.
+  static constexpr size_t kFirstGaramSlot = 120;
   static constexpr size_t kApiKeys = 128;
-  // So are its error codes, plus one: they begin at -1.
+  static constexpr size_t SlotOf(int16_t api_key) {
+    return kafka::IsGaramOnly(api_key)
+               ? kFirstGaramSlot + static_cast<size_t>(api_key - kafka::kFirstGaramApiKey)
+               : static_cast<size_t>(api_key);
+  }
+
+  // Kafka's error codes, plus one, are below this: they begin at -1.
   static constexpr size_t kErrors = 160;
 
   // So are the versions of its requests.
@@ -46,14 +54,14 @@ struct RequestCounts {
   // ApiVersions is answered also in versions that there are not yet.
   void CountRequest(int16_t api_key, int16_t version) {
     const auto place = std::min(static_cast<size_t>(version), kVersions - 1);
-    requests[static_cast<size_t>(api_key)][place].Add();
+    requests[SlotOf(api_key)][place].Add();
   }
   void AddTime(int16_t api_key, RequestPhase phase, Duration time) {
-    phases[static_cast<size_t>(api_key)][static_cast<size_t>(phase)].Observe(time);
+    phases[SlotOf(api_key)][static_cast<size_t>(phase)].Observe(time);
   }
   void CountError(int16_t api_key, kafka::ErrorCode error) {
     const auto place = static_cast<size_t>(static_cast<int16_t>(error) + 1);
-    if (place < kErrors) errors[static_cast<size_t>(api_key)][place].Add();
+    if (place < kErrors) errors[SlotOf(api_key)][place].Add();
   }
 };
 

@@ -14,6 +14,12 @@ namespace {
 
 using enum MetricKind;
 
+constexpr bool HasCounterSlot(const kafka::ApiInfo& api) {
+  return RequestCounts::SlotOf(static_cast<int16_t>(api.key)) <
+         (kafka::IsGaramOnly(api.key) ? RequestCounts::kApiKeys : RequestCounts::kFirstGaramSlot);
+}
+static_assert(std::ranges::all_of(kafka::kApis, HasCounterSlot));
+
 const MetricFamily kRequests{kCounter,
                              {"garam_kafka_requests_total", "requests", "Requests received, by API",
                               "sum by (api) (rate(garam_kafka_requests_total[1m]))"}};
@@ -168,7 +174,7 @@ void CollectErrors(const RequestMetrics::Shards& shards, size_t key, std::string
 
 void RequestMetrics::Collect(const Shards& shards, MonoTime now, MetricSink& sink) {
   for (const ApiRow& row : HandledApis()) {
-    const auto key = static_cast<size_t>(row.key);
+    const size_t key = RequestCounts::SlotOf(static_cast<int16_t>(row.key));
     const std::string_view api = kafka::FindApi(static_cast<int16_t>(row.key))->name;
     if (CollectRequests(shards, key, api, sink) == 0) continue;
     CollectTimes(shards, key, api, now, sink);

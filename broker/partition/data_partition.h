@@ -115,6 +115,9 @@ class DataPartition final : public Partition,
                             MonoTime deadline, ProduceDone done) override {
     writer_.Produce(std::move(batch), acks, deadline, std::move(done), permit);
   }
+  void Restore(Bytes batch, MonoTime deadline, ProduceDone done) override {
+    writer_.Restore(std::move(batch), deadline, std::move(done));
+  }
   void EndTransaction(const TransactionMarker& marker, MonoTime deadline,
                       absl::AnyInvocable<void(absl::Status) &&> done) override {
     writer_.EndTransaction(marker, deadline, std::move(done));

@@ -159,6 +159,11 @@ class Partition {
   // The same for a batch of a transaction, with the permit that EnterTransaction gave its request.
   virtual void ProduceInTransaction(const TransactionPermit& permit, Bytes batch, Acks acks,
                                     MonoTime deadline, ProduceDone done) = 0;
+  // Appends a batch that CheckRestoredBatch (common/restore.h) has accepted at its own base offset,
+  // as Produce does with Acks::kAll. If the log already has the batch's offsets, nothing is
+  // appended. kPolicyViolation unless the topic is being restored; kOffsetOutOfRange if the batch
+  // does not continue the log.
+  virtual void Restore(Bytes batch, MonoTime deadline, ProduceDone done) = 0;
 
   // Ends the producer's transaction here. `done` once that is committed, also when the same marker
   // came before. kInvalidProducerEpoch, kTransactionCoordinatorFenced: the marker is too old.

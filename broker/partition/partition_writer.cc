@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "broker/partition/retention.h"
 #include "broker/replica/shard.h"
 #include "common/check.h"
@@ -9,6 +10,7 @@
 #include "common/log_start.h"
 #include "common/logging.h"
 #include "common/mutation.h"
+#include "common/restore.h"
 #include "common/status.h"
 #include "common/transaction_marker.h"
 
@@ -51,7 +53,13 @@ void PartitionWriter::Produce(Bytes batch, Acks acks, MonoTime deadline, Produce
   producers_.OnArrived({view.producer_id(), view.producer_epoch()}, view.base_sequence());
   TopicTraffic& traffic = *context_.identity.traffic;
   traffic.produces.Add();
-  if (absl::Status status = CheckProduce(batch.size(), acks); !status.ok()) {
+  absl::Status status = CheckProduce(batch.size(), acks);
+  if (status.ok() && !context_.config->restore_id.empty()) {
+    status = MakeError(Errc::kPolicyViolation,
+                       "the topic is being restored or migrated, and rejects producers until "
+                       "garam restore or garam migrate --cut-over has finished");
+  }
+  if (!status.ok()) {
     traffic.produces_refused.Add();
     std::move(done)(std::move(status));
     return;
@@ -59,6 +67,44 @@ void PartitionWriter::Produce(Bytes batch, Acks acks, MonoTime deadline, Produce
   if (batch.size() <= kCopyBytesMax) batch = Bytes::Copy(batch.view());
   ProposeOrQueue(
       {std::move(batch), acks, deadline, std::move(done), /*raises_epoch=*/false, permit});
+}
+
+void PartitionWriter::Restore(Bytes batch, MonoTime deadline, ProduceDone done) {
+  if (absl::Status status = CheckProduce(batch.size(), Acks::kAll); !status.ok()) {
+    return std::move(done)(std::move(status));
+  }
+  if (batch.size() <= kCopyBytesMax) batch = Bytes::Copy(batch.view());
+  ProposeOrQueue({.batch = std::move(batch),
+                  .acks = Acks::kAll,
+                  .deadline = deadline,
+                  .done = std::move(done),
+                  .is_restored = true});
+}
+
+// Returns false if the batch must wait, as Propose does.
+bool PartitionWriter::ProposeRestored(PendingBatch& pending) {
+  const RecordBatchView view(pending.batch.data());
+  const Offset end = context_.offsets.next();
+  if (context_.config->restore_id.empty()) {
+    std::move(pending.done)(MakeError(Errc::kPolicyViolation, "the topic is not being restored"));
+    return true;
+  }
+  if (view.next_offset() <= end) {
+    AcknowledgeDuplicate(pending, {context_.replica.core().last_index(), view.base_offset(),
+                                   view.last_offset(), view.max_timestamp_ms()});
+    return true;
+  }
+  if (view.base_offset() == end) return ProposeNew(pending);
+  // Two runs of a migration can divide the same gap differently.
+  if (view.base_offset() < end && view.record_count() == 0) {
+    pending.batch = Bytes::Take(GapBatch(end, view.next_offset(), view.max_timestamp_ms()));
+    return ProposeNew(pending);
+  }
+  std::move(pending.done)(
+      MakeError(Errc::kOffsetOutOfRange,
+                absl::StrCat("the batch begins at offset ", view.base_offset().value(),
+                             ", but the log ends at offset ", end.value())));
+  return true;
 }
 
 void PartitionWriter::EndTransaction(const TransactionMarker& marker, MonoTime deadline,
@@ -84,6 +130,7 @@ void PartitionWriter::ProposeOrQueue(PendingBatch pending) {
 // Returns false, and does not complete `pending`, if the batch must wait: either too much data is
 // uncommitted, or the producer state is still being loaded.
 bool PartitionWriter::Propose(PendingBatch& pending) {
+  if (pending.is_restored) return ProposeRestored(pending);
   ProducerBatch batch = ProducerBatch::Of(RecordBatchView(pending.batch.data()));
   if (!batch.idempotent()) return ProposeNew(pending);
   batch.raises_epoch = pending.raises_epoch;
@@ -95,6 +142,13 @@ bool PartitionWriter::Propose(PendingBatch& pending) {
     return true;
   }
   if (batch.marker()) joining_.OnMarker(batch);
+  // A producer whose records were rejected during a restore aborts its transaction. The marker
+  // would take the offset of a restored record.
+  if (batch.marker() && !context_.config->restore_id.empty() &&
+      !producers_.state().Knows(batch.producer_id)) {
+    std::move(pending.done)(ProduceResult());
+    return true;
+  }
   if (original->has_value()) {
     AcknowledgeDuplicate(pending, **original);
     return true;

@@ -32,6 +32,7 @@ class PartitionWriter {
   // See Partition.
   void Produce(Bytes batch, Acks acks, MonoTime deadline, ProduceDone done,
                const TransactionPermit& permit = {});
+  void Restore(Bytes batch, MonoTime deadline, ProduceDone done);
   void EndTransaction(const TransactionMarker& marker, MonoTime deadline,
                       absl::AnyInvocable<void(absl::Status) &&> done);
   TransactionPermit EnterTransaction(const ProducerIdentity& producer, int32_t base_sequence);
@@ -68,6 +69,7 @@ class PartitionWriter {
     ProduceDone done;
     bool raises_epoch = false;  // Only for markers.
     TransactionPermit permit{};
+    bool is_restored = false;  // The batch keeps its base offset.
   };
   // A request that waits for a quorum to confirm, in `round`, that this replica is still the
   // leader.
@@ -81,6 +83,7 @@ class PartitionWriter {
   void ProposeOrQueue(PendingBatch pending);
   bool Propose(PendingBatch& pending);
   bool Permits(const TransactionPermit& permit, const ProducerBatch& batch) const;
+  bool ProposeRestored(PendingBatch& pending);
   bool ProposeNew(PendingBatch& pending);
   void Reject(PendingBatch& pending, absl::Status reason);
   void AcknowledgeDuplicate(PendingBatch& pending, const ProducerState::Original& original);

@@ -100,6 +100,8 @@ class Client {
   Client(ClientSettings settings, Network& network, Warn warn);
   ~Client();
 
+  const ClientSettings& settings() const { return settings_; }
+
   // Changes ClientSettings::api_timeout for later calls, and returns the previous value.
   milliseconds SetApiTimeout(milliseconds timeout) {
     return std::exchange(settings_.api_timeout, timeout);

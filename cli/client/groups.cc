@@ -270,6 +270,7 @@ absl::StatusOr<CommittedOffsets> FetchOffsets(Client& client, const std::string&
         if (partition.committed_offset < 0) continue;
         CommittedOffset& offset = offsets[{topic.name, partition.partition_index}];
         offset.offset = partition.committed_offset;
+        offset.metadata = partition.metadata.value_or("");
         if (partition.committed_leader_epoch >= 0) {
           offset.leader_epoch = partition.committed_leader_epoch;
         }
@@ -325,6 +326,13 @@ absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
 absl::Status CommitOffsets(Client& client, const std::string& group,
                            const std::map<TopicPartition, int64_t>& offsets,
                            const MemberIdentity& member) {
+  CommittedOffsets full;
+  for (const auto& [partition, offset] : offsets) full[partition].offset = offset;
+  return CommitFullOffsets(client, group, full, member);
+}
+
+absl::Status CommitFullOffsets(Client& client, const std::string& group,
+                               const CommittedOffsets& offsets, const MemberIdentity& member) {
   if (offsets.empty()) return absl::OkStatus();
   kafka::OffsetCommitRequest request;
   request.group_id = group;
@@ -332,9 +340,10 @@ absl::Status CommitOffsets(Client& client, const std::string& group,
   request.group_instance_id = member.instance_id;
   request.generation_id_or_member_epoch = member.epoch;
   for (const auto& [partition, offset] : offsets) {
-    AddPartition(request.topics, partition.topic,
-                 kafka::OffsetCommitRequest::OffsetCommitRequestPartition{partition.partition,
-                                                                          offset, -1, ""});
+    AddPartition(
+        request.topics, partition.topic,
+        kafka::OffsetCommitRequest::OffsetCommitRequestPartition{
+            partition.partition, offset.offset, offset.leader_epoch.value_or(-1), offset.metadata});
   }
   return client
       .Send<kafka::OffsetCommitResponse>(Target::Group(group), request,

@@ -72,6 +72,7 @@ absl::StatusOr<GroupDescription> DescribeGroup(Client& client, const std::string
 struct CommittedOffset {
   int64_t offset = 0;
   std::optional<int32_t> leader_epoch{};
+  std::string metadata{};
 };
 using CommittedOffsets = std::map<TopicPartition, CommittedOffset>;
 
@@ -109,6 +110,10 @@ struct MemberIdentity {
 absl::Status CommitOffsets(Client& client, const std::string& group,
                            const std::map<TopicPartition, int64_t>& offsets,
                            const MemberIdentity& member = {});
+
+// The same with each offset's leader epoch and metadata.
+absl::Status CommitFullOffsets(Client& client, const std::string& group,
+                               const CommittedOffsets& offsets, const MemberIdentity& member = {});
 
 absl::Status RemoveMembers(Client& client, const std::string& group,
                            const std::vector<MemberIdentity>& members);

@@ -34,6 +34,9 @@ std::span<const CommandGroup> CommandGroups() {
       {"cluster", "show the cluster's status, drain a broker, reassign partitions",
        ClusterActions()},
       {"health", "check whether the cluster is healthy", HealthActions()},
+      {"backup", "save topics and group offsets to a directory", BackupActions()},
+      {"restore", "restore a backup with the same offsets", RestoreActions()},
+      {"migrate", "move topics and groups from Kafka with the same offsets", MigrateActions()},
       {"experiment", "kill brokers and measure the effect on clients", ExperimentActions()},
       {"completion", "print a shell completion script", CompletionActions()},
   };

@@ -7,6 +7,7 @@
 
 namespace garam::cli {
 
+std::span<const Action> BackupActions();
 std::span<const Action> ClusterActions();
 std::span<const Action> CompletionActions();
 std::span<const Action> ConfigActions();
@@ -14,7 +15,9 @@ std::span<const Action> ConsumeActions();
 std::span<const Action> ExperimentActions();
 std::span<const Action> GroupActions();
 std::span<const Action> HealthActions();
+std::span<const Action> MigrateActions();
 std::span<const Action> ProduceActions();
+std::span<const Action> RestoreActions();
 std::span<const Action> TopicActions();
 
 }  // namespace garam::cli

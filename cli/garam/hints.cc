@@ -2,15 +2,12 @@
 
 #include <algorithm>
 
-#include "absl/strings/cord.h"
 #include "cli/client/errors.h"
 
 namespace garam::cli {
 namespace {
 
 using kafka::ErrorCode;
-
-constexpr char kHintPayload[] = "garam/hint";
 
 struct ErrorHint {
   ErrorCode code;
@@ -57,17 +54,8 @@ constexpr ErrorHint kErrorHints[] = {
 
 }  // namespace
 
-absl::Status WithHint(absl::Status status, std::string_view hint) {
-  status.SetPayload(kHintPayload, absl::Cord(absl::string_view(hint.data(), hint.size())));
-  return status;
-}
-
-absl::Status ErrorWithHint(std::string_view message, std::string_view hint) {
-  return WithHint(absl::InvalidArgumentError({message.data(), message.size()}), hint);
-}
-
 std::string HintFor(const absl::Status& status) {
-  if (const auto own = status.GetPayload(kHintPayload)) return std::string(*own);
+  if (const auto own = client::AttachedHint(status)) return *own;
   const ErrorCode code = client::CodeOf(status);
   const auto* const found = std::ranges::find(kErrorHints, code, &ErrorHint::code);
   if (found != std::end(kErrorHints)) return std::string(found->hint);

@@ -75,6 +75,13 @@ absl::Status Session::CheckReachable(const client::ClientSettings& settings) {
 absl::StatusOr<client::Client*> Session::Connect() {
   if (client_ != nullptr) return client_.get();
   ASSIGN_OR_RETURN(const client::Properties properties, ClientProperties());
+  ASSIGN_OR_RETURN(client_, ConnectTo(properties.at("bootstrap.servers")));
+  return client_.get();
+}
+
+absl::StatusOr<std::unique_ptr<client::Client>> Session::ConnectTo(const std::string& brokers) {
+  ASSIGN_OR_RETURN(client::Properties properties, ClientProperties());
+  properties["bootstrap.servers"] = WithPorts(brokers);
   absl::StatusOr<client::ClientSettings> settings =
       client::SettingsOf(properties, invocation_.network);
   if (!settings.ok()) return WithHint(settings.status(), kBrokerAddressHint);
@@ -82,8 +89,7 @@ absl::StatusOr<client::Client*> Session::Connect() {
   const auto warn = [this](std::string_view line) {
     if (!IsAboutBootstrapAddress(line)) unreachable_ = line;
   };
-  client_ = std::make_unique<client::Client>(*std::move(settings), invocation_.network, warn);
-  return client_.get();
+  return std::make_unique<client::Client>(*std::move(settings), invocation_.network, warn);
 }
 
 void Session::ShowWarning(std::string_view line) {

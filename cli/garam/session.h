@@ -43,6 +43,8 @@ class Session {
   absl::StatusOr<client::Properties> ClientProperties() const;
   // Connects on the first call, and fails without retrying if no bootstrap broker is reachable.
   absl::StatusOr<client::Client*> Connect();
+  // The same for another cluster, with the bootstrap addresses `brokers`.
+  absl::StatusOr<std::unique_ptr<client::Client>> ConnectTo(const std::string& brokers);
   // Prints a warning of a producer or consumer. Call it only after Connect has succeeded.
   void ShowWarning(std::string_view line);
 

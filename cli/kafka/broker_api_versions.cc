@@ -87,7 +87,9 @@ std::string DescribeApis(const BrokerName& broker,
     lines[key] = fmt::format("{}({}): {}", api, key, Versions(offered));
   }
   std::vector<std::string_view> texts;
-  for (const auto& [key, line] : lines) texts.push_back(line);
+  for (const auto& [key, line] : lines) {
+    if (!kafka::IsGaramOnly(key)) texts.push_back(line);
+  }
   return fmt::format("{} -> (\n\t{}\n)\n", name, fmt::join(texts, ",\n\t"));
 }
 

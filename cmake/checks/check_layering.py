@@ -81,9 +81,12 @@ LAYERS = {
         "broker/peers/grpc", "broker/peers/streams", "broker/peers/wire", "broker/peers/zookeeper", "broker/gateway", "broker/http",
     ],
     "cli": ["common", "cli/client", "cli/records", "proto/kafka"],
+    "cli/backup": ["common", "cli/client", "proto/kafka"],
     "cli/client": ["common", "proto/kafka"],
     "cli/experiment": ["common", "cli/client", "cli/records", "proto/kafka"],
-    "cli/garam": ["common", "cli", "cli/client", "cli/experiment", "cli/kafka", "cli/records", "proto/kafka"],
+    "cli/garam": [
+        "common", "cli", "cli/backup", "cli/client", "cli/experiment", "cli/kafka", "cli/records", "proto/kafka",
+    ],
     "cli/kafka": [
         "common", "cli", "cli/client", "cli/records", "coordinator/groups", "proto/kafka", "storage",
     ],

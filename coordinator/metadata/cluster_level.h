@@ -11,6 +11,7 @@
 //   3      witnesses (coordinator/metadata/witnesses.h)
 //   4      transactions (__transaction_state and their writes to partitions); streams groups
 //   5      dedicated controllers
+//   6      topics that are being restored (garam.restore.id)
 //
 // To add something that the previous release would not understand, or would lose:
 //
@@ -39,13 +40,16 @@
 namespace garam {
 
 // The highest level that this build supports; kMetadataFormatMin is the lowest.
-inline constexpr uint32_t kClusterLevelMax = 5;
+inline constexpr uint32_t kClusterLevelMax = 6;
 
 // An older leader would reject transaction markers, and its consumers would see aborted records.
 inline constexpr uint32_t kTransactionsLevel = 4;
 
 // An older broker would treat the registration of a dedicated controller as corrupt.
 inline constexpr uint32_t kControllersLevel = 5;
+
+// An older leader would let producers write to a topic that is being restored.
+inline constexpr uint32_t kRestoreLevel = 6;
 
 // The controller raises the cluster to this level as soon as every broker supports it. That rules
 // out a rollback, so increase it only for formats that brokers use without a user's request.

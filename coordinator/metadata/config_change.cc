@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "common/restore.h"
 #include "common/status.h"
 #include "coordinator/metadata/config_level.h"
 #include "coordinator/metadata/controller_messages.h"
@@ -78,6 +79,11 @@ absl::StatusOr<Configs> Edited(const ControllerDefaults& defaults, ConfigScope s
   return configs;
 }
 
+bool HasRestoreId(const Configs& configs) {
+  const auto id = configs.find(kRestoreIdConfig);
+  return id != configs.end() && !id->second.empty();
+}
+
 absl::StatusOr<std::string> ChangeTopic(const MetadataImage& image,
                                         const ControllerDefaults& defaults,
                                         const ConfigChange& change) {
@@ -89,6 +95,11 @@ absl::StatusOr<std::string> ChangeTopic(const MetadataImage& image,
   ASSIGN_OR_RETURN(Configs configs, Edited(defaults, ConfigScope::kTopic, topic->configs, change));
   if (defaults.take_configs) RETURN_IF_ERROR(defaults.take_configs(configs).status());
   if (configs == topic->configs) return std::string();
+  // A restore must never write to a topic that producers have been able to write to.
+  if (HasRestoreId(configs) && !HasRestoreId(topic->configs)) {
+    return MakeError(Errc::kInvalidConfig,
+                     absl::StrCat(kRestoreIdConfig, " can be set only when a topic is created."));
+  }
   ASSIGN_OR_RETURN(const uint32_t level, LevelOfTopicConfigs(image, configs));
   metadata::Command command = NewCommand(level);
   command.mutable_alter_topic()->set_id(std::string(topic->id.raw()));

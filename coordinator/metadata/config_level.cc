@@ -3,6 +3,7 @@
 #include <optional>
 #include <string_view>
 
+#include "common/restore.h"
 #include "common/status.h"
 #include "coordinator/metadata/cluster_level.h"
 
@@ -31,6 +32,10 @@ constexpr NewSetting kNewSettings[] = {
 
 absl::StatusOr<uint32_t> LevelOfTopicConfigs(const MetadataImage& image,
                                              const std::map<std::string, std::string>& configs) {
+  if (configs.contains(kRestoreIdConfig)) {
+    RETURN_IF_ERROR(RequireLevel(image, kRestoreLevel, kRestoreIdConfig));
+    return kRestoreLevel;
+  }
   for (const NewSetting& setting : kNewSettings) {
     const auto set = configs.find(std::string(setting.name));
     if (set == configs.end() || setting.known == set->second) continue;

@@ -29,6 +29,12 @@ enum class ApiKey : int16_t {
 %(keys)s
 };
 
+// APIs that only Garam has begin at this key. See docs/codec.md#garam-only-apis.
+inline constexpr int16_t kFirstGaramApiKey = 20000;
+
+constexpr bool IsGaramOnly(int16_t key) { return key >= kFirstGaramApiKey; }
+constexpr bool IsGaramOnly(ApiKey key) { return IsGaramOnly(static_cast<int16_t>(key)); }
+
 struct ApiInfo {
   ApiKey key;
   std::string_view name;

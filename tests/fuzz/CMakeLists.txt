@@ -67,6 +67,12 @@ garam_corpus(
   DEPENDS make_batch_corpus.py)
 garam_fuzzer(batch_validation_fuzzer SOURCES batch_validation_fuzzer.cc DEPS garam_fetch)
 
+# The files of a backup.
+add_executable(make_backup_corpus make_backup_corpus.cc)
+target_link_libraries(make_backup_corpus PRIVATE garam_backup)
+garam_corpus(FOR backup_fuzzer COMMAND make_backup_corpus DEPENDS make_backup_corpus)
+garam_fuzzer(backup_fuzzer SOURCES backup_fuzzer.cc DEPS garam_backup)
+
 # Logs on a disk.
 garam_library(garam_fuzz_log
   SOURCES log_harness.cc log_script.cc

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -36,11 +37,20 @@ const GoldenCase& FullCaseOf(const GoldenCase& tagged) {
   std::abort();
 }
 
+// Kafka has no classes that could write golden bytes for these messages.
+bool IsOfGaramOnlyApi(const MessageOps& ops) {
+  return std::ranges::any_of(kApis, [&](const ApiInfo& api) {
+    const std::string name(api.name);
+    return IsGaramOnly(api.key) && (ops.name == name + "Request" || ops.name == name + "Response");
+  });
+}
+
 TEST(GoldenTest, CoversEveryCaseOfEveryVersionOfEveryMessage) {
   std::map<std::pair<std::string, int16_t>, std::set<std::string>> seen;
   for (const GoldenCase& golden : AllGolden().cases)
     seen[{golden.message, golden.version}].insert(golden.name);
   for (const MessageOps& ops : AllMessages()) {
+    if (IsOfGaramOnlyApi(ops)) continue;
     for (int16_t version = ops.min_version; version <= ops.max_version; ++version) {
       std::set<std::string> wanted = {"default", "fresh", "bare", "empty", "null", "full"};
       if (version >= ops.first_flexible_version) wanted.insert("tagged");

@@ -27,8 +27,10 @@ bool ValidSoftware(std::string_view text) {
                      [](char c) { return Alphanumeric(c) || c == '-' || c == '.'; });
 }
 
-void ListApis(ApiVersionsResponse& response) {
+// Only Garam's commands are told of the Garam-only APIs.
+void ListApis(std::string_view client_software, ApiVersionsResponse& response) {
   for (const ApiRow& row : HandledApis()) {
+    if (kafka::IsGaramOnly(row.key) && client_software != "garam") continue;
     const kafka::ApiInfo& api = *kafka::FindApi(static_cast<int16_t>(row.key));
     response.api_keys.push_back(
         {static_cast<int16_t>(row.key), api.advertised_min_version, api.advertised_max_version});
@@ -73,7 +75,7 @@ void HandleApiVersions(RequestPtr request) {
   if (request->version() < ApiVersionsRequest::kMinVersion ||
       request->version() > ApiVersionsRequest::kMaxVersion) {
     response.error_code = ErrorCode::kUnsupportedVersion;
-    ListApis(response);
+    ListApis(/*client_software=*/"", response);
     return request->AnswerAs(response, 0);
   }
   const auto message = request->Decode<ApiVersionsRequest>();
@@ -85,7 +87,7 @@ void HandleApiVersions(RequestPtr request) {
     response.error_code = ErrorCode::kInvalidRequest;
   }
   if (response.error_code != ErrorCode::kNone) return request->Answer(response);
-  ListApis(response);
+  ListApis(message->client_software_name, response);
   ListFeatures(*request->broker().image(), request->version(), response);
   request->Answer(response);
 }

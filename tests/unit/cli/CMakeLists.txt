@@ -39,3 +39,7 @@ garam_test(kafka_commands_test TOOLS
     kafka/streams_commands_test.cc
     kafka/verifiable_test.cc
   DEPS garam_kafka_commands)
+
+garam_test(backup_test TOOLS
+  SOURCES backup/batches_test.cc backup/directory_test.cc backup/plan_test.cc
+  DEPS garam_backup)

@@ -56,6 +56,10 @@ class FakePartition final : public Partition {
     if (commits_at_once) Commit();
   }
 
+  void Restore(Bytes batch, MonoTime deadline, ProduceDone done) override {
+    Produce(std::move(batch), Acks::kAll, deadline, std::move(done));
+  }
+
   TransactionPermit EnterTransaction(const ProducerIdentity& producer,
                                      int32_t base_sequence) override {
     entered_sequences.push_back(base_sequence);

@@ -1,5 +1,6 @@
 #include "broker/partition/partition_writer.h"
 
+#include "common/restore.h"
 #include "tests/unit/broker/batch_builder.h"
 #include "tests/unit/broker/partition/partition_fixture.h"
 
@@ -17,14 +18,28 @@ class PartitionWriterTest : public PartitionFixture {
   }
 
   void Produce(Acks acks, int64_t timeout_ms = 30'000) {
-    writer_.Produce(BatchBuilder().Build(), acks, clock_.Mono() + Millis(timeout_ms),
-                    [this](absl::StatusOr<ProduceResult> result) {
-                      if (result.ok()) {
-                        offsets_.push_back(result->base_offset.value());
-                      } else {
-                        failures_.push_back(ErrcOf(result.status()));
-                      }
-                    });
+    writer_.Produce(BatchBuilder().Build(), acks, clock_.Mono() + Millis(timeout_ms), Recorder());
+  }
+  void Restore(std::string batch) {
+    writer_.Restore(Bytes::Take(std::move(batch)), clock_.Mono() + Millis(30'000), Recorder());
+  }
+  void RestoreRecords(int64_t base_offset, size_t count) {
+    BatchBuilder builder;
+    builder.base_offset = base_offset;
+    builder.records.resize(count);
+    Restore(builder.String());
+  }
+  void SetRestoreId(std::string id) {
+    context_.config = std::make_shared<TopicConfig>(TopicConfig{.restore_id = std::move(id)});
+  }
+  ProduceDone Recorder() {
+    return [this](absl::StatusOr<ProduceResult> result) {
+      if (result.ok()) {
+        offsets_.push_back(result->base_offset.value());
+      } else {
+        failures_.push_back(ErrcOf(result.status()));
+      }
+    };
   }
 
   ProducerKeeper producers_{shard_, context_.replica, {[] {}, [](LogIndex) {}}};
@@ -41,6 +56,46 @@ TEST_F(PartitionWriterTest, AcknowledgesOnceTheRecordIsOnDisk) {
   EXPECT_THAT(offsets_, IsEmpty());
   Settle(home_, pool_);
   EXPECT_THAT(offsets_, ::testing::UnorderedElementsAre(0, 1));
+}
+
+TEST_F(PartitionWriterTest, ATopicAcceptsEitherRestoredOrProducedBatches) {
+  SetRestoreId("id");
+  Lead();
+  Produce(Acks::kAll);
+  RestoreRecords(0, 2);
+  SetRestoreId("");
+  RestoreRecords(2, 1);
+  Produce(Acks::kAll);
+  Settle(home_, pool_);
+  EXPECT_THAT(failures_, ElementsAre(Errc::kPolicyViolation, Errc::kPolicyViolation));
+  EXPECT_THAT(offsets_, ElementsAre(0, 2));
+}
+
+TEST_F(PartitionWriterTest, ARepeatedRestoredBatchWaitsForTheOriginal) {
+  SetRestoreId("id");
+  Lead();
+  RestoreRecords(0, 2);
+  RestoreRecords(0, 2);
+  home_.RunReady();
+  EXPECT_THAT(offsets_, IsEmpty());
+  Settle(home_, pool_);
+  EXPECT_THAT(offsets_, ElementsAre(0, 0));
+  EXPECT_EQ(context_.offsets.next(), Offset(2));
+}
+
+TEST_F(PartitionWriterTest, RestoredRecordsMustContinueTheLogButAGapMayOverlapIt) {
+  SetRestoreId("id");
+  Lead();
+  RestoreRecords(0, 2);
+  RestoreRecords(3, 1);
+  RestoreRecords(1, 2);
+  Restore(GapBatch(Offset(3), Offset(9), -1));
+  Restore(GapBatch(Offset(1), Offset(9), -1));
+  RestoreRecords(9, 1);
+  Settle(home_, pool_);
+  EXPECT_THAT(failures_, ElementsAre(Errc::kOffsetOutOfRange, Errc::kOffsetOutOfRange,
+                                     Errc::kOffsetOutOfRange));
+  EXPECT_THAT(offsets_, ElementsAre(0, 2, 9));
 }
 
 TEST_F(PartitionWriterTest, AQueuedBatchTimesOutWithoutUsingAnOffset) {

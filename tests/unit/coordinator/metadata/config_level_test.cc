@@ -1,6 +1,7 @@
 #include "coordinator/metadata/config_level.h"
 
 #include "coordinator/metadata/cluster_level.h"
+#include "coordinator/metadata/config_change.h"
 #include "tests/unit/coordinator/metadata/cluster_fixture.h"
 
 namespace garam {
@@ -45,6 +46,30 @@ TEST_F(ConfigLevelTest, ATopicWithANewConfigRaisesTheLevel) {
           .assignments = {},
           .configs = {{"compression.type", "zstd"}}});
   EXPECT_EQ(ClusterLevelOf(*image_), 2u);
+}
+
+TEST_F(ConfigLevelTest, ARestoreNeedsItsLevelOnEveryBroker) {
+  const ConfigMap configs = {{"compression.type", "zstd"}, {"garam.restore.id", "a"}};
+  EXPECT_EQ(LevelOfTopicConfigs(*image_, configs).value(), kRestoreLevel);
+  BrokerImage older = NewBroker(3);
+  older.format_max = kRestoreLevel - 1;
+  Register(older);
+  EXPECT_THAT(Refusal(configs), HasErrc(Errc::kUnsupportedVersion));
+}
+
+TEST_F(ConfigLevelTest, ARestoreIdCanBeChangedButNotAdded) {
+  const auto set_id = [&](const char* topic, const std::vector<ConfigEntry>& configs) {
+    Create({.name = topic,
+            .num_partitions = 1,
+            .replication_factor = 1,
+            .assignments = {},
+            .configs = configs});
+    const ConfigEdit edit{.name = "garam.restore.id", .op = ConfigOp::kSet, .value = "b"};
+    return PlanConfigChange(*image_, defaults_, {.topic = topic, .edits = {edit}}).status();
+  };
+  EXPECT_EQ(set_id("restoring", {{"garam.restore.id", "a"}}), absl::OkStatus());
+  EXPECT_THAT(set_id("open", {}), HasErrc(Errc::kInvalidConfig));
+  EXPECT_THAT(set_id("empty", {{"garam.restore.id", ""}}), HasErrc(Errc::kInvalidConfig));
 }
 
 }  // namespace

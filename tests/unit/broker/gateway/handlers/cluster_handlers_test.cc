@@ -103,7 +103,8 @@ TEST_F(ClusterHandlersTest, AnswersAnUnknownApiVersionsInTheOldestForm) {
   SendBytes(std::string("\0\x12\0\x63\0\0\0\x4d\0\0\0rubbish", 18));
   const auto response = Answer<kafka::ApiVersionsResponse>(0);
   EXPECT_EQ(response.error_code, ErrorCode::kUnsupportedVersion);
-  EXPECT_THAT(response.api_keys, SizeIs(HandledApis().size()));
+  const auto is_kafkas = [](const ApiRow& row) { return !kafka::IsGaramOnly(row.key); };
+  EXPECT_EQ(std::ssize(response.api_keys), std::ranges::count_if(HandledApis(), is_kafkas));
 }
 
 TEST_F(ClusterHandlersTest, ChecksTheNameOfTheClientSoftware) {

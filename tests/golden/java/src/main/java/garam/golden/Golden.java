@@ -23,6 +23,7 @@ import org.apache.kafka.common.protocol.types.TaggedFields;
  * classes, and the file of GroupRecords. Arguments: the schema directory and the output directory.
  */
 public final class Golden {
+  private static final int FIRST_GARAM_API_KEY = 20000;
   private static final String HEADERS = "org.apache.kafka.common.message.";
   private static final String RECORDS = "org.apache.kafka.coordinator.%s.generated.%s";
 
@@ -31,6 +32,7 @@ public final class Golden {
     Files.createDirectories(out);
     try (Stream<Path> schemas = Files.list(Path.of(arguments[0]))) {
       for (Path schema : schemas.sorted().toList()) {
+        if (heads(schema).stream().anyMatch(Golden::isGaramOnly)) continue;
         try (var writer = new PrintWriter(Files.newBufferedWriter(out.resolve(schema.getFileName())))) {
           writeSchema(writer, heads(schema));
         }
@@ -39,6 +41,10 @@ public final class Golden {
     try (var writer = new PrintWriter(Files.newBufferedWriter(out.resolve("whole_group_records.txt")))) {
       GroupRecords.write(writer);
     }
+  }
+
+  private static boolean isGaramOnly(String[] head) {
+    return head[0].equals("api") && Integer.parseInt(head[1]) >= FIRST_GARAM_API_KEY;
   }
 
   /** The words of every line that begins a message, or an API with its two. */

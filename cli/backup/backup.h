@@ -1,0 +1,33 @@
+// Makes and verifies backups (docs/backup.md).
+//
+// Threads: one.
+// Errors:  those of Client, or errors with a hint. After an error, the directory is still a valid
+//          backup, and the next run continues it.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/backup/manifest.h"
+#include "cli/backup/meter.h"
+#include "cli/backup/source.h"
+#include "cli/client/client.h"
+
+namespace garam::backup {
+
+struct BackupOptions {
+  std::string directory;
+  TopicMatcher matches;
+  int64_t now_ms = 0;  // The wall time, which the manifest records.
+};
+
+// Adds the records that the backup does not have yet. Returns the topics that it has saved.
+absl::StatusOr<std::vector<Topic>> Backup(client::Client& client, client::Network& network,
+                                          const BackupOptions& options, Meter& meter);
+
+// Reads and checks every record of a backup.
+absl::StatusOr<Manifest> Verify(const std::string& directory, Meter& meter);
+
+}  // namespace garam::backup

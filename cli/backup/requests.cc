@@ -1,0 +1,80 @@
+#include "cli/backup/requests.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/client/configs.h"
+#include "common/restore.h"
+
+namespace garam::backup {
+
+absl::Status ErrorAbout(const std::string& subject, const absl::Status& error) {
+  absl::Status result(error.code(), fmt::format("{}: {}", subject, std::string(error.message())));
+  error.ForEachPayload(
+      [&](absl::string_view type, const absl::Cord& payload) { result.SetPayload(type, payload); });
+  return result;
+}
+
+absl::StatusOr<std::map<std::string, TopicConfigs>> DescribeTopicConfigs(
+    client::Client& client, const std::vector<Topic>& topics) {
+  constexpr size_t kTopicsPerRequest = 200;
+  constexpr int8_t kSetOnTopic = 1;
+  std::map<std::string, TopicConfigs> found;
+  for (size_t first = 0; first < topics.size(); first += kTopicsPerRequest) {
+    kafka::DescribeConfigsRequest request;
+    for (size_t i = first; i < std::min(first + kTopicsPerRequest, topics.size()); ++i) {
+      request.resources.push_back(
+          {static_cast<int8_t>(client::ResourceType::kTopic), topics[i].name, std::nullopt});
+    }
+    const auto check = [&](const kafka::DescribeConfigsResponse& response) {
+      for (const auto& result : response.results) {
+        if (result.error_code == kafka::ErrorCode::kUnknownTopicOrPartition) continue;
+        const absl::Status status = client::ErrorOf(result);
+        if (!status.ok()) return ErrorAbout(result.resource_name, status);
+      }
+      return response.results.size() < request.resources.size() ? client::IncompleteResponse()
+                                                                : absl::OkStatus();
+    };
+    // Garam's controller has every change that has been acknowledged.
+    ASSIGN_OR_RETURN(const auto response, client.Send<kafka::DescribeConfigsResponse>(
+                                              client::Target::Controller(), request, check));
+    for (const auto& result : response.results) {
+      if (result.error_code != kafka::ErrorCode::kNone) continue;
+      TopicConfigs& configs = found[result.resource_name];
+      for (const client::Config& config : result.configs) {
+        if (!config.value) continue;
+        (config.config_source == kSetOnTopic ? configs.own : configs.defaults)[config.name] =
+            *config.value;
+      }
+    }
+  }
+  return found;
+}
+
+absl::StatusOr<Positions> ListPositions(client::Client& client, const std::vector<Topic>& topics,
+                                        int64_t time, client::Isolation isolation) {
+  std::vector<client::TopicPartition> partitions;
+  for (const Topic& topic : topics) {
+    for (int32_t i = 0; i < std::ssize(topic.partitions); ++i)
+      partitions.push_back({topic.name, i});
+  }
+  const client::OffsetsAt offsets = client::ListOffsets(client, partitions, time, isolation);
+  Positions positions = BeginningsOf(topics);
+  auto partition = partitions.begin();
+  for (std::vector<Position>& of_topic : positions) {
+    for (Position& position : of_topic) {
+      const absl::StatusOr<int64_t>& offset = offsets.at(*partition);
+      if (!offset.ok()) return ErrorAbout(partition->ToString(), offset.status());
+      if (*offset < 0 || *offset >= kRestoredOffsetMax) {
+        return absl::OutOfRangeError(
+            fmt::format("{}: the broker reports offset {}", partition->ToString(), *offset));
+      }
+      position.offset = *offset;
+      ++partition;
+    }
+  }
+  return positions;
+}
+
+}  // namespace garam::backup

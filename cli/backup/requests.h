@@ -1,0 +1,34 @@
+// Requests and errors that the source and the destination have in common.
+//
+// Threads and errors are those of Client.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/backup/topic.h"
+#include "cli/client/client.h"
+#include "cli/client/offsets.h"
+
+namespace garam::backup {
+
+// `error` with "`subject`: " before its message. It keeps its code and hint.
+absl::Status ErrorAbout(const std::string& subject, const absl::Status& error);
+
+struct TopicConfigs {
+  Configs own{};
+  Configs defaults{};  // The values of the keys that the topic does not set.
+};
+
+// The result omits the topics that do not exist.
+absl::StatusOr<std::map<std::string, TopicConfigs>> DescribeTopicConfigs(
+    client::Client& client, const std::vector<Topic>& topics);
+
+// The offset of every partition of `topics` at `time`, as client::ListOffsets defines it.
+absl::StatusOr<Positions> ListPositions(
+    client::Client& client, const std::vector<Topic>& topics, int64_t time,
+    client::Isolation isolation = client::Isolation::kReadUncommitted);
+
+}  // namespace garam::backup

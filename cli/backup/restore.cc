@@ -1,0 +1,113 @@
+#include "cli/backup/restore.h"
+
+#include <fmt/format.h>
+
+#include <set>
+#include <utility>
+
+#include "cli/backup/backup_reader.h"
+#include "cli/backup/batches.h"
+#include "cli/backup/plan.h"
+#include "cli/client/hint.h"
+
+namespace garam::backup {
+namespace {
+
+struct Selected {
+  std::vector<Topic> topics;
+  std::map<size_t, size_t> indexes;  // From the index in the manifest to the index in `topics`.
+};
+
+absl::StatusOr<Selected> SelectTopics(const Manifest& manifest, const RestoreOptions& options,
+                                      Meter& meter) {
+  Selected selected;
+  for (size_t i = 0; i < manifest.topics.size(); ++i) {
+    const Topic& topic = manifest.topics[i];
+    if (!options.matches(topic.name)) continue;
+    if (topic.saved_ms == 0 && !options.allows_incomplete) {
+      meter.Warn(
+          fmt::format("skipping topic {}, whose first backup has not finished; "
+                      "--allow-incomplete restores the part that was saved",
+                      topic.name));
+      continue;
+    }
+    selected.indexes[i] = selected.topics.size();
+    selected.topics.push_back(topic);
+  }
+  if (!options.with_groups) RemoveGroups(selected.topics);
+  if (selected.topics.empty()) {
+    return client::ErrorWithHint(
+        fmt::format("{} has no matching topic to restore", options.directory),
+        "`garam backup --verify DIR` lists the topics of a backup.");
+  }
+  RETURN_IF_ERROR(RenameTopics(options.renames, selected.topics));
+  return selected;
+}
+
+// Warns once for each topic whose restored records are older than its retention time.
+class ExpiryCheck {
+ public:
+  ExpiryCheck(const std::vector<Topic>& topics, const Destination& destination, int64_t now_ms)
+      : topics_(topics), now_ms_(now_ms) {
+    for (const Topic& topic : topics) retention_ms_.push_back(destination.RetentionMs(topic));
+  }
+
+  void Check(const Chunk& chunk, Meter& meter) {
+    std::optional<int64_t>& retention_ms = retention_ms_[chunk.topic];
+    if (!retention_ms || chunk.batches.empty()) return;
+    const int64_t timestamp_ms = RecordBatchView(chunk.batches.data()).max_timestamp_ms();
+    if (timestamp_ms < 0 || timestamp_ms >= now_ms_ - *retention_ms) return;
+    meter.Warn(fmt::format(
+        "topic {} has records that are older than its retention.ms={}, so the cluster will delete "
+        "them; to keep them, delete the topic and restore it with --config retention.ms=-1",
+        topics_[chunk.topic].name, *retention_ms));
+    retention_ms.reset();
+  }
+
+ private:
+  const std::vector<Topic>& topics_;
+  const int64_t now_ms_;
+  std::vector<std::optional<int64_t>> retention_ms_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destination& destination,
+                                           Meter& meter) {
+  ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(options.directory));
+  ASSIGN_OR_RETURN(const Selected selected, SelectTopics(manifest, options, meter));
+  const std::vector<Topic>& topics = selected.topics;
+  RETURN_IF_ERROR(destination.Inspect(topics));
+  if (destination.IsBeingOpened(topics)) {
+    RETURN_IF_ERROR(destination.Open(topics));
+    return topics;
+  }
+  ASSIGN_OR_RETURN(Positions positions, destination.Prepare(topics));
+  meter.Expect(topics, positions);
+  ExpiryCheck expiry(topics, destination, options.now_ms);
+  std::set<std::pair<size_t, int32_t>> past_until;
+  const auto is_wanted = [&](const Chunk& chunk) {
+    const auto index = selected.indexes.find(chunk.topic);
+    return index != selected.indexes.end() &&
+           !past_until.contains({index->second, chunk.partition}) &&
+           chunk.to > positions[index->second][static_cast<size_t>(chunk.partition)].offset;
+  };
+  RETURN_IF_ERROR(destination.Write(topics, [&](ChunkSink write) {
+    return ReadChunks(options.directory, manifest, {is_wanted}, [&](Chunk& chunk) -> absl::Status {
+      chunk.topic = selected.indexes.at(chunk.topic);
+      Position& position = positions[chunk.topic][static_cast<size_t>(chunk.partition)];
+      ASSIGN_OR_RETURN(const bool is_last,
+                       CutChunk(chunk, position.offset, destination.options().until_ms));
+      if (is_last) past_until.insert({chunk.topic, chunk.partition});
+      position.offset = chunk.to;
+      expiry.Check(chunk, meter);
+      meter.Add(chunk);
+      return write(chunk);
+    });
+  }));
+  RETURN_IF_ERROR(destination.CommitGroups(topics, positions));
+  RETURN_IF_ERROR(destination.Open(topics));
+  return topics;
+}
+
+}  // namespace garam::backup

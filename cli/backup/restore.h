@@ -1,0 +1,33 @@
+// Restores a backup into a Garam cluster (docs/backup.md).
+//
+// Threads: one.
+// Errors:  those of Client, or errors with a hint. After an error, the topics stay closed to
+//          producers, and a run with the same options continues.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/backup/destination.h"
+#include "cli/backup/meter.h"
+#include "cli/backup/source.h"
+
+namespace garam::backup {
+
+struct RestoreOptions {
+  std::string directory;
+  TopicMatcher matches;  // Gets the names in the backup.
+  std::map<std::string, std::string> renames{};
+  bool with_groups = true;
+  bool allows_incomplete = false;  // Also restore topics whose first backup has not finished.
+  int64_t now_ms = 0;              // The wall time.
+};
+
+// Returns the restored topics, with their new names.
+absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destination& destination,
+                                           Meter& meter);
+
+}  // namespace garam::backup

@@ -1,0 +1,358 @@
+// garam backup, garam restore and garam migrate.
+#include "cli/backup/backup.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json/object.hpp>
+#include <chrono>
+#include <ostream>
+
+#include "cli/backup/migration.h"
+#include "cli/backup/plan.h"
+#include "cli/backup/restore.h"
+#include "cli/garam/commands.h"
+#include "cli/garam/group_reset.h"
+#include "cli/garam/hints.h"
+#include "cli/garam/session.h"
+#include "cli/garam/settings.h"
+#include "cli/topic_filter.h"
+#include "common/numbers.h"
+#include "common/restore.h"
+#include "common/status.h"
+
+namespace garam::cli {
+namespace {
+
+int64_t WallTimeMs() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+}
+
+std::string CopiedText(const backup::Progress& progress) {
+  return fmt::format("{} ({:.1f} MiB)", Counted(static_cast<size_t>(progress.records), "record"),
+                     static_cast<double>(progress.bytes) / (1 << 20));
+}
+
+// Returns bytes per second, or 0 without --rate.
+absl::StatusOr<int64_t> ParseByteRate(const Options& options) {
+  const std::optional<std::string> text = options.Text("rate");
+  if (!text) return 0;
+  std::string_view digits = *text;
+  const size_t unit = digits.empty() ? digits.npos : std::string_view("KMG").find(digits.back());
+  if (unit != digits.npos) digits.remove_suffix(1);
+  int32_t number = 0;
+  if (ParseNumber(digits, number) && number > 0) {
+    return int64_t{number} << (unit == digits.npos ? 0 : 10 * (unit + 1));
+  }
+  return ErrorWithHint(fmt::format("invalid rate '{}'", *text),
+                       "Use a number of bytes per second, such as 500K, 20M or 1G.");
+}
+
+absl::StatusOr<backup::Meter> MakeMeter(Session& session) {
+  ASSIGN_OR_RETURN(const int64_t rate, ParseByteRate(session.options()));
+  const auto show = [&session](const backup::Progress& progress) {
+    session.ShowProgress(
+        fmt::format("{} so far, {} to go", CopiedText(progress),
+                    Counted(static_cast<size_t>(progress.offsets_left), "offset")));
+  };
+  const auto warn = [&session](const std::string& text) {
+    session.EndProgress();
+    const Terminal& terminal = session.environment().err;
+    session.invocation().err << terminal.Paint("warning:", Colour::kWarning) << " "
+                             << terminal.Escape(text) << std::endl;
+  };
+  return backup::Meter(session.invocation().network, rate, {show, warn});
+}
+
+// A replaced topic of a backup matches only its exact name.
+absl::StatusOr<backup::TopicMatcher> MakeMatcher(const Options& options) {
+  const std::vector<std::string> patterns = options.Texts("topic");
+  std::vector<TopicFilter> filters;
+  for (const std::string& pattern : patterns) {
+    const absl::StatusOr<TopicFilter> filter = TopicFilter::CompilePattern(pattern);
+    if (!filter.ok()) {
+      return WithHint(filter.status(), "--topic takes a regular expression, such as 'orders.*'.");
+    }
+    filters.push_back(*filter);
+  }
+  return backup::TopicMatcher([patterns, filters](const std::string& name) {
+    if (backup::IsReplaced(name)) return std::ranges::count(patterns, name) > 0;
+    return filters.empty() ||
+           std::ranges::any_of(filters, [&](const auto& filter) { return filter.Matches(name); });
+  });
+}
+
+// `verb` is capitalized, and in the past tense.
+void PrintCopied(Session& session, std::string_view verb, const std::vector<backup::Topic>& topics,
+                 const backup::Progress& progress) {
+  session.EndProgress();
+  const size_t groups = backup::GroupsOf(topics).size();
+  session.Print(
+      fmt::format("{} {} and the offsets of {}. This run copied {}.", verb,
+                  Counted(topics.size(), "topic"), Counted(groups, "group"), CopiedText(progress)),
+      {{"topics", topics.size()},
+       {"groups", groups},
+       {"records", progress.records},
+       {"bytes", progress.bytes}});
+}
+
+absl::StatusOr<int> VerifyBackup(Session& session, backup::Meter& meter) {
+  if (session.options().Has("topic")) {
+    return ErrorWithHint("--verify checks the whole backup", "Remove --topic.");
+  }
+  const std::string& directory = session.words().front();
+  ASSIGN_OR_RETURN(const backup::Manifest manifest, backup::Verify(directory, meter));
+  session.EndProgress();
+  Table table({"topic", "partitions", "records", "groups", "saved"});
+  bool has_saved_topic = false;
+  for (const backup::Topic& topic : manifest.topics) {
+    int64_t records = 0;
+    for (const backup::Partition& partition : topic.partitions) records += partition.records;
+    // The limit is the end of the year 9999.
+    const std::time_t saved_s = std::min<int64_t>(topic.saved_ms / 1000, 253'402'300'799);
+    const std::string saved = fmt::format("{:%FT%TZ}", fmt::gmtime(saved_s));
+    table.Add({topic.name, topic.partitions.size(), records, backup::GroupsOf({topic}).size(),
+               OrNull(topic.saved_ms > 0 ? std::optional(saved) : std::nullopt)});
+    if (topic.saved_ms > 0) {
+      has_saved_topic = true;
+    } else {
+      meter.Warn(fmt::format("the first backup of topic {} has not finished", topic.name));
+    }
+  }
+  session.Print(table);
+  if (!has_saved_topic) {
+    return ErrorWithHint(fmt::format("{} is intact, but has no completely saved topic", directory),
+                         "Run `garam backup` again; it continues where it stopped.");
+  }
+  if (!session.wants_json()) {
+    session.invocation().out << "The backup is intact: " << CopiedText(meter.progress()) << ".\n";
+  }
+  return 0;
+}
+
+absl::StatusOr<int> RunBackup(Session& session) {
+  ASSIGN_OR_RETURN(backup::Meter meter, MakeMeter(session));
+  if (session.options().Has("verify")) return VerifyBackup(session, meter);
+  ASSIGN_OR_RETURN(const backup::TopicMatcher matches, MakeMatcher(session.options()));
+  ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
+  ASSIGN_OR_RETURN(const std::vector<backup::Topic> topics,
+                   backup::Backup(*client, session.invocation().network,
+                                  {session.words().front(), matches, WallTimeMs()}, meter));
+  if (topics.empty() && session.options().Has("topic")) {
+    return ErrorWithHint("the cluster has no matching topic",
+                         "`garam topic list` lists the topics.");
+  }
+  PrintCopied(session, "Saved", topics, meter.progress());
+  return 0;
+}
+
+absl::StatusOr<std::optional<int64_t>> ParseUntil(const Options& options) {
+  const std::optional<std::string> text = options.Text("until");
+  if (!text) return std::optional<int64_t>();
+  const absl::StatusOr<OffsetReset> target = ParseTarget(*text);
+  if (target.ok() && target->to == OffsetReset::To::kTime) return std::optional(target->number);
+  return ErrorWithHint(fmt::format("invalid time '{}'", *text),
+                       "Use a time like 2030-01-31T12:00 (UTC) or 2030-01-31T12:00:05+09:00.");
+}
+
+absl::StatusOr<std::map<std::string, std::string>> ParseRenames(const Options& options) {
+  std::map<std::string, std::string> renames;
+  for (const std::string& text : options.Texts("rename")) {
+    const size_t equals = text.find('=');
+    if (equals == text.npos || equals == 0 || equals + 1 == text.size() ||
+        !renames.emplace(text.substr(0, equals), text.substr(equals + 1)).second) {
+      return ErrorWithHint(fmt::format("invalid --rename '{}'", text),
+                           "Use OLD=NEW, once for each topic.");
+    }
+  }
+  return renames;
+}
+
+absl::StatusOr<std::unique_ptr<backup::Destination>> MakeDestination(Session& session,
+                                                                     backup::Meter& meter) {
+  const Options& options = session.options();
+  backup::DestinationOptions wanted;
+  ASSIGN_OR_RETURN(const auto changes, ParseChanges(options.Texts("config"), {}));
+  for (const auto& [key, value] : changes) wanted.overrides[key] = *value;
+  if (wanted.overrides.contains(kRestoreIdConfig)) {
+    return ErrorWithHint(fmt::format("the command sets {} itself", kRestoreIdConfig),
+                         "Remove it from --config.");
+  }
+  if (const std::optional<int64_t> replicas = options.Number("replicas")) {
+    wanted.replicas = static_cast<int32_t>(std::clamp<int64_t>(*replicas, 0, INT16_MAX));
+  }
+  ASSIGN_OR_RETURN(wanted.until_ms, ParseUntil(options));
+  wanted.selection = fmt::format("{}\n\n{}", fmt::join(options.Texts("topic"), "\n"),
+                                 fmt::join(options.Texts("rename"), "\n"));
+  ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
+  return std::make_unique<backup::Destination>(*client, session.invocation().network, meter,
+                                               std::move(wanted));
+}
+
+absl::StatusOr<int> RunRestore(Session& session) {
+  const Options& options = session.options();
+  ASSIGN_OR_RETURN(backup::Meter meter, MakeMeter(session));
+  ASSIGN_OR_RETURN(const backup::TopicMatcher matches, MakeMatcher(options));
+  ASSIGN_OR_RETURN(const auto renames, ParseRenames(options));
+  ASSIGN_OR_RETURN(const auto destination, MakeDestination(session, meter));
+  const backup::RestoreOptions wanted{.directory = session.words().front(),
+                                      .matches = matches,
+                                      .renames = renames,
+                                      .with_groups = !options.Has("no-groups"),
+                                      .allows_incomplete = options.Has("allow-incomplete"),
+                                      .now_ms = WallTimeMs()};
+  ASSIGN_OR_RETURN(const auto topics, backup::Restore(wanted, *destination, meter));
+  PrintCopied(session, "Restored", topics, meter.progress());
+  return 0;
+}
+
+absl::StatusOr<int> FollowSource(Session& session, backup::Migration& migration,
+                                 const backup::Meter& meter) {
+  RETURN_IF_ERROR(migration.Follow([&] {
+    session.EndProgress();
+    session.Print(fmt::format("Copied {}. Following the source until the cut-over.",
+                              CopiedText(meter.progress())),
+                  {{"state", "following"}, {"records", meter.progress().records}});
+    session.invocation().out.flush();
+  }));
+  session.EndProgress();
+  session.Print("The cut-over has opened all topics.",
+                {{"state", "finished"}, {"records", meter.progress().records}});
+  return 0;
+}
+
+absl::StatusOr<int> RunMigrate(Session& session) {
+  constexpr int64_t kDefaultQuietSeconds = 5;
+  const Options& options = session.options();
+  if (options.Text("from").value_or("").empty()) {
+    return ErrorWithHint("--from is missing", "Name a broker of the source: --from HOST:PORT.");
+  }
+  for (const char* name : {"force", "quiet-period", "no-groups"}) {
+    if (!options.Has(name) || options.Has("cut-over")) continue;
+    return ErrorWithHint(fmt::format("--{} applies only to a cut-over", name), "Add --cut-over.");
+  }
+  const int64_t quiet_s = options.Number("quiet-period").value_or(kDefaultQuietSeconds);
+  if (quiet_s < 0) return ErrorWithHint("--quiet-period is negative", "Use a number of seconds.");
+  ASSIGN_OR_RETURN(backup::Meter meter, MakeMeter(session));
+  ASSIGN_OR_RETURN(const backup::TopicMatcher matches, MakeMatcher(options));
+  const auto source = session.ConnectTo(*options.Text("from"));
+  if (!source.ok()) return WithHint(source.status(), "--from must name a broker of the source.");
+  ASSIGN_OR_RETURN(const auto destination, MakeDestination(session, meter));
+  backup::Migration migration(**source, session.invocation().network, matches, *destination, meter);
+  if (!options.Has("cut-over")) return FollowSource(session, migration, meter);
+  ASSIGN_OR_RETURN(const auto topics,
+                   migration.CutOver({std::chrono::seconds(quiet_s), options.Has("force"),
+                                      !options.Has("no-groups")}));
+  PrintCopied(session, "Migrated", topics, meter.progress());
+  return 0;
+}
+
+constexpr Option kCopyTopicOption = {
+    .name = "topic",
+    .help = "Only the topics whose whole name matches this regular expression; repeatable.",
+    .type = Option::Type::kText,
+    .value = "TOPIC",
+    .is_repeatable = true,
+    .letter = 't'};
+constexpr Option kCopyRateOption = {.name = "rate",
+                                    .help = "The maximum bytes per second, such as 500K or 20M.",
+                                    .type = Option::Type::kText,
+                                    .value = "BYTES"};
+constexpr Option kCopyConfigOption = {
+    .name = "config",
+    .help = "A topic setting that replaces the source's, in all topics; repeatable.",
+    .type = Option::Type::kText,
+    .value = "KEY=VALUE",
+    .is_repeatable = true,
+    .letter = 'c'};
+constexpr Option kCopyReplicasOption = {
+    .name = "replicas",
+    .help = "The replication factor; default: the source's, or the number of brokers if lower.",
+    .type = Option::Type::kInteger,
+    .value = "COUNT",
+    .letter = 'r'};
+constexpr Option kCopyNoGroupsOption = {.name = "no-groups",
+                                        .help = "Do not set the offsets of consumer groups."};
+
+constexpr Option kBackupOptions[] = {
+    kCopyTopicOption,
+    kCopyRateOption,
+    {.name = "verify", .help = "Check the backup in DIR and list its topics; needs no cluster."},
+};
+constexpr Option kRestoreOptions[] = {
+    kCopyTopicOption,
+    {.name = "rename",
+     .help = "Restore a topic under another name; repeatable.",
+     .type = Option::Type::kText,
+     .value = "OLD=NEW",
+     .is_repeatable = true},
+    {.name = "until",
+     .help = "End each partition before its first record with a later timestamp.",
+     .type = Option::Type::kText,
+     .value = "TIME"},
+    kCopyConfigOption,
+    kCopyReplicasOption,
+    kCopyNoGroupsOption,
+    {.name = "allow-incomplete", .help = "Also restore topics whose first backup did not finish."},
+    kCopyRateOption,
+};
+constexpr Option kMigrateOptions[] = {
+    {.name = "from",
+     .help = "Bootstrap brokers of the source cluster; required.",
+     .type = Option::Type::kText,
+     .value = "HOST:PORT,..."},
+    kCopyTopicOption,
+    kCopyConfigOption,
+    kCopyReplicasOption,
+    kCopyRateOption,
+    {.name = "cut-over",
+     .help = "Copy the last records and the groups' offsets, and open the topics to producers."},
+    {.name = "quiet-period",
+     .help = "How long the source must be idle for a cut-over; default: 5.",
+     .type = Option::Type::kInteger,
+     .value = "SECONDS"},
+    {.name = "force", .help = "Cut over even if producers or consumers still use the source."},
+    kCopyNoGroupsOption,
+};
+
+}  // namespace
+
+std::span<const Action> BackupActions() {
+  static constexpr Action kActions[] = {
+      {"", "DIR", "Save topics and the offsets of their groups from a Garam or Kafka cluster.",
+       "garam backup /backups/main\n"
+       "garam backup /backups/orders --topic 'orders.*' --rate 20M\n"
+       "garam backup --verify /backups/main",
+       kBackupOptions, RunBackup,
+       "A later run with the same DIR adds only the new records, also after an interruption."},
+  };
+  return kActions;
+}
+
+std::span<const Action> RestoreActions() {
+  static constexpr Action kActions[] = {
+      {"", "DIR", "Restore a backup as new topics, with the same offsets.",
+       "garam restore /backups/main\n"
+       "garam restore /backups/main -t orders --rename orders=orders-old --until 2030-01-31T12:00",
+       kRestoreOptions, RunRestore,
+       "The topics reject producers until the restore has finished. After an interruption, run\n"
+       "the same command again."},
+  };
+  return kActions;
+}
+
+std::span<const Action> MigrateActions() {
+  static constexpr Action kActions[] = {
+      {"", "", "Copy topics from a Kafka or Garam cluster, with the same offsets.",
+       "garam migrate --from kafka1:9092\n"
+       "garam migrate --from kafka1:9092 --cut-over",
+       kMigrateOptions, RunMigrate,
+       "Without --cut-over, the command keeps copying new records. To cut over, stop the source's\n"
+       "producers and consumers, and run the same command with --cut-over."},
+  };
+  return kActions;
+}
+
+}  // namespace garam::cli
