@@ -29,7 +29,9 @@ garam_library(garam_broker
     cluster/controller_answers.cc cluster/controller_client.cc cluster/data_folder.cc
     cluster/formation_driver.cc cluster/leader_history.cc cluster/leader_table.cc cluster/lost_rows.cc
     cluster/metadata_group.cc cluster/metadata_snapshot.cc cluster/node_manager.cc
-    cluster/snapshot_keeper.cc
+    cluster/snapshot_keeper.cc cluster/fenced_files.cc cluster/leaderless_table.cc
+    cluster/metadata_group_recovery.cc
+    partition/commit_checkpoint.cc partition/leaderless_state.cc partition/partition_members.cc
     partition/consumer_groups.cc partition/coordinator_host.cc
     partition/coordinator_times.cc partition/data_partition.cc partition/leadership.cc
     partition/log_compaction.cc
@@ -40,6 +42,7 @@ garam_library(garam_broker
     partition/retention.cc partition/topic_traffic.cc partition/transaction_index.cc
     partition/transactions.cc
     peers/peer_addresses.cc
+    replica/commit_points.cc
     replica/batch_cache.cc replica/batch_writer.cc replica/counted_pool.cc
     replica/hard_state_writer.cc replica/initial_state.cc replica/limited_pool.cc
     replica/log_copy.cc replica/replica.cc replica/replication_throttle.cc replica/shard.cc

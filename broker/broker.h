@@ -25,6 +25,7 @@
 #include "common/uuid.h"
 #include "coordinator/metadata/controller_messages.h"
 #include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/replica_view.h"
 
 namespace garam {
 
@@ -36,6 +37,11 @@ struct PartitionState {
   std::vector<NodeId> replicas;
   std::vector<NodeId> isr;
   std::vector<NodeId> offline;
+  // If the partition has lost its majority: the broker that serves its committed records.
+  NodeId read_only_at = kNoNode;
+
+  // The broker that clients are told is the leader.
+  NodeId serving() const { return leader != kNoNode ? leader : read_only_at; }
 };
 
 // Where this broker keeps its logs.
@@ -71,6 +77,11 @@ class Broker {
   virtual std::string cluster_problem() const = 0;
   // Leader, epoch, ISR and offline replicas as known here. Any thread.
   virtual PartitionState StateOf(const TopicImage& topic, int32_t partition) const = 0;
+
+  // Whether other brokers may be running although this one cannot reach them. Any thread.
+  virtual bool may_be_cut_off() const = 0;
+  // Any thread. The view must not outlive the broker.
+  virtual ReplicaView replica_view() const = 0;
 
   // Has the live replicas of these partitions elect a leader, even one that lacks committed
   // records (raft::Core::RequestUncleanElection). StateOf shows the outcome. Any thread.

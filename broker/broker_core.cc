@@ -71,6 +71,22 @@ std::shared_ptr<MemoryBudget> CoordinatorsMemory(const BrokerConfig& config) {
       std::max(config.memory_budget_bytes / kCoordinatorsShare, kCoordinatorsBytesMin)));
 }
 
+// Every broker chooses the same read-only replica: the one with the most committed records. Its
+// epoch is that of the last leader, because clients ignore an earlier one.
+void ChooseReadOnlyReplica(const LeaderlessReports& reports, const std::set<NodeId>& live,
+                           PartitionState& state) {
+  std::vector<NodeId> serving;
+  for (const auto& [node, report] : reports) {
+    if (!report.serves_reads || !live.contains(node)) continue;
+    if (serving.empty() || report.high_watermark > reports.at(state.read_only_at).high_watermark) {
+      state.read_only_at = node;
+    }
+    serving.push_back(node);
+    state.leader_epoch = std::max(state.leader_epoch, report.last_term);
+  }
+  if (!serving.empty()) state.isr = std::move(serving);
+}
+
 }  // namespace
 
 BrokerCore::BrokerCore(BrokerConfig config, Env env)
@@ -154,7 +170,13 @@ PartitionSet::Options BrokerCore::SetOptions() {
           },
           [this](RaftGroupId group, const absl::Status& status) {
             cluster_.leaders().SetFailed(config_.node_id, group, !status.ok());
-          }};
+          },
+          {.serves_reads = config_.read_only_enable,
+           .available = [this] { return cluster_.available_nodes(); },
+           .report =
+               [this](RaftGroupId group, const std::optional<LeaderlessReplica>& report) {
+                 cluster_.leaders().leaderless().Set(config_.node_id, group, report);
+               }}};
 }
 
 void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
@@ -325,12 +347,15 @@ PartitionState BrokerCore::StateOf(const TopicImage& topic, int32_t partition) c
   if (live.contains(known.leader)) state.leader = known.leader;
   state.leader_epoch = known.term;
   state.isr = known.isr;
+  if (state.leader == kNoNode) {
+    ChooseReadOnlyReplica(cluster_.leaders().leaderless().ReportsOf(image.group), live, state);
+  }
   std::vector<ReplicaImage> replicas = image.replicas;
   for (const ReplicaImage& newcomer : image.target) {
     const auto present = std::ranges::find(replicas, newcomer.node, &ReplicaImage::node);
     if (present == replicas.end()) {
       replicas.push_back(newcomer);
-    } else if (present->incarnation != newcomer.incarnation && newcomer.node != state.leader) {
+    } else if (present->incarnation != newcomer.incarnation && newcomer.node != state.serving()) {
       // The broker has lost its disk. It is listed once, and is not in sync until its new replica
       // has replaced the old one.
       std::erase(state.isr, newcomer.node);
@@ -342,7 +367,7 @@ PartitionState BrokerCore::StateOf(const TopicImage& topic, int32_t partition) c
   }
   // Until a new or restarted leader reports its ISR, the previous one is known, which may be old.
   const bool is_own_report = state.leader == config_.node_id && known.isr_version > 0;
-  if (state.leader != kNoNode && !is_own_report) {
+  if (!is_own_report) {
     std::erase_if(state.isr, [&live](NodeId node) { return !live.contains(node); });
   }
   // In the order of the replicas, as Kafka shows it. Members that this image lacks come last.
@@ -456,7 +481,14 @@ void BrokerCore::JoinTransaction(TransactionJoin join, MonoTime deadline, size_t
       });
 }
 
+// An idempotent producer needs an id before it can learn that a partition is read-only. Without a
+// controller it gets a random one, far above those that a controller assigns.
 void BrokerCore::FetchProducerIds(uint32_t count, ProducerIds::Done done) {
+  if (controller() == kNoNode &&
+      cluster_.leaders().leaderless().ReadOnlyCount(config_.node_id) > 0) {
+    constexpr uint64_t kRandomIds = uint64_t{1} << 61;
+    return std::move(done)(static_cast<int64_t>(2 * kRandomIds + env_.random.Below(kRandomIds)));
+  }
   cluster_.Call(AllocateProducerIds{count}, env_.clock.Mono() + kProducerIdsTimeout,
                 [done = std::move(done)](absl::StatusOr<ControllerResult> result) mutable {
                   if (!result.ok()) return std::move(done)(result.status());

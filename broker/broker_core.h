@@ -107,6 +107,8 @@ class BrokerCore final : public Broker {
   NodeId controller() const override { return cluster_.controller(); }
   std::string cluster_problem() const override { return cluster_.Problem(); }
   PartitionState StateOf(const TopicImage& topic, int32_t partition) const override;
+  bool may_be_cut_off() const override { return cluster_.may_be_cut_off(); }
+  ReplicaView replica_view() const override { return cluster_.replica_view(); }
   void RequestUncleanElections(std::vector<RaftGroupId> groups) override;
   absl::StatusOr<std::shared_ptr<Partition>> Find(std::string_view topic,
                                                   int32_t partition) const override;

@@ -58,6 +58,12 @@ const MetricFamily kKafkaLeaderCount{
     kGauge,
     {"kafka_server_replicamanager_leadercount", "partitions", "Partitions that this broker leads",
      "kafka_server_replicamanager_leadercount"}};
+const MetricFamily kReadOnly{
+    kGauge,
+    {"garam_read_only_partitions", "partitions",
+     "Partitions that have lost the majority of their replicas, and whose committed records this "
+     "broker serves. They also count as partitions without a leader",
+     "sum(garam_read_only_partitions) > 0"}};
 const MetricFamily kActiveController{
     kGauge,
     {"kafka_controller_kafkacontroller_activecontrollercount", "", "1 on the controller",
@@ -97,6 +103,7 @@ struct PartitionCounts {
   int64_t leaders = 0;
   int64_t under_replicated = 0;
   int64_t without_leader = 0;
+  int64_t read_only = 0;
   // In the whole cluster.
   int64_t offline = 0;
   int64_t imbalanced = 0;  // Not led by the preferred replica.
@@ -119,6 +126,7 @@ PartitionCounts Count(const Broker& broker) {
         continue;
       }
       ++counts.replicas;
+      if (state.read_only_at == self) ++counts.read_only;
       if (state.leader == kNoNode) {
         const auto first =
             std::find_if(replicas.begin(), replicas.end(),
@@ -169,6 +177,7 @@ void CollectBrokerMetrics(const Broker& broker, MetricSink& sink) {
   sink.Add(kKafkaLeaderCount, counts.leaders);
   sink.Add(kLocalUnderReplicated, counts.under_replicated);
   sink.Add(kLeaderless, counts.without_leader);
+  sink.Add(kReadOnly, counts.read_only);
   // Only the controller reports the rest, so that sums over brokers count the cluster once.
   if (!is_controller) return;
   sink.Add(kOfflinePartitions, counts.offline);

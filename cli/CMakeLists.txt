@@ -11,6 +11,7 @@ garam_library(garam_client
     client/groups.cc
     client/offsets.cc
     client/quorum.cc
+    client/read_only.cc
     client/settings.cc
     client/tcp_network.cc
     client/times.cc
@@ -29,7 +30,7 @@ garam_library(garam_backup
 garam_library(garam_records
   SOURCES
     records/consumer.cc records/handle.cc records/partitioner.cc records/producer.cc records/settings.cc
-    records/start_offsets.cc records/subscription.cc records/warning_text.cc
+    records/rejections.cc records/start_offsets.cc records/subscription.cc records/warning_text.cc
   DEPS garam_client)
 target_link_libraries(garam_records PRIVATE PkgConfig::RDKAFKA)
 
@@ -49,6 +50,7 @@ garam_library(garam_experiment
     experiment/host_addresses.cc
     experiment/leader_router.cc
     experiment/ledger.cc
+    experiment/majority_loss.cc
     experiment/poller.cc
     experiment/probe.cc
     experiment/requests.cc
@@ -146,7 +148,7 @@ garam_library(garam_own_commands
     garam/completion.cc garam/completion_words.cc
     garam/config.cc
     garam/controller.cc
-    garam/experiment.cc garam/experiment_report.cc
+    garam/experiment.cc garam/experiment_majority.cc garam/experiment_report.cc
     garam/consume.cc
     garam/group.cc garam/group_lag.cc garam/group_list.cc garam/group_reset.cc
     garam/health.cc
@@ -154,6 +156,7 @@ garam_library(garam_own_commands
     garam/arguments.cc
     garam/produce.cc
     garam/record_json.cc
+    garam/recover.cc garam/recover_offsets.cc garam/recover_plan.cc garam/recover_transactions.cc
     garam/run.cc
     garam/session.cc
     garam/settings.cc

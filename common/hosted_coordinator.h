@@ -34,6 +34,9 @@ class HostedCoordinator {
   // This replica has become the leader and has applied all committed records. The coordinator may
   // serve requests.
   virtual void Lead() = 0;
+  // Instead of Lead, on a read-only replica: the coordinator may serve what needs no stored change.
+  // The host acknowledges its appends without storing them.
+  virtual void LeadInMemory() {}
   // This replica has stopped being the leader. Fails all waiting requests.
   virtual void Resign() = 0;
 

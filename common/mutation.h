@@ -73,6 +73,12 @@ enum class Mutation : uint8_t {
   kRewrittenIsCleaned,     // A start ends what was open in a segment that compaction rewrote.
   kPermitPerProducer,      // A later request restores the permit that a marker has withdrawn.
   kFirstBatchOvertaken,    // A new producer's second batch is stored before its refused first one.
+  // Loss of a majority.
+  kReadOnlyServesTail,     // A read-only replica treats its whole log as committed.
+  kRecoveredTermRevealed,  // Replicas that a recovery left out learn its term.
+  kRecoveryKeepsTerm,      // A recovery raises the term by one only.
+  kRecoveryFromWorstLog,   // A recovery continues the shortest surviving log.
+  kFencedAdmitted,         // A broker that was declared lost may connect again.
   kCount,
 };
 

@@ -9,6 +9,7 @@
 #include "common/check.h"
 #include "common/mutation.h"
 #include "common/status.h"
+#include "raft/limits.h"
 
 namespace garam::raft {
 namespace {
@@ -44,11 +45,11 @@ void Core::Step(NodeId from, Message message, MonoTime now) {
   if (from == self()) return;
   ExpireUncleanRequest(now);
   if (auto* request = std::get_if<VoteRequest>(&message)) {
-    StepVoteRequest(from, *request, now);
+    if (!PrecedesRecovery(request->term)) StepVoteRequest(from, *request, now);
   } else if (auto* vote = std::get_if<VoteReply>(&message)) {
     StepVoteReply(from, *vote, now);
   } else if (auto* append = std::get_if<Append>(&message)) {
-    StepAppend(from, std::move(*append), now);
+    if (!PrecedesRecovery(append->term)) StepAppend(from, std::move(*append), now);
   } else if (auto* reply = std::get_if<AppendReply>(&message)) {
     StepAppendReply(from, *reply, now);
   } else if (auto* timeout_now = std::get_if<TimeoutNow>(&message)) {
@@ -58,6 +59,16 @@ void Core::Step(NodeId from, Message message, MonoTime now) {
   } else if (auto* told = std::get_if<WitnessUpdateReply>(&message)) {
     StepWitnessUpdateReply(from, *told, now);
   }
+}
+
+// Such a sender gets no reply. The reply would give it the current term, and the replicas that the
+// recovery left out could then elect a leader in a later one.
+bool Core::PrecedesRecovery(Term sender) const {
+  return RecoveredBetween(sender, term()) && !Mutated(Mutation::kRecoveredTermRevealed);
+}
+
+void Core::RestoreCommit(LogIndex commit, MonoTime now) {
+  if (!is_leader()) MoveCommit(commit, now);
 }
 
 void Core::Tick(MonoTime now) {
@@ -198,6 +209,18 @@ bool Core::QuorumAmong(NodeState worst) const {
     if (StateOf(witness) <= worst) witnesses.yes.insert(witness);
   }
   return configuration().Count(reachable, {}, witnesses) == VoteResult::kWon;
+}
+
+bool Core::HasQuorumWithout(const std::set<NodeId>& missing) const {
+  std::set<NodeId> voters;
+  for (NodeId voter : configuration().VoterNodes()) {
+    if (!missing.contains(voter)) voters.insert(voter);
+  }
+  WitnessVotes witnesses;
+  for (const auto& [witness, incarnation] : configuration().Witnesses()) {
+    if (!missing.contains(witness)) witnesses.yes.insert(witness);
+  }
+  return configuration().Count(voters, {}, witnesses) == VoteResult::kWon;
 }
 
 void Core::Send(NodeId to, Message message) {

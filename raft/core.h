@@ -79,6 +79,11 @@ class Core {
   absl::Status Transfer(NodeId target, MonoTime now);
   // Stands at once (with a pre-vote): the first start of a group on its preferred replica.
   void Campaign(MonoTime now);
+  // Becomes the leader of `new_term` without an election, after the loss of a majority. `entries`
+  // are the first of that term, and end with a configuration whose only voter is this replica.
+  void SeizeLeadership(Term new_term, std::vector<LogEntry> entries, MonoTime now);
+  // Raises the commit index to one that an earlier process has stored. Ignored by a leader.
+  void RestoreCommit(LogIndex commit, MonoTime now);
   // Gives up the leadership now, telling the best voter to stand. Nothing when it does not lead.
   void StepDown(MonoTime now);
   // kNone also steps down.
@@ -147,11 +152,17 @@ class Core {
   Term term() const { return hard_state_.term; }
   NodeId voted_for() const { return hard_state_.voted_for; }  // In this term; kNoNode: for nobody.
   NodeId leader() const { return leader_; }                   // kNoNode: unknown.
+  bool has_live_leader() const { return leader_ != kNoNode && StateOf(leader_) == NodeState::kUp; }
+  Term last_term() const { return log_.last_term(); }
+  // Whether the voters and witnesses that are not in `missing` could elect a leader.
+  bool HasQuorumWithout(const std::set<NodeId>& missing) const;
   // Leads, and an entry of its own term is committed: what it says of the group is true (pitfall
   // 17).
   bool confirmed() const { return is_leader() && commit_ >= term_start_; }
   // Whether the log may have lost its end. Ends by catching up, or by being elected by all.
   bool in_doubt() const { return options_.in_doubt; }
+  // Whether the log was damaged, and has not been copied again in full.
+  bool damaged() const { return options_.damaged && options_.in_doubt; }
   bool transferring() const { return transferee_ != kNoNode; }
   Stage stage() const { return options_.stage; }
   LogIndex commit_index() const { return commit_; }
@@ -199,6 +210,7 @@ class Core {
   // core.cc
   void Send(NodeId to, Message message);
   void SetHardState(HardState state);
+  bool PrecedesRecovery(Term sender) const;
   RoleChange CurrentRole() const { return {role_, term(), leader_}; }
   void MoveCommit(LogIndex to, MonoTime now);
   void AppendToLog(LogEntry entry);

@@ -11,6 +11,7 @@
 #include "common/unclean_election.h"
 #include "raft/core.h"
 #include "raft/digest.h"
+#include "raft/limits.h"
 
 namespace garam::raft {
 namespace {
@@ -27,6 +28,9 @@ constexpr Term kLastTerm{std::numeric_limits<Term::rep>::max()};
 // nobody else may have it, and whoever lacks it needs our vote.
 bool Core::MayStand() const {
   if (options_.standing != Standing::kFull) return false;
+  // This replica has the term of a recovery, but not yet its configuration.
+  if (RecoveredBetween(last_term(), term()) && configuration().VoterNodes().size() > 1)
+    return false;
   if (configuration().MayStand(self(), options_.incarnation)) return true;
   return configuration_index() > commit_ && configurations_.size() > 1 &&
          configurations_[configurations_.size() - 2].configuration.MayStand(self(),
@@ -255,17 +259,34 @@ void Core::BecomeLeader(MonoTime now) {
   progress_.clear();
   commit_moved_at_ = now;
   RebuildProgress(now);
+  const bool recovers = RecoveredBetween(last_term(), term());
   // Only an entry of our own term can commit what came before it (pitfall 1).
   if (!Mutated(Mutation::kNoNoop)) {
     AppendToLog({last_index() + 1, term(), EntryKind::kNoop, Bytes()});
   }
   term_start_ = Mutated(Mutation::kNoNoop) ? commit_ : last_index();
-  elected_uncleanly_ = IsUnclean();
+  elected_uncleanly_ = IsUnclean() || recovers;
   unclean_until_.reset();
   lacks_records_ = false;
   FitReplicationSet(now);
   CheckQuorum(now);
   SendToAll(now);
+}
+
+// The entries precede the leadership, so that nothing is sent to the members that they remove.
+void Core::SeizeLeadership(Term new_term, std::vector<LogEntry> entries, MonoTime now) {
+  GARAM_CHECK(!is_leader() && RecoveredBetween(term(), new_term), "term {} would become {}",
+              term().value(), new_term.value());
+  BecomeFollower(new_term, kNoNode, now);
+  SetHardState({new_term, self(), options_.incarnation});
+  for (LogEntry& entry : entries) {
+    entry.index = last_index() + 1;
+    entry.term = new_term;
+    AppendToLog(std::move(entry));
+  }
+  GARAM_CHECK(configuration().VoterNodes() == std::vector<NodeId>{self()});
+  role_ = Role::kCandidate;
+  BecomeLeader(now);
 }
 
 void Core::Campaign(MonoTime now) {

@@ -5,6 +5,7 @@
 #include "common/check.h"
 #include "common/mutation.h"
 #include "raft/core.h"
+#include "raft/limits.h"
 
 namespace garam::raft {
 
@@ -94,7 +95,9 @@ bool Core::Contradicts(const Append& message) const {
   }
   if (index > commit_) return false;
   const std::optional<Term> ours = log_.TermAt(index);
-  return ours && *ours != theirs;
+  if (ours) return *ours != theirs;
+  // The entry is below the start of this log, and terms never decrease along a log.
+  return theirs > log_.terms().TermAt(commit_);
 }
 
 // What is committed agrees with every leader that can be, whether we still have it or not.
@@ -129,7 +132,14 @@ void Core::Reject(NodeId to, const Append& message) {
   reply.hint_term = log_.terms().TermAt(reply.hint_index);
   reply.from = options_.incarnation;
   reply.round = heard_round_;
-  if (TooFarBehind(message, reply.hint_index)) copy_from_ = to;
+  if (TooFarBehind(message, reply.hint_index)) {
+    // A copy would hide whether the recovery has discarded entries that are committed here.
+    if (commit_ > LogIndex(0) && RecoveredBetween(last_term(), message.term)) {
+      diverged_ = true;
+    } else {
+      copy_from_ = to;
+    }
+  }
   Send(to, reply);
 }
 

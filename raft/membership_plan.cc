@@ -49,6 +49,19 @@ std::optional<WitnessSeat> SeatFor(const Configuration& current, const WantedMem
   return seat;
 }
 
+// The joint configuration that adds the wanted voters that have caught up, if there are any.
+std::optional<Configuration> PromoteCaughtUp(Configuration next, const WantedMembers& wanted,
+                                             const std::function<bool(NodeId)>& caught_up) {
+  next.outgoing = next.voters;
+  next.outgoing_witness = next.witness;
+  for (const Member& voter : wanted.voters) {
+    if (!Contains(next.outgoing, voter) && caught_up(voter.node)) next.voters.push_back(voter);
+  }
+  if (next.voters.size() == next.outgoing.size()) return std::nullopt;
+  next.learners = LearnersBeside(next.voters, next.learners);
+  return next;
+}
+
 }  // namespace
 
 bool HasMembers(const Configuration& current, const WantedMembers& wanted) {
@@ -82,8 +95,8 @@ std::optional<Configuration> NextConfiguration(const Configuration& current, boo
   if (SameNodes(current.voters, wanted.voters) && HasWitness(current, wanted.witness)) {
     return next;  // A new wish for the same.
   }
-  for (const Member& newcomer : newcomers) {
-    if (!caught_up(newcomer.node)) return std::nullopt;
+  if (!std::ranges::all_of(newcomers, caught_up, &Member::node)) {
+    return wanted.recovering ? PromoteCaughtUp(std::move(next), wanted, caught_up) : std::nullopt;
   }
   next.voters = wanted.voters;
   next.learners = staying;

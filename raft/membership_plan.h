@@ -25,6 +25,9 @@ struct WantedMembers {
   std::vector<Member> voters;      // And witnesses; empty: nothing is wanted.
   std::vector<Member> learners{};  // For good; none of the voters.
   std::optional<Member> witness{};
+  // The group has restarted from one replica. Each other one becomes a voter as soon as it has
+  // caught up, because some may never return.
+  bool recovering = false;
 
   friend bool operator==(const WantedMembers&, const WantedMembers&) = default;
 };

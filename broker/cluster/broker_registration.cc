@@ -1,5 +1,6 @@
 #include "broker/cluster/broker_registration.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/logging.h"
@@ -44,6 +45,7 @@ void BrokerRegistration::OnReply(const absl::Status& status) {
   const Errc errc = ErrcOf(status);
   if (errc != Errc::kTimedOut && errc != Errc::kShuttingDown) return options_.on_fatal(status);
   LogInfo("waiting for a controller to register with");
+  has_timed_out_ = true;
   options_.nodes.AskAround();  // The controller may have changed.
   Register();
 }
@@ -59,7 +61,11 @@ void BrokerRegistration::MaybeBecomeReady() {
   if (ready_ || stopping_) return;
   const std::shared_ptr<const MetadataImage> image = options_.image();
   const BrokerImage* const registered = image->FindNode(options_.self.node);
-  if (registered == nullptr || *registered != options_.self) return;
+  if (registered == nullptr) return;
+  BrokerImage self = options_.self;
+  // A broker that was upgraded during an outage must serve the request that recovers the cluster.
+  if (has_timed_out_) self.format_max = std::min(self.format_max, registered->format_max);
+  if (*registered != self) return;
   if (lone_check_ != LoneCheck::kPassed && options_.formation.HasOnlyRunAlone(*image)) {
     return StartLoneCheck();
   }

@@ -65,6 +65,7 @@ class BrokerRegistration {
   bool ready_ = false;
   bool stopping_ = false;
   bool caught_up_once_ = false;
+  bool has_timed_out_ = false;  // A registration has found no controller.
   bool registering_ = false;
   bool was_registered_ = false;  // In the image last passed to WarnIfUnregistered.
   LoneCheck lone_check_ = LoneCheck::kNotStarted;

@@ -1,10 +1,14 @@
 #include "broker/cluster/cluster.h"
 
+#include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "broker/replica/leaderless_report.h"
 #include "common/status.h"
+#include "coordinator/metadata/recovery.h"
 
 namespace garam {
 namespace {
@@ -64,7 +68,12 @@ NodeManager::Options Cluster::NodeOptions() {
           .on_unclean_elections_requested =
               std::bind_front(&MessageRouter::RequestUncleanElections, &router_),
           .on_metrics_request = env_.on_metrics_request,
-          .on_transactions_asked = env_.on_transaction_calls};
+          .on_transactions_asked = env_.on_transaction_calls,
+          .check_not_fenced =
+              [this](const NodeIdentity& peer) {
+                return CheckNotFenced(*image(), peer.node, peer.incarnation);
+              },
+          .on_fenced = std::bind_front(&Cluster::OnFenced, this)};
 }
 
 ClusterFormation::Options Cluster::FormationOptions() {
@@ -102,7 +111,10 @@ MetadataHost::Options Cluster::MetadataOptions() {
               [this](Term term, NodeId leader) {
                 Announce({kMetadataGroup, term, leader, 0, {}});
               },
-          .on_fatal = env_.on_fatal};
+          .on_fatal = env_.on_fatal,
+          .replicas = [this] { return replica_view(); },
+          .wanting_unclean_election =
+              [this] { return leaders_.leaderless().WantingUncleanElection(available_nodes()); }};
 }
 
 ControllerClient::Options Cluster::ControllerOptions() {
@@ -159,9 +171,35 @@ void Cluster::OnNotLeading(NodeId node, const std::vector<LeaderState>& states) 
   }
 }
 
+// The open files belong to the history that the cluster has abandoned, so the process must end.
+void Cluster::OnFenced(const std::string& reason) {
+  if (std::exchange(fenced_, true)) return;
+  env_.pool.Submit([&directory = env_.data_directory, on_fatal = env_.on_fatal, reason] {
+    const absl::StatusOr<std::string> aside = directory.MarkFenced();
+    on_fatal(MakeError(
+        Errc::kBrokerIdNotRegistered,
+        aside.ok() ? absl::StrCat(reason, ". Start it again: it will move its files to ", *aside,
+                                  " and join as a new broker")
+                   : absl::StrCat(reason, ". Give it an empty data directory to join again (",
+                                  aside.status().message(), ")")));
+  });
+}
+
+void Cluster::ReportMetadataReplica() {
+  const Replica* const replica = metadata_.replica();
+  if (replica == nullptr) return;
+  std::optional<LeaderlessReplica> report;
+  if (!replica->core().has_live_leader()) report = LeaderlessReportOf(*replica);
+  leaders_.leaderless().Set(config_.node_id, kMetadataGroup, report);
+}
+
 void Cluster::RunPeriodicChecks() {
   metadata_.WatchBrokers();
-  if (registration_.ready()) leader_tracker_.LogOutages();
+  ReportMetadataReplica();
+  if (registration_.ready()) {
+    leader_tracker_.LogOutages();
+    leader_tracker_.LogReadOnly(available_nodes());
+  }
   env_.executor.PostAt(env_.clock.Mono() + kPeriodicChecksInterval, lifetime_.Guard([this] {
     if (!stopping_) RunPeriodicChecks();
   }));
@@ -217,6 +255,29 @@ raft::Timing Cluster::timing() const {
   timing.suspect_after = config_.suspect;
   timing.election = config_.election;
   return timing;
+}
+
+// While a partition is read-only, the silent brokers may be its majority. A client that can reach
+// them must not forget their addresses.
+std::set<NodeId> Cluster::listed_brokers() const {
+  std::set<NodeId> listed = nodes_.listed();
+  const auto is_read_only = [this](NodeId node) {
+    return leaders_.leaderless().ReadOnlyCount(node) > 0;
+  };
+  if (std::ranges::any_of(nodes_.live(), is_read_only)) listed.merge(nodes_.silent());
+  return WithoutControllers(std::move(listed));
+}
+
+ReplicaView Cluster::replica_view() const {
+  return {.available = available_nodes(),
+          .leader =
+              [this](RaftGroupId group) {
+                const LeaderState state = StateOf(group);
+                return std::pair(state.leader, state.term);
+              },
+          .reports = [this](RaftGroupId group) { return leaders_.leaderless().ReportsOf(group); },
+          .has_failed = [this](NodeId node,
+                               RaftGroupId group) { return leaders_.HasFailed(node, group); }};
 }
 
 std::set<NodeId> Cluster::WithoutControllers(std::set<NodeId> nodes) const {

@@ -104,10 +104,14 @@ class Cluster {
   std::shared_ptr<const MetadataImage> image() const { return metadata_.image(); }
   // See Broker's functions with these names.
   std::set<NodeId> live_brokers() const { return WithoutControllers(nodes_.serving()); }
-  std::set<NodeId> listed_brokers() const { return WithoutControllers(nodes_.listed()); }
+  std::set<NodeId> listed_brokers() const;
+  bool may_be_cut_off() const { return !nodes_.silent().empty(); }
+  ReplicaView replica_view() const;
+  std::set<NodeId> available_nodes() const { return metadata_.AvailableNodes(); }
   std::string Problem() const;  // See Broker::cluster_problem.
   NodeId controller() const { return StateOf(kMetadataGroup).leader; }
   LeaderTable& leaders() { return leaders_; }
+  const LeaderTable& leaders() const { return leaders_; }
   // See LeaderTracker's functions with these names.
   LeaderState StateOf(RaftGroupId group) const { return leader_tracker_.StateOf(group); }
   void Announce(const LeaderState& state) { leader_tracker_.Announce(state); }
@@ -124,7 +128,9 @@ class Cluster {
 
   void OnApplied(const MetadataImage::Applied& applied);
   void OnNotLeading(NodeId node, const std::vector<LeaderState>& states);
+  void OnFenced(const std::string& reason);
   void RunPeriodicChecks();
+  void ReportMetadataReplica();
   void CallNextPart(std::unique_ptr<RequestParts> parts, MonoTime deadline,
                     ControllerClient::Done done);
   std::set<NodeId> WithoutControllers(std::set<NodeId> nodes) const;
@@ -142,6 +148,7 @@ class Cluster {
   MetadataHost metadata_;
 
   bool stopping_ = false;
+  bool fenced_ = false;
   Lifetime lifetime_;
 };
 

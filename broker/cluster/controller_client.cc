@@ -39,6 +39,7 @@ void ControllerClient::Call(const ControllerRequest& request, MonoTime deadline,
   Pending& pending = pending_[id];
   pending.request = EncodeControllerRequest(request);
   pending.deadline = deadline;
+  if (const auto* fence = std::get_if<FenceBrokers>(&request)) pending.successor = fence->successor;
   pending.done = std::move(done);
   Try(id);
 }
@@ -51,6 +52,7 @@ void ControllerClient::Try(uint64_t id) {
     return;
   }
   NodeId controller = options_.controller();
+  if (controller == kNoNode) controller = pending.successor;
   auto answer = lifetime_.Guard(
       [this, id](absl::StatusOr<std::string> bytes) { OnAnswer(id, std::move(bytes)); });
   if (controller == options_.self) {

@@ -52,6 +52,7 @@ class ControllerClient {
     std::string request;
     MonoTime deadline;
     Done done;
+    NodeId successor = kNoNode;  // Gets the request while there is no controller.
     TimerId timer = kNoTimer;
     bool tried = false;  // A controller that cannot say so any more may have done it.
     bool answered = false;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "broker/cluster/fenced_files.h"
 #include "common/mutation.h"
 #include "common/properties.h"
 #include "common/status.h"
@@ -64,6 +65,7 @@ absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(storage::FileSystem
                              " cannot be written: ", WhyNotWritten(lock.status())));
   }
   folder->lock_ = *std::move(lock);
+  RETURN_IF_ERROR(SetAsideFencedFiles(files, folder->path_));
   RETURN_IF_ERROR(folder->LoadIdentity(node, random));
   RETURN_IF_ERROR(folder->LoadWantedCluster());
   return folder;
@@ -114,6 +116,10 @@ absl::Status DataFolder::LoadWantedCluster() {
 absl::Status DataFolder::TakeNewIncarnation(Random& random) {
   identity_.incarnation = Incarnation(random.Next() | 1);
   return SaveIdentity();
+}
+
+absl::StatusOr<std::string> DataFolder::MarkFenced() {
+  return MarkFencedFiles(files_, path_, identity_.incarnation);
 }
 
 absl::Status DataFolder::StoreProposal(const FormationProposal& proposal) {

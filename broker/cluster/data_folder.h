@@ -37,6 +37,9 @@ class DataFolder {
   absl::Status StoreProposal(const FormationProposal& proposal);
   // This node has forgotten what it promised: it is another one from now on, durably. Blocks.
   absl::Status TakeNewIncarnation(Random& random);
+  // Records durably that the cluster has fenced this incarnation. The next Open moves the broker's
+  // files to the returned directory and makes a new identity. Blocks.
+  absl::StatusOr<std::string> MarkFenced();
 
  private:
   DataFolder(storage::FileSystem& files, std::string path)

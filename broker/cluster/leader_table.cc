@@ -55,6 +55,7 @@ bool LeaderTable::Resign(NodeId node, RaftGroupId group, Term term) {
 }
 
 std::vector<RaftGroupId> LeaderTable::Replace(NodeId node, const FullState& state) {
+  leaderless_.Replace(node, state.leaderless);
   std::lock_guard lock(mutex_);
   std::vector<RaftGroupId> changed;
   std::set<RaftGroupId> led;
@@ -85,6 +86,12 @@ std::set<RaftGroupId> LeaderTable::FailedOf(NodeId node) const {
   std::lock_guard lock(mutex_);
   auto found = nodes_.find(node);
   return found == nodes_.end() ? std::set<RaftGroupId>() : found->second.failed;
+}
+
+bool LeaderTable::HasFailed(NodeId node, RaftGroupId group) const {
+  std::lock_guard lock(mutex_);
+  const auto found = nodes_.find(node);
+  return found != nodes_.end() && found->second.failed.contains(group);
 }
 
 void LeaderTable::Forget(RaftGroupId group) {
@@ -123,13 +130,14 @@ std::vector<LeaderState> LeaderTable::StatesFrom(RaftGroupId first, size_t count
 }
 
 HeartbeatDigests LeaderTable::DigestsOf(NodeId node) const {
+  const uint64_t leaderless_hash = leaderless_.HashOf(node);
   std::lock_guard lock(mutex_);
   auto found = nodes_.find(node);
-  if (found == nodes_.end()) return {};
+  if (found == nodes_.end()) return {.leaderless_hash = leaderless_hash};
   const NodeRecord& about = found->second;
   GARAM_CHECK(about.failed_digest.count() == about.failed.size(), "broker {}", node.value());
   return {about.led.count(), about.led.hash(), about.failed_digest.count(),
-          about.failed_digest.hash()};
+          about.failed_digest.hash(), leaderless_hash};
 }
 
 void LeaderTable::TakeLeaderOff(LeaderState& known) {

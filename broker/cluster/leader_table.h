@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "broker/cluster/leaderless_table.h"
 #include "broker/peers/peers.h"
 #include "common/ids.h"
 #include "raft/digest.h"
@@ -42,6 +43,7 @@ class LeaderTable {
   // This broker's own replicas that cannot append.
   void SetFailed(NodeId node, RaftGroupId group, bool failed);
   std::set<RaftGroupId> FailedOf(NodeId node) const;
+  bool HasFailed(NodeId node, RaftGroupId group) const;
 
   void Forget(RaftGroupId group);
 
@@ -52,6 +54,10 @@ class LeaderTable {
 
   // The digests that a heartbeat of `node` should carry if this table is right about it.
   HeartbeatDigests DigestsOf(NodeId node) const;
+
+  // Replace and DigestsOf include it.
+  LeaderlessTable& leaderless() { return leaderless_; }
+  const LeaderlessTable& leaderless() const { return leaderless_; }
 
  private:
   struct NodeRecord {
@@ -72,6 +78,7 @@ class LeaderTable {
   // Adds the record to its leader's digest, or takes it out.
   void Account(const LeaderState& state, bool add) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
+  LeaderlessTable leaderless_;
   mutable std::mutex mutex_;
   absl::btree_map<RaftGroupId, Record> records_;  // Guarded by mutex_.
   std::map<NodeId, NodeRecord> nodes_;            // Guarded by mutex_.

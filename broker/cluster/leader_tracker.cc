@@ -109,6 +109,22 @@ void LeaderTracker::FlushLog() {
   for (const std::string& line : changes_.TakeLines()) LogInfo("{}", line);
 }
 
+void LeaderTracker::LogReadOnly(const std::set<NodeId>& available) {
+  const size_t partitions = options_.leaders.leaderless().ReadOnlyCount(options_.self);
+  const std::shared_ptr<const MetadataImage> image = options_.image();
+  std::set<NodeId> down;
+  for (const auto& [node, broker] : image->brokers()) {
+    if (partitions > 0 && !available.contains(node)) down.insert(node);
+  }
+  if (std::exchange(logged_down_, down) == down) return;
+  if (partitions == 0) return LogInfo("no partition on this broker is read-only any more");
+  if (down.empty()) return;
+  LogWarn(
+      "read-only: {}; {} partitions serve reads from this broker and reject writes. Start one of "
+      "those brokers, or if their data is lost, run `garam cluster recover --lost {}`",
+      BrokersAreDown(down), partitions, JoinNodes(down));
+}
+
 void LeaderTracker::LogOutages() {
   const std::shared_ptr<const MetadataImage> image = options_.image();
   const std::set<NodeId> live = options_.nodes.live();

@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "broker/cluster/change_log.h"
@@ -45,6 +46,9 @@ class LeaderTracker {
   // Counts and logs partitions without a leader, and logs when the majority of the metadata voters
   // is lost or regained. Call it about once a second, on executor 0.
   void LogOutages();
+  // Logs when this broker's partitions become read-only, and when that ends. Call it with
+  // LogOutages.
+  void LogReadOnly(const std::set<NodeId>& available);
   // Logs the changes that are still being collected. Executor 0.
   void FlushLog();
 
@@ -55,8 +59,9 @@ class LeaderTracker {
   const Options options_;
   LeaderHistory history_;
   ChangeLog changes_;
-  Alarm flush_alarm_;         // Executor 0.
-  bool has_majority_ = true;  // As last logged. Executor 0.
+  Alarm flush_alarm_;             // Executor 0.
+  bool has_majority_ = true;      // As last logged. Executor 0.
+  std::set<NodeId> logged_down_;  // In the last line about read-only partitions. Executor 0.
 };
 
 }  // namespace garam

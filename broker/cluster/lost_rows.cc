@@ -37,10 +37,13 @@ absl::StatusOr<bool> IsAlone(storage::FileSystem& files, storage::KvStore& kv,
   if (members.empty()) return self.proposal->voters.size() == 1;
   const bool only_voter = members.VoterNodes() == std::vector<NodeId>{self.node};
   if (only_voter && !members.learners.empty()) {
-    return MakeError(Errc::kStorage,
-                     absl::StrCat(folder.kv_path(),
-                                  " is lost, and it held the term and vote of the cluster's only "
-                                  "metadata voter; restore that directory"));
+    return MakeError(
+        Errc::kStorage,
+        absl::StrCat(
+            folder.kv_path(),
+            " is lost, and it held the term and vote of the cluster's only "
+            "metadata voter; restore that directory, or run `garam cluster recover --lost ",
+            self.node.value(), "` against another broker and then empty this data directory"));
   }
   return only_voter;
 }

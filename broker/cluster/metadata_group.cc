@@ -77,6 +77,7 @@ MetadataGroup::MetadataGroup(Shard& shard, Options options)
 
 void MetadataGroup::Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<storage::Log> log) {
   open_ = true;
+  led_at_ = shard_.now();
   replica_.Attach(std::move(core), std::move(log));
 }
 
@@ -100,6 +101,7 @@ void MetadataGroup::OnRole() {
   if (!replica_.leads()) {
     planned_.reset();
     quorum_watch_.Reset();
+    recovery_watch_.Reset();
     GiveUpAnswers();
   }
   options_.on_leader(replica_.core().term(), replica_.core().leader());
@@ -361,8 +363,10 @@ bool MetadataGroup::LetsGo(NodeId node) const {
 }
 
 void MetadataGroup::WatchBrokers() {
+  if (open_ && replica_.core().has_live_leader()) led_at_ = shard_.now();
   if (planned_ == nullptr) return voter_watch_.Reset();
   LookAtMembers();
+  ContinueRecovery();
   const raft::Core& core = replica_.core();
   // One after the other, and not on an image that has commands under way.
   if (applied_ < core.last_index() || !raft::HasMembers(core.configuration(), WantedBy(*image()))) {
@@ -405,6 +409,11 @@ void MetadataGroup::ChooseWitnesses() {
 void MetadataGroup::Handle(std::string request,
                            absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) {
   absl::StatusOr<ControllerRequest> decoded = DecodeControllerRequest(request);
+  if (const auto* fence = decoded.ok() ? std::get_if<FenceBrokers>(&*decoded) : nullptr) {
+    // After a success, the caller repeats the request until this broker is the controller.
+    const absl::Status seized = SeizeControl(*fence);
+    if (!seized.ok()) return std::move(done)(EncodeControllerReply(seized));
+  }
   if (planned_ == nullptr || !decoded.ok()) {
     const absl::Status refused = decoded.ok() ? MovedAway() : decoded.status();
     return std::move(done)(EncodeControllerReply(refused));
@@ -453,6 +462,7 @@ absl::StatusOr<ControllerReply> MetadataGroup::Plan(const ControllerRequest& req
                       [this](std::string command) { return Propose(std::move(command)); },
                       options_.incarnation,
                       [this] { return TellQuorum(); }};
+  turn.replicas = options_.replicas();
   absl::StatusOr<ControllerReply> reply = PlanRequest(request, turn);
   if (planned_->nodes().size() > nodes_before) joining_until_ = shard_.now() + kNextBrokerWait;
   for (const std::string& warning : turn.warnings) LogWarn("{}", warning);

@@ -28,6 +28,7 @@
 #include "coordinator/metadata/formation_types.h"
 #include "coordinator/metadata/metadata_image.h"
 #include "coordinator/metadata/quorum_watch.h"
+#include "coordinator/metadata/recovery_watch.h"
 #include "coordinator/metadata/voter_watch.h"
 #include "coordinator/metadata/witnesses.h"
 
@@ -63,6 +64,9 @@ class MetadataGroup final : public ReplicaEvents {
     BrokerImage self{};
     // The configuration does not say how many brokers the cluster is to have.
     bool brokers_are_unlisted = false;
+    std::function<ReplicaView()> replicas{};
+    // The partitions that have lost their majority and allow unclean elections.
+    std::function<std::vector<RaftGroupId>()> wanting_unclean_election{};
   };
 
   MetadataGroup(Shard& shard, Options options);
@@ -85,7 +89,7 @@ class MetadataGroup final : public ReplicaEvents {
   bool LetsGo(NodeId node) const;
   // Call it every second or so. The controller then replaces voters that stay away, raises the
   // cluster's level as brokers are upgraded, gives internal topics replicas as brokers come, and
-  // chooses witnesses.
+  // chooses witnesses. It also continues a recovery (RecoveryWatch).
   void WatchBrokers();
 
   // ReplicaEvents
@@ -122,6 +126,10 @@ class MetadataGroup final : public ReplicaEvents {
   void SayVoters();
   bool AwaitsBrokers(const ControllerRequest& request) const;
   absl::StatusOr<ControllerReply> Plan(const ControllerRequest& request);
+  // metadata_group_recovery.cc
+  absl::Status SeizeControl(const FenceBrokers& request);
+  void ContinueRecovery();
+
   void RaiseLevel();
   void RaiseInternalTopics();
   void ChooseWitnesses();
@@ -145,8 +153,10 @@ class MetadataGroup final : public ReplicaEvents {
   // As controller: the image with every own command, committed or not. Null: not the controller.
   std::shared_ptr<const MetadataImage> planned_;
   MonoTime joining_until_{};
+  MonoTime led_at_;  // When WatchBrokers last found a live leader.
   VoterWatch voter_watch_;
   WitnessWatch witness_watch_;
+  RecoveryWatch recovery_watch_;
   QuorumWatch quorum_watch_;
   LogIndex said_;     // The configuration that was told last.
   LogIndex members_;  // The committed configuration that on_members was last called for.

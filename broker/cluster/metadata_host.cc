@@ -79,7 +79,7 @@ MetadataGroup::Options MetadataHost::GroupOptions(const FormationProposal& propo
           options_.config.voter_dead_max,
           proposal,
           snapshot,
-          [this] { return EligibleForReplicas(); },
+          [this] { return AvailableNodes(); },
           [this](NodeId node) { return options_.nodes.IncarnationOf(node); },
           options_.on_applied,
           options_.on_leader,
@@ -88,7 +88,9 @@ MetadataGroup::Options MetadataHost::GroupOptions(const FormationProposal& propo
           [this](auto next, auto done) { snapshots_.Keep(next, std::move(done)); },
           options_.on_fatal,
           options_.self,
-          options_.config.zookeeper.has_value()};
+          options_.config.zookeeper.has_value(),
+          options_.replicas,
+          options_.wanting_unclean_election};
 }
 
 ControllerDefaults MetadataHost::Defaults() const {
@@ -174,11 +176,11 @@ void MetadataHost::WatchBrokers() const {
 
 // A broker that is probably down gets no new replicas, because topics would wait for it. The same
 // holds for a broker that has lost its disk and has not registered the new one yet.
-std::set<NodeId> MetadataHost::EligibleForReplicas() const {
+std::set<NodeId> MetadataHost::AvailableNodes() const {
   const std::shared_ptr<const MetadataImage> current = image();
   std::set<NodeId> eligible = options_.nodes.live();
   std::erase_if(eligible, [&](NodeId node) {
-    const BrokerImage* const registered = current->FindBroker(node);
+    const BrokerImage* const registered = current->FindNode(node);
     const Incarnation running = options_.nodes.IncarnationOf(node);
     const bool has_new_disk =
         registered != nullptr && running != Incarnation(0) && running != registered->incarnation;

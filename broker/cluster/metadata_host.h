@@ -51,6 +51,8 @@ class MetadataHost {
     std::function<void(const MetadataImage::Applied&)> on_applied;
     std::function<void(Term, NodeId)> on_leader;
     std::function<void(absl::Status)> on_fatal;  // Any thread.
+    std::function<ReplicaView()> replicas;
+    std::function<std::vector<RaftGroupId>()> wanting_unclean_election;
   };
 
   explicit MetadataHost(Options options);
@@ -78,6 +80,8 @@ class MetadataHost {
   std::shared_ptr<const MetadataImage> image() const;
   // Null until the group is open. Use the replica on executor 0.
   const Replica* replica() const;
+  // See ReplicaView::available. Only these nodes get new replicas.
+  std::set<NodeId> AvailableNodes() const;
 
  private:
   std::shared_ptr<MetadataGroup> OpenedGroup() const;  // Null until the group is open.
@@ -87,7 +91,6 @@ class MetadataHost {
   void Join(Shard& shard, const std::shared_ptr<MetadataGroup>& group,
             std::unique_ptr<storage::Log> log, const HardState& hard_state, LogIndex commit,
             const raft::Configuration& founders);
-  std::set<NodeId> EligibleForReplicas() const;
   void RemoveUnregisteredPeers(const MetadataImage& image);
 
   const Options options_;

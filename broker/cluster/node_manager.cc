@@ -69,6 +69,7 @@ void NodeManager::SetPeer(NodeId node, const HostPort& address, AddressSource so
   Dial(node, found->second);
   if (!added) return;
   // Nothing is known of it yet: until it is heard of, it counts for nothing.
+  SetSilent(node, true);
   options_.on_event(node, NodeEvent::kSuspect);
   liveness_.Add(node, options_.clock.Mono());
   TakeLivenessNews();
@@ -90,6 +91,7 @@ void NodeManager::RemovePeer(NodeId node) {
     liveness_.Remove(node);
     rejected_by_.erase(node);
     SetLive(node, false);
+    SetSilent(node, false);
     SetInDoubt(node, false);
     ForgetReached(node);
     TakeLivenessNews();
@@ -137,6 +139,20 @@ std::set<NodeId> NodeManager::listed() const {
   return listed;
 }
 
+std::set<NodeId> NodeManager::silent() const {
+  std::lock_guard lock(mutex_);
+  return silent_;
+}
+
+void NodeManager::SetSilent(NodeId node, bool silent) {
+  std::lock_guard lock(mutex_);
+  if (silent) {
+    silent_.insert(node);
+  } else {
+    silent_.erase(node);
+  }
+}
+
 void NodeManager::CountSilence(NodeId node) {
   std::lock_guard lock(mutex_);
   ++silences_[node];
@@ -181,6 +197,7 @@ bool NodeManager::Questioned(NodeId node) const {
 }
 
 absl::Status NodeManager::Admit(const NodeIdentity& peer) {
+  if (!Mutated(Mutation::kFencedAdmitted)) RETURN_IF_ERROR(options_.check_not_fenced(peer));
   std::lock_guard lock(mutex_);
   const auto found = reached_.find(peer.node);
   if (found == reached_.end() || found->second.incarnation == peer.incarnation) {
@@ -223,6 +240,7 @@ void NodeManager::SetLive(NodeId node, bool live) {
   std::lock_guard lock(mutex_);
   if (live) {
     live_.insert(node);
+    silent_.erase(node);
     left_at_.erase(node);
   } else if (live_.erase(node) > 0) {
     left_at_[node] = options_.clock.Mono();
@@ -277,6 +295,7 @@ void NodeManager::Tell(const raft::LivenessEvent& event) {
     case raft::LivenessEvent::Kind::kSuspect:
       LogWarn("node {} has stopped sending heartbeats", event.node.value());
       CountSilence(event.node);
+      SetSilent(event.node, true);
       SetLive(event.node, false);
       options_.on_event(event.node, NodeEvent::kSuspect);
       break;
@@ -334,13 +353,14 @@ void NodeManager::OnProbed(NodeId node, const HostPort& where, MonoTime asked_at
       liveness_.HandshakeDone(node, result.peer.start_id, asked_at, now);
       break;
     case HandshakeOutcome::kRefused:
+      SetSilent(node, false);
       liveness_.HandshakeRefused(node, now);
       break;
     case HandshakeOutcome::kTimedOut:
       liveness_.HandshakeTimedOut(node, now);
       break;
     case HandshakeOutcome::kRejected:
-      OnRejected(node, where, result.reason);
+      result.fenced ? options_.on_fenced(result.reason) : OnRejected(node, where, result.reason);
       liveness_.HandshakeTimedOut(node, now);
       break;
   }
@@ -512,6 +532,7 @@ FullState NodeManager::OnFullStateAsked() {
   NodeId self = options_.self.node;
   std::set<RaftGroupId> failed = options_.leaders.FailedOf(self);
   FullState state{options_.leaders.LedBy(self), {failed.begin(), failed.end()}};
+  state.leaderless = options_.leaders.leaderless().ReportsBy(self);
   auto controller = peers_.find(options_.leaders.Get(kMetadataGroup).leader);
   if (controller != peers_.end()) state.controller = controller->second.dialled;
   return state;

@@ -60,6 +60,11 @@ class NodeManager final : public PeerEvents {
     std::function<void(std::vector<RaftGroupId>)> on_unclean_elections_requested;
     std::function<void(MetricsRequest, MetricsDone)> on_metrics_request;
     std::function<void(std::vector<TransactionCall>, TransactionsDone)> on_transactions_asked;
+    // An error if the peer was declared lost. Any thread.
+    std::function<absl::Status(const NodeIdentity& peer)> check_not_fenced =
+        [](const NodeIdentity&) { return absl::OkStatus(); };
+    // A peer has rejected this node, because this node was declared lost.
+    std::function<void(const std::string& reason)> on_fenced = [](const std::string&) {};
   };
 
   explicit NodeManager(Options options);
@@ -99,6 +104,11 @@ class NodeManager final : public PeerEvents {
   // listed any more. It forgets the broker's partitions for up to a second; and a transactional
   // producer waits, perhaps for minutes, for the group coordinator that it was. Any thread.
   std::set<NodeId> listed() const;
+
+  // The peers that stopped responding without closing their connections, or have never responded,
+  // and whose address does not refuse connections. They may be running behind a network partition.
+  // Any thread.
+  std::set<NodeId> silent() const;
 
   void CollectMetrics(MetricSink& sink) const;  // Any thread.
 
@@ -183,6 +193,7 @@ class NodeManager final : public PeerEvents {
   void FlushPushes();
   void SetLive(NodeId node, bool live);
   void CountSilence(NodeId node);
+  void SetSilent(NodeId node, bool silent);
   void SetInDoubt(NodeId node, bool in_doubt);
   void SetReached(NodeId node, const NodeIdentity& peer, MonoTime asked_at);
   void ForgetReached(NodeId node);
@@ -204,6 +215,7 @@ class NodeManager final : public PeerEvents {
 
   mutable std::mutex mutex_;
   std::set<NodeId> live_;                // Guarded by mutex_.
+  std::set<NodeId> silent_;              // Guarded by mutex_.
   std::map<NodeId, MonoTime> left_at_;   // Guarded by mutex_. Of nodes no longer live.
   std::set<NodeId> in_doubt_;            // Guarded by mutex_.
   std::map<NodeId, Reached> reached_;    // Guarded by mutex_.

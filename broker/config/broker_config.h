@@ -97,6 +97,7 @@ struct BrokerConfig {
   bool auto_leader_rebalance = true;
   Duration voter_dead_max = Millis(300'000);  // Then another broker votes in group 0.
   Duration leader_settle = Millis(5000);      // In sync for so long before it leads again.
+  bool read_only_enable = true;               // A replica that has lost its majority serves reads.
   Duration replica_lag_time_max = Millis(30000);
   Duration retention_check_every = Millis(300'000);
   Duration producer_expiration = std::chrono::hours(24);  // producer.id.expiration.ms

@@ -86,6 +86,9 @@ constexpr std::array kBrokerOptions = {
     ConfigOption{"delete.topic.enable", kBoolean, "true", "Whether topics may be deleted"},
     ConfigOption{"auto.leader.rebalance.enable", kBoolean, "true",
                  "Whether preferred replicas regain leadership automatically"},
+    ConfigOption{"garam.read.only.enable", kBoolean, "true",
+                 "Whether a replica serves its committed records while its partition has lost the "
+                 "majority of its replicas"},
     ConfigOption{"garam.leader.settle.ms", kInt, "5000",
                  "How long a preferred replica must be in sync before it regains leadership", 0,
                  600000},

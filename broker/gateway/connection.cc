@@ -31,6 +31,10 @@ bool BringsData(kafka::ApiKey api) {
          api == kafka::ApiKey::kRestoreRecords;
 }
 
+// A request closes only an older connection, so that a client that can reach no other broker does
+// not reconnect constantly.
+constexpr Duration kClosableAfter = Millis(1000);
+
 }  // namespace
 
 Connection::Connection(std::shared_ptr<ShardServices> services, std::unique_ptr<ByteStream> stream,
@@ -46,7 +50,7 @@ Connection::~Connection() = default;
 
 void Connection::Start(std::function<void()> closed) {
   closed_ = std::move(closed);
-  last_activity_ = services_->broker.clock().Mono();
+  opened_at_ = last_activity_ = services_->broker.clock().Mono();
   WatchIdle();
   WaitReadable();
 }
@@ -164,7 +168,7 @@ void Connection::NoteWhole(size_t before) {
 // ---- Requests --------------------------------------------------------------------------------
 
 bool Connection::MayStart() const {
-  return open() && blocking_ == nullptr && mute_timer_ == kNoTimer &&
+  return open() && !closing_ && blocking_ == nullptr && mute_timer_ == kNoTimer &&
          output_bytes_ < kOutputBytesMax && in_flight_.size() < kInFlightMax;
 }
 
@@ -177,6 +181,7 @@ void Connection::Pump() {
     Send();  // What leaves may make room for the next one.
   } while (!pending_.empty() && MayStart());
   pumping_ = false;
+  if (closing_ && in_flight_.empty() && output_.empty()) return Close({});
   WaitReadable();
 }
 
@@ -282,6 +287,9 @@ void Connection::GatherAnswers() {
   while (!in_flight_.empty() && in_flight_.front()->finished()) {
     const RequestPtr request = std::move(in_flight_.front());
     in_flight_.pop_front();
+    if (request->closes_connection() && request->finished_at() - opened_at_ >= kClosableAfter) {
+      closing_ = true;
+    }
     if (const Duration throttle = request->throttle(); throttle > Duration::zero()) {
       services_->counts.throttle_micros.Add(
           static_cast<uint64_t>(std::chrono::duration_cast<Micros>(throttle).count()));

@@ -109,6 +109,8 @@ class Connection final : public AnswerSink,
   TimerId idle_timer_ = kNoTimer;
   TimerId beyond_timer_ = kNoTimer;  // While assembler_.beyond().
   TimerId unread_timer_ = kNoTimer;  // While the client takes its answers slowly.
+  MonoTime opened_at_;
+  bool closing_ = false;  // It closes once the started requests have their responses.
   MonoTime last_activity_;
 };
 

@@ -26,9 +26,11 @@ void HandleDescribeClientQuotas(RequestPtr request);
 void HandleDescribeCluster(RequestPtr request);
 void HandleDescribeConfigs(RequestPtr request);
 void HandleDescribeGroups(RequestPtr request);
+void HandleDescribeLastCommit(RequestPtr request);
 void HandleDescribeLogDirs(RequestPtr request);
 void HandleDescribeProducers(RequestPtr request);
 void HandleDescribeQuorum(RequestPtr request);
+void HandleDescribeReadOnlyPartitions(RequestPtr request);
 void HandleDescribeTopicPartitions(RequestPtr request);
 void HandleDescribeTransactions(RequestPtr request);
 void HandleElectLeaders(RequestPtr request);
@@ -52,6 +54,7 @@ void HandleOffsetDelete(RequestPtr request);
 void HandleOffsetFetch(RequestPtr request);
 void HandleOffsetForLeaderEpoch(RequestPtr request);
 void HandleProduce(RequestPtr request);
+void HandleRecoverCluster(RequestPtr request);
 void HandleRestoreRecords(RequestPtr request);
 void HandleStreamsGroupDescribe(RequestPtr request);
 void HandleStreamsGroupHeartbeat(RequestPtr request);
@@ -140,6 +143,11 @@ constexpr ApiRow kRows[] = {
     {ApiKey::kStreamsGroupHeartbeat, HandleStreamsGroupHeartbeat, {.group = kAclRead}},
     {ApiKey::kStreamsGroupDescribe, HandleStreamsGroupDescribe, {.group = kAclDescribe}},
     {ApiKey::kRestoreRecords, HandleRestoreRecords, {.cluster = kAclAlter}},
+    {ApiKey::kRecoverCluster, HandleRecoverCluster, {.cluster = kAclAlter}},
+    {ApiKey::kDescribeReadOnlyPartitions,
+     HandleDescribeReadOnlyPartitions,
+     {.topic = kAclDescribe}},
+    {ApiKey::kDescribeLastCommit, HandleDescribeLastCommit, {.topic = kAclDescribe}},
 };
 
 constexpr int32_t AskedOf(int32_t Rights::*resource) {

@@ -137,11 +137,17 @@ class Request : public std::enable_shared_from_this<Request> {
     return sink == nullptr || sink->ClientIsGone();
   }
 
+  // Call it if a read-only partition serves the request, and the client gets no records. If other
+  // brokers may have a leader, the connection is closed after the response. The client then
+  // refreshes its metadata, normally from another broker.
+  void SuggestAnotherBroker() { closes_connection_ = broker().may_be_cut_off(); }
+
   // `cancel` runs if the connection closes before the request is finished.
   void OnCancel(std::function<void()> cancel) { cancel_ = std::move(cancel); }
 
   // For the connection.
   bool finished() const { return finished_; }
+  bool closes_connection() const { return closes_connection_; }
   MonoTime started() const { return started_; }
   // When it began to wait for others; unset: not yet.
   std::optional<MonoTime> handled_at() const { return handled_at_; }
@@ -173,6 +179,7 @@ class Request : public std::enable_shared_from_this<Request> {
   Duration throttle_{};
   std::function<void()> cancel_;
   bool finished_ = false;
+  bool closes_connection_ = false;
   std::vector<Bytes> frame_;
 };
 

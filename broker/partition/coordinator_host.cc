@@ -25,6 +25,9 @@ constexpr Duration kTakeoverWaitMax = Millis(500);
 // The limit for one append, because followers must receive a batch in one piece.
 constexpr size_t kAppendBytesMax = 16 << 20;
 
+// Stands for the leader's term while the replica is read-only.
+constexpr Term kReadOnlyTerm(-1);
+
 absl::Status NotCoordinatorHere() {
   return MakeError(Errc::kNotCoordinator,
                    "this broker is not the coordinator; find the coordinator again");
@@ -200,14 +203,15 @@ void CoordinatorHost::CompleteApplied() {
 
 // Called only when all committed records are applied.
 void CoordinatorHost::UpdateRole() {
-  const Term term = parts_.leadership.confirmed_term();
+  const Term term = parts_.context.read_only() ? kReadOnlyTerm : parts_.leadership.confirmed_term();
   if (term == leader_term_) return;
   if (leader_term_ != Term(0)) {
     coordinator_.Resign();
     FailWaiting();
   }
   leader_term_ = term;
-  if (term != Term(0)) Run([this] { coordinator_.Lead(); });
+  if (term == Term(0)) return;
+  Run([&] { term == kReadOnlyTerm ? coordinator_.LeadInMemory() : coordinator_.Lead(); });
 }
 
 void CoordinatorHost::Append(const std::vector<KeyedRecord>& records, StatusDone done,
@@ -223,6 +227,8 @@ void CoordinatorHost::Append(const std::vector<KeyedRecord>& records, StatusDone
                                  "the records are too large for one batch of the internal topic"),
                        std::move(done));
   }
+  if (leader_term_ == kReadOnlyTerm)
+    return FinishLater(Offset(0), absl::OkStatus(), std::move(done));
   if (unreported_failures_ > 0) return FinishLater(Offset(0), ReplicasTooSlow(), std::move(done));
   if (Mutated(Mutation::kGroupsAnswerEarly)) {
     shard.executor().Post([done = std::exchange(done, [](const absl::Status&) {})]() mutable {
@@ -293,6 +299,7 @@ void CoordinatorHost::FailWaiting() {
 }
 
 void CoordinatorHost::Expire() {
+  if (leader_term_ == kReadOnlyTerm) return;
   StatusDone expire = lifetime_.Guard([this](const absl::Status& status) {
     if (running_ && status.ok()) Run([this] { coordinator_.Expire(); });
   });

@@ -25,6 +25,8 @@ DataPartition::DataPartition(Shard& shard, PartitionIdentity identity,
                    .members = events_.members,
                    .ended = [this] { OnLeadershipEnded(); },
                    .isr_changed = [this] { OnProgress(); }}),
+      checkpoint_(context_),
+      leaderless_(context_, leadership_, checkpoint_, events_.leaderless),
       producers_(shard, context_.replica,
                  {.on_ready = [this] { OnProducersReady(); },
                   .expire = [this](LogIndex before) { writer_.ExpireProducers(before); }}),
@@ -52,7 +54,7 @@ void DataPartition::CoordinateTransactions(const TransactionSettings& settings,
 }
 
 void DataPartition::Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<storage::Log> log,
-                           bool noted) {
+                           bool noted, const std::optional<CommitPoint>& committed) {
   context_.open = true;
   context_.offsets.Open(log->start_offset(), log->last_index(), log->next_offset());
   leadership_.Open();
@@ -61,6 +63,7 @@ void DataPartition::Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<sto
     return FillAgainAt(context_.shard.self(), learner, bytes, now);
   });
   context_.replica.Attach(std::move(core), std::move(log), noted);
+  checkpoint_.Open(committed);
   producers_.Start();
   if (groups_ != nullptr) groups_->Start();
   if (transactions_ != nullptr) transactions_->Start();
@@ -69,6 +72,7 @@ void DataPartition::Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<sto
 void DataPartition::Stop(const absl::Status& reason, Task closed) {
   const bool was_open = std::exchange(context_.open, false);
   leadership_.Close();
+  UpdateLeaderless();
   if (groups_ != nullptr) groups_->Stop();
   if (transactions_ != nullptr) transactions_->Stop();
   writer_.Fail(reason);
@@ -83,8 +87,10 @@ void DataPartition::Stop(const absl::Status& reason, Task closed) {
 void DataPartition::CloseReplica(Task closed) {
   context_.replica.Close([this, closed = std::move(closed)]() mutable {
     producers_.Close([this, closed = std::move(closed)]() mutable {
-      const std::shared_ptr<DataPartition> self = std::move(closing_);
-      std::move(closed)();
+      checkpoint_.Close([this, closed = std::move(closed)]() mutable {
+        const std::shared_ptr<DataPartition> self = std::move(closing_);
+        std::move(closed)();
+      });
     });
   });
 }
@@ -138,8 +144,22 @@ absl::AnyInvocable<void(Result) &&> DataPartition::Holding(
   };
 }
 
+void DataPartition::UpdateLeaderless() {
+  if (!leaderless_.Update()) return;
+  read_only_.store(context_.read_only(), std::memory_order_relaxed);
+  if (context_.open) reader_.Wake(0);
+}
+
+// A read-only group coordinator decides itself which offsets may be outdated.
+void DataPartition::ConfirmLeader(MonoTime deadline,
+                                  absl::AnyInvocable<void(absl::Status) &&> done) {
+  if (context_.read_only() && groups_ != nullptr) return std::move(done)(absl::OkStatus());
+  writer_.ConfirmLeader(deadline, std::move(done));
+}
+
 void DataPartition::OnRole() {
   leadership_.OnRole();
+  if (context_.read_only()) UpdateLeaderless();
   reader_.Wake(0);
 }
 
@@ -166,12 +186,14 @@ void DataPartition::OnTruncated(LogIndex from, Offset next_offset) {
 void DataPartition::OnCommitted(LogIndex commit) {
   const size_t visible = context_.offsets.OnCommitted(commit);
   producers_.OnCommitted(commit);
+  checkpoint_.OnCommitted();
   OnProgress();
   if (visible > 0) reader_.Wake(visible);
 }
 
 void DataPartition::OnProgress() {
   if (!context_.open) return;
+  UpdateLeaderless();
   leadership_.WarnIfLackingRecords();
   if (!leadership_.leading()) return;
   if (leadership_.OnProgress()) reader_.Wake(0);
@@ -182,6 +204,7 @@ void DataPartition::OnProgress() {
 
 void DataPartition::OnStorageFailed(const absl::Status& reason) {
   writer_.Fail(MakeError(Errc::kStorage, std::string(reason.message())));
+  UpdateLeaderless();
   reader_.Wake(0);
   // With a full disk it leads, and is read, until another replica can.
   if (context_.replica.failed()) leadership_.AnnounceNoLeader();

@@ -1,6 +1,7 @@
 // A partition that lives on this broker. It joins the parts that do the work, and passes on what
 // the replica tells:
 //   Leadership       who leads, who is in sync, who belongs to the group
+//   LeaderlessState  reads without a majority; CommitCheckpoint: what may be read after a restart
 //   PartitionWriter  produces, log starts
 //   PartitionReader  fetches; OffsetSearch: ListOffsets
 //   ProducerKeeper   idempotent producers, transactions
@@ -11,13 +12,17 @@
 // Threads, errors: as broker/partition/partition.h says.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "broker/partition/commit_checkpoint.h"
 #include "broker/partition/consumer_groups.h"
+#include "broker/partition/leaderless_state.h"
 #include "broker/partition/leadership.h"
 #include "broker/partition/log_compaction.h"
 #include "broker/partition/offset_search.h"
@@ -45,6 +50,7 @@ class DataPartition final : public Partition,
     std::function<void(RaftGroupId, const absl::Status&)> can_append;
     // The log here is damaged, and the others have what it held: replace this replica.
     std::function<void(RaftGroupId)> replaceable;
+    LeaderlessState::Options leaderless;
   };
 
   DataPartition(Shard& shard, PartitionIdentity identity, std::shared_ptr<const TopicConfig> config,
@@ -59,8 +65,11 @@ class DataPartition final : public Partition,
   // For one of __transaction_state.
   void CoordinateTransactions(const TransactionSettings& settings,
                               const Transactions::Services& outside, CoordinatorTimes& times);
-  // As Replica::Attach.
-  void Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<storage::Log> log, bool noted);
+  // As Replica::Attach. `committed` is the replica's stored commit point.
+  void Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<storage::Log> log, bool noted,
+              const std::optional<CommitPoint>& committed);
+  // See CommitCheckpoint::Restore.
+  void RestoreCommit() { checkpoint_.Restore(); }
   // Ends every waiter with `reason` and closes the replica; `closed` runs when all is quiet.
   void Stop(const absl::Status& reason, Task closed);
   // The process of this partition has been killed: what is being closed will never be quiet.
@@ -105,6 +114,7 @@ class DataPartition final : public Partition,
   RaftGroupId group() const override { return context_.identity.group; }
   size_t shard() const override;
   std::shared_ptr<const TopicConfig> config() const override;
+  bool read_only() const override { return read_only_.load(std::memory_order_relaxed); }
   void AwaitCoordinator(absl::AnyInvocable<void(absl::Status) &&> done) override;
   bool WithGroups(const std::function<void(GroupCoordinator&)>& work) override;
   bool WithTransactions(const std::function<void(TransactionCoordinator&)>& work) override;
@@ -129,9 +139,7 @@ class DataPartition final : public Partition,
                                      int32_t base_sequence) override {
     return writer_.EnterTransaction(producer, base_sequence);
   }
-  void ConfirmLeader(MonoTime deadline, absl::AnyInvocable<void(absl::Status) &&> done) override {
-    writer_.ConfirmLeader(deadline, std::move(done));
-  }
+  void ConfirmLeader(MonoTime deadline, absl::AnyInvocable<void(absl::Status) &&> done) override;
   void Read(ReadSpec spec, absl::AnyInvocable<void(absl::StatusOr<ReadResult>) &&> done) override;
   absl::StatusOr<ReadForecast> Forecast(const ReadSpec& spec) const override {
     return reader_.Forecast(spec);
@@ -177,6 +185,7 @@ class DataPartition final : public Partition,
 
  private:
   void OnProducersReady();
+  void UpdateLeaderless();
   void OnReplaced(Offset end);
   template <class Result>
   absl::AnyInvocable<void(Result) &&> Holding(absl::AnyInvocable<void(Result) &&> done);
@@ -188,6 +197,9 @@ class DataPartition final : public Partition,
   PartitionContext context_;
   mutable std::mutex config_mutex_;  // Other threads read context_.config by config() only.
   Leadership leadership_;
+  CommitCheckpoint checkpoint_;
+  LeaderlessState leaderless_;
+  std::atomic<bool> read_only_{false};  // context_.read_only(), for other threads.
   ProducerKeeper producers_;
   PartitionWriter writer_;
   PartitionReader reader_;

@@ -111,8 +111,6 @@ void Leadership::SyncReplicationSet() {
   if (core.has_ready()) context_.replica.MarkDirty();
 }
 
-// Whether `node` has lost the replica that is in the configuration, so that a new incarnation is to
-// replace it.
 bool Leadership::HasLostReplica(NodeId node) const {
   const raft::Configuration& members = context_.replica.core().configuration();
   return std::any_of(wanted_.voters.begin(), wanted_.voters.end(), [&](const raft::Member& voter) {
@@ -222,6 +220,10 @@ void Leadership::Reconfigure() {
   if (wanted_.voters.empty() || members_reported_ || !confirmed_ || !leading()) return;
   const raft::Core& core = context_.replica.core();
   const RaftGroupId group = context_.identity.group;
+  // A replica that loses its first configuration after a recovery becomes the only voter again.
+  if (wanted_.recovering && core.configuration_index() > core.durable_index()) {
+    return context_.replica.log().Flush();
+  }
   const bool committed = core.configuration_index() <= core.commit_index();
   if (raft::IsAsWanted(core.configuration(), wanted_)) {
     if (!committed) return;

@@ -49,6 +49,7 @@ class Leadership {
   // The current term if this replica is the confirmed leader and the partition is open; otherwise
   // 0.
   Term confirmed_term() const { return confirmed_ && context_.open ? term_ : Term(0); }
+  const raft::WantedMembers& wanted() const { return wanted_; }
   const raft::IsrTracker& isr() const { return isr_; }
   // min.insync.replicas, lowered to the replication factor as in Kafka.
   size_t MinIsr() const;
@@ -60,6 +61,9 @@ class Leadership {
   // Whether `node` has been unreachable for at least `replica_lag_max`. Compaction does not wait
   // for such a member.
   bool IsLongUnreachable(NodeId node) const;
+  // Whether `node` has lost the replica that is in the configuration, so that a new incarnation is
+  // to replace it.
+  bool HasLostReplica(NodeId node) const;
 
   // See ReplicaEvents.
   void OnRole();
@@ -93,7 +97,6 @@ class Leadership {
   void SyncConfiguration();
   void ArmIsr();
   void TickIsr();
-  bool HasLostReplica(NodeId node) const;
   void SyncReplicationSet();
   bool AwaitsSuccessor();
   void AnnounceState();

@@ -13,6 +13,12 @@ void LogOffsets::Open(Offset start, LogIndex last, Offset next) {
   Replace(last, next);
 }
 
+void LogOffsets::AddBoundary(LogIndex index, Offset next) {
+  if (!boundaries_.empty() && index < boundaries_.front().index) {
+    boundaries_.push_front({index, next, 0});
+  }
+}
+
 void LogOffsets::Replace(LogIndex last, Offset next) {
   next_ = appended_ = next;
   boundaries_.clear();
@@ -46,7 +52,10 @@ size_t LogOffsets::OnCommitted(LogIndex commit) {
   const Offset before = high_watermark_;
   size_t visible = 0;
   while (!boundaries_.empty() && boundaries_.front().index <= commit) {
-    high_watermark_ = std::max(high_watermark_, boundaries_.front().next);
+    if (boundaries_.front().next >= high_watermark_) {
+      high_watermark_ = boundaries_.front().next;
+      high_watermark_index_ = boundaries_.front().index;
+    }
     visible += boundaries_.front().bytes;
     boundaries_.pop_front();
   }

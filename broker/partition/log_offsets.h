@@ -18,6 +18,8 @@ class LogOffsets {
   // Call it when the log is opened. `last` is its last index and `next` its log end offset. The
   // high watermark stays at `start` until the commit index is known.
   void Open(Offset start, LogIndex last, Offset next);
+  // Tells where an entry ends that was in the log when it was opened. Call it after Open.
+  void AddBoundary(LogIndex index, Offset next);
   // Call it when a segment copy from the leader has replaced the log.
   void Replace(LogIndex last, Offset next);
 
@@ -26,6 +28,8 @@ class LogOffsets {
   Offset next() const { return next_; }
   Offset appended() const { return appended_; }
   Offset high_watermark() const { return high_watermark_; }
+  // A committed entry that ends at the high watermark; 0 if none is known.
+  LogIndex high_watermark_index() const { return high_watermark_index_; }
 
   // A leader has proposed records up to `next`.
   void OnProposed(Offset next) { next_ = next; }
@@ -49,6 +53,7 @@ class LogOffsets {
   Offset next_;
   Offset appended_;
   Offset high_watermark_;
+  LogIndex high_watermark_index_;
   std::deque<Boundary> boundaries_;  // Entries not known to be committed, in log order.
 };
 

@@ -29,7 +29,8 @@ FoundOffset Found(const Bytes& batch, const RecordPosition& record) {
 
 absl::Status OffsetSearch::CheckEndKnown(Isolation isolation) const {
   const bool known = isolation == Isolation::kReadUncommitted || producers_.ready();
-  return leadership_.confirmed() && known ? absl::OkStatus() : LeaderIsNew();
+  return (leadership_.confirmed() || context_.read_only()) && known ? absl::OkStatus()
+                                                                    : LeaderIsNew();
 }
 
 Offset OffsetSearch::EndFor(Isolation isolation) const {
@@ -38,7 +39,7 @@ Offset OffsetSearch::EndFor(Isolation isolation) const {
 
 void OffsetSearch::FindSpecial(SpecialOffset which, Isolation isolation,
                                std::optional<Term> current_leader_epoch, Done done) {
-  if (absl::Status status = context_.CheckLeader(current_leader_epoch); !status.ok()) {
+  if (absl::Status status = context_.CheckReadable(current_leader_epoch); !status.ok()) {
     return std::move(done)(std::move(status));
   }
   const storage::Log& log = context_.replica.log();
@@ -47,7 +48,9 @@ void OffsetSearch::FindSpecial(SpecialOffset which, Isolation isolation,
     case SpecialOffset::kLatest:
       if (absl::Status known = CheckEndKnown(isolation); !known.ok()) return std::move(done)(known);
       found.offset = EndFor(isolation);
-      found.leader_epoch = context_.replica.core().term();
+      found.leader_epoch = context_.read_only()
+                               ? context_.replica.TermAt(context_.replica.core().commit_index())
+                               : context_.replica.core().term();
       break;
     case SpecialOffset::kEarliest:
     case SpecialOffset::kEarliestLocal:
@@ -80,7 +83,7 @@ void OffsetSearch::FindMaxTimestamp(Offset end, Done done) {
 
 void OffsetSearch::FindByTimestamp(int64_t timestamp_ms, Isolation isolation,
                                    std::optional<Term> current_leader_epoch, Done done) {
-  if (absl::Status status = context_.CheckLeader(current_leader_epoch); !status.ok()) {
+  if (absl::Status status = context_.CheckReadable(current_leader_epoch); !status.ok()) {
     return std::move(done)(std::move(status));
   }
   if (absl::Status known = CheckEndKnown(isolation); !known.ok()) return std::move(done)(known);

@@ -137,6 +137,9 @@ class Partition {
   // A snapshot; any thread.
   virtual std::shared_ptr<const TopicConfig> config() const = 0;
 
+  // Whether the partition has lost its majority, and this replica serves reads only. Any thread.
+  virtual bool read_only() const { return false; }
+
   // Calls `done` at once, unless this replica has been elected and its coordinator does not lead
   // yet. Such calls wait in their order, and fail with kCoordinatorLoading if that takes long.
   virtual void AwaitCoordinator(absl::AnyInvocable<void(absl::Status) &&> done) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/status.h"
+#include "coordinator/metadata/replica_view.h"
 
 namespace garam {
 
@@ -33,7 +34,15 @@ absl::Status PartitionContext::CheckEpoch(std::optional<Term> current_leader_epo
 
 absl::Status PartitionContext::CheckLeader(std::optional<Term> current_leader_epoch) const {
   RETURN_IF_ERROR(CheckEpoch(current_leader_epoch));
-  return replica.leads() ? absl::OkStatus() : NotLeader();
+  if (replica.leads()) return absl::OkStatus();
+  if (!read_only()) return NotLeader();
+  return MakeError(Errc::kNotEnoughReplicas,
+                   "the partition is read-only: " + BrokersAreDown(missing) +
+                       ", so it has no majority of its replicas");
+}
+
+absl::Status PartitionContext::CheckReadable(std::optional<Term> current_leader_epoch) const {
+  return read_only() ? CheckEpoch(std::nullopt) : CheckLeader(current_leader_epoch);
 }
 
 absl::Status NotLeader() {

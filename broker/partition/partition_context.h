@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "absl/status/status.h"
@@ -42,15 +43,21 @@ struct PartitionContext {
   // Checks that this replica can serve a client that sent `current_leader_epoch`. kUnknownTopic,
   // kStorage, kFencedLeaderEpoch, kUnknownLeaderEpoch.
   absl::Status CheckEpoch(std::optional<Term> current_leader_epoch) const;
-  // Like CheckEpoch, but also returns kNotLeader on a follower.
+  // Like CheckEpoch, but also returns kNotLeader on a follower, and kNotEnoughReplicas on a
+  // read-only replica.
   absl::Status CheckLeader(std::optional<Term> current_leader_epoch) const;
+  // Like CheckLeader, but a read-only replica passes, whatever the epoch.
+  absl::Status CheckReadable(std::optional<Term> current_leader_epoch) const;
+  // Whether this replica serves its committed records although the partition has no leader.
+  bool read_only() const { return !missing.empty(); }
 
   Shard& shard;
   const PartitionIdentity identity;
   std::shared_ptr<const TopicConfig> config;
   Replica replica;
   LogOffsets offsets;
-  bool open = false;  // The replica has its log, and the partition is not being stopped.
+  bool open = false;         // The replica has its log, and the partition is not being stopped.
+  std::set<NodeId> missing;  // The brokers whose absence makes this replica read-only.
 };
 
 absl::Status NotLeader();

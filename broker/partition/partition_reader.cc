@@ -1,6 +1,7 @@
 #include "broker/partition/partition_reader.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "broker/replica/shard.h"
@@ -51,9 +52,13 @@ bool PartitionReader::CanServeAsFollower(const ReadSpec& spec) const {
 // client has read records that were truncated since.
 absl::StatusOr<std::optional<DivergingEpoch>> PartitionReader::CheckRead(
     const ReadSpec& spec) const {
-  RETURN_IF_ERROR(context_.CheckEpoch(spec.current_leader_epoch));
+  const bool read_only = context_.read_only();
+  RETURN_IF_ERROR(context_.CheckEpoch(read_only ? std::nullopt : spec.current_leader_epoch));
   std::optional<DivergingEpoch> diverging;
-  if (context_.replica.leads()) {
+  if (read_only) {
+    // The client may have read further from the last leader. It waits, and keeps its position.
+    if (spec.from >= context_.replica.log().start_offset()) return diverging;
+  } else if (context_.replica.leads()) {
     ASSIGN_OR_RETURN(diverging, FindDivergingEpoch(spec));
   } else if (!CanServeAsFollower(spec)) {
     return NotLeader();
@@ -239,8 +244,14 @@ void PartitionReader::Wake(size_t bytes) {
 
 absl::StatusOr<EpochEnd> PartitionReader::EndOfEpoch(
     Term epoch, std::optional<Term> current_leader_epoch) const {
-  RETURN_IF_ERROR(context_.CheckLeader(current_leader_epoch));
+  RETURN_IF_ERROR(context_.CheckReadable(current_leader_epoch));
   const Term term = context_.replica.core().term();
+  // Only an epoch that a later committed entry follows has a known end. A client treats an end
+  // below its position as a truncation.
+  if (context_.read_only() &&
+      epoch >= context_.replica.TermAt(context_.replica.core().commit_index())) {
+    return EpochEnd{epoch, Offset(std::numeric_limits<int64_t>::max())};
+  }
   if (epoch == term) return EpochEnd{epoch, context_.offsets.next()};
   if (epoch > term || epoch < Term(0)) return EpochEnd{};
   const storage::Log& log = context_.replica.log();

@@ -6,81 +6,18 @@
 
 #include "broker/config/topic_config_parse.h"
 #include "broker/partition/log_settings.h"
+#include "broker/partition/partition_members.h"
 #include "broker/replica/initial_state.h"
 #include "common/endian.h"
 #include "common/logging.h"
 #include "common/mutation.h"
 #include "common/status.h"
 #include "coordinator/metadata/placement.h"
-#include "raft/digest.h"
 #include "storage/file_system.h"
 #include "storage/hard_state_store.h"
 #include "storage/log_identity.h"
 
 namespace garam {
-namespace {
-
-// A replica that came back is another member than the one that left.
-Incarnation MemberIdOf(const ReplicaImage& replica) {
-  if (replica.since == LogIndex(0)) return replica.incarnation;
-  const auto since = static_cast<uint64_t>(replica.since.value());
-  return Incarnation(raft::Mix64(replica.incarnation.value() + raft::Mix64(since)));
-}
-
-std::vector<raft::Member> VotersOf(const std::vector<ReplicaImage>& replicas) {
-  std::vector<raft::Member> voters;
-  for (const ReplicaImage& replica : replicas) {
-    voters.push_back({replica.node, MemberIdOf(replica), raft::MemberRole::kVoter});
-  }
-  return voters;
-}
-
-// A partition loses its witness only with a move, which has the group let it go.
-raft::WantedMembers WantedBy(const PartitionImage& partition) {
-  raft::WantedMembers wanted{static_cast<uint64_t>(partition.wish.value()),
-                             VotersOf(partition.target)};
-  if (!partition.witness) return wanted;
-  wanted.voters = VotersOf(partition.destination());
-  wanted.witness = {partition.witness->node, partition.witness->incarnation,
-                    raft::MemberRole::kWitness};
-  return wanted;
-}
-
-// Only a replica that was made with its group starts as a voter; a leader tells the others. One
-// whose log was damaged does not vote either, but it asks, for its leader may sleep.
-raft::Configuration FoundersFor(const PartitionImage& partition, const ReplicaImage& here,
-                                bool damaged) {
-  raft::Configuration configuration;
-  if (here.since != LogIndex(0)) {
-    if (damaged) configuration.voters = VotersOf(partition.replicas);
-    return configuration;
-  }
-  configuration.voters =
-      VotersOf(partition.founders.empty() ? partition.replicas : partition.founders);
-  return configuration;
-}
-
-// A node that has lost its rows is somebody new, and its groups' other members let it in. Where
-// there are none, nobody else ever counted a vote of its predecessor or had a record: with the log
-// that is left it takes the predecessor's place by itself. Until that is in the log, each start
-// does it anew.
-void TakeOwnPlace(const PartitionImage& partition, const ReplicaImage& here, NodeId self,
-                  raft::InitialState& state) {
-  const auto is_self = [self](const ReplicaImage& replica) { return replica.node == self; };
-  for (const auto* some : {&partition.replicas, &partition.target, &partition.leaving}) {
-    if (!std::all_of(some->begin(), some->end(), is_self)) return;
-  }
-  raft::Configuration& latest = state.configurations.back().configuration;
-  const std::vector<NodeId> voters = latest.VoterNodes();
-  if (here.since == LogIndex(0) || !latest.learners.empty()) return;
-  if (!voters.empty() && voters != std::vector<NodeId>{self}) return;
-  const uint64_t version = latest.version;
-  latest = raft::Configuration();
-  latest.version = version;
-  latest.voters = {{self, MemberIdOf(here), raft::MemberRole::kVoter}};
-}
-
-}  // namespace
 
 PartitionSet::PartitionSet(Options options)
     : options_(std::move(options)),
@@ -170,7 +107,8 @@ void PartitionSet::ReconcilePartition(const TopicImage& topic, int32_t index,
   const ReplicaImage* here = partition.Find(options_.self, options_.incarnation);
   ForgetLeft(partition.group, here);
   if (here == nullptr || IsAnother(partition.group, *here)) {
-    GiveUp(partition.group, Leave::kMoved);
+    const bool inherits = here != nullptr && InheritsLog(partition, *here);
+    GiveUp(partition.group, inherits ? Leave::kRecovered : Leave::kMoved);
   } else if (Redirect(partition)) {
     Configure(partition.group, config);
   } else {
@@ -281,7 +219,8 @@ std::shared_ptr<DataPartition> PartitionSet::PartitionFor(const Opening& opening
   entry.partition = std::make_shared<DataPartition>(
       *options_.shards[ShardOf(log.topic_id, log.partition, options_.shards.size())],
       PartitionIdentity{log.topic_id, log.topic, log.partition, log.group, traffic_.Of(log.topic)},
-      opening.config, NodesOf(opening.image.replicas), options_.replica_lag_max, EventsOf());
+      opening.config, NodesOf(opening.image.replicas), options_.replica_lag_max,
+      EventsOf(opening.here.since));
   if (log.topic == kOffsetsTopic) {
     entry.partition->CoordinateGroups(options_.groups, options_.outside.image,
                                       options_.outside.catch_up, times_);
@@ -329,11 +268,14 @@ void PartitionSet::OpenLater(Opening opening) {
       });
 }
 
-DataPartition::Events PartitionSet::EventsOf() {
+DataPartition::Events PartitionSet::EventsOf(LogIndex since) {
+  LeaderlessState::Options leaderless = options_.leaderless;
+  leaderless.since = since;
   return {options_.announce, options_.on_members, options_.on_can_append,
           [this](RaftGroupId group) {
             options_.shards[0]->executor().Post([this, group] { Replace(group); });
-          }};
+          },
+          std::move(leaderless)};
 }
 
 absl::Status PartitionSet::RemoveLog(const storage::LogEnv& env,
@@ -347,6 +289,7 @@ absl::Status PartitionSet::RemoveLog(const storage::LogEnv& env,
 absl::Status PartitionSet::RemoveRows(const storage::LogEnv& env, RaftGroupId group) {
   storage::KvBatch rows;
   rows.Delete(storage::KvFamily::kPartition, ProducerKeeper::RowKey(group));
+  rows.Delete(storage::KvFamily::kPartition, CommitPoints::KeyOf(group));
   RETURN_IF_ERROR(env.kv.Write(rows, /*sync=*/false));
   return storage::HardStateStore(env.kv).ClearUnflushed({group});
 }
@@ -399,6 +342,24 @@ absl::Status PartitionSet::SetAside(const storage::LogEnv& env, RaftGroupId grou
   return storage::Log::SetAside(env.fs, env.kv, group, folder);
 }
 
+absl::Status PartitionSet::Succeed(const storage::LogEnv& env, const Opening& opening,
+                                   std::optional<LogIndex> previous) {
+  const RaftGroupId group = opening.identity.group;
+  storage::HardStateStore store(env.kv);
+  if (LeadsRecovery(opening.image, opening.here)) {
+    if (opening.image.recovery->empty && env.fs.List(opening.folder).ok()) {
+      RETURN_IF_ERROR(storage::Log::SetAside(env.fs, env.kv, group, opening.folder));
+    }
+    // This log defines the partition from now on, so it cannot lack anything.
+    return opening.image.recovery->empty ? RemoveRows(env, group) : store.ClearUnflushed({group});
+  }
+  // What an earlier replica of this group left here is not this one's. But a row must say so: a log
+  // without one is what this node once had, perhaps the only copy, and whoever joins may have it.
+  if (!previous || InheritsLog(opening.image, opening.here)) return absl::OkStatus();
+  RETURN_IF_ERROR(store.SaveSince(group, *previous + 1));
+  return RemoveLog(env, opening.identity, opening.folder);
+}
+
 absl::StatusOr<PartitionSet::Found> PartitionSet::OpenFiles(const storage::LogEnv& env,
                                                             const Opening& opening,
                                                             storage::LogObserver& observer) {
@@ -411,13 +372,7 @@ absl::StatusOr<PartitionSet::Found> PartitionSet::OpenFiles(const storage::LogEn
   found.left = stored_since && *stored_since > opening.here.since;
   if (found.left) return found;
   if (stored_since.value_or(LogIndex(0)) != opening.here.since) {
-    // What an earlier replica of this group left here is not this one's. But a row must say so: a
-    // log without one is what this node once had, perhaps the only copy, and whoever joins may have
-    // it.
-    if (stored_since) {
-      RETURN_IF_ERROR(store.SaveSince(group, *stored_since + 1));
-      RETURN_IF_ERROR(RemoveLog(env, opening.identity, opening.folder));
-    }
+    RETURN_IF_ERROR(Succeed(env, opening, stored_since));
     RETURN_IF_ERROR(store.SaveSince(group, opening.here.since));
   }
   auto log = storage::Log::Open(env, opening.identity, opening.folder, options, observer);
@@ -433,6 +388,7 @@ absl::StatusOr<PartitionSet::Found> PartitionSet::OpenFiles(const storage::LogEn
   ASSIGN_OR_RETURN(std::optional<HardState> stored, store.Load(group));
   if (stored) found.hard_state = *stored;
   ASSIGN_OR_RETURN(found.unflushed_boot, store.LoadUnflushed(group));
+  ASSIGN_OR_RETURN(found.committed, CommitPoints::Load(env.kv, group));
   return found;
 }
 
@@ -472,10 +428,10 @@ void PartitionSet::OnOpened(std::shared_ptr<DataPartition> partition, const Open
                             absl::StatusOr<Found> found) {
   const RaftGroupId group = partition->group();
   Shard& shard = *options_.shards[partition->shard()];
-  if (!found.ok()) return CannotOpen(opening.identity, found.status());
-  if (found->left) {
+  if (!found.ok()) CannotOpen(opening.identity, found.status());
+  if (!found.ok() || found->left) {
     std::lock_guard lock(mutex_);
-    entries_.at(group).left = true;
+    entries_.at(group).left = !storage::IsPassing(found.status());
     return;
   }
   const raft::CoreOptions core_options = CoreOptionsOf(shard, opening, *found);
@@ -486,8 +442,11 @@ void PartitionSet::OnOpened(std::shared_ptr<DataPartition> partition, const Open
       InitialStateOf(*log, found->hard_state,
                      FoundersFor(opening.image, opening.here, core_options.damaged), LogIndex(0));
   if (!state.ok()) return CannotOpen(opening.identity, state.status());
-  if (log->last_index() > LogIndex(0))
+  if (LeadsRecovery(opening.image, opening.here)) {
+    if (!core_options.damaged) StartRecovery(opening.image, opening.here, *state);
+  } else if (log->last_index() > LogIndex(0)) {
     TakeOwnPlace(opening.image, opening.here, options_.self, *state);
+  }
   auto core =
       std::make_unique<raft::Core>(core_options, *std::move(state), shard.random(), shard.now());
   bool alone = core->configuration().voters.size() == 1;
@@ -495,7 +454,10 @@ void PartitionSet::OnOpened(std::shared_ptr<DataPartition> partition, const Open
   if (core_options.preferred == options_.self && ((blank && !core->in_doubt()) || alone)) {
     core->Campaign(shard.now());
   }
-  partition->Attach(std::move(core), std::move(log), noted);
+  partition->Attach(std::move(core), std::move(log), noted, found->committed);
+  // The leader's log may differ from an inherited one below its sealed end or log start offset,
+  // where no truncation is possible. A replica that knows its commit index is then rebuilt.
+  if (InheritsLog(opening.image, opening.here)) partition->RestoreCommit();
   options_.on_can_append(group, absl::OkStatus());
   std::lock_guard lock(mutex_);
   Entry& entry = entries_.at(group);
@@ -588,6 +550,7 @@ void PartitionSet::StartClose(RaftGroupId group) {
 absl::Status PartitionSet::RemoveFiles(const storage::LogEnv& env,
                                        const storage::LogIdentity& identity, LogIndex since,
                                        Leave why) const {
+  if (why == Leave::kRecovered) return absl::OkStatus();
   const std::string folder = FolderOf(identity);
   storage::HardStateStore store(env.kv);
   // First: an older image, after a loss of power, must not make a voter of what is left.
@@ -617,7 +580,7 @@ void PartitionSet::OnClosed(RaftGroupId group, Leave why, const absl::Status& re
     found->second.closing = false;
     // A disk that cannot be written takes no other replica either.
     if (why == Leave::kDamaged && !removed.ok()) return;
-    if (why != Leave::kDamaged) {
+    if (why != Leave::kDamaged && why != Leave::kRecovered) {
       reaper_.Reap(storage::GivenUpPath(FolderOf(found->second.identity)),
                    BoundedMillis(found->second.config->file_delete_delay_ms));
     }

@@ -58,6 +58,7 @@ class PartitionSet {
     std::function<void(RaftGroupId, LogIndex wish)> on_members;
     // A replica here cannot be opened, or cannot append (any thread); ok: it can again.
     std::function<void(RaftGroupId, const absl::Status&)> on_can_append;
+    LeaderlessState::Options leaderless;  // Without `since`.
   };
 
   explicit PartitionSet(Options options);
@@ -93,9 +94,10 @@ class PartitionSet {
 
  private:
   enum class Leave {
-    kDeleted,  // The topic is.
-    kMoved,    // The group goes on, and this node's promises in it with it.
-    kDamaged,  // The same, and another replica takes this one's place here.
+    kDeleted,    // The topic is.
+    kMoved,      // The group goes on, and this node's promises in it with it.
+    kDamaged,    // The same, and another replica takes this one's place here.
+    kRecovered,  // Another replica takes this one's place here, and keeps its log.
   };
   struct Entry {
     std::shared_ptr<DataPartition> partition;  // Null until its opening starts.
@@ -108,7 +110,7 @@ class PartitionSet {
     bool open = false;
     bool leaving = false;
     bool closing = false;  // Its close waits or is under way.
-    bool left = false;     // By an older image it is here; nothing is open.
+    bool left = false;     // It has left after that image, or cannot be opened. Nothing is open.
     Leave why = Leave::kDeleted;
   };
 
@@ -130,13 +132,14 @@ class PartitionSet {
   // Tells a partition that is here where it is to go; false when it is not here.
   bool Redirect(const PartitionImage& image);
   void Tell(const Entry& entry);
-  DataPartition::Events EventsOf();
+  DataPartition::Events EventsOf(LogIndex since);
   // What the disk has of a partition.
   struct Found {
     std::unique_ptr<storage::Log> log;
     HardState hard_state;
     std::optional<std::string> unflushed_boot;  // Another one than now: in doubt.
-    bool left = false;                          // This replica has been given up; no log.
+    std::optional<CommitPoint> committed;
+    bool left = false;  // This replica has been given up; no log.
   };
   // What is to be opened, and as what.
   struct Opening {
@@ -149,6 +152,9 @@ class PartitionSet {
   };
   static absl::StatusOr<Found> OpenFiles(const storage::LogEnv& env, const Opening& opening,
                                          storage::LogObserver& observer);
+  // Prepares the files of the broker's previous replica for a new one. `previous` is its `since`.
+  static absl::Status Succeed(const storage::LogEnv& env, const Opening& opening,
+                              std::optional<LogIndex> previous);
   // Keeps a damaged log's files aside, having noted durably that its promises may be forgotten.
   static absl::Status SetAside(const storage::LogEnv& env, RaftGroupId group,
                                const std::string& folder);

@@ -20,6 +20,7 @@
 #include "common/ids.h"
 #include "common/uuid.h"
 #include "coordinator/metadata/formation_types.h"
+#include "coordinator/metadata/replica_view.h"
 #include "raft/messages.h"
 
 namespace garam {
@@ -57,6 +58,7 @@ struct HeartbeatDigests {
   uint64_t led_hash = 0;
   uint64_t failed_count = 0;
   uint64_t failed_hash = 0;
+  uint64_t leaderless_hash = 0;  // Of FullState::leaderless.
 
   friend bool operator==(const HeartbeatDigests&, const HeartbeatDigests&) = default;
 };
@@ -78,6 +80,7 @@ struct FullState {
   // Whom the sender takes for the controller, when it is somebody else: a broker that was told of
   // the founders only may not know where that one is.
   std::optional<PeerAddress> controller{};
+  std::vector<LeaderlessReplica> leaderless{};
 };
 
 // What a member asks its leader for when it lacks entries that the leader's log no longer has.
@@ -113,6 +116,7 @@ struct HandshakeResult {
   uint16_t stream_port = 0;  // kDone only.
   std::string reason;        // kRejected: one line for the log.
   std::string ip_address{};  // kDone only: where the peer's name has led.
+  bool fenced = false;       // kRejected only: the caller was declared lost.
 };
 
 // The gRPC plane, as the core uses it. Threads: any. Completions run on executor 0 (the cluster's).

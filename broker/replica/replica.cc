@@ -101,6 +101,23 @@ void Replica::RequestUncleanElection() {
   core_->RequestUncleanElection(shard_.now());
 }
 
+absl::Status Replica::SeizeLeadership(Term term, std::vector<LogEntry> entries) {
+  if (closed_ || failed_ || held_ || installing_) {
+    return MakeError(Errc::kStorage, "the broker cannot write to its log now; see its log");
+  }
+  core_->SeizeLeadership(term, std::move(entries), shard_.now());
+  ReportTail();
+  MarkDirty();
+  return absl::OkStatus();
+}
+
+bool Replica::RestoreCommit(LogIndex commit) {
+  if (closed_ || failed_ || installing_ || leads() || commit <= core_->commit_index()) return false;
+  core_->RestoreCommit(commit, shard_.now());
+  MarkDirty();
+  return true;
+}
+
 void Replica::Step(NodeId from, raft::Message message) {
   if (closed_ || installing_) return;  // As if it were lost: it is sent again.
   auto* const append = std::get_if<raft::Append>(&message);

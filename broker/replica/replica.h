@@ -123,6 +123,10 @@ class Replica final : public storage::LogObserver {
   void HandOver(NodeId target);
   // As raft::Core::RequestUncleanElection.
   void RequestUncleanElection();
+  // As raft::Core::SeizeLeadership. kStorage if the log cannot be written now.
+  absl::Status SeizeLeadership(Term term, std::vector<LogEntry> entries);
+  // As raft::Core::RestoreCommit. Returns whether the commit index has risen.
+  bool RestoreCommit(LogIndex commit);
 
   // A message of this group from `from`; the Ready it makes is carried out by EndTurn.
   void Step(NodeId from, raft::Message message);

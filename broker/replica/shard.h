@@ -21,6 +21,7 @@
 #include "broker/peers/peers.h"
 #include "broker/replica/batch_cache.h"
 #include "broker/replica/catch_up_windows.h"
+#include "broker/replica/commit_points.h"
 #include "broker/replica/copy_pacer.h"
 #include "broker/replica/copy_slots.h"
 #include "broker/replica/hard_state_writer.h"
@@ -89,6 +90,7 @@ class Shard {
   Random& random() { return random_; }
   const std::string& boot_id() const { return env_.boot_id; }
   BatchCache& batch_cache() { return batch_cache_; }
+  CommitPoints& commit_points() { return commit_points_; }
   CopyPacer& copy_pacer() { return copy_pacer_; }
   CopySlots& copy_slots() { return copy_slots_; }
   // Whoever makes room in these two must have the turn end: it resumes what waits.
@@ -189,6 +191,7 @@ class Shard {
   LimitedPool heavy_pool_{env_.pool, kHeavyJobsMax};
   SeededRandom random_;
   BatchCache batch_cache_;
+  CommitPoints commit_points_{env_.executor, env_.pool, env_.kv};
   CopyPacer copy_pacer_;
   CopySlots copy_slots_{env_.executor};
   TailMemory tail_memory_;

@@ -44,6 +44,8 @@ constexpr ErrorInfo kErrorInfos[] = {
     {ErrorCode::kInvalidTopicException, "",
      "The request attempted to perform an operation on an invalid topic."},
     {ErrorCode::kRecordListTooLarge, "RecordBatchTooLargeException", ""},
+    {ErrorCode::kNotEnoughReplicas, "",
+     "Messages are rejected since there are fewer in-sync replicas than required."},
     {ErrorCode::kInvalidGroupId, "", "The group id is invalid."},
     {ErrorCode::kUnknownMemberId, "", "The coordinator is not aware of this member."},
     {ErrorCode::kRebalanceInProgress, "", "The group is rebalancing, so a rejoin is needed."},

@@ -129,18 +129,19 @@ std::string LocalBrokers::bootstrap() const {
 }
 
 absl::Status LocalBrokers::Kill(int32_t broker, int signal) {
-  killed_ = broker;
+  down_.push_back(broker);
   signal_ = signal;
   children_.at(broker)->Signal(signal);
   return absl::OkStatus();
 }
 
 absl::StatusOr<bool> LocalBrokers::HasStopped() {
-  return signal_ == SIGSTOP || children_.at(killed_)->ExitCode().has_value();
+  return signal_ == SIGSTOP || children_.at(down_.back())->ExitCode().has_value();
 }
 
 absl::Status LocalBrokers::Restart() {
-  const int32_t broker = std::exchange(killed_, -1);
+  const int32_t broker = down_.back();
+  down_.pop_back();
   if (signal_ != SIGSTOP) return StartOne(broker);
   children_.at(broker)->Signal(SIGCONT);
   return absl::OkStatus();
@@ -148,7 +149,7 @@ absl::Status LocalBrokers::Restart() {
 
 absl::Status LocalBrokers::Check() {
   for (const auto& [broker, child] : children_) {
-    if (broker == killed_ || !child->ExitCode()) continue;
+    if (std::ranges::count(down_, broker) > 0 || !child->ExitCode()) continue;
     const std::string log = fmt::format("{}/broker-{}.log", directory_, broker);
     return MakeError(Errc::kUnknown,
                      fmt::format("broker {} exited unexpectedly with code {}; last line of {}: {}",
@@ -157,32 +158,44 @@ absl::Status LocalBrokers::Check() {
   return absl::OkStatus();
 }
 
-absl::Status ExternalBrokers::Run(const std::string& command) {
-  command_ = absl::StrReplaceAll(
-      command, {{"{node}", std::to_string(killed_)}, {"{signal}", NameOf(signal_)}});
-  ASSIGN_OR_RETURN(running_, ChildProcess::Start({"/bin/sh", "-c", command_}, "/dev/null"));
+absl::Status ExternalBrokers::Run(const std::string& command, int32_t broker) {
+  Command started;
+  started.text = absl::StrReplaceAll(
+      command, {{"{node}", std::to_string(broker)}, {"{signal}", NameOf(signal_)}});
+  ASSIGN_OR_RETURN(started.process,
+                   ChildProcess::Start({"/bin/sh", "-c", started.text}, "/dev/null"));
+  commands_[broker] = std::move(started);
+  latest_ = broker;
   return absl::OkStatus();
 }
 
 absl::Status ExternalBrokers::Kill(int32_t broker, int signal) {
-  killed_ = broker;
   signal_ = signal;
-  return Run(kill_);
+  RETURN_IF_ERROR(Run(kill_, broker));
+  down_.push_back(broker);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<bool> ExternalBrokers::HasStopped() {
-  const bool has_stopped = running_->ExitCode().has_value();
+  const bool has_stopped = commands_.at(latest_).process->ExitCode().has_value();
   RETURN_IF_ERROR(Check());
   return has_stopped;
 }
 
-absl::Status ExternalBrokers::Restart() { return start_.empty() ? absl::OkStatus() : Run(start_); }
+absl::Status ExternalBrokers::Restart() {
+  const int32_t broker = down_.back();
+  down_.pop_back();
+  return start_.empty() ? absl::OkStatus() : Run(start_, broker);
+}
 
 absl::Status ExternalBrokers::Check() {
-  const std::optional<int> code = running_ == nullptr ? std::nullopt : running_->ExitCode();
-  if (code.value_or(0) == 0) return absl::OkStatus();
-  return MakeError(Errc::kUnknown,
-                   fmt::format("the command `{}` exited with code {}", command_, *code));
+  for (const auto& [broker, command] : commands_) {
+    const int code = command.process->ExitCode().value_or(0);
+    if (code == 0) continue;
+    return MakeError(Errc::kUnknown,
+                     fmt::format("the command `{}` exited with code {}", command.text, code));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace garam::experiment

@@ -18,12 +18,13 @@ namespace garam::experiment {
 class Brokers {
  public:
   virtual ~Brokers() = default;
-  // `signal` is SIGKILL, SIGTERM or SIGSTOP.
+  // `signal` is SIGKILL, SIGTERM or SIGSTOP, and the same for all brokers that are down together.
   virtual absl::Status Kill(int32_t broker, int signal) = 0;
   // True if the broker has received the signal by the time Kill returns.
   virtual bool SignalsImmediately() const = 0;
   // True once the last Kill has taken effect.
   virtual absl::StatusOr<bool> HasStopped() = 0;
+  // Of the brokers that are down, restarts the one that was killed last.
   virtual absl::Status Restart() = 0;
   // Fails if a broker has exited unexpectedly, or a command has failed.
   virtual absl::Status Check() = 0;
@@ -67,7 +68,7 @@ class LocalBrokers final : public Brokers {
   bool keeps_directory_ = false;
   std::vector<int> ports_;
   std::map<int32_t, std::unique_ptr<ChildProcess>> children_;
-  int32_t killed_ = -1;
+  std::vector<int32_t> down_;  // In the order of the kills.
   int signal_ = 0;
 };
 
@@ -86,14 +87,19 @@ class ExternalBrokers final : public Brokers {
   absl::Status Check() override;
 
  private:
-  absl::Status Run(const std::string& command);
+  struct Command {
+    std::string text;
+    std::unique_ptr<ChildProcess> process;
+  };
+
+  absl::Status Run(const std::string& command, int32_t broker);
 
   const std::string kill_;
   const std::string start_;
-  int32_t killed_ = -1;
+  std::vector<int32_t> down_;  // In the order of the kills.
   int signal_ = 0;
-  std::string command_;
-  std::unique_ptr<ChildProcess> running_;
+  std::map<int32_t, Command> commands_;  // The latest one for each broker.
+  int32_t latest_ = -1;                  // The broker of the latest command.
 };
 
 }  // namespace garam::experiment

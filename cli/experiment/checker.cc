@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <limits>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
@@ -17,6 +18,8 @@ namespace {
 using kafka::ErrorCode;
 
 constexpr size_t kExamplesMax = 3;
+// A replica becomes read-only after 3 s without a leader. This is that time, less a margin.
+constexpr int64_t kNotReadOnlyNs = 2'000'000'000;
 
 // The record at an offset. The epoch is -1 if it is unknown.
 struct LoggedRecord {
@@ -33,6 +36,7 @@ struct Copies {
   int64_t size = 0;   // The number of records in the batch.
   int64_t calls = 0;  // The requests that may have stored the record.
   int64_t stored = 0;
+  int64_t sent_ns = std::numeric_limits<int64_t>::max();  // The start of its first request.
 };
 
 // The highest log end offset that a completed call has shown in an epoch, through an
@@ -86,6 +90,7 @@ class Checker {
       if (call.is_acknowledged()) CheckAcknowledged(call);
     }
     CheckOrder();
+    FindLeaders();
     CheckResponses();
     return std::move(result_);
   }
@@ -152,6 +157,7 @@ class Checker {
       Copies& copies = copies_[run.first + i];
       copies.index = i;
       copies.size = run.count;
+      copies.sent_ns = std::min(copies.sent_ns, write.start_ns);
       if (!Is(write, ErrorCode::kNotEnoughReplicas)) copies.calls = is_once ? 1 : copies.calls + 1;
     }
     const bool is_forgotten =
@@ -229,6 +235,43 @@ class Checker {
     }
   }
 
+  // --- read-only replicas: they respond in any epoch, and their responses have no mark ---------
+
+  // An acknowledgement proves that its broker led the epoch of the record. An idempotent write does
+  // not, because a later leader may acknowledge its retry.
+  void FindLeaders() {
+    for (const Call& call : calls_) {
+      if (call.kind != Call::Kind::kWrite || !call.is_acknowledged()) continue;
+      const Run& run = call.runs.front();
+      const LoggedRecord there = At(run.offset);
+      if (!there.is_known() || there.number != run.first) continue;
+      int64_t& until_ns = led_until_ns_[{call.broker, there.epoch}];
+      until_ns = std::max(until_ns, call.start_ns);
+    }
+  }
+
+  // A time at or after which the broker of a successful call was a leader or had one, or -1. A
+  // broker cannot acknowledge or hold a record before it is sent.
+  int64_t LeaderContactShownBy(const Call& call) const {
+    if (call.is_write()) return call.start_ns;
+    if (call.kind == Call::Kind::kRead && call.high == call.offset) return -1;  // May be an echo.
+    const LoggedRecord last = At(call.high - 1);
+    const auto found = last.is_known() ? copies_.find(last.number) : copies_.end();
+    return found == copies_.end() ? -1 : found->second.sent_ns;
+  }
+
+  // False if the history proves that the broker was not read-only when it responded: it still led
+  // the call's epoch afterwards, or it was a leader or had one shortly before.
+  bool MayComeFromReadOnlyReplica(const Call& call) const {
+    if (call.error != 0) return false;
+    const auto led = led_until_ns_.find({call.broker, call.epoch});
+    if (led != led_until_ns_.end() && led->second >= call.end_ns) return false;
+    int64_t contact_ns = LeaderContactShownBy(call);
+    const auto earlier = leader_contact_ns_.find(call.broker);
+    if (earlier != leader_contact_ns_.end()) contact_ns = std::max(contact_ns, earlier->second);
+    return contact_ns < 0 || call.end_ns - contact_ns >= kNotReadOnlyNs;
+  }
+
   // --- staleness: a response includes everything that was known before its request -------------
 
   void CheckResponses() {
@@ -248,7 +291,11 @@ class Checker {
   }
 
   void Learn(const Call& call) {
+    int64_t& contact_ns = leader_contact_ns_.try_emplace(call.broker, -1).first->second;
+    contact_ns = std::max(contact_ns, LeaderContactShownBy(call));
     if (call.is_write()) return LearnFromAcknowledgement(call);
+    // The high watermark of a read-only replica may belong to another epoch than the call's.
+    if (read_only_.contains(&call)) return;
     if (call.kind != Call::Kind::kRead) {
       confirmed_.insert(call.epoch);
     } else if (call.high <= call.offset) {
@@ -292,7 +339,13 @@ class Checker {
     const KnownEnd newer = Highest(call.epoch + 1, std::numeric_limits<int32_t>::max());
     const KnownEnd older = Highest(0, call.epoch - 1);
     const Call* before = nullptr;
-    if (is_fetch) before = std::exchange(fetched_[{call.client, call.epoch}], &call);
+    if (is_fetch) before = std::exchange(fetched_[{call.client, call.broker, call.epoch}], &call);
+    if (MayComeFromReadOnlyReplica(call)) {
+      read_only_.insert(&call);
+      const KnownEnd highest = Highest(0, std::numeric_limits<int32_t>::max());
+      if (shown < highest.end) AddAllowedStale(kReadOnly, call, shown, highest);
+      return;
+    }
     const bool went_back =
         before != nullptr && before->offset <= call.offset && shown < before->high;
     if (went_back || shown < Highest(must_know_all ? 0 : call.epoch, call.epoch).end) {
@@ -319,7 +372,12 @@ class Checker {
   absl::flat_hash_map<int64_t, Copies> copies_;  // By number.
   std::map<int32_t, KnownEnd> known_;            // By epoch.
   std::set<int32_t> confirmed_;                  // Epochs whose leader has committed.
-  std::map<std::pair<int32_t, int32_t>, const Call*> fetched_;  // Latest by client and epoch.
+  // The latest fetch, by client, broker and epoch.
+  std::map<std::tuple<int32_t, int32_t, int32_t>, const Call*> fetched_;
+  // The start of the last acknowledged write, by broker and epoch.
+  std::map<std::pair<int32_t, int32_t>, int64_t> led_until_ns_;
+  std::map<int32_t, int64_t> leader_contact_ns_;  // By broker; see LeaderContactShownBy.
+  std::set<const Call*> read_only_;  // The calls that a read-only replica may have served.
 };
 
 }  // namespace

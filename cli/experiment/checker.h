@@ -3,7 +3,8 @@
 // Each client's observations are compared with the final log and with those of other clients. As in
 // Kafka, two kinds of stale response are allowed, and only counted: those of a deposed leader that
 // has not yet learned of its successor, and fetch responses with a low high watermark from a new
-// leader that has not yet committed in its own epoch.
+// leader that has not yet committed in its own epoch. Stale responses of a read-only replica
+// are counted in the same way. The records in every response are compared with the log.
 //
 // Threads: any; no state.
 #pragma once
@@ -42,6 +43,7 @@ inline constexpr std::string_view kResent = "duplicates after unknown outcomes";
 inline constexpr std::string_view kWithoutFinal = "partitions without a final read";
 inline constexpr std::string_view kDeposed = "stale responses from deposed leaders";
 inline constexpr std::string_view kUnconfirmed = "stale fetch responses from new leaders";
+inline constexpr std::string_view kReadOnly = "stale responses from read-only replicas";
 
 struct CheckResult {
   struct Violation {
@@ -56,7 +58,7 @@ struct CheckResult {
   int64_t staleness_ns = 0;
 };
 
-// With `is_strict`, the stale responses that Kafka allows are violations too.
+// With `is_strict`, the allowed stale responses are violations too.
 CheckResult Check(const std::vector<Call>& calls, bool is_strict = false);
 
 }  // namespace garam::experiment

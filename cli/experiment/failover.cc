@@ -3,13 +3,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
+#include <future>
 #include <map>
 #include <random>
+#include <set>
 
+#include "cli/experiment/final_read.h"
 #include "common/status.h"
 
 namespace garam::experiment {
 namespace {
+
+constexpr int64_t kSurvivorReadNs = 30'000 * kNsPerMs;
 
 class Failover {
  public:
@@ -17,6 +23,8 @@ class Failover {
       : plan_(plan), brokers_(brokers), traffic_(traffic), hooks_(hooks) {}
 
   FailoverResult Run() {
+    result_.brokers_down = plan_.brokers_down;
+    result_.sees_rejections = traffic_.sees_rejections();
     result_.began_ns = NowNs();
     while (result_.status.ok() && result_.rounds.size() < static_cast<size_t>(plan_.rounds)) {
       Round round;
@@ -24,6 +32,7 @@ class Failover {
       if (result_.status.ok()) result_.rounds.push_back(std::move(round));
     }
     result_.done_ns = NowNs();
+    if (plan_.brokers_down > 1 && !down_.empty()) RestoreCluster();
     ShowProgress("verifying all records");
     const absl::StatusOr<RecordCounts> counts = traffic_.Verify(NowNs() + plan_.timeout_ns);
     result_.is_verified = counts.ok();
@@ -74,9 +83,14 @@ class Failover {
       case Role::kLeader:
         break;
     }
+    return ChooseLeader(Leaders(), result_.rounds);
+  }
+
+  // By partition.
+  std::vector<int32_t> Leaders() const {
     std::vector<int32_t> leaders;
     for (const auto& partition : traffic_.partitions()) leaders.push_back(partition.now().leader);
-    return ChooseLeader(leaders, result_.rounds);
+    return leaders;
   }
 
   absl::Status RunRound(Round& round) {
@@ -93,48 +107,145 @@ class Failover {
     }
     ShowProgress(fmt::format("killing broker {}, which leads {} of {} partitions", round.broker,
                              round.led(), round.partitions.size()));
-    traffic_.AvoidForMetadata(round.broker);
     traffic_.Cut();
-    round.killed_ns = NowNs();
-    RETURN_IF_ERROR(brokers_.Kill(round.broker, plan_.signal));
-    if (!brokers_.SignalsImmediately()) RETURN_IF_ERROR(AwaitSignal(round));
+    ASSIGN_OR_RETURN(round.killed_ns, Kill(round.broker));
     RETURN_IF_ERROR(Await("the other brokers have not taken over", [&]() -> absl::StatusOr<bool> {
       if (NowNs() < round.killed_ns + plan_.downtime_ns || !HaveAllResumed(round)) return false;
       return brokers_.HasStopped();
     }));
     RecordElections(round);
-    round.restarted_ns = NowNs();
-    ShowProgress(fmt::format("restarting broker {}", round.broker));
-    RETURN_IF_ERROR(brokers_.Restart());
+    if (plan_.brokers_down > 1) {
+      RecordGaps(round);
+      ASSIGN_OR_RETURN(round.majority_loss, LoseMajority(round.broker));
+    }
+    ASSIGN_OR_RETURN(round.restarted_ns, Restart());
     RETURN_IF_ERROR(Await("not every replica is in sync", [&] {
       return traffic_.metadata_ns() > round.restarted_ns && traffic_.IsRecovered(round.broker);
     }));
     round.in_sync_ns = NowNs();
-    traffic_.AvoidForMetadata(-1);
-    Traffic::Gaps gaps = traffic_.Cut();
-    round.commits = gaps.commits;
-    for (size_t i = 0; i < gaps.partitions.size(); ++i) {
-      round.partitions[i].gaps = gaps.partitions[i];
+    traffic_.AvoidForMetadata({});
+    if (plan_.brokers_down == 1) RecordGaps(round);
+    return absl::OkStatus();
+  }
+
+  // Kills a second broker, and restarts it. It is the one that leads the most partitions, so that
+  // the survivor must serve partitions that it has only followed.
+  absl::StatusOr<MajorityLoss> LoseMajority(int32_t first) {
+    RETURN_IF_ERROR(Await("a partition has no leader", [&] {
+      return std::ranges::none_of(Leaders(),
+                                  [&](int32_t leader) { return leader < 0 || leader == first; });
+    }));
+    MajorityLoss loss;
+    loss.broker = ChooseLeader(Leaders(), result_.rounds);
+    const TopicState& topic = *traffic_.cluster().Find(traffic_.options().topic);
+    for (const int32_t replica : topic.partitions.front().replicas) {
+      if (replica != first && replica != loss.broker) loss.survivor = replica;
+    }
+    ShowProgress(fmt::format("killing broker {} too, which leaves only broker {}", loss.broker,
+                             loss.survivor));
+    ASSIGN_OR_RETURN(loss.killed_ns, Kill(loss.broker));
+    RETURN_IF_ERROR(
+        Await("the second broker has not stopped", [&] { return brokers_.HasStopped(); }));
+    const int64_t deadline_ns = NowNs() + plan_.read_only_timeout_ns;
+    RETURN_IF_ERROR(Await("the partitions are not read-only", [&] {
+      loss.read_only_ns = ReadOnlySince(traffic_.partitions(), loss.survivor, loss.killed_ns);
+      return loss.read_only_ns >= 0 || NowNs() >= deadline_ns;
+    }));
+    RETURN_IF_ERROR(ReadFromSurvivor(loss));
+    RETURN_IF_ERROR(Pause(plan_.downtime_ns));
+    ASSIGN_OR_RETURN(loss.restarted_ns, Restart());
+    RETURN_IF_ERROR(Await("writes have not resumed with two brokers", [&] {
+      loss.resumed_ns = WritableSince(traffic_.partitions(), loss.restarted_ns);
+      return loss.resumed_ns >= 0;
+    }));
+    CountRejections(traffic_.partitions(), loss);
+    return loss;
+  }
+
+  // Reads the partitions for which the metadata names the survivor. Another thread does that, so
+  // that the traffic continues.
+  absl::Status ReadFromSurvivor(MajorityLoss& loss) {
+    ShowProgress(fmt::format("reading all records from broker {}", loss.survivor));
+    auto reading = std::async(std::launch::async, ReadFinalLogs, traffic_.options().topic,
+                              traffic_.cluster(), NowNs() + kSurvivorReadNs, loss.survivor);
+    RETURN_IF_ERROR(Await("the read from the surviving broker has not ended", [&] {
+      return reading.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+    }));
+    const std::map<int32_t, Call> logs = reading.get();
+    for (const auto& [partition, log] : logs) {
+      if (log.broker != loss.survivor) continue;
+      const auto index = static_cast<size_t>(partition);
+      traffic_.OnReread(index, log);
+      // With acks=1, only a read proves that a record is committed.
+      const Ledger& ledger = traffic_.partitions()[index].ledger;
+      const auto& committed = traffic_.options().acks == -1 ? ledger.acknowledged() : ledger.read();
+      loss.records += CountServed(log, committed, loss.killed_ns);
+      loss.served_ns = std::max(loss.served_ns, log.end_ns);
     }
     return absl::OkStatus();
   }
 
+  // Restarts the brokers after an aborted round, because the records cannot be verified without a
+  // majority. The result already has the error that aborted the round.
+  void RestoreCluster() {
+    const int64_t deadline_ns = NowNs() + plan_.timeout_ns;
+    const int32_t first = down_.front();
+    traffic_.RunUntil(deadline_ns, [&] { return brokers_.HasStopped().value_or(true); });
+    while (!down_.empty()) Restart().status().IgnoreError();
+    const int64_t restarted_ns = NowNs();
+    traffic_.RunUntil(deadline_ns, [&] {
+      return !brokers_.Check().ok() ||
+             (traffic_.metadata_ns() > restarted_ns && traffic_.IsRecovered(first));
+    });
+  }
+
+  // Returns when the broker got the signal.
+  absl::StatusOr<int64_t> Kill(int32_t broker) {
+    std::set<int32_t> avoided(down_.begin(), down_.end());
+    avoided.insert(broker);
+    traffic_.AvoidForMetadata(std::move(avoided));
+    const std::vector<int32_t> leaders = Leaders();
+    const int64_t began_ns = NowNs();
+    RETURN_IF_ERROR(brokers_.Kill(broker, plan_.signal));
+    down_.push_back(broker);
+    if (brokers_.SignalsImmediately()) return began_ns;
+    return AwaitSignal(broker, leaders, began_ns);
+  }
+
+  // Restarts the broker that was killed last, and returns the time.
+  absl::StatusOr<int64_t> Restart() {
+    const int64_t began_ns = NowNs();
+    ShowProgress(fmt::format("restarting broker {}", down_.back()));
+    down_.pop_back();
+    RETURN_IF_ERROR(brokers_.Restart());
+    return began_ns;
+  }
+
   // A command such as `docker kill` takes time to start. The signal has arrived by the earliest of
   // the command's exit, the broker's last response, and its first loss of a leadership.
-  absl::Status AwaitSignal(Round& round) {
-    traffic_.StartProbe(round.broker);
+  absl::StatusOr<int64_t> AwaitSignal(int32_t broker, const std::vector<int32_t>& leaders,
+                                      int64_t began_ns) {
+    traffic_.StartProbe(broker);
     const absl::Status status =
         Await("the kill command has not exited", [&] { return brokers_.HasStopped(); });
     int64_t signal_ns = traffic_.StopProbe();
-    for (size_t i = 0; i < round.partitions.size(); ++i) {
-      if (!round.partitions[i].was_led) continue;
+    RETURN_IF_ERROR(status);
+    for (size_t i = 0; i < leaders.size(); ++i) {
+      if (leaders[i] != broker) continue;
       for (const Traffic::Change& change : traffic_.partitions()[i].changes) {
-        if (change.at_ns <= round.killed_ns || change.leader == round.broker) continue;
+        if (change.at_ns <= began_ns || change.leader == broker) continue;
         signal_ns = std::min(signal_ns, change.at_ns - 1);
       }
     }
-    round.killed_ns = std::max(round.killed_ns, signal_ns);
-    return status;
+    return std::max(began_ns, signal_ns);
+  }
+
+  void RecordGaps(Round& round) {
+    const Traffic::Gaps gaps = traffic_.Cut();
+    round.commits = gaps.commits;
+    for (size_t i = 0; i < gaps.partitions.size(); ++i) {
+      round.partitions[i].gaps = gaps.partitions[i];
+    }
   }
 
   // True if every partition acknowledges writes again. That takes two acknowledgements after the
@@ -167,6 +278,7 @@ class Failover {
   Traffic& traffic_;
   const FailoverHooks& hooks_;
   std::mt19937 random_{std::random_device()()};
+  std::vector<int32_t> down_;  // In the order of the kills.
   FailoverResult result_;
 };
 
@@ -190,6 +302,14 @@ int64_t Round::elected_ns() const {
   int64_t last = -1;
   for (const Partition& partition : partitions) last = std::max(last, partition.elected_ns);
   return last;
+}
+
+bool FailoverResult::HasLostRecords() const {
+  if (counts.lost > 0) return true;
+  if (brokers_down == 1) return false;
+  return counts.vanished > 0 || std::ranges::any_of(rounds, [](const Round& round) {
+           return round.majority_loss->records.missing > 0;
+         });
 }
 
 int32_t ChooseLeader(const std::vector<int32_t>& leaders, const std::vector<Round>& before) {

@@ -1,11 +1,13 @@
 // The failover experiment. Each round kills a broker under load, restarts it, and waits until the
-// cluster has recovered. The measurements are returned as plain data.
+// cluster has recovered. With two brokers down, a round kills a second broker after the failover,
+// and reads the topic from the surviving one. The measurements are returned as plain data.
 //
 // Threads: one. Times are nanoseconds of NowNs().
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/experiment/brokers.h"
+#include "cli/experiment/majority_loss.h"
 #include "cli/experiment/traffic.h"
 
 namespace garam::experiment {
@@ -23,10 +26,14 @@ struct FailoverPlan {
   Role role = Role::kLeader;  // Selects the broker to kill.
   int signal = 9;
   int rounds = 5;
+  // 1 or 2. With 2, the cluster must have three brokers, each with a replica of every partition.
+  int brokers_down = 1;
   // The time without faults at the beginning of each round.
   int64_t quiet_ns = 500'000'000;
   // The minimum time before the broker is restarted.
   int64_t downtime_ns = 1'500'000'000;
+  // A round continues after this time even if the partitions have not become read-only.
+  int64_t read_only_timeout_ns = 15'000'000'000;
   // The experiment is aborted if a step takes longer than this.
   int64_t timeout_ns = 120'000'000'000;
 };
@@ -35,7 +42,7 @@ struct Round {
   struct Partition {
     bool was_led = false;     // By the killed broker.
     int64_t elected_ns = -1;  // When a new leader was seen; -1 if none was needed.
-    Ledger::Gaps gaps;        // From just before the kill until full recovery.
+    Ledger::Gaps gaps;        // From just before the kill until full recovery or the second kill.
   };
 
   int32_t broker = -1;
@@ -44,6 +51,7 @@ struct Round {
   int64_t in_sync_ns = 0;    // When every replica was in sync again.
   std::vector<Partition> partitions;
   GapTracker::Window commits;
+  std::optional<MajorityLoss> majority_loss{};  // Set if two brokers were down.
 
   // The number of partitions that the broker led.
   size_t led() const;
@@ -54,6 +62,8 @@ struct Round {
 };
 
 struct FailoverResult {
+  int brokers_down = 1;
+  bool sees_rejections = true;  // See Traffic.
   int64_t began_ns = 0;
   int64_t done_ns = 0;  // When the last round ended.
   std::vector<Round> rounds;
@@ -62,6 +72,10 @@ struct FailoverResult {
   bool is_verified = false;  // The topic was read back. Otherwise `counts` is all zeros.
   // The error that ended the experiment early. The measurements up to then are valid.
   absl::Status status;
+
+  // True if an acknowledged record was lost. With two brokers down, also if a record disappeared
+  // after it was read, or a survivor's log lacked a committed record.
+  bool HasLostRecords() const;
 };
 
 struct FailoverHooks {

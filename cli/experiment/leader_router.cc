@@ -21,6 +21,17 @@ constexpr int kImmediateHopsMax = 8;
 
 }  // namespace
 
+bool FollowsHint(const Leader& current, const Leader& hint) {
+  if (hint.broker < 0) return false;
+  return hint.epoch > current.epoch ||
+         (hint.epoch == current.epoch && hint.broker != current.broker);
+}
+
+bool FollowsMetadata(const Leader& current, const Leader& named, bool is_in_doubt) {
+  if (named.broker < 0) return false;
+  return named.epoch > current.epoch || (named.epoch == current.epoch && is_in_doubt);
+}
+
 LeaderRouter::LeaderRouter(Poller& poller, std::string topic, const ClusterState& state,
                            int64_t timeout_ns)
     : poller_(poller),
@@ -57,9 +68,9 @@ void LeaderRouter::Watch(int64_t every_ns, MetadataCallback on_metadata) {
   on_metadata_ = std::move(on_metadata);
 }
 
-void LeaderRouter::AvoidForMetadata(int32_t broker) {
-  avoided_ = broker;
-  if (metadata_ != nullptr && metadata_->node() == broker) DisconnectMetadata();
+void LeaderRouter::AvoidForMetadata(std::set<int32_t> brokers) {
+  avoided_ = std::move(brokers);
+  if (metadata_ != nullptr && avoided_.contains(metadata_->node())) DisconnectMetadata();
 }
 
 void LeaderRouter::RunOnce(int64_t until_ns) {
@@ -97,9 +108,13 @@ int64_t LeaderRouter::OnStuck(Channel& channel, int64_t now_ns) {
     return now_ns;
   }
   is_metadata_wanted_ = true;
+  channel.is_in_doubt = true;
   if (timeout_ns_ == 0) return now_ns + kMetadataEveryNs;
   Disconnect(channel);
-  return now_ns;
+  RefreshElsewhere(channel.leader.broker);
+  // The metadata cannot move this channel once its next request is in flight.
+  channel.not_before_ns = now_ns + kMetadataTimeoutNs;
+  return channel.not_before_ns;
 }
 
 bool LeaderRouter::Connect(Channel& channel) {
@@ -129,7 +144,7 @@ void LeaderRouter::MoveTo(Channel& channel, int32_t broker, int32_t epoch, int64
   }
   channel.leader.epoch = std::max(channel.leader.epoch, epoch);
   channel.not_before_ns = not_before_ns;
-  channel.was_rejected = false;
+  channel.is_in_doubt = false;
 }
 
 void LeaderRouter::MoveToNextReplica(Channel& channel, int64_t not_before_ns) {
@@ -159,19 +174,18 @@ void LeaderRouter::OnAnswer(Connection& connection, int64_t cookie, std::string_
   const ResponseOutcome outcome = channel.source->OnResponse(body, now);
   if (!outcome.is_accepted) return OnRejected(channel, outcome, now);
   channel.hops = 0;
-  channel.was_rejected = false;
+  channel.is_in_doubt = false;
 }
 
 void LeaderRouter::OnRejected(Channel& channel, const ResponseOutcome& outcome, int64_t now_ns) {
   for (const Endpoint& endpoint : outcome.endpoints) brokers_[endpoint.node] = endpoint;
   if (channel.partition == kAnyBroker) return MoveToNextReplica(channel, now_ns + kRetryNs);
-  if (outcome.leader >= 0 && outcome.leader != channel.leader.broker &&
-      outcome.epoch >= channel.leader.epoch) {
+  if (FollowsHint(channel.leader, {outcome.leader, outcome.epoch})) {
     const int64_t not_before = ++channel.hops > kImmediateHopsMax ? now_ns + kRetryNs : now_ns;
     return MoveTo(channel, outcome.leader, outcome.epoch, not_before);
   }
   is_metadata_wanted_ = true;
-  channel.was_rejected = true;
+  channel.is_in_doubt = true;
   channel.not_before_ns = now_ns + kRetryNs;
 }
 
@@ -182,7 +196,8 @@ void LeaderRouter::OnClosed(Connection& connection) {
     // A broker that never responded is probably down. Back off to avoid a busy loop.
     const int64_t pause = channel->has_responded ? 0 : kRetryNs;
     Disconnect(*channel);
-    is_metadata_wanted_ = true;
+    // A broker that may be cut off closes connections to make its clients ask another broker.
+    RefreshElsewhere(channel->leader.broker);
     MoveToNextReplica(*channel, NowNs() + pause);
   }
 }
@@ -203,7 +218,7 @@ void LeaderRouter::RefreshMetadata(int64_t now_ns) {
   for (size_t tries = 0; metadata_ == nullptr && tries < brokers_.size(); ++tries) {
     const auto broker = std::next(
         brokers_.begin(), static_cast<std::ptrdiff_t>(next_metadata_broker_++ % brokers_.size()));
-    if (broker->first == avoided_) continue;
+    if (avoided_.contains(broker->first)) continue;
     absl::StatusOr<std::unique_ptr<Connection>> opened =
         Connection::Open(poller_, broker->second, this);
     if (opened.ok()) metadata_ = *std::move(opened);
@@ -211,6 +226,11 @@ void LeaderRouter::RefreshMetadata(int64_t now_ns) {
   if (metadata_ == nullptr) return;
   is_metadata_in_flight_ = true;
   metadata_->SendOwned(MetadataRequest(topic_), kMetadataCookie);
+}
+
+void LeaderRouter::RefreshElsewhere(int32_t broker) {
+  is_metadata_wanted_ = true;
+  if (metadata_ != nullptr && metadata_->node() == broker) DisconnectMetadata();
 }
 
 void LeaderRouter::OnMetadata(const ClusterState& state, int64_t now_ns) {
@@ -221,14 +241,12 @@ void LeaderRouter::OnMetadata(const ClusterState& state, int64_t now_ns) {
   if (topic == nullptr) return;
   for (const PartitionState& partition : topic->partitions) {
     for (auto& channel : channels_) {
-      if (channel->partition != partition.index || partition.leader < 0) continue;
+      if (channel->partition != partition.index) continue;
       if (timeout_ns_ > 0 && channel->in_flight > 0) continue;
-      // The metadata may be older than the channel's leader epoch. An equal epoch counts only after
-      // a rejection without a hint, because the channel has then merely guessed its broker.
-      const bool is_newer =
-          partition.leader_epoch > channel->leader.epoch ||
-          (channel->was_rejected && partition.leader_epoch == channel->leader.epoch);
-      if (is_newer) MoveTo(*channel, partition.leader, partition.leader_epoch, now_ns);
+      const Leader named{partition.leader, partition.leader_epoch};
+      if (FollowsMetadata(channel->leader, named, channel->is_in_doubt)) {
+        MoveTo(*channel, named.broker, named.epoch, now_ns);
+      }
     }
   }
 }

@@ -5,6 +5,9 @@
 // redirects a channel immediately. After a broken connection the channel tries the next replica,
 // whose response may carry a hint, while the router also refreshes the metadata.
 //
+// Metadata names a read-only replica as the leader in the last leader's epoch. So two brokers can
+// be named for one epoch, and a broker that is cut off names itself while a real leader exists.
+//
 // Threads:   the poller's.
 // Ownership: the poller and the request sources must outlive it.
 // Errors:    none. It keeps retrying, because outages are the subject of the measurement.
@@ -15,6 +18,7 @@
 #include <limits>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,6 +34,14 @@ struct Leader {
   int32_t broker = -1;
   int32_t epoch = -1;
 };
+
+// Whether a channel that sends to `current` follows the leader hint of a rejection. A hint never
+// names a read-only replica.
+bool FollowsHint(const Leader& current, const Leader& hint);
+// Whether the channel moves to the leader that a Metadata response names, which may be outdated. An
+// equal epoch counts only if `is_in_doubt`: the channel's broker does not respond, or has rejected
+// a request without a hint.
+bool FollowsMetadata(const Leader& current, const Leader& named, bool is_in_doubt);
 
 // The routing information in a response.
 struct ResponseOutcome {
@@ -77,8 +89,8 @@ class LeaderRouter final : public Connection::Listener {
 
   // Refreshes the metadata periodically, in addition to the refreshes after a lost leader.
   void Watch(int64_t every_ns, MetadataCallback on_metadata);
-  // Sends no metadata requests to `broker`; -1 allows every broker.
-  void AvoidForMetadata(int32_t broker);
+  // Sends no metadata requests to these brokers.
+  void AvoidForMetadata(std::set<int32_t> brokers);
 
   // Sends the requests that are due and handles responses. Blocks until `until_ns` at most.
   void RunOnce(int64_t until_ns);
@@ -95,7 +107,7 @@ class LeaderRouter final : public Connection::Listener {
     std::unique_ptr<Connection> connection;
     int in_flight = 0;
     bool has_responded = false;  // On the current connection.
-    bool was_rejected = false;   // Without a leader hint.
+    bool is_in_doubt = false;    // See FollowsMetadata.
     int hops = 0;                // Hints followed since the last accepted request.
     int64_t waiting_since_ns = 0;
     int64_t not_before_ns = 0;
@@ -113,6 +125,8 @@ class LeaderRouter final : public Connection::Listener {
   // When the next metadata request is due.
   int64_t next_refresh_ns() const;
   void RefreshMetadata(int64_t now_ns);
+  // Requests a refresh, normally from another broker than `broker`.
+  void RefreshElsewhere(int32_t broker);
   void OnMetadata(const ClusterState& state, int64_t now_ns);
   void DisconnectMetadata();
 
@@ -131,7 +145,7 @@ class LeaderRouter final : public Connection::Listener {
   size_t next_metadata_broker_ = 0;
   int64_t watch_every_ns_ = RequestSource::kNever;
   MetadataCallback on_metadata_;
-  int32_t avoided_ = -1;
+  std::set<int32_t> avoided_;
 };
 
 }  // namespace garam::experiment

@@ -13,6 +13,8 @@ namespace garam::experiment {
 // Nanoseconds of the monotonic clock.
 int64_t NowNs();
 inline constexpr int64_t kNsPerMs = 1'000'000;
+// Rounds to milliseconds.
+inline int64_t InMs(int64_t ns) { return (ns + kNsPerMs / 2) / kNsPerMs; }
 
 class EventHandler {
  public:

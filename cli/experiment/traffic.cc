@@ -26,6 +26,10 @@ bool IsProducerStateLost(ErrorCode error) {
   return error == ErrorCode::kOutOfOrderSequenceNumber || error == ErrorCode::kUnknownProducerId;
 }
 
+bool MayBeReadOnly(const PartitionState& partition) {
+  return 2 * partition.isr.size() < partition.replicas.size();
+}
+
 }  // namespace
 
 // Sends one record per request, or the whole backlog after a stall.
@@ -70,6 +74,7 @@ class Traffic::Writer final : public RequestSource {
       frame_.clear();
       return {.is_accepted = true};
     }
+    if (error == ErrorCode::kNotEnoughReplicas) ledger_.OnRejected(now_ns);
     if (IsProducerStateLost(error)) {
       producer_ = {};
       frame_.clear();
@@ -110,9 +115,7 @@ class Traffic::Reader final : public RequestSource {
     if (fetched->error != 0) {
       return {.leader = fetched->leader_hint, .epoch = fetched->leader_hint_epoch};
     }
-    int64_t count = 0;
-    for (const Run& run : TakeRuns(fetched->records, offset_)) count += run.count;
-    if (count > 0) ledger_.OnRead(count, now_ns);
+    ledger_.OnRead(TakeRuns(fetched->records, offset_), now_ns);
     return {.is_accepted = true};
   }
 
@@ -260,6 +263,13 @@ absl::StatusOr<RecordCounts> Traffic::Verify(int64_t deadline_ns) {
   };
   if (!RunUntil(deadline_ns, are_idle)) {
     return MakeError(Errc::kTimedOut, "the last records were not acknowledged");
+  }
+  // A read-only replica withholds its last records, which would count as lost.
+  const auto have_majorities = [this] {
+    return std::ranges::none_of(cluster_.Find(options_.topic)->partitions, MayBeReadOnly);
+  };
+  if (!RunUntil(deadline_ns, have_majorities)) {
+    return MakeError(Errc::kTimedOut, "a partition has no majority of its replicas");
   }
   // Consumers see a record only after its commit, which may come after the acknowledgement.
   RunUntil(std::min(deadline_ns, NowNs() + kCommitDelayNs), [] { return false; });

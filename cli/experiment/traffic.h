@@ -8,7 +8,9 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -59,6 +61,9 @@ class Traffic {
   // Runs until `is_done` returns true. Returns false if `deadline_ns` passes first.
   bool RunUntil(int64_t deadline_ns, absl::FunctionRef<bool()> is_done);
 
+  const TrafficOptions& options() const { return options_; }
+  // False with librdkafka, which retries a rejected request without reporting it.
+  bool sees_rejections() const { return librdkafka_ == nullptr; }
   const std::vector<Partition>& partitions() const { return partitions_; }
   // The latest metadata, and when it arrived.
   const ClusterState& cluster() const { return cluster_; }
@@ -67,8 +72,14 @@ class Traffic {
   bool IsRecovered(int32_t broker) const;
   // The broker that coordinates the group.
   int32_t coordinator();
-  // Sends no metadata requests to `broker`; -1 allows every broker.
-  void AvoidForMetadata(int32_t broker) { router_->AvoidForMetadata(broker); }
+  // Sends no metadata requests to these brokers.
+  void AvoidForMetadata(std::set<int32_t> brokers) {
+    router_->AvoidForMetadata(std::move(brokers));
+  }
+  // See Ledger::OnReread.
+  void OnReread(size_t partition, const Call& log) {
+    partitions_[partition].ledger.OnReread(log.runs);
+  }
 
   // Probes a broker until StopProbe, which returns the time of its last response.
   void StartProbe(int32_t broker);

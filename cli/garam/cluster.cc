@@ -11,6 +11,7 @@
 #include "cli/garam/commands.h"
 #include "cli/garam/controller.h"
 #include "cli/garam/hints.h"
+#include "cli/garam/recover.h"
 #include "cli/garam/session.h"
 #include "common/status.h"
 #include "proto/kafka/elect_leaders.h"
@@ -42,13 +43,15 @@ absl::StatusOr<int> Status(Session& session) {
           "Partitions        {}\n"
           "Leaderless        {}\n"
           "Under-replicated  {}\n"
-          "Moving            {}\n",
+          "Moving            {}\n"
+          "Read-only         {}\n",
           view.id, fmt::join(view.BrokerIds(true), ", "),
           session.terminal().Paint(down.empty() ? "none" : fmt::format("{}", fmt::join(down, ", ")),
                                    down.empty() ? Colour::kNone : Colour::kBad),
           controller ? std::to_string(*controller) : session.terminal().Paint("none", Colour::kBad),
           view.topics.size(), counts.partitions, painted(counts.leaderless, Colour::kBad),
-          painted(counts.under_replicated, Colour::kWarning), moving),
+          painted(counts.under_replicated, Colour::kWarning), moving,
+          painted(counts.read_only, Colour::kBad)),
       {{"cluster", view.id},
        {"brokers_up", ListOf(view.BrokerIds(true))},
        {"brokers_down", ListOf(down)},
@@ -57,7 +60,8 @@ absl::StatusOr<int> Status(Session& session) {
        {"partitions", counts.partitions},
        {"leaderless", counts.leaderless},
        {"under_replicated", counts.under_replicated},
-       {"moving", moving}});
+       {"moving", moving},
+       {"read_only", counts.read_only}});
   return 0;
 }
 
@@ -69,7 +73,9 @@ absl::StatusOr<int> Brokers(Session& session) {
   std::map<int32_t, size_t> replica_counts;
   for (const Topic& topic : view.topics) {
     for (const auto& partition : topic.partitions) {
-      ++leader_counts[partition.leader_id];
+      if (!view.read_only.partitions.contains({*topic.name, partition.partition_index})) {
+        ++leader_counts[partition.leader_id];
+      }
       for (const int32_t broker : partition.replica_nodes) ++replica_counts[broker];
     }
   }
@@ -150,6 +156,15 @@ constexpr Option kReassignOptions[] = {
     kDryRun,
     kNoWait,
 };
+constexpr Option kRecoverOptions[] = {
+    {.name = "lost",
+     .help = "The brokers and dedicated controllers whose data is gone for good.",
+     .type = Type::kText,
+     .value = "BROKER,..."},
+    {.name = "yes", .help = "Carry out the plan. This cannot be undone."},
+    {.name = "allow-empty",
+     .help = "Start partitions that have no surviving replica again, empty."},
+};
 
 }  // namespace
 
@@ -194,6 +209,19 @@ std::span<const Action> ClusterActions() {
        .run = Elect,
        .details =
            "Brokers do this automatically a few seconds after the preferred replica is in sync."},
+      {.name = "recover",
+       .summary = "Make the cluster writable again after a majority of replicas is lost.",
+       .examples = "garam cluster recover --lost 2,3\n"
+                   "garam cluster recover --lost 2,3 --yes\n"
+                   "garam cluster recover --yes --allow-empty",
+       .options = kRecoverOptions,
+       .run = RecoverCluster,
+       .details =
+           "Without --yes, the command only shows its plan. It needs no controller. Start every\n"
+           "broker that still has its data first: records that only lost brokers have are lost.\n"
+           "Without --lost, it recovers partitions that have no leader although all brokers run.\n"
+           "With --yes, it also ends hanging transactions and lists the groups to reset. If it is\n"
+           "interrupted, run it again."},
   };
   return kActions;
 }

@@ -82,15 +82,19 @@ absl::StatusOr<std::vector<Topic>> FindTopicsWithLeaders(client::Client& client,
 PartitionCounts& PartitionCounts::operator+=(const PartitionCounts& other) {
   partitions += other.partitions;
   leaderless += other.leaderless;
+  read_only += other.read_only;
   under_replicated += other.under_replicated;
   return *this;
 }
 
-PartitionCounts CountPartitions(const Topic& topic) {
+PartitionCounts CountPartitions(const Topic& topic, const client::ReadOnlyState& read_only) {
   PartitionCounts counts{.partitions = topic.partitions.size()};
   for (const auto& partition : topic.partitions) {
     if (partition.leader_id < 0) {
       ++counts.leaderless;
+    } else if (read_only.partitions.contains({*topic.name, partition.partition_index})) {
+      ++counts.leaderless;
+      ++counts.read_only;
     } else if (partition.isr_nodes.size() < partition.replica_nodes.size()) {
       ++counts.under_replicated;
     }
@@ -108,7 +112,7 @@ std::vector<int32_t> ClusterView::BrokerIds(bool are_up) const {
 
 PartitionCounts ClusterView::Counts() const {
   PartitionCounts all;
-  for (const Topic& topic : topics) all += CountPartitions(topic);
+  for (const Topic& topic : topics) all += CountPartitions(topic, read_only);
   return all;
 }
 
@@ -124,6 +128,7 @@ absl::StatusOr<ClusterView> ReadCluster(client::Client& client) {
   view.controller = cluster.controller_id;
   view.brokers = std::move(cluster.brokers);
   ASSIGN_OR_RETURN(view.topics, ReadTopics(client));
+  ASSIGN_OR_RETURN(view.read_only, client::DescribeReadOnly(client));
   return view;
 }
 

@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/client/client.h"
+#include "cli/client/read_only.h"
 #include "proto/kafka/describe_cluster.h"
 #include "proto/kafka/metadata.h"
 
@@ -42,12 +43,14 @@ absl::StatusOr<std::vector<Topic>> FindTopicsWithLeaders(client::Client& client,
 struct PartitionCounts {
   size_t partitions = 0;
   size_t leaderless = 0;
+  size_t read_only = 0;         // The leaderless partitions that serve reads.
   size_t under_replicated = 0;  // Partitions that have a leader and an out-of-sync replica.
 
   PartitionCounts& operator+=(const PartitionCounts& other);
 };
 
-PartitionCounts CountPartitions(const Topic& topic);
+// Without `read_only`, a read-only partition counts as under-replicated.
+PartitionCounts CountPartitions(const Topic& topic, const client::ReadOnlyState& read_only = {});
 
 struct ClusterView {
   std::string id;
@@ -55,6 +58,7 @@ struct ClusterView {
   // Sorted by ID. Includes the brokers that are down.
   std::vector<kafka::DescribeClusterResponse::DescribeClusterBroker> brokers;
   std::vector<Topic> topics;  // Sorted by name.
+  client::ReadOnlyState read_only;
 
   std::vector<int32_t> BrokerIds(bool are_up) const;
   PartitionCounts Counts() const;

@@ -2,15 +2,18 @@
 
 #include <ostream>
 
-#include "cli/client/quorum.h"
-
 namespace garam::cli {
 
-std::optional<int32_t> ConfirmController(Session& session, client::Client& client, int32_t named) {
+absl::StatusOr<kafka::DescribeQuorumResponse> DescribeQuorumPromptly(client::Client& client) {
   constexpr client::milliseconds kElectionWait{3'000};
   const client::milliseconds previous_timeout = client.SetApiTimeout(kElectionWait);
-  const auto quorum = client::DescribeMetadataQuorum(client);
+  auto quorum = client::DescribeMetadataQuorum(client);
   client.SetApiTimeout(previous_timeout);
+  return quorum;
+}
+
+std::optional<int32_t> ConfirmController(Session& session, client::Client& client, int32_t named) {
+  const auto quorum = DescribeQuorumPromptly(client);
   if (quorum.ok()) return quorum->topics[0].partitions[0].leader_id;
   if (!kafka::IsRetriable(client::CodeOf(quorum.status()))) return named;
   session.invocation().err

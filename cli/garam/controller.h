@@ -8,9 +8,13 @@
 #include <optional>
 
 #include "cli/client/client.h"
+#include "cli/client/quorum.h"
 #include "cli/garam/session.h"
 
 namespace garam::cli {
+
+// Like DescribeMetadataQuorum, but fails with a retriable error if no controller responds in 3 s.
+absl::StatusOr<kafka::DescribeQuorumResponse> DescribeQuorumPromptly(client::Client& client);
 
 // Returns the controller if it responds within 3 s. Otherwise warns that the command's output may
 // be out of date. `named` is the controller in the broker's metadata; it is returned if the request

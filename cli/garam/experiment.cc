@@ -12,6 +12,7 @@
 #include "cli/experiment/cluster.h"
 #include "cli/experiment/failover.h"
 #include "cli/garam/commands.h"
+#include "cli/garam/experiment_majority.h"
 #include "cli/garam/experiment_report.h"
 #include "cli/garam/hints.h"
 #include "cli/garam/session.h"
@@ -62,6 +63,14 @@ absl::StatusOr<int64_t> NumberWithin(const Options& options, std::string_view na
   return ErrorWithHint(fmt::format("--{} cannot be {}", name, number),
                        fmt::format("It must be a number from 1 to {}.", max));
 }
+
+// The options that do not depend on how the cluster is run.
+struct ExperimentConfig {
+  experiment::FailoverPlan plan;
+  experiment::TrafficOptions traffic;
+  int64_t partitions = 0;
+  bool uses_librdkafka = false;
+};
 
 // The cluster under test.
 struct TestedCluster {
@@ -138,9 +147,9 @@ std::string NewTopicName() {
 }
 
 // Creates the topic, waits for the group's coordinator, and gets a producer id.
-absl::StatusOr<std::unique_ptr<experiment::Traffic>> MakeTraffic(
-    const TestedCluster& cluster, const experiment::TrafficOptions& wanted, int64_t partitions) {
-  experiment::TrafficOptions options = wanted;
+absl::StatusOr<std::unique_ptr<experiment::Traffic>> MakeTraffic(const TestedCluster& cluster,
+                                                                 const ExperimentConfig& config) {
+  experiment::TrafficOptions options = config.traffic;
   const auto before = experiment::Describe(cluster.bootstrap, options.topic);
   if (!before.ok()) {
     return ErrorWithHint("no broker responds",
@@ -150,8 +159,15 @@ absl::StatusOr<std::unique_ptr<experiment::Traffic>> MakeTraffic(
     return ErrorWithHint("the cluster has only one broker, so it cannot fail over",
                          "Without --bootstrap, the experiment starts its own three brokers.");
   }
+  if (config.plan.brokers_down == 2 && before->brokers.size() != 3) {
+    return ErrorWithHint(
+        fmt::format("--brokers-down 2 needs a cluster of three brokers, but this one has {}",
+                    before->brokers.size()),
+        "Two brokers must be a majority of every partition's replicas, and one must remain. "
+        "Without --bootstrap, the experiment starts its own three brokers.");
+  }
   experiment::CreateTopicSpec spec{
-      .name = options.topic, .partitions = static_cast<int32_t>(partitions), .configs = {}};
+      .name = options.topic, .partitions = static_cast<int32_t>(config.partitions), .configs = {}};
   spec.replication_factor = static_cast<int16_t>(std::min<size_t>(3, before->brokers.size()));
   if (spec.replication_factor == 3) spec.configs = {{"min.insync.replicas", "2"}};
   RETURN_IF_ERROR(experiment::CreateTopic(cluster.bootstrap, spec, kReadyMs));
@@ -219,6 +235,16 @@ void PrintFailoverResult(Session& session, const experiment::FailoverResult& res
            "WRITES, READS, COMMITS: the longest write, read and offset commit stall.\n"
            "IN-SYNC: time from the restart until all replicas were in sync.\n\n";
   }
+  if (result.brokers_down > 1) {
+    if (!result.rounds.empty()) {
+      out << "That table covers the first kill of each round. All events, from the start of the "
+             "run:\n\n"
+          << MajorityEventsTable(result).Text(session.terminal()) << "\n";
+    }
+    for (const MajorityFinding& finding : MajorityFindings(result)) {
+      out << session.terminal().Paint(finding.text, finding.colour) << "\n";
+    }
+  }
   if (!result.is_verified) {
     out << session.terminal().Paint("The records could not be verified.", Colour::kBad) << "\n";
     return;
@@ -227,14 +253,6 @@ void PrintFailoverResult(Session& session, const experiment::FailoverResult& res
                                   result.counts.lost == 0 ? Colour::kGood : Colour::kBad)
       << "\n";
 }
-
-// The options that do not depend on how the cluster is run.
-struct ExperimentConfig {
-  experiment::FailoverPlan plan;
-  experiment::TrafficOptions traffic;
-  int64_t partitions = 0;
-  bool uses_librdkafka = false;
-};
 
 absl::StatusOr<ExperimentConfig> ReadExperiment(const Options& options) {
   ExperimentConfig config;
@@ -245,7 +263,15 @@ absl::StatusOr<ExperimentConfig> ReadExperiment(const Options& options) {
   ASSIGN_OR_RETURN(const int64_t rounds, NumberWithin(options, "rounds", 5, 10'000));
   ASSIGN_OR_RETURN(const int64_t rate, NumberWithin(options, "rate", 1'000, 100'000));
   ASSIGN_OR_RETURN(config.partitions, NumberWithin(options, "partitions", 6, 100));
+  ASSIGN_OR_RETURN(const int64_t brokers_down, NumberWithin(options, "brokers-down", 1, 2));
   config.plan.rounds = static_cast<int>(rounds);
+  config.plan.brokers_down = static_cast<int>(brokers_down);
+  if (brokers_down == 2 && options.Has("kill-command") &&
+      options.Text("start-command").value_or("").empty()) {
+    return ErrorWithHint("--brokers-down 2 needs --start-command",
+                         "The brokers must stay down until the experiment starts them, so they "
+                         "must not restart automatically.");
+  }
   if (options.Has("pause")) {
     ASSIGN_OR_RETURN(const int64_t seconds, NumberWithin(options, "pause", 1, 86'400));
     config.plan.quiet_ns = seconds * 1'000 * experiment::kNsPerMs;
@@ -288,7 +314,7 @@ absl::StatusOr<int> Failover(Session& session) {
   const StopSignal signal([&](int code) { stopped = code; });
   ASSIGN_OR_RETURN(const TestedCluster cluster, SetUpCluster(session, stopped));
   if (stopped != 0) return stopped.load();
-  ASSIGN_OR_RETURN(const auto traffic, MakeTraffic(cluster, config.traffic, config.partitions));
+  ASSIGN_OR_RETURN(const auto traffic, MakeTraffic(cluster, config));
   if (config.uses_librdkafka) {
     RETURN_IF_ERROR(traffic->UseLibrdkafka({{"bootstrap.servers", AddressesOf(cluster.bootstrap)},
                                             {"acks", options.Text("acks").value_or("all")}}));
@@ -303,7 +329,7 @@ absl::StatusOr<int> Failover(Session& session) {
   if (cluster.local == nullptr) {
     // The results are valid even if the topic cannot be deleted.
     experiment::DeleteTopic(cluster.bootstrap, config.traffic.topic, kReadyMs).IgnoreError();
-  } else if (result.counts.lost > 0) {
+  } else if (result.HasLostRecords()) {
     cluster.local->KeepDirectory();
     session.invocation().out << fmt::format("The brokers' data and logs are in {}.\n",
                                             cluster.local->directory());
@@ -311,7 +337,7 @@ absl::StatusOr<int> Failover(Session& session) {
   RETURN_IF_ERROR(WriteReports(options, ReportOf(result, setup), std::move(earlier)));
   if (stopped != 0) return stopped.load();
   RETURN_IF_ERROR(result.status);
-  return result.counts.lost == 0 ? 0 : 1;
+  return result.HasLostRecords() ? 1 : 0;
 }
 
 constexpr Option kFailoverOptions[] = {
@@ -326,8 +352,13 @@ constexpr Option kFailoverOptions[] = {
      .type = Type::kText,
      .value = "KILL|TERM|STOP",
      .letter = 's'},
+    {.name = "brokers-down",
+     .help = "1 shows a failover (default). 2 then kills a second of three brokers, so that the "
+             "partitions become read-only, and reads them from the surviving broker.",
+     .type = Type::kInteger,
+     .value = "COUNT"},
     {.name = "rounds",
-     .help = "The number of rounds, each of which kills one broker; default 5.",
+     .help = "The number of rounds, each of which kills and restarts brokers; default 5.",
      .type = Type::kInteger,
      .value = "ROUNDS",
      .letter = 'n'},
@@ -406,12 +437,15 @@ std::span<const Action> ExperimentActions() {
            "garam experiment failover\n"
            "garam experiment failover --rounds 20 --html failover.html\n"
            "garam experiment failover --kill controller --signal STOP\n"
+           "garam experiment failover --brokers-down 2 --rounds 1\n"
            "garam experiment failover --bootstrap localhost:9092 --kill-command 'docker kill "
            "kafka{node}' --start-command 'docker start kafka{node}'",
        .options = kFailoverOptions,
        .run = Failover,
        .details = "Without --bootstrap, it starts three brokers on this machine in a temporary "
-                  "directory.\nThe exit code is 1 if an acknowledged record was lost."},
+                  "directory.\nThe exit code is 1 if an acknowledged record was lost. With "
+                  "--brokers-down 2, it is also 1\nif a record disappeared after it was read, or "
+                  "the surviving broker's log lacked a committed record."},
   };
   return kActions;
 }

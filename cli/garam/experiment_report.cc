@@ -7,6 +7,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "absl/strings/str_replace.h"
+#include "cli/garam/experiment_majority.h"
 #include "cli/garam/experiment_page.h"
 
 namespace garam::cli {
@@ -15,14 +16,13 @@ namespace {
 namespace json = boost::json;
 using experiment::FailoverResult;
 using experiment::GapTracker;
+using experiment::InMs;
 using experiment::kNsPerMs;
 using experiment::Ledger;
 using experiment::Round;
 using experiment::Traffic;
 
 constexpr int64_t kNsPerUs = 1000;
-
-int64_t InMs(int64_t ns) { return (ns + kNsPerMs / 2) / kNsPerMs; }
 
 json::value ElectedMs(int64_t elected_ns, const Round& round) {
   return elected_ns < 0 ? json::value() : json::value(InMs(elected_ns - round.killed_ns));
@@ -74,9 +74,11 @@ json::object TimelineObject(const FailoverResult& result) {
   const int64_t step_ms = std::max<int64_t>(100, InMs(length_ns) / kStepsMax);
   Counts written(result, step_ms * kNsPerMs);
   Counts read(result, step_ms * kNsPerMs);
+  Counts rejected(result, step_ms * kNsPerMs);
   for (const Traffic::Partition& partition : result.partitions) {
     written.Add(partition.ledger.acknowledged());
     read.Add(partition.ledger.read());
+    rejected.Add(partition.ledger.rejected());
   }
   json::array unread;
   int64_t lag = 0;
@@ -84,10 +86,14 @@ json::object TimelineObject(const FailoverResult& result) {
     lag += written.steps()[i] - read.steps()[i];
     unread.push_back(std::max<int64_t>(0, lag));
   }
-  return {{"step_ms", step_ms},
-          {"written", json::array(written.steps().begin(), written.steps().end())},
-          {"read", json::array(read.steps().begin(), read.steps().end())},
-          {"unread", std::move(unread)}};
+  json::object timeline{{"step_ms", step_ms},
+                        {"written", json::array(written.steps().begin(), written.steps().end())},
+                        {"read", json::array(read.steps().begin(), read.steps().end())},
+                        {"unread", std::move(unread)}};
+  if (result.brokers_down > 1 && result.sees_rejections) {
+    timeline["rejected"] = json::array(rejected.steps().begin(), rejected.steps().end());
+  }
+  return timeline;
 }
 
 json::array PartitionsOf(const FailoverResult& result) {
@@ -168,7 +174,7 @@ json::object ReportOf(const FailoverResult& result, const ExperimentSetup& setup
     rounds.push_back(RoundObject(round, rounds.size() + 1, result.began_ns));
   }
   const bool is_complete = result.status.ok();
-  return {
+  json::object report{
       {"experiment", "failover"},
       {"cluster", setup.cluster},
       {"date", setup.date},
@@ -190,6 +196,8 @@ json::object ReportOf(const FailoverResult& result, const ExperimentSetup& setup
       {"worst", WorstRound(result)},
       {"partitions", PartitionsOf(result)},
       {"timeline", TimelineObject(result)}};
+  if (result.brokers_down > 1) AddMajorityLosses(result, report);
+  return report;
 }
 
 Table RoundsTable(const FailoverResult& result) {

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 
-#include "cli/client/quorum.h"
 #include "cli/garam/cluster_view.h"
 #include "cli/garam/commands.h"
+#include "cli/garam/controller.h"
 #include "cli/garam/session.h"
 #include "common/status.h"
 
@@ -16,17 +16,29 @@ namespace {
 
 constexpr client::milliseconds kHealthPollInterval{250};
 
+std::string ReadOnlyAdvice(const std::vector<int32_t>& down) {
+  if (down.empty()) return "if the missing replicas are lost, run `garam cluster recover`";
+  return fmt::format(
+      "start the missing brokers, or if their data is lost, run `garam cluster recover --lost {}`",
+      fmt::join(down, ","));
+}
+
 std::vector<std::string> ProblemsOf(const ClusterView& view) {
   std::vector<std::string> problems;
   const std::vector<int32_t> down = view.BrokerIds(false);
   const PartitionCounts counts = view.Counts();
   if (view.brokers.empty()) problems.emplace_back("no broker has joined the cluster yet");
-  if (!down.empty()) {
+  if (counts.read_only > 0) {
+    problems.push_back(view.read_only.Text());
+    problems.push_back(fmt::format("{} without a majority, available only for reads: {}",
+                                   Counted(counts.read_only, "partition"),
+                                   ReadOnlyAdvice(view.read_only.unavailable_brokers)));
+  } else if (!down.empty()) {
     problems.push_back(fmt::format("broker{} {} {} down", down.size() == 1 ? "" : "s",
                                    fmt::join(down, ", "), down.size() == 1 ? "is" : "are"));
   }
-  if (counts.leaderless > 0) {
-    problems.push_back(Counted(counts.leaderless, "partition") +
+  if (counts.leaderless > counts.read_only) {
+    problems.push_back(Counted(counts.leaderless - counts.read_only, "partition") +
                        " without a leader, unavailable for reads and writes");
   }
   if (counts.under_replicated > 0) {
@@ -38,8 +50,13 @@ std::vector<std::string> ProblemsOf(const ClusterView& view) {
 // Lists the problems that the broker reports, and the voters that have never joined.
 absl::StatusOr<std::vector<std::string>> QuorumProblemsOf(const ClusterView& view,
                                                           client::Client& client) {
-  ASSIGN_OR_RETURN(const auto quorum, client::DescribeMetadataQuorum(client));
   std::vector<std::string> problems;
+  auto response = DescribeQuorumPromptly(client);
+  if (kafka::IsRetriable(client::CodeOf(response.status()))) {
+    problems.emplace_back("no controller responds: start a majority of the metadata voters");
+    return problems;
+  }
+  ASSIGN_OR_RETURN(const auto quorum, std::move(response));
   if (!quorum.error_message.value_or("").empty()) problems.emplace_back(*quorum.error_message);
   for (const auto& voter : quorum.topics[0].partitions[0].current_voters) {
     const auto matches = [&](const auto& broker) { return broker.broker_id == voter.replica_id; };

@@ -95,9 +95,7 @@ class DeliveryReport {
                      << std::flush;
     }
     if (lost_ > 0) invocation.err << Counted(lost_, "record") << " not written.\n";
-    if (client::CodeOf(error_) != kafka::ErrorCode::kRequestTimedOut) return error_;
-    // librdkafka retries NOT_ENOUGH_REPLICAS, and then reports only the timeout.
-    return WithHint(error_, "Too few replicas may be in sync; run `garam health`.");
+    return error_;
   }
 
  private:

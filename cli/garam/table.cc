@@ -54,7 +54,7 @@ bool Table::IsNumeric(size_t column) const {
 std::vector<size_t> Table::Widths(const std::vector<std::vector<std::string>>& texts,
                                   const std::vector<bool>& is_numeric,
                                   const Terminal& terminal) const {
-  std::vector<size_t> widths(columns_.size());
+  std::vector<size_t> widths(is_numeric.size());
   for (const auto& row : texts) {
     for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], WidthOf(row[i]));
   }
@@ -80,18 +80,20 @@ std::string Table::Text(const Terminal& terminal) const {
     std::vector<std::string>& cells = texts.emplace_back();
     for (const Cell& cell : row) cells.push_back(terminal.Escape(TextOf(cell.value)));
   }
-  std::vector<bool> is_numeric(columns_.size());
-  for (size_t i = 0; i < columns_.size(); ++i) is_numeric[i] = IsNumeric(i);
+  const size_t shown = columns_.size() - (hides_last_ ? 1 : 0);
+  for (std::vector<std::string>& cells : texts) cells.resize(shown);
+  std::vector<bool> is_numeric(shown);
+  for (size_t i = 0; i < shown; ++i) is_numeric[i] = IsNumeric(i);
   const std::vector<size_t> widths = Widths(texts, is_numeric, terminal);
   std::string all;
   for (size_t row = 0; row < texts.size(); ++row) {
     std::string line;
-    for (size_t i = 0; i < columns_.size(); ++i) {
+    for (size_t i = 0; i < shown; ++i) {
       const std::string text = Shorten(texts[row][i], widths[i]);
       const std::string padding(widths[i] - std::min(widths[i], WidthOf(text)), ' ');
       const Colour colour = row == 0 ? Colour::kBold : rows_[row - 1][i].colour;
       const std::string painted = terminal.Paint(text, colour);
-      const bool is_last = i + 1 == columns_.size();
+      const bool is_last = i + 1 == shown;
       line += is_numeric[i] ? padding + painted : painted + (is_last ? "" : padding);
       if (!is_last) line += std::string(kGap, ' ');
     }

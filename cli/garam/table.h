@@ -41,6 +41,9 @@ class Table {
   // `row` must have one cell per column.
   void Add(std::vector<Cell> row) { rows_.push_back(std::move(row)); }
 
+  // Leaves the last column out of Text, but not out of Json.
+  void HideLastColumn() { hides_last_ = true; }
+
   bool is_empty() const { return rows_.empty(); }
 
   // Numbers are right-aligned. On a narrow terminal, the widest text columns are truncated.
@@ -55,6 +58,7 @@ class Table {
 
   const std::vector<std::string> columns_;
   std::vector<std::vector<Cell>> rows_;
+  bool hides_last_ = false;
 };
 
 }  // namespace garam::cli

@@ -29,21 +29,25 @@ constexpr int32_t kTopicTimeoutMs = 10'000;
 absl::StatusOr<int> ListTopics(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(*client));
-  Table table({"topic", "partitions", "replicas", "leaderless", "under_replicated"});
+  ASSIGN_OR_RETURN(const client::ReadOnlyState read_only, client::DescribeReadOnly(*client));
+  Table table({"topic", "partitions", "replicas", "leaderless", "under_replicated", "read_only"});
   for (const Topic& topic : topics) {
     if (topic.is_internal && !session.options().Has("internal")) continue;
-    const PartitionCounts counts = CountPartitions(topic);
+    const PartitionCounts counts = CountPartitions(topic, read_only);
     const size_t replicas =
         topic.partitions.empty() ? 0 : topic.partitions.front().replica_nodes.size();
-    table.Add({*topic.name,
-               counts.partitions,
-               replicas,
-               {counts.leaderless, counts.leaderless > 0 ? Colour::kBad : Colour::kNone},
-               {counts.under_replicated,
-                counts.under_replicated > 0 ? Colour::kWarning : Colour::kNone}});
+    table.Add(
+        {*topic.name,
+         counts.partitions,
+         replicas,
+         {counts.leaderless, counts.leaderless > 0 ? Colour::kBad : Colour::kNone},
+         {counts.under_replicated, counts.under_replicated > 0 ? Colour::kWarning : Colour::kNone},
+         {counts.read_only, counts.read_only > 0 ? Colour::kBad : Colour::kNone}});
   }
+  if (read_only.partitions.empty()) table.HideLastColumn();
   // A broker that is cut off from the majority misses new topics, and sees no leaders.
-  const bool may_be_cut_off = table.is_empty() || !PartitionsWithoutLeader(topics, {}).empty();
+  const bool may_be_cut_off = table.is_empty() || !read_only.partitions.empty() ||
+                              !PartitionsWithoutLeader(topics, {}).empty();
   const bool is_current = !may_be_cut_off || ConfirmController(session, *client, -1).has_value();
   session.Print(table, is_current
                            ? "There are no topics yet. Create one with `garam topic create TOPIC`."
@@ -99,7 +103,8 @@ boost::json::value OrNull(int32_t node) {
 }
 
 // The partitions of `topic`. Only partitions that have a leader show offsets.
-Table PartitionsOfTopic(client::Client& client, const Topic& topic) {
+Table PartitionsOfTopic(client::Client& client, const Topic& topic,
+                        const client::ReadOnlyState& read_only) {
   std::vector<client::TopicPartition> led;
   for (const auto& partition : topic.partitions) {
     if (partition.leader_id >= 0) led.push_back({*topic.name, partition.partition_index});
@@ -114,18 +119,22 @@ Table PartitionsOfTopic(client::Client& client, const Topic& topic) {
   auto partitions = topic.partitions;
   std::sort(partitions.begin(), partitions.end(),
             [](const auto& a, const auto& b) { return a.partition_index < b.partition_index; });
-  Table table({"partition", "leader", "replicas", "in_sync", "start_offset", "end_offset"});
+  Table table(
+      {"partition", "leader", "replicas", "in_sync", "start_offset", "end_offset", "read_only"});
   for (const auto& partition : partitions) {
     const int32_t index = partition.partition_index;
     const bool is_in_sync = partition.isr_nodes.size() == partition.replica_nodes.size();
+    const bool is_read_only = read_only.partitions.contains({*topic.name, index});
     table.Add(
         {index,
          {OrNull(partition.leader_id), partition.leader_id < 0 ? Colour::kBad : Colour::kNone},
          ListOf(partition.replica_nodes),
          {ListOf(partition.isr_nodes), is_in_sync ? Colour::kNone : Colour::kWarning},
          offset(starts, index),
-         offset(ends, index)});
+         offset(ends, index),
+         {is_read_only, is_read_only ? Colour::kBad : Colour::kNone}});
   }
+  if (read_only.partitions.empty()) table.HideLastColumn();
   return table;
 }
 
@@ -133,7 +142,9 @@ absl::Status DescribeTopic(Session& session, client::Client& client, const Topic
   constexpr int8_t kTopicConfigSource = 1;
   ASSIGN_OR_RETURN(const std::vector<client::Config> settings,
                    client::DescribeConfigs(client, {client::ResourceType::kTopic, *topic.name}));
-  const Table table = PartitionsOfTopic(client, topic);
+  ASSIGN_OR_RETURN(const client::ReadOnlyState read_only,
+                   client::DescribeReadOnly(client, {*topic.name}));
+  const Table table = PartitionsOfTopic(client, topic, read_only);
   boost::json::object own;
   std::string text = fmt::format("{}  {}\n", session.terminal().Paint(*topic.name, Colour::kBold),
                                  topic.topic_id.ToString());
@@ -142,6 +153,9 @@ absl::Status DescribeTopic(Session& session, client::Client& client, const Topic
     own[setting.name] = setting.value.value_or("");
     text +=
         fmt::format("{}={}\n", setting.name, session.terminal().Escape(setting.value.value_or("")));
+  }
+  if (!read_only.partitions.empty()) {
+    text += session.terminal().Paint(read_only.Text(), Colour::kBad) + "\n";
   }
   session.PrintParagraph(text + table.Text(session.terminal()), {{"topic", *topic.name},
                                                                  {"id", topic.topic_id.ToString()},

@@ -12,7 +12,6 @@
 #include "common/clock.h"
 #include "proto/kafka/init_producer_id.h"
 #include "proto/kafka/list_transactions.h"
-#include "proto/kafka/write_txn_markers.h"
 
 namespace garam::cli {
 namespace {
@@ -175,9 +174,8 @@ absl::Status PrintProducers(client::Client& client, const Options& options, std:
 }
 
 // Builds the abort marker for the transaction that the options identify.
-absl::StatusOr<kafka::WriteTxnMarkersRequest::WritableTxnMarker> MarkerOf(
-    client::Client& client, const Options& options, const TopicPartition& partition) {
-  kafka::WriteTxnMarkersRequest::WritableTxnMarker marker;
+absl::StatusOr<TransactionEnd> MarkerOf(client::Client& client, const Options& options,
+                                        const TopicPartition& partition) {
   if (const auto start = options.Number("start-offset")) {
     const absl::StatusOr<Producers> producers =
         DescribeProducers(client, {partition}, std::nullopt);
@@ -187,11 +185,7 @@ absl::StatusOr<kafka::WriteTxnMarkersRequest::WritableTxnMarker> MarkerOf(
           producers.status());
     }
     for (const ProducerState& each : producers->at(partition)) {
-      if (each.current_txn_start_offset != *start) continue;
-      marker.producer_id = each.producer_id;
-      marker.producer_epoch = static_cast<int16_t>(each.producer_epoch);
-      marker.coordinator_epoch = std::max(0, each.coordinator_epoch);
-      return marker;
+      if (each.current_txn_start_offset == *start) return AbortMarkerOf(each);
     }
     return absl::InvalidArgumentError(
         fmt::format("Could not find any open transactions starting at offset {} on partition {}",
@@ -207,6 +201,7 @@ absl::StatusOr<kafka::WriteTxnMarkersRequest::WritableTxnMarker> MarkerOf(
     if (!options.Has(name))
       return absl::InvalidArgumentError(fmt::format("Missing required argument --{}", name));
   }
+  TransactionEnd marker;
   marker.producer_id = *options.Number("producer-id");
   marker.producer_epoch = static_cast<int16_t>(Integer(options, "producer-epoch"));
   marker.coordinator_epoch = std::max(0, Integer(options, "coordinator-epoch"));
@@ -220,18 +215,7 @@ absl::Status Abort(client::Client& client, const Options& options) {
       "abort transaction AbortTransactionSpec(topicPartition={}, producerId={}, producerEpoch={}, "
       "coordinatorEpoch={})",
       partition.ToString(), marker.producer_id, marker.producer_epoch, marker.coordinator_epoch);
-  marker.topics.push_back({partition.topic, {partition.partition}});
-  kafka::WriteTxnMarkersRequest request;
-  request.markers.push_back(std::move(marker));
-  const auto check = [](const kafka::WriteTxnMarkersResponse& response) {
-    if (response.markers.empty()) return client::IncompleteResponse();
-    return client::FirstPartitionError(response.markers.front().topics, 1);
-  };
-  const absl::Status status =
-      client
-          .Send<kafka::WriteTxnMarkersResponse>(
-              Target::Leader(partition.topic, partition.partition), request, check)
-          .status();
+  const absl::Status status = WriteTransactionMarker(client, partition, std::move(marker));
   return status.ok() ? status : TransactionError(what, status);
 }
 
@@ -303,6 +287,29 @@ absl::StatusOr<Transaction> DescribeTransaction(client::Client& client, const st
   ASSIGN_OR_RETURN(auto response, client.Send<kafka::DescribeTransactionsResponse>(
                                       Target::Transaction(id), request, check));
   return std::move(response.transaction_states[0]);
+}
+
+TransactionEnd AbortMarkerOf(const ProducerState& producer) {
+  TransactionEnd marker;
+  marker.producer_id = producer.producer_id;
+  marker.producer_epoch = static_cast<int16_t>(producer.producer_epoch);
+  marker.coordinator_epoch = std::max(0, producer.coordinator_epoch);
+  return marker;
+}
+
+absl::Status WriteTransactionMarker(client::Client& client, const TopicPartition& partition,
+                                    TransactionEnd marker) {
+  marker.topics.push_back({partition.topic, {partition.partition}});
+  kafka::WriteTxnMarkersRequest request;
+  request.markers.push_back(std::move(marker));
+  const auto check = [](const kafka::WriteTxnMarkersResponse& response) {
+    if (response.markers.empty()) return client::IncompleteResponse();
+    return client::FirstPartitionError(response.markers.front().topics, 1);
+  };
+  return client
+      .Send<kafka::WriteTxnMarkersResponse>(Target::Leader(partition.topic, partition.partition),
+                                            request, check)
+      .status();
 }
 
 absl::Status TransactionError(std::string_view what, const absl::Status& why) {

@@ -43,15 +43,27 @@ absl::StatusOr<std::vector<TopicPartition>> PartitionsToSearch(client::Client& c
   return partitions;
 }
 
-// Maps the producer IDs in `open` to their transactional IDs.
-absl::StatusOr<std::map<int64_t, std::string>> IdsOf(client::Client& client,
-                                                     const OpenTransactions& open) {
-  kafka::ListTransactionsRequest request;
-  for (const auto& [partition, state] : open) {
-    request.producer_id_filters.push_back(state.producer_id);
-  }
+// A transaction hangs if its coordinator does not list the partition, since the coordinator will
+// then never write a marker there.
+absl::StatusOr<bool> Hangs(client::Client& client, const std::string& id,
+                           const TopicPartition& partition) {
+  const absl::StatusOr<Transaction> known = DescribeTransaction(client, id);
+  if (client::CodeOf(known.status()) == kafka::ErrorCode::kTransactionalIdNotFound) return true;
+  RETURN_IF_ERROR(known.status());
+  return !IncludesPartition(*known, partition);
+}
+
+}  // namespace
+
+absl::StatusOr<std::map<int64_t, std::string>> TransactionalIdsOf(
+    client::Client& client, const std::set<int64_t>& producer_ids) {
   std::map<int64_t, std::string> ids;
-  ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
+  if (producer_ids.empty()) return ids;
+  kafka::ListTransactionsRequest request;
+  request.producer_id_filters.assign(producer_ids.begin(), producer_ids.end());
+  // The cached list of brokers could lack a new coordinator.
+  const std::vector<std::string> no_topics;
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Metadata(&no_topics));
   for (const auto& broker : cluster.brokers) {
     ASSIGN_OR_RETURN(const auto response, client.Send<kafka::ListTransactionsResponse>(
                                               client::Target::Node(broker.node_id), request));
@@ -62,24 +74,12 @@ absl::StatusOr<std::map<int64_t, std::string>> IdsOf(client::Client& client,
   return ids;
 }
 
-// A transaction hangs if its coordinator does not list the partition, since the coordinator will
-// then never write a marker there.
-absl::StatusOr<bool> Hangs(client::Client& client, const std::string& id,
-                           const TopicPartition& partition) {
-  const absl::StatusOr<Transaction> known = DescribeTransaction(client, id);
-  if (client::CodeOf(known.status()) == kafka::ErrorCode::kTransactionalIdNotFound) return true;
-  RETURN_IF_ERROR(known.status());
-  for (const auto& topic : known->topics) {
-    const auto& partitions = topic.partitions;
-    if (topic.topic == partition.topic &&
-        std::count(partitions.begin(), partitions.end(), partition.partition) > 0) {
-      return false;
-    }
-  }
-  return true;
+bool IncludesPartition(const Transaction& transaction, const TopicPartition& partition) {
+  return std::ranges::any_of(transaction.topics, [&](const auto& topic) {
+    return topic.topic == partition.topic &&
+           std::ranges::count(topic.partitions, partition.partition) > 0;
+  });
 }
-
-}  // namespace
 
 absl::Status FindHanging(client::Client& client, const Options& options, std::ostream& out) {
   if (!options.Has("topic") && !options.Has("broker-id")) {
@@ -106,10 +106,9 @@ absl::Status FindHanging(client::Client& client, const Options& options, std::os
         open.emplace_back(partition, state);
     }
   }
-  std::map<int64_t, std::string> ids;
-  if (!open.empty()) {
-    ASSIGN_OR_RETURN(ids, IdsOf(client, open));
-  }
+  std::set<int64_t> producer_ids;
+  for (const auto& [partition, state] : open) producer_ids.insert(state.producer_id);
+  ASSIGN_OR_RETURN(const auto ids, TransactionalIdsOf(client, producer_ids));
   std::vector<Row> rows;
   for (const auto& [partition, state] : open) {
     const auto id = ids.find(state.producer_id);

@@ -20,6 +20,8 @@ using std::chrono::milliseconds;
 // A request to the leaders delays the other partitions while one of them has no leader.
 constexpr milliseconds kLookupTimeout{2000};
 constexpr milliseconds kCommittedTimeout{10'000};
+constexpr milliseconds kCloseTimeout{5000};
+constexpr int kClosePollMs = 5;
 
 static_assert(kFromBeginning == RD_KAFKA_OFFSET_BEGINNING && kFromBeginning == client::kEarliest);
 
@@ -71,7 +73,10 @@ class NativeConsumer final : public Consumer, private HandleOwner {
       if (settings_.commits) StorePositionsAfterMarkers();
     }
     message_.reset();
-    if (handle_ != nullptr) rd_kafka_consumer_close(handle_.get());
+    if (handle_ == nullptr || Close()) return;
+    if (settings_.commits) Warn("The coordinator did not confirm the last offset commit in time.");
+    // Destroying the handle would wait too. Its callbacks run only in a poll, so none follows.
+    static_cast<void>(handle_.release());
   }
 
   absl::Status Start(const client::Properties& properties, client::Network& network) {
@@ -138,6 +143,23 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   }
 
  private:
+  // Returns false after kCloseTimeout. rd_kafka_consumer_close would wait session.timeout.ms for a
+  // coordinator that accepts the last commit.
+  bool Close() {
+    const Queue queue(rd_kafka_queue_new(handle_.get()));
+    if (rd_kafka_error_t* const error = rd_kafka_consumer_close_queue(handle_.get(), queue.get())) {
+      rd_kafka_error_destroy(error);  // The consumer has no group, or has failed.
+      return true;
+    }
+    const MonoTime deadline = clock_.Mono() + kCloseTimeout;
+    while (rd_kafka_consumer_closed(handle_.get()) == 0) {
+      if (clock_.Mono() >= deadline) return false;
+      rd_kafka_message_t* const unread = rd_kafka_consume_queue(queue.get(), kClosePollMs);
+      if (unread != nullptr) rd_kafka_message_destroy(unread);
+    }
+    return true;
+  }
+
   void Read(const rd_kafka_message_t& message) {
     rd_kafka_timestamp_type_t type = RD_KAFKA_TIMESTAMP_NOT_AVAILABLE;
     record_.topic = rd_kafka_topic_name(message.rkt);

@@ -45,6 +45,7 @@ class Consumer {
                                                         client::Network& network, Events events);
   // Leaves the group. With enable.auto.commit, it first commits its position in every assigned
   // partition: the offset after the last record that Poll returned, or the one where it started.
+  // After 5 s it gives up, and leaves librdkafka's threads running until the process exits.
   virtual ~Consumer() = default;
 
   // Call exactly one of these, once. Subscribe creates missing topics if allow.auto.create.topics

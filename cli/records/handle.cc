@@ -76,6 +76,12 @@ void SetCallbacks(rd_kafka_conf_t* conf, Role role, HandleOwner& owner) {
                  rd_kafka_topic_partition_list_t* partitions, void* opaque) {
           static_cast<HandleOwner*>(opaque)->OnRebalance(handle, kind, partitions);
         });
+    rd_kafka_conf_set_offset_commit_cb(conf, [](rd_kafka_t*, rd_kafka_resp_err_t error,
+                                                rd_kafka_topic_partition_list_t*, void* opaque) {
+      if (error != RD_KAFKA_RESP_ERR_COORDINATOR_NOT_AVAILABLE) return;
+      static_cast<HandleOwner*>(opaque)->OnError(
+          error, "Offset commit failed: the coordinator is not available, or is read-only.");
+    });
   }
 }
 

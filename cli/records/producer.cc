@@ -11,6 +11,7 @@
 #include "cli/client/configs.h"
 #include "cli/records/handle.h"
 #include "cli/records/partitioner.h"
+#include "cli/records/rejections.h"
 #include "common/numbers.h"
 #include "common/status.h"
 
@@ -20,13 +21,12 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr milliseconds kDescribeConfigsTimeout{1000};
+constexpr milliseconds kRejectionSearchTimeout{1000};
+constexpr int kFlushStepMs = 1000;
 constexpr int64_t kBatchOverheadBytes = 100;
 
 struct DestroyTopic {
   void operator()(rd_kafka_topic_t* topic) const { rd_kafka_topic_destroy(topic); }
-};
-struct DestroyQueue {
-  void operator()(rd_kafka_queue_t* queue) const { rd_kafka_queue_destroy(queue); }
 };
 
 void* Pointer(std::string_view text) {
@@ -91,6 +91,7 @@ class NativeProducer final : public Producer, private HandleOwner {
         });
     topic_.reset(rd_kafka_topic_new(handle_.get(), topic.c_str(), conf));
     if (topic_ == nullptr) return StatusOf(rd_kafka_last_error());
+    RETURN_IF_ERROR(WatchRejections(properties, topic, network));
     queue_.reset(rd_kafka_queue_get_main(handle_.get()));
     poller_ = std::thread([this] {
       while (!is_closing_) {
@@ -134,8 +135,15 @@ class NativeProducer final : public Producer, private HandleOwner {
   }
 
   size_t Flush(milliseconds timeout) override {
-    const bool is_endless = timeout == milliseconds::max();
-    rd_kafka_flush(handle_.get(), is_endless ? -1 : static_cast<int>(timeout.count()));
+    if (timeout != milliseconds::max()) {
+      rd_kafka_flush(handle_.get(), static_cast<int>(timeout.count()));
+    } else {
+      while (rd_kafka_flush(handle_.get(), kFlushStepMs) == RD_KAFKA_RESP_ERR__TIMED_OUT) {
+        if (may_give_up_ && rejections_->is_persistent()) {
+          rd_kafka_purge(handle_.get(), RD_KAFKA_PURGE_F_QUEUE);
+        }
+      }
+    }
     return static_cast<size_t>(rd_kafka_outq_len(handle_.get()));
   }
 
@@ -151,6 +159,34 @@ class NativeProducer final : public Producer, private HandleOwner {
   }
 
  private:
+  absl::Status WatchRejections(const client::Properties& properties, const std::string& topic,
+                               client::Network& network) {
+    may_give_up_ = !properties.contains("retries") && !properties.contains("delivery.timeout.ms");
+    ASSIGN_OR_RETURN(client::ClientSettings settings, client::SettingsOf(properties, network));
+    settings.request_timeout = settings.api_timeout = kRejectionSearchTimeout;
+    client_.emplace(std::move(settings), network, [](std::string_view) {});
+    const std::string acks = client::TextProperty(properties, "acks");
+    const bool needs_all_acks = acks != "0" && acks != "1";
+    RejectionWatch::Options options;
+    options.has_records = [this] { return rd_kafka_outq_len(handle_.get()) > 0; };
+    options.find = [this, topic, needs_all_acks] {
+      return FindRejections(*client_, topic, needs_all_acks);
+    };
+    options.warn = [this](std::string_view line) { Warn(line); };
+    rejections_.emplace(std::move(options));
+    return absl::OkStatus();
+  }
+
+  absl::Status DeliveryStatusOf(const rd_kafka_message_t& message) {
+    if (message.err == RD_KAFKA_RESP_ERR_NO_ERROR) rejections_->OnAcknowledged();
+    if (message.err == RD_KAFKA_RESP_ERR__PURGE_QUEUE ||
+        message.err == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT ||
+        message.err == RD_KAFKA_RESP_ERR_NOT_ENOUGH_REPLICAS) {
+      RETURN_IF_ERROR(rejections_->ErrorOf(message.partition));
+    }
+    return StatusOf(message.err);
+  }
+
   // Converts `error` to a Status and destroys it.
   static absl::Status TakeError(rd_kafka_error_t* error) {
     if (error == nullptr) return absl::OkStatus();
@@ -199,7 +235,7 @@ class NativeProducer final : public Producer, private HandleOwner {
 
   void OnDelivery(const rd_kafka_message_t& message) override {
     Delivery delivery;
-    delivery.status = StatusOf(message.err);
+    delivery.status = DeliveryStatusOf(message);
     delivery.key_bytes = SizeOf(message.key, message.key_len);
     delivery.value_bytes = SizeOf(message.payload, message.len);
     delivery.partition = message.partition;
@@ -220,7 +256,10 @@ class NativeProducer final : public Producer, private HandleOwner {
   Partitioner partitioner_;
   Handle handle_;
   std::unique_ptr<rd_kafka_topic_t, DestroyTopic> topic_;
-  std::unique_ptr<rd_kafka_queue_t, DestroyQueue> queue_;
+  Queue queue_;
+  std::optional<client::Client> client_;  // Used only by rejections_.
+  std::optional<RejectionWatch> rejections_;
+  bool may_give_up_ = false;
   bool has_transactions_ = false;
   bool topic_exists_ = false;  // Used only by poller_.
   std::atomic<bool> is_closing_ = false;

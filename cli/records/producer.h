@@ -45,6 +45,9 @@ class Producer {
   virtual void Send(const Record& record) = 0;
   // Sends all buffered records and waits until each is delivered or has failed, or until `timeout`
   // has passed. Returns the number of records that are still pending.
+  //
+  // Without a timeout, the records fail if NOT_ENOUGH_REPLICAS persists for some seconds, unless
+  // `retries` or delivery.timeout.ms is set. Do not send more records after such a failure.
   virtual size_t Flush(std::chrono::milliseconds timeout = std::chrono::milliseconds::max()) = 0;
 
   // These need a transactional.id. Such a producer must begin a transaction before it sends.

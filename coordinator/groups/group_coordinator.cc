@@ -15,6 +15,16 @@
 #include "proto/kafka/consumer_protocol.h"
 
 namespace garam {
+namespace {
+
+absl::Status OffsetsAreReadOnly() {
+  return MakeError(Errc::kCoordinatorNotAvailable,
+                   "the group's partition of __consumer_offsets is read-only, because it has no "
+                   "majority of its replicas");
+}
+
+}  // namespace
+
 GroupCoordinator::GroupCoordinator(Env env) : env_(std::move(env)) {}
 
 GroupCoordinator::~GroupCoordinator() = default;
@@ -70,7 +80,13 @@ void GroupCoordinator::Lead() {
   for (const auto& [name, stored] : store_.groups()) Settle(name);
 }
 
+void GroupCoordinator::LeadInMemory() {
+  in_memory_ = true;
+  Lead();
+}
+
 void GroupCoordinator::Resign() {
+  in_memory_ = false;
   if (!std::exchange(leads_, false)) return;
   for (auto& [name, group] : groups_) {
     if (group->classic) group->classic->Fail(NotCoordinator());
@@ -396,6 +412,7 @@ void GroupCoordinator::CommitOffsets(const std::string& group, OffsetCommit comm
   absl::Status may = *found == nullptr ? CheckFirstCommit(group, commit)
                                        : With(group, [&] { return CheckCommit(**found, commit); });
   may.Update(CheckSize(group, commit));
+  if (in_memory_) may.Update(OffsetsAreReadOnly());
   if (!may.ok() || commit.offsets.empty()) return std::move(done)(std::move(may));
   std::vector<GroupRecord> records;
   records.reserve(commit.offsets.size());
@@ -416,6 +433,11 @@ void GroupCoordinator::CommitOffsets(const std::string& group, OffsetCommit comm
   Append(std::move(records), std::move(finish), commit.producer, commit.permit);
 }
 
+absl::Status GroupCoordinator::CheckStableOffsetsKnown(const std::string& group) const {
+  const GroupStore::Group* const stored = in_memory_ ? store_.Find(group) : nullptr;
+  return stored != nullptr && stored->transactional ? OffsetsAreReadOnly() : absl::OkStatus();
+}
+
 bool GroupCoordinator::HasPending(const std::string& group, const TopicPartition& partition) const {
   const GroupStore::Group* const stored = store_.Find(group);
   return stored != nullptr && stored->pending.contains(partition);
@@ -433,6 +455,7 @@ absl::StatusOr<const GroupStore::Offsets*> GroupCoordinator::OffsetsOf(
 }
 
 void GroupCoordinator::DeleteGroup(const std::string& group, StatusDone done) {
+  if (in_memory_) return std::move(done)(OffsetsAreReadOnly());
   const absl::StatusOr<Group*> found = Find(group);
   if (!found.ok()) return std::move(done)(found.status());
   if (*found == nullptr) return std::move(done)(NoSuchGroup(group));
@@ -471,6 +494,7 @@ void GroupCoordinator::DeleteGroup(const std::string& group, StatusDone done) {
 void GroupCoordinator::DeleteOffsets(const std::string& group,
                                      const std::vector<TopicPartition>& partitions,
                                      DeletedDone done) {
+  if (in_memory_) return std::move(done)(OffsetsAreReadOnly());
   const absl::StatusOr<Group*> found = FindNamed(group);
   if (!found.ok()) return std::move(done)(found.status());
   if (*found == nullptr) return std::move(done)(NoSuchGroup(group));

@@ -74,6 +74,9 @@ class GroupCoordinator final : public HostedCoordinator {
   void EndTransaction(int64_t producer_id, TransactionResult result) override;
   void Clear() override;
   void Lead() override;
+  // Members join, leave and keep their assignments. Changes of offsets and deletions fail with
+  // kCoordinatorNotAvailable.
+  void LeadInMemory() override;
   void Resign() override;
   void Tick() override;
   std::optional<MonoTime> NextDeadline() const override;
@@ -127,6 +130,9 @@ class GroupCoordinator final : public HostedCoordinator {
   absl::StatusOr<const GroupStore::Offsets*> OffsetsOf(
       const std::string& group, const std::optional<EpochOfMember>& by = std::nullopt) const;
 
+  // An error if the group commits offsets in transactions, and its latest ones may be missing here.
+  // Its consumers would process records twice.
+  absl::Status CheckStableOffsetsKnown(const std::string& group) const;
   // Whether a transaction that is open has committed an offset of the partition.
   bool HasPending(const std::string& group, const TopicPartition& partition) const;
 
@@ -246,6 +252,7 @@ class GroupCoordinator final : public HostedCoordinator {
   const Env env_;
   GroupStore store_;
   bool leads_ = false;
+  bool in_memory_ = false;
   uint64_t leadership_ = 0;  // Completions of an earlier one say nothing any more.
   mutable absl::flat_hash_map<std::string, std::unique_ptr<Group>> groups_;  // While it leads.
   std::set<std::pair<MonoTime, std::string>> deadlines_;

@@ -64,6 +64,7 @@ absl::Status GroupStore::ApplyPending(const GroupRecord& record, int64_t produce
   const Row row{key->group, {key->topic, key->partition}};
   TakePending(row, producer_id);
   groups_[row.first].pending[row.second].push_back({producer_id, ++last_place_, record});
+  groups_[row.first].transactional = true;
   open_[producer_id].insert(row);
   bytes_ += StoredBytes(record);
   return absl::OkStatus();

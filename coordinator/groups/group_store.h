@@ -42,6 +42,7 @@ class GroupStore {
     std::optional<StreamsGroupState> streams{};
     Offsets offsets{};
     std::map<TopicPartition, std::vector<PendingOffset>> pending{};  // None is before `offsets`.
+    bool transactional = false;  // A transaction has committed offsets of the group.
     bool empty() const {
       return !classic && !consumer && !streams && offsets.empty() && pending.empty();
     }

@@ -11,7 +11,7 @@
 //   3      witnesses (coordinator/metadata/witnesses.h)
 //   4      transactions (__transaction_state and their writes to partitions); streams groups
 //   5      dedicated controllers
-//   6      topics that are being restored (garam.restore.id)
+//   6      recovery (coordinator/metadata/recovery.h); restored topics (garam.restore.id)
 //
 // To add something that the previous release would not understand, or would lose:
 //
@@ -47,6 +47,9 @@ inline constexpr uint32_t kTransactionsLevel = 4;
 
 // An older broker would treat the registration of a dedicated controller as corrupt.
 inline constexpr uint32_t kControllersLevel = 5;
+
+// An older broker would treat the commands of a recovery as corrupt.
+inline constexpr uint32_t kRecoveryLevel = 6;
 
 // An older leader would let producers write to a topic that is being restored.
 inline constexpr uint32_t kRestoreLevel = 6;

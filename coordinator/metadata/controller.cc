@@ -8,6 +8,7 @@
 #include "coordinator/metadata/controller_messages.h"
 #include "coordinator/metadata/drain.h"
 #include "coordinator/metadata/metadata_codec.h"
+#include "coordinator/metadata/recovery.h"
 #include "proto/controller.pb.h"
 #include "proto/metadata.pb.h"
 
@@ -57,6 +58,7 @@ absl::StatusOr<std::string> PlanRegisterBroker(const MetadataImage& image,
                                   ", but this is cluster ", image.cluster_id()));
   }
   RETURN_IF_ERROR(CheckSupportsLevel(broker, ClusterLevelOf(image)));
+  RETURN_IF_ERROR(CheckNotFenced(image, broker.node, broker.incarnation));
   if (broker.node < NodeId(0) || broker.endpoints.empty() != broker.controller_only) {
     return MakeError(Errc::kInvalidRequest, "a registration needs a node id and an endpoint");
   }

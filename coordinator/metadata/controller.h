@@ -25,6 +25,7 @@
 #include "coordinator/metadata/formation_types.h"
 #include "coordinator/metadata/metadata_image.h"
 #include "coordinator/metadata/quorum_watch.h"
+#include "coordinator/metadata/replica_view.h"
 
 namespace garam {
 
@@ -119,6 +120,7 @@ struct ControllerTurn {
   std::function<Incarnation(NodeId node)> incarnation;
   std::function<QuorumState()> quorum;
   std::vector<std::string> warnings{};  // For the log, a line each.
+  ReplicaView replicas{};
 };
 
 // Plans and proposes one item after the other, so that each sees what those before it have changed.

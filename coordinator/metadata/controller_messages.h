@@ -181,10 +181,38 @@ struct DescribeQuorum {
   static absl::StatusOr<DescribeQuorum> Read(const controller::Request& proto);
 };
 
+// Declares brokers lost. Without a controller, `successor` becomes the controller first.
+struct FenceBrokers {
+  using Reply = std::monostate;
+  static constexpr int kNumber = 11;
+  std::vector<NodeIncarnation> brokers{};
+  NodeId successor = kNoNode;
+  Term term{};  // The highest term of the surviving replicas of the metadata group.
+
+  absl::StatusOr<Reply> Plan(ControllerTurn& turn) const;
+  void Write(controller::Request& to) const;
+  static absl::StatusOr<FenceBrokers> Read(const controller::Request& proto);
+};
+
+// Gives each partition that has no leader one of its surviving replicas as the leader. An item
+// fails with kNotEnoughReplicas if no replica has survived.
+struct RecoverPartitions {
+  using Reply = std::vector<absl::Status>;
+  static constexpr int kNumber = 12;
+  std::vector<RaftGroupId> groups{};
+  bool ignore_down = false;  // Do not wait for replicas on brokers that are down.
+  bool allow_empty = false;  // A partition without a surviving replica starts again, empty.
+
+  size_t size() const { return groups.size(); }
+  absl::StatusOr<Reply> Plan(ControllerTurn& turn) const;
+  void Write(controller::Request& to) const;
+  static absl::StatusOr<RecoverPartitions> Read(const controller::Request& proto);
+};
+
 using ControllerRequest =
     std::variant<CreateTopics, DeleteTopics, RegisterBroker, MoveReplicas, MembersReached,
                  UnregisterBroker, AlterConfigs, CreatePartitions, AllocateProducerIds, AlterQuotas,
-                 UpdateFeatures, DescribeQuorum>;
+                 UpdateFeatures, DescribeQuorum, FenceBrokers, RecoverPartitions>;
 
 // Every kind of Reply above.
 using ControllerResult =

@@ -57,6 +57,7 @@ std::vector<MoveSpec> PlanRaise(const MetadataImage& image, const std::set<NodeI
       const PartitionImage& partition = topic->partitions[i];
       under_way += partition.target.empty() ? 0 : 1;
       if (!partition.target.empty() || under_way + moves.size() >= kRaisedAtOnceMax) continue;
+      if (partition.replicas_wanted > 0) continue;  // RecoveryWatch adds its replicas.
       const std::vector<NodeId> replicas = NodesOf(partition.replicas);
       const size_t size = SizeFor(replicas, TakersOf(image, live, replicas), wanted);
       if (size == replicas.size()) continue;

@@ -98,6 +98,33 @@ std::vector<ReplicaImage> FromProto(const ReplicaList& replicas) {
   return images;
 }
 
+metadata::UnregisterBroker ToProto(const NodeIncarnation& broker) {
+  metadata::UnregisterBroker proto;
+  proto.set_node(broker.first.value());
+  proto.set_incarnation(broker.second.value());
+  return proto;
+}
+
+NodeIncarnation FromProto(const metadata::UnregisterBroker& broker) {
+  return {NodeId(broker.node()), Incarnation(broker.incarnation())};
+}
+
+metadata::Recovery ToProto(const PartitionRecovery& recovery) {
+  metadata::Recovery proto;
+  proto.set_index(static_cast<uint64_t>(recovery.index.value()));
+  proto.set_term(recovery.term.value());
+  proto.set_leader(recovery.leader.value());
+  proto.set_empty(recovery.empty);
+  return proto;
+}
+
+PartitionRecovery FromProto(const metadata::Recovery& recovery) {
+  return {.index = LogIndex(static_cast<int64_t>(recovery.index())),
+          .term = Term(recovery.term()),
+          .leader = NodeId(recovery.leader()),
+          .empty = recovery.empty()};
+}
+
 PartitionList ToProto(const std::vector<PartitionImage>& partitions) {
   PartitionList proto;
   for (const PartitionImage& partition : partitions) {
@@ -109,6 +136,8 @@ PartitionList ToProto(const std::vector<PartitionImage>& partitions) {
     *to.mutable_leaving() = ToProto(partition.leaving);
     to.set_wish(static_cast<uint64_t>(partition.wish.value()));
     if (partition.witness) *to.mutable_witness() = ToProto(*partition.witness);
+    if (partition.recovery) *to.mutable_recovery() = ToProto(*partition.recovery);
+    to.set_replicas_wanted(partition.replicas_wanted);
   }
   return proto;
 }
@@ -125,6 +154,8 @@ std::vector<PartitionImage> FromProto(const PartitionList& partitions) {
     partition.leaving = FromProto(from.leaving());
     partition.wish = LogIndex(static_cast<int64_t>(from.wish()));
     if (from.has_witness()) partition.witness = FromProto(from.witness());
+    if (from.has_recovery()) partition.recovery = FromProto(from.recovery());
+    partition.replicas_wanted = from.replicas_wanted();
   }
   return images;
 }

@@ -22,6 +22,10 @@ FormationVoter FromProto(const metadata::Voter& voter);
 metadata::RegisterBroker ToProto(const BrokerImage& broker);
 absl::StatusOr<BrokerImage> FromProto(const metadata::RegisterBroker& broker);
 
+metadata::UnregisterBroker ToProto(const NodeIncarnation& broker);
+NodeIncarnation FromProto(const metadata::UnregisterBroker& broker);
+metadata::Recovery ToProto(const PartitionRecovery& recovery);
+PartitionRecovery FromProto(const metadata::Recovery& recovery);
 metadata::Replica ToProto(const ReplicaImage& replica);
 ReplicaImage FromProto(const metadata::Replica& replica);
 

@@ -23,13 +23,6 @@ std::string Folded(std::string_view name) {
   return folded;
 }
 
-// At least one, and each on another broker.
-bool AreReplicas(const std::vector<ReplicaImage>& replicas) {
-  std::set<NodeId> nodes;
-  for (const ReplicaImage& replica : replicas) nodes.insert(replica.node);
-  return !nodes.empty() && nodes.size() == replicas.size();
-}
-
 // A move may leave the partition with an odd number of replicas, or with one on the witness's
 // broker.
 void DropUselessWitness(PartitionImage& partition) {
@@ -63,6 +56,12 @@ absl::Status CheckPartitions(const std::vector<PartitionImage>& partitions,
 }
 
 }  // namespace
+
+bool AreReplicas(const std::vector<ReplicaImage>& replicas) {
+  std::set<NodeId> nodes;
+  for (const ReplicaImage& replica : replicas) nodes.insert(replica.node);
+  return !nodes.empty() && nodes.size() == replicas.size();
+}
 
 const ReplicaImage* PartitionImage::Find(NodeId node, Incarnation incarnation) const {
   for (const std::vector<ReplicaImage>* some : {&replicas, &target, &leaving}) {
@@ -188,6 +187,11 @@ absl::Status MetadataImage::Change(const metadata::Command& command, Applied& ap
     case metadata::Command::kSetWitnesses:
       Change(command.set_witnesses(), applied);
       return absl::OkStatus();
+    case metadata::Command::kFenceBrokers:
+      Change(command.fence_brokers(), applied);
+      return absl::OkStatus();
+    case metadata::Command::kRecoverPartition:
+      return Change(command.recover_partition(), applied);
     case metadata::Command::COMMAND_NOT_SET:
       break;
   }
@@ -455,6 +459,10 @@ void MetadataImage::Count(const PartitionImage& partition, int64_t sign) {
     if (lacks_witness) counts.replicas_without_witness += sign;
   }
   if (even && partition.witness) assigned_[partition.witness->node].witnesses += sign;
+  if (partition.replicas_wanted > 0) {
+    short_of_replicas_ = sign > 0 ? short_of_replicas_.Set(partition.group, {})
+                                  : short_of_replicas_.Erase(partition.group);
+  }
   if (!lacks_witness) return;
   without_witness_ = sign > 0 ? without_witness_.Set(partition.group, {})
                               : without_witness_.Erase(partition.group);
@@ -501,6 +509,11 @@ absl::StatusOr<TopicId> MetadataImage::Change(const metadata::ChangeReplicas& co
         "a partition needs at least one replica, and each must be on a different broker");
   }
   DropUselessWitness(partition);
+  if (command.has_replicas_wanted()) partition.replicas_wanted = command.replicas_wanted();
+  if (partition.target.empty()) {
+    if (partition.recovery) partition.recovery->leader = kNoNode;
+    if (partition.replicas.size() >= partition.replicas_wanted) partition.replicas_wanted = 0;
+  }
   const TopicId id = topic.id;
   AddTopic(std::make_shared<const TopicImage>(std::move(topic)));
   return id;

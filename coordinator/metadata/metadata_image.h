@@ -13,6 +13,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -33,7 +34,9 @@ class AddPartitions;
 class AlterTopic;
 class ChangeReplicas;
 class CreateTopic;
+class FenceBrokers;
 class FormCluster;
+class RecoverPartition;
 class RegisterBroker;
 class ReplaceVoter;
 class SetBrokerConfigs;
@@ -84,6 +87,23 @@ struct ReplicaImage {
   friend bool operator==(const ReplicaImage&, const ReplicaImage&) = default;
 };
 
+// At least one, and each on another broker.
+bool AreReplicas(const std::vector<ReplicaImage>& replicas);
+
+// A node with one particular data directory.
+using NodeIncarnation = std::pair<NodeId, Incarnation>;
+
+// The last time that a partition restarted from one replica (docs/design/recovery.md).
+struct PartitionRecovery {
+  // The command's index. A replica with this `since` keeps its broker's log of the partition.
+  LogIndex index{};
+  Term term{};  // The first term after the recovery.
+  // The replica that starts as the only voter. kNoNode once the other replicas have joined it.
+  NodeId leader = kNoNode;
+  bool empty = false;  // The leader starts with an empty log.
+  friend bool operator==(const PartitionRecovery&, const PartitionRecovery&) = default;
+};
+
 struct PartitionImage {
   RaftGroupId group{};
   std::vector<ReplicaImage> replicas{};  // The first one is the preferred leader.
@@ -99,6 +119,9 @@ struct PartitionImage {
   // Votes, and keeps no records (docs/design/witness.md). It is no replica: none of the lists above
   // has it, nor does `Find` see it. Only beside an even number of replicas.
   std::optional<ReplicaImage> witness{};
+  std::optional<PartitionRecovery> recovery{};
+  // The replication factor that the controller restores after lost brokers were removed, or 0.
+  uint32_t replicas_wanted = 0;
 
   // Where it is, or will be once it is there.
   const std::vector<ReplicaImage>& destination() const {
@@ -208,6 +231,8 @@ class MetadataImage {
   // Null when there is none.
   const BrokerImage* FindNode(NodeId node) const;
   const BrokerImage* FindBroker(NodeId node) const;
+  // The data directories that an operator has declared lost. They may never join again.
+  const std::set<NodeIncarnation>& fenced() const { return fenced_; }
   // The brokers, with the founders that have yet to register.
   size_t ExpectedBrokers() const;
   // Where default.replication.factor is not set.
@@ -248,6 +273,10 @@ class MetadataImage {
   const PersistentMap<RaftGroupId, std::monostate>& without_witness() const {
     return without_witness_;
   }
+  // The partitions whose `replicas_wanted` is set.
+  const PersistentMap<RaftGroupId, std::monostate>& short_of_replicas() const {
+    return short_of_replicas_;
+  }
 
  private:
   // A topic's part of a snapshot. The first snapshot that contains the topic encodes it.
@@ -281,6 +310,9 @@ class MetadataImage {
   void Change(const metadata::SetWitnesses& command, Applied& applied);
   // Says which topic it was.
   absl::StatusOr<TopicId> Change(const metadata::ChangeReplicas& command);
+  // metadata_image_recovery.cc
+  void Change(const metadata::FenceBrokers& command, Applied& applied);
+  absl::Status Change(const metadata::RecoverPartition& command, Applied& applied);
   absl::Status Change(const metadata::Command& command, Applied& applied);
   // Whether nothing of it is here yet: no such name or id, none of its groups.
   bool IsNew(const TopicImage& topic) const;
@@ -297,6 +329,7 @@ class MetadataImage {
   NodeImages nodes_;
   NodeImages brokers_;
   NodeImages controllers_;
+  std::set<NodeIncarnation> fenced_;
   std::map<NodeId, std::map<std::string, std::string>> broker_configs_;  // None of them is empty.
   // None of them is empty.
   std::map<ConfiguredKind, PersistentMap<std::string, ConfigMap>> resource_configs_;
@@ -309,6 +342,7 @@ class MetadataImage {
   PersistentMap<RaftGroupId, std::pair<TopicId, size_t>> groups_;
   std::map<NodeId, AssignedCounts> assigned_;
   PersistentMap<RaftGroupId, std::monostate> without_witness_;
+  PersistentMap<RaftGroupId, std::monostate> short_of_replicas_;
 };
 
 }  // namespace garam

@@ -22,6 +22,7 @@ std::string MetadataImage::EncodeSnapshot() const {
   snapshot.set_next_group(next_group_.value());
   snapshot.set_next_producer_id(static_cast<uint64_t>(next_producer_id_));
   for (const auto& [node, broker] : nodes_) *snapshot.add_brokers() = ToProto(*broker);
+  for (const NodeIncarnation& broker : fenced_) *snapshot.add_fenced() = ToProto(broker);
   for (const auto& [node, configs] : broker_configs_) {
     metadata::SetBrokerConfigs& to = *snapshot.add_broker_configs();
     to.set_node(node.value());
@@ -70,6 +71,9 @@ absl::StatusOr<std::shared_ptr<const MetadataImage>> MetadataImage::DecodeSnapsh
   for (const metadata::RegisterBroker& from : snapshot.brokers()) {
     ASSIGN_OR_RETURN(BrokerImage broker, FromProto(from));
     image->PutNode(std::move(broker));
+  }
+  for (const metadata::UnregisterBroker& from : snapshot.fenced()) {
+    image->fenced_.insert(FromProto(from));
   }
   for (const metadata::SetBrokerConfigs& from : snapshot.broker_configs()) image->Change(from);
   for (const metadata::SetClientQuotas& from : snapshot.client_quotas()) image->Change(from);

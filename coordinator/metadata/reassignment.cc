@@ -24,27 +24,16 @@ bool SameSet(std::vector<ReplicaImage> a, std::vector<ReplicaImage> b) {
 
 std::string ChangeCommand(RaftGroupId group, const std::vector<ReplicaImage>& replicas,
                           const std::vector<ReplicaImage>& target,
-                          const std::vector<ReplicaImage>& leaving = {}) {
+                          const std::vector<ReplicaImage>& leaving = {},
+                          std::optional<uint32_t> replicas_wanted = std::nullopt) {
   metadata::Command command = NewCommand();
   metadata::ChangeReplicas& change = *command.mutable_change_replicas();
   change.set_group(group.value());
   *change.mutable_replicas() = ToProto(replicas);
   *change.mutable_target() = ToProto(target);
   *change.mutable_leaving() = ToProto(leaving);
+  if (replicas_wanted) change.set_replicas_wanted(*replicas_wanted);
   return command.SerializeAsString();
-}
-
-// Towards `wanted`; whoever was a target before stays until its group is known not to have it.
-std::string Redirect(const PartitionImage& partition, const std::vector<ReplicaImage>& wanted) {
-  std::vector<ReplicaImage> leaving;
-  for (const std::vector<ReplicaImage>* before : {&partition.target, &partition.leaving}) {
-    for (const ReplicaImage& replica : *before) {
-      const PartitionImage after{
-          .replicas = partition.replicas, .target = wanted, .leaving = leaving};
-      if (after.Find(replica.node, replica.incarnation) == nullptr) leaving.push_back(replica);
-    }
-  }
-  return ChangeCommand(partition.group, partition.replicas, wanted, leaving);
 }
 
 absl::StatusOr<std::vector<ReplicaImage>> Resolve(const MetadataImage& image,
@@ -76,6 +65,20 @@ absl::StatusOr<std::vector<ReplicaImage>> Resolve(const MetadataImage& image,
 
 }  // namespace
 
+// Whoever was a target before stays until its group is known not to have it.
+std::string Redirect(const PartitionImage& partition, const std::vector<ReplicaImage>& wanted,
+                     std::optional<uint32_t> replicas_wanted) {
+  std::vector<ReplicaImage> leaving;
+  for (const std::vector<ReplicaImage>* before : {&partition.target, &partition.leaving}) {
+    for (const ReplicaImage& replica : *before) {
+      const PartitionImage after{
+          .replicas = partition.replicas, .target = wanted, .leaving = leaving};
+      if (after.Find(replica.node, replica.incarnation) == nullptr) leaving.push_back(replica);
+    }
+  }
+  return ChangeCommand(partition.group, partition.replicas, wanted, leaving, replicas_wanted);
+}
+
 absl::StatusOr<std::string> PlanMove(const MetadataImage& image, const MoveSpec& spec) {
   const std::shared_ptr<const TopicImage> topic = image.FindTopic(spec.topic);
   const PartitionImage* found = topic == nullptr ? nullptr : topic->Find(spec.partition);
@@ -106,7 +109,10 @@ absl::StatusOr<std::string> PlanMove(const MetadataImage& image, const MoveSpec&
   } else if (wanted == partition.target) {
     return std::string();
   }
-  return Redirect(partition, wanted);
+  // An operator who chooses another replication factor ends the restoration of the earlier one.
+  const bool overrides =
+      partition.replicas_wanted > 0 && wanted.size() != partition.replicas.size();
+  return Redirect(partition, wanted, overrides ? std::optional<uint32_t>(0) : std::nullopt);
 }
 
 std::string PlanMembersReached(const MetadataImage& image, RaftGroupId group, LogIndex wish) {

@@ -33,4 +33,9 @@ absl::StatusOr<std::string> PlanMove(const MetadataImage& image, const MoveSpec&
 // when another one has been made since, or none is under way.
 std::string PlanMembersReached(const MetadataImage& image, RaftGroupId group, LogIndex wish);
 
+// The command that moves the partition to `wanted`, and sets its `replicas_wanted` if that is
+// given.
+std::string Redirect(const PartitionImage& partition, const std::vector<ReplicaImage>& wanted,
+                     std::optional<uint32_t> replicas_wanted = std::nullopt);
+
 }  // namespace garam

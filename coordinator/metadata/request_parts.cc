@@ -15,6 +15,7 @@ auto& ItemsOf(CreatePartitions& request) { return request.topics; }
 auto& ItemsOf(MoveReplicas& request) { return request.moves; }
 auto& ItemsOf(AlterConfigs& request) { return request.changes; }
 auto& ItemsOf(AlterQuotas& request) { return request.changes; }
+auto& ItemsOf(RecoverPartitions& request) { return request.groups; }
 
 // Such a request needs an ItemsOf above.
 template <class Request>

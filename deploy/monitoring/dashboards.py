@@ -108,12 +108,15 @@ LAG_DASHBOARD = Dashboard("Lag", "Consumer group lag, rebalances and transaction
 
 # The controller counts all offline partitions. Without a controller, each broker counts those that it knows of.
 LEADERLESS = "sum(kafka_controller_kafkacontroller_offlinepartitionscount) or sum(garam_leaderless_partitions)"
+READ_ONLY = "sum(garam_read_only_partitions)"
 
 FAILOVER = Dashboard("Failover", "Availability and recovery when a broker fails", [
     [
         stat("Brokers up", "Brokers that Prometheus can scrape.", 'sum(up{job="kafka"})'),
-        stat("Offline partitions", "Partitions without a leader. Clients cannot produce to or consume from them.",
-             LEADERLESS, red_from=1),
+        stat("Offline partitions", "Partitions without a leader. They reject writes, and serve reads only if "
+             "they are read-only.", LEADERLESS, red_from=1),
+        stat("Read-only partitions", "A majority of their replicas is down. Start the brokers under Brokers down. "
+             "If their data is lost, run `garam cluster recover`.", READ_ONLY, red_from=1),
         stat("Under-replicated partitions", "A replica is down or behind. Another failure may take them offline.",
              "sum(garam_under_replicated_partitions)", red_from=1),
         stat("Time without a leader", "The total for all partitions in the selected time range.",
@@ -124,7 +127,8 @@ FAILOVER = Dashboard("Failover", "Availability and recovery when a broker fails"
               {"{{instance}}": "garam_raft_leaders"}, stacked=True),
         Panel("Offline and under-replicated partitions", "After a broker fails, partitions are briefly offline, and "
               "under-replicated until the broker has returned and caught up.",
-              {"offline": LEADERLESS, "under-replicated": "sum(garam_under_replicated_partitions)"}),
+              {"offline": LEADERLESS, "read-only": READ_ONLY,
+               "under-replicated": "sum(garam_under_replicated_partitions)"}),
     ],
     [
         Panel("Produce and fetch requests", "A dip shows the interruption that clients see.",
@@ -151,6 +155,8 @@ FAILOVER = Dashboard("Failover", "Availability and recovery when a broker fails"
     [
         Panel("Active controller", "The node that manages the cluster metadata.",
               {"{{instance}}": "garam_broker_controller"}, stacked=True),
+        Panel("Brokers down", "The brokers that Prometheus cannot scrape.",
+              {"": 'sum by (instance) (up{job="kafka"}) == 0'}, kind="table"),
         Panel("Firing alerts", "docs/monitoring.md explains each alert and how to respond.",
               {"": 'sum by (alertname, instance, group, topic) (ALERTS{alertstate="firing"})'}, kind="table"),
     ],

@@ -32,9 +32,18 @@ tests:
         eval_time: 10s
         exp_alerts:
           - exp_annotations:
-              summary: "2 partitions have no leader: clients cannot produce to or consume from them."
+              summary: "2 partitions have no leader: clients cannot produce to them."
               docs: docs/monitoring.md#partitionwithoutleader
       - {alertname: PartitionWithoutLeader, eval_time: 15s}
+
+  - name: the last broker serves reads
+    interval: 5s
+    input_series:
+      - {series: 'garam_read_only_partitions{instance="kafka1:9644"}', values: "0 3 3 0"}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 5s}
+      - {expr: *firing, eval_time: 10s, exp_samples: [{labels: '{alertname="PartitionReadOnly"}', value: 1}]}
+      - {expr: *firing, eval_time: 15s}
 
   - name: one group falls behind for a minute and catches up, another has a constant lag
     interval: 5s

@@ -56,7 +56,8 @@ def test_an_active_group_shows_its_members_and_cannot_be_changed(three):
 
 
 @pytest.mark.long
-def test_without_a_majority_there_is_no_list_of_groups_and_no_controller(three):
+def test_without_a_majority_or_reads_there_is_no_list_of_groups_and_no_controller(make_cluster, broker_settings):
+    three = make_cluster(3, {**broker_settings, "garam.read.only.enable": "false"}).start()
     test_commands.idle_group(three)
     for node in (2, 3):
         three[node].kill()

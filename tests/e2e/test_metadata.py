@@ -71,15 +71,19 @@ def test_the_controller_can_go_and_topics_are_still_made(three):
                what="the broker that was away knows the topic")
 
 
-def test_two_of_three_down_is_no_leader_and_comes_back(three):
+def test_two_of_three_down_is_read_only_and_comes_back(three):
+    def produce(partition):
+        with three.connect_leader("majority", partition) as connection:
+            return connection.produce("majority", partition, wire.batch([b"a"]), acks=1).error
+
     three.create_topic("majority", 3)
     for node in (1, 2):
         three[node].kill()
-    eventually(lambda: set(three.leaders("majority").values()) == {-1}, what="no leader is shown")
+    eventually(lambda: all(produce(partition) == NOT_ENOUGH_REPLICAS for partition in range(3)), what="read-only")
+    assert [(p.leader, list(p.isr)) for p in three.metadata(["majority"]).topics["majority"].partitions] == [
+        (3, [3])] * 3
     three[1].start()
-    eventually(lambda: -1 not in three.leaders("majority").values(), what="leaders again")
-    with three.connect_leader("majority") as connection:
-        assert connection.produce("majority", 0, wire.batch([b"a"])).error == wire.NONE
+    eventually(lambda: all(produce(partition) == wire.NONE for partition in range(3)), what="leaders again")
 
 
 def test_a_broker_without_any_configuration_of_others_is_a_cluster_of_one(make_cluster):

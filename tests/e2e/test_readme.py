@@ -23,16 +23,21 @@ def tour(name: str) -> str:
     return "\n".join(typed)
 
 
-def test_the_first_minutes(tmp_path: pathlib.Path) -> None:
+def play_page(name: str, tmp_path: pathlib.Path) -> None:
+    """Types the commands of a page whose cluster comes from ./dev cluster."""
     shutil.copy(ROOT / "dev", tmp_path)
     shutil.copytree(ROOT / "deploy", tmp_path / "deploy")
     (tmp_path / "build").symlink_to(pathlib.Path(garam_tools.program()).parents[2])
     shell = Shell(NETWORK, tmp_path, dict(os.environ))
     try:
-        shell.play(commands_of(tour("README.md")))
+        shell.play(commands_of(tour(name)))
     finally:
         shell.play(commands_of("$ ./dev cluster --stop\n…"))
         shell.close()
+
+
+def test_the_first_minutes(tmp_path: pathlib.Path) -> None:
+    play_page("README.md", tmp_path)
 
 
 def test_the_korean_readme_has_the_same_commands() -> None:

@@ -80,6 +80,9 @@ ImagePtr Control(ImagePtr image, const ControllerRequest& request) {
                       [] { return QuorumState(); }};
   // Others have replicas, and may not go while they are alive.
   if (std::holds_alternative<UnregisterBroker>(request)) turn.live = {NodeId(1)};
+  // Only the controller is available. Its replicas have failed, so a recovery waits for no report.
+  turn.replicas.available = {NodeId(1)};
+  turn.replicas.has_failed = [](NodeId, RaftGroupId) { return true; };
   const auto reply = PlanRequest(request, turn);
   std::visit(
       [&reply](const auto& kind) {

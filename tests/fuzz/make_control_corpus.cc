@@ -30,7 +30,7 @@ control::Envelope FirstEnvelope() {
 
 control::Envelope FullEnvelope() {
   control::Envelope envelope;
-  ToProto(Heartbeat{{2, 0xabcdef, 1, 0x123456}, 3}, *envelope.mutable_heartbeat());
+  ToProto(Heartbeat{{2, 0xabcdef, 1, 0x123456, 0x789abc}, 3}, *envelope.mutable_heartbeat());
   raft::WitnessVoteRequest vote;
   vote.voters = {kSelf.node};
   raft::WitnessUpdate update;
@@ -66,7 +66,10 @@ void WriteAll(Folder folder) {
   folder.Write("hello", 1, MakeHello(kSelf, NodeId(2)));
   folder.Write("welcome", 2, MakeWelcome(kSelf, 9094));
   control::FullStateReply state;
-  ToProto(FullState{{StateOf(7), StateOf(8)}, {RaftGroupId(9)}}, state);
+  FullState full{{StateOf(7), StateOf(8)}, {RaftGroupId(9)}};
+  full.leaderless.push_back({RaftGroupId(10), LogIndex(4), Term(3), Term(2), LogIndex(20),
+                             Offset(50), Offset(40), true, true, true});
+  ToProto(full, state);
   folder.Write("full-state", 3, state);
   control::FormationReply formation;
   ToProto(FormationStatus{kSelf, /*blank=*/false, Proposal()}, formation);

@@ -15,6 +15,7 @@
 #include "coordinator/metadata/cluster_level.h"
 #include "coordinator/metadata/controller_messages.h"
 #include "coordinator/metadata/node_identity_file.h"
+#include "coordinator/metadata/recovery.h"
 #include "coordinator/metadata/voter_watch.h"
 #include "coordinator/metadata/witnesses.h"
 #include "raft/configuration.h"
@@ -75,10 +76,14 @@ class Cluster {
     Take(*PlanUnregisterBroker(*image_, {}, NodeId(4)));
     topic_ = image_->FindTopic("a")->id;
     Take(*PlanDeleteTopics(*image_, {}, {topic_}).front());
+    Take(FenceCommand({{NodeId(2), Incarnation(2)}}));
+    Take(*PlanRecoverPartition(*image_, image_->FindTopic("b.c")->partitions[0],
+                               {.best = NodeId(3), .term = Term(2)}, live_));
   }
 
   const std::vector<std::string>& commands() const { return commands_; }
   const std::string& moving() const { return moving_; }
+  std::string recovered() const { return image_->EncodeSnapshot(); }
   const TopicId& topic() const { return topic_; }
 
  private:
@@ -113,6 +118,9 @@ void WriteMetadata(const path& folder, const Cluster& cluster) {
   WriteInput(folder, "snapshot", snapshot);
   AppendPiece(cluster.commands().back(), snapshot);
   WriteInput(folder, "snapshot-and-command", snapshot);
+  std::string recovered;
+  AppendPiece(cluster.recovered(), recovered);
+  WriteInput(folder, "snapshot-recovered", recovered);
 }
 
 void WriteController(const path& folder, const Cluster& cluster) {
@@ -140,7 +148,13 @@ void WriteController(const path& folder, const Cluster& cluster) {
                                .ops = {{"producer_byte_rate", 1000.0}, {"request_percentage"}}}}},
       UpdateFeatures{.updates = {{"group.version", 0, FeatureUpdateKind::kSafeDowngrade}}},
       AllocateProducerIds{1000},
-      DescribeQuorum{}};
+      DescribeQuorum{},
+      FenceBrokers{.brokers = {{NodeId(2), Incarnation(2)}, {NodeId(3), Incarnation(3)}},
+                   .successor = NodeId(1),
+                   .term = Term(2)},
+      RecoverPartitions{.groups = {RaftGroupId(1), RaftGroupId(2), RaftGroupId(9)},
+                        .ignore_down = true,
+                        .allow_empty = true}};
   const absl::Status taken = MakeError(Errc::kTopicExists, "taken");
   const CreatedTopic created{.name = "n",
                              .id = cluster.topic(),
@@ -158,6 +172,9 @@ void WriteController(const path& folder, const Cluster& cluster) {
       ControllerReply{RegisterBroker::kNumber, at},
       ControllerReply{AllocateProducerIds::kNumber, at, ProducerIdBlock{4000}},
       ControllerReply{DescribeQuorum::kNumber, at, quorum},
+      ControllerReply{FenceBrokers::kNumber, at},
+      ControllerReply{RecoverPartitions::kNumber, at,
+                      RecoverPartitions::Reply{absl::OkStatus(), taken}},
       MakeError(Errc::kNoController, "not here"),
       absl::UnknownError("of no kind")};
   int number = 0;

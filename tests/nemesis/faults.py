@@ -80,7 +80,7 @@ class Nemesis:
             self._resolve(fault.nodes, not begins)
         elif fault.kind == "clock":
             self.cluster.clocks[fault.nodes[0]].set_step(fault.step_ms if begins else 0)
-        elif fault.kind in ("pause", "pause-all"):
+        elif fault.kind in ("pause", "pause-all", "pause-majority"):
             for node in fault.nodes:
                 self.cluster[node].signal(signal.SIGSTOP if begins else signal.SIGCONT)
         elif begins:

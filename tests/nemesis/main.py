@@ -16,6 +16,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 sys.path.insert(0, str(HERE.parent / "e2e"))
 
+import cut_off  # noqa: E402
 import isolation  # noqa: E402  The end-to-end tests' modules are found from here on.
 import schedule  # noqa: E402
 from brokers import NemesisCluster  # noqa: E402
@@ -63,6 +64,7 @@ class Run:
         self.began = time.monotonic()
         self.problems = []
         self.cluster = self.clients = self.nemesis = None
+        self.cut_off_node = None
 
     def tell(self, text):
         say(f"{time.monotonic() - self.began:8.2f}  {text}")
@@ -80,6 +82,8 @@ class Run:
             if self.clients and self.clients.close() != 0:
                 self.problems.append("the clients ended too early")
         self.problems += self.nemesis.wrong if self.nemesis else []
+        if self.cut_off_node is not None:
+            self._report_cut_off()
         clean = self._judge()
         if not clean:
             self._keep_data()
@@ -94,9 +98,7 @@ class Run:
         self.clients = Clients(self.history, self.cluster.addresses(),
                                -1 if self.options.acks == "all" else 1, self.options.seed, TOPICS)
         self.nemesis = Nemesis(self.cluster, list(TOPICS), self.clients, self.tell)
-        kinds = set(schedule.kinds_allowed(self.means)) - set(self.options.without)
-        planned = schedule.draw(self.options.seed, self.seconds, kinds, self.replicas)
-        self.nemesis.run(planned[self.options.first - 1:self.options.last])
+        self.nemesis.run(self._plan())
         self.tell("everything is healed")
         written, whole = wait_back(self.cluster, list(TOPICS), self.clients)
         self.tell(f"every partition took a write after {written:.2f} s and was whole after "
@@ -104,6 +106,22 @@ class Run:
         self.clients.ask("stop")
         self._go_home()
         self._read_from_every_broker()
+
+    def _plan(self):
+        if self.options.cut_off:
+            self.cut_off_node = self.cluster.leads_most("synced").node
+            return schedule.cut_off(self.cut_off_node, self.seconds)
+        kinds = set(schedule.kinds_allowed(self.means)) - set(self.options.without)
+        planned = schedule.draw(self.options.seed, self.seconds, kinds, self.replicas)
+        return planned[self.options.first - 1:self.options.last]
+
+    def _report_cut_off(self):
+        with open(self.history) as history:
+            stays = cut_off.stays(history, self.cut_off_node, self.seconds)
+        say(f"broker {self.cut_off_node} was cut off for {self.seconds:g} s")
+        for line in cut_off.summary(stays):
+            say(f"  {line}")
+        self.problems += cut_off.problems(stays)
 
     def _go_home(self):
         """Every partition back to the founders: each of them can show everything then."""
@@ -153,10 +171,13 @@ def parse(arguments):
     parser.add_argument("--last", type=int, metavar="N", help="skip the faults after the Nth")
     parser.add_argument("--without", action="append", default=[], choices=list(schedule.KINDS),
                         metavar="KIND", help="skip the faults of this kind")
+    parser.add_argument("--cut-off", action="store_true",
+                        help="inject one fault only: cut a broker off from the others for the whole time, and "
+                             "report how long its clients take to move to the majority")
     parser.add_argument("--acks", choices=["all", "1"], default="all",
                         help="acks=1 can lose records; use it to see that the checker detects losses")
     parser.add_argument("--strict", action="store_true",
-                        help="also treat stale responses that Kafka allows as violations")
+                        help="also treat the allowed stale responses as violations")
     parser.add_argument("--out", type=pathlib.Path, default=ROOT / "build" / "nemesis",
                         metavar="DIR", help="the directory for the history and logs (default build/nemesis)")
     parser.add_argument("--check", type=pathlib.Path, metavar="HISTORY",
@@ -174,6 +195,9 @@ def main(arguments):
         options.seed = random.SystemRandom().randrange(1, 1_000_000)
         sys.argv += ["--seed", str(options.seed)]
     means = isolation.enter()
+    if options.cut_off and not means.links:
+        say("--cut-off needs network namespaces, which this machine does not allow")
+        return 2
     say(f"seed {options.seed}, {options.minutes:g} minutes")
     return 0 if Run(options, means).do() else 1
 

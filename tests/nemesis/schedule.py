@@ -23,9 +23,13 @@ KINDS = {  # Weight, then the shortest and the longest seconds that it lasts.
     "move": (6, 0.0, 6.0),
     "clock": (2, 0.1, 6.0),
     "dns": (2, 1.0, 8.0),
+    # Long enough to detect the failure, and for the 3 s after which partitions become read-only.
+    "kill-majority": (1, 5.0, 8.0),
+    "pause-majority": (1, 6.0, 8.0),
 }
 OF_LINKS = {"cut", "part", "isolate", "flap"}
 OF_ALL = {"kill-all", "pause-all"}
+OF_MAJORITY = {"kill-majority", "pause-majority"}
 OF_PROCESSES = {"kill", "crash-loop", "stop", "pause", "full-disk", "lose-disk",
                 "clock", "dns"} | OF_ALL
 ALONE = {"lose-disk"}  # In a round of their own.
@@ -92,6 +96,9 @@ def _draw_one(rng, kinds, nodes, partitions, begin):
     end = start + shortest + share * (longest - shortest)
     if kind == "move":
         return _draw_move(rng, start, nodes, partitions)
+    if kind in OF_MAJORITY:
+        # Two brokers are the majority of some partitions. All but one are the majority of every partition.
+        return Planned(start, end, kind, tuple(sorted(rng.sample(nodes, rng.randint(2, len(nodes) - 1)))))
     if kind in OF_PROCESSES:
         hit = tuple(nodes) if kind in OF_ALL else (rng.choice(nodes),)
         step_ms = rng.choice(STEPS_MS) if kind == "clock" else 0
@@ -135,3 +142,9 @@ def draw(seed, seconds, kinds, partitions, nodes=(1, 2, 3, 4)):
         at = max(fault.end for fault in this_round) + rng.uniform(0.2, 2.5)
         planned += this_round
     return sorted(fault for fault in planned if fault.end <= seconds and fault.kind in kinds)
+
+
+def cut_off(node, seconds, nodes=(1, 2, 3, 4)):
+    """A schedule of one fault, which drops all packets between `node` and the other brokers."""
+    links = tuple(link for other in nodes if other != node for link in ((node, other), (other, node)))
+    return [Planned(FIRST_AFTER, FIRST_AFTER + seconds, "isolate", (), links)]

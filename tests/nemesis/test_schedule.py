@@ -56,3 +56,15 @@ def test_a_move_keeps_the_number_of_replicas_or_is_called_off():
         (partition, replicas) for partition, most in PARTITIONS.items() for replicas in (0, most)}
     assert {fault.partition for fault in moves} == set(PARTITIONS)
     assert {node for fault in moves for node in fault.replicas} == {1, 2, 3, 4}
+
+
+def test_a_majority_is_down_until_the_rest_is_read_only():
+    drawn = [fault for seed in range(50) for fault in schedule.draw(seed, 120, schedule.OF_MAJORITY, PARTITIONS)]
+    assert {len(set(fault.nodes)) for fault in drawn} == {2, 3}
+    assert all(fault.end - fault.start > 4 for fault in drawn)
+
+
+def test_a_cut_off_broker_loses_both_directions_of_its_links():
+    (fault,) = schedule.cut_off(2, 60, nodes=(1, 2, 3))
+    assert sorted(fault.links) == [(1, 2), (2, 1), (2, 3), (3, 2)]
+    assert fault.end - fault.start == 60

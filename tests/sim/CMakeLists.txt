@@ -3,6 +3,7 @@ garam_library(garam_sim
   SOURCES committed_reader.cc consumer_members.cc group_clients.cc group_workload.cc idempotent_client.cc nemesis.cc network.cc node.cc options.cc oracle.cc oracle_deletions.cc planes.cc sim_executor.cc simulation.cc
           transaction_gateway.cc transaction_ledger.cc transaction_model.cc transaction_workload.cc transactional_client.cc
           isr_check.cc fake_zookeeper.cc stale_metadata.cc workload.cc world.cc
+          majority_loss.cc oracle_histories.cc read_only_clients.cc recovery_requests.cc
   DEPS garam_broker garam_storage_fakes)
 add_executable(sim main.cc shrink.cc)
 # The simulator spends a tenth of its time in malloc. Sanitizers have their own allocators.
@@ -18,8 +19,10 @@ garam_mutated(garam_storage DEPS garam_common absl::flat_hash_map absl::str_form
 target_link_libraries(garam_storage_mutated PRIVATE RocksDB::rocksdb-shared)
 garam_mutated(garam_compaction DEPS garam_storage_mutated garam_common absl::str_format)
 garam_mutated(garam_transactions DEPS garam_common garam_kafka absl::any_invocable)
+garam_mutated(garam_metadata DEPS garam_common garam_proto absl::function_ref absl::hash)
+# The mutated metadata library comes first, because other libraries depend on the ordinary one.
 garam_mutated(garam_broker
-  DEPS garam_compaction_mutated garam_config garam_metadata garam_fetch garam_groups garam_raft_mutated
+  DEPS garam_metadata_mutated garam_compaction_mutated garam_config garam_fetch garam_groups garam_raft_mutated
        garam_storage_mutated garam_transactions_mutated garam_common
        absl::btree absl::flat_hash_map absl::function_ref)
 add_executable(sim_mutations EXCLUDE_FROM_ALL

@@ -53,24 +53,24 @@ void CommittedReader::Read() {
         spec.from = next.value_or(start);
         spec.isolation = Isolation::kReadCommitted;
         spec.bytes_max = stopped_ ? kFinalReadBytesMax : kReadBytesMax;
-        partition->Read(spec, [this, request, group = partition->group(),
+        partition->Read(spec, [this, request, source = SourceOf(*partition),
                                from = spec.from](absl::StatusOr<ReadResult> result) {
-          world_.After(Micros(10), [this, request, group, from, result = std::move(result)] {
-            OnResponse(request, group, from, result);
+          world_.After(Micros(10), [this, request, source, from, result = std::move(result)] {
+            OnResponse(request, source, from, result);
           });
         });
       });
 }
 
-void CommittedReader::OnResponse(uint64_t request, RaftGroupId group, Offset from,
+void CommittedReader::OnResponse(uint64_t request, const Source& source, Offset from,
                                  const absl::StatusOr<ReadResult>& result) {
-  if (result.ok()) oracle_.OnReadCommitted(group, *result);
+  if (result.ok()) oracle_.OnReadCommitted(source, *result);
   if (request != request_) return;
   retry_at_ = world_.now();
   last_response_ = !result.ok() ? result.status().ToString()
                                 : absl::StrCat(result->batches.size(), " batches, stable up to ",
                                                result->last_stable_offset.value());
-  group_ = group;
+  group_ = source.group;
   if (ErrcOf(result.status()) == Errc::kOffsetOutOfRange) next_.reset();  // The log start moved.
   if (!result.ok()) return;
   next_ = from;

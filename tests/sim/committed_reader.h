@@ -35,7 +35,7 @@ class CommittedReader {
  private:
   void Tick();
   void Read();
-  void OnResponse(uint64_t request, RaftGroupId group, Offset start,
+  void OnResponse(uint64_t request, const Source& source, Offset start,
                   const absl::StatusOr<ReadResult>& result);
 
   World& world_;

@@ -71,6 +71,23 @@ TEST(FixedSeedsTest, PastBugsStayFixed) {
   }
 }
 
+// The sums show that the schedules reach read-only replicas and recoveries.
+TEST(FixedSeedsTest, AClusterSurvivesTheLossOfAMajority) {
+  SetLogLevel(LogLevel::kOff);
+  for (const std::string_view profile : {"outage", "recovery", "unclean"}) {
+    size_t read_only_reads = 0;
+    size_t recoveries = 0;
+    for (uint64_t seed = 1; seed <= 20; ++seed) {
+      const Outcome outcome = sim::Run(*Options::Draw(seed, profile), false);
+      EXPECT_EQ(outcome.failure, "") << "./dev sim --profile " << profile << " --seed " << seed;
+      read_only_reads += outcome.read_only_reads;
+      recoveries += outcome.recoveries;
+    }
+    EXPECT_GT(read_only_reads, 0U) << profile;
+    EXPECT_EQ(recoveries > 0, profile != "outage") << profile;
+  }
+}
+
 TEST(FixedSeedsTest, EachDiscoveryMethodFormsOneCluster) {
   SetLogLevel(LogLevel::kOff);
   for (const std::string_view profile : {"zookeeper", "bootstrap", "controllers"}) {

@@ -16,6 +16,18 @@ constexpr int kPartitions = 2;
 constexpr std::array kMembers = {0, 2, 3};
 constexpr int kConsumers = 3;  // Of the group of the consumer protocol.
 
+// Whether the coordinator runs without its log, because the replica is read-only or just was. Its
+// generations and assignments are then independent of the leader's (see ReadOnlyClients).
+bool LeadsInMemory(DataPartition& partition) {
+  bool leads = false;
+  partition.WithGroups([&leads](GroupCoordinator& groups) { leads = groups.leads(); });
+  if (!leads) return false;
+  if (partition.confirmed_term() == Term(0)) return true;
+  const auto has_taken_over = std::make_shared<bool>(false);
+  partition.AwaitCoordinator([has_taken_over](const absl::Status&) { *has_taken_over = true; });
+  return !*has_taken_over;
+}
+
 }  // namespace
 
 void GroupWorkload::Start() {
@@ -79,14 +91,16 @@ void GroupWorkload::Reach(const std::string& group, GroupClients::Work work) {
   workload_.OnPartition(
       *node, target,
       [work = std::move(work)](SimNode&, const std::shared_ptr<Partition>& partition) {
-        const Term term = std::dynamic_pointer_cast<DataPartition>(partition)->confirmed_term();
+        auto& data = dynamic_cast<DataPartition&>(*partition);
+        if (LeadsInMemory(data)) return;
+        const Term term = data.confirmed_term();
         partition->WithGroups([&](GroupCoordinator& groups) { work(groups, term); });
       });
 }
 
 std::string GroupWorkload::WrongAt(DataPartition& partition, const GroupClients& clients,
                                    bool leads) const {
-  if (oracle_.may_lose(partition.group())) return "";
+  if (oracle_.may_lose(partition.group()) || (leads && LeadsInMemory(partition))) return "";
   std::string wrong;
   partition.WithGroups([&](GroupCoordinator& groups) {
     if (leads && !groups.leads()) return;

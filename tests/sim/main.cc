@@ -79,6 +79,10 @@ int RunOne(const Arguments& arguments) {
       static_cast<unsigned long long>(outcome.events), outcome.committed, outcome.acknowledged,
       outcome.reads, outcome.faults, static_cast<long long>(outcome.healed_ms),
       static_cast<unsigned long long>(outcome.trace_hash));
+  if (outcome.read_only_reads + outcome.recoveries > 0) {
+    std::printf("%zu batches read without a majority, %zu Raft groups recovered\n",
+                outcome.read_only_reads, outcome.recoveries);
+  }
   if (outcome.failure.empty()) return 0;
   Report(options, outcome);
   return 1;

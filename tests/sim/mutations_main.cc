@@ -96,6 +96,11 @@ const std::vector<Row>& Rows() {
        6},
       {Mutation::kPermitPerProducer, "a permit per producer", 500, "transactions", 18},
       {Mutation::kFirstBatchOvertaken, "a first batch overtaken", 500, "transactions"},
+      {Mutation::kReadOnlyServesTail, "a read-only replica serves its tail", 500, "outage"},
+      {Mutation::kRecoveredTermRevealed, "a recovery's term revealed", 500, "unclean"},
+      {Mutation::kRecoveryKeepsTerm, "a recovery keeps the term", 500, "unclean"},
+      {Mutation::kRecoveryFromWorstLog, "a recovery from the worst log", 500, "recovery"},
+      {Mutation::kFencedAdmitted, "a fenced broker admitted", 500, "recovery"},
   };
   return rows;
 }

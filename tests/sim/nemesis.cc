@@ -98,6 +98,9 @@ void Nemesis::Do(Fault fault) {
     case Fault::kCompact:
     case Fault::kTransactions:
     case Fault::kStale:
+    case Fault::kOutage:
+    case Fault::kRecovery:
+    case Fault::kUnclean:
       return;
   }
 }

@@ -28,6 +28,8 @@ class Nemesis {
   // No more faults; everything that is broken is whole again, and every node is up.
   void StopAndHeal();
   size_t faults() const { return faults_; }
+  // `replicas_min`: of each partition; two count with a witness only.
+  bool EverybodyIsInSync(size_t replicas_min = 3) const;
 
  private:
   void Next();
@@ -43,8 +45,6 @@ class Nemesis {
   void FlipIn(SimNode& node, RaftGroupId group, const std::string& dir);
   bool RotIsGone();
   void LoseTheLatest();
-  // `replicas_min`: of each partition; two count with a witness only.
-  bool EverybodyIsInSync(size_t replicas_min = 3) const;
   void StartSoon(SimNode& node, Duration wait);
   SimNode& AnyNode() { return *nodes_[world_.Below(nodes_.size())]; }
 

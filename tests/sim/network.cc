@@ -118,7 +118,8 @@ void Network::Open(Pair pair, size_t channel) {
   Endpoint& a = *endpoints_.at(pair.first);
   Endpoint& b = *endpoints_.at(pair.second);
   if (!a.running() || !b.running()) return;  // Started calls again.
-  if (connection.open || !Reachable(pair.first, pair.second)) {
+  const bool accepted = a.Accepts(pair.second) && b.Accepts(pair.first);
+  if (connection.open || !accepted || !Reachable(pair.first, pair.second)) {
     return OpenSoon(pair, channel, world_.Between(Millis(50), Millis(500)));
   }
   connection.open = true;

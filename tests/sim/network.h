@@ -35,6 +35,8 @@ class Endpoint {
   // Of this life of the process: what was sent to an earlier one does not reach a later one.
   virtual uint64_t life() const = 0;
   virtual size_t shards() const = 0;
+  // Whether the process accepts a connection from `peer`. Both are running.
+  virtual bool Accepts(NodeId peer) const = 0;
   virtual void Deliver(size_t shard, Task task) = 0;
   virtual void ConnectionChanged(NodeId peer, size_t channel, bool open) = 0;
 };

@@ -1,10 +1,12 @@
 #include "tests/sim/node.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "broker/cluster/lost_rows.h"
+#include "common/status.h"
 #include "tests/sim/consumer_members.h"
 #include "tests/sim/planes.h"
 
@@ -13,6 +15,7 @@ namespace garam::sim {
 namespace {
 
 constexpr Duration kHandOverMax = std::chrono::seconds(2);
+constexpr Duration kRestartAfterFencing = Millis(300);
 
 }  // namespace
 
@@ -105,12 +108,25 @@ BrokerConfig SimNode::Config() const {
   return config;
 }
 
+// The real store is a subdirectory, which DataFolder::Open sets aside with the other fenced files.
+void SimNode::DropRowsIfFenced() {
+  if (!may_be_fenced_) return;
+  const std::vector<std::string> names = files_.List("/data").value_or(std::vector<std::string>());
+  const auto is_marker = [](const std::string& name) { return name.ends_with(".pending"); };
+  if (std::ranges::none_of(names, is_marker)) return;
+  env_.world.Trace(absl::StrCat("node ", id_.value(), " sets its files aside"));
+  may_be_fenced_ = false;
+  kv_.Wipe();
+  env_.on_wiped(id_);
+}
+
 void SimNode::Start() {
-  if (!down()) return;
+  if (!down() || held_down_) return;
   env_.world.Trace(absl::StrCat("node ", id_.value(), " starts"));
   powered_ = true;
   ++life_number_;
   started_at_ = env_.world.now();
+  DropRowsIfFenced();
   absl::StatusOr<std::unique_ptr<DataFolder>> folder =
       DataFolder::Open(files_, "/data", id_, random_);
   absl::Status opened = folder.status();
@@ -169,7 +185,9 @@ void SimNode::OnSend(std::vector<GroupMessage>& messages) {
 
 void SimNode::OnFatal(const absl::Status& reason, uint64_t life) {
   env_.world.Trace(absl::StrCat("node ", id_.value(), " exits: ", reason.ToString()));
-  if (!MayGiveUp()) {
+  const bool fenced = may_be_fenced_ && ErrcOf(reason) == Errc::kBrokerIdNotRegistered;
+  if (fenced) env_.world.After(kRestartAfterFencing, [this] { Start(); });
+  if (!fenced && !MayGiveUp()) {
     return env_.world.Fail(
         absl::StrCat("node ", id_.value(), " exited unexpectedly: ", reason.ToString()));
   }
@@ -296,6 +314,13 @@ void SimNode::End(bool silent) {
 
 void SimNode::PauseUntil(MonoTime until) {
   for (auto& executor : life_->executors) executor->PauseUntil(until);
+}
+
+// The real transports authenticate each connection, and reject a fenced incarnation.
+bool SimNode::Accepts(NodeId peer) const {
+  const std::shared_ptr<const MetadataImage> image = core().image();
+  return image->fenced().empty() ||
+         !image->fenced().contains({peer, env_.peer(peer).core().identity().incarnation});
 }
 
 void SimNode::Deliver(size_t shard, Task task) { life_->executors[shard]->Post(std::move(task)); }

@@ -57,6 +57,10 @@ class SimNode final : public Endpoint {
   void LosePower();
   // The process dies, and the disk with it: the node comes back with nothing.
   void LoseDisk();
+  // While set, Start does nothing.
+  void SetHeldDown(bool held) { held_down_ = held; }
+  // The cluster may fence the current data directory. The process then exits, and starts again.
+  void ExpectFencing() { may_be_fenced_ = true; }
   void PauseUntil(MonoTime until);
   // While set, the other nodes' entries and acknowledgements for group 0 do not reach this one.
   void SetMetadataWithheld(bool withheld) { metadata_withheld_ = withheld; }
@@ -66,6 +70,7 @@ class SimNode final : public Endpoint {
   bool powered() const override { return powered_; }
   uint64_t life() const override { return life_number_; }
   size_t shards() const override { return env_.options.shards; }
+  bool Accepts(NodeId peer) const override;
   void Deliver(size_t shard, Task task) override;
   void ConnectionChanged(NodeId peer, size_t channel, bool open) override;
 
@@ -92,6 +97,7 @@ class SimNode final : public Endpoint {
 
   void OnSend(std::vector<GroupMessage>& messages);
   bool MayGiveUp() const;
+  void DropRowsIfFenced();
   void OnFatal(const absl::Status& reason, uint64_t life);
   void Close(Task stopped);
   void Ended();
@@ -112,6 +118,8 @@ class SimNode final : public Endpoint {
   int boots_ = 1;
   bool powered_ = true;
   bool metadata_withheld_ = false;
+  bool held_down_ = false;
+  bool may_be_fenced_ = false;
   bool dying_ = false;  // The last calls of a process that is being ended.
   bool stopping_ = false;
   bool closing_ = false;  // Stopped, but for its logs.

@@ -9,10 +9,10 @@ namespace garam::sim {
 namespace {
 
 constexpr std::array<std::string_view, kFaults> kNames = {
-    "kill",      "power-loss", "cut",          "reset",     "pause", "slow-disk", "disk-error",
-    "disk-full", "clock",      "topics",       "moves",     "wipe",  "stop",      "trims",
-    "stick",     "rot",        "reorder",      "duplicate", "join",  "retry",     "groups",
-    "retention", "compact",    "transactions", "stale"};
+    "kill",      "power-loss", "cut",          "reset",     "pause",  "slow-disk", "disk-error",
+    "disk-full", "clock",      "topics",       "moves",     "wipe",   "stop",      "trims",
+    "stick",     "rot",        "reorder",      "duplicate", "join",   "retry",     "groups",
+    "retention", "compact",    "transactions", "stale",     "outage", "recovery",  "unclean"};
 
 template <size_t kCount>
 int64_t Pick(Random& random, const std::array<int64_t, kCount>& choices) {
@@ -281,6 +281,43 @@ void DedicatedControllers(Options& options) {
   if (options.seed % 5 < 2) options.discovery = Discovery::kBootstrapServers;
 }
 
+// The seed's workloads continue, and a few nodes crash between the losses of a majority.
+void LosingMajority(Options& options, Fault schedule, std::initializer_list<Fault> workloads) {
+  const Options drawn = options;
+  Only(options, {schedule, Fault::kKill, Fault::kReset});
+  for (const Fault fault : workloads) options.faults[static_cast<size_t>(fault)] = drawn.has(fault);
+  options.faults[static_cast<size_t>(Fault::kPowerLoss)] = !options.unflushed;
+  options.fault_every = Millis(2000);
+  options.produce_every = std::max<Duration>(options.produce_every, Millis(20));
+  options.idle_every = Millis(0);
+  options.length = std::chrono::seconds(30);
+}
+
+void Outages(Options& options) {
+  LosingMajority(options, Fault::kOutage,
+                 {Fault::kRetry, Fault::kGroups, Fault::kTransactions, Fault::kCompact,
+                  Fault::kTrims, Fault::kRetention});
+}
+
+// The other workloads do not tolerate the loss of acknowledged records.
+void Recoveries(Options& options) {
+  LosingMajority(options, Fault::kRecovery, {Fault::kCompact, Fault::kTrims});
+  options.nodes = options.seed % 2 == 0 ? 3 : 5;
+  // With five replicas, several survive with different logs.
+  options.replicas = options.seed % 4 == 1 ? 5 : std::min(options.replicas, options.nodes);
+  options.min_isr = 1;  // A recovery lowers a higher value for a while.
+}
+
+// The metadata group keeps its majority while two replicas are down.
+void UncleanElections(Options& options) {
+  LosingMajority(options, Fault::kUnclean, {Fault::kCompact, Fault::kTrims});
+  options.nodes = 5;
+  options.unclean_election = options.seed % 2 == 0;
+  // With a witness, the setting also allows elections that lose records without a recovery.
+  if (options.unclean_election || options.replicas != 2) options.replicas = 3;
+  options.min_isr = std::min(options.min_isr, 2);
+}
+
 struct Profile {
   std::string_view name;
   void (*bend)(Options&);
@@ -316,6 +353,9 @@ constexpr std::array kProfiles = {
     Profile{"zookeeper", ThroughZooKeeper},
     Profile{"bootstrap", ThroughBootstrapServers},
     Profile{"controllers", DedicatedControllers},
+    Profile{"outage", Outages},
+    Profile{"recovery", Recoveries},
+    Profile{"unclean", UncleanElections},
 };
 
 // What came later is drawn later, so that seeds keep what they had.
@@ -458,6 +498,7 @@ std::string Options::ToString() const {
   if (producer_expiration > Duration(0)) {
     absl::StrAppend(&text, " (producers kept for ", ms(producer_expiration), " ms)");
   }
+  if (unclean_election) absl::StrAppend(&text, " (unclean elections enabled)");
   for (size_t i = 0; i < kFaults; ++i) {
     if (faults[i]) absl::StrAppend(&text, " ", std::string(kNames[i]));
   }

@@ -42,8 +42,12 @@ enum class Fault {
   kCompact,    // Topics are compacted.
   kTransactions,  // Transactional producers are among the clients, and readers of what they commit.
   kStale,         // Brokers that coordinate transactions lack the newest metadata for seconds.
+  // The schedules of MajorityLoss. A run has at most one.
+  kOutage,    // Most nodes are down for some seconds.
+  kRecovery,  // Nodes are lost for good, and an operator recovers the cluster.
+  kUnclean,   // One partition loses its majority, and gets a leader by an unclean election.
 };
-inline constexpr size_t kFaults = 25;
+inline constexpr size_t kFaults = 28;
 inline constexpr size_t kEvents =
     static_cast<size_t>(Fault::kReorder);  // The others are no events.
 
@@ -68,6 +72,7 @@ struct Options {
   int replicas = 3;        // Of each partition; an even number has a witness.
   bool unflushed = false;  // Mode P.
   int min_isr = 1;
+  bool unclean_election = false;  // The topics set unclean.leader.election.enable.
 
   Duration link_delay = Micros(100);
   Duration disk_latency = Micros(200);
@@ -94,6 +99,7 @@ struct Options {
   std::array<bool, kFaults> faults{};
 
   bool has(Fault fault) const { return faults[static_cast<size_t>(fault)]; }
+  bool has_recoveries() const { return has(Fault::kRecovery) || has(Fault::kUnclean); }
   int founders() const { return has(Fault::kJoin) ? nodes - 1 : nodes; }
   // The nodes that the configuration lists.
   int listed() const { return controllers > 0 ? controllers : founders(); }

@@ -74,6 +74,7 @@ void Oracle::Check(NodeId node, const Replica& replica) {
   if (IsAsSeen(core, view)) return;
   if (view.member_id != core.incarnation() && view.member_id != Incarnation(0)) OnLeft(node, group);
   view.member_id = core.incarnation();
+  FollowHistory(node, core, view);
   if (view.fresh) CheckRestart(node, group, core, view);
   if (core.commit_index() > core.last_index() || core.durable_index() > core.written_index() ||
       core.written_index() > core.last_index()) {
@@ -86,11 +87,7 @@ void Oracle::Check(NodeId node, const Replica& replica) {
   view.written = core.written_index();
   CheckCommit(node, group, core, view);
   for (LogIndex index : std::exchange(asked_, {})) CheckAsked(node, group, core, index);
-  if (group != kMetadataGroup && replica.log().start_offset() > truth_[group].asked) {
-    Fail(node, group,
-         absl::StrCat("the log starts at ", replica.log().start_offset().value(),
-                      ", which is not committed"));
-  }
+  if (group != kMetadataGroup) CheckStartCommitted(node, replica);
   CheckInForce(node, group, core);
   CheckRole(node, group, core, view);
   if (!(view.configuration == core.configuration())) {
@@ -110,7 +107,7 @@ void Oracle::KeepNewEntries(NodeId node, const Replica& replica) {
   const LogIndex checked = views_[{node, replica.group()}].last();
   for (LogIndex i = core.last_index(); i > checked && core.tail().Has(i); i = i - 1) {
     const LogEntry& entry = core.tail().At(i);
-    truth_[replica.group()].kept.try_emplace(Key(i, entry.term), entry);
+    groups_[replica.group()].kept.try_emplace(Key(i, entry.term), entry);
   }
 }
 
@@ -128,7 +125,7 @@ void Oracle::CheckRestart(NodeId node, RaftGroupId group, const raft::Core& core
   view.fresh = false;
   if (core.term() < view.term_promised)
     Fail(node, group, "a term that was sent to a peer is lost after a restart");
-  const Truth& truth = truth_[group];
+  const Truth& truth = TruthOf(node, group);
   LogIndex kept = view.after_power ? view.durable : view.written;
   // A copy took the place of the log as the process ended: it has nothing that is not committed.
   if (core.first_index() > view.commit + 1) kept = std::min(kept, view.commit);
@@ -160,7 +157,8 @@ void Oracle::CheckLog(NodeId node, RaftGroupId group, const raft::Core& core, Vi
   const LogIndex last = core.last_index();
   if (last < view.commit) Fail(node, group, "truncated below the commit index");
   if (last < view.last()) view.terms.resize(static_cast<size_t>(last.value()));
-  Truth& truth = truth_[group];
+  const Truth& truth = TruthOf(node, group);
+  Group& shared = groups_[group];
   // From the end: what is below an entry of a term that was there before has not changed.
   std::vector<std::pair<LogIndex, Term>> changed;
   for (LogIndex i = last; i > view.commit; i = i - 1) {
@@ -173,10 +171,10 @@ void Oracle::CheckLog(NodeId node, RaftGroupId group, const raft::Core& core, Vi
   view.terms.resize(static_cast<size_t>(last.value()));
   for (const auto& [index, term] : changed) {
     view.terms[static_cast<size_t>(index.value() - 1)] = term;
-    const auto kept = truth.kept.extract(Key(index, term));
+    const auto kept = shared.kept.extract(Key(index, term));
     if (!core.tail().Has(index) && kept.empty()) continue;
     const Entry entry = Describe(kept.empty() ? core.tail().At(index) : kept.mapped());
-    auto [found, added] = truth.seen.try_emplace(Key(index, term), entry);
+    auto [found, added] = shared.seen.try_emplace(Key(index, term), entry);
     if (!added && found->second.hash != entry.hash) {
       Fail(node, group,
            absl::StrCat("entry ", index.value(), " of term ", term.value(),
@@ -204,6 +202,8 @@ void Oracle::CheckConfiguration(NodeId node, RaftGroupId group, const raft::Core
     Fail(node, group, "the latest configuration is not in effect");
   if (!core.is_leader() || core.terms().TermAt(index) != core.term()) return;
   for (LogIndex i = index - 1; i > core.commit_index(); i = i - 1) {
+    // A recovery replaces the configuration, whether or not that is committed.
+    if (HistoryOf(core.terms().TermAt(i)) != HistoryOf(core.term())) return;
     if (core.tail().Has(i) && core.tail().At(i).kind == EntryKind::kConfiguration) {
       if (MembersIn(core.tail().At(i)) == MembersIn(core.tail().At(index))) return;
       Fail(node, group,
@@ -230,7 +230,7 @@ void Oracle::CheckInForce(NodeId node, RaftGroupId group, const raft::Core& core
   const LogIndex index = core.configuration_index();
   if (index == LogIndex(0) || index > core.commit_index()) return;
   const auto at = static_cast<size_t>(index.value() - 1);
-  const std::vector<Entry>& committed = truth_[group].committed;
+  const std::vector<Entry>& committed = TruthOf(node, group).committed;
   if (at < committed.size() && committed[at].kind != EntryKind::kConfiguration) {
     Fail(node, group,
          absl::StrCat("entry ", index.value(), " is in effect as a configuration, but is not one"));
@@ -241,9 +241,9 @@ void Oracle::CheckInForce(NodeId node, RaftGroupId group, const raft::Core& core
 void Oracle::CheckCommit(NodeId node, RaftGroupId group, const raft::Core& core, View& view) {
   const LogIndex commit = core.commit_index();
   if (commit < view.commit) Fail(node, group, "the commit index decreased");
-  Truth& truth = truth_[group];
+  const Truth& truth = TruthOf(node, group);
   for (LogIndex i = view.commit + 1; i <= commit; i = i + 1) {
-    if (i > frontier(group)) {
+    if (i > truth.frontier()) {
       Commit(node, group, core, i);
     } else if (truth.committed[static_cast<size_t>(i.value() - 1)].term !=
                TermOf(core, truth, view, i)) {
@@ -255,22 +255,29 @@ void Oracle::CheckCommit(NodeId node, RaftGroupId group, const raft::Core& core,
 }
 
 void Oracle::Commit(NodeId node, RaftGroupId group, const raft::Core& core, LogIndex index) {
-  Truth& truth = truth_[group];
+  Truth& truth = TruthOf(node, group);
   const Term term = TermOf(core, truth, views_[{node, group}], index);
-  auto seen = truth.seen.find(Key(index, term));
-  if (seen == truth.seen.end()) {
+  auto seen = groups_[group].seen.find(Key(index, term));
+  if (seen == groups_[group].seen.end()) {
     return Fail(node, group,
                 absl::StrCat("commits entry ", index.value(), " that no replica has written"));
   }
   Entry& entry = seen->second;
   entry.committed_in = core.term();
+  Extend(node, group, truth, entry);
+  ++committed_entries_;
+  CheckQuorum(node, group, core, index, term);
+}
+
+// Adds the next committed entry to a history.
+void Oracle::Extend(NodeId node, RaftGroupId group, Truth& truth, const Entry& entry) {
   if (entry.kind == EntryKind::kBatch) {
     if (entry.base_offset != truth.end_offset) {
       return Fail(node, group,
                   absl::StrCat("commits offset ", entry.base_offset.value(),
                                ", but the next offset is ", truth.end_offset.value()));
     }
-    CheckSequence(node, group, index, entry);
+    CheckSequence(node, group, truth, entry);
     truth.index_of[entry.base_offset] = truth.committed.size();
     truth.end_offset = entry.next_offset;
     truth.transactions.Apply(entry.sent, entry.value);
@@ -287,16 +294,15 @@ void Oracle::Commit(NodeId node, RaftGroupId group, const raft::Core& core, LogI
     for (auto& [id, sender] : truth.senders) sender.known &= sender.last >= entry.before;
   }
   truth.committed.push_back(entry);
-  ++committed_entries_;
-  CheckQuorum(node, group, core, index, term);
 }
 
 // What an idempotent producer sends is in the log once, and in its order, beginning anew with each
 // epoch. One that was forgotten may repeat itself, and leaves nothing out.
-void Oracle::CheckSequence(NodeId node, RaftGroupId group, LogIndex index, const Entry& entry) {
+void Oracle::CheckSequence(NodeId node, RaftGroupId group, Truth& truth, const Entry& entry) {
+  const LogIndex index = truth.frontier() + 1;
   const ProducerBatch& sent = entry.sent;
   if (!sent.idempotent() || may_lose(group)) return;
-  Sender& sender = truth_[group].senders[sent.producer_id];
+  Sender& sender = truth.senders[sent.producer_id];
   if (sender.known && sent.epoch < sender.epoch) {
     Fail(node, group,
          absl::StrCat("epoch ", sent.epoch, " of producer ", sent.producer_id,
@@ -317,7 +323,9 @@ void Oracle::CheckSequence(NodeId node, RaftGroupId group, LogIndex index, const
 }
 
 bool Oracle::Has(NodeId node, RaftGroupId group, LogIndex index, Term term) const {
-  for (const auto* views : {&views_, &lost_}) {
+  for (const auto* views : {&views_, &lost_, &left_}) {
+    // A recovery closes a replica although its last acknowledgement may still be in flight.
+    if (views == &left_ && !options_.recoveries) continue;
     const auto found = views->find({node, group});
     if (found != views->end() && Has(found->second, group, index, term)) return true;
   }
@@ -358,8 +366,9 @@ void Oracle::CheckQuorum(NodeId node, RaftGroupId group, const raft::Core& core,
 void Oracle::CheckRole(NodeId node, RaftGroupId group, const raft::Core& core, View& view) {
   const raft::Role before = std::exchange(view.role, core.role());
   if (core.role() != raft::Role::kLeader) return;
-  Truth& truth = truth_[group];
-  auto [leader, added] = truth.leaders.try_emplace(core.term(), node);
+  CheckNotLost(node, group, core.term());
+  const Truth& truth = TruthOf(node, group);
+  auto [leader, added] = groups_[group].leaders.try_emplace(core.term(), node);
   if (leader->second != node) {
     return Fail(node, group,
                 absl::StrCat("term ", core.term().value(), " has two leaders; the other is node ",
@@ -382,7 +391,7 @@ void Oracle::CheckRole(NodeId node, RaftGroupId group, const raft::Core& core, V
 }
 
 void Oracle::OnVote(NodeId voter, uint64_t disk, RaftGroupId group, Term term, NodeId candidate) {
-  auto [vote, added] = truth_[group].votes.try_emplace({voter, disk, term}, candidate);
+  auto [vote, added] = groups_[group].votes.try_emplace({voter, disk, term}, candidate);
   if (vote->second != candidate) {
     Fail(voter, group, absl::StrCat("votes twice in term ", term.value()));
   }
@@ -394,10 +403,11 @@ void Oracle::OnSend(NodeId node, const GroupMessage& message, storage::KvStore& 
       std::holds_alternative<raft::WitnessUpdateReply>(message.message)) {
     return OnWitness(node, message, kv);
   }
+  CheckSeparation(node, message);
   Term term;
   bool promises = true;
   if (const auto* append = std::get_if<raft::Append>(&message.message)) {
-    LogIndex& bound = truth_[message.group].compact_before;
+    LogIndex& bound = groups_[message.group].compact_before;
     bound = std::max(bound, append->compact_before);
   }
   if (const auto* request = std::get_if<raft::VoteRequest>(&message.message)) {
@@ -465,6 +475,7 @@ void Oracle::OnEnded(NodeId node, bool power) {
 
 void Oracle::OnWiped(NodeId node) {
   ++disks_[node];
+  declared_lost_.erase(node);
   for (auto view = views_.lower_bound({node, RaftGroupId(0)});
        view != views_.end() && view->first.first == node;) {
     stored_.erase(view->first);
@@ -484,18 +495,23 @@ void Oracle::OnLeft(NodeId node, RaftGroupId group) {
 }
 
 void Oracle::OnAcked(RaftGroupId group, Offset offset, uint64_t value, int min_isr) {
-  Truth& truth = truth_[group];
-  auto found = truth.index_of.find(offset);
-  if (found == truth.index_of.end() || truth.committed[found->second].value != value) {
+  // The leader of an abandoned history acknowledges records until it learns of the recovery.
+  const Entry* entry = nullptr;
+  LogIndex index;
+  for (const auto& [history, truth] : groups_[group].histories) {
+    const auto found = truth.index_of.find(offset);
+    if (found == truth.index_of.end() || truth.committed[found->second].value != value) continue;
+    entry = &truth.committed[found->second];
+    index = LogIndex(static_cast<int64_t>(found->second) + 1);
+  }
+  if (entry == nullptr) {
     return world_.Fail(absl::StrCat(
         "group ", group.value(), ": value ", value, " is acknowledged at offset ", offset.value(),
-        ", but not committed there; the committed offsets end at ", truth.end_offset.value()));
+        ", but not committed there; the committed offsets end at ", end_offset(group).value()));
   }
-  truth.acked[offset] = value;
   if (!durable_counts(group) && !lost_power_.empty()) return;
   int have = 0;
-  const LogIndex index(static_cast<int64_t>(found->second) + 1);
-  const Term term = truth.committed[found->second].term;
+  const Term term = entry->term;
   for (int i = 1; i <= options_.nodes; ++i) {
     // A leader that was stopped for a while may say so after others have left the group.
     const auto left = left_.find({NodeId(i), group});
@@ -508,44 +524,59 @@ void Oracle::OnAcked(RaftGroupId group, Offset offset, uint64_t value, int min_i
   }
 }
 
-void Oracle::OnRead(RaftGroupId group, Offset offset, uint64_t value, Offset high_watermark) {
-  Truth& truth = truth_[group];
+std::string Oracle::ViolationInRead(const Truth& truth, Offset offset, uint64_t value,
+                                    Offset high_watermark) const {
   if (high_watermark > truth.end_offset || offset >= truth.end_offset) {
-    return world_.Fail(absl::StrCat(
-        "group ", group.value(), ": a read shows offset ", offset.value(), " and high watermark ",
-        high_watermark.value(), ", but the committed offsets end at ", truth.end_offset.value()));
+    return absl::StrCat("a read shows offset ", offset.value(), " and high watermark ",
+                        high_watermark.value(), ", but the committed offsets end at ",
+                        truth.end_offset.value());
   }
-  auto found = truth.index_of.find(offset);
+  const auto found = truth.index_of.find(offset);
   const bool dropped = options_.compacted && value == 0;
-  if (found == truth.index_of.end() ||
-      (truth.committed[found->second].value != value && !dropped)) {
-    world_.Fail(absl::StrCat("group ", group.value(), ": offset ", offset.value(),
-                             " is read with value ", value, ", but another value was committed"));
+  if (found != truth.index_of.end() && (truth.committed[found->second].value == value || dropped)) {
+    return "";
   }
+  return absl::StrCat("offset ", offset.value(), " is read with value ", value,
+                      ", but another value was committed");
 }
 
-void Oracle::OnReadCommitted(RaftGroupId group, const ReadResult& read) {
-  if (may_lose(group)) return;
-  const Truth& truth = truth_[group];
-  const std::string wrong = truth.transactions.ViolationIn(read, truth.end_offset);
-  if (!wrong.empty()) world_.Fail(absl::StrCat("group ", group.value(), ": ", wrong));
+void Oracle::OnRead(const Source& source, Offset offset, uint64_t value, Offset high_watermark) {
+  std::string wrong = "a replica serves records of a history that has not begun";
+  for (const Truth* truth : HistoriesOf(source)) {
+    wrong = ViolationInRead(*truth, offset, value, high_watermark);
+    if (wrong.empty()) return;
+  }
+  world_.Fail(absl::StrCat("group ", source.group.value(), ": ", wrong));
+}
+
+void Oracle::OnReadCommitted(const Source& source, const ReadResult& read) {
+  if (may_lose(source.group)) return;
+  std::string wrong = "a replica serves records of a history that has not begun";
+  for (const Truth* truth : HistoriesOf(source)) {
+    wrong = truth->transactions.ViolationIn(read, truth->end_offset);
+    if (wrong.empty()) return;
+  }
+  world_.Fail(absl::StrCat("group ", source.group.value(), ": ", wrong));
 }
 
 LogIndex Oracle::frontier(RaftGroupId group) const {
-  auto found = truth_.find(group);
-  if (found == truth_.end()) return LogIndex(0);
-  return LogIndex(static_cast<int64_t>(found->second.committed.size()));
+  auto found = groups_.find(group);
+  return found == groups_.end() ? LogIndex(0) : found->second.histories.rbegin()->second.frontier();
 }
 
 Offset Oracle::end_offset(RaftGroupId group) const {
-  auto found = truth_.find(group);
-  return found == truth_.end() ? Offset(0) : found->second.end_offset;
+  auto found = groups_.find(group);
+  return found == groups_.end() ? Offset(0) : found->second.histories.rbegin()->second.end_offset;
 }
 
 bool Oracle::Settled(NodeId node, RaftGroupId group) const {
   auto found = views_.find({node, group});
   if (found == views_.end() || found->second.fresh) return false;
   const View& view = found->second;
+  const auto shared = groups_.find(group);
+  if (shared != groups_.end() && view.history != shared->second.histories.rbegin()->first) {
+    return false;
+  }
   return view.commit == frontier(group) && view.last() == view.commit &&
          view.durable <= view.last();
 }

@@ -6,6 +6,10 @@
 // It sees all nodes at once, which no node can. It believes what a node's core says of its log, and
 // holds the node to it at the next start.
 //
+// A recovery gives a group another history, which begins with the chosen replica's log. Replicas
+// that the recovery left out may continue the earlier history, so each history has its own
+// committed entries. A term belongs to exactly one history (oracle_histories.cc).
+//
 // Threads: the world's one.
 #pragma once
 
@@ -50,6 +54,19 @@ struct KeyChange {
 // Of a batch that is not compressed; those without a key are left out.
 std::vector<KeyChange> KeyChangesIn(std::string_view batch);
 
+// The number of recoveries that precede `term`.
+int HistoryOf(Term term);
+
+// The histories that a replica's records may belong to. They differ only while a follower has the
+// term of a recovery but none of its entries.
+struct Source {
+  RaftGroupId group;
+  int first_history = 0;
+  int last_history = 0;
+};
+Source SourceOf(const raft::Core& core);
+Source SourceOf(const Partition& partition);
+
 class Oracle {
  public:
   struct Options {
@@ -57,7 +74,8 @@ class Oracle {
     bool unflushed = false;     // Partitions are in mode P.
     int64_t retention_ms = -1;  // Below 0: records never go by themselves, as by the next.
     int64_t retention_bytes = -1;
-    bool compacted = false;  // Logs keep the last record of each key, and what is young.
+    bool compacted = false;   // Logs keep the last record of each key, and what is young.
+    bool recoveries = false;  // Without this, a recovery is a violation.
   };
 
   Oracle(World& world, Options options) : world_(world), options_(options) {}
@@ -74,6 +92,10 @@ class Oracle {
   // The disk of `node` is gone: whatever comes back there is another member.
   void OnWiped(NodeId node);
 
+  // These nodes will be declared lost, but keep their disks. Call it after OnWiped for the others.
+  // The next recovery of each group must continue the best log that the remaining nodes have now.
+  void OnLost(const std::set<NodeId>& nodes);
+
   // A bit of the node's log has flipped: its replica may begin anew, in doubt, once.
   void OnRotten(NodeId node, RaftGroupId group) { rotten_.insert({node, group}); }
 
@@ -83,12 +105,12 @@ class Oracle {
   void Forget(RaftGroupId group) { deleted_.insert(group); }
   bool IsDeleted(RaftGroupId group) const { return deleted_.contains(group); }
 
-  // A produce was acknowledged: its record has this offset for ever.
+  // A produce was acknowledged: its record has this offset until a recovery drops it.
   void OnAcked(RaftGroupId group, Offset offset, uint64_t value, int min_isr);
   // A record that was served.
-  void OnRead(RaftGroupId group, Offset offset, uint64_t value, Offset high_watermark);
+  void OnRead(const Source& source, Offset offset, uint64_t value, Offset high_watermark);
   // An answer to somebody who reads committed records only.
-  void OnReadCommitted(RaftGroupId group, const ReadResult& read);
+  void OnReadCommitted(const Source& source, const ReadResult& read);
 
   // The offset of each key's last committed record, unless that record is a tombstone.
   std::map<std::string, Offset> LiveKeys(RaftGroupId group);
@@ -96,18 +118,20 @@ class Oracle {
   void CheckLive(NodeId node, RaftGroupId group, const std::map<std::string, Offset>& live);
 
   // Somebody asked for the log to begin at `start`; and it was said that it does.
-  void OnTrim(RaftGroupId group, Offset start) { Raise(truth_[group].may_start, start); }
-  void OnTrimmed(RaftGroupId group, Offset start) { Raise(truth_[group].starts, start); }
+  void OnTrim(RaftGroupId group, Offset start);
+  void OnTrimmed(const Source& leader, Offset start);
   // A leader's log begins there.
   void CheckStart(RaftGroupId group, Offset start);
 
-  // The committed log of a group, as far as any node has said so.
+  // The committed log of a group's latest history, as far as any node has said so.
   LogIndex frontier(RaftGroupId group) const;
   Offset end_offset(RaftGroupId group) const;
-  // By offset, and whether each was acknowledged.
-  const std::map<Offset, uint64_t>& acked(RaftGroupId group) { return truth_[group].acked; }
   size_t committed_entries() const { return committed_entries_; }
-  const TransactionModel& transactions(RaftGroupId group) { return truth_[group].transactions; }
+  const TransactionModel& transactions(RaftGroupId group) { return Latest(group).transactions; }
+  // The histories that recoveries have begun, in all groups.
+  size_t recoveries() const { return recoveries_; }
+  // Whether a recovery has begun a later history than that of `term`.
+  bool IsAbandoned(RaftGroupId group, Term term);
 
   // Every open replica of `group` has all that is committed and nothing else.
   bool Settled(NodeId node, RaftGroupId group) const;
@@ -152,6 +176,8 @@ class Oracle {
     bool after_power = false;
     std::map<NodeId, Match> matches;  // While it leads.
     Term term_promised;               // The highest that left in a message.
+    int history = 0;                  // The history that its committed entries belong to.
+    int log_history = 0;              // The history of its last entry.
     LogIndex last() const { return LogIndex(static_cast<int64_t>(terms.size())); }
   };
   // An idempotent producer, as the committed entries have it.
@@ -161,21 +187,33 @@ class Oracle {
     LogIndex last;      // Its last batch.
     bool known = true;  // Not expired.
   };
+  // One history of a group.
   struct Truth {
-    std::vector<Entry> committed;  // By index, from 1.
-    std::map<Term, NodeId> leaders;
-    std::map<std::tuple<NodeId, uint64_t, Term>, NodeId> votes;  // By voter, its disk, and term.
-    std::unordered_map<uint64_t, Entry> seen;                    // By index and term.
-    std::unordered_map<uint64_t, LogEntry> kept;                 // The same, until the next Check.
-    std::map<Offset, uint64_t> acked;
+    std::vector<Term> inherited;        // The log that its recovery has chosen, by index from 1.
+    std::vector<Entry> committed;       // By index, from 1.
     std::map<Offset, size_t> index_of;  // Into `committed`, by base offset.
     std::map<int64_t, Sender> senders;  // By producer.
     TransactionModel transactions;
     Offset end_offset;
-    LogIndex compact_before;  // The highest that a leader has given out.
-    Offset may_start;         // The log begins here at most,
-    Offset starts;            // and at least.
-    Offset asked;             // The largest that is committed.
+    Offset may_start;  // The log begins here at most,
+    Offset starts;     // and at least.
+    Offset asked;      // The largest that is committed.
+    LogIndex frontier() const { return LogIndex(static_cast<int64_t>(committed.size())); }
+  };
+  // The state of a group that all its histories share.
+  struct Group {
+    Group() { histories.try_emplace(0); }
+
+    std::map<int, Truth> histories;  // By HistoryOf their terms.
+    std::map<Term, NodeId> leaders;
+    std::map<std::tuple<NodeId, uint64_t, Term>, NodeId> votes;  // By voter, its disk, and term.
+    std::unordered_map<uint64_t, Entry> seen;                    // By index and term.
+    std::unordered_map<uint64_t, LogEntry> kept;                 // The same, until the next Check.
+    LogIndex compact_before;    // The highest that a leader has given out.
+    int requested_history = 0;  // The latest one in which a replica has requested votes.
+    // At the last OnLost: the latest history, and the end of the best surviving log.
+    int history_at_loss = 0;
+    std::pair<Term, LogIndex> best_at_loss;
   };
 
   static constexpr int64_t kAroundSegment = storage::kHeaderBytes + storage::kFooterBytes;
@@ -188,6 +226,21 @@ class Oracle {
   static Term TermOf(const raft::Core& core, const Truth& truth, const View& view, LogIndex index);
   static bool IsAsSeen(const raft::Core& core, const View& view);
 
+  Truth& Latest(RaftGroupId group) { return groups_[group].histories.rbegin()->second; }
+  Truth& TruthOf(NodeId node, RaftGroupId group) {
+    return groups_[group].histories.at(views_[{node, group}].history);
+  }
+
+  // oracle_histories.cc
+  std::vector<Truth*> HistoriesOf(const Source& source);
+  void FollowHistory(NodeId node, const raft::Core& core, View& view);
+  void BeginHistory(NodeId node, const raft::Core& core, const View& view);
+  int HistoryOfCommitted(const raft::Core& core);
+  void CheckInherited(NodeId node, const raft::Core& core);
+  void CheckSeparation(NodeId node, const GroupMessage& message);
+  void CheckNotLost(NodeId node, RaftGroupId group, Term term);
+
+  void CheckStartCommitted(NodeId node, const Replica& replica);
   void CheckCompaction(NodeId node, const Replica& replica, const View& view);
   void CheckRestart(NodeId node, RaftGroupId group, const raft::Core& core, View& view);
   void CheckLog(NodeId node, RaftGroupId group, const raft::Core& core, View& view);
@@ -199,8 +252,11 @@ class Oracle {
   void CheckRole(NodeId node, RaftGroupId group, const raft::Core& core, View& view);
   void Commit(NodeId node, RaftGroupId group, const raft::Core& core, LogIndex index);
   void CheckAsked(NodeId node, RaftGroupId group, const raft::Core& core, LogIndex index);
-  bool MayGo(RaftGroupId group, const raft::Core& core, LogIndex index, Offset start);
-  void CheckSequence(NodeId node, RaftGroupId group, LogIndex index, const Entry& entry);
+  bool MayGo(const Truth& truth, const raft::Core& core, LogIndex index, Offset start);
+  void Extend(NodeId node, RaftGroupId group, Truth& truth, const Entry& entry);
+  void CheckSequence(NodeId node, RaftGroupId group, Truth& truth, const Entry& entry);
+  std::string ViolationInRead(const Truth& truth, Offset offset, uint64_t value,
+                              Offset high_watermark) const;
   bool Has(NodeId node, RaftGroupId group, LogIndex index, Term term) const;
   bool Has(const View& view, RaftGroupId group, LogIndex index, Term term) const;
   void CheckQuorum(NodeId node, RaftGroupId group, const raft::Core& core, LogIndex index,
@@ -214,7 +270,7 @@ class Oracle {
 
   World& world_;
   const Options options_;
-  std::map<RaftGroupId, Truth> truth_;
+  std::map<RaftGroupId, Group> groups_;
   std::map<std::pair<NodeId, RaftGroupId>, View> views_;
   std::map<std::pair<NodeId, RaftGroupId>, Term> stored_;  // Terms that are known to be durable.
   // By witness: the replication set that it said it had stored.
@@ -227,7 +283,9 @@ class Oracle {
   std::set<std::pair<NodeId, RaftGroupId>> rotten_;
   std::set<NodeId> lost_power_;
   std::set<RaftGroupId> deleted_;
+  std::set<NodeId> declared_lost_;  // Until they get another disk.
   size_t committed_entries_ = 0;
+  size_t recoveries_ = 0;
   std::vector<LogIndex> asked_;  // Log starts that the replica at hand was first seen with.
 };
 

@@ -26,7 +26,7 @@ std::vector<KeyChange> KeyChangesIn(std::string_view batch) {
 // A log may be compacted only below the bound that a leader has announced.
 void Oracle::CheckCompaction(NodeId node, const Replica& replica, const View& view) {
   const raft::Core& core = replica.core();
-  LogIndex& bound = truth_[replica.group()].compact_before;
+  LogIndex& bound = groups_[replica.group()].compact_before;
   // The replica may have been the leader, and announced a bound, only during this iteration.
   if (core.is_leader() || view.role == raft::Role::kLeader)
     bound = std::max(bound, core.compact_before());
@@ -39,7 +39,7 @@ void Oracle::CheckCompaction(NodeId node, const Replica& replica, const View& vi
 
 std::map<std::string, Offset> Oracle::LiveKeys(RaftGroupId group) {
   std::map<std::string, Offset> expected;
-  const Truth& truth = truth_[group];
+  const Truth& truth = Latest(group);
   for (const Entry& entry : truth.committed) {
     if (truth.transactions.StatusOf(entry.base_offset) == BatchStatus::kAborted) continue;
     for (const KeyChange& change : entry.changes) change.ApplyTo(expected);
@@ -64,8 +64,25 @@ void Oracle::CheckLive(NodeId node, RaftGroupId group, const std::map<std::strin
   Fail(node, group, absl::StrCat("the latest values of these keys are wrong:", differences));
 }
 
+void Oracle::OnTrim(RaftGroupId group, Offset start) {
+  for (auto& [history, truth] : groups_[group].histories) Raise(truth.may_start, start);
+}
+
+void Oracle::OnTrimmed(const Source& leader, Offset start) {
+  for (Truth* truth : HistoriesOf(leader)) Raise(truth->starts, start);
+}
+
+void Oracle::CheckStartCommitted(NodeId node, const Replica& replica) {
+  const Offset start = replica.log().start_offset();
+  for (const Truth* truth : HistoriesOf(SourceOf(replica.core()))) {
+    if (start <= truth->asked) return;
+  }
+  Fail(node, replica.group(),
+       absl::StrCat("the log starts at ", start.value(), ", which is not committed"));
+}
+
 void Oracle::CheckStart(RaftGroupId group, Offset start) {
-  const Truth& truth = truth_[group];
+  const Truth& truth = Latest(group);
   if (start >= truth.starts && start <= truth.may_start) return;
   world_.Fail(absl::StrCat("group ", group.value(), ": the log starts at ", start.value(),
                            ", but should start between ", truth.starts.value(), " and ",
@@ -75,8 +92,8 @@ void Oracle::CheckStart(RaftGroupId group, Offset start) {
 // A proposed log start offset must not exceed the committed offsets. The records below it must have
 // been deleted by a client, or be past their retention.
 void Oracle::CheckAsked(NodeId node, RaftGroupId group, const raft::Core& core, LogIndex index) {
-  Truth& truth = truth_[group];
-  const Offset start = truth.seen.at(Key(index, core.terms().TermAt(index))).start;
+  Truth& truth = TruthOf(node, group);
+  const Offset start = groups_[group].seen.at(Key(index, core.terms().TermAt(index))).start;
   world_.Trace(absl::StrCat("node ", node.value(), ", group ", group.value(),
                             " proposes log start ", start.value()));
   if (start > truth.end_offset) {
@@ -89,7 +106,7 @@ void Oracle::CheckAsked(NodeId node, RaftGroupId group, const raft::Core& core, 
     return Fail(node, group,
                 absl::StrCat("proposes log start ", start.value(), ", above an open transaction"));
   }
-  if (!MayGo(group, core, index, start)) {
+  if (!MayGo(truth, core, index, start)) {
     return Fail(node, group,
                 absl::StrCat("proposes log start ", start.value(),
                              ", which drops records that must be retained"));
@@ -98,19 +115,19 @@ void Oracle::CheckAsked(NodeId node, RaftGroupId group, const raft::Core& core, 
 }
 
 // True if retention allowed this log start offset when the entry at `index` was created.
-bool Oracle::MayGo(RaftGroupId group, const raft::Core& core, LogIndex index, Offset start) {
-  Truth& truth = truth_[group];
+bool Oracle::MayGo(const Truth& truth, const raft::Core& core, LogIndex index, Offset start) {
+  const Group& shared = groups_[core.group()];
   const int64_t now_ms = kWallStartMs + world_.now_us() / 1000;
   bool is_expired = options_.retention_ms >= 0;
   int64_t kept = kAroundSegment;
   // Above its commit index, a deposed leader's log may differ from the committed one.
-  const LogIndex same = std::min(frontier(group), core.commit_index());
+  const LogIndex same = std::min(truth.frontier(), core.commit_index());
   for (LogIndex i(1); i < index; i = i + 1) {
     const Entry* entry = nullptr;
     if (i <= same) {
       entry = &truth.committed[static_cast<size_t>(i.value() - 1)];
-    } else if (const auto seen = truth.seen.find(Key(i, core.terms().TermAt(i)));
-               seen != truth.seen.end()) {
+    } else if (const auto seen = shared.seen.find(Key(i, core.terms().TermAt(i)));
+               seen != shared.seen.end()) {
       entry = &seen->second;
     }
     if (entry == nullptr) continue;

@@ -21,7 +21,9 @@ HandshakeResult ResultOf(const absl::StatusOr<NodeIdentity>& peer) {
   HandshakeOutcome outcome = HandshakeOutcome::kRejected;
   if (error == kRefused) outcome = HandshakeOutcome::kRefused;
   if (error == Errc::kTimedOut) outcome = HandshakeOutcome::kTimedOut;
-  return {outcome, {}, 0, std::string(peer.status().message())};
+  return {outcome, {},
+          0,       std::string(peer.status().message()),
+          "",      error == Errc::kBrokerIdNotRegistered};
 }
 
 }  // namespace

@@ -9,14 +9,17 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "broker/partition/partition_members.h"
 #include "raft/witness.h"
 #include "storage/hard_state_store.h"
 #include "tests/sim/group_workload.h"
 #include "tests/sim/isr_check.h"
+#include "tests/sim/majority_loss.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/network.h"
 #include "tests/sim/node.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/read_only_clients.h"
 #include "tests/sim/stale_metadata.h"
 #include "tests/sim/transaction_workload.h"
 #include "tests/sim/workload.h"
@@ -26,6 +29,7 @@ namespace garam::sim {
 namespace {
 
 constexpr Duration kSettleMax = std::chrono::seconds(15);
+constexpr Duration kMajorityLossMax = std::chrono::seconds(30);
 constexpr Duration kLook = Millis(20);
 constexpr Duration kJoinLeast = Millis(1000);
 constexpr Duration kJoinMost = Millis(12000);
@@ -61,6 +65,8 @@ class Simulation {
     if (options_.discovery == Discovery::kZooKeeper) meeting_place_.Start();
     nemesis_.Start();
     workload_.Start();
+    read_only_clients_.Start();
+    majority_loss_.Start();
     if (options_.has(Fault::kGroups)) client_groups_.Start();
     if (options_.has(Fault::kTransactions)) transactions_.Start();
     if (options_.has(Fault::kStale) && options_.has(Fault::kTransactions)) stale_metadata_.Start();
@@ -70,14 +76,23 @@ class Simulation {
     while (world_.RunNext(end)) {
     }
     Settle();
-    return {world_.failure(),  world_.now_us() / 1000,      world_.trace_hash(),
-            world_.events(),   oracle_.committed_entries(), workload_.acknowledged(),
-            workload_.reads(), nemesis_.faults(),           healed_ms_};
+    return {world_.failure(),
+            world_.now_us() / 1000,
+            world_.trace_hash(),
+            world_.events(),
+            oracle_.committed_entries(),
+            workload_.acknowledged(),
+            workload_.reads(),
+            nemesis_.faults(),
+            healed_ms_,
+            read_only_clients_.reads(),
+            oracle_.recoveries()};
   }
 
  private:
   static Oracle::Options OracleOptions(const Options& options) {
     Oracle::Options told{options.nodes, options.unflushed};
+    told.recoveries = options.has_recoveries();
     told.compacted = options.has(Fault::kCompact);
     if (options.has(Fault::kRetention)) {
       told.retention_ms = options.retention_ms;
@@ -121,16 +136,41 @@ class Simulation {
       isr_check_.Check(node.id(), replica, node.core().config().replica_lag_time_max);
       if (!world_.failed() && node.running() && replica.leads()) {
         CheckSuccessor(node, replica.core());
+        if (options_.has_recoveries()) CheckRecoveredTerm(node, replica.core());
       }
     });
     if (node.running()) NoteGroups(node, shard);
+  }
+
+  // The oracle recognizes a recovery by its term, so the members that a recovery has made must not
+  // lead in a term that the earlier members could reach.
+  void CheckRecoveredTerm(const SimNode& leader, const raft::Core& core) {
+    const std::shared_ptr<const MetadataImage> image = leader.core().image();
+    const GroupPlace* const place = image->FindGroup(core.group());
+    if (place == nullptr || !place->image().recovery) return;
+    const PartitionImage& partition = place->image();
+    const ReplicaImage* const here =
+        partition.Find(leader.id(), leader.core().identity().incarnation);
+    if (here == nullptr || MemberIdOf(*here) != core.incarnation()) return;
+    if (HistoryOf(core.term()) > 0 && core.term() >= partition.recovery->term) return;
+    world_.Fail(absl::StrCat("node ", leader.id().value(), ", group ", core.group().value(),
+                             ": leads in term ", core.term().value(),
+                             " after a recovery, which the earlier members can reach"));
+  }
+
+  // Whether `node` knows of a recovery that has ended the leader's history.
+  static bool KnowsLaterRecovery(const SimNode& node, const raft::Core& leader) {
+    const std::shared_ptr<const MetadataImage> image = node.core().image();
+    const GroupPlace* const place = image->FindGroup(leader.group());
+    return place != nullptr && place->image().recovery &&
+           place->image().recovery->term > leader.term();
   }
 
   // While both replicas of two are in the ISR, the one that does not lead can take over with the
   // witness's vote.
   void CheckSuccessor(const SimNode& leader, const raft::Core& core) {
     // Restarted nodes open a deleted group again, empty, until they have replayed the deletion.
-    if (oracle_.IsDeleted(core.group())) return;
+    if (oracle_.IsDeleted(core.group()) || oracle_.IsAbandoned(core.group(), core.term())) return;
     const raft::Configuration& members = core.configuration();
     if (!members.witness || members.joint() || members.voters.size() != 2 || !core.confirmed()) {
       return;
@@ -144,7 +184,7 @@ class Simulation {
     if (!members.IsVoter(state.isr[0]) || !members.IsVoter(state.isr[1])) return;
     const SimNode& other = At(state.isr[state.isr[0] == leader.id() ? 1 : 0]);
     SimNode& witness = At(members.witness->node);
-    if (!other.running()) return;
+    if (!other.running() || KnowsLaterRecovery(other, core)) return;
     other.ForEachReplica([&](const Replica& replica) {
       if (replica.group() != core.group() || replica.core().in_doubt()) return;
       if (MayLead(replica.core(), witness, *members.witness) &&
@@ -329,6 +369,8 @@ class Simulation {
     stale_metadata_.Stop();
     meeting_place_.Heal();
     nemesis_.StopAndHeal();
+    EndMajorityLoss();
+    if (world_.failed()) return;
     const auto ended = [this] {
       if (!options_.has(Fault::kTransactions)) return true;
       missing_ = transactions_.Waiting();
@@ -339,6 +381,7 @@ class Simulation {
     Await(
         "all replicas to be equal", [&] { return ended() && Settled(); }, CatchUpTime());
     healed_ms_ = std::chrono::duration_cast<Millis>(world_.now() - healed).count();
+    if (world_.failed()) return;  // Some nodes may be down.
     for (const Workload::Target& target : workload_.targets()) CompareProducers(target);
     if (!world_.failed() && options_.has(Fault::kTransactions)) {
       const std::string wrong = transactions_.Violation();
@@ -364,6 +407,17 @@ class Simulation {
       return missing_.empty();
     });
     if (options_.has(Fault::kCompact)) ReadReplicas(2 * entries * options_.disk_latency);
+    if (!world_.failed()) read_only_clients_.CheckNothingStored();
+  }
+
+  void EndMajorityLoss() {
+    read_only_clients_.Stop();
+    majority_loss_.Stop();
+    const auto ended = [this] {
+      missing_ = majority_loss_.Waiting();
+      return missing_.empty();
+    };
+    Await("the loss of a majority to end", ended, kMajorityLossMax + CatchUpTime());
   }
 
   // What a member that begins with nothing may take, where each entry takes a round trip: alone in
@@ -457,6 +511,14 @@ class Simulation {
     return true;
   }
 
+  bool IsRestored(const MetadataImage& image, const PartitionImage& partition) const {
+    const auto is_fenced = [&image](const ReplicaImage& replica) {
+      return image.fenced().contains({replica.node, replica.incarnation});
+    };
+    return std::cmp_equal(partition.replicas.size(), options_.replicas) &&
+           partition.replicas_wanted == 0 && std::ranges::none_of(partition.replicas, is_fenced);
+  }
+
   bool Settled(const Workload::Target& target) {
     const std::string name = absl::StrCat(target.topic, "-", target.partition);
     auto leader = workload_.LeaderOf(target);
@@ -464,8 +526,10 @@ class Simulation {
     for (const auto& node : nodes_) {
       auto topic = node->core().image()->FindTopic(target.topic);
       if (topic == nullptr) return Missing(name + " is not known to every broker");
-      if (!topic->partitions[static_cast<size_t>(target.partition)].target.empty()) {
-        return Missing(name + " is still being reassigned");
+      const PartitionImage& partition = topic->partitions[static_cast<size_t>(target.partition)];
+      if (!partition.target.empty()) return Missing(name + " is still being reassigned");
+      if (options_.has_recoveries() && !IsRestored(*node->core().image(), partition)) {
+        return Missing(name + " has not regained its replication factor");
       }
       const PartitionState state = node->core().StateOf(*topic, target.partition);
       if (state.leader == kNoNode) return Missing(name + ": not every broker knows the leader");
@@ -500,6 +564,8 @@ class Simulation {
   TransactionWorkload transactions_;
   StaleMetadata stale_metadata_{world_, network_, workload_, nodes_};
   Nemesis nemesis_;
+  ReadOnlyClients read_only_clients_{world_, oracle_, workload_, nodes_};
+  MajorityLoss majority_loss_{{world_, options_, network_, oracle_, workload_, nemesis_, nodes_}};
   IsrCheck isr_check_{world_, options_.has(Fault::kPause)};
   // By node and shard: of which life.
   std::map<std::pair<NodeId, size_t>, std::pair<uint64_t, std::vector<RaftGroupId>>> groups_;

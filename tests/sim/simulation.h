@@ -20,7 +20,9 @@ struct Outcome {
   size_t acknowledged = 0;
   size_t reads = 0;
   size_t faults = 0;
-  int64_t healed_ms = 0;  // How long the cluster took to settle after everything was healed.
+  int64_t healed_ms = 0;       // How long the cluster took to settle after everything was healed.
+  size_t read_only_reads = 0;  // Batches that read-only replicas have served.
+  size_t recoveries = 0;       // Of Raft groups.
 };
 
 Outcome Run(const Options& options, bool trace);

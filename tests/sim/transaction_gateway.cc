@@ -151,6 +151,8 @@ void TransactionGateway::RespondWithOffset(Partition& partition, const std::stri
       const absl::StatusOr<const GroupStore::Offsets*> offsets = groups.OffsetsOf(group);
       if (!offsets.ok()) {
         committed = offsets.status();
+      } else if (const absl::Status known = groups.CheckStableOffsetsKnown(group); !known.ok()) {
+        committed = known;
       } else if (groups.HasPending(group, ConsumedPartition())) {
         committed =
             MakeError(Errc::kCoordinatorLoading, "an open transaction has a pending offset");

@@ -143,6 +143,7 @@ void Workload::CreateTopic(const std::string& name, int partitions) {
     spec.configs.push_back({"flush.ms", "300"});
   }
   spec.configs.push_back({"min.insync.replicas", absl::StrCat(options_.min_isr)});
+  if (options_.unclean_election) spec.configs.push_back({"unclean.leader.election.enable", "true"});
   if (options_.has(Fault::kCompact) || IsInternalTopic(name)) {
     spec.configs.push_back({"cleanup.policy", "compact"});
     spec.configs.push_back({"min.cleanable.dirty.ratio", "0.01"});
@@ -190,12 +191,12 @@ void Workload::TrimPartition() {
     oracle_.OnTrim(group, before);
     partition->DeleteRecords(
         before, at.clock().Mono() + kProduceTimeout,
-        [this, group, before](absl::StatusOr<Offset> start) {
+        [this, source = SourceOf(*partition), before](absl::StatusOr<Offset> start) {
           if (!start.ok()) return world_.Trace("trim: " + start.status().ToString());
           if (*start < before)
             world_.Fail("DeleteRecords succeeded, but the log start offset did not move");
           world_.After(Micros(10),
-                       [this, group, start = *start] { oracle_.OnTrimmed(group, start); });
+                       [this, source, start = *start] { oracle_.OnTrimmed(source, start); });
         });
   });
 }
@@ -345,12 +346,12 @@ void Workload::KeepReading(size_t number) {
     spec.from = Offset(static_cast<int64_t>(
         end < 10 || world_.Chance(0.2) ? world_.Below(end + 1) : end - world_.Below(10)));
     spec.bytes_max = 1000;
-    partition->Read(spec, [this, group](absl::StatusOr<ReadResult> result) {
+    partition->Read(spec, [this, source = SourceOf(*partition)](absl::StatusOr<ReadResult> result) {
       if (!result.ok()) return;
-      world_.After(Micros(10), [this, group, read = *std::move(result)] {
+      world_.After(Micros(10), [this, source, read = *std::move(result)] {
         for (const Bytes& batch : read.batches) {
           ++reads_;
-          oracle_.OnRead(group, RecordBatchView(batch.data()).base_offset(), ValueIn(batch.view()),
+          oracle_.OnRead(source, RecordBatchView(batch.data()).base_offset(), ValueIn(batch.view()),
                          read.high_watermark);
         }
       });
@@ -399,7 +400,7 @@ void Workload::ReadFrom(const Target& target, Offset from, std::function<void()>
         const auto data = std::dynamic_pointer_cast<DataPartition>(partition);
         const bool unwritten = from >= data->replica().log().written_offset();
         partition->Read(spec, [this, target, from, done, take, again, unwritten,
-                               group = partition->group()](absl::StatusOr<ReadResult> result) {
+                               source = SourceOf(*partition)](absl::StatusOr<ReadResult> result) {
           if (ErrcOf(result.status()) == Errc::kNotLeader || !take()) return;
           // The log has begun later meanwhile.
           const bool moved = options_.has(Fault::kRetention);
@@ -407,18 +408,19 @@ void Workload::ReadFrom(const Target& target, Offset from, std::function<void()>
             return ReadAll(target, done);
           }
           if (!result.ok()) return world_.Fail("cannot read: " + result.status().ToString());
-          if (unwritten && result->batches.empty() && from < oracle_.end_offset(group)) {
+          if (unwritten && result->batches.empty() && from < oracle_.end_offset(source.group)) {
             return world_.After(Millis(20), again);
           }
-          world_.After(Micros(10), [this, target, from, done, group, read = *std::move(result)] {
-            TakeRead(target, from, group, read, done);
+          world_.After(Micros(10), [this, target, from, done, source, read = *std::move(result)] {
+            TakeRead(target, from, source, read, done);
           });
         });
       });
 }
 
-void Workload::TakeRead(const Target& target, Offset from, RaftGroupId group,
+void Workload::TakeRead(const Target& target, Offset from, const Source& source,
                         const ReadResult& read, std::function<void()> done) {
+  const RaftGroupId group = source.group;
   Offset next = from;
   for (const Bytes& bytes : read.batches) {
     const RecordBatchView batch(bytes.data());
@@ -427,7 +429,7 @@ void Workload::TakeRead(const Target& target, Offset from, RaftGroupId group,
     const bool gap = batch.base_offset() > next && options_.has(Fault::kCompact);
     if (batch.base_offset() != next && !first && !gap) world_.Fail("a read skips records");
     next = batch.next_offset();
-    oracle_.OnRead(group, batch.base_offset(), ValueIn(bytes.view()), read.high_watermark);
+    oracle_.OnRead(source, batch.base_offset(), ValueIn(bytes.view()), read.high_watermark);
   }
   if (next >= oracle_.end_offset(group)) return done();
   if (next == from) {

@@ -82,7 +82,7 @@ class Workload {
  private:
   // The rest of the partition, from `from` on.
   void ReadFrom(const Target& target, Offset from, std::function<void()> done);
-  void TakeRead(const Target& target, Offset from, RaftGroupId group, const ReadResult& read,
+  void TakeRead(const Target& target, Offset from, const Source& source, const ReadResult& read,
                 std::function<void()> done);
   // What the keys of a log come to.
   struct Live {

@@ -38,9 +38,9 @@ void DescribePartition(const Broker& broker, const TopicImage& topic, int32_t in
                        Partition& to) {
   const PartitionState state = broker.StateOf(topic, index);
   to.partition_index = index;
-  to.leader_id = state.leader.value();
+  to.leader_id = state.serving().value();
   to.leader_epoch = state.leader_epoch.value();
-  if (state.leader == kNoNode) to.error_code = kafka::ErrorCode::kLeaderNotAvailable;
+  if (state.serving() == kNoNode) to.error_code = kafka::ErrorCode::kLeaderNotAvailable;
   to.replica_nodes = Numbers(state.replicas);
   to.isr_nodes = Numbers(state.isr);
   to.offline_replicas = Numbers(state.offline);

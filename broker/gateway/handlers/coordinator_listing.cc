@@ -58,7 +58,8 @@ class CoordinatorListing : public std::enable_shared_from_this<CoordinatorListin
   bool IsListedElsewhere() const {
     const NodeId self = request_->broker().config().node_id;
     const PartitionState state = request_->broker().StateOf(*topic_, next_);
-    if (state.leader != kNoNode) return state.leader != self;
+    const NodeId lister = topic_->name == kOffsetsTopic ? state.serving() : state.leader;
+    if (lister != kNoNode) return lister != self;
     return std::find(state.replicas.begin(), state.replicas.end(), self) == state.replicas.end();
   }
 

@@ -1,7 +1,7 @@
 // ElectLeaders. Preferred: the controller writes down the wish, and each leader follows it.
 // Unclean: the live replicas of a partition without a leader may elect one that lacks committed
-// records; they still need a majority of the votes. The response waits until this broker has heard
-// of the new leaders.
+// records. If they are not a majority, the controller recovers the partition from one of them. The
+// response waits until this broker has heard of the new leaders.
 #include <algorithm>
 #include <memory>
 #include <set>
@@ -30,7 +30,8 @@ struct Wanted {
   int32_t partition;
   ErrorCode error = ErrorCode::kNone;
   std::string message{};
-  bool pending = false;  // Neither refused nor done.
+  bool pending = false;           // Neither refused nor done.
+  bool needs_controller = false;  // An unclean election without a majority.
 };
 
 struct Election {
@@ -47,12 +48,27 @@ void Refuse(Wanted& wanted, ErrorCode error, std::string message) {
   wanted.message = std::move(message);
 }
 
-// Whether the live replicas and the witness are a majority, and not the witness alone.
-bool MajorityIsLive(const PartitionImage& partition, const std::set<NodeId>& live) {
-  size_t votes = 0;
-  for (const ReplicaImage& replica : partition.replicas) votes += live.count(replica.node);
-  if (votes > 0 && partition.witness) votes += live.count(partition.witness->node);
-  return 2 * votes > partition.replicas.size();
+void JudgeUnclean(const Broker& broker, const MetadataImage& image, const PartitionImage& partition,
+                  Wanted& wanted) {
+  const auto is_live = [&image, live = broker.live_brokers()](const ReplicaImage& replica) {
+    const BrokerImage* const registered = image.FindBroker(replica.node);
+    return live.contains(replica.node) && registered != nullptr &&
+           registered->incarnation == replica.incarnation;
+  };
+  const auto replicas = static_cast<size_t>(std::ranges::count_if(partition.replicas, is_live));
+  if (replicas == 0) {
+    return Refuse(wanted, ErrorCode::kEligibleLeadersNotAvailable, "no replica is available");
+  }
+  const size_t votes = replicas + (partition.witness && is_live(*partition.witness) ? 1 : 0);
+  // Until the replicas of a recovered partition have all joined, some of them have no vote.
+  wanted.needs_controller = 2 * votes <= partition.replicas.size() ||
+                            (partition.recovery && partition.recovery->leader != kNoNode);
+  if (wanted.needs_controller && broker.controller() == kNoNode) {
+    return Refuse(wanted, ErrorCode::kEligibleLeadersNotAvailable,
+                  "an election needs a majority of the replicas or a controller: start the missing "
+                  "brokers, or run `garam cluster recover` if their data is lost");
+  }
+  wanted.pending = true;
 }
 
 // What can be said before anybody is asked.
@@ -71,10 +87,7 @@ void Judge(const Broker& broker, const MetadataImage& image, int8_t type, Wanted
   const PartitionState state = broker.StateOf(*topic, wanted.partition);
   if (type == kUnclean) {
     if (state.leader != kNoNode) return Refuse(wanted, ErrorCode::kElectionNotNeeded, "");
-    wanted.pending = MajorityIsLive(*partition, broker.live_brokers());
-    if (wanted.pending) return;
-    return Refuse(wanted, ErrorCode::kEligibleLeadersNotAvailable,
-                  "an election needs a majority of the replicas: start the missing brokers");
+    return JudgeUnclean(broker, image, *partition, wanted);
   }
   const NodeId preferred = partition->replicas.front().node;
   if (state.leader == preferred) return Refuse(wanted, ErrorCode::kElectionNotNeeded, "");
@@ -134,22 +147,50 @@ void AnswerWhenDone(const ElectionPtr& election, ErrorCode error, const char* me
       });
 }
 
-void AskReplicas(const ElectionPtr& election, const MetadataImage& image) {
-  std::vector<RaftGroupId> groups;
-  for (const Wanted& wanted : election->wanted) {
-    if (wanted.pending)
-      groups.push_back(image.FindTopic(wanted.topic)->Find(wanted.partition)->group);
+// `results` are those of the partitions at the positions `asked`.
+void RefuseFailed(Election& election, const std::vector<size_t>& asked,
+                  const std::vector<absl::Status>& results) {
+  for (size_t i = 0; i < asked.size(); ++i) {
+    if (results[i].ok()) continue;
+    Wanted& wanted = election.wanted[asked[i]];
+    wanted.pending = false;
+    Refuse(wanted,
+           ErrcOf(results[i]) == Errc::kNotEnoughReplicas ? ErrorCode::kEligibleLeadersNotAvailable
+                                                          : ToErrorCode(results[i]),
+           std::string(results[i].message()));
   }
-  if (groups.empty()) return Answer(*election);
-  Broker& broker = election->request->broker();
-  broker.RequestUncleanElections(std::move(groups));
-  const MonoTime given_up = broker.clock().Mono() + kUncleanRequestDuration + kElectionMax;
+}
+
+void AwaitUncleanLeaders(const ElectionPtr& election) {
+  const MonoTime given_up =
+      election->request->broker().clock().Mono() + kUncleanRequestDuration + kElectionMax;
   if (election->deadline < given_up) {
     return AnswerWhenDone(election, ErrorCode::kRequestTimedOut, "no replica was elected in time");
   }
   election->deadline = given_up;
   AnswerWhenDone(election, ErrorCode::kEligibleLeadersNotAvailable,
                  "the live replicas did not elect a leader: see their brokers' logs");
+}
+
+void AskReplicas(const ElectionPtr& election, const MetadataImage& image) {
+  std::vector<RaftGroupId> with_majority;
+  RecoverPartitions recover{.ignore_down = true};
+  std::vector<size_t> asked;
+  for (size_t i = 0; i < election->wanted.size(); ++i) {
+    const Wanted& wanted = election->wanted[i];
+    if (!wanted.pending) continue;
+    const RaftGroupId group = image.FindTopic(wanted.topic)->Find(wanted.partition)->group;
+    (wanted.needs_controller ? recover.groups : with_majority).push_back(group);
+    if (wanted.needs_controller) asked.push_back(i);
+  }
+  Broker& broker = election->request->broker();
+  if (!with_majority.empty()) broker.RequestUncleanElections(std::move(with_majority));
+  if (asked.empty()) return AwaitUncleanLeaders(election);
+  broker.AskController(std::move(recover), election->deadline, election->request->services().shard,
+                       [election, asked](const std::vector<absl::Status>& results) {
+                         RefuseFailed(*election, asked, results);
+                         AwaitUncleanLeaders(election);
+                       });
 }
 
 void Ask(const ElectionPtr& election) {
@@ -166,12 +207,7 @@ void Ask(const ElectionPtr& election) {
   election->request->broker().AskController(
       MoveReplicas{std::move(moves)}, election->deadline, election->request->services().shard,
       [election, asked](const std::vector<absl::Status>& results) {
-        for (size_t i = 0; i < asked->size(); ++i) {
-          Wanted& wanted = election->wanted[(*asked)[i]];
-          if (results[i].ok()) continue;
-          wanted.pending = false;
-          Refuse(wanted, ToErrorCode(results[i]), std::string(results[i].message()));
-        }
+        RefuseFailed(*election, *asked, results);
         AnswerWhenDone(election, ErrorCode::kRequestTimedOut,
                        "the preferred replica did not become the leader in time");
       });

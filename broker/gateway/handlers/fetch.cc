@@ -85,6 +85,9 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
     plan.items.reserve(context_.wishes.size());
     const std::shared_ptr<const std::set<NodeId>> nearby = BrokersIn(message.rack_id);
     for (const FetchWish& wish : context_.wishes) plan.items.push_back(ItemFor(wish, nearby));
+    reads_without_leader_ = std::ranges::any_of(plan.items, [](const FetchItem& item) {
+      return item.partition.ok() && (*item.partition)->read_only();
+    });
     // Cancelled with the connection; the closure also keeps the fetch until it is done.
     const std::shared_ptr<FetchOperation> self = shared_from_this();
     fetch_ = Fetch::Start([&broker](size_t shard) -> Executor& { return broker.executor(shard); },
@@ -184,6 +187,10 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
       fetch_ = nullptr;
       return;
     }
+    const auto has_records = [](const auto& result) { return result.ok() && result->bytes > 0; };
+    if (reads_without_leader_ && std::ranges::none_of(results, has_records)) {
+      request_->SuggestAnotherBroker();
+    }
     std::vector<FetchSessions::Outcome> outcomes;
     outcomes.reserve(results.size());
     for (const auto& result : results) outcomes.push_back(OutcomeOf(result));
@@ -248,6 +255,7 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
   const Isolation isolation_;
   LeaderHints hints_;
   std::shared_ptr<Fetch> fetch_;
+  bool reads_without_leader_ = false;  // Some partition is read-only.
   bool over_ = false;
 };
 

@@ -51,7 +51,8 @@ absl::StatusOr<const BrokerEndpoint*> Locate(Request& request, const MetadataIma
     return MakeError(Errc::kCoordinatorNotAvailable, std::string(known.message()));
   }
   const int32_t partition = GroupPartition(key, static_cast<int32_t>(topic->partitions.size()));
-  node = request.broker().StateOf(*topic, partition).leader;
+  const PartitionState state = request.broker().StateOf(*topic, partition);
+  node = key_type == kGroup ? state.serving() : state.leader;
   const BrokerImage* const broker = image.FindBroker(node);
   if (broker == nullptr) return not_yet;
   return &broker->EndpointFor(request.listener());

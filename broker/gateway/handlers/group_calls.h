@@ -70,6 +70,7 @@ void CallHosted(Partition& partition, Call& call, DoneWith<T> answer) {
 template <class T, class Call, class Done>
 void CallCoordinatorOf(Request& request, std::shared_ptr<Partition> partition, Call call,
                        Done done) {
+  if (partition->read_only()) request.SuggestAnotherBroker();
   CallPartition<absl::StatusOr<T>>(
       request.services(), std::move(partition),
       [call = std::move(call)](Partition& at, DoneWith<T> answer) mutable {

@@ -49,6 +49,8 @@ void WhenLeadersStand(RequestPtr request, std::vector<std::string> topics, Task 
 void WhenInternalTopicStands(RequestPtr request, std::string_view topic, Task then) {
   Broker& broker = request->broker();
   if (broker.image()->FindTopic(topic) != nullptr) return std::move(then)();
+  // Waiting for a controller would also delay the connection's later responses.
+  if (broker.controller() == kNoNode) return std::move(then)();
   // Whoever else makes it at the same time is as good: only whether it is there counts.
   TopicSpec spec;
   spec.name = topic;

@@ -55,6 +55,7 @@ absl::StatusOr<CollectedOffsets> Collect(const GroupCoordinator& groups,
                                          bool by_id) {
   ASSIGN_OR_RETURN(const GroupStore::Offsets* const kept,
                    groups.OffsetsOf(question.group, question.by));
+  if (question.require_stable) RETURN_IF_ERROR(groups.CheckStableOffsetsKnown(question.group));
   CollectedOffsets found;
   const auto add = [&](const TopicPartition& partition, const CommittedOffset* offset) {
     if (question.require_stable && groups.HasPending(question.group, partition)) {

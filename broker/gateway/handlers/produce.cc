@@ -246,6 +246,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
       Fail(place, partition.status());
       return true;
     }
+    if ((*partition)->read_only()) request_->SuggestAnotherBroker();
     const std::shared_ptr<const TopicConfig> config = (*partition)->config();
     Sent sent{place, *std::move(partition), config, std::move(data.records).value_or(Bytes())};
     std::optional<BatchVerdict> verdict =

@@ -77,12 +77,14 @@ void ToProto(const Heartbeat& from, control::Heartbeat& to) {
   to.set_led_hash(from.digests.led_hash);
   to.set_failed_count(from.digests.failed_count);
   to.set_failed_hash(from.digests.failed_hash);
+  to.set_leaderless_hash(from.digests.leaderless_hash);
   to.set_unheard(from.unheard);
   to.set_uptime_ms(static_cast<uint64_t>(std::chrono::duration_cast<Millis>(from.uptime).count()));
 }
 
 Heartbeat FromProto(const control::Heartbeat& from) {
-  return {{from.led_count(), from.led_hash(), from.failed_count(), from.failed_hash()},
+  return {{from.led_count(), from.led_hash(), from.failed_count(), from.failed_hash(),
+           from.leaderless_hash()},
           from.unheard(),
           BoundedMillis(static_cast<int64_t>(from.uptime_ms()))};
 }
@@ -104,9 +106,36 @@ LeaderState FromProto(const control::LeaderState& from) {
   return to;
 }
 
+static void ToProto(const LeaderlessReplica& from, control::LeaderlessReplica& to) {
+  to.set_group(from.group.value());
+  to.set_since(from.since.value());
+  to.set_term(from.term.value());
+  to.set_last_term(from.last_term.value());
+  to.set_last_index(from.last_index.value());
+  to.set_end_offset(from.end_offset.value());
+  to.set_high_watermark(from.high_watermark.value());
+  to.set_was_leader(from.was_leader);
+  to.set_serves_reads(from.serves_reads);
+  to.set_wants_unclean_election(from.wants_unclean_election);
+}
+
+static LeaderlessReplica FromProto(const control::LeaderlessReplica& from) {
+  return {.group = RaftGroupId(from.group()),
+          .since = LogIndex(from.since()),
+          .term = Term(from.term()),
+          .last_term = Term(from.last_term()),
+          .last_index = LogIndex(from.last_index()),
+          .end_offset = Offset(from.end_offset()),
+          .high_watermark = Offset(from.high_watermark()),
+          .was_leader = from.was_leader(),
+          .serves_reads = from.serves_reads(),
+          .wants_unclean_election = from.wants_unclean_election()};
+}
+
 void ToProto(const FullState& from, control::FullStateReply& to) {
   for (const LeaderState& state : from.led) ToProto(state, *to.add_led());
   for (RaftGroupId group : from.failed) to.add_failed(group.value());
+  for (const LeaderlessReplica& replica : from.leaderless) ToProto(replica, *to.add_leaderless());
   if (!from.controller) return;
   to.mutable_controller()->set_node(from.controller->node.value());
   to.mutable_controller()->set_host(from.controller->host);
@@ -118,6 +147,7 @@ FullState FromProto(const control::FullStateReply& from) {
   to.led.reserve(static_cast<size_t>(from.led_size()));
   for (const auto& state : from.led()) to.led.push_back(FromProto(state));
   for (uint64_t group : from.failed()) to.failed.push_back(RaftGroupId(group));
+  for (const auto& replica : from.leaderless()) to.leaderless.push_back(FromProto(replica));
   if (from.has_controller()) {
     to.controller = {NodeId(from.controller().node()), from.controller().host(),
                      static_cast<uint16_t>(from.controller().control_port()), 0};

@@ -263,6 +263,7 @@ void ControlPeer::Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& s
              status.error_code() != grpc::StatusCode::CANCELLED) {
     result.outcome = HandshakeOutcome::kRejected;
     result.reason = status.error_message();
+    result.fenced = ErrcOf(FromGrpcStatus(status)) == Errc::kBrokerIdNotRegistered;
   }
   const bool by_name = attempt->host == address_.host;
   name_timed_out_ = by_name && result.outcome == HandshakeOutcome::kTimedOut;

@@ -22,8 +22,15 @@ groups:
         expr: (sum(kafka_controller_kafkacontroller_offlinepartitionscount) or sum(garam_leaderless_partitions)) > 0
         for: 5s
         annotations:
-          summary: "{{ $value }} partitions have no leader: clients cannot produce to or consume from them."
+          summary: "{{ $value }} partitions have no leader: clients cannot produce to them."
           docs: docs/monitoring.md#partitionwithoutleader
+
+      - alert: PartitionReadOnly
+        expr: sum(garam_read_only_partitions) > 0
+        for: 5s
+        annotations:
+          summary: "{{ $value }} partitions are read-only, because a majority of their replicas is down: `garam health` names the brokers."
+          docs: docs/monitoring.md#partitionreadonly
 
       - alert: PartitionLacksReplicas
         expr: sum(garam_under_replicated_partitions) > 0

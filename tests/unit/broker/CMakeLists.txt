@@ -13,6 +13,8 @@ garam_test(broker_parts_test
           partition/produce_waiters_test.cc partition/producer_state_model_test.cc partition/producer_state_test.cc
           replica/replication_throttle_test.cc partition/retention_test.cc upkeep/scrub_schedule_test.cc partition/topic_traffic_test.cc
           transactions/transaction_calls_test.cc partition/transaction_index_test.cc partition/bounded_starts_test.cc partition/chunked_queue_test.cc
+          cluster/fenced_files_test.cc cluster/leaderless_table_test.cc partition/commit_checkpoint_test.cc
+          partition/partition_members_test.cc replica/commit_points_test.cc
   DEPS garam_broker garam_storage_fakes garam_testing)
 
 garam_test(broker_config_test
@@ -38,7 +40,7 @@ garam_test(cluster_test SLOW
           test_cluster.cc transaction_calls_cluster_test.cc transactional_ids_cluster_test.cc
           transactions_cluster_test.cc witness_cluster_test.cc ${CMAKE_SOURCE_DIR}/tests/sim/planes.cc
           producer_keeper_cluster_test.cc
-          waiting_producers_test.cc
+          recovery_cluster_test.cc waiting_producers_test.cc
   DEPS garam_broker garam_storage_fakes garam_testing)
 
 # A program of its own, because it replaces operator new.

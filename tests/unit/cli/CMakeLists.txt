@@ -13,6 +13,7 @@ garam_test(cli_test TOOLS
     garam/arguments_test.cc
     garam/move_plan_test.cc
     garam/records_test.cc
+    garam/recover_test.cc
     garam/table_test.cc
     garam/text_test.cc
     garam/topic_test.cc
@@ -24,6 +25,7 @@ garam_test(cli_test TOOLS
     kafka/reassignment_test.cc
     record_lines_test.cc
     records/records_test.cc
+    records/rejections_test.cc
     kafka/server_commands_test.cc
     client/settings_test.cc
     records/start_offsets_test.cc

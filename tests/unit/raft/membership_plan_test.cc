@@ -45,6 +45,26 @@ TEST(MembershipPlanTest, NewcomersLearnThenAllSwapInOneJointStep) {
   EXPECT_EQ(Next(joint, wanted), (Configuration{wanted, {}, {}}));
 }
 
+TEST(MembershipPlanTest, AfterARecoveryEachReplicaIsPromotedOnceItHasCaughtUp) {
+  WantedMembers wanted{0, {Of(1), Of(2), Of(3)}};
+  wanted.recovering = true;
+  const auto next = [&wanted](const Configuration& current, NodeId caught_up) {
+    return NextConfiguration(current, true, wanted, [=](NodeId node) { return node == caught_up; });
+  };
+  const Configuration learning{{Of(1)}, {}, {Learner(2), Learner(3)}};
+  EXPECT_EQ(next(Configuration{{Of(1)}, {}, {}}, NodeId(3)), learning);
+  EXPECT_EQ(next(learning, kNoNode), std::nullopt);
+  const Configuration joint{{Of(1), Of(3)}, {Of(1)}, {Learner(2)}};
+  EXPECT_EQ(next(learning, NodeId(3)), joint);
+  const Configuration pair{joint.voters, {}, {Learner(2)}};
+  EXPECT_EQ(next(joint, NodeId(3)), pair);
+  EXPECT_EQ(next(pair, NodeId(3)), std::nullopt);
+  EXPECT_EQ(next(pair, NodeId(2)), (Configuration{wanted.voters, pair.voters, {}}));
+
+  wanted.recovering = false;
+  EXPECT_EQ(next(learning, NodeId(3)), std::nullopt);
+}
+
 TEST(MembershipPlanTest, LeaversAloneNeedNobodyToCatchUp) {
   const Configuration now{{Of(1), Of(2), Of(3)}, {}, {}};
   EXPECT_EQ(Next(now, {Of(1), Of(2)}, /*caught_up=*/false),

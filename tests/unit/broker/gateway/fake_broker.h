@@ -38,6 +38,7 @@ class FakePartition final : public Partition {
     return producers;
   }
   std::shared_ptr<const TopicConfig> config() const override { return config_; }
+  bool read_only() const override { return is_read_only; }
 
   void Produce(Bytes batch, Acks acks, MonoTime, ProduceDone done) override {
     if (!error.ok()) return std::move(done)(error);
@@ -201,6 +202,7 @@ class FakePartition final : public Partition {
   GroupCoordinator* groups = nullptr;  // Who coordinates here; the test's.
   TransactionCoordinator* transactions = nullptr;
   bool commits_at_once = true;
+  bool is_read_only = false;
   std::vector<TransactionMarker> markers;
   std::vector<int32_t> entered_sequences;
   std::vector<TransactionPermit> permits;  // That batches came with.
@@ -288,6 +290,10 @@ class FakeBroker final : public Broker {
     return listed;
   }
   NodeId controller() const override { return controller_node; }
+  bool may_be_cut_off() const override { return cut_off; }
+  ReplicaView replica_view() const override { return replicas; }
+  bool cut_off = false;
+  ReplicaView replicas;
   void RequestUncleanElections(std::vector<RaftGroupId> groups) override {
     unclean_elections = std::move(groups);
   }
@@ -350,6 +356,8 @@ class FakeBroker final : public Broker {
   absl::Status move_error;
   absl::Status unregister_error;
   std::vector<NodeId> unregistered;
+  std::vector<NodeIncarnation> fenced;
+  std::vector<RaftGroupId> recovered;
   std::vector<MoveSpec> moved;
   absl::Status change_error;
   bool only_validated = false;
@@ -404,6 +412,13 @@ class FakeBroker final : public Broker {
   Answer Take(const UnregisterBroker& asked) {
     unregistered.push_back(asked.node);
     return Done(unregister_error);
+  }
+  Answer Take(const FenceBrokers& asked) {
+    Note(asked.brokers, fenced, change_error);
+    return Done(change_error);
+  }
+  Answer Take(const RecoverPartitions& asked) {
+    return Note(asked.groups, recovered, change_error);
   }
   Answer Take(const DescribeQuorum&) {
     return quorum.ok() ? Answer(*quorum) : Answer(quorum.status());

@@ -144,6 +144,18 @@ std::string LatestBytes(int32_t correlation) {
   return Encoded(message, 4, correlation);
 }
 
+// The real time, which a test can move forward.
+class SkippingClock final : public Clock {
+ public:
+  MonoTime Mono() const override { return system_.Mono() + Millis(skipped_ms_.load()); }
+  int64_t WallMs() const override { return system_.WallMs(); }
+  void Skip(Millis time) { skipped_ms_ += time.count(); }
+
+ private:
+  SystemClock system_;
+  std::atomic<int64_t> skipped_ms_ = 0;
+};
+
 class GatewayTest : public ::testing::TestWithParam<size_t> {
  protected:
   void SetUp() override {
@@ -199,7 +211,7 @@ class GatewayTest : public ::testing::TestWithParam<size_t> {
     return loops;
   }
 
-  SystemClock clock_;
+  SkippingClock clock_;
   std::vector<std::unique_ptr<ShardLoop>> loops_;
   std::unique_ptr<FakeBroker> broker_;
   std::shared_ptr<FakePartition> partition_;
@@ -213,6 +225,33 @@ TEST_P(GatewayTest, AnswersARequest) {
   auto client = Connect();
   ASSERT_TRUE(client->Write(VersionsBytes(5)));
   EXPECT_EQ(client->ReadCorrelation(), 5);
+}
+
+TEST_P(GatewayTest, ABrokerThatMayBeCutOffClosesAnOldConnectionAfterARejectedWrite) {
+  broker_->cut_off = partition_->is_read_only = true;
+  partition_->error = MakeError(Errc::kNotEnoughReplicas, "the partition is read-only");
+  Open();
+  auto client = Connect();
+  ASSERT_TRUE(client->Write(VersionsBytes(1)));
+  EXPECT_EQ(client->ReadCorrelation(), 1);
+  clock_.Skip(Millis(1000));
+  ASSERT_TRUE(client->Write(VersionsBytes(2) + ProduceBytes(3, -1)));
+  EXPECT_EQ(client->ReadCorrelation(), 2);
+  EXPECT_EQ(client->ReadCorrelation(), 3);
+  client->Write(VersionsBytes(4));
+  EXPECT_EQ(client->ReadCorrelation(), -1);
+}
+
+TEST_P(GatewayTest, AConnectionStaysOpenIfTheOtherBrokersAreKnownToBeDown) {
+  partition_->is_read_only = true;
+  partition_->error = MakeError(Errc::kNotEnoughReplicas, "the partition is read-only");
+  Open();
+  auto client = Connect();
+  for (int32_t correlation = 1; correlation <= 3; ++correlation) {
+    ASSERT_TRUE(client->Write(ProduceBytes(correlation, -1)));
+    EXPECT_EQ(client->ReadCorrelation(), correlation);
+    clock_.Skip(Millis(1000));
+  }
 }
 
 TEST_P(GatewayTest, AnswersLeaveInTheOrderOfTheRequests) {

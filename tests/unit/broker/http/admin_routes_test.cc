@@ -46,6 +46,8 @@ class FakeBroker final : public Broker {
   void NewProducerId(size_t, absl::AnyInvocable<void(absl::StatusOr<int64_t>) &&> done) override {
     std::move(done)(0);
   }
+  bool may_be_cut_off() const override { return false; }
+  ReplicaView replica_view() const override { return {}; }
   void RequestUncleanElections(std::vector<RaftGroupId>) override {}
   void JoinTransaction(TransactionJoin, MonoTime, size_t, EachDone) override {}
   // Drains ask for nothing else.

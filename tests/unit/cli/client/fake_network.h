@@ -10,6 +10,7 @@
 #include "cli/client/errors.h"
 #include "cli/client/network.h"
 #include "proto/kafka/api_versions.h"
+#include "proto/kafka/describe_read_only_partitions.h"
 #include "proto/kafka/find_coordinator.h"
 #include "proto/kafka/frame.h"
 #include "proto/kafka/metadata.h"
@@ -71,13 +72,14 @@ class FakeNetwork final : public Network {
   Time Now() override { return now; }
   void Pause(std::chrono::milliseconds duration) override { now += duration; }
 
-  // Handles every request except ApiVersions and Metadata.
+  // Handles every request except ApiVersions, Metadata and DescribeReadOnlyPartitions.
   std::function<Result(const Request&)> handler;
   std::set<std::string> down;
   std::set<std::string> silent;
   std::vector<std::string> connected;
   int metadata_requests = 0;
   std::vector<kafka::MetadataResponse::MetadataResponseTopic> topics;
+  kafka::DescribeReadOnlyPartitionsResponse read_only;
   Time now{};
 
  private:
@@ -122,6 +124,7 @@ class FakeNetwork final : public Network {
       AddTopics(request.As<kafka::MetadataRequest>(), response);
       return Reply(request, response);
     }
+    if (request.api == kafka::ApiKey::kDescribeReadOnlyPartitions) return Reply(request, read_only);
     return handler(request);
   }
 

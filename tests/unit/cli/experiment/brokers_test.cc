@@ -41,6 +41,38 @@ TEST(LocalBrokersTest, RestartsAKilledBroker) {
   }
 }
 
+TEST(LocalBrokersTest, KeepsTwoBrokersDownAndRestartsThemOneByOne) {
+  auto brokers = LocalBrokers::Start({.command = "exec sleep 1000", .count = 3});
+  ASSERT_TRUE(brokers.ok()) << brokers.status();
+  for (const int32_t broker : {2, 1}) {
+    ASSERT_TRUE((*brokers)->Kill(broker, SIGKILL).ok());
+    while (!*(*brokers)->HasStopped()) AwaitChild();
+    EXPECT_TRUE((*brokers)->Check().ok());
+  }
+  for (int restarts = 0; restarts < 2; ++restarts) {
+    EXPECT_TRUE(*(*brokers)->HasStopped());
+    ASSERT_TRUE((*brokers)->Restart().ok());
+    EXPECT_TRUE((*brokers)->Check().ok());
+  }
+}
+
+TEST(ExternalBrokersTest, RestartsTheLastKilledBrokerFirst) {
+  const std::string path = testing::TempDir() + "/restart_order_test.txt";
+  std::remove(path.c_str());
+  ExternalBrokers brokers("true", "echo start {node} >> " + path);
+  for (const int32_t broker : {2, 3}) {
+    ASSERT_TRUE(brokers.Kill(broker, SIGKILL).ok());
+    while (!*brokers.HasStopped()) AwaitChild();
+  }
+  for (int restarts = 0; restarts < 2; ++restarts) {
+    ASSERT_TRUE(brokers.Restart().ok());
+    while (!*brokers.HasStopped()) AwaitChild();
+  }
+  std::stringstream text;
+  text << std::ifstream(path).rdbuf();
+  EXPECT_EQ(text.str(), "start 3\nstart 2\n");
+}
+
 TEST(ExternalBrokersTest, CommandsGetTheBrokerAndTheSignal) {
   const std::string path = testing::TempDir() + "/commanded_test.txt";
   std::remove(path.c_str());

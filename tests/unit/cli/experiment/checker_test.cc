@@ -261,5 +261,71 @@ TEST(CheckerTest, OutOfRangeForACommittedOffsetIsAViolation) {
   EXPECT_THAT(KindsOf({sent, OutOfRange(1, 0), Final({1})}), ElementsAre());
 }
 
+// --- read-only replicas ---
+
+constexpr int64_t kOneSecond = 1'000'000'000;
+
+Call From(int32_t broker, Call call) {
+  call.broker = broker;
+  return call;
+}
+
+// Broker 1 acknowledges record 1 at once and record 2 after a second, both in epoch 1.
+std::vector<Call> TwoWritesAnd(std::vector<Call> calls) {
+  calls.push_back(Write(1, 0, 10, 0));
+  calls.push_back(Write(2, kOneSecond, kOneSecond + 10, 1));
+  calls.push_back(Final({1, 2}));
+  return calls;
+}
+
+TEST(CheckerTest, AReadOnlyReplicaMayBeBehindInTheLastLeadersEpochButIsCounted) {
+  const std::vector<Call> calls =
+      TwoWritesAnd({Read(0, 2, 2 * kOneSecond), From(2, Read(0, 1, 5 * kOneSecond, {{0, 1, 1}})),
+                    From(2, Read(1, 1, 6 * kOneSecond)), From(2, End(1, 6 * kOneSecond))});
+  CheckResult result = Check(calls);
+  EXPECT_TRUE(result.violations.empty());
+  EXPECT_EQ(result.counts[kReadOnly], 3);
+  EXPECT_THAT(KindsOf(calls, true), ElementsAre(kReadOnly));
+}
+
+TEST(CheckerTest, ARestartedLeaderMayBeBehindOnlyOnceItCanBeReadOnly) {
+  const Call before = Read(0, 2, kOneSecond + 20);
+  EXPECT_THAT(KindsOf(TwoWritesAnd({before, Read(0, 1, 5 * kOneSecond)})), ElementsAre());
+  EXPECT_THAT(KindsOf(TwoWritesAnd({before, Read(0, 1, 2 * kOneSecond)})), ElementsAre(kStaleEnd));
+}
+
+TEST(CheckerTest, AFollowerWithARecentRecordIsNotReadOnly) {
+  EXPECT_THAT(KindsOf(TwoWritesAnd({From(2, Read(0, 1, kOneSecond + 20))})),
+              ElementsAre(kStaleEnd));
+}
+
+TEST(CheckerTest, ABrokerThatLaterAcknowledgesInTheEpochWasNotReadOnly) {
+  const auto kinds = [](int32_t next_leader) {
+    return KindsOf({Write(1, 0, 10, 0), From(2, End(0, 9 * kOneSecond, 2)),
+                    From(next_leader, Write(2, 10 * kOneSecond, 11 * kOneSecond, 1)),
+                    Final({1, 2}, {1, 2})});
+  };
+  EXPECT_THAT(kinds(2), ElementsAre(kStaleEnd));
+  EXPECT_THAT(kinds(3), ElementsAre());
+}
+
+TEST(CheckerTest, AReadOnlyReplicaDoesNotBindTheLeaderOfTheClientsEpoch) {
+  // Broker 2 has a record of epoch 2. Broker 1 is deposed, and has just acknowledged a retry.
+  const int64_t late = 9 * kOneSecond;
+  EXPECT_THAT(
+      KindsOf({Once(Unknown(1, 0, 10)), Unknown(2, 20, 30), From(2, End(2, late)),
+               Once(Write(1, late + 10, late + 20, 0)), End(1, late + 30), Final({1, 2}, {1, 2})}),
+      ElementsAre());
+}
+
+TEST(CheckerTest, AReadOnlyReplicaMustServeOnlyCommittedRecordsAndKeepPositions) {
+  const int64_t late = 9 * kOneSecond;
+  EXPECT_THAT(KindsOf(TwoWritesAnd({Unknown(3, 0, 10), From(2, Read(2, 3, late, {{2, 1, 3}}))})),
+              ElementsAre(kUncommitted));
+  Call reset = From(2, Read(2, -1, late));
+  reset.error = CodeOf(ErrorCode::kOffsetOutOfRange);
+  EXPECT_THAT(KindsOf(TwoWritesAnd({reset})), ElementsAre(kRange));
+}
+
 }  // namespace
 }  // namespace garam::experiment

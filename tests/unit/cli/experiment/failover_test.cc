@@ -40,5 +40,20 @@ TEST(FailoverTest, GapsAreThoseOfThePartitionsThatTheBrokerLed) {
   EXPECT_EQ(round.elected_ns(), -1);
 }
 
+TEST(FailoverTest, ReadsCanFailARunOnlyWithTwoBrokersDown) {
+  FailoverResult result;
+  result.counts.vanished = 1;
+  EXPECT_FALSE(result.HasLostRecords());
+  result.brokers_down = 2;
+  EXPECT_TRUE(result.HasLostRecords());
+  result.counts.vanished = 0;
+  result.rounds.push_back(RoundOf(1));
+  result.rounds[0].majority_loss = MajorityLoss();
+  result.rounds[0].majority_loss->records.withheld = 1;
+  EXPECT_FALSE(result.HasLostRecords());
+  result.rounds[0].majority_loss->records.missing = 1;
+  EXPECT_TRUE(result.HasLostRecords());
+}
+
 }  // namespace
 }  // namespace garam::experiment

@@ -57,14 +57,28 @@ TEST(LedgerTest, ARecordAcknowledgedWithoutAnOffsetMayBeAtAnyOffset) {
 
 TEST(LedgerTest, WritesAndReadsHaveGapsOfTheirOwn) {
   Ledger ledger = FiveAcknowledged();
-  ledger.OnRead(5, 22);
+  ledger.OnRead({{0, 1, 0, 5}}, 22);
   ledger.Cut(25);
   ledger.OnAcknowledged({.offset = 5, .first = 5}, 60);
-  ledger.OnRead(1, 65);
+  ledger.OnRead({}, 40);
+  ledger.OnReread({{0, 1, 0, 5}});
+  ledger.OnRead({{5, 1, 5, 1}}, 65);
   const Ledger::Gaps gaps = ledger.Cut(66);
   EXPECT_EQ(gaps.acknowledged.longest_ns, 40);
   EXPECT_EQ(gaps.acknowledged.longest_from_ns, 20);
   EXPECT_EQ(gaps.read.longest_ns, 43);
+}
+
+TEST(LedgerTest, ARecordThatAnyConsumerHasReadMustStayAtItsOffset) {
+  Ledger ledger(0);
+  ledger.OnRead({{0, 1, 0, 3}}, 10);
+  ledger.OnReread({{0, 1, 0, 4}});
+  EXPECT_EQ(ledger.Verify(LogOf({0, 1, 2, 3, 4})).vanished, 0);
+  EXPECT_EQ(ledger.Verify(LogOf({0, 1, 2})).vanished, 1);
+  // Both consumers have read record 2, which counts once.
+  EXPECT_EQ(ledger.Verify(LogOf({0, 1, 7, 3})).vanished, 1);
+  ledger.OnReread({{1, 1, 9, 1}});
+  EXPECT_EQ(ledger.Verify(LogOf({0, 1, 2, 3})).vanished, 1);
 }
 
 }  // namespace

@@ -82,7 +82,7 @@ TEST_F(GaramClusterTest, StatusCountsProblems) {
   EXPECT_EQ(Run("cluster status --json"), 0);
   EXPECT_THAT(out_.str(),
               HasSubstr(R"("brokers_down":[2],"controller":3,"topics":1,"partitions":3,)"
-                        R"("leaderless":1,"under_replicated":1,"moving":0})"));
+                        R"("leaderless":1,"under_replicated":1,"moving":0,"read_only":0})"));
 }
 
 TEST_F(GaramClusterTest, AControllerThatDoesNotRespondIsNotNamed) {
@@ -173,6 +173,30 @@ TEST_F(GaramClusterTest, HealthIsTheExitCode) {
             "           1 partition without a leader, unavailable for reads and writes\n");
   EXPECT_EQ(Run("health --json"), 1);
   EXPECT_THAT(out_.str(), HasSubstr(R"({"healthy":false,"problems":["broker 2 is down",)"));
+}
+
+TEST_F(GaramClusterTest, ReadOnlyPartitionsAreReportedWithoutWaitingForAController) {
+  AddTopic("orders", {1, 1});
+  controller_ = -1;
+  network_.read_only.unavailable_brokers = {2, 3};
+  network_.read_only.topics.push_back({"orders", {0, 1}});
+  EXPECT_EQ(Run("health"), 1);
+  EXPECT_EQ(out_.str(),
+            "unhealthy: read-only: brokers 2 and 3 are down\n"
+            "           2 partitions without a majority, available only for reads: start the "
+            "missing brokers, or if their data is lost, run `garam cluster recover --lost 2,3`\n");
+  EXPECT_EQ(network_.now, client::Time{});
+  EXPECT_EQ(Run("topic list"), 0);
+  EXPECT_EQ(out_.str(),
+            "TOPIC   PARTITIONS  REPLICAS  LEADERLESS  UNDER-REPLICATED  READ-ONLY\n"
+            "orders           2         3           2                 0          2\n");
+}
+
+TEST_F(GaramClusterTest, HealthReportsAMissingController) {
+  controller_ = -1;
+  EXPECT_EQ(Run("health"), 1);
+  EXPECT_THAT(out_.str(), HasSubstr("unhealthy: no controller responds"));
+  EXPECT_LE(network_.now, client::Time{} + std::chrono::seconds(3));
 }
 
 TEST_F(GaramClusterTest, HealthReportsAVoterThatHasNotJoined) {

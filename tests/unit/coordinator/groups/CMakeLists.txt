@@ -1,6 +1,6 @@
 # Unit tests of coordinator/groups.
 garam_test(groups_test
-  SOURCES group_coordinator_test.cc pending_offsets_test.cc topic_regex_test.cc
+  SOURCES group_coordinator_test.cc in_memory_test.cc pending_offsets_test.cc topic_regex_test.cc
           assignors/assignor_property_test.cc assignors/even_flow_test.cc assignors/range_assignor_test.cc
           assignors/uniform_assignor_test.cc
           classic/classic_group_test.cc

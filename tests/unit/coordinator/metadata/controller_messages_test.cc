@@ -24,6 +24,30 @@ typename Request::Reply ReplyTo(const typename Request::Reply& reply) {
   return std::get<typename Request::Reply>(decoded->result);
 }
 
+TEST(ControllerMessagesTest, FenceBrokersSurvivesARoundTrip) {
+  const FenceBrokers sent{
+      {{NodeId(2), Incarnation(UINT64_MAX)}, {NodeId(3), Incarnation(7)}}, NodeId(1), Term(9)};
+  const FenceBrokers received = ThroughTheWire(sent);
+  EXPECT_EQ(received.brokers, sent.brokers);
+  EXPECT_EQ(received.successor, NodeId(1));
+  EXPECT_EQ(received.term, Term(9));
+  EXPECT_EQ(ThroughTheWire(FenceBrokers()).successor, kNoNode);
+  ReplyTo<FenceBrokers>({});
+}
+
+TEST(ControllerMessagesTest, RecoverPartitionsSurvivesARoundTrip) {
+  for (const bool flag : {false, true}) {
+    const RecoverPartitions sent{{RaftGroupId(4), RaftGroupId(1'000'005)}, flag, !flag};
+    const RecoverPartitions received = ThroughTheWire(sent);
+    EXPECT_EQ(received.groups, sent.groups);
+    EXPECT_EQ(received.ignore_down, flag);
+    EXPECT_EQ(received.allow_empty, !flag);
+  }
+  EXPECT_THAT(
+      ReplyTo<RecoverPartitions>({absl::OkStatus(), MakeError(Errc::kNotEnoughReplicas, "none")}),
+      testing::ElementsAre(IsOk(), FailsWith(Errc::kNotEnoughReplicas)));
+}
+
 // What the first release sends and reads: brokers of both are in a cluster while it is upgraded.
 TEST(ControllerMessagesTest, RequestsStayWhatTheyAre) {
   const std::vector<ControllerRequest> requests = {

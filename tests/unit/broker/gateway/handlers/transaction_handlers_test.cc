@@ -5,6 +5,7 @@
 #include "coordinator/transactions/transaction_coordinator.h"
 #include "proto/kafka/add_offsets_to_txn.h"
 #include "proto/kafka/add_partitions_to_txn.h"
+#include "proto/kafka/describe_last_commit.h"
 #include "proto/kafka/describe_transactions.h"
 #include "proto/kafka/end_txn.h"
 #include "proto/kafka/find_coordinator.h"
@@ -203,6 +204,27 @@ TEST_F(TransactionHandlersTest, TheOffsetsOfAGroupJoinAsAPartition) {
   ++message.producer_epoch;
   EXPECT_EQ(Ask<kafka::AddOffsetsToTxnResponse>(message, 1).error_code,
             ErrorCode::kInvalidProducerEpoch);
+}
+
+TEST_F(TransactionHandlersTest, TheLastCommitIsKnownOnlyIfItsTransactionHadItsOwnEpoch) {
+  kafka::DescribeLastCommitRequest describe;
+  describe.transactional_id = "id";
+  const auto known_epoch_after = [&](bool committed, int16_t version) {
+    producer_ = Init("id");
+    Add(AddMessage(), 3);
+    EXPECT_EQ(Ask<kafka::DescribeLastCommitResponse>(describe, 0).producer_id, -1);
+    kafka::EndTxnRequest end;
+    end.transactional_id = "id";
+    end.producer_id = producer_.id;
+    end.producer_epoch = producer_.epoch;
+    end.committed = committed;
+    EXPECT_EQ(Ask<kafka::EndTxnResponse>(end, version).error_code, ErrorCode::kNone);
+    return Ask<kafka::DescribeLastCommitResponse>(describe, 0).producer_epoch;
+  };
+  EXPECT_EQ(known_epoch_after(true, 3), -1);
+  EXPECT_EQ(known_epoch_after(false, 5), -1);
+  const int16_t epoch = known_epoch_after(true, 5);
+  EXPECT_EQ(epoch, producer_.epoch);
 }
 
 TEST_F(TransactionHandlersTest, DescribesAnOpenTransaction) {

@@ -1,0 +1,54 @@
+// Handles a replica that has had no leader for some seconds: reports its log to the cluster, and
+// makes it read-only if its majority is missing (docs/design/recovery.md#read-only-partitions).
+//
+// Threads:   the partition's shard.
+// Ownership: a part of DataPartition; the objects that it refers to outlive it.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <set>
+
+#include "broker/partition/commit_checkpoint.h"
+#include "broker/partition/leadership.h"
+#include "broker/partition/partition_context.h"
+#include "common/alarm.h"
+#include "coordinator/metadata/replica_view.h"
+
+namespace garam {
+
+class LeaderlessState {
+ public:
+  // An ordinary election ends well within this time.
+  static constexpr Duration kDelay = Millis(3000);
+
+  struct Options {
+    bool serves_reads = true;  // garam.read.only.enable
+    LogIndex since{};          // See ReplicaImage.
+    // See ReplicaView::available.
+    std::function<std::set<NodeId>()> available{};
+    // Sets or removes this replica's report.
+    std::function<void(RaftGroupId, const std::optional<LeaderlessReplica>&)> report{};
+  };
+
+  LeaderlessState(PartitionContext& context, const Leadership& leadership,
+                  CommitCheckpoint& checkpoint, Options options);
+
+  // Call it whenever the replica may have changed. Returns whether it has become read-only or has
+  // stopped being so.
+  bool Update();
+
+ private:
+  std::set<NodeId> MissingMajority() const;
+  bool Publish(std::set<NodeId> missing, const std::optional<LeaderlessReplica>& report);
+
+  PartitionContext& context_;
+  const Leadership& leadership_;
+  CommitCheckpoint& checkpoint_;
+  const Options options_;
+  std::optional<MonoTime> leaderless_since_;
+  std::optional<LeaderlessReplica> reported_;
+  Alarm alarm_;
+};
+
+}  // namespace garam

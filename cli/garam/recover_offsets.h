@@ -1,0 +1,33 @@
+// Finds the committed offsets that a recovery has left beyond the end of a log. A group that keeps
+// such an offset skips the next records, or resets its position.
+//
+// Threads and errors are those of Client.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/client/client.h"
+
+namespace garam::cli {
+
+struct OffsetBeyondEnd {
+  std::string group;
+  client::TopicPartition partition;
+  int64_t committed = 0;
+  int64_t end = 0;
+
+  // The shell command that moves the group's offset to `end`.
+  std::string ResetCommand() const;
+};
+
+// `leader_epochs` has the partitions to check. `recovered_ends` has the end offsets from which some
+// of them have just restarted; producers may have extended those logs since.
+absl::StatusOr<std::vector<OffsetBeyondEnd>> FindOffsetsBeyondEnd(
+    client::Client& client, const std::map<client::TopicPartition, int32_t>& leader_epochs,
+    const std::map<client::TopicPartition, int64_t>& recovered_ends);
+
+}  // namespace garam::cli

@@ -1,0 +1,267 @@
+#include "tests/sim/majority_loss.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "tests/sim/recovery_requests.h"
+
+namespace garam::sim {
+namespace {
+
+// A replica becomes read-only after three seconds without a leader.
+constexpr Duration kOutageMin = Millis(4500);
+constexpr Duration kOutageMax = Millis(9000);
+constexpr Duration kLagMax = Millis(1500);  // A survivor misses the entries of this time.
+constexpr Duration kWithheldMax = Millis(4000);
+constexpr double kCrashAfterRequestChance = 0.15;
+
+}  // namespace
+
+void MajorityLoss::Start() {
+  if (env_.options.has(Fault::kOutage) || env_.options.has_recoveries()) BeginSoon();
+}
+
+void MajorityLoss::BeginSoon() {
+  env_.world.After(env_.world.Between(Millis(500), Millis(2500)), [this] {
+    if (stopped_) return;
+    if (!IsHealthy()) return BeginSoon();
+    waiting_ = "the nodes have not all returned";
+    if (env_.options.has(Fault::kRecovery)) return BeginRecovery();
+    env_.options.has(Fault::kUnclean) ? BeginUncleanElection() : BeginOutage();
+  });
+}
+
+bool MajorityLoss::IsHealthy() const {
+  // An outage loses no data, so it may begin in any state of a cluster that has formed.
+  if (env_.options.has(Fault::kOutage)) {
+    return env_.workload.LeaderOf(env_.workload.targets().front()) != nullptr;
+  }
+  if (!env_.nemesis.EverybodyIsInSync(/*replicas_min=*/2)) return false;
+  return std::ranges::all_of(env_.nodes, [this](const std::unique_ptr<SimNode>& node) {
+    const std::shared_ptr<const MetadataImage> image = node->core().image();
+    return image->short_of_replicas().size() == 0 && image->nodes().size() == env_.nodes.size();
+  });
+}
+
+void MajorityLoss::BeginOutage() {
+  World& world = env_.world;
+  const Nodes nodes = Shuffled(AllNodes());
+  const size_t survivors = 1 + world.Below((nodes.size() - 1) / 2);
+  world.Trace(absl::StrCat("all but ", survivors, " nodes go down"));
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    SimNode& node = *nodes[i];
+    if (i >= survivors) {
+      HoldDown(node);
+      Release(node, world.Between(kOutageMin, kOutageMax));
+    } else if (world.Chance(0.5)) {
+      Restart(node, world.Between(Millis(0), Millis(3000)));
+    }
+  }
+  EndAfter(kOutageMax);
+}
+
+// One survivor goes down first, so that its logs are behind.
+void MajorityLoss::BeginRecovery() {
+  World& world = env_.world;
+  Nodes nodes = Shuffled(AllNodes());
+  SimNode& behind = *nodes.back();
+  const size_t majority = nodes.size() / 2 + 1;
+  nodes.resize(world.Chance(0.7) ? majority : 1 + world.Below(majority));
+  const Duration lag = world.Chance(0.7) ? world.Between(Millis(50), kLagMax) : Duration(0);
+  if (lag > Duration(0)) HoldDown(behind);
+  for (const SimNode* node : nodes) lost_[node->id()] = node->core().identity().incarnation;
+  world.After(lag, [this, nodes, &behind] {
+    Lose(nodes);
+    Release(behind, env_.world.Between(Millis(1), Millis(1000)));
+    env_.world.After(env_.world.Between(Millis(100), kOutageMin), [this] { KeepRecovering(); });
+  });
+}
+
+void MajorityLoss::Lose(const Nodes& nodes) {
+  World& world = env_.world;
+  std::set<NodeId> with_disks;
+  lost_released_ = false;
+  for (SimNode* node : nodes) {
+    world.Trace(absl::StrCat("node ", node->id().value(), " is lost"));
+    if (node->down() || world.Chance(0.6)) {
+      HoldDown(*node);
+      node->ExpectFencing();
+      with_disks.insert(node->id());
+      continue;
+    }
+    node->SetHeldDown(true);
+    node->LoseDisk();
+    // With a controller, it would register as a new broker, which cannot be declared lost.
+    const bool has_controller = 2 * nodes.size() < env_.nodes.size();
+    if (!has_controller && world.Chance(0.5)) Release(*node, world.Between(Millis(1), kOutageMin));
+  }
+  env_.oracle.OnLost(with_disks);
+}
+
+// The operator repeats the request until the cluster has recovered.
+void MajorityLoss::KeepRecovering() {
+  World& world = env_.world;
+  if (!lost_released_ && SurvivorsHaveFenced()) {
+    lost_released_ = true;
+    for (SimNode* node : AllNodes()) {
+      if (lost_.contains(node->id())) Release(*node, world.Between(Millis(1), Millis(3000)));
+    }
+  }
+  if (IsRecovered()) {
+    lost_.clear();
+    return EndAfter(Duration(0));
+  }
+  waiting_ = lost_released_ ? "a partition has no leader, or a lost node has not joined again"
+                            : "the survivors have not fenced the lost nodes";
+  if (SimNode* const asked = AnyReadyNode()) {
+    RequestRecovery(world, *asked, lost_);
+    if (SimNode* const victim = AnyReadyNode()) MaybeCrashSoon(*victim);
+  }
+  world.After(world.Between(Millis(200), Millis(1500)), [this] { KeepRecovering(); });
+}
+
+bool MajorityLoss::SurvivorsHaveFenced() const {
+  for (const SimNode* node : AllNodes()) {
+    if (lost_.contains(node->id())) continue;
+    if (!node->running()) return false;
+    for (const auto& [id, incarnation] : lost_) {
+      if (!node->core().image()->fenced().contains({id, incarnation})) return false;
+    }
+  }
+  return true;
+}
+
+bool MajorityLoss::IsRecovered() const {
+  for (const SimNode* node : AllNodes()) {
+    const auto lost = lost_.find(node->id());
+    if (lost == lost_.end()) continue;
+    if (!node->ready() || node->core().identity().incarnation == lost->second) return false;
+  }
+  return lost_released_ && releases_pending_ == 0 &&
+         std::ranges::all_of(env_.workload.targets(), [this](const Workload::Target& target) {
+           return env_.workload.LeaderOf(target) != nullptr;
+         });
+}
+
+// One replica falls behind, and returns when the other members of its Raft group are down. Those
+// return later, sometimes without the metadata that tells them of the election.
+void MajorityLoss::BeginUncleanElection() {
+  World& world = env_.world;
+  const std::vector<Workload::Target>& targets = env_.workload.targets();
+  const Workload::Target& target = targets[world.Below(targets.size())];
+  const std::shared_ptr<const TopicImage> topic =
+      env_.nodes.front()->core().image()->FindTopic(target.topic);
+  const PartitionImage& partition = *topic->Find(target.partition);
+  const auto node_of = [this](const ReplicaImage& member) {
+    return env_.nodes[static_cast<size_t>(member.node.value() - 1)].get();
+  };
+  Nodes others;
+  for (const ReplicaImage& replica : partition.replicas) others.push_back(node_of(replica));
+  others = Shuffled(std::move(others));
+  SimNode& behind = *others.back();
+  others.pop_back();
+  if (partition.witness) others.push_back(node_of(*partition.witness));
+  const Duration lag = world.Between(Millis(1), kLagMax);
+  HoldDown(behind);
+  world.After(lag, [this, others, &behind] {
+    Release(behind, env_.world.Between(Millis(1), Millis(500)));
+    const Duration outage = env_.world.Between(kOutageMin, kOutageMax);
+    const bool stale = env_.world.Chance(0.6);
+    for (SimNode* node : others) {
+      HoldDown(*node);
+      Release(*node, outage + env_.world.Between(Millis(0), Millis(1000)));
+      if (stale) WithholdMetadata(*node, outage + env_.world.Between(Millis(1000), kWithheldMax));
+    }
+    KeepElecting(env_.world.now() + outage);
+    EndAfter(outage + kWithheldMax);
+  });
+}
+
+void MajorityLoss::KeepElecting(MonoTime until) {
+  env_.world.After(env_.world.Between(Millis(200), Millis(1500)), [this, until] {
+    if (env_.world.now() >= until) return;
+    KeepElecting(until);
+    SimNode* const node = AnyReadyNode();
+    if (node == nullptr) return;
+    if (!env_.options.unclean_election) RequestUncleanLeaders(env_.world, *node);
+    MaybeCrashSoon(*node);
+  });
+}
+
+// A stream never loses single messages, so the connections are reset at the end.
+void MajorityLoss::WithholdMetadata(SimNode& node, Duration time) {
+  node.SetMetadataWithheld(true);
+  env_.world.After(time, [this, &node] {
+    node.SetMetadataWithheld(false);
+    for (const SimNode* other : AllNodes()) {
+      if (other != &node) env_.network.Reset(node.id(), other->id());
+    }
+  });
+}
+
+MajorityLoss::Nodes MajorityLoss::Shuffled(Nodes nodes) {
+  for (size_t i = nodes.size() - 1; i > 0; --i) std::swap(nodes[i], nodes[env_.world.Below(i + 1)]);
+  return nodes;
+}
+
+MajorityLoss::Nodes MajorityLoss::AllNodes() const {
+  Nodes nodes;
+  for (const auto& node : env_.nodes) nodes.push_back(node.get());
+  return nodes;
+}
+
+// Never a lost node with its old disk: an operator would not ask it.
+SimNode* MajorityLoss::AnyReadyNode() {
+  Nodes ready = AllNodes();
+  std::erase_if(ready, [this](const SimNode* node) {
+    if (!node->running() || !node->ready()) return true;
+    const auto lost = lost_.find(node->id());
+    return lost != lost_.end() && lost->second == node->core().identity().incarnation;
+  });
+  return ready.empty() ? nullptr : ready[env_.world.Below(ready.size())];
+}
+
+void MajorityLoss::Crash(SimNode& node) {
+  if (env_.options.has(Fault::kPowerLoss) && env_.world.Chance(0.5)) return node.LosePower();
+  node.Kill();
+}
+
+void MajorityLoss::HoldDown(SimNode& node) {
+  node.SetHeldDown(true);
+  if (!node.down()) Crash(node);
+}
+
+void MajorityLoss::Release(SimNode& node, Duration wait) {
+  ++releases_pending_;
+  env_.world.After(wait, [this, &node] {
+    --releases_pending_;
+    node.SetHeldDown(false);
+    node.Start();
+  });
+}
+
+// Crashes the node after `wait`, if it is running then.
+void MajorityLoss::Restart(SimNode& node, Duration wait) {
+  env_.world.After(wait, [this, &node] {
+    if (stopped_ || !node.running()) return;
+    Crash(node);
+    env_.world.After(env_.world.Between(Millis(5), Millis(500)), [&node] { node.Start(); });
+  });
+}
+
+// A request's steps take a few messages and disk writes each.
+void MajorityLoss::MaybeCrashSoon(SimNode& node) {
+  if (!env_.world.Chance(kCrashAfterRequestChance)) return;
+  Restart(node, env_.world.Around(4 * (env_.options.link_delay + env_.options.disk_latency)));
+}
+
+void MajorityLoss::EndAfter(Duration time) {
+  env_.world.After(time + Millis(1), [this] {
+    waiting_.clear();
+    BeginSoon();
+  });
+}
+
+}  // namespace garam::sim

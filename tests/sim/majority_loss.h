@@ -1,0 +1,77 @@
+// The schedules that lose a majority: Fault::kOutage, kRecovery and kUnclean. Each one repeats an
+// episode, which begins when the cluster is healthy and ends when every node has returned.
+//
+// Threads:   the world's.
+// Ownership: what Env refers to must outlive it.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "tests/sim/nemesis.h"
+#include "tests/sim/network.h"
+#include "tests/sim/node.h"
+#include "tests/sim/options.h"
+#include "tests/sim/oracle.h"
+#include "tests/sim/workload.h"
+#include "tests/sim/world.h"
+
+namespace garam::sim {
+
+class MajorityLoss {
+ public:
+  struct Env {
+    World& world;
+    const Options& options;
+    Network& network;
+    Oracle& oracle;
+    Workload& workload;
+    const Nemesis& nemesis;
+    const std::vector<std::unique_ptr<SimNode>>& nodes;
+  };
+  explicit MajorityLoss(const Env& env) : env_(env) {}
+
+  // Does nothing unless the options have one of the schedules.
+  void Start();
+  // No episode begins any more, and the current one continues without crashes.
+  void Stop() { stopped_ = true; }
+  // What the current episode waits for, or "" if there is none.
+  const std::string& Waiting() const { return waiting_; }
+
+ private:
+  using Nodes = std::vector<SimNode*>;
+
+  void BeginSoon();
+  bool IsHealthy() const;
+  void BeginOutage();
+  void BeginRecovery();
+  void Lose(const Nodes& nodes);
+  void KeepRecovering();
+  bool SurvivorsHaveFenced() const;
+  bool IsRecovered() const;
+  void BeginUncleanElection();
+  void KeepElecting(MonoTime until);
+  void WithholdMetadata(SimNode& node, Duration time);
+
+  Nodes Shuffled(Nodes nodes);
+  Nodes AllNodes() const;
+  SimNode* AnyReadyNode();
+  void Crash(SimNode& node);
+  void HoldDown(SimNode& node);
+  void Release(SimNode& node, Duration wait);
+  void Restart(SimNode& node, Duration wait);
+  void MaybeCrashSoon(SimNode& node);
+  void EndAfter(Duration time);
+
+  const Env env_;
+  std::map<NodeId, Incarnation> lost_;  // In the current recovery.
+  bool lost_released_ = false;
+  size_t releases_pending_ = 0;
+  std::string waiting_;
+  bool stopped_ = false;
+};
+
+}  // namespace garam::sim

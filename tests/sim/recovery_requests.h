@@ -1,0 +1,23 @@
+// An operator's requests after the loss of a majority. They replace the request handlers, which the
+// simulator does not run. A request may be lost or rejected, so the caller repeats it.
+//
+// Threads:   the world's.
+// Ownership: the world and the node must outlive the request.
+#pragma once
+
+#include <map>
+
+#include "common/ids.h"
+#include "tests/sim/node.h"
+#include "tests/sim/world.h"
+
+namespace garam::sim {
+
+// `garam cluster recover`, which allows empty partitions. `lost` has the incarnations that are to
+// be fenced. The node must be running.
+void RequestRecovery(World& world, SimNode& node, std::map<NodeId, Incarnation> lost);
+
+// An unclean election for every partition that has no leader, as far as the running node knows.
+void RequestUncleanLeaders(World& world, SimNode& node);
+
+}  // namespace garam::sim

@@ -1,0 +1,227 @@
+#include <gmock/gmock.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "cli/garam/recover_offsets.h"
+#include "cli/garam/recover_plan.h"
+#include "cli/garam/recover_transactions.h"
+#include "proto/kafka/describe_last_commit.h"
+#include "proto/kafka/list_groups.h"
+#include "proto/kafka/list_offsets.h"
+#include "proto/kafka/list_transactions.h"
+#include "proto/kafka/offset_fetch.h"
+#include "tests/unit/cli/garam/garam_test.h"
+
+namespace garam::cli {
+namespace {
+
+using client::FakeNetwork;
+using kafka::ApiKey;
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+void AddPlanned(RecoveryPlan& plan, const std::string& topic, int32_t index, int32_t survivor) {
+  auto& partition = plan.partitions.emplace_back();
+  partition.topic = topic;
+  partition.partition_index = index;
+  partition.survivor = survivor;
+  partition.end_offset = survivor < 0 ? 0 : 70;
+}
+
+Transaction CoordinatedAs(const std::string& state, int16_t epoch, bool has_partition) {
+  Transaction transaction;
+  transaction.transactional_id = "payer";
+  transaction.transaction_state = state;
+  transaction.producer_id = 7;
+  transaction.producer_epoch = epoch;
+  if (has_partition) transaction.topics.push_back({"orders", {0}});
+  return transaction;
+}
+
+ProducerState ProducerWithOpenTransaction() {
+  ProducerState producer;
+  producer.producer_id = 7;
+  producer.producer_epoch = 4;
+  producer.current_txn_start_offset = 60;
+  return producer;
+}
+
+TEST(RecoveryPlanTest, TenThousandPartitionsFitOnAPageWithTheWorstFirst) {
+  RecoveryPlan plan;
+  for (int32_t i = 0; i < 50; ++i) AddPlanned(plan, "__consumer_offsets", i, 1);
+  for (int32_t i = 0; i < 10'000; ++i) AddPlanned(plan, "t" + std::to_string(i / 10), i % 10, 1);
+  AddPlanned(plan, "zero", 0, -1);
+  const std::string text = RecoveryPlanText(plan, false, Terminal());
+  EXPECT_LT(std::ranges::count(text, '\n'), 60);
+  EXPECT_THAT(text, HasSubstr("NO-SURVIVOR\nzero "));
+  EXPECT_THAT(text, HasSubstr("LOSS\nzero "));
+  EXPECT_THAT(text, HasSubstr("... and 9981 more partitions; --json lists all."));
+  EXPECT_THAT(text, HasSubstr("No survivor (1 partition): these partitions stay offline."));
+  EXPECT_EQ(RecoveryPlanJson(plan).at("partitions").as_array().size(), 10'051U);
+}
+
+TEST(TransactionVerdictTest, OnlyTheCoordinatorsOwnOpenTransactionIsLeft) {
+  const auto judge = [](std::optional<Transaction> coordinated) {
+    return JudgeTransaction({{"orders", 0}, ProducerWithOpenTransaction(), std::move(coordinated)});
+  };
+  EXPECT_EQ(judge(CoordinatedAs("Ongoing", 4, true)), TransactionVerdict::kLeave);
+  EXPECT_EQ(judge(CoordinatedAs("PrepareCommit", 5, true)), TransactionVerdict::kWait);
+  EXPECT_EQ(judge(std::nullopt), TransactionVerdict::kAbort);
+  EXPECT_EQ(judge(CoordinatedAs("Ongoing", 4, false)), TransactionVerdict::kAbort);
+  EXPECT_EQ(judge(CoordinatedAs("Ongoing", 3, true)), TransactionVerdict::kAbort);
+  EXPECT_EQ(judge(CoordinatedAs("Ongoing", 5, true)), TransactionVerdict::kAbort);
+  EXPECT_EQ(judge(CoordinatedAs("CompleteCommit", 5, false)), TransactionVerdict::kAbort);
+}
+
+TEST(OffsetBeyondEndTest, TheResetCommandQuotesTheGroup) {
+  const OffsetBeyondEnd offset{"-a'b;\x1b", {"orders", 2}, 9, 5};
+  EXPECT_EQ(offset.ResetCommand(), R"(garam group reset --to 5 -- $'-a\x27b\x3b\x1b' orders:2)");
+}
+
+// Partition orders-0 has a leader with epoch 9, and its log ends at offset 80.
+class GaramRecoverTest : public GaramTest {
+ protected:
+  GaramRecoverTest() {
+    AddTopic("orders", {1});
+    network_.topics[0].partitions[0].leader_epoch = 9;
+    plan_.fenced_brokers = {2, 3};
+    plan_.metadata_survivor = 1;
+    AddPlanned(plan_, "orders", 0, 1);
+    network_.handler = [this](const Request& request) { return Respond(request); };
+  }
+
+  FakeNetwork::Result Respond(const Request& request) {
+    if (request.api == ApiKey::kFindCoordinator) return FakeNetwork::ReplyCoordinator(request, 1);
+    if (request.api == ApiKey::kRecoverCluster) {
+      executed_.push_back(request.As<kafka::RecoverClusterRequest>().execute);
+      RecoveryPlan response = plan_;
+      if (unready_ > 0) {
+        --unready_;
+        response.error_code = kafka::ErrorCode::kLeaderNotAvailable;
+      }
+      return FakeNetwork::Reply(request, response);
+    }
+    if (request.api == ApiKey::kListGroups) {
+      kafka::ListGroupsResponse response;
+      if (request.to.host == "b1") response.groups.emplace_back().group_id = "billing";
+      return FakeNetwork::Reply(request, response);
+    }
+    if (request.api == ApiKey::kOffsetFetch) {
+      kafka::OffsetFetchResponse response;
+      auto& topic = response.groups.emplace_back().topics.emplace_back();
+      topic.name = "orders";
+      topic.partitions.emplace_back().committed_offset = committed_;
+      topic.partitions.back().committed_leader_epoch = committed_epoch_;
+      return FakeNetwork::Reply(request, response);
+    }
+    if (request.api != ApiKey::kListOffsets) return RespondAboutTransactions(request);
+    kafka::ListOffsetsResponse response;
+    response.topics.emplace_back().name = "orders";
+    response.topics.back().partitions.emplace_back().offset = 80;
+    return FakeNetwork::Reply(request, response);
+  }
+
+  FakeNetwork::Result RespondAboutTransactions(const Request& request) {
+    if (request.api == ApiKey::kDescribeProducers) {
+      kafka::DescribeProducersResponse response;
+      response.topics.emplace_back().name = "orders";
+      auto& partition = response.topics.back().partitions.emplace_back();
+      if (open_searches_-- > 0) partition.active_producers = {ProducerWithOpenTransaction()};
+      return FakeNetwork::Reply(request, response);
+    }
+    if (request.api == ApiKey::kListTransactions) {
+      kafka::ListTransactionsResponse response;
+      response.transaction_states.push_back({"payer", 7, "CompleteCommit"});
+      return FakeNetwork::Reply(request, response);
+    }
+    if (request.api == ApiKey::kDescribeTransactions) {
+      kafka::DescribeTransactionsResponse response;
+      response.transaction_states.push_back(CoordinatedAs("CompleteCommit", 5, false));
+      return FakeNetwork::Reply(request, response);
+    }
+    if (request.api == ApiKey::kDescribeLastCommit) {
+      kafka::DescribeLastCommitResponse response;
+      response.producer_id = 7;
+      response.producer_epoch = last_commit_epoch_;
+      return FakeNetwork::Reply(request, response);
+    }
+    markers_.push_back(request.As<kafka::WriteTxnMarkersRequest>().markers[0].transaction_result);
+    kafka::WriteTxnMarkersResponse response;
+    response.markers.emplace_back().topics.emplace_back().partitions.emplace_back();
+    return FakeNetwork::Reply(request, response);
+  }
+
+  RecoveryPlan plan_;
+  int unready_ = 0;
+  int64_t committed_ = 70;
+  int32_t committed_epoch_ = -1;
+  int open_searches_ = 0;  // The number of searches that still find an open transaction.
+  int16_t last_commit_epoch_ = -1;
+  std::vector<bool> executed_;
+  std::vector<bool> markers_;
+};
+
+TEST_F(GaramRecoverTest, WithoutYesItWaitsForThePlanAndChangesNothing) {
+  unready_ = 2;
+  EXPECT_EQ(Run("cluster recover --lost 2,3"), 0) << err_.str();
+  EXPECT_THAT(executed_, ElementsAre(false, false, false));
+  EXPECT_THAT(out_.str(), HasSubstr("TOPIC   PARTITION  SURVIVOR  END-OFFSET  LOSS\n"
+                                    "orders          0         1          70  possible\n"));
+  EXPECT_THAT(out_.str(), HasSubstr("min.insync.replicas"));
+  EXPECT_THAT(out_.str(), HasSubstr("rules out a rollback"));
+  EXPECT_THAT(out_.str(), HasSubstr("Add --yes"));
+}
+
+TEST_F(GaramRecoverTest, RejectsAnInvalidBrokerId) {
+  EXPECT_EQ(Run("cluster recover --lost 2,x --yes"), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("'x' is not a broker ID"));
+  EXPECT_TRUE(executed_.empty());
+}
+
+TEST_F(GaramRecoverTest, APartitionThatStaysOfflineIsAFailure) {
+  AddPlanned(plan_, "gone", 0, -1);
+  EXPECT_EQ(Run("cluster recover --lost 2,3 --yes --json"), 1);
+  EXPECT_THAT(out_.str(), HasSubstr(R"("executed":true,"offline":[{"topic":"gone",)"));
+  EXPECT_EQ(Run("cluster recover --lost 2,3 --yes --allow-empty"), 0) << err_.str();
+}
+
+TEST_F(GaramRecoverTest, ReportsOffsetsBeyondTheRecoveredEndAlthoughTheLogHasGrown) {
+  EXPECT_EQ(Run("cluster recover --lost 2,3 --yes"), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr("No committed offset is beyond"));
+  committed_ = 75;
+  EXPECT_EQ(Run("cluster recover --lost 2,3 --yes"), 0);
+  EXPECT_THAT(out_.str(), HasSubstr("garam group reset --to 70 billing orders:0"));
+  committed_epoch_ = 9;
+  EXPECT_EQ(Run("cluster recover --lost 2,3 --yes"), 0);
+  EXPECT_THAT(out_.str(), HasSubstr("No committed offset is beyond"));
+}
+
+TEST_F(GaramRecoverTest, ARepeatedRunStillChecksOffsetsAndTransactions) {
+  plan_ = {};
+  committed_ = 85;
+  open_searches_ = 100;
+  EXPECT_EQ(Run("cluster recover --lost 2,3 --yes"), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr("garam group reset --to 80 billing orders:0"));
+  EXPECT_THAT(out_.str(), HasSubstr("Aborted the transaction of producer 7 (payer) that began at "
+                                    "offset 60 of orders-0."));
+  EXPECT_THAT(markers_, ElementsAre(false));
+}
+
+TEST_F(GaramRecoverTest, CommitsOnlyTheTransactionOfTheLastCommitsEpoch) {
+  open_searches_ = 100;
+  for (const int epoch : {3, 4}) {
+    last_commit_epoch_ = static_cast<int16_t>(epoch);
+    EXPECT_EQ(Run("cluster recover --yes"), 0) << err_.str();
+  }
+  EXPECT_THAT(markers_, ElementsAre(false, true));
+}
+
+TEST_F(GaramRecoverTest, ATransactionThatEndsDuringTheSearchGetsNoMarker) {
+  open_searches_ = 1;
+  EXPECT_EQ(Run("cluster recover --yes"), 0) << err_.str();
+  EXPECT_TRUE(markers_.empty());
+}
+
+}  // namespace
+}  // namespace garam::cli
