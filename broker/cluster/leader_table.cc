@@ -8,6 +8,13 @@
 namespace garam {
 namespace {
 
+// A topic's groups have consecutive ids, so a change of the metadata affects few ranges.
+constexpr uint64_t kGroupsPerRange = 128;
+
+RaftGroupId RangeOf(RaftGroupId group) {
+  return RaftGroupId(group.value() - group.value() % kGroupsPerRange);
+}
+
 bool Newer(const LeaderState& a, const LeaderState& b) {
   return std::tie(a.term, a.isr_version) > std::tie(b.term, b.isr_version);
 }
@@ -63,10 +70,10 @@ std::vector<RaftGroupId> LeaderTable::Replace(NodeId node, const FullState& stat
     led.insert(one.group);
     if (MergeLocked(one, /*exchanged=*/true)) changed.push_back(one.group);
   }
-  for (auto& [group, record] : records_) {
-    if (record.state.leader != node || led.contains(group)) continue;
-    TakeLeaderOff(record.state);
-    changed.push_back(group);
+  for (const LeaderState& known : LedBy(node, state.omitted)) {
+    if (led.contains(known.group)) continue;
+    TakeLeaderOff(records_.at(known.group).state);
+    changed.push_back(known.group);
   }
   NodeRecord& about = nodes_[node];
   about.failed = std::set<RaftGroupId>(state.failed.begin(), state.failed.end());
@@ -111,11 +118,41 @@ LeaderState LeaderTable::Get(RaftGroupId group) const {
   return unknown;
 }
 
-std::vector<LeaderState> LeaderTable::LedBy(NodeId node) const {
+RangeHashes LeaderTable::RangesOf(NodeId node) const {
   std::lock_guard lock(mutex_);
+  RangeHashes hashes;
+  const auto about = nodes_.find(node);
+  if (about == nodes_.end()) return hashes;
+  for (const auto& [range, digest] : about->second.ranges) hashes.emplace(range, digest.hash());
+  return hashes;
+}
+
+FullState LeaderTable::FullStateOf(NodeId node, const RangeHashes& known) const {
+  FullState state;
+  state.leaderless = leaderless_.ReportsBy(node);
+  std::lock_guard lock(mutex_);
+  const auto about = nodes_.find(node);
+  if (about == nodes_.end()) return state;
+  state.failed.assign(about->second.failed.begin(), about->second.failed.end());
+  for (const auto& [range, digest] : about->second.ranges) {
+    const auto theirs = known.find(range);
+    if (theirs != known.end() && theirs->second == digest.hash()) state.omitted.insert(range);
+  }
+  state.led = LedBy(node, state.omitted);
+  return state;
+}
+
+std::vector<LeaderState> LeaderTable::LedBy(NodeId node,
+                                            const std::set<RaftGroupId>& omitted) const {
   std::vector<LeaderState> led;
-  for (const auto& [group, record] : records_) {
-    if (record.state.leader == node) led.push_back(record.state);
+  const auto about = nodes_.find(node);
+  if (about == nodes_.end()) return led;
+  for (const auto& [range, digest] : about->second.ranges) {
+    if (omitted.contains(range)) continue;
+    auto at = records_.lower_bound(range);
+    for (; at != records_.end() && RangeOf(at->first) == range; ++at) {
+      if (at->second.state.leader == node) led.push_back(at->second.state);
+    }
   }
   return led;
 }
@@ -147,13 +184,17 @@ void LeaderTable::TakeLeaderOff(LeaderState& known) {
 
 void LeaderTable::Account(const LeaderState& state, bool add) {
   if (state.leader == kNoNode) return;
-  raft::Digest& led = nodes_[state.leader].led;
-  if (add) {
-    led.AddLed(state.group, state.term, state.isr_version);
-  } else {
-    GARAM_CHECK(led.count() > 0, "broker {}", state.leader.value());
-    led.RemoveLed(state.group, state.term, state.isr_version);
+  NodeRecord& about = nodes_[state.leader];
+  raft::Digest& range = about.ranges[RangeOf(state.group)];
+  GARAM_CHECK(add || range.count() > 0, "broker {}", state.leader.value());
+  for (raft::Digest* digest : {&about.led, &range}) {
+    if (add) {
+      digest->AddLed(state.group, state.term, state.isr_version);
+    } else {
+      digest->RemoveLed(state.group, state.term, state.isr_version);
+    }
   }
+  if (range.count() == 0) about.ranges.erase(RangeOf(state.group));
 }
 
 }  // namespace garam

@@ -36,8 +36,8 @@ class LeaderTable {
   bool Resign(NodeId node, RaftGroupId group, Term term);
 
   // `node` says that it leads exactly `state.led` and that `state.failed` are its replicas that
-  // cannot append. Groups on record as led by it, but not in the list, lose their leader.
-  // Returns the groups whose record changed.
+  // cannot append. Groups on record as led by it, but neither in the list nor in an omitted range,
+  // lose their leader. Returns the groups whose record changed.
   std::vector<RaftGroupId> Replace(NodeId node, const FullState& state);
 
   // This broker's own replicas that cannot append.
@@ -48,7 +48,9 @@ class LeaderTable {
   void Forget(RaftGroupId group);
 
   LeaderState Get(RaftGroupId group) const;
-  std::vector<LeaderState> LedBy(NodeId node) const;
+  // The two halves of a full exchange about `node`: the request, and the response to it.
+  RangeHashes RangesOf(NodeId node) const;
+  FullState FullStateOf(NodeId node, const RangeHashes& known) const;
   // At most `count` states, in the order of their groups from `first` on.
   std::vector<LeaderState> StatesFrom(RaftGroupId first, size_t count) const;
 
@@ -62,6 +64,7 @@ class LeaderTable {
  private:
   struct NodeRecord {
     raft::Digest led;
+    std::map<RaftGroupId, raft::Digest> ranges;  // The parts of `led`. None is empty.
     raft::Digest failed_digest;
     std::set<RaftGroupId> failed;
   };
@@ -73,6 +76,9 @@ class LeaderTable {
 
   // `exchanged`: the leader itself has been asked.
   bool MergeLocked(const LeaderState& state, bool exchanged) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // The groups that `node` leads, apart from those in the `omitted` ranges.
+  std::vector<LeaderState> LedBy(NodeId node, const std::set<RaftGroupId>& omitted) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Who leads is not known any more; nor is it in a digest.
   void TakeLeaderOff(LeaderState& known) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Adds the record to its leader's digest, or takes it out.

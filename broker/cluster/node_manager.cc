@@ -15,8 +15,9 @@ namespace {
 
 // A push on its way makes the digests differ for a moment: only a difference that lasts is a loss.
 constexpr int kMismatchesMax = 2;
-// While leaderships keep changing, some push is always on its way, and a full exchange costs work
-// for every partition. It then waits one more heartbeat for so many partitions that the peer leads.
+// While leaderships keep changing, some push is always on its way, and a full exchange may cost
+// work for every partition. It then waits one more heartbeat for so many partitions that the peer
+// leads.
 constexpr uint64_t kLedPerHeartbeat = 100;
 
 // As long as Kafka lists a broker that is silent (broker.session.timeout.ms).
@@ -415,14 +416,15 @@ void NodeManager::FetchFull(NodeId node) {
   auto found = peers_.find(node);
   if (found == peers_.end() || found->second.fetching || stopped_) return;
   found->second.fetching = true;
-  control_->FetchFullState(node, lifetime_.Guard([this, node](absl::StatusOr<FullState> state) {
-    auto peer = peers_.find(node);
-    if (peer == peers_.end()) return;
-    peer->second.fetching = false;
-    peer->second.digest_mismatches = 0;
-    if (!state.ok()) return;
-    TakeFullState(node, *state);
-  }));
+  control_->FetchFullState(node, options_.leaders.RangesOf(node),
+                           lifetime_.Guard([this, node](absl::StatusOr<FullState> state) {
+                             auto peer = peers_.find(node);
+                             if (peer == peers_.end()) return;
+                             peer->second.fetching = false;
+                             peer->second.digest_mismatches = 0;
+                             if (!state.ok()) return;
+                             TakeFullState(node, *state);
+                           }));
 }
 
 void NodeManager::AskAround() {
@@ -528,11 +530,8 @@ void NodeManager::OnLeaderStates(NodeId from, std::vector<LeaderState> states) {
   }
 }
 
-FullState NodeManager::OnFullStateAsked() {
-  NodeId self = options_.self.node;
-  std::set<RaftGroupId> failed = options_.leaders.FailedOf(self);
-  FullState state{options_.leaders.LedBy(self), {failed.begin(), failed.end()}};
-  state.leaderless = options_.leaders.leaderless().ReportsBy(self);
+FullState NodeManager::OnFullStateAsked(const RangeHashes& known) {
+  FullState state = options_.leaders.FullStateOf(options_.self.node, known);
   auto controller = peers_.find(options_.leaders.Get(kMetadataGroup).leader);
   if (controller != peers_.end()) state.controller = controller->second.dialled;
   return state;

@@ -124,7 +124,7 @@ class NodeManager final : public PeerEvents {
   void OnEntryStream(NodeId peer, size_t shard, bool open) override;
   void OnRaft(NodeId from, std::vector<GroupMessage> messages) override;
   void OnLeaderStates(NodeId from, std::vector<LeaderState> states) override;
-  FullState OnFullStateAsked() override;
+  FullState OnFullStateAsked(const RangeHashes& known) override;
   void OnControllerCall(std::string request,
                         absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) override;
   FormationStatus OnFormationAsked() override;

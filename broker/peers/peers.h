@@ -8,7 +8,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -74,6 +76,10 @@ struct Heartbeat {
   friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
 };
 
+// What a broker knows of the groups that one node leads: a hash for each range of group ids, by the
+// first id of the range.
+using RangeHashes = std::map<RaftGroupId, uint64_t>;
+
 struct FullState {
   std::vector<LeaderState> led;
   std::vector<RaftGroupId> failed;
@@ -81,6 +87,8 @@ struct FullState {
   // the founders only may not know where that one is.
   std::optional<PeerAddress> controller{};
   std::vector<LeaderlessReplica> leaderless{};
+  // The ranges that `led` leaves out, because the requester's hash of them was correct.
+  std::set<RaftGroupId> omitted{};
 };
 
 // What a member asks its leader for when it lacks entries that the leader's log no longer has.
@@ -139,7 +147,7 @@ class PeerControl {
   virtual void SendRaft(NodeId node, std::vector<GroupMessage> messages) = 0;
   // Leader and ISR changes of partitions this broker leads.
   virtual void PushLeaderStates(NodeId node, std::vector<LeaderState> states) = 0;
-  virtual void FetchFullState(NodeId node,
+  virtual void FetchFullState(NodeId node, RangeHashes known,
                               absl::AnyInvocable<void(absl::StatusOr<FullState>) &&> done) = 0;
   // A controller request, serialized (proto/controller.proto), to the node that leads group 0.
   virtual void CallController(NodeId node, std::string request, Duration timeout,
@@ -195,7 +203,7 @@ class PeerEvents {
   virtual void OnEntryStream(NodeId peer, size_t shard, bool open) = 0;
   virtual void OnRaft(NodeId from, std::vector<GroupMessage> messages) = 0;
   virtual void OnLeaderStates(NodeId from, std::vector<LeaderState> states) = 0;
-  virtual FullState OnFullStateAsked() = 0;
+  virtual FullState OnFullStateAsked(const RangeHashes& known) = 0;
   virtual void OnControllerCall(std::string request,
                                 absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) = 0;
   virtual FormationStatus OnFormationAsked() = 0;

@@ -16,6 +16,9 @@ constexpr int kHeldBackRests = 20;
 // However short a rest is wanted: every partition is asked after it.
 constexpr Duration kRestMin = Millis(10);
 
+// Bounds the time that one task of a look takes on the event loop.
+constexpr int kPartitionsPerTask = 256;
+
 // Whether `a` is to be cleaned before `b`.
 bool Sooner(const storage::CleaningChoice& a, const storage::CleaningChoice& b) {
   if (a.overdue != b.overdue) return a.overdue;
@@ -37,31 +40,30 @@ void Cleaner::Look() {
   offered_.clear();
   const MonoTime now = sweep_.now();
   std::erase_if(held_back_, [now](const auto& held) { return held.second <= now; });
-  const std::vector<Sweep::PartitionPtr> partitions = sweep_.partitions();
-  ForgetDirt(partitions);
-  for (const Sweep::PartitionPtr& partition : partitions) {
-    const RaftGroupId group = partition->group();
-    const bool wants = partition->config()->cleanup_compact && !held_back_.contains(group) &&
-                       !under_way_.contains(group);
-    if (!wants) continue;
-    ++unheard_;
-    auto offer = sweep_.OnHomeExecutor(
-        [this, partition](const auto& choice) { OnOffer(partition, choice); });
-    sweep_.Visit(partition, [offer = std::move(offer)](DataPartition& here) mutable {
-      offer(here.OfferCompaction());
-    });
-  }
-  if (unheard_ == 0) Rest();
+  unheard_ = 1;
+  AskFrom(RaftGroupId(0));
 }
 
-// Of logs that are gone, or are not to be compacted any more.
-void Cleaner::ForgetDirt(const std::vector<Sweep::PartitionPtr>& partitions) {
-  std::lock_guard lock(counts_.mutex);
-  std::map<RaftGroupId, CleanerCounts::Dirt> before = std::exchange(counts_.dirt, {});
-  for (const Sweep::PartitionPtr& partition : partitions) {
-    if (partition->config()->cleanup_compact)
-      counts_.dirt.insert(before.extract(partition->group()));
+void Cleaner::AskFrom(RaftGroupId first) {
+  for (int visited = 0; visited < kPartitionsPerTask; ++visited) {
+    const Sweep::PartitionPtr partition = sweep_.PartitionFrom(first);
+    if (partition == nullptr) return EndLookIfComplete();
+    first = RaftGroupId(partition->group().value() + 1);
+    if (partition->config()->cleanup_compact) Ask(partition);
   }
+  sweep_.OnHomeExecutor([this](RaftGroupId next) { AskFrom(next); })(first);
+}
+
+void Cleaner::Ask(const Sweep::PartitionPtr& partition) {
+  const RaftGroupId group = partition->group();
+  compacted_.insert(group);
+  if (held_back_.contains(group) || under_way_.contains(group)) return;
+  ++unheard_;
+  auto offer =
+      sweep_.OnHomeExecutor([this, partition](const auto& choice) { OnOffer(partition, choice); });
+  sweep_.Visit(partition, [offer = std::move(offer)](DataPartition& here) mutable {
+    offer(here.OfferCompaction());
+  });
 }
 
 void Cleaner::OnOffer(const Sweep::PartitionPtr& partition,
@@ -71,7 +73,18 @@ void Cleaner::OnOffer(const Sweep::PartitionPtr& partition,
     counts_.dirt[partition->group()] = {partition->topic(), choice->dirty_ratio};
   }
   if (choice && choice->due) offered_.push_back({partition, *choice});
+  EndLookIfComplete();
+}
+
+void Cleaner::EndLookIfComplete() {
   if (--unheard_ > 0) return;
+  {
+    // Forgets the logs that were deleted, or are no longer compacted.
+    std::lock_guard lock(counts_.mutex);
+    std::erase_if(counts_.dirt,
+                  [this](const auto& log) { return !compacted_.contains(log.first); });
+  }
+  compacted_.clear();
   std::stable_sort(offered_.begin(), offered_.end(),
                    [](const Offered& a, const Offered& b) { return Sooner(a.choice, b.choice); });
   CleanOffered();

@@ -58,9 +58,11 @@ class Cleaner {
 
   void Rest();
   void Look();
-  void ForgetDirt(const std::vector<Sweep::PartitionPtr>& partitions);
+  void AskFrom(RaftGroupId first);
+  void Ask(const Sweep::PartitionPtr& partition);
   void OnOffer(const Sweep::PartitionPtr& partition,
                const std::optional<storage::CleaningChoice>& choice);
+  void EndLookIfComplete();
   void CleanOffered();
   void Clean(const Sweep::PartitionPtr& partition);
   void OnCleaned(RaftGroupId group, const std::string& name,
@@ -69,8 +71,9 @@ class Cleaner {
   CleanerSettings settings_;
   Random& random_;
   CleanerCounts& counts_;
-  size_t unheard_ = 0;           // Partitions that have been asked and did not answer yet.
-  std::deque<Offered> offered_;  // Due at the last look, and not begun yet.
+  size_t unheard_ = 0;  // Partitions that have not responded, plus 1 while more are to be asked.
+  std::set<RaftGroupId> compacted_;  // The compacted partitions that this look has found.
+  std::deque<Offered> offered_;      // Due at the last look, and not begun yet.
   std::set<RaftGroupId> under_way_;
   std::map<RaftGroupId, MonoTime> held_back_;  // After an error, until then.
   Sweep sweep_;

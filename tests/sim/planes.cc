@@ -93,10 +93,13 @@ void Planes::PushLeaderStates(NodeId node, std::vector<LeaderState> states) {
   });
 }
 
-void Planes::FetchFullState(NodeId node,
+void Planes::FetchFullState(NodeId node, RangeHashes known,
                             absl::AnyInvocable<void(absl::StatusOr<FullState>) &&> done) {
   Ask(
-      node, kCallTimeout, [](PeerEvents& events, auto reply) { reply(events.OnFullStateAsked()); },
+      node, kCallTimeout,
+      [known = std::move(known)](PeerEvents& events, auto reply) {
+        reply(events.OnFullStateAsked(known));
+      },
       std::move(done));
 }
 

@@ -136,6 +136,7 @@ void ToProto(const FullState& from, control::FullStateReply& to) {
   for (const LeaderState& state : from.led) ToProto(state, *to.add_led());
   for (RaftGroupId group : from.failed) to.add_failed(group.value());
   for (const LeaderlessReplica& replica : from.leaderless) ToProto(replica, *to.add_leaderless());
+  for (RaftGroupId range : from.omitted) to.add_omitted(range.value());
   if (!from.controller) return;
   to.mutable_controller()->set_node(from.controller->node.value());
   to.mutable_controller()->set_host(from.controller->host);
@@ -148,6 +149,7 @@ FullState FromProto(const control::FullStateReply& from) {
   for (const auto& state : from.led()) to.led.push_back(FromProto(state));
   for (uint64_t group : from.failed()) to.failed.push_back(RaftGroupId(group));
   for (const auto& replica : from.leaderless()) to.leaderless.push_back(FromProto(replica));
+  for (uint64_t range : from.omitted()) to.omitted.emplace(range);
   if (from.has_controller()) {
     to.controller = {NodeId(from.controller().node()), from.controller().host(),
                      static_cast<uint16_t>(from.controller().control_port()), 0};

@@ -228,11 +228,13 @@ void ControlPlane::Call(const std::shared_ptr<ControlPeer>& peer, Duration timeo
         });
 }
 
-void ControlPlane::FetchFullState(NodeId node,
+void ControlPlane::FetchFullState(NodeId node, RangeHashes known,
                                   absl::AnyInvocable<void(absl::StatusOr<FullState>) &&> done) {
   using Reply = control::FullStateReply;
+  control::FullStateRequest request;
+  for (const auto& [range, hash] : known) (*request.mutable_known())[range.value()] = hash;
   Call<control::FullStateRequest, Reply>(
-      peers_->Find(node), options_.call_timeout, {},
+      peers_->Find(node), options_.call_timeout, std::move(request),
       [](auto* async, auto... args) { async->FetchFullState(args...); },
       [done = std::move(done)](const absl::Status& status, const Reply& reply) mutable {
         if (!status.ok()) return std::move(done)(status);

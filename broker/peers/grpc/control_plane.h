@@ -56,7 +56,7 @@ class ControlPlane final : public PeerControl {
   void SendHeartbeat(NodeId node, const Heartbeat& heartbeat) override;
   void SendRaft(NodeId node, std::vector<GroupMessage> messages) override;
   void PushLeaderStates(NodeId node, std::vector<LeaderState> states) override;
-  void FetchFullState(NodeId node,
+  void FetchFullState(NodeId node, RangeHashes known,
                       absl::AnyInvocable<void(absl::StatusOr<FullState>) &&> done) override;
   void CallController(NodeId node, std::string request, Duration timeout,
                       absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) override;

@@ -36,14 +36,17 @@ grpc::ServerUnaryReactor* ControlService::Handshake(grpc::CallbackServerContext*
   return reactor;
 }
 
-grpc::ServerUnaryReactor* ControlService::FetchFullState(
-    grpc::CallbackServerContext* /*call*/, const control::FullStateRequest* /*request*/,
-    control::FullStateReply* reply) {
+grpc::ServerUnaryReactor* ControlService::FetchFullState(grpc::CallbackServerContext* /*call*/,
+                                                         const control::FullStateRequest* request,
+                                                         control::FullStateReply* reply) {
   auto [answer, reactor] = UnaryAnswer<control::FullStateReply>::Make(reply);
-  context_->executor.Post([context = context_, kept = std::move(answer)]() mutable {
-    const FullState state = context->events.OnFullStateAsked();
-    kept.Finish(absl::OkStatus(), [&](control::FullStateReply& to) { ToProto(state, to); });
-  });
+  RangeHashes known;
+  for (const auto& range : request->known()) known[RaftGroupId(range.first)] = range.second;
+  context_->executor.Post(
+      [context = context_, known = std::move(known), kept = std::move(answer)]() mutable {
+        const FullState state = context->events.OnFullStateAsked(known);
+        kept.Finish(absl::OkStatus(), [&](control::FullStateReply& to) { ToProto(state, to); });
+      });
   return reactor;
 }
 

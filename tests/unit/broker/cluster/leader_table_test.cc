@@ -68,13 +68,31 @@ TEST(LeaderTableTest, AFullExchangeRepairsLostPushesBothWays) {
   leader.Merge(State(8, 5, 1, 4));
   LeaderTable follower;
   follower.Merge(State(7, 3, 1, 1));  // No longer led by node 1: that push was lost.
-  FullState full{leader.LedBy(NodeId(1)), {RaftGroupId(9)}};
   leader.SetFailed(NodeId(1), RaftGroupId(9), true);
+  const FullState full = leader.FullStateOf(NodeId(1), follower.RangesOf(NodeId(1)));
   EXPECT_THAT(follower.Replace(NodeId(1), full), ElementsAre(RaftGroupId(8), RaftGroupId(7)));
   EXPECT_EQ(follower.Get(RaftGroupId(7)).leader, kNoNode);
   EXPECT_EQ(follower.DigestsOf(NodeId(1)), leader.DigestsOf(NodeId(1)));
   EXPECT_THAT(follower.FailedOf(NodeId(1)), ElementsAre(RaftGroupId(9)));
   EXPECT_THAT(follower.Replace(NodeId(1), full), IsEmpty());
+}
+
+TEST(LeaderTableTest, AFullExchangeSendsOnlyTheRangesThatDiffer) {
+  LeaderTable leader;
+  LeaderTable follower;
+  for (int group = 1; group <= 20'000; ++group) {
+    leader.Merge(State(group, 1, 1, 1));
+    follower.Merge(State(group, 1, 1, 1));
+  }
+  leader.Merge(State(5000, 1, 1, 2));
+  leader.Resign(NodeId(1), RaftGroupId(9000), Term(1));
+  follower.Merge(State(30'000, 1, 1, 1));  // The leader has no group in this range.
+  const FullState full = leader.FullStateOf(NodeId(1), follower.RangesOf(NodeId(1)));
+  EXPECT_LT(full.led.size(), 300u);
+  EXPECT_THAT(follower.Replace(NodeId(1), full),
+              ElementsAre(RaftGroupId(5000), RaftGroupId(9000), RaftGroupId(30'000)));
+  EXPECT_EQ(follower.DigestsOf(NodeId(1)), leader.DigestsOf(NodeId(1)));
+  EXPECT_THAT(leader.FullStateOf(NodeId(1), follower.RangesOf(NodeId(1))).led, IsEmpty());
 }
 
 TEST(LeaderTableTest, ALeaderMayResignWithinItsTerm) {

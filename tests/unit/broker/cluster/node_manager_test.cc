@@ -47,7 +47,7 @@ class FakeNetwork final : public NoPeers {
   void SendHeartbeat(NodeId node, const Heartbeat& heartbeat) override {
     unheard[node].push_back(heartbeat.unheard);
   }
-  void FetchFullState(NodeId node,
+  void FetchFullState(NodeId node, RangeHashes,
                       absl::AnyInvocable<void(absl::StatusOr<FullState>) &&> done) override {
     ++full_states_fetched;
     executor_.Post(
@@ -372,9 +372,9 @@ TEST_F(NodeManagerTest, WhoAsksAroundIsToldWhereAControllerIsThatNobodyTold) {
 
 TEST_F(NodeManagerTest, TellsWhomItTakesForTheController) {
   StartWithPeers({NodeId(2)});
-  EXPECT_FALSE(nodes_.OnFullStateAsked().controller.has_value());
+  EXPECT_FALSE(nodes_.OnFullStateAsked({}).controller.has_value());
   leaders_.Merge({kMetadataGroup, Term(2), NodeId(2), 0, {}});
-  EXPECT_EQ(nodes_.OnFullStateAsked().controller->node, NodeId(2));
+  EXPECT_EQ(nodes_.OnFullStateAsked({}).controller->node, NodeId(2));
 }
 
 }  // namespace

@@ -64,7 +64,11 @@ class FakePeerEvents final : public PeerEvents {
   void OnLeaderStates(NodeId /*from*/, std::vector<LeaderState> states) override {
     Note<void>([&] { Append(leader_states, std::move(states)); });
   }
-  FullState OnFullStateAsked() override { return Get(full_state); }
+  FullState OnFullStateAsked(const RangeHashes& known) override {
+    FullState state = Get(full_state);
+    for (const auto& [range, hash] : known) state.omitted.insert(range);
+    return state;
+  }
   void OnControllerCall(std::string request,
                         absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) override {
     if (auto answer = Get(on_controller_call)) return answer(std::move(request), std::move(done));

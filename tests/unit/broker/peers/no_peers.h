@@ -18,7 +18,8 @@ class NoPeers : public PeerControl, public PeerStreams {
   void SendHeartbeat(NodeId, const Heartbeat&) override {}
   void SendRaft(NodeId, std::vector<GroupMessage>) override {}
   void PushLeaderStates(NodeId, std::vector<LeaderState>) override {}
-  void FetchFullState(NodeId, absl::AnyInvocable<void(absl::StatusOr<FullState>) &&>) override {}
+  void FetchFullState(NodeId, RangeHashes,
+                      absl::AnyInvocable<void(absl::StatusOr<FullState>) &&>) override {}
   void CallController(NodeId, std::string, Duration,
                       absl::AnyInvocable<void(absl::StatusOr<std::string>) &&>) override {}
   void FetchFormation(NodeId,

@@ -385,11 +385,13 @@ TEST(ControlPlaneTest, FullStateAndFormationTravelWhole) {
   });
   one.plane->SetPeer(two.address());
 
-  const auto state = Await<absl::StatusOr<FullState>>(
-      [&](auto done) { one.plane->FetchFullState(NodeId(2), std::move(done)); });
+  const auto state = Await<absl::StatusOr<FullState>>([&](auto done) {
+    one.plane->FetchFullState(NodeId(2), {{RaftGroupId(256), 5}}, std::move(done));
+  });
   ASSERT_TRUE(state.ok()) << state.status();
   EXPECT_EQ(state->led, whole.led);
   EXPECT_EQ(state->failed, whole.failed);
+  EXPECT_EQ(state->omitted, std::set{RaftGroupId(256)});
   EXPECT_EQ(state->controller->node, NodeId(4));
   EXPECT_EQ(state->controller->host, "there");
   EXPECT_EQ(state->controller->control_port, 12);
@@ -552,7 +554,7 @@ TEST(ControlPlaneTest, NothingRunsOnAfterStopWhateverWasUnderWay) {
       for (NodeId peer : {NodeId(2), NodeId(3)}) {
         one.plane->SendHeartbeat(peer, {});
         one.plane->Handshake(peer, std::chrono::hours(1), [&done](auto) { ++done; });
-        one.plane->FetchFullState(peer, [&done](auto) { ++done; });
+        one.plane->FetchFullState(peer, {}, [&done](auto) { ++done; });
         one.plane->CallController(peer, "request", std::chrono::hours(1),
                                   [&done](auto) { ++done; });
       }
