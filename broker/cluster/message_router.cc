@@ -64,6 +64,14 @@ void MessageRouter::BroadcastNodeStart(NodeId node, MonoTime started_at) const {
   }
 }
 
+void MessageRouter::BroadcastNewDisks(const std::set<NodeId>& nodes) const {
+  for (const auto& shard : options_.shards) {
+    shard->executor().Post([shard = shard.get(), nodes] {
+      for (const auto& [group, replica] : shard->replicas()) replica->StepDownWithout(nodes);
+    });
+  }
+}
+
 void MessageRouter::ReportLeaderLost(NodeId leader, RaftGroupId group, Term term) const {
   Shard* const shard = options_.shards[ShardOfGroup(group)].get();
   shard->executor().Post([shard, leader, group, term] { shard->LeaderLost(leader, group, term); });

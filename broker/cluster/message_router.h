@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -34,6 +35,7 @@ class MessageRouter {
   // These post to every shard.
   void BroadcastNodeEvent(NodeId node, NodeEvent event) const;
   void BroadcastNodeStart(NodeId node, MonoTime started_at) const;
+  void BroadcastNewDisks(const std::set<NodeId>& nodes) const;
 
   // These post to the shard of each group.
   void ReportLeaderLost(NodeId leader, RaftGroupId group, Term term) const;

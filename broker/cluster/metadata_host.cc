@@ -174,19 +174,21 @@ void MetadataHost::WatchBrokers() const {
   if (group != nullptr) group->WatchBrokers();
 }
 
-// A broker that is probably down gets no new replicas, because topics would wait for it. The same
-// holds for a broker that has lost its disk and has not registered the new one yet.
 std::set<NodeId> MetadataHost::AvailableNodes() const {
+  std::set<NodeId> available = options_.nodes.live();
+  for (const NodeId node : NodesWithNewDisk()) available.erase(node);
+  std::erase_if(available, [this](NodeId node) { return !options_.nodes.IsThere(node); });
+  return available;
+}
+
+std::set<NodeId> MetadataHost::NodesWithNewDisk() const {
   const std::shared_ptr<const MetadataImage> current = image();
-  std::set<NodeId> eligible = options_.nodes.live();
-  std::erase_if(eligible, [&](NodeId node) {
-    const BrokerImage* const registered = current->FindNode(node);
+  std::set<NodeId> nodes;
+  for (const auto& [node, registered] : current->nodes()) {
     const Incarnation running = options_.nodes.IncarnationOf(node);
-    const bool has_new_disk =
-        registered != nullptr && running != Incarnation(0) && running != registered->incarnation;
-    return has_new_disk || !options_.nodes.IsThere(node);
-  });
-  return eligible;
+    if (running != Incarnation(0) && running != registered->incarnation) nodes.insert(node);
+  }
+  return nodes;
 }
 
 absl::StatusOr<CopyReply> MetadataHost::Copy(const CopyRequest& request) const {

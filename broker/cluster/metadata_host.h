@@ -82,6 +82,8 @@ class MetadataHost {
   const Replica* replica() const;
   // See ReplicaView::available. Only these nodes get new replicas.
   std::set<NodeId> AvailableNodes() const;
+  // The live nodes that have lost their disk and have not registered the new one yet.
+  std::set<NodeId> NodesWithNewDisk() const;
 
  private:
   std::shared_ptr<MetadataGroup> OpenedGroup() const;  // Null until the group is open.

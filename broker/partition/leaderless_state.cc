@@ -64,8 +64,9 @@ std::set<NodeId> LeaderlessState::MissingMajority() const {
     }
     return missing;
   }
+  missing = leadership_.LostVoters();
   for (const NodeId node : core.configuration().VoterNodes()) {
-    if (!available.contains(node) || leadership_.HasLostReplica(node)) missing.insert(node);
+    if (!available.contains(node)) missing.insert(node);
   }
   for (const auto& [node, incarnation] : core.configuration().Witnesses()) {
     if (!available.contains(node)) missing.insert(node);

@@ -118,6 +118,18 @@ bool Leadership::HasLostReplica(NodeId node) const {
   });
 }
 
+std::set<NodeId> Leadership::LostVoters() const {
+  const raft::Configuration& members = context_.replica.core().configuration();
+  std::set<NodeId> lost;
+  if (wanted_.version < members.version) return lost;  // This broker's metadata is behind.
+  for (const raft::Member& wanted : wanted_.voters) {
+    if (members.IsVoter(wanted.node) && !members.MayStand(wanted.node, wanted.incarnation)) {
+      lost.insert(wanted.node);
+    }
+  }
+  return lost;
+}
+
 void Leadership::TickIsr() {
   const std::vector<NodeId> before = isr_.Members();
   isr_.Tick(context_.shard.now());
@@ -224,6 +236,7 @@ void Leadership::Reconfigure() {
   if (wanted_.recovering && core.configuration_index() > core.durable_index()) {
     return context_.replica.log().Flush();
   }
+  if (context_.replica.StepDownWithout(LostVoters())) return;
   const bool committed = core.configuration_index() <= core.commit_index();
   if (raft::IsAsWanted(core.configuration(), wanted_)) {
     if (!committed) return;

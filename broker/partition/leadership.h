@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "broker/partition/partition_context.h"
@@ -64,6 +65,8 @@ class Leadership {
   // Whether `node` has lost the replica that is in the configuration, so that a new incarnation is
   // to replace it.
   bool HasLostReplica(NodeId node) const;
+  // The nodes that still count as voters with a replica that they have lost.
+  std::set<NodeId> LostVoters() const;
 
   // See ReplicaEvents.
   void OnRole();

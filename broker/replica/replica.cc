@@ -95,6 +95,15 @@ void Replica::HandOver(NodeId target) {
   if (core_->Transfer(target, shard_.now()).ok()) MarkDirty();
 }
 
+// With a witness, a leader may be able to commit alone.
+bool Replica::StepDownWithout(const std::set<NodeId>& lost) {
+  if (!leads() || core().configuration().has_witness() || core().HasQuorumWithout(lost))
+    return false;
+  core().StepDown(shard_.now());
+  MarkDirty();
+  return true;
+}
+
 void Replica::RequestUncleanElection() {
   if (closed_ || core_->leader() != kNoNode) return;
   LogWarn("{}: an unclean election was requested; records may be lost", name());

@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -123,6 +124,9 @@ class Replica final : public storage::LogObserver {
   void HandOver(NodeId target);
   // As raft::Core::RequestUncleanElection.
   void RequestUncleanElection();
+  // Steps down, and returns true, if this leader needs the voters on the nodes `lost`. Those nodes
+  // respond but no longer have their replicas, so the Raft core counts them as reachable.
+  bool StepDownWithout(const std::set<NodeId>& lost);
   // As raft::Core::SeizeLeadership. kStorage if the log cannot be written now.
   absl::Status SeizeLeadership(Term term, std::vector<LogEntry> entries);
   // As raft::Core::RestoreCommit. Returns whether the commit index has risen.

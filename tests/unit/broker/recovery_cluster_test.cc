@@ -270,6 +270,20 @@ TEST_F(FiveBrokersTest, TheOtherReplicasKeepTheirLogsIfTheElectedOneIsLost) {
   EXPECT_EQ(Write(), Offset(4));
 }
 
+TEST_F(FiveBrokersTest, ALeaderWhoseFollowersHaveEmptyDisksBecomesReadOnly) {
+  StartWithRecords(3);
+  const NodeId leader = cluster_.LeaderOf("t");
+  for (const NodeId node : cluster_.ReplicasOf("t")) {
+    if (node != leader) LoseDisk(node);
+  }
+  cluster_.StartAll();
+  ASSERT_TRUE(BecomesReadOnlyAt(leader));
+  survivor_ = leader;
+  EXPECT_THAT(Ask(leader, RecoverPartitions{{Group()}}), Each(IsOk()));
+  ASSERT_TRUE(HasInSyncReplicas(3));
+  EXPECT_EQ(Write(), Offset(3));
+}
+
 TEST_F(FiveBrokersTest, APartitionThatKeptItsMajorityGetsAnotherReplica) {
   StartWithRecords(3);
   const std::vector<NodeId> before = cluster_.ReplicasOf("t");
