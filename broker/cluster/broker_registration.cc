@@ -51,7 +51,9 @@ void BrokerRegistration::OnReply(const absl::Status& status) {
 }
 
 void BrokerRegistration::WarnIfUnregistered(const MetadataImage& image) {
-  const bool registered = image.FindNode(options_.self.node) != nullptr;
+  // A new broker also applies the commands that concerned earlier brokers with its node.id.
+  const BrokerImage* const found = image.FindNode(options_.self.node);
+  const bool registered = found != nullptr && found->incarnation == options_.self.incarnation;
   if (std::exchange(was_registered_, registered) && !registered) {
     LogWarn("this broker has been unregistered: it serves no clients until it is restarted");
   }

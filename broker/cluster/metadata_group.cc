@@ -79,6 +79,7 @@ void MetadataGroup::Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<sto
   open_ = true;
   led_at_ = shard_.now();
   replica_.Attach(std::move(core), std::move(log));
+  ApplyNext();
 }
 
 void MetadataGroup::Stop(Task closed) {
@@ -357,7 +358,7 @@ bool MetadataGroup::LeaversWereTold() const {
 }
 
 bool MetadataGroup::LetsGo(NodeId node) const {
-  if (!open_) return true;  // There may be no core yet.
+  if (!open_) return false;  // The log may have members that the snapshot lacks.
   const raft::Core& core = replica_.core();
   return core.leader() != node && !core.configuration().Find(node);
 }

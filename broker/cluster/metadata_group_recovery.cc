@@ -35,6 +35,7 @@ raft::Configuration WithOnlyVoter(const raft::Core& core, const std::set<NodeId>
 absl::Status MetadataGroup::SeizeControl(const FenceBrokers& request) {
   if (!open_ || replica_.failed() || request.successor != shard_.self()) return absl::OkStatus();
   raft::Core& core = replica_.core();
+  if (applied_ < core.commit_index()) return absl::OkStatus();
   const std::set<NodeId> available = options_.replicas().available;
   const std::shared_ptr<const MetadataImage> current = image();
   std::set<NodeId> lost;

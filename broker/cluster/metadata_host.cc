@@ -1,5 +1,6 @@
 #include "broker/cluster/metadata_host.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -130,6 +131,10 @@ void MetadataHost::Join(Shard& shard, const std::shared_ptr<MetadataGroup>& grou
   const bool first_founder = core_options.preferred == self && log->last_index() == LogIndex(0);
   absl::StatusOr<raft::InitialState> state = InitialStateOf(*log, hard_state, founders, commit);
   if (!state.ok()) return options_.on_fatal(state.status());
+  // A configuration carries out a committed command. Applying the log up to that command makes
+  // every member known, even if no controller is elected.
+  const LogIndex members(static_cast<int64_t>(state->configurations.back().configuration.version));
+  if (members <= state->last_index) state->commit = std::max(state->commit, members);
   auto core =
       std::make_unique<raft::Core>(core_options, *std::move(state), shard.random(), shard.now());
   const bool only_voter =
@@ -143,6 +148,7 @@ void MetadataHost::Join(Shard& shard, const std::shared_ptr<MetadataGroup>& grou
   options_.on_opened(group->image());
   UpdatePeers(*group->image());
   group->Attach(std::move(core), std::move(log));
+  RemoveUnregisteredPeers(*group->image());
   options_.on_joined();
 }
 
