@@ -133,8 +133,10 @@ void Core::Reject(NodeId to, const Append& message) {
   reply.from = options_.incarnation;
   reply.round = heard_round_;
   if (TooFarBehind(message, reply.hint_index)) {
-    // A copy would hide whether the recovery has discarded entries that are committed here.
-    if (commit_ > LogIndex(0) && RecoveredBetween(last_term(), message.term)) {
+    // A copy would hide whether the recovery has discarded entries that are committed here. The
+    // metadata group's copy is a snapshot, which replaces everything.
+    if (options_.group != kMetadataGroup && commit_ > LogIndex(0) &&
+        RecoveredBetween(last_term(), message.term)) {
       diverged_ = true;
     } else {
       copy_from_ = to;

@@ -342,15 +342,15 @@ void Log::WriteInline() {
   ArmFlushTimer();
 }
 
-absl::StatusOr<SegmentPoint> Log::WalkTo(const Segment& segment, LogIndex index) {
+absl::StatusOr<SegmentPoint> Log::Walk(const Segment& segment, SegmentPoint at,
+                                       absl::FunctionRef<bool(const SegmentPoint&)> reached) {
   // The one read on the shard that may wait: a cut follows a change of leader, and what it cuts was
   // written moments ago, so it is in the page cache.
-  SegmentPoint at = segment.index->FindIndex(index);
-  if (at.index == index) return at;
+  if (reached(at)) return at;
   ASSIGN_OR_RETURN(std::shared_ptr<File> file, segment.file->Get());
   const SegmentView view = ViewOf(segment);
   FrameScanner scanner(*file, IoMode::kWait, at.position, view.end_position);
-  while (at.index < index) {
+  while (!reached(at)) {
     Frame frame;
     ASSIGN_OR_RETURN(FrameFound found, scanner.Peek(/*whole=*/true, &frame));
     if (found != FrameFound::kFrame || frame.offset != at.offset) {
@@ -373,8 +373,20 @@ absl::StatusOr<LogPoint> Log::Locate(LogIndex index) {
         Errc::kStorage, absl::StatusCode::kInternal,
         absl::StrCat(dir_, ": cannot truncate the sealed segment of entry ", index.value()));
   }
-  ASSIGN_OR_RETURN(SegmentPoint at, WalkTo(segment, index));
+  const auto reached = [index](const SegmentPoint& point) { return point.index >= index; };
+  ASSIGN_OR_RETURN(SegmentPoint at, Walk(segment, segment.index->FindIndex(index), reached));
   return LogPoint{segment.header.base_index, at};
+}
+
+LogIndex Log::LastPermanentIndex() {
+  const LogIndex sealed = SealedBefore(last_index() + 1) - 1;
+  if (start_offset_ <= segments_.front()->header.base_offset) return sealed;
+  const Segment& segment = *segments_[SegmentOfOffset(start_offset_ - 1)];
+  if (segment.sealed) return sealed;
+  const absl::StatusOr<SegmentPoint> start =
+      Walk(segment, segment.index->FindOffset(start_offset_ - 1),
+           [this](const SegmentPoint& point) { return point.offset >= start_offset_; });
+  return start.ok() ? start->index - 1 : last_index();
 }
 
 absl::Status Log::Truncate(LogIndex from) {

@@ -33,6 +33,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/bytes.h"
@@ -140,6 +141,9 @@ class Log {
   std::vector<SealedSegment> SealedSegments() const;
   // The entry behind the last segment that has its footer and ends at or before `index`; 0: none.
   LogIndex SealedBefore(LogIndex index) const;
+  // The last entry that cannot be truncated: it is sealed, or has records below the log start
+  // offset. Call it before the first write. It may wait for a short read.
+  LogIndex LastPermanentIndex();
   // How far compaction has come. It is stored after the segments that Replace was given before.
   const CleanPoint& clean_point() const { return clean_; }
   void SetCleanPoint(const CleanPoint& clean);
@@ -209,7 +213,9 @@ class Log {
   Segment& active() { return *segments_.back(); }
   absl::Status Truncate(LogIndex from);
   absl::StatusOr<LogPoint> Locate(LogIndex index);
-  absl::StatusOr<SegmentPoint> WalkTo(const Segment& segment, LogIndex index);
+  // The first point from `at` on that satisfies `reached`.
+  absl::StatusOr<SegmentPoint> Walk(const Segment& segment, SegmentPoint at,
+                                    absl::FunctionRef<bool(const SegmentPoint&)> reached);
   void StageLoweredMark(const LogPoint& end);
   void ApplyMark(Flight& flight);
   absl::Status Append(const LogEntry& entry);

@@ -68,8 +68,11 @@ class DataPartition final : public Partition,
   // As Replica::Attach. `committed` is the replica's stored commit point.
   void Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<storage::Log> log, bool noted,
               const std::optional<CommitPoint>& committed);
-  // See CommitCheckpoint::Restore.
-  void RestoreCommit() { checkpoint_.Restore(); }
+  // Raises the commit index as far as the stored log proves it. Call it directly after Attach.
+  void RestoreCommit() {
+    checkpoint_.Restore();
+    context_.replica.RestoreCommit(context_.replica.log().LastPermanentIndex());
+  }
   // Ends every waiter with `reason` and closes the replica; `closed` runs when all is quiet.
   void Stop(const absl::Status& reason, Task closed);
   // The process of this partition has been killed: what is being closed will never be quiet.

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "coordinator/metadata/cluster_level.h"
 #include "coordinator/metadata/metadata_image.h"
 #include "proto/metadata.pb.h"
 #include "tests/fuzz/allocation_limit.h"
@@ -75,7 +76,8 @@ void Feed(std::string_view input) {
     const AllocationLimit limit(input.size(), kFactor, FixedBytesOf<metadata::Command>(command));
     const auto applied = image->ApplyBytes(image->applied_index() + 1, command);
     if (!applied.ok()) return;  // The broker stops.
-    if (!applied->outcome.ok()) {
+    // Even a rejected command raises the cluster level, because it stays in the log.
+    if (!applied->outcome.ok() && ClusterLevelOf(*applied->image) == ClusterLevelOf(*image)) {
       Require(applied->image->At(image->applied_index())->EncodeSnapshot() == before,
               "rejected, but the state changed", applied->outcome.ToString());
     }

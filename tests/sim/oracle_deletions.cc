@@ -74,8 +74,11 @@ void Oracle::OnTrimmed(const Source& leader, Offset start) {
 
 void Oracle::CheckStartCommitted(NodeId node, const Replica& replica) {
   const Offset start = replica.log().start_offset();
-  for (const Truth* truth : HistoriesOf(SourceOf(replica.core()))) {
-    if (start <= truth->asked) return;
+  // A replica that has deleted records keeps its log start offset after a recovery.
+  Source source = SourceOf(replica.core());
+  source.first_history = 0;
+  for (const Truth* truth : HistoriesOf(source)) {
+    if (start <= truth->asked && start <= replica.log().next_offset()) return;
   }
   Fail(node, replica.group(),
        absl::StrCat("the log starts at ", start.value(), ", which is not committed"));

@@ -177,7 +177,9 @@ TEST_F(MajorityLossTest, ARecoveredClusterRestoresItsReplicasAsBrokersJoin) {
   EXPECT_THAT(Fence(kThree, {kOne, kTwo}), IsOk()) << "a repeated request changes nothing";
   cluster_.Start(kTwo);
   ASSERT_TRUE(HasInSyncReplicas(3));
-  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.MetadataMembers().voters.size() == 3; }));
+  ASSERT_TRUE(cluster_.RunUntil([&] {
+    return cluster_.MetadataMembers().voters.size() == 3 && cluster_.ReplicasOf("t").size() == 3;
+  }));
   cluster_.Kill(kThree);
   EXPECT_EQ(Write(), Offset(4));
   EXPECT_THAT(cluster_.ReadAll("t"), SizeIs(5));

@@ -26,9 +26,9 @@ class RecoveredCoreTest : public ::testing::Test {
   }
 
   // One of three voters. Its log ends with entry 10, and all its entries have kOldTerm.
-  void Open(Term term, int64_t first_index = 1) {
+  void Open(Term term, int64_t first_index = 1, RaftGroupId group = RaftGroupId(7)) {
     CoreOptions options;
-    options.group = RaftGroupId(7);
+    options.group = group;
     options.self = kSelf;
     options.incarnation = MemberOn(kSelf).incarnation;
     InitialState state;
@@ -181,6 +181,18 @@ TEST_F(RecoveredCoreTest, AnEarlierOrEqualTermBelowTheLogStartAgrees) {
     Open(kOldTerm, /*first_index=*/8);
     EXPECT_EQ(RepliesTo(Probe(kNewTerm, 3, term)), 1U);
     EXPECT_FALSE(core_->diverged());
+  }
+}
+
+TEST_F(RecoveredCoreTest, OnlyTheMetadataGroupCopiesALogThatItCannotCompare) {
+  for (const RaftGroupId group : {kMetadataGroup, RaftGroupId(7)}) {
+    Open(kOldTerm, /*first_index=*/1, group);
+    core_->RestoreCommit(LogIndex(8), now_);
+    Append append = Probe(kNewTerm, 20, kNewTerm);
+    append.leader_first = LogIndex(21);
+    core_->Step(kPeer, append, now_);
+    EXPECT_EQ(core_->TakeReady().copy_from.has_value(), group == kMetadataGroup);
+    EXPECT_EQ(core_->diverged(), group != kMetadataGroup);
   }
 }
 

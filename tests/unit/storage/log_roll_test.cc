@@ -258,6 +258,20 @@ TEST_F(LogRollTest, WholeSealedSegmentsBelowTheLogStartAreDeleted) {
   EXPECT_THAT(Payloads(Offset(4)), ElementsAre("b", "c"));
 }
 
+TEST_F(LogRollTest, EntriesWithRecordsBelowTheLogStartArePermanent) {
+  Open();
+  for (const char* payload : {"a", "b", "c"}) Append(payload, 3);
+  Commit();
+  EXPECT_LT(log_->LastPermanentIndex(), LogIndex(1));
+  for (const auto& [start, last] : {std::pair(3, 1), std::pair(4, 2), std::pair(9, 3)}) {
+    StartAt(Offset(start));
+    Settle();
+    Crash();
+    Open();
+    EXPECT_EQ(log_->LastPermanentIndex(), LogIndex(last));
+  }
+}
+
 TEST_F(LogRollTest, WhatTheOwnerLacksStaysBelowTheLogStart) {
   Open();
   log_->KeepFrom(LogIndex(0));

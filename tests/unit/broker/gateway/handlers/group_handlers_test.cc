@@ -54,6 +54,10 @@ TEST_F(GroupHandlersTest, WhoeverAsksFirstHasTheTopicMade) {
   one.key = "g";
   EXPECT_EQ(Ask<kafka::FindCoordinatorResponse>(one, 3).error_code,
             ErrorCode::kCoordinatorNotAvailable);
+  EXPECT_THAT(broker_.created, SizeIs(0)) << "there is no controller";
+  broker_.controller_node = NodeId(1);
+  EXPECT_EQ(Ask<kafka::FindCoordinatorResponse>(one, 3).error_code,
+            ErrorCode::kCoordinatorNotAvailable);
   ASSERT_THAT(broker_.created, SizeIs(1));
   EXPECT_EQ(broker_.created[0].name, kOffsetsTopic);
 }
