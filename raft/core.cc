@@ -197,16 +197,16 @@ LogIndex Core::MatchOf(NodeId node) const {
 
 // Whether this node and the voters that are at worst `worst` make a quorum. A witness that has been
 // told does its part without being there.
-bool Core::QuorumAmong(NodeState worst) const {
+bool Core::QuorumAmong(NodeState worst, const std::set<NodeId>& without) const {
   std::set<NodeId> reachable{self()};
   for (NodeId voter : configuration().VoterNodes()) {
-    if (StateOf(voter) <= worst) reachable.insert(voter);
+    if (StateOf(voter) <= worst && !without.contains(voter)) reachable.insert(voter);
   }
   WitnessVotes witnesses;
   // After an unclean election there may be two leaders: who was told does not keep the older one.
   if (!options_.unclean_election) witnesses.yes = told_;
   for (const auto& [witness, incarnation] : configuration().Witnesses()) {
-    if (StateOf(witness) <= worst) witnesses.yes.insert(witness);
+    if (StateOf(witness) <= worst && !without.contains(witness)) witnesses.yes.insert(witness);
   }
   return configuration().Count(reachable, {}, witnesses) == VoteResult::kWon;
 }

@@ -156,6 +156,10 @@ class Core {
   Term last_term() const { return log_.last_term(); }
   // Whether the voters and witnesses that are not in `missing` could elect a leader.
   bool HasQuorumWithout(const std::set<NodeId>& missing) const;
+  // Whether this leader keeps its quorum if the nodes `lost` count as down.
+  bool CanLeadWithout(const std::set<NodeId>& lost) const {
+    return QuorumAmong(NodeState::kUp, lost);
+  }
   // Leads, and an entry of its own term is committed: what it says of the group is true (pitfall
   // 17).
   bool confirmed() const { return is_leader() && commit_ >= term_start_; }
@@ -218,7 +222,7 @@ class Core {
   void TruncateLog(LogIndex from);
   void RebuildProgress(MonoTime now);
   void AfterLogMoved(MonoTime now);
-  bool QuorumAmong(NodeState worst) const;
+  bool QuorumAmong(NodeState worst, const std::set<NodeId>& without = {}) const;
 
   // election.cc
   void StepVoteRequest(NodeId from, const VoteRequest& request, MonoTime now);

@@ -120,11 +120,11 @@ absl::Status HardStateStore::SaveUnflushed(const std::vector<RaftGroupId>& group
   return kv_.Write(batch, /*sync=*/true);
 }
 
-absl::Status HardStateStore::ClearUnflushed(const std::vector<RaftGroupId>& groups) {
+absl::Status HardStateStore::ClearUnflushed(const std::vector<RaftGroupId>& groups, bool sync) {
   KvBatch batch;
   for (RaftGroupId group : groups)
     batch.Delete(KvFamily::kHardState, KeyOf(kUnflushedPrefix, group));
-  return kv_.Write(batch, /*sync=*/false);
+  return kv_.Write(batch, sync);
 }
 
 absl::StatusOr<std::optional<std::string>> HardStateStore::LoadUnflushed(RaftGroupId group) {

@@ -46,8 +46,9 @@ class HardStateStore {
   // Synced before the group's first answer that counts a written-only entry. `boot_id` names
   // this run of the machine.
   absl::Status SaveUnflushed(const std::vector<RaftGroupId>& groups, const std::string& boot_id);
-  // Taken away when the log is fully flushed. Not synced: a row too many only costs a handshake.
-  absl::Status ClearUnflushed(const std::vector<RaftGroupId>& groups);
+  // Taken away when the log is fully flushed. Without `sync`, a power loss may restore the flag,
+  // and the replica then has to catch up with a leader before it votes.
+  absl::Status ClearUnflushed(const std::vector<RaftGroupId>& groups, bool sync = false);
   // The boot id of the group's row, if it has one: another one than now means doubt.
   absl::StatusOr<std::optional<std::string>> LoadUnflushed(RaftGroupId group);
 

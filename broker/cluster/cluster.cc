@@ -196,8 +196,8 @@ void Cluster::ReportMetadataReplica() {
 void Cluster::RunPeriodicChecks() {
   metadata_.WatchBrokers();
   ReportMetadataReplica();
-  const std::set<NodeId> before = std::exchange(with_new_disk_, metadata_.NodesWithNewDisk());
-  if (!std::ranges::includes(before, with_new_disk_)) router_.BroadcastNewDisks(with_new_disk_);
+  const std::set<NodeId> with_new_disk = metadata_.NodesWithNewDisk();
+  if (!with_new_disk.empty()) router_.BroadcastNewDisks(with_new_disk);
   if (registration_.ready()) {
     leader_tracker_.LogOutages();
     leader_tracker_.LogReadOnly(available_nodes());

@@ -149,7 +149,6 @@ class Cluster {
 
   bool stopping_ = false;
   bool fenced_ = false;
-  std::set<NodeId> with_new_disk_;  // At the last periodic check.
   Lifetime lifetime_;
 };
 

@@ -43,9 +43,12 @@ void SnapshotKeeper::MaybeWrite() {
   pause_end_.Cancel();
   unwritten_ = false;
   writing_ = true;
-  pool_.Submit([this, owner = lifetime_.token(), &kv = kv_, &home = home_, snapshot = *newest_,
-                waiting = std::exchange(waiting_, {})]() mutable {
-    absl::Status saved = SaveMetadataSnapshot(kv, snapshot, /*sync=*/!waiting.empty());
+  // A broker that restarts without a controller serves only if its snapshot has its registration.
+  const LogIndex members = newest_->image->members_index();
+  const bool sync = std::exchange(synced_members_, members) != members || !waiting_.empty();
+  pool_.Submit([this, sync, owner = lifetime_.token(), &kv = kv_, &home = home_,
+                snapshot = *newest_, waiting = std::exchange(waiting_, {})]() mutable {
+    absl::Status saved = SaveMetadataSnapshot(kv, snapshot, sync);
     if (!saved.ok()) LogWarn("cannot save the metadata snapshot: {}", saved.ToString());
     home.Post([this, owner, saved, waiting = std::move(waiting)]() mutable {
       if (owner.ended()) return;

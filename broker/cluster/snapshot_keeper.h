@@ -52,6 +52,7 @@ class SnapshotKeeper {
   MonoTime paused_until_{};
   bool pauses_ = true;
   std::optional<MetadataSnapshot> newest_;
+  LogIndex synced_members_{0};  // The members_index of the last snapshot that was synced.
   bool unwritten_ = false;
   bool writing_ = false;
   std::vector<Done> waiting_;  // For the next write.

@@ -127,6 +127,10 @@ std::set<NodeId> Leadership::LostVoters() const {
       lost.insert(wanted.node);
     }
   }
+  for (const auto& [node, incarnation] : members.Witnesses()) {
+    const std::optional<raft::Member>& wanted = wanted_.witness;
+    if (wanted && wanted->node == node && wanted->incarnation != incarnation) lost.insert(node);
+  }
   return lost;
 }
 

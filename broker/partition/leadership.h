@@ -65,7 +65,7 @@ class Leadership {
   // Whether `node` has lost the replica that is in the configuration, so that a new incarnation is
   // to replace it.
   bool HasLostReplica(NodeId node) const;
-  // The nodes that still count as voters with a replica that they have lost.
+  // The nodes that still count as voters or witnesses, although they have lost that state.
   std::set<NodeId> LostVoters() const;
 
   // See ReplicaEvents.

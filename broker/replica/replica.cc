@@ -95,10 +95,9 @@ void Replica::HandOver(NodeId target) {
   if (core_->Transfer(target, shard_.now()).ok()) MarkDirty();
 }
 
-// With a witness, a leader may be able to commit alone.
+// A leader that has no quorum even with those nodes is left to the Raft core's own timer.
 bool Replica::StepDownWithout(const std::set<NodeId>& lost) {
-  if (!leads() || core().configuration().has_witness() || core().HasQuorumWithout(lost))
-    return false;
+  if (!leads() || core().CanLeadWithout(lost) || !core().CanLeadWithout({})) return false;
   core().StepDown(shard_.now());
   MarkDirty();
   return true;
@@ -433,7 +432,8 @@ void Replica::AfterDoubt() {
   if (core_->stage() == raft::Stage::kWritten) {
     NoteUnflushed();
   } else {
-    shard_.ClearUnflushed(group_, name(), [] {});
+    // The group may soon depend on this vote, and a damaged replica has none.
+    shard_.ClearUnflushed(group_, name(), /*sync=*/true, [] {});
   }
 }
 
@@ -505,7 +505,7 @@ void Replica::CloseLog(Task closed) {
   }
   log_->Close([this, closed = std::move(closed)]() mutable {
     if (!log_->status().ok()) return std::move(closed)();
-    shard_.ClearUnflushed(group_, name(), std::move(closed));
+    shard_.ClearUnflushed(group_, name(), /*sync=*/false, std::move(closed));
   });
 }
 

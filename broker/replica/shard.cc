@@ -103,9 +103,9 @@ void Shard::SaveUnflushed(RaftGroupId group, Task durable) {
   hard_states_.SaveUnflushed(group, std::move(durable));
 }
 
-void Shard::ClearUnflushed(RaftGroupId group, std::string name, Task done) {
-  env_.pool.Submit([this, group, name = std::move(name), done = std::move(done)]() mutable {
-    absl::Status cleared = hard_state_store_.ClearUnflushed({group});
+void Shard::ClearUnflushed(RaftGroupId group, std::string name, bool sync, Task done) {
+  env_.pool.Submit([this, group, sync, name = std::move(name), done = std::move(done)]() mutable {
+    absl::Status cleared = hard_state_store_.ClearUnflushed({group}, sync);
     if (!cleared.ok())
       LogWarn("{}: cannot record that the log is flushed: {}", name, cleared.ToString());
     env_.executor.Post(std::move(done));

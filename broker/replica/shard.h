@@ -115,7 +115,7 @@ class Shard {
   // Likewise notes that the group's log is not flushed.
   void SaveUnflushed(RaftGroupId group, Task durable);
   // Deletes that flag, then runs `done` on this shard. `name` is the partition's, for the log.
-  void ClearUnflushed(RaftGroupId group, std::string name, Task done);
+  void ClearUnflushed(RaftGroupId group, std::string name, bool sync, Task done);
   // Queues a message for the end of the turn: entries and their answers on the streams, the rest on
   // the control plane. Nobody is told when it is lost.
   void Send(RaftGroupId group, raft::Outgoing outgoing);

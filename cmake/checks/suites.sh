@@ -239,6 +239,12 @@ upgrade_from_releases() {
   run_pytest tests/e2e/test_upgrade.py -m long
 }
 
+# Only these profiles take a majority down for long.
+majority_loss_simulations() {
+  local profile
+  for profile in outage recovery unclean; do simulator --profile "$profile" --seconds 120 || return; done
+}
+
 address_simulator() {
   compile asan sim
   build/asan/tests/sim/sim --first "$(seed_of_commit)" "$@"
@@ -298,6 +304,7 @@ cmd_soak() {
   soak_stage "end-to-end tests with an ASan broker" address_end_to_end_tests
   soak_stage "simulator under ASan, three minutes" address_simulator --seconds 180
   soak_stage "simulator, fifteen minutes from seed $(seed_of_commit)" simulator --seconds 900
+  soak_stage "simulator, loss of a majority" majority_loss_simulations
   soak_stage "fuzzers" fuzzers
   soak_stage "end-to-end tests, long" run_pytest tests/e2e
   soak_stage "package and image, in containers" container_tests

@@ -545,7 +545,8 @@ class Simulation {
       if (here.ok() && !oracle_.Settled(node->id(), leader->group())) {
         return Missing(absl::StrCat(name, " is behind on node ", node->id().value()));
       }
-      if (here.ok() && StartOf(**here) != leader->start_offset()) {
+      // A recovery can undo a deletion of records that some replicas have carried out.
+      if (here.ok() && !options_.has_recoveries() && StartOf(**here) != leader->start_offset()) {
         return Missing(
             absl::StrCat(name, " has a different log start offset on node ", node->id().value()));
       }
