@@ -80,7 +80,7 @@ void ReadOnlyClients::Produce(SimNode& node, DataPartition& partition) {
   builder.records = {TestRecord{absl::StrCat("value=", workload_.NextValue(), "#")}};
   const Acks acks = world_.Chance(0.5) ? Acks::kAll : Acks::kLeader;
   partition.Produce(builder.Build(), acks, node.clock().Mono() + kVisitorTimeout,
-                    [this, group = partition.group()](absl::StatusOr<ProduceResult> result) {
+                    [this, group = partition.group()](const auto& result) {
                       if (!result.ok()) return;
                       world_.Fail(absl::StrCat("group ", group.value(),
                                                ": a read-only replica acknowledges a record"));

@@ -129,7 +129,7 @@ class RestoreOperation : public std::enable_shared_from_this<RestoreOperation> {
         });
   }
 
-  void Append(const Entry& entry, std::shared_ptr<Partition> partition,
+  void Append(const Entry& entry, const std::shared_ptr<Partition>& partition,
               absl::StatusOr<std::vector<Bytes>> batches) {
     if (!batches.ok()) return SetResult(entry, batches.status());
     CallPartition<absl::Status>(

@@ -22,7 +22,7 @@ class CommitCheckpointTest : public PartitionFixture {
 
   void Propose() {
     writer_.Produce(BatchBuilder().Build(), Acks::kAll, clock_.Mono() + Millis(30'000),
-                    [](absl::StatusOr<ProduceResult>) {});
+                    [](const absl::StatusOr<ProduceResult>&) {});
   }
   void Produce() {
     Propose();
