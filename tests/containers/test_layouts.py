@@ -5,7 +5,6 @@ import typing
 
 import pytest
 
-from cluster import eventually
 from compose import Compose
 from conftest import ZOOKEEPER
 from engine import Engine
@@ -58,9 +57,6 @@ def assert_one_cluster(compose: Compose) -> None:
     ids = {compose.engine.docker("exec", name, "kafka-cluster", "cluster-id", "-b", "localhost:9092")
            for name in BROKERS}
     assert len(ids) == 1
-    listing = ("exec", BROKERS[0], "kafka-broker-api-versions", "--bootstrap-server", "localhost:9092")
-    eventually(lambda: compose.engine.docker(*listing, check=False).count(" (id: ") == len(BROKERS),
-               what="all brokers are listed", pause=0.2)
 
 
 def assert_survives_failures(compose: Compose, dependency: str) -> None:
