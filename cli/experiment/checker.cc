@@ -36,7 +36,6 @@ struct Copies {
   int64_t size = 0;   // The number of records in the batch.
   int64_t calls = 0;  // The requests that may have stored the record.
   int64_t stored = 0;
-  int64_t sent_ns = std::numeric_limits<int64_t>::max();  // The start of its first request.
 };
 
 // The highest log end offset that a completed call has shown in an epoch, through an
@@ -157,7 +156,6 @@ class Checker {
       Copies& copies = copies_[run.first + i];
       copies.index = i;
       copies.size = run.count;
-      copies.sent_ns = std::min(copies.sent_ns, write.start_ns);
       if (!Is(write, ErrorCode::kNotEnoughReplicas)) copies.calls = is_once ? 1 : copies.calls + 1;
     }
     const bool is_forgotten =
@@ -250,26 +248,16 @@ class Checker {
     }
   }
 
-  // A time at or after which the broker of a successful call was a leader or had one, or -1. A
-  // broker cannot acknowledge or hold a record before it is sent.
-  int64_t LeaderContactShownBy(const Call& call) const {
-    if (call.is_write()) return call.start_ns;
-    if (call.kind == Call::Kind::kRead && call.high == call.offset) return -1;  // May be an echo.
-    const LoggedRecord last = At(call.high - 1);
-    const auto found = last.is_known() ? copies_.find(last.number) : copies_.end();
-    return found == copies_.end() ? -1 : found->second.sent_ns;
-  }
-
   // False if the history proves that the broker was not read-only when it responded: it still led
-  // the call's epoch afterwards, or it was a leader or had one shortly before.
+  // the call's epoch afterwards, or it was a leader shortly before. A recent record is no proof,
+  // because a replica can receive entries from a leader whose heartbeats it misses.
   bool MayComeFromReadOnlyReplica(const Call& call) const {
     if (call.error != 0) return false;
     const auto led = led_until_ns_.find({call.broker, call.epoch});
     if (led != led_until_ns_.end() && led->second >= call.end_ns) return false;
-    int64_t contact_ns = LeaderContactShownBy(call);
-    const auto earlier = leader_contact_ns_.find(call.broker);
-    if (earlier != leader_contact_ns_.end()) contact_ns = std::max(contact_ns, earlier->second);
-    return contact_ns < 0 || call.end_ns - contact_ns >= kNotReadOnlyNs;
+    const auto written = last_write_ns_.find(call.broker);
+    const int64_t healthy_ns = written == last_write_ns_.end() ? began_ns_ : written->second;
+    return call.end_ns - healthy_ns >= kNotReadOnlyNs;
   }
 
   // --- staleness: a response includes everything that was known before its request -------------
@@ -278,6 +266,7 @@ class Checker {
     std::vector<const Call*> to_check;
     std::vector<const Call*> completed;
     for (const Call& call : calls_) {
+      began_ns_ = std::min(began_ns_, call.start_ns);
       const bool is_read = call.kind == Call::Kind::kRead;
       const bool has_succeeded = call.error == 0 && (is_read || call.kind == Call::Kind::kEnd);
       if (has_succeeded || call.is_acknowledged()) completed.push_back(&call);
@@ -291,8 +280,6 @@ class Checker {
   }
 
   void Learn(const Call& call) {
-    int64_t& contact_ns = leader_contact_ns_.try_emplace(call.broker, -1).first->second;
-    contact_ns = std::max(contact_ns, LeaderContactShownBy(call));
     if (call.is_write()) return LearnFromAcknowledgement(call);
     // The high watermark of a read-only replica may belong to another epoch than the call's.
     if (read_only_.contains(&call)) return;
@@ -308,6 +295,7 @@ class Checker {
   // leader that stored the batch may never have learned of the commit, and the later leader may not
   // have committed in its own epoch yet.
   void LearnFromAcknowledgement(const Call& write) {
+    last_write_ns_[write.broker] = std::max(last_write_ns_[write.broker], write.start_ns);
     const Run& run = write.runs.front();
     const int32_t stored_in = At(run.offset).epoch;
     if (stored_in < 0) return;  // The record is missing, which CheckAcknowledged reports.
@@ -376,7 +364,8 @@ class Checker {
   std::map<std::tuple<int32_t, int32_t, int32_t>, const Call*> fetched_;
   // The start of the last acknowledged write, by broker and epoch.
   std::map<std::pair<int32_t, int32_t>, int64_t> led_until_ns_;
-  std::map<int32_t, int64_t> leader_contact_ns_;  // By broker; see LeaderContactShownBy.
+  std::map<int32_t, int64_t> last_write_ns_;  // When each broker's last acknowledged write began.
+  int64_t began_ns_ = std::numeric_limits<int64_t>::max();  // A history begins with a leader.
   std::set<const Call*> read_only_;  // The calls that a read-only replica may have served.
 };
 

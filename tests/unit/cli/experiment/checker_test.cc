@@ -294,9 +294,11 @@ TEST(CheckerTest, ARestartedLeaderMayBeBehindOnlyOnceItCanBeReadOnly) {
   EXPECT_THAT(KindsOf(TwoWritesAnd({before, Read(0, 1, 2 * kOneSecond)})), ElementsAre(kStaleEnd));
 }
 
-TEST(CheckerTest, AFollowerWithARecentRecordIsNotReadOnly) {
-  EXPECT_THAT(KindsOf(TwoWritesAnd({From(2, Read(0, 1, kOneSecond + 20))})),
-              ElementsAre(kStaleEnd));
+TEST(CheckerTest, AFollowerWithARecentRecordMayStillBeReadOnly) {
+  EXPECT_THAT(KindsOf({Write(1, 0, 10, 0), Write(2, 9 * kOneSecond, 9 * kOneSecond + 10, 1),
+                       From(2, Read(0, 1, 9 * kOneSecond + 20)), Final({1, 2})},
+                      true),
+              ElementsAre(kReadOnly));
 }
 
 TEST(CheckerTest, ABrokerThatLaterAcknowledgesInTheEpochWasNotReadOnly) {
