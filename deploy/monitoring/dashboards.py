@@ -156,7 +156,7 @@ FAILOVER = Dashboard("Failover", "Availability and recovery when a broker fails"
         Panel("Active controller", "The node that manages the cluster metadata.",
               {"{{instance}}": "garam_broker_controller"}, stacked=True),
         Panel("Brokers down", "The brokers that Prometheus cannot scrape.",
-              {"": 'sum by (instance) (up{job="kafka"}) == 0'}, kind="table"),
+              {"": 'count by (instance) (up{job="kafka"} == 0)'}, kind="table"),
         Panel("Firing alerts", "docs/monitoring.md explains each alert and how to respond.",
               {"": 'sum by (alertname, instance, group, topic) (ALERTS{alertstate="firing"})'}, kind="table"),
     ],
