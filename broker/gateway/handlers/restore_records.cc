@@ -123,7 +123,7 @@ class RestoreOperation : public std::enable_shared_from_this<RestoreOperation> {
           home.Post([self = std::move(self), &entry, partition = std::move(partition),
                      batches = std::move(batches)]() mutable {
             if (self->is_cancelled_) return;
-            self->Append(entry, std::move(partition), std::move(batches));
+            self->Append(entry, partition, std::move(batches));
             self->ValidateNext();
           });
         });
