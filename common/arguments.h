@@ -104,7 +104,9 @@ class ArgumentParser {
   template <std::integral Integer>
   static absl::Status Store(std::string_view text, Integer& target) {
     const bool is_hex = text.starts_with("0x");
-    if (ParseNumber(text.substr(is_hex ? 2 : 0), target, is_hex ? 16 : 10)) return absl::OkStatus();
+    if (is_hex) text.remove_prefix(2);
+    const bool sign_after_prefix = is_hex && (text.starts_with('+') || text.starts_with('-'));
+    if (!sign_after_prefix && ParseNumber(text, target, is_hex ? 16 : 10)) return absl::OkStatus();
     return absl::InvalidArgumentError("expected an integer within the option's range");
   }
 

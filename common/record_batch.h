@@ -23,7 +23,12 @@ class RecordBatchView {
   // Where the bytes under the CRC begin.
   static constexpr size_t kCrcStart = 21;
   static constexpr int8_t kMagic = 2;
+  static constexpr size_t kMagicAt = 16;
   static constexpr size_t kAttributesAt = 21;
+  static constexpr size_t kLastOffsetDeltaAt = 23;
+  static constexpr size_t kMaxTimestampAt = 35;
+  static constexpr size_t kProducerIdAt = 43;
+  static constexpr size_t kRecordCountAt = 57;
   // Of the attributes.
   static constexpr uint16_t kCodecBits = 0x7;
   static constexpr uint16_t kLogAppendTimeBit = 0x8;
@@ -37,16 +42,16 @@ class RecordBatchView {
   // The whole batch, prefix included.
   size_t size_bytes() const { return static_cast<size_t>(batch_length()) + kLengthPrefixBytes; }
   Term leader_epoch() const { return Term(LoadBigEndian<int32_t>(at_ + 12)); }
-  int8_t magic() const { return static_cast<int8_t>(at_[16]); }
+  int8_t magic() const { return static_cast<int8_t>(at_[kMagicAt]); }
   uint32_t crc() const { return LoadBigEndian<uint32_t>(at_ + 17); }
   uint16_t attributes() const { return LoadBigEndian<uint16_t>(at_ + kAttributesAt); }
-  int32_t last_offset_delta() const { return LoadBigEndian<int32_t>(at_ + 23); }
+  int32_t last_offset_delta() const { return LoadBigEndian<int32_t>(at_ + kLastOffsetDeltaAt); }
   int64_t base_timestamp_ms() const { return LoadBigEndian<int64_t>(at_ + 27); }
-  int64_t max_timestamp_ms() const { return LoadBigEndian<int64_t>(at_ + 35); }
-  int64_t producer_id() const { return LoadBigEndian<int64_t>(at_ + 43); }
+  int64_t max_timestamp_ms() const { return LoadBigEndian<int64_t>(at_ + kMaxTimestampAt); }
+  int64_t producer_id() const { return LoadBigEndian<int64_t>(at_ + kProducerIdAt); }
   int16_t producer_epoch() const { return LoadBigEndian<int16_t>(at_ + 51); }
   int32_t base_sequence() const { return LoadBigEndian<int32_t>(at_ + 53); }
-  int32_t record_count() const { return LoadBigEndian<int32_t>(at_ + 57); }
+  int32_t record_count() const { return LoadBigEndian<int32_t>(at_ + kRecordCountAt); }
 
   Offset last_offset() const { return base_offset() + last_offset_delta(); }
   Offset next_offset() const { return last_offset() + 1; }

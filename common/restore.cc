@@ -33,11 +33,10 @@ absl::Status CheckRestoredRecords(const RecordBatchView& batch, Records& records
 }  // namespace
 
 std::string GapBatch(Offset from, Offset to, int64_t timestamp_ms) {
-  constexpr size_t kLastOffsetDeltaAt = 23;
   std::string batch(RecordBatchView::kHeaderBytes, '\0');
   FinishBatch(batch, /*count=*/0, timestamp_ms);
   StoreBigEndian<int64_t>(batch.data(), from.value());
-  StoreBigEndian<int32_t>(batch.data() + kLastOffsetDeltaAt,
+  StoreBigEndian<int32_t>(batch.data() + RecordBatchView::kLastOffsetDeltaAt,
                           static_cast<int32_t>(to.value() - from.value() - 1));
   SealBatch(batch);
   return batch;

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/functional/function_ref.h"
 #include "common/check.h"
 #include "common/mutation.h"
 #include "common/status.h"
@@ -16,6 +17,18 @@ namespace {
 
 // A newcomer that lacks so little of what is committed votes from now on: it will have it soon.
 constexpr int64_t kCaughtUpEntries = 64;
+
+// Whether `voters` and `witnesses` make a quorum together with the members that `counts` accepts.
+bool IsQuorum(const Configuration& members, std::set<NodeId> voters, WitnessVotes witnesses,
+              absl::FunctionRef<bool(NodeId)> counts) {
+  for (NodeId voter : members.VoterNodes()) {
+    if (counts(voter)) voters.insert(voter);
+  }
+  for (const auto& [witness, incarnation] : members.Witnesses()) {
+    if (counts(witness)) witnesses.yes.insert(witness);
+  }
+  return members.Count(voters, {}, witnesses) == VoteResult::kWon;
+}
 
 }  // namespace
 
@@ -198,29 +211,15 @@ LogIndex Core::MatchOf(NodeId node) const {
 // Whether this node and the voters that are at worst `worst` make a quorum. A witness that has been
 // told does its part without being there.
 bool Core::QuorumAmong(NodeState worst, const std::set<NodeId>& without) const {
-  std::set<NodeId> reachable{self()};
-  for (NodeId voter : configuration().VoterNodes()) {
-    if (StateOf(voter) <= worst && !without.contains(voter)) reachable.insert(voter);
-  }
   WitnessVotes witnesses;
   // After an unclean election there may be two leaders: who was told does not keep the older one.
   if (!options_.unclean_election) witnesses.yes = told_;
-  for (const auto& [witness, incarnation] : configuration().Witnesses()) {
-    if (StateOf(witness) <= worst && !without.contains(witness)) witnesses.yes.insert(witness);
-  }
-  return configuration().Count(reachable, {}, witnesses) == VoteResult::kWon;
+  return IsQuorum(configuration(), {self()}, std::move(witnesses),
+                  [&](NodeId node) { return StateOf(node) <= worst && !without.contains(node); });
 }
 
 bool Core::HasQuorumWithout(const std::set<NodeId>& missing) const {
-  std::set<NodeId> voters;
-  for (NodeId voter : configuration().VoterNodes()) {
-    if (!missing.contains(voter)) voters.insert(voter);
-  }
-  WitnessVotes witnesses;
-  for (const auto& [witness, incarnation] : configuration().Witnesses()) {
-    if (!missing.contains(witness)) witnesses.yes.insert(witness);
-  }
-  return configuration().Count(voters, {}, witnesses) == VoteResult::kWon;
+  return IsQuorum(configuration(), {}, {}, [&](NodeId node) { return !missing.contains(node); });
 }
 
 void Core::Send(NodeId to, Message message) {

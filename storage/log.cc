@@ -344,8 +344,8 @@ void Log::WriteInline() {
 
 absl::StatusOr<SegmentPoint> Log::Walk(const Segment& segment, SegmentPoint at,
                                        absl::FunctionRef<bool(const SegmentPoint&)> reached) {
-  // The one read on the shard that may wait: a cut follows a change of leader, and what it cuts was
-  // written moments ago, so it is in the page cache.
+  // This is the only read on a shard that may wait for the disk. It covers one index interval, and
+  // runs only for a truncation or a recovery.
   if (reached(at)) return at;
   ASSIGN_OR_RETURN(std::shared_ptr<File> file, segment.file->Get());
   const SegmentView view = ViewOf(segment);

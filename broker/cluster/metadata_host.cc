@@ -146,7 +146,7 @@ void MetadataHost::Join(Shard& shard, const std::shared_ptr<MetadataGroup>& grou
     group_ = group;
   }
   options_.on_opened(group->image());
-  UpdatePeers(*group->image());
+  AddPeers(*group->image());
   group->Attach(std::move(core), std::move(log));
   RemoveUnregisteredPeers(*group->image());
   options_.on_joined();
@@ -221,6 +221,11 @@ void MetadataHost::HandleControllerRequest(std::string request,
 }
 
 void MetadataHost::UpdatePeers(const MetadataImage& image) {
+  AddPeers(image);
+  RemoveUnregisteredPeers(image);
+}
+
+void MetadataHost::AddPeers(const MetadataImage& image) {
   for (const VoterAddress& voter : options_.config.voters) {
     if (image.FindNode(voter.node) == nullptr) continue;
     options_.nodes.SetPeer(voter.node, voter.address, AddressSource::kConfiguration);
@@ -229,7 +234,6 @@ void MetadataHost::UpdatePeers(const MetadataImage& image) {
     const absl::StatusOr<HostPort> address = ParseHostPort(broker->control_address);
     if (address.ok()) options_.nodes.SetPeer(node, *address, AddressSource::kMetadata);
   }
-  RemoveUnregisteredPeers(image);
 }
 
 // The replicas of an unregistered broker remain members of their Raft groups. Removing the peer

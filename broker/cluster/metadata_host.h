@@ -93,6 +93,7 @@ class MetadataHost {
   void Join(Shard& shard, const std::shared_ptr<MetadataGroup>& group,
             std::unique_ptr<storage::Log> log, const HardState& hard_state, LogIndex commit,
             const raft::Configuration& founders);
+  void AddPeers(const MetadataImage& image);
   void RemoveUnregisteredPeers(const MetadataImage& image);
 
   const Options options_;

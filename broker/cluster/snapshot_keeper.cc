@@ -45,14 +45,15 @@ void SnapshotKeeper::MaybeWrite() {
   writing_ = true;
   // A broker that restarts without a controller serves only if its snapshot has its registration.
   const LogIndex members = newest_->image->members_index();
-  const bool sync = std::exchange(synced_members_, members) != members || !waiting_.empty();
-  pool_.Submit([this, sync, owner = lifetime_.token(), &kv = kv_, &home = home_,
+  const bool sync = members != synced_members_ || !waiting_.empty();
+  pool_.Submit([this, sync, members, owner = lifetime_.token(), &kv = kv_, &home = home_,
                 snapshot = *newest_, waiting = std::exchange(waiting_, {})]() mutable {
     absl::Status saved = SaveMetadataSnapshot(kv, snapshot, sync);
     if (!saved.ok()) LogWarn("cannot save the metadata snapshot: {}", saved.ToString());
-    home.Post([this, owner, saved, waiting = std::move(waiting)]() mutable {
+    home.Post([this, owner, saved, members, waiting = std::move(waiting)]() mutable {
       if (owner.ended()) return;
       writing_ = false;
+      if (saved.ok()) synced_members_ = members;
       const size_t pause_ms = newest_->image->partition_count() / kPartitionsPerPauseMs;
       paused_until_ = clock_.Mono() + Millis(static_cast<int64_t>(pause_ms));
       for (Done& done : waiting) std::move(done)(saved);

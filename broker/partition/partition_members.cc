@@ -53,8 +53,8 @@ raft::Configuration FoundersFor(const PartitionImage& partition, const ReplicaIm
 
 // A node that has lost its rows is somebody new, and its groups' other members let it in. Where
 // there are none, nobody else ever counted a vote of its predecessor or had a record: with the log
-// that is left it takes the predecessor's place by itself. Until that is in the log, each start
-// does it anew.
+// that is left it takes the predecessor's place by itself. Each start repeats this until
+// the log has that configuration.
 void TakeOwnPlace(const PartitionImage& partition, const ReplicaImage& here, NodeId self,
                   raft::InitialState& state) {
   const auto is_self = [self](const ReplicaImage& replica) { return replica.node == self; };

@@ -353,8 +353,8 @@ absl::Status PartitionSet::Succeed(const storage::LogEnv& env, const Opening& op
     // This log defines the partition from now on, so it cannot lack anything.
     return opening.image.recovery->empty ? RemoveRows(env, group) : store.ClearUnflushed({group});
   }
-  // What an earlier replica of this group left here is not this one's. But a row must say so: a log
-  // without one is what this node once had, perhaps the only copy, and whoever joins may have it.
+  // The log of an earlier replica of this group is removed, but only if a row identifies it as
+  // such. A log without a row may be the only copy, so the new replica takes it over.
   if (!previous || InheritsLog(opening.image, opening.here)) return absl::OkStatus();
   RETURN_IF_ERROR(store.SaveSince(group, *previous + 1));
   return RemoveLog(env, opening.identity, opening.folder);

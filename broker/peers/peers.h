@@ -60,7 +60,7 @@ struct HeartbeatDigests {
   uint64_t led_hash = 0;
   uint64_t failed_count = 0;
   uint64_t failed_hash = 0;
-  uint64_t leaderless_hash = 0;  // Of FullState::leaderless.
+  uint64_t leaderless_hash = 0;  // The hash of FullState::leaderless.
 
   friend bool operator==(const HeartbeatDigests&, const HeartbeatDigests&) = default;
 };
@@ -76,8 +76,8 @@ struct Heartbeat {
   friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
 };
 
-// What a broker knows of the groups that one node leads: a hash for each range of group ids, by the
-// first id of the range.
+// A summary of the groups that one node leads: a hash for each range of group ids, by the first id
+// of the range.
 using RangeHashes = std::map<RaftGroupId, uint64_t>;
 
 struct FullState {

@@ -14,13 +14,6 @@
 namespace garam::backup {
 namespace {
 
-// The positions of fields in a batch header.
-constexpr size_t kMagicAt = 16;
-constexpr size_t kLastOffsetDeltaAt = 23;
-constexpr size_t kMaxTimestampAt = 35;
-constexpr size_t kProducerAt = 43;
-constexpr size_t kRecordCountAt = 57;
-
 // Returns the batch with -1 as its producer id, epoch and sequence, and without the transactional
 // flag. If that changes the batch, the result is a view of `scratch`.
 RecordBatchView WithoutProducer(const RecordBatchView& batch, std::string& scratch) {
@@ -29,7 +22,8 @@ RecordBatchView WithoutProducer(const RecordBatchView& batch, std::string& scrat
     return batch;
   }
   scratch = batch.bytes();
-  std::fill(scratch.begin() + kProducerAt, scratch.begin() + kRecordCountAt, '\xff');
+  std::fill(scratch.begin() + RecordBatchView::kProducerIdAt,
+            scratch.begin() + RecordBatchView::kRecordCountAt, '\xff');
   StoreBigEndian<uint16_t>(
       scratch.data() + RecordBatchView::kAttributesAt,
       static_cast<uint16_t>(batch.attributes() & ~RecordBatchView::kTransactionalBit));
@@ -82,9 +76,10 @@ absl::Status AppendRange(const RecordBatchView& batch, int64_t from, int64_t to,
   std::string out(batch.bytes().substr(0, RecordBatchView::kHeaderBytes));
   out += Compress(static_cast<Compression>(batch.codec_bits()), records);
   StoreBigEndian<int64_t>(out.data(), from);
-  StoreBigEndian<int32_t>(out.data() + kLastOffsetDeltaAt, static_cast<int32_t>(to - from - 1));
-  StoreBigEndian<int64_t>(out.data() + kMaxTimestampAt, max_timestamp_ms);
-  StoreBigEndian<int32_t>(out.data() + kRecordCountAt, count);
+  StoreBigEndian<int32_t>(out.data() + RecordBatchView::kLastOffsetDeltaAt,
+                          static_cast<int32_t>(to - from - 1));
+  StoreBigEndian<int64_t>(out.data() + RecordBatchView::kMaxTimestampAt, max_timestamp_ms);
+  StoreBigEndian<int32_t>(out.data() + RecordBatchView::kRecordCountAt, count);
   SealBatch(out);
   chunk.batches += out;
   chunk.records += count;
@@ -134,7 +129,7 @@ absl::StatusOr<Chunk> CommittedChunk(std::string_view fetched, std::vector<Abort
   chunk.batches.reserve(fetched.size());
   AbortFilter filter(std::move(aborted));
   std::string scratch;
-  while (fetched.size() > kMagicAt && position.offset < end) {
+  while (fetched.size() > RecordBatchView::kMagicAt && position.offset < end) {
     const RecordBatchView next(fetched.data());
     if (next.magic() == 0 || next.magic() == 1) {
       return MakeError(Errc::kInvalidRecord,

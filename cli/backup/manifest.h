@@ -17,7 +17,7 @@ inline constexpr char kManifestName[] = "manifest.jsonl";
 
 struct DataFile {
   int64_t bytes = 0;  // A run that was interrupted can leave more bytes, which are ignored.
-  uint32_t crc = 0;   // Of the chunk headers. Each header has the CRC of its batches.
+  uint32_t crc = 0;   // Covers the chunk headers. Each header has the CRC of its batches.
 
   friend bool operator==(const DataFile&, const DataFile&) = default;
 };

@@ -16,7 +16,7 @@ namespace garam::backup {
 
 struct Progress {
   int64_t records = 0;
-  int64_t bytes = 0;         // Of the batches, as compressed.
+  int64_t bytes = 0;         // The compressed size of the batches.
   int64_t offsets_left = 0;  // Includes the offsets that turn out to have no record.
 };
 

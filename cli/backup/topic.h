@@ -18,8 +18,9 @@ using Configs = std::map<std::string, std::string>;
 
 // How far a partition has been copied.
 struct Position {
-  int64_t offset = 0;         // The first offset that has not been copied.
-  int32_t leader_epoch = -1;  // Of the source's batch before `offset`; -1 if it is unknown.
+  int64_t offset = 0;  // The first offset that has not been copied.
+  // The epoch of the source's batch before `offset`, or -1 if it is unknown.
+  int32_t leader_epoch = -1;
 
   friend bool operator==(const Position&, const Position&) = default;
 };

@@ -24,7 +24,7 @@ class Brokers {
   virtual bool SignalsImmediately() const = 0;
   // True once the last Kill has taken effect.
   virtual absl::StatusOr<bool> HasStopped() = 0;
-  // Of the brokers that are down, restarts the one that was killed last.
+  // Restarts the most recently killed broker that is still down.
   virtual absl::Status Restart() = 0;
   // Fails if a broker has exited unexpectedly, or a command has failed.
   virtual absl::Status Check() = 0;

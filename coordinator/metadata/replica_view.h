@@ -1,4 +1,4 @@
-// What one broker knows about the running replicas of the cluster. The metadata does not store it.
+// One broker's view of the running replicas of the cluster. The metadata does not store it.
 #pragma once
 
 #include <functional>

@@ -47,8 +47,9 @@ def test_the_data_folder_of_another_node_is_refused(make_cluster):
 def test_the_data_folder_of_another_cluster_is_refused(make_cluster):
     one, other = make_cluster(3).start(), make_cluster(3).start()
     one.create_topic("kept", 1)
-    for cluster in (one, other):
-        assert cluster[1].terminate() == 0
+    # If the other cluster kept running, the broker would find its peers in the copied metadata.
+    for broker in (one[1], other[1], other[2], other[3]):
+        assert broker.terminate() == 0
     shutil.rmtree(one[1].data)
     shutil.copytree(other[1].data, one[1].data)
     assert "cluster" in refusal(one[1])

@@ -70,7 +70,7 @@ void ReadChunk(std::string_view bytes, const backup::Manifest& manifest) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   namespace backup = garam::backup;
   const std::string_view input(reinterpret_cast<const char*>(data), size);
-  backup::DecodeManifest(input).IgnoreError();
+  backup::DecodeManifest(input).IgnoreError();  // Any result is valid; only a crash is a failure.
   const size_t line_bytes = input.find('\n') + 1;
   const auto manifest = backup::DecodeManifest(backup::SealManifest(input.substr(0, line_bytes)));
   if (!manifest.ok()) return 0;

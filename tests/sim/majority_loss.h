@@ -38,7 +38,7 @@ class MajorityLoss {
   void Start();
   // No episode begins any more, and the current one continues without crashes.
   void Stop() { stopped_ = true; }
-  // What the current episode waits for, or "" if there is none.
+  // The condition that the current episode waits for, or "" if there is no episode.
   const std::string& Waiting() const { return waiting_; }
 
  private:

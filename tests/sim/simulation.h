@@ -22,7 +22,7 @@ struct Outcome {
   size_t faults = 0;
   int64_t healed_ms = 0;       // How long the cluster took to settle after everything was healed.
   size_t read_only_reads = 0;  // Batches that read-only replicas have served.
-  size_t recoveries = 0;       // Of Raft groups.
+  size_t recoveries = 0;       // The number of recovered Raft groups.
 };
 
 Outcome Run(const Options& options, bool trace);

@@ -70,7 +70,7 @@ TEST(ArgumentParserTest, ParsesNumbersOfTheTargetType) {
 }
 
 TEST(ArgumentParserTest, RejectsMalformedAndOverflowingNumbers) {
-  for (const std::string value : {"", "x", "1.5", "-1", "3 ", "18446744073709551616"}) {
+  for (const std::string value : {"", "x", "1.5", "-1", "3 ", "0x+1", "18446744073709551616"}) {
     EXPECT_THAT(ExampleProgram().ErrorAndHint({"--seed", value}),
                 testing::StartsWith("invalid value '" + value + "' for --seed"));
   }

@@ -49,6 +49,17 @@ class SnapshotKeeperTest : public ::testing::Test {
   static MetadataSnapshot At(int64_t index) {
     return {MetadataImage::Empty()->At(LogIndex(index)), Term(1)};
   }
+  // A snapshot in which the brokers last changed at the index `members`.
+  static MetadataSnapshot WithMembersAt(uint64_t members, int64_t index) {
+    metadata::Snapshot stored;
+    stored.set_members_index(members);
+    return {(*MetadataImage::DecodeSnapshot(stored.SerializeAsString()))->At(LogIndex(index)),
+            Term(1)};
+  }
+  void SaveAndSettle(const MetadataSnapshot& snapshot) {
+    keeper_.Save(snapshot);
+    Settle(home_, pool_);
+  }
   LogIndex Stored() { return LoadMetadataSnapshot(kv_)->image->applied_index(); }
 
   storage::FakeKvStore kv_;
@@ -81,6 +92,22 @@ TEST_F(SnapshotKeeperTest, WhatIsKeptSurvivesALossOfPowerThoughANewerOneWasWritt
   ASSERT_TRUE(kept);
   kv_.Crash();
   EXPECT_EQ(Stored(), LogIndex(9));
+}
+
+TEST_F(SnapshotKeeperTest, SyncsOnlyWhenTheBrokersHaveChanged) {
+  SaveAndSettle(WithMembersAt(3, 4));
+  SaveAndSettle(WithMembersAt(3, 5));
+  kv_.Crash();
+  EXPECT_EQ(Stored(), LogIndex(4));
+}
+
+TEST_F(SnapshotKeeperTest, SyncsTheNextSnapshotAfterAFailedWrite) {
+  kv_.SetFaults([](const storage::KvBatch&, bool) { return ENOSPC; });
+  SaveAndSettle(WithMembersAt(3, 4));
+  kv_.SetFaults([](const storage::KvBatch&, bool) { return 0; });
+  SaveAndSettle(WithMembersAt(3, 5));
+  kv_.Crash();
+  EXPECT_EQ(Stored(), LogIndex(5));
 }
 
 }  // namespace
