@@ -188,8 +188,13 @@ NodeState Core::StateOf(NodeId node) const {
   return found == nodes_.end() ? NodeState::kUp : found->second;
 }
 
-// A voter that lost its configuration in a power loss could not vote, even as a last resort.
+// A voter that lost its configuration in a power loss could not vote, even as a last resort. Nor
+// could one that is still rebuilding a damaged log.
 bool Core::IsCaughtUp(NodeId node) const {
+  if (const auto found = progress_.find(node); found != progress_.end()) {
+    const std::optional<LogIndex> doubt_ends_at = found->second.doubt_ends_at;
+    if (!doubt_ends_at || MatchOf(node) < *doubt_ends_at) return false;
+  }
   return DurableOn(node) >= configuration_index() && MatchOf(node) + kCaughtUpEntries >= commit_;
 }
 

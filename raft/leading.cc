@@ -173,6 +173,7 @@ void Core::StepAppendReply(NodeId from, const AppendReply& reply, MonoTime now) 
   MaybeConfirmRound();
   if (Mutated(Mutation::kMatchGoesBack)) peer.written = peer.durable = LogIndex(0);
   if (reply.rejected) return HandleReject(from, peer, reply, now);
+  if (!peer.doubt_ends_at) peer.doubt_ends_at = last_index();
   // Pitfall 10: a late answer may say less than an earlier one; a match only grows.
   peer.written = std::max(peer.written, std::min(reply.written, last_index()));
   peer.durable = std::max(peer.durable, std::min(reply.durable, peer.written));

@@ -27,6 +27,9 @@ struct Progress {
   LogIndex commit;     // What the follower said it knows.
   uint64_t round = 0;  // The latest that it has answered.
   LogIndex next{1};
+  // The leader's last index when the first acknowledgement of the session arrived. A follower that
+  // was in doubt can vote again once it has this entry.
+  std::optional<LogIndex> doubt_ends_at;
   bool rejected = false;  // Probing after a reject: with empty appends.
   LogIndex probe_prev;    // prev_index of the latest probe.
   bool awaiting = false;  // A probe is on its way.

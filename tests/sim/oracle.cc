@@ -146,7 +146,8 @@ void Oracle::CheckRestart(NodeId node, RaftGroupId group, const raft::Core& core
   view.terms.clear();
   for (LogIndex i(1); i <= core.last_index(); i = i + 1)
     view.terms.push_back(TermOf(core, truth, view, i));
-  view.commit = core.commit_index();
+  // The only voter after a recovery commits its own entries when it starts. CheckCommit adds those.
+  view.commit = std::min(core.commit_index(), truth.frontier());
   view.term = core.term();
   view.role = raft::Role::kFollower;
   view.after_power = false;

@@ -188,6 +188,30 @@ TEST_F(MembershipTest, ALearnerHasCaughtUpOnlyOnceItsConfigurationIsSynced) {
   EXPECT_TRUE(core(kA).IsCaughtUp(kD));
 }
 
+TEST_F(MembershipTest, ALearnerHasNotCaughtUpWhileItMayBeInDoubt) {
+  ClusterOptions options;
+  options.nodes = 4;
+  options.configuration = Voters(3);
+  options.adjust = [](CoreOptions& core) { core.append_bytes_max = core.inflight_bytes_max = 1; };
+  MakeLed(options);
+  cluster().Isolate(kD);
+  Configuration with_learner = Voters(3);
+  with_learner.learners.push_back({kD, Incarnation(104), MemberRole::kLearner});
+  ASSERT_TRUE(Change(kA, with_learner).ok());
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(cluster().Propose(kA, "record").ok());
+  cluster().Run();
+  cluster().HoldDisk(kD, true);
+  cluster().Rejoin(kD);
+  for (int round_trip = 0; round_trip < 100 && !core(kA).IsCaughtUp(kD); ++round_trip) {
+    cluster().FinishHardState(kD);
+    cluster().FinishWritten(kD);
+    cluster().FinishDurable(kD);
+    cluster().RunFor(Millis(100));
+  }
+  ASSERT_TRUE(core(kA).IsCaughtUp(kD));
+  EXPECT_EQ(core(kA).MatchOf(kD), core(kA).last_index());
+}
+
 // One byte a millisecond for everybody who is asked about.
 Core::Pace ByteAMillisecond() {
   return [free_at = MonoTime()](NodeId, size_t bytes, MonoTime now) mutable {
