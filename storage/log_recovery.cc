@@ -308,6 +308,13 @@ absl::Status LogRecovery::NoteStart() {
   return rows_.SaveStart(first.base_offset);
 }
 
+absl::Status LogRecovery::LimitStartToEnd() {
+  const Offset end = found_.segments.empty() ? Offset(0) : found_.segments.back()->end.offset;
+  if (!found_.start || *found_.start <= end) return absl::OkStatus();
+  found_.start = end;
+  return rows_.SaveStart(end);
+}
+
 absl::Status LogRecovery::Settle(const std::vector<Candidate>& cut) {
   for (const Candidate& candidate : cut) {
     LogInfo("{}: deleted, because it follows an incomplete write", candidate.path);
@@ -361,6 +368,7 @@ absl::StatusOr<RecoveredLog> LogRecovery::Run() {
   }
   RETURN_IF_ERROR(Settle(cut));
   RETURN_IF_ERROR(NoteStart());
+  RETURN_IF_ERROR(LimitStartToEnd());
   DropGivenUp();
   found_.mark = mark_;
   if (!found_.segments.empty()) {

@@ -89,6 +89,9 @@ class LogRecovery {
   // Rows that are lost cannot tell where the log began: it begins with what is left, and from now
   // on that is missed when it goes.
   absl::Status NoteStart();
+  // A power loss can keep the log start offset and lose the records below it. If this replica then
+  // became the leader, its next records would count as deleted.
+  absl::Status LimitStartToEnd();
   bool BelowMark(const SegmentPoint& at) const;
   absl::Status Damaged(const std::string& path, int64_t position, const char* what) const;
 

@@ -272,6 +272,27 @@ TEST_F(LogRollTest, EntriesWithRecordsBelowTheLogStartArePermanent) {
   }
 }
 
+TEST_F(LogRollTest, APowerLossDoesNotLeaveTheLogStartAboveTheLogEnd) {
+  options_.flush_messages = 1000;
+  Open();
+  Append("a", 3);
+  log_->Flush();
+  Settle();
+  Append("b", 3);
+  StartAt(Offset(6));
+  Settle();
+  Crash();
+  Open();
+  ASSERT_EQ(log_->next_offset(), Offset(3));
+  EXPECT_EQ(log_->start_offset(), Offset(3));
+  PlanFromEnd();
+  Append("c", 5);
+  Close();
+  Open();
+  EXPECT_EQ(log_->start_offset(), Offset(3));
+  EXPECT_THAT(Payloads(Offset(3)), ElementsAre("c"));
+}
+
 TEST_F(LogRollTest, WhatTheOwnerLacksStaysBelowTheLogStart) {
   Open();
   log_->KeepFrom(LogIndex(0));

@@ -4,6 +4,7 @@
 
 #include "broker/cluster/snapshot_keeper.h"
 #include "common/testing/fake_executor.h"
+#include "proto/metadata.pb.h"
 #include "storage/fake_kv_store.h"
 
 namespace garam {
@@ -52,6 +53,7 @@ class SnapshotKeeperTest : public ::testing::Test {
   // A snapshot in which the brokers last changed at the index `members`.
   static MetadataSnapshot WithMembersAt(uint64_t members, int64_t index) {
     metadata::Snapshot stored;
+    EXPECT_TRUE(stored.ParseFromString(MetadataImage::Empty()->EncodeSnapshot()));
     stored.set_members_index(members);
     return {(*MetadataImage::DecodeSnapshot(stored.SerializeAsString()))->At(LogIndex(index)),
             Term(1)};
