@@ -145,9 +145,10 @@ void SimNode::Start() {
     life_->executors.push_back(std::make_shared<SimExecutor>(
         env_.world, clock_, [this, i] { env_.after_turn(*this, i); }));
     executors.push_back(life_->executors.back().get());
-    if (env_.options.unflushed && env_.options.memory_budget_bytes < (1 << 20)) {
-      life_->executors.back()->SetBetweenTasks([this, i] { env_.between_tasks(*this, i); });
-    }
+    const bool evicts = env_.options.unflushed && env_.options.memory_budget_bytes < (1 << 20);
+    life_->executors.back()->SetBetweenTasks([this, i, evicts] {
+      if (evicts || !running()) env_.between_tasks(*this, i);
+    });
   }
   life_->planes = std::make_unique<Planes>(Planes::Env{
       env_.network, id_, [this](NodeId node) -> BrokerCore& { return env_.peer(node).core(); },

@@ -139,13 +139,19 @@ void Oracle::CheckRestart(NodeId node, RaftGroupId group, const raft::Core& core
     }
     if (TermOf(core, truth, view, i) == view.terms[static_cast<size_t>(i.value() - 1)]) continue;
     // What a leader sent while the log was being opened may have replaced the rest at once.
-    if (core.leader() != kNoNode && i > view.commit) break;
+    if ((core.leader() != kNoNode || core.term() > view.term) && i > view.commit) break;
     Fail(node, group, absl::StrCat("entry ", i.value(), " has another term after a restart"));
     break;
   }
   view.terms.clear();
-  for (LogIndex i(1); i <= core.last_index(); i = i + 1)
+  Group& shared = groups_[group];
+  for (LogIndex i(1); i <= core.last_index(); i = i + 1) {
     view.terms.push_back(TermOf(core, truth, view, i));
+    // A leader may have appended the entry in the turn in which it closed its log.
+    if (const auto last_turn = shared.kept.extract(Key(i, view.terms.back()))) {
+      shared.seen.try_emplace(last_turn.key(), Describe(last_turn.mapped()));
+    }
+  }
   // The only voter after a recovery commits its own entries when it starts. CheckCommit adds those.
   view.commit = std::min(core.commit_index(), truth.frontier());
   view.term = core.term();

@@ -82,7 +82,7 @@ class Oracle {
 
   // After a turn of `node`, for each of its open replicas.
   void Check(NodeId node, const Replica& replica);
-  // Keeps a leader's entries for the next Check, by which they may have been evicted.
+  // Keeps a leader's entries for the next Check, by which they may be evicted or their log closed.
   void KeepNewEntries(NodeId node, const Replica& replica);
   // A message of `node` leaves; `kv` is its store.
   void OnSend(NodeId node, const GroupMessage& message, storage::KvStore& kv);
