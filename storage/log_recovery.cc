@@ -315,6 +315,22 @@ absl::Status LogRecovery::LimitStartToEnd() {
   return rows_.SaveStart(end);
 }
 
+absl::Status LogRecovery::RewriteAboveMark(const Segment& segment, File& file) const {
+  const bool has_mark = mark_ && mark_->point.segment_base == segment.header.base_index;
+  std::string buffer;
+  for (int64_t position = has_mark ? mark_->point.at.position : 0; position < segment.size_bytes();
+       position += std::ssize(buffer)) {
+    buffer.resize(
+        std::min(kRecoveryWindowBytes, static_cast<size_t>(segment.size_bytes() - position)));
+    ASSIGN_OR_RETURN(const size_t count, file.Read(position, buffer.data(), buffer.size()));
+    if (count < buffer.size())
+      return Damaged(segment.file->path(), position, "the file is too short");
+    const std::string_view bytes = buffer;
+    RETURN_IF_ERROR(file.Write(position, {&bytes, 1}));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status LogRecovery::Settle(const std::vector<Candidate>& cut) {
   for (const Candidate& candidate : cut) {
     LogInfo("{}: deleted, because it follows an incomplete write", candidate.path);
@@ -337,6 +353,8 @@ absl::Status LogRecovery::Settle(const std::vector<Candidate>& cut) {
     const bool longer = size > segment->size_bytes();
     if (longer) RETURN_IF_ERROR(file->Truncate(segment->size_bytes()));
     if (Mutated(Mutation::kRecoveredTailUnsynced)) continue;
+    // A log without rows may be large, and its first sync was long ago.
+    if (above_mark && !rows_lost_) RETURN_IF_ERROR(RewriteAboveMark(*segment, *file));
     if (longer || above_mark) RETURN_IF_ERROR(file->Sync());
   }
   return absl::OkStatus();

@@ -82,6 +82,8 @@ class LogRecovery {
   absl::StatusOr<SegmentPoint> ScanStart(const Candidate& candidate, Segment& segment);
   void NoteEntry(const Frame& frame, const SegmentPoint& at);
   bool FrameFits(const Frame& frame, const Segment& segment, const SegmentPoint& at) const;
+  // After a failed fsync the page cache can hold bytes that no later fsync writes to the disk.
+  absl::Status RewriteAboveMark(const Segment& segment, File& file) const;
   // Removes what was cut and makes durable what was kept.
   absl::Status Settle(const std::vector<Candidate>& cut);
   // Whether the log reaches from its start to the mark.

@@ -422,5 +422,22 @@ TEST_F(LogRecoveryTest, AFailedSyncMayLoseTheTailAndNothingBeforeIt) {
   }
 }
 
+TEST_F(LogRecoveryTest, EntriesRecoveredAfterAFailedSyncSurviveAPowerLoss) {
+  Open();
+  Append("a");
+  fs_.SetFaults([](Call call, const std::string&) { return call == Call::kSync ? EIO : 0; });
+  Append("b");
+  ASSERT_EQ(observer_.failures, 1);
+  KillProcess();
+  fs_.SetFaults(nullptr);
+  Open();
+  ASSERT_EQ(log_->durable_index(), LogIndex(2));
+  PlanFromEnd();
+  Append("c");
+  Crash();
+  Open();
+  EXPECT_EQ(Payloads(), (std::vector<std::string>{"a", "b", "c"}));
+}
+
 }  // namespace
 }  // namespace garam::storage
