@@ -300,7 +300,9 @@ absl::Status Replica::ReplaceSegments(storage::CleanedSegment cleaned) {
 
 LogIndex Replica::CompactBefore() const {
   if (Mutated(Mutation::kCompactsUncommitted)) return log_->last_index() + 1;
-  return std::min({core_->compact_before(), core_->commit_index() + 1, log_->durable_index() + 1});
+  // The core's written index is below a truncation that the log has not carried out yet.
+  const LogIndex stored = std::min(core_->written_index(), log_->durable_index());
+  return std::min({core_->compact_before(), core_->commit_index() + 1, stored + 1});
 }
 
 Term Replica::TermAt(LogIndex index) const {
@@ -482,7 +484,8 @@ void Replica::ReadEntries(LogIndex from, LogIndex last, size_t bytes_max,
     std::move(done)(std::move(entries));
     return;
   }
-  log_->ReadEntries(from, last, bytes_max,
+  // Until the next Drain, the log may still have entries that those of the tail have replaced.
+  log_->ReadEntries(from, std::min(last, tail.first() - 1), bytes_max,
                     lifetime_.Guard([done = std::move(done)](
                                         absl::StatusOr<std::vector<LogEntry>> entries) mutable {
                       std::move(done)(std::move(entries));

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "broker/cluster/metadata_snapshot.h"
 #include "broker/partition/partition_members.h"
 #include "raft/witness.h"
 #include "storage/hard_state_store.h"
@@ -382,6 +383,7 @@ class Simulation {
         "all replicas to be equal", [&] { return ended() && Settled(); }, CatchUpTime());
     healed_ms_ = std::chrono::duration_cast<Millis>(world_.now() - healed).count();
     if (world_.failed()) return;  // Some nodes may be down.
+    CompareMetadata();
     for (const Workload::Target& target : workload_.targets()) CompareProducers(target);
     if (!world_.failed() && options_.has(Fault::kTransactions)) {
       const std::string wrong = transactions_.Violation();
@@ -438,6 +440,19 @@ class Simulation {
                       producer.last_sequence, " in entry ", producer.last_index.value());
     });
     return text.empty() ? " none" : text;
+  }
+
+  // Brokers that have applied the same number of metadata entries have the same image.
+  void CompareMetadata() {
+    std::map<LogIndex, std::string> images;
+    for (const auto& node : nodes_) {
+      if (!node->running()) continue;
+      const std::shared_ptr<const MetadataImage> image = node->core().image();
+      const std::string bytes = EncodeMetadataSnapshot({image, Term(0)});
+      if (images.try_emplace(image->applied_index(), bytes).first->second == bytes) continue;
+      return world_.Fail(
+          absl::StrCat("node ", node->id().value(), " has other metadata than the previous nodes"));
+    }
   }
 
   // What a leader would hold a producer to must not depend on who leads.

@@ -14,7 +14,7 @@ garam_test(broker_parts_test
           replica/replication_throttle_test.cc partition/retention_test.cc upkeep/scrub_schedule_test.cc partition/topic_traffic_test.cc
           transactions/transaction_calls_test.cc partition/transaction_index_test.cc partition/bounded_starts_test.cc partition/chunked_queue_test.cc
           cluster/fenced_files_test.cc cluster/leaderless_table_test.cc partition/commit_checkpoint_test.cc
-          partition/partition_members_test.cc replica/commit_points_test.cc
+          partition/partition_members_test.cc replica/commit_points_test.cc replica/replica_test.cc
   DEPS garam_broker garam_storage_fakes garam_testing)
 
 garam_test(broker_config_test

@@ -45,18 +45,22 @@ class PartitionFixture : public ::testing::Test, protected ReplicaEvents {
   }
 
   // Like Lead, but only starts the election.
-  void Campaign() {
+  void Campaign() { Open({}); }
+
+  // Opens an empty log. The replica starts an election unless there are `other_voters`.
+  void Open(const std::vector<raft::Member>& other_voters) {
     const storage::LogIdentity identity{core_options_.group, "t", 0, TopicId{{1, 2, 3}}};
     auto log = storage::Log::Open(shard_.log_env(), identity, "data/t-0",
                                   LogOptionsOf(*context_.config), context_.replica);
     ASSERT_TRUE(log.ok()) << log.status();
     raft::Configuration founders;
     founders.voters = {{kSelf, core_options_.incarnation, raft::MemberRole::kVoter}};
+    founders.voters.insert(founders.voters.end(), other_voters.begin(), other_voters.end());
     auto state = InitialStateOf(**log, HardState(), founders, LogIndex(0));
     ASSERT_TRUE(state.ok()) << state.status();
     auto core = std::make_unique<raft::Core>(core_options_, *std::move(state), shard_.random(),
                                              clock_.Mono());
-    core->Campaign(clock_.Mono());
+    if (other_voters.empty()) core->Campaign(clock_.Mono());
     context_.open = true;
     context_.offsets.Open(Offset(0), LogIndex(0), Offset(0));
     leadership_.Open();
