@@ -1,6 +1,6 @@
 # The load generator. Everything but main() is in a library, which the unit tests link.
 garam_library(garam_bench_lib
-  SOURCES batch_encoder.cc fetch_load.cc histogram.cc produce_load.cc report.cc
+  SOURCES acl_load.cc batch_encoder.cc fetch_load.cc histogram.cc produce_load.cc report.cc
           tail_reader.cc
   DEPS garam_experiment garam_boost_json absl::strings absl::str_format)
 add_executable(garam-bench main.cc)

@@ -6,10 +6,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "bench/acl_load.h"
 #include "bench/batch_encoder.h"
 #include "bench/fetch_load.h"
 #include "bench/produce_load.h"
 #include "bench/report.h"
+#include "cli/client/acls.h"
+#include "cli/client/settings.h"
 #include "cli/experiment/cluster.h"
 #include "common/arguments.h"
 #include "common/status.h"
@@ -22,6 +25,7 @@ struct Arguments {
   std::string bootstrap = "127.0.0.1:9092";
   std::string topic = "bench";
   bool json = false;
+  std::string command_config;
   std::string acks = "all";
   size_t record_bytes = 1024;
   size_t batch_bytes = 0;  // 0: one record a batch.
@@ -36,11 +40,20 @@ struct Arguments {
   bool consume = false;
   FetchLimits fetch;
   bool again_from_start = false;
+  size_t acl_count = 100'000;
   absl::Status (*run)(const Arguments& arguments) = nullptr;  // The selected subcommand.
 };
 
 void Print(const Arguments& arguments, const std::string& line, const boost::json::object& json) {
   std::printf("%s\n", (arguments.json ? boost::json::serialize(json) : line).c_str());
+}
+
+absl::StatusOr<std::vector<Endpoint>> BootstrapOf(const Arguments& arguments) {
+  client::Properties properties;
+  if (!arguments.command_config.empty()) {
+    ASSIGN_OR_RETURN(properties, client::ReadPropertyMap(arguments.command_config));
+  }
+  return ParseBootstrap(arguments.bootstrap, properties);
 }
 
 absl::StatusOr<int16_t> AcksOf(const std::string& text) {
@@ -52,7 +65,7 @@ absl::StatusOr<int16_t> AcksOf(const std::string& text) {
 
 absl::Status RunProduce(const Arguments& arguments) {
   ProduceOptions options;
-  ASSIGN_OR_RETURN(options.bootstrap, ParseBootstrap(arguments.bootstrap));
+  ASSIGN_OR_RETURN(options.bootstrap, BootstrapOf(arguments));
   ASSIGN_OR_RETURN(options.acks, AcksOf(arguments.acks));
   options.topic = arguments.topic;
   options.record_bytes = arguments.record_bytes;
@@ -95,7 +108,7 @@ absl::Status RunProduce(const Arguments& arguments) {
 
 absl::Status RunFetch(const Arguments& arguments) {
   FetchOptions options;
-  ASSIGN_OR_RETURN(options.bootstrap, ParseBootstrap(arguments.bootstrap));
+  ASSIGN_OR_RETURN(options.bootstrap, BootstrapOf(arguments));
   options.topic = arguments.topic;
   options.limits = arguments.fetch;
   options.measure_s = arguments.measure_s;
@@ -118,7 +131,7 @@ absl::Status RunFetch(const Arguments& arguments) {
 }
 
 absl::Status RunCreate(const Arguments& arguments) {
-  ASSIGN_OR_RETURN(const std::vector<Endpoint> bootstrap, ParseBootstrap(arguments.bootstrap));
+  ASSIGN_OR_RETURN(const std::vector<Endpoint> bootstrap, BootstrapOf(arguments));
   CreateTopicSpec spec = arguments.create;
   spec.name = arguments.topic;
   for (const std::string& config : arguments.configs) {
@@ -133,13 +146,19 @@ absl::Status RunCreate(const Arguments& arguments) {
 }
 
 absl::Status RunDelete(const Arguments& arguments) {
-  ASSIGN_OR_RETURN(const std::vector<Endpoint> bootstrap, ParseBootstrap(arguments.bootstrap));
+  ASSIGN_OR_RETURN(const std::vector<Endpoint> bootstrap, BootstrapOf(arguments));
   return DeleteTopic(bootstrap, arguments.topic, static_cast<int64_t>(arguments.measure_s * 1000));
 }
 
 absl::Status RunReady(const Arguments& arguments) {
-  ASSIGN_OR_RETURN(const std::vector<Endpoint> bootstrap, ParseBootstrap(arguments.bootstrap));
+  ASSIGN_OR_RETURN(const std::vector<Endpoint> bootstrap, BootstrapOf(arguments));
   return WaitReady(bootstrap, bootstrap.size(), static_cast<int64_t>(arguments.measure_s * 1000));
+}
+
+absl::Status RunAcls(const Arguments& arguments) {
+  ASSIGN_OR_RETURN(const std::vector<Endpoint> bootstrap, BootstrapOf(arguments));
+  client::Client admin = ClientOf(bootstrap, static_cast<int64_t>(arguments.measure_s * 1000));
+  return client::CreateAcls(admin, BenchmarkAcls(arguments.topic, arguments.acl_count));
 }
 
 void AddLoadOptions(ArgumentParser& parser, Arguments& arguments) {
@@ -196,6 +215,12 @@ void AddClusterCommands(ArgumentParser& parser, Arguments& arguments) {
     arguments.run = RunDelete;
     parser.Bind(kTimeout, arguments.measure_s);
   });
+  parser.AddSubcommand("acls", "Create ACLs on and around the topic.", [&] {
+    arguments.run = RunAcls;
+    arguments.measure_s = 60;
+    parser.Bind({"count", "COUNT", "Number of ACLs."}, arguments.acl_count);
+    parser.Bind(kTimeout, arguments.measure_s);
+  });
   parser.AddSubcommand("ready", "Wait until every broker lists as many brokers as --bootstrap.",
                        [&] {
                          arguments.run = RunReady;
@@ -212,6 +237,8 @@ int main(int argc, char** argv) {
   garam::ArgumentParser parser("garam-bench", "A load generator for Kafka-compatible brokers.");
   parser.Bind({"bootstrap", "HOST:PORT,...", "Bootstrap brokers."}, arguments.bootstrap);
   parser.Bind({"topic", "TOPIC", "The topic to use."}, arguments.topic);
+  parser.Bind({"command-config", "FILE", "Client properties with the TLS and SASL settings."},
+              arguments.command_config);
   parser.Bind({"json", "", "Print the result as a JSON object."}, arguments.json);
   garam::experiment::AddLoadCommands(parser, arguments);
   garam::experiment::AddClusterCommands(parser, arguments);

@@ -4,12 +4,13 @@ add_subdirectory(asio)
 garam_library(garam_config
   SOURCES
     config/broker_config.cc config/config_broker_options.cc config/config_cluster.cc
-    config/config_foreign_keys.cc
+    config/config_foreign_keys.cc config/config_image_security.cc config/config_listener_keys.cc
+    config/config_security.cc config/config_security_options.cc config/dynamic_tls.cc
     config/config_group_options.cc config/config_listeners.cc config/config_option.cc
     config/config_registry.cc config/config_running_options.cc config/config_sources.cc
     config/config_topic_options.cc config/config_view.cc config/dynamic_config.cc
-    config/throttled_replicas.cc config/topic_config_parse.cc
-  DEPS garam_common garam_metadata absl::strings)
+    config/peer_security.cc config/throttled_replicas.cc config/topic_config_parse.cc
+  DEPS garam_common garam_metadata absl::strings garam_sasl garam_tls)
 
 # The parts that the gateway and the HTTP server share with the core. They use no threads and no I/O.
 garam_library(garam_fetch
@@ -30,7 +31,8 @@ garam_library(garam_broker
     cluster/formation_driver.cc cluster/leader_history.cc cluster/leader_table.cc cluster/lost_rows.cc
     cluster/metadata_group.cc cluster/metadata_snapshot.cc cluster/node_manager.cc
     cluster/snapshot_keeper.cc cluster/fenced_files.cc cluster/leaderless_table.cc
-    cluster/metadata_group_recovery.cc
+    cluster/metadata_group_recovery.cc cluster/metadata_group_copy.cc cluster/metadata_group_security.cc
+    cluster/initial_users.cc cluster/security_mark.cc
     partition/commit_checkpoint.cc partition/leaderless_state.cc partition/partition_members.cc
     partition/consumer_groups.cc partition/coordinator_host.cc
     partition/coordinator_times.cc partition/data_partition.cc partition/leadership.cc
@@ -56,6 +58,7 @@ garam_library(garam_broker
        garam_storage garam_transactions garam_common
        absl::btree absl::flat_hash_map absl::function_ref)
 
+add_subdirectory(security)
 add_subdirectory(peers)
 add_subdirectory(gateway)
 add_subdirectory(http)

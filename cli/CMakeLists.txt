@@ -5,22 +5,30 @@ set(GARAM_PRECOMPILED garam_o1_headers)
 # The synchronous Kafka client of the commands and benchmarks.
 garam_library(garam_client
   SOURCES
+    client/acls.cc
     client/client.cc
     client/configs.cc
     client/errors.cc
     client/groups.cc
+    client/listener_probe.cc
+    client/login.cc
     client/offsets.cc
     client/quorum.cc
     client/read_only.cc
+    client/secure_connection.cc
+    client/security.cc
     client/settings.cc
+    client/socket_stream.cc
     client/tcp_network.cc
     client/times.cc
     client/topics.cc
-  DEPS garam_common garam_kafka fmt::fmt)
+    client/users.cc
+  DEPS garam_common garam_kafka garam_sasl garam_tls fmt::fmt)
 
 # Backup, restore and migration.
 garam_library(garam_backup
   SOURCES
+    backup/acl_copy.cc backup/acl_plan.cc
     backup/backup.cc backup/backup_reader.cc backup/backup_writer.cc backup/batches.cc backup/chunk_format.cc
     backup/destination.cc backup/fetcher.cc backup/file.cc backup/manifest.cc backup/meter.cc backup/migration.cc
     backup/plan.cc backup/record_sender.cc backup/requests.cc backup/restore.cc backup/source.cc
@@ -30,7 +38,7 @@ garam_library(garam_backup
 garam_library(garam_records
   SOURCES
     records/consumer.cc records/handle.cc records/partitioner.cc records/producer.cc records/settings.cc
-    records/rejections.cc records/start_offsets.cc records/subscription.cc records/warning_text.cc
+    records/rejections.cc records/security.cc records/start_offsets.cc records/subscription.cc records/warning_text.cc
   DEPS garam_client)
 target_link_libraries(garam_records PRIVATE PkgConfig::RDKAFKA)
 
@@ -60,6 +68,7 @@ garam_library(garam_experiment
 # Code shared by `garam` and the kafka-* commands.
 garam_library(garam_cli
   SOURCES
+    acl_operations.cc
     broker_program.cc
     command.cc
     few_brokers.cc
@@ -74,6 +83,7 @@ garam_library(garam_cli
     stop_signal.cc
     subcommands.cc
     topic_filter.cc
+    whole_file.cc
   DEPS garam_boost_json garam_client garam_records garam_topic_regex)
 target_compile_definitions(garam_cli PUBLIC GARAM_VERSION="${PROJECT_VERSION}")
 target_link_libraries(garam_cli PRIVATE PkgConfig::PCRE2)
@@ -94,7 +104,7 @@ add_custom_command(
 garam_library(garam_kafka_commands
   SOURCES
     kafka/command_table.cc
-    kafka/acls.cc
+    kafka/acls.cc kafka/acls_selection.cc
     kafka/broker_api_versions.cc
     kafka/cluster.cc
     kafka/configs.cc kafka/configs_alter.cc kafka/configs_describe.cc
@@ -142,7 +152,9 @@ inline constexpr char kExperimentPage[] = R"page(@GARAM_EXPERIMENT_PAGE_TEXT@)pa
 garam_library(garam_own_commands
   SOURCES
     garam/hints.cc
-    garam/backup.cc
+    garam/backup.cc garam/backup_security.cc
+    garam/access.cc garam/acl.cc garam/acl_words.cc
+    garam/client_file.cc
     garam/command_groups.cc
     garam/cluster.cc garam/cluster_moves.cc garam/cluster_view.cc garam/move_plan.cc
     garam/completion.cc garam/completion_words.cc
@@ -154,15 +166,18 @@ garam_library(garam_own_commands
     garam/health.cc
     garam/help.cc
     garam/arguments.cc
+    garam/password.cc
     garam/produce.cc
     garam/record_json.cc
     garam/recover.cc garam/recover_offsets.cc garam/recover_plan.cc garam/recover_transactions.cc
     garam/run.cc
+    garam/security.cc garam/security_directory.cc
     garam/session.cc
     garam/settings.cc
     garam/table.cc
     garam/terminal.cc
     garam/topic.cc
+    garam/user.cc
   DEPS garam_backup garam_kafka_commands garam_experiment)
 
 add_executable(garam garam/main.cc)

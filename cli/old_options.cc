@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
+#include "common/escape.h"
 
 namespace garam::cli {
 namespace {
@@ -80,14 +81,6 @@ std::vector<Argument> SplitArguments(const Invocation& invocation,
     if (takes_next) argument.words.push_back(words[++at]);
   }
   return arguments;
-}
-
-std::string ShellWord(const std::string& word) {
-  const bool is_plain = !word.empty() && std::ranges::all_of(word, [](char each) {
-    return absl::ascii_isalnum(each) ||
-           std::string_view("-_=.,:/@+").find(each) != std::string::npos;
-  });
-  return is_plain ? word : "'" + absl::StrReplaceAll(word, {{"'", "'\\''"}}) + "'";
 }
 
 }  // namespace

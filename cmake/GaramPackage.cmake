@@ -23,8 +23,8 @@ install(FILES deploy/debian/garamd.service DESTINATION lib/systemd/system)
 install(FILES LICENSE DESTINATION share/doc/garam RENAME copyright)
 # The licences of the linked libraries require their notices to be distributed.
 foreach(package libabsl-dev libbz2-dev libc-ares-dev libfmt-dev libgflags-dev libgrpc-dev liblz4-dev
-                libprotobuf-dev libre2-dev librocksdb-dev libsnappy-dev libspdlog-dev libzookeeper-mt-dev
-                libzstd-dev prometheus-cpp-dev zlib1g-dev)
+                libpcre2-dev libprotobuf-dev libre2-dev librocksdb-dev libsnappy-dev libspdlog-dev libzookeeper-mt-dev
+                libzstd-dev prometheus-cpp-dev zlib1g-dev libcjose-dev libjansson-dev)
   install(FILES /usr/share/doc/${package}/copyright DESTINATION share/doc/garam/libraries/${package})
 endforeach()
 
@@ -40,6 +40,7 @@ set(CPACK_DEBIAN_COMPRESSION_TYPE zstd)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_PACKAGE_DEPENDS ca-certificates)  # TLS trusts these if no trust store is set.
 set(CPACK_DEBIAN_PACKAGE_CONFLICTS confluent-kafka)  # That package installs the same commands.
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA

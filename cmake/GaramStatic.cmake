@@ -1,6 +1,7 @@
 # GARAM_STATIC links a library statically if Debian has an archive of it. The package then has few
 # dependencies, and the programs start faster. Sanitizer builds need shared libraries, because the
 # suppressions name them. librdkafka stays shared, because it depends on OpenSSL and SASL.
+# OpenSSL stays shared, so that security updates reach it.
 option(GARAM_STATIC "Link Debian's static libraries where available" OFF)
 if(NOT GARAM_STATIC)
   return()

@@ -1,5 +1,5 @@
 garam_library(garam_common
-  SOURCES arguments.cc bytes.cc check.cc compression.cc control_group.cc crc32c.cc escape.cc logging.cc memory_budget.cc
+  SOURCES acl.cc arguments.cc bytes.cc check.cc compression.cc control_group.cc crc32c.cc escape.cc logging.cc memory_budget.cc
           properties.cc record_cursor.cc record_stream.cc status.cc term_rows.cc text_file.cc thread_pool.cc timer_queue.cc
           transaction_marker.cc decompressor.cc restore.cc uuid.cc
   DEPS absl::flat_hash_map absl::status absl::statusor absl::strings absl::hash absl::any_invocable absl::cord absl::function_ref
@@ -22,3 +22,6 @@ target_link_libraries(garam_metrics PRIVATE prometheus-cpp::core)
 add_library(garam_boost_json STATIC boost_json.cc)
 target_link_libraries(garam_boost_json PUBLIC Boost::headers)
 target_compile_options(garam_boost_json PRIVATE $<$<CONFIG:Release>:-O1>)
+
+add_subdirectory(sasl)
+add_subdirectory(tls)

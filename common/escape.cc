@@ -6,6 +6,11 @@
 #include <cstdint>
 #include <optional>
 
+#include <algorithm>
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+
 namespace garam {
 namespace {
 
@@ -72,6 +77,20 @@ std::string EscapeSerializedJson(std::string_view json) {
     return character.point ? fmt::format("\\u{:04x}", *character.point)
                            : "\\" + EscapesOf(character.bytes);
   });
+}
+
+std::string ShellWord(std::string_view text) {
+  const auto is_plain = [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+           std::string_view("_-.,:/@+=").find(c) != std::string_view::npos;
+  };
+  const std::string word(text);
+  if (!text.empty() && std::ranges::all_of(text, is_plain)) return word;
+  if (EscapeControls(text) == text) {
+    return absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
+  }
+  const std::string quoted = absl::StrReplaceAll(word, {{"\\", "\\\\"}, {"'", "\\'"}});
+  return absl::StrCat("$'", EscapeControls(quoted), "'");
 }
 
 }  // namespace garam

@@ -22,4 +22,7 @@ std::string EscapeControls(std::string_view text, std::string_view kept = {});
 // characters. Each byte that was not UTF-8 becomes the text \xNN in its string.
 std::string EscapeSerializedJson(std::string_view json);
 
+// `text` as one argument of a shell command. The result has no control characters.
+std::string ShellWord(std::string_view text);
+
 }  // namespace garam

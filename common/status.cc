@@ -25,6 +25,7 @@ absl::StatusCode CodeOf(Errc errc) {
     case Errc::kUnknownMemberId:
     case Errc::kGroupNotFound:
     case Errc::kTransactionalIdNotFound:
+    case Errc::kResourceNotFound:
       return absl::StatusCode::kNotFound;
     case Errc::kNotLeader:
     case Errc::kLeaderNotReady:
@@ -52,6 +53,7 @@ absl::StatusCode CodeOf(Errc errc) {
     case Errc::kTransactionCoordinatorFenced:
     case Errc::kProducerFenced:
     case Errc::kTransactionAbortable:
+    case Errc::kSecurityDisabled:
       return absl::StatusCode::kFailedPrecondition;
     case Errc::kOffsetOutOfRange:
       return absl::StatusCode::kOutOfRange;
@@ -65,8 +67,13 @@ absl::StatusCode CodeOf(Errc errc) {
       return absl::StatusCode::kAlreadyExists;
     case Errc::kUnsupportedVersion:
     case Errc::kUnsupportedCompression:
+    case Errc::kUnsupportedSaslMechanism:
       return absl::StatusCode::kUnimplemented;
     case Errc::kReplicaNotAllowed:
+    case Errc::kTopicAuthorizationFailed:
+    case Errc::kGroupAuthorizationFailed:
+    case Errc::kClusterAuthorizationFailed:
+    case Errc::kTransactionalIdAuthorizationFailed:
       return absl::StatusCode::kPermissionDenied;
     case Errc::kInconsistentTopicId:
     case Errc::kInvalidRecord:
@@ -97,6 +104,8 @@ absl::StatusCode CodeOf(Errc errc) {
     case Errc::kInvalidUpdateVersion:
     case Errc::kInvalidProducerIdMapping:
     case Errc::kInvalidTransactionTimeout:
+    case Errc::kUnacceptableCredential:
+    case Errc::kDuplicateResource:
       return absl::StatusCode::kInvalidArgument;
   }
   return absl::StatusCode::kInternal;
@@ -206,6 +215,15 @@ std::string_view ErrcName(Errc errc) {
     GARAM_ERRC_NAME(ProducerFenced);
     GARAM_ERRC_NAME(TransactionalIdNotFound);
     GARAM_ERRC_NAME(TransactionAbortable);
+    GARAM_ERRC_NAME(TopicAuthorizationFailed);
+    GARAM_ERRC_NAME(GroupAuthorizationFailed);
+    GARAM_ERRC_NAME(ClusterAuthorizationFailed);
+    GARAM_ERRC_NAME(TransactionalIdAuthorizationFailed);
+    GARAM_ERRC_NAME(SecurityDisabled);
+    GARAM_ERRC_NAME(UnsupportedSaslMechanism);
+    GARAM_ERRC_NAME(UnacceptableCredential);
+    GARAM_ERRC_NAME(ResourceNotFound);
+    GARAM_ERRC_NAME(DuplicateResource);
 #undef GARAM_ERRC_NAME
   }
   return "Unknown";

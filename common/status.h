@@ -85,6 +85,16 @@ enum class Errc : int {
   kProducerFenced,                // Another producer has this transactional id now.
   kTransactionalIdNotFound,       // No such transactional id.
   kTransactionAbortable,          // This failed: the producer may abort, and go on.
+
+  kTopicAuthorizationFailed,            // The ACLs deny the operation on the topic.
+  kGroupAuthorizationFailed,            // The ACLs deny the operation on the group.
+  kClusterAuthorizationFailed,          // The ACLs deny the operation on the cluster.
+  kTransactionalIdAuthorizationFailed,  // The ACLs deny the operation on the id.
+  kSecurityDisabled,                    // The broker has no authorizer.
+  kUnsupportedSaslMechanism,            // The mechanism is unknown, or not enabled.
+  kUnacceptableCredential,              // A SCRAM credential breaks a rule.
+  kResourceNotFound,                    // The SCRAM credential does not exist.
+  kDuplicateResource,                   // The request names a user twice.
 };
 
 // A Status whose code follows `errc` and whose payload carries it. `message` is for a person: one

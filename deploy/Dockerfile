@@ -17,7 +17,7 @@ FROM debian:bookworm-slim
 RUN --mount=type=bind,from=package,source=/garam/build/package,target=/package \
     useradd --uid 1000 --user-group --home-dir /var/lib/kafka --no-create-home garam && \
     apt-get update && \
-    apt-get install --yes --no-install-recommends /package/*.deb netcat-openbsd && \
+    apt-get install --yes --no-install-recommends /package/*.deb ca-certificates netcat-openbsd && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* /var/lib/garam
 COPY deploy/container/ /usr/lib/garam/
 # Provide the paths of the Apache, Confluent and Bitnami images. A configuration file mounted at any of them

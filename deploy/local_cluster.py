@@ -4,6 +4,7 @@
 Broker i listens for clients on port+i-1 and for the other brokers on port+10000+i-1. Its metrics are
 at port+552+i-1, 9644 for the first as in containers, or above if that is taken. Of broker N DIR holds
 broker-N/ (its data), broker-N.properties, broker-N.log and, while it runs, broker-N.pid.
+With --secure, DIR/security holds the certificates and the super user's settings.
 The environment variable GARAMD names the broker's program. Standard library only.
 """
 import argparse
@@ -12,6 +13,7 @@ import os
 import pathlib
 import re
 import select
+import shlex
 import signal
 import socket
 import subprocess
@@ -20,6 +22,7 @@ import threading
 import time
 
 import cluster_probe
+import local_security
 
 HOST = "127.0.0.1"
 CONTROL_PORTS_FROM = 10000  # A broker's control port lies this far above its client port.
@@ -96,6 +99,9 @@ class Broker:
     def client_port(self):
         return int(self.properties()["listeners"].rsplit(":", 1)[1])
 
+    def is_secured(self) -> bool:
+        return bool(self.properties()["listeners"].startswith(local_security.PROTOCOL))
+
     def http(self):
         """Where it tells its metrics; "" if that was switched off."""
         return self.properties().get("garam.http.listener", "")
@@ -169,15 +175,15 @@ def check_ports(count, port):
         check_port(port + CONTROL_PORTS_FROM + i, f"control port of broker {i + 1}")
 
 
-def write_configurations(data, count, port, settings):
+def write_configurations(data, count, port, protocol, settings):
     voters = ",".join(f"{i + 1}@{HOST}:{port + CONTROL_PORTS_FROM + i}" for i in range(count))
     brokers = []
     for i, http_port in enumerate(http_ports(count, port)):
         broker = Broker(data, i + 1)
         lines = {
             "node.id": str(i + 1),
-            "listeners": f"PLAINTEXT://{HOST}:{port + i}",
-            "advertised.listeners": f"PLAINTEXT://{HOST}:{port + i}",
+            "listeners": f"{protocol}://{HOST}:{port + i}",
+            "advertised.listeners": f"{protocol}://{HOST}:{port + i}",
             "controller.quorum.voters": voters,
             "log.dirs": str(broker.folder),
             "garam.http.listener": f"{HOST}:{http_port}",
@@ -185,6 +191,9 @@ def write_configurations(data, count, port, settings):
         lines.update(settings)
         broker.folder.mkdir(exist_ok=True)
         text = "".join(f"{key}={value}\n" for key, value in lines.items())
+        if protocol == local_security.PROTOCOL:  # The file has passwords.
+            broker.config.touch(0o600)
+            broker.config.chmod(0o600)
         broker.config.write_text("# Written by ./dev cluster at each start.\n" + text)
         brokers.append(broker)
     return brokers
@@ -207,8 +216,9 @@ def not_ready(brokers, wanted):
     """Why the brokers do not yet serve a cluster with the wanted ids; "" when they do."""
     views = set()
     for broker in brokers:
+        login = local_security.admin_login(broker.folder.parent) if broker.is_secured() else None
         try:
-            known, controller = cluster_probe.brokers(HOST, broker.client_port())
+            known, controller = cluster_probe.brokers(HOST, broker.client_port(), login=login)
         except cluster_probe.ProbeError as error:
             return f"broker {broker.number} does not respond: {error}"
         missing = wanted - {node for node, _, _ in known}
@@ -267,9 +277,18 @@ def bootstrap(brokers):
 
 
 def say_metrics(brokers):
-    pages = [f"http://{broker.http()}/metrics" for broker in brokers if broker.http()]
+    secured = brokers[0].is_secured()
+    pages = [f"{'https' if secured else 'http'}://{broker.http()}/metrics" for broker in brokers if broker.http()]
     if pages:
         say(f"metrics: {' '.join(pages)}; cluster-wide: {pages[0]}/cluster")
+    if pages and secured:
+        authority = local_security.admin_login(brokers[0].folder.parent).authority_file
+        say(f"to read them: curl --cacert {shlex.quote(authority)} --user admin {pages[0]}")
+
+
+def say_client_settings(text: str) -> None:
+    if text:
+        say(f"\nThese settings log in as the super user.\n\n{text}\n")
 
 
 def refuse_if_running(data, brokers):
@@ -287,7 +306,7 @@ def garamd():
 
 
 def prepare(options):
-    """The brokers of DIR, configured and ready to start."""
+    """The brokers of DIR, configured and ready to start, and the clients' settings if they are secured."""
     data = options.data
     existing = brokers_of(data)
     refuse_if_running(data, existing)
@@ -297,13 +316,18 @@ def prepare(options):
     check_ports(count, port)
     try:
         data.mkdir(parents=True, exist_ok=True)
-        return write_configurations(data, count, port, settings)
+        # A secured cluster stays secured, so that a forgotten option does not expose its data.
+        if not options.secure and not (existing and existing[0].is_secured()):
+            return write_configurations(data, count, port, "PLAINTEXT", settings), ""
+        clients = local_security.create(data, garamd(), HOST, ",".join(f"{HOST}:{port + i}" for i in range(count)))
+        settings = local_security.broker_settings(data) | settings
+        return write_configurations(data, count, port, local_security.PROTOCOL, settings), clients
     except OSError as error:
         raise ClusterError(f"cannot write {error.filename or data}: {error.strerror}") from error
 
 
 def run_detached(options):
-    brokers = prepare(options)
+    brokers, client_settings = prepare(options)
     began = time.monotonic()
     try:
         for broker in brokers:
@@ -313,6 +337,7 @@ def run_detached(options):
         stop(brokers, patience=5)
         raise
     took = time.monotonic() - began
+    say_client_settings(client_settings)
     say(f"{len(brokers)} brokers ready in {took:.2f} s; data and logs in {options.data}")
     say_metrics(brokers)
     say(f"bootstrap servers: {bootstrap(brokers)}")
@@ -377,7 +402,7 @@ def watch(brokers):
 
 
 def run_foreground(options):
-    brokers = prepare(options)
+    brokers, client_settings = prepare(options)
     threads = []
     signal.signal(signal.SIGTERM, lambda *_: signal.raise_signal(signal.SIGINT))
     try:
@@ -387,6 +412,7 @@ def run_foreground(options):
             threads.append(threading.Thread(target=copy_log, args=(broker, 9), daemon=True))
             threads[-1].start()
         wait_ready(brokers, {broker.number for broker in brokers})
+        say_client_settings(client_settings)
         say_metrics(brokers)
         say(f"{len(brokers)} brokers ready in {time.monotonic() - began:.2f} s; bootstrap "
             f"servers: {bootstrap(brokers)}; Ctrl-C stops them")
@@ -414,6 +440,8 @@ def parse(arguments):
                         help="the directory for data, logs and pid files (default .data)")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE",
                         help="set a configuration key on every broker")
+    parser.add_argument("--secure", action="store_true",
+                        help="use TLS, passwords and ACLs, and print the settings for clients; DIR then stays secured")
     action = parser.add_mutually_exclusive_group()
     action.add_argument("--detach", action="store_true",
                         help="run in the background; return when all brokers are ready")
@@ -432,7 +460,7 @@ def main(arguments):
         if options.start is not None:
             return start_one(options)
         return run_detached(options) if options.detach else run_foreground(options)
-    except ClusterError as error:
+    except (ClusterError, local_security.SecurityError) as error:
         print(f"dev: {error}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:

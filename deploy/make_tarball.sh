@@ -28,4 +28,7 @@ ldd "$tree/bin/garamd" "$tree/bin/garam" | awk '$2 == "=>" {print $1, $3}' | sor
     install -D --mode 644 "/usr/share/doc/$owner/copyright" "$tree/licenses/libraries/$owner/copyright"
   done
 
+# OpenSSL loads this provider at run time, for key stores from Java 8.
+install -D --mode 644 "$(pkg-config --variable=modulesdir libcrypto)/legacy.so" "$tree/lib/garam/ossl-modules/legacy.so"
+
 tar --create --gzip --owner 0 --group 0 --directory "$work" --file "$(dirname "$package")/$name.tar.gz" "$name"

@@ -6,7 +6,7 @@ import signal
 import subprocess
 import time
 
-from driver import load, paths, procfs
+from driver import load, paths, procfs, tls
 
 
 class StartError(Exception):
@@ -21,8 +21,10 @@ class Cluster:
     #: Topic settings for acknowledging after (F) and without (P) a flush to the disk.
     modes = {}
 
-    def __init__(self, brokers=3):
+    def __init__(self, brokers=3, uses_tls=False):
         self.brokers = brokers
+        self.uses_tls = uses_tls
+        self.listener = "SSL" if uses_tls else "PLAINTEXT"
         self.data = paths.DATA / self.name
         self.processes = {}
         self.ready_s = None
@@ -60,6 +62,10 @@ class Cluster:
 
     def voters(self):
         return ",".join(f"{node}@127.0.0.1:{self.peer_port(node)}" for node in self.nodes())
+
+    def set_up_tls(self) -> dict[str, object]:
+        """Returns the brokers' settings for TLS, if the cluster uses it."""
+        return tls.set_up(self.data) if self.uses_tls else {}
 
     def wipe(self):
         shutil.rmtree(self.data, ignore_errors=True)

@@ -13,8 +13,8 @@ class Garam(Cluster):
     #: F is Garam's default.
     modes = {"P": {"flush.messages": LONG_MAX}, "F": {}}
 
-    def __init__(self, brokers=3, settings=None, metrics=False, garamd=paths.GARAMD):
-        super().__init__(brokers)
+    def __init__(self, brokers=3, settings=None, metrics=False, garamd=paths.GARAMD, uses_tls=False):
+        super().__init__(brokers, uses_tls)
         self.settings = settings or {}
         self.metrics = metrics
         self.garamd = garamd
@@ -33,16 +33,20 @@ class Garam(Cluster):
     def configure(self):
         if not self.garamd.exists():
             raise StartError(f"{self.garamd} is not built: run ./dev build")
+        security = self.set_up_tls()
+        if self.uses_tls:
+            # The brokers must not fall back to open connections between them.
+            security["garam.peer.security"] = "require"
         for node in self.nodes():
             self.folder(node).mkdir(parents=True)
             properties = {
                 "node.id": node,
                 "controller.quorum.voters": self.voters(),
-                "listeners": f"PLAINTEXT://127.0.0.1:{self.port(node)}",
-                "advertised.listeners": f"PLAINTEXT://127.0.0.1:{self.port(node)}",
+                "listeners": f"{self.listener}://127.0.0.1:{self.port(node)}",
+                "advertised.listeners": f"{self.listener}://127.0.0.1:{self.port(node)}",
                 "log.dirs": self.folder(node),
                 "min.insync.replicas": min(2, self.brokers),
-            } | self.settings
+            } | security | self.settings
             if self.metrics:
                 properties["garam.http.listener"] = f"127.0.0.1:{self.metrics_port(node)}"
             path = self.data / f"node-{node}.properties"

@@ -33,8 +33,8 @@ class Kafka(Cluster):
     base_port = 19092
     modes = {"P": {}, "F": {"flush.messages": 1}}
 
-    def __init__(self, brokers=3, tuned=True):
-        super().__init__(brokers)
+    def __init__(self, brokers=3, tuned=True, uses_tls=False):
+        super().__init__(brokers, uses_tls)
         self.settings = dict(TUNED) if tuned else {}
         self.label = f"Kafka {paths.KAFKA_VERSION}, config {'B (tuned)' if tuned else 'A (stock)'}"
 
@@ -49,15 +49,16 @@ class Kafka(Cluster):
 
     def configure(self):
         fetch_jars()
+        security = self.set_up_tls()
         for node in self.nodes():
             self.folder(node).mkdir(parents=True)
             properties = {
                 "process.roles": "broker,controller",
                 "node.id": node,
                 "controller.quorum.voters": self.voters(),
-                "listeners": f"PLAINTEXT://127.0.0.1:{self.port(node)},"
+                "listeners": f"{self.listener}://127.0.0.1:{self.port(node)},"
                              f"CONTROLLER://127.0.0.1:{self.peer_port(node)}",
-                "advertised.listeners": f"PLAINTEXT://127.0.0.1:{self.port(node)}",
+                "advertised.listeners": f"{self.listener}://127.0.0.1:{self.port(node)}",
                 "controller.listener.names": "CONTROLLER",
                 "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
                 "log.dirs": self.folder(node),
@@ -66,7 +67,7 @@ class Kafka(Cluster):
                 "offsets.topic.replication.factor": min(3, self.brokers),
                 # Space of deleted topics comes back between two scenarios.
                 "file.delete.delay.ms": 1000,
-            } | self.settings
+            } | security | self.settings
             path = self.data / f"node-{node}.properties"
             path.write_text("".join(f"{key}={value}\n" for key, value in properties.items()))
             done = subprocess.run(

@@ -3,7 +3,7 @@
 import json
 import subprocess
 
-from driver import paths
+from driver import paths, tls
 
 
 class LoadError(Exception):
@@ -13,7 +13,8 @@ class LoadError(Exception):
 def command(cluster, verb, *arguments, topic="bench"):
     if not paths.GENERATOR.exists():
         raise LoadError(f"{paths.GENERATOR} is not built: ninja -C build/release garam-bench")
-    return [str(paths.GENERATOR), "--bootstrap", cluster.bootstrap, "--topic", topic, "--json",
+    security = ["--command-config", str(tls.client_file(cluster.data))] if cluster.uses_tls else []
+    return [str(paths.GENERATOR), "--bootstrap", cluster.bootstrap, "--topic", topic, "--json", *security,
             verb, *(str(argument) for argument in arguments)]
 
 

@@ -54,6 +54,10 @@ std::string BootId(Random& random) {
 // For clients of a shared listener that connect before the broker is ready.
 constexpr Duration kNotReadyRetry = Millis(50);
 
+// The names of the connections between nodes in the audit log and in metrics.
+constexpr char kPeersName[] = "GARAM_PEERS";
+constexpr char kOutgoingPeersName[] = "GARAM_PEERS_OUTGOING";
+
 // Where the other nodes connect; nothing in a cluster of one.
 std::optional<Listener> PeerListenerOf(const BrokerConfig& config) {
   if (config.control_listener) return Listener{"CONTROLLER", *config.control_listener};
@@ -100,6 +104,7 @@ BrokerProcess::BrokerProcess(BrokerConfig config, ProcessEvents& events)
 BrokerProcess::~BrokerProcess() = default;
 
 absl::Status BrokerProcess::Start() {
+  RETURN_IF_ERROR(OpenSecurity());
   ASSIGN_OR_RETURN(folder_, DataFolder::Open(files_, config_.data_dir, config_.node_id, random_));
   ASSIGN_OR_RETURN(kv_, OpenRows(files_, *folder_, storage::OpenRocksKvStore));
   RETURN_IF_ERROR(CheckForLostRows(files_, *kv_, *folder_, random_));
@@ -125,10 +130,61 @@ absl::Status BrokerProcess::Start() {
   }
   core_ = std::make_unique<BrokerCore>(config_, std::move(env));
   for (const auto& loop : loops_) loop->Start();
+  MakeAuthenticator();
   MakePlanes();
   RETURN_IF_ERROR(ListenToPeers());
   core_->Start(*control_, *streams_);
+  security_->Start();
   return ListenToMonitors();
+}
+
+absl::Status BrokerProcess::OpenSecurity() {
+  ASSIGN_OR_RETURN(security_, Security::Open(config_, clock_, [this] { return core_->image(); }));
+  ASSIGN_OR_RETURN(peer_credentials_, PeerCredentials::Open(config_.security.peers));
+  const PeerPolicy& policy = peer_credentials_->policy();
+  if (!policy.warning.empty()) LogWarn("{}", policy.warning);
+  if (!policy.offered.any()) return absl::OkStatus();
+  security_->audit().AddListener(kPeersName);
+  if (policy.offered.tls) {
+    security_->Watch(kPeersName, peer_credentials_->server_tls());
+    security_->Watch(kOutgoingPeersName, peer_credentials_->client_tls());
+  }
+  return absl::OkStatus();
+}
+
+std::vector<ShardLoop*> BrokerProcess::Shards() const {
+  std::vector<ShardLoop*> shards;
+  for (const auto& loop : loops_) shards.push_back(loop.get());
+  return shards;
+}
+
+// An open node has an authenticator too, because a secured one may ask it for its protections.
+void BrokerProcess::MakeAuthenticator() {
+  if (peer_credentials_->policy().offered.any()) {
+    tunnel_loop_ = std::make_unique<ShardLoop>("garam-tunnels");
+    tunnel_loop_->Start();
+  }
+  ShardLoop& control_loop = tunnel_loop_ != nullptr ? *tunnel_loop_ : *loops_[0];
+  PeerAuthenticator::Options options;
+  options.shards = Shards();
+  options.control_loop = &control_loop;
+  options.on_accepted = [this](PeerRoute route, std::unique_ptr<ByteStream> stream) {
+    OnAuthenticated(route, std::move(stream));
+  };
+  options.on_refused = [this](const std::string& host, const std::string& cause) {
+    security_->audit().LoginFailed({.listener = kPeersName, .host = host}, cause);
+  };
+  authenticator_ = std::make_unique<PeerAuthenticator>(peer_credentials_, std::move(options));
+  tunnels_ = std::make_unique<ControlTunnels>(control_loop, *authenticator_);
+}
+
+void BrokerProcess::OnAuthenticated(PeerRoute route, std::unique_ptr<ByteStream> stream) {
+  if (route.plane == PeerPlane::kReplication) {
+    return streams_->AdoptAuthenticated(route.shard, std::move(stream));
+  }
+  const absl::StatusOr<Tunnel> tunnel = tunnels_->Open(std::move(stream));
+  if (tunnel.ok()) return control_->Adopt(tunnel->descriptor);
+  LogWarn("cannot accept a control connection: {}", std::string(tunnel.status().message()));
 }
 
 // Half of what clients leave. The rest is for further clients, peers, monitors, directories and the
@@ -143,7 +199,8 @@ size_t BrokerProcess::LogDescriptorsMax() const {
 
 absl::Status BrokerProcess::ListenToMonitors() {
   if (!config_.http_listener) return absl::OkStatus();
-  http_ = std::make_unique<HttpServer>(*loops_[0], *config_.http_listener);
+  http_ = std::make_unique<HttpServer>(*loops_[0], *config_.http_listener,
+                                       HttpSecurityOf(*security_, *core_));
   AddAdminRoutes(*http_, *core_, metrics_, cluster_metrics_);
   metrics_.AddSource(CollectProcessMetrics);
   metrics_.AddSource(storage::CollectDiskMetrics);
@@ -154,6 +211,7 @@ absl::Status BrokerProcess::ListenToMonitors() {
              {{"version", GARAM_VERSION}, {"node_id", absl::StrCat(config_.node_id.value())}}, 1);
     sink.Add(kMemoryLimit, DetectMachineFacts().memory_bytes);
   });
+  metrics_.AddSource([this](MetricSink& sink) { security_->CollectMetrics(sink); });
   core_->AddMetrics(metrics_, cluster_metrics_);
   return http_->Start();
 }
@@ -165,15 +223,16 @@ void BrokerProcess::MakePlanes() {
   }
   stream_options.listen_port = config_.stream_port;
   stream_options.self = [this] { return core_->identity(); };
-  std::vector<ShardLoop*> loops;
-  for (const auto& loop : loops_) loops.push_back(loop.get());
-  streams_ = std::make_unique<ReplicationPlane>(std::move(stream_options), loops, core_->events());
+  stream_options.authenticator = authenticator_.get();
+  streams_ =
+      std::make_unique<ReplicationPlane>(std::move(stream_options), Shards(), core_->events());
 
   ControlOptions control_options;
   control_options.self = [this] { return core_->identity(); };
   control_options.stream_port = [this] {
     return config_.stream_port == 0 ? config_.control_address.port : config_.stream_port;
   };
+  if (authenticator_->initiates()) control_options.tunnels = tunnels_.get();
   control_ =
       std::make_unique<ControlPlane>(std::move(control_options), *loops_[0], core_->events());
 }
@@ -191,8 +250,9 @@ absl::Status BrokerProcess::ListenToPeers() {
   if (config_.stream_port != 0 && config_.stream_port != peer_port_->port()) {
     RETURN_IF_ERROR(streams_->Listen());
   }
-  streams_->Start();
+  // Either port may yield an authenticated connection for either plane.
   control_->Start();
+  streams_->Start();
   peer_port_->Start();
   return absl::OkStatus();
 }
@@ -200,9 +260,12 @@ absl::Status BrokerProcess::ListenToPeers() {
 // A Kafka request begins with its size, which would exceed a gigabyte if it began as a peer does.
 TcpListener::Delay BrokerProcess::Route(std::string_view first_bytes, TcpSocket& socket) {
   boost::system::error_code error;
+  const bool is_for_nodes = config_.shared_listener.empty() || BeginsFrame(first_bytes) ||
+                            ControlPlane::IsPreface(first_bytes) || RouteOfPreamble(first_bytes);
+  if (is_for_nodes && !authenticator_->Screen(first_bytes, socket)) return {};
   if (BeginsFrame(first_bytes)) {
     streams_->Adopt(std::move(socket));
-  } else if (ControlPlane::IsPreface(first_bytes) || config_.shared_listener.empty()) {
+  } else if (is_for_nodes) {
     const int descriptor = socket.release(error);
     if (!error) control_->Adopt(descriptor);
   } else if (Gateway* const gateway = serving_) {
@@ -217,10 +280,9 @@ TcpListener::Delay BrokerProcess::Route(std::string_view first_bytes, TcpSocket&
 }
 
 absl::Status BrokerProcess::Serve() {
+  if (http_ != nullptr) http_->OnAclsLoaded();
   if (!config_.controller_only) {
-    std::vector<ShardLoop*> loops;
-    for (const auto& loop : loops_) loops.push_back(loop.get());
-    gateway_ = std::make_unique<Gateway>(*core_, loops);
+    gateway_ = std::make_unique<Gateway>(*core_, *security_, Shards());
     serving_ = gateway_.get();
     RETURN_IF_ERROR(gateway_->Start());
     metrics_.AddSource([this](MetricSink& sink) { gateway_->CollectMetrics(sink); });
@@ -249,12 +311,16 @@ void BrokerProcess::CloseDoors() {
   if (peer_port_ != nullptr) peer_port_->Close();
   if (gateway_ != nullptr) gateway_->Stop();
   streams_->Stop();
+  authenticator_->Stop();
   control_->Stop();
+  tunnels_->Stop();
   if (http_ != nullptr) http_->Stop();
   if (zookeeper_ != nullptr) zookeeper_->Stop();
+  security_->Stop();
 }
 
 void BrokerProcess::EndThreads() {
+  if (tunnel_loop_ != nullptr) tunnel_loop_->Stop();
   for (auto loop = loops_.rbegin(); loop != loops_.rend(); ++loop) (*loop)->Stop();
   pool_.Stop();
 }

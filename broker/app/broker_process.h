@@ -18,9 +18,12 @@
 #include "broker/config/broker_config.h"
 #include "broker/gateway/gateway.h"
 #include "broker/http/http_server.h"
+#include "broker/peers/auth/control_tunnels.h"
+#include "broker/peers/auth/peer_authenticator.h"
 #include "broker/peers/grpc/control_plane.h"
 #include "broker/peers/streams/replication_plane.h"
 #include "broker/peers/zookeeper/zookeeper_discovery.h"
+#include "broker/security/security.h"
 #include "common/clock.h"
 #include "common/metrics.h"
 #include "common/random.h"
@@ -51,6 +54,10 @@ class BrokerProcess {
   Stopped Stop();
 
  private:
+  absl::Status OpenSecurity();
+  void MakeAuthenticator();
+  void OnAuthenticated(PeerRoute route, std::unique_ptr<ByteStream> stream);
+  std::vector<ShardLoop*> Shards() const;
   void MakePlanes();
   absl::Status ListenToPeers();
   TcpListener::Delay Route(std::string_view first_bytes, TcpSocket& socket);
@@ -68,9 +75,14 @@ class BrokerProcess {
   std::unique_ptr<DataFolder> folder_;
   std::unique_ptr<storage::KvStore> kv_;
   ThreadPool pool_;
+  std::unique_ptr<Security> security_;
+  std::shared_ptr<PeerCredentials> peer_credentials_;
   std::vector<std::unique_ptr<ShardLoop>> loops_;
+  std::unique_ptr<ShardLoop> tunnel_loop_;  // Null if the connections between nodes are open.
   std::unique_ptr<ZooKeeperDiscovery> zookeeper_;  // May be null.
   std::unique_ptr<BrokerCore> core_;
+  std::unique_ptr<PeerAuthenticator> authenticator_;
+  std::unique_ptr<ControlTunnels> tunnels_;
   std::unique_ptr<ControlPlane> control_;
   std::unique_ptr<ReplicationPlane> streams_;
   std::unique_ptr<Gateway> gateway_;

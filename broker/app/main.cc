@@ -1,6 +1,7 @@
 // garamd: the broker.
 #include <malloc.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <cstdlib>
 #include <iostream>
@@ -15,6 +16,7 @@
 #include "broker/config/broker_config.h"
 #include "common/logging.h"
 #include "common/metrics.h"
+#include "common/sasl/scram_users.h"
 #include "common/status.h"
 #include "common/text_file.h"
 
@@ -44,9 +46,13 @@ absl::StatusOr<LoadedConfig> Load(const CommandLine& command_line) {
   sources.sets = command_line.sets;
   sources.machine = DetectMachineFacts();
   ASSIGN_OR_RETURN(LoadedConfig loaded, LoadBrokerConfig(sources));
-  // kafka-storage format may have said who forms the cluster.
+  // kafka-storage format may have said who forms the cluster, and who its first users are.
   sources.meta_properties = ReadFileBytes(loaded.config.data_dir + "/meta.properties").value_or("");
-  if (sources.meta_properties.empty()) return loaded;
+  const std::string users_file = loaded.config.data_dir + "/" + sasl::kScramUsersFileName;
+  if (access(users_file.c_str(), F_OK) == 0) {
+    ASSIGN_OR_RETURN(sources.scram_users, ReadFileBytes(users_file));
+  }
+  if (sources.meta_properties.empty() && !sources.scram_users.has_value()) return loaded;
   return LoadBrokerConfig(sources);
 }
 

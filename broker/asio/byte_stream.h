@@ -4,14 +4,17 @@
 // Threads:   one event loop.
 // Ownership: destroying a stream closes it. A wait that has already completed may still call its
 //            waiter afterwards.
-// Errors:    kUnavailable with the reason, once the connection has ended.
+// Errors:    kUnavailable with the reason, once the connection has ended; kUnauthenticated if its
+//            TLS handshake has failed.
 #pragma once
 
 #include <sys/uio.h>
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <span>
+#include <string>
 
 #include "absl/status/statusor.h"
 
@@ -43,6 +46,11 @@ class ByteStream {
 
   // Whether the peer has closed its end. Makes a system call.
   virtual bool PeerHasClosed() = 0;
+
+  // False while a TLS handshake is in progress. A pending wait completes when the handshake ends.
+  virtual bool established() const { return true; }
+  // Once established: the subject of the peer's verified certificate, if it has sent one.
+  virtual std::optional<std::string> PeerSubject() const { return std::nullopt; }
 };
 
 }  // namespace garam

@@ -3,6 +3,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <string>
 
 #include "broker/asio/asio_executor.h"
 #include "broker/asio/byte_stream.h"
@@ -18,6 +19,10 @@ using TcpSocket =
 // operations.
 TcpSocket MoveTo(ShardLoop& loop, TcpSocket socket);
 
+// The IP address of the other side, as Java spells it and ACLs compare it: an IPv6 address has all
+// eight groups, and a mapped IPv4 address is in IPv4 form. Empty if the connection has ended.
+std::string RemoteAddressOf(const TcpSocket& socket);
+
 class TcpStream final : public ByteStream {
  public:
   // `socket` must be connected. A negative `send_buffer_bytes` keeps the system default.
@@ -28,6 +33,9 @@ class TcpStream final : public ByteStream {
   void WaitToRead(std::shared_ptr<Waiter> waiter) override;
   void WaitToWrite(std::shared_ptr<Waiter> waiter) override;
   bool PeerHasClosed() override;
+
+  // For a protocol that is layered on the connection.
+  TcpSocket& socket() { return socket_; }
 
  private:
   TcpSocket socket_;

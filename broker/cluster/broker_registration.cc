@@ -41,6 +41,7 @@ void BrokerRegistration::Register() {
 void BrokerRegistration::OnReply(const absl::Status& status) {
   registering_ = false;
   caught_up_once_ = caught_up_once_ || status.ok();
+  if (status.ok() && !stopping_) options_.on_caught_up();
   if (status.ok() || stopping_) return MaybeBecomeReady();
   const Errc errc = ErrcOf(status);
   if (errc != Errc::kTimedOut && errc != Errc::kShuttingDown) return options_.on_fatal(status);
@@ -71,6 +72,7 @@ void BrokerRegistration::MaybeBecomeReady() {
   if (lone_check_ != LoneCheck::kPassed && options_.formation.HasOnlyRunAlone(*image)) {
     return StartLoneCheck();
   }
+  if (!options_.security_is_loaded()) return;
   ready_ = true;
   options_.on_ready();
 }

@@ -1,6 +1,6 @@
 // Registers this broker with the controller, and decides when it is ready to serve clients: when
-// the local metadata has its current registration and, for a node that has only run alone, when
-// ClusterFormation::CheckLoneStart has passed.
+// the local metadata has its current registration, when its ACLs and users are loaded and, for a
+// node that has only run alone, when ClusterFormation::CheckLoneStart has passed.
 //
 // Threads:   executor 0.
 // Ownership: the objects that Options refers to outlive it.
@@ -36,6 +36,8 @@ class BrokerRegistration {
     std::function<std::shared_ptr<const MetadataImage>()> image;
     std::function<void()> on_ready;  // Called once.
     std::function<void(absl::Status)> on_fatal;
+    std::function<void()> on_caught_up;  // A registration has succeeded.
+    std::function<bool()> security_is_loaded;
   };
 
   explicit BrokerRegistration(Options options) : options_(std::move(options)) {}
@@ -54,6 +56,8 @@ class BrokerRegistration {
   // Whether a registration has succeeded. The local metadata had then caught up with the
   // controller's.
   bool caught_up_once() const { return caught_up_once_; }
+  // Whether a registration has found no controller in time.
+  bool has_timed_out() const { return has_timed_out_; }
 
  private:
   enum class LoneCheck { kNotStarted, kRunning, kPassed };
@@ -65,7 +69,7 @@ class BrokerRegistration {
   bool ready_ = false;
   bool stopping_ = false;
   bool caught_up_once_ = false;
-  bool has_timed_out_ = false;  // A registration has found no controller.
+  bool has_timed_out_ = false;
   bool registering_ = false;
   bool was_registered_ = false;  // In the image last passed to WarnIfUnregistered.
   LoneCheck lone_check_ = LoneCheck::kNotStarted;

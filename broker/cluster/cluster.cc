@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "broker/replica/leaderless_report.h"
 #include "common/status.h"
+#include "coordinator/metadata/cluster_level.h"
 #include "coordinator/metadata/recovery.h"
 
 namespace garam {
@@ -16,6 +18,13 @@ namespace {
 constexpr Duration kMembersReportTimeout = Millis(2000);
 constexpr Duration kMembersReportBackoff = Millis(500);
 constexpr Duration kPeriodicChecksInterval = Millis(1000);
+
+bool UsesAclsOrUsers(const SecuritySettings& security) {
+  return security.authorizer.enabled || !security.initial_users.empty() ||
+         std::ranges::any_of(security.listeners, [](const auto& listener) {
+           return UsesSasl(listener.second.protocol);
+         });
+}
 
 }  // namespace
 
@@ -29,9 +38,12 @@ Cluster::Cluster(const BrokerConfig& config, Env env)
                        [this] { return image(); }}),
       formation_(FormationOptions()),
       controller_(ControllerOptions()),
+      initial_users_({env_.clock, config_.security.initial_users, [this] { return image(); },
+                      std::bind_front(&Cluster::Call, this),
+                      [this] { registration_.MaybeBecomeReady(); }}),
       registration_({env_.clock, RegistrationOf(config_, identity().incarnation), formation_,
-                     controller_, nodes_, [this] { return image(); }, env_.on_ready,
-                     env_.on_fatal}),
+                     controller_, nodes_, [this] { return image(); }, env_.on_ready, env_.on_fatal,
+                     [this] { initial_users_.Offer(); }, [this] { return SecurityIsLoaded(); }}),
       metadata_(MetadataOptions()) {}
 
 NodeManager::Options Cluster::NodeOptions() {
@@ -61,7 +73,7 @@ NodeManager::Options Cluster::NodeOptions() {
           .on_copy_asked =
               [this](const CopyRequest& request, CopyDone done) {
                 if (request.group == kMetadataGroup) {
-                  return std::move(done)(metadata_.Copy(request));
+                  return metadata_.Copy(request, std::move(done));
                 }
                 env_.on_copy_request(request, std::move(done));
               },
@@ -193,8 +205,17 @@ void Cluster::ReportMetadataReplica() {
   leaders_.leaderless().Set(config_.node_id, kMetadataGroup, report);
 }
 
+// The stored metadata may lack changes from the time that this broker was down. It must do without
+// them only if there is no controller, in order to serve reads and the request that recovers.
+bool Cluster::SecurityIsLoaded() const {
+  if (!UsesAclsOrUsers(config_.security)) return true;
+  if (registration_.caught_up_once()) return initial_users_.offered();
+  return registration_.has_timed_out() && metadata_.HasNewestKnownSecurity();
+}
+
 void Cluster::RunPeriodicChecks() {
   metadata_.WatchBrokers();
+  if (registration_.caught_up_once()) initial_users_.Offer();
   ReportMetadataReplica();
   const std::set<NodeId> with_new_disk = metadata_.NodesWithNewDisk();
   if (!with_new_disk.empty()) router_.BroadcastNewDisks(with_new_disk);
@@ -215,6 +236,12 @@ void Cluster::RequestUncleanElections(const std::vector<RaftGroupId>& groups) {
 }
 
 void Cluster::Call(ControllerRequest request, MonoTime deadline, ControllerClient::Done done) {
+  // An older controller could only reply that it does not know these requests.
+  if (std::holds_alternative<CreateAcls>(request) ||
+      std::holds_alternative<AlterScramUsers>(request)) {
+    const absl::Status supported = RequireSecurityLevel(*image());
+    if (!supported.ok()) return std::move(done)(supported);
+  }
   CallNextPart(std::make_unique<RequestParts>(std::move(request)), deadline, std::move(done));
 }
 

@@ -4,6 +4,7 @@
 //   ClusterFormation    finds or forms the cluster, and holds this node's identity
 //   MetadataHost        opens and runs the local replica of the metadata group (Raft group 0)
 //   BrokerRegistration  registers this broker with the controller, and decides when it is ready
+//   InitialUsers        has the controller create the SCRAM users of this broker's configuration
 //   ControllerClient    sends requests to the current controller
 //   NodeManager         exchanges handshakes and heartbeats with the other nodes
 //   MessageRouter       passes their Raft messages and liveness events to the shards
@@ -27,6 +28,7 @@
 #include "broker/cluster/cluster_formation.h"
 #include "broker/cluster/controller_client.h"
 #include "broker/cluster/data_folder.h"
+#include "broker/cluster/initial_users.h"
 #include "broker/cluster/leader_table.h"
 #include "broker/cluster/leader_tracker.h"
 #include "broker/cluster/message_router.h"
@@ -129,6 +131,7 @@ class Cluster {
   void OnApplied(const MetadataImage::Applied& applied);
   void OnNotLeading(NodeId node, const std::vector<LeaderState>& states);
   void OnFenced(const std::string& reason);
+  bool SecurityIsLoaded() const;
   void RunPeriodicChecks();
   void ReportMetadataReplica();
   void CallNextPart(std::unique_ptr<RequestParts> parts, MonoTime deadline,
@@ -144,6 +147,7 @@ class Cluster {
   LeaderTracker leader_tracker_;
   ClusterFormation formation_;
   ControllerClient controller_;
+  InitialUsers initial_users_;
   BrokerRegistration registration_;
   MetadataHost metadata_;
 

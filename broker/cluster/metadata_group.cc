@@ -18,6 +18,8 @@ namespace {
 constexpr size_t kApplyBytesMax = size_t{64} << 10;
 // Applying lets other work of the event loop run after so many commands and changed partitions.
 constexpr size_t kApplyCostMax = 64;
+// Creating or deleting this many ACLs counts as one changed partition.
+constexpr size_t kAclsPerApplyCost = 4;
 // One that is being written, and one for members that are a little behind.
 constexpr size_t kSegmentsMax = 3;
 // After a node has joined, the controller expects another one for this long.
@@ -34,14 +36,15 @@ bool IsSeen(const ControllerRequest& request) {
          !std::holds_alternative<AllocateProducerIds>(request);
 }
 
-size_t ChangedPartitions(const MetadataImage& before, const MetadataImage::Applied& applied) {
-  size_t partitions = 0;
+size_t ApplyCostOf(const MetadataImage& before, const MetadataImage::Applied& applied) {
+  const auto [fewer, more] = std::minmax({before.acls().size(), applied.image->acls().size()});
+  size_t cost = 1 + (more - fewer) / kAclsPerApplyCost;
   for (const TopicId& id : applied.changed_topics) {
     std::shared_ptr<const TopicImage> topic = applied.image->FindTopic(id);
     if (topic == nullptr) topic = before.FindTopic(id);
-    partitions += topic->partitions.size();
+    cost += topic->partitions.size();
   }
-  return partitions;
+  return cost;
 }
 
 raft::WantedMembers WantedBy(const MetadataImage& image) {
@@ -72,6 +75,7 @@ MetadataGroup::MetadataGroup(Shard& shard, Options options)
       replica_(shard, kMetadataGroup, *this),
       applied_(options_.snapshot.image->applied_index()),
       applied_term_(options_.snapshot.term),
+      mark_(options_.security_mark),
       voter_watch_(options_.voter_dead_max),
       image_(options_.snapshot.image) {}
 
@@ -116,13 +120,16 @@ void MetadataGroup::OnCommitted(LogIndex commit) {
 }
 
 void MetadataGroup::OnProgress() {
+  MaybeStoreMark();
   Reconfigure();
   if (answers_.deadline()) GiveAnswers();
 }
 
 // On a full disk it only votes until there is space again.
 void MetadataGroup::OnStorageFailed(const absl::Status& reason) {
-  if (replica_.failed()) options_.on_fatal(reason);
+  if (replica_.failed()) return options_.on_fatal(reason);
+  log_is_held_ = true;
+  MaybeStoreMark();
 }
 
 // It goes on as a follower: what is damaged here has been applied, and is read by nobody who
@@ -135,7 +142,7 @@ void MetadataGroup::OnReplaceable() {
 
 void MetadataGroup::ApplyNext() {
   LogIndex commit = replica_.core().commit_index();
-  if (applying_ || apply_timer_ != kNoTimer || !open_ || applied_ >= commit) {
+  if (applying_ || next_mark_ || apply_timer_ != kNoTimer || !open_ || applied_ >= commit) {
     MaybeTakeControl();
     Reconfigure();
     return;
@@ -162,9 +169,9 @@ void MetadataGroup::ApplyEntries(absl::StatusOr<std::vector<LogEntry>> entries) 
   }
   size_t cost = 0;
   for (auto entry = entries->begin(); entry != entries->end() && cost < kApplyCostMax; ++entry) {
-    const std::optional<size_t> partitions = ApplyOne(*entry);
-    if (!partitions) return;
-    cost += 1 + *partitions;
+    const std::optional<size_t> more = ApplyOne(*entry, entries->back());
+    if (!more) return;
+    cost += *more;
   }
   if (applied_ < replica_.core().commit_index()) ApplyAt(shard_.now());
   GiveAnswers();
@@ -180,9 +187,9 @@ void MetadataGroup::ApplyAt(MonoTime when) {
   });
 }
 
-// The number of partitions in the topics that it has changed; nothing when the broker must not go
-// on.
-std::optional<size_t> MetadataGroup::ApplyOne(const LogEntry& entry) {
+// Returns the cost. Returns nothing if the entry is not applied: after a fatal error, or because a
+// SecurityMark must be stored first. That mark covers the committed entries up to `last_read`.
+std::optional<size_t> MetadataGroup::ApplyOne(const LogEntry& entry, const LogEntry& last_read) {
   std::shared_ptr<const MetadataImage> before = image();
   MetadataImage::Applied applied;
   if (entry.kind == EntryKind::kCommand) {
@@ -196,12 +203,17 @@ std::optional<size_t> MetadataGroup::ApplyOne(const LogEntry& entry) {
   } else {
     applied.image = before->At(entry.index);
   }
+  if (applied.security_changed && mark_ < SecurityMark{entry.term, entry.index}) {
+    next_mark_ = SecurityMark{last_read.term, last_read.index};
+    MaybeStoreMark();
+    return std::nullopt;
+  }
   Publish(applied.image, entry.index, entry.term);
   if (entry.kind == EntryKind::kCommand) {
     options_.on_applied(applied);
     options_.save_snapshot({applied.image, entry.term});
   }
-  return ChangedPartitions(*before, applied);
+  return ApplyCostOf(*before, applied);
 }
 
 void MetadataGroup::Publish(std::shared_ptr<const MetadataImage> image, LogIndex index, Term term) {
@@ -220,47 +232,6 @@ void MetadataGroup::MaybeDropPrefix() {
                            dropping_ = false;
                            if (kept.ok() && open_) replica_.DropBefore(applied + 1);
                          });
-}
-
-absl::StatusOr<CopyReply> MetadataGroup::GiveCopy() const {
-  if (!open_ || !replica_.leads()) {
-    return MakeError(Errc::kNotLeader, "this broker is not the leader of the metadata group");
-  }
-  storage::Manifest manifest;
-  manifest.next = {kMetadataGroup, applied_ + 1, Offset(0), applied_term_};
-  manifest.terms.Append(applied_term_, applied_, Offset(0));
-  manifest.configuration = replica_.log().ConfigurationAt(applied_);
-  return CopyReply{storage::EncodeManifest(manifest),
-                   EncodeMetadataSnapshot({image(), applied_term_})};
-}
-
-void MetadataGroup::KeepSnapshot(std::string snapshot,
-                                 absl::AnyInvocable<void(const absl::Status&) &&> done) {
-  absl::StatusOr<MetadataSnapshot> decoded = DecodeMetadataSnapshot(snapshot);
-  if (!decoded.ok()) return std::move(done)(decoded.status());
-  copied_ = *decoded;
-  options_.keep_snapshot(*std::move(decoded), std::move(done));
-}
-
-void MetadataGroup::OnInstalled() {
-  ++installs_;
-  applying_ = false;
-  const MetadataSnapshot copied = *std::exchange(copied_, std::nullopt);
-  MetadataImage::Applied applied;
-  applied.image = copied.image;
-  applied.brokers_changed = true;
-  applied.broker_configs_changed = true;
-  applied.client_quotas_changed = true;
-  const std::shared_ptr<const MetadataImage> before = image();
-  before->ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
-    if (copied.image->FindTopic(topic->id) == nullptr) applied.changed_topics.push_back(topic->id);
-  });
-  copied.image->ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
-    const std::shared_ptr<const TopicImage> known = before->FindTopic(topic->id);
-    if (known == nullptr || *known != *topic) applied.changed_topics.push_back(topic->id);
-  });
-  Publish(copied.image, copied.image->applied_index(), copied.term);
-  options_.on_applied(applied);
 }
 
 void MetadataGroup::OnStillLeader(uint64_t round) {

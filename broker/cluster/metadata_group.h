@@ -20,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "broker/cluster/controller_answers.h"
 #include "broker/cluster/metadata_snapshot.h"
+#include "broker/cluster/security_mark.h"
 #include "broker/replica/replica.h"
 #include "common/ids.h"
 #include "common/random.h"
@@ -67,6 +68,10 @@ class MetadataGroup final : public ReplicaEvents {
     std::function<ReplicaView()> replicas{};
     // The partitions that have lost their majority and allow unclean elections.
     std::function<std::vector<RaftGroupId>()> wanting_unclean_election{};
+    SecurityMark security_mark{};  // The stored one.
+    // Stores the mark, and calls `done` on executor 0 once it is on stable storage.
+    std::function<void(SecurityMark, absl::AnyInvocable<void(const absl::Status&) &&> done)>
+        keep_security_mark{};
   };
 
   MetadataGroup(Shard& shard, Options options);
@@ -91,6 +96,9 @@ class MetadataGroup final : public ReplicaEvents {
   // cluster's level as brokers are upgraded, gives internal topics replicas as brokers come, and
   // chooses witnesses. It also continues a recovery (RecoveryWatch).
   void WatchBrokers();
+  // Whether no controller can provide newer ACLs and users, and the image has all changes of them
+  // that this broker has ever applied.
+  bool HasNewestKnownSecurity() const;
 
   // ReplicaEvents
   void OnRole() override;
@@ -99,7 +107,7 @@ class MetadataGroup final : public ReplicaEvents {
   void OnCommitted(LogIndex commit) override;
   void OnProgress() override;
   void OnStorageFailed(const absl::Status& reason) override;
-  void OnStorageFree() override {}
+  void OnStorageFree() override { log_is_held_ = false; }
   void OnReplaceable() override;
   void OnNode(NodeId, bool) override { Reconfigure(); }
   void KeepSnapshot(std::string snapshot,
@@ -107,14 +115,14 @@ class MetadataGroup final : public ReplicaEvents {
   void OnInstalled() override;
   void OnStillLeader(uint64_t round) override;
 
-  // The image, for a member that lacks what the log no longer has.
-  absl::StatusOr<CopyReply> GiveCopy() const;
+  // The image, for a member that lacks what the log no longer has. `done` runs on any thread.
+  void GiveCopy(CopyDone done) const;
 
  private:
   void ApplyNext();
   void ApplyEntries(absl::StatusOr<std::vector<LogEntry>> entries);
   void ApplyAt(MonoTime when);
-  std::optional<size_t> ApplyOne(const LogEntry& entry);
+  std::optional<size_t> ApplyOne(const LogEntry& entry, const LogEntry& last_read);
   void GiveAnswers();
   bool LiveMembersKnow(LogIndex index, absl::FunctionRef<bool(NodeId)> asked) const;
   void MaybeDropPrefix();
@@ -129,6 +137,8 @@ class MetadataGroup final : public ReplicaEvents {
   // metadata_group_recovery.cc
   absl::Status SeizeControl(const FenceBrokers& request);
   void ContinueRecovery();
+  // metadata_group_security.cc
+  void MaybeStoreMark();
 
   void RaiseLevel();
   void RaiseInternalTopics();
@@ -142,6 +152,10 @@ class MetadataGroup final : public ReplicaEvents {
   Replica replica_;
   LogIndex applied_;
   Term applied_term_;
+  SecurityMark mark_;
+  std::optional<SecurityMark> next_mark_;  // Applying waits until it is stored.
+  bool storing_mark_ = false;
+  bool log_is_held_ = false;  // The log takes no writes for now, as on a full disk.
   bool applying_ = false;
   TimerId apply_timer_ = kNoTimer;  // Applying goes on when it is due, and not before.
   uint64_t installs_ = 0;           // What was being read when the log was replaced is not applied.

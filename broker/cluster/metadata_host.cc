@@ -35,6 +35,15 @@ bool AwaitsPredecessor(NodeManager& nodes, const std::string& request) {
   return ErrcOf(nodes.Admit({broker.node, broker.incarnation})) == Errc::kTimedOut;
 }
 
+// The snapshot and the mark each name a committed entry, which the log may have.
+LogIndex StoredCommitOf(const storage::Log& log, const MetadataSnapshot& snapshot,
+                        const SecurityMark& mark) {
+  const bool reaches_further = mark.index > snapshot.image->applied_index() &&
+                               mark.index <= log.last_index() &&
+                               log.terms().TermAt(mark.index) == mark.term;
+  return reaches_further ? mark.index : CommittedBy(snapshot, log.terms(), log.last_index());
+}
+
 }  // namespace
 
 MetadataHost::MetadataHost(Options options)
@@ -47,7 +56,9 @@ void MetadataHost::Open(const FormationProposal& proposal, const raft::Configura
   options_.pool.Submit([this, &shard, identity, proposal, founders] {
     const absl::StatusOr<MetadataSnapshot> loaded = LoadMetadataSnapshot(options_.kv);
     if (!loaded.ok()) return options_.on_fatal(loaded.status());
-    auto group = std::make_shared<MetadataGroup>(shard, GroupOptions(proposal, *loaded));
+    const absl::StatusOr<SecurityMark> mark = LoadSecurityMark(options_.kv);
+    if (!mark.ok()) return options_.on_fatal(mark.status());
+    auto group = std::make_shared<MetadataGroup>(shard, GroupOptions(proposal, *loaded, *mark));
     const std::string directory = options_.data_directory + "/" + storage::LogFolderName(identity);
     auto log = std::make_shared<absl::StatusOr<std::unique_ptr<storage::Log>>>(
         storage::Log::Open(shard.log_env(), identity, directory,
@@ -65,7 +76,7 @@ void MetadataHost::Open(const FormationProposal& proposal, const raft::Configura
     std::vector<std::string> deletions = storage::GivenUpIn(options_.files, options_.data_directory)
                                              .value_or(std::vector<std::string>());
     const HardState hard_state = stored->value_or(HardState());
-    const LogIndex commit = CommittedBy(*loaded, (**log)->terms(), (**log)->last_index());
+    const LogIndex commit = StoredCommitOf(***log, *loaded, *mark);
     shard.executor().Post([this, &shard, group, log, hard_state, commit, founders,
                            deletions = std::move(deletions)]() mutable {
       options_.on_unfinished_deletions(std::move(deletions));
@@ -75,7 +86,16 @@ void MetadataHost::Open(const FormationProposal& proposal, const raft::Configura
 }
 
 MetadataGroup::Options MetadataHost::GroupOptions(const FormationProposal& proposal,
-                                                  const MetadataSnapshot& snapshot) {
+                                                  const MetadataSnapshot& snapshot,
+                                                  const SecurityMark& mark) {
+  const auto keep_mark = [this](SecurityMark next, SnapshotKeeper::Done done) {
+    options_.pool.Submit(
+        [&kv = options_.kv, &home = options_.executor, next, done = std::move(done)]() mutable {
+          home.Post([saved = SaveSecurityMark(kv, next), done = std::move(done)]() mutable {
+            std::move(done)(saved);
+          });
+        });
+  };
   return {Defaults(),
           options_.config.voter_dead_max,
           proposal,
@@ -91,7 +111,9 @@ MetadataGroup::Options MetadataHost::GroupOptions(const FormationProposal& propo
           options_.self,
           options_.config.zookeeper.has_value(),
           options_.replicas,
-          options_.wanting_unclean_election};
+          options_.wanting_unclean_election,
+          mark,
+          keep_mark};
 }
 
 ControllerDefaults MetadataHost::Defaults() const {
@@ -197,12 +219,18 @@ std::set<NodeId> MetadataHost::NodesWithNewDisk() const {
   return nodes;
 }
 
-absl::StatusOr<CopyReply> MetadataHost::Copy(const CopyRequest& request) const {
+void MetadataHost::Copy(const CopyRequest& request, CopyDone done) const {
   const std::shared_ptr<MetadataGroup> group = OpenedGroup();
   if (group == nullptr || request.piece) {
-    return MakeError(Errc::kNotLeader, "this broker cannot serve that part of the metadata log");
+    return std::move(done)(
+        MakeError(Errc::kNotLeader, "this broker cannot serve that part of the metadata log"));
   }
-  return group->GiveCopy();
+  group->GiveCopy(std::move(done));
+}
+
+bool MetadataHost::HasNewestKnownSecurity() const {
+  const std::shared_ptr<MetadataGroup> group = OpenedGroup();
+  return group != nullptr && group->HasNewestKnownSecurity();
 }
 
 void MetadataHost::HandleControllerRequest(std::string request,

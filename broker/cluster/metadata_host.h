@@ -72,7 +72,9 @@ class MetadataHost {
   // See MetadataGroup::Handle.
   void HandleControllerRequest(std::string request, ControllerAnswers::Done done) const;
   // The snapshot, for a member that lacks entries that have been removed from the log.
-  absl::StatusOr<CopyReply> Copy(const CopyRequest& request) const;
+  void Copy(const CopyRequest& request, CopyDone done) const;
+  // See MetadataGroup::HasNewestKnownSecurity.
+  bool HasNewestKnownSecurity() const;
 
   // --- Any thread ---
 
@@ -88,7 +90,7 @@ class MetadataHost {
  private:
   std::shared_ptr<MetadataGroup> OpenedGroup() const;  // Null until the group is open.
   MetadataGroup::Options GroupOptions(const FormationProposal& proposal,
-                                      const MetadataSnapshot& snapshot);
+                                      const MetadataSnapshot& snapshot, const SecurityMark& mark);
   ControllerDefaults Defaults() const;
   void Join(Shard& shard, const std::shared_ptr<MetadataGroup>& group,
             std::unique_ptr<storage::Log> log, const HardState& hard_state, LogIndex commit,

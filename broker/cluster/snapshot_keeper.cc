@@ -9,6 +9,13 @@ namespace {
 
 // Writing a partition takes a few microseconds.
 constexpr size_t kPartitionsPerPauseMs = 10;
+constexpr size_t kAclsPerPauseMs = 50;  // A SCRAM user counts as an ACL.
+
+Duration PauseAfterSnapshot(const MetadataImage& image) {
+  const size_t ms = image.partition_count() / kPartitionsPerPauseMs +
+                    (image.acls().size() + image.scram_users().size()) / kAclsPerPauseMs;
+  return Millis(static_cast<int64_t>(ms));
+}
 
 }  // namespace
 
@@ -54,8 +61,7 @@ void SnapshotKeeper::MaybeWrite() {
       if (owner.ended()) return;
       writing_ = false;
       if (saved.ok()) synced_members_ = members;
-      const size_t pause_ms = newest_->image->partition_count() / kPartitionsPerPauseMs;
-      paused_until_ = clock_.Mono() + Millis(static_cast<int64_t>(pause_ms));
+      paused_until_ = clock_.Mono() + PauseAfterSnapshot(*newest_->image);
       for (Done& done : waiting) std::move(done)(saved);
       MaybeWrite();
     });

@@ -4,11 +4,11 @@
 #include <set>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "broker/config/config_cluster.h"
 #include "broker/config/config_registry.h"
+#include "broker/config/config_security.h"
 #include "broker/config/config_sources.h"
 #include "broker/config/topic_config_parse.h"
 #include "common/status.h"
@@ -16,7 +16,6 @@
 namespace garam {
 namespace {
 
-constexpr char kPlaintext[] = "PLAINTEXT";
 constexpr char kReplicaSelectors[] = "org.apache.kafka.common.replica.";
 constexpr int64_t kMemoryBudgetMax = int64_t{1} << 30;
 constexpr int64_t kMemoryBudgetMin = int64_t{64} << 20;
@@ -31,7 +30,7 @@ class Loader {
   absl::StatusOr<LoadedConfig> Load();
 
  private:
-  absl::Status CheckGuards();
+  void CheckGuards();
   void CheckListenerLimits();
   absl::Status LoadNode();
   void LoadReplicaSelector();
@@ -66,9 +65,11 @@ absl::StatusOr<LoadedConfig> Loader::Load() {
   settings_ = std::move(merged.settings);
   notes_ = std::move(merged.notes);
   warnings_ = std::move(merged.warnings);
-  RETURN_IF_ERROR(CheckGuards());
+  CheckGuards();
   RETURN_IF_ERROR(LoadNode());
   RETURN_IF_ERROR(LoadClusterConfig(settings_, sources_.machine, config_, warnings_));
+  RETURN_IF_ERROR(LoadSecurityConfig(sources_, std::move(merged.security_problems), settings_,
+                                     config_, warnings_));
   CheckListenerLimits();
   RETURN_IF_ERROR(LoadTopics());
   RETURN_IF_ERROR(LoadGroups());
@@ -81,13 +82,9 @@ absl::StatusOr<LoadedConfig> Loader::Load() {
       .config = std::move(config_), .notes = std::move(notes_), .warnings = std::move(warnings_)};
 }
 
-// A guard that cannot work is never ignored silently. Every release refuses an authorizer; release
-// 729dd57 started with the other keys, so they are warnings.
-absl::Status Loader::CheckGuards() {
-  if (!settings_.Text("authorizer.class.name").empty()) {
-    return settings_.Error("authorizer.class.name",
-                           "authorization is not available: remove the key");
-  }
+// A guard that cannot work is never ignored silently. Release 729dd57 started with these keys, so
+// they are warnings.
+void Loader::CheckGuards() {
   constexpr std::pair<const char*, const char*> kGuards[] = {
       {"create.topic.policy.class.name",
        "Garam does not run Java classes, so no policy checks new topics"},
@@ -101,11 +98,6 @@ absl::Status Loader::CheckGuards() {
   for (const auto& [key, why] : kGuards) {
     if (!settings_.Text(key).empty()) Warn(key, absl::StrCat(kNotInForce, why));
   }
-  constexpr char kProtocol[] = "security.inter.broker.protocol";
-  if (!absl::EqualsIgnoreCase(settings_.Text(kProtocol), kPlaintext)) {
-    Warn(kProtocol, absl::StrCat(kNotInForce, "traffic between brokers always uses PLAINTEXT"));
-  }
-  return absl::OkStatus();
 }
 
 // The gateway enforces the limits of client listeners.

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -16,10 +17,12 @@
 #include "absl/status/statusor.h"
 #include "broker/config/cleaner_settings.h"
 #include "broker/config/group_settings.h"
+#include "broker/config/security_settings.h"
 #include "broker/config/transaction_settings.h"
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/logging.h"
+#include "common/text_file.h"
 #include "coordinator/metadata/discovery.h"
 
 namespace garam {
@@ -54,7 +57,7 @@ struct ZooKeeperSettings {
 };
 
 struct BrokerConfig {
-  // Every key that was set to something, as it was written.
+  // Every key that was set to something, as it was written. It includes passwords.
   std::map<std::string, std::string> given{};
 
   NodeId node_id{1};
@@ -93,6 +96,7 @@ struct BrokerConfig {
 
   GroupSettings groups{};
   TransactionSettings transactions{};
+  SecuritySettings security{};
 
   bool auto_leader_rebalance = true;
   Duration voter_dead_max = Millis(300'000);  // Then another broker votes in group 0.
@@ -152,7 +156,10 @@ struct ConfigSources {
   std::vector<std::pair<std::string, std::string>> environment{};  // All of it; others are ignored.
   std::vector<std::string> sets{};                                 // --set key=value
   std::string meta_properties{};  // That file of the data directory; empty when there is none.
+  std::optional<std::string> scram_users{};  // The data directory's sasl::kScramUsersFileName.
   MachineFacts machine{};
+  // Reads the files that the security variables of Kafka's images name.
+  std::function<absl::StatusOr<std::string>(const std::string& path)> read_file = ReadFileBytes;
 };
 
 struct LoadedConfig {

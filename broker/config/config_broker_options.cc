@@ -1,8 +1,10 @@
 // The table of the broker's own keys.
 #include <array>
+#include <vector>
 
 #include "broker/config/cleaner_settings.h"
 #include "broker/config/config_registry.h"
+#include "broker/config/peer_security.h"
 
 namespace garam {
 namespace {
@@ -46,6 +48,9 @@ constexpr std::array kBrokerOptions = {
     ConfigOption{"inter.broker.listener.name", kString, nullptr,
                  "The client listener that other nodes also use if there is no controller "
                  "listener; default: PLAINTEXT, or else the first listener"},
+    ConfigOption{"security.inter.broker.protocol", kString, "PLAINTEXT",
+                 "Without inter.broker.listener.name, the protocol and the name of the listener "
+                 "whose security applies between brokers"},
     ConfigOption{"process.roles", kList, nullptr,
                  "The roles of this node; with only controller, it stores the metadata, and has no "
                  "partitions or clients",
@@ -69,7 +74,8 @@ constexpr std::array kBrokerOptions = {
     ConfigOption{"advertised.port", kInt, nullptr, "The port of advertised.host.name", 1, kPortMax},
     ConfigOption{"listener.security.protocol.map", kList,
                  "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
-                 "The security protocol of each listener name; only PLAINTEXT is supported"},
+                 "The security protocol of each listener name: PLAINTEXT, SSL, SASL_PLAINTEXT or "
+                 "SASL_SSL. The name of garam.http.listener is GARAM_HTTP"},
     ConfigOption{"garam.http.listener", kString, nullptr,
                  "The host:port that serves /metrics, /health and /ready; default: none"},
     ConfigOption{
@@ -304,8 +310,6 @@ constexpr std::array kBrokerOptions = {
     ConfigOption{"garam.log.level", kString, "info", "The log level: debug, info, warn or error", 0,
                  kUnlimited, "debug, info, warn, error"},
     // What would be a guard, and is not here.
-    ConfigOption{"authorizer.class.name", kString, "",
-                 "Must be empty: authorization is not supported"},
     ConfigOption{"create.topic.policy.class.name", kClass, nullptr,
                  "Not enforced, and logs a warning: Garam does not run Java classes"},
     ConfigOption{"alter.config.policy.class.name", kClass, nullptr,
@@ -314,13 +318,20 @@ constexpr std::array kBrokerOptions = {
                  "Not enforced, and logs a warning: Garam does not run Java classes"},
     ConfigOption{"cordoned.log.dirs", kList, "",
                  "Not enforced, and logs a warning: there is only one data directory"},
-    ConfigOption{
-        "security.inter.broker.protocol", kString, "PLAINTEXT",
-        "Only PLAINTEXT is supported; any other value is not enforced, and logs a warning"},
 };
 
 }  // namespace
 
-std::span<const ConfigOption> BrokerOptions() { return kBrokerOptions; }
+std::span<const ConfigOption> BrokerOptions() {
+  static const auto* const all = [] {
+    auto* const options =
+        new std::vector<ConfigOption>(kBrokerOptions.begin(), kBrokerOptions.end());
+    for (const std::span<const ConfigOption> more : {SecurityOptions(), PeerSecurityOptions()}) {
+      options->insert(options->end(), more.begin(), more.end());
+    }
+    return options;
+  }();
+  return *all;
+}
 
 }  // namespace garam

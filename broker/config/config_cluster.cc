@@ -19,12 +19,9 @@ namespace {
 constexpr char kVotersKey[] = "controller.quorum.voters";
 constexpr char kBootstrapKey[] = "controller.quorum.bootstrap.servers";
 constexpr char kInitialKey[] = "garam.initial.controllers";
+constexpr char kProtocolMapKey[] = "listener.security.protocol.map";
 constexpr char kZooKeeperKey[] = "zookeeper.connect";
 constexpr uint16_t kZooKeeperPort = 2181;
-
-bool IsLoopback(const std::string& host) {
-  return host == "localhost" || host == "::1" || host.starts_with("127.");
-}
 
 bool IsWildcard(const std::string& host) {
   return host.empty() || host == "0.0.0.0" || host == "::";
@@ -67,7 +64,7 @@ absl::StatusOr<ZooKeeperSettings> ParseZooKeeper(const std::string& text) {
   }
   if (zookeeper.servers.empty()) return MakeError(Errc::kInvalidConfig, "expected host:port");
   zookeeper.is_local = std::ranges::all_of(
-      zookeeper.servers, [](const HostPort& server) { return IsLoopback(server.host); });
+      zookeeper.servers, [](const HostPort& server) { return IsLoopbackHost(server.host); });
   return zookeeper;
 }
 
@@ -85,8 +82,7 @@ class ClusterLoader {
     LoadClusterId();
     RETURN_IF_ERROR(LoadAdvertised());
     RETURN_IF_ERROR(LoadControl());
-    ASSIGN_OR_RETURN(config_.http_listener, Address("garam.http.listener"));
-    return absl::OkStatus();
+    return LoadHttpListener();
   }
 
  private:
@@ -97,10 +93,10 @@ class ClusterLoader {
   void LoadClusterId();
   absl::Status LoadAdvertised();
   absl::Status LoadControl();
+  absl::Status LoadHttpListener();
 
-  absl::Status CheckProtocol(const std::string& listener,
-                             const std::map<std::string, std::string>& protocols,
-                             bool controller) const;
+  absl::Status LoadProtocol(const std::string& listener,
+                            const std::map<std::string, std::string>& protocols, bool for_clients);
   std::vector<std::string> ListenerItems() const;
   std::vector<std::string> AdvertisedItems() const;
   std::string LegacyValue(const char* key) const;
@@ -112,7 +108,8 @@ class ClusterLoader {
   // Whether `host` is a loopback address or a literal address of this machine, and so is safe to
   // bind. A name may resolve differently on other nodes, and another address may be a router's.
   bool IsLocalAddress(const std::string& host) const {
-    return IsLoopback(host) || std::ranges::count(machine_.addresses, CanonicalAddress(host)) > 0;
+    return IsLoopbackHost(host) ||
+           std::ranges::count(machine_.addresses, CanonicalAddress(host)) > 0;
   }
   // Prefixes the message of `status` with the key and the place where it was set.
   absl::Status ErrorForKey(const char* key, const absl::Status& status) const {
@@ -156,7 +153,7 @@ absl::Status ClusterLoader::LoadBootstrapServers() {
   // In Kafka 4's single-node configuration, this key names the node itself.
   const bool itself = servers.size() == 1 && controller_listener_.has_value() &&
                       servers[0].port == controller_listener_->port &&
-                      (IsLoopback(servers[0].host) || servers[0].host == machine_.host_name ||
+                      (IsLoopbackHost(servers[0].host) || servers[0].host == machine_.host_name ||
                        servers[0].host == controller_listener_->host);
   if (itself) servers.clear();
   return absl::OkStatus();
@@ -217,35 +214,43 @@ std::vector<std::string> ClusterLoader::AdvertisedItems() const {
   return {absl::StrCat("PLAINTEXT://", legacy.ToString())};
 }
 
-absl::Status ClusterLoader::CheckProtocol(const std::string& listener,
-                                          const std::map<std::string, std::string>& protocols,
-                                          bool controller) const {
+// A listener that is not in the map uses PLAINTEXT, unless it is a client listener.
+absl::Status ClusterLoader::LoadProtocol(const std::string& listener,
+                                         const std::map<std::string, std::string>& protocols,
+                                         bool for_clients) {
   const auto found = protocols.find(listener);
-  if (found == protocols.end()) {
-    if (controller) return absl::OkStatus();
-    return settings_.Error("listeners",
-                           absl::StrCat(listener, " is not in listener.security.protocol.map"));
+  if (found == protocols.end() && for_clients) {
+    return settings_.Error("listeners", absl::StrCat(listener, " is not in ", kProtocolMapKey));
   }
-  if (found->second == "PLAINTEXT") return absl::OkStatus();
-  return settings_.Error("listeners", absl::StrCat(listener, " uses ", found->second,
-                                                   ", but only PLAINTEXT is supported"));
+  const std::optional<SecurityProtocol> protocol = found == protocols.end()
+                                                       ? SecurityProtocol::kPlaintext
+                                                       : SecurityProtocolNamed(found->second);
+  if (!protocol.has_value()) {
+    return settings_.Error(kProtocolMapKey,
+                           absl::StrCat(listener, " uses ", found->second,
+                                        ": choose PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"));
+  }
+  config_.security.listeners[listener].protocol = *protocol;
+  return absl::OkStatus();
+}
+
+absl::Status ClusterLoader::LoadHttpListener() {
+  ASSIGN_OR_RETURN(config_.http_listener, Address("garam.http.listener"));
+  if (!config_.http_listener.has_value()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto protocols, ProtocolMapOf(settings_));
+  return LoadProtocol(kHttpListenerName, protocols, /*for_clients=*/false);
 }
 
 absl::Status ClusterLoader::LoadListeners() {
   auto listeners = ParseListeners(ListenerItems());
   if (!listeners.ok()) return ErrorForKey("listeners", listeners.status());
-  auto protocols = ParseProtocolMap(settings_.List("listener.security.protocol.map"));
-  if (!protocols.ok()) return ErrorForKey("listener.security.protocol.map", protocols.status());
-  // A listener that is named after a protocol needs no entry in the map.
-  for (const char* name : {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}) {
-    protocols->emplace(name, name);
-  }
+  ASSIGN_OR_RETURN(const auto protocols, ProtocolMapOf(settings_));
   const std::vector<std::string> controllers = settings_.List("controller.listener.names");
   for (Listener& listener : *listeners) {
     const bool controller = std::any_of(
         controllers.begin(), controllers.end(),
         [&](const std::string& name) { return absl::EqualsIgnoreCase(name, listener.name); });
-    RETURN_IF_ERROR(CheckProtocol(listener.name, *protocols, controller));
+    RETURN_IF_ERROR(LoadProtocol(listener.name, protocols, !controller));
     if (!controller) {
       config_.listeners.push_back(std::move(listener));
     } else if (!controller_listener_.has_value()) {
@@ -304,11 +309,11 @@ const Listener& ClusterLoader::InterBrokerListener(const std::vector<Listener>& 
 // controller in another container. Garam's controllers do connect.
 std::string ClusterLoader::HostForPeers(const std::string& advertised,
                                         const std::string& bound) const {
-  const auto is_remote = [](const HostPort& address) { return !IsLoopback(address.host); };
+  const auto is_remote = [](const HostPort& address) { return !IsLoopbackHost(address.host); };
   const bool remote = (config_.zookeeper && !config_.zookeeper->is_local) ||
                       std::ranges::any_of(config_.bootstrap_servers, is_remote) ||
                       std::ranges::any_of(config_.voters, is_remote, &VoterAddress::address);
-  if (!IsWildcard(advertised) && !(remote && IsLoopback(advertised))) return advertised;
+  if (!IsWildcard(advertised) && !(remote && IsLoopbackHost(advertised))) return advertised;
   if (!IsWildcard(bound)) return bound;
   return machine_.host_name;
 }
@@ -353,6 +358,15 @@ absl::StatusOr<std::optional<HostPort>> ClusterLoader::Address(const char* key) 
 }
 
 }  // namespace
+
+absl::StatusOr<std::map<std::string, std::string>> ProtocolMapOf(const ConfigSettings& settings) {
+  auto protocols = ParseProtocolMap(settings.List(kProtocolMapKey));
+  if (!protocols.ok()) {
+    return settings.Error(kProtocolMapKey, std::string(protocols.status().message()));
+  }
+  for (const std::string_view name : kSecurityProtocolNames) protocols->emplace(name, name);
+  return protocols;
+}
 
 absl::Status LoadClusterConfig(const ConfigSettings& settings, const MachineFacts& machine,
                                BrokerConfig& config, std::vector<std::string>& warnings) {

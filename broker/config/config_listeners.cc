@@ -47,6 +47,10 @@ absl::StatusOr<HostPort> ParseHostPort(std::string_view text) {
   return address;
 }
 
+bool IsLoopbackHost(const std::string& host) {
+  return host == "localhost" || host == "::1" || host.starts_with("127.");
+}
+
 absl::StatusOr<std::vector<Listener>> ParseListeners(const std::vector<std::string>& items) {
   std::vector<Listener> listeners;
   for (const std::string& item : items) {

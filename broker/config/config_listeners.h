@@ -16,6 +16,9 @@ namespace garam {
 // "host:port", "[v6]:port" or ":port".
 absl::StatusOr<HostPort> ParseHostPort(std::string_view text);
 
+// Whether only this machine can reach `host`.
+bool IsLoopbackHost(const std::string& host);
+
 // "NAME://host:port" items; names in upper case, each once, each address once.
 absl::StatusOr<std::vector<Listener>> ParseListeners(const std::vector<std::string>& items);
 

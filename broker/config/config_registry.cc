@@ -5,6 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "broker/config/config_listener_keys.h"
 #include "common/edit_distance.h"
 
 namespace garam {
@@ -16,9 +17,8 @@ constexpr std::array<std::string_view, 10> kForeignPrefixes = {
     "remote.log.", "rlmm.config.",   "rsm.config.", "zookeeper.", "config.providers.",
 };
 
-constexpr char kListenerPrefix[] = "listener.name.";
-
-// A key that leaves ForeignKafkaKeys() because it gets a meaning is added here.
+// A key that leaves ForeignKafkaKeys() because it gets a meaning is added here, unless it is a
+// security key.
 constexpr std::string_view kFormerlyIgnoredKeys[] = {
     "add.partitions.to.txn.retry.backoff.max.ms",
     "advertised.host.name",
@@ -74,7 +74,7 @@ const ConfigOption* FindBrokerOption(std::string_view name) {
 }
 
 const ConfigOption* FindListenerLimit(std::string_view name) {
-  if (!name.starts_with(kListenerPrefix)) return nullptr;
+  if (!name.starts_with(kListenerKeyPrefix)) return nullptr;
   for (const std::string_view suffix : {".max.connections", ".max.connection.creation.rate"}) {
     if (name.ends_with(suffix)) return FindBrokerOption(suffix.substr(1));
   }
@@ -82,8 +82,8 @@ const ConfigOption* FindListenerLimit(std::string_view name) {
 }
 
 std::string ListenerKey(std::string_view listener, std::string_view name) {
-  return absl::StrCat(kListenerPrefix, absl::AsciiStrToLower(std::string(listener)), ".",
-                      std::string(name));
+  return absl::StrCat(std::string(kListenerKeyPrefix), absl::AsciiStrToLower(std::string(listener)),
+                      ".", std::string(name));
 }
 
 bool WasIgnoredByARelease(std::string_view name) {

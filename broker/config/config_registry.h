@@ -46,6 +46,13 @@ std::span<const ConfigOption> BrokerOptions();
 // Also finds the broker keys of topic defaults, under the topic option's type and range.
 const ConfigOption* FindBrokerOption(std::string_view name);
 
+// The part of BrokerOptions() for TLS, SASL and authorization.
+std::span<const ConfigOption> SecurityOptions();
+// Whether `name` begins as one of Kafka's keys for these subjects does. The key may be unknown.
+bool IsSecurityKey(std::string_view name);
+// The only key for which an empty value differs from no value.
+inline constexpr std::string_view kHostNameCheckKey = "ssl.endpoint.identification.algorithm";
+
 // Keys of brokers that are of no use at their start, or of none here at all: those that Kafka
 // changes at run time are kept and shown. By name.
 std::span<const ConfigOption> RunningOptions();
@@ -61,7 +68,7 @@ const ConfigOption* FindListenerLimit(std::string_view name);
 std::string ListenerKey(std::string_view listener, std::string_view name);
 
 // Whether a release ignored this key, and so started with any value of it. An invalid value of such
-// a key is a warning, never an error.
+// a key is a warning, never an error. For security keys, see MergedConfig::security_problems.
 bool WasIgnoredByARelease(std::string_view name);
 
 // log.cleaner.io.max.bytes.per.second as CleanerSettings has it.

@@ -2,12 +2,16 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "broker/config/config_image_security.h"
+#include "broker/config/config_listener_keys.h"
 #include "broker/config/config_listeners.h"
 #include "broker/config/config_registry.h"
 #include "common/properties.h"
@@ -50,6 +54,8 @@ constexpr std::string_view kCriticalPrefixes[] = {
     "allow.everyone.",
     "listener.security.",
     "principal.builder.",
+    "garam.login.",
+    "garam.peer.",
 };
 
 bool LooksCritical(std::string_view key, const NearestKey& nearest) {
@@ -74,6 +80,12 @@ absl::Status CheckSetting(const std::string& key, ConfigOption option, const std
   return status.ok() ? status : ErrorAt(key + ": ", status);
 }
 
+bool HasSecretValue(std::string_view key) {
+  const ConfigOption* option = FindBrokerOption(key);
+  if (option == nullptr) option = FindListenerSecurityOption(key);
+  return option != nullptr && option->type == ConfigType::kPassword;
+}
+
 std::string Text(std::string_view text) { return std::string(text); }
 
 class Merger {
@@ -85,6 +97,8 @@ class Merger {
     RETURN_IF_ERROR(TakeFile());
     RETURN_IF_ERROR(TakeEnvironment());
     RETURN_IF_ERROR(TakeFlags());
+    const std::set<std::string> listeners = ListenerNames();
+    for (auto& [key, setting] : listener_keys_) TakeListenerKey(key, std::move(setting), listeners);
     return std::move(merged_);
   }
 
@@ -95,11 +109,18 @@ class Merger {
   absl::Status TakeFlags();
   void ListenWhereAdvertised();
   absl::Status Take(std::string key, ConfigSetting setting);
+  std::set<std::string> ListenerNames() const;
+  void TakeListenerKey(const std::string& key, ConfigSetting setting,
+                       const std::set<std::string>& listeners);
+  // `name` is `key` without the prefix of a listener.
+  void TakeSecurityKey(std::string key, const std::string& name, ConfigSetting setting);
   void Ignore(std::string key, ConfigSetting setting);
   absl::Status Unknown(const std::string& key, const std::string& where);
 
   const ConfigSources& sources_;
   MergedConfig merged_;
+  // These wait until the listeners are known. A later one overrides an earlier one.
+  std::vector<std::pair<std::string, ConfigSetting>> listener_keys_;
 };
 
 // DataFolder reports a damaged file, where it matters.
@@ -116,10 +137,19 @@ absl::Status Merger::TakeFormat() {
 absl::Status Merger::TakeFile() {
   auto properties = ParseProperties(sources_.file_bytes);
   if (!properties.ok()) return ErrorAt(sources_.file_name + " ", properties.status());
+  std::string secret_key;  // Set after a key whose value is secret.
   for (Property& property : *properties) {
+    std::string where = absl::StrCat(sources_.file_name, " line ", property.line);
+    // A line of a private key or a JAAS module must not reach the log as an unknown key.
+    if (!secret_key.empty() && !absl::StrContains(property.key, '.') &&
+        FindBrokerOption(property.key) == nullptr) {
+      merged_.warnings.push_back(absl::StrCat(where, ": the line is ignored; if it continues ",
+                                              secret_key, ", end the line before it with \\"));
+      continue;
+    }
+    secret_key = HasSecretValue(property.key) ? property.key : "";
     RETURN_IF_ERROR(Take(std::move(property.key),
-                         {.value = std::move(property.value),
-                          .where = absl::StrCat(sources_.file_name, " line ", property.line)}));
+                         {.value = std::move(property.value), .where = std::move(where)}));
   }
   return absl::OkStatus();
 }
@@ -127,7 +157,7 @@ absl::Status Merger::TakeFile() {
 absl::Status Merger::TakeEnvironment() {
   for (const auto& [variable, value] : sources_.environment) {
     std::optional<std::string> key = ConfigKeyOfVariable(variable);
-    if (!key.has_value()) continue;
+    if (!key.has_value() || IsImageSecurityVariable(variable)) continue;
     // Kubernetes and `docker run --link` set this variable for a service named kafka.
     if (variable == "KAFKA_PORT" && value.starts_with("tcp:")) continue;
     if (FindBrokerOption(*key) == nullptr && !IsForeignKafkaKey(*key)) {
@@ -136,8 +166,10 @@ absl::Status Merger::TakeEnvironment() {
                       [&](std::string_view prefix) { return variable.starts_with(prefix); });
       const NearestKey nearest = NearestBrokerKey(*key);
       if (foreign || nearest.distance > kSlipDistance || key->size() < kSlipLengthMin) {
-        merged_.notes.push_back(
-            absl::StrCat("environment variable ", variable, " is not a setting and is ignored"));
+        const bool for_security = IsSecurityKey(*key) || key->starts_with("garam.peer.");
+        (for_security ? merged_.warnings : merged_.notes)
+            .push_back(absl::StrCat("environment variable ", variable,
+                                    " is not a setting and is ignored"));
         continue;
       }
     }
@@ -170,8 +202,10 @@ absl::Status Merger::TakeFlags() {
   for (const std::string& flag : sources_.sets) {
     const size_t equals = flag.find('=');
     if (equals == std::string::npos || equals == 0) {
+      // The rest may be a password.
+      const std::string key = flag.substr(0, flag.find_first_of("=: "));
       return MakeError(Errc::kInvalidConfig,
-                       absl::StrCat("--set ", flag, ": write it as --set key=value"));
+                       absl::StrCat("--set ", key, ": write it as --set key=value"));
     }
     RETURN_IF_ERROR(
         Take(flag.substr(0, equals), {.value = flag.substr(equals + 1), .where = kFlag}));
@@ -183,11 +217,18 @@ absl::Status Merger::Take(std::string key, ConfigSetting setting) {
   const ConfigOption* option = FindListenerLimit(key);
   if (option != nullptr) {
     absl::AsciiStrToLower(&key);  // Listener names ignore case.
+  } else if (key.starts_with(kListenerKeyPrefix)) {
+    listener_keys_.emplace_back(std::move(key), std::move(setting));
+    return absl::OkStatus();
   } else {
     option = FindBrokerOption(key);
   }
+  if (option == nullptr && !IsForeignKafkaKey(key)) return Unknown(key, setting.where);
+  if (IsSecurityKey(key)) {
+    TakeSecurityKey(key, key, std::move(setting));
+    return absl::OkStatus();
+  }
   if (option == nullptr) {
-    if (!IsForeignKafkaKey(key)) return Unknown(key, setting.where);
     Ignore(std::move(key), std::move(setting));
     return absl::OkStatus();
   }
@@ -201,6 +242,55 @@ absl::Status Merger::Take(std::string key, ConfigSetting setting) {
     return ErrorAt(setting.where + ": ", status);
   }
   return absl::OkStatus();
+}
+
+// The loaders of these keys report invalid values.
+std::set<std::string> Merger::ListenerNames() const {
+  std::set<std::string> names = {"PLAINTEXT", kHttpListenerName};
+  for (const char* key :
+       {"listeners", "listener.security.protocol.map", "controller.listener.names"}) {
+    if (!merged_.settings.Lookup(key).has_value()) continue;
+    for (const std::string& item : merged_.settings.List(key)) {
+      names.insert(item.substr(0, item.find(':')));
+    }
+  }
+  return names;
+}
+
+void Merger::TakeListenerKey(const std::string& key, ConfigSetting setting,
+                             const std::set<std::string>& listeners) {
+  const std::optional<ListenerKeyParts> parts = SplitListenerKey(key, listeners);
+  if (!parts.has_value()) {
+    merged_.warnings.push_back(
+        absl::StrCat(setting.where, ": ", key, " is ignored, because no listener has that name"));
+    return;
+  }
+  if (IsListenerSecurityKey(parts->name)) {
+    return TakeSecurityKey(parts->prefix + parts->name, parts->name, std::move(setting));
+  }
+  const NearestKey nearest = NearestBrokerKey(parts->name);
+  if (nearest.distance <= kSlipDistance && IsListenerSecurityKey(nearest.name)) {
+    merged_.security_problems.push_back(absl::StrCat(setting.where, ": unknown key ", key,
+                                                     " (did you mean ", parts->prefix, nearest.name,
+                                                     "?)"));
+  } else if (nearest.distance == 0 && !IsSecurityKey(parts->name)) {
+    Ignore(key, std::move(setting));
+  } else {
+    merged_.warnings.push_back(
+        absl::StrCat(setting.where, ": ", key, " is not a key of a listener and is ignored"));
+  }
+}
+
+void Merger::TakeSecurityKey(std::string key, const std::string& name, ConfigSetting setting) {
+  const ConfigOption* const option = FindBrokerOption(name);
+  if (option == nullptr) {
+    // The loaders see the key, so that they can refuse a class that would protect a listener.
+    merged_.settings.Set(key, setting);
+    return Ignore(std::move(key), std::move(setting));
+  }
+  const absl::Status status = CheckSetting(key, *option, setting.value);
+  if (status.ok()) return merged_.settings.Set(std::move(key), std::move(setting));
+  merged_.security_problems.push_back(absl::StrCat(setting.where, ": ", status.message()));
 }
 
 void Merger::Ignore(std::string key, ConfigSetting setting) {
@@ -250,20 +340,24 @@ const ConfigSetting* ConfigSettings::Find(std::string_view key) const {
   return found == settings_.end() ? nullptr : &found->second;
 }
 
+std::optional<std::string> ConfigSettings::Lookup(std::string_view key) const {
+  const ConfigSetting* const setting = Find(key);
+  if (setting == nullptr) return std::nullopt;
+  const std::string_view value = ConfigTrim(setting->value);
+  if (value.empty() && !key.ends_with(kHostNameCheckKey)) return std::nullopt;
+  return std::string(value);
+}
+
 std::map<std::string, std::string> ConfigSettings::Given() const {
   std::map<std::string, std::string> given;
   for (const auto& [key, setting] : settings_) {
-    const std::string_view value = ConfigTrim(setting.value);
-    if (!value.empty()) given.emplace(key, value);
+    if (std::optional<std::string> value = Lookup(key)) given.emplace(key, *std::move(value));
   }
   return given;
 }
 
 std::string ConfigSettings::Text(std::string_view key) const {
-  if (const ConfigSetting* setting = Find(key); setting != nullptr) {
-    const std::string_view value = ConfigTrim(setting->value);
-    if (!value.empty()) return std::string(value);
-  }
+  if (std::optional<std::string> value = Lookup(key)) return *std::move(value);
   const ConfigOption* option = FindBrokerOption(key);
   return option == nullptr || option->fallback == nullptr ? "" : option->fallback;
 }

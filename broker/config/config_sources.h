@@ -30,6 +30,8 @@ class ConfigSettings {
  public:
   // What was set, also to nothing.
   const ConfigSetting* Find(std::string_view key) const;
+  // The trimmed value, without a default. An empty value is unset, except for kHostNameCheckKey.
+  std::optional<std::string> Lookup(std::string_view key) const;
   // What was set to something, by key.
   std::map<std::string, std::string> Given() const;
   // What was set to something, or the default; empty when there is neither.
@@ -54,6 +56,9 @@ struct MergedConfig {
   ConfigSettings settings{};
   std::vector<std::string> notes{};     // One for each key that is ignored.
   std::vector<std::string> warnings{};  // One for each invalid value that is no error.
+  // Security settings that were dropped as invalid or misspelled. Releases ignored them, so they
+  // are errors only on a secured broker.
+  std::vector<std::string> security_problems{};
 };
 
 // kInvalidConfig naming an unknown key's nearest, or what is wrong with a value.

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "broker/config/config_listener_keys.h"
 #include "broker/config/config_registry.h"
 #include "broker/config/dynamic_config.h"
 
@@ -65,6 +66,7 @@ ShownConfig ShowRunning(const ConfigOption& option, const MetadataImage& image,
 // The type of an unknown key is unknown too. It may be a password, so Kafka never shows its value.
 constexpr ConfigOption kUnknownOption{.name = {}, .type = ConfigType::kPassword};
 
+// Adds the security keys of listeners, and dynamic keys that the registry lacks.
 void AddUnknownKeys(const MetadataImage& image, const BrokerConfig& config,
                     std::vector<ShownConfig>& all) {
   std::set<std::string_view> keys;
@@ -73,9 +75,15 @@ void AddUnknownKeys(const MetadataImage& image, const BrokerConfig& config,
       if (FindRunningOption(key) == nullptr) keys.insert(key);
     }
   }
+  for (const auto& [key, value] : config.given) {
+    if (FindListenerSecurityOption(key) != nullptr) keys.insert(key);
+  }
   for (const std::string_view key : keys) {
-    all.push_back(
-        Shown(kUnknownOption, key, std::nullopt, BrokerSynonyms({key}, nullptr, image, config)));
+    const ConfigOption* const option = FindListenerSecurityOption(key);
+    std::vector<ConfigSynonym> synonyms = BrokerSynonyms({key}, nullptr, image, config);
+    std::optional<std::string> value = option == nullptr ? std::nullopt : synonyms.front().value;
+    all.push_back(Shown(option == nullptr ? kUnknownOption : *option, key, std::move(value),
+                        std::move(synonyms)));
   }
 }
 

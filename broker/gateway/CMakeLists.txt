@@ -1,7 +1,9 @@
 # The Kafka protocol server.
 file(GLOB handlers RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS handlers/*.cc)
 garam_library(garam_gateway
-  SOURCES connection.cc connection_limits.cc dispatch.cc error_map.cc frame_assembler.cc gateway.cc incoming_memory.cc
-          request.cc request_metrics.cc ${handlers}
-  DEPS garam_asio garam_common garam_config garam_metadata garam_fetch garam_groups garam_kafka garam_transactions
+  SOURCES access.cc
+          connection.cc connection_limits.cc dispatch.cc error_map.cc frame_assembler.cc gateway.cc incoming_memory.cc
+          login.cc login_connection.cc pending_logins.cc request.cc request_metrics.cc request_start.cc ${handlers}
+  DEPS garam_asio garam_common garam_config garam_metadata garam_fetch garam_groups garam_kafka garam_security
+       garam_transactions
        absl::flat_hash_map absl::flat_hash_set absl::strings)

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/gateway/dispatch.h"
+#include "broker/gateway/request_start.h"
 #include "common/logging.h"
 
 namespace garam {
@@ -37,12 +38,12 @@ constexpr Duration kClosableAfter = Millis(1000);
 
 }  // namespace
 
-Connection::Connection(std::shared_ptr<ShardServices> services, std::unique_ptr<ByteStream> stream,
-                       Caller caller, std::string peer)
+Connection::Connection(std::shared_ptr<ShardServices> services, ClientConnection client)
     : services_(std::move(services)),
-      stream_(std::move(stream)),
-      caller_(std::make_shared<const Caller>(std::move(caller))),
-      peer_(std::move(peer)),
+      stream_(std::move(client.stream)),
+      caller_(std::make_shared<const Caller>(std::move(client.caller))),
+      login_(std::move(client.login)),
+      peer_(fmt::format("{}:{}", client.address, client.port)),
       assembler_(services_->memory->requests, services_->memory->incoming,
                  static_cast<size_t>(services_->broker.config().socket_request_max_bytes)) {}
 
@@ -199,27 +200,18 @@ void Connection::StartRequest(Frame frame) {
   const size_t request_bytes = frame.bytes.size();
   services_->counts.request_bytes.Add(request_bytes);
   kafka::Reader reader(std::move(frame.bytes));
-  const absl::StatusOr<kafka::RequestHeader> header = kafka::DecodeRequestHeader(reader);
-  if (!header.ok())
-    return CloseBecause({header.status().message().data(), header.status().message().size()});
-  const ApiRow* const row = FindHandled(header->request_api_key);
-  const kafka::ApiInfo* const api = kafka::FindApi(header->request_api_key);
-  const int16_t version = header->request_api_version;
-  const bool known_version =
-      api != nullptr && version >= api->min_version && version <= api->max_version;
-  // ApiVersions answers also what it does not know.
-  if (row == nullptr || (!known_version && row->key != kafka::ApiKey::kApiVersions)) {
-    return CloseBecause(fmt::format("unsupported request: API key {}, version {}",
-                                    header->request_api_key, version));
-  }
+  const absl::StatusOr<RequestStart> start = ReadRequestStart(reader);
+  if (!start.ok()) return CloseBecause(std::string(start.status().message()));
+  const auto& [header, row] = *start;
   if (request_bytes > kListBytesMax && !BringsData(row->key)) {
     return CloseBecause(
         fmt::format("a request of {} bytes is too large for API key {}: the limit is {}",
-                    request_bytes, header->request_api_key, kListBytesMax));
+                    request_bytes, header.request_api_key, kListBytesMax));
   }
-  services_->counts.CountRequest(header->request_api_key, version);
+  if (login_ != nullptr && !login_->Admit(row->key)) return Close({});
+  services_->counts.CountRequest(header.request_api_key, header.request_api_version);
   auto request = std::make_shared<Request>(services_, weak_from_this(), caller_,
-                                           std::move(frame.charge), *header, std::move(reader));
+                                           std::move(frame.charge), header, std::move(reader));
   in_flight_.push_back(request);
   if (!row->overlaps) blocking_ = request.get();
   services_->counts.AddTime(request->api_key(), RequestPhase::kQueue,
@@ -290,6 +282,7 @@ void Connection::GatherAnswers() {
     if (request->closes_connection() && request->finished_at() - opened_at_ >= kClosableAfter) {
       closing_ = true;
     }
+    if (login_ != nullptr && login_->failed()) closing_ = true;
     if (const Duration throttle = request->throttle(); throttle > Duration::zero()) {
       services_->counts.throttle_micros.Add(
           static_cast<uint64_t>(std::chrono::duration_cast<Micros>(throttle).count()));

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "broker/asio/byte_stream.h"
+#include "broker/gateway/client_connection.h"
 #include "broker/gateway/frame_assembler.h"
 #include "broker/gateway/request.h"
 #include "broker/gateway/shard_services.h"
@@ -30,8 +31,7 @@ class Connection final : public AnswerSink,
                          public ByteStream::Waiter,
                          public std::enable_shared_from_this<Connection> {
  public:
-  Connection(std::shared_ptr<ShardServices> services, std::unique_ptr<ByteStream> stream,
-             Caller caller, std::string peer);
+  Connection(std::shared_ptr<ShardServices> services, ClientConnection client);
   ~Connection() override;
 
   // `closed` runs once, when the connection has closed itself.
@@ -43,6 +43,7 @@ class Connection final : public AnswerSink,
   void SetBlocking(Request& request, bool blocks) override;
   void CloseBecause(std::string_view reason) override;
   bool ClientIsGone() const override;
+  Login* login() override { return login_.get(); }
 
   void OnReadable() override;
   void OnWritable() override;
@@ -89,7 +90,8 @@ class Connection final : public AnswerSink,
   const std::shared_ptr<ShardServices> services_;
   std::unique_ptr<ByteStream> stream_;  // Null once closed.
   const std::shared_ptr<const Caller> caller_;
-  const std::string peer_;  // Address and port.
+  const std::unique_ptr<Login> login_;  // Null without SASL.
+  const std::string peer_;              // Address and port.
   std::function<void()> closed_;
 
   FrameAssembler assembler_;

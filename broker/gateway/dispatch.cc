@@ -11,6 +11,7 @@ void HandleAlterClientQuotas(RequestPtr request);
 void HandleAlterConfigs(RequestPtr request);
 void HandleAlterPartitionReassignments(RequestPtr request);
 void HandleAlterReplicaLogDirs(RequestPtr request);
+void HandleAlterUserScramCredentials(RequestPtr request);
 void HandleApiVersions(RequestPtr request);
 void HandleConsumerGroupDescribe(RequestPtr request);
 void HandleConsumerGroupHeartbeat(RequestPtr request);
@@ -21,6 +22,7 @@ void HandleDeleteAcls(RequestPtr request);
 void HandleDeleteGroups(RequestPtr request);
 void HandleDeleteRecords(RequestPtr request);
 void HandleDeleteTopics(RequestPtr request);
+void HandleDescribeAccess(RequestPtr request);
 void HandleDescribeAcls(RequestPtr request);
 void HandleDescribeClientQuotas(RequestPtr request);
 void HandleDescribeCluster(RequestPtr request);
@@ -33,6 +35,7 @@ void HandleDescribeQuorum(RequestPtr request);
 void HandleDescribeReadOnlyPartitions(RequestPtr request);
 void HandleDescribeTopicPartitions(RequestPtr request);
 void HandleDescribeTransactions(RequestPtr request);
+void HandleDescribeUserScramCredentials(RequestPtr request);
 void HandleElectLeaders(RequestPtr request);
 void HandleEndTxn(RequestPtr request);
 void HandleFetch(RequestPtr request);
@@ -42,7 +45,6 @@ void HandleIncrementalAlterConfigs(RequestPtr request);
 void HandleInitProducerId(RequestPtr request);
 void HandleJoinGroup(RequestPtr request);
 void HandleLeaveGroup(RequestPtr request);
-void HandleDescribeUserScramCredentials(RequestPtr request);
 void HandleListConfigResources(RequestPtr request);
 void HandleListGroups(RequestPtr request);
 void HandleListOffsets(RequestPtr request);
@@ -56,6 +58,8 @@ void HandleOffsetForLeaderEpoch(RequestPtr request);
 void HandleProduce(RequestPtr request);
 void HandleRecoverCluster(RequestPtr request);
 void HandleRestoreRecords(RequestPtr request);
+void HandleSaslAuthenticate(RequestPtr request);
+void HandleSaslHandshake(RequestPtr request);
 void HandleStreamsGroupDescribe(RequestPtr request);
 void HandleStreamsGroupHeartbeat(RequestPtr request);
 void HandleSyncGroup(RequestPtr request);
@@ -68,99 +72,125 @@ namespace {
 
 using kafka::ApiKey;
 
+// "Id" is a transactional id.
+constexpr AclRight kDescribeOnId{AclOperation::kDescribe, AclResourceType::kTransactionalId};
+constexpr AclRight kWriteOnId{AclOperation::kWrite, AclResourceType::kTransactionalId};
+constexpr AclRight kAlterConfigsOnGroup{AclOperation::kAlterConfigs, AclResourceType::kGroup};
+constexpr AclRight kDeleteOnGroup{AclOperation::kDelete, AclResourceType::kGroup};
+constexpr AclRight kDescribeOnGroup{AclOperation::kDescribe, AclResourceType::kGroup};
+constexpr AclRight kDescribeConfigsOnGroup{AclOperation::kDescribeConfigs, AclResourceType::kGroup};
+constexpr AclRight kReadOnGroup{AclOperation::kRead, AclResourceType::kGroup};
+constexpr AclRight kAlterOnTopic{AclOperation::kAlter, AclResourceType::kTopic};
+constexpr AclRight kAlterConfigsOnTopic{AclOperation::kAlterConfigs, AclResourceType::kTopic};
+constexpr AclRight kCreateOnTopic{AclOperation::kCreate, AclResourceType::kTopic};
+constexpr AclRight kDeleteOnTopic{AclOperation::kDelete, AclResourceType::kTopic};
+constexpr AclRight kDescribeOnTopic{AclOperation::kDescribe, AclResourceType::kTopic};
+constexpr AclRight kDescribeConfigsOnTopic{AclOperation::kDescribeConfigs, AclResourceType::kTopic};
+constexpr AclRight kReadOnTopic{AclOperation::kRead, AclResourceType::kTopic};
+constexpr AclRight kWriteOnTopic{AclOperation::kWrite, AclResourceType::kTopic};
+constexpr AclRight kAlterOnCluster{AclOperation::kAlter, AclResourceType::kCluster};
+constexpr AclRight kAlterConfigsOnCluster{AclOperation::kAlterConfigs, AclResourceType::kCluster};
+constexpr AclRight kClusterActionOnCluster{AclOperation::kClusterAction, AclResourceType::kCluster};
+constexpr AclRight kCreateOnCluster{AclOperation::kCreate, AclResourceType::kCluster};
+constexpr AclRight kDeleteOnCluster{AclOperation::kDelete, AclResourceType::kCluster};
+constexpr AclRight kDescribeOnCluster{AclOperation::kDescribe, AclResourceType::kCluster};
+constexpr AclRight kDescribeConfigsOnCluster{AclOperation::kDescribeConfigs,
+                                             AclResourceType::kCluster};
+constexpr AclRight kIdempotentWriteOnCluster{AclOperation::kIdempotentWrite,
+                                             AclResourceType::kCluster};
+
 constexpr ApiRow kRows[] = {
-    {ApiKey::kProduce,
-     HandleProduce,
-     {.topic = kAclWrite, .cluster = kAclIdempotentWrite},
-     /*overlaps=*/true},
-    {ApiKey::kFetch, HandleFetch, {.topic = kAclRead, .cluster = kAclClusterAction}},
-    {ApiKey::kListOffsets, HandleListOffsets, {.topic = kAclDescribe}},
-    {ApiKey::kMetadata,
-     HandleMetadata,
-     {.topic = kAclDescribe | kAclCreate, .cluster = kAclCreate}},
-    {ApiKey::kOffsetCommit, HandleOffsetCommit, {.topic = kAclRead, .group = kAclRead}},
-    {ApiKey::kOffsetFetch, HandleOffsetFetch, {.topic = kAclDescribe, .group = kAclDescribe}},
-    {ApiKey::kFindCoordinator, HandleFindCoordinator, {.group = kAclDescribe}},
-    {ApiKey::kJoinGroup, HandleJoinGroup, {.group = kAclRead}},
-    {ApiKey::kHeartbeat, HandleHeartbeat, {.group = kAclRead}},
-    {ApiKey::kLeaveGroup, HandleLeaveGroup, {.group = kAclRead}},
-    {ApiKey::kSyncGroup, HandleSyncGroup, {.group = kAclRead}},
-    {ApiKey::kDescribeGroups, HandleDescribeGroups, {.group = kAclDescribe}},
-    {ApiKey::kListGroups, HandleListGroups, {.group = kAclDescribe, .cluster = kAclDescribe}},
-    {ApiKey::kApiVersions, HandleApiVersions},
-    {ApiKey::kCreateTopics, HandleCreateTopics, {.topic = kAclCreate, .cluster = kAclCreate}},
-    {ApiKey::kDeleteTopics, HandleDeleteTopics, {.topic = kAclDelete}},
-    {ApiKey::kDeleteRecords, HandleDeleteRecords, {.topic = kAclDelete}},
-    {ApiKey::kInitProducerId, HandleInitProducerId, {.cluster = kAclIdempotentWrite}},
+    {ApiKey::kProduce, HandleProduce, {kWriteOnId, kWriteOnTopic}, /*overlaps=*/true},
+    {ApiKey::kFetch, HandleFetch, {kReadOnTopic, kClusterActionOnCluster}},
+    {ApiKey::kListOffsets, HandleListOffsets, {kDescribeOnTopic}},
+    {ApiKey::kMetadata, HandleMetadata, {kDescribeOnTopic, kCreateOnTopic, kCreateOnCluster}},
+    {ApiKey::kOffsetCommit, HandleOffsetCommit, {kReadOnGroup, kReadOnTopic}},
+    {ApiKey::kOffsetFetch, HandleOffsetFetch, {kDescribeOnGroup, kDescribeOnTopic}},
+    {ApiKey::kFindCoordinator, HandleFindCoordinator, {kDescribeOnId, kDescribeOnGroup}},
+    {ApiKey::kJoinGroup, HandleJoinGroup, {kReadOnGroup}},
+    {ApiKey::kHeartbeat, HandleHeartbeat, {kReadOnGroup}},
+    {ApiKey::kLeaveGroup, HandleLeaveGroup, {kReadOnGroup}},
+    {ApiKey::kSyncGroup, HandleSyncGroup, {kReadOnGroup}},
+    {ApiKey::kDescribeGroups, HandleDescribeGroups, {kDescribeOnGroup}},
+    {ApiKey::kListGroups, HandleListGroups, {kDescribeOnGroup, kDescribeOnCluster}},
+    {ApiKey::kSaslHandshake, HandleSaslHandshake, AccessRule::NoRightNeeded()},
+    {ApiKey::kApiVersions, HandleApiVersions, AccessRule::NoRightNeeded()},
+    {ApiKey::kCreateTopics,
+     HandleCreateTopics,
+     {kCreateOnTopic, kDescribeConfigsOnTopic, kCreateOnCluster}},
+    {ApiKey::kDeleteTopics,
+     HandleDeleteTopics,
+     {kDeleteOnTopic, kDescribeOnTopic, kDeleteOnCluster}},
+    {ApiKey::kDeleteRecords, HandleDeleteRecords, {kDeleteOnTopic}},
+    {ApiKey::kInitProducerId,
+     HandleInitProducerId,
+     {kWriteOnId, kWriteOnTopic, kIdempotentWriteOnCluster}},
     {ApiKey::kOffsetForLeaderEpoch,
      HandleOffsetForLeaderEpoch,
-     {.topic = kAclDescribe, .cluster = kAclClusterAction}},
-    {ApiKey::kAddPartitionsToTxn, HandleAddPartitionsToTxn, {.topic = kAclWrite}},
-    {ApiKey::kAddOffsetsToTxn, HandleAddOffsetsToTxn, {.group = kAclRead}},
-    {ApiKey::kEndTxn, HandleEndTxn},
-    {ApiKey::kWriteTxnMarkers, HandleWriteTxnMarkers, {.cluster = kAclAlter | kAclClusterAction}},
-    {ApiKey::kTxnOffsetCommit, HandleTxnOffsetCommit, {.topic = kAclRead, .group = kAclRead}},
-    {ApiKey::kDescribeAcls, HandleDescribeAcls, {.cluster = kAclDescribe}},
-    {ApiKey::kCreateAcls, HandleCreateAcls, {.cluster = kAclAlter}},
-    {ApiKey::kDeleteAcls, HandleDeleteAcls, {.cluster = kAclAlter}},
+     {kDescribeOnTopic, kClusterActionOnCluster}},
+    {ApiKey::kAddPartitionsToTxn,
+     HandleAddPartitionsToTxn,
+     {kWriteOnId, kWriteOnTopic, kClusterActionOnCluster}},
+    {ApiKey::kAddOffsetsToTxn, HandleAddOffsetsToTxn, {kWriteOnId, kReadOnGroup}},
+    {ApiKey::kEndTxn, HandleEndTxn, {kWriteOnId}},
+    {ApiKey::kWriteTxnMarkers, HandleWriteTxnMarkers, {kAlterOnCluster, kClusterActionOnCluster}},
+    {ApiKey::kTxnOffsetCommit, HandleTxnOffsetCommit, {kWriteOnId, kReadOnGroup, kReadOnTopic}},
+    {ApiKey::kDescribeAcls, HandleDescribeAcls, {kDescribeOnCluster}},
+    {ApiKey::kCreateAcls, HandleCreateAcls, {kAlterOnCluster}},
+    {ApiKey::kDeleteAcls, HandleDeleteAcls, {kAlterOnCluster}},
     {ApiKey::kDescribeConfigs,
      HandleDescribeConfigs,
-     {.topic = kAclDescribeConfigs, .group = kAclDescribeConfigs, .cluster = kAclDescribeConfigs}},
+     {kDescribeConfigsOnGroup, kDescribeConfigsOnTopic, kDescribeConfigsOnCluster}},
     {ApiKey::kAlterConfigs,
      HandleAlterConfigs,
-     {.topic = kAclAlterConfigs, .group = kAclAlterConfigs, .cluster = kAclAlterConfigs}},
-    {ApiKey::kAlterReplicaLogDirs, HandleAlterReplicaLogDirs, {.cluster = kAclAlter}},
-    {ApiKey::kDescribeLogDirs, HandleDescribeLogDirs, {.cluster = kAclDescribe}},
-    {ApiKey::kCreatePartitions, HandleCreatePartitions, {.topic = kAclAlter}},
-    {ApiKey::kDeleteGroups, HandleDeleteGroups, {.group = kAclDelete}},
-    {ApiKey::kElectLeaders, HandleElectLeaders, {.cluster = kAclAlter}},
+     {kAlterConfigsOnGroup, kAlterConfigsOnTopic, kAlterConfigsOnCluster}},
+    {ApiKey::kAlterReplicaLogDirs, HandleAlterReplicaLogDirs, {kAlterOnCluster}},
+    {ApiKey::kDescribeLogDirs, HandleDescribeLogDirs, {kDescribeOnCluster}},
+    {ApiKey::kSaslAuthenticate, HandleSaslAuthenticate, AccessRule::NoRightNeeded()},
+    {ApiKey::kCreatePartitions, HandleCreatePartitions, {kAlterOnTopic}},
+    {ApiKey::kDeleteGroups, HandleDeleteGroups, {kDeleteOnGroup}},
+    {ApiKey::kElectLeaders, HandleElectLeaders, {kAlterOnCluster}},
     {ApiKey::kIncrementalAlterConfigs,
      HandleIncrementalAlterConfigs,
-     {.topic = kAclAlterConfigs, .group = kAclAlterConfigs, .cluster = kAclAlterConfigs}},
-    {ApiKey::kAlterPartitionReassignments,
-     HandleAlterPartitionReassignments,
-     {.cluster = kAclAlter}},
-    {ApiKey::kListPartitionReassignments,
-     HandleListPartitionReassignments,
-     {.cluster = kAclDescribe}},
-    {ApiKey::kOffsetDelete, HandleOffsetDelete, {.topic = kAclRead, .group = kAclDelete}},
-    {ApiKey::kDescribeClientQuotas, HandleDescribeClientQuotas, {.cluster = kAclDescribeConfigs}},
-    {ApiKey::kAlterClientQuotas, HandleAlterClientQuotas, {.cluster = kAclAlterConfigs}},
+     {kAlterConfigsOnGroup, kAlterConfigsOnTopic, kAlterConfigsOnCluster}},
+    {ApiKey::kAlterPartitionReassignments, HandleAlterPartitionReassignments, {kAlterOnCluster}},
+    {ApiKey::kListPartitionReassignments, HandleListPartitionReassignments, {kDescribeOnCluster}},
+    {ApiKey::kOffsetDelete, HandleOffsetDelete, {kDeleteOnGroup, kReadOnTopic}},
+    {ApiKey::kDescribeClientQuotas, HandleDescribeClientQuotas, {kDescribeConfigsOnCluster}},
+    {ApiKey::kAlterClientQuotas, HandleAlterClientQuotas, {kAlterConfigsOnCluster}},
     {ApiKey::kDescribeUserScramCredentials,
      HandleDescribeUserScramCredentials,
-     {.cluster = kAclDescribe}},
-    {ApiKey::kDescribeQuorum, HandleDescribeQuorum, {.cluster = kAclDescribe}},
-    {ApiKey::kUpdateFeatures, HandleUpdateFeatures, {.cluster = kAclAlter}},
-    {ApiKey::kDescribeCluster, HandleDescribeCluster, {.cluster = kAclDescribe}},
-    {ApiKey::kDescribeProducers, HandleDescribeProducers, {.topic = kAclRead}},
-    {ApiKey::kUnregisterBroker, HandleUnregisterBroker, {.cluster = kAclAlter}},
-    {ApiKey::kDescribeTransactions, HandleDescribeTransactions, {.topic = kAclDescribe}},
-    {ApiKey::kListTransactions, HandleListTransactions},
-    {ApiKey::kConsumerGroupHeartbeat, HandleConsumerGroupHeartbeat, {.group = kAclRead}},
-    {ApiKey::kConsumerGroupDescribe, HandleConsumerGroupDescribe, {.group = kAclDescribe}},
-    {ApiKey::kListConfigResources, HandleListConfigResources, {.cluster = kAclDescribeConfigs}},
-    {ApiKey::kDescribeTopicPartitions, HandleDescribeTopicPartitions, {.topic = kAclDescribe}},
-    {ApiKey::kStreamsGroupHeartbeat, HandleStreamsGroupHeartbeat, {.group = kAclRead}},
-    {ApiKey::kStreamsGroupDescribe, HandleStreamsGroupDescribe, {.group = kAclDescribe}},
-    {ApiKey::kRestoreRecords, HandleRestoreRecords, {.cluster = kAclAlter}},
-    {ApiKey::kRecoverCluster, HandleRecoverCluster, {.cluster = kAclAlter}},
-    {ApiKey::kDescribeReadOnlyPartitions,
-     HandleDescribeReadOnlyPartitions,
-     {.topic = kAclDescribe}},
-    {ApiKey::kDescribeLastCommit, HandleDescribeLastCommit, {.topic = kAclDescribe}},
+     {kDescribeOnCluster}},
+    {ApiKey::kAlterUserScramCredentials, HandleAlterUserScramCredentials, {kAlterOnCluster}},
+    {ApiKey::kDescribeQuorum, HandleDescribeQuorum, {kDescribeOnCluster}},
+    {ApiKey::kUpdateFeatures, HandleUpdateFeatures, {kAlterOnCluster}},
+    {ApiKey::kDescribeCluster, HandleDescribeCluster, AccessRule::NoRightNeeded()},
+    {ApiKey::kDescribeProducers, HandleDescribeProducers, {kReadOnTopic}},
+    {ApiKey::kUnregisterBroker, HandleUnregisterBroker, {kAlterOnCluster}},
+    {ApiKey::kDescribeTransactions, HandleDescribeTransactions, {kDescribeOnId, kDescribeOnTopic}},
+    {ApiKey::kListTransactions, HandleListTransactions, {kDescribeOnId}},
+    {ApiKey::kConsumerGroupHeartbeat,
+     HandleConsumerGroupHeartbeat,
+     {kReadOnGroup, kDescribeOnTopic}},
+    {ApiKey::kConsumerGroupDescribe,
+     HandleConsumerGroupDescribe,
+     {kDescribeOnGroup, kDescribeOnTopic}},
+    {ApiKey::kListConfigResources, HandleListConfigResources, {kDescribeConfigsOnCluster}},
+    {ApiKey::kDescribeTopicPartitions, HandleDescribeTopicPartitions, {kDescribeOnTopic}},
+    {ApiKey::kStreamsGroupHeartbeat,
+     HandleStreamsGroupHeartbeat,
+     {kReadOnGroup, kDescribeOnTopic, kCreateOnTopic, kCreateOnCluster}},
+    {ApiKey::kStreamsGroupDescribe,
+     HandleStreamsGroupDescribe,
+     {kDescribeOnGroup, kDescribeOnTopic}},
+    {ApiKey::kRestoreRecords, HandleRestoreRecords, {kAlterOnCluster}},
+    {ApiKey::kRecoverCluster, HandleRecoverCluster, {kAlterOnCluster}},
+    {ApiKey::kDescribeReadOnlyPartitions, HandleDescribeReadOnlyPartitions, {kDescribeOnTopic}},
+    {ApiKey::kDescribeLastCommit, HandleDescribeLastCommit, {kDescribeOnId}},
+    {ApiKey::kDescribeAccess, HandleDescribeAccess, {kDescribeOnCluster}},
 };
 
-constexpr int32_t AskedOf(int32_t Rights::*resource) {
-  int32_t operations = 0;
-  for (const ApiRow& row : kRows) operations |= row.rights.*resource;
-  return operations;
-}
-
 }  // namespace
-
-constinit const int32_t kAllTopicOperations = AskedOf(&Rights::topic);
-constinit const int32_t kAllGroupOperations = AskedOf(&Rights::group);
-constinit const int32_t kAllClusterOperations = AskedOf(&Rights::cluster);
 
 std::span<const ApiRow> HandledApis() { return kRows; }
 

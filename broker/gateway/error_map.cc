@@ -153,6 +153,24 @@ ErrorCode ToErrorCode(Errc errc) {
       return ErrorCode::kTransactionalIdNotFound;
     case Errc::kTransactionAbortable:
       return ErrorCode::kTransactionAbortable;
+    case Errc::kTopicAuthorizationFailed:
+      return ErrorCode::kTopicAuthorizationFailed;
+    case Errc::kGroupAuthorizationFailed:
+      return ErrorCode::kGroupAuthorizationFailed;
+    case Errc::kClusterAuthorizationFailed:
+      return ErrorCode::kClusterAuthorizationFailed;
+    case Errc::kTransactionalIdAuthorizationFailed:
+      return ErrorCode::kTransactionalIdAuthorizationFailed;
+    case Errc::kSecurityDisabled:
+      return ErrorCode::kSecurityDisabled;
+    case Errc::kUnsupportedSaslMechanism:
+      return ErrorCode::kUnsupportedSaslMechanism;
+    case Errc::kUnacceptableCredential:
+      return ErrorCode::kUnacceptableCredential;
+    case Errc::kResourceNotFound:
+      return ErrorCode::kResourceNotFound;
+    case Errc::kDuplicateResource:
+      return ErrorCode::kDuplicateResource;
   }
   return ErrorCode::kUnknownServerError;  // Not one of the enumerators.
 }

@@ -60,7 +60,7 @@ absl::StatusOr<FetchSessions::Context> FetchSessions::Begin(FetchSessionRequest 
                                                             MonoTime now) {
   if (request.session_epoch != kFirstEpoch && request.session_epoch != kFinalEpoch)
     return BeginIncremental(std::move(request), now);
-  if (request.session_id != 0) Remove(request.session_id);
+  if (HasSessionOf(request)) Remove(request.session_id);
   if (request.session_epoch == kFinalEpoch)
     return Context{nullptr, false, Distinct(std::move(request.wishes))};
   return BeginFull(std::move(request), now);
@@ -69,7 +69,7 @@ absl::StatusOr<FetchSessions::Context> FetchSessions::Begin(FetchSessionRequest 
 FetchSessions::Context FetchSessions::BeginFull(FetchSessionRequest request, MonoTime now) {
   if (request.wishes.empty() || !MakeRoom(request.wishes.size(), now))
     return Context{nullptr, false, Distinct(std::move(request.wishes))};
-  auto session = std::make_shared<FetchSession>(NewId(), request.by_topic_id, now);
+  auto session = std::make_shared<FetchSession>(NewId(), request.by_topic_id, request.user, now);
   session->Update(std::move(request.wishes), {});
   partitions_ += session->size();
   sessions_.push_back(session);
@@ -79,9 +79,9 @@ FetchSessions::Context FetchSessions::BeginFull(FetchSessionRequest request, Mon
 
 absl::StatusOr<FetchSessions::Context> FetchSessions::BeginIncremental(FetchSessionRequest request,
                                                                        MonoTime now) {
-  auto found = by_id_.find(request.session_id);
-  if (found == by_id_.end())
+  if (!HasSessionOf(request))
     return MakeError(Errc::kFetchSessionNotFound, "no such fetch session: start a new one");
+  const auto found = by_id_.find(request.session_id);
   const std::shared_ptr<FetchSession> session = *found->second;
   if (request.session_epoch != session->next_epoch_)
     return MakeError(Errc::kInvalidFetchSessionEpoch, "the fetch session's epoch is out of order");
@@ -155,6 +155,11 @@ bool FetchSessions::MakeRoom(size_t size, MonoTime now) {
     Remove((*victim)->id());
   }
   return true;
+}
+
+bool FetchSessions::HasSessionOf(const FetchSessionRequest& request) const {
+  const auto found = by_id_.find(request.session_id);
+  return found != by_id_.end() && (*found->second)->user_ == request.user;
 }
 
 void FetchSessions::Remove(int32_t id) {

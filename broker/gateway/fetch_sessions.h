@@ -3,6 +3,7 @@
 //
 // A session lives on the shard of the connection that made it; its id says which. A client that
 // comes back through another shard is told that the session is not found, and starts a new one.
+// So is another user than the one who made the session, whose topics may be hidden.
 //
 // Threads: one shard. No I/O, no clock: time is passed in.
 #pragma once
@@ -12,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -53,6 +55,7 @@ struct FetchSessionRequest {
   int32_t session_id = 0;
   int32_t session_epoch = -1;
   bool by_topic_id = false;
+  std::string_view user;
   std::vector<FetchWish> wishes;  // Of a partition that is named again the last one counts.
   std::vector<FetchKey> forgotten;
 };
@@ -107,6 +110,8 @@ class FetchSessions {
   Context BeginFull(FetchSessionRequest request, MonoTime now);
   // Makes room for a session of `size` partitions; false when none may go.
   bool MakeRoom(size_t size, MonoTime now);
+  // Whether the request names a session of its user.
+  bool HasSessionOf(const FetchSessionRequest& request) const;
   void Remove(int32_t id);
   int32_t NewId();
 
@@ -122,8 +127,8 @@ class FetchSessions {
 // One session's memory; touched by FetchSessions only.
 class FetchSession {
  public:
-  FetchSession(int32_t id, bool by_topic_id, MonoTime now)
-      : id_(id), by_topic_id_(by_topic_id), created_(now), last_used_(now) {}
+  FetchSession(int32_t id, bool by_topic_id, std::string_view user, MonoTime now)
+      : id_(id), by_topic_id_(by_topic_id), user_(user), created_(now), last_used_(now) {}
 
   int32_t id() const { return id_; }
   size_t size() const { return order_.size(); }
@@ -142,6 +147,7 @@ class FetchSession {
 
   const int32_t id_;
   const bool by_topic_id_;
+  const std::string user_;
   const MonoTime created_;
   MonoTime last_used_;
   int32_t next_epoch_ = 1;

@@ -32,11 +32,20 @@ MutableBuffer BufferWith(std::string_view first, std::string_view second, size_t
 
 }  // namespace
 
+absl::Status CheckFrameLength(int32_t length, size_t bytes_max, const char* key) {
+  if (length > 0 && static_cast<size_t>(length) <= bytes_max) return absl::OkStatus();
+  constexpr int32_t kTlsHandshakeRecord = 0x1603;
+  if (length >> 16 == kTlsHandshakeRecord) {
+    return InvalidRequest(
+        "the client began a TLS handshake, but this listener does not use TLS; connect to a "
+        "listener that does, or correct the client's security.protocol");
+  }
+  return InvalidRequest(absl::StrCat("a request of ", length, " bytes; 1 to ", bytes_max,
+                                     " are accepted (", key, ")"));
+}
+
 absl::Status FrameAssembler::CheckLength(int32_t length) const {
-  if (length > 0 && static_cast<size_t>(length) <= frame_bytes_max_) return absl::OkStatus();
-  return MakeError(Errc::kInvalidRequest,
-                   absl::StrCat("a request of ", length, " bytes; 1 to ", frame_bytes_max_,
-                                " are accepted (socket.request.max.bytes)"));
+  return CheckFrameLength(length, frame_bytes_max_, "socket.request.max.bytes");
 }
 
 void FrameAssembler::Begin(std::string_view first, std::string_view second, size_t length) {

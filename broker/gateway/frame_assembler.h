@@ -30,6 +30,9 @@ struct Frame {
   MonoTime whole_at{};  // The connection's to set.
 };
 
+// kInvalidRequest unless the length is from 1 to `bytes_max`, which the setting `key` configures.
+absl::Status CheckFrameLength(int32_t length, size_t bytes_max, const char* key);
+
 class FrameAssembler {
  public:
   // `whole` is charged with frames that are, `incoming` with the one under way. Both outlive this.

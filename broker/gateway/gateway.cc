@@ -11,6 +11,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
+#include "broker/asio/tls_stream.h"
 #include "broker/config/config_listeners.h"
 #include "broker/config/config_registry.h"
 #include "broker/gateway/dispatch.h"
@@ -36,6 +37,12 @@ const MetricFamily kConnectionsOpened{
     kCounter,
     {"garam_kafka_connections_opened_total", "connections", "Client connections accepted",
      "rate(garam_kafka_connections_opened_total[1m])"}};
+
+const MetricFamily kPendingLogins{
+    kGauge,
+    {"garam_pending_logins", "connections",
+     "Client connections that have not completed their TLS handshake or SASL login",
+     "garam_pending_logins > 1000"}};
 
 // While clients have as many connections as they may: files may give descriptors back, too.
 constexpr Duration kRoomRetry = Millis(100);
@@ -86,6 +93,18 @@ TokenBucket::Shape CreationShape(const BrokerConfig& config, const std::string& 
   return {.per_second = rate, .most = rate};
 }
 
+// Connections that have not logged in must leave room for those that have.
+PendingLogins::Limits LoginLimitsOf(const BrokerConfig& config, size_t shards) {
+  constexpr size_t kLoginBytesMax = size_t{16} << 20;
+  rlimit descriptors{};
+  getrlimit(RLIMIT_NOFILE, &descriptors);
+  const size_t connections =
+      std::min({config.security.pending_logins_max, static_cast<size_t>(config.max_connections) / 2,
+                static_cast<size_t>(descriptors.rlim_cur / 4)});
+  return {.connections_max = std::max<size_t>(connections / shards, 1),
+          .bytes_max = std::max(kLoginBytesMax / shards, config.security.login_frame_bytes_max)};
+}
+
 ConnectionLimits::Most LimitsOf(const BrokerConfig& config, boost::asio::io_context& context) {
   ConnectionLimits::Most most{.total = static_cast<size_t>(config.max_connections),
                               .per_address = static_cast<size_t>(config.max_connections_per_ip),
@@ -131,16 +150,20 @@ class Gateway::HeldBack {
   absl::flat_hash_map<uint64_t, std::pair<TcpSocket, TimerId>> sockets_;
 };
 
-Gateway::Gateway(Broker& broker, std::vector<ShardLoop*> loops)
+Gateway::Gateway(Broker& broker, Security& security, std::vector<ShardLoop*> loops)
     : broker_(broker),
+      security_(security),
       requests_(broker.clock().Mono()),
       limits_(LimitsOf(broker.config(), loops[0]->context())) {
   const std::shared_ptr<GatewayMemory> memory = MakeMemory(broker.config());
   const auto slots = static_cast<size_t>(std::max(broker.config().fetch_session_slots, 0));
   for (size_t i = 0; i < loops.size(); ++i) {
-    auto services = std::make_shared<ShardServices>(broker, i, memory,
-                                                    (slots + loops.size() - 1) / loops.size());
-    shards_.push_back(std::make_unique<Shard>(Shard{loops[i], std::move(services), {}}));
+    auto services = std::make_shared<ShardServices>(
+        broker, i, memory, (slots + loops.size() - 1) / loops.size(), security.audit());
+    auto pending_logins =
+        std::make_unique<PendingLogins>(services, LoginLimitsOf(broker.config(), loops.size()));
+    shards_.push_back(std::make_unique<Shard>(
+        Shard{loops[i], std::move(services), {}, std::move(pending_logins)}));
   }
   held_back_ = std::make_unique<HeldBack>(*loops[0]);
   constexpr char kRateKey[] = "max.connection.creation.rate";
@@ -197,6 +220,9 @@ void Gateway::CollectMetrics(MetricSink& sink) {
     sink.Add(kConnectionsToo, {{"listener", listener}}, load.open.load(std::memory_order_relaxed));
   }
   sink.Add(kConnectionsOpened, opened_.value());
+  size_t pending_logins = 0;
+  for (const auto& shard : shards_) pending_logins += shard->pending_logins->size();
+  sink.Add(kPendingLogins, pending_logins);
 }
 
 TcpListener::Delay Gateway::DelayNext(int descriptor, ListenerLoad& listener) {
@@ -241,19 +267,55 @@ void Gateway::Adopt(TcpSocket socket, const std::string& listener) {
                             [this, address, listener] { Leave(address, listener); });
   }
   Shard& to = *shards_[next_shard_++ % shards_.size()];
-  auto stream = std::make_unique<TcpStream>(MoveTo(*to.loop, std::move(socket)),
-                                            broker_.config().socket_send_buffer_bytes);
-  to.loop->Post(
-      [this, &to, listener, address, port = peer.port(), stream = std::move(stream)]() mutable {
-        Caller caller{.listener = listener, .host = absl::StrCat("/", address)};
-        auto connection = std::make_shared<Connection>(
-            to.services, std::move(stream), std::move(caller), absl::StrCat(address, ":", port));
-        to.connections.insert(connection);
-        connection->Start([this, &to, address, listener, raw = connection.get()] {
-          Leave(address, listener);
-          to.connections.erase(raw->shared_from_this());
-        });
-      });
+  const ListenerSecurity& security = security_.listener(listener);
+  std::string host = "/" + RemoteAddressOf(socket);
+  ClientConnection client{.stream = MakeStream(to, std::move(socket), security),
+                          .caller = {.listener = listener,
+                                     .host = std::move(host),
+                                     .protocol = security.settings.protocol},
+                          .address = address,
+                          .port = peer.port()};
+  to.loop->Post([this, &to, &security, client = std::move(client)]() mutable {
+    if (client.caller.protocol == SecurityProtocol::kPlaintext) return Serve(to, std::move(client));
+    AwaitLogin(to, std::move(client), security);
+  });
+}
+
+std::unique_ptr<ByteStream> Gateway::MakeStream(Shard& shard, TcpSocket socket,
+                                                const ListenerSecurity& listener) {
+  TcpSocket moved = MoveTo(*shard.loop, std::move(socket));
+  const int send_buffer_bytes = broker_.config().socket_send_buffer_bytes;
+  if (listener.tls == nullptr) {
+    return std::make_unique<TcpStream>(std::move(moved), send_buffer_bytes);
+  }
+  return std::make_unique<TlsStream>(std::move(moved), listener.tls->current(), security_.pool(),
+                                     *shard.loop, /*server_name=*/"", send_buffer_bytes);
+}
+
+void Gateway::AwaitLogin(Shard& shard, ClientConnection client, const ListenerSecurity& listener) {
+  std::string address = client.address;
+  if (listener.sasl != nullptr) {
+    client.login = std::make_unique<Login>(shard.services, listener, security_.pool(),
+                                           std::string(client.caller.address()));
+  }
+  shard.pending_logins->Add(std::move(client), listener,
+                            [this, &shard, &listener, address = std::move(address)](
+                                std::optional<ClientConnection> logged_in) {
+                              if (!logged_in) return Leave(address, listener.name);
+                              Serve(shard, *std::move(logged_in));
+                            });
+}
+
+void Gateway::Serve(Shard& shard, ClientConnection client) {
+  std::string address = client.address;
+  std::string listener = client.caller.listener;
+  auto connection = std::make_shared<Connection>(shard.services, std::move(client));
+  shard.connections.insert(connection);
+  connection->Start([this, &shard, address = std::move(address), listener = std::move(listener),
+                     raw = connection.get()] {
+    Leave(address, listener);
+    shard.connections.erase(raw->shared_from_this());
+  });
 }
 
 void Gateway::Stop() {
@@ -263,6 +325,7 @@ void Gateway::Stop() {
   // Every connection that was accepted has been posted to its shard before this.
   for (const auto& shard : shards_) {
     shard->loop->RunAndWait([&shard] {
+      shard->pending_logins->Stop();
       for (const auto& connection : shard->connections) connection->Stop();
       shard->connections.clear();
     });

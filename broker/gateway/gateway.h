@@ -1,7 +1,7 @@
 // The Kafka door: listens where the configuration says and deals its connections to the shards.
 //
 // Threads:   Start and Stop from the owner's thread; the shards' loops must be running.
-// Ownership: `broker` and `loops` must outlive it, and `loops` must still run at Stop.
+// Ownership: `broker`, `security` and `loops` must outlive it, and `loops` must still run at Stop.
 // Errors:    Start says in one line which address cannot be had, and why.
 #pragma once
 
@@ -19,9 +19,11 @@
 #include "broker/broker.h"
 #include "broker/gateway/connection.h"
 #include "broker/gateway/connection_limits.h"
+#include "broker/gateway/pending_logins.h"
 #include "broker/gateway/request_metrics.h"
 #include "broker/gateway/shard_services.h"
 #include "broker/quota/token_bucket.h"
+#include "broker/security/security.h"
 #include "common/metrics.h"
 
 namespace garam {
@@ -32,7 +34,7 @@ absl::Status CannotListen(const Listener& listener, const absl::Status& why);
 class Gateway {
  public:
   // `loops[i]` is broker.executor(i).
-  Gateway(Broker& broker, std::vector<ShardLoop*> loops);
+  Gateway(Broker& broker, Security& security, std::vector<ShardLoop*> loops);
   ~Gateway();
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
@@ -60,6 +62,7 @@ class Gateway {
     ShardLoop* loop;
     std::shared_ptr<ShardServices> services;
     absl::flat_hash_set<std::shared_ptr<Connection>> connections;
+    std::unique_ptr<PendingLogins> pending_logins;
   };
 
   // A limit on new connections a second. Shard 0's.
@@ -78,10 +81,16 @@ class Gateway {
   // open one. On shard 0, as is the next.
   TcpListener::Delay DelayNext(int descriptor, ListenerLoad& listener);
   void Adopt(TcpSocket socket, const std::string& listener);
+  std::unique_ptr<ByteStream> MakeStream(Shard& shard, TcpSocket socket,
+                                         const ListenerSecurity& listener);
+  // These two run on the shard.
+  void AwaitLogin(Shard& shard, ClientConnection client, const ListenerSecurity& listener);
+  void Serve(Shard& shard, ClientConnection client);
   // A connection from `address` has gone. Any thread.
   void Leave(const std::string& address, const std::string& listener);
 
   Broker& broker_;
+  Security& security_;
   std::vector<std::unique_ptr<Shard>> shards_;
   RequestMetrics requests_;
   ConnectionLimits limits_;

@@ -20,17 +20,23 @@
 #include "broker/gateway/shard_services.h"
 #include "broker/quota/quota_manager.h"
 #include "common/clock.h"
+#include "common/security_protocol.h"
 #include "proto/kafka/frame.h"
 
 namespace garam {
 
-// Who asks. The connection shares it with its requests.
+// The client of a connection, which shares it with its requests. A login sets the principal.
 struct Caller {
   std::string listener;                 // The name of the one that it came in by.
   std::string host;                     // As Kafka writes it: "/127.0.0.1".
-  std::string principal = "ANONYMOUS";  // Its name; the type is User. No listener authenticates.
+  std::string principal = "ANONYMOUS";  // Its name; the type is User.
+  SecurityProtocol protocol = SecurityProtocol::kPlaintext;
+  std::string login_method{};  // A SASL mechanism, "certificate", or empty.
+
+  std::string_view address() const { return std::string_view(host).substr(1); }
 };
 
+class Login;
 class Request;
 
 // Where finished requests go: the connection.
@@ -45,6 +51,8 @@ class AnswerSink {
   virtual void CloseBecause(std::string_view reason) = 0;
   // Whether the client has closed its side. Asks the system.
   virtual bool ClientIsGone() const = 0;
+  // The connection's SASL state. Null if its listener does not use SASL.
+  virtual Login* login() { return nullptr; }
 };
 
 class Request : public std::enable_shared_from_this<Request> {
@@ -66,6 +74,7 @@ class Request : public std::enable_shared_from_this<Request> {
 
   ShardServices& services() { return *services_; }
   Broker& broker() { return services_->broker; }
+  const Caller& caller() const { return *caller_; }
   const std::string& listener() const { return caller_->listener; }
   const std::string& client_host() const { return caller_->host; }
   std::string_view client_id() const { return header_.client_id.value_or(""); }
@@ -135,6 +144,12 @@ class Request : public std::enable_shared_from_this<Request> {
   bool ClientIsGone() const {
     const std::shared_ptr<AnswerSink> sink = sink_.lock();
     return sink == nullptr || sink->ClientIsGone();
+  }
+
+  // See AnswerSink::login. Do not keep the pointer after the handler has returned.
+  Login* login() {
+    const std::shared_ptr<AnswerSink> sink = sink_.lock();
+    return sink == nullptr ? nullptr : sink->login();
   }
 
   // Call it if a read-only partition serves the request, and the client gets no records. If other

@@ -29,10 +29,15 @@ void ForEachError([[maybe_unused]] const Message& message, [[maybe_unused]] cons
   if constexpr (requires { message.error_code; }) {
     if (message.error_code != kafka::ErrorCode::kNone) visit(message.error_code);
   }
+  if constexpr (requires { message.partition_error_code; }) {
+    if (message.partition_error_code != kafka::ErrorCode::kNone)
+      visit(message.partition_error_code);
+  }
   if constexpr (requires { message.coordinators; }) ForEachError(message.coordinators, visit);
   if constexpr (requires { message.entries; }) ForEachError(message.entries, visit);
   if constexpr (requires { message.filter_results; }) ForEachError(message.filter_results, visit);
   if constexpr (requires { message.groups; }) ForEachError(message.groups, visit);
+  if constexpr (requires { message.markers; }) ForEachError(message.markers, visit);
   if constexpr (requires { message.matching_acls; }) ForEachError(message.matching_acls, visit);
   if constexpr (requires { message.members; }) ForEachError(message.members, visit);
   if constexpr (requires { message.partition_responses; })

@@ -6,12 +6,16 @@
 
 #include <cstddef>
 #include <memory>
+#include <set>
+#include <string>
+#include <utility>
 
 #include "broker/broker.h"
 #include "broker/gateway/fetch_sessions.h"
 #include "broker/gateway/incoming_memory.h"
 #include "broker/gateway/request_counts.h"
 #include "broker/quota/quota_manager.h"
+#include "broker/security/audit_log.h"
 #include "common/memory_budget.h"
 #include "common/random.h"
 
@@ -33,9 +37,10 @@ struct ShardServices {
   static constexpr size_t kScratchBytes = 128 * 1024;
 
   ShardServices(Broker& core, size_t shard_number, std::shared_ptr<GatewayMemory> budgets,
-                size_t fetch_session_slots)
+                size_t fetch_session_slots, AuditLog& audit_log)
       : broker(core),
         quotas(core.quotas()),
+        audit(audit_log),
         shard(shard_number),
         memory(std::move(budgets)),
         sessions(fetch_session_slots, shard_number, core.shard_count(), random),
@@ -45,8 +50,11 @@ struct ShardServices {
 
   Broker& broker;
   QuotaManager& quotas;
+  AuditLog& audit;
   const size_t shard;
   const std::shared_ptr<GatewayMemory> memory;
+  // The restores that are in the audit log, by topic and user. RestoreRecords bounds the size.
+  std::set<std::pair<TopicId, std::string>> audited_restores;
   SystemRandom random;
   FetchSessions sessions;
   RequestCounts counts;

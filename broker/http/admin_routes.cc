@@ -98,27 +98,38 @@ void AnswerBroker(Broker& broker, const HttpCall& call, HttpDone done) {
 }
 
 void AddMetricsRoute(HttpServer& server, const char* path, Broker& broker, const Metrics& metrics) {
-  server.Route(path, [&broker, &metrics](const HttpCall&, HttpDone done) {
-    metrics.Scrape(broker.heavy_pool(0), [done = std::move(done)](std::string page) mutable {
-      std::move(done)({.content_type = Metrics::kContentType, .body = std::move(page)});
-    });
-  });
+  server.Route(
+      path, HttpRule::kDescribeCluster, [&broker, &metrics](const HttpCall&, HttpDone done) {
+        metrics.Scrape(broker.heavy_pool(0), [done = std::move(done)](std::string page) mutable {
+          std::move(done)({.content_type = Metrics::kContentType, .body = std::move(page)});
+        });
+      });
 }
 
 }  // namespace
 
+HttpSecurity HttpSecurityOf(Security& security, const Broker& broker) {
+  return {.settings = broker.config().security,
+          .listener = security.listener(kHttpListenerName),
+          .pool = security.pool(),
+          .audit = security.audit(),
+          .clock = broker.clock(),
+          .image = [&broker] { return broker.image(); }};
+}
+
 void AddAdminRoutes(HttpServer& server, Broker& broker, const Metrics& own,
                     const Metrics& cluster) {
-  server.Route("/health",
+  server.Route("/health", HttpRule::kAnybody,
                [](const HttpCall&, HttpDone done) { std::move(done)({.body = "alive\n"}); });
-  server.Route("/ready", [&broker](const HttpCall&, HttpDone done) {
+  server.Route("/ready", HttpRule::kAnybody, [&broker](const HttpCall&, HttpDone done) {
     const absl::Status status = BrokerIsReady(broker);
     if (status.ok()) return std::move(done)({.body = "ready\n"});
     std::move(done)({.status = 503, .body = absl::StrCat(status.message(), "\n")});
   });
-  server.RouteUnder("/admin/brokers/", [&broker](const HttpCall& call, HttpDone done) {
-    AnswerBroker(broker, call, std::move(done));
-  });
+  server.RouteUnder("/admin/brokers/", HttpRule::kDescribeCluster,
+                    [&broker](const HttpCall& call, HttpDone done) {
+                      AnswerBroker(broker, call, std::move(done));
+                    });
   AddMetricsRoute(server, "/metrics", broker, own);
   AddMetricsRoute(server, "/metrics/cluster", broker, cluster);
 }

@@ -9,7 +9,7 @@
 //                            controller has taken all moves, and the route above shows how far they
 //                            are; 409 with the reason if it cannot be; 503 if the controller has
 //                            not taken some of them. To be repeated at will.
-// Whoever reaches the listener may do all of it.
+// /health and /ready are open. A drain needs Alter on the cluster, and the other routes Describe.
 #pragma once
 
 #include "broker/broker.h"
@@ -17,6 +17,9 @@
 #include "common/metrics.h"
 
 namespace garam {
+
+// The argument for HttpServer's constructor. `security` and `broker` must outlive the server.
+HttpSecurity HttpSecurityOf(Security& security, const Broker& broker);
 
 // `broker` and the metrics must outlive the server.
 void AddAdminRoutes(HttpServer& server, Broker& broker, const Metrics& own, const Metrics& cluster);

@@ -1,36 +1,32 @@
 #include "broker/http/http_server.h"
 
+#include <algorithm>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <boost/asio/write.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http.hpp>
 #include <memory>
+#include <sstream>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "broker/http/origin_check.h"
-#include "common/logging.h"
+#include "common/escape.h"
 #include "common/status.h"
 
 namespace garam {
 namespace {
 
 namespace asio = boost::asio;
-namespace beast = boost::beast;
 namespace http = boost::beast::http;
 
 constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 constexpr std::string_view kNotHttp =
     "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
-constexpr size_t kConnectionsMax = 64;
-constexpr uint32_t kHeaderBytesMax = 8192;
-constexpr uint64_t kBodyBytesMax = 4096;
-constexpr std::chrono::seconds kRequestTimeout{10};
+constexpr size_t kConnectionsMax = 2 * HttpGuard::kPendingLoginsMax;
+constexpr size_t kAuditedPathBytesMax = 64;
+constexpr std::chrono::seconds kWriteTimeout{10};
 constexpr std::chrono::seconds kIdleTimeout{60};
 
 const HttpResponse kNotAllowed{.status = 405, .body = "method not allowed\n"};
@@ -44,34 +40,49 @@ struct PendingAnswer {
   HttpResponse response{.status = 504, .body = "the request timed out\n"};
 };
 
-using Request = http::request<http::string_body>;
-using Response = http::response<http::string_body>;
-
-bool IsFromForeignPage(const Request& request) {
-  const auto header = [&request](std::string_view name) {
-    const auto value = request[{name.data(), name.size()}];
-    return std::string_view(value.data(), value.size());
-  };
-  return !IsTrustedOrigin(header("Host"), header("Origin"), header("Sec-Fetch-Site"));
+std::string_view HeaderOf(const HttpRequest& request, const char* name) {
+  const auto value = request[name];
+  return {value.data(), value.size()};
 }
 
-Response MakeResponse(const Request& request, HttpResponse answer) {
-  Response response{static_cast<http::status>(answer.status), request.version()};
-  response.set(http::field::content_type, answer.content_type);
-  response.set(http::field::cache_control, "no-store");
-  response.keep_alive(request.keep_alive());
-  const size_t size = answer.body.size();
-  if (request.method() != http::verb::head) response.body() = std::move(answer.body);
-  response.content_length(size);
-  return response;
+bool IsFromForeignPage(const HttpRequest& request) {
+  return !IsTrustedOrigin(HeaderOf(request, "Host"), HeaderOf(request, "Origin"),
+                          HeaderOf(request, "Sec-Fetch-Site"));
+}
+
+HttpCaller CallerOf(const HttpConnection& connection, const HttpRequest& request) {
+  return {.host = connection.host(),
+          .encrypted = connection.encrypted(),
+          .subject = connection.subject(),
+          .authorization = std::string(HeaderOf(request, "Authorization"))};
+}
+
+std::string Serialize(const HttpRequest& request, const HttpResponse& answer, bool keep_alive) {
+  http::response<http::empty_body> head{static_cast<http::status>(answer.status),
+                                        request.version()};
+  head.set(http::field::content_type, answer.content_type);
+  head.set(http::field::cache_control, "no-store");
+  if (!answer.challenge.empty()) head.set(http::field::www_authenticate, answer.challenge);
+  head.keep_alive(keep_alive);
+  head.content_length(answer.body.size());
+  std::ostringstream text;
+  text << head.base();
+  return request.method() == http::verb::head ? text.str() : text.str() + answer.body;
+}
+
+bool Serves(const HttpRoute& route, const std::string& path) {
+  if (!route.is_prefix) return path == route.path;
+  return path.size() > route.path.size() && path.starts_with(route.path);
 }
 
 }  // namespace
 
-HttpServer::HttpServer(ShardLoop& loop, HostPort address, Duration answer_max)
+HttpServer::HttpServer(ShardLoop& loop, HostPort address, HttpSecurity security,
+                       Duration answer_max)
     : loop_(loop),
       address_(std::move(address)),
       answer_max_(answer_max),
+      guard_(std::make_shared<HttpGuard>(loop, std::move(security))),
       tasks_(loop),
       listener_(loop, "http", [this](TcpSocket& socket) {
         if (connections_ < kConnectionsMax || MakeRoom()) {
@@ -83,12 +94,14 @@ HttpServer::HttpServer(ShardLoop& loop, HostPort address, Duration answer_max)
 
 HttpServer::~HttpServer() { Stop(); }
 
-void HttpServer::Route(std::string path, Handler handler) {
-  handlers_[std::move(path)] = std::move(handler);
+void HttpServer::Route(std::string path, HttpRule rule, Handler handler) {
+  routes_.push_back(
+      {.path = std::move(path), .is_prefix = false, .rule = rule, .handler = std::move(handler)});
 }
 
-void HttpServer::RouteUnder(std::string prefix, Handler handler) {
-  prefixes_[std::move(prefix)] = std::move(handler);
+void HttpServer::RouteUnder(std::string prefix, HttpRule rule, Handler handler) {
+  routes_.push_back(
+      {.path = std::move(prefix), .is_prefix = true, .rule = rule, .handler = std::move(handler)});
 }
 
 absl::Status HttpServer::Start() {
@@ -106,60 +119,70 @@ absl::Status HttpServer::Start() {
 void HttpServer::Stop() {
   if (!std::exchange(started_, false)) return;
   listener_.Close();
+  loop_.RunAndWait([this] { guard_->Stop(); });
   tasks_.Join();
 }
 
 // The one that has been silent for longest goes; its coroutine then ends by itself.
 bool HttpServer::MakeRoom() {
   if (silent_.empty()) return false;
-  silent_.front()->close();
+  silent_.front()->Close();
   silent_.pop_front();
   return true;
 }
 
 asio::awaitable<void> HttpServer::Serve(TcpSocket socket) {
-  const absl::Cleanup gone = [this] { --connections_; };
-  beast::tcp_stream stream(std::move(socket));
-  beast::flat_buffer buffer;
-  auto timeout = kRequestTimeout;
-  while (!tasks_.cancelled()) {
-    http::request_parser<http::string_body> parser;
-    parser.header_limit(kHeaderBytesMax);
-    parser.body_limit(kBodyBytesMax);
-    stream.expires_after(timeout);
-    silent_.push_back(&stream);
-    auto [read_error, read] = co_await http::async_read(stream, buffer, parser, kAwait);
-    silent_.remove(&stream);
-    if (read_error == http::error::bad_method) {
+  const auto connection = std::make_shared<HttpConnection>(loop_, std::move(socket));
+  const absl::Cleanup gone = [this, open = connection.get()] {
+    silent_.remove(open);
+    open->Close();
+    --connections_;
+  };
+  for (bool first = true; !tasks_.cancelled(); first = false) {
+    HttpRequest request;
+    const absl::Status read = co_await AwaitRequest(*connection, first, request);
+    connection->ExpireAfter(kWriteTimeout);
+    if (absl::IsInvalidArgument(read)) {
       // A Kafka client at the wrong port learns from this what the port speaks.
-      co_await asio::async_write(stream, asio::buffer(kNotHttp), kAwait);
+      std::string refusal(kNotHttp);
+      const absl::Status written = co_await connection->Write(std::move(refusal));
+      written.IgnoreError();
     }
-    if (read_error) break;
-    const Request request = parser.release();
-    HttpResponse answer = kNotAllowed;
-    const bool post = request.method() == http::verb::post;
-    if (post && IsFromForeignPage(request)) {
-      answer = kForeignPage;
-    } else if (post || request.method() == http::verb::get ||
-               request.method() == http::verb::head) {
-      answer = co_await Ask(post, std::string(request.target()));
-    }
+    if (!read.ok()) break;
+    HttpCaller caller = CallerOf(*connection, request);
+    if (first) guard_->OnHandshake(caller);
+    const HttpResponse answer = co_await Ask(request, std::move(caller));
     if (tasks_.cancelled()) break;
-    Response response = MakeResponse(request, std::move(answer));
-    http::response_serializer<http::string_body> serializer(response);
-    stream.expires_after(kRequestTimeout);
-    auto [write_error, written] = co_await http::async_write(stream, serializer, kAwait);
-    if (write_error || response.need_eof()) break;
-    timeout = kIdleTimeout;
+    const bool keep_alive = request.keep_alive() && answer.status != 401;
+    std::string bytes = Serialize(request, answer, keep_alive);
+    connection->ExpireAfter(kWriteTimeout);
+    const absl::Status written = co_await connection->Write(std::move(bytes));
+    if (!written.ok() || !keep_alive) break;
   }
-  boost::system::error_code ignored;
-  stream.socket().shutdown(TcpSocket::shutdown_both, ignored);
 }
 
-asio::awaitable<HttpResponse> HttpServer::Ask(bool post, std::string target) {
+// The time limit of the first request includes the TLS handshake.
+asio::awaitable<absl::Status> HttpServer::AwaitRequest(HttpConnection& connection, bool first,
+                                                       HttpRequest& request) {
+  const HttpSecurity& security = guard_->security();
+  connection.ExpireAfter(first ? security.settings.login_timeout : Duration(kIdleTimeout));
+  silent_.push_back(&connection);
+  absl::Status status;
+  if (first) status = co_await connection.Open(security);
+  if (status.ok()) status = co_await connection.Read(request);
+  silent_.remove(&connection);
+  if (absl::IsUnauthenticated(status)) {
+    security.audit.LoginFailed(guard_->OriginOf(connection.host(), ""),
+                               std::string(status.message()));
+  }
+  co_return status;
+}
+
+// Every response passes through the loop's queue, so pipelined requests cannot occupy the loop.
+asio::awaitable<HttpResponse> HttpServer::Ask(const HttpRequest& request, HttpCaller caller) {
   const auto pending = std::make_shared<PendingAnswer>(loop_.context(), answer_max_);
   const std::weak_ptr<PendingAnswer> waiting = pending;
-  Answer(post, target, [&loop = loop_, waiting](HttpResponse response) {
+  Answer(request, std::move(caller), [&loop = loop_, waiting](HttpResponse response) {
     loop.Post([waiting, response = std::move(response)]() mutable {
       const std::shared_ptr<PendingAnswer> in_time = waiting.lock();
       if (in_time == nullptr) return;
@@ -171,17 +194,38 @@ asio::awaitable<HttpResponse> HttpServer::Ask(bool post, std::string target) {
   co_return std::move(pending->response);
 }
 
-void HttpServer::Answer(bool post, const std::string& target, HttpDone done) const {
+void HttpServer::Answer(const HttpRequest& request, HttpCaller caller, HttpDone done) {
+  const bool post = request.method() == http::verb::post;
+  if (post && IsFromForeignPage(request)) return std::move(done)(kForeignPage);
+  if (!post && request.method() != http::verb::get && request.method() != http::verb::head) {
+    return std::move(done)(kNotAllowed);
+  }
+  const std::string target(request.target());
   const std::string path = target.substr(0, target.find('?'));
-  const auto found = handlers_.find(path);
-  if (found != handlers_.end()) {
-    return post ? std::move(done)(kNotAllowed) : found->second({}, std::move(done));
-  }
-  for (const auto& [prefix, handler] : prefixes_) {
-    if (path.size() <= prefix.size() || !absl::StartsWith(path, prefix)) continue;
-    return handler({post, path.substr(prefix.size())}, std::move(done));
-  }
-  std::move(done)({.status = 404, .body = "not found\n"});
+  const auto route =
+      std::ranges::find_if(routes_, [&](const HttpRoute& each) { return Serves(each, path); });
+  if (route == routes_.end()) return std::move(done)({.status = 404, .body = "not found\n"});
+  if (post && !route->is_prefix) return std::move(done)(kNotAllowed);
+  HttpCall call{post, path.substr(route->path.size())};
+  if (!post && route->rule == HttpRule::kAnybody) return route->handler(call, std::move(done));
+  CallIfAdmitted(*route, std::move(call), std::move(caller), std::move(done));
+}
+
+// The guard drops its completions when the server stops, so they may refer to the server.
+void HttpServer::CallIfAdmitted(const HttpRoute& route, HttpCall call, HttpCaller caller,
+                                HttpDone done) {
+  const AclOperation operation = call.post ? AclOperation::kAlter : AclOperation::kDescribe;
+  const std::string name = absl::StrCat(call.post ? "POST " : "GET ", route.path,
+                                        EscapeControls(call.rest.substr(0, kAuditedPathBytesMax)));
+  HttpGuard::Done proceed = [this, &route, name, host = caller.host, call = std::move(call),
+                             done = std::move(done)](HttpAdmission admission) mutable {
+    if (admission.refusal.has_value()) return std::move(done)(*std::move(admission.refusal));
+    if (call.post) {
+      guard_->security().audit.Changed(guard_->OriginOf(host, admission.user), "requested " + name);
+    }
+    route.handler(call, std::move(done));
+  };
+  guard_->Admit(std::move(caller), operation, name, std::move(proceed));
 }
 
 }  // namespace garam

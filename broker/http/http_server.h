@@ -2,7 +2,7 @@
 // POST where something is to be done.
 // It takes connections up to a limit, closes those that are slow or silent, and where there is no
 // room for another, the one that has been silent for longest. POSTs of other sites' pages are
-// refused.
+// refused. Each route has a rule, which HttpGuard enforces before the handler runs.
 //
 // Threads:   Route, Start and Stop on the owner's thread. Handlers run on the loop, so they must be
 //            quick and must not block; they may answer later, from any thread. The loop must be
@@ -12,12 +12,12 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
 #include <cstdint>
 #include <functional>
 #include <list>
-#include <map>
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
@@ -25,15 +25,13 @@
 #include "broker/asio/task_group.h"
 #include "broker/asio/tcp_listener.h"
 #include "broker/config/broker_config.h"
+#include "broker/http/http_connection.h"
+#include "broker/http/http_guard.h"
+#include "broker/http/http_response.h"
+#include "broker/http/http_security.h"
 #include "common/clock.h"
 
 namespace garam {
-
-struct HttpResponse {
-  unsigned status = 200;
-  std::string content_type = "text/plain; charset=utf-8";
-  std::string body{};
-};
 
 struct HttpCall {
   bool post = false;   // Else it changes nothing: GET or HEAD.
@@ -43,22 +41,39 @@ struct HttpCall {
 // Takes the answer, once. One that comes too late is dropped, also after the server has stopped.
 using HttpDone = absl::AnyInvocable<void(HttpResponse) &&>;
 
-class HttpServer {
- public:
+// The callers who may GET a route. A POST always needs the operation Alter on the cluster.
+enum class HttpRule { kAnybody, kDescribeCluster };
+
+struct HttpRoute {
   using Handler = std::function<void(const HttpCall& call, HttpDone done)>;
 
+  std::string path;
+  bool is_prefix;
+  HttpRule rule;
+  Handler handler;
+};
+
+class HttpServer {
+ public:
+  using Handler = HttpRoute::Handler;
+
   // A handler has `answer_max` to answer, or the client is told that it has not.
-  HttpServer(ShardLoop& loop, HostPort address, Duration answer_max = std::chrono::seconds(30));
+  HttpServer(ShardLoop& loop, HostPort address, HttpSecurity security,
+             Duration answer_max = std::chrono::seconds(30));
   ~HttpServer();
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
 
   // Before Start. `path` without a query.
-  void Route(std::string path, Handler handler);
+  void Route(std::string path, HttpRule rule, Handler handler);
   // The same for every longer path that begins with `prefix`, and for POST too.
-  void RouteUnder(std::string prefix, Handler handler);
+  void RouteUnder(std::string prefix, HttpRule rule, Handler handler);
+  const std::vector<HttpRoute>& routes() const { return routes_; }
 
   absl::Status Start();
+  // Call it, from any thread, once the broker is ready to serve clients. Until then its ACLs may be
+  // incomplete, so an authorizer admits only super users.
+  void OnAclsLoaded() { guard_->OnAclsLoaded(); }
   // Closes everything and waits for it. Idempotent.
   void Stop();
 
@@ -68,19 +83,22 @@ class HttpServer {
  private:
   bool MakeRoom();
   boost::asio::awaitable<void> Serve(TcpSocket socket);
-  boost::asio::awaitable<HttpResponse> Ask(bool post, std::string target);
-  void Answer(bool post, const std::string& target, HttpDone done) const;
+  boost::asio::awaitable<absl::Status> AwaitRequest(HttpConnection& connection, bool first,
+                                                    HttpRequest& request);
+  boost::asio::awaitable<HttpResponse> Ask(const HttpRequest& request, HttpCaller caller);
+  void Answer(const HttpRequest& request, HttpCaller caller, HttpDone done);
+  void CallIfAdmitted(const HttpRoute& route, HttpCall call, HttpCaller caller, HttpDone done);
 
   ShardLoop& loop_;
   const HostPort address_;
   const Duration answer_max_;
-  std::map<std::string, Handler> handlers_;
-  std::map<std::string, Handler> prefixes_;
+  const std::shared_ptr<HttpGuard> guard_;
+  std::vector<HttpRoute> routes_;
   TaskGroup tasks_;
   TcpListener listener_;
   // Of the loop.
   size_t connections_ = 0;
-  std::list<boost::beast::tcp_stream*> silent_;  // Waiting for a request, the longest first.
+  std::list<HttpConnection*> silent_;  // Waiting for a request, the longest first.
   bool started_ = false;
 };
 

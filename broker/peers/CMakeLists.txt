@@ -1,4 +1,5 @@
 add_subdirectory(wire)
+add_subdirectory(auth)
 add_subdirectory(grpc)
 add_subdirectory(streams)
 add_subdirectory(zookeeper)

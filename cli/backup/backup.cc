@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
+#include "cli/backup/acl_copy.h"
 #include "cli/backup/backup_reader.h"
 #include "cli/backup/backup_writer.h"
 #include "cli/backup/fetcher.h"
@@ -50,8 +52,8 @@ absl::Status SaveRecords(client::Client& client, client::Network& network,
 
 }  // namespace
 
-absl::StatusOr<std::vector<Topic>> Backup(client::Client& client, client::Network& network,
-                                          const BackupOptions& options, Meter& meter) {
+absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
+                             const BackupOptions& options, Meter& meter) {
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
   ASSIGN_OR_RETURN(const std::unique_ptr<BackupWriter> writer,
                    BackupWriter::Open(options.directory, cluster.cluster_id.value_or("")));
@@ -73,8 +75,17 @@ absl::StatusOr<std::vector<Topic>> Backup(client::Client& client, client::Networ
       saved.partitions[i].groups = topics[t].partitions[i].groups;
     }
   }
+  Saved result{std::move(topics)};
+  if (auto acls = ReadSourceAcls(client, meter)) {
+    result.acls = acls->size();
+    manifest.acls = *std::move(acls);
+  }
+  if (auto users = ReadSourceUsers(client, meter)) {
+    result.users = users->size();
+    manifest.users = *std::move(users);
+  }
   RETURN_IF_ERROR(writer->Commit());
-  return topics;
+  return result;
 }
 
 absl::StatusOr<Manifest> Verify(const std::string& directory, Meter& meter) {

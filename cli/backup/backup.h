@@ -23,9 +23,17 @@ struct BackupOptions {
   int64_t now_ms = 0;  // The wall time, which the manifest records.
 };
 
-// Adds the records that the backup does not have yet. Returns the topics that it has saved.
-absl::StatusOr<std::vector<Topic>> Backup(client::Client& client, client::Network& network,
-                                          const BackupOptions& options, Meter& meter);
+// The result of one run.
+struct Saved {
+  std::vector<Topic> topics;
+  size_t acls = 0;
+  size_t users = 0;
+};
+
+// Adds the records that the backup does not have yet. Replaces its ACLs and users, if the source
+// gives them.
+absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
+                             const BackupOptions& options, Meter& meter);
 
 // Reads and checks every record of a backup.
 absl::StatusOr<Manifest> Verify(const std::string& directory, Meter& meter);

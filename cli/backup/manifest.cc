@@ -53,6 +53,33 @@ json::object ToJson(const Topic& topic) {
           {"saved_ms", topic.saved_ms},       {"partitions", std::move(partitions)}};
 }
 
+json::object ToJson(const Acl& acl) {
+  return {{"resource_type", static_cast<int>(acl.resource_type)},
+          {"pattern_type", static_cast<int>(acl.pattern_type)},
+          {"resource_name", Escaped(acl.resource_name)},
+          {"principal", Escaped(acl.principal)},
+          {"host", Escaped(acl.host)},
+          {"operation", static_cast<int>(acl.operation)},
+          {"permission", static_cast<int>(acl.permission)}};
+}
+
+json::object ToJson(const client::User& user) {
+  json::array credentials;
+  for (const auto& [mechanism, iterations] : user.iterations) {
+    credentials.push_back(
+        json::object{{"mechanism", static_cast<int>(mechanism)}, {"iterations", iterations}});
+  }
+  return {{"name", Escaped(user.name)}, {"credentials", std::move(credentials)}};
+}
+
+// An optional field is omitted if it has no items.
+template <class Item>
+void AddOptionalItems(json::object& object, const char* name, const std::vector<Item>& items) {
+  json::array array;
+  for (const Item& item : items) array.push_back(ToJson(item));
+  if (!array.empty()) object[name] = std::move(array);
+}
+
 // Reads the fields of JSON objects. An invalid field gets a default value, and the first one is
 // remembered.
 class FieldReader {
@@ -70,6 +97,13 @@ class FieldReader {
   const json::array& Items(const json::value& object, const char* name) {
     const json::array* const items = Find(object, name).if_array();
     return Require(items != nullptr, name) ? *items : no_items_;
+  }
+  const json::array& OptionalItems(const json::value& object, const char* name) {
+    return Find(object, name).is_null() ? no_items_ : Items(object, name);
+  }
+  template <class Enum>
+  Enum Code(const json::value& object, const char* name) {
+    return static_cast<Enum>(Number(object, name, 0, INT8_MAX));
   }
   bool Require(bool is_valid, const char* name) {
     if (!is_valid && invalid_ == nullptr) invalid_ = name;
@@ -129,6 +163,28 @@ Topic ReadTopic(FieldReader& read, const json::value& object) {
   return topic;
 }
 
+Acl ReadAcl(FieldReader& read, const json::value& object) {
+  return {.resource_type = read.Code<AclResourceType>(object, "resource_type"),
+          .pattern_type = read.Code<AclPatternType>(object, "pattern_type"),
+          .resource_name = read.Text(object, "resource_name"),
+          .principal = read.Text(object, "principal"),
+          .host = read.Text(object, "host"),
+          .operation = read.Code<AclOperation>(object, "operation"),
+          .permission = read.Code<AclPermission>(object, "permission")};
+}
+
+client::User ReadUser(FieldReader& read, const json::value& object) {
+  client::User user{read.Text(object, "name")};
+  for (const json::value& credential : read.Items(object, "credentials")) {
+    const auto mechanism = static_cast<sasl::Mechanism>(
+        read.Number(credential, "mechanism", static_cast<int>(sasl::Mechanism::kScramSha256),
+                    static_cast<int>(sasl::Mechanism::kScramSha512)));
+    user.iterations[mechanism] =
+        static_cast<int32_t>(read.Number(credential, "iterations", INT32_MIN, INT32_MAX));
+  }
+  return user;
+}
+
 // Returns null for invalid JSON.
 json::value ParseJson(std::string_view text) {
   json::error_code error;
@@ -152,9 +208,11 @@ std::string EncodeManifest(const Manifest& manifest) {
   for (const DataFile& file : manifest.files) {
     files.push_back(json::object{{"bytes", file.bytes}, {"crc32c", file.crc}});
   }
-  const json::object body{{"cluster_id", Escaped(manifest.cluster_id)},
-                          {"topics", std::move(topics)},
-                          {"files", std::move(files)}};
+  json::object body{{"cluster_id", Escaped(manifest.cluster_id)},
+                    {"topics", std::move(topics)},
+                    {"files", std::move(files)}};
+  AddOptionalItems(body, "acls", manifest.acls);
+  AddOptionalItems(body, "users", manifest.users);
   return SealManifest(json::serialize(body) + "\n");
 }
 
@@ -183,6 +241,12 @@ absl::StatusOr<Manifest> DecodeManifest(std::string_view bytes) {
   for (const json::value& file : read.Items(body, "files")) {
     manifest.files.push_back({read.Number(file, "bytes", 0, INT64_MAX),
                               static_cast<uint32_t>(read.Number(file, "crc32c", 0, UINT32_MAX))});
+  }
+  for (const json::value& acl : read.OptionalItems(body, "acls")) {
+    if (read.invalid() == nullptr) manifest.acls.push_back(ReadAcl(read, acl));
+  }
+  for (const json::value& user : read.OptionalItems(body, "users")) {
+    if (read.invalid() == nullptr) manifest.users.push_back(ReadUser(read, user));
   }
   if (read.invalid() == nullptr) return manifest;
   return absl::DataLossError(fmt::format("its field \"{}\" is invalid", read.invalid()));

@@ -10,6 +10,8 @@
 
 #include "absl/status/statusor.h"
 #include "cli/backup/topic.h"
+#include "cli/client/users.h"
+#include "common/acl.h"
 
 namespace garam::backup {
 
@@ -26,6 +28,8 @@ struct Manifest {
   std::string cluster_id;
   std::vector<Topic> topics{};  // Chunks refer to them by index, so entries are only added.
   std::vector<DataFile> files{};
+  std::vector<Acl> acls{};
+  std::vector<client::User> users{};  // Kafka's protocol does not give their secrets.
 
   friend bool operator==(const Manifest&, const Manifest&) = default;
 };

@@ -121,6 +121,8 @@ Merged MergeTopics(const std::vector<Topic>& topics, const std::set<size_t>& tru
 
 bool IsReplaced(const std::string& name) { return name.find('@') != std::string::npos; }
 
+std::string SourceNameOf(const std::string& name) { return name.substr(0, name.find('@')); }
+
 std::string RestoreIdOf(const Topic& topic, std::optional<int64_t> until_ms) {
   std::string id = topic.id.ToString();
   if (topic.generation > 0) id += fmt::format(",generation={}", topic.generation);

@@ -44,6 +44,8 @@ Merged MergeTopics(const std::vector<Topic>& topics, const std::set<size_t>& tru
 
 // Whether this is the name of an entry that MergeTopics has replaced. Topic names have no '@'.
 bool IsReplaced(const std::string& name);
+// The name that the topic of a manifest's entry had in the source.
+std::string SourceNameOf(const std::string& name);
 
 // ---- Restore and migrate
 

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "cli/backup/acl_plan.h"
 #include "cli/backup/backup_reader.h"
 #include "cli/backup/batches.h"
 #include "cli/backup/plan.h"
@@ -108,6 +109,20 @@ absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destin
   RETURN_IF_ERROR(destination.CommitGroups(topics, positions));
   RETURN_IF_ERROR(destination.Open(topics));
   return topics;
+}
+
+absl::StatusOr<RestoredSecurity> ReadRestoredSecurity(const RestoreOptions& options, Meter& meter) {
+  ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(options.directory));
+  AclScope scope{.is_selective = options.is_selective};
+  if (!manifest.topics.empty()) {
+    ASSIGN_OR_RETURN(const Selected selected, SelectTopics(manifest, options, meter));
+    for (const auto& [in_manifest, in_selection] : selected.indexes) {
+      scope.topics.emplace(SourceNameOf(manifest.topics[in_manifest].name),
+                           selected.topics[in_selection].name);
+    }
+    scope.groups = GroupsOf(selected.topics);
+  }
+  return RestoredSecurity{PlanAcls(manifest.acls, scope), manifest.users};
 }
 
 }  // namespace garam::backup

@@ -14,12 +14,15 @@
 #include "cli/backup/destination.h"
 #include "cli/backup/meter.h"
 #include "cli/backup/source.h"
+#include "cli/client/users.h"
+#include "common/acl.h"
 
 namespace garam::backup {
 
 struct RestoreOptions {
   std::string directory;
-  TopicMatcher matches;  // Gets the names in the backup.
+  TopicMatcher matches;       // Gets the names in the backup.
+  bool is_selective = false;  // Only some topics were asked for.
   std::map<std::string, std::string> renames{};
   bool with_groups = true;
   bool allows_incomplete = false;  // Also restore topics whose first backup has not finished.
@@ -29,5 +32,13 @@ struct RestoreOptions {
 // Returns the restored topics, with their new names.
 absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destination& destination,
                                            Meter& meter);
+
+struct RestoredSecurity {
+  std::vector<Acl> acls;  // For the restored topics and groups, as PlanAcls decides.
+  std::vector<client::User> users;
+};
+
+// Reads the backup's manifest, and changes nothing.
+absl::StatusOr<RestoredSecurity> ReadRestoredSecurity(const RestoreOptions& options, Meter& meter);
 
 }  // namespace garam::backup

@@ -6,6 +6,7 @@
 #include <cctype>
 #include <set>
 
+#include "cli/client/secure_connection.h"
 #include "proto/kafka/find_coordinator.h"
 
 namespace garam::client {
@@ -14,9 +15,6 @@ namespace {
 using kafka::ErrorCode;
 
 constexpr int32_t kBootstrapNode = -1;
-// The correlation id of a connection's first request is "\r\n\r\n". An HTTP server then responds at
-// once, where it would otherwise wait for the end of a line.
-constexpr int32_t kLineEnds = 0x0D0A0D0A;
 constexpr milliseconds kUnknownTopicRetryTime{1'000};
 
 // The name that Kafka's AdminClient gives the call in its errors.
@@ -138,7 +136,9 @@ absl::StatusOr<std::map<int32_t, std::vector<TopicPartition>>> Client::ByLeader(
   const std::vector<std::string> topics(names.begin(), names.end());
   ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, Metadata(&topics));
   std::map<TopicPartition, int32_t> leaders;
+  std::set<std::string> denied;
   for (const auto& topic : metadata.topics) {
+    if (topic.error_code == ErrorCode::kTopicAuthorizationFailed) denied.insert(*topic.name);
     for (const auto& partition : topic.partitions) {
       leaders[{*topic.name, partition.partition_index}] = partition.leader_id;
     }
@@ -146,7 +146,9 @@ absl::StatusOr<std::map<int32_t, std::vector<TopicPartition>>> Client::ByLeader(
   std::map<int32_t, std::vector<TopicPartition>> by_leader;
   for (const TopicPartition& each : partitions) {
     const auto leader = leaders.find(each);
-    if (leader == leaders.end()) {
+    if (denied.contains(each.topic)) {
+      outcomes[each] = TopicAuthorizationError(each.topic);
+    } else if (leader == leaders.end()) {
       outcomes[each] = KafkaError(ErrorCode::kUnknownTopicOrPartition);
     } else if (leader->second < 0) {
       outcomes[each] = KafkaError(ErrorCode::kLeaderNotAvailable);
@@ -271,7 +273,7 @@ absl::StatusOr<Client::Link*> Client::AnyLink(Time deadline) {
   absl::Status error;
   for (const Endpoint& endpoint : settings_.bootstrap) {
     const absl::StatusOr<Link*> link = LinkToEndpoint(endpoint, kBootstrapNode, deadline);
-    if (link.ok()) return link;
+    if (link.ok() || IsAuthenticationError(link.status())) return link;
     // A broker that is starting is waited for, even if another address is not a broker.
     if (error.ok() || !kafka::IsRetriable(CodeOf(error))) error = link.status();
   }
@@ -291,7 +293,9 @@ absl::StatusOr<Client::Link*> Client::LinkToEndpoint(const Endpoint& endpoint, i
     }
     return connection.status();
   }
-  Link link{std::move(*connection), {}};
+  Link link;
+  ASSIGN_OR_RETURN(link.connection, Secure(*std::move(connection), network_, endpoint,
+                                           settings_.security, deadline));
   kafka::ApiVersionsRequest request;
   request.client_software_name = "garam";
   request.client_software_version = "1";
@@ -303,7 +307,7 @@ template <class Response, class Request>
 absl::StatusOr<Response> Client::SendOnce(Link& link, const Request& request, Time deadline) {
   Response response;
   const auto encode = [&](int16_t version) {
-    return kafka::EncodeRequest(request, version, kLineEnds, settings_.client_id);
+    return kafka::EncodeRequest(request, version, kFirstCorrelationId, settings_.client_id);
   };
   const auto decode = [&](kafka::Reader& reader, int16_t version) -> absl::Status {
     ASSIGN_OR_RETURN(response, Response::Decode(reader, version));

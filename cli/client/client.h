@@ -4,7 +4,8 @@
 // Threads: one.
 // Errors:  KafkaError. Connection failures, timeouts and retriable errors are retried with
 //          exponential backoff until ClientSettings::api_timeout has passed. An unknown topic is
-//          retried for only a second, in case it has just been created.
+//          retried for only a second, in case it has just been created. A rejected certificate or
+//          login is not retried.
 #pragma once
 
 #include <functional>
@@ -19,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "cli/client/errors.h"
 #include "cli/client/network.h"
+#include "cli/client/security.h"
 #include "cli/client/topic_partition.h"
 #include "proto/kafka/api_versions.h"
 #include "proto/kafka/frame.h"
@@ -36,6 +38,7 @@ struct ClientSettings {
   milliseconds retry_backoff{100};
   milliseconds retry_backoff_max{1'000};
   milliseconds connection_timeout{10'000};
+  Security security{};
 };
 
 // The broker to which a request is sent.

@@ -13,6 +13,7 @@ namespace {
 using kafka::ErrorCode;
 
 constexpr char kPayload[] = "garam/kafka-error";
+constexpr char kTlsPayload[] = "garam/tls-error";
 constexpr std::string_view kExceptionPackage = "org.apache.kafka.common.errors";
 
 struct ErrorInfo {
@@ -71,7 +72,8 @@ constexpr ErrorInfo kErrorInfos[] = {
      "The producer attempted a transactional operation in an invalid state."},
     {ErrorCode::kInvalidProducerIdMapping, "InvalidPidMappingException", ""},
     {ErrorCode::kInvalidTransactionTimeout, "InvalidTxnTimeoutException", ""},
-    {ErrorCode::kTransactionalIdAuthorizationFailed, "TransactionalIdAuthorizationException", ""},
+    {ErrorCode::kTransactionalIdAuthorizationFailed, "TransactionalIdAuthorizationException",
+     "Transactional Id authorization failed."},
     {ErrorCode::kSecurityDisabled, "", "Security features are disabled."},
     {ErrorCode::kKafkaStorageError, "KafkaStorageException",
      "Disk error when trying to access log file on the disk."},
@@ -146,6 +148,23 @@ absl::Status KafkaError(ErrorCode code, std::string_view message) {
   return status;
 }
 
+absl::Status TlsError(std::string_view message) {
+  absl::Status status = KafkaError(ErrorCode::kSaslAuthenticationFailed, message);
+  status.SetPayload(kTlsPayload, {});
+  return status;
+}
+
+absl::Status TopicAuthorizationError(std::string_view topic) {
+  return KafkaError(ErrorCode::kTopicAuthorizationFailed,
+                    fmt::format("Not authorized to access topics: [{}]", topic));
+}
+
+bool IsAuthenticationError(const absl::Status& status) {
+  const ErrorCode code = CodeOf(status);
+  return code == ErrorCode::kSaslAuthenticationFailed ||
+         code == ErrorCode::kUnsupportedSaslMechanism || code == ErrorCode::kIllegalSaslState;
+}
+
 ErrorCode CodeOf(const absl::Status& status) {
   if (status.ok()) return ErrorCode::kNone;
   const auto payload = status.GetPayload(kPayload);
@@ -155,6 +174,9 @@ ErrorCode CodeOf(const absl::Status& status) {
 
 std::string ExceptionName(const absl::Status& status) {
   if (!status.GetPayload(kPayload)) return {};
+  if (status.GetPayload(kTlsPayload)) {
+    return fmt::format("{}.SslAuthenticationException", kExceptionPackage);
+  }
   const ErrorCode code = CodeOf(status);
   const ErrorInfo* info = Find(code);
   if (info == nullptr || info->exception.empty())

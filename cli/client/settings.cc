@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "common/numbers.h"
 #include "common/properties.h"
@@ -96,11 +95,7 @@ absl::StatusOr<ClientSettings> SettingsOf(const Properties& properties, Network&
     settings.*duration.field = milliseconds(std::min<int64_t>(ms, INT32_MAX));
   }
   if (values.contains("client.id")) settings.client_id = values["client.id"];
-  if (const std::string& protocol = values["security.protocol"];
-      !protocol.empty() && !absl::EqualsIgnoreCase(protocol, "PLAINTEXT")) {
-    return absl::InvalidArgumentError(fmt::format(
-        "security.protocol={} is not supported: Garam's commands use only PLAINTEXT", protocol));
-  }
+  ASSIGN_OR_RETURN(settings.security, SecurityOf(properties));
   ASSIGN_OR_RETURN(settings.bootstrap, ParseBootstrap(values["bootstrap.servers"], network));
   return settings;
 }

@@ -3,7 +3,6 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -13,6 +12,7 @@
 
 #include "cli/client/errors.h"
 #include "cli/client/network.h"
+#include "cli/client/socket_stream.h"
 #include "common/endian.h"
 #include "common/status.h"
 
@@ -44,9 +44,13 @@ absl::Status Disconnected(std::string_view reason) {
 // retriable.
 absl::Status NotABroker(const Endpoint& peer, std::string_view first_bytes) {
   constexpr std::string_view kTlsAlert = "\x15\x03";
-  const std::string_view protocol = first_bytes == "HTTP"                ? "HTTP"
-                                    : first_bytes.starts_with(kTlsAlert) ? "TLS"
-                                                                         : "another protocol";
+  if (first_bytes.starts_with(kTlsAlert)) {
+    return TlsError(fmt::format(
+        "{} speaks TLS. Set security.protocol=SSL or SASL_SSL in the client's properties, or use "
+        "the port of a listener without TLS.",
+        peer.ToString()));
+  }
+  const std::string_view protocol = first_bytes == "HTTP" ? "HTTP" : "another protocol";
   return KafkaError(kafka::ErrorCode::kUnsupportedVersion,
                     fmt::format("{} speaks {}: it is not a broker's PLAINTEXT listener",
                                 peer.ToString(), protocol));
@@ -54,19 +58,25 @@ absl::Status NotABroker(const Endpoint& peer, std::string_view first_bytes) {
 
 class Socket final : public Connection {
  public:
-  Socket(int descriptor, Endpoint peer) : descriptor_(descriptor), peer_(std::move(peer)) {}
-  ~Socket() override { close(descriptor_); }
-  Socket(const Socket&) = delete;
-  Socket& operator=(const Socket&) = delete;
+  Socket(int descriptor, Endpoint peer) : stream_(descriptor), peer_(std::move(peer)) {}
 
   absl::Status Connect(const addrinfo& to, Time deadline) {
-    if (connect(descriptor_, to.ai_addr, to.ai_addrlen) == 0) return absl::OkStatus();
+    if (connect(stream_.descriptor(), to.ai_addr, to.ai_addrlen) == 0) return absl::OkStatus();
     if (errno != EINPROGRESS) return Disconnected(std::strerror(errno));
     RETURN_IF_ERROR(Wait(POLLOUT, deadline));
     int error = 0;
     socklen_t size = sizeof(error);
-    getsockopt(descriptor_, SOL_SOCKET, SO_ERROR, &error, &size);
+    getsockopt(stream_.descriptor(), SOL_SOCKET, SO_ERROR, &error, &size);
     return error == 0 ? absl::OkStatus() : Disconnected(std::strerror(error));
+  }
+
+  absl::Status StartTls(std::shared_ptr<const tls::Context> context, Time deadline) override {
+    stream_.StartTls(std::move(context), peer_.host);
+    while (true) {
+      const absl::StatusOr<bool> is_done = stream_.Handshake();
+      if (!is_done.ok() || *is_done) return WithPeer(is_done.status());
+      RETURN_IF_ERROR(WaitForStream(deadline));
+    }
   }
 
   absl::StatusOr<Bytes> Call(const std::vector<Bytes>& frame, Time deadline) override {
@@ -89,7 +99,7 @@ class Socket final : public Connection {
     while (true) {
       const auto left =
           std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-      pollfd wanted{descriptor_, event, 0};
+      pollfd wanted{stream_.descriptor(), event, 0};
       const int ready = poll(&wanted, 1, static_cast<int>(std::max<int64_t>(0, left.count())));
       if (ready > 0) return absl::OkStatus();
       if (ready == 0) return KafkaError(kafka::ErrorCode::kRequestTimedOut);
@@ -97,37 +107,40 @@ class Socket final : public Connection {
     }
   }
 
+  absl::Status WaitForStream(Time deadline) {
+    return Wait(stream_.waits_to_write() ? POLLOUT : POLLIN, deadline);
+  }
+
+  // Adds the peer's address to a TLS error.
+  absl::Status WithPeer(const absl::Status& status) const {
+    if (!IsAuthenticationError(status)) return status;
+    return TlsError(fmt::format("SSL handshake failed with {}: {}", peer_.ToString(),
+                                std::string(status.message())));
+  }
+
   absl::Status Send(std::string_view bytes, Time deadline) {
     while (!bytes.empty()) {
-      const ssize_t sent = send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-      if (sent > 0) {
-        bytes.remove_prefix(static_cast<size_t>(sent));
-      } else if (errno == EAGAIN) {
-        RETURN_IF_ERROR(Wait(POLLOUT, deadline));
-      } else if (errno != EINTR) {
-        return Disconnected(std::strerror(errno));
-      }
+      iovec piece{const_cast<char*>(bytes.data()), bytes.size()};
+      const absl::StatusOr<size_t> sent = stream_.Write({&piece, 1});
+      if (!sent.ok()) return WithPeer(sent.status());
+      if (*sent == 0) RETURN_IF_ERROR(WaitForStream(deadline));
+      bytes.remove_prefix(*sent);
     }
     return absl::OkStatus();
   }
 
   absl::Status Receive(char* to, size_t count, Time deadline) {
     while (count > 0) {
-      const ssize_t received = recv(descriptor_, to, count, 0);
-      if (received == 0) return Disconnected({});
-      if (received > 0) {
-        to += received;
-        count -= static_cast<size_t>(received);
-      } else if (errno == EAGAIN) {
-        RETURN_IF_ERROR(Wait(POLLIN, deadline));
-      } else if (errno != EINTR) {
-        return Disconnected(std::strerror(errno));
-      }
+      const absl::StatusOr<size_t> received = stream_.Read({to, count});
+      if (!received.ok()) return WithPeer(received.status());
+      if (*received == 0) RETURN_IF_ERROR(WaitForStream(deadline));
+      to += *received;
+      count -= *received;
     }
     return absl::OkStatus();
   }
 
-  int descriptor_;
+  SocketStream stream_;
   const Endpoint peer_;
   bool has_responded_ = false;
 };

@@ -1,6 +1,7 @@
 #include "cli/experiment/cluster.h"
 
 #include <chrono>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -22,21 +23,14 @@ using client::Target;
 constexpr int64_t kCallTimeoutMs = 5'000;
 constexpr milliseconds kPollInterval{5};
 
-client::Client ClientOf(const std::vector<Endpoint>& brokers, int64_t timeout_ms) {
-  client::ClientSettings settings;
-  for (const Endpoint& broker : brokers) settings.bootstrap.push_back({broker.host, broker.port});
-  settings.client_id = "garam-experiment";
-  settings.request_timeout = settings.api_timeout = milliseconds(timeout_ms);
-  settings.retry_backoff = settings.retry_backoff_max = kPollInterval;
-  return client::Client(std::move(settings), client::TcpNetwork(), [](std::string_view) {});
-}
-
 // Fetches the metadata of `topic`, or of all topics if it is empty.
 absl::StatusOr<ClusterState> FetchMetadata(client::Client& client, std::string_view topic) {
   const std::vector<std::string> names{std::string(topic)};
   ASSIGN_OR_RETURN(kafka::MetadataResponse metadata,
                    client.Metadata(topic.empty() ? nullptr : &names));
-  return StateOf(std::move(metadata));
+  ClusterState state = StateOf(std::move(metadata));
+  state.SetSecurity(std::make_shared<const client::Security>(client.settings().security));
+  return state;
 }
 
 // Polls the metadata of `broker` until `is_ready` accepts it.
@@ -73,13 +67,27 @@ client::Time After(int64_t timeout_ms) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<Endpoint>> ParseBootstrap(std::string_view list) {
-  ASSIGN_OR_RETURN(
-      const client::ClientSettings settings,
-      client::SettingsOf({{"bootstrap.servers", std::string(list)}}, client::TcpNetwork()));
+absl::StatusOr<std::vector<Endpoint>> ParseBootstrap(std::string_view list,
+                                                     const client::Properties& properties) {
+  client::Properties used = client::SecurityProperties(properties);
+  used["bootstrap.servers"] = list;
+  ASSIGN_OR_RETURN(const client::ClientSettings settings,
+                   client::SettingsOf(used, client::TcpNetwork()));
+  const auto security = std::make_shared<const client::Security>(settings.security);
   std::vector<Endpoint> endpoints;
-  for (const auto& [host, port] : settings.bootstrap) endpoints.push_back({-1, host, port});
+  for (const auto& [host, port] : settings.bootstrap)
+    endpoints.push_back({-1, host, port, security});
   return endpoints;
+}
+
+client::Client ClientOf(const std::vector<Endpoint>& brokers, int64_t timeout_ms) {
+  client::ClientSettings settings;
+  for (const Endpoint& broker : brokers) settings.bootstrap.push_back({broker.host, broker.port});
+  if (!brokers.empty() && brokers[0].security != nullptr) settings.security = *brokers[0].security;
+  settings.client_id = "garam-experiment";
+  settings.request_timeout = settings.api_timeout = milliseconds(timeout_ms);
+  settings.retry_backoff = settings.retry_backoff_max = kPollInterval;
+  return client::Client(std::move(settings), client::TcpNetwork(), [](std::string_view) {});
 }
 
 absl::StatusOr<ClusterState> Describe(const std::vector<Endpoint>& bootstrap,

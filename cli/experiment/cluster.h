@@ -9,14 +9,21 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/client/client.h"
+#include "cli/client/security.h"
 #include "cli/experiment/batch.h"
 #include "cli/experiment/requests.h"
 #include "common/status.h"
 
 namespace garam::experiment {
 
-// "host:port,host:port".
-absl::StatusOr<std::vector<Endpoint>> ParseBootstrap(std::string_view list);
+// `list` is "host:port,host:port". The endpoints get the security settings among `properties`, and
+// pass them on to the brokers that are discovered through them.
+absl::StatusOr<std::vector<Endpoint>> ParseBootstrap(std::string_view list,
+                                                     const client::Properties& properties = {});
+
+// A client of `brokers`, with their security settings, that retries quickly until the timeout.
+client::Client ClientOf(const std::vector<Endpoint>& brokers, int64_t timeout_ms);
 
 // The cluster as the first broker of `bootstrap` that answers sees it; every topic when empty.
 absl::StatusOr<ClusterState> Describe(const std::vector<Endpoint>& bootstrap,

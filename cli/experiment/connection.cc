@@ -48,34 +48,95 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(Poller& poller,
   ASSIGN_OR_RETURN(const int fd, ConnectTo(endpoint));
   const int on = 1;
   setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-  return std::unique_ptr<Connection>(new Connection(poller, fd, endpoint.node, listener));
+  std::unique_ptr<Connection> connection(new Connection(poller, fd, endpoint, listener));
+  const client::Security* const security = endpoint.security.get();
+  if (security != nullptr && security->tls_context != nullptr) {
+    connection->stream_.StartTls(security->tls_context, endpoint.host);
+    connection->is_handshaking_ = true;
+    connection->WatchWritable(true);  // The handshake begins when the socket has connected.
+  }
+  if (security != nullptr && security->login) {
+    RETURN_IF_ERROR(connection->BeginLogin());
+    connection->Flush();
+  }
+  return connection;
 }
 
-Connection::Connection(Poller& poller, int fd, int32_t node, Listener* listener)
-    : poller_(poller), fd_(fd), node_(node), listener_(listener), received_(kReceiveBytes, '\0') {
-  poller_.Add(fd_, EPOLLIN, this);
+Connection::Connection(Poller& poller, int fd, Endpoint endpoint, Listener* listener)
+    : poller_(poller),
+      stream_(fd),
+      endpoint_(std::move(endpoint)),
+      listener_(listener),
+      received_(kReceiveBytes, '\0') {
+  poller_.Add(fd, EPOLLIN, this);
 }
 
-Connection::~Connection() {
-  poller_.Remove(fd_);
-  close(fd_);
-}
+Connection::~Connection() { poller_.Remove(stream_.descriptor()); }
 
 void Connection::SendOwned(std::string frame, int64_t cookie) {
-  const int32_t correlation = Enqueue({}, std::move(frame));
-  in_flight_.push_back({correlation, cookie});
+  Submit({std::move(frame), {}, cookie});
+}
+
+void Connection::SendShared(std::string_view frame, int64_t cookie) { Submit({{}, frame, cookie}); }
+
+void Connection::SendUnanswered(std::string_view frame) { Submit({{}, frame, std::nullopt}); }
+
+void Connection::Submit(Submitted frame) {
+  if (renew_at_ns_ && NowNs() >= *renew_at_ns_ && !BeginLogin().ok()) {
+    shutdown(stream_.descriptor(), SHUT_RDWR);  // The poller then reports the closed connection.
+  }
+  if (frame.cookie) ++unanswered_;
+  unsent_bytes_ += frame.owned.size() + frame.shared.size();
+  if (login_) {
+    held_.push_back(std::move(frame));
+  } else {
+    Release(std::move(frame));
+  }
   Flush();
 }
 
-void Connection::SendShared(std::string_view frame, int64_t cookie) {
-  const int32_t correlation = Enqueue(frame, {});
-  in_flight_.push_back({correlation, cookie});
+void Connection::Release(Submitted frame) {
+  const int32_t correlation = Enqueue(frame.shared, std::move(frame.owned));
+  if (frame.cookie) in_flight_.push_back({correlation, frame.cookie});
+}
+
+void Connection::ContinueHandshake() {
+  const absl::StatusOr<bool> is_done = stream_.Handshake();
+  if (!is_done.ok()) return Close();
+  if (!*is_done) return WatchWritable(stream_.waits_to_write());
+  is_handshaking_ = false;
   Flush();
 }
 
-void Connection::SendUnanswered(std::string_view frame) {
-  Enqueue(frame, {});
+absl::Status Connection::BeginLogin() {
+  renew_at_ns_.reset();
+  ASSIGN_OR_RETURN(login_, client::Login::Begin(*endpoint_.security, endpoint_.host));
+  login_began_ns_ = NowNs();
+  EnqueueLoginRequest();
+  return absl::OkStatus();
+}
+
+void Connection::EnqueueLoginRequest() {
+  std::string frame;
+  for (const Bytes& piece : login_->request()) frame.append(piece.view());
+  unsent_bytes_ += frame.size();
+  in_flight_.push_back({Enqueue({}, std::move(frame)), std::nullopt});
+}
+
+bool Connection::OnLoginResponse(std::string_view response) {
+  if (!login_->OnResponse(Bytes::Copy(response)).ok()) return false;
+  if (!login_->request().empty()) {
+    EnqueueLoginRequest();
+  } else {
+    if (const auto after = login_->renew_after()) {
+      renew_at_ns_ = login_began_ns_ + after->count() * kNsPerMs;
+    }
+    login_.reset();
+    for (Submitted& frame : held_) Release(std::move(frame));
+    held_.clear();
+  }
   Flush();
+  return true;
 }
 
 int32_t Connection::Enqueue(std::string_view frame, std::string owned) {
@@ -85,11 +146,11 @@ int32_t Connection::Enqueue(std::string_view frame, std::string owned) {
   std::memcpy(out.prefix.data(), frame.data(), out.prefix.size());
   StoreBigEndian<int32_t>(out.prefix.data() + kCorrelationAt, next_correlation_);
   out.rest = frame.substr(out.prefix.size());
-  unsent_bytes_ += frame.size();
   return next_correlation_++;
 }
 
 void Connection::Flush() {
+  if (is_handshaking_) return;
   while (!outgoing_.empty()) {
     std::array<iovec, kPiecesMax * 2> pieces;
     size_t used = 0;
@@ -100,19 +161,18 @@ void Connection::Flush() {
       const size_t skip = out.sent > head ? out.sent - head : 0;
       pieces[used++] = {const_cast<char*>(out.rest.data()) + skip, out.rest.size() - skip};
     }
-    msghdr message{};
-    message.msg_iov = pieces.data();
-    message.msg_iovlen = used;
-    const ssize_t sent = sendmsg(fd_, &message, MSG_NOSIGNAL);
-    if (sent < 0 && errno == EINTR) continue;
-    if (sent < 0) break;
-    Sent(static_cast<size_t>(sent));
+    const absl::StatusOr<size_t> sent = stream_.Write({pieces.data(), used});
+    if (!sent.ok() || *sent == 0) break;
+    Sent(*sent);
   }
   // A broken socket is left to the poller, which reports it on the next turn.
-  const bool wants_write = !outgoing_.empty();
+  WatchWritable(!outgoing_.empty());
+}
+
+void Connection::WatchWritable(bool wants_write) {
   if (wants_write == wants_write_) return;
   wants_write_ = wants_write;
-  poller_.Modify(fd_, wants_write ? EPOLLIN | EPOLLOUT : EPOLLIN, this);
+  poller_.Modify(stream_.descriptor(), wants_write ? EPOLLIN | EPOLLOUT : EPOLLIN, this);
 }
 
 void Connection::Sent(size_t bytes) {
@@ -129,18 +189,21 @@ void Connection::Sent(size_t bytes) {
 
 void Connection::OnEvents(uint32_t events) {
   if (closed_) return;
+  if (is_handshaking_) return ContinueHandshake();
   if ((events & EPOLLOUT) != 0) Flush();
   if ((events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0) Receive();
 }
 
 void Connection::Receive() {
-  if (received_bytes_ == received_.size()) received_.resize(received_.size() * 2);
-  const size_t room = received_.size() - received_bytes_;
-  const ssize_t got = recv(fd_, received_.data() + received_bytes_, room, 0);
-  if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
-  if (got <= 0) return Close();
-  received_bytes_ += static_cast<size_t>(got);
-  if (!Deliver() && !closed_) Close();
+  do {
+    if (received_bytes_ == received_.size()) received_.resize(received_.size() * 2);
+    const size_t room = received_.size() - received_bytes_;
+    const absl::StatusOr<size_t> got = stream_.Read({received_.data() + received_bytes_, room});
+    if (!got.ok()) return Close();
+    if (*got == 0) return;
+    received_bytes_ += *got;
+    if (!Deliver() && !closed_) Close();
+  } while (!closed_ && stream_.has_buffered_input());
 }
 
 bool Connection::Deliver() {
@@ -156,9 +219,14 @@ bool Connection::Deliver() {
     }
     const int32_t correlation = LoadBigEndian<int32_t>(received_.data() + at + 4);
     if (in_flight_.empty() || in_flight_.front().correlation != correlation) return false;
-    const int64_t cookie = in_flight_.front().cookie;
+    const std::optional<int64_t> cookie = in_flight_.front().cookie;
     in_flight_.pop_front();
-    listener_->OnAnswer(*this, cookie, {received_.data() + at + 8, whole - 8});
+    if (cookie) {
+      --unanswered_;
+      listener_->OnAnswer(*this, *cookie, {received_.data() + at + 8, whole - 8});
+    } else if (!OnLoginResponse({received_.data() + at + 4, whole - 4})) {
+      return false;
+    }
     at += whole;
   }
   if (at > 0) std::memmove(received_.data(), received_.data() + at, received_bytes_ - at);
@@ -168,7 +236,7 @@ bool Connection::Deliver() {
 
 void Connection::Close() {
   closed_ = true;
-  poller_.Remove(fd_);
+  poller_.Remove(stream_.descriptor());
   listener_->OnClosed(*this);
 }
 

@@ -1,5 +1,8 @@
 // One TCP connection to a broker: frames out, answers in, in order.
 //
+// With the endpoint's security settings, it first makes a TLS handshake and logs in, and it logs in
+// again before the session expires. Frames that are sent meanwhile wait.
+//
 // Threads:   the poller's.
 // Ownership: owns its socket; the poller and the listener must outlive it. A listener that drops a
 //            connection from within a call of it hands it to Poller::Retire.
@@ -11,9 +14,12 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "cli/client/login.h"
+#include "cli/client/socket_stream.h"
 #include "cli/experiment/poller.h"
 #include "cli/experiment/requests.h"
 #include "common/status.h"
@@ -46,9 +52,9 @@ class Connection final : public EventHandler {
   // Nothing is delivered any more, OnClosed included: for a connection that is given up.
   void Abandon() { closed_ = true; }
 
-  size_t in_flight() const { return in_flight_.size(); }
+  size_t in_flight() const { return unanswered_; }
   size_t unsent_bytes() const { return unsent_bytes_; }
-  int32_t node() const { return node_; }
+  int32_t node() const { return endpoint_.node; }
 
   void OnEvents(uint32_t events) override;
 
@@ -61,12 +67,25 @@ class Connection final : public EventHandler {
   };
   struct Waiting {
     int32_t correlation;
-    int64_t cookie;
+    std::optional<int64_t> cookie;  // Empty for a request of the login.
+  };
+  struct Submitted {
+    std::string owned;
+    std::string_view shared;        // The frame, if `owned` is empty.
+    std::optional<int64_t> cookie;  // Empty if no response will come.
   };
 
-  Connection(Poller& poller, int fd, int32_t node, Listener* listener);
+  Connection(Poller& poller, int fd, Endpoint endpoint, Listener* listener);
 
+  void Submit(Submitted frame);
+  void Release(Submitted frame);
   int32_t Enqueue(std::string_view frame, std::string owned);
+  void ContinueHandshake();
+  absl::Status BeginLogin();
+  void EnqueueLoginRequest();
+  // Returns false if the login has failed.
+  bool OnLoginResponse(std::string_view response);
+  void WatchWritable(bool wants_write);
   void Flush();
   void Sent(size_t bytes);
   void Receive();
@@ -75,9 +94,15 @@ class Connection final : public EventHandler {
   void Close();
 
   Poller& poller_;
-  const int fd_;
-  const int32_t node_;
+  client::SocketStream stream_;
+  const Endpoint endpoint_;
   Listener* const listener_;
+  bool is_handshaking_ = false;
+  std::optional<client::Login> login_;  // Set while a login is in progress.
+  int64_t login_began_ns_ = 0;
+  std::optional<int64_t> renew_at_ns_;
+  std::deque<Submitted> held_;  // These wait for the login.
+  size_t unanswered_ = 0;       // The listener's requests, including the held ones.
   int32_t next_correlation_ = 1;
   std::deque<Outgoing> outgoing_;
   std::deque<Waiting> in_flight_;

@@ -38,6 +38,7 @@ LeaderRouter::LeaderRouter(Poller& poller, std::string topic, const ClusterState
       topic_(std::move(topic)),
       timeout_ns_(timeout_ns),
       brokers_(state.brokers),
+      security_(brokers_.empty() ? nullptr : brokers_.begin()->second.security),
       partitions_(state.Find(topic_)->partitions),
       metadata_timeout_ns_(kMetadataTimeoutNs) {}
 
@@ -162,9 +163,10 @@ void LeaderRouter::OnAnswer(Connection& connection, int64_t cookie, std::string_
   if (cookie == kMetadataCookie) {
     is_metadata_in_flight_ = false;
     metadata_timeout_ns_ = kMetadataTimeoutNs;
-    const absl::StatusOr<ClusterState> state = ParseMetadata(body);
-    if (state.ok()) OnMetadata(*state, now);
-    return;
+    absl::StatusOr<ClusterState> state = ParseMetadata(body);
+    if (!state.ok()) return;
+    state->SetSecurity(security_);
+    return OnMetadata(*state, now);
   }
   Channel& channel = *channels_[static_cast<size_t>(cookie)];
   if (channel.connection.get() != &connection) return;
@@ -178,7 +180,9 @@ void LeaderRouter::OnAnswer(Connection& connection, int64_t cookie, std::string_
 }
 
 void LeaderRouter::OnRejected(Channel& channel, const ResponseOutcome& outcome, int64_t now_ns) {
-  for (const Endpoint& endpoint : outcome.endpoints) brokers_[endpoint.node] = endpoint;
+  for (const Endpoint& hinted : outcome.endpoints) {
+    brokers_[hinted.node] = {hinted.node, hinted.host, hinted.port, security_};
+  }
   if (channel.partition == kAnyBroker) return MoveToNextReplica(channel, now_ns + kRetryNs);
   if (FollowsHint(channel.leader, {outcome.leader, outcome.epoch})) {
     const int64_t not_before = ++channel.hops > kImmediateHopsMax ? now_ns + kRetryNs : now_ns;

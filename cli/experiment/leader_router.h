@@ -134,7 +134,8 @@ class LeaderRouter final : public Connection::Listener {
   const std::string topic_;
   const int64_t timeout_ns_;
   std::map<int32_t, Endpoint> brokers_;
-  std::vector<PartitionState> partitions_;  // From the initial metadata.
+  const std::shared_ptr<const client::Security> security_;  // The same for all brokers.
+  std::vector<PartitionState> partitions_;                  // From the initial metadata.
   std::vector<std::unique_ptr<Channel>> channels_;
 
   std::unique_ptr<Connection> metadata_;

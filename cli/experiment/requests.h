@@ -6,11 +6,13 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "cli/client/security.h"
 #include "common/status.h"
 #include "proto/kafka/metadata.h"
 
@@ -24,6 +26,7 @@ struct Endpoint {
   int32_t node = -1;
   std::string host;
   uint16_t port = 0;
+  std::shared_ptr<const client::Security> security{};  // Null means PLAINTEXT.
 };
 
 struct PartitionState {
@@ -48,6 +51,10 @@ struct ClusterState {
 
   // Null when the answer did not hold it.
   const TopicState* Find(std::string_view topic) const;
+  // A Metadata response lists the brokers on the listener that sent it, so they share its security.
+  void SetSecurity(const std::shared_ptr<const client::Security>& security) {
+    for (auto& [node, broker] : brokers) broker.security = security;
+  }
 };
 
 struct CreateTopicSpec {

@@ -15,7 +15,8 @@ class Session;
 struct Action {
   std::string_view name;  // Empty if the group has no subcommands, like `garam health`.
   // The positional arguments, as the usage line shows them: "TOPIC", "TOPIC...", "[TOPIC...]" or
-  // "TOPIC KEY=VALUE...". Shell completion fills in TOPIC, GROUP and BROKER.
+  // "TOPIC KEY=VALUE...". Shell completion fills in TOPIC, GROUP, BROKER, USER, OPERATION and
+  // RESOURCE.
   std::string_view words{};
   std::string_view summary{};   // One line.
   std::string_view examples{};  // One command per line.

@@ -9,9 +9,12 @@
 #include <chrono>
 #include <ostream>
 
+#include "cli/backup/acl_copy.h"
+#include "cli/backup/acl_plan.h"
 #include "cli/backup/migration.h"
 #include "cli/backup/plan.h"
 #include "cli/backup/restore.h"
+#include "cli/garam/backup_security.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/group_reset.h"
 #include "cli/garam/hints.h"
@@ -86,16 +89,31 @@ absl::StatusOr<backup::TopicMatcher> MakeMatcher(const Options& options) {
 
 // `verb` is capitalized, and in the past tense.
 void PrintCopied(Session& session, std::string_view verb, const std::vector<backup::Topic>& topics,
-                 const backup::Progress& progress) {
+                 const backup::Progress& progress, const SecurityReport& security) {
   session.EndProgress();
   const size_t groups = backup::GroupsOf(topics).size();
-  session.Print(
-      fmt::format("{} {} and the offsets of {}. This run copied {}.", verb,
-                  Counted(topics.size(), "topic"), Counted(groups, "group"), CopiedText(progress)),
-      {{"topics", topics.size()},
-       {"groups", groups},
-       {"records", progress.records},
-       {"bytes", progress.bytes}});
+  boost::json::object json{{"topics", topics.size()},
+                           {"groups", groups},
+                           {"records", progress.records},
+                           {"bytes", progress.bytes}};
+  for (const auto& field : security.json) json[field.key()] = field.value();
+  session.Print(fmt::format("{} {} and the offsets of {}. This run copied {}.{}", verb,
+                            Counted(topics.size(), "topic"), Counted(groups, "group"),
+                            CopiedText(progress), security.text),
+                json);
+}
+
+// For --only-acls. Returns the exit code.
+int PrintAddedAcls(Session& session, const SecurityReport& security) {
+  session.Print(security.text.substr(1), security.json);
+  return security.has_skipped_acls ? 1 : 0;
+}
+
+SecurityReport SavedSecurityReport(size_t acls, size_t users) {
+  if (acls + users == 0) return {};
+  return {fmt::format(" The backup has {} and the names of {}.", Counted(acls, "ACL"),
+                      Counted(users, "user")),
+          {{"acls", acls}, {"users", users}}};
 }
 
 absl::StatusOr<int> VerifyBackup(Session& session, backup::Meter& meter) {
@@ -127,7 +145,9 @@ absl::StatusOr<int> VerifyBackup(Session& session, backup::Meter& meter) {
                          "Run `garam backup` again; it continues where it stopped.");
   }
   if (!session.wants_json()) {
-    session.invocation().out << "The backup is intact: " << CopiedText(meter.progress()) << ".\n";
+    session.invocation().out
+        << "The backup is intact: " << CopiedText(meter.progress()) << "."
+        << SavedSecurityReport(manifest.acls.size(), manifest.users.size()).text << "\n";
   }
   return 0;
 }
@@ -137,14 +157,15 @@ absl::StatusOr<int> RunBackup(Session& session) {
   if (session.options().Has("verify")) return VerifyBackup(session, meter);
   ASSIGN_OR_RETURN(const backup::TopicMatcher matches, MakeMatcher(session.options()));
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const std::vector<backup::Topic> topics,
+  ASSIGN_OR_RETURN(const backup::Saved saved,
                    backup::Backup(*client, session.invocation().network,
                                   {session.words().front(), matches, WallTimeMs()}, meter));
-  if (topics.empty() && session.options().Has("topic")) {
+  if (saved.topics.empty() && session.options().Has("topic")) {
     return ErrorWithHint("the cluster has no matching topic",
                          "`garam topic list` lists the topics.");
   }
-  PrintCopied(session, "Saved", topics, meter.progress());
+  PrintCopied(session, "Saved", saved.topics, meter.progress(),
+              SavedSecurityReport(saved.acls, saved.users));
   return 0;
 }
 
@@ -199,13 +220,52 @@ absl::StatusOr<int> RunRestore(Session& session) {
   ASSIGN_OR_RETURN(const auto destination, MakeDestination(session, meter));
   const backup::RestoreOptions wanted{.directory = session.words().front(),
                                       .matches = matches,
+                                      .is_selective = options.Has("topic"),
                                       .renames = renames,
                                       .with_groups = !options.Has("no-groups"),
                                       .allows_incomplete = options.Has("allow-incomplete"),
                                       .now_ms = WallTimeMs()};
-  ASSIGN_OR_RETURN(const auto topics, backup::Restore(wanted, *destination, meter));
-  PrintCopied(session, "Restored", topics, meter.progress());
+  ASSIGN_OR_RETURN(const auto saved, backup::ReadRestoredSecurity(wanted, meter));
+  std::vector<backup::Topic> topics;
+  if (!options.Has("only-acls")) {
+    ASSIGN_OR_RETURN(topics, backup::Restore(wanted, *destination, meter));
+  }
+  // The ACLs come last, so that a restore that finds an existing topic grants nothing on it.
+  ASSIGN_OR_RETURN(const SecurityReport security,
+                   CopySecurity(session, saved.acls, saved.users, meter));
+  if (options.Has("only-acls")) return PrintAddedAcls(session, security);
+  PrintCopied(session, "Restored", topics, meter.progress(), security);
   return 0;
+}
+
+std::vector<client::User> SourceUsers(client::Client& source, backup::Meter& meter) {
+  return backup::ReadSourceUsers(source, meter).value_or(std::vector<client::User>());
+}
+
+absl::StatusOr<SecurityReport> MigrateSecurity(Session& session, client::Client& source,
+                                               const std::vector<backup::Topic>& topics,
+                                               backup::Meter& meter) {
+  backup::AclScope scope{.groups = backup::GroupsOf(topics),
+                         .is_selective = session.options().Has("topic")};
+  for (const backup::Topic& topic : topics) scope.topics.emplace(topic.name, topic.name);
+  const std::optional<std::vector<Acl>> acls = backup::ReadSourceAcls(source, meter);
+  const std::vector<Acl> planned = backup::PlanAcls(acls.value_or(std::vector<Acl>()), scope);
+  ASSIGN_OR_RETURN(SecurityReport report,
+                   CopySecurity(session, planned, SourceUsers(source, meter), meter));
+  if (!acls && report.json.contains("acls")) {
+    meter.Warn(
+        "the source has given no ACLs, because it has no authorizer or has denied the request");
+    report.has_skipped_acls = true;
+  }
+  return report;
+}
+
+absl::StatusOr<int> MigrateOnlyAcls(Session& session, client::Client& source,
+                                    const backup::TopicMatcher& matches, backup::Meter& meter) {
+  ASSIGN_OR_RETURN(auto topics, backup::DescribeSourceTopics(source, matches, meter));
+  RETURN_IF_ERROR(backup::ReadGroupOffsets(source, topics));
+  ASSIGN_OR_RETURN(const SecurityReport security, MigrateSecurity(session, source, topics, meter));
+  return PrintAddedAcls(session, security);
 }
 
 absl::StatusOr<int> FollowSource(Session& session, backup::Migration& migration,
@@ -229,23 +289,32 @@ absl::StatusOr<int> RunMigrate(Session& session) {
   if (options.Text("from").value_or("").empty()) {
     return ErrorWithHint("--from is missing", "Name a broker of the source: --from HOST:PORT.");
   }
-  for (const char* name : {"force", "quiet-period", "no-groups"}) {
+  for (const char* name : {"force", "quiet-period", "no-groups", "acls"}) {
     if (!options.Has(name) || options.Has("cut-over")) continue;
     return ErrorWithHint(fmt::format("--{} applies only to a cut-over", name), "Add --cut-over.");
+  }
+  if (options.Has("only-acls") && options.Has("cut-over")) {
+    return ErrorWithHint("--only-acls does not cut over", "Remove --cut-over, or use --acls.");
   }
   const int64_t quiet_s = options.Number("quiet-period").value_or(kDefaultQuietSeconds);
   if (quiet_s < 0) return ErrorWithHint("--quiet-period is negative", "Use a number of seconds.");
   ASSIGN_OR_RETURN(backup::Meter meter, MakeMeter(session));
   ASSIGN_OR_RETURN(const backup::TopicMatcher matches, MakeMatcher(options));
-  const auto source = session.ConnectTo(*options.Text("from"));
-  if (!source.ok()) return WithHint(source.status(), "--from must name a broker of the source.");
+  ASSIGN_OR_RETURN(const auto source, ConnectToSource(session));
+  if (options.Has("only-acls")) return MigrateOnlyAcls(session, *source, matches, meter);
   ASSIGN_OR_RETURN(const auto destination, MakeDestination(session, meter));
-  backup::Migration migration(**source, session.invocation().network, matches, *destination, meter);
-  if (!options.Has("cut-over")) return FollowSource(session, migration, meter);
+  backup::Migration migration(*source, session.invocation().network, matches, *destination, meter);
+  if (!options.Has("cut-over")) {
+    // The applications need their passwords as soon as the cut-over has ended.
+    ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
+    WarnOfMissingPasswords(*client, SourceUsers(*source, meter), meter);
+    return FollowSource(session, migration, meter);
+  }
   ASSIGN_OR_RETURN(const auto topics,
                    migration.CutOver({std::chrono::seconds(quiet_s), options.Has("force"),
                                       !options.Has("no-groups")}));
-  PrintCopied(session, "Migrated", topics, meter.progress());
+  ASSIGN_OR_RETURN(const SecurityReport security, MigrateSecurity(session, *source, topics, meter));
+  PrintCopied(session, "Migrated", topics, meter.progress(), security);
   return 0;
 }
 
@@ -275,6 +344,9 @@ constexpr Option kCopyReplicasOption = {
     .letter = 'r'};
 constexpr Option kCopyNoGroupsOption = {.name = "no-groups",
                                         .help = "Do not set the offsets of consumer groups."};
+constexpr Option kCopyAclsOption = {.name = "acls", .help = "Also add the source's ACLs."};
+constexpr Option kCopyOnlyAclsOption = {.name = "only-acls",
+                                        .help = "Add the source's ACLs, and copy nothing else."};
 
 constexpr Option kBackupOptions[] = {
     kCopyTopicOption,
@@ -295,6 +367,8 @@ constexpr Option kRestoreOptions[] = {
     kCopyConfigOption,
     kCopyReplicasOption,
     kCopyNoGroupsOption,
+    kCopyAclsOption,
+    kCopyOnlyAclsOption,
     {.name = "allow-incomplete", .help = "Also restore topics whose first backup did not finish."},
     kCopyRateOption,
 };
@@ -303,6 +377,10 @@ constexpr Option kMigrateOptions[] = {
      .help = "Bootstrap brokers of the source cluster; required.",
      .type = Option::Type::kText,
      .value = "HOST:PORT,..."},
+    {.name = "from-config",
+     .help = "Client properties for the source, such as its TLS and SASL settings.",
+     .type = Option::Type::kText,
+     .value = "FILE"},
     kCopyTopicOption,
     kCopyConfigOption,
     kCopyReplicasOption,
@@ -315,6 +393,8 @@ constexpr Option kMigrateOptions[] = {
      .value = "SECONDS"},
     {.name = "force", .help = "Cut over even if producers or consumers still use the source."},
     kCopyNoGroupsOption,
+    kCopyAclsOption,
+    kCopyOnlyAclsOption,
 };
 
 }  // namespace
@@ -347,7 +427,8 @@ std::span<const Action> MigrateActions() {
   static constexpr Action kActions[] = {
       {"", "", "Copy topics from a Kafka or Garam cluster, with the same offsets.",
        "garam migrate --from kafka1:9092\n"
-       "garam migrate --from kafka1:9092 --cut-over",
+       "garam migrate --from kafka1:9092 --cut-over\n"
+       "garam migrate --from kafka1:9093 --from-config kafka.properties --cut-over --acls",
        kMigrateOptions, RunMigrate,
        "Without --cut-over, the command keeps copying new records. To cut over, stop the source's\n"
        "producers and consumers, and run the same command with --cut-over."},

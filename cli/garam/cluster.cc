@@ -26,7 +26,8 @@ constexpr int32_t kClusterTimeoutMs = 10'000;
 absl::StatusOr<int> Status(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const ClusterView view, ReadCluster(*client));
-  ASSIGN_OR_RETURN(const size_t moving, CountMoving(*client));
+  ASSIGN_OR_RETURN(const std::optional<size_t> moving, CountMoving(*client));
+  if (!moving) session.PrintNote(kPartialViewNote);
   const std::optional<int32_t> controller = ConfirmController(session, *client, view.controller);
   const PartitionCounts counts = view.Counts();
   const std::vector<int32_t> down = view.BrokerIds(false);
@@ -50,7 +51,7 @@ absl::StatusOr<int> Status(Session& session) {
                                    down.empty() ? Colour::kNone : Colour::kBad),
           controller ? std::to_string(*controller) : session.terminal().Paint("none", Colour::kBad),
           view.topics.size(), counts.partitions, painted(counts.leaderless, Colour::kBad),
-          painted(counts.under_replicated, Colour::kWarning), moving,
+          painted(counts.under_replicated, Colour::kWarning), TextOf(OrNull(moving)),
           painted(counts.read_only, Colour::kBad)),
       {{"cluster", view.id},
        {"brokers_up", ListOf(view.BrokerIds(true))},
@@ -60,7 +61,7 @@ absl::StatusOr<int> Status(Session& session) {
        {"partitions", counts.partitions},
        {"leaderless", counts.leaderless},
        {"under_replicated", counts.under_replicated},
-       {"moving", moving},
+       {"moving", OrNull(moving)},
        {"read_only", counts.read_only}});
   return 0;
 }

@@ -12,6 +12,7 @@
 #include "cli/garam/cluster_view.h"
 #include "cli/garam/hints.h"
 #include "cli/garam/move_plan.h"
+#include "common/escape.h"
 #include "common/numbers.h"
 #include "common/status.h"
 #include "proto/kafka/alter_partition_reassignments.h"
@@ -175,27 +176,36 @@ void PrintUnregisterHint(Session& session, const ClusterView& view,
   if (other == view.brokers.end()) return;
   const client::Endpoint address{other->host, static_cast<uint16_t>(other->port)};
   const Terminal& terminal = session.environment().err;
+  const std::string file = session.ClientFile();
   for (const int32_t broker : drained) {
     session.invocation().err << fmt::format(
         "{0} To remove broker {1} from the cluster{2}, stop it and run `kafka-cluster unregister "
-        "--bootstrap-server {3} --id {1}`.\n",
+        "--bootstrap-server {3}{4} --id {1}`.\n",
         terminal.Paint("hint:", Colour::kWarning), broker,
         session.options().Has("no-wait") ? " after the moves" : "",
-        terminal.Escape(address.ToString()));
+        terminal.Escape(address.ToString()),
+        file.empty() ? "" : " --command-config " + ShellWord(file));
   }
 }
 
 }  // namespace
 
-absl::StatusOr<size_t> CountMoving(client::Client& client) {
-  ASSIGN_OR_RETURN(const Moving moving, ReadMoving(client));
-  return moving.size();
+absl::StatusOr<std::optional<size_t>> CountMoving(client::Client& client) {
+  const absl::StatusOr<Moving> moving = ReadMoving(client);
+  if (LacksClusterRight(moving.status())) return std::optional<size_t>();
+  RETURN_IF_ERROR(moving.status());
+  return std::optional<size_t>(moving->size());
 }
 
 absl::StatusOr<int> DrainBroker(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const ClusterView view, ReadCluster(*client));
   ASSIGN_OR_RETURN(const Moving moving, ReadMoving(*client));
+  ASSIGN_OR_RETURN(const bool sees_all_topics, MayDescribeAnyTopic(*client));
+  if (!sees_all_topics) {
+    return ErrorWithHint("your user may not describe all topics, so replicas would be left behind",
+                         "An administrator can run `garam acl allow USER describe 'topic:*'`.");
+  }
   const std::string& name = session.words()[0];
   ASSIGN_OR_RETURN(const std::set<int32_t> drained, ParseBrokerList(name, view));
   const auto has_drained = [&](const std::vector<int32_t>& brokers) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 
 #include "absl/status/statusor.h"
 #include "cli/client/client.h"
@@ -13,7 +14,7 @@ namespace garam::cli {
 absl::StatusOr<int> DrainBroker(Session& session);
 absl::StatusOr<int> ReassignTopics(Session& session);
 
-// The number of partitions that are being reassigned.
-absl::StatusOr<size_t> CountMoving(client::Client& client);
+// The number of partitions that are being reassigned, or nothing if the user may not ask.
+absl::StatusOr<std::optional<size_t>> CountMoving(client::Client& client);
 
 }  // namespace garam::cli

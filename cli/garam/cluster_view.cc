@@ -9,6 +9,25 @@
 #include "common/status.h"
 
 namespace garam::cli {
+namespace {
+
+// Whether the ACLs deny the user Describe on a topic of this name, which need not exist.
+absl::StatusOr<bool> IsTopicHidden(client::Client& client, const std::string& name) {
+  const std::vector<std::string> names{name};
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(&names));
+  return metadata.topics.front().error_code == kafka::ErrorCode::kTopicAuthorizationFailed;
+}
+
+}  // namespace
+
+bool LacksClusterRight(const absl::Status& status) {
+  return client::CodeOf(status) == kafka::ErrorCode::kClusterAuthorizationFailed;
+}
+
+absl::StatusOr<bool> MayDescribeAnyTopic(client::Client& client) {
+  ASSIGN_OR_RETURN(const bool is_hidden, IsTopicHidden(client, "any-topic-of-the-cluster"));
+  return !is_hidden;
+}
 
 absl::StatusOr<std::vector<Topic>> ReadTopics(client::Client& client) {
   ASSIGN_OR_RETURN(kafka::MetadataResponse metadata, client.Metadata(nullptr));
@@ -17,10 +36,12 @@ absl::StatusOr<std::vector<Topic>> ReadTopics(client::Client& client) {
   return std::move(metadata.topics);
 }
 
-absl::StatusOr<Topic> FindTopic(const std::vector<Topic>& topics, const std::string& name) {
+absl::StatusOr<Topic> FindTopic(client::Client& client, const std::vector<Topic>& topics,
+                                const std::string& name) {
   const auto found = std::partition_point(topics.begin(), topics.end(),
                                           [&](const Topic& each) { return each.name < name; });
   if (found != topics.end() && found->name == name) return *found;
+  if (IsTopicHidden(client, name).value_or(false)) return client::TopicAuthorizationError(name);
   std::vector<std::string_view> others;
   others.reserve(topics.size());
   for (const Topic& each : topics) others.push_back(*each.name);
@@ -37,7 +58,7 @@ absl::StatusOr<std::vector<Topic>> FindTopics(client::Client& client,
   ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(client));
   std::vector<Topic> found;
   for (const std::string& name : names) {
-    ASSIGN_OR_RETURN(found.emplace_back(), FindTopic(topics, name));
+    ASSIGN_OR_RETURN(found.emplace_back(), FindTopic(client, topics, name));
   }
   return found;
 }

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -19,10 +20,22 @@ namespace garam::cli {
 
 using Topic = kafka::MetadataResponse::MetadataResponseTopic;
 
-// All topics, sorted by name.
+inline constexpr std::string_view kPartialViewNote =
+    "Your user may not describe the cluster. The result leaves out the metadata quorum, "
+    "reassignments, and the topics that you may not describe.";
+
+// Whether `status` says that the user lacks a right on the cluster.
+bool LacksClusterRight(const absl::Status& status);
+
+// Whether the user may describe a topic of any name. ACLs that deny single topics go unnoticed.
+absl::StatusOr<bool> MayDescribeAnyTopic(client::Client& client);
+
+// All topics that the user may describe, sorted by name.
 absl::StatusOr<std::vector<Topic>> ReadTopics(client::Client& client);
-// `topics` must be sorted by name. If `name` is not found, the error suggests a similar name.
-absl::StatusOr<Topic> FindTopic(const std::vector<Topic>& topics, const std::string& name);
+// `topics` must be sorted by name. If `name` is not found, the error suggests a similar name, or
+// says that the ACLs hide the topic.
+absl::StatusOr<Topic> FindTopic(client::Client& client, const std::vector<Topic>& topics,
+                                const std::string& name);
 // Returns the topics in the order of `names`. Fails like FindTopic.
 absl::StatusOr<std::vector<Topic>> FindTopics(client::Client& client,
                                               const std::vector<std::string>& names);

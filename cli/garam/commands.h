@@ -7,6 +7,7 @@
 
 namespace garam::cli {
 
+std::span<const Action> AclActions();
 std::span<const Action> BackupActions();
 std::span<const Action> ClusterActions();
 std::span<const Action> CompletionActions();
@@ -18,6 +19,9 @@ std::span<const Action> HealthActions();
 std::span<const Action> MigrateActions();
 std::span<const Action> ProduceActions();
 std::span<const Action> RestoreActions();
+std::span<const Action> SecurityActions();
 std::span<const Action> TopicActions();
+std::span<const Action> UserActions();
+std::span<const Action> WhoAmIActions();
 
 }  // namespace garam::cli

@@ -2,7 +2,9 @@
 #include <algorithm>
 #include <ostream>
 
+#include "absl/strings/str_replace.h"
 #include "cli/client/groups.h"
+#include "cli/client/users.h"
 #include "cli/garam/cluster_view.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/completion_words.h"
@@ -56,6 +58,19 @@ complete -c garam -f -a '(__garam_complete)'
 
 absl::StatusOr<std::vector<std::string>> NamesOf(std::string_view kind, client::Client& client) {
   std::vector<std::string> names;
+  if (kind == "USER") {
+    ASSIGN_OR_RETURN(const std::vector<client::User> users, client::DescribeUsers(client));
+    for (const client::User& user : users) names.push_back(user.name);
+    return names;
+  }
+  if (kind == "RESOURCE") {
+    ASSIGN_OR_RETURN(const std::vector<std::string> topics, NamesOf("TOPIC", client));
+    ASSIGN_OR_RETURN(const std::vector<std::string> groups, NamesOf("GROUP", client));
+    names.emplace_back("cluster");
+    for (const std::string& topic : topics) names.push_back("topic:" + topic);
+    for (const std::string& group : groups) names.push_back("group:" + group);
+    return names;
+  }
   if (kind == "GROUP") {
     ASSIGN_OR_RETURN(const std::vector<client::GroupListing> groups, client::ListGroups(client));
     for (const client::GroupListing& group : groups) names.push_back(group.id);
@@ -97,7 +112,14 @@ absl::StatusOr<int> Complete(Session& session) {
   ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesOf(completion.names, *client));
   for (const std::string& name : names) {
     // The shell shows these names and types them into its command line.
-    if (name.starts_with(typed) && EscapeControls(name) == name) out << name << "\n";
+    if (!name.starts_with(typed) || EscapeControls(name) != name) continue;
+    if (shell->name == "bash") {
+      // Bash replaces only the text after the last colon.
+      out << name.substr(typed.rfind(':') + 1) << "\n";
+    } else {
+      // In zsh, a description follows the first colon that is not escaped.
+      out << (shell->name == "zsh" ? absl::StrReplaceAll(name, {{":", "\\:"}}) : name) << "\n";
+    }
   }
   return 0;
 }

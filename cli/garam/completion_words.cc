@@ -3,12 +3,13 @@
 #include <algorithm>
 
 #include "absl/strings/str_split.h"
+#include "cli/garam/acl_words.h"
 #include "cli/kafka/command_table.h"
 
 namespace garam::cli {
 namespace {
 
-constexpr std::string_view kPlaceholders[] = {"TOPIC", "GROUP", "BROKER"};
+constexpr std::string_view kPlaceholders[] = {"TOPIC", "GROUP", "BROKER", "USER", "RESOURCE"};
 
 // Returns TOPIC for "TOPIC..." or "[TOPIC...]", and so on. Empty if it cannot be completed.
 std::string_view KnownName(std::string_view placeholder) {
@@ -60,8 +61,13 @@ Completion CompleteLine(std::span<const CommandGroup> groups, std::vector<std::s
   } else if (parsed->action == nullptr) {
     Suggest(parsed->group->actions, "", typed, suggestions);
   } else {
-    completion.names =
-        KnownName(PlaceholderAt(parsed->action->words, parsed->options.words().size()));
+    const std::string_view placeholder =
+        PlaceholderAt(parsed->action->words, parsed->options.words().size());
+    completion.names = KnownName(placeholder);
+    if (placeholder.find("OPERATION") == std::string_view::npos) return completion;
+    for (const std::string& word : OperationWords()) {
+      if (word.starts_with(typed)) suggestions.push_back({word});
+    }
   }
   return completion;
 }

@@ -20,7 +20,7 @@ struct Suggestion {
 
 struct Completion {
   std::vector<Suggestion> suggestions;  // Commands and options that start with the last word.
-  std::string_view names{};  // TOPIC, GROUP or BROKER if the caller must fetch such names.
+  std::string_view names{};  // A placeholder such as TOPIC, if the caller must fetch such names.
   ParsedArgs parsed;         // The arguments before the last word.
 };
 

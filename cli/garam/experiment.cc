@@ -76,6 +76,7 @@ struct ExperimentConfig {
 struct TestedCluster {
   std::unique_ptr<experiment::Brokers> brokers;
   std::vector<Endpoint> bootstrap;
+  client::Properties security;    // Empty for the experiment's own brokers.
   LocalBrokers* local = nullptr;  // Null for an existing cluster.
 };
 
@@ -128,9 +129,11 @@ absl::StatusOr<TestedCluster> SetUpCluster(Session& session, const std::atomic<i
                          "--kill-command 'docker kill --signal {signal} kafka{node}'.");
   }
   TestedCluster cluster;
+  ASSIGN_OR_RETURN(const client::Properties properties, session.ClientProperties());
+  cluster.security = client::SecurityProperties(properties);
   cluster.brokers =
       std::make_unique<ExternalBrokers>(*kill, options.Text("start-command").value_or(""));
-  ASSIGN_OR_RETURN(cluster.bootstrap, experiment::ParseBootstrap(brokers));
+  ASSIGN_OR_RETURN(cluster.bootstrap, experiment::ParseBootstrap(brokers, cluster.security));
   return cluster;
 }
 
@@ -151,6 +154,7 @@ absl::StatusOr<std::unique_ptr<experiment::Traffic>> MakeTraffic(const TestedClu
                                                                  const ExperimentConfig& config) {
   experiment::TrafficOptions options = config.traffic;
   const auto before = experiment::Describe(cluster.bootstrap, options.topic);
+  if (client::IsAuthenticationError(before.status())) return before.status();
   if (!before.ok()) {
     return ErrorWithHint("no broker responds",
                          "Start the cluster, or check the address in --bootstrap HOST:PORT.");
@@ -316,8 +320,10 @@ absl::StatusOr<int> Failover(Session& session) {
   if (stopped != 0) return stopped.load();
   ASSIGN_OR_RETURN(const auto traffic, MakeTraffic(cluster, config));
   if (config.uses_librdkafka) {
-    RETURN_IF_ERROR(traffic->UseLibrdkafka({{"bootstrap.servers", AddressesOf(cluster.bootstrap)},
-                                            {"acks", options.Text("acks").value_or("all")}}));
+    client::Properties properties = cluster.security;
+    properties["bootstrap.servers"] = AddressesOf(cluster.bootstrap);
+    properties["acks"] = options.Text("acks").value_or("all");
+    RETURN_IF_ERROR(traffic->UseLibrdkafka(properties));
   }
   const ExperimentSetup setup = SetupOf(options, config, *traffic);
   const experiment::FailoverResult result = experiment::RunFailover(

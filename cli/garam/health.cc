@@ -72,6 +72,7 @@ absl::StatusOr<std::vector<std::string>> QuorumProblemsOf(const ClusterView& vie
 struct HealthReport {
   ClusterView cluster;
   std::vector<std::string> problems;
+  bool is_partial = false;  // The user may not describe the cluster.
 };
 
 absl::StatusOr<HealthReport> CheckHealth(Session& session) {
@@ -81,7 +82,10 @@ absl::StatusOr<HealthReport> CheckHealth(Session& session) {
   report.problems = ProblemsOf(report.cluster);
   // If brokers are down there may be no controller, and the request would be slow to fail.
   if (report.problems.empty()) {
-    ASSIGN_OR_RETURN(report.problems, QuorumProblemsOf(report.cluster, *client));
+    auto found = QuorumProblemsOf(report.cluster, *client);
+    report.is_partial = LacksClusterRight(found.status());
+    if (report.is_partial) return report;
+    ASSIGN_OR_RETURN(report.problems, std::move(found));
   }
   return report;
 }
@@ -98,6 +102,7 @@ absl::StatusOr<int> Health(Session& session) {
     if (problems.empty()) {
       const ClusterView& cluster = report->cluster;
       session.EndProgress();
+      if (report->is_partial) session.PrintNote(kPartialViewNote);
       session.Print(session.terminal().Paint("healthy", Colour::kGood) +
                         fmt::format(": {}, {}", Counted(cluster.brokers.size(), "broker"),
                                     Counted(cluster.Counts().partitions, "partition")),

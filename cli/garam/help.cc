@@ -47,7 +47,8 @@ std::string GeneralHelp() {
       "Usage: garam COMMAND [OPTIONS]\n\n{}\n"
       "Apache Kafka's commands, with the same options and output:\n\n{}\n"
       "Run `garam COMMAND --help` for details. Commands connect to the brokers in --brokers, or\n"
-      "else in the environment variable GARAM_BROKERS, or else to 127.0.0.1:9092.\n",
+      "else in the environment variable GARAM_BROKERS, or else to 127.0.0.1:9092. They take TLS\n"
+      "and SASL settings from the file in --command-config, or else in GARAM_COMMAND_CONFIG.\n",
       SummaryRows(CommandGroups()), SummaryRows(Commands()));
 }
 

@@ -47,6 +47,23 @@ constexpr ErrorHint kErrorHints[] = {
      "Wait for the reassignment to finish; `garam cluster status` shows its progress."},
     {ErrorCode::kRequestTimedOut,
      "Try again in a moment; `garam health` shows whether the cluster is healthy."},
+    {ErrorCode::kTopicAuthorizationFailed,
+     "`garam whoami` shows your user, and `garam acl check USER OPERATION topic:NAME` the rule "
+     "that denies it."},
+    {ErrorCode::kGroupAuthorizationFailed,
+     "`garam whoami` shows your user, and `garam acl check USER OPERATION group:NAME` the rule "
+     "that denies it."},
+    {ErrorCode::kTransactionalIdAuthorizationFailed,
+     "`garam whoami` shows your user, and `garam acl check USER write transactional-id:NAME` the "
+     "rule that denies it."},
+    {ErrorCode::kClusterAuthorizationFailed,
+     "The command needs a right on the cluster, usually describe or alter. Give an "
+     "administrator's settings with --command-config; `garam whoami` shows your user."},
+    {ErrorCode::kSecurityDisabled,
+     "Set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer and "
+     "super.users in the brokers' server.properties, and restart them."},
+    {ErrorCode::kUnacceptableCredential,
+     "A user needs a name and a password, and --iterations is from 4096 to 16384."},
     {ErrorCode::kUnsupportedVersion,
      "The broker is older than this command, or it is not a Kafka-compatible broker."},
 };
@@ -55,6 +72,10 @@ constexpr ErrorHint kErrorHints[] = {
 
 std::string HintFor(const absl::Status& status) {
   if (const auto own = client::AttachedHint(status)) return *own;
+  if (client::IsAuthenticationError(status)) {
+    return "The TLS and SASL settings come from the file that --command-config or the environment "
+           "variable GARAM_COMMAND_CONFIG names.";
+  }
   const ErrorCode code = client::CodeOf(status);
   const auto* const found = std::ranges::find(kErrorHints, code, &ErrorHint::code);
   if (found != std::end(kErrorHints)) return std::string(found->hint);

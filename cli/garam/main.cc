@@ -36,7 +36,10 @@ int Main(int count, char** values) {
     code = command->run(invocation);
   } else {
     const char* const brokers = std::getenv("GARAM_BROKERS");
+    const char* const config = std::getenv("GARAM_COMMAND_CONFIG");
     code = RunGaram(invocation, {.brokers = brokers == nullptr ? "" : brokers,
+                                 .command_config = config == nullptr ? "" : config,
+                                 .is_input_a_terminal = isatty(STDIN_FILENO) != 0,
                                  .out = TerminalOf(STDOUT_FILENO),
                                  .err = TerminalOf(STDERR_FILENO)});
   }

@@ -24,6 +24,10 @@ constexpr std::string_view kBrokerAddressHint =
     "Start the cluster, or specify its address with --brokers HOST:PORT or the environment "
     "variable GARAM_BROKERS.";
 
+constexpr std::string_view kClientFileHint =
+    "Check the client settings in the file that --command-config or the environment variable "
+    "GARAM_COMMAND_CONFIG names.";
+
 // Appends the default port to each address that has no port.
 std::string WithPorts(const std::string& brokers) {
   std::vector<std::string> addresses = absl::StrSplit(brokers, ',', absl::SkipWhitespace());
@@ -46,8 +50,17 @@ bool IsAboutBootstrapAddress(std::string_view warning) {
 Session::Session(Invocation& invocation, const Environment& environment, const Options& options)
     : invocation_(invocation), environment_(environment), options_(options) {}
 
+std::string Session::ClientFile() const {
+  return options_.Text("command-config").value_or(environment_.command_config);
+}
+
 absl::StatusOr<client::Properties> Session::ClientProperties() const {
-  ASSIGN_OR_RETURN(client::Properties properties, FileProperties(options_, "command-config"));
+  client::Properties properties;
+  if (const std::string file = ClientFile(); !file.empty()) {
+    absl::StatusOr<client::Properties> read = client::ReadPropertyMap(file);
+    if (!read.ok()) return WithHint(read.status(), kClientFileHint);
+    properties = *std::move(read);
+  }
   // Shorter than Kafka's defaults, because these commands are interactive.
   properties.emplace("default.api.timeout.ms", "20000");
   properties.emplace("request.timeout.ms", "15000");
@@ -75,16 +88,19 @@ absl::Status Session::CheckReachable(const client::ClientSettings& settings) {
 absl::StatusOr<client::Client*> Session::Connect() {
   if (client_ != nullptr) return client_.get();
   ASSIGN_OR_RETURN(const client::Properties properties, ClientProperties());
-  ASSIGN_OR_RETURN(client_, ConnectTo(properties.at("bootstrap.servers")));
+  ASSIGN_OR_RETURN(client_, ConnectTo(properties.at("bootstrap.servers"), properties));
   return client_.get();
 }
 
-absl::StatusOr<std::unique_ptr<client::Client>> Session::ConnectTo(const std::string& brokers) {
-  ASSIGN_OR_RETURN(client::Properties properties, ClientProperties());
+absl::StatusOr<std::unique_ptr<client::Client>> Session::ConnectTo(const std::string& brokers,
+                                                                   client::Properties properties) {
   properties["bootstrap.servers"] = WithPorts(brokers);
   absl::StatusOr<client::ClientSettings> settings =
       client::SettingsOf(properties, invocation_.network);
-  if (!settings.ok()) return WithHint(settings.status(), kBrokerAddressHint);
+  if (!settings.ok()) {
+    const bool is_security_valid = client::SecurityOf(properties).ok();
+    return WithHint(settings.status(), is_security_valid ? kBrokerAddressHint : kClientFileHint);
+  }
   RETURN_IF_ERROR(CheckReachable(*settings));
   const auto warn = [this](std::string_view line) {
     if (!IsAboutBootstrapAddress(line)) unreachable_ = line;
@@ -133,6 +149,12 @@ void Session::ShowProgress(std::string_view text) {
 
 void Session::EndProgress() {
   if (std::exchange(has_progress_, false)) invocation_.err << "\r\x1b[K" << std::flush;
+}
+
+void Session::PrintNote(std::string_view text) {
+  const Terminal& terminal = environment_.err;
+  invocation_.err << terminal.Paint("note:", Colour::kWarning) << " " << terminal.Escape(text)
+                  << "\n";
 }
 
 void Session::PrintError(const absl::Status& status, std::string_view about) {

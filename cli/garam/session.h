@@ -21,8 +21,10 @@ namespace garam::cli {
 
 // The properties of the process that a command depends on.
 struct Environment {
-  std::string brokers{};  // The value of GARAM_BROKERS, or empty.
-  Terminal out{};         // Standard output.
+  std::string brokers{};         // The value of GARAM_BROKERS, or empty.
+  std::string command_config{};  // The value of GARAM_COMMAND_CONFIG, or empty.
+  bool is_input_a_terminal = false;
+  Terminal out{};  // Standard output.
   Terminal err{};
 };
 
@@ -39,12 +41,15 @@ class Session {
   const Terminal& terminal() const { return environment_.out; }
   bool wants_json() const { return options_.Has("json"); }
 
+  // The path of the client's properties file, or an empty string.
+  std::string ClientFile() const;
   // The Kafka client settings, including bootstrap.servers.
   absl::StatusOr<client::Properties> ClientProperties() const;
   // Connects on the first call, and fails without retrying if no bootstrap broker is reachable.
   absl::StatusOr<client::Client*> Connect();
-  // The same for another cluster, with the bootstrap addresses `brokers`.
-  absl::StatusOr<std::unique_ptr<client::Client>> ConnectTo(const std::string& brokers);
+  // The same for another cluster, with the bootstrap addresses `brokers` and its own settings.
+  absl::StatusOr<std::unique_ptr<client::Client>> ConnectTo(const std::string& brokers,
+                                                            client::Properties properties);
   // Prints a warning of a producer or consumer. Call it only after Connect has succeeded.
   void ShowWarning(std::string_view line);
 
@@ -60,6 +65,8 @@ class Session {
   void ShowProgress(std::string_view text);
   void EndProgress();
 
+  // Prints a line that qualifies the command's result to standard error.
+  void PrintNote(std::string_view text);
   // Prints an error and its hint. The error is prefixed with `about`, unless it already quotes it.
   void PrintError(const absl::Status& status, std::string_view about = {});
   // Calls `act` for every name, and prints each error. Returns 1 if any call failed, otherwise 0.

@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <cwchar>
 
+#include "absl/strings/ascii.h"
 #include "common/escape.h"
 
 namespace garam::cli {

@@ -45,6 +45,10 @@ absl::StatusOr<int> ListTopics(Session& session) {
          {counts.read_only, counts.read_only > 0 ? Colour::kBad : Colour::kNone}});
   }
   if (read_only.partitions.empty()) table.HideLastColumn();
+  if (table.is_empty() && !MayDescribeAnyTopic(*client).value_or(true)) {
+    session.Print(table, "There is no topic that your user may describe.");
+    return 0;
+  }
   // A broker that is cut off from the majority misses new topics, and sees no leaders.
   const bool may_be_cut_off = table.is_empty() || !read_only.partitions.empty() ||
                               !PartitionsWithoutLeader(topics, {}).empty();
@@ -77,6 +81,12 @@ absl::Status CreateOne(Session& session, client::Client& client,
   }
   RETURN_IF_ERROR(response.status());
   const auto& created = response->topics.front();
+  if (created.num_partitions < 0) {  // The user may not describe the topic's settings.
+    session.Print(
+        fmt::format("Created topic {}.", name),
+        {{"topic", name}, {"created", true}, {"partitions", nullptr}, {"replicas", nullptr}});
+    return absl::OkStatus();
+  }
   session.Print(fmt::format("Created topic {}: {}, {}.", name,
                             Counted(static_cast<size_t>(created.num_partitions), "partition"),
                             Counted(static_cast<size_t>(created.replication_factor), "replica")),
@@ -140,8 +150,16 @@ Table PartitionsOfTopic(client::Client& client, const Topic& topic,
 
 absl::Status DescribeTopic(Session& session, client::Client& client, const Topic& topic) {
   constexpr int8_t kTopicConfigSource = 1;
-  ASSIGN_OR_RETURN(const std::vector<client::Config> settings,
-                   client::DescribeConfigs(client, {client::ResourceType::kTopic, *topic.name}));
+  auto described = client::DescribeConfigs(client, {client::ResourceType::kTopic, *topic.name});
+  const bool are_hidden =
+      client::CodeOf(described.status()) == kafka::ErrorCode::kTopicAuthorizationFailed;
+  if (are_hidden) {
+    session.PrintNote(fmt::format(
+        "The settings of {} are left out, because your user lacks describe-configs on the topic.",
+        *topic.name));
+    described = std::vector<client::Config>();
+  }
+  ASSIGN_OR_RETURN(const std::vector<client::Config> settings, std::move(described));
   ASSIGN_OR_RETURN(const client::ReadOnlyState read_only,
                    client::DescribeReadOnly(client, {*topic.name}));
   const Table table = PartitionsOfTopic(client, topic, read_only);
@@ -157,9 +175,11 @@ absl::Status DescribeTopic(Session& session, client::Client& client, const Topic
   if (!read_only.partitions.empty()) {
     text += session.terminal().Paint(read_only.Text(), Colour::kBad) + "\n";
   }
+  boost::json::value config;
+  if (!are_hidden) config = std::move(own);
   session.PrintParagraph(text + table.Text(session.terminal()), {{"topic", *topic.name},
                                                                  {"id", topic.topic_id.ToString()},
-                                                                 {"config", own},
+                                                                 {"config", config},
                                                                  {"partitions", table.Json()}});
   return absl::OkStatus();
 }
@@ -168,7 +188,7 @@ absl::StatusOr<int> DescribeTopics(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(*client));
   return session.ForEach(session.words(), [&](const std::string& name) -> absl::Status {
-    ASSIGN_OR_RETURN(const Topic topic, FindTopic(topics, name));
+    ASSIGN_OR_RETURN(const Topic topic, FindTopic(*client, topics, name));
     return DescribeTopic(session, *client, topic);
   });
 }
@@ -198,7 +218,7 @@ absl::StatusOr<int> Alter(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(*client));
   return session.ForEach(session.words(), [&](const std::string& name) -> absl::Status {
-    RETURN_IF_ERROR(FindTopic(topics, name).status());
+    RETURN_IF_ERROR(FindTopic(*client, topics, name).status());
     if (!changes.empty()) {
       RETURN_IF_ERROR(client::AlterConfigs(*client, {client::ResourceType::kTopic, name}, changes));
     }
@@ -214,7 +234,7 @@ absl::StatusOr<int> DeleteTopics(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(*client));
   return session.ForEach(session.words(), [&](const std::string& name) -> absl::Status {
-    RETURN_IF_ERROR(FindTopic(topics, name).status());
+    RETURN_IF_ERROR(FindTopic(*client, topics, name).status());
     kafka::DeleteTopicsRequest request;
     request.timeout_ms = kTopicTimeoutMs;
     request.topics.push_back({name, {}});

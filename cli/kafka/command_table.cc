@@ -8,11 +8,11 @@ namespace garam::cli {
 namespace {
 
 constexpr Command kCommands[] = {
-    {"kafka-acls", RunKafkaAcls, "report that ACLs are not supported"},
+    {"kafka-acls", RunKafkaAcls, "list, add and remove access control lists"},
     {"kafka-broker-api-versions", RunKafkaBrokerApiVersions,
      "show the API versions that brokers support"},
     {"kafka-cluster", RunKafkaCluster, "show the cluster ID and brokers, unregister a broker"},
-    {"kafka-configs", RunKafkaConfigs, "show and change settings and quotas"},
+    {"kafka-configs", RunKafkaConfigs, "show and change settings, quotas and SCRAM credentials"},
     {"kafka-console-consumer", RunKafkaConsoleConsumer, "print the records of topics"},
     {"kafka-console-producer", RunKafkaConsoleProducer, "write lines of text to a topic"},
     {"kafka-consumer-groups", RunKafkaConsumerGroups,

@@ -53,7 +53,8 @@ constexpr Option kConfigsOptions[] = {
     {"entity-name", "The name of the entity.", Type::kText, "name", true},
     {"entity-default", "The defaults for clients, users, brokers or ips."},
     {"add-config",
-     "The keys and values to set: a=1,b=[x,y]. docs/topic-configs.md lists the keys for topics.",
+     "The keys and values to set: a=1,b=[x,y]. docs/topic-configs.md lists the keys for topics. "
+     "A user's password is set with SCRAM-SHA-256=[password=TEXT], or with SCRAM-SHA-512.",
      Type::kText, "settings"},
     {"add-config-file", "A properties file with the keys and values to set.", Type::kText, "file"},
     {"delete-config", "The keys to reset to their defaults: a,b", Type::kText, "names", true},
@@ -71,7 +72,8 @@ constexpr Option kConfigsOptions[] = {
     {"client-metrics", "A client metrics subscription.", Type::kText, "name"},
 };
 constexpr Syntax kConfigsSyntax{
-    "Shows and changes the configurations and quotas of a running cluster.", kConfigsOptions};
+    "Shows and changes the configurations, quotas and SCRAM credentials of a running cluster.",
+    kConfigsOptions};
 
 absl::Status CheckActions(const Options& options) {
   if (options.Has("alter") == options.Has("describe")) {
@@ -242,6 +244,18 @@ absl::StatusOr<Entities> ChosenEntities(const Options& options, client::Network&
   return entities;
 }
 
+// Joins the arguments for an error message, which may end up in a log.
+std::string ArgumentsWithoutSecrets(std::vector<std::string> arguments) {
+  for (std::string& argument : arguments) {
+    for (const char* word : {"password=", "password =", "jaas.config", "secret", "keystore.key"}) {
+      if (argument.find('=') != std::string::npos && argument.find(word) != std::string::npos) {
+        argument = "[hidden]";
+      }
+    }
+  }
+  return fmt::format("{}", fmt::join(arguments, " "));
+}
+
 }  // namespace
 
 const EntityType* FindEntityType(std::string_view name) {
@@ -266,7 +280,7 @@ int RunKafkaConfigs(Invocation& invocation) {
     }
     if (!client::ExceptionName(status).empty()) {
       invocation.err << fmt::format("Error while executing config command with args '{}'\n",
-                                    fmt::join(invocation.arguments, " "));
+                                    ArgumentsWithoutSecrets(invocation.arguments));
     }
     RETURN_IF_ERROR(status);
     return 0;

@@ -8,6 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
+#include "cli/client/users.h"
 #include "cli/kafka/configs.h"
 #include "common/numbers.h"
 #include "proto/kafka/alter_client_quotas.h"
@@ -21,7 +22,6 @@ using Names = std::vector<std::string>;
 constexpr std::string_view kQuotas[] = {"producer_byte_rate", "consumer_byte_rate",
                                         "request_percentage", "controller_mutation_rate"};
 constexpr std::string_view kConnectionQuota = "connection_creation_rate";
-constexpr int32_t kIterationsMin = 4096;
 
 std::string Trim(std::string_view text) {
   return std::string(absl::StripAsciiWhitespace({text.data(), text.size()}));
@@ -119,26 +119,47 @@ bool IsCredential(const std::string& name) {
   return name == "SCRAM-SHA-256" || name == "SCRAM-SHA-512";
 }
 
-// Validates a value such as "iterations=8192,password=x".
-absl::Status CheckCredential(const std::string& mechanism, const std::string& text) {
+// Parses a value such as "iterations=8192,password=x". An error does not repeat the value.
+absl::StatusOr<client::Password> ParseCredential(const std::string& mechanism,
+                                                 std::string_view rest) {
   constexpr std::string_view kIterations = "iterations=";
-  std::string_view rest = text;
-  int32_t iterations = kIterationsMin;
+  constexpr std::string_view kPassword = "password=";
+  int32_t iterations = sasl::kScramIterationsMin;
   if (rest.starts_with(kIterations)) {
     rest.remove_prefix(kIterations.size());
     const std::string_view number = rest.substr(0, rest.find(','));
     if (!ParseNumber(number, iterations)) rest = {};
     rest.remove_prefix(std::min(rest.size(), number.size() + 1));
-    if (iterations == -1) iterations = kIterationsMin;
+    if (iterations == -1) iterations = sasl::kScramIterationsMin;
   }
-  if (!rest.starts_with("password=")) {
+  if (!rest.starts_with(kPassword)) {
     return absl::InvalidArgumentError(
-        fmt::format("Invalid credential property {}={}", mechanism, text));
+        fmt::format("Invalid credential property {}: expected [password=TEXT] or "
+                    "[iterations=NUMBER,password=TEXT]",
+                    mechanism));
   }
-  if (iterations >= kIterationsMin) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      fmt::format("Iterations {} is less than the minimum {} required for {}", iterations,
-                  kIterationsMin, mechanism));
+  if (iterations < sasl::kScramIterationsMin) {
+    return absl::InvalidArgumentError(
+        fmt::format("Iterations {} is less than the minimum {} required for {}", iterations,
+                    sasl::kScramIterationsMin, mechanism));
+  }
+  return client::Password{*sasl::MechanismNamed(mechanism),
+                          std::string(rest.substr(kPassword.size())), iterations};
+}
+
+// Sets before it deletes, so that a rejected password does not leave the user without one.
+absl::Status AlterCredentials(client::Client& client, const std::string& user, const Added& added,
+                              const Names& deleted) {
+  std::vector<client::Password> passwords;
+  for (const auto& [name, value] : added) {
+    ASSIGN_OR_RETURN(passwords.emplace_back(), ParseCredential(name, value));
+  }
+  std::vector<sasl::Mechanism> mechanisms;
+  for (const std::string& name : deleted) {
+    if (!added.contains(name)) mechanisms.push_back(*sasl::MechanismNamed(name));
+  }
+  RETURN_IF_ERROR(client::SetPasswords(client, user, passwords));
+  return client::DeletePasswords(client, user, mechanisms);
 }
 
 struct ConfigKinds {
@@ -229,9 +250,7 @@ absl::Status AlterClients(client::Client& client, const Entities& entities, cons
         "Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using "
         "--bootstrap-server.");
   }
-  for (const auto& [name, value] : added) RETURN_IF_ERROR(CheckCredential(name, value));
-  return client::KafkaError(kafka::ErrorCode::kUnsupportedVersion,
-                            "The node does not support ALTER_USER_SCRAM_CREDENTIALS");
+  return AlterCredentials(client, entities.names[0], added, deleted);
 }
 
 absl::Status AlterAddress(client::Client& client, const Entities& entities, const Added& added,

@@ -6,10 +6,10 @@
 #include <ostream>
 #include <set>
 
+#include "cli/client/users.h"
 #include "cli/kafka/configs.h"
 #include "cli/kafka/java_number.h"
 #include "proto/kafka/describe_client_quotas.h"
-#include "proto/kafka/describe_user_scram_credentials.h"
 #include "proto/kafka/list_config_resources.h"
 #include "proto/kafka/list_groups.h"
 
@@ -152,20 +152,25 @@ std::string EntityText(const Quota& quota) {
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
-absl::Status DescribeCredentials(client::Client& client, const Names& users, std::ostream& out) {
-  kafka::DescribeUserScramCredentialsRequest request;
-  if (users.empty()) request.users.reset();
-  for (const std::string& user : users) request.users->push_back({user});
-  ASSIGN_OR_RETURN(const auto response, client.Send<kafka::DescribeUserScramCredentialsResponse>(
-                                            Target::Any(), request));
-  for (const auto& user : response.results) {
-    std::vector<std::string> parts;
-    for (const auto& each : user.credential_infos) {
-      parts.push_back(fmt::format("SCRAM-SHA-{}=iterations={}", each.mechanism == 1 ? 256 : 512,
-                                  each.iterations));
+// Describes the user in `names`, or all users if it is empty.
+absl::Status DescribeCredentials(client::Client& client, const Names& names, std::ostream& out) {
+  std::vector<client::User> users;
+  if (names.empty()) {
+    ASSIGN_OR_RETURN(users, client::DescribeUsers(client));
+  } else {
+    const absl::StatusOr<client::User> named = client::DescribeUser(client, names[0]);
+    if (client::CodeOf(named.status()) == kafka::ErrorCode::kResourceNotFound) {
+      return absl::OkStatus();
     }
-    if (parts.empty()) continue;
-    out << fmt::format("SCRAM credential configs for user-principal '{}' are {}\n", user.user,
+    RETURN_IF_ERROR(named.status());
+    users.push_back(*named);
+  }
+  for (const client::User& user : users) {
+    std::vector<std::string> parts;
+    for (const auto& [mechanism, iterations] : user.iterations) {
+      parts.push_back(fmt::format("{}=iterations={}", sasl::NameOf(mechanism), iterations));
+    }
+    out << fmt::format("SCRAM credential configs for user-principal '{}' are {}\n", user.name,
                        fmt::join(parts, ", "));
   }
   return absl::OkStatus();

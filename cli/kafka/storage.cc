@@ -15,7 +15,9 @@
 #include "absl/strings/str_split.h"
 #include "cli/client/settings.h"
 #include "cli/kafka/commands.h"
+#include "cli/whole_file.h"
 #include "common/random.h"
+#include "common/sasl/scram_users.h"
 #include "common/status.h"
 #include "common/uuid.h"
 
@@ -43,6 +45,12 @@ constexpr Option kFormat[] = {
      .is_required = true,
      .letter = 't'},
     kStorageConfig,
+    {.name = "add-scram",
+     .help = "A SCRAM user that the new cluster begins with, for example "
+             "'SCRAM-SHA-256=[name=alice,password=secret]'. Repeatable.",
+     .type = Type::kText,
+     .is_repeatable = true,
+     .letter = 'S'},
     {.name = "ignore-formatted",
      .help = "Do not fail if the directory is already formatted.",
      .letter = 'g'},
@@ -205,12 +213,29 @@ absl::Status Write(const std::string& directory, const std::string& cluster, con
       error ? error.message() : std::string("check the free space and the permissions")));
 }
 
+// The broker reads this file when it forms a cluster.
+absl::Status WriteScramUsers(const std::string& directory,
+                             const std::vector<sasl::ScramUser>& users) {
+  const std::string file = directory + "/" + sasl::kScramUsersFileName;
+  std::error_code ignored;    // The next write reports the cause.
+  fs::remove(file, ignored);  // An interrupted run may have left other users.
+  if (users.empty()) return absl::OkStatus();
+  fs::create_directories(directory, ignored);
+  return CreateWholeFile(file, sasl::EncodeScramUsers(users), FileReaders::kOwner);
+}
+
 absl::StatusOr<int> Format(const Options& options, const Values& config,
                            const std::string& directory, std::ostream& out) {
   const std::string cluster = *options.Text("cluster-id");
   ASSIGN_OR_RETURN(const std::string initial_controllers, InitialControllersOf(config, options));
   ASSIGN_OR_RETURN(const DirectoryMetadata found, ReadDirectoryMetadata(directory));
+  std::vector<sasl::ScramUser> users;
+  for (const std::string& argument : options.Texts("add-scram")) {
+    ASSIGN_OR_RETURN(users.emplace_back(), sasl::ParseAddScram(argument));
+  }
   if (found.file.empty()) {
+    // The users come first, because meta.properties marks the directory as formatted.
+    RETURN_IF_ERROR(WriteScramUsers(directory, users));
     RETURN_IF_ERROR(Write(directory, cluster, config, initial_controllers));
     out << fmt::format("Formatting {} {} with metadata.version {}.\n",
                        options.Has("standalone") || options.Has("initial-controllers")

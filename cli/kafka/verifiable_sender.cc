@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <random>
 
+#include "cli/client/secure_connection.h"
 #include "cli/client/topics.h"
 #include "cli/codec_names.h"
 #include "cli/kafka/verifiable.h"
@@ -131,9 +132,10 @@ absl::StatusOr<client::Connection*> VerifiableSender::ConnectToLeader(int32_t pa
     if (broker.node_id != leader) continue;
     std::unique_ptr<client::Connection>& connection = connections_[leader];
     if (connection == nullptr) {
-      ASSIGN_OR_RETURN(connection,
-                       network_.Connect({broker.host, static_cast<uint16_t>(broker.port)},
-                                        network_.Now() + settings_.client.connection_timeout));
+      ASSIGN_OR_RETURN(connection, client::ConnectSecurely(
+                                       network_, {broker.host, static_cast<uint16_t>(broker.port)},
+                                       settings_.client.security,
+                                       network_.Now() + settings_.client.connection_timeout));
     }
     return connection.get();
   }

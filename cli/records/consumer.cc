@@ -1,5 +1,7 @@
 #include "cli/records/consumer.h"
 
+#include <fmt/format.h>
+
 #include <optional>
 #include <span>
 #include <utility>
@@ -111,6 +113,7 @@ class NativeConsumer final : public Consumer, private HandleOwner {
           NativeOffset(offset);
       if (offset >= 0) given[{topic, partition}] = offset;
     }
+    uses_group_ = settings_.commits;
     SetOffsets(starts_->Find(given), *list);  // Resets offsets that are out of range.
     return StatusOf(rd_kafka_assign(handle_.get(), list.get()));
   }
@@ -132,8 +135,12 @@ class NativeConsumer final : public Consumer, private HandleOwner {
       }
       return nullptr;
     }
+    // librdkafka looks up the coordinator even if the consumer needs none.
+    if (message_->err == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED && !uses_group_) {
+      return nullptr;
+    }
     const char* const reason = rd_kafka_message_errstr(message_.get());
-    if (!IsTransient(message_->err)) return StatusOf(message_->err, reason);
+    if (!IsTransient(message_->err)) return FatalStatusOf(*message_);
     if (message_->err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART && message_->rkt != nullptr) {
       const std::string topic = rd_kafka_topic_name(message_->rkt);
       if (subscription_->OnMissing(topic)) starts_->AddNewTopic(topic);
@@ -143,6 +150,18 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   }
 
  private:
+  // A denial gets the text of Kafka's consumer.
+  absl::Status FatalStatusOf(const rd_kafka_message_t& message) const {
+    if (message.err == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED && message.rkt != nullptr) {
+      return client::TopicAuthorizationError(rd_kafka_topic_name(message.rkt));
+    }
+    if (message.err == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED) {
+      return StatusOf(message.err,
+                      fmt::format("Not authorized to access group: {}", settings_.group));
+    }
+    return StatusOf(message.err, rd_kafka_message_errstr(&message));
+  }
+
   // Returns false after kCloseTimeout. rd_kafka_consumer_close would wait session.timeout.ms for a
   // coordinator that accepts the last commit.
   bool Close() {
@@ -267,6 +286,7 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   }
 
   void Warn(std::string_view line) override { warn_(line); }
+  void OnAuthenticationFailed(const absl::Status& failure) override { failure_ = failure; }
 
   const std::function<void(std::string_view)> warn_;
   const std::function<void(size_t assigned, bool is_given)> rebalanced_;
@@ -279,7 +299,8 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   std::optional<client::Client> client_;  // Sends the requests that librdkafka does not.
   std::optional<StartOffsets> starts_;
   std::optional<Subscription> subscription_;
-  absl::Status failure_;  // Poll returns this error from a rebalance.
+  absl::Status failure_;  // Poll returns this error from a callback.
+  bool uses_group_ = true;
   bool is_closing_ = false;
 };
 
@@ -287,6 +308,7 @@ class NativeConsumer final : public Consumer, private HandleOwner {
 
 absl::StatusOr<std::unique_ptr<Consumer>> Consumer::Make(const client::Properties& properties,
                                                          client::Network& network, Events events) {
+  RETURN_IF_ERROR(CheckAuthentication(properties, network));
   auto consumer = std::make_unique<NativeConsumer>(std::move(events));
   RETURN_IF_ERROR(consumer->Start(properties, network));
   return consumer;

@@ -41,6 +41,7 @@ class Consumer {
   using TopicMatcher = std::function<bool(const std::string& topic)>;
 
   // `properties` have the names of Kafka's consumer. The errors imitate those of its constructor.
+  // A rejected certificate or login is an error too, here or in Poll.
   static absl::StatusOr<std::unique_ptr<Consumer>> Make(const client::Properties& properties,
                                                         client::Network& network, Events events);
   // Leaves the group. With enable.auto.commit, it first commits its position in every assigned

@@ -3,11 +3,18 @@
 #include <fmt/format.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <cerrno>
+#include <cstring>
+#include <vector>
+
 #include "cli/client/errors.h"
+#include "cli/records/security.h"
 #include "cli/records/warning_text.h"
+#include "common/clock.h"
 #include "common/status.h"
 
 namespace garam::records {
@@ -19,6 +26,31 @@ struct DestroyConf {
 using Conf = std::unique_ptr<rd_kafka_conf_t, DestroyConf>;
 
 constexpr std::chrono::seconds kRepeatWarningAfter{30};
+constexpr std::chrono::seconds kAuthenticationCheckTimeout{2};
+
+// A file without a name in any directory.
+class MemoryFile {
+ public:
+  MemoryFile() = default;
+  MemoryFile(const MemoryFile&) = delete;
+  MemoryFile& operator=(const MemoryFile&) = delete;
+  ~MemoryFile() {
+    if (descriptor_ >= 0) close(descriptor_);
+  }
+
+  // Returns a path that is valid as long as this object. Call it once.
+  absl::StatusOr<std::string> Create(std::string_view text) {
+    descriptor_ = memfd_create("certificates", MFD_CLOEXEC);
+    if (descriptor_ < 0 || write(descriptor_, text.data(), text.size()) != std::ssize(text)) {
+      return absl::InternalError(
+          fmt::format("cannot pass the certificate to librdkafka: {}", std::strerror(errno)));
+    }
+    return fmt::format("/proc/self/fd/{}", descriptor_);
+  }
+
+ private:
+  int descriptor_ = -1;
+};
 
 bool IsLoopback(const sockaddr* address) {
   if (address->sa_family == AF_INET6) {
@@ -65,6 +97,13 @@ void SetCallbacks(rd_kafka_conf_t* conf, Role role, HandleOwner& owner) {
   rd_kafka_conf_set_error_cb(conf, [](rd_kafka_t*, int error, const char* reason, void* opaque) {
     static_cast<HandleOwner*>(opaque)->OnError(static_cast<rd_kafka_resp_err_t>(error), reason);
   });
+  // librdkafka calls this only with OAUTHBEARER. After a failure, it reports that and calls again.
+  rd_kafka_conf_set_oauthbearer_token_refresh_cb(
+      conf, [](rd_kafka_t* handle, const char*, void* opaque) {
+        const absl::Status status = static_cast<HandleOwner*>(opaque)->RefreshToken(handle);
+        if (status.ok()) return;
+        rd_kafka_oauthbearer_set_token_failure(handle, std::string(status.message()).c_str());
+      });
   if (role == Role::kProducer) {
     rd_kafka_conf_set_dr_msg_cb(conf,
                                 [](rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
@@ -94,6 +133,13 @@ absl::StatusOr<Handle> Make(Role role, const client::Properties& properties,
     servers += (servers.empty() ? "" : ",") + endpoint.ToString();
   }
   translation.native["bootstrap.servers"] = servers;
+  ASSIGN_OR_RETURN(NativeSecurity security, TranslateSecurity(checked.security));
+  translation.native.merge(security.settings);
+  MemoryFile chain;
+  if (!security.chain_pem.empty()) {
+    ASSIGN_OR_RETURN(translation.native["ssl.certificate.location"],
+                     chain.Create(security.chain_pem));
+  }
   char reason[512];
   const Conf conf(rd_kafka_conf_new());
   for (const auto& [key, value] : translation.native) {
@@ -110,6 +156,12 @@ absl::StatusOr<Handle> Make(Role role, const client::Properties& properties,
     rd_kafka_conf_destroy(taken);
     return absl::InvalidArgumentError(reason);
   }
+  if (const auto& login = checked.security.login;
+      login && login->mechanism == sasl::Mechanism::kOAuthBearer) {
+    owner.UseTokens(*login);
+    // The callback runs only in a poll, and some calls need a connection before the first one.
+    RETURN_IF_ERROR(owner.RefreshToken(handle.get()));
+  }
   for (const std::string& line : translation.warnings) owner.OnError({}, line);
   return handle;
 }
@@ -117,6 +169,9 @@ absl::StatusOr<Handle> Make(Role role, const client::Properties& properties,
 }  // namespace
 
 void HandleOwner::OnError(rd_kafka_resp_err_t error, std::string_view reason) {
+  if (const absl::Status rejected = RejectedAuthentication(error, reason); !rejected.ok()) {
+    return OnAuthenticationFailed(rejected);
+  }
   const auto now = std::chrono::steady_clock::now();
   const std::string line = WarningText(error, reason);
   if (line.empty()) return;
@@ -124,6 +179,32 @@ void HandleOwner::OnError(rd_kafka_resp_err_t error, std::string_view reason) {
   if (!is_new && now - known->second < kRepeatWarningAfter) return;
   known->second = now;
   Warn(line);
+}
+
+absl::Status HandleOwner::RefreshToken(rd_kafka_t* handle) {
+  ASSIGN_OR_RETURN(const sasl::BearerToken token,
+                   sasl::ObtainToken(login_, SystemClock().WallMs()));
+  std::vector<const char*> extensions;
+  for (const auto& [name, value] : token.extensions) {
+    extensions.push_back(name.c_str());
+    extensions.push_back(value.c_str());
+  }
+  char reason[512];
+  const rd_kafka_resp_err_t error = rd_kafka_oauthbearer_set_token(
+      handle, token.value.c_str(), token.expires_at_ms, token.principal.c_str(), extensions.data(),
+      extensions.size(), reason, sizeof(reason));
+  return error == RD_KAFKA_RESP_ERR_NO_ERROR ? absl::OkStatus()
+                                             : absl::InvalidArgumentError(reason);
+}
+
+absl::Status CheckAuthentication(const client::Properties& properties, client::Network& network) {
+  absl::StatusOr<client::ClientSettings> settings = client::SettingsOf(properties, network);
+  if (!settings.ok()) return absl::OkStatus();
+  // With a backoff as long as the timeout, the client does not retry.
+  settings->api_timeout = settings->retry_backoff = kAuthenticationCheckTimeout;
+  client::Client client(*std::move(settings), network, [](std::string_view) {});
+  const absl::Status status = client.Cluster().status();
+  return client::IsAuthenticationError(status) ? status : absl::OkStatus();
 }
 
 absl::StatusOr<Handle> MakeHandle(Role role, const client::Properties& properties,

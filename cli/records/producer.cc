@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "cli/client/configs.h"
+#include "cli/client/errors.h"
 #include "cli/records/handle.h"
 #include "cli/records/partitioner.h"
 #include "cli/records/rejections.h"
@@ -123,10 +124,15 @@ class NativeProducer final : public Producer, private HandleOwner {
     }
     rd_kafka_headers_t* const headers = HeadersOf(record);
     if (headers != nullptr) add(RD_KAFKA_VTYPE_HEADERS).headers = headers;
-    rd_kafka_error_t* const error = rd_kafka_produceva(handle_.get(), values.data(), count);
-    if (error == nullptr) return;
     Delivery delivery;
-    delivery.status = TakeError(error);
+    if (has_failed_login_) {
+      delivery.status = login_failure_;
+    } else {
+      rd_kafka_error_t* const error = rd_kafka_produceva(handle_.get(), values.data(), count);
+      if (error == nullptr) return;
+      delivery.status = SecurityErrorOf(rd_kafka_error_code(error));
+      delivery.status.Update(TakeError(error));
+    }
     if (record.key) delivery.key_bytes = record.key->size();
     if (record.value) delivery.value_bytes = record.value->size();
     if (headers != nullptr) rd_kafka_headers_destroy(headers);
@@ -177,8 +183,25 @@ class NativeProducer final : public Producer, private HandleOwner {
     return absl::OkStatus();
   }
 
+  // The error of Kafka's producer, if `error` is the result of a denial or a failed login.
+  absl::Status SecurityErrorOf(rd_kafka_resp_err_t error) {
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return absl::OkStatus();
+    if (has_failed_login_) return login_failure_;
+    if (error == RD_KAFKA_RESP_ERR__FATAL || error == RD_KAFKA_RESP_ERR__PURGE_QUEUE) {
+      char reason[512];
+      error = rd_kafka_fatal_error(handle_.get(), reason, sizeof(reason));
+    }
+    if (error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) {
+      return client::TopicAuthorizationError(rd_kafka_topic_name(topic_.get()));
+    }
+    const bool is_denied = error == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED ||
+                           error == RD_KAFKA_RESP_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    return is_denied ? StatusOf(error) : absl::OkStatus();
+  }
+
   absl::Status DeliveryStatusOf(const rd_kafka_message_t& message) {
     if (message.err == RD_KAFKA_RESP_ERR_NO_ERROR) rejections_->OnAcknowledged();
+    RETURN_IF_ERROR(SecurityErrorOf(message.err));
     if (message.err == RD_KAFKA_RESP_ERR__PURGE_QUEUE ||
         message.err == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT ||
         message.err == RD_KAFKA_RESP_ERR_NOT_ENOUGH_REPLICAS) {
@@ -250,10 +273,23 @@ class NativeProducer final : public Producer, private HandleOwner {
     warn_(line);
   }
 
+  // Both the poller and Flush may run this callback.
+  void OnAuthenticationFailed(const absl::Status& failure) override {
+    std::call_once(login_failure_once_, [&] {
+      login_failure_ = failure;
+      has_failed_login_ = true;
+    });
+    // librdkafka keeps reconnecting, so this also removes a record that was sent meanwhile.
+    rd_kafka_purge(handle_.get(), RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_NON_BLOCKING);
+  }
+
   const std::function<void(std::string_view)> warn_;
   const std::function<void(const Delivery&)> delivered_;
   std::mutex events_mutex_;
   Partitioner partitioner_;
+  std::once_flag login_failure_once_;
+  absl::Status login_failure_;  // Constant once has_failed_login_ is set.
+  std::atomic<bool> has_failed_login_ = false;
   Handle handle_;
   std::unique_ptr<rd_kafka_topic_t, DestroyTopic> topic_;
   Queue queue_;
@@ -272,6 +308,7 @@ absl::StatusOr<std::unique_ptr<Producer>> Producer::Make(const client::Propertie
                                                          const std::string& topic,
                                                          client::Network& network, Events events) {
   ASSIGN_OR_RETURN(const Partitioner::Settings partitioning, Partitioner::Read(properties));
+  RETURN_IF_ERROR(CheckAuthentication(properties, network));
   auto producer = std::make_unique<NativeProducer>(std::move(events), partitioning);
   RETURN_IF_ERROR(producer->Start(WithBatchesThatFit(properties, topic, network), topic, network));
   return producer;

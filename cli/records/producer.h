@@ -35,6 +35,7 @@ class Producer {
   };
 
   // `properties` have the names of Kafka's producer. The errors imitate those of its constructor.
+  // A rejected certificate or login is an error too. If it is rejected later, all records fail.
   static absl::StatusOr<std::unique_ptr<Producer>> Make(const client::Properties& properties,
                                                         const std::string& topic,
                                                         client::Network& network, Events events);

@@ -148,7 +148,7 @@ constexpr Name kSettingsNames[] = {
     {"transaction.timeout.ms", "transaction.timeout.ms", Side::kProducer,
      Clamped<1000, kIntMax, 1>},
     {"transactional.id", "transactional.id", Side::kProducer},
-    // Ignored: specific to the JVM, unsupported (security), or handled differently by librdkafka.
+    // Ignored here: specific to the JVM, handled differently by librdkafka, or read by security.h.
     {"bootstrap.resolve.timeout.ms", ""},
     {"buffer.memory.allocation.strategy", "", Side::kProducer},
     {"client.dns.lookup", ""},
@@ -330,6 +330,10 @@ std::vector<std::string> Warnings(const Properties& properties,
     warnings.emplace_back(
         "This command's client does not support group.protocol=consumer, and uses the classic "
         "protocol.");
+  }
+  if (!client::TextProperty(properties, "ssl.cipher.suites").empty()) {
+    warnings.emplace_back(
+        "This command's client does not support ssl.cipher.suites, and offers OpenSSL's defaults.");
   }
   const auto assignors =
       ClassNames(client::TextProperty(properties, "partition.assignment.strategy"));

@@ -15,7 +15,11 @@ std::string WarningText(int error, std::string_view reason) {
   const size_t end = reason.find(": ");
   const size_t slash = reason.substr(0, end).rfind('/');
   if (end == std::string_view::npos || slash == std::string_view::npos) return {};
-  const std::string_view address = reason.substr(0, slash);
+  std::string_view address = reason.substr(0, slash);
+  // Without PLAINTEXT, the address begins with the protocol, such as "sasl_ssl://".
+  if (const size_t scheme = address.find("://"); scheme != std::string_view::npos) {
+    address.remove_prefix(scheme + 3);
+  }
   const std::string_view name = reason.substr(slash + 1, end - slash - 1);
   const std::string_view node = name == "bootstrap" ? "-1" : name;
   const std::string_view what = reason.substr(end + 2);
@@ -32,7 +36,8 @@ std::string WarningText(int error, std::string_view reason) {
   }
   if (node == "-1" && what.starts_with("Disconnected while")) {
     return fmt::format(
-        "Bootstrap broker {} disconnected. Check that it is a PLAINTEXT listener of a broker.",
+        "Bootstrap broker {} disconnected. Check that it is a listener of a broker, and that "
+        "security.protocol matches it.",
         address);
   }
   return {};

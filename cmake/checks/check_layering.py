@@ -16,6 +16,8 @@ import sys
 # `proto/kafka` the generated Kafka codec. What is in a `testing` folder only tests see.
 LAYERS = {
     "common": [],
+    "common/tls": ["common"],
+    "common/sasl": ["common", "common/tls"],
     "common/testing": ["common"],
     "proto": ["common"],
     "proto/kafka": ["common"],
@@ -23,7 +25,7 @@ LAYERS = {
     "storage/compaction": ["common", "storage"],
     "storage/testing": ["common", "common/testing", "storage"],
     "raft": ["common"],
-    "coordinator/metadata": ["common", "raft", "proto", "proto/kafka"],
+    "coordinator/metadata": ["common", "common/sasl", "raft", "proto", "proto/kafka"],
     "coordinator/groups": [
         "common", "proto/kafka", "coordinator/groups/assignors", "coordinator/groups/classic",
         "coordinator/groups/consumer", "coordinator/groups/streams",
@@ -35,13 +37,20 @@ LAYERS = {
     ],
     "coordinator/groups/streams": ["common", "proto/kafka", "coordinator/groups"],
     "coordinator/transactions": ["common", "proto/kafka"],
-    "broker/asio": ["common"],
-    "broker/config": ["common", "coordinator/metadata", "coordinator/groups", "coordinator/transactions"],
+    "broker/asio": ["common", "common/tls"],
+    "broker/config": [
+        "common", "coordinator/metadata", "coordinator/groups", "coordinator/transactions", "common/sasl",
+        "common/tls",
+    ],
+    "broker/security": [
+        "common", "common/sasl", "common/tls", "coordinator/metadata", "broker/config", "broker/quota",
+    ],
     "broker/quota": ["common", "coordinator/metadata"],
     "broker/peers": ["common", "raft", "coordinator/metadata", "broker/config"],
     "broker/peers/wire": ["common", "raft", "broker/peers"],
+    "broker/peers/auth": ["common", "common/sasl", "common/tls", "broker/asio", "broker/config", "broker/peers"],
     "broker/peers/grpc": ["common", "proto", "broker/peers", "broker/peers/wire"],
-    "broker/peers/streams": ["common", "raft", "broker/asio", "broker/peers", "broker/peers/wire"],
+    "broker/peers/streams": ["broker/peers/auth", "common", "raft", "broker/asio", "broker/peers", "broker/peers/wire"],
     "broker/peers/zookeeper": ["common", "coordinator/metadata", "broker/config", "broker/peers"],
     "broker/replica": ["common", "raft", "storage", "coordinator/metadata", "broker/config", "broker/peers"],
     "broker/partition": [
@@ -50,6 +59,7 @@ LAYERS = {
     ],
     "broker/cluster": [
         "common", "raft", "storage", "coordinator/metadata", "broker/config", "broker/peers", "broker/replica",
+        "common/sasl",
     ],
     "broker/upkeep": [
         "common", "storage", "coordinator/metadata", "broker/config", "broker/partition", "broker/cluster",
@@ -68,29 +78,36 @@ LAYERS = {
     ],
     "broker/gateway": [
         "common", "broker", "broker/asio", "broker/config", "broker/partition", "broker/quota",
-        "broker/gateway/handlers", "proto/kafka",
+        "broker/gateway/handlers", "broker/security", "coordinator/metadata", "proto/kafka",
     ],
     "broker/gateway/handlers": [
         "common", "coordinator/metadata", "coordinator/groups", "coordinator/groups/streams",
         "coordinator/transactions", "broker", "broker/config", "broker/partition",
         "broker/quota", "broker/gateway", "proto/kafka",
+        "common/sasl",
     ],
-    "broker/http": ["common", "coordinator/metadata", "broker", "broker/asio", "broker/config"],
+    "broker/http": [
+        "common", "coordinator/metadata", "broker", "broker/asio", "broker/config", "common/sasl", "broker/security",
+    ],
     "broker/app": [
+        "broker/peers/auth",
         "common", "storage", "broker", "broker/asio", "broker/config", "broker/replica", "broker/cluster",
-        "broker/peers/grpc", "broker/peers/streams", "broker/peers/wire", "broker/peers/zookeeper", "broker/gateway", "broker/http",
+        "broker/peers/grpc", "broker/peers/streams", "broker/peers/wire", "broker/peers/zookeeper", "broker/gateway",
+        "broker/http", "broker/security", "common/sasl",
     ],
     "cli": ["common", "cli/client", "cli/records", "proto/kafka"],
-    "cli/backup": ["common", "cli/client", "proto/kafka"],
-    "cli/client": ["common", "proto/kafka"],
+    "cli/backup": ["common", "common/sasl", "cli/client", "proto/kafka"],
+    "cli/client": ["common", "common/sasl", "common/tls", "proto/kafka"],
     "cli/experiment": ["common", "cli/client", "cli/records", "proto/kafka"],
     "cli/garam": [
         "common", "cli", "cli/backup", "cli/client", "cli/experiment", "cli/kafka", "cli/records", "proto/kafka",
+        "common/sasl", "common/tls",
     ],
     "cli/kafka": [
         "common", "cli", "cli/client", "cli/records", "coordinator/groups", "proto/kafka", "storage",
+        "common/sasl",
     ],
-    "cli/records": ["common", "cli/client", "proto/kafka"],
+    "cli/records": ["common", "common/sasl", "common/tls", "cli/client", "proto/kafka"],
     "bench": [
         "common", "storage", "storage/compaction", "raft", "broker/partition", "proto",
         "proto/kafka", "cli/client", "cli/experiment",
@@ -100,15 +117,18 @@ LAYERS = {
 FREE = ("tests", "build")
 
 # (library, its headers, the folders or files that may include them, how many files at most)
-ASIO_ROOMS = ["broker/asio", "broker/gateway", "broker/peers/streams", "broker/http", "broker/app"]
+ASIO_ROOMS = ["broker/peers/auth", "common/sasl/http_client",
+              "broker/asio", "broker/gateway", "broker/peers/streams", "broker/http", "broker/app"]
 ROOMS = [
     ("gRPC", re.compile(r"^grpc(pp|\+\+)?/|\.grpc\.pb\.h$"), ["broker/peers/grpc"], None),
     ("RocksDB", re.compile(r"^rocksdb/"), ["storage"], 1),
     ("ZooKeeper", re.compile(r"^zookeeper/"), ["broker/peers/zookeeper"], 1),
+    ("cjose", re.compile(r"^cjose/"), ["common/sasl/key_set"], 1),
     ("Asio", re.compile(r"^boost/(asio|beast)(/|\.hpp)"), ASIO_ROOMS, None),
     ("librdkafka", re.compile(r"^librdkafka/"), ["cli/records"], None),
     ("RE2", re.compile(r"^re2/"), ["coordinator/groups/topic_regex"], 1),
-    ("PCRE2", re.compile(r"^pcre2"), ["cli/topic_filter"], 1),
+    ("PCRE2", re.compile(r"^pcre2"), ["cli/topic_filter", "common/tls/principal_mapping"], 2),
+    ("OpenSSL", re.compile(r"^openssl/"), ["common/sasl", "common/tls"], None),
     ("prometheus-cpp", re.compile(r"^prometheus/"), ["common/metrics", "broker/http"], None),
 ]
 

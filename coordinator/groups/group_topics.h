@@ -17,7 +17,7 @@ class GroupTopics {
  public:
   virtual ~GroupTopics() = default;
 
-  // Larger, the later it is. The same version: the same topics.
+  // Larger, the later it is. The same version: the same topics and the same ACLs.
   virtual int64_t version() const = 0;
   // With racks. Nothing when there is no such topic.
   virtual std::optional<AssignorTopic> Find(const std::string& name) const = 0;

@@ -124,12 +124,13 @@ size_t TopicRegex::CostOf(const std::string& name) const {
 }
 
 std::optional<std::vector<std::string>> TopicRegex::Matching(
-    const GroupTopics& topics, absl::FunctionRef<bool()> is_over) const {
+    const GroupTopics& topics, absl::FunctionRef<bool()> is_over,
+    const std::function<bool(const std::string&)>& is_visible) const {
   std::vector<std::string> names;
   bool over = false;
   topics.ForEachName([&](const std::string& name) {
     over = over || is_over();
-    if (!over && Matches(name)) names.push_back(name);
+    if (!over && Matches(name) && (!is_visible || is_visible(name))) names.push_back(name);
   });
   return over ? std::nullopt : std::optional(std::move(names));
 }

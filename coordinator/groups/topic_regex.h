@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -38,9 +39,11 @@ class TopicRegex {
   bool Matches(const std::string& name) const;
   // An upper bound of the steps that Matches takes.
   size_t CostOf(const std::string& name) const;
-  // Ascending. Nothing when `is_over` says so before all names have been looked at.
-  std::optional<std::vector<std::string>> Matching(const GroupTopics& topics,
-                                                   absl::FunctionRef<bool()> is_over) const;
+  // Ascending. Nothing when `is_over` says so before all names have been looked at. If
+  // `is_visible` is set, the result has only the names that it accepts.
+  std::optional<std::vector<std::string>> Matching(
+      const GroupTopics& topics, absl::FunctionRef<bool()> is_over,
+      const std::function<bool(const std::string&)>& is_visible = nullptr) const;
 
  private:
   explicit TopicRegex(std::unique_ptr<re2::RE2> compiled);

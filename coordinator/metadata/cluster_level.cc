@@ -24,6 +24,10 @@ absl::Status RequireLevel(const MetadataImage& image, uint32_t level, std::strin
   return absl::OkStatus();
 }
 
+absl::Status RequireSecurityLevel(const MetadataImage& image) {
+  return RequireLevel(image, kSecurityLevel, "ACLs and SCRAM users");
+}
+
 absl::Status CheckSupportsLevel(const BrokerImage& broker, uint32_t level) {
   if (broker.format_min <= level && level <= broker.format_max) return absl::OkStatus();
   const bool older = broker.format_max < level;

@@ -12,6 +12,7 @@
 //   4      transactions (__transaction_state and their writes to partitions); streams groups
 //   5      dedicated controllers
 //   6      recovery (coordinator/metadata/recovery.h); restored topics (garam.restore.id)
+//   7      ACLs and SCRAM users
 //
 // To add something that the previous release would not understand, or would lose:
 //
@@ -40,7 +41,7 @@
 namespace garam {
 
 // The highest level that this build supports; kMetadataFormatMin is the lowest.
-inline constexpr uint32_t kClusterLevelMax = 6;
+inline constexpr uint32_t kClusterLevelMax = 7;
 
 // An older leader would reject transaction markers, and its consumers would see aborted records.
 inline constexpr uint32_t kTransactionsLevel = 4;
@@ -53,6 +54,9 @@ inline constexpr uint32_t kRecoveryLevel = 6;
 
 // An older leader would let producers write to a topic that is being restored.
 inline constexpr uint32_t kRestoreLevel = 6;
+
+// An older broker would treat the commands for ACLs and SCRAM users as corrupt.
+inline constexpr uint32_t kSecurityLevel = 7;
 
 // The controller raises the cluster to this level as soon as every broker supports it. That rules
 // out a rollback, so increase it only for formats that brokers use without a user's request.
@@ -67,6 +71,8 @@ uint32_t ClusterLevelOf(const MetadataImage& image);
 // OK if every registered broker supports `level`. Otherwise kUnsupportedVersion, with a message
 // that names the feature (`what`) and a broker that is too old.
 absl::Status RequireLevel(const MetadataImage& image, uint32_t level, std::string_view what);
+// RequireLevel for kSecurityLevel.
+absl::Status RequireSecurityLevel(const MetadataImage& image);
 
 // OK if the broker may join a cluster at `level`. Otherwise kUnsupportedVersion, with advice.
 absl::Status CheckSupportsLevel(const BrokerImage& broker, uint32_t level);

@@ -18,6 +18,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/acl.h"
 #include "common/ids.h"
 #include "common/uuid.h"
 #include "coordinator/metadata/client_quotas.h"
@@ -28,6 +29,7 @@
 #include "coordinator/metadata/new_partitions.h"
 #include "coordinator/metadata/quorum_watch.h"
 #include "coordinator/metadata/reassignment.h"
+#include "coordinator/metadata/scram_users.h"
 
 namespace garam {
 
@@ -209,10 +211,47 @@ struct RecoverPartitions {
   static absl::StatusOr<RecoverPartitions> Read(const controller::Request& proto);
 };
 
+// Creating an ACL that exists succeeds.
+struct CreateAcls {
+  using Reply = std::vector<absl::Status>;
+  static constexpr int kNumber = 60;
+  std::vector<Acl> acls{};
+
+  size_t size() const { return acls.size(); }
+  absl::StatusOr<Reply> Plan(ControllerTurn& turn) const;
+  void Write(controller::Request& to) const;
+  static absl::StatusOr<CreateAcls> Read(const controller::Request& proto);
+};
+
+// Deleting an ACL that does not exist succeeds.
+struct DeleteAcls {
+  using Reply = std::vector<absl::Status>;
+  static constexpr int kNumber = 61;
+  std::vector<Acl> acls{};
+
+  size_t size() const { return acls.size(); }
+  absl::StatusOr<Reply> Plan(ControllerTurn& turn) const;
+  void Write(controller::Request& to) const;
+  static absl::StatusOr<DeleteAcls> Read(const controller::Request& proto);
+};
+
+struct AlterScramUsers {
+  using Reply = std::vector<absl::Status>;
+  static constexpr int kNumber = 62;
+  std::vector<ScramChange> changes{};
+  bool initial = false;  // The users come from a broker's configuration; see PlanInitialUser.
+
+  size_t size() const { return changes.size(); }
+  absl::StatusOr<Reply> Plan(ControllerTurn& turn) const;
+  void Write(controller::Request& to) const;
+  static absl::StatusOr<AlterScramUsers> Read(const controller::Request& proto);
+};
+
 using ControllerRequest =
     std::variant<CreateTopics, DeleteTopics, RegisterBroker, MoveReplicas, MembersReached,
                  UnregisterBroker, AlterConfigs, CreatePartitions, AllocateProducerIds, AlterQuotas,
-                 UpdateFeatures, DescribeQuorum, FenceBrokers, RecoverPartitions>;
+                 UpdateFeatures, DescribeQuorum, FenceBrokers, RecoverPartitions, CreateAcls,
+                 DeleteAcls, AlterScramUsers>;
 
 // Every kind of Reply above.
 using ControllerResult =

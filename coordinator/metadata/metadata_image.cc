@@ -133,26 +133,23 @@ absl::Status MetadataImage::Change(const metadata::Command& command, Applied& ap
   switch (command.command_case()) {
     case metadata::Command::kFormCluster:
       return Form(command.form_cluster());
-    case metadata::Command::kRegisterBroker: {
-      absl::Status outcome = Register(command.register_broker(), applied);
-      applied.brokers_changed = outcome.ok();
-      return outcome;
-    }
+    case metadata::Command::kRegisterBroker:
+      RETURN_IF_ERROR(Register(command.register_broker(), applied));
+      applied.brokers_changed = true;
+      return absl::OkStatus();
     case metadata::Command::kUnregisterBroker: {
-      const metadata::UnregisterBroker& unregister = command.unregister_broker();
-      absl::Status outcome =
-          Unregister(NodeId(unregister.node()), Incarnation(unregister.incarnation()));
-      applied.brokers_changed = outcome.ok();
-      return outcome;
+      const auto [node, incarnation] = FromProto(command.unregister_broker());
+      RETURN_IF_ERROR(Unregister(node, incarnation));
+      applied.brokers_changed = true;
+      return absl::OkStatus();
     }
     case metadata::Command::kAllocateProducerIds:
       next_producer_id_ += command.allocate_producer_ids().count();
       return absl::OkStatus();
-    case metadata::Command::kCreateTopic: {
+    case metadata::Command::kCreateTopic:
       RETURN_IF_ERROR(Create(command.create_topic()));
       applied.changed_topics.push_back(TopicId::FromRaw(command.create_topic().id()));
       return absl::OkStatus();
-    }
     case metadata::Command::kDeleteTopic: {
       ASSIGN_OR_RETURN(const TopicId id, TopicIdFromProto(command.delete_topic().id()));
       RETURN_IF_ERROR(Delete(id));
@@ -192,6 +189,11 @@ absl::Status MetadataImage::Change(const metadata::Command& command, Applied& ap
       return absl::OkStatus();
     case metadata::Command::kRecoverPartition:
       return Change(command.recover_partition(), applied);
+    case metadata::Command::kCreateAcls:
+    case metadata::Command::kDeleteAcls:
+    case metadata::Command::kSetScramUser:
+      applied.security_changed = true;
+      return ChangeSecurity(command);
     case metadata::Command::COMMAND_NOT_SET:
       break;
   }

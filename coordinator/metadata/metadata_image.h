@@ -24,12 +24,16 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/ids.h"
+#include "common/sasl/mechanism.h"
 #include "common/uuid.h"
+#include "coordinator/metadata/acl_set.h"
 #include "coordinator/metadata/formation_types.h"
 #include "coordinator/metadata/persistent_map.h"
+#include "coordinator/metadata/scram_users.h"
 
 namespace garam::metadata {
 class Command;  // proto/metadata.proto
+class Acls;
 class AddPartitions;
 class AlterTopic;
 class ChangeReplicas;
@@ -43,6 +47,7 @@ class SetBrokerConfigs;
 class SetClientQuotas;
 class SetFeatureLevels;
 class SetResourceConfigs;
+class SetScramUser;
 class SetWitnesses;
 }  // namespace garam::metadata
 
@@ -191,6 +196,7 @@ class MetadataImage {
     bool brokers_changed = false;
     bool broker_configs_changed = false;
     bool client_quotas_changed = false;
+    bool security_changed = false;  // The ACLs or the SCRAM users.
   };
 
   // Before the first command.
@@ -250,6 +256,16 @@ class MetadataImage {
   const std::shared_ptr<const QuotaTable>& client_quotas() const { return client_quotas_; }
   // Levels that have been set; coordinator/metadata/features.h says what holds for the others.
   const std::map<std::string, int16_t>& feature_levels() const { return feature_levels_; }
+
+  const AclSet& acls() const { return acls_; }
+  // The index of the command that last changed the ACLs, or 0.
+  LogIndex acls_index() const { return acls_index_; }
+  // Includes the initial users that have been deleted.
+  const PersistentMap<std::string, std::shared_ptr<const ScramUserImage>>& scram_users() const {
+    return scram_users_;
+  }
+  std::optional<sasl::ScramCredential> FindScramCredential(sasl::Mechanism mechanism,
+                                                           std::string_view user) const;
 
   size_t topic_count() const { return topics_by_name_.size(); }
   size_t partition_count() const { return groups_.size(); }
@@ -313,6 +329,11 @@ class MetadataImage {
   // metadata_image_recovery.cc
   void Change(const metadata::FenceBrokers& command, Applied& applied);
   absl::Status Change(const metadata::RecoverPartition& command, Applied& applied);
+  // metadata_image_security.cc
+  absl::Status ChangeAcls(const metadata::Acls& command, bool (AclSet::*change)(const Acl&));
+  absl::Status Change(const metadata::SetScramUser& command);
+  absl::Status ChangeSecurity(const metadata::Command& command);
+
   absl::Status Change(const metadata::Command& command, Applied& applied);
   // Whether nothing of it is here yet: no such name or id, none of its groups.
   bool IsNew(const TopicImage& topic) const;
@@ -335,6 +356,9 @@ class MetadataImage {
   std::map<ConfiguredKind, PersistentMap<std::string, ConfigMap>> resource_configs_;
   std::shared_ptr<const QuotaTable> client_quotas_ = std::make_shared<const QuotaTable>();
   std::map<std::string, int16_t> feature_levels_;
+  AclSet acls_;
+  LogIndex acls_index_;
+  PersistentMap<std::string, std::shared_ptr<const ScramUserImage>> scram_users_;
   PersistentMap<std::string, std::shared_ptr<const TopicImage>> topics_by_name_;
   PersistentMap<std::string, std::shared_ptr<const TopicImage>> topics_by_folded_name_;
   PersistentMap<TopicId, TopicEntry> topics_by_id_;

@@ -8,6 +8,7 @@
 #include "coordinator/metadata/cluster_level.h"
 #include "coordinator/metadata/metadata_codec.h"
 #include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/security_codec.h"
 #include "proto/metadata.pb.h"
 
 namespace garam {
@@ -41,6 +42,15 @@ std::string MetadataImage::EncodeSnapshot() const {
       *snapshot.add_resource_configs() = ToProto(kind, name, configs);
     });
   }
+  acls_.ForEachCandidate(AclFilter(), [&snapshot](const Acl& acl) {
+    *snapshot.mutable_acls()->add_acls() = ToProto(acl);
+    return true;
+  });
+  snapshot.set_acls_index(static_cast<uint64_t>(acls_index_.value()));
+  scram_users_.ForEach(
+      [&snapshot](const std::string& name, const std::shared_ptr<const ScramUserImage>& user) {
+        *snapshot.add_scram_users() = ToProto(name, *user);
+      });
   // Protobuf parses concatenated messages as one, so an unchanged topic is not encoded again.
   std::string blob = snapshot.SerializeAsString();
   topics_by_id_.ForEach([&blob](const TopicId&, const TopicEntry& entry) {
@@ -80,6 +90,11 @@ absl::StatusOr<std::shared_ptr<const MetadataImage>> MetadataImage::DecodeSnapsh
   image->Change(snapshot.feature_levels());
   RETURN_IF_ERROR(CheckMetadataLevel(ClusterLevelOf(*image)));
   for (const metadata::SetResourceConfigs& from : snapshot.resource_configs()) image->Change(from);
+  RETURN_IF_ERROR(image->ChangeAcls(snapshot.acls(), &AclSet::Add));
+  image->acls_index_ = LogIndex(static_cast<int64_t>(snapshot.acls_index()));
+  for (const metadata::SetScramUser& from : snapshot.scram_users()) {
+    RETURN_IF_ERROR(image->Change(from));
+  }
   for (const metadata::CreateTopic& from : snapshot.topics()) {
     ASSIGN_OR_RETURN(TopicImage topic, FromProto(from));
     if (!image->IsNew(topic))

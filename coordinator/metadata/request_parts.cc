@@ -16,6 +16,9 @@ auto& ItemsOf(MoveReplicas& request) { return request.moves; }
 auto& ItemsOf(AlterConfigs& request) { return request.changes; }
 auto& ItemsOf(AlterQuotas& request) { return request.changes; }
 auto& ItemsOf(RecoverPartitions& request) { return request.groups; }
+auto& ItemsOf(CreateAcls& request) { return request.acls; }
+auto& ItemsOf(DeleteAcls& request) { return request.acls; }
+auto& ItemsOf(AlterScramUsers& request) { return request.changes; }
 
 // Such a request needs an ItemsOf above.
 template <class Request>
@@ -26,7 +29,10 @@ Request TakePart(Request& request, size_t& sent) {
   if constexpr (HasItems<Request>) {
     auto items = std::exchange(ItemsOf(request), {});
     Request part = request;
-    const size_t end = std::min(items.size(), sent + RequestParts::kItemsMax);
+    constexpr size_t kPartItems = std::is_same_v<decltype(items), std::vector<Acl>>
+                                      ? RequestParts::kAclsPerPartMax
+                                      : RequestParts::kItemsMax;
+    const size_t end = std::min(items.size(), sent + kPartItems);
     for (; sent < end; ++sent) ItemsOf(part).push_back(std::move(items[sent]));
     ItemsOf(request) = std::move(items);
     return part;

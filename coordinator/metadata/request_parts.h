@@ -16,6 +16,8 @@ namespace garam {
 class RequestParts {
  public:
   static constexpr size_t kItemsMax = 25;
+  // An ACL takes less work than other items, and the ACLs of a part become one command.
+  static constexpr size_t kAclsPerPartMax = 200;
 
   explicit RequestParts(ControllerRequest request);
 

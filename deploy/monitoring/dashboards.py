@@ -162,7 +162,7 @@ FAILOVER = Dashboard("Failover", "Availability and recovery when a broker fails"
     ],
 ])
 
-NODE = Dashboard("Node", "Resource usage of each broker", [
+NODE = Dashboard("Node", "Resource usage and security of each broker", [
     [
         Panel("Disk usage", "The used share of the disk that holds the data directory.",
               {"{{instance}}": "1 - garam_disk_free_bytes / garam_disk_total_bytes"}, unit="percentunit"),
@@ -196,6 +196,21 @@ NODE = Dashboard("Node", "Resource usage of each broker", [
         Panel("Client connections", "Open client connections.", {"{{instance}}": "garam_kafka_connections"}),
         Panel("File descriptor usage", "Open files and sockets, as a share of the process's limit.",
               {"{{instance}}": "process_open_fds / process_max_fds"}, unit="percentunit"),
+    ],
+    [
+        Panel("Logins", "Logins per second, by listener and result. The broker's log gives the cause of a failure.",
+              {"{{listener}}: {{result}}": "sum by (listener, result) (rate(garam_logins_total[$__rate_interval]))"}),
+        Panel("Pending logins", "Connections that have not completed their TLS handshake or SASL login.",
+              {"{{instance}}": "garam_pending_logins"}),
+        Panel("Access denials", "Operations per second that the ACLs deny. The broker's log names the missing ACL.",
+              {"{{resource_type}}": "sum by (resource_type) (rate(garam_access_denials_total[$__rate_interval]))"}),
+    ],
+    [
+        Panel("Time until certificates expire", "own: the listener's certificate; trusted: its trust store.",
+              {"{{listener}}: {{kind}}":
+               "min by (listener, kind) (garam_certificate_expiry_timestamp_seconds) - time()"}, unit="s"),
+        Panel("Failed reloads", "Changed stores, JAAS files and key sets that a broker could not load.",
+              {"{{instance}}": "increase(garam_security_reload_failures_total[$__rate_interval])"}),
     ],
 ])
 

@@ -90,3 +90,29 @@ tests:
       - {expr: *firing, eval_time: 20s, exp_samples: [{labels: '{alertname="DiskNearlyFull"}', value: 1}]}
       - {expr: *firing, eval_time: 25s}
       - {expr: *firing, eval_time: 90s, exp_samples: [{labels: '{alertname="DiskSlow"}', value: 1}]}
+
+  - name: one listener has a failed login every ten seconds, another only two
+    interval: 10s
+    input_series:
+      - {series: 'garam_logins_total{instance="kafka1:9644", listener="OUT", result="failure"}', values: "0+1x30"}
+      - {series: 'garam_logins_total{instance="kafka1:9644", listener="IN", result="failure"}', values: "0 1 2+0x28"}
+      - {series: 'garam_logins_total{instance="kafka1:9644", listener="IN", result="success"}', values: "0+50x30"}
+      - {series: 'garam_access_denials_total{instance="kafka1:9644", resource_type="TOPIC"}', values: "0+1x30"}
+    promql_expr_test:
+      - {expr: &listeners 'count by (alertname, listener) (ALERTS{alertstate="firing"})', eval_time: 60s}
+      - expr: *listeners
+        eval_time: 4m
+        exp_samples: [{labels: '{alertname="LoginsFail", listener="OUT"}', value: 1},
+                      {labels: '{alertname="AccessIsDenied"}', value: 1}]
+
+  - name: a certificate enters its last 14 days after a minute, and only the second replacement is valid
+    interval: 30s
+    input_series:
+      - series: 'garam_certificate_expiry_timestamp_seconds{instance="kafka1:9644", listener="OUT", kind="own"}'
+        values: "1209660+0x5 9000000+0x40"
+      - {series: 'garam_security_reload_failures_total{instance="kafka1:9644"}', values: "0 0 0 0 1+0x42"}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 30s}
+      - {expr: *firing, eval_time: 90s, exp_samples: [{labels: '{alertname="CertificateExpires"}', value: 1}]}
+      - {expr: *firing, eval_time: 4m, exp_samples: [{labels: '{alertname="SecurityReloadFails"}', value: 1}]}
+      - {expr: *firing, eval_time: 20m}

@@ -74,6 +74,7 @@ class Broker:
         self.program = None  # Another one than GARAMD.
         self.enter = []      # What comes before its command.
         self.process = None
+        self.start_session = None  # In a secured cluster, logs a new connection in (secure.py).
 
     def start(self, **overrides):
         lines = {**self.settings, **overrides}
@@ -109,6 +110,10 @@ class Broker:
         return self.process.wait(seconds * PATIENCE)
 
     def connect(self, timeout=10.0):
+        connection = self.connect_plain(timeout)
+        return self.start_session(connection) if self.start_session else connection
+
+    def connect_plain(self, timeout=10.0):
         return wire.Connection(self.port, self.host, timeout * PATIENCE)
 
     def log_text(self):
@@ -122,6 +127,7 @@ class Cluster:
         folder = pathlib.Path(folder)
         folder.mkdir(parents=True, exist_ok=True)
         self.brokers = {}
+        self.listener = "PLAINTEXT"
         for node in range(1, count + 1):
             lines = {"node.id": node, "log.dirs": folder / f"broker-{node}"}
             self.brokers[node] = Broker(folder, node, None, lines)
@@ -137,8 +143,8 @@ class Cluster:
         for broker, port in zip(self.brokers.values(), ports):
             broker.port = port
             broker.settings.update({
-                "listeners": f"PLAINTEXT://{HOST}:{port}",
-                "advertised.listeners": f"PLAINTEXT://{HOST}:{port}",
+                "listeners": f"{self.listener}://{HOST}:{port}",
+                "advertised.listeners": f"{self.listener}://{HOST}:{port}",
                 "controller.quorum.voters": voters,
             })
 
@@ -146,11 +152,12 @@ class Cluster:
         """A broker that the others were not told of, not yet started."""
         first = next(iter(self.brokers.values()))
         port, control = free_ports(2)
-        lines = {**first.settings, "node.id": node, "listeners": f"PLAINTEXT://{HOST}:{port}",
-                 "advertised.listeners": f"PLAINTEXT://{HOST}:{port}",
+        lines = {**first.settings, "node.id": node, "listeners": f"{self.listener}://{HOST}:{port}",
+                 "advertised.listeners": f"{self.listener}://{HOST}:{port}",
                  "garam.control.listener": f"{HOST}:{control}",
                  "log.dirs": first.data.parent / f"broker-{node}"}
         self.brokers[node] = Broker(first.data.parent, node, port, lines)
+        self.brokers[node].start_session = first.start_session
         return self.brokers[node]
 
     def start(self):

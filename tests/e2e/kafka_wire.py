@@ -245,9 +245,12 @@ class Connection:
         self.send_raw(struct.pack(">i", len(frame)) + frame)
         return self.correlation
 
-    def receive(self, correlation):
+    def receive_frame(self):
         (size,) = struct.unpack(">i", self._receive(4))
-        reader = Reader(self._receive(size))
+        return self._receive(size)
+
+    def receive(self, correlation):
+        reader = Reader(self.receive_frame())
         assert reader.number("i") == correlation, "answers out of order"
         return reader
 

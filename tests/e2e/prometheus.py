@@ -42,8 +42,8 @@ def panels():
 class Prometheus:
     """Scrapes the brokers until close() is called. They must have garam.http.listener set."""
 
-    def __init__(self, directory, cluster):
-        config = yaml.safe_load(faster(CONFIG.read_text()))
+    def __init__(self, directory, cluster, config_text=None):
+        config = yaml.safe_load(faster(config_text or CONFIG.read_text()))
         listeners = [str(broker.settings["garam.http.listener"]) for broker in cluster.brokers.values()]
         for job in config["scrape_configs"]:
             (group,) = job["static_configs"]

@@ -139,9 +139,10 @@ def run_both(command: str, bootstrap: str, case: str, directory: pathlib.Path) -
 
 @pytest.fixture(scope="module")
 def broker_settings():
-    """The records have timestamps in 2023, so retention must be disabled."""
+    """The records have timestamps in 2023, so retention must be disabled. kafka-acls needs an authorizer."""
     return {"log.retention.ms": "-1", "group.streams.initial.rebalance.delay.ms": 0,
-            "group.streams.assignment.interval.ms": 0}
+            "group.streams.assignment.interval.ms": 0, "super.users": "User:ANONYMOUS",
+            "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
 
 
 @pytest.fixture(scope="module")

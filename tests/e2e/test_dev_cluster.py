@@ -2,9 +2,12 @@
 import os
 import pathlib
 import re
+import shlex
 import signal
 import socket
+import ssl
 import subprocess
+import urllib.error
 import urllib.request
 
 import pytest
@@ -103,6 +106,26 @@ def test_a_detached_cluster_is_ready_and_survives_kill_and_start(dev):
     moved = f"{HOST}:{dev.port + 1}"
     assert moved in dev.ok("--detach", "--port", dev.port + 1)
     assert kcat.consume(moved, "t", "%s\n") == ["one"]
+
+
+def test_a_secured_cluster_prints_working_settings_and_stays_secured(dev):
+    out = dev.ok("--port", dev.port, "--secure", "--detach")
+    assert "spring.kafka.security.protocol=SASL_SSL" in out
+    (command,) = re.findall(r"^kcat -L (.*)$", out.replace("\\\n", ""), re.MULTILINE)
+    login = shlex.split(command)
+    kcat.run("-P", *login, "-t", "t", stdin=b"one\n")
+    with pytest.raises(wire.ConnectionLost):
+        dev.brokers()
+    assert (dev.data / "broker-1.properties").stat().st_mode & 0o077 == 0
+    context = ssl.create_default_context(cafile=dev.data / "security" / "ca.pem")
+    with pytest.raises(urllib.error.HTTPError, match="401"):
+        urllib.request.urlopen(re.findall(r"https://[\w./:]+", out)[0], timeout=10 * PATIENCE, context=context)
+    os.kill(dev.pid(2), signal.SIGKILL)
+    eventually(lambda: is_gone(dev.pid(2)), what="broker 2 has ended")
+    dev.ok("--start", 2)
+    dev.ok("--stop")
+    dev.ok("--detach")
+    assert kcat.run("-C", *login, "-t", "t", "-o", "beginning", "-e", "-q") == b"one\n"
 
 
 def as_from_a_terminal():

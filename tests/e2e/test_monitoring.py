@@ -3,6 +3,8 @@ alert fires only in its situation."""
 import contextlib
 import os
 import pathlib
+import socket
+import ssl
 import subprocess
 import sys
 import threading
@@ -11,7 +13,9 @@ import time
 import confluent_kafka
 import pytest
 
+import kafka_wire as wire
 import prometheus
+import secure
 import syscalls
 from cluster import HOST, Cluster, eventually, free_ports, program
 
@@ -19,6 +23,8 @@ ALERTS_TEST = pathlib.Path(__file__).parent / "alerts_test.yml"
 TOPIC = "watched"
 PARTITIONS = 6
 SMALL = 3  # The broker with a disk that can be filled. It is never stopped.
+SECURED = 3  # The broker that also has a SASL_SSL listener.
+
 
 class Traffic(threading.Thread):
     """Produces and consumes continuously."""
@@ -56,6 +62,21 @@ exec {unshare} sh -c 'mount -t tmpfs -o size=256m tmpfs {broker.data} && exec "$
     broker.program = script
 
 
+def add_secured_listener(cluster):
+    """Only the anonymous clients of the other listeners have any rights. Returns the secure.Security."""
+    security = secure.Security(cluster, "SASL_SSL")
+    settings = cluster[SECURED].settings
+    listeners = f"{settings['listeners']},SASL_SSL://{HOST}:{free_ports(1)[0]}"
+    settings |= security.broker_settings(["alice"], ["PLAIN"], authorizer=True) | {
+        "listeners": listeners, "advertised.listeners": listeners, "inter.broker.listener.name": "PLAINTEXT",
+        "super.users": "User:ANONYMOUS"}
+    return security
+
+
+def secured_port(cluster):
+    return int(cluster[SECURED].settings["listeners"].rsplit(":", 1)[1])
+
+
 @contextlib.contextmanager
 def little_space(broker):
     """Fills the small disk until 5% is free."""
@@ -78,6 +99,7 @@ def watched(tmp_path_factory):
     for broker, port in zip(cluster.brokers.values(), free_ports(3), strict=True):
         broker.settings["garam.http.listener"] = f"{HOST}:{port}"
     give_small_disk(cluster[SMALL])
+    cluster.security = add_secured_listener(cluster)
     closing = [cluster]
     try:
         cluster.start()
@@ -248,6 +270,42 @@ def test_a_group_keeps_rebalancing(situation):
     for _ in range(15):
         read(cluster, "restless", "restless", 1)
     await_alerts(watcher, {"GroupKeepsRebalancing"})
+
+
+def test_logins_fail_and_access_is_denied(watched):
+    """These alerts and the previous one last for minutes, so the remaining tests do not wait for them to end."""
+    cluster, watcher = watched
+    assert not watcher.firing() & {"LoginsFail", "AccessIsDenied"}
+
+    def log_in(password=None):
+        return cluster.security.start_session(wire.Connection(secured_port(cluster)), "alice", password)
+
+    def both_fire():
+        with pytest.raises(secure.LoginFailed):
+            log_in("wrong")
+        with log_in() as connection:
+            assert connection.metadata([TOPIC]).topics[TOPIC].error
+        return {"LoginsFail", "AccessIsDenied"} <= watcher.firing()
+
+    eventually(both_fire, 30)
+
+
+def test_a_login_is_pending(watched):
+    cluster, watcher = watched
+    with socket.create_connection((HOST, secured_port(cluster))):
+        eventually(lambda: watcher.query("garam_pending_logins > 0 and garam_pending_logins offset 1s > 0"),
+                   what="two scrapes see the login", pause=0.1)
+
+
+def test_a_key_store_is_damaged_and_then_expires_soon(watched):
+    cluster, watcher = watched
+    assert not watcher.firing() & {"SecurityReloadFails", "CertificateExpires"}
+    cluster[SECURED].settings["ssl.keystore.location"].write_text(ssl.PEM_HEADER)
+    eventually(lambda: "SecurityReloadFails" in watcher.firing(), what="the reload fails", pause=0.1)
+    cluster.security.issue_broker_certificate(days=3)
+    eventually(lambda: "CertificateExpires" in watcher.firing(), what="the certificate expires soon", pause=0.1)
+    cluster.security.issue_broker_certificate()
+    eventually(lambda: "CertificateExpires" not in watcher.firing(), what="the certificate is renewed", pause=0.1)
 
 
 def test_every_query_has_shown_something(watched):

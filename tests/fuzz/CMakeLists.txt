@@ -67,11 +67,29 @@ garam_corpus(
   DEPENDS make_batch_corpus.py)
 garam_fuzzer(batch_validation_fuzzer SOURCES batch_validation_fuzzer.cc DEPS garam_fetch)
 
+garam_corpus(
+  FOR peer_handshake_fuzzer
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/make_peer_handshake_corpus.py
+  DEPENDS make_peer_handshake_corpus.py)
+garam_fuzzer(peer_handshake_fuzzer SOURCES peer_handshake_fuzzer.cc DEPS garam_peer_auth)
+
 # The files of a backup.
 add_executable(make_backup_corpus make_backup_corpus.cc)
 target_link_libraries(make_backup_corpus PRIVATE garam_backup)
 garam_corpus(FOR backup_fuzzer COMMAND make_backup_corpus DEPENDS make_backup_corpus)
 garam_fuzzer(backup_fuzzer SOURCES backup_fuzzer.cc DEPS garam_backup)
+
+# Key stores and principal mapping rules.
+set(stores ${CMAKE_SOURCE_DIR}/tests/unit/common/tls/stores)
+file(GLOB store_files CONFIGURE_DEPENDS ${stores}/*)
+add_executable(make_tls_corpus make_tls_corpus.cc)
+target_link_libraries(make_tls_corpus PRIVATE garam_tls)
+garam_corpus(
+  FOR key_store_fuzzer principal_mapping_fuzzer
+  COMMAND make_tls_corpus ${stores}
+  DEPENDS make_tls_corpus ${store_files})
+garam_fuzzer(key_store_fuzzer SOURCES key_store_fuzzer.cc DEPS garam_tls)
+garam_fuzzer(principal_mapping_fuzzer SOURCES principal_mapping_fuzzer.cc DEPS garam_tls)
 
 # Logs on a disk.
 garam_library(garam_fuzz_log
@@ -119,3 +137,12 @@ garam_fuzzer(frame_assembler_fuzzer
   SOURCES frame_assembler_fuzzer.cc ${CMAKE_SOURCE_DIR}/broker/gateway/frame_assembler.cc
           ${CMAKE_SOURCE_DIR}/broker/gateway/incoming_memory.cc
   DEPS garam_kafka garam_common)
+
+# SASL: the configuration, the messages, and tokens with their key sets.
+garam_corpus(
+  FOR jaas_fuzzer sasl_fuzzer token_fuzzer
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/make_sasl_corpus.py
+  DEPENDS make_sasl_corpus.py)
+garam_fuzzer(jaas_fuzzer SOURCES jaas_fuzzer.cc DEPS garam_sasl)
+garam_fuzzer(sasl_fuzzer SOURCES sasl_fuzzer.cc DEPS garam_sasl)
+garam_fuzzer(token_fuzzer SOURCES token_fuzzer.cc DEPS garam_sasl garam_boost_json)

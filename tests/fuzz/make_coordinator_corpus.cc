@@ -12,6 +12,7 @@
 #include "common/endian.h"
 #include "common/random.h"
 #include "common/status.h"
+#include "coordinator/metadata/acl_changes.h"
 #include "coordinator/metadata/cluster_level.h"
 #include "coordinator/metadata/controller_messages.h"
 #include "coordinator/metadata/node_identity_file.h"
@@ -25,6 +26,7 @@
 #include "storage/log_identity.h"
 #include "storage/manifest.h"
 #include "tests/fuzz/pieces.h"
+#include "tests/unit/coordinator/metadata/security_samples.h"
 
 namespace garam::fuzz {
 namespace {
@@ -44,6 +46,16 @@ BrokerImage BrokerOf(int32_t node) {
           .control_address = "h:9093",
           .stream_port = 9094,
           .format_max = kClusterLevelMax};
+}
+
+std::vector<Acl> CorpusAcls() {
+  return {SampleAcl("a"),
+          SampleAcl("a", "*", AclOperation::kAll, AclPermission::kDeny, AclPatternType::kPrefixed),
+          SampleClusterAcl("u", AclOperation::kAlter)};
+}
+
+ScramChange CorpusUser() {
+  return {.user = "u", .upsertions = {{sasl::Mechanism::kScramSha256, SampleCredential("salt")}}};
 }
 
 // Every kind of command in an order in which each has something to do.
@@ -76,6 +88,9 @@ class Cluster {
     Take(*PlanUnregisterBroker(*image_, {}, NodeId(4)));
     topic_ = image_->FindTopic("a")->id;
     Take(*PlanDeleteTopics(*image_, {}, {topic_}).front());
+    Take(CreateAclsCommand(CorpusAcls()));
+    Take(DeleteAclsCommand({SampleAcl("a")}));
+    Take(*PlanInitialUser(*image_, CorpusUser()));
     Take(FenceCommand({{NodeId(2), Incarnation(2)}}));
     Take(*PlanRecoverPartition(*image_, image_->FindTopic("b.c")->partitions[0],
                                {.best = NodeId(3), .term = Term(2)}, live_));
@@ -123,8 +138,8 @@ void WriteMetadata(const path& folder, const Cluster& cluster) {
   WriteInput(folder, "snapshot-recovered", recovered);
 }
 
-void WriteController(const path& folder, const Cluster& cluster) {
-  const std::vector<ControllerRequest> requests = {
+std::vector<ControllerRequest> CorpusRequests(const Cluster& cluster) {
+  return {
       CreateTopics{.topics = {{.name = "n", .num_partitions = 3, .replication_factor = 2},
                               {.name = "m",
                                .assignments = {{.partition = 0, .replicas = {NodeId(1)}}},
@@ -154,7 +169,15 @@ void WriteController(const path& folder, const Cluster& cluster) {
                    .term = Term(2)},
       RecoverPartitions{.groups = {RaftGroupId(1), RaftGroupId(2), RaftGroupId(9)},
                         .ignore_down = true,
-                        .allow_empty = true}};
+                        .allow_empty = true},
+      CreateAcls{CorpusAcls()},
+      DeleteAcls{CorpusAcls()},
+      AlterScramUsers{.changes = {CorpusUser()}, .initial = true},
+      AlterScramUsers{
+          .changes = {CorpusUser(), {.user = "u", .deletions = {sasl::Mechanism::kScramSha256}}}}};
+}
+
+void WriteController(const path& folder, const Cluster& cluster) {
   const absl::Status taken = MakeError(Errc::kTopicExists, "taken");
   const CreatedTopic created{.name = "n",
                              .id = cluster.topic(),
@@ -178,7 +201,7 @@ void WriteController(const path& folder, const Cluster& cluster) {
       MakeError(Errc::kNoController, "not here"),
       absl::UnknownError("of no kind")};
   int number = 0;
-  for (const auto& request : requests) {
+  for (const auto& request : CorpusRequests(cluster)) {
     WriteInput(folder, "request-" + std::to_string(++number),
                std::string(1, '\0') + EncodeControllerRequest(request));
   }

@@ -20,10 +20,10 @@ def check(history, strict):
 class Clients:
     """The clients, in a separate process. They start to produce and consume immediately."""
 
-    def __init__(self, history, addresses, acks, seed, topics):
+    def __init__(self, history, addresses, properties, acks, seed, topics):
         brokers = ",".join(f"{host}:{port}" for host, port in addresses)
         self.process = subprocess.Popen(
-            [PROGRAM, "run", history, brokers, str(acks), str(seed), *topics],
+            [PROGRAM, "run", history, brokers, properties, str(acks), str(seed), *topics],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def ask(self, *words):

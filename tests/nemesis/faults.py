@@ -7,6 +7,7 @@ import subprocess
 import time
 
 from recovery import wait_whole
+from schedule import ROTATE
 
 STOP_SECONDS = 30.0
 LOOK_SECONDS = 0.1  # How often it looks whether a broker ended by itself.
@@ -15,7 +16,8 @@ LOOK_SECONDS = 0.1  # How often it looks whether a broker ended by itself.
 class Nemesis:
     """Runs a schedule. Everything happens on the thread that calls: brokers end with it."""
 
-    def __init__(self, cluster, topics, clients, say):
+    def __init__(self, cluster, topics, clients, say, secured=None):
+        self.secured = secured
         self.cluster = cluster
         self.topics = topics
         self.clients = clients
@@ -76,6 +78,8 @@ class Nemesis:
         elif fault.kind == "full-disk":
             disk = self.cluster.disks[fault.nodes[0]]
             disk.fill() if begins else disk.free()
+        elif fault.kind == ROTATE:
+            self.secured.rotate(fault.nodes[0]) if begins else self.secured.check_rotated(fault.nodes[0])
         elif fault.kind == "dns":
             self._resolve(fault.nodes, not begins)
         elif fault.kind == "clock":

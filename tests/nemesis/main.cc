@@ -1,7 +1,9 @@
 // The nemesis' clients and the checker of their history. The Python driver runs this program.
 //
 //   nemesis_clients check HISTORY [strict]
-//   nemesis_clients run HISTORY BROKERS ACKS SEED TOPIC...
+//   nemesis_clients run HISTORY BROKERS PROPERTIES ACKS SEED TOPIC...
+//
+// PROPERTIES is a file with the clients' security settings. It may be empty.
 //
 // `run` continues until standard input is closed. Each input line is a command, and gets one line
 // in response:
@@ -18,6 +20,7 @@
 #include <iterator>
 #include <sstream>
 
+#include "cli/client/settings.h"
 #include "cli/experiment/checker.h"
 #include "cli/experiment/cluster.h"
 #include "cli/experiment/final_read.h"
@@ -105,9 +108,10 @@ class Session {
  public:
   explicit Session(const std::string& path) : journal_(path) {}
 
-  absl::Status Start(const std::string& brokers, const std::string& acks, const std::string& seed,
-                     const Arguments& topics) {
-    ASSIGN_OR_RETURN(bootstrap_, ParseBootstrap(brokers));
+  absl::Status Start(const std::string& brokers, const std::string& properties_file,
+                     const std::string& acks, const std::string& seed, const Arguments& topics) {
+    ASSIGN_OR_RETURN(const client::Properties properties, client::ReadPropertyMap(properties_file));
+    ASSIGN_OR_RETURN(bootstrap_, ParseBootstrap(brokers, properties));
     for (const std::string& topic : topics) {
       ClientsPlan plan{.topic = topic,
                        .state = {},
@@ -168,6 +172,7 @@ class Session {
     for (const Endpoint& broker : bootstrap_) {  // Some brokers may be down.
       client::ClientSettings settings;
       settings.bootstrap = {{broker.host, broker.port}};
+      settings.security = *broker.security;
       settings.request_timeout = settings.connection_timeout = settings.api_timeout = kTimeout;
       client::Client client(settings, client::TcpNetwork(), [](std::string_view) {});
       const auto errors = cli::AlterMoves(client, wanted, /*may_change_count=*/true);
@@ -186,15 +191,15 @@ class Session {
 
 int Main(const Arguments& args) {
   if (args.size() >= 2 && args[0] == "check") return CheckJournal(args[1], args.size() > 2);
-  if (args.size() < 6 || args[0] != "run") {
+  if (args.size() < 7 || args[0] != "run") {
     fmt::print(stderr,
                "usage: nemesis_clients check HISTORY [strict]\n"
-               "       nemesis_clients run HISTORY BROKERS ACKS SEED TOPIC...\n");
+               "       nemesis_clients run HISTORY BROKERS PROPERTIES ACKS SEED TOPIC...\n");
     return 2;
   }
   Session session(args[1]);
   const absl::Status status =
-      session.Start(args[2], args[3], args[4], {args.begin() + 5, args.end()});
+      session.Start(args[2], args[3], args[4], args[5], {args.begin() + 6, args.end()});
   if (!status.ok()) {
     fmt::print(stderr, "{}\n", std::string(status.message()));
     return 1;

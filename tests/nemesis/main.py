@@ -23,6 +23,7 @@ from brokers import NemesisCluster  # noqa: E402
 from clients import Clients, check, name_of  # noqa: E402
 from faults import Nemesis  # noqa: E402
 from recovery import FinalReader, NoRecovery, bring_home, wait_back  # noqa: E402
+from secured import Secured  # noqa: E402
 
 SEGMENT_BYTES = 1 << 20
 
@@ -90,14 +91,22 @@ class Run:
         return clean
 
     def _with_cluster(self):
+        secured = Secured(self.cluster) if self.options.secure else None
         self.cluster.start()
+        if secured:
+            # A broker that has a topic has also applied the ACLs that were created before it.
+            secured.allow_clients(list(TOPICS))
+            properties = secured.client_properties()
+        else:
+            properties = self.folder / "client.properties"
+            properties.touch()
         for name, topic in TOPICS.items():
             self.cluster.create_topic(name, topic.partitions, topic.replicas, {
                 "min.insync.replicas": str(topic.min_insync),
                 "segment.bytes": str(SEGMENT_BYTES), **topic.configs})
-        self.clients = Clients(self.history, self.cluster.addresses(),
+        self.clients = Clients(self.history, self.cluster.addresses(), properties,
                                -1 if self.options.acks == "all" else 1, self.options.seed, TOPICS)
-        self.nemesis = Nemesis(self.cluster, list(TOPICS), self.clients, self.tell)
+        self.nemesis = Nemesis(self.cluster, list(TOPICS), self.clients, self.tell, secured)
         self.nemesis.run(self._plan())
         self.tell("everything is healed")
         written, whole = wait_back(self.cluster, list(TOPICS), self.clients)
@@ -113,6 +122,8 @@ class Run:
             return schedule.cut_off(self.cut_off_node, self.seconds)
         kinds = set(schedule.kinds_allowed(self.means)) - set(self.options.without)
         planned = schedule.draw(self.options.seed, self.seconds, kinds, self.replicas)
+        if self.options.secure and schedule.ROTATE not in self.options.without:
+            planned = sorted(planned + schedule.rotations(self.options.seed, self.seconds))
         return planned[self.options.first - 1:self.options.last]
 
     def _report_cut_off(self):
@@ -169,11 +180,13 @@ def parse(arguments):
     parser.add_argument("--first", type=int, default=1, metavar="N",
                         help="skip the faults before the Nth")
     parser.add_argument("--last", type=int, metavar="N", help="skip the faults after the Nth")
-    parser.add_argument("--without", action="append", default=[], choices=list(schedule.KINDS),
+    parser.add_argument("--without", action="append", default=[], choices=[*schedule.KINDS, schedule.ROTATE],
                         metavar="KIND", help="skip the faults of this kind")
     parser.add_argument("--cut-off", action="store_true",
                         help="inject one fault only: cut a broker off from the others for the whole time, and "
                              "report how long its clients take to move to the majority")
+    parser.add_argument("--secure", action="store_true",
+                        help="use SASL_SSL for clients and peers, enforce ACLs, and rotate the brokers' certificates")
     parser.add_argument("--acks", choices=["all", "1"], default="all",
                         help="acks=1 can lose records; use it to see that the checker detects losses")
     parser.add_argument("--strict", action="store_true",

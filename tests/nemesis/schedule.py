@@ -37,6 +37,9 @@ REPLICAS_MAX = 3
 REPEATED = {"crash-loop": (0.02, 0.8), "flap": (0.02, 0.5)}  # Seconds that each part of it lasts.
 ROUND_SIZES = (1, 1, 1, 2, 2, 3)
 RATES_KBIT = (64, 256, 1000)
+ROTATE = "rotate"  # Only in a secured cluster.
+ROTATE_SECONDS = 3.0  # The broker has this long to reload its key store before it is checked.
+ROTATE_PAUSE_SECONDS = (1.0, 15.0)
 STEPS_MS = (-3_600_000, -60_000, -1000, -100, 100, 1000, 60_000, 3_600_000)
 
 
@@ -142,6 +145,16 @@ def draw(seed, seconds, kinds, partitions, nodes=(1, 2, 3, 4)):
         at = max(fault.end for fault in this_round) + rng.uniform(0.2, 2.5)
         planned += this_round
     return sorted(fault for fault in planned if fault.end <= seconds and fault.kind in kinds)
+
+
+def rotations(seed: int, seconds: float, nodes: tuple[int, ...] = (1, 2, 3, 4)) -> list[Planned]:
+    """Certificate rotations. They overlap the other faults freely, so a seed draws those as it does without them."""
+    rng = random.Random(f"{ROTATE} {seed}")
+    planned, at = [], FIRST_AFTER
+    while at + ROTATE_SECONDS <= seconds:
+        planned.append(Planned(at, at + ROTATE_SECONDS, ROTATE, (rng.choice(nodes),)))
+        at += ROTATE_SECONDS + rng.uniform(*ROTATE_PAUSE_SECONDS)
+    return planned
 
 
 def cut_off(node, seconds, nodes=(1, 2, 3, 4)):

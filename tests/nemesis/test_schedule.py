@@ -64,6 +64,13 @@ def test_a_majority_is_down_until_the_rest_is_read_only():
     assert all(fault.end - fault.start > 4 for fault in drawn)
 
 
+def test_certificates_are_rotated_one_at_a_time_on_every_broker():
+    drawn = schedule.rotations(5, 600)
+    assert drawn == schedule.rotations(5, 600) != schedule.rotations(6, 600)
+    assert not overlapping(drawn) and drawn[-1].end <= 600
+    assert {fault.nodes for fault in drawn} == {(1,), (2,), (3,), (4,)}
+
+
 def test_a_cut_off_broker_loses_both_directions_of_its_links():
     (fault,) = schedule.cut_off(2, 60, nodes=(1, 2, 3))
     assert sorted(fault.links) == [(1, 2), (2, 1), (2, 3), (3, 2)]

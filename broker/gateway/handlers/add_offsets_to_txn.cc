@@ -47,6 +47,12 @@ void AddOffsets(const RequestPtr& request, const std::string& id, const Producer
 void HandleAddOffsetsToTxn(RequestPtr request) {
   const auto message = request->Decode<kafka::AddOffsetsToTxnRequest>();
   if (!message.has_value()) return;
+  absl::Status access = CheckAccess(*request, AclOperation::kWrite,
+                                    AclResource::TransactionalId(message->transactional_id));
+  if (access.ok()) {
+    access = CheckAccess(*request, AclOperation::kRead, AclResource::Group(message->group_id));
+  }
+  if (!access.ok()) return RespondToAddOffsets(*request, access);
   WhenInternalTopicStands(
       request, kOffsetsTopic,
       [request, id = std::string(message->transactional_id),

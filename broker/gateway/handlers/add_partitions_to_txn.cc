@@ -52,28 +52,51 @@ void FillJoined(const std::vector<TopicPartition>& partitions, CodeOf code_of,
   }
 }
 
-// Either all partitions are added, or none. If one does not exist, fills `results` with the errors
+// The batched versions need ClusterAction instead of rights on the id and the topics.
+bool IsFromProducer(const Request& request) { return request.version() < kFirstBatchedAdd; }
+
+// The error of each partition that the caller may not add, or that does not exist.
+std::vector<ErrorCode> ErrorsBeforeJoin(Request& request, const TransactionJoin& join) {
+  const std::shared_ptr<const MetadataImage> image = request.broker().image();
+  TopicChecks topics(request, AclOperation::kWrite);
+  std::vector<ErrorCode> errors;
+  for (const auto& [name, index] : join.partitions) {
+    // No ACL lets a producer have markers written to an internal topic.
+    if (IsFromProducer(request) &&
+        (!topics.Check(name).ok() || (HasAuthorizer(request) && IsInternalTopic(name)))) {
+      errors.push_back(ErrorCode::kTopicAuthorizationFailed);
+      continue;
+    }
+    const std::shared_ptr<const TopicImage> topic = image->FindTopic(name);
+    const bool exists = topic != nullptr && topic->Find(index) != nullptr;
+    errors.push_back(exists ? ErrorCode::kNone : ErrorCode::kUnknownTopicOrPartition);
+  }
+  return errors;
+}
+
+// Either all partitions are added, or none. If one cannot be added, fills `results` with the errors
 // and returns true.
-bool RejectUnknownPartitions(const MetadataImage& image,
-                             const std::vector<TopicPartition>& partitions, TopicResults& results) {
-  const auto known = [&](const TopicPartition& partition) {
-    const std::shared_ptr<const TopicImage> topic = image.FindTopic(partition.first);
-    return topic != nullptr && topic->Find(partition.second) != nullptr;
-  };
-  if (std::all_of(partitions.begin(), partitions.end(), known)) return false;
+bool RejectJoin(Request& request, const TransactionJoin& join, TopicResults& results) {
+  if (IsFromProducer(request) && !Allowed(request, AclOperation::kWrite,
+                                          AclResource::TransactionalId(join.transactional_id))) {
+    FillJoined(
+        join.partitions, [](size_t) { return ErrorCode::kTransactionalIdAuthorizationFailed; },
+        results);
+    return true;
+  }
+  const std::vector<ErrorCode> errors = ErrorsBeforeJoin(request, join);
+  const auto is_none = [](ErrorCode error) { return error == ErrorCode::kNone; };
+  if (std::all_of(errors.begin(), errors.end(), is_none)) return false;
   FillJoined(
-      partitions,
-      [&](size_t i) {
-        return known(partitions[i]) ? ErrorCode::kOperationNotAttempted
-                                    : ErrorCode::kUnknownTopicOrPartition;
-      },
+      join.partitions,
+      [&](size_t i) { return is_none(errors[i]) ? ErrorCode::kOperationNotAttempted : errors[i]; },
       results);
   return true;
 }
 
 void JoinOne(const RequestPtr& request, TransactionJoin join, TopicResults& results,
              PartialResponses& parts) {
-  if (RejectUnknownPartitions(*request->broker().image(), join.partitions, results)) return;
+  if (RejectJoin(*request, join, results)) return;
   // Only brokers send the batched versions, on behalf of clients that use transaction version 2.
   const int16_t client_version =
       request->version() < kFirstBatchedAdd ? int16_t{0} : kVersionWithNewEpochs;
@@ -102,6 +125,11 @@ void HandleAddPartitionsToTxn(RequestPtr request) {
   const auto message = request->Decode<AddPartitionsToTxnRequest>();
   if (!message.has_value()) return;
   auto response = std::make_shared<AddPartitionsToTxnResponse>();
+  if (!IsFromProducer(*request) &&
+      !Allowed(*request, AclOperation::kClusterAction, AclResource::Cluster())) {
+    response->error_code = ErrorCode::kClusterAuthorizationFailed;
+    return request->Answer(*response);
+  }
   PartialResponses parts([request, response] { request->Answer(*response); });
   if (request->version() < kFirstBatchedAdd) {
     JoinOne(request,

@@ -18,6 +18,7 @@ using PartitionAnswer = AlterPartitionReassignmentsResponse::ReassignablePartiti
 struct AnswerPlace {
   size_t topic;
   size_t partition;
+  bool cancels;
 };
 
 void SetError(PartitionAnswer& answer, const absl::Status& status) {
@@ -57,6 +58,9 @@ void HandleAlterPartitionReassignments(RequestPtr request) {
   auto response = std::make_shared<AlterPartitionReassignmentsResponse>();
   response->error_message = std::nullopt;
   response->allow_replication_factor_change = message->allow_replication_factor_change;
+  const absl::Status access = CheckAccess(*request, AclOperation::kAlter, AclResource::Cluster());
+  response->error_code = ToErrorCode(access);
+  if (!access.ok()) response->error_message = std::string(access.message());
   Broker& broker = request->broker();
   const std::shared_ptr<const MetadataImage> image = broker.image();
   std::vector<MoveSpec> moves;
@@ -69,11 +73,13 @@ void HandleAlterPartitionReassignments(RequestPtr request) {
       answer.partition_index = partition.partition_index;
       MoveSpec spec = ToSpec(topic.name, partition);
       const absl::Status allowed =
-          CheckFactor(*image, spec, message->allow_replication_factor_change);
+          !access.ok() ? access
+                       : CheckFactor(*image, spec, message->allow_replication_factor_change);
       SetError(answer, allowed);
       if (!allowed.ok()) continue;
       moves.push_back(std::move(spec));
-      places.push_back({response->responses.size() - 1, answers.partitions.size() - 1});
+      places.push_back({response->responses.size() - 1, answers.partitions.size() - 1,
+                        !partition.replicas.has_value()});
     }
   }
   if (moves.empty()) return request->Answer(*response);
@@ -81,10 +87,18 @@ void HandleAlterPartitionReassignments(RequestPtr request) {
   broker.AskController(
       MoveReplicas{std::move(moves)}, deadline, request->services().shard,
       [request, response, places = std::move(places)](std::vector<absl::Status> results) {
+        std::vector<TopicPartition> reassigned;
+        std::vector<TopicPartition> cancelled;
         for (size_t i = 0; i < places.size(); ++i) {
-          SetError(response->responses[places[i].topic].partitions[places[i].partition],
-                   results[i]);
+          auto& topic = response->responses[places[i].topic];
+          PartitionAnswer& answer = topic.partitions[places[i].partition];
+          SetError(answer, results[i]);
+          if (!results[i].ok()) continue;
+          (places[i].cancels ? cancelled : reassigned)
+              .emplace_back(topic.name, answer.partition_index);
         }
+        AuditPartitionChanges(*request, "reassigned", reassigned);
+        AuditPartitionChanges(*request, "cancelled the reassignment of", cancelled);
         request->Answer(*response);
       });
 }

@@ -65,6 +65,8 @@ void RespondToAlterLogDirs(Request& request, const RequestedDirs& requested,
 void HandleAlterReplicaLogDirs(RequestPtr request) {
   const auto message = request->Decode<AlterReplicaLogDirsRequest>();
   if (!message.has_value()) return;
+  const absl::Status access = CheckAccess(*request, AclOperation::kAlter, AclResource::Cluster());
+  if (!access.ok()) return RespondToAlterLogDirs(*request, RequestedDirsOf(*message), access);
   request->broker().DescribeFolder(
       request->services().shard,
       [request, requested = RequestedDirsOf(*message)](const absl::StatusOr<LogFolder>& directory) {

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "broker/broker.h"
-#include "broker/gateway/dispatch.h"
 #include "proto/kafka/error_code.h"
 
 namespace garam {

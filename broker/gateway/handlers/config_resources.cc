@@ -1,11 +1,49 @@
 #include "broker/gateway/handlers/config_resources.h"
 
+#include <fmt/format.h>
+
 #include <set>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 
 namespace garam {
+namespace {
+
+std::string_view KindOfConfigs(int8_t type) {
+  switch (static_cast<ConfigResource>(type)) {
+    case ConfigResource::kTopic:
+      return "topic";
+    case ConfigResource::kBroker:
+      return "broker";
+    case ConfigResource::kBrokerLogger:
+      return "the loggers of broker";
+    case ConfigResource::kClientMetrics:
+      return "client metrics subscription";
+    case ConfigResource::kGroup:
+      return "group";
+  }
+  return "resource";
+}
+
+}  // namespace
+
+AclResource AclResourceOfConfigs(int8_t type, std::string_view name) {
+  if (type == static_cast<int8_t>(ConfigResource::kTopic)) return AclResource::Topic(name);
+  if (type == static_cast<int8_t>(ConfigResource::kGroup)) return AclResource::Group(name);
+  return AclResource::Cluster();
+}
+
+std::string DescribeConfigEdits(int8_t type, std::string_view name,
+                                const std::vector<ConfigEdit>& edits, bool replaces) {
+  std::vector<std::string> keys;
+  for (const ConfigEdit& edit : edits) keys.push_back(edit.name);
+  return fmt::format("{} configs of {} {}: {}", replaces ? "replaced all" : "altered",
+                     KindOfConfigs(type), name.empty() ? std::string_view("<default>") : name,
+                     absl::StrJoin(keys, ","));
+}
+
 absl::StatusOr<ConfigChange> ChangeOf(const Broker& broker, int8_t type, std::string_view name) {
   ConfigChange change;
   switch (static_cast<ConfigResource>(type)) {

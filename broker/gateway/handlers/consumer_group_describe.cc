@@ -1,7 +1,9 @@
 // ConsumerGroupDescribe: groups of the consumer protocol, who belongs to them and who reads what.
 #include "proto/kafka/consumer_group_describe.h"
 
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "broker/gateway/handlers/describe_assigned_groups.h"
 #include "broker/gateway/handlers/handlers.h"
@@ -25,6 +27,15 @@ ConsumerGroupDescribeResponse::Assignment ToAssignment(
   return assignment;
 }
 
+std::vector<std::string_view> TopicsOfConsumers(const ConsumerGroupDescription& group) {
+  std::vector<std::string_view> names;
+  for (const ConsumerGroupDescription::Member& member : group.members) {
+    for (const auto& topic : member.assigned) names.push_back(topic.name);
+    for (const auto& topic : member.target) names.push_back(topic.name);
+  }
+  return names;
+}
+
 void FillConsumerGroup(ConsumerGroupDescribeResponse::DescribedGroup& described,
                        ConsumerGroupDescription& group) {
   described.assignor_name = std::move(group.assignor);
@@ -43,7 +54,8 @@ void FillConsumerMember(ConsumerGroupDescribeResponse::Member& described,
 
 void HandleConsumerGroupDescribe(RequestPtr request) {
   DescribeAssignedGroups<kafka::ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(
-      request, &GroupCoordinator::DescribeConsumers, FillConsumerGroup, FillConsumerMember);
+      request, &GroupCoordinator::DescribeConsumers, TopicsOfConsumers, FillConsumerGroup,
+      FillConsumerMember);
 }
 
 }  // namespace garam

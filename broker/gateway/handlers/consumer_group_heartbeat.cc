@@ -72,7 +72,14 @@ void HandleConsumerGroupHeartbeat(RequestPtr request) {
                                           "the feature group.version is at 0: raise it to 1, or "
                                           "set group.protocol=classic"));
   }
+  absl::Status access =
+      CheckAccess(*request, AclOperation::kRead, AclResource::Group(message->group_id));
+  if (access.ok() && message->subscribed_topic_names) {
+    access = CheckTopicsOfGroup(*request, *message->subscribed_topic_names);
+  }
+  if (!access.ok()) return AnswerWith(*request, std::move(access));
   ConsumerHeartbeat heartbeat = ToHeartbeat(*request, *message);
+  heartbeat.may_describe = TopicFilterFor(*request, AclOperation::kDescribe);
   const ConsumerGroupLimits& limits = request->broker().config().groups.limits.consumers;
   if (absl::Status status = CheckHeartbeat(message->group_id, heartbeat,
                                            request->version() >= kFirstVersionWithOwnIds, limits);

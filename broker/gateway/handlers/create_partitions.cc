@@ -60,6 +60,12 @@ void HandleCreatePartitions(RequestPtr request) {
     if (named[topic.name] > 1) continue;
     auto& answer = response->results.emplace_back();
     answer.name = topic.name;
+    const absl::Status access =
+        CheckAccess(*request, AclOperation::kAlter, AclResource::Topic(topic.name));
+    if (!access.ok()) {
+      SetResult(answer, access);
+      continue;
+    }
     const int64_t more = NewPartitions(topic, *image);
     if (more > 0 && !quota.Take(more)) {
       MutationQuota::Refuse(answer);
@@ -86,6 +92,9 @@ void HandleCreatePartitions(RequestPtr request) {
                            auto& answer = response->results[places[i]];
                            SetResult(answer, results[i]);
                            if (results[i].ok() && !validate_only) enlarged.push_back(answer.name);
+                         }
+                         for (const std::string& name : enlarged) {
+                           AuditChange(*request, "added partitions to topic " + name);
                          }
                          WhenLeadersStand(request, std::move(enlarged),
                                           [request, response] { request->Answer(*response); });

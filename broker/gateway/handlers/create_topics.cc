@@ -8,6 +8,7 @@
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/leader_wait.h"
 #include "broker/gateway/handlers/mutation_quota.h"
+#include "broker/gateway/handlers/topic_creation.h"
 #include "proto/kafka/create_topics.h"
 
 namespace garam {
@@ -47,12 +48,17 @@ void SetError(CreateTopicsResponse::CreatableTopicResult& answer, const absl::St
   answer.configs.emplace();
 }
 
-void SetCreated(CreateTopicsResponse::CreatableTopicResult& answer, CreatedTopic created) {
+void SetCreated(Request& request, CreateTopicsResponse::CreatableTopicResult& answer,
+                CreatedTopic created) {
   answer.error_message = std::nullopt;
   answer.topic_id = created.id;
+  answer.configs.emplace();
+  if (!AllowedQuietly(request, AclOperation::kDescribeConfigs, AclResource::Topic(answer.name))) {
+    answer.topic_config_error_code = kafka::ErrorCode::kTopicAuthorizationFailed;
+    return;
+  }
   answer.num_partitions = created.num_partitions;
   answer.replication_factor = static_cast<int16_t>(created.replication_factor);
-  answer.configs.emplace();
   for (EffectiveConfig& config : created.configs) {
     auto& shown = answer.configs->emplace_back();
     shown.name = std::move(config.name);
@@ -80,6 +86,10 @@ void HandleCreateTopics(RequestPtr request) {
     if (named[topic.name] > 1) continue;
     auto& answer = response->topics.emplace_back();
     answer.name = topic.name;
+    if (!MayCreateTopic(*request, topic.name)) {
+      SetError(answer, MakeError(Errc::kTopicAuthorizationFailed, "Authorization failed."));
+      continue;
+    }
     const bool taken = image->FindTopic(topic.name) != nullptr;
     if (!taken && !quota.Take(PartitionsOf(topic, broker.config()))) {
       MutationQuota::Refuse(answer);
@@ -99,22 +109,24 @@ void HandleCreateTopics(RequestPtr request) {
   if (specs.empty()) return request->Answer(*response);
   const MonoTime deadline = broker.clock().Mono() + Millis(std::max(message->timeout_ms, 0));
   const size_t shard = request->services().shard;
-  broker.AskController(CreateTopics{std::move(specs), message->validate_only}, deadline, shard,
-                       [request, response, places = std::move(places)](
-                           std::vector<absl::StatusOr<CreatedTopic>> results) {
-                         std::vector<std::string> created;
-                         for (size_t i = 0; i < places.size(); ++i) {
-                           auto& answer = response->topics[places[i]];
-                           if (results[i].ok()) {
-                             SetCreated(answer, *std::move(results[i]));
-                             if (!answer.topic_id.IsZero()) created.push_back(answer.name);
-                           } else {
-                             SetError(answer, results[i].status());
-                           }
-                         }
-                         WhenLeadersStand(request, std::move(created),
-                                          [request, response] { request->Answer(*response); });
-                       });
+  broker.AskController(
+      CreateTopics{std::move(specs), message->validate_only}, deadline, shard,
+      [request, response,
+       places = std::move(places)](std::vector<absl::StatusOr<CreatedTopic>> results) {
+        std::vector<std::string> created;
+        for (size_t i = 0; i < places.size(); ++i) {
+          auto& answer = response->topics[places[i]];
+          if (results[i].ok()) {
+            SetCreated(*request, answer, *std::move(results[i]));
+            if (!answer.topic_id.IsZero()) created.push_back(answer.name);
+          } else {
+            SetError(answer, CreationErrorFor(*request, answer.name, results[i].status()));
+          }
+        }
+        for (const std::string& name : created) AuditTopicCreation(*request, name);
+        WhenLeadersStand(request, std::move(created),
+                         [request, response] { request->Answer(*response); });
+      });
 }
 
 }  // namespace garam

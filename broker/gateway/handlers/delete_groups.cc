@@ -14,15 +14,16 @@ void HandleDeleteGroups(RequestPtr request) {
   const auto message = request->Decode<kafka::DeleteGroupsRequest>();
   if (!message.has_value()) return;
   AnswerEachGroup<Nothing>(
-      request, message->groups_names, &kafka::DeleteGroupsResponse::results,
+      request, AclOperation::kDelete, message->groups_names, &kafka::DeleteGroupsResponse::results,
       [](GroupCoordinator& coordinator, const std::string& group, DoneWith<Nothing> done) {
         coordinator.DeleteGroup(group,
                                 [done = std::move(done)](const absl::Status& status) mutable {
                                   std::move(done)(ToNothing(status));
                                 });
       },
-      [](auto& answer, const absl::StatusOr<Nothing>& result) {
+      [request](auto& answer, const absl::StatusOr<Nothing>& result) {
         answer.error_code = ToErrorCode(result.status());
+        if (result.ok()) AuditChange(*request, "deleted group " + answer.group_id);
       });
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/each_partition.h"
@@ -43,6 +44,18 @@ void DeleteBefore(Request& request, std::string_view topic,
       std::move(done));
 }
 
+void RespondToDeleteRecords(Request& request, const DeleteRecordsResponse& response) {
+  std::vector<TopicPartition> changed;
+  for (const auto& topic : response.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.error_code != kafka::ErrorCode::kNone) continue;
+      changed.emplace_back(topic.name, partition.partition_index);
+    }
+  }
+  AuditPartitionChanges(request, "deleted records of", changed);
+  request.Answer(response);
+}
+
 }  // namespace
 
 void HandleDeleteRecords(RequestPtr request) {
@@ -51,8 +64,14 @@ void HandleDeleteRecords(RequestPtr request) {
   const MonoTime deadline =
       request->broker().clock().Mono() + std::max<Duration>(Millis(message->timeout_ms), kWaitMin);
   auto response = std::make_shared<DeleteRecordsResponse>();
-  PartialResponses parts([request, response] { request->Answer(*response); });
+  PartialResponses parts([request, response] { RespondToDeleteRecords(*request, *response); });
+  TopicChecks topics(*request, AclOperation::kDelete);
   for (const auto& each : LayOutAnswers(*message, *response)) {
+    if (const absl::Status access = topics.Check(each.topic); !access.ok()) {
+      each.answer->low_watermark = kInvalidWatermark;
+      each.answer->error_code = ToErrorCode(access);
+      continue;
+    }
     DeleteBefore(*request, each.topic, *each.asked, deadline,
                  parts.Expect([answer = each.answer](const absl::StatusOr<Offset>& start) {
                    answer->low_watermark = start.ok() ? start->value() : kInvalidWatermark;

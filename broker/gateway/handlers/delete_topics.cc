@@ -70,6 +70,7 @@ absl::StatusOr<std::shared_ptr<const TopicImage>> Resolve(const MetadataImage& i
 struct Asked {
   State topic;
   std::string_view refusal{};  // Why it cannot be meant; empty: it can.
+  bool denied = false;
 };
 
 std::vector<Asked> AskedIn(const DeleteTopicsRequest& message, int16_t version) {
@@ -91,6 +92,35 @@ std::vector<Asked> AskedIn(const DeleteTopicsRequest& message, int16_t version) 
   return asked;
 }
 
+bool MayDeleteAllTopics(Request& request) {
+  return AllowedQuietly(request, AclOperation::kDelete, AclResource::Cluster());
+}
+
+bool MayDescribeTopic(Request& request, std::string_view name) {
+  return AllowedQuietly(request, AclOperation::kDescribe, AclResource::Topic(name));
+}
+
+// For a caller without Delete on the cluster. Describe is enough to learn that a name is unknown.
+bool IsDeletionDenied(Request& request, const MetadataImage& image, const State& asked) {
+  if (!asked.name.has_value()) {
+    const std::shared_ptr<const TopicImage> topic = image.FindTopic(asked.topic_id);
+    return topic != nullptr &&
+           !Allowed(request, AclOperation::kDelete, AclResource::Topic(topic->name));
+  }
+  if (image.FindTopic(*asked.name) == nullptr && MayDescribeTopic(request, *asked.name))
+    return false;
+  return !Allowed(request, AclOperation::kDelete, AclResource::Topic(*asked.name)) ||
+         !Allowed(request, AclOperation::kDescribe, AclResource::Topic(*asked.name));
+}
+
+// A topic that the request names by id gets its name only if the caller may describe it.
+void SetDeletionDenied(Request& request, const MetadataImage& image, TopicAnswer& answer) {
+  SetError(answer, AccessDenied(AclResourceType::kTopic), request.version());
+  if (answer.name.has_value()) return;
+  const std::shared_ptr<const TopicImage> topic = image.FindTopic(answer.topic_id);
+  if (topic != nullptr && MayDescribeTopic(request, topic->name)) answer.name = topic->name;
+}
+
 // A topic that is named by its name and by its id: one answer, and nothing is deleted.
 void JoinNamesAndIds(const MetadataImage& image, std::vector<Asked>& asked) {
   std::set<TopicId> ids;
@@ -99,7 +129,7 @@ void JoinNamesAndIds(const MetadataImage& image, std::vector<Asked>& asked) {
   }
   std::set<TopicId> named;
   for (Asked& one : asked) {
-    if (!one.topic.name.has_value() || !one.refusal.empty()) continue;
+    if (!one.topic.name.has_value() || !one.refusal.empty() || one.denied) continue;
     const std::shared_ptr<const TopicImage> topic = image.FindTopic(*one.topic.name);
     if (topic == nullptr || !ids.contains(topic->id)) continue;
     one.refusal = "The provided topic name maps to an ID that was already supplied.";
@@ -115,6 +145,20 @@ bool IsMissing(const MetadataImage& image, const State& topic) {
   return !topic.topic_id.IsZero() && image.FindTopic(topic.topic_id) == nullptr;
 }
 
+// A caller without rights cannot make this broker send requests to the controller.
+bool NeedsCatchUp(Request& request, const std::vector<Asked>& asked) {
+  const std::shared_ptr<const MetadataImage> image = request.broker().image();
+  const bool may_delete_all = MayDeleteAllTopics(request);
+  bool lacks_id = false;
+  for (const Asked& one : asked) {
+    if (!IsMissing(*image, one.topic)) continue;
+    if (may_delete_all || (one.topic.name && MayDescribeTopic(request, *one.topic.name)))
+      return true;
+    lacks_id = lacks_id || !one.topic.name;
+  }
+  return lacks_id && AllowedOnAnyTopic(request, AclOperation::kDelete);
+}
+
 // If `caught_up` is an error, it is the result for topics that the image lacks.
 void DeleteAsked(const RequestPtr& request, std::vector<Asked> asked, MonoTime deadline,
                  const absl::Status& caught_up) {
@@ -122,6 +166,11 @@ void DeleteAsked(const RequestPtr& request, std::vector<Asked> asked, MonoTime d
   const std::shared_ptr<const MetadataImage> image = request->broker().image();
   std::vector<TopicId> ids;
   std::vector<Place> places;  // By id.
+  if (!MayDeleteAllTopics(*request)) {
+    for (Asked& one : asked) {
+      one.denied = one.refusal.empty() && IsDeletionDenied(*request, *image, one.topic);
+    }
+  }
   JoinNamesAndIds(*image, asked);
   MutationQuota quota(*request, kFirstVersionWithStrictQuota);
   for (const Asked& one : asked) {
@@ -130,6 +179,10 @@ void DeleteAsked(const RequestPtr& request, std::vector<Asked> asked, MonoTime d
     answer.name = std::nullopt;
     if (by_name) answer.name = std::string(*one.topic.name);
     answer.topic_id = one.topic.topic_id;
+    if (one.denied) {
+      SetDeletionDenied(*request, *image, answer);
+      continue;
+    }
     const auto found =
         one.refusal.empty() ? Resolve(*image, by_name, answer) : InvalidRequest(one.refusal);
     if (!found.ok()) {
@@ -149,11 +202,14 @@ void DeleteAsked(const RequestPtr& request, std::vector<Asked> asked, MonoTime d
       DeleteTopics{std::move(ids)}, deadline, request->services().shard,
       [request, response, places = std::move(places)](std::vector<absl::Status> results) {
         for (size_t i = 0; i < places.size(); ++i) {
-          if (results[i].ok()) continue;
+          TopicAnswer& answer = response->responses[places[i].answer];
+          if (results[i].ok()) {
+            AuditChange(*request, "deleted topic " + *answer.name);
+            continue;
+          }
           // Somebody else was quicker. Who asked by name is told about the name.
           const bool name_gone = places[i].by_name && ErrcOf(results[i]) == Errc::kUnknownTopicId;
-          SetError(response->responses[places[i].answer], name_gone ? UnknownName() : results[i],
-                   request->version());
+          SetError(answer, name_gone ? UnknownName() : results[i], request->version());
         }
         request->Answer(*response);
       });
@@ -167,10 +223,7 @@ void HandleDeleteTopics(RequestPtr request) {
   Broker& broker = request->broker();
   const MonoTime deadline = broker.clock().Mono() + Millis(std::max(message->timeout_ms, 0));
   std::vector<Asked> asked = AskedIn(*message, request->version());
-  const auto missing = [image = broker.image()](const Asked& one) {
-    return IsMissing(*image, one.topic);
-  };
-  if (std::none_of(asked.begin(), asked.end(), missing)) {
+  if (!NeedsCatchUp(*request, asked)) {
     return DeleteAsked(request, std::move(asked), deadline, absl::OkStatus());
   }
   // A pipelined request could create one of the topics before the names are resolved.

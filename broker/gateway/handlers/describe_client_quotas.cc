@@ -34,12 +34,13 @@ absl::StatusOr<QuotaMatch> MatchOf(const DescribeClientQuotasRequest::ComponentD
   return InvalidRequest("Unknown match type " + std::to_string(asked.match_type));
 }
 
-absl::StatusOr<Found> Find(const MetadataImage& image, const DescribeClientQuotasRequest& message) {
+absl::StatusOr<Found> Find(Request& request, const DescribeClientQuotasRequest& message) {
+  RETURN_IF_ERROR(CheckAccess(request, AclOperation::kDescribeConfigs, AclResource::Cluster()));
   std::vector<QuotaMatch> matches;
   for (const auto& component : message.components) {
     ASSIGN_OR_RETURN(matches.emplace_back(), MatchOf(component));
   }
-  return FindQuotas(image, matches, message.strict);
+  return FindQuotas(*request.broker().image(), matches, message.strict);
 }
 
 void Put(const QuotaEntity& entity, const QuotaValues& values,
@@ -58,7 +59,7 @@ void Put(const QuotaEntity& entity, const QuotaValues& values,
 void HandleDescribeClientQuotas(RequestPtr request) {
   const auto message = request->Decode<DescribeClientQuotasRequest>();
   if (!message.has_value()) return;
-  const absl::StatusOr<Found> found = Find(*request->broker().image(), *message);
+  const absl::StatusOr<Found> found = Find(*request, *message);
   DescribeClientQuotasResponse response;
   response.error_code = ToErrorCode(found.status());
   response.error_message = std::nullopt;

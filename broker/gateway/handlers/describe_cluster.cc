@@ -37,7 +37,8 @@ void HandleDescribeCluster(RequestPtr request) {
     broker.is_fenced = !row.alive && message->include_fenced_brokers;
   }
   if (message->include_cluster_authorized_operations)
-    response.cluster_authorized_operations = kAllClusterOperations;
+    response.cluster_authorized_operations =
+        AuthorizedOperationsOn(*request, AclResource::Cluster());
   request->Answer(response);
 }
 

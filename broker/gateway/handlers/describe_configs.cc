@@ -153,6 +153,9 @@ class DescribeConfigsOperation : public std::enable_shared_from_this<DescribeCon
   // An answer is a thousand times as long as a question: no question counts twice, and names that
   // nobody has, as those of groups may be, do not count without end.
   Shown ShowOnce(const Resource& resource) {
+    RETURN_IF_ERROR(
+        CheckAccess(*request_, AclOperation::kDescribeConfigs,
+                    AclResourceOfConfigs(resource.resource_type, resource.resource_name)));
     if (!seen_.emplace(resource.resource_type, resource.resource_name).second)
       return InvalidRequest("Each resource must appear at most once.");
     if (bytes_left_ == 0) {

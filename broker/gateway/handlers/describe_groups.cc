@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "broker/gateway/error_map.h"
-#include "broker/gateway/handlers/cluster_view.h"
 #include "broker/gateway/handlers/group_calls.h"
 #include "broker/gateway/handlers/handlers.h"
 
@@ -38,18 +37,19 @@ void HandleDescribeGroups(RequestPtr request) {
   const auto message = request->Decode<kafka::DescribeGroupsRequest>();
   if (!message.has_value()) return;
   AnswerEachGroup<GroupDescription>(
-      request, message->groups, &DescribeGroupsResponse::groups,
+      request, AclOperation::kDescribe, message->groups, &DescribeGroupsResponse::groups,
       [](const GroupCoordinator& coordinator, const std::string& group,
          DoneWith<GroupDescription> done) { std::move(done)(coordinator.Describe(group)); },
-      [version = request->version(), operations = message->include_authorized_operations](
+      [request, operations = message->include_authorized_operations](
           auto& answer, absl::StatusOr<GroupDescription> description) {
         if (description.ok()) {
-          Fill(answer, *std::move(description), version);
+          Fill(answer, *std::move(description), request->version());
         } else {
           answer.error_code = ToErrorCode(description.status());
         }
         if (operations && answer.error_code == kafka::ErrorCode::kNone) {
-          answer.authorized_operations = kAllGroupOperations;
+          answer.authorized_operations =
+              AuthorizedOperationsOn(*request, AclResource::Group(answer.group_id));
         }
       });
 }

@@ -31,8 +31,8 @@ void HandleDescribeLastCommit(RequestPtr request) {
   const auto message = request->Decode<kafka::DescribeLastCommitRequest>();
   if (!message.has_value()) return;
   const std::string id(message->transactional_id);
-  CallCoordinator<TransactionState>(
-      *request, id,
+  CallCoordinatorIfAllowed<TransactionState>(
+      *request, AclOperation::kDescribe, id,
       [id](const TransactionCoordinator& coordinator, DoneWith<TransactionState> done) {
         const auto state = coordinator.Describe(id);
         if (!state.ok()) return std::move(done)(state.status());

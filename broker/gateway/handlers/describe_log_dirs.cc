@@ -145,6 +145,11 @@ class LogDirsOperation : public std::enable_shared_from_this<LogDirsOperation> {
 void HandleDescribeLogDirs(RequestPtr request) {
   const auto message = request->Decode<DescribeLogDirsRequest>();
   if (!message.has_value()) return;
+  if (!Allowed(*request, AclOperation::kDescribe, AclResource::Cluster())) {
+    DescribeLogDirsResponse denied;
+    denied.error_code = kafka::ErrorCode::kClusterAuthorizationFailed;
+    return request->Answer(denied);
+  }
   std::make_shared<LogDirsOperation>(std::move(request))->Start(*message);
 }
 

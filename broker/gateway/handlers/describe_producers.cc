@@ -18,9 +18,10 @@ using kafka::DescribeProducersResponse;
 
 using Producers = std::vector<ActiveProducer>;
 
-void FindProducers(Request& request, std::string_view topic, int32_t index,
+void FindProducers(Request& request, TopicChecks& checks, std::string_view topic, int32_t index,
                    DoneWith<Producers> done) {
   if (const absl::Status name = CheckTopicName(topic); !name.ok()) return std::move(done)(name);
+  if (const absl::Status access = checks.Check(topic); !access.ok()) return std::move(done)(access);
   absl::StatusOr<std::shared_ptr<Partition>> partition = request.broker().Find(topic, index);
   if (!partition.ok()) return std::move(done)(partition.status());
   CallPartition<absl::StatusOr<Producers>>(
@@ -58,6 +59,7 @@ void HandleDescribeProducers(RequestPtr request) {
   response->topics.reserve(message->topics.size());  // Answers are written in place.
   // A partition that is named again is left out: it may have very many producers.
   std::set<std::pair<std::string_view, int32_t>> seen;
+  TopicChecks checks(*request, AclOperation::kRead);
   for (const auto& topic : message->topics) {
     auto& answers = response->topics.emplace_back();
     answers.name = topic.name;
@@ -67,7 +69,7 @@ void HandleDescribeProducers(RequestPtr request) {
     }
     for (auto& answer : answers.partitions) {
       FindProducers(
-          *request, topic.name, answer.partition_index,
+          *request, checks, topic.name, answer.partition_index,
           parts.Expect([&answer](const absl::StatusOr<Producers>& found) { Fill(found, answer); }));
     }
   }

@@ -106,6 +106,11 @@ DescribeQuorumResponse AnswerOf(const absl::StatusOr<QuorumState>& quorum,
 void HandleDescribeQuorum(RequestPtr request) {
   const auto message = request->Decode<DescribeQuorumRequest>();
   if (!message.has_value()) return;
+  const absl::Status access =
+      CheckAccess(*request, AclOperation::kDescribe, AclResource::Cluster());
+  if (!access.ok()) {
+    return request->Answer(AnswerOf(access, *request->broker().image(), request->version()));
+  }
   if (!AsksForMetadata(*message)) return request->Answer(Refusal(*message));
   Broker& broker = request->broker();
   broker.AskController(DescribeQuorum{}, broker.clock().Mono() + kTimeLimit,

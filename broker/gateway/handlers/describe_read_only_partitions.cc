@@ -32,6 +32,9 @@ class ReadOnlyListing {
       std::shared_ptr<const TopicImage> topic = image->FindTopic(name);
       if (topic != nullptr && seen.insert(name).second) topics_.push_back(std::move(topic));
     }
+    std::erase_if(topics_, [this](const std::shared_ptr<const TopicImage>& topic) {
+      return !AllowedQuietly(*request_, AclOperation::kDescribe, AclResource::Topic(topic->name));
+    });
   }
 
   // Visits the next partitions, and responds after the last one. Returns whether more remain.

@@ -35,8 +35,8 @@ void AddPartition(const Broker& broker, const TopicImage& topic, int32_t index, 
 
 class Page {
  public:
-  Page(const Broker& broker, Start start, int32_t partitions_max)
-      : broker_(broker), start_(std::move(start)), left_(partitions_max) {}
+  Page(Request& request, Start start, int32_t partitions_max)
+      : request_(request), start_(std::move(start)), left_(partitions_max) {}
 
   // False when the page is full: the topic begins the next one, or goes on there.
   bool Add(const TopicImage& topic) {
@@ -46,21 +46,29 @@ class Page {
     to.name = topic.name;
     to.topic_id = topic.id;
     to.is_internal = topic.internal();
-    to.topic_authorized_operations = kAllTopicOperations;
+    to.topic_authorized_operations =
+        AuthorizedOperationsOn(request_, AclResource::Topic(topic.name));
     const auto end = static_cast<int32_t>(topic.partitions.size());
     for (; index < end; ++index) {
       if (left_ == 0) return EndAt(topic.name, index);
-      AddPartition(broker_, topic, index, to);
+      AddPartition(request_.broker(), topic, index, to);
       --left_;
     }
     return true;
   }
-  // A topic that was asked for and is not there.
-  bool AddMissing(const std::string& name) {
+  // Adds a topic that the request names. Returns false when the page is full.
+  bool AddNamed(const MetadataImage& image, const std::string& name) {
+    const bool allowed = Allowed(request_, AclOperation::kDescribe, AclResource::Topic(name));
+    const std::shared_ptr<const TopicImage> topic = image.FindTopic(name);
+    if (allowed && topic != nullptr) return Add(*topic);
     if (left_ == 0) return EndAt(name, 0);
     Topic& to = response_.topics.emplace_back();
     to.name = name;
-    to.topic_authorized_operations = kAllTopicOperations;
+    if (!allowed) {
+      to.error_code = ErrorCode::kTopicAuthorizationFailed;
+      return true;
+    }
+    to.topic_authorized_operations = AuthorizedOperationsOn(request_, AclResource::Topic(name));
     const absl::Status valid = CheckTopicName(name);
     to.error_code = valid.ok() ? ErrorCode::kUnknownTopicOrPartition : ToErrorCode(valid);
     return true;
@@ -75,7 +83,7 @@ class Page {
     return false;
   }
 
-  const Broker& broker_;
+  Request& request_;
   const Start start_;
   int32_t left_;
   DescribeTopicPartitionsResponse response_;
@@ -113,17 +121,20 @@ void HandleDescribeTopicPartitions(RequestPtr request) {
   if (lost || start.partition < 0) return Refuse(request, *message);
   const int32_t most =
       std::min(broker.config().request_partitions_max, message->response_partition_limit);
-  Page page(broker, start, std::max(most, 1));
+  Page page(*request, start, std::max(most, 1));
   if (message->topics.empty()) {
     bool room = true;
     image->ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
-      if (room && topic->name >= start.topic) room = page.Add(*topic);
+      // Hidden topics are skipped here, so that the next cursor cannot name one.
+      if (room && topic->name >= start.topic &&
+          AllowedQuietly(*request, AclOperation::kDescribe, AclResource::Topic(topic->name))) {
+        room = page.Add(*topic);
+      }
     });
     return request->Answer(page.response());
   }
   for (const std::string& name : names) {
-    const std::shared_ptr<const TopicImage> topic = image->FindTopic(name);
-    if (!(topic != nullptr ? page.Add(*topic) : page.AddMissing(name))) break;
+    if (!page.AddNamed(*image, name)) break;
   }
   request->Answer(page.response());
 }

@@ -14,7 +14,7 @@ namespace {
 
 using kafka::DescribeTransactionsResponse;
 
-void FillTransaction(const absl::StatusOr<TransactionState>& found,
+void FillTransaction(Request& request, const absl::StatusOr<TransactionState>& found,
                      DescribeTransactionsResponse::TransactionState& described) {
   described.error_code = ToErrorCode(found.status());
   if (!found.ok()) return;
@@ -24,6 +24,7 @@ void FillTransaction(const absl::StatusOr<TransactionState>& found,
   described.producer_id = found->producer.id;
   described.producer_epoch = found->producer.epoch;
   for (const auto& [topic, partition] : found->partitions) {
+    if (!AllowedQuietly(request, AclOperation::kDescribe, AclResource::Topic(topic))) continue;
     if (described.topics.empty() || described.topics.back().topic != topic) {
       described.topics.emplace_back().topic = topic;
     }
@@ -43,15 +44,15 @@ void HandleDescribeTransactions(RequestPtr request) {
   for (size_t i = 0; i < ids.size(); ++i) {
     DescribeTransactionsResponse::TransactionState& described = response->transaction_states[i];
     described.transactional_id = ids[i];
-    CallCoordinator<TransactionState>(
-        *request, ids[i],
+    CallCoordinatorIfAllowed<TransactionState>(
+        *request, AclOperation::kDescribe, ids[i],
         [id = ids[i]](const TransactionCoordinator& coordinator, DoneWith<TransactionState> done) {
           const auto state = coordinator.Describe(id);
           if (!state.ok()) return std::move(done)(state.status());
           std::move(done)(**state);
         },
-        parts.Expect([&described](const absl::StatusOr<TransactionState>& found) {
-          FillTransaction(found, described);
+        parts.Expect([request, &described](const absl::StatusOr<TransactionState>& found) {
+          FillTransaction(*request, found, described);
         }));
   }
   parts.AllRequested();

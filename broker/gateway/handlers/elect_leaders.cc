@@ -20,6 +20,7 @@ using kafka::ElectLeadersRequest;
 using kafka::ElectLeadersResponse;
 using kafka::ErrorCode;
 
+constexpr int16_t kFirstElectionWithError = 1;
 constexpr int8_t kPreferred = 0;
 constexpr int8_t kUnclean = 1;
 // An election that has begun ends within this time, and this broker hears of it.
@@ -37,6 +38,7 @@ struct Wanted {
 struct Election {
   RequestPtr request;
   MonoTime deadline;
+  bool denied = false;
   bool unclean = false;
   bool all = false;  // Everything was asked for: what needs no election is not worth a line.
   std::vector<Wanted> wanted{};
@@ -102,7 +104,12 @@ void Judge(const Broker& broker, const MetadataImage& image, int8_t type, Wanted
 
 void Answer(const Election& election) {
   ElectLeadersResponse response;
+  if (election.denied && election.request->version() >= kFirstElectionWithError) {
+    response.error_code = ErrorCode::kClusterAuthorizationFailed;
+  }
+  std::vector<TopicPartition> elected;
   for (const Wanted& wanted : election.wanted) {
+    if (wanted.error == ErrorCode::kNone) elected.emplace_back(wanted.topic, wanted.partition);
     if (election.all && wanted.error == ErrorCode::kElectionNotNeeded) continue;
     auto& topics = response.replica_election_results;
     if (topics.empty() || topics.back().topic != wanted.topic) {
@@ -114,6 +121,10 @@ void Answer(const Election& election) {
     answer.error_message = std::nullopt;
     if (!wanted.message.empty()) answer.error_message = wanted.message;
   }
+  AuditPartitionChanges(
+      *election.request,
+      election.unclean ? "held an unclean election for" : "elected the preferred leaders of",
+      elected);
   election.request->Answer(response);
 }
 
@@ -224,6 +235,8 @@ void HandleElectLeaders(RequestPtr request) {
   election->deadline = broker.clock().Mono() + Millis(std::max(message->timeout_ms, 0));
   election->unclean = message->election_type == kUnclean;
   election->all = !message->topic_partitions.has_value();
+  election->denied = !Allowed(*request, AclOperation::kAlter, AclResource::Cluster());
+  if (election->denied && election->all) return Answer(*election);
   const std::shared_ptr<const MetadataImage> image = broker.image();
   if (election->all) {
     image->ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
@@ -239,6 +252,11 @@ void HandleElectLeaders(RequestPtr request) {
           election->wanted.push_back({std::string(topic.topic), partition});
       }
     }
+  }
+  if (election->denied) {
+    for (Wanted& wanted : election->wanted)
+      Refuse(wanted, ErrorCode::kClusterAuthorizationFailed, "");
+    return Answer(*election);
   }
   for (Wanted& wanted : election->wanted) Judge(broker, *image, message->election_type, wanted);
   if (election->unclean) return AskReplicas(election, *image);

@@ -23,8 +23,8 @@ void HandleEndTxn(RequestPtr request) {
   const auto result = message->committed ? TransactionResult::kCommit : TransactionResult::kAbort;
   const int16_t client_version =
       request->version() < kFirstEndWithNewEpochs ? int16_t{0} : kVersionWithNewEpochs;
-  CallCoordinator<ProducerIdentity>(
-      *request, message->transactional_id,
+  CallCoordinatorIfAllowed<ProducerIdentity>(
+      *request, AclOperation::kWrite, message->transactional_id,
       [id = std::string(message->transactional_id), producer, result, client_version](
           TransactionCoordinator& coordinator, DoneWith<ProducerIdentity> done) {
         coordinator.End(id, producer, result, client_version, std::move(done));

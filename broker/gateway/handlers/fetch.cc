@@ -2,7 +2,7 @@
 // and back.
 //
 // Brokers do not replicate by Fetch here: whatever replica a request says it is of, a client sent
-// it, and it reads as one.
+// it, and it reads as one. As in Kafka, such a request needs ClusterAction instead of Read.
 #include <algorithm>
 #include <limits>
 #include <memory>
@@ -33,8 +33,10 @@ std::optional<Term> EpochOf(int32_t epoch) {
   return Term(epoch);
 }
 
-FetchSessionRequest ToSessionRequest(const FetchRequest& message, int16_t version) {
+FetchSessionRequest ToSessionRequest(const FetchRequest& message, int16_t version,
+                                     const Caller& caller) {
   FetchSessionRequest request;
+  request.user = caller.principal;
   request.session_id = message.session_id;
   request.session_epoch = message.session_epoch;
   request.by_topic_id = version >= kFirstFetchWithTopicIds;
@@ -56,6 +58,30 @@ FetchSessionRequest ToSessionRequest(const FetchRequest& message, int16_t versio
   }
   return request;
 }
+
+// Decides whether the caller of a fetch may read its partitions.
+class FetchChecks {
+ public:
+  FetchChecks(Request& request, bool as_replica)
+      : topics_(request, AclOperation::kRead),
+        by_id_(request.version() >= kFirstFetchWithTopicIds),
+        as_replica_(as_replica) {
+    if (as_replica && !Allowed(request, AclOperation::kClusterAction, AclResource::Cluster())) {
+      replica_access_ = AccessDenied(AclResourceType::kTopic);
+    }
+  }
+
+  absl::Status Check(const FetchKey& key) {
+    if (as_replica_) return replica_access_;
+    return by_id_ ? topics_.Check(key.topic_id) : topics_.Check(*key.topic);
+  }
+
+ private:
+  TopicChecks topics_;
+  const bool by_id_;
+  const bool as_replica_;
+  absl::Status replica_access_;
+};
 
 class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
  public:
@@ -84,7 +110,14 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
     plan.deadline = broker.clock().Mono() + Millis(wait_ms);
     plan.items.reserve(context_.wishes.size());
     const std::shared_ptr<const std::set<NodeId>> nearby = BrokersIn(message.rack_id);
-    for (const FetchWish& wish : context_.wishes) plan.items.push_back(ItemFor(wish, nearby));
+    as_replica_ = message.replica_id >= 0 || message.replica_state.replica_id >= 0;
+    if (HasAuthorizer(*request_)) checked_acls_ = broker.image()->acls_index();
+    // The wishes include all partitions of the session, so each fetch sees the current ACLs.
+    FetchChecks checks(*request_, as_replica_);
+    for (const FetchWish& wish : context_.wishes) {
+      absl::Status access = checks.Check(wish.key);
+      plan.items.push_back(access.ok() ? ItemFor(wish, nearby) : FetchItem{std::move(access), {}});
+    }
     reads_without_leader_ = std::ranges::any_of(plan.items, [](const FetchItem& item) {
       return item.partition.ok() && (*item.partition)->read_only();
     });
@@ -181,8 +214,19 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
     return outcome;
   }
 
+  // The client chooses how long a fetch waits, so the caller may have lost its rights meanwhile.
+  void CheckAgain(Fetch::Results& results) {
+    if (request_->broker().image()->acls_index() == checked_acls_) return;
+    FetchChecks checks(*request_, as_replica_);
+    for (size_t i = 0; i < results.size(); ++i) {
+      absl::Status access = checks.Check(context_.wishes[i].key);
+      if (!access.ok()) results[i] = std::move(access);
+    }
+  }
+
   void Done(Fetch::Results results) {
     over_ = true;
+    if (HasAuthorizer(*request_)) CheckAgain(results);
     if (Throttled(results)) {
       fetch_ = nullptr;
       return;
@@ -240,8 +284,9 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
     const bool behind = errc == Errc::kLeaderNotReady;
     answer.error_code = behind ? ErrorCode::kOffsetNotAvailable : ToErrorCode(status);
     answer.high_watermark = -1;
-    // As in Kafka: empty for what does not exist, null for what cannot be read.
-    const bool exists = errc != Errc::kUnknownTopic && errc != Errc::kUnknownTopicId;
+    // As in Kafka: empty for an unknown or denied partition, and null if a read has failed.
+    const bool exists = errc != Errc::kUnknownTopic && errc != Errc::kUnknownTopicId &&
+                        errc != Errc::kTopicAuthorizationFailed;
     if (exists) answer.aborted_transactions = std::nullopt;
     if (request_->version() < kFirstFetchWithHints || !LeaderHints::Wanted(status)) return;
     if (const auto hint = hints_.Find(key.topic_id, *key.topic, key.partition)) {
@@ -257,6 +302,8 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
   std::shared_ptr<Fetch> fetch_;
   bool reads_without_leader_ = false;  // Some partition is read-only.
   bool over_ = false;
+  bool as_replica_ = false;
+  LogIndex checked_acls_;  // The version of the ACLs when the fetch began.
 };
 
 }  // namespace
@@ -265,7 +312,8 @@ void HandleFetch(RequestPtr request) {
   const std::optional<FetchRequest> message = request->Decode<FetchRequest>();
   if (!message.has_value()) return;
   absl::StatusOr<FetchSessions::Context> context = request->services().sessions.Begin(
-      ToSessionRequest(*message, request->version()), request->broker().clock().Mono());
+      ToSessionRequest(*message, request->version(), request->caller()),
+      request->broker().clock().Mono());
   if (!context.ok()) {
     const bool mixed = ErrcOf(context.status()) == Errc::kInconsistentTopicId;
     FetchResponse refused;

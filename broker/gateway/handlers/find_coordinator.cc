@@ -1,5 +1,6 @@
 // FindCoordinator: which broker leads the partition of an internal topic that a group, or a
 // transactional id, hashes to. The first one to ask has the topic made.
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,12 +35,27 @@ std::optional<std::string_view> TopicOf(int8_t key_type) {
   }
 }
 
+AclResource AclResourceOfKey(int8_t key_type, std::string_view key) {
+  return key_type == kGroup ? AclResource::Group(key) : AclResource::TransactionalId(key);
+}
+
+bool MayDescribeSomeKey(Request& request, const FindCoordinatorRequest& message) {
+  const auto may_describe = [&](std::string_view key) {
+    return AllowedQuietly(request, AclOperation::kDescribe,
+                          AclResourceOfKey(message.key_type, key));
+  };
+  if (request.version() < kFirstVersionWithManyKeys) return may_describe(message.key);
+  return std::any_of(message.coordinator_keys.begin(), message.coordinator_keys.end(),
+                     may_describe);
+}
+
 absl::StatusOr<const BrokerEndpoint*> Locate(Request& request, const MetadataImage& image,
                                              int8_t key_type, std::string_view key, NodeId& node) {
   const std::optional<std::string_view> name = TopicOf(key_type);
   if (!name) {
     return MakeError(Errc::kInvalidRequest, "this broker has no coordinators of this key type");
   }
+  RETURN_IF_ERROR(CheckAccess(request, AclOperation::kDescribe, AclResourceOfKey(key_type, key)));
   const std::shared_ptr<const TopicImage> topic = image.FindTopic(*name);
   const absl::Status not_yet =
       MakeError(Errc::kCoordinatorNotAvailable, "the coordinator is not available yet");
@@ -97,7 +113,7 @@ void HandleFindCoordinator(RequestPtr request) {
   auto message = request->Decode<FindCoordinatorRequest>();
   if (!message.has_value()) return;
   const std::optional<std::string_view> topic = TopicOf(message->key_type);
-  if (!topic) return AnswerNow(request, *message);
+  if (!topic || !MayDescribeSomeKey(*request, *message)) return AnswerNow(request, *message);
   WhenInternalTopicStands(
       request, *topic, [request, message = *std::move(message)] { AnswerNow(request, message); });
 }

@@ -14,6 +14,12 @@ std::vector<std::string> EachOnce(const std::vector<std::string_view>& names) {
   return once;
 }
 
+absl::Status CheckTopicsOfGroup(Request& request, const std::vector<std::string_view>& topics) {
+  TopicChecks checks(request, AclOperation::kDescribe);
+  for (const std::string_view topic : topics) RETURN_IF_ERROR(checks.Check(topic));
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::shared_ptr<Partition>> FindCoordinatorHere(Broker& broker,
                                                                std::string_view topic,
                                                                std::string_view key) {

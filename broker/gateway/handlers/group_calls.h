@@ -13,6 +13,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
+#include "broker/gateway/access.h"
 #include "broker/gateway/handlers/partition_calls.h"
 #include "broker/gateway/request.h"
 #include "common/partial_responses.h"
@@ -40,6 +41,9 @@ inline MemberName ToMember(std::string_view id, std::optional<std::string_view> 
 
 // The names without repetitions: a request gets one answer for each, however often it has it.
 std::vector<std::string> EachOnce(const std::vector<std::string_view>& names);
+
+// A heartbeat or a description of a broker-assigned group needs Describe on all of its topics.
+absl::Status CheckTopicsOfGroup(Request& request, const std::vector<std::string_view>& topics);
 
 // The partition of the internal topic that coordinates `key`. kCoordinatorNotAvailable before there
 // are any, kNotCoordinator when it is not here.
@@ -92,10 +96,22 @@ void CallCoordinator(Request& request, std::string_view key, Call call, Done don
   CallCoordinatorOf<T>(request, *std::move(partition), std::move(call), std::move(done));
 }
 
+// As CallCoordinator, if the request's caller may do `operation` on the group or transactional id.
+template <class T, class Call, class Done>
+void CallCoordinatorIfAllowed(Request& request, AclOperation operation, std::string_view key,
+                              Call call, Done done) {
+  const absl::Status access = CheckAccess(
+      request, operation,
+      kCallsGroups<T, Call> ? AclResource::Group(key) : AclResource::TransactionalId(key));
+  if (!access.ok()) return std::move(done)(absl::StatusOr<T>(access));
+  CallCoordinator<T>(request, key, std::move(call), std::move(done));
+}
+
 // Answers a request that names groups, with one of `answers` for each: runs
-// `call(coordinator, group, done)` for it, then `fill(answer, result)`.
+// `call(coordinator, group, done)` for it if `operation` is allowed, then `fill(answer, result)`.
 template <class T, class Response, class Answer, class Call, class Fill>
-void AnswerEachGroup(const RequestPtr& request, const std::vector<std::string_view>& names,
+void AnswerEachGroup(const RequestPtr& request, AclOperation operation,
+                     const std::vector<std::string_view>& names,
                      std::vector<Answer> Response::*answers, Call call, Fill fill) {
   const std::vector<std::string> groups = EachOnce(names);
   auto response = std::make_shared<Response>();
@@ -104,8 +120,8 @@ void AnswerEachGroup(const RequestPtr& request, const std::vector<std::string_vi
   for (size_t i = 0; i < groups.size(); ++i) {
     Answer& answer = ((*response).*answers)[i];
     answer.group_id = groups[i];
-    CallCoordinator<T>(
-        *request, groups[i],
+    CallCoordinatorIfAllowed<T>(
+        *request, operation, groups[i],
         [group = groups[i], call](GroupCoordinator& coordinator, DoneWith<T> done) {
           call(coordinator, group, std::move(done));
         },

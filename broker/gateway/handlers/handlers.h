@@ -1,6 +1,7 @@
 // What handlers have in common. Each API has a file of its own; see Request for how they answer.
 #pragma once
 
+#include "broker/gateway/access.h"
 #include "broker/gateway/request.h"
 #include "broker/partition/partition.h"
 #include "common/clock.h"

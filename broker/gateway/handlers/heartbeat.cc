@@ -13,8 +13,8 @@ void HandleHeartbeat(RequestPtr request) {
   const auto message = request->Decode<kafka::HeartbeatRequest>();
   if (!message.has_value()) return;
   MemberName member = ToMember(message->member_id, message->group_instance_id);
-  CallCoordinator<Nothing>(
-      *request, message->group_id,
+  CallCoordinatorIfAllowed<Nothing>(
+      *request, AclOperation::kRead, message->group_id,
       [group = std::string(message->group_id), member = std::move(member),
        generation = message->generation_id](
           GroupCoordinator& groups, absl::AnyInvocable<void(absl::StatusOr<Nothing>) &&> done) {

@@ -48,11 +48,23 @@ void InitTransactional(const RequestPtr& request, const kafka::InitProducerIdReq
       });
 }
 
+absl::Status CheckProducerAccess(Request& request, const kafka::InitProducerIdRequest& message) {
+  if (message.transactional_id) {
+    return CheckAccess(request, AclOperation::kWrite,
+                       AclResource::TransactionalId(*message.transactional_id));
+  }
+  if (AllowedOnAnyTopic(request, AclOperation::kWrite)) return absl::OkStatus();
+  return CheckAccess(request, AclOperation::kIdempotentWrite, AclResource::Cluster());
+}
+
 }  // namespace
 
 void HandleInitProducerId(RequestPtr request) {
   const auto message = request->Decode<kafka::InitProducerIdRequest>();
   if (!message.has_value()) return;
+  if (const absl::Status access = CheckProducerAccess(*request, *message); !access.ok()) {
+    return Refuse(*request, ToErrorCode(access));
+  }
   if ((message->producer_id < 0) != (message->producer_epoch < 0)) {
     return Refuse(*request, ErrorCode::kInvalidRequest);
   }

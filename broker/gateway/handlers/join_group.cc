@@ -60,8 +60,8 @@ JoinGroupResponse ToResponse(JoinAnswer answer, int16_t version) {
 void HandleJoinGroup(RequestPtr request) {
   const auto message = request->Decode<JoinGroupRequest>();
   if (!message.has_value()) return;
-  CallCoordinator<JoinAnswer>(
-      *request, message->group_id,
+  CallCoordinatorIfAllowed<JoinAnswer>(
+      *request, AclOperation::kRead, message->group_id,
       [group = std::string(message->group_id), join = ToJoin(*request, *message)](
           GroupCoordinator& groups,
           absl::AnyInvocable<void(absl::StatusOr<JoinAnswer>) &&> done) mutable {

@@ -33,8 +33,8 @@ void HandleLeaveGroup(RequestPtr request) {
   const auto message = request->Decode<LeaveGroupRequest>();
   if (!message.has_value()) return;
   std::vector<MemberName> members = ToMembers(*message, request->version());
-  CallCoordinator<Statuses>(
-      *request, message->group_id,
+  CallCoordinatorIfAllowed<Statuses>(
+      *request, AclOperation::kRead, message->group_id,
       [group = std::string(message->group_id), members](
           GroupCoordinator& groups, absl::AnyInvocable<void(absl::StatusOr<Statuses>) &&> done) {
         std::move(done)(groups.Leave(group, members));

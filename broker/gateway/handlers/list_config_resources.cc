@@ -50,6 +50,10 @@ void HandleListConfigResources(RequestPtr request) {
   const auto message = request->Decode<ListConfigResourcesRequest>();
   if (!message.has_value()) return;
   ListConfigResourcesResponse response;
+  if (!Allowed(*request, AclOperation::kDescribeConfigs, AclResource::Cluster())) {
+    response.error_code = kafka::ErrorCode::kClusterAuthorizationFailed;
+    return request->Answer(response);
+  }
   if (request->version() == 0) {
     AddAll(*request, ConfigResource::kClientMetrics, response);
     return request->Answer(response);

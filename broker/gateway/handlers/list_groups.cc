@@ -60,7 +60,13 @@ void HandleListGroups(RequestPtr request) {
         if (!status.ok()) return request->Answer(response);
         std::sort(groups->begin(), groups->end(),
                   [](const auto& a, const auto& b) { return a.group < b.group; });
+        const bool sees_all =
+            AllowedQuietly(*request, AclOperation::kDescribe, AclResource::Cluster());
         for (const GroupListing& group : *groups) {
+          if (!sees_all &&
+              !AllowedQuietly(*request, AclOperation::kDescribe, AclResource::Group(group.group))) {
+            continue;
+          }
           if (!Lets(states, group.state) || !Lets(types, group.type)) continue;
           response.groups.push_back({group.group, group.protocol_type, group.state, group.type});
         }

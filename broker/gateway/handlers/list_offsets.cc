@@ -114,11 +114,14 @@ void HandleListOffsets(RequestPtr request) {
   const Isolation isolation = IsolationOf(message->isolation_level);
   auto response = std::make_shared<ListOffsetsResponse>();
   PartialResponses parts([request, response] { request->Answer(*response); });
+  TopicChecks topics(*request, AclOperation::kDescribe);
   for (const auto& each : LayOutAnswers(*message, *response)) {
     DoneWith<FoundOffset> done = parts.Expect(
         [answer = each.answer, version = request->version()](
             const absl::StatusOr<FoundOffset>& found) { Fill(found, version, *answer); });
-    if (each.repeated) {
+    if (const absl::Status access = topics.Check(each.topic); !access.ok()) {
+      std::move(done)(access);
+    } else if (each.repeated) {
       std::move(done)(MakeError(Errc::kInvalidRequest, "duplicate partition in the request"));
     } else {
       Look({request, deadline, isolation, each.topic, *each.asked}, std::move(done));

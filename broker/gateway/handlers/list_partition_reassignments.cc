@@ -1,8 +1,10 @@
 // ListPartitionReassignments: the moves under way, as this broker's image has them.
 #include <algorithm>
 #include <set>
+#include <string>
 #include <utility>
 
+#include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "proto/kafka/list_partition_reassignments.h"
 
@@ -44,6 +46,13 @@ void HandleListPartitionReassignments(RequestPtr request) {
   const auto message = request->Decode<ListPartitionReassignmentsRequest>();
   if (!message.has_value()) return;
   ListPartitionReassignmentsResponse response;
+  const absl::Status access =
+      CheckAccess(*request, AclOperation::kDescribe, AclResource::Cluster());
+  if (!access.ok()) {
+    response.error_code = ToErrorCode(access);
+    response.error_message = std::string(access.message());
+    return request->Answer(response);
+  }
   response.error_message = std::nullopt;
   const std::shared_ptr<const MetadataImage> image = request->broker().image();
   if (!message->topics.has_value()) {

@@ -97,6 +97,10 @@ class ListTransactionsOperation : public std::enable_shared_from_this<ListTransa
         [this, done = std::move(done)](absl::StatusOr<TransactionListings> found) mutable {
           if (!found.ok()) return std::move(done)(found.status());
           candidates_ = *std::move(found);
+          std::erase_if(candidates_, [this](const auto& candidate) {
+            return !AllowedQuietly(*request_, AclOperation::kDescribe,
+                                   AclResource::TransactionalId(candidate.transactional_id));
+          });
           next_ = 0;
           MatchCandidates(std::move(done));
         });

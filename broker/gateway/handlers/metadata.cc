@@ -11,6 +11,7 @@
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/large_response.h"
 #include "broker/gateway/handlers/leader_wait.h"
+#include "broker/gateway/handlers/topic_creation.h"
 #include "coordinator/metadata/controller.h"
 #include "proto/kafka/metadata.h"
 
@@ -60,7 +61,9 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
           std::vector<std::string> created;
           for (size_t i = 0; i < names.size(); ++i) {
             self->creation_.emplace(names[i], results[i].status());
-            if (results[i].ok()) created.push_back(names[i]);
+            if (!results[i].ok()) continue;
+            created.push_back(names[i]);
+            AuditTopicCreation(*self->request_, names[i]);
           }
           WhenLeadersStand(self->request_, std::move(created), [self] { self->Answer(); });
         });
@@ -71,7 +74,12 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     return !message_.topics.has_value() || (request_->version() == 0 && message_.topics->empty());
   }
 
-  std::vector<TopicSpec> TopicsToCreate() const {
+  bool IsVisible(std::string_view topic) const {
+    return AllowedQuietly(*request_, AclOperation::kDescribe, AclResource::Topic(topic));
+  }
+
+  // Also notes the topics that the caller may not create.
+  std::vector<TopicSpec> TopicsToCreate() {
     std::vector<TopicSpec> specs;
     if (WantsAll() || !message_.allow_auto_topic_creation ||
         !request_->broker().config().auto_create_topics) {
@@ -81,9 +89,13 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     std::set<std::string_view> seen;
     for (const auto& topic : *message_.topics) {
       if (!topic.topic_id.IsZero() || !topic.name.has_value()) continue;
-      if (!CheckTopicName(*topic.name).ok() || image->FindTopic(*topic.name) != nullptr) continue;
+      if (image->FindTopic(*topic.name) != nullptr || !IsVisible(*topic.name)) continue;
       if (!seen.insert(*topic.name).second) continue;
-      specs.emplace_back().name = *topic.name;
+      if (!MayCreateTopic(*request_, *topic.name)) {
+        not_creatable_.insert(*topic.name);
+      } else if (CheckTopicName(*topic.name).ok()) {
+        specs.emplace_back().name = *topic.name;
+      }
     }
     return specs;
   }
@@ -92,8 +104,9 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     const std::shared_ptr<const MetadataImage> image = request_->broker().image();
     AnswerCluster(*image);
     if (WantsAll()) {
-      image->ForEachTopic(
-          [this](const std::shared_ptr<const TopicImage>& topic) { AddTopic(topic); });
+      image->ForEachTopic([this](const std::shared_ptr<const TopicImage>& topic) {
+        if (IsVisible(topic->name)) AddTopic(topic);
+      });
     } else {
       AddNamed(*image);
     }
@@ -119,7 +132,8 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     response_.cluster_id = image.cluster_id();
     response_.controller_id = ControllerId(broker);
     if (message_.include_cluster_authorized_operations)
-      response_.cluster_authorized_operations = kAllClusterOperations;
+      response_.cluster_authorized_operations =
+          AuthorizedOperationsOn(*request_, AclResource::Cluster());
   }
 
   // Each once, however often it is named.
@@ -131,8 +145,28 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
       if (!seen.emplace(asked.topic_id, by_id ? "" : *asked.name).second) continue;
       const std::shared_ptr<const TopicImage> topic =
           by_id ? image.FindTopic(asked.topic_id) : image.FindTopic(*asked.name);
-      topic != nullptr ? AddTopic(topic) : AddMissing(asked);
+      if (topic == nullptr && by_id) {
+        AddError(asked, ErrorCode::kUnknownTopicId);
+        continue;
+      }
+      const std::string_view name = by_id ? std::string_view(topic->name) : *asked.name;
+      if (!Allowed(*request_, AclOperation::kDescribe, AclResource::Topic(name)) ||
+          (topic == nullptr && not_creatable_.contains(name))) {
+        AddError(asked, ErrorCode::kTopicAuthorizationFailed);
+      } else if (topic == nullptr) {
+        AddError(asked, MissingCode(name));
+        AddOperations(name);  // They would apply to a topic of that name.
+      } else {
+        AddTopic(topic);
+      }
     }
+  }
+
+  // Completes the last topic of the response.
+  void AddOperations(std::string_view topic) {
+    if (!message_.include_topic_authorized_operations) return;
+    response_.topics.back().topic_authorized_operations =
+        AuthorizedOperationsOn(*request_, AclResource::Topic(topic));
   }
 
   void AddTopic(const std::shared_ptr<const TopicImage>& topic) {
@@ -141,23 +175,21 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     answer.name = topic->name;
     answer.topic_id = topic->id;
     answer.is_internal = topic->internal();
-    if (message_.include_topic_authorized_operations)
-      answer.topic_authorized_operations = kAllTopicOperations;
+    AddOperations(topic->name);
   }
 
-  void AddMissing(const MetadataRequest::MetadataRequestTopic& asked) {
+  // The response has no name or id but the request's.
+  void AddError(const MetadataRequest::MetadataRequestTopic& asked, ErrorCode error) {
     topics_.push_back(nullptr);
     auto& answer = response_.topics.emplace_back();
     answer.name = std::nullopt;
-    if (asked.name.has_value()) answer.name = std::string(*asked.name);
+    const bool is_hidden_id =
+        !asked.topic_id.IsZero() && error == ErrorCode::kTopicAuthorizationFailed;
+    if (asked.name.has_value() && !is_hidden_id) answer.name = std::string(*asked.name);
     // Only newer versions have a null for the name of an unknown id.
     if (!answer.name.has_value() && request_->version() < 12) answer.name.emplace();
     answer.topic_id = asked.topic_id;
-    const bool by_id = !asked.topic_id.IsZero();
-    answer.error_code = by_id ? ErrorCode::kUnknownTopicId : MissingCode(*asked.name);
-    // What could be done to a topic of that name; an id that nobody has says nothing of one.
-    if (!by_id && message_.include_topic_authorized_operations)
-      answer.topic_authorized_operations = kAllTopicOperations;
+    answer.error_code = error;
   }
 
   // The partitions of a turn; answers with the last. False: that was it.
@@ -207,6 +239,7 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
   const RequestPtr request_;
   const MetadataRequest message_;  // Its strings live in the request.
   std::map<std::string, absl::Status, std::less<>> creation_;
+  std::set<std::string_view> not_creatable_;
   MetadataResponse response_;
   std::vector<std::shared_ptr<const TopicImage>> topics_;  // By the answer's; null: missing.
   size_t next_topic_ = 0;                                  // To be described.

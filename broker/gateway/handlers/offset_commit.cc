@@ -24,7 +24,9 @@ void HandleOffsetCommit(RequestPtr request) {
   }
   auto offsets = std::make_shared<OffsetsToCommit<kafka::OffsetCommitResponse>>(
       request->broker(), request->version() >= kFirstOffsetCommitWithTopicIds, expire_ms);
-  for (const auto& topic : message->topics) offsets->AddTopic(topic);
+  const absl::Status access =
+      CheckAccess(*request, AclOperation::kRead, AclResource::Group(message->group_id));
+  for (const auto& topic : message->topics) offsets->AddTopic(*request, access, topic);
   if (offsets->offsets().empty()) return request->Answer(offsets->BuildResponse(absl::OkStatus()));
   absl::StatusOr<std::shared_ptr<Partition>> partition =
       FindCoordinatorHere(request->broker(), kOffsetsTopic, message->group_id);

@@ -19,10 +19,17 @@ void HandleOffsetDelete(RequestPtr request) {
   const auto message = request->Decode<kafka::OffsetDeleteRequest>();
   if (!message.has_value()) return;
   auto response = std::make_shared<kafka::OffsetDeleteResponse>();
+  if (!Allowed(*request, AclOperation::kDelete, AclResource::Group(message->group_id))) {
+    response->error_code = kafka::ErrorCode::kGroupAuthorizationFailed;
+    return request->Answer(*response);
+  }
   std::vector<TopicPartition> partitions;
   std::vector<kafka::ErrorCode*> places;  // By partition: where its answer is.
   const std::shared_ptr<const MetadataImage> image = request->broker().image();
+  TopicChecks topics(*request, AclOperation::kRead);
   for (const auto& named : LayOutAnswers(*message, *response)) {
+    named.answer->error_code = ToErrorCode(topics.Check(named.topic));
+    if (named.answer->error_code != kafka::ErrorCode::kNone) continue;
     const auto topic = image->FindTopic(std::string(named.topic));
     if (topic == nullptr || topic->Find(named.asked->partition_index) == nullptr) {
       named.answer->error_code = kafka::ErrorCode::kUnknownTopicOrPartition;
@@ -37,12 +44,16 @@ void HandleOffsetDelete(RequestPtr request) {
           GroupCoordinator& groups, absl::AnyInvocable<void(absl::StatusOr<Statuses>) &&> done) {
         groups.DeleteOffsets(group, partitions, std::move(done));
       },
-      [request, response, places](const absl::StatusOr<Statuses>& statuses) {
+      [request, response, places, partitions,
+       group = std::string(message->group_id)](const absl::StatusOr<Statuses>& statuses) {
         response->error_code = ToErrorCode(statuses.status());
         if (!statuses.ok()) response->topics.clear();
+        std::vector<TopicPartition> deleted;
         for (size_t i = 0; statuses.ok() && i < places.size(); ++i) {
           *places[i] = ToErrorCode((*statuses)[i]);
+          if ((*statuses)[i].ok()) deleted.push_back(partitions[i]);
         }
+        AuditPartitionChanges(*request, "deleted the offsets of group " + group + " for", deleted);
         request->Answer(*response);
       });
 }

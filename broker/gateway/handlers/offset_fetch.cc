@@ -130,7 +130,18 @@ class OffsetFetchOperation : public std::enable_shared_from_this<OffsetFetchOper
   }
 
  private:
+  absl::Status CheckGroup(std::string_view group) const {
+    return CheckAccess(*request_, AclOperation::kDescribe, AclResource::Group(group));
+  }
+
+  bool IsVisible(const std::string& topic) const {
+    return AllowedQuietly(*request_, AclOperation::kDescribe, AclResource::Topic(topic));
+  }
+
   void FetchOne() {
+    if (const absl::Status access = CheckGroup(message_.group_id); !access.ok()) {
+      return AnswerOne(access);
+    }
     OptionalTopics wanted;
     if (message_.topics) {
       wanted.emplace();
@@ -145,6 +156,10 @@ class OffsetFetchOperation : public std::enable_shared_from_this<OffsetFetchOper
     response_.groups.resize(message_.groups.size());
     for (size_t i = 0; i < message_.groups.size(); ++i) {
       const auto& group = message_.groups[i];
+      if (const absl::Status access = CheckGroup(group.group_id); !access.ok()) {
+        AnswerGroup(i, access);
+        continue;
+      }
       OptionalTopics wanted;
       if (group.topics) {
         wanted.emplace();
@@ -157,8 +172,12 @@ class OffsetFetchOperation : public std::enable_shared_from_this<OffsetFetchOper
   }
 
   template <class Topic>
-  static void Want(const std::string& name, const Topic& topic,
-                   std::vector<TopicPartition>& wanted) {
+  void Want(const std::string& name, const Topic& topic, std::vector<TopicPartition>& wanted) {
+    const bool is_unknown_id = by_id() && name.empty();
+    if (!is_unknown_id && !Allowed(*request_, AclOperation::kDescribe, AclResource::Topic(name))) {
+      denied_topics_.insert(name);
+      return;
+    }
     for (const int32_t partition : topic.partition_indexes) wanted.emplace_back(name, partition);
   }
 
@@ -280,9 +299,9 @@ class OffsetFetchOperation : public std::enable_shared_from_this<OffsetFetchOper
     const kafka::ErrorCode error = ToErrorCode(offsets.status());
     response_.error_code = error;
     if (offsets.ok() && !message_.topics) {
-      FillAll(response_.topics, *offsets, [](auto& answer, const std::string& name) {
+      FillAll(response_.topics, *offsets, [this](auto& answer, const std::string& name) {
         answer.name = name;
-        return true;
+        return IsVisible(name);
       });
     }
     if (!message_.topics) return;
@@ -290,9 +309,11 @@ class OffsetFetchOperation : public std::enable_shared_from_this<OffsetFetchOper
       if (!offsets.ok() && request_->version() >= kFirstVersionWithError) return;
       auto& answer = response_.topics.emplace_back();
       answer.name = topic.name;
+      const bool denied = denied_topics_.contains(answer.name);
       for (const int32_t index : topic.partition_indexes) {
         auto& place = answer.partitions.emplace_back();
         Fill(place, index, offsets.ok() ? *offsets : Offsets(), answer.name);
+        if (denied) place.error_code = kafka::ErrorCode::kTopicAuthorizationFailed;
         if (!offsets.ok()) place.error_code = error;
       }
     }
@@ -309,7 +330,7 @@ class OffsetFetchOperation : public std::enable_shared_from_this<OffsetFetchOper
         topic.name = name;
         const std::shared_ptr<const TopicImage> known = image_->FindTopic(name);
         if (known != nullptr) topic.topic_id = known->id;
-        return known != nullptr || !by_id();
+        return (known != nullptr || !by_id()) && IsVisible(name);
       });
     }
     for (const auto& topic : *group.topics) {
@@ -317,9 +338,11 @@ class OffsetFetchOperation : public std::enable_shared_from_this<OffsetFetchOper
       answered.name = topic.name;
       answered.topic_id = topic.topic_id;
       const std::string name = NameOf(topic);
+      const bool denied = denied_topics_.contains(name);
       for (const int32_t index : topic.partition_indexes) {
         auto& place = answered.partitions.emplace_back();
         Fill(place, index, *offsets, name);
+        if (denied) place.error_code = kafka::ErrorCode::kTopicAuthorizationFailed;
         if (name.empty() && by_id()) place.error_code = kafka::ErrorCode::kUnknownTopicId;
       }
     }
@@ -328,6 +351,8 @@ class OffsetFetchOperation : public std::enable_shared_from_this<OffsetFetchOper
   const RequestPtr request_;
   OffsetFetchRequest message_;
   const std::shared_ptr<const MetadataImage> image_;
+  // The decision is kept: a topic that is allowed later would seem to have no committed offsets.
+  std::set<std::string> denied_topics_;
   OffsetFetchResponse response_;
   PartialResponses parts_{[this] { request_->Answer(response_); }};
 };

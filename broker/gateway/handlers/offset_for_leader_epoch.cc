@@ -39,13 +39,21 @@ void HandleOffsetForLeaderEpoch(RequestPtr request) {
   auto response = std::make_shared<OffsetForLeaderEpochResponse>();
   PartialResponses parts([request, response] { request->Answer(*response); });
   response->topics.reserve(message->topics.size());  // Answers are written in place.
+  const bool sees_all =
+      AllowedQuietly(*request, AclOperation::kClusterAction, AclResource::Cluster());
   for (const auto& topic : message->topics) {
+    const bool allowed =
+        sees_all || Allowed(*request, AclOperation::kDescribe, AclResource::Topic(topic.topic));
     auto& answers = response->topics.emplace_back();
     answers.topic = topic.topic;
     answers.partitions.resize(topic.partitions.size());
     for (size_t i = 0; i < topic.partitions.size(); ++i) {
       auto& answer = answers.partitions[i];
       answer.partition = topic.partitions[i].partition;
+      if (!allowed) {
+        answer.error_code = kafka::ErrorCode::kTopicAuthorizationFailed;
+        continue;
+      }
       FindEnd(*request, topic.topic, topic.partitions[i],
               parts.Expect([&answer](const absl::StatusOr<EpochEnd>& end) {
                 answer.error_code = ToErrorCode(end.status());

@@ -6,10 +6,12 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "broker/broker.h"
+#include "broker/gateway/access.h"
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/group_calls.h"
 #include "common/status.h"
@@ -30,17 +32,23 @@ class OffsetsToCommit {
         expire_ms_(expire_ms),
         by_id_(by_id) {}
 
+  // `group_access` is the result of the checks on the group and the transactional id.
   template <class Topic>
-  void AddTopic(const Topic& topic) {
+  void AddTopic(Request& request, const absl::Status& group_access, const Topic& topic) {
     const std::shared_ptr<const TopicImage> known =
         by_id_ ? image_->FindTopic(topic.topic_id) : image_->FindTopic(std::string(topic.name));
+    absl::Status access = group_access;
+    if (access.ok() && (known != nullptr || !by_id_)) {
+      const std::string_view name = by_id_ ? std::string_view(known->name) : topic.name;
+      access = CheckAccess(request, AclOperation::kRead, AclResource::Topic(name));
+    }
     auto& topic_result = response_.topics.emplace_back();
     topic_result.name = topic.name;
     topic_result.topic_id = topic.topic_id;
     for (const auto& partition : topic.partitions) {
       auto& result = topic_result.partitions.emplace_back();
       result.partition_index = partition.partition_index;
-      const absl::Status status = Check(known.get(), partition);
+      const absl::Status status = access.ok() ? Check(known.get(), partition) : access;
       result.error_code = ToErrorCode(status);
       if (status.ok()) Add(*known, partition);
     }

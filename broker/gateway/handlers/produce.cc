@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -116,8 +117,16 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
         answer.partition_responses.emplace_back().index = data.index;
       }
     }
+    if (!message.transactional_id && AnyBatch(IsTransactional)) {
+      return RefuseAll(MakeError(Errc::kTransactionalIdAuthorizationFailed,
+                                 "transactional records require a transactional id"));
+    }
+    if (HasAuthorizer(*request_)) {
+      const absl::Status access = CheckTransactionalId(message.transactional_id);
+      if (!access.ok()) return RefuseAll(access);
+      FailDeniedTopics();
+    }
     if (message.transactional_id) return JoinTransaction(std::string(*message.transactional_id));
-    if (HasTransactional()) return RefuseWithoutId();
     PlaceBatches();
   }
 
@@ -138,28 +147,50 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
     return response_.responses[place.topic].partition_responses[place.partition];
   }
 
+  static bool HasTransactionalFlag(const std::optional<Bytes>& records) {
+    return records && records->size() >= RecordBatchView::kHeaderBytes &&
+           RecordBatchView(records->data()).transactional();
+  }
   // The header of a corrupt batch means nothing; validation refuses the batch.
   static bool IsTransactional(const std::optional<Bytes>& records) {
-    if (!records || records->size() < RecordBatchView::kHeaderBytes) return false;
+    if (!HasTransactionalFlag(records)) return false;
     const RecordBatchView batch(records->data());
-    return batch.transactional() && batch.magic() == RecordBatchView::kMagic &&
-           batch.size_bytes() == records->size() && Crc32c(batch.checked_bytes()) == batch.crc();
+    return batch.magic() == RecordBatchView::kMagic && batch.size_bytes() == records->size() &&
+           Crc32c(batch.checked_bytes()) == batch.crc();
   }
-  bool HasTransactional() const {
+  bool AnyBatch(bool (*matches)(const std::optional<Bytes>&)) const {
     for (const auto& topic : topics_) {
       for (const auto& data : topic.partition_data) {
-        if (IsTransactional(data.records)) return true;
+        if (matches(data.records)) return true;
       }
     }
     return false;
   }
 
+  // One transactional batch anywhere in the request needs the right (CVE-2018-17196). Without an
+  // id, such a batch has been refused already, or is corrupt.
+  absl::Status CheckTransactionalId(std::optional<std::string_view> id) const {
+    if (!id || !AnyBatch(HasTransactionalFlag)) return absl::OkStatus();
+    return CheckAccess(*request_, AclOperation::kWrite, AclResource::TransactionalId(*id));
+  }
+
+  void FailDeniedTopics() {
+    TopicChecks checks(*request_, AclOperation::kWrite);
+    const bool by_id = request_->version() >= kFirstProduceWithTopicIds;
+    for (size_t topic = 0; topic < topics_.size(); ++topic) {
+      const absl::Status access =
+          by_id ? checks.Check(topics_[topic].topic_id) : checks.Check(topics_[topic].name);
+      if (access.ok()) continue;
+      for (size_t i = 0; i < topics_[topic].partition_data.size(); ++i) Fail({topic, i}, access);
+    }
+  }
+
   // All of the request, as Kafka does.
-  void RefuseWithoutId() {
-    first_error_ = "transactional records require a transactional id";
+  void RefuseAll(const absl::Status& status) {
+    first_error_ = std::string(status.message());
     for (auto& topic : response_.responses) {
       for (auto& answer : topic.partition_responses) {
-        answer.error_code = kafka::ErrorCode::kTransactionalIdAuthorizationFailed;
+        answer.error_code = ToErrorCode(status);
         answer.error_message = first_error_;
         answer.base_offset = -1;
       }
@@ -175,7 +206,8 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
     for (size_t topic = 0; topic < topics_.size(); ++topic) {
       for (size_t i = 0; i < topics_[topic].partition_data.size(); ++i) {
         const std::optional<Bytes>& records = topics_[topic].partition_data[i].records;
-        if (!IsTransactional(records)) continue;
+        if (At({topic, i}).error_code != kafka::ErrorCode::kNone || !IsTransactional(records))
+          continue;
         const RecordBatchView batch(records->data());
         absl::StatusOr<std::shared_ptr<Partition>> partition = Find({topic, i});
         if (!partition.ok()) continue;

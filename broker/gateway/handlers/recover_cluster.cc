@@ -2,12 +2,15 @@
 // request (docs/design/recovery.md). The response waits until the partitions have leaders.
 #include "proto/kafka/recover_cluster.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <memory>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/leader_wait.h"
@@ -34,6 +37,9 @@ class RecoveryOperation : public std::enable_shared_from_this<RecoveryOperation>
 
   // The plan visits every partition of the cluster, so the pool makes it.
   void Start() {
+    const absl::Status access =
+        CheckAccess(*request_, AclOperation::kAlter, AclResource::Cluster());
+    if (!access.ok()) return Respond(access);
     broker_.heavy_pool(shard_).Submit([self = shared_from_this()]() mutable {
       absl::Status planned = self->Plan();
       Executor& home = self->broker_.executor(self->shard_);
@@ -92,11 +98,15 @@ class RecoveryOperation : public std::enable_shared_from_this<RecoveryOperation>
   void Fence() {
     broker_.AskController(fence_, deadline_, shard_,
                           [self = shared_from_this()](const absl::Status& fenced) {
-                            fenced.ok() ? self->RecoverPlanned() : self->Respond(fenced);
+                            fenced.ok() ? self->OnFenced() : self->Respond(fenced);
                           });
   }
 
-  void RecoverPlanned() {
+  void OnFenced() {
+    if (!response_.fenced_brokers.empty()) {
+      AuditChange(*request_, fmt::format("fenced the lost brokers {}",
+                                         absl::StrJoin(response_.fenced_brokers, ",")));
+    }
     if (recover_.groups.empty()) return Respond(absl::OkStatus());
     broker_.AskController(recover_, deadline_, shard_,
                           [self = shared_from_this()](const std::vector<absl::Status>& results) {
@@ -106,15 +116,18 @@ class RecoveryOperation : public std::enable_shared_from_this<RecoveryOperation>
 
   void OnRecovered(const std::vector<absl::Status>& results) {
     std::vector<RaftGroupId> awaited;
+    std::vector<TopicPartition> recovered;
     for (size_t i = 0; i < results.size(); ++i) {
       auto& partition = response_.partitions[positions_[i]];
       partition.error_code = ToErrorCode(results[i]);
       if (results[i].ok()) {
         awaited.push_back(recover_.groups[i]);
+        recovered.emplace_back(partition.topic, partition.partition_index);
       } else {
         partition.error_message = std::string(results[i].message());
       }
     }
+    AuditPartitionChanges(*request_, "recovered", recovered);
     auto left = std::make_shared<std::vector<RaftGroupId>>(std::move(awaited));
     const auto all_have_leaders = [left, &broker = broker_, view = broker_.replica_view()] {
       while (!left->empty() && (view.leader(left->back()).first != kNoNode ||

@@ -5,6 +5,8 @@
 // its threads. A partition's batches are appended while the next partition is being validated.
 #include <atomic>
 #include <memory>
+#include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -59,6 +61,12 @@ class RestoreOperation : public std::enable_shared_from_this<RestoreOperation> {
         entries_(LayOutAnswers(message_, response_)) {}
 
   void Start() {
+    const absl::Status access =
+        CheckAccess(*request_, AclOperation::kAlter, AclResource::Cluster());
+    if (!access.ok()) {
+      for (const Entry& entry : entries_) SetResult(entry, access);
+      return parts_.AllRequested();
+    }
     request_->OnCancel([self = weak_from_this()] {
       if (const auto operation = self.lock()) operation->is_cancelled_ = true;
     });
@@ -138,9 +146,20 @@ class RestoreOperation : public std::enable_shared_from_this<RestoreOperation> {
          log_start = Offset(entry.asked->log_start_offset)](Partition&, StatusDone done) mutable {
           AppendRestored(partition, std::move(batches), log_start, deadline, std::move(done));
         },
-        parts_.Expect([self = shared_from_this(), &entry](const absl::Status& status) {
+        parts_.Expect([self = shared_from_this(), &entry,
+                       id = partition->topic_id()](const absl::Status& status) {
           SetResult(entry, status);
+          if (status.ok()) self->AuditOnce(entry.topic, id);
         }));
+  }
+
+  // A restore takes many requests, and only a user's first one for a topic is recorded.
+  void AuditOnce(std::string_view topic, const TopicId& id) {
+    constexpr size_t kRememberedMax = 10'000;
+    auto& audited = request_->services().audited_restores;
+    if (audited.size() >= kRememberedMax) audited.clear();
+    if (!audited.emplace(id, request_->caller().principal).second) return;
+    AuditChange(*request_, "began to restore records of topic " + std::string(topic));
   }
 
   static void SetResult(const Entry& entry, const absl::Status& status) {

@@ -1,10 +1,13 @@
 // StreamsGroupDescribe: returns the topology, members and task assignments of streams groups.
 #include "proto/kafka/streams_group_describe.h"
 
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "broker/gateway/handlers/describe_assigned_groups.h"
 #include "broker/gateway/handlers/handlers.h"
+#include "broker/gateway/handlers/topology_topics.h"
 #include "coordinator/groups/streams/task_ids.h"
 
 namespace garam {
@@ -49,6 +52,11 @@ StreamsGroupDescribeResponse::Assignment ToAssignment(const TaskSet& tasks) {
   return assignment;
 }
 
+std::vector<std::string_view> TopicsOfStreams(const StreamsGroupDescription& group) {
+  if (!group.topology) return {};
+  return TopicsOfTopology(*group.topology);
+}
+
 void FillStreamsGroup(StreamsGroupDescribeResponse::DescribedGroup& described,
                       StreamsGroupDescription& group) {
   described.assignor_name = "sticky";
@@ -72,7 +80,8 @@ void FillStreamsMember(StreamsGroupDescribeResponse::Member& described,
 
 void HandleStreamsGroupDescribe(RequestPtr request) {
   DescribeAssignedGroups<kafka::StreamsGroupDescribeRequest, StreamsGroupDescribeResponse>(
-      request, &GroupCoordinator::DescribeStreams, FillStreamsGroup, FillStreamsMember);
+      request, &GroupCoordinator::DescribeStreams, TopicsOfStreams, FillStreamsGroup,
+      FillStreamsMember);
 }
 
 }  // namespace garam

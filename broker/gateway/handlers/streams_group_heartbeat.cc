@@ -7,9 +7,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/group_calls.h"
 #include "broker/gateway/handlers/handlers.h"
+#include "broker/gateway/handlers/topic_creation.h"
+#include "broker/gateway/handlers/topology_topics.h"
 #include "common/status.h"
 #include "coordinator/groups/streams/task_ids.h"
 #include "coordinator/metadata/cluster_level.h"
@@ -81,18 +84,13 @@ absl::Status CheckTopicOfApplication(std::string_view name) {
   return MakeError(Errc::kStreamsInvalidTopology, std::string(status.message()));
 }
 
-absl::Status CheckTopicsOf(const StreamsGroupHeartbeatRequest::Topology& topology) {
-  for (const auto& part : topology.subtopologies) {
-    for (const auto* const names : {&part.source_topics, &part.repartition_sink_topics}) {
-      for (const std::string_view name : *names) RETURN_IF_ERROR(CheckTopicOfApplication(name));
-    }
-    for (const auto* const topics :
-         {&part.repartition_source_topics, &part.state_changelog_topics}) {
-      for (const RequestedTopic& topic : *topics)
-        RETURN_IF_ERROR(CheckTopicOfApplication(topic.name));
-    }
-  }
-  return absl::OkStatus();
+// Checks the caller's rights, and the names of the topics.
+absl::Status CheckStreamsAccess(Request& request, const StreamsGroupHeartbeatRequest& message) {
+  RETURN_IF_ERROR(CheckAccess(request, AclOperation::kRead, AclResource::Group(message.group_id)));
+  if (!message.topology) return absl::OkStatus();
+  const std::vector<std::string_view> topics = TopicsOfTopology(*message.topology);
+  for (const std::string_view name : topics) RETURN_IF_ERROR(CheckTopicOfApplication(name));
+  return CheckTopicsOfGroup(request, topics);
 }
 
 // Limits the number of tasks before they are put into sets, which take more memory than the
@@ -121,7 +119,6 @@ absl::StatusOr<std::optional<TaskSet>> ToOwned(const StreamsGroupHeartbeatReques
 absl::StatusOr<StreamsHeartbeat> ToHeartbeat(const Request& request,
                                              const StreamsGroupHeartbeatRequest& message) {
   RETURN_IF_ERROR(CheckTaskCount(message));
-  if (message.topology) RETURN_IF_ERROR(CheckTopicsOf(*message.topology));
   StreamsHeartbeat heartbeat;
   ASSIGN_OR_RETURN(heartbeat.owned, ToOwned(message));
   heartbeat.member_id = message.member_id;
@@ -213,26 +210,41 @@ std::vector<TopicSpec> ToSpecs(const std::vector<InternalTopic>& topics) {
   return specs;
 }
 
-// Adds the reasons why topics could not be created to the status about missing internal topics.
-void AddFailures(const std::vector<absl::StatusOr<CreatedTopic>>& results,
-                 StreamsHeartbeatResult& result) {
-  std::string failures;
-  for (size_t i = 0; i < results.size(); ++i) {
-    // Another member's heartbeat may have created the topic.
-    if (results[i].ok() || ErrcOf(results[i].status()) == Errc::kTopicExists) continue;
-    absl::StrAppend(&failures, failures.empty() ? "" : ", ", result.missing_topics[i].name, " (",
-                    std::string(results[i].status().message()), ")");
-  }
-  if (failures.empty()) return;
+void ExplainMissingTopics(const std::string& reason, StreamsHeartbeatResult& result) {
   for (StreamsStatus& status : result.statuses) {
     if (status.code != StreamsStatusCode::kMissingInternalTopics) continue;
-    absl::StrAppend(&status.detail, "; Creation failed: ", failures, ".");
+    absl::StrAppend(&status.detail, "; ", reason, ".");
   }
+}
+
+// Audits the created topics, and adds the errors of the others to the status.
+void ReportCreations(Request& request, const std::vector<absl::StatusOr<CreatedTopic>>& results,
+                     StreamsHeartbeatResult& result) {
+  std::string failures;
+  for (size_t i = 0; i < results.size(); ++i) {
+    const std::string& name = result.missing_topics[i].name;
+    if (results[i].ok()) AuditTopicCreation(request, name);
+    // Another member's heartbeat may have created the topic.
+    if (results[i].ok() || ErrcOf(results[i].status()) == Errc::kTopicExists) continue;
+    const absl::Status error = CreationErrorFor(request, name, results[i].status());
+    absl::StrAppend(&failures, failures.empty() ? "" : ", ", name, " (",
+                    std::string(error.message()), ")");
+  }
+  if (!failures.empty()) ExplainMissingTopics("Creation failed: " + failures, result);
 }
 
 // Responds only after creating the topics, so that the member's next heartbeat finds them.
 void CreateMissingTopics(const RequestPtr& request, absl::StatusOr<StreamsHeartbeatResult> result) {
   if (!result.ok() || result->missing_topics.empty()) {
+    return RespondToStreamsMember(*request, std::move(result));
+  }
+  // As in Kafka, no topic is created unless the caller may create all of them.
+  std::vector<std::string> denied;
+  for (const InternalTopic& topic : result->missing_topics) {
+    if (!MayCreateTopic(*request, topic.name)) denied.push_back(topic.name);
+  }
+  if (!denied.empty()) {
+    ExplainMissingTopics("Unauthorized to CREATE on topics " + absl::StrJoin(denied, ","), *result);
     return RespondToStreamsMember(*request, std::move(result));
   }
   Broker& broker = request->broker();
@@ -241,7 +253,7 @@ void CreateMissingTopics(const RequestPtr& request, absl::StatusOr<StreamsHeartb
                        request->services().shard,
                        [request, result = *std::move(result)](
                            const std::vector<absl::StatusOr<CreatedTopic>>& results) mutable {
-                         AddFailures(results, result);
+                         ReportCreations(*request, results, result);
                          RespondToStreamsMember(*request, std::move(result));
                        });
 }
@@ -295,6 +307,9 @@ void HandleStreamsGroupHeartbeat(RequestPtr request) {
         *request, MakeError(Errc::kUnsupportedVersion,
                             "the feature streams.version is at 0: raise it to 1, or "
                             "set group.protocol=classic"));
+  }
+  if (absl::Status access = CheckStreamsAccess(*request, *message); !access.ok()) {
+    return RespondToStreamsMember(*request, std::move(access));
   }
   absl::StatusOr<StreamsHeartbeat> heartbeat = ToHeartbeat(*request, *message);
   if (!heartbeat.ok()) return RespondToStreamsMember(*request, heartbeat.status());

@@ -53,8 +53,8 @@ void HandleSyncGroup(RequestPtr request) {
         MakeError(Errc::kInconsistentGroupProtocol, "the request lacks the protocol type or name");
     return AnswerWith(*request, std::move(refused));
   }
-  CallCoordinator<SyncAnswer>(
-      *request, message->group_id,
+  CallCoordinatorIfAllowed<SyncAnswer>(
+      *request, AclOperation::kRead, message->group_id,
       [group = std::string(message->group_id), sync = ToSync(*message)](
           GroupCoordinator& groups,
           absl::AnyInvocable<void(absl::StatusOr<SyncAnswer>) &&> done) mutable {

@@ -24,7 +24,12 @@ void HandleTxnOffsetCommit(RequestPtr request) {
   Broker& broker = request->broker();
   auto offsets = std::make_shared<OffsetsToCommit<kafka::TxnOffsetCommitResponse>>(
       broker, version >= kFirstTxnOffsetCommitWithTopicIds);
-  for (const auto& topic : message->topics) offsets->AddTopic(topic);
+  absl::Status access = CheckAccess(*request, AclOperation::kWrite,
+                                    AclResource::TransactionalId(message->transactional_id));
+  if (access.ok()) {
+    access = CheckAccess(*request, AclOperation::kRead, AclResource::Group(message->group_id));
+  }
+  for (const auto& topic : message->topics) offsets->AddTopic(*request, access, topic);
   if (offsets->offsets().empty()) return request->Answer(offsets->BuildResponse(absl::OkStatus()));
   if (message->group_id.empty()) {
     return request->Answer(

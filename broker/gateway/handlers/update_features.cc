@@ -64,15 +64,24 @@ void AnswerWith(Request& request, const absl::Status& status,
 void HandleUpdateFeatures(RequestPtr request) {
   const auto message = request->Decode<UpdateFeaturesRequest>();
   if (!message.has_value()) return;
+  const absl::Status access = CheckAccess(*request, AclOperation::kAlter, AclResource::Cluster());
+  if (!access.ok()) return AnswerWith(*request, access, {});
   absl::StatusOr<std::vector<FeatureUpdate>> updates = UpdatesOf(*message);
   if (!updates.ok()) return AnswerWith(*request, updates.status(), {});
   std::vector<std::string> names;
-  for (const FeatureUpdate& update : *updates) names.push_back(update.name);
+  std::string levels;  // For the audit log. Empty if the request changes nothing.
+  for (const FeatureUpdate& update : *updates) {
+    names.push_back(update.name);
+    if (!message->validate_only) absl::StrAppend(&levels, " ", update.name, "=", update.level);
+  }
   Broker& broker = request->broker();
   broker.AskController(UpdateFeatures{*std::move(updates), message->validate_only},
                        broker.clock().Mono() + Millis(std::max(message->timeout_ms, 0)),
                        request->services().shard,
-                       [request, names = std::move(names)](const absl::Status& status) {
+                       [request, names = std::move(names), levels](const absl::Status& status) {
+                         if (status.ok() && !levels.empty()) {
+                           AuditChange(*request, "updated features:" + levels);
+                         }
                          const bool refused = !status.ok() && ErrcOf(status) != Errc::kTimedOut;
                          AnswerWith(*request, refused ? Failed(status) : status, names);
                        });

@@ -1,7 +1,9 @@
 // WriteTxnMarkers: ends transactions in partitions that this broker leads. Garam's coordinators do
 // not use this API. `kafka-transactions abort` uses it to abort a hanging transaction.
 #include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/handlers.h"
@@ -43,13 +45,32 @@ void WriteMarker(Request& request, const TransactionMarker& marker, std::string_
       std::move(done));
 }
 
+void RespondToMarkers(Request& request, const WriteTxnMarkersResponse& response) {
+  for (const auto& marker : response.markers) {
+    std::vector<TopicPartition> written;
+    for (const auto& topic : marker.topics) {
+      for (const auto& partition : topic.partitions) {
+        if (partition.error_code != kafka::ErrorCode::kNone) continue;
+        written.emplace_back(topic.name, partition.partition_index);
+      }
+    }
+    AuditPartitionChanges(
+        request, "ended the transaction of producer " + std::to_string(marker.producer_id) + " in",
+        written);
+  }
+  request.Answer(response);
+}
+
 }  // namespace
 
 void HandleWriteTxnMarkers(RequestPtr request) {
   const auto message = request->Decode<WriteTxnMarkersRequest>();
   if (!message.has_value()) return;
   auto response = std::make_shared<WriteTxnMarkersResponse>();
-  PartialResponses parts([request, response] { request->Answer(*response); });
+  PartialResponses parts([request, response] { RespondToMarkers(*request, *response); });
+  const bool allowed =
+      AllowedQuietly(*request, AclOperation::kClusterAction, AclResource::Cluster()) ||
+      Allowed(*request, AclOperation::kAlter, AclResource::Cluster());
   response->markers.reserve(message->markers.size());  // Results are written in place.
   for (const auto& requested : message->markers) {
     auto& marker = response->markers.emplace_back();
@@ -62,6 +83,10 @@ void HandleWriteTxnMarkers(RequestPtr request) {
       for (const int32_t index : topic.partition_indexes) {
         auto& result = topic_result.partitions.emplace_back();
         result.partition_index = index;
+        if (!allowed) {
+          result.error_code = kafka::ErrorCode::kClusterAuthorizationFailed;
+          continue;
+        }
         WriteMarker(*request, MarkerOf(requested), topic.name, index,
                     parts.Expect([&result](const absl::Status& status) {
                       result.error_code = ToErrorCode(status);

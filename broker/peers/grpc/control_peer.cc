@@ -1,15 +1,9 @@
 #include "broker/peers/grpc/control_peer.h"
 
-#include <arpa/inet.h>
-#include <grpcpp/create_channel.h>
-#include <grpcpp/security/credentials.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "broker/peers/grpc/control_convert.h"
 #include "broker/peers/grpc/grpc_deadline.h"
 #include "broker/peers/grpc/status_map.h"
@@ -18,40 +12,14 @@
 #include "common/status.h"
 
 namespace garam {
-namespace {
-
-// A broker that joins is given the whole image of the metadata.
-constexpr int kAnswerBytesMax = 512 << 20;
-
-// A literal address needs no resolver.
-std::string TargetOf(const std::string& host, uint16_t port) {
-  in6_addr parsed;
-  if (inet_pton(AF_INET, host.c_str(), &parsed) == 1) return absl::StrCat("ipv4:", host, ":", port);
-  if (inet_pton(AF_INET6, host.c_str(), &parsed) == 1) {
-    return absl::StrCat("ipv6:[", host, "]:", port);
-  }
-  return absl::StrCat("dns:///", host, ":", port);
-}
-
-// Extracts the address from a URI such as ipv4:10.0.0.1:9093 or ipv6:%5B::1%5D:9093.
-std::string IpAddressIn(const std::string& uri) {
-  const size_t begin = uri.find(':') + 1;
-  return absl::StrReplaceAll(uri.substr(begin, uri.rfind(':') - begin),
-                             {{"%5B", ""}, {"%5D", ""}, {"[", ""}, {"]", ""}, {"%25", "%"}});
-}
-
-int ToMillis(Duration duration) {
-  return static_cast<int>(std::chrono::duration_cast<Millis>(duration).count());
-}
-
-}  // namespace
 
 struct ControlPeer::Attempt {
   MonoTime deadline;
   HandshakeFn done;
   std::string host;  // The name, or the last IP address.
   int dials = 0;
-  std::shared_ptr<grpc::Channel> channel;
+  std::shared_ptr<ControlChannel> channel;
+  bool uses_spare = false;
   std::shared_ptr<Stub> stub;
   std::unique_ptr<grpc::ClientContext> context;
   control::Hello hello;
@@ -60,32 +28,14 @@ struct ControlPeer::Attempt {
 
 ControlPeer::ControlPeer(PeerAddress address, const Context& context)
     : address_(std::move(address)), context_(context), backoff_(context.backoff_min) {
-  copy_stub_ = control::Control::NewStub(NewChannel(address_.host));
+  copy_channel_ = NewChannel(address_.host);
   channel_ = NewChannel(address_.host);  // Connects when it is first used.
-  stub_ = control::Control::NewStub(channel_);
 }
 
-std::shared_ptr<grpc::Channel> ControlPeer::NewChannel(const std::string& host) const {
-  grpc::ChannelArguments args;
-  // One peer's failures and back-off are its own; sharing would also undo dialling anew.
-  args.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  args.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  args.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
-  args.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
-  args.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, ToMillis(context_.backoff_max));
-  args.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, ToMillis(context_.backoff_min));
-  args.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, ToMillis(context_.backoff_max));
-  // This one is the time that a connection attempt is given.
-  args.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, ToMillis(context_.backoff_max));
-  // Heartbeats notice a silent peer; pings only free the socket of one that never closed it. They
-  // are patient, so that a stopped process or a busy machine loses no connection.
-  args.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 5000);
-  args.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 5000);
-  args.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-  args.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
-  args.SetMaxReceiveMessageSize(kAnswerBytesMax);
-  return grpc::CreateCustomChannel(TargetOf(host, address_.control_port),
-                                   grpc::InsecureChannelCredentials(), args);
+std::shared_ptr<ControlChannel> ControlPeer::NewChannel(const std::string& host) const {
+  const ControlChannel::Options options{context_.executor, context_.tunnels, context_.backoff_min,
+                                        context_.backoff_max};
+  return std::make_shared<ControlChannel>(host, address_.control_port, options);
 }
 
 std::shared_ptr<PairStream> ControlPeer::stream() const {
@@ -93,15 +43,16 @@ std::shared_ptr<PairStream> ControlPeer::stream() const {
   return stream_;
 }
 
-std::shared_ptr<ControlPeer::Stub> ControlPeer::stub() const {
+std::shared_ptr<ControlChannel> ControlPeer::channel() const {
   std::lock_guard lock(mutex_);
-  return stub_;
+  return channel_;
 }
 
 void ControlPeer::Open() { OpenStream(); }
 
 void ControlPeer::Close() {
   closed_ = true;
+  spare_ = nullptr;
   ++stream_number_;
   context_.executor.Cancel(std::exchange(timer_, kNoTimer));
   std::lock_guard lock(mutex_);
@@ -119,14 +70,13 @@ void ControlPeer::Redial() {
 }
 
 // Takes `channel` for the pair's, and opens the stream over it.
-void ControlPeer::MoveTo(std::shared_ptr<grpc::Channel> channel) {
-  channel_ = std::move(channel);
+void ControlPeer::MoveTo(std::shared_ptr<ControlChannel> channel) {
   const bool was_open = std::exchange(open_, false);
   backoff_ = context_.backoff_min;
   std::shared_ptr<PairStream> old;
   {
     std::lock_guard lock(mutex_);
-    stub_ = control::Control::NewStub(channel_);
+    channel_.swap(channel);
     old = std::move(stream_);
     stream_ = nullptr;
   }
@@ -139,6 +89,15 @@ void ControlPeer::OpenStream() {
   if (closed_) return;
   context_.executor.Cancel(std::exchange(timer_, kNoTimer));
   const uint64_t number = ++stream_number_;
+  channel_->WithStub(kForever,
+                     [self = shared_from_this(), number](ControlChannel::StubResult stub) {
+                       if (!stub.ok()) return self->OnEnded(number, stub.status());
+                       self->StartStream(number, *std::move(stub));
+                     });
+}
+
+void ControlPeer::StartStream(uint64_t number, std::shared_ptr<Stub> stub) {
+  if (number != stream_number_ || closed_) return;
   stream_begun_ = MonoTime::clock::now();
   PairStream::Callbacks callbacks;
   // On gRPC's threads: judge there, tell executor 0.
@@ -155,7 +114,7 @@ void ControlPeer::OpenStream() {
   callbacks.on_ended = [self = shared_from_this(), number](const absl::Status& reason) {
     self->context_.executor.Post([self, number, reason] { self->OnEnded(number, reason); });
   };
-  auto stream = std::make_shared<PairStream>(stub_, context_.calls, std::move(callbacks));
+  auto stream = std::make_shared<PairStream>(std::move(stub), context_.calls, std::move(callbacks));
   {
     std::lock_guard lock(mutex_);
     stream_ = stream;
@@ -198,7 +157,7 @@ void ControlPeer::Wake(StartId start_id) {
   // The process that our stream reached is gone, though nobody told us (its address moved).
   if (open_ && start_id != start_id_) return Redial();
   if (open_) return;
-  grpc::experimental::ChannelResetConnectionBackoff(channel_.get());
+  channel_->ResetBackoff();
   if (timer_ != kNoTimer) OpenStream();
 }
 
@@ -207,7 +166,7 @@ bool ControlPeer::NeedsChannelTo(StartId start_id) const {
   if (open_) return start_id != start_id_;
   // A stream that has just begun over a live connection is about to open. One that has waited for
   // long on it waits for a peer that is no longer behind it.
-  const bool opening = timer_ == kNoTimer && channel_->GetState(false) == GRPC_CHANNEL_READY &&
+  const bool opening = timer_ == kNoTimer && channel_->connected() &&
                        MonoTime::clock::now() - stream_begun_ < context_.backoff_max;
   return !opening;
 }
@@ -222,8 +181,26 @@ void ControlPeer::Handshake(Duration timeout, HandshakeFn done) {
 
 void ControlPeer::Dial(std::shared_ptr<Attempt> attempt) {
   ++attempt->dials;
-  attempt->channel = NewChannel(attempt->host);
-  attempt->stub = control::Control::NewStub(attempt->channel);
+  const std::shared_ptr<ControlChannel> spare = std::exchange(spare_, nullptr);
+  attempt->uses_spare = spare != nullptr && spare->connected();
+  attempt->channel = attempt->uses_spare ? spare : NewChannel(attempt->host);
+  attempt->host = attempt->channel->host();
+  attempt->channel->WithStub(attempt->deadline - MonoTime::clock::now(),
+                             [self = shared_from_this(), attempt](ControlChannel::StubResult stub) {
+                               self->Ask(attempt, std::move(stub));
+                             });
+}
+
+void ControlPeer::Ask(const std::shared_ptr<Attempt>& attempt, ControlChannel::StubResult stub) {
+  if (!stub.ok()) {
+    // A failed authentication counts as no response. As a rejection, it would let a stranger at
+    // the peer's address stop a broker that is starting.
+    const grpc::StatusCode code = absl::IsUnavailable(stub.status())
+                                      ? grpc::StatusCode::UNAVAILABLE
+                                      : grpc::StatusCode::DEADLINE_EXCEEDED;
+    return Finish(attempt, grpc::Status(code, std::string(stub.status().message())));
+  }
+  attempt->stub = *std::move(stub);
   attempt->context = std::make_unique<grpc::ClientContext>();
   attempt->context->set_deadline(GrpcDeadline(attempt->deadline - MonoTime::clock::now()));
   attempt->hello = MakeHello(context_.self(), address_.node);
@@ -239,6 +216,14 @@ void ControlPeer::Dial(std::shared_ptr<Attempt> attempt) {
       });
 }
 
+void ControlPeer::KeepAsSpare(const std::shared_ptr<ControlChannel>& channel) {
+  if (context_.tunnels == nullptr || !(channel->dialling() || channel->connected())) return;
+  channel->WithStub(kForever,
+                    [self = shared_from_this(), channel](const ControlChannel::StubResult& stub) {
+                      if (stub.ok() && !self->closed_) self->spare_ = channel;
+                    });
+}
+
 void ControlPeer::Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& status) {
   HandshakeResult result;
   if (status.ok()) {
@@ -250,7 +235,9 @@ void ControlPeer::Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& s
     }
     result.outcome = check.ok() ? HandshakeOutcome::kDone : HandshakeOutcome::kRejected;
     result.reason = std::string(check.message());
-    if (check.ok()) last_ip_address_ = result.ip_address = IpAddressIn(attempt->context->peer());
+    if (check.ok()) {
+      last_ip_address_ = result.ip_address = attempt->channel->IpAddressOf(*attempt->context);
+    }
     if (check.ok() && !closed_ && NeedsChannelTo(result.peer.start_id)) MoveTo(attempt->channel);
   } else if (status.error_code() == grpc::StatusCode::UNAVAILABLE) {
     const bool refused = absl::StrContains(status.error_message(), "refused");
@@ -264,6 +251,9 @@ void ControlPeer::Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& s
     result.outcome = HandshakeOutcome::kRejected;
     result.reason = status.error_message();
     result.fenced = ErrcOf(FromGrpcStatus(status)) == Errc::kBrokerIdNotRegistered;
+  }
+  if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED && !attempt->uses_spare) {
+    KeepAsSpare(attempt->channel);
   }
   const bool by_name = attempt->host == address_.host;
   name_timed_out_ = by_name && result.outcome == HandshakeOutcome::kTimedOut;

@@ -7,11 +7,12 @@
 // Each channel resolves the peer's name by itself, so a slow lookup delays no other peer. After a
 // handshake has timed out, the next one tries the IP address at which the peer responded last.
 //
+// A secured connection may take longer to make than a handshake waits. The next handshake then uses
+// it. The outcome is still current, because the peer responds to a new call.
+//
 // Threads:   Send* and the calls from any; the rest on executor 0. Completions run there.
 // Ownership: shared with its calls; `events` and the executor outlive those.
 #pragma once
-
-#include <grpcpp/channel.h>
 
 #include <functional>
 #include <memory>
@@ -19,6 +20,7 @@
 #include <string>
 
 #include "broker/peers/grpc/client_calls.h"
+#include "broker/peers/grpc/control_channel.h"
 #include "broker/peers/grpc/pair_stream.h"
 #include "broker/peers/peers.h"
 #include "common/executor.h"
@@ -35,6 +37,7 @@ class ControlPeer final : public std::enable_shared_from_this<ControlPeer> {
     Duration backoff_min;
     Duration backoff_max;
     std::shared_ptr<ClientCalls> calls;
+    TunnelDialer* tunnels;  // Null for open connections.
   };
   using Stub = control::Control::Stub;
   using HandshakeFn = absl::AnyInvocable<void(HandshakeResult) &&>;
@@ -56,29 +59,32 @@ class ControlPeer final : public std::enable_shared_from_this<ControlPeer> {
   const PeerAddress& address() const { return address_; }
   // The pair's stream; null while there is none.
   std::shared_ptr<PairStream> stream() const;
-  std::shared_ptr<Stub> stub() const;
+  std::shared_ptr<ControlChannel> channel() const;
   // Over a connection of its own: what is large must not hold up what is urgent.
-  std::shared_ptr<Stub> copy_stub() const { return copy_stub_; }
+  std::shared_ptr<ControlChannel> copy_channel() const { return copy_channel_; }
 
  private:
   struct Attempt;  // One handshake under way.
 
   void OpenStream();
-  void MoveTo(std::shared_ptr<grpc::Channel> channel);
+  void StartStream(uint64_t number, std::shared_ptr<Stub> stub);
+  void MoveTo(std::shared_ptr<ControlChannel> channel);
   void OnWelcome(uint64_t stream, StartId start_id);
   void OnEnded(uint64_t stream, const absl::Status& reason);
   void Dial(std::shared_ptr<Attempt> attempt);
+  void Ask(const std::shared_ptr<Attempt>& attempt, ControlChannel::StubResult stub);
+  void KeepAsSpare(const std::shared_ptr<ControlChannel>& channel);
   bool NeedsChannelTo(StartId start_id) const;
   void Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& status);
-  std::shared_ptr<grpc::Channel> NewChannel(const std::string& host) const;
+  std::shared_ptr<ControlChannel> NewChannel(const std::string& host) const;
 
   const PeerAddress address_;
   const Context context_;
-  std::shared_ptr<Stub> copy_stub_;  // Connects when it is first used.
+  std::shared_ptr<ControlChannel> copy_channel_;  // Connects when it is first used.
 
   // Executor 0.
-  std::shared_ptr<grpc::Channel> channel_;
-  uint64_t stream_number_ = 0;  // What an earlier stream says is ignored.
+  std::shared_ptr<ControlChannel> spare_;  // Connected too late for its handshake.
+  uint64_t stream_number_ = 0;             // What an earlier stream says is ignored.
   MonoTime stream_begun_;
   bool open_ = false;
   bool closed_ = false;
@@ -90,7 +96,7 @@ class ControlPeer final : public std::enable_shared_from_this<ControlPeer> {
   bool name_timed_out_ = false;  // The last handshake used the name, and timed out.
 
   mutable std::mutex mutex_;  // Guards the two below, which executor 0 alone changes.
-  std::shared_ptr<Stub> stub_;
+  std::shared_ptr<ControlChannel> channel_;
   std::shared_ptr<PairStream> stream_;
 };
 

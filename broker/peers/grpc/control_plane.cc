@@ -142,8 +142,9 @@ void ControlPlane::Stop() {
 std::shared_ptr<ControlPeer> ControlPlane::MakePeer(PeerAddress address) const {
   KeepGrpcThreads();  // Not before there is a peer: a cluster of one has no use for them.
   return std::make_shared<ControlPeer>(
-      std::move(address), ControlPeer::Context{executor_, events_, options_.self,
-                                               options_.backoff_min, options_.backoff_max, calls_});
+      std::move(address),
+      ControlPeer::Context{executor_, events_, options_.self, options_.backoff_min,
+                           options_.backoff_max, calls_, options_.tunnels});
 }
 
 void ControlPlane::SetPeer(PeerAddress address) {
@@ -201,11 +202,11 @@ void ControlPlane::PushLeaderStates(NodeId node, std::vector<LeaderState> states
   if (auto stream = StreamTo(node)) stream->SendLeaderStates(states);
 }
 
-// One unary call over the pair's channel, or another of `stub_of`. `start(async, context, request,
-// reply, callback)` makes it; `done(status, reply)` runs on executor 0.
+// One unary call over the pair's channel, or another of `channel_of`. `start(async, context,
+// request, reply, callback)` makes it; `done(status, reply)` runs on executor 0.
 template <class Request, class Reply, class Begin, class Done>
 void ControlPlane::Call(const std::shared_ptr<ControlPeer>& peer, Duration timeout, Request request,
-                        Begin start, Done done, StubOf stub_of) {
+                        Begin start, Done done, ChannelOf channel_of) {
   auto call = std::make_shared<UnaryCall<Request, Reply>>();
   auto shared_done = std::make_shared<Done>(std::move(done));
   const auto finish = [&executor = executor_, call, shared_done](const absl::Status& status) {
@@ -215,17 +216,21 @@ void ControlPlane::Call(const std::shared_ptr<ControlPeer>& peer, Duration timeo
     return finish(
         MakeError(Errc::kBrokerIdNotRegistered, "that broker is not a peer of this broker"));
   }
-  call->stub = ((*peer).*stub_of)();
   call->request = std::move(request);
   call->context.set_deadline(GrpcDeadline(timeout));
-  if (!calls_->Add(&call->context)) {
-    return finish(MakeError(Errc::kShuttingDown, "the broker is stopping"));
-  }
-  start(call->stub->async(), &call->context, &call->request, &call->reply,
-        [calls = calls_, call, finish](grpc::Status status) {
-          finish(FromGrpcStatus(status));
-          calls->Remove(&call->context);
-        });
+  auto send = [calls = calls_, call, start, finish](ControlChannel::StubResult stub) {
+    if (!stub.ok()) return finish(absl::UnavailableError(stub.status().message()));
+    call->stub = *std::move(stub);
+    if (!calls->Add(&call->context)) {
+      return finish(MakeError(Errc::kShuttingDown, "the broker is stopping"));
+    }
+    start(call->stub->async(), &call->context, &call->request, &call->reply,
+          [calls, call, finish](grpc::Status status) {
+            finish(FromGrpcStatus(status));
+            calls->Remove(&call->context);
+          });
+  };
+  ((*peer).*channel_of)()->WithStub(timeout, std::move(send));
 }
 
 void ControlPlane::FetchFullState(NodeId node, RangeHashes known,
@@ -309,7 +314,7 @@ void ControlPlane::CopyLog(NodeId node, CopyRequest request, CopyDone done) {
         std::move(done)(
             CopyReply{std::move(*reply.mutable_bytes()), std::move(*reply.mutable_snapshot())});
       },
-      &ControlPeer::copy_stub);
+      &ControlPeer::copy_channel);
 }
 
 void ControlPlane::RequestUncleanElections(NodeId node, std::vector<RaftGroupId> groups) {

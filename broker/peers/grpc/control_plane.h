@@ -18,6 +18,7 @@
 #include "broker/peers/grpc/control_peer.h"
 #include "broker/peers/grpc/control_service.h"
 #include "broker/peers/peers.h"
+#include "broker/peers/tunnel_dialer.h"
 #include "common/executor.h"
 
 namespace garam {
@@ -30,6 +31,8 @@ struct ControlOptions {
   std::function<NodeIdentity()> self;
   // Where our entry streams listen; peers learn it from the handshake. Any thread.
   std::function<uint16_t()> stream_port;
+  // Makes the outgoing connections if they are secured. It outlives what executor 0 has queued.
+  TunnelDialer* tunnels = nullptr;
 };
 
 class ControlPlane final : public PeerControl {
@@ -79,10 +82,10 @@ class ControlPlane final : public PeerControl {
   std::shared_ptr<ControlPeer> MakePeer(PeerAddress address) const;
   void FetchFormation(const std::shared_ptr<ControlPeer>& peer,
                       absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done);
-  using StubOf = std::shared_ptr<ControlPeer::Stub> (ControlPeer::*)() const;
+  using ChannelOf = std::shared_ptr<ControlChannel> (ControlPeer::*)() const;
   template <class Request, class Reply, class Begin, class Done>
   void Call(const std::shared_ptr<ControlPeer>& peer, Duration timeout, Request request,
-            Begin start, Done done, StubOf stub_of = &ControlPeer::stub);
+            Begin start, Done done, ChannelOf channel_of = &ControlPeer::channel);
 
   const ControlOptions options_;
   Executor& executor_;

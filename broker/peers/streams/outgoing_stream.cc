@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "broker/peers/auth/peer_socket.h"
 #include "broker/peers/wire/peer_check.h"
 #include "common/logging.h"
 
@@ -57,6 +58,7 @@ void OutgoingStream::Abandon() {
   trying_ = false;
   loop_.Cancel(std::exchange(timer_, kNoTimer));
   socket_.reset();
+  if (const auto login = login_.lock()) login->Abort(absl::CancelledError("abandoned"));
   if (connection_ != nullptr) std::exchange(connection_, nullptr)->Close();
 }
 
@@ -65,16 +67,20 @@ void OutgoingStream::Attempt() {
   if (closed_ || address_.stream_port == 0) return;  // SetAddress will tell the port.
   trying_ = true;
   const uint64_t attempt = ++attempt_;
+  StartTimeout(attempt);
+  boost::system::error_code not_literal;
+  const auto literal = boost::asio::ip::make_address(address_.host, not_literal);
+  // The attempt of a host that is no IP address times out.
+  if (!not_literal) Connect(attempt, Tcp::endpoint(literal, address_.stream_port));
+}
+
+void OutgoingStream::StartTimeout(uint64_t attempt) {
   timer_ = loop_.PostAt(MonoTime::clock::now() + options_.connect_timeout,
                         [self = shared_from_this(), attempt] {
                           if (attempt != self->attempt_) return;
                           self->timer_ = kNoTimer;
                           self->Broken(absl::DeadlineExceededError("no response"));
                         });
-  boost::system::error_code not_literal;
-  const auto literal = boost::asio::ip::make_address(address_.host, not_literal);
-  // The attempt of a host that is no IP address times out.
-  if (!not_literal) Connect(attempt, Tcp::endpoint(literal, address_.stream_port));
 }
 
 void OutgoingStream::Connect(uint64_t attempt, Tcp::endpoint endpoint) {
@@ -88,6 +94,24 @@ void OutgoingStream::Connect(uint64_t attempt, Tcp::endpoint endpoint) {
 }
 
 void OutgoingStream::Connected(uint64_t attempt) {
+  loop_.Cancel(std::exchange(timer_, kNoTimer));
+  TcpSocket socket = std::move(*socket_);
+  socket_.reset();
+  if (options_.authenticator == nullptr || !options_.authenticator->initiates()) {
+    SetPeerSocketOptions(socket);
+    return SendHello(attempt, std::make_unique<TcpStream>(std::move(socket)));
+  }
+  login_ = options_.authenticator->Connect(
+      loop_, std::move(socket), {PeerPlane::kReplication, static_cast<uint8_t>(shard_)},
+      [self = shared_from_this(), attempt](absl::StatusOr<std::unique_ptr<ByteStream>> stream) {
+        if (attempt != self->attempt_) return;
+        if (!stream.ok()) return self->Broken(stream.status());
+        self->SendHello(attempt, *std::move(stream));
+      });
+}
+
+void OutgoingStream::SendHello(uint64_t attempt, std::unique_ptr<ByteStream> stream) {
+  StartTimeout(attempt);
   StreamConnection::Handlers handlers;
   handlers.on_hello = [this, attempt](const StreamHello& welcome) {
     if (attempt == attempt_) OnWelcome(welcome);
@@ -98,9 +122,8 @@ void OutgoingStream::Connected(uint64_t attempt) {
   handlers.on_closed = [this, attempt](const absl::Status& why) {
     if (attempt == attempt_) Broken(why);
   };
-  connection_ = std::make_shared<StreamConnection>(loop_, std::move(*socket_), options_.limits,
+  connection_ = std::make_shared<StreamConnection>(loop_, std::move(stream), options_.limits,
                                                    std::move(handlers));
-  socket_.reset();
   StreamHello hello;
   hello.self = options_.self();
   hello.to = address_.node;

@@ -12,6 +12,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "broker/asio/asio_executor.h"
+#include "broker/peers/auth/peer_authenticator.h"
 #include "broker/peers/peers.h"
 #include "broker/peers/streams/stream_connection.h"
 #include "broker/peers/wire/stream_codec.h"
@@ -24,8 +25,9 @@ class OutgoingStream final : public std::enable_shared_from_this<OutgoingStream>
     StreamConnection::Limits limits;
     Duration backoff_min;
     Duration backoff_max;
-    Duration connect_timeout;  // From the first packet to the peer's welcome.
+    Duration connect_timeout;  // For the TCP connection, and again for the peer's welcome.
     std::function<NodeIdentity()> self;
+    PeerAuthenticator* authenticator = nullptr;
   };
   // Called on the loop; not from inside a call into this object.
   struct Events {
@@ -54,6 +56,8 @@ class OutgoingStream final : public std::enable_shared_from_this<OutgoingStream>
   void Attempt();
   void Connect(uint64_t attempt, Tcp::endpoint endpoint);
   void Connected(uint64_t attempt);
+  void SendHello(uint64_t attempt, std::unique_ptr<ByteStream> stream);
+  void StartTimeout(uint64_t attempt);
   void OnWelcome(const StreamHello& welcome);
   void Broken(const absl::Status& why);
   void Abandon();
@@ -71,6 +75,7 @@ class OutgoingStream final : public std::enable_shared_from_this<OutgoingStream>
   Duration backoff_;
   TimerId timer_ = kNoTimer;           // Of the back-off, or of the attempt's end.
   std::unique_ptr<TcpSocket> socket_;  // While connecting.
+  std::weak_ptr<PeerLogin> login_;
   std::shared_ptr<StreamConnection> connection_;
   std::string last_reason_;  // Of the last failure logged.
 };

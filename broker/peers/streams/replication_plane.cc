@@ -16,6 +16,7 @@ ReplicationPlane::ReplicationPlane(ReplicationOptions options, std::vector<Shard
   stream.backoff_max = options_.backoff_max;
   stream.connect_timeout = options_.handshake_timeout;
   stream.self = options_.self;
+  stream.authenticator = options_.authenticator;
   for (size_t shard = 0; shard < loops_.size(); ++shard) {
     shards_.push_back(
         std::make_shared<StreamShard>(shard, *loops_[shard], *loops_[0], events, stream));
@@ -31,6 +32,7 @@ std::unique_ptr<StreamListener> ReplicationPlane::MakeListener() {
   options.port = options_.listen_port;
   options.hello_timeout = options_.handshake_timeout;
   options.self = options_.self;
+  options.authenticator = options_.authenticator;
   options.admit = [this](const NodeIdentity& peer) { return events_.Admit(peer); };
   auto accepted = [this](TcpSocket socket, const StreamHello& hello, const StreamHello& welcome) {
     const size_t shard = hello.shard % shards_.size();
@@ -42,6 +44,11 @@ std::unique_ptr<StreamListener> ReplicationPlane::MakeListener() {
 }
 
 void ReplicationPlane::Adopt(TcpSocket socket) { listener_->Adopt(std::move(socket)); }
+
+void ReplicationPlane::AdoptAuthenticated(size_t peer_shard, std::unique_ptr<ByteStream> stream) {
+  shards_[peer_shard % shards_.size()]->Greet(
+      std::move(stream), [this](const StreamHello& hello) { return listener_->ResponseTo(hello); });
+}
 
 absl::Status ReplicationPlane::Listen() {
   RETURN_IF_ERROR(listener_->Listen());

@@ -34,6 +34,8 @@ struct ReplicationOptions {
   Duration handshake_timeout = Millis(1000);
   // Who we are now; the cluster id appears when a cluster forms. Any thread.
   std::function<NodeIdentity()> self;
+  // Secures the outgoing connections, and screens those of the plane's own port. It outlives Stop.
+  PeerAuthenticator* authenticator = nullptr;
 };
 
 class ReplicationPlane final : public PeerStreams {
@@ -48,8 +50,10 @@ class ReplicationPlane final : public PeerStreams {
   uint16_t port() const { return port_; }
   // Begins to accept; with the loops running. Peers are set after this.
   void Start();
-  // Takes a connection of a shared port. On loop 0, between Start and Stop.
+  // Takes an open connection of a shared port. On loop 0, between Start and Stop.
   void Adopt(TcpSocket socket);
+  // Takes a connection from the authenticator, on the loop that the peer's shard maps to.
+  void AdoptAuthenticated(size_t peer_shard, std::unique_ptr<ByteStream> stream);
   // Closes every connection; returns when no loop will call `events` for this plane. Idempotent.
   void Stop();
 

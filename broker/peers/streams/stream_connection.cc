@@ -1,13 +1,8 @@
 #include "broker/peers/streams/stream_connection.h"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
-
 #include <array>
-#include <boost/asio/buffer.hpp>
-#include <cerrno>
-#include <system_error>
+#include <span>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 
@@ -17,61 +12,34 @@ namespace {
 // Pieces in one write: enough for a turn under load, and the array stays on the stack.
 constexpr size_t kPiecesMax = 256;
 
-// A peer that vanished without a word (power, cable): probes on an idle connection, and the time
-// that sent bytes may stay unacknowledged. Heartbeats notice sooner; this frees the socket.
-constexpr int kKeepaliveIdleSeconds = 2;
-constexpr int kKeepaliveProbeSeconds = 1;
-constexpr int kKeepaliveProbes = 3;
-constexpr int kUnacknowledgedMs = 5000;
-
-void SetOption(int fd, int level, int name, int value) {
-  // Best effort: a kernel without the option still carries the bytes.
-  (void)setsockopt(fd, level, name, &value, sizeof(value));
-}
-
-absl::Status SocketError(std::string_view doing, const std::string& reason) {
+absl::Status SocketError(std::string_view doing, const absl::Status& reason) {
   return absl::UnavailableError(
-      absl::StrCat(absl::string_view(doing.data(), doing.size()), ": ", reason));
+      absl::StrCat(absl::string_view(doing.data(), doing.size()), ": ", reason.message()));
 }
 
 }  // namespace
 
-StreamConnection::StreamConnection(ShardLoop& loop, TcpSocket socket, Limits limits,
-                                   Handlers handlers)
+StreamConnection::StreamConnection(ShardLoop& loop, std::unique_ptr<ByteStream> stream,
+                                   Limits limits, Handlers handlers)
     : loop_(loop),
-      socket_(std::move(socket)),
+      stream_(std::move(stream)),
       limits_(limits),
       handlers_(std::move(handlers)),
       received_(limits.frame_bytes_max) {}
 
 StreamConnection::~StreamConnection() = default;
 
-void StreamConnection::Start() {
-  const int fd = socket_.native_handle();
-  SetOption(fd, IPPROTO_TCP, TCP_NODELAY, 1);
-  SetOption(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
-  SetOption(fd, IPPROTO_TCP, TCP_KEEPIDLE, kKeepaliveIdleSeconds);
-  SetOption(fd, IPPROTO_TCP, TCP_KEEPINTVL, kKeepaliveProbeSeconds);
-  SetOption(fd, IPPROTO_TCP, TCP_KEEPCNT, kKeepaliveProbes);
-  SetOption(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, kUnacknowledgedMs);
-  Read();
-}
+void StreamConnection::Start() { stream_->WaitToRead(shared_from_this()); }
 
-void StreamConnection::Read() {
+void StreamConnection::OnReadable() {
+  if (closed_) return;
   const FrameBuffer::Space space = received_.Prepare();
-  socket_.async_read_some(
-      boost::asio::buffer(space.data, space.size),
-      [self = shared_from_this()](const boost::system::error_code& error, size_t count) {
-        if (self->closed_) return;
-        if (error) return self->Fail(SocketError("reading", error.message()));
-        self->OnRead(count);
-      });
-}
-
-void StreamConnection::OnRead(size_t count) {
-  received_.Commit(count);
+  iovec piece{space.data, space.size};
+  const absl::StatusOr<size_t> count = stream_->Read(std::span(&piece, 1));
+  if (!count.ok()) return Fail(SocketError("reading", count.status()));
+  if (*count > 0) received_.Commit(*count);
   if (absl::Status status = Deliver(); !status.ok()) return Fail(status);
-  if (!closed_) Read();
+  if (!closed_) stream_->WaitToRead(shared_from_this());
 }
 
 absl::Status StreamConnection::Deliver() {
@@ -91,7 +59,7 @@ absl::Status StreamConnection::Deliver() {
       auto hello = DecodeHello(**frame);
       if (!hello.ok()) status = hello.status();
       if (!hello.ok()) break;
-      if (handlers_.on_hello) handlers_.on_hello(*hello);
+      if (auto on_hello = std::exchange(handlers_.on_hello, nullptr)) on_hello(*hello);
     }
   }
   // What came whole before a broken frame counts: it arrived in order.
@@ -129,28 +97,20 @@ void StreamConnection::FlushSoon() {
 void StreamConnection::Flush() {
   std::array<iovec, kPiecesMax> pieces;
   while (!closed_ && !queue_.empty()) {
-    msghdr message{};
-    message.msg_iov = pieces.data();
-    message.msg_iovlen = queue_.Gather(pieces.data(), pieces.size());
-    const ssize_t sent = ::sendmsg(socket_.native_handle(), &message, MSG_NOSIGNAL | MSG_DONTWAIT);
-    if (sent >= 0) {
-      queue_.Consume(static_cast<size_t>(sent));
-      continue;
+    const size_t count = queue_.Gather(pieces.data(), pieces.size());
+    const absl::StatusOr<size_t> sent = stream_->Write(std::span(pieces.data(), count));
+    if (!sent.ok()) return Fail(SocketError("writing", sent.status()));
+    if (*sent == 0) {
+      waiting_for_room_ = true;
+      return stream_->WaitToWrite(shared_from_this());
     }
-    if (errno == EINTR) continue;
-    if (errno != EAGAIN && errno != EWOULDBLOCK) {
-      return Fail(SocketError("writing", std::generic_category().message(errno)));
-    }
-    waiting_for_room_ = true;
-    socket_.async_wait(TcpSocket::wait_write,
-                       [self = shared_from_this()](const boost::system::error_code& error) {
-                         if (self->closed_) return;
-                         self->waiting_for_room_ = false;
-                         if (error) return self->Fail(SocketError("writing", error.message()));
-                         self->Flush();
-                       });
-    return;
+    queue_.Consume(*sent);
   }
+}
+
+void StreamConnection::OnWritable() {
+  waiting_for_room_ = false;
+  Flush();
 }
 
 void StreamConnection::Fail(const absl::Status& why) {
@@ -163,8 +123,7 @@ void StreamConnection::Fail(const absl::Status& why) {
 void StreamConnection::Close() {
   if (closed_) return;
   closed_ = true;
-  boost::system::error_code ignored;
-  socket_.close(ignored);
+  stream_.reset();
   queue_.Clear();
   // A handler may be running, and its captures must outlive it.
   loop_.Post([self = shared_from_this()] { self->handlers_ = Handlers(); });

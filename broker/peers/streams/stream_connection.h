@@ -1,8 +1,8 @@
-// One TCP connection between two brokers, either end of it: frames in, frames out.
+// One connection between two brokers, either end of it: frames in, frames out.
 //
 // What a turn of the loop queues leaves in one gathered write at the turn's end. Messages are
 // delivered in the turn that read them, all frames of one read together, without a hop. The hello
-// frames that open a connection go through `on_hello`.
+// frame that opens a connection goes through `on_hello`.
 //
 // Threads:   one loop.
 // Ownership: shared with its pending socket operations; the handlers are dropped by Close, so what
@@ -10,12 +10,13 @@
 #pragma once
 
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "broker/asio/asio_executor.h"
-#include "broker/asio/tcp_stream.h"
+#include "broker/asio/byte_stream.h"
 #include "broker/peers/peers.h"
 #include "broker/peers/streams/send_queue.h"
 #include "broker/peers/wire/frame_buffer.h"
@@ -23,7 +24,8 @@
 
 namespace garam {
 
-class StreamConnection final : public std::enable_shared_from_this<StreamConnection> {
+class StreamConnection final : public ByteStream::Waiter,
+                               public std::enable_shared_from_this<StreamConnection> {
  public:
   struct Limits {
     size_t frame_bytes_max;  // A larger frame closes the connection.
@@ -38,12 +40,15 @@ class StreamConnection final : public std::enable_shared_from_this<StreamConnect
     absl::AnyInvocable<void(const absl::Status&)> on_closed;
   };
 
-  // `socket` is connected and belongs to `loop`.
-  StreamConnection(ShardLoop& loop, TcpSocket socket, Limits limits, Handlers handlers);
+  // `stream` is established and belongs to `loop`.
+  StreamConnection(ShardLoop& loop, std::unique_ptr<ByteStream> stream, Limits limits,
+                   Handlers handlers);
   ~StreamConnection();
 
-  // Sets the socket's options and begins to read.
+  // Begins to read.
   void Start();
+  // Only before Start, or from `on_hello`.
+  void SetHandlers(Handlers handlers) { handlers_ = std::move(handlers); }
   void QueueHello(const StreamHello& hello);
   // What the peer has said that it speaks; until then the first version is spoken.
   void Agree(ProtocolRange theirs) { protocol_ = AgreedProtocol(theirs); }
@@ -55,15 +60,15 @@ class StreamConnection final : public std::enable_shared_from_this<StreamConnect
   size_t queued_bytes() const { return queue_.bytes(); }
 
  private:
-  void Read();
-  void OnRead(size_t count);
+  void OnReadable() override;
+  void OnWritable() override;
   absl::Status Deliver();
   void FlushSoon();
   void Flush();
   void Fail(const absl::Status& why);
 
   ShardLoop& loop_;
-  TcpSocket socket_;
+  std::unique_ptr<ByteStream> stream_;  // Null once closed.
   const Limits limits_;
   Handlers handlers_;
   FrameBuffer received_;

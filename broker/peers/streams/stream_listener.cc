@@ -30,10 +30,14 @@ StreamListener::StreamListener(ShardLoop& loop, Options options, AcceptedFn acce
       options_(std::move(options)),
       accepted_(std::move(accepted)),
       tasks_(loop),
-      listener_(loop, "the replication port", [this](TcpSocket& socket) {
-        Adopt(std::move(socket));
-        return TcpListener::Delay{};
-      }) {}
+      listener_(loop, "the replication port",
+                [this](std::string_view first_bytes, TcpSocket& socket) {
+                  PeerAuthenticator* const authenticator = options_.authenticator;
+                  if (authenticator == nullptr || authenticator->Screen(first_bytes, socket)) {
+                    Adopt(std::move(socket));
+                  }
+                  return TcpListener::Delay{};
+                }) {}
 
 void StreamListener::Adopt(TcpSocket socket) {
   tasks_.Spawn("accepting a replication stream", Greet(std::move(socket)));
@@ -57,6 +61,18 @@ absl::Status StreamListener::Check(const StreamHello& hello) const {
   RETURN_IF_ERROR(CheckReached(hello.to, self.node));
   RETURN_IF_ERROR(CheckPeer(self, hello.self, hello.protocol));
   return options_.admit(hello.self);
+}
+
+StreamHello StreamListener::ResponseTo(const StreamHello& hello) {
+  StreamHello response;
+  response.self = options_.self();
+  response.to = hello.self.node;
+  response.shard = hello.shard;
+  const absl::Status status = Check(hello);
+  if (status.ok()) return response;
+  refusals_.Refused("the replication stream", hello.self.node, status);
+  response.refusal = status.message().empty() ? status.ToString() : std::string(status.message());
+  return response;
 }
 
 asio::awaitable<void> StreamListener::Greet(TcpSocket accepted) {
@@ -87,17 +103,11 @@ asio::awaitable<void> StreamListener::Greet(TcpSocket accepted) {
             hello.status().ToString());
     co_return;
   }
-  StreamHello welcome;
-  welcome.self = options_.self();
-  welcome.to = hello->self.node;
-  welcome.shard = hello->shard;
-  absl::Status status = Check(*hello);
-  if (status.ok()) {
+  const StreamHello welcome = ResponseTo(*hello);
+  if (welcome.refusal.empty()) {
     accepted_(std::move(*socket), *hello, welcome);
     co_return;
   }
-  refusals_.Refused("the replication stream", hello->self.node, status);
-  welcome.refusal = std::string(status.message());
   std::string answer;
   EncodeHello(welcome, answer);
   co_await asio::async_write(*socket, asio::buffer(answer), kAwait);

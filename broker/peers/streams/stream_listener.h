@@ -11,8 +11,9 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "broker/asio/asio_executor.h"
+#include "broker/asio/shared_port.h"
 #include "broker/asio/task_group.h"
-#include "broker/asio/tcp_listener.h"
+#include "broker/peers/auth/peer_authenticator.h"
 #include "broker/peers/peers.h"
 #include "broker/peers/wire/refusal_log.h"
 #include "broker/peers/wire/stream_codec.h"
@@ -28,6 +29,7 @@ class StreamListener {
     std::function<NodeIdentity()> self;
     // PeerEvents::Admit.
     std::function<absl::Status(const NodeIdentity&)> admit;
+    PeerAuthenticator* authenticator = nullptr;  // Screens the connections of this port.
   };
   // Takes over the socket, which is of `loop`. `welcome` is to be sent on it first.
   using AcceptedFn = absl::AnyInvocable<void(TcpSocket socket, const StreamHello& hello,
@@ -39,8 +41,10 @@ class StreamListener {
   absl::Status Listen();
   uint16_t port() const { return listener_.port(); }
   void Start() { listener_.Start(); }
-  // Takes a connection that another listener has accepted. On the loop, before Stop.
+  // Takes an open connection that another listener has accepted. On the loop, before Stop.
   void Adopt(TcpSocket socket);
+  // The response to a hello: a welcome, or a refusal, which is logged. Any thread.
+  StreamHello ResponseTo(const StreamHello& hello);
   // Accepts no more, ends what is under way and waits for it.
   void Stop();
 
@@ -52,7 +56,7 @@ class StreamListener {
   const Options options_;
   AcceptedFn accepted_;
   TaskGroup tasks_;
-  TcpListener listener_;
+  SharedPort listener_;
   RefusalLog refusals_;
 };
 

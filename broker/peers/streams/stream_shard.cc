@@ -1,5 +1,6 @@
 #include "broker/peers/streams/stream_shard.h"
 
+#include "broker/peers/auth/peer_socket.h"
 #include "common/logging.h"
 
 namespace garam {
@@ -61,6 +62,43 @@ bool StreamShard::Send(NodeId to, const std::vector<GroupMessage>& messages) {
 
 void StreamShard::Adopt(TcpSocket socket, const StreamHello& hello, const StreamHello& welcome) {
   if (closed_) return;
+  SetPeerSocketOptions(socket);
+  const auto connection =
+      std::make_shared<StreamConnection>(loop_, std::make_unique<TcpStream>(std::move(socket)),
+                                         options_.limits, StreamConnection::Handlers());
+  Register(connection, hello, welcome);
+  connection->Start();
+}
+
+void StreamShard::Greet(std::unique_ptr<ByteStream> stream,
+                        std::function<StreamHello(const StreamHello& hello)> response_to) {
+  if (closed_) return;
+  const uint64_t id = ++adopted_;
+  StreamConnection::Handlers handlers;
+  handlers.on_hello = [this, id, respond = std::move(response_to)](const StreamHello& hello) {
+    const StreamHello response = respond(hello);
+    const std::shared_ptr<StreamConnection> greeted = greeting_.at(id);
+    if (!response.refusal.empty()) return greeted->QueueHello(response);
+    greeting_.erase(id);
+    Register(greeted, hello, response);
+  };
+  handlers.on_messages = [this, id](const std::vector<GroupMessage>&) { EndGreeting(id); };
+  handlers.on_closed = [this, id](const absl::Status&) { EndGreeting(id); };
+  const auto connection = std::make_shared<StreamConnection>(loop_, std::move(stream),
+                                                             options_.limits, std::move(handlers));
+  greeting_.emplace(id, connection);
+  connection->Start();
+  loop_.PostAt(MonoTime::clock::now() + options_.connect_timeout,
+               lifetime_.Guard([this, id] { EndGreeting(id); }));
+}
+
+// Closes the connection unless it has been welcomed.
+void StreamShard::EndGreeting(uint64_t id) {
+  if (auto greeting = greeting_.extract(id)) greeting.mapped()->Close();
+}
+
+void StreamShard::Register(const std::shared_ptr<StreamConnection>& connection,
+                           const StreamHello& hello, const StreamHello& welcome) {
   const NodeId node = hello.self.node;
   const uint64_t id = ++adopted_;
   Adopted& place = incoming_[node][hello.shard];
@@ -80,10 +118,9 @@ void StreamShard::Adopt(TcpSocket socket, const StreamHello& hello, const Stream
     Drop(node, from, id);
   };
   place.id = id;
-  place.connection = std::make_shared<StreamConnection>(loop_, std::move(socket), options_.limits,
-                                                        std::move(handlers));
+  place.connection = connection;
+  place.connection->SetHandlers(std::move(handlers));
   place.connection->Agree(hello.protocol);
-  place.connection->Start();
   place.connection->QueueHello(welcome);
   // A peer that reaches us can be reached: do not wait for our own back-off.
   if (auto outgoing = outgoing_.find(node); outgoing != outgoing_.end()) outgoing->second->Wake();
@@ -102,6 +139,9 @@ void StreamShard::Close() {
   for (auto& [node, streams] : incoming_) {
     for (auto& [shard, place] : streams) place.connection->Close();
   }
+  for (auto& [id, connection] : greeting_) connection->Close();
+  lifetime_.End();
+  greeting_.clear();
   outgoing_.clear();
   incoming_.clear();
 }

@@ -6,6 +6,7 @@
 //            before it is destroyed.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "broker/peers/peers.h"
 #include "broker/peers/streams/outgoing_stream.h"
 #include "broker/peers/streams/stream_connection.h"
+#include "common/lifetime.h"
 
 namespace garam {
 
@@ -30,6 +32,9 @@ class StreamShard {
   bool Send(NodeId to, const std::vector<GroupMessage>& messages);
   // Takes over a connection whose hello was accepted; answers it with `welcome`.
   void Adopt(TcpSocket socket, const StreamHello& hello, const StreamHello& welcome);
+  // Takes over an authenticated connection whose hello is still to come.
+  void Greet(std::unique_ptr<ByteStream> stream,
+             std::function<StreamHello(const StreamHello& hello)> response_to);
   void Close();
 
  private:
@@ -40,6 +45,9 @@ class StreamShard {
   // Of one peer, by the peer's shard.
   using Incoming = std::map<uint32_t, Adopted>;
 
+  void Register(const std::shared_ptr<StreamConnection>& connection, const StreamHello& hello,
+                const StreamHello& welcome);
+  void EndGreeting(uint64_t id);
   StreamConnection* AnswerTo(NodeId to);
   void Drop(NodeId node, uint32_t shard, uint64_t id);
 
@@ -52,6 +60,8 @@ class StreamShard {
   uint64_t adopted_ = 0;
   std::map<NodeId, std::shared_ptr<OutgoingStream>> outgoing_;
   std::map<NodeId, Incoming> incoming_;
+  std::map<uint64_t, std::shared_ptr<StreamConnection>> greeting_;
+  Lifetime lifetime_;  // Ended by Close.
 };
 
 }  // namespace garam

@@ -50,7 +50,7 @@ bool ConsumerGroup::Take(const ConsumerHeartbeat& request, Sender sender, const 
   const std::string& id = request.member_id;
   if (sender.replaced) ReplaceStaticMember(*sender.replaced, id, records);
   const bool subscribed_anew = Update(request, std::move(sender.resolved), records);
-  RefreshTopics(topics, subscribed_anew || state_.epoch == 0, now, records);
+  RefreshTopics(request, topics, subscribed_anew || state_.epoch == 0, now, records);
   MaybeAssign(topics, now, records);
   const bool changed =
       Advance(id, topics, subscribed_anew, request.owned ? &*request.owned : nullptr, now, records);
@@ -135,9 +135,10 @@ void ConsumerGroup::Fence(const std::set<std::string>& members, Records& records
 
 // A new epoch begins when members are subscribed to something else, or when what they are
 // subscribed to has changed.
-void ConsumerGroup::RefreshTopics(const GroupTopics& topics, bool changed, Moment now,
-                                  Records& records) {
-  const bool all = topics.version() == topics_version_ || RefreshRegexes(topics, now, records);
+void ConsumerGroup::RefreshTopics(const ConsumerHeartbeat& request, const GroupTopics& topics,
+                                  bool changed, Moment now, Records& records) {
+  const bool all =
+      topics.version() == topics_version_ || RefreshRegexes(request, topics, now, records);
   if (!changed && topics.version() == topics_version_) return;
   if (all) topics_version_ = topics.version();
   const int64_t hash = HashOf(topics);
@@ -162,22 +163,32 @@ std::function<bool()> ConsumerGroup::MatchingLimit() const {
   return [this, end = env_.now().mono + kMatchingMax] { return env_.now().mono >= end; };
 }
 
-bool ConsumerGroup::RefreshRegexes(const GroupTopics& topics, Moment now, Records& records) {
+// An expression is resolved with the rights of a member that subscribes to it. A JoinGroup request
+// brings no rights, so it resolves nothing.
+bool ConsumerGroup::RefreshRegexes(const ConsumerHeartbeat& request, const GroupTopics& topics,
+                                   Moment now, Records& records) {
+  const std::string& own = state_.members.at(request.member_id).facts.topic_regex;
+  bool all = true;
   const std::function<bool()> is_over = MatchingLimit();
   for (auto& [expression, resolved] : state_.regexes) {
     if (resolved.version == topics.version()) continue;
+    if (request.classic || (request.may_describe && expression != own)) {
+      all = false;
+      continue;
+    }
     if (is_over()) return false;
     resolved.version = topics.version();
     const absl::StatusOr<TopicRegex> regex = TopicRegex::Compile(expression);
     // It was one when it was stored; should this build not take it, it stays as it is.
     if (!regex.ok()) continue;
-    std::optional<std::vector<std::string>> names = regex->Matching(topics, is_over);
+    std::optional<std::vector<std::string>> names =
+        regex->Matching(topics, is_over, request.may_describe);
     if (!names || *names == resolved.topics) continue;
     resolved.topics = *std::move(names);
     resolved.timestamp_ms = now.wall_ms;
     records.push_back(ConsumerRegexRecord(env_.name, expression, resolved));
   }
-  return true;
+  return all;
 }
 
 std::set<std::string> ConsumerGroup::NamesOf(const ConsumerFacts& facts) const {

@@ -143,9 +143,11 @@ class ConsumerGroup final : public AssignedGroupBase<ConsumerProtocolTraits> {
   bool Update(const ConsumerHeartbeat& request, std::optional<ResolvedRegex> resolved,
               Records& records);
 
-  void RefreshTopics(const GroupTopics& topics, bool changed, Moment now, Records& records);
+  void RefreshTopics(const ConsumerHeartbeat& request, const GroupTopics& topics, bool changed,
+                     Moment now, Records& records);
   // False: some are left for the next time.
-  bool RefreshRegexes(const GroupTopics& topics, Moment now, Records& records);
+  bool RefreshRegexes(const ConsumerHeartbeat& request, const GroupTopics& topics, Moment now,
+                      Records& records);
   // Says when regular expressions have been matched for long enough, from now on.
   std::function<bool()> MatchingLimit() const;
   void DropUnusedRegexes(Records& records);

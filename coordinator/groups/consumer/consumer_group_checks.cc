@@ -57,7 +57,8 @@ absl::StatusOr<ConsumerGroup::Sender> ConsumerGroup::Check(const ConsumerHeartbe
   const std::string& expression = request.topic_regex.value_or("");
   if (!expression.empty() && !state_.regexes.contains(expression)) {
     ASSIGN_OR_RETURN(const TopicRegex regex, TopicRegex::Compile(expression));
-    std::optional<std::vector<std::string>> names = regex.Matching(topics, MatchingLimit());
+    std::optional<std::vector<std::string>> names =
+        regex.Matching(topics, MatchingLimit(), request.may_describe);
     if (!names) {
       return MakeError(Errc::kInvalidRegex,
                        "SubscribedTopicRegex takes too long to match: write a simpler one.");

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -89,6 +90,8 @@ struct ConsumerHeartbeat {
   std::string client_id{};
   std::string client_host{};
   std::optional<ClassicFacts> classic{};  // It is a JoinGroup, in these words.
+  // Whether the sender may describe a topic. Empty if the broker has no authorizer.
+  std::function<bool(const std::string& topic)> may_describe{};
 };
 
 struct ConsumerHeartbeatAnswer {

@@ -80,3 +80,29 @@ groups:
         annotations:
           summary: "An fsync on {{ $labels.instance }} takes {{ $value | humanizeDuration }} on average, which delays producers."
           docs: docs/monitoring.md#diskslow
+
+  - name: security
+    rules:
+      - alert: LoginsFail
+        expr: sum by (instance, listener) (increase(garam_logins_total{result="failure"}[5m])) > 10
+        annotations:
+          summary: "{{ $value | humanize }} logins failed on the listener {{ $labels.listener }} of {{ $labels.instance }} in five minutes: its log names the clients and the causes."
+          docs: docs/monitoring.md#loginsfail
+
+      - alert: AccessIsDenied
+        expr: sum by (instance, resource_type) (increase(garam_access_denials_total[5m])) > 10
+        annotations:
+          summary: "{{ $labels.instance }} denied access to a {{ $labels.resource_type }} resource {{ $value | humanize }} times in five minutes: its log names the users and the missing ACLs."
+          docs: docs/monitoring.md#accessisdenied
+
+      - alert: CertificateExpires
+        expr: garam_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        annotations:
+          summary: "A certificate ({{ $labels.kind }}) of the listener {{ $labels.listener }} on {{ $labels.instance }} has expired, or expires within 14 days: replace the file."
+          docs: docs/monitoring.md#certificateexpires
+
+      - alert: SecurityReloadFails
+        expr: increase(garam_security_reload_failures_total[15m]) > 0
+        annotations:
+          summary: "{{ $labels.instance }} could not load a changed key store, trust store, JAAS file or key set, and still uses the previous one: its log gives the cause."
+          docs: docs/monitoring.md#securityreloadfails

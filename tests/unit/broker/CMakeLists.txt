@@ -13,13 +13,14 @@ garam_test(broker_parts_test
           partition/produce_waiters_test.cc partition/producer_state_model_test.cc partition/producer_state_test.cc
           replica/replication_throttle_test.cc partition/retention_test.cc upkeep/scrub_schedule_test.cc partition/topic_traffic_test.cc
           transactions/transaction_calls_test.cc partition/transaction_index_test.cc partition/bounded_starts_test.cc partition/chunked_queue_test.cc
-          cluster/fenced_files_test.cc cluster/leaderless_table_test.cc partition/commit_checkpoint_test.cc
+          cluster/fenced_files_test.cc cluster/initial_users_test.cc cluster/leaderless_table_test.cc partition/commit_checkpoint_test.cc
           partition/partition_members_test.cc replica/commit_points_test.cc replica/replica_test.cc
   DEPS garam_broker garam_storage_fakes garam_testing)
 
 garam_test(broker_config_test
   SOURCES app/command_line_test.cc config/config_cluster_keys_test.cc config/config_listeners_test.cc config/config_load_test.cc config/config_registry_test.cc
-          config/config_sources_test.cc config/config_topic_test.cc config/config_view_test.cc config/released_settings_test.cc
+          config/config_image_security_test.cc config/config_security_test.cc
+          config/config_sources_test.cc config/config_topic_test.cc config/config_view_test.cc config/peer_security_test.cc config/released_settings_test.cc
           ${CMAKE_SOURCE_DIR}/broker/app/command_line.cc
   DEPS garam_config)
 target_compile_definitions(broker_config_test PRIVATE
@@ -40,7 +41,7 @@ garam_test(cluster_test SLOW
           test_cluster.cc transaction_calls_cluster_test.cc transactional_ids_cluster_test.cc
           transactions_cluster_test.cc witness_cluster_test.cc ${CMAKE_SOURCE_DIR}/tests/sim/planes.cc
           producer_keeper_cluster_test.cc
-          recovery_cluster_test.cc waiting_producers_test.cc
+          recovery_cluster_test.cc security_cluster_test.cc waiting_producers_test.cc
   DEPS garam_broker garam_storage_fakes garam_testing)
 
 # A program of its own, because it replaces operator new.

@@ -86,6 +86,8 @@ bool TestCluster::running(NodeId node) const {
   return nodes_[static_cast<size_t>(node.value() - 1)]->core != nullptr;
 }
 
+bool TestCluster::ready(NodeId node) { return at(node).ready; }
+
 bool TestCluster::Send(NodeId, NodeId to, size_t, Task deliver) {
   if (!running(to)) return false;
   at(to).executor.Post(std::move(deliver));

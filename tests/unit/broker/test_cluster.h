@@ -48,6 +48,8 @@ class TestCluster : private sim::Links {
   storage::FakeFileSystem& files(NodeId node);
   storage::FakeKvStore& rows(NodeId node);
   bool running(NodeId node) const;
+  // Whether the node, since its last start, has become ready to serve clients.
+  bool ready(NodeId node);
   // Jobs that wait for the node's pool.
   size_t WaitingJobs(NodeId node);
   FakeClock& clock() { return clock_; }

@@ -1,6 +1,6 @@
 // The work for a change of topics is in proportion to the change, not to the cluster, and the event
 // loop does it in short tasks. Work is counted as the bytes that the tasks allocate: every copy of
-// a list of partitions shows there.
+// a list of partitions shows there. The same holds for ACLs.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -12,7 +12,9 @@
 #include "absl/strings/str_cat.h"
 #include "broker/cluster/metadata_snapshot.h"
 #include "common/testing/status_matchers.h"
+#include "coordinator/metadata/authorizer.h"
 #include "tests/unit/broker/test_cluster.h"
+#include "tests/unit/coordinator/metadata/security_samples.h"
 
 namespace {
 
@@ -265,6 +267,36 @@ TEST_F(TopicCostTest, ATopicThatIsDeletedBeforeItsLogsAreOpenLeavesNothingBehind
   Send(Deletion("brief", 1));
   EXPECT_THAT(core().partitions(), SizeIs(1));
   EXPECT_THAT(Directories("brief"), Each(::testing::EndsWith(".deleted")));
+}
+
+CreateAcls AclsOnTopics(const std::string& prefix, int count) {
+  CreateAcls request;
+  for (int i = 0; i < count; ++i) request.acls.push_back(SampleAcl(absl::StrCat(prefix, i)));
+  return request;
+}
+
+TEST_F(TopicCostTest, AnAclCostsLittleMoreAmongManyOthers) {
+  const Work first_thousand = Send(AclsOnTopics("few", 1000));
+  const Work among_few = Send(AclsOnTopics("few5x", 1));
+  Send(AclsOnTopics("many", 20'000));
+  const Work among_many = Send(AclsOnTopics("many5x", 1));
+  EXPECT_LT(among_many.bytes, 3 * among_few.bytes);
+  EXPECT_LT(Send(AclsOnTopics("more", 1000)).task_bytes_max, 3 * first_thousand.task_bytes_max);
+}
+
+TEST_F(TopicCostTest, AnAccessDecisionAllocatesNothing) {
+  Send(AclsOnTopics("a-topic-with-a-name-too-long-for-a-short-string-", 100));
+  const std::shared_ptr<const MetadataImage> image = core().image();
+  const AuthorizerSettings settings{.enabled = true, .super_users = {"admin"}};
+  const Access access{"alice", "10.0.0.1", AclOperation::kRead, AclResourceType::kTopic,
+                      "a-topic-with-a-name-too-long-for-a-short-string-42"};
+  const size_t before = allocations;
+  const bool allowed = Authorize(settings, *image, access).allowed &&
+                       AuthorizeOnAny(settings, *image, access) &&
+                       AuthorizedOperations(settings, *image, access) != 0;
+  const size_t after = allocations;
+  EXPECT_TRUE(allowed);
+  EXPECT_EQ(after, before);
 }
 
 }  // namespace

@@ -2,7 +2,10 @@ add_subdirectory(experiment)
 
 garam_test(cli_test TOOLS
   SOURCES
+    client/acls_users_test.cc
     client/client_test.cc
+    client/secure_connection_test.cc
+    client/tcp_network_test.cc
     kafka/console_formatter_test.cc
     client/errors_test.cc
     kafka/feature_levels_test.cc
@@ -26,6 +29,7 @@ garam_test(cli_test TOOLS
     record_lines_test.cc
     records/records_test.cc
     records/rejections_test.cc
+    records/security_test.cc
     kafka/server_commands_test.cc
     client/settings_test.cc
     records/start_offsets_test.cc
@@ -42,6 +46,10 @@ garam_test(kafka_commands_test TOOLS
     kafka/verifiable_test.cc
   DEPS garam_kafka_commands)
 
+garam_test(security_commands_test TOOLS
+  SOURCES garam/acl_test.cc garam/few_rights_test.cc garam/security_test.cc garam/user_test.cc kafka/acls_test.cc
+  DEPS garam_own_commands)
+
 garam_test(backup_test TOOLS
-  SOURCES backup/batches_test.cc backup/directory_test.cc backup/plan_test.cc
+  SOURCES backup/acl_plan_test.cc backup/batches_test.cc backup/directory_test.cc backup/plan_test.cc
   DEPS garam_backup)

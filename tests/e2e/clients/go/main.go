@@ -16,9 +16,10 @@ func must(err error) {
 func main() {
 	programs := map[string]func([]string){
 		"member": runMember, "transfer": runTransfer, "crowd": runCrowd, "console": runConsole,
+		"login": runLogin,
 	}
 	if len(os.Args) < 2 || programs[os.Args[1]] == nil {
-		fmt.Fprintln(os.Stderr, "usage: clients member|transfer|crowd|console …")
+		fmt.Fprintln(os.Stderr, "usage: clients member|transfer|crowd|console|login …")
 		os.Exit(2)
 	}
 	programs[os.Args[1]](os.Args[2:])

@@ -80,10 +80,9 @@ TEST_F(ConfigListenersTest, InAClusterTheMachinesNameIsAdvertised) {
       "machine");
 }
 
-TEST_F(ConfigListenersTest, EncryptedListenersAreRefusedForNow) {
-  EXPECT_THAT(Refusal("listeners=SSL://:9093"), HasSubstr("only PLAINTEXT is supported"));
-  EXPECT_THAT(Refusal("listeners=X://:1\nlistener.security.protocol.map=X:SASL_SSL"),
-              HasSubstr("uses SASL_SSL"));
+TEST_F(ConfigListenersTest, AListenerNeedsAKnownProtocol) {
+  EXPECT_THAT(Refusal("listeners=X://:1\nlistener.security.protocol.map=X:TLS"),
+              HasSubstr("X uses TLS: choose"));
   EXPECT_THAT(Refusal("listeners=X://:1"), HasSubstr("X is not in listener.security.protocol.map"));
 }
 

@@ -120,7 +120,7 @@ TEST_F(ConfigLoadTest, ATopicDefaultThatIsNotAvailableIsRefused) {
 
 TEST_F(ConfigLoadTest, AnAuthorizerIsNotSilentlyIgnored) {
   EXPECT_THAT(Refusal("authorizer.class.name=org.example.Strict"),
-              HasSubstr("authorization is not available"));
+              HasSubstr("Garam does not run Java classes"));
   EXPECT_EQ(Config("authorizer.class.name=").node_id, NodeId(1));
 }
 

@@ -63,7 +63,7 @@ TEST(ConfigRegistryTest, TheNearestKeyDiffersInTheFewestCharacters) {
 
 TEST(ConfigRegistryTest, KeysOfOlderVersionsAndDistributionsAreKnown) {
   for (const char* key : {"zookeeper.connect", "confluent.license", "num.network.threads",
-                          "inter.broker.protocol.version", "super.users", "ssl.keystore.location",
+                          "inter.broker.protocol.version", "sasl.kerberos.service.name",
                           "listener.name.internal.ssl.keystore.location"}) {
     EXPECT_TRUE(IsForeignKafkaKey(key)) << key;
   }

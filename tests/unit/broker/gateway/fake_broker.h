@@ -14,10 +14,13 @@
 
 #include "broker/broker.h"
 #include "broker/quota/quota_manager.h"
+#include "common/acl.h"
+#include "common/random.h"
 #include "common/record_batch.h"
 #include "common/status.h"
 #include "common/testing/fake_executor.h"
 #include "coordinator/groups/group_coordinator.h"
+#include "coordinator/metadata/acl_changes.h"
 #include "coordinator/transactions/transaction_coordinator.h"
 
 namespace garam {
@@ -337,7 +340,26 @@ class FakeBroker final : public Broker {
     partitions.push_back(partition);
     return partition;
   }
-  void SetImage(std::shared_ptr<const MetadataImage> image) { image_ = std::move(image); }
+  // The ACLs from AddAcl stay in force.
+  void SetImage(std::shared_ptr<const MetadataImage> image) {
+    image_ = std::move(image);
+    ApplyCommand(CreateAclsCommand(acls_));
+  }
+
+  // Returns the settings, in which a test may set super users.
+  AuthorizerSettings& EnableAuthorizer() {
+    config_.security.authorizer.enabled = true;
+    return config_.security.authorizer;
+  }
+  // These two do not enable the authorizer.
+  void AddAcl(const Acl& acl) {
+    acls_.push_back(acl);
+    ApplyCommand(CreateAclsCommand({acl}));
+  }
+  void RemoveAcl(const Acl& acl) {
+    std::erase(acls_, acl);
+    ApplyCommand(DeleteAclsCommand({acl}));
+  }
 
   BrokerConfig config_;
   std::vector<std::shared_ptr<FakePartition>> partitions;
@@ -369,11 +391,13 @@ class FakeBroker final : public Broker {
   QuotaManager quota_manager{{}};
   std::vector<TopicSpec> created;
   std::vector<TopicId> deleted;
+  size_t controller_calls = 0;
 
  private:
   using Answer = absl::StatusOr<ControllerResult>;
 
   void CallController(ControllerRequest request, MonoTime, size_t, ControllerDone done) override {
+    ++controller_calls;
     std::move(done)(std::visit(
         [this](const auto& kind) {
           if constexpr (requires { kind.validate_only; }) only_validated = kind.validate_only;
@@ -423,9 +447,30 @@ class FakeBroker final : public Broker {
   Answer Take(const DescribeQuorum&) {
     return quorum.ok() ? Answer(*quorum) : Answer(quorum.status());
   }
+  Answer Take(const CreateAcls& asked) { return PlanHere(asked); }
+  Answer Take(const DeleteAcls& asked) { return PlanHere(asked); }
+  Answer Take(const AlterScramUsers& asked) { return PlanHere(asked); }
   template <class Other>
   Answer Take(const Other&) {
     return MakeError(Errc::kUnknown, "a request that this fake does not know");
+  }
+
+  // Runs the controller's code on this broker's image.
+  Answer PlanHere(const ControllerRequest& asked) {
+    if (!change_error.ok()) return change_error;
+    const ControllerDefaults defaults;
+    SeededRandom random(1);
+    const auto propose = [this](std::string command) {
+      ApplyCommand(command);
+      return absl::OkStatus();
+    };
+    ControllerTurn turn{image_, live, defaults, random, propose, nullptr, nullptr};
+    ASSIGN_OR_RETURN(ControllerReply reply, PlanRequest(asked, turn));
+    return std::move(reply.result);
+  }
+  void ApplyCommand(const std::string& command) {
+    if (command.empty()) return;
+    image_ = image_->ApplyBytes(image_->applied_index() + 1, command).value().image;
   }
 
   template <class Item>
@@ -448,6 +493,7 @@ class FakeBroker final : public Broker {
   const std::vector<Executor*> executors_;
   FakeBlockingPool pool_;
   std::shared_ptr<const MetadataImage> image_;
+  std::vector<Acl> acls_;
 };
 
 }  // namespace garam

@@ -8,6 +8,7 @@
 #include "common/testing/fake_executor.h"
 #include "common/thread_pool.h"
 #include "tests/unit/broker/http/http_client.h"
+#include "tests/unit/broker/http/http_test_security.h"
 #include "tests/unit/coordinator/metadata/cluster_fixture.h"
 
 namespace garam {
@@ -111,7 +112,8 @@ class AdminRoutesTest : public ClusterFixture {
   Metrics metrics_;
   Metrics cluster_metrics_;
   ShardLoop loop_{"http"};
-  HttpServer server_{loop_, HostPort{"127.0.0.1", 0}};
+  HttpTestSecurity security_;
+  HttpServer server_{loop_, HostPort{"127.0.0.1", 0}, security_.Get()};
 };
 
 TEST_F(AdminRoutesTest, ABrokerIsHealthyBeforeItIsReady) {
@@ -183,6 +185,36 @@ TEST_F(AdminRoutesTest, OtherWordsAboutBrokersAreRefused) {
   EXPECT_EQ(Post("/admin/brokers/2").status, 405u);
   EXPECT_EQ(Post("/ready").status, 405u);
   EXPECT_TRUE(broker_.moved_.empty());
+}
+
+TEST_F(AdminRoutesTest, WithoutAnAclEveryRouteButTheHealthChecksIsDenied) {
+  JoinCluster();
+  security_.settings.authorizer.enabled = true;
+  server_.OnAclsLoaded();
+  std::vector<std::string> open;
+  for (const HttpRoute& route : server_.routes()) {
+    const std::string path = route.is_prefix ? route.path + "2" : route.path;
+    if (Get(path).status != 403) open.push_back(path);
+    EXPECT_EQ(Post(path).status, route.is_prefix ? 403u : 405u) << path;
+  }
+  EXPECT_THAT(open, testing::UnorderedElementsAre("/health", "/ready"));
+}
+
+TEST_F(AdminRoutesTest, DescribeOpensEveryRouteButADrainNeedsAlter) {
+  JoinCluster();
+  Register(BrokerOf(4));
+  broker_.image_ = image_;
+  broker_.live_ = live_;
+  security_.settings.authorizer.enabled = true;
+  security_.Allow("ANONYMOUS", AclOperation::kDescribe);
+  server_.OnAclsLoaded();
+  for (const HttpRoute& route : server_.routes()) {
+    EXPECT_EQ(Get(route.is_prefix ? route.path + "2" : route.path).status, 200u) << route.path;
+  }
+  EXPECT_EQ(Post("/admin/brokers/2/drain").status, 403u);
+  EXPECT_TRUE(broker_.moved_.empty());
+  security_.Allow("ANONYMOUS", AclOperation::kAlter);
+  EXPECT_EQ(Post("/admin/brokers/2/drain").status, 202u);
 }
 
 TEST_F(AdminRoutesTest, AnUnregisteredBrokerIsNotReady) {

@@ -7,6 +7,7 @@
 
 #include "common/status.h"
 #include "tests/unit/broker/http/http_client.h"
+#include "tests/unit/broker/http/http_test_security.h"
 
 namespace garam {
 namespace {
@@ -18,9 +19,9 @@ class HttpServerTest : public testing::Test {
  protected:
   HttpServerTest() {
     loop_.Start();
-    server_.Route("/hello",
+    server_.Route("/hello", HttpRule::kAnybody,
                   [](const HttpCall&, HttpDone done) { std::move(done)({.body = "hello"}); });
-    server_.Route("/later",
+    server_.Route("/later", HttpRule::kAnybody,
                   [this](const HttpCall&, HttpDone done) { later_.set_value(std::move(done)); });
     EXPECT_TRUE(server_.Start().ok());
   }
@@ -31,7 +32,8 @@ class HttpServerTest : public testing::Test {
 
   std::promise<HttpDone> later_;
   ShardLoop loop_{"http"};
-  HttpServer server_{loop_, HostPort{"127.0.0.1", 0}};
+  HttpTestSecurity security_;
+  HttpServer server_{loop_, HostPort{"127.0.0.1", 0}, security_.Get()};
 };
 
 TEST_F(HttpServerTest, AKnownPathIsAnswered) {
@@ -78,6 +80,25 @@ TEST_F(HttpServerTest, AHeaderWithoutEndIsRefused) {
               IsEmpty());
 }
 
+TEST_F(HttpServerTest, PipelinedRequestsWithBodiesAreAnsweredInOrder) {
+  const std::string answers =
+      HttpClient(server_.port())
+          .Raw(
+              "POST /hello HTTP/1.1\r\nContent-Length: 3\r\n\r\nabc"
+              "POST /other HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n\r\n"
+              "GET /hello HTTP/1.1\r\nConnection: close\r\n\r\n");
+  EXPECT_THAT(answers, testing::StartsWith("HTTP/1.1 405 "));
+  EXPECT_THAT(answers, HasSubstr("not found\nHTTP/1.1 200 "));
+}
+
+TEST_F(HttpServerTest, AConnectionWithoutARequestEndsAtTheLoginTimeout) {
+  HttpTestSecurity hasty;
+  hasty.settings.login_timeout = Millis(1);
+  HttpServer server(loop_, HostPort{"127.0.0.1", 0}, hasty.Get());
+  ASSERT_TRUE(server.Start().ok());
+  EXPECT_THAT(HttpClient(server.port()).Raw("GET /"), IsEmpty());
+}
+
 TEST_F(HttpServerTest, SilentConnectionsMakeRoom) {
   std::vector<std::unique_ptr<HttpClient>> silent;
   for (int i = 0; i < 200; ++i) silent.push_back(std::make_unique<HttpClient>(server_.port()));
@@ -112,9 +133,10 @@ TEST_F(HttpServerTest, AHandlerMayAnswerLaterFromAnyThread) {
 }
 
 TEST_F(HttpServerTest, AHandlerThatDoesNotAnswerInTimeIsNotWaitedFor) {
-  HttpServer impatient(loop_, HostPort{"127.0.0.1", 0}, Millis(1));
+  HttpServer impatient(loop_, HostPort{"127.0.0.1", 0}, security_.Get(), Millis(1));
   HttpDone kept;
-  impatient.Route("/", [&kept](const HttpCall&, HttpDone done) { kept = std::move(done); });
+  impatient.Route("/", HttpRule::kAnybody,
+                  [&kept](const HttpCall&, HttpDone done) { kept = std::move(done); });
   ASSERT_TRUE(impatient.Start().ok());
   HttpClient client(impatient.port());
   EXPECT_EQ(client.Get("/").status, 504u);
@@ -133,7 +155,7 @@ TEST_F(HttpServerTest, StoppingEndsAWaitForAnAnswer) {
 }
 
 TEST_F(HttpServerTest, AnAddressInUseIsSaidInOneLine) {
-  HttpServer second(loop_, HostPort{"127.0.0.1", server_.port()});
+  HttpServer second(loop_, HostPort{"127.0.0.1", server_.port()}, security_.Get());
   const absl::Status status = second.Start();
   EXPECT_EQ(ErrcOf(status), Errc::kInvalidConfig);
   EXPECT_THAT(std::string(status.message()), HasSubstr("garam.http.listener 127.0.0.1:"));

@@ -118,6 +118,13 @@ class FakePeerEvents final : public PeerEvents {
     std::lock_guard lock(mutex_);
     set();
   }
+  // The same, and wakes WaitUntil.
+  template <class Result, class Fn>
+  Result Note(Fn fn) {
+    std::lock_guard lock(mutex_);
+    changed_.notify_all();
+    return fn();
+  }
 
   // What is answered.
   std::string refuse_handshake;
@@ -155,12 +162,6 @@ class FakePeerEvents final : public PeerEvents {
   T Get(const T& field) {
     std::lock_guard lock(mutex_);
     return field;
-  }
-  template <class Result, class Fn>
-  Result Note(Fn fn) {
-    std::lock_guard lock(mutex_);
-    changed_.notify_all();
-    return fn();
   }
   template <class T>
   static void Append(std::vector<T>& to, std::vector<T> from) {

@@ -138,6 +138,26 @@ TEST(BackupManifestTest, KeepsNamesThatAreNotUtf8) {
   EXPECT_EQ(DecodeManifest(bytes).value(), manifest);
 }
 
+TEST(BackupManifestTest, KeepsAclsAndUsers) {
+  const std::string odd("a\xc1\"\n\0z", 6);
+  Manifest manifest{"cluster"};
+  manifest.acls = {{AclResourceType::kGroup, AclPatternType::kPrefixed, odd, "User:" + odd,
+                    "10.0.0.1", AclOperation::kRead, AclPermission::kDeny}};
+  manifest.users = {client::User{odd, {{sasl::Mechanism::kScramSha512, 8192}}}};
+  EXPECT_EQ(DecodeManifest(EncodeManifest(manifest)).value(), manifest);
+}
+
+TEST(BackupManifestTest, AclsAndUsersAreOptionalButChecked) {
+  const auto decode = [](const std::string& more) {
+    return DecodeManifest(SealManifest(R"({"cluster_id":"c","topics":[],"files":[])" + more + "}"));
+  };
+  EXPECT_EQ(decode("").value(), Manifest{"c"});
+  EXPECT_THAT(EncodeManifest(Manifest{"c"}), Not(HasSubstr("acls")));
+  EXPECT_THAT(MessageIn(decode(R"(,"acls":[{}])")), HasSubstr("\"resource_type\" is invalid"));
+  EXPECT_THAT(MessageIn(decode(R"(,"users":[{"name":"a","credentials":[{"mechanism":9}]}])")),
+              HasSubstr("\"mechanism\" is invalid"));
+}
+
 TEST(BackupManifestTest, TellsANewerFormatFromDamage) {
   const auto newer = DecodeManifest("{\"format\":\"garam-backup\",\"version\":2}\nanything");
   EXPECT_TRUE(absl::IsUnimplemented(newer.status()));

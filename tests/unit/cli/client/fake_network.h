@@ -2,6 +2,7 @@
 // and time advances only while the client waits.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <set>
 #include <string>
@@ -14,6 +15,8 @@
 #include "proto/kafka/find_coordinator.h"
 #include "proto/kafka/frame.h"
 #include "proto/kafka/metadata.h"
+#include "proto/kafka/sasl_authenticate.h"
+#include "proto/kafka/sasl_handshake.h"
 
 namespace garam::client {
 
@@ -72,7 +75,7 @@ class FakeNetwork final : public Network {
   Time Now() override { return now; }
   void Pause(std::chrono::milliseconds duration) override { now += duration; }
 
-  // Handles every request except ApiVersions, Metadata and DescribeReadOnlyPartitions.
+  // Handles every request except ApiVersions, Metadata, DescribeReadOnlyPartitions and a login.
   std::function<Result(const Request&)> handler;
   std::set<std::string> down;
   std::set<std::string> silent;
@@ -81,24 +84,76 @@ class FakeNetwork final : public Network {
   std::vector<kafka::MetadataResponse::MetadataResponseTopic> topics;
   kafka::DescribeReadOnlyPartitionsResponse read_only;
   Time now{};
+  // The security of every listener. Only PLAIN logins can succeed.
+  bool has_tls = false;
+  std::vector<std::string> mechanisms;  // Empty without SASL.
+  std::string password = "secret";
+  int64_t session_lifetime_ms = 0;
+  int logins = 0;  // Includes the failed ones.
 
  private:
   class Link final : public Connection {
    public:
     Link(FakeNetwork& network, Endpoint to) : network_(network), to_(std::move(to)) {}
+    absl::Status StartTls(std::shared_ptr<const tls::Context>, Time) override {
+      is_encrypted_ = true;
+      return network_.has_tls ? absl::OkStatus() : Closed();
+    }
     absl::StatusOr<Bytes> Call(const std::vector<Bytes>& pieces, Time) override {
       std::string frame;
       for (const Bytes& piece : pieces) frame.append(piece.view());
+      const bool is_tls_record = frame.starts_with("\x16\x03");
+      if (is_tls_record && network_.has_tls) return TlsError(to_.ToString() + " speaks TLS");
+      if (is_tls_record || is_encrypted_ != network_.has_tls) return Closed();
       const Bytes request = Bytes::Copy(std::string_view(frame).substr(4));
       kafka::Reader reader(request);
       const kafka::RequestHeader header = *kafka::DecodeRequestHeader(reader);
-      return network_.Dispatch({to_, static_cast<kafka::ApiKey>(header.request_api_key),
-                                header.request_api_version, request, reader.position()});
+      return Serve({to_, static_cast<kafka::ApiKey>(header.request_api_key),
+                    header.request_api_version, request, reader.position()});
     }
 
    private:
+    static absl::Status Closed() { return KafkaError(kafka::ErrorCode::kNetworkException); }
+
+    Result Serve(const Request& request) {
+      if (request.api == kafka::ApiKey::kSaslHandshake) return Handshake(request);
+      if (request.api == kafka::ApiKey::kSaslAuthenticate) return Authenticate(request);
+      const bool needs_login = !network_.mechanisms.empty() && network_.now >= session_end_;
+      if (needs_login && request.api != kafka::ApiKey::kApiVersions) return Closed();
+      return network_.Dispatch(request);
+    }
+
+    Result Handshake(const Request& request) const {
+      kafka::SaslHandshakeResponse response;
+      response.mechanisms = network_.mechanisms;
+      const std::string wanted(request.As<kafka::SaslHandshakeRequest>().mechanism);
+      if (response.mechanisms.empty()) {
+        response.error_code = kafka::ErrorCode::kIllegalSaslState;
+      } else if (std::ranges::count(response.mechanisms, wanted) == 0) {
+        response.error_code = kafka::ErrorCode::kUnsupportedSaslMechanism;
+      }
+      return Reply(request, response);
+    }
+
+    Result Authenticate(const Request& request) {
+      ++network_.logins;
+      const Bytes token = request.As<kafka::SaslAuthenticateRequest>().auth_bytes;
+      kafka::SaslAuthenticateResponse response;
+      if (token.view().ends_with('\0' + network_.password)) {
+        const std::chrono::milliseconds lifetime(network_.session_lifetime_ms);
+        response.session_lifetime_ms = lifetime.count();
+        session_end_ = lifetime.count() == 0 ? Time::max() : network_.now + lifetime;
+      } else {
+        response.error_code = kafka::ErrorCode::kSaslAuthenticationFailed;
+        response.error_message = "Authentication failed: Invalid username or password";
+      }
+      return Reply(request, response);
+    }
+
     FakeNetwork& network_;
     const Endpoint to_;
+    bool is_encrypted_ = false;
+    Time session_end_ = Time::min();
   };
 
   Result Dispatch(const Request& request) {

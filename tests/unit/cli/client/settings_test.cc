@@ -42,9 +42,11 @@ TEST(ClientSettings, ReadTimes) {
   EXPECT_FALSE(Read("a:1", {{"request.timeout.ms", "2147483648"}}).ok());
 }
 
-TEST(ClientSettings, RejectUnsupportedSecurityProtocols) {
+TEST(ClientSettings, RejectUnknownAndIncompleteSecurityProtocols) {
   EXPECT_TRUE(Read("a:1", {{"security.protocol", "PLAINTEXT"}}).ok());
   EXPECT_TRUE(Read("a:1", {{"security.protocol", "plaintext"}}).ok());
+  EXPECT_TRUE(Read("a:1", {{"security.protocol", " ssl "}}).ok());
+  EXPECT_FALSE(Read("a:1", {{"security.protocol", "TLS"}}).ok());
   EXPECT_FALSE(Read("a:1", {{"security.protocol", "SASL_SSL"}}).ok());
 }
 

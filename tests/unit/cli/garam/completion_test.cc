@@ -56,6 +56,13 @@ TEST_F(GaramCompletionTest, CompletesNamesFromTheSpecifiedCluster) {
   EXPECT_EQ(After("cluster drain "), "7\n");
 }
 
+TEST_F(GaramCompletionTest, CompletesResourcesAsEachShellTreatsColons) {
+  EXPECT_EQ(After("acl check a read t"), "topic:events\ntopic:orders\n");
+  EXPECT_EQ(After("acl check a read topic:o"), "orders\n");
+  EXPECT_EQ(Run("completion zsh -- acl check a read topic:o"), 0);
+  EXPECT_EQ(out_.str(), "topic\\:orders\n");
+}
+
 TEST_F(GaramCompletionTest, UnknownArgumentsHaveNoCompletion) {
   EXPECT_EQ(After("nonsense "), "");
   EXPECT_EQ(After("topic create --command-config "), "");

@@ -7,6 +7,8 @@
 
 #include "cli/kafka/commands.h"
 #include "common/properties.h"
+#include "common/sasl/scram_users.h"
+#include "common/text_file.h"
 #include "common/uuid.h"
 #include "tests/unit/cli/client/fake_network.h"
 
@@ -77,6 +79,24 @@ TEST_F(StorageTest, RequiresExactlyOneQuorumSetting) {
   EXPECT_EQ(Format("the-id", {"-s"}), 1);
   EXPECT_THAT(err_.str(), HasSubstr("You cannot specify controller.quorum.voters and"));
   EXPECT_EQ(Format("the-id"), 0) << err_.str();
+}
+
+TEST_F(StorageTest, AddScramStoresCredentialsWithoutThePasswords) {
+  const std::string file = data_ + "/" + sasl::kScramUsersFileName;
+  EXPECT_EQ(Format("the-id", {"-s", "--add-scram", "SCRAM-SHA-256=[password=hunter2]"}), 1);
+  EXPECT_FALSE(std::filesystem::exists(data_));
+  ASSERT_EQ(Format("the-id", {"-s", "--add-scram", "SCRAM-SHA-256=[name=a,password=hunter2]", "-S",
+                              "SCRAM-SHA-512=[name=b,password=hunter2]"}),
+            0)
+      << err_.str();
+  EXPECT_EQ(static_cast<int>(std::filesystem::status(file).permissions()), 0600);
+  EXPECT_EQ(Format("the-id", {"-s", "-g", "-S", "SCRAM-SHA-256=[name=c,password=x]"}), 0);
+  const std::string text = ReadFileBytes(file).value_or("");
+  EXPECT_THAT(text, testing::Not(HasSubstr("hunter2")));
+  const auto users = sasl::DecodeScramUsers(text);
+  ASSERT_TRUE(users.ok()) << users.status();
+  EXPECT_THAT(*users, testing::ElementsAre(testing::Field(&sasl::ScramUser::name, "a"),
+                                           testing::Field(&sasl::ScramUser::name, "b")));
 }
 
 TEST_F(StorageTest, RandomUuidsDiffer) {

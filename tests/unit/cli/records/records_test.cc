@@ -139,6 +139,8 @@ TEST(Warnings, UseTheWordsOfKafkasClients) {
             "Connection to node -1 (127.0.0.1:1)" + unavailable);
   EXPECT_EQ(WarningText(-195, "[::1]:1/3: " + refused),
             "Connection to node 3 ([::1]:1)" + unavailable);
+  EXPECT_EQ(WarningText(-195, "sasl_ssl://a:1/3: " + refused),
+            "Connection to node 3 (a:1)" + unavailable);
   EXPECT_THAT(WarningText(-193, "kafka:9092/1: Failed to resolve 'kafka:9092': unknown"),
               HasSubstr("node kafka:9092 (id: 1)"));
   EXPECT_EQ(WarningText(3, "Subscribed topic not available: a"),

@@ -7,5 +7,6 @@ garam_test(coordinator_test
           new_partitions_test.cc node_identity_file_test.cc
           persistent_map_test.cc placement_test.cc quorum_watch_test.cc reassignment_test.cc
           recovery_test.cc recovery_watch_test.cc
+          authorizer_model_test.cc authorizer_test.cc persistent_trie_test.cc security_changes_test.cc
           topic_planner_test.cc voter_watch_test.cc witnesses_test.cc
   DEPS garam_metadata)

@@ -21,6 +21,10 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
 
+// The operations that Kafka supports on a topic and on the cluster.
+constexpr int32_t kAllTopicOperations = 3576;
+constexpr int32_t kAllClusterOperations = 8096;
+
 class ClusterHandlersTest : public HandlerFixture {
  protected:
   ClusterHandlersTest() {
@@ -68,15 +72,16 @@ TEST_F(ClusterHandlersTest, ShowsWhatIsHandledAndNothingElse) {
         shown,
         ElementsAre(Row{0, 0, 13}, Row{1, 4, 18}, Row{2, 1, 11}, Row{3, 0, 13}, Row{8, 2, 10},
                     Row{9, 1, 10}, Row{10, 0, 6}, Row{11, 0, 9}, Row{12, 0, 4}, Row{13, 0, 5},
-                    Row{14, 0, 5}, Row{15, 0, 6}, Row{16, 0, 5}, Row{18, 0, 5}, Row{19, 2, 7},
-                    Row{20, 1, 6}, Row{21, 0, 2}, Row{22, 0, 5}, Row{23, 2, 4}, Row{24, 0, 5},
-                    Row{25, 0, 4}, Row{26, 0, 5}, Row{27, 1, 2}, Row{28, 0, 6}, Row{29, 1, 3},
-                    Row{30, 1, 3}, Row{31, 1, 3}, Row{32, 1, 4}, Row{33, 0, 2}, Row{34, 1, 2},
-                    Row{35, 1, 5}, Row{37, 0, 3}, Row{42, 0, 3}, Row{43, 0, 2}, Row{44, 0, 1},
-                    Row{45, 0, 1}, Row{46, 0, 0}, Row{47, 0, 0}, Row{48, 0, 1}, Row{49, 0, 1},
-                    Row{50, 0, 0}, Row{55, 0, 2}, Row{57, 0, 2}, Row{60, 0, 2}, Row{61, 0, 0},
-                    Row{64, 0, 0}, Row{65, 0, 0}, Row{66, 0, 2}, Row{68, 0, 1}, Row{69, 0, 1},
-                    Row{74, 0, 1}, Row{75, 0, 0}, Row{88, 0, 1}, Row{89, 0, 1}));
+                    Row{14, 0, 5}, Row{15, 0, 6}, Row{16, 0, 5}, Row{17, 0, 1}, Row{18, 0, 5},
+                    Row{19, 2, 7}, Row{20, 1, 6}, Row{21, 0, 2}, Row{22, 0, 5}, Row{23, 2, 4},
+                    Row{24, 0, 5}, Row{25, 0, 4}, Row{26, 0, 5}, Row{27, 1, 2}, Row{28, 0, 6},
+                    Row{29, 1, 3}, Row{30, 1, 3}, Row{31, 1, 3}, Row{32, 1, 4}, Row{33, 0, 2},
+                    Row{34, 1, 2}, Row{35, 1, 5}, Row{36, 0, 2}, Row{37, 0, 3}, Row{42, 0, 3},
+                    Row{43, 0, 2}, Row{44, 0, 1}, Row{45, 0, 1}, Row{46, 0, 0}, Row{47, 0, 0},
+                    Row{48, 0, 1}, Row{49, 0, 1}, Row{50, 0, 0}, Row{51, 0, 0}, Row{55, 0, 2},
+                    Row{57, 0, 2}, Row{60, 0, 2}, Row{61, 0, 0}, Row{64, 0, 0}, Row{65, 0, 0},
+                    Row{66, 0, 2}, Row{68, 0, 1}, Row{69, 0, 1}, Row{74, 0, 1}, Row{75, 0, 0},
+                    Row{88, 0, 1}, Row{89, 0, 1}));
   }
 }
 

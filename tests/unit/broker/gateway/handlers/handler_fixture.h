@@ -10,6 +10,7 @@
 
 #include "broker/gateway/dispatch.h"
 #include "broker/gateway/request.h"
+#include "broker/security/audit_log.h"
 #include "common/testing/fake_executor.h"
 #include "proto/kafka/frame.h"
 #include "tests/unit/broker/gateway/fake_broker.h"
@@ -91,8 +92,9 @@ class HandlerFixture : public ClusterFixture {
   FakeExecutor away_{clock_};
   FakeBroker broker_{clock_, {&home_, &away_}};
   std::shared_ptr<GatewayMemory> memory_ = std::make_shared<GatewayMemory>(1 << 20, 1 << 20);
+  AuditLog audit_{clock_};
   std::shared_ptr<ShardServices> services_ =
-      std::make_shared<ShardServices>(broker_, 0, memory_, 100);
+      std::make_shared<ShardServices>(broker_, 0, memory_, 100, audit_);
   std::shared_ptr<const Caller> caller_ =
       std::make_shared<Caller>(Caller{.listener = "PLAINTEXT", .host = "/127.0.0.1"});
   std::shared_ptr<FakeSink> sink_;

@@ -12,6 +12,7 @@
 #include "proto/kafka/init_producer_id.h"
 #include "proto/kafka/list_transactions.h"
 #include "tests/unit/broker/gateway/handlers/handler_fixture.h"
+#include "tests/unit/broker/gateway/handlers/immediate_transactions.h"
 
 namespace garam {
 
@@ -40,35 +41,6 @@ class TransactionHandlersTest : public HandlerFixture {
     producer_ = Init("id");
   }
 
-  TransactionCoordinator::Env Env() {
-    return {
-        .limits = {},
-        .now =
-            [this] {
-              return Moment{clock_.Mono(), clock_.WallMs()};
-            },
-        .append =
-            [this](const std::vector<KeyedRecord>& records,
-                   TransactionCoordinator::StatusDone done) {
-              away_.Post([this, records, done = std::move(done)]() mutable {
-                for (const KeyedRecord& record : records) {
-                  EXPECT_TRUE(coordinator_.Apply(record).ok());
-                }
-                std::move(done)(absl::OkStatus());
-              });
-            },
-        .drain = [](const TransactionCoordinator::StatusDone&) { FAIL() << "nothing has failed"; },
-        .new_producer_id = [](TransactionCoordinator::IdDone done) { std::move(done)(4000); },
-        .send_markers =
-            [this](const TransactionMarker&, const std::vector<TopicPartition>& partitions,
-                   TransactionCoordinator::MarkersDone done) {
-              away_.Post([count = partitions.size(), done = std::move(done)]() mutable {
-                std::move(done)(std::vector<absl::Status>(count));
-              });
-            },
-        .epoch = [] { return 1; },
-        .version = [] { return int16_t{2}; }};
-  }
   ProducerIdentity Init(const std::string& id) {
     ProducerIdentity producer;
     coordinator_.InitProducer(id, 60'000, {},
@@ -108,7 +80,7 @@ class TransactionHandlersTest : public HandlerFixture {
     return Ask<kafka::EndTxnResponse>(message, version);
   }
 
-  TransactionCoordinator coordinator_{Env()};
+  TransactionCoordinator coordinator_{ImmediateTransactions(&clock_, &away_, &coordinator_)};
   ProducerIdentity producer_;
 };
 

@@ -1,0 +1,164 @@
+#include "broker/asio/tls_stream.h"
+
+#include <unistd.h>
+
+#include <mutex>
+#include <utility>
+
+namespace garam {
+
+using TlsWait = tls::Session::Wait;
+
+// The session, which the stream shares with the handshake step that is on the pool.
+class TlsStream::SharedSession {
+ public:
+  using StepFn = absl::AnyInvocable<void(absl::StatusOr<TlsWait>) &&>;
+
+  SharedSession(std::shared_ptr<const tls::Context> context, int socket, std::string server_name)
+      : session_(std::in_place, std::move(context), socket, std::move(server_name)) {}
+
+  // On the loop, once the handshake has ended.
+  tls::Session& session() { return *session_; }
+
+  // On the pool. `report` runs under the lock, so the stream and its loop still exist.
+  void Step(StepFn report) {
+    std::unique_lock lock(mutex_);
+    if (abandoned_) return;
+    stepping_ = true;
+    lock.unlock();
+    absl::StatusOr<TlsWait> result = session_->Handshake();
+    lock.lock();
+    stepping_ = false;
+    if (!abandoned_) return std::move(report)(std::move(result));
+    session_.reset();
+    ::close(adopted_socket_);
+  }
+
+  // On the loop. A running step takes the descriptor, whose number must not be reused under it.
+  void Abandon(TcpSocket& socket) {
+    const std::lock_guard lock(mutex_);
+    abandoned_ = true;
+    boost::system::error_code ignored;
+    if (stepping_) {
+      adopted_socket_ = socket.release(ignored);
+    } else {
+      session_.reset();
+    }
+  }
+
+ private:
+  std::optional<tls::Session> session_;
+  std::mutex mutex_;  // Guards the members below.
+  bool stepping_ = false;
+  bool abandoned_ = false;
+  int adopted_socket_ = -1;
+};
+
+TlsStream::TlsStream(TcpSocket socket, std::shared_ptr<const tls::Context> context,
+                     BlockingPool& pool, ShardLoop& loop, std::string server_name,
+                     int send_buffer_bytes)
+    : tcp_(std::move(socket), send_buffer_bytes),
+      pool_(pool),
+      loop_(loop),
+      role_(context->role()),
+      shared_(std::make_shared<SharedSession>(std::move(context), tcp_.socket().native_handle(),
+                                              std::move(server_name))),
+      handshake_end_(loop.context(), boost::asio::steady_timer::time_point::max()) {}
+
+TlsStream::~TlsStream() { shared_->Abandon(tcp_.socket()); }
+
+absl::StatusOr<size_t> TlsStream::Read(std::span<iovec> space) {
+  if (phase_ == Phase::kFailed) return failure_;
+  if (!established()) return size_t{0};
+  absl::StatusOr<size_t> result = shared_->session().Read(space);
+  CompleteWaitIfBuffered();
+  return result;
+}
+
+absl::StatusOr<size_t> TlsStream::Write(std::span<iovec> pieces) {
+  if (phase_ == Phase::kFailed) return failure_;
+  if (!established()) return size_t{0};
+  absl::StatusOr<size_t> result = shared_->session().Write(pieces);
+  CompleteWaitIfBuffered();
+  return result;
+}
+
+// The session has taken bytes from the socket, so the socket no longer reports them to a pending
+// wait. Cancelling completes the waits of both kinds.
+void TlsStream::CompleteWaitIfBuffered() {
+  if (!waits_for_input_ || !shared_->session().has_buffered_input()) return;
+  waits_for_input_ = false;
+  boost::system::error_code ignored;
+  tcp_.socket().cancel(ignored);
+}
+
+void TlsStream::WaitToRead(std::shared_ptr<Waiter> waiter) {
+  if (!established()) return WaitForHandshake(std::move(waiter), &Waiter::OnReadable);
+  if (shared_->session().has_buffered_input()) {
+    return loop_.Post(lifetime_.Guard([waiter = std::move(waiter)] { waiter->OnReadable(); }));
+  }
+  waits_for_input_ = true;
+  auto notify = [this, waiter = std::move(waiter)](const boost::system::error_code&) {
+    waits_for_input_ = false;
+    waiter->OnReadable();
+  };
+  tcp_.socket().async_wait(TcpSocket::wait_read, lifetime_.Guard(std::move(notify)));
+}
+
+void TlsStream::WaitToWrite(std::shared_ptr<Waiter> waiter) {
+  if (!established()) return WaitForHandshake(std::move(waiter), &Waiter::OnWritable);
+  auto notify = [waiter = std::move(waiter)](const boost::system::error_code&) {
+    waiter->OnWritable();
+  };
+  tcp_.socket().async_wait(TcpSocket::wait_write, lifetime_.Guard(std::move(notify)));
+}
+
+// A waiter usually owns the stream. The loop therefore holds the waiter, and the stream does not.
+void TlsStream::WaitForHandshake(std::shared_ptr<Waiter> waiter, Notification notification) {
+  auto notify = lifetime_.Guard(
+      [waiter = std::move(waiter), notification](auto&&...) { (waiter.get()->*notification)(); });
+  if (phase_ == Phase::kFailed) return loop_.Post(std::move(notify));
+  handshake_end_.async_wait(std::move(notify));
+  if (std::exchange(phase_, Phase::kHandshake) == Phase::kNew) {
+    StepWhenReady(role_ == tls::Role::kServer ? TlsWait::kReadable : TlsWait::kWritable);
+  }
+}
+
+void TlsStream::StepWhenReady(TlsWait wait) {
+  // After a socket error, the step finds the reason.
+  auto submit = [this](const boost::system::error_code&) {
+    auto on_step =
+        lifetime_.Guard([this](const absl::StatusOr<TlsWait>& result) { OnStep(result); });
+    auto report = [&loop = loop_, on_step](absl::StatusOr<TlsWait> result) {
+      loop.Post([then = on_step, result = std::move(result)]() mutable { then(result); });
+    };
+    pool_.Submit([shared = shared_, report = std::move(report)] { shared->Step(report); });
+  };
+  tcp_.socket().async_wait(
+      wait == TlsWait::kReadable ? TcpSocket::wait_read : TcpSocket::wait_write,
+      lifetime_.Guard(std::move(submit)));
+}
+
+void TlsStream::OnStep(const absl::StatusOr<TlsWait>& result) {
+  if (result.ok() && *result != TlsWait::kNone) return StepWhenReady(*result);
+  phase_ = result.ok() ? Phase::kEstablished : Phase::kFailed;
+  failure_ = result.status();
+  handshake_end_.cancel();
+}
+
+std::optional<std::string> TlsStream::PeerSubject() const {
+  std::optional<tls::Certificate> certificate = PeerCertificate();
+  if (!certificate) return std::nullopt;
+  return std::move(certificate->subject);
+}
+
+std::optional<tls::Certificate> TlsStream::PeerCertificate() const {
+  if (!established()) return std::nullopt;
+  return shared_->session().PeerCertificate();
+}
+
+std::string TlsStream::ChannelBinding() const {
+  return established() ? shared_->session().ChannelBinding() : std::string();
+}
+
+}  // namespace garam

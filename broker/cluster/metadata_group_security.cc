@@ -1,0 +1,32 @@
+// MetadataGroup stores a SecurityMark before it applies a change of the ACLs or the SCRAM users.
+#include <utility>
+
+#include "broker/cluster/metadata_group.h"
+#include "common/logging.h"
+
+namespace garam {
+
+// An entry can be committed before this broker has stored it. A restart without a controller could
+// never reach a mark that is ahead of the local log, so the mark waits for the log.
+void MetadataGroup::MaybeStoreMark() {
+  if (!next_mark_ || storing_mark_ || !open_) return;
+  if (replica_.core().durable_index() < next_mark_->index && !log_is_held_) return;
+  storing_mark_ = true;
+  options_.keep_security_mark(*next_mark_, [this](const absl::Status& kept) {
+    // A full disk must not keep a revoked right in force.
+    if (!kept.ok()) {
+      LogWarn("cannot record a change of the ACLs or users before applying it: {}",
+              kept.ToString());
+    }
+    storing_mark_ = false;
+    mark_ = *std::exchange(next_mark_, std::nullopt);
+    if (open_) ApplyNext();
+  });
+}
+
+bool MetadataGroup::HasNewestKnownSecurity() const {
+  return open_ && !replica_.core().has_live_leader() &&
+         SecurityMark{applied_term_, applied_} >= mark_;
+}
+
+}  // namespace garam

@@ -1,0 +1,54 @@
+#include "broker/config/dynamic_tls.h"
+
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "broker/config/config_registry.h"
+#include "common/status.h"
+
+namespace garam {
+
+absl::StatusOr<tls::Settings> EffectiveTlsSettings(const BrokerConfig& config,
+                                                   const MetadataImage& image,
+                                                   std::string_view listener) {
+  const auto found = config.security.listeners.find(std::string(listener));
+  if (found == config.security.listeners.end()) {
+    return MakeError(Errc::kInvalidConfig,
+                     absl::StrCat("there is no listener ", std::string(listener)));
+  }
+  const auto& altered = image.BrokerConfigs(config.node_id);
+  const auto value_of = [&](const char* key) -> std::optional<std::string> {
+    const auto set = altered.find(ListenerKey(listener, key));
+    if (set == altered.end() || ConfigTrim(set->second).empty()) return std::nullopt;
+    return std::string(ConfigTrim(set->second));
+  };
+  tls::Settings settings = found->second.tls;
+  // A store replaces the static one in either form. PEM text wins over a file.
+  if (const auto file = value_of("ssl.keystore.location");
+      file.has_value() && *file != settings.keystore_location) {
+    settings.keystore_location = *file;
+    settings.keystore_key = settings.keystore_chain = settings.key_location = "";
+  }
+  if (const auto key = value_of("ssl.keystore.key")) settings.keystore_key = *key;
+  if (const auto chain = value_of("ssl.keystore.certificate.chain")) {
+    settings.keystore_chain = *chain;
+  }
+  if (settings.keystore_key != found->second.tls.keystore_key && !settings.keystore_key.empty()) {
+    settings.keystore_location = settings.key_location = "";
+  }
+  if (const auto certificates = value_of("ssl.truststore.certificates")) {
+    settings.truststore_certificates = *certificates;
+    settings.truststore_location = "";
+  } else if (const auto file = value_of("ssl.truststore.location")) {
+    settings.truststore_location = *file;
+    settings.truststore_certificates = "";
+  }
+  if (const auto secret = value_of("ssl.keystore.password")) settings.keystore_password = secret;
+  if (const auto secret = value_of("ssl.key.password")) settings.key_password = secret;
+  if (const auto secret = value_of("ssl.truststore.password"))
+    settings.truststore_password = secret;
+  return settings;
+}
+
+}  // namespace garam

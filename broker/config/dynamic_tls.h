@@ -1,0 +1,23 @@
+// The TLS settings that AlterConfigs can change for one broker: listener.name.L.ssl.keystore.*,
+// listener.name.L.ssl.truststore.* and listener.name.L.ssl.key.password.
+//
+// Threads: any. Pure: no file is read.
+// Errors:  kInvalidConfig. A message never contains a password or a key.
+#pragma once
+
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "broker/config/broker_config.h"
+#include "common/tls/settings.h"
+#include "coordinator/metadata/metadata_image.h"
+
+namespace garam {
+
+// The settings with which `listener` started, with this broker's dynamic stores and passwords.
+// `listener` is a name in config.security.listeners.
+absl::StatusOr<tls::Settings> EffectiveTlsSettings(const BrokerConfig& config,
+                                                   const MetadataImage& image,
+                                                   std::string_view listener);
+
+}  // namespace garam

@@ -1,0 +1,78 @@
+// The security settings of both planes between brokers (docs/design/security.md#between-brokers).
+// They name files, which broker/peers/auth/ reads later.
+//
+// Threads: any. Pure.
+// Errors:  kInvalidConfig, with the key. A message never contains a secret.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "broker/config/config_option.h"
+#include "common/sasl/listener_jaas.h"
+#include "common/sasl/mechanism.h"
+#include "common/tls/principal_mapping.h"
+#include "common/tls/settings.h"
+
+namespace garam {
+
+struct BrokerConfig;
+class ConfigSettings;
+
+// The values of garam.peer.security.
+enum class PeerSecurityMode {
+  kAuto,     // Requires as much as the listeners' settings allow, and warns of the rest.
+  kOff,      // Neither secures nor checks a connection.
+  kAccept,   // Accepts open and secured connections, and makes open ones.
+  kConnect,  // Accepts both, and makes secured ones.
+  kRequire,  // Accepts and makes only secured connections.
+};
+
+struct PeerSecuritySettings {
+  // In both structs, `brokers_only` means that the settings come from the inter-broker listener of
+  // a node that is only a broker. Its controllers may not have them.
+  struct Tls {
+    std::string listener{};
+    tls::Settings settings{};
+    tls::PrincipalMapping mapping{};
+    bool brokers_only = false;
+  };
+  struct Login {
+    sasl::ListenerJaas jaas{};
+    sasl::Mechanism mechanism = sasl::Mechanism::kPlain;
+    bool brokers_only = false;
+  };
+
+  PeerSecurityMode mode = PeerSecurityMode::kAuto;
+  std::optional<Tls> tls{};
+  std::vector<Login> logins{};    // The first one with a password gives the secret.
+  std::string secret{};           // garam.peer.secret. It takes precedence over `logins`.
+  std::string accepted_secret{};  // garam.peer.accepted.secret
+  // User names, without the type "User:".
+  std::set<std::string, std::less<>> principals{};  // garam.peer.principals
+  std::set<std::string, std::less<>> super_users{};
+  // The hosts in controller.quorum.voters, if this node is a voter and a broker. Its own is first.
+  std::vector<std::string> voter_hosts{};
+  bool clients_are_checked = false;  // A client listener uses TLS or SASL, or ACLs are enforced.
+};
+
+// The keys garam.peer.*, for the registry.
+std::span<const ConfigOption> PeerSecurityOptions();
+
+// Fills config.security.peers. Call it after LoadClusterConfig, and after config.security.listeners
+// and config.security.authorizer are filled. `java_options` is the value of KAFKA_OPTS.
+//
+// It also interprets security.inter.broker.protocol, inter.broker.listener.name,
+// sasl.mechanism.inter.broker.protocol and sasl.mechanism.controller.protocol, and warns if they
+// are not enforced. `settings` must hold these keys, and the keys listener.name.NAME.* of a
+// controller listener that is not among this node's listeners.
+absl::Status LoadPeerSecurity(const ConfigSettings& settings, std::string_view java_options,
+                              BrokerConfig& config, std::vector<std::string>& warnings);
+
+}  // namespace garam

@@ -1,0 +1,60 @@
+// The connections of one shard that have not logged in yet, and their limits.
+//
+// When a limit is reached, a connection is closed to make room: the oldest one, or the one that
+// holds the most memory. Refusing new connections instead would let idle ones lock out all clients.
+//
+// Threads: one shard, except for size().
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "broker/gateway/client_connection.h"
+#include "broker/gateway/login_connection.h"
+#include "common/alarm.h"
+
+namespace garam {
+
+class PendingLogins {
+ public:
+  struct Limits {
+    size_t connections_max = 0;
+    size_t bytes_max = 0;
+  };
+  // Receives the connection after its login, or nothing after it was closed.
+  using Done = std::function<void(std::optional<ClientConnection>)>;
+
+  PendingLogins(std::shared_ptr<ShardServices> services, Limits limits);
+
+  void Add(ClientConnection client, const ListenerSecurity& listener, Done done);
+  // Closes all connections without calling their callbacks.
+  void Stop();
+
+  size_t size() const { return size_.load(std::memory_order_relaxed); }
+
+ private:
+  struct Pending {
+    std::shared_ptr<LoginConnection> connection;
+    MonoTime deadline;
+    size_t bytes = 0;
+  };
+
+  void SetBytes(uint64_t number, size_t bytes);
+  void Remove(uint64_t number);
+  void CloseOverdue();
+
+  const std::shared_ptr<ShardServices> services_;
+  const Limits limits_;
+  std::map<uint64_t, Pending> pending_;  // In the order of arrival.
+  uint64_t next_number_ = 0;
+  size_t bytes_ = 0;
+  std::atomic<size_t> size_ = 0;
+  Alarm deadline_;
+};
+
+}  // namespace garam

@@ -1,0 +1,103 @@
+// The messages with which two nodes authenticate each other, before either plane uses the
+// connection (docs/design/security.md#between-brokers). Each has a fixed size.
+//
+//   preamble  connecting  "GS", version 1 << 4 | plane << 2 | offered protections, shard
+//   offer     accepting   "GS", version 1 << 4 | offered protections, required ones, salt, nonce
+//             The TLS handshake follows, if both nodes offer TLS.
+//   proof     connecting  nonce, HMAC
+//   verdict   accepting   code, HMAC
+//
+// In a byte of protections, 1 is TLS and 2 is the secret. Each HMAC covers its sender's role, the
+// preamble, the offer, both nonces and the TLS channel binding. Without a secret it is all zeros.
+//
+// Threads: one for each handshake. Pure.
+// Errors:  kUnauthenticated, with the cause and the remedy.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "broker/peers/auth/peer_policy.h"
+#include "common/tls/certificate.h"
+
+namespace garam {
+
+inline constexpr size_t kPeerSaltBytes = 16;
+inline constexpr size_t kPeerNonceBytes = 32;
+inline constexpr size_t kPeerMacBytes = 32;
+inline constexpr size_t kPeerPreambleBytes = 4;
+inline constexpr size_t kPeerOfferBytes = 4 + kPeerSaltBytes + kPeerNonceBytes;
+inline constexpr size_t kPeerProofBytes = kPeerNonceBytes + kPeerMacBytes;
+inline constexpr size_t kPeerVerdictBytes = 1 + kPeerMacBytes;
+
+// On the wire: never renumber.
+enum class PeerPlane : uint8_t { kControl = 0, kReplication = 1 };
+
+struct PeerRoute {
+  PeerPlane plane = PeerPlane::kControl;
+  uint8_t shard = 0;  // The connecting node's.
+  friend bool operator==(const PeerRoute&, const PeerRoute&) = default;
+};
+
+// Returns nothing unless `first_bytes` is a preamble.
+std::optional<PeerRoute> RouteOfPreamble(std::string_view first_bytes);
+
+// The result of the TLS handshake. Empty without TLS.
+struct PeerChannel {
+  std::optional<tls::Certificate> certificate{};  // The other node's, verified.
+  std::string binding{};
+};
+
+// Call the functions of both classes once each, in their order, and none after an error.
+class ConnectingHandshake {
+ public:
+  // `policy` outlives the handshake. `nonce` has kPeerNonceBytes random bytes.
+  ConnectingHandshake(const PeerPolicy& policy, PeerRoute route, std::string nonce);
+
+  const std::string& preamble() const { return preamble_; }
+  absl::Status OnOffer(std::string_view offer);
+  Protections used() const { return used_; }
+  std::string salt() const;
+  // Returns the proof. `key` is derived from the secret and salt(), if the secret is used.
+  absl::StatusOr<std::string> Prove(const PeerChannel& channel, std::string_view key);
+  absl::Status OnVerdict(std::string_view verdict) const;
+
+ private:
+  const PeerPolicy& policy_;
+  const std::string nonce_;
+  const std::string preamble_;
+  std::string offer_;
+  Protections used_;
+  std::string expected_mac_;
+};
+
+class AcceptingHandshake {
+ public:
+  // `bytes` is sent even if `status` is an error, so that both nodes can log the cause.
+  struct Reply {
+    std::string bytes{};
+    absl::Status status{};
+  };
+
+  // `policy` outlives the handshake. `nonce` has kPeerNonceBytes random bytes.
+  AcceptingHandshake(const PeerPolicy& policy, std::string_view salt, std::string_view nonce);
+
+  Reply OnPreamble(std::string_view preamble);
+  Protections used() const { return used_; }
+  // `keys` are derived from the accepted secrets and the salt.
+  Reply OnProof(std::string_view proof, const PeerChannel& channel,
+                std::span<const std::string> keys) const;
+
+ private:
+  const PeerPolicy& policy_;
+  const std::string offer_;
+  std::string preamble_;
+  Protections used_;
+};
+
+}  // namespace garam

@@ -1,0 +1,218 @@
+#include "broker/security/security.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/time.h"
+#include "broker/config/dynamic_tls.h"
+#include "common/check.h"
+#include "common/logging.h"
+#include "common/status.h"
+
+namespace garam {
+namespace {
+
+const MetricFamily kCertificateExpiry{
+    MetricKind::kGauge,
+    {"garam_certificate_expiry_timestamp_seconds", "seconds",
+     "When a listener's own certificate expires, and when the last one in its trust store does",
+     "garam_certificate_expiry_timestamp_seconds - time() < 14 * 86400"}};
+
+const MetricFamily kReloadFailures{
+    MetricKind::kCounter,
+    {"garam_security_reload_failures_total", "failures",
+     "Changed key stores, trust stores, JAAS files and key sets that could not be loaded",
+     "increase(garam_security_reload_failures_total[1h])"}};
+
+constexpr int kReloadIntervalSeconds = 1;
+constexpr int64_t kDayMs = int64_t{24} * 3600 * 1000;
+constexpr int64_t kExpiryWarningMs = 14 * kDayMs;
+
+std::string DateOf(int64_t ms) {
+  return absl::FormatTime("%Y-%m-%d %H:%M UTC", absl::FromUnixMillis(ms), absl::UTCTimeZone());
+}
+
+absl::Status InListener(const std::string& name, const absl::Status& error) {
+  return MakeError(Errc::kInvalidConfig, absl::StrCat("listener ", name, ": ", error.message()));
+}
+
+// A trust store may keep an expired authority beside its successor, so the last date counts.
+const tls::Certificate* LastToExpire(const std::vector<tls::Certificate>& certificates) {
+  const auto last = std::ranges::max_element(certificates, {}, &tls::Certificate::not_after_ms);
+  return last == certificates.end() ? nullptr : &*last;
+}
+
+}  // namespace
+
+// Logins get at most half as many threads as requests, so they cannot take over the processor.
+Security::Security(const BrokerConfig& config, const Clock& clock, ImageFn image)
+    : config_(config),
+      clock_(clock),
+      image_(std::move(image)),
+      audit_(clock),
+      pool_("garam-login", std::max<size_t>(config.shards / 2, 1)) {}
+
+Security::~Security() { Stop(); }
+
+absl::StatusOr<std::unique_ptr<Security>> Security::Open(const BrokerConfig& config,
+                                                         const Clock& clock, ImageFn image) {
+  std::unique_ptr<Security> security(new Security(config, clock, std::move(image)));
+  std::vector<std::string> names = {kHttpListenerName};
+  for (const Listener& listener : config.listeners) names.push_back(listener.name);
+  for (const std::string& name : names) {
+    if (const absl::Status opened = security->OpenListener(name); !opened.ok()) {
+      return InListener(name, opened);
+    }
+  }
+  return security;
+}
+
+absl::Status Security::OpenListener(const std::string& name) {
+  ListenerSecurity& listener = listeners_[name];
+  listener.name = name;
+  const auto settings = config_.security.listeners.find(name);
+  if (settings != config_.security.listeners.end()) listener.settings = settings->second;
+  const SecurityProtocol protocol = listener.settings.protocol;
+  if (protocol != SecurityProtocol::kPlaintext) audit_.AddListener(name);
+  if (UsesTls(protocol)) {
+    ASSIGN_OR_RETURN(listener.tls,
+                     tls::ContextSource::Open(tls::Role::kServer, listener.settings.tls));
+    contexts_.push_back({name, listener.tls, listener.settings.tls});
+    WarnAboutNames(contexts_.back());
+    if (listener.settings.tls.client_auth != tls::ClientAuth::kNone &&
+        listener.tls->current()->trusted().empty()) {
+      LogWarn(
+          "listener {} accepts client certificates from every public certificate authority. Set "
+          "ssl.truststore.location",
+          name);
+    }
+  }
+  if (UsesSasl(protocol)) {
+    sasl::FindScramCredential find_user = [image = image_](sasl::Mechanism mechanism,
+                                                           std::string_view user) {
+      return image()->FindScramCredential(mechanism, user);
+    };
+    std::vector<std::string> warnings;
+    ASSIGN_OR_RETURN(listener.sasl, sasl::Authenticator::Open(listener.settings.sasl,
+                                                              std::move(find_user), warnings));
+    for (const std::string& warning : warnings) LogWarn("listener {}: {}", name, warning);
+  }
+  return absl::OkStatus();
+}
+
+const ListenerSecurity& Security::listener(const std::string& name) const {
+  const auto found = listeners_.find(name);
+  GARAM_CHECK(found != listeners_.end(), "listener {} is not configured", name);
+  return found->second;
+}
+
+void Security::Watch(std::string name, std::shared_ptr<tls::ContextSource> source) {
+  GARAM_CHECK(!reloads_.joinable());
+  contexts_.push_back({std::move(name), std::move(source)});
+}
+
+void Security::Start() {
+  const auto has_users = [](const auto& entry) { return entry.second.sasl != nullptr; };
+  if (contexts_.empty() && std::ranges::none_of(listeners_, has_users)) return;
+  reloads_ = std::thread([this] { RunReloads(); });
+}
+
+void Security::Stop() {
+  if (!stopped_.HasBeenNotified()) stopped_.Notify();
+  if (reloads_.joinable()) reloads_.join();
+  pool_.Stop();
+}
+
+void Security::RunReloads() {
+  do {
+    for (WatchedContext& watched : contexts_) ReloadContext(watched);
+    for (const auto& [name, listener] : listeners_) ReloadUsers(listener);
+  } while (!stopped_.WaitForNotificationWithTimeout(absl::Seconds(kReloadIntervalSeconds)));
+}
+
+void Security::ReloadContext(WatchedContext& watched) {
+  absl::StatusOr<bool> changed = ApplyDynamicSettings(watched);
+  if (changed.ok() && !*changed) changed = watched.source->Reload();
+  if (!changed.ok()) {
+    reload_failures_.Add();
+    LogWarn("listener {} keeps its previous certificates: {}", watched.name,
+            std::string(changed.status().message()));
+  } else if (*changed) {
+    LogInfo("listener {} has reloaded its certificates", watched.name);
+    watched.next_expiry_warning = {};
+    WarnAboutNames(watched);
+  }
+  WarnAboutExpiry(watched);
+}
+
+absl::StatusOr<bool> Security::ApplyDynamicSettings(WatchedContext& watched) {
+  if (!watched.settings || !config_.security.listeners.contains(watched.name)) return false;
+  const absl::StatusOr<tls::Settings> settings =
+      EffectiveTlsSettings(config_, *image_(), watched.name);
+  const absl::Status previous = std::exchange(watched.settings_error, settings.status());
+  if (!settings.ok() && previous != settings.status()) return settings.status();
+  if (!settings.ok() || *settings == *watched.settings) return false;
+  watched.settings = *settings;
+  RETURN_IF_ERROR(watched.source->Replace(*settings));
+  return true;
+}
+
+void Security::ReloadUsers(const ListenerSecurity& listener) {
+  if (listener.sasl == nullptr) return;
+  const absl::StatusOr<bool> changed = listener.sasl->Refresh(clock_.WallMs());
+  if (!changed.ok()) {
+    reload_failures_.Add();
+    LogWarn("listener {} cannot reload its users and keys: {}", listener.name,
+            std::string(changed.status().message()));
+  } else if (*changed) {
+    LogInfo("listener {} has reloaded its users and keys", listener.name);
+  }
+}
+
+void Security::WarnAboutNames(const WatchedContext& watched) const {
+  const auto advertised =
+      std::ranges::find(config_.advertised_listeners, watched.name, &Listener::name);
+  const std::shared_ptr<const tls::Context> context = watched.source->current();
+  if (advertised == config_.advertised_listeners.end() || !context->certificate()) return;
+  const std::string& host = advertised->address.host;
+  if (tls::CoversHost(*context->certificate(), host)) return;
+  LogWarn(
+      "listener {} is advertised as {}, but its certificate is for {}. Clients will reject it "
+      "unless their ssl.endpoint.identification.algorithm is empty. Add {} to the certificate's "
+      "subject alternative names",
+      watched.name, host, absl::StrJoin(context->certificate()->names, ", "), host);
+}
+
+void Security::WarnAboutExpiry(WatchedContext& watched) const {
+  if (clock_.Mono() < watched.next_expiry_warning) return;
+  watched.next_expiry_warning = clock_.Mono() + Millis(kDayMs);
+  const std::shared_ptr<const tls::Context> context = watched.source->current();
+  const auto warn = [&](const tls::Certificate* certificate, const char* store) {
+    if (certificate == nullptr) return;
+    const int64_t left_ms = certificate->not_after_ms - clock_.WallMs();
+    if (left_ms > kExpiryWarningMs) return;
+    LogWarn("listener {}: the certificate {} {} on {}. Replace the {}; the broker reloads it",
+            watched.name, certificate->subject, left_ms > 0 ? "expires" : "expired",
+            DateOf(certificate->not_after_ms), store);
+  };
+  warn(context->certificate() ? &*context->certificate() : nullptr, "key store");
+  warn(LastToExpire(context->trusted()), "trust store");
+}
+
+void Security::CollectMetrics(MetricSink& sink) const {
+  audit_.CollectMetrics(sink);
+  sink.Add(kReloadFailures, reload_failures_.value());
+  for (const WatchedContext& watched : contexts_) {
+    const std::shared_ptr<const tls::Context> context = watched.source->current();
+    const auto add = [&](const tls::Certificate& certificate, std::string_view kind) {
+      sink.Add(kCertificateExpiry, {{"listener", watched.name}, {"kind", kind}},
+               certificate.not_after_ms / 1000);
+    };
+    if (context->certificate()) add(*context->certificate(), "own");
+    if (const tls::Certificate* last = LastToExpire(context->trusted())) add(*last, "trusted");
+  }
+}
+
+}  // namespace garam

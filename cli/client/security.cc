@@ -1,0 +1,59 @@
+#include "cli/client/security.h"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "common/status.h"
+
+namespace garam::client {
+namespace {
+
+absl::StatusOr<SecurityProtocol> ProtocolIn(const std::string& text) {
+  if (text.empty()) return SecurityProtocol::kPlaintext;
+  if (const auto named = SecurityProtocolNamed(absl::AsciiStrToUpper(text))) return *named;
+  return absl::InvalidArgumentError(fmt::format(
+      "Invalid value {} for configuration security.protocol: String must be one of (case "
+      "insensitive): {}",
+      text, fmt::join(kSecurityProtocolNames, ", ")));
+}
+
+}  // namespace
+
+absl::StatusOr<Security> SecurityOf(const Properties& properties, std::string_view java_options) {
+  const auto lookup = [&properties](std::string_view key) -> std::optional<std::string> {
+    const auto found = properties.find(key);
+    if (found == properties.end()) return std::nullopt;
+    return std::string(absl::StripAsciiWhitespace(found->second));
+  };
+  Security security;
+  ASSIGN_OR_RETURN(security.protocol, ProtocolIn(lookup("security.protocol").value_or("")));
+  if (UsesTls(security.protocol)) {
+    ASSIGN_OR_RETURN(security.tls_settings, tls::SettingsOf(lookup));
+    ASSIGN_OR_RETURN(const std::shared_ptr<tls::ContextSource> source,
+                     tls::ContextSource::Open(tls::Role::kClient, security.tls_settings));
+    security.tls_context = source->current();
+  }
+  if (UsesSasl(security.protocol)) {
+    ASSIGN_OR_RETURN(security.login, sasl::ClientSettingsOf(lookup, java_options));
+  }
+  return security;
+}
+
+absl::StatusOr<Security> SecurityOf(const Properties& properties) {
+  const char* const java_options = std::getenv("KAFKA_OPTS");
+  return SecurityOf(properties, java_options == nullptr ? "" : java_options);
+}
+
+Properties SecurityProperties(const Properties& properties) {
+  Properties selected = properties;
+  std::erase_if(selected, [](const auto& entry) {
+    const std::string& key = entry.first;
+    return key != "security.protocol" && !key.starts_with("ssl.") && !key.starts_with("sasl.");
+  });
+  return selected;
+}
+
+}  // namespace garam::client

@@ -1,0 +1,88 @@
+// The keys, certificates and options with which TLS sessions begin.
+//
+// Threads: any. Open, Reload and Replace read files, so do not call them on an event loop.
+// Errors:  kInvalidConfig. After an error, the previous context stays in force.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "common/clock.h"
+#include "common/tls/certificate.h"
+#include "common/tls/key_material.h"
+#include "common/tls/settings.h"
+
+struct ssl_ctx_st;
+
+namespace garam::tls {
+
+enum class Role { kServer, kClient };
+
+// Immutable. A session keeps its context alive.
+class Context {
+ public:
+  // Use ContextSource, which also checks the certificate's dates.
+  static absl::StatusOr<std::shared_ptr<const Context>> Make(Role role, const Settings& settings,
+                                                             const StoreFiles& files);
+
+  Role role() const { return role_; }
+  // Empty for a client without a key store.
+  const std::optional<Certificate>& certificate() const { return certificate_; }
+  // Empty if the system's certificate authorities are trusted.
+  const std::vector<Certificate>& trusted() const { return trusted_; }
+  // For libraries that make their own connections.
+  const KeyMaterial& material() const { return material_; }
+
+ private:
+  friend class Session;
+
+  Role role_ = Role::kServer;
+  bool verify_host_name_ = true;
+  std::shared_ptr<ssl_ctx_st> native_;
+  std::optional<Certificate> certificate_;
+  std::vector<Certificate> trusted_;
+  KeyMaterial material_;
+};
+
+// Holds the current context of a listener or a client.
+//
+// A certificate must be valid when it is loaded. Unless the settings allow changes, a new
+// certificate must keep the subject and the alternative names of the current one.
+class ContextSource {
+ public:
+  // `clock` outlives the result. Null stands for the system's clock.
+  static absl::StatusOr<std::shared_ptr<ContextSource>> Open(Role role, Settings settings,
+                                                             const Clock* clock = nullptr);
+
+  // Never waits for a file, so an event loop may call it.
+  std::shared_ptr<const Context> current() const;
+  // Returns whether the files had changed. Invalid content is reported once, not at every call.
+  // A certificate that is not yet valid is loaded by the first call after its start date.
+  absl::StatusOr<bool> Reload();
+  // For settings that were altered at run time.
+  absl::Status Replace(Settings settings);
+
+ private:
+  ContextSource(Role role, const Clock* clock) : role_(role), clock_(clock) {}
+
+  int64_t WallMs() const;
+  absl::Status Install(std::shared_ptr<const Context> context, const Settings& settings);
+
+  const Role role_;
+  const Clock* const clock_;
+
+  std::mutex load_mutex_;  // Guards the next four members. It is held while files are read.
+  Settings settings_;
+  StoreFiles loaded_;
+  // The content, or the read error, that Reload has reported as invalid.
+  std::optional<absl::StatusOr<StoreFiles>> rejected_;
+  std::optional<int64_t> retry_at_ms_;  // Set if `rejected_` becomes valid later.
+
+  mutable std::mutex current_mutex_;
+  std::shared_ptr<const Context> current_;
+};
+
+}  // namespace garam::tls

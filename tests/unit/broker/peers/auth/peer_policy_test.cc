@@ -1,0 +1,137 @@
+#include "broker/peers/auth/peer_policy.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "common/testing/status_matchers.h"
+
+namespace garam {
+namespace {
+
+using ::testing::HasSubstr;
+
+class PeerPolicyTest : public ::testing::Test {
+ protected:
+  void UseTls(tls::ClientAuth client_auth, bool brokers_only = false) {
+    settings_.tls = PeerSecuritySettings::Tls{.settings = {.client_auth = client_auth},
+                                              .brokers_only = brokers_only};
+    identity_.certificate = tls::Certificate{.subject = "CN=kafka-1", .names = {"kafka-1"}};
+  }
+  PeerPolicy Policy() const { return PeerPolicyOf(settings_, identity_).value(); }
+  bool IsNode(const std::string& name) const {
+    return Policy().certificates.value().Match({.subject = "CN=" + name, .names = {name}});
+  }
+
+  PeerSecuritySettings settings_;
+  PeerIdentity identity_;
+};
+
+TEST_F(PeerPolicyTest, AnOpenClusterNeitherInitiatesNorWarns) {
+  EXPECT_TRUE(Policy().accepts_open());
+  EXPECT_FALSE(Policy().initiates);
+  EXPECT_EQ(Policy().warning, "");
+}
+
+TEST_F(PeerPolicyTest, WarnsWhenClientsLogInAndNodesDoNot) {
+  settings_.clients_are_checked = true;
+  EXPECT_THAT(Policy().warning, HasSubstr("garam.peer.secret"));
+  settings_.logins.emplace_back();
+  EXPECT_THAT(Policy().warning, HasSubstr("has no password"));
+}
+
+TEST_F(PeerPolicyTest, ASecretIsRequiredWithoutAnyOtherKey) {
+  identity_.has_secret = true;
+  EXPECT_TRUE(Policy().required_incoming.secret);
+  EXPECT_TRUE(Policy().required_outgoing.secret);
+  EXPECT_EQ(Policy().warning, "");
+}
+
+TEST_F(PeerPolicyTest, EachRoundOfTheMoveIsCompatibleWithThePreviousOne) {
+  identity_.has_secret = true;
+  settings_.mode = PeerSecurityMode::kAccept;
+  EXPECT_TRUE(Policy().accepts_open() && Policy().offered.secret && !Policy().initiates);
+  EXPECT_THAT(Policy().warning, HasSubstr("set it to connect"));
+  settings_.mode = PeerSecurityMode::kConnect;
+  EXPECT_TRUE(Policy().accepts_open() && Policy().initiates && Policy().required_outgoing.secret);
+  EXPECT_THAT(Policy().warning, HasSubstr("set it to require"));
+  settings_.mode = PeerSecurityMode::kRequire;
+  EXPECT_TRUE(!Policy().accepts_open() && Policy().initiates);
+  EXPECT_EQ(Policy().warning, "");
+}
+
+TEST_F(PeerPolicyTest, OffIgnoresTheListenersAndSaysSo) {
+  UseTls(tls::ClientAuth::kRequired);
+  settings_.mode = PeerSecurityMode::kOff;
+  EXPECT_FALSE(Policy().offered.any());
+  EXPECT_THAT(Policy().warning, HasSubstr("garam.peer.security=off"));
+}
+
+TEST_F(PeerPolicyTest, Cve202330450ACheckThatCannotBeMadeIsAnError) {
+  settings_.mode = PeerSecurityMode::kRequire;
+  EXPECT_THAT(PeerPolicyOf(settings_, identity_), FailsWith(Errc::kInvalidConfig));
+  settings_ = {.principals = {"CN=kafka-2"}};
+  EXPECT_THAT(PeerPolicyOf(settings_, identity_), FailsWith(Errc::kInvalidConfig));
+  settings_ = {.accepted_secret = "next"};
+  EXPECT_THAT(PeerPolicyOf(settings_, identity_), FailsWith(Errc::kInvalidConfig));
+  settings_ = {.tls = PeerSecuritySettings::Tls()};
+  EXPECT_THAT(PeerPolicyOf(settings_, identity_), FailsWith(Errc::kInvalidConfig));
+}
+
+TEST_F(PeerPolicyTest, TlsWithoutClientAuthenticationOnlyEncrypts) {
+  UseTls(tls::ClientAuth::kNone);
+  EXPECT_TRUE(Policy().required_incoming.tls);
+  EXPECT_FALSE(Policy().requests_certificate);
+  EXPECT_THAT(Policy().warning, HasSubstr("encrypted but not authenticated"));
+}
+
+TEST_F(PeerPolicyTest, AnExplicitModeChecksCertificatesStrictly) {
+  UseTls(tls::ClientAuth::kNone);
+  settings_.mode = PeerSecurityMode::kRequire;
+  settings_.voter_hosts = {"kafka-1", "kafka-2"};
+  EXPECT_TRUE(Policy().requests_certificate);
+  EXPECT_TRUE(IsNode("kafka-1"));
+  EXPECT_FALSE(IsNode("kafka-2"));
+  EXPECT_EQ(Policy().warning, "");
+}
+
+TEST_F(PeerPolicyTest, SuperUsersAreNodesUnlessTheNodesAreNamed) {
+  UseTls(tls::ClientAuth::kRequired);
+  settings_.tls->mapping = tls::PrincipalMapping::Parse("RULE:^CN=(.*)$/$1/").value();
+  settings_.super_users = {"kafka-1", "kafka-2", "admin"};
+  EXPECT_TRUE(IsNode("kafka-2"));
+  EXPECT_FALSE(IsNode("alice"));
+  EXPECT_EQ(Policy().warning, "");
+  settings_.principals = {"CN=kafka-2"};
+  EXPECT_TRUE(IsNode("kafka-2"));
+  EXPECT_FALSE(IsNode("admin"));
+}
+
+TEST_F(PeerPolicyTest, WithoutNamesTheVotersHostsCountAndTheNodeWarns) {
+  UseTls(tls::ClientAuth::kRequired);
+  settings_.voter_hosts = {"kafka-1", "kafka-2"};
+  EXPECT_TRUE(IsNode("kafka-2"));
+  EXPECT_FALSE(IsNode("alice"));
+  EXPECT_THAT(Policy().warning, HasSubstr("if it names kafka-1 or kafka-2"));
+  settings_.voter_hosts = {"10.0.0.1", "10.0.0.2"};
+  EXPECT_FALSE(Policy().certificates.has_value());
+  EXPECT_TRUE(Policy().requests_certificate);
+  EXPECT_THAT(Policy().warning, HasSubstr("a client's certificate too: "));
+}
+
+TEST_F(PeerPolicyTest, AnEmptySubjectIsNotTheSameSubject) {
+  const NodeCertificates nodes{.own_subject = ""};
+  EXPECT_FALSE(nodes.Match({.subject = "", .names = {"client"}}));
+}
+
+TEST_F(PeerPolicyTest, ABrokerOffersButDoesNotRequireWhatItsControllersMayLack) {
+  UseTls(tls::ClientAuth::kNone, /*brokers_only=*/true);
+  identity_.has_secret = identity_.secret_of_brokers_only = true;
+  EXPECT_TRUE(Policy().offered.tls && Policy().offered.secret && Policy().initiates);
+  EXPECT_TRUE(Policy().accepts_open());
+  EXPECT_THAT(Policy().warning, HasSubstr("give both listeners the same protocol"));
+  settings_.mode = PeerSecurityMode::kRequire;
+  EXPECT_EQ(Policy().required_incoming, Policy().offered);
+}
+
+}  // namespace
+}  // namespace garam
