@@ -10,7 +10,8 @@ const { Kafka, logLevel } = require('kafkajs');
 
 async function main([bootstrap, topic, authority, mechanism, username, secret]) {
   const settings = { brokers: bootstrap.split(','), logLevel: logLevel.NOTHING,
-    ssl: { ca: fs.readFileSync(authority) } };
+    // By default the client re-authenticates 10 s before a session ends, and the test's are shorter.
+    reauthenticationThreshold: 1000, ssl: { ca: fs.readFileSync(authority) } };
   if (mechanism === 'certificate') {
     settings.ssl.key = settings.ssl.cert = fs.readFileSync(secret);
   } else {
