@@ -16,6 +16,7 @@ POLICY_VIOLATION, MEMBER_ID_REQUIRED, INVALID_UPDATE_VERSION = 44, 79, 95
 COORDINATOR_NOT_READY = {14, 15, 16}
 DENIALS = {"topic": 29, "group": 30, "cluster": 31, "transactional_id": 53}
 TOPIC_CONFIGS, BROKER_CONFIGS, GROUP_CONFIGS = 2, 4, 32
+MIN_ISR = {"name": "min.insync.replicas", "value": "1"}
 ANY = "any error but a denial"
 
 # Each case has its own user, topic, group and transactional id. They all have the name that replaces NAME.
@@ -63,9 +64,11 @@ def configs(resource_type, name=NAME):
 
 
 def config_cases(api, version, operation, **fields):
+    # Kafka rejects an AlterConfigs request that would remove the cluster's min.insync.replicas.
+    brokers = [configs(BROKER_CONFIGS, "")[0] | ({"configs": [MIN_ISR]} if api == "AlterConfigs" else {})]
     return [Case(f"{api} of a topic", version, [topic(operation)], resources=configs(TOPIC_CONFIGS), **fields),
             Case(f"{api} of a group", version, [group(operation)], resources=configs(GROUP_CONFIGS), **fields),
-            Case(f"{api} of brokers", version, [cluster(operation)], resources=configs(BROKER_CONFIGS, ""), **fields)]
+            Case(f"{api} of brokers", version, [cluster(operation)], resources=brokers, **fields)]
 
 
 def produce(records):
