@@ -280,6 +280,7 @@ TcpListener::Delay BrokerProcess::Route(std::string_view first_bytes, TcpSocket&
 }
 
 absl::Status BrokerProcess::Serve() {
+  security_->LoadDynamicStores();
   if (http_ != nullptr) http_->OnAclsLoaded();
   if (!config_.controller_only) {
     gateway_ = std::make_unique<Gateway>(*core_, *security_, Shards());

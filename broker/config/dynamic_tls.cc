@@ -3,7 +3,9 @@
 #include <optional>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "broker/config/config_listener_keys.h"
 #include "broker/config/config_registry.h"
 #include "common/status.h"
 
@@ -49,6 +51,18 @@ absl::StatusOr<tls::Settings> EffectiveTlsSettings(const BrokerConfig& config,
   if (const auto secret = value_of("ssl.truststore.password"))
     settings.truststore_password = secret;
   return settings;
+}
+
+std::vector<std::string> IgnoredDynamicSecurityKeys(const BrokerConfig& config,
+                                                    const MetadataImage& image) {
+  std::vector<std::string> ignored;
+  for (const auto& [key, value] : image.BrokerConfigs(config.node_id)) {
+    if (!IsListenerSecurityKey(key) && FindListenerSecurityOption(key) == nullptr) continue;
+    const auto has = [&name = key](const char* part) { return absl::StrContains(name, part); };
+    const bool is_store = has(".ssl.keystore.") || has(".ssl.truststore.") || has(".ssl.key.");
+    if (!is_store) ignored.push_back(key);
+  }
+  return ignored;
 }
 
 }  // namespace garam

@@ -5,7 +5,9 @@
 // Errors:  kInvalidConfig. A message never contains a password or a key.
 #pragma once
 
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "broker/config/broker_config.h"
@@ -19,5 +21,9 @@ namespace garam {
 absl::StatusOr<tls::Settings> EffectiveTlsSettings(const BrokerConfig& config,
                                                    const MetadataImage& image,
                                                    std::string_view listener);
+
+// This broker's dynamic ssl.* and sasl.* keys that are not about a listener's stores.
+std::vector<std::string> IgnoredDynamicSecurityKeys(const BrokerConfig& config,
+                                                    const MetadataImage& image);
 
 }  // namespace garam

@@ -105,6 +105,11 @@ void AuditChange(Request& request, std::string_view change) {
       {.listener = caller.listener, .host = caller.address(), .user = caller.principal}, change);
 }
 
+void AuditIfTimedOut(Request& request, const absl::Status& outcome, std::string_view change) {
+  if (ErrcOf(outcome) != Errc::kTimedOut) return;
+  AuditChange(request, fmt::format("may have {}; the request timed out", change));
+}
+
 void AuditPartitionChanges(Request& request, std::string_view change,
                            const std::vector<TopicPartition>& partitions) {
   std::map<std::string_view, std::vector<int32_t>> by_topic;

@@ -109,6 +109,10 @@ int32_t AuthorizedOperationsOn(Request& request, AclResource resource);
 // contain a secret or a configuration value.
 void AuditChange(Request& request, std::string_view change);
 
+// Records the change if `outcome` is a timeout. It may still take effect, and the client has chosen
+// the timeout.
+void AuditIfTimedOut(Request& request, const absl::Status& outcome, std::string_view change);
+
 // Records one change per topic: "<change> topic orders, partitions 0,1".
 void AuditPartitionChanges(Request& request, std::string_view change,
                            const std::vector<TopicPartition>& partitions);

@@ -81,6 +81,10 @@ bool LoginConnection::ReadFrame() {
     }
     if (open()) events_.on_memory(input_.capacity());
     if (!open()) return false;
+    if (*read < space.iov_len) {
+      Start();  // Other connections have their turn first.
+      return false;
+    }
   }
   return true;
 }

@@ -125,9 +125,35 @@ void Security::Stop() {
   pool_.Stop();
 }
 
+void Security::LoadDynamicStores() {
+  const std::lock_guard lock(reload_mutex_);
+  for (WatchedContext& watched : contexts_) {
+    if (!watched.settings) continue;
+    const absl::StatusOr<tls::Settings> wanted =
+        EffectiveTlsSettings(config_, *image_(), watched.name);
+    if (!wanted.ok() || *wanted == *watched.settings) continue;
+    // A restart accepts any subject and names. ReloadContext restores the two settings.
+    tls::Settings next = *wanted;
+    next.allow_dn_changes = next.allow_san_changes = true;
+    if (!watched.source->Replace(next).ok()) {
+      // An invalid key store must not bring back an authority that was removed.
+      next = *watched.settings;
+      next.truststore_location = wanted->truststore_location;
+      next.truststore_certificates = wanted->truststore_certificates;
+      next.truststore_password = wanted->truststore_password;
+      if (watched.source->Replace(next).ok()) watched.settings = std::move(next);
+    }
+    ReloadContext(watched);
+  }
+}
+
 void Security::RunReloads() {
   do {
-    for (WatchedContext& watched : contexts_) ReloadContext(watched);
+    for (WatchedContext& watched : contexts_) {
+      const std::lock_guard lock(reload_mutex_);
+      ReloadContext(watched);
+    }
+    WarnAboutIgnoredKeys();
     for (const auto& [name, listener] : listeners_) ReloadUsers(listener);
   } while (!stopped_.WaitForNotificationWithTimeout(absl::Seconds(kReloadIntervalSeconds)));
 }
@@ -151,12 +177,21 @@ absl::StatusOr<bool> Security::ApplyDynamicSettings(WatchedContext& watched) {
   if (!watched.settings || !config_.security.listeners.contains(watched.name)) return false;
   const absl::StatusOr<tls::Settings> settings =
       EffectiveTlsSettings(config_, *image_(), watched.name);
-  const absl::Status previous = std::exchange(watched.settings_error, settings.status());
-  if (!settings.ok() && previous != settings.status()) return settings.status();
-  if (!settings.ok() || *settings == *watched.settings) return false;
+  const bool differs = settings.ok() && *settings != *watched.settings;
+  // A store that fails is tried again, because its file may appear or be corrected later.
+  const absl::Status status = differs ? watched.source->Replace(*settings) : settings.status();
+  const absl::Status previous = std::exchange(watched.settings_error, status);
+  if (!status.ok() && status != previous) return status;
+  if (!status.ok() || !differs) return false;
   watched.settings = *settings;
-  RETURN_IF_ERROR(watched.source->Replace(*settings));
   return true;
+}
+
+void Security::WarnAboutIgnoredKeys() {
+  const std::vector<std::string> keys = IgnoredDynamicSecurityKeys(config_, *image_());
+  if (std::exchange(ignored_keys_, keys) == keys || keys.empty()) return;
+  LogWarn("these dynamic settings have no effect: {}. Set them in the configuration file",
+          absl::StrJoin(keys, ", "));
 }
 
 void Security::ReloadUsers(const ListenerSecurity& listener) {

@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
@@ -50,6 +51,9 @@ class Security {
   // Call it before Start. `source` is then reloaded and reported as a listener's context is.
   void Watch(std::string name, std::shared_ptr<tls::ContextSource> source);
   void Start();
+  // Applies the stores that AlterConfigs has set. Call it once the metadata is loaded, before
+  // clients connect.
+  void LoadDynamicStores();
   void Stop();
 
   // `name` is a Kafka listener, or kHttpListenerName.
@@ -63,7 +67,7 @@ class Security {
   struct WatchedContext {
     std::string name{};
     std::shared_ptr<tls::ContextSource> source{};
-    // Set for a listener: the settings that were last given to `source`.
+    // Set for a listener: the settings that `source` uses.
     std::optional<tls::Settings> settings{};
     absl::Status settings_error{};  // An error in the dynamic settings is reported once.
     MonoTime next_expiry_warning{};
@@ -74,6 +78,7 @@ class Security {
   void RunReloads();
   void ReloadContext(WatchedContext& watched);
   absl::StatusOr<bool> ApplyDynamicSettings(WatchedContext& watched);
+  void WarnAboutIgnoredKeys();
   void ReloadUsers(const ListenerSecurity& listener);
   void WarnAboutNames(const WatchedContext& watched) const;
   void WarnAboutExpiry(WatchedContext& watched) const;
@@ -83,8 +88,9 @@ class Security {
   const ImageFn image_;
   AuditLog audit_;
   std::map<std::string, ListenerSecurity> listeners_;
-  std::vector<WatchedContext>
-      contexts_;  // After Start, other threads read only `name` and `source`.
+  std::mutex reload_mutex_;  // Guards the elements of `contexts_`, except `name` and `source`.
+  std::vector<WatchedContext> contexts_;
+  std::vector<std::string> ignored_keys_;  // These were reported last.
   Counter reload_failures_;
   absl::Notification stopped_;
   std::thread reloads_;

@@ -18,6 +18,8 @@ namespace garam::tls {
 namespace {
 
 constexpr size_t kRecordBytes = SSL3_RT_MAX_PLAIN_LENGTH;
+// A peer may send each byte in a record of its own, and the caller is an event loop.
+constexpr int kRecordsPerReadMax = 256;
 // A handshake step that has received this much gives way to other connections.
 constexpr size_t kHandshakeStepBytes = 128 << 10;
 // A key update costs an event loop as much as many kilobytes of data, so a peer must earn it.
@@ -248,10 +250,10 @@ absl::StatusOr<size_t> Session::State::Read(std::span<iovec> space) {
   if (!established_) return size_t{0};
   PieceCursor cursor(space);
   const size_t capacity = cursor.left();
-  // The bound ends the call if the peer pads its records, or fills them with little data.
+  // The bound ends the call if the peer pads its records.
   buffers_.AllowReceiving(2 * capacity + SocketBuffers::kBatchBytes);
   ClearStaleErrors();
-  while (cursor.left() > 0) {
+  for (int records = 0; records < kRecordsPerReadMax && cursor.left() > 0; ++records) {
     const std::span<char> front = cursor.Front();
     size_t bytes = 0;
     if (SSL_read_ex(ssl_.get(), front.data(), front.size(), &bytes) != 1) {

@@ -218,7 +218,7 @@ class Security:
         try:
             with self.connect(user, password, mechanism, node) as connection:
                 return bool(connection.metadata().brokers)
-        except LoginFailed:
+        except (LoginFailed, ssl.SSLError, wire.ConnectionLost, ConnectionResetError, BrokenPipeError):
             return False
 
     def java_settings(self, user, mechanism="PLAIN"):

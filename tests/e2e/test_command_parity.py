@@ -47,7 +47,7 @@ EXCEPTION = re.compile(r"^[\w.$]+(Exception|Error): ")
 def without_traces(text: str) -> str:
     """Removes Java stack traces, and the repeated exception line above them."""
     lines = [line for line in text.splitlines()
-             if not re.match(r"\s+(at [\w.$/]+\(|\.\.\. \d+ more)|Caused by: |\s*Suppressed: ", line)]
+             if not re.match(r"\s+(at [\w.$/<>]+\(|\.\.\. \d+ more)|Caused by: |\s*Suppressed: ", line)]
     return "\n".join(line for number, line in enumerate(lines)
                      if not (EXCEPTION.match(line) and number > 0
                              and EXCEPTION.sub("", line) in lines[number - 1]))

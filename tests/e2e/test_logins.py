@@ -8,9 +8,11 @@ import pytest
 import kafka_wire as wire
 import secure
 from cluster import HOST, eventually
+from schema_wire import call
 
 garam_only = pytest.mark.skipif(os.environ.get("GARAMD") == "kafka", reason="Kafka does not have this behaviour")
 SASL_AUTHENTICATION_FAILED = 58
+BROKER_CONFIGS = 4
 
 
 def start(make_cluster, protocol, settings=None, **options):
@@ -120,6 +122,50 @@ def test_a_changed_key_store_is_reloaded_unless_it_is_invalid(make_cluster):
         await_log(security, "keeps its previous certificates")
         assert presented() == expected
         assert earlier.metadata().brokers
+
+
+def set_listener_key(security, key, value):
+    config = {"name": f"listener.name.{security.protocol.lower()}.{key}", "value": str(value)}
+    with security.connect(secure.ADMIN) as connection:
+        response = call(connection, "IncrementalAlterConfigs", 1,
+                        resources=[{"resource_type": BROKER_CONFIGS, "resource_name": "1", "configs": [config]}])
+    assert response["responses"][0]["error_code"] == 0
+
+
+@garam_only
+@pytest.mark.parametrize("key_store", ["static", "missing"])
+def test_an_authority_that_was_removed_dynamically_stays_removed_after_a_restart(make_cluster, tmp_path, key_store):
+    security = secure.configure(make_cluster(1), "SSL", authorizer=False)
+    broker, removed = security.cluster[1], secure.Authority(tmp_path / "removed")
+    security.identities["former"] = removed.issue("former")
+    broker.settings["ssl.truststore.location"] = both = tmp_path / "both.pem"
+    both.write_text(removed.certificate.read_text() + security.authority.certificate.read_text())
+    security.cluster.start()
+    assert security.can_log_in("former")
+    set_listener_key(security, "ssl.truststore.location", security.authority.certificate)
+    eventually(lambda: not security.can_log_in("former"), what="the new trust store")
+    if key_store == "missing":
+        set_listener_key(security, "ssl.keystore.location", tmp_path / "missing.pem")
+    broker.terminate()
+    broker.start()
+    assert not security.can_log_in("former")
+    assert security.can_log_in("alice")
+
+
+@garam_only
+def test_a_dynamic_key_store_is_loaded_once_its_file_exists(make_cluster, tmp_path):
+    security = start(make_cluster, "SASL_SSL")
+    set_listener_key(security, "ssl.keystore.location", tmp_path / "later.pem")
+    await_log(security, "keeps its previous certificates")
+    security.authority.issue("later", "/CN=broker", ("DNS:localhost", f"IP:{HOST}")).pem.rename(tmp_path / "later.pem")
+    await_log(security, "has reloaded its certificates")
+
+
+@garam_only
+def test_a_dynamic_key_without_effect_is_reported(make_cluster):
+    security = start(make_cluster, "SASL_SSL")
+    set_listener_key(security, "ssl.client.auth", "required")
+    await_log(security, "have no effect: listener.name.sasl_ssl.ssl.client.auth")
 
 
 @garam_only

@@ -93,6 +93,7 @@ void HandleAlterPartitionReassignments(RequestPtr request) {
           auto& topic = response->responses[places[i].topic];
           PartitionAnswer& answer = topic.partitions[places[i].partition];
           SetError(answer, results[i]);
+          AuditIfTimedOut(*request, results[i], "changed the replicas of topic " + topic.name);
           if (!results[i].ok()) continue;
           (places[i].cancels ? cancelled : reassigned)
               .emplace_back(topic.name, answer.partition_index);

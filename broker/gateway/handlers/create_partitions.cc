@@ -91,7 +91,10 @@ void HandleCreatePartitions(RequestPtr request) {
                          for (size_t i = 0; i < places.size(); ++i) {
                            auto& answer = response->results[places[i]];
                            SetResult(answer, results[i]);
-                           if (results[i].ok() && !validate_only) enlarged.push_back(answer.name);
+                           if (validate_only) continue;
+                           if (results[i].ok()) enlarged.push_back(answer.name);
+                           AuditIfTimedOut(*request, results[i],
+                                           "added partitions to topic " + answer.name);
                          }
                          for (const std::string& name : enlarged) {
                            AuditChange(*request, "added partitions to topic " + name);

@@ -111,7 +111,7 @@ void HandleCreateTopics(RequestPtr request) {
   const size_t shard = request->services().shard;
   broker.AskController(
       CreateTopics{std::move(specs), message->validate_only}, deadline, shard,
-      [request, response,
+      [request, response, validate_only = message->validate_only,
        places = std::move(places)](std::vector<absl::StatusOr<CreatedTopic>> results) {
         std::vector<std::string> created;
         for (size_t i = 0; i < places.size(); ++i) {
@@ -120,7 +120,9 @@ void HandleCreateTopics(RequestPtr request) {
             SetCreated(*request, answer, *std::move(results[i]));
             if (!answer.topic_id.IsZero()) created.push_back(answer.name);
           } else {
-            SetError(answer, CreationErrorFor(*request, answer.name, results[i].status()));
+            const absl::Status& error = results[i].status();
+            if (!validate_only) AuditIfTimedOut(*request, error, "created topic " + answer.name);
+            SetError(answer, CreationErrorFor(*request, answer.name, error));
           }
         }
         for (const std::string& name : created) AuditTopicCreation(*request, name);

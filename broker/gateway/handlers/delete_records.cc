@@ -46,13 +46,18 @@ void DeleteBefore(Request& request, std::string_view topic,
 
 void RespondToDeleteRecords(Request& request, const DeleteRecordsResponse& response) {
   std::vector<TopicPartition> changed;
+  std::vector<TopicPartition> timed_out;
   for (const auto& topic : response.topics) {
     for (const auto& partition : topic.partitions) {
+      if (partition.error_code == kafka::ErrorCode::kRequestTimedOut) {
+        timed_out.emplace_back(topic.name, partition.partition_index);
+      }
       if (partition.error_code != kafka::ErrorCode::kNone) continue;
       changed.emplace_back(topic.name, partition.partition_index);
     }
   }
   AuditPartitionChanges(request, "deleted records of", changed);
+  AuditPartitionChanges(request, "may have deleted records of", timed_out);
   request.Answer(response);
 }
 

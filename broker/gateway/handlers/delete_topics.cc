@@ -207,6 +207,7 @@ void DeleteAsked(const RequestPtr& request, std::vector<Asked> asked, MonoTime d
             AuditChange(*request, "deleted topic " + *answer.name);
             continue;
           }
+          AuditIfTimedOut(*request, results[i], "deleted topic " + *answer.name);
           // Somebody else was quicker. Who asked by name is told about the name.
           const bool name_gone = places[i].by_name && ErrcOf(results[i]) == Errc::kUnknownTopicId;
           SetError(answer, name_gone ? UnknownName() : results[i], request->version());

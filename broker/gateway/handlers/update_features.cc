@@ -82,6 +82,8 @@ void HandleUpdateFeatures(RequestPtr request) {
                          if (status.ok() && !levels.empty()) {
                            AuditChange(*request, "updated features:" + levels);
                          }
+                         if (!levels.empty())
+                           AuditIfTimedOut(*request, status, "updated features:" + levels);
                          const bool refused = !status.ok() && ErrcOf(status) != Errc::kTimedOut;
                          AnswerWith(*request, refused ? Failed(status) : status, names);
                        });

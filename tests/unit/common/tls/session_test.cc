@@ -52,6 +52,24 @@ TEST_F(SessionTest, ReadFillsBuffersInOrderAcrossRecords) {
   EXPECT_EQ(server_->wait(), Session::Wait::kReadable);
 }
 
+TEST_F(SessionTest, OneReadDecryptsALimitedNumberOfRecords) {
+  ConnectRawClient(TLS1_3_VERSION);
+  constexpr size_t kRecords = 1000;
+  // One write of the socket holds all records.
+  BIO* const batch = BIO_new(BIO_f_buffer());
+  BIO_set_write_buffer_size(batch, 1 << 16);
+  BIO_up_ref(SSL_get_wbio(raw_.get()));
+  SSL_set0_wbio(raw_.get(), BIO_push(batch, SSL_get_wbio(raw_.get())));
+  for (size_t i = 0; i < kRecords; ++i) ASSERT_EQ(SSL_write(raw_.get(), "x", 1), 1);
+  ASSERT_EQ(BIO_flush(batch), 1);
+  std::string bytes(kRecords, '\0');
+  iovec space{bytes.data(), bytes.size()};
+  size_t total = Must(server_->Read({&space, 1}));
+  EXPECT_LT(total, kRecords / 2);
+  while (server_->has_buffered_input()) total += Must(server_->Read({&space, 1}));
+  EXPECT_EQ(total + Must(server_->Read({&space, 1})), kRecords);
+}
+
 TEST_F(SessionTest, GathersSmallPiecesIntoFullRecords) {
   std::string piece(40, 'x');
   std::vector<iovec> pieces(1000, {piece.data(), piece.size()});

@@ -83,6 +83,18 @@ TEST_F(HandlerAuditTest, EachChangeIsLoggedWithItsUser) {
   }
 }
 
+TEST_F(HandlerAuditTest, AChangeThatTimesOutIsLoggedBecauseItMayTakeEffect) {
+  LogInAs("admin");
+  broker_.create_error = broker_.delete_error = broker_.move_error = broker_.change_error =
+      MakeError(Errc::kTimedOut, "no response from the controller");
+  for (const kafka::ApiKey key :
+       {kafka::ApiKey::kCreateTopics, kafka::ApiKey::kCreatePartitions,
+        kafka::ApiKey::kDeleteTopics, kafka::ApiKey::kAlterPartitionReassignments,
+        kafka::ApiKey::kUpdateFeatures}) {
+    EXPECT_THAT(LogOfSample(key), HasSubstr("may have")) << static_cast<int>(key);
+  }
+}
+
 TEST_F(HandlerAuditTest, AnElectionIsLoggedOnlyIfItWasNeeded) {
   LogInAs("admin");
   EXPECT_THAT(LogOfSample(kafka::ApiKey::kElectLeaders), IsEmpty());
