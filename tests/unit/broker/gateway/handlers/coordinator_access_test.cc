@@ -18,7 +18,9 @@ namespace garam {
 namespace {
 
 using kafka::ErrorCode;
+using ::testing::Contains;
 using ::testing::ElementsAre;
+using ::testing::Field;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
@@ -179,8 +181,9 @@ TEST_F(CoordinatorAccessTest, StreamsTopicsAreCreatedOnlyIfAllOfThemMayBe) {
   Grant(AclOperation::kCreate, AclResource::Topic("changelog-a"));
   const auto response = JoinStreams();
   ASSERT_EQ(response.error_code, ErrorCode::kNone);
-  EXPECT_THAT(response.status->at(0).status_detail,
-              HasSubstr("Unauthorized to CREATE on topics changelog-b."));
+  EXPECT_THAT(*response.status,
+              Contains(Field(&kafka::StreamsGroupHeartbeatResponse::Status::status_detail,
+                             HasSubstr("Unauthorized to CREATE on topics changelog-b."))));
   EXPECT_THAT(broker_.created, IsEmpty());
   Grant(AclOperation::kCreate, AclResource::Topic("changelog-b"));
   JoinStreams();

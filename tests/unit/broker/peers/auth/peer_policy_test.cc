@@ -4,22 +4,27 @@
 #include <gtest/gtest.h>
 
 #include "common/testing/status_matchers.h"
+#include "tests/unit/common/tls/fixtures.h"
 
 namespace garam {
 namespace {
 
 using ::testing::HasSubstr;
 
+tls::Certificate CertificateFor(const std::string& name) {
+  return tls::CertificateOf(tls::Must(tls::LabCa().Issue({.common_name = name, .names = {name}})));
+}
+
 class PeerPolicyTest : public ::testing::Test {
  protected:
   void UseTls(tls::ClientAuth client_auth, bool brokers_only = false) {
     settings_.tls = PeerSecuritySettings::Tls{.settings = {.client_auth = client_auth},
                                               .brokers_only = brokers_only};
-    identity_.certificate = tls::Certificate{.subject = "CN=kafka-1", .names = {"kafka-1"}};
+    identity_.certificate = CertificateFor("kafka-1");
   }
   PeerPolicy Policy() const { return PeerPolicyOf(settings_, identity_).value(); }
   bool IsNode(const std::string& name) const {
-    return Policy().certificates.value().Match({.subject = "CN=" + name, .names = {name}});
+    return Policy().certificates.value().Match(CertificateFor(name));
   }
 
   PeerSecuritySettings settings_;
