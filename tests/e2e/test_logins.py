@@ -148,8 +148,8 @@ def test_an_authority_that_was_removed_dynamically_stays_removed_after_a_restart
         set_listener_key(security, "ssl.keystore.location", tmp_path / "missing.pem")
     broker.terminate()
     broker.start()
+    eventually(lambda: security.can_log_in("alice"), what="the first login")
     assert not security.can_log_in("former")
-    assert security.can_log_in("alice")
 
 
 @garam_only
