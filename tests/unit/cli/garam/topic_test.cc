@@ -67,7 +67,9 @@ TEST_F(GaramTopicTest, WarnsAboutTwoReplicasOnTwoBrokers) {
   FakeNetwork two_brokers(2);
   network_.handler = two_brokers.handler = [](const Request& request) {
     kafka::CreateTopicsResponse response;
-    response.topics.emplace_back().replication_factor = 2;
+    auto& created = response.topics.emplace_back();
+    created.num_partitions = 1;
+    created.replication_factor = 2;
     return FakeNetwork::Reply(request, response);
   };
   EXPECT_EQ(Run("topic create orders -r 2"), 0);
