@@ -116,7 +116,7 @@ def scram(send, user, password, mechanism, final_nonce=lambda own, whole: whole)
     final = f"c=biws,r={final_nonce(nonce, fields['r'])}"
     message = f"{first},{challenge},{final}".encode()
     signature = hmac.digest(hashlib.new(digest, key).digest(), message, digest)
-    proof = base64.b64encode(bytes(a ^ b for a, b in zip(key, signature))).decode()
+    proof = base64.b64encode(bytes(a ^ b for a, b in zip(key, signature, strict=True))).decode()
     verifier, lifetime_ms = send(f"{final},p={proof}".encode())
     server_key = hmac.digest(salted, b"Server Key", digest)
     assert verifier == b"v=" + base64.b64encode(hmac.digest(server_key, message, digest))

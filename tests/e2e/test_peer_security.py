@@ -103,7 +103,7 @@ def test_a_clients_credentials_do_not_make_a_broker(make_cluster, protocol, caus
 
 def test_cve_2023_30450_neither_port_serves_a_connection_that_does_not_authenticate(make_cluster):
     cluster = secure.configure(make_cluster(3), "SASL_SSL").cluster
-    for broker, port in zip(cluster.brokers.values(), free_ports(3)):
+    for broker, port in zip(cluster.brokers.values(), free_ports(3), strict=True):
         broker.settings["garam.stream.port"] = port
     cluster.start().create_topic(TOPIC, PARTITIONS)
     for port in (control_port(cluster, 1), cluster[1].settings["garam.stream.port"]):

@@ -31,7 +31,7 @@ class Client {
     sockaddr_in own{};
     own.sin_family = AF_INET;
     own.sin_addr.s_addr = ::inet_addr(from);
-    ::bind(fd_, reinterpret_cast<sockaddr*>(&own), sizeof(own));
+    EXPECT_EQ(::bind(fd_, reinterpret_cast<sockaddr*>(&own), sizeof(own)), 0);
     sockaddr_in to{};
     to.sin_family = AF_INET;
     to.sin_port = htons(port);

@@ -23,7 +23,7 @@ Settings JksSettings() {
 
 absl::StatusOr<KeyMaterial> ParseKeyFile(const std::string& bytes,
                                          std::optional<std::string> key_password = {}) {
-  return ParseKeyMaterial({.keystore_location = "keys", .key_password = key_password},
+  return ParseKeyMaterial({.keystore_location = "keys", .key_password = std::move(key_password)},
                           {.keystore = bytes});
 }
 

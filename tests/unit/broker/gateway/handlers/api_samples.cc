@@ -50,7 +50,7 @@ using kafka::ErrorCode;
 
 constexpr uint16_t kTransactionalFlag = 0x10;
 
-void AddBatch(kafka::ProduceRequest& message, const SampleInput& in, BatchBuilder batch) {
+void AddBatch(kafka::ProduceRequest& message, const SampleInput& in, const BatchBuilder& batch) {
   message.acks = -1;
   message.timeout_ms = 1000;
   auto& topic = message.topic_data.emplace_back();
