@@ -116,7 +116,7 @@ struct BrokerConfig {
   Duration connections_max_idle = Millis(600000);  // kForever: never closed.
   int32_t max_connections = 2147483647;
   int32_t max_connections_per_ip = 2147483647;
-  int32_t socket_listen_backlog = 50;
+  int32_t socket_listen_backlog = 4096;
   int32_t socket_send_buffer_bytes = 102400;
   int32_t socket_receive_buffer_bytes = 102400;
   std::optional<int64_t> queued_max_request_bytes{};  // Unset: a share of the memory budget.

@@ -257,8 +257,10 @@ constexpr std::array kBrokerOptions = {
                  "The maximum number of new connections per second; further ones wait. With the "
                  "prefix listener.name.NAME. it limits one listener",
                  1},
-    ConfigOption{"socket.listen.backlog.size", kInt, "50",
-                 "The maximum number of connections that wait to be accepted", 1},
+    ConfigOption{"socket.listen.backlog.size", kInt, "4096",
+                 "The maximum number of connections that wait to be accepted. With Kafka's default "
+                 "of 50, a burst of connections delays other clients by a second",
+                 1},
     ConfigOption{"socket.send.buffer.bytes", kInt, "-1",
                  "SO_SNDBUF of client connections; -1: the kernel sizes the buffer", -1},
     ConfigOption{"socket.receive.buffer.bytes", kInt, "-1",

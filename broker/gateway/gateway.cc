@@ -269,7 +269,7 @@ void Gateway::Adopt(TcpSocket socket, const std::string& listener) {
   Shard& to = *shards_[next_shard_++ % shards_.size()];
   const ListenerSecurity& security = security_.listener(listener);
   std::string host = "/" + RemoteAddressOf(socket);
-  ClientConnection client{.stream = MakeStream(to, std::move(socket), security),
+  ClientConnection client{.stream = MakeStream(to, std::move(socket), security, address),
                           .caller = {.listener = listener,
                                      .host = std::move(host),
                                      .protocol = security.settings.protocol},
@@ -282,20 +282,22 @@ void Gateway::Adopt(TcpSocket socket, const std::string& listener) {
 }
 
 std::unique_ptr<ByteStream> Gateway::MakeStream(Shard& shard, TcpSocket socket,
-                                                const ListenerSecurity& listener) {
+                                                const ListenerSecurity& listener,
+                                                std::string_view address) {
   TcpSocket moved = MoveTo(*shard.loop, std::move(socket));
   const int send_buffer_bytes = broker_.config().socket_send_buffer_bytes;
   if (listener.tls == nullptr) {
     return std::make_unique<TcpStream>(std::move(moved), send_buffer_bytes);
   }
-  return std::make_unique<TlsStream>(std::move(moved), listener.tls->current(), security_.pool(),
-                                     *shard.loop, /*server_name=*/"", send_buffer_bytes);
+  return std::make_unique<TlsStream>(std::move(moved), listener.tls->current(),
+                                     security_.pool(address), *shard.loop, /*server_name=*/"",
+                                     send_buffer_bytes);
 }
 
 void Gateway::AwaitLogin(Shard& shard, ClientConnection client, const ListenerSecurity& listener) {
   std::string address = client.address;
   if (listener.sasl != nullptr) {
-    client.login = std::make_unique<Login>(shard.services, listener, security_.pool(),
+    client.login = std::make_unique<Login>(shard.services, listener, security_.pool(address),
                                            std::string(client.caller.address()));
   }
   shard.pending_logins->Add(std::move(client), listener,

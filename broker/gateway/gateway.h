@@ -82,7 +82,8 @@ class Gateway {
   TcpListener::Delay DelayNext(int descriptor, ListenerLoad& listener);
   void Adopt(TcpSocket socket, const std::string& listener);
   std::unique_ptr<ByteStream> MakeStream(Shard& shard, TcpSocket socket,
-                                         const ListenerSecurity& listener);
+                                         const ListenerSecurity& listener,
+                                         std::string_view address);
   // These two run on the shard.
   void AwaitLogin(Shard& shard, ClientConnection client, const ListenerSecurity& listener);
   void Serve(Shard& shard, ClientConnection client);

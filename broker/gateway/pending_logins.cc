@@ -17,12 +17,9 @@ PendingLogins::PendingLogins(std::shared_ptr<ShardServices> services, Limits lim
       deadline_(services_->executor(), [this] { CloseOverdue(); }) {}
 
 void PendingLogins::Add(ClientConnection client, const ListenerSecurity& listener, Done done) {
-  if (pending_.size() >= limits_.connections_max) {
-    pending_.begin()->second.connection->Fail(
-        "too many connections are logging in, and this one was the oldest "
-        "(garam.login.max.connections)");
-  }
+  if (pending_.size() >= limits_.connections_max) MakeRoom();
   const uint64_t number = next_number_++;
+  const std::string address = client.address;
   LoginConnection::Events events{
       .on_memory = [this, number](size_t bytes) { SetBytes(number, bytes); },
       .on_end =
@@ -34,10 +31,22 @@ void PendingLogins::Add(ClientConnection client, const ListenerSecurity& listene
       std::make_shared<LoginConnection>(services_, listener, std::move(client), std::move(events));
   const Broker& broker = services_->broker;
   const MonoTime deadline = broker.clock().Mono() + broker.config().security.login_timeout;
-  pending_.emplace(number, Pending{connection, deadline});
+  pending_.emplace(number, Pending{connection, address, deadline});
+  by_address_[address].insert(number);
   size_ = pending_.size();
   deadline_.ArmNoLaterThan(deadline);
   connection->Start();
+}
+
+// Of addresses with equally many connections, the one with the oldest connection is chosen.
+void PendingLogins::MakeRoom() {
+  const auto most = std::ranges::max_element(by_address_, {}, [](const auto& entry) {
+    return std::pair(entry.second.size(), ~*entry.second.begin());
+  });
+  pending_.at(*most->second.begin())
+      .connection->Fail(
+          "too many connections are logging in, and this one was the oldest of its address "
+          "(garam.login.max.connections)");
 }
 
 void PendingLogins::SetBytes(uint64_t number, size_t bytes) {
@@ -52,7 +61,11 @@ void PendingLogins::SetBytes(uint64_t number, size_t bytes) {
 }
 
 void PendingLogins::Remove(uint64_t number) {
-  bytes_ -= pending_.at(number).bytes;
+  const Pending& pending = pending_.at(number);
+  bytes_ -= pending.bytes;
+  const auto of_address = by_address_.find(pending.address);
+  of_address->second.erase(number);
+  if (of_address->second.empty()) by_address_.erase(of_address);
   pending_.erase(number);
   size_ = pending_.size();
 }
@@ -72,6 +85,7 @@ void PendingLogins::Stop() {
   deadline_.Cancel();
   for (const auto& [number, pending] : pending_) pending.connection->Stop();
   pending_.clear();
+  by_address_.clear();
   bytes_ = 0;
   size_ = 0;
 }

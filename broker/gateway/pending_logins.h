@@ -1,7 +1,8 @@
 // The connections of one shard that have not logged in yet, and their limits.
 //
-// When a limit is reached, a connection is closed to make room: the oldest one, or the one that
-// holds the most memory. Refusing new connections instead would let idle ones lock out all clients.
+// When a limit is reached, a connection is closed to make room: the oldest one of the address that
+// has the most, or the one that holds the most memory. Refusing new connections instead would let
+// idle ones lock out all clients.
 //
 // Threads: one shard, except for size().
 #pragma once
@@ -13,6 +14,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
+#include <string>
 
 #include "broker/gateway/client_connection.h"
 #include "broker/gateway/login_connection.h"
@@ -40,10 +43,12 @@ class PendingLogins {
  private:
   struct Pending {
     std::shared_ptr<LoginConnection> connection;
+    std::string address;
     MonoTime deadline;
     size_t bytes = 0;
   };
 
+  void MakeRoom();
   void SetBytes(uint64_t number, size_t bytes);
   void Remove(uint64_t number);
   void CloseOverdue();
@@ -51,6 +56,7 @@ class PendingLogins {
   const std::shared_ptr<ShardServices> services_;
   const Limits limits_;
   std::map<uint64_t, Pending> pending_;  // In the order of arrival.
+  std::map<std::string, std::set<uint64_t>> by_address_;
   uint64_t next_number_ = 0;
   size_t bytes_ = 0;
   std::atomic<size_t> size_ = 0;

@@ -111,7 +111,7 @@ void AddMetricsRoute(HttpServer& server, const char* path, Broker& broker, const
 HttpSecurity HttpSecurityOf(Security& security, const Broker& broker) {
   return {.settings = broker.config().security,
           .listener = security.listener(kHttpListenerName),
-          .pool = security.pool(),
+          .pool = security.pool(kHttpListenerName),
           .audit = security.audit(),
           .clock = broker.clock(),
           .image = [&broker] { return broker.image(); }};

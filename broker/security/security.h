@@ -12,6 +12,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
@@ -19,6 +20,7 @@
 #include "absl/synchronization/notification.h"
 #include "broker/config/broker_config.h"
 #include "broker/security/audit_log.h"
+#include "broker/security/fair_pool.h"
 #include "common/executor.h"
 #include "common/metrics.h"
 #include "common/sasl/server.h"
@@ -58,8 +60,8 @@ class Security {
 
   // `name` is a Kafka listener, or kHttpListenerName.
   const ListenerSecurity& listener(const std::string& name) const;
-  // For TLS handshakes and SASL steps.
-  BlockingPool& pool() { return pool_; }
+  // For the TLS handshakes and SASL steps of the clients at `address`.
+  BlockingPool& pool(std::string_view address) { return fair_pool_.For(address); }
   AuditLog& audit() { return audit_; }
   void CollectMetrics(MetricSink& sink) const;
 
@@ -95,6 +97,7 @@ class Security {
   absl::Notification stopped_;
   std::thread reloads_;
   ThreadPool pool_;
+  FairPool fair_pool_{pool_};
 };
 
 }  // namespace garam

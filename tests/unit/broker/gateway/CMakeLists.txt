@@ -12,5 +12,5 @@ garam_test(gateway_handlers_test
   DEPS garam_gateway garam_testing)
 target_compile_definitions(gateway_handlers_test PRIVATE GARAM_ACLS_PAGE="${CMAKE_SOURCE_DIR}/docs/acls.md")
 garam_test(gateway_test THREADS
-  SOURCES gateway_test.cc login_test.cc ../security/audit_log_test.cc
+  SOURCES gateway_test.cc login_test.cc ../security/audit_log_test.cc ../security/fair_pool_test.cc
   DEPS garam_gateway garam_testing)

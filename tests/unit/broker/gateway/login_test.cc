@@ -72,8 +72,8 @@ class LoginTest : public GatewayFixture {
   SecuritySettings& settings() { return broker_->config_.security; }
   ListenerSecuritySettings& listener() { return settings().listeners["PLAINTEXT"]; }
   // Returns a client that the gateway has begun to serve.
-  std::unique_ptr<Client> ConnectPending() {
-    auto client = Connect();
+  std::unique_ptr<Client> ConnectPending(const char* from = "127.0.0.1") {
+    auto client = std::make_unique<Client>(gateway_->port(0), from);
     EXPECT_TRUE(client->Write(VersionsBytes(1)) && client->ReadCorrelation() == 1);
     return client;
   }
@@ -224,6 +224,15 @@ TEST_P(LoginTest, ANewConnectionDisplacesTheOldestOneThatHasNotLoggedIn) {
   ExpectClosed(*pending.front(), 1 + GetParam());
   EXPECT_EQ(LogIn(*pending.back()).error_code, ErrorCode::kNone);
   EXPECT_TRUE(IsServed(*logged_in));
+}
+
+TEST_P(LoginTest, ConnectionsFromOneAddressDoNotDisplaceThoseFromAnother) {
+  settings().pending_logins_max = 4 * GetParam();
+  Open();
+  auto other = ConnectPending("127.0.0.2");
+  std::vector<std::unique_ptr<Client>> flood;
+  for (size_t i = 0; i < 8 * GetParam(); ++i) flood.push_back(ConnectPending());
+  EXPECT_EQ(LogIn(*other).error_code, ErrorCode::kNone);
 }
 
 // CVE-2022-34917
