@@ -18,7 +18,6 @@ garam_library(garam_client
     client/secure_connection.cc
     client/security.cc
     client/settings.cc
-    client/socket_stream.cc
     client/tcp_network.cc
     client/times.cc
     client/topics.cc

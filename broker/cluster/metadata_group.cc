@@ -128,7 +128,6 @@ void MetadataGroup::OnProgress() {
 // On a full disk it only votes until there is space again.
 void MetadataGroup::OnStorageFailed(const absl::Status& reason) {
   if (replica_.failed()) return options_.on_fatal(reason);
-  log_is_held_ = true;
   MaybeStoreMark();
 }
 

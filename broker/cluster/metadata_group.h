@@ -107,7 +107,7 @@ class MetadataGroup final : public ReplicaEvents {
   void OnCommitted(LogIndex commit) override;
   void OnProgress() override;
   void OnStorageFailed(const absl::Status& reason) override;
-  void OnStorageFree() override { log_is_held_ = false; }
+  void OnStorageFree() override {}
   void OnReplaceable() override;
   void OnNode(NodeId, bool) override { Reconfigure(); }
   void KeepSnapshot(std::string snapshot,
@@ -155,7 +155,6 @@ class MetadataGroup final : public ReplicaEvents {
   SecurityMark mark_;
   std::optional<SecurityMark> next_mark_;  // Applying waits until it is stored.
   bool storing_mark_ = false;
-  bool log_is_held_ = false;  // The log takes no writes for now, as on a full disk.
   bool applying_ = false;
   TimerId apply_timer_ = kNoTimer;  // Applying goes on when it is due, and not before.
   uint64_t installs_ = 0;           // What was being read when the log was replaced is not applied.

@@ -10,7 +10,7 @@ namespace garam {
 // never reach a mark that is ahead of the local log, so the mark waits for the log.
 void MetadataGroup::MaybeStoreMark() {
   if (!next_mark_ || storing_mark_ || !open_) return;
-  if (replica_.core().durable_index() < next_mark_->index && !log_is_held_) return;
+  if (replica_.core().durable_index() < next_mark_->index && !replica_.held()) return;
   storing_mark_ = true;
   options_.keep_security_mark(*next_mark_, [this](const absl::Status& kept) {
     // A full disk must not keep a revoked right in force.

@@ -146,7 +146,7 @@ asio::awaitable<void> HttpServer::Serve(TcpSocket socket) {
       // A Kafka client at the wrong port learns from this what the port speaks.
       std::string refusal(kNotHttp);
       const absl::Status written = co_await connection->Write(std::move(refusal));
-      written.IgnoreError();
+      written.IgnoreError();  // The connection is closed in any case.
     }
     if (!read.ok()) break;
     HttpCaller caller = CallerOf(*connection, request);

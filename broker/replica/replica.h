@@ -108,8 +108,10 @@ class Replica final : public storage::LogObserver {
     Duration sum{};
   };
   const CommitTimes& commit_times() const { return commit_times_; }
-  // Whether the log takes no writes, for good or until an error has passed, as a full disk.
+  // Whether the log has failed permanently.
   bool failed() const { return failed_; }
+  // Whether the log rejects writes until an error clears, as on a full disk.
+  bool held() const { return held_; }
 
   // From the next write on: when segments end, what counts as stored (at once, or once it is on
   // record that the log may be unflushed), and how elections may end. After Attach.

@@ -30,10 +30,6 @@ constexpr int kReloadIntervalSeconds = 1;
 constexpr int64_t kDayMs = int64_t{24} * 3600 * 1000;
 constexpr int64_t kExpiryWarningMs = 14 * kDayMs;
 
-std::string DateOf(int64_t ms) {
-  return absl::FormatTime("%Y-%m-%d %H:%M UTC", absl::FromUnixMillis(ms), absl::UTCTimeZone());
-}
-
 absl::Status InListener(const std::string& name, const absl::Status& error) {
   return MakeError(Errc::kInvalidConfig, absl::StrCat("listener ", name, ": ", error.message()));
 }
@@ -132,17 +128,19 @@ void Security::LoadDynamicStores() {
     const absl::StatusOr<tls::Settings> wanted =
         EffectiveTlsSettings(config_, *image_(), watched.name);
     if (!wanted.ok() || *wanted == *watched.settings) continue;
-    // A restart accepts any subject and names. ReloadContext restores the two settings.
-    tls::Settings next = *wanted;
-    next.allow_dn_changes = next.allow_san_changes = true;
-    if (!watched.source->Replace(next).ok()) {
+    // A restart accepts any subject and names.
+    if (watched.source->Replace(*wanted, tls::Successor::kAny).ok()) {
+      watched.settings = *wanted;
+      WarnAboutNames(watched);
+    } else {
       // An invalid key store must not bring back an authority that was removed.
-      next = *watched.settings;
+      tls::Settings next = *watched.settings;
       next.truststore_location = wanted->truststore_location;
       next.truststore_certificates = wanted->truststore_certificates;
       next.truststore_password = wanted->truststore_password;
       if (watched.source->Replace(next).ok()) watched.settings = std::move(next);
     }
+    watched.next_expiry_warning = {};
     ReloadContext(watched);
   }
 }
@@ -230,7 +228,7 @@ void Security::WarnAboutExpiry(WatchedContext& watched) const {
     if (left_ms > kExpiryWarningMs) return;
     LogWarn("listener {}: the certificate {} {} on {}. Replace the {}; the broker reloads it",
             watched.name, certificate->subject, left_ms > 0 ? "expires" : "expired",
-            DateOf(certificate->not_after_ms), store);
+            tls::FormatDate(certificate->not_after_ms), store);
   };
   warn(context->certificate() ? &*context->certificate() : nullptr, "key store");
   warn(LastToExpire(context->trusted()), "trust store");

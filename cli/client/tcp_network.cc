@@ -1,20 +1,15 @@
 #include <fmt/format.h>
 #include <netdb.h>
-#include <netinet/tcp.h>
-#include <poll.h>
 #include <sys/socket.h>
 
-#include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <thread>
 #include <utility>
 
 #include "cli/client/errors.h"
 #include "cli/client/network.h"
-#include "cli/client/socket_stream.h"
 #include "common/endian.h"
 #include "common/status.h"
+#include "common/tls/socket_stream.h"
 
 namespace garam::client {
 namespace {
@@ -40,6 +35,15 @@ absl::Status Disconnected(std::string_view reason) {
   return KafkaError(kafka::ErrorCode::kNetworkException, reason);
 }
 
+// Converts the error of a tls::SocketStream to that of Kafka's clients.
+absl::Status ToKafkaError(const absl::Status& status, const Endpoint& peer) {
+  if (status.ok()) return status;
+  if (absl::IsDeadlineExceeded(status)) return KafkaError(kafka::ErrorCode::kRequestTimedOut);
+  const std::string message(status.message());
+  if (!absl::IsUnauthenticated(status)) return Disconnected(message);
+  return TlsError(fmt::format("SSL handshake failed with {}: {}", peer.ToString(), message));
+}
+
 // The error for a peer whose first four bytes are not the length of a response. It is not
 // retriable.
 absl::Status NotABroker(const Endpoint& peer, std::string_view first_bytes) {
@@ -58,29 +62,18 @@ absl::Status NotABroker(const Endpoint& peer, std::string_view first_bytes) {
 
 class Socket final : public Connection {
  public:
-  Socket(int descriptor, Endpoint peer) : stream_(descriptor), peer_(std::move(peer)) {}
-
-  absl::Status Connect(const addrinfo& to, Time deadline) {
-    if (connect(stream_.descriptor(), to.ai_addr, to.ai_addrlen) == 0) return absl::OkStatus();
-    if (errno != EINPROGRESS) return Disconnected(std::strerror(errno));
-    RETURN_IF_ERROR(Wait(POLLOUT, deadline));
-    int error = 0;
-    socklen_t size = sizeof(error);
-    getsockopt(stream_.descriptor(), SOL_SOCKET, SO_ERROR, &error, &size);
-    return error == 0 ? absl::OkStatus() : Disconnected(std::strerror(error));
-  }
+  Socket(std::unique_ptr<tls::SocketStream> stream, Endpoint peer)
+      : stream_(std::move(stream)), peer_(std::move(peer)) {}
 
   absl::Status StartTls(std::shared_ptr<const tls::Context> context, Time deadline) override {
-    stream_.StartTls(std::move(context), peer_.host);
-    while (true) {
-      const absl::StatusOr<bool> is_done = stream_.Handshake();
-      if (!is_done.ok() || *is_done) return WithPeer(is_done.status());
-      RETURN_IF_ERROR(WaitForStream(deadline));
-    }
+    stream_->StartTls(std::move(context), peer_.host);
+    return ToKafkaError(stream_->FinishHandshake(deadline), peer_);
   }
 
   absl::StatusOr<Bytes> Call(const std::vector<Bytes>& frame, Time deadline) override {
-    for (const Bytes& piece : frame) RETURN_IF_ERROR(Send(piece.view(), deadline));
+    for (const Bytes& piece : frame) {
+      RETURN_IF_ERROR(ToKafkaError(stream_->WriteAll(piece.view(), deadline), peer_));
+    }
     char length[4];
     RETURN_IF_ERROR(Receive(length, sizeof(length), deadline));
     const auto size_bytes = LoadBigEndian<int32_t>(length);
@@ -95,52 +88,17 @@ class Socket final : public Connection {
   }
 
  private:
-  absl::Status Wait(int16_t event, Time deadline) {
-    while (true) {
-      const auto left =
-          std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-      pollfd wanted{stream_.descriptor(), event, 0};
-      const int ready = poll(&wanted, 1, static_cast<int>(std::max<int64_t>(0, left.count())));
-      if (ready > 0) return absl::OkStatus();
-      if (ready == 0) return KafkaError(kafka::ErrorCode::kRequestTimedOut);
-      if (errno != EINTR) return Disconnected(std::strerror(errno));
-    }
-  }
-
-  absl::Status WaitForStream(Time deadline) {
-    return Wait(stream_.waits_to_write() ? POLLOUT : POLLIN, deadline);
-  }
-
-  // Adds the peer's address to a TLS error.
-  absl::Status WithPeer(const absl::Status& status) const {
-    if (!IsAuthenticationError(status)) return status;
-    return TlsError(fmt::format("SSL handshake failed with {}: {}", peer_.ToString(),
-                                std::string(status.message())));
-  }
-
-  absl::Status Send(std::string_view bytes, Time deadline) {
-    while (!bytes.empty()) {
-      iovec piece{const_cast<char*>(bytes.data()), bytes.size()};
-      const absl::StatusOr<size_t> sent = stream_.Write({&piece, 1});
-      if (!sent.ok()) return WithPeer(sent.status());
-      if (*sent == 0) RETURN_IF_ERROR(WaitForStream(deadline));
-      bytes.remove_prefix(*sent);
-    }
-    return absl::OkStatus();
-  }
-
   absl::Status Receive(char* to, size_t count, Time deadline) {
     while (count > 0) {
-      const absl::StatusOr<size_t> received = stream_.Read({to, count});
-      if (!received.ok()) return WithPeer(received.status());
-      if (*received == 0) RETURN_IF_ERROR(WaitForStream(deadline));
+      const absl::StatusOr<size_t> received = stream_->ReadSome({to, count}, deadline);
+      if (!received.ok()) return ToKafkaError(received.status(), peer_);
       to += *received;
       count -= *received;
     }
     return absl::OkStatus();
   }
 
-  SocketStream stream_;
+  const std::unique_ptr<tls::SocketStream> stream_;
   const Endpoint peer_;
   bool has_responded_ = false;
 };
@@ -153,13 +111,9 @@ class SystemNetwork final : public Network {
     const Addresses addresses = Resolve(to.host, to.port);
     absl::Status last = Disconnected(fmt::format("cannot resolve {}", to.host));
     for (const addrinfo* at = addresses.get(); at != nullptr; at = at->ai_next) {
-      const int descriptor = socket(at->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-      if (descriptor < 0) continue;
-      auto connection = std::make_unique<Socket>(descriptor, to);
-      const int on = 1;
-      setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-      last = connection->Connect(*at, deadline);
-      if (last.ok()) return connection;
+      auto stream = tls::SocketStream::Connect(*at, deadline);
+      if (stream.ok()) return std::make_unique<Socket>(*std::move(stream), to);
+      last = ToKafkaError(stream.status(), to);
     }
     return last;
   }

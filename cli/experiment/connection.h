@@ -19,10 +19,10 @@
 #include <string_view>
 
 #include "cli/client/login.h"
-#include "cli/client/socket_stream.h"
 #include "cli/experiment/poller.h"
 #include "cli/experiment/requests.h"
 #include "common/status.h"
+#include "common/tls/socket_stream.h"
 
 namespace garam::experiment {
 
@@ -94,7 +94,7 @@ class Connection final : public EventHandler {
   void Close();
 
   Poller& poller_;
-  client::SocketStream stream_;
+  tls::SocketStream stream_;
   const Endpoint endpoint_;
   Listener* const listener_;
   bool is_handshaking_ = false;

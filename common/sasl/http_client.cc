@@ -2,25 +2,21 @@
 
 #include <fmt/format.h>
 #include <netdb.h>
-#include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
-#include <algorithm>
 #include <array>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <cerrno>
 #include <future>
 #include <memory>
-#include <optional>
 #include <system_error>
 #include <thread>
 #include <utility>
 
 #include "common/status.h"
 #include "common/tls/context.h"
-#include "common/tls/session.h"
+#include "common/tls/socket_stream.h"
 
 namespace garam::sasl {
 namespace {
@@ -59,110 +55,28 @@ absl::StatusOr<AddressList> ResolveBefore(const Url& url, MonoTime deadline) {
   return result.get();
 }
 
-class ProviderConnection {
- public:
-  explicit ProviderConnection(MonoTime deadline) : deadline_(deadline) {}
-  ProviderConnection(const ProviderConnection&) = delete;
-  ProviderConnection& operator=(const ProviderConnection&) = delete;
-  ~ProviderConnection() {
-    session_.reset();
-    if (socket_ >= 0) close(socket_);
+absl::StatusOr<std::unique_ptr<tls::SocketStream>> ConnectTo(const Url& url, MonoTime deadline) {
+  ASSIGN_OR_RETURN(const AddressList list, ResolveBefore(url, deadline));
+  const addrinfo* address = list.get();
+  for (; address->ai_next != nullptr; address = address->ai_next) {
+    // An address that does not respond must leave time for the next one.
+    const MonoTime now = SystemClock().Mono();
+    auto stream = tls::SocketStream::Connect(*address, now + (deadline - now) / 3);
+    if (stream.ok()) return stream;
   }
+  return tls::SocketStream::Connect(*address, deadline);
+}
 
-  absl::Status Connect(const Url& url) {
-    ASSIGN_OR_RETURN(const AddressList list, ResolveBefore(url, deadline_));
-    absl::Status status;
-    for (const addrinfo* address = list.get(); address != nullptr; address = address->ai_next) {
-      // An address that does not respond must leave time for the next one.
-      const MonoTime now = SystemClock().Mono();
-      status = ConnectTo(*address, address->ai_next ? now + (deadline_ - now) / 3 : deadline_);
-      if (status.ok()) break;
-    }
-    return status;
-  }
-
-  absl::Status StartTls(std::shared_ptr<const tls::Context> context, const std::string& host) {
-    session_.emplace(std::move(context), socket_, host);
-    while (true) {
-      ASSIGN_OR_RETURN(const tls::Session::Wait wait, session_->Handshake());
-      if (wait == tls::Session::Wait::kNone) return absl::OkStatus();
-      RETURN_IF_ERROR(Await(EventOf(wait), deadline_));
-    }
-  }
-
-  absl::Status Write(std::string bytes) {
-    for (size_t sent = 0; sent < bytes.size();) {
-      iovec piece{bytes.data() + sent, bytes.size() - sent};
-      ASSIGN_OR_RETURN(const size_t count, session_ ? session_->Write({&piece, 1})
-                                                    : CountOf(send(socket_, piece.iov_base,
-                                                                   piece.iov_len, MSG_NOSIGNAL)));
-      sent += count;
-      if (count == 0) {
-        RETURN_IF_ERROR(Await(session_ ? EventOf(session_->wait()) : POLLOUT, deadline_));
-      }
-    }
-    return absl::OkStatus();
-  }
-
-  // Appends to `input`. Returns false at the end of the connection.
-  absl::StatusOr<bool> Read(std::string& input) {
-    std::array<char, 16384> buffer;
-    while (SystemClock().Mono() < deadline_) {
-      iovec space{buffer.data(), buffer.size()};
-      const absl::StatusOr<size_t> count =
-          session_ ? session_->Read({&space, 1})
-                   : CountOf(recv(socket_, buffer.data(), buffer.size(), 0));
-      if (absl::IsUnauthenticated(count.status())) return count.status();
-      if (!count.ok()) return false;
-      input.append(buffer.data(), *count);
-      if (*count > 0) return true;
-      if (session_ && session_->has_buffered_input()) continue;
-      RETURN_IF_ERROR(Await(session_ ? EventOf(session_->wait()) : POLLIN, deadline_));
-    }
-    return SocketError(ETIMEDOUT);
-  }
-
- private:
-  static int EventOf(tls::Session::Wait wait) {
-    return wait == tls::Session::Wait::kWritable ? POLLOUT : POLLIN;
-  }
-
-  // Converts the result of send or recv to that of a TLS session.
-  static absl::StatusOr<size_t> CountOf(ssize_t result) {
-    if (result > 0) return static_cast<size_t>(result);
-    if (result < 0 && (errno == EAGAIN || errno == EINTR)) return size_t{0};
-    return SocketError(result == 0 ? ECONNRESET : errno);
-  }
-
-  absl::Status ConnectTo(const addrinfo& address, MonoTime deadline) {
-    if (socket_ >= 0) close(socket_);
-    socket_ = socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (socket_ < 0) return SocketError(errno);
-    if (connect(socket_, address.ai_addr, address.ai_addrlen) != 0 && errno != EINPROGRESS) {
-      return SocketError(errno);
-    }
-    RETURN_IF_ERROR(Await(POLLOUT, deadline));
-    int error = 0;
-    socklen_t size = sizeof(error);
-    if (getsockopt(socket_, SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
-    return error == 0 ? absl::OkStatus() : SocketError(error);
-  }
-
-  absl::Status Await(int event, MonoTime deadline) const {
-    while (true) {
-      const int64_t left_ms = std::chrono::ceil<Millis>(deadline - SystemClock().Mono()).count();
-      if (left_ms <= 0) return SocketError(ETIMEDOUT);
-      pollfd entry{socket_, static_cast<int16_t>(event), 0};
-      const int ready = poll(&entry, 1, static_cast<int>(std::min<int64_t>(left_ms, 60'000)));
-      if (ready > 0) return absl::OkStatus();
-      if (ready < 0 && errno != EINTR) return SocketError(errno);
-    }
-  }
-
-  const MonoTime deadline_;
-  int socket_ = -1;
-  std::optional<tls::Session> session_;
-};
+// Appends to `input`. Returns false at the end of the connection.
+absl::StatusOr<bool> ReadMore(tls::SocketStream& stream, std::string& input, MonoTime deadline) {
+  if (SystemClock().Mono() >= deadline) return SocketError(ETIMEDOUT);
+  std::array<char, 16384> buffer;
+  const absl::StatusOr<size_t> count = stream.ReadSome(buffer, deadline);
+  if (absl::IsUnavailable(count.status())) return false;
+  RETURN_IF_ERROR(count.status());
+  input.append(buffer.data(), *count);
+  return true;
+}
 
 std::string HttpTextOf(const ProviderRequest& request) {
   std::string text = fmt::format(
@@ -177,7 +91,7 @@ std::string HttpTextOf(const ProviderRequest& request) {
   return text + "\r\n" + request.form;
 }
 
-absl::StatusOr<ProviderResponse> ReadHttpResponse(ProviderConnection& connection) {
+absl::StatusOr<ProviderResponse> ReadHttpResponse(tls::SocketStream& stream, MonoTime deadline) {
   namespace http = boost::beast::http;
   http::response_parser<http::string_body> parser;
   parser.header_limit(64 * 1024);
@@ -188,7 +102,7 @@ absl::StatusOr<ProviderResponse> ReadHttpResponse(ProviderConnection& connection
     if (!input.empty()) input.erase(0, parser.put(boost::asio::buffer(input), error));
     // The parser's limits do not cover the line that begins a chunk.
     if (error == http::error::need_more && input.size() <= kProviderResponseBytesMax) {
-      ASSIGN_OR_RETURN(const bool open, connection.Read(input));
+      ASSIGN_OR_RETURN(const bool open, ReadMore(stream, input, deadline));
       if (open) continue;
       if (!parser.is_header_done()) return absl::UnavailableError("the connection was closed");
       parser.put_eof(error);
@@ -201,12 +115,14 @@ absl::StatusOr<ProviderResponse> ReadHttpResponse(ProviderConnection& connection
 // `context` is null for http.
 absl::StatusOr<ProviderResponse> ExchangeHttp(const ProviderRequest& request,
                                               std::shared_ptr<const tls::Context> context) {
-  ProviderConnection connection(SystemClock().Mono() + request.timeout);
-  RETURN_IF_ERROR(connection.Connect(request.url));
-  if (context != nullptr)
-    RETURN_IF_ERROR(connection.StartTls(std::move(context), request.url.host));
-  RETURN_IF_ERROR(connection.Write(HttpTextOf(request)));
-  return ReadHttpResponse(connection);
+  const MonoTime deadline = SystemClock().Mono() + request.timeout;
+  ASSIGN_OR_RETURN(const auto stream, ConnectTo(request.url, deadline));
+  if (context != nullptr) {
+    stream->StartTls(std::move(context), request.url.host);
+    RETURN_IF_ERROR(stream->FinishHandshake(deadline));
+  }
+  RETURN_IF_ERROR(stream->WriteAll(HttpTextOf(request), deadline));
+  return ReadHttpResponse(*stream, deadline);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "absl/strings/escaping.h"
+#include "absl/time/time.h"
 #include "common/tls/openssl.h"
 
 namespace garam::tls {
@@ -153,6 +154,11 @@ bool CoversHost(const Certificate& certificate, std::string_view host) {
     return X509_check_ip(parsed.get(), BytesOf(bytes), bytes.size(), 0) == 1;
   }
   return X509_check_host(parsed.get(), host.data(), host.size(), 0, nullptr) == 1;
+}
+
+std::string FormatDate(int64_t wall_ms) {
+  return absl::FormatTime("%Y-%m-%d %H:%M:%S UTC", absl::FromUnixMillis(wall_ms),
+                          absl::UTCTimeZone());
 }
 
 }  // namespace garam::tls

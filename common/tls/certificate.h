@@ -25,4 +25,7 @@ struct Certificate {
 // Whether a client that connects to `host`, a name or an address, accepts the certificate's names.
 bool CoversHost(const Certificate& certificate, std::string_view host);
 
+// For messages about a certificate's dates.
+std::string FormatDate(int64_t wall_ms);
+
 }  // namespace garam::tls

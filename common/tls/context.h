@@ -47,6 +47,9 @@ class Context {
   KeyMaterial material_;
 };
 
+// Whether a new certificate is compared with the current one.
+enum class Successor { kChecked, kAny };
+
 // Holds the current context of a listener or a client.
 //
 // A certificate must be valid when it is loaded. Unless the settings allow changes, a new
@@ -63,13 +66,14 @@ class ContextSource {
   // A certificate that is not yet valid is loaded by the first call after its start date.
   absl::StatusOr<bool> Reload();
   // For settings that were altered at run time.
-  absl::Status Replace(Settings settings);
+  absl::Status Replace(Settings settings, Successor successor = Successor::kChecked);
 
  private:
   ContextSource(Role role, const Clock* clock) : role_(role), clock_(clock) {}
 
   int64_t WallMs() const;
-  absl::Status Install(std::shared_ptr<const Context> context, const Settings& settings);
+  absl::Status Install(std::shared_ptr<const Context> context, const Settings& settings,
+                       Successor successor);
 
   const Role role_;
   const Clock* const clock_;

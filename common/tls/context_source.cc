@@ -70,16 +70,16 @@ absl::StatusOr<bool> ContextSource::Reload() {
   if (context->certificate() && context->certificate()->not_before_ms > WallMs()) {
     retry_at_ms_ = context->certificate()->not_before_ms;
   }
-  RETURN_IF_ERROR(Install(context, settings_));
+  RETURN_IF_ERROR(Install(context, settings_, Successor::kChecked));
   loaded_ = *std::move(files);
   return true;
 }
 
-absl::Status ContextSource::Replace(Settings settings) {
+absl::Status ContextSource::Replace(Settings settings, Successor successor) {
   const std::lock_guard lock(load_mutex_);
   ASSIGN_OR_RETURN(StoreFiles files, ReadStoreFiles(settings));
   ASSIGN_OR_RETURN(const auto context, Context::Make(role_, settings, files));
-  RETURN_IF_ERROR(Install(context, settings));
+  RETURN_IF_ERROR(Install(context, settings, successor));
   settings_ = std::move(settings);
   loaded_ = std::move(files);
   return absl::OkStatus();
@@ -90,10 +90,11 @@ int64_t ContextSource::WallMs() const {
 }
 
 absl::Status ContextSource::Install(std::shared_ptr<const Context> context,
-                                    const Settings& settings) {
+                                    const Settings& settings, Successor successor) {
   const std::optional<Certificate>& next = context->certificate();
   if (next) RETURN_IF_ERROR(CheckDates(*next, WallMs(), KeyStoreName(settings)));
-  if (const auto previous = current(); previous != nullptr && previous->certificate()) {
+  const auto previous = current();
+  if (successor == Successor::kChecked && previous != nullptr && previous->certificate()) {
     RETURN_IF_ERROR(
         CheckSuccessor(*previous->certificate(), next.value_or(Certificate()), settings));
   }

@@ -8,7 +8,6 @@
 
 #include <cstdlib>
 
-#include "absl/time/time.h"
 #include "common/escape.h"
 #include "common/utf8_prefix.h"
 
@@ -87,11 +86,6 @@ std::string Quoted(std::string_view text) {
   constexpr size_t kQuotedBytesMax = 300;
   return fmt::format("'{}{}'", EscapeControls(Utf8Prefix(text, kQuotedBytesMax)),
                      text.size() > kQuotedBytesMax ? "..." : "");
-}
-
-std::string FormatDate(int64_t wall_ms) {
-  return absl::FormatTime("%Y-%m-%d %H:%M:%S UTC", absl::FromUnixMillis(wall_ms),
-                          absl::UTCTimeZone());
 }
 
 LegacyAlgorithmScope::LegacyAlgorithmScope()

@@ -72,9 +72,8 @@ Owned<ASN1_OCTET_STRING, ASN1_OCTET_STRING_free> ParseAddress(const std::string&
 
 Certificate Describe(const X509* certificate);
 
-// For messages: a certificate's text in quotes, escaped and shortened; and a time in UTC.
+// For messages: a certificate's text in quotes, escaped and shortened.
 std::string Quoted(std::string_view text);
-std::string FormatDate(int64_t wall_ms);
 
 // While it exists, OpenSSL calls on this thread can also use RC2, RC4 and DES, with which old key
 // stores are encrypted. They come from a separate library context, so connections never get them.

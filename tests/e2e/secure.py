@@ -218,7 +218,12 @@ class Security:
         try:
             with self.connect(user, password, mechanism, node) as connection:
                 return bool(connection.metadata().brokers)
-        except (LoginFailed, ssl.SSLError, wire.ConnectionLost, ConnectionResetError, BrokenPipeError):
+        except (LoginFailed, ssl.SSLError):
+            return False
+        except (wire.ConnectionLost, ConnectionResetError, BrokenPipeError):
+            # In TLSv1.3 a client can see the close before the alert that rejects its certificate.
+            if self.sasl:
+                raise
             return False
 
     def java_settings(self, user, mechanism="PLAIN"):

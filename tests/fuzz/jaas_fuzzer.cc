@@ -24,6 +24,7 @@ std::string QuotedForJaas(std::string_view text) {
 }
 
 void CheckJaas(std::string_view text) {
+  // Any result is acceptable. The sanitizers check the parsing.
   sasl::ParseJaasModule(text).IgnoreError();
   sasl::ParseJaasFile(text, {{"x", "y"}}).IgnoreError();
   const std::string head(sasl::LoginModuleOf(sasl::Mechanism::kPlain));

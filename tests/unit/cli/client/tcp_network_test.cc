@@ -1,16 +1,15 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <poll.h>
 
 #include <thread>
 
 #include "cli/client/errors.h"
 #include "cli/client/secure_connection.h"
-#include "cli/client/socket_stream.h"
 #include "common/endian.h"
 #include "common/status.h"
 #include "common/testing/status_matchers.h"
 #include "common/tls/authority.h"
+#include "common/tls/socket_stream.h"
 #include "tests/unit/cli/client/loopback_listener.h"
 
 namespace garam::client {
@@ -18,30 +17,15 @@ namespace {
 
 using testing::HasSubstr;
 
-void AwaitStream(const SocketStream& stream) {
-  pollfd wanted{stream.descriptor(), POLLIN, 0};
-  if (stream.waits_to_write()) wanted.events = POLLOUT;
-  poll(&wanted, 1, -1);
-}
-
 // Reads `bytes` bytes and sends them back.
-absl::Status EchoOverTls(SocketStream& stream, size_t bytes) {
-  while (true) {
-    ASSIGN_OR_RETURN(const bool is_done, stream.Handshake());
-    if (is_done) break;
-    AwaitStream(stream);
-  }
+absl::Status EchoOverTls(tls::SocketStream& stream, size_t bytes, Time deadline) {
+  RETURN_IF_ERROR(stream.FinishHandshake(deadline));
   std::string data(bytes, '\0');
-  for (const bool is_reading : {true, false}) {
-    for (size_t at = 0; at < bytes;) {
-      iovec rest{data.data() + at, bytes - at};
-      ASSIGN_OR_RETURN(const size_t count, is_reading ? stream.Read({data.data() + at, bytes - at})
-                                                      : stream.Write({&rest, 1}));
-      if (count == 0) AwaitStream(stream);
-      at += count;
-    }
+  for (std::span<char> rest(data); !rest.empty();) {
+    ASSIGN_OR_RETURN(const size_t count, stream.ReadSome(rest, deadline));
+    rest = rest.subspan(count);
   }
-  return absl::OkStatus();
+  return stream.WriteAll(data, deadline);
 }
 
 class TlsClientTest : public testing::Test {
@@ -59,12 +43,13 @@ class TlsClientTest : public testing::Test {
     ASSIGN_OR_RETURN(const Security security, SecurityOf(properties, ""));
     std::string frame = "size" + body;
     StoreBigEndian<int32_t>(frame.data(), static_cast<int32_t>(body.size()));
-    const std::jthread server([&] {
-      SocketStream stream(listener_.Accept());
-      stream.StartTls(context, "");
-      EchoOverTls(stream, frame.size()).IgnoreError();
-    });
     const Time deadline = TcpNetwork().Now() + std::chrono::minutes(1);
+    const std::jthread server([&] {
+      tls::SocketStream stream(listener_.Accept());
+      stream.StartTls(context, "");
+      // Some tests make the handshake fail, and check the client's error.
+      EchoOverTls(stream, frame.size(), deadline).IgnoreError();
+    });
     const Endpoint peer{"127.0.0.1", listener_.port()};
     ASSIGN_OR_RETURN(const auto connection,
                      ConnectSecurely(TcpNetwork(), peer, security, deadline));

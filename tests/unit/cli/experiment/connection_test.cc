@@ -65,7 +65,7 @@ class ConnectionLoginTest : public testing::Test, public Connection::Listener {
   const client::LoopbackListener port_{};
   Poller poller_;
   std::unique_ptr<Connection> connection_;
-  std::optional<client::SocketStream> broker_;
+  std::optional<tls::SocketStream> broker_;
   std::vector<int64_t> cookies_;
   bool is_closed_ = false;
 };
