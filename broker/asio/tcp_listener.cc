@@ -1,5 +1,8 @@
 #include "broker/asio/tcp_listener.h"
 
+#include <poll.h>
+
+#include <deque>
 #include <optional>
 #include <utility>
 
@@ -22,11 +25,13 @@ class TcpListener::Acceptor : public std::enable_shared_from_this<TcpListener::A
       : listener_(listener), acceptor_(std::move(socket)) {}
 
   void Accept() {
+    if (!deferred_.empty() && !HasBacklog()) return PostOldestDeferred();
     acceptor_.async_accept(
         listener_.loop_.context(),
         [self = shared_from_this()](const boost::system::error_code& error, TcpSocket socket) {
           if (self->closed_) return;
           if (error) return self->Wait({kAcceptRetry, error.message()});
+          if (self->Defer(socket)) return self->Accept();
           self->pending_ = std::move(socket);
           self->Offer();
         });
@@ -42,11 +47,38 @@ class TcpListener::Acceptor : public std::enable_shared_from_this<TcpListener::A
     closed_ = true;
     listener_.loop_.Cancel(timer_);
     pending_.reset();
+    deferred_.clear();
     boost::system::error_code ignored;
     acceptor_.close(ignored);
   }
 
  private:
+  bool HasBacklog() {
+    pollfd listening{acceptor_.native_handle(), POLLIN, 0};
+    return ::poll(&listening, 1, 0) > 0;
+  }
+
+  // Returns whether it has taken the socket.
+  bool Defer(TcpSocket& socket) {
+    const Deferral& deferral = listener_.deferral_;
+    if (!deferral.applies || !deferral.applies(socket)) return false;
+    deferred_.push_back(std::move(socket));
+    if (deferred_.size() > deferral.connections_max) {
+      deferral.on_close(deferred_.front());
+      deferred_.pop_front();
+    }
+    return true;
+  }
+
+  void PostOldestDeferred() {
+    listener_.loop_.Post([self = shared_from_this()] {
+      if (self->closed_) return;
+      self->pending_ = std::move(self->deferred_.front());
+      self->deferred_.pop_front();
+      self->Offer();
+    });
+  }
+
   void Offer() {
     if (pending_) {
       const Delay delay = listener_.accept_(*pending_);
@@ -68,6 +100,7 @@ class TcpListener::Acceptor : public std::enable_shared_from_this<TcpListener::A
   TcpListener& listener_;
   boost::asio::ip::tcp::acceptor acceptor_;
   std::optional<TcpSocket> pending_;  // Accepted, but not yet taken by the owner.
+  std::deque<TcpSocket> deferred_;    // Accepted, but not yet offered.
   TimerId timer_ = kNoTimer;
   MonoTime warn_again_;
   bool closed_ = false;

@@ -13,6 +13,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -33,6 +34,13 @@ class TcpListener {
   // Takes the connection by moving from `socket`, or returns a delay. Otherwise it is closed.
   using AcceptFn = std::function<Delay(TcpSocket& socket)>;
 
+  // Lets other connections pass those of a flood, which wait until the kernel's backlog is empty.
+  struct Deferral {
+    std::function<bool(TcpSocket& socket)> applies{};
+    size_t connections_max = 0;  // One more closes the oldest deferred connection.
+    std::function<void(const TcpSocket& socket)> on_close{};
+  };
+
   // `name` is for the log.
   TcpListener(ShardLoop& loop, std::string name, AcceptFn accept);
   ~TcpListener();
@@ -44,6 +52,8 @@ class TcpListener {
   // After Listen: the bound port, which the system chooses if 0 was configured.
   uint16_t port() const { return port_; }
 
+  // Optional, before Start. The functions run on the loop.
+  void SetDeferral(Deferral deferral) { deferral_ = std::move(deferral); }
   void Start();
   // Offers the delayed connections again immediately.
   void Retry();
@@ -56,6 +66,7 @@ class TcpListener {
   ShardLoop& loop_;
   const std::string name_;
   const AcceptFn accept_;
+  Deferral deferral_;
   uint16_t port_ = 0;
   // One per address. After Start, accessed only on the loop.
   std::vector<std::shared_ptr<Acceptor>> acceptors_;

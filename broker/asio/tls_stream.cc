@@ -1,11 +1,28 @@
 #include "broker/asio/tls_stream.h"
 
+#include <sys/socket.h>
 #include <unistd.h>
 
+#include <array>
 #include <mutex>
 #include <utility>
 
 namespace garam {
+namespace {
+
+// The size of the handshake record that the socket's input begins with, as far as the input shows
+// it. The result is 0 for any other input.
+int PeekFirstRecordBytes(int socket) {
+  constexpr unsigned char kHandshakeType = 22;
+  constexpr int kHeaderBytes = 5;
+  constexpr int kBodyBytesMax = 16 << 10;
+  std::array<unsigned char, kHeaderBytes> header{};
+  const ssize_t count = ::recv(socket, header.data(), header.size(), MSG_PEEK | MSG_DONTWAIT);
+  const int body_bytes = count == kHeaderBytes ? header[3] << 8 | header[4] : 0;
+  return header[0] == kHandshakeType && body_bytes <= kBodyBytesMax ? kHeaderBytes + body_bytes : 0;
+}
+
+}  // namespace
 
 using TlsWait = tls::Session::Wait;
 
@@ -119,24 +136,39 @@ void TlsStream::WaitForHandshake(std::shared_ptr<Waiter> waiter, Notification no
       [waiter = std::move(waiter), notification](auto&&...) { (waiter.get()->*notification)(); });
   if (phase_ == Phase::kFailed) return loop_.Post(std::move(notify));
   handshake_end_.async_wait(std::move(notify));
-  if (std::exchange(phase_, Phase::kHandshake) == Phase::kNew) {
-    StepWhenReady(role_ == tls::Role::kServer ? TlsWait::kReadable : TlsWait::kWritable);
-  }
+  if (std::exchange(phase_, Phase::kHandshake) != Phase::kNew) return;
+  role_ == tls::Role::kServer ? AwaitFirstRecord(1) : StepWhenReady(TlsWait::kWritable);
 }
 
-void TlsStream::StepWhenReady(TlsWait wait) {
-  // After a socket error, the step finds the reason.
-  auto submit = [this](const boost::system::error_code&) {
-    auto on_step =
-        lifetime_.Guard([this](const absl::StatusOr<TlsWait>& result) { OnStep(result); });
-    auto report = [&loop = loop_, on_step](absl::StatusOr<TlsWait> result) {
-      loop.Post([then = on_step, result = std::move(result)]() mutable { then(result); });
-    };
-    pool_.Submit([shared = shared_, report = std::move(report)] { shared->Step(report); });
+// The bytes stay in the kernel until the record is complete, so a client that stalls within it gets
+// no step on the pool and no TLS state. `awaited_bytes` is the socket's SO_RCVLOWAT.
+void TlsStream::AwaitFirstRecord(int awaited_bytes) {
+  auto check = [this, awaited_bytes](const boost::system::error_code&) {
+    TcpSocket& socket = tcp_.socket();
+    boost::system::error_code ignored;  // After a socket error, the step finds the reason.
+    const int bytes = PeekFirstRecordBytes(socket.native_handle());
+    const bool waits = bytes > awaited_bytes && std::cmp_less(socket.available(ignored), bytes);
+    if (waits || awaited_bytes > 1) {
+      socket.set_option(TcpSocket::receive_low_watermark(waits ? bytes : 1), ignored);
+    }
+    waits ? AwaitFirstRecord(bytes) : SubmitStep();
   };
+  tcp_.socket().async_wait(TcpSocket::wait_read, lifetime_.Guard(std::move(check)));
+}
+
+// After a socket error, the step finds the reason.
+void TlsStream::StepWhenReady(TlsWait wait) {
   tcp_.socket().async_wait(
       wait == TlsWait::kReadable ? TcpSocket::wait_read : TcpSocket::wait_write,
-      lifetime_.Guard(std::move(submit)));
+      lifetime_.Guard([this](const boost::system::error_code&) { SubmitStep(); }));
+}
+
+void TlsStream::SubmitStep() {
+  auto on_step = lifetime_.Guard([this](const absl::StatusOr<TlsWait>& result) { OnStep(result); });
+  auto report = [&loop = loop_, on_step](absl::StatusOr<TlsWait> result) {
+    loop.Post([then = on_step, result = std::move(result)]() mutable { then(result); });
+  };
+  pool_.Submit([shared = shared_, report = std::move(report)] { shared->Step(report); });
 }
 
 void TlsStream::OnStep(const absl::StatusOr<TlsWait>& result) {

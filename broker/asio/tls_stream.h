@@ -57,7 +57,9 @@ class TlsStream final : public ByteStream {
 
   void WaitForHandshake(std::shared_ptr<Waiter> waiter, Notification notification);
   void CompleteWaitIfBuffered();
+  void AwaitFirstRecord(int awaited_bytes);
   void StepWhenReady(tls::Session::Wait wait);
+  void SubmitStep();
   void OnStep(const absl::StatusOr<tls::Session::Wait>& result);
 
   TcpStream tcp_;

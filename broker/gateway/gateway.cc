@@ -199,10 +199,35 @@ absl::Status Gateway::Start() {
                       .backlog = config.socket_listen_backlog,
                       .receive_buffer_bytes = config.socket_receive_buffer_bytes});
     if (!status.ok()) return CannotListen(listener, status);
+    if (security_.listener(listener.name).settings.protocol != SecurityProtocol::kPlaintext) {
+      door->SetDeferral(DeferralOfFloods(listener.name));
+    }
     listeners_.push_back(std::move(door));
   }
   for (const auto& listener : listeners_) listener->Start();
   return absl::OkStatus();
+}
+
+// A deferred connection is closed only when so many have followed that they would displace it in
+// any case. The shards get equal parts of the connections, so shard 0's pending logins stand for
+// all.
+TcpListener::Deferral Gateway::DeferralOfFloods(const std::string& listener) {
+  const auto address_of = [](const TcpSocket& socket) {
+    boost::system::error_code ignored;  // The address of a connection that has ended is 0.0.0.0.
+    return NameOf(socket.remote_endpoint(ignored).address());
+  };
+  return {.applies =
+              [this, address_of](TcpSocket& socket) {
+                const PendingLogins& pending = *shards_[0]->pending_logins;
+                return pending.full() && pending.HasMany(address_of(socket)) &&
+                       limits_.HasRoom(FreeDescriptors(socket.native_handle()));
+              },
+          .connections_max = LoginLimitsOf(broker_.config(), 1).connections_max,
+          .on_close =
+              [this, address_of, listener](const TcpSocket& socket) {
+                security_.audit().LoginFailed({listener, address_of(socket), {}},
+                                              PendingLogins::kDisplaced);
+              }};
 }
 
 TcpListener::Delay Gateway::Offer(TcpSocket& socket, const std::string& listener) {

@@ -77,6 +77,7 @@ class Gateway {
     CreationRate rate;
   };
 
+  TcpListener::Deferral DeferralOfFloods(const std::string& listener);
   // Whether the next connection has to wait for others to go, or for its time. `descriptor` is any
   // open one. On shard 0, as is the next.
   TcpListener::Delay DelayNext(int descriptor, ListenerLoad& listener);

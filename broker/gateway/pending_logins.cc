@@ -17,7 +17,7 @@ PendingLogins::PendingLogins(std::shared_ptr<ShardServices> services, Limits lim
       deadline_(services_->executor(), [this] { CloseOverdue(); }) {}
 
 void PendingLogins::Add(ClientConnection client, const ListenerSecurity& listener, Done done) {
-  if (pending_.size() >= limits_.connections_max) MakeRoom();
+  if (full()) MakeRoom();
   const uint64_t number = next_number_++;
   const std::string address = client.address;
   LoginConnection::Events events{
@@ -38,15 +38,18 @@ void PendingLogins::Add(ClientConnection client, const ListenerSecurity& listene
   connection->Start();
 }
 
+bool PendingLogins::HasMany(const std::string& address) const {
+  constexpr size_t kShares = 16;
+  const auto found = by_address_.find(address);
+  return found != by_address_.end() && found->second.size() > limits_.connections_max / kShares;
+}
+
 // Of addresses with equally many connections, the one with the oldest connection is chosen.
 void PendingLogins::MakeRoom() {
   const auto most = std::ranges::max_element(by_address_, {}, [](const auto& entry) {
     return std::pair(entry.second.size(), ~*entry.second.begin());
   });
-  pending_.at(*most->second.begin())
-      .connection->Fail(
-          "too many connections are logging in, and this one was the oldest of its address "
-          "(garam.login.max.connections)");
+  pending_.at(*most->second.begin()).connection->Fail(kDisplaced);
 }
 
 void PendingLogins::SetBytes(uint64_t number, size_t bytes) {

@@ -16,6 +16,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "broker/gateway/client_connection.h"
 #include "broker/gateway/login_connection.h"
@@ -32,12 +33,20 @@ class PendingLogins {
   // Receives the connection after its login, or nothing after it was closed.
   using Done = std::function<void(std::optional<ClientConnection>)>;
 
+  // The cause in the audit log.
+  static constexpr std::string_view kDisplaced =
+      "too many connections are logging in, and this one was the oldest of its address "
+      "(garam.login.max.connections)";
+
   PendingLogins(std::shared_ptr<ShardServices> services, Limits limits);
 
   void Add(ClientConnection client, const ListenerSecurity& listener, Done done);
   // Closes all connections without calling their callbacks.
   void Stop();
 
+  bool full() const { return pending_.size() >= limits_.connections_max; }
+  // Whether `address` has more than a small share of the limit.
+  bool HasMany(const std::string& address) const;
   size_t size() const { return size_.load(std::memory_order_relaxed); }
 
  private:

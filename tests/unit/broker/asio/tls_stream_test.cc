@@ -135,6 +135,32 @@ TEST_F(TlsStreamTest, ASilentConnectionDoesNotUseThePool) {
   EXPECT_TRUE(absl::IsUnavailable(Read(*server_, 10).status()));
 }
 
+TEST_F(TlsStreamTest, AFirstRecordUsesThePoolOnlyWhenItIsComplete) {
+  server_->WaitToRead(waiter_);
+  int sent = 0;
+  for (const std::string_view piece : {"\x16\x03", "\x01\x01\x01", "partial"}) {
+    sent += static_cast<int>(::send(client_socket_, piece.data(), piece.size(), 0));
+    while (UnreadBytes(server_socket_) < sent) std::this_thread::yield();
+    loop_.context().poll();
+    EXPECT_TRUE(jobs_.empty()) << sent;
+  }
+  const std::string rest(0x101 - 7, 'x');
+  ASSERT_EQ(::send(client_socket_, rest.data(), rest.size(), 0), rest.size());
+  EXPECT_TRUE(RunUntil([&] { return !jobs_.empty(); }, false));
+  int low_watermark = 0;
+  socklen_t size = sizeof(low_watermark);
+  ::getsockopt(server_socket_, SOL_SOCKET, SO_RCVLOWAT, &low_watermark, &size);
+  EXPECT_EQ(low_watermark, 1);
+}
+
+TEST_F(TlsStreamTest, AClientThatClosesWithinItsFirstRecordEndsTheHandshake) {
+  server_->WaitToRead(waiter_);
+  ASSERT_EQ(::send(client_socket_, "\x16\x03\x01\x01\x01", 5, 0), 5);
+  client_.reset();
+  ASSERT_TRUE(RunUntil([&] { return waiter_->readable == 1; }));
+  EXPECT_FALSE(Read(*server_, 10).ok());
+}
+
 TEST_F(TlsStreamTest, AFailedHandshakeIsTheResultOfEveryCall) {
   Connect("elsewhere");
   ASSERT_TRUE(Handshake());

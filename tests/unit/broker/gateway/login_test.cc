@@ -235,6 +235,25 @@ TEST_P(LoginTest, ConnectionsFromOneAddressDoNotDisplaceThoseFromAnother) {
   EXPECT_EQ(LogIn(*other).error_code, ErrorCode::kNone);
 }
 
+TEST_P(LoginTest, ConnectionsOfAFloodThatWouldBeDisplacedAreNeverSetUp) {
+  constexpr size_t kLimit = 32;
+  settings().pending_logins_max = kLimit;
+  Open();
+  std::vector<std::unique_ptr<Client>> flood;
+  for (size_t i = 0; i < kLimit; ++i) flood.push_back(ConnectPending());
+  std::unique_ptr<Client> other;
+  loops_[0]->RunAndWait([&] {  // The listener accepts nothing until this returns.
+    for (size_t i = 0; i < 3 * kLimit; ++i) flood.push_back(Connect());
+    other = std::make_unique<Client>(gateway_->port(0), "127.0.0.2");
+  });
+  ASSERT_TRUE(flood.back()->Write(VersionsBytes(1)) && flood.back()->ReadCorrelation() == 1);
+  EXPECT_THAT(ScrapedPage([this](MetricSink& sink) { gateway_->CollectMetrics(sink); }),
+              HasSubstr(fmt::format("garam_kafka_connections_opened_total {}\n", 2 * kLimit + 1)));
+  EXPECT_TRUE(flood[kLimit]->HasAnswer() && flood[kLimit]->ClosedByPeer());
+  EXPECT_EQ(LogIn(*flood.back()).error_code, ErrorCode::kNone);
+  EXPECT_EQ(LogIn(*other).error_code, ErrorCode::kNone);
+}
+
 // CVE-2022-34917
 TEST_P(LoginTest, UnfinishedFramesDoNotKeepOtherClientsFromLoggingIn) {
   constexpr size_t kClients = 100;
