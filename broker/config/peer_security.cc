@@ -97,9 +97,11 @@ absl::Status PeerSecurityLoader::Load() {
     Use(name, *listener, "sasl.mechanism.inter.broker.protocol", only_broker);
   }
   LoadVoterHosts();
-  peers_.super_users = config_.security.authorizer.super_users;
+  const auto& authorizer = config_.security.authorizer;
+  peers_.super_users = authorizer.super_users;
   peers_.super_users.erase("ANONYMOUS");
-  peers_.clients_are_checked = HasSecuredClientListener() || config_.security.authorizer.enabled;
+  peers_.clients_are_checked = HasSecuredClientListener() || authorizer.enabled;
+  peers_.denies_by_default = authorizer.enabled && !authorizer.allow_if_no_acl;
   return absl::OkStatus();
 }
 

@@ -60,6 +60,7 @@ struct PeerSecuritySettings {
   // The hosts in controller.quorum.voters, if this node is a voter and a broker. Its own is first.
   std::vector<std::string> voter_hosts{};
   bool clients_are_checked = false;  // A client listener uses TLS or SASL, or ACLs are enforced.
+  bool denies_by_default = false;    // A client needs an ACL for everything that it does.
 };
 
 // The keys garam.peer.*, for the registry.

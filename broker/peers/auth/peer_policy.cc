@@ -26,10 +26,9 @@ std::optional<NodeCertificates> NodeCertificatesOf(const PeerSecuritySettings& s
                          .principals = named ? settings.principals : settings.super_users,
                          .mapping = settings.tls->mapping,
                          .checked_with_secret = named};
+  if (named || settings.mode != PeerSecurityMode::kAuto || settings.denies_by_default) return nodes;
   // A rule that this node's certificate passes is taken to hold for the other nodes too.
-  if (named || settings.mode != PeerSecurityMode::kAuto || IsListedPrincipal(nodes, own.subject)) {
-    return nodes;
-  }
+  if (IsListedPrincipal(nodes, own.subject)) return nodes;
   if (settings.voter_hosts.empty() || !tls::CoversHost(own, settings.voter_hosts.front())) {
     return std::nullopt;
   }

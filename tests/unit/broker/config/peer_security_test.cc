@@ -36,6 +36,14 @@ TEST_F(PeerSecurityTest, PlaintextListenersLeaveTheNodesOpen) {
   EXPECT_THAT(peers.voter_hosts, ElementsAre("two", "one"));
 }
 
+TEST_F(PeerSecurityTest, AnAuthorizerDeniesByDefaultUnlessItAllowsEveryone) {
+  const std::string open = Node("PLAINTEXT", "PLAINTEXT");
+  const std::string acls = open + "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\n";
+  EXPECT_FALSE(Peers(open).denies_by_default);
+  EXPECT_TRUE(Peers(acls).denies_by_default);
+  EXPECT_FALSE(Peers(acls + "allow.everyone.if.no.acl.found=true\n").denies_by_default);
+}
+
 TEST_F(PeerSecurityTest, TheProtectionsOfBothListenersAddUp) {
   const PeerSecuritySettings peers = Peers(Node("SASL_PLAINTEXT", "SSL") + Jaas("in"));
   ASSERT_TRUE(peers.tls.has_value());

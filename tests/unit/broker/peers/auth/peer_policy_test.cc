@@ -123,6 +123,18 @@ TEST_F(PeerPolicyTest, WithoutNamesTheVotersHostsCountAndTheNodeWarns) {
   EXPECT_THAT(Policy().warning, HasSubstr("a client's certificate too: "));
 }
 
+TEST_F(PeerPolicyTest, WhereClientsNeedAclsACertificateForAVotersHostDoesNotIdentifyANode) {
+  UseTls(tls::ClientAuth::kRequired);
+  settings_.denies_by_default = true;
+  for (const auto& hosts : {std::vector<std::string>{"kafka-1", "kafka-2"}, {}}) {
+    settings_.voter_hosts = hosts;
+    ASSERT_TRUE(Policy().certificates.has_value());
+    EXPECT_TRUE(IsNode("kafka-1"));
+    EXPECT_FALSE(IsNode("kafka-2"));
+    EXPECT_EQ(Policy().warning, "");
+  }
+}
+
 TEST_F(PeerPolicyTest, AnEmptySubjectIsNotTheSameSubject) {
   const NodeCertificates nodes{.own_subject = ""};
   EXPECT_FALSE(nodes.Match({.subject = "", .names = {"client"}}));
