@@ -5,6 +5,8 @@
 #include <tuple>
 #include <utility>
 
+#include "cli/backup/plan.h"
+
 namespace garam::backup {
 namespace {
 
@@ -75,9 +77,30 @@ std::set<Acl> PlanAllAcls(const std::vector<Acl>& source, const AclScope& scope)
 
 std::vector<Acl> PlanAcls(std::vector<Acl> source, const AclScope& scope) {
   std::ranges::sort(source, {}, PatternOf);
-  const std::set<Acl> planned =
+  std::set<Acl> planned =
       scope.is_selective ? PlanSelectedAcls(source, scope) : PlanAllAcls(source, scope);
+  for (const auto& [topic, denials] : scope.removed_denials) {
+    for (const Acl& acl : denials) planned.insert(LiteralCopy(acl, topic));
+  }
   return std::vector<Acl>(planned.begin(), planned.end());
+}
+
+void ReplaceAcls(std::vector<Acl> acls, const std::set<size_t>& saved, Manifest& manifest) {
+  const std::set<Acl> current(acls.begin(), acls.end());
+  std::vector<Acl> removed = std::exchange(manifest.acls, std::move(acls));
+  std::erase_if(removed, [&](const Acl& acl) {
+    return acl.permission != AclPermission::kDeny || current.contains(acl);
+  });
+  std::ranges::sort(removed, {}, PatternOf);
+  for (size_t i = 0; i < manifest.topics.size(); ++i) {
+    Topic& topic = manifest.topics[i];
+    std::set<Acl> denials;
+    if (!saved.contains(i)) {
+      denials = AclsCovering(removed, AclResourceType::kTopic, SourceNameOf(topic.name));
+      denials.insert(topic.removed_denials.begin(), topic.removed_denials.end());
+    }
+    topic.removed_denials.assign(denials.begin(), denials.end());
+  }
 }
 
 std::vector<client::User> MissingCredentials(const std::vector<client::User>& source,

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cli/backup/acl_copy.h"
+#include "cli/backup/acl_plan.h"
 #include "cli/backup/backup_reader.h"
 #include "cli/backup/backup_writer.h"
 #include "cli/backup/fetcher.h"
@@ -78,7 +79,7 @@ absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
   Saved result{std::move(topics)};
   if (auto acls = ReadSourceAcls(client, meter)) {
     result.acls = acls->size();
-    manifest.acls = *std::move(acls);
+    ReplaceAcls(*std::move(acls), {merged.indexes.begin(), merged.indexes.end()}, manifest);
   }
   if (auto users = ReadSourceUsers(client, meter)) {
     result.users = users->size();

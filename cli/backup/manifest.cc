@@ -44,15 +44,6 @@ json::object ToJson(const Partition& partition) {
           {"groups", std::move(groups)}};
 }
 
-json::object ToJson(const Topic& topic) {
-  json::array partitions;
-  for (const Partition& partition : topic.partitions) partitions.push_back(ToJson(partition));
-  return {{"name", Escaped(topic.name)},      {"id", Escaped(topic.id.ToString())},
-          {"generation", topic.generation},   {"replicas", topic.replicas},
-          {"configs", ToJson(topic.configs)}, {"inherited", ToJson(topic.inherited)},
-          {"saved_ms", topic.saved_ms},       {"partitions", std::move(partitions)}};
-}
-
 json::object ToJson(const Acl& acl) {
   return {{"resource_type", static_cast<int>(acl.resource_type)},
           {"pattern_type", static_cast<int>(acl.pattern_type)},
@@ -78,6 +69,17 @@ void AddOptionalItems(json::object& object, const char* name, const std::vector<
   json::array array;
   for (const Item& item : items) array.push_back(ToJson(item));
   if (!array.empty()) object[name] = std::move(array);
+}
+
+json::object ToJson(const Topic& topic) {
+  json::array partitions;
+  for (const Partition& partition : topic.partitions) partitions.push_back(ToJson(partition));
+  json::object object{{"name", Escaped(topic.name)},      {"id", Escaped(topic.id.ToString())},
+                      {"generation", topic.generation},   {"replicas", topic.replicas},
+                      {"configs", ToJson(topic.configs)}, {"inherited", ToJson(topic.inherited)},
+                      {"saved_ms", topic.saved_ms},       {"partitions", std::move(partitions)}};
+  AddOptionalItems(object, "removed_denials", topic.removed_denials);
+  return object;
 }
 
 // Reads the fields of JSON objects. An invalid field gets a default value, and the first one is
@@ -147,6 +149,16 @@ Partition ReadPartition(FieldReader& read, const json::value& object) {
   return partition;
 }
 
+Acl ReadAcl(FieldReader& read, const json::value& object) {
+  return {.resource_type = read.Code<AclResourceType>(object, "resource_type"),
+          .pattern_type = read.Code<AclPatternType>(object, "pattern_type"),
+          .resource_name = read.Text(object, "resource_name"),
+          .principal = read.Text(object, "principal"),
+          .host = read.Text(object, "host"),
+          .operation = read.Code<AclOperation>(object, "operation"),
+          .permission = read.Code<AclPermission>(object, "permission")};
+}
+
 Topic ReadTopic(FieldReader& read, const json::value& object) {
   Topic topic{read.Text(object, "name")};
   const std::optional<Uuid> id = Uuid::Parse(read.Text(object, "id"));
@@ -160,17 +172,10 @@ Topic ReadTopic(FieldReader& read, const json::value& object) {
     if (read.invalid() == nullptr) topic.partitions.push_back(ReadPartition(read, partition));
   }
   read.Require(!topic.partitions.empty(), "partitions");
+  for (const json::value& acl : read.OptionalItems(object, "removed_denials")) {
+    if (read.invalid() == nullptr) topic.removed_denials.push_back(ReadAcl(read, acl));
+  }
   return topic;
-}
-
-Acl ReadAcl(FieldReader& read, const json::value& object) {
-  return {.resource_type = read.Code<AclResourceType>(object, "resource_type"),
-          .pattern_type = read.Code<AclPatternType>(object, "pattern_type"),
-          .resource_name = read.Text(object, "resource_name"),
-          .principal = read.Text(object, "principal"),
-          .host = read.Text(object, "host"),
-          .operation = read.Code<AclOperation>(object, "operation"),
-          .permission = read.Code<AclPermission>(object, "permission")};
 }
 
 client::User ReadUser(FieldReader& read, const json::value& object) {

@@ -117,8 +117,9 @@ absl::StatusOr<RestoredSecurity> ReadRestoredSecurity(const RestoreOptions& opti
   if (!manifest.topics.empty()) {
     ASSIGN_OR_RETURN(const Selected selected, SelectTopics(manifest, options, meter));
     for (const auto& [in_manifest, in_selection] : selected.indexes) {
-      scope.topics.emplace(SourceNameOf(manifest.topics[in_manifest].name),
-                           selected.topics[in_selection].name);
+      const Topic& topic = selected.topics[in_selection];
+      scope.topics.emplace(SourceNameOf(manifest.topics[in_manifest].name), topic.name);
+      scope.removed_denials[topic.name] = topic.removed_denials;
     }
     scope.groups = GroupsOf(selected.topics);
   }

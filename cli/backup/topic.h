@@ -10,6 +10,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "common/acl.h"
 #include "common/uuid.h"
 
 namespace garam::backup {
@@ -53,6 +54,8 @@ struct Topic {
   Configs inherited{};  // The broker defaults that decide which records the topic keeps.
   std::vector<Partition> partitions{};
   int64_t saved_ms = 0;  // The start of the last backup of it that finished; 0 if none did.
+  // The Deny ACLs that covered these records, and that the source has removed since.
+  std::vector<Acl> removed_denials{};
 
   friend bool operator==(const Topic&, const Topic&) = default;
 };

@@ -229,6 +229,10 @@ absl::StatusOr<int> RunRestore(Session& session) {
   std::vector<backup::Topic> topics;
   if (!options.Has("only-acls")) {
     ASSIGN_OR_RETURN(topics, backup::Restore(wanted, *destination, meter));
+  } else if (saved.acls.empty()) {
+    return ErrorWithHint(fmt::format("{} has no ACLs to add", wanted.directory),
+                         "A backup has ACLs only if its source has an authorizer, and its user "
+                         "may describe the cluster.");
   }
   // The ACLs come last, so that a restore that finds an existing topic grants nothing on it.
   ASSIGN_OR_RETURN(const SecurityReport security,

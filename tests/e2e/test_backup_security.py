@@ -92,6 +92,25 @@ def test_a_renamed_topic_keeps_its_access_and_other_topics_get_none(start, saved
     assert acls_of(destination) == {("User:alice", "LITERAL", "copy", "ALLOW"), ("User:bob", "LITERAL", "copy", "DENY")}
 
 
+def test_a_deleted_topic_is_restored_with_the_denial_that_was_deleted_with_it(start, source, tmp_path):
+    directory = tmp_path / "backup"
+    source.add_acl("dave", "Read", "topic", "orders", deny=True)
+    run(source, "backup", directory)
+    run(source, "topic", "delete", "orders")
+    source.remove_acl("dave", "Read", "topic", "orders", deny=True)
+    assert "The backup has 3 ACLs" in run(source, "backup", directory)
+    destination = start("SASL_PLAINTEXT")
+    run(destination, "restore", directory, "--acls")
+    assert acls_of(destination) == SOURCE_ACLS | {("User:dave", "LITERAL", "orders", "DENY")}
+
+
+def test_a_restore_of_only_acls_fails_if_the_backup_has_none(start, tmp_path):
+    cluster = start("SASL_PLAINTEXT")
+    cluster.cluster.create_topic("orders", 1)
+    run(cluster, "backup", tmp_path / "backup")
+    assert "has no ACLs to add" in run(cluster, "restore", tmp_path / "backup", "--only-acls", code=1)
+
+
 def test_a_restore_that_finds_an_existing_topic_grants_nothing(start, saved):
     destination = start("SASL_PLAINTEXT")
     destination.cluster.create_topic("orders", 1)

@@ -138,5 +138,20 @@ TEST_F(AclCopyTest, AllowsNothingAfterARejectedDenial) {
   EXPECT_THAT(warning_, HasSubstr("skipping 3 of 3 ACLs: adding them needs Alter"));
 }
 
+TEST(ReplaceAclsTest, ATopicThatIsNotSavedKeepsItsDenialsUntilItIsSavedAgain) {
+  const Acl denial = AclOn("sal+", AclPermission::kDeny);
+  Manifest manifest{.cluster_id = "c",
+                    .topics = {{"salaries@1"}, {"salaries"}, {"sales"}, {"other"}},
+                    .acls = {denial, AclOn("sales"), AclOn("*")}};
+  for (int run = 0; run < 2; ++run) ReplaceAcls({AclOn("*")}, {1}, manifest);
+  EXPECT_THAT(manifest.acls, ElementsAre(AclOn("*")));
+  EXPECT_THAT(manifest.topics[0].removed_denials, ElementsAre(denial));
+  EXPECT_THAT(manifest.topics[1].removed_denials, ElementsAre());
+  EXPECT_THAT(manifest.topics[2].removed_denials, ElementsAre(denial));
+  EXPECT_THAT(manifest.topics[3].removed_denials, ElementsAre());
+  ReplaceAcls({}, {2}, manifest);
+  EXPECT_THAT(manifest.topics[2].removed_denials, ElementsAre());
+}
+
 }  // namespace
 }  // namespace garam::backup

@@ -144,6 +144,7 @@ TEST(BackupManifestTest, KeepsAclsAndUsers) {
   manifest.acls = {{AclResourceType::kGroup, AclPatternType::kPrefixed, odd, "User:" + odd,
                     "10.0.0.1", AclOperation::kRead, AclPermission::kDeny}};
   manifest.users = {client::User{odd, {{sasl::Mechanism::kScramSha512, 8192}}}};
+  manifest.topics = {{.name = "t", .partitions = {{}}, .removed_denials = manifest.acls}};
   EXPECT_EQ(DecodeManifest(EncodeManifest(manifest)).value(), manifest);
 }
 
