@@ -123,7 +123,7 @@ bool ReplaceOldOptions(Invocation& invocation, std::span<const Option> options) 
       "Kafka 4 has no option --{}: commands connect to a broker, not to ZooKeeper. Run this, with "
       "your broker's address:\n  {}",
       zookeeper_option, invocation.name);
-  for (const std::string& word : words) invocation.err << " " << ShellWord(word);
+  for (const std::string& word : words) invocation.err << " " << ShellWord(HideSecret(word));
   invocation.err << "\n";
   return false;
 }

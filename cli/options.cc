@@ -161,4 +161,12 @@ std::vector<std::string> Options::Texts(std::string_view name) const {
   return found == given_.end() ? std::vector<std::string>() : found->second;
 }
 
+std::string HideSecret(const std::string& argument) {
+  if (argument.find('=') == std::string::npos) return argument;
+  for (const char* word : {"password=", "password =", "jaas.config", "secret", "keystore.key"}) {
+    if (argument.find(word) != std::string::npos) return "[hidden]";
+  }
+  return argument;
+}
+
 }  // namespace garam::cli

@@ -84,4 +84,7 @@ class Options {
   std::vector<std::string> words_;
 };
 
+// Returns "[hidden]" for an argument that sets a password or a key, and otherwise the argument.
+std::string HideSecret(const std::string& argument);
+
 }  // namespace garam::cli

@@ -20,9 +20,26 @@ absl::StatusOr<SecurityProtocol> ProtocolIn(const std::string& text) {
       text, fmt::join(kSecurityProtocolNames, ", ")));
 }
 
+// Adds Java's keys for those of librdkafka, unless a store of the same kind is set already.
+Properties WithJavaStoreKeys(Properties properties) {
+  const auto alias = [&properties](const char* from, const char* to, const char* alternative) {
+    const auto found = properties.find(from);
+    // With "probe", librdkafka uses the system's certificate authorities.
+    if (found == properties.end() || found->second == "probe") return;
+    if (!properties.contains(alternative)) properties.emplace(to, found->second);
+  };
+  alias("ssl.ca.location", "ssl.truststore.location", "ssl.truststore.certificates");
+  alias("ssl.ca.pem", "ssl.truststore.certificates", "ssl.truststore.location");
+  alias("ssl.certificate.location", "ssl.keystore.location", "ssl.keystore.certificate.chain");
+  alias("ssl.certificate.pem", "ssl.keystore.certificate.chain", "ssl.keystore.location");
+  alias("ssl.key.pem", "ssl.keystore.key", "ssl.keystore.location");
+  return properties;
+}
+
 }  // namespace
 
-absl::StatusOr<Security> SecurityOf(const Properties& properties, std::string_view java_options) {
+absl::StatusOr<Security> SecurityOf(const Properties& given, std::string_view java_options) {
+  const Properties properties = WithJavaStoreKeys(given);
   const auto lookup = [&properties](std::string_view key) -> std::optional<std::string> {
     const auto found = properties.find(key);
     if (found == properties.end()) return std::nullopt;

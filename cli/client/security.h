@@ -30,7 +30,7 @@ struct Security {
 
 // Reads the key store, the trust store and the JAAS configuration that the protocol needs. Without
 // sasl.jaas.config, `java_options` may name a JAAS file.
-absl::StatusOr<Security> SecurityOf(const Properties& properties, std::string_view java_options);
+absl::StatusOr<Security> SecurityOf(const Properties& given, std::string_view java_options);
 // The same with the environment variable KAFKA_OPTS.
 absl::StatusOr<Security> SecurityOf(const Properties& properties);
 

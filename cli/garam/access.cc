@@ -163,19 +163,30 @@ absl::StatusOr<int> WhoAmI(Session& session) {
   return 0;
 }
 
+// Brokers compare the text with Java's form of the address: IPv4 for a mapped address, and
+// otherwise all eight groups.
+std::string JavaTextOf(const in6_addr& address) {
+  const std::span bytes(address.s6_addr);
+  if (IN6_IS_ADDR_V4MAPPED(&address)) return fmt::format("{}", fmt::join(bytes.last<4>(), "."));
+  std::array<int, 8> groups{};
+  for (size_t i = 0; i < groups.size(); ++i) groups[i] = bytes[2 * i] << 8 | bytes[2 * i + 1];
+  return fmt::format("{:x}", fmt::join(groups, ":"));
+}
+
 }  // namespace
 
-absl::StatusOr<std::optional<std::string>> HostOption(const Options& options) {
-  const std::optional<std::string> host = options.Text("host");
-  std::array<uint16_t, 8> groups{};
-  if (!host || *host == "*" || inet_pton(AF_INET, host->c_str(), groups.data()) == 1) return host;
-  if (inet_pton(AF_INET6, host->c_str(), groups.data()) != 1) {
-    return ErrorWithHint(fmt::format("--host cannot be '{}'", *host),
-                         "Give one IP address. Brokers do not resolve the host names in ACLs.");
+absl::StatusOr<std::vector<std::string>> HostOptions(const Options& options) {
+  std::vector<std::string> hosts = options.Texts("host");
+  for (std::string& host : hosts) {
+    in6_addr address{};
+    if (host == "*" || inet_pton(AF_INET, host.c_str(), &address) == 1) continue;
+    if (inet_pton(AF_INET6, host.c_str(), &address) != 1) {
+      return ErrorWithHint(fmt::format("--host cannot be '{}'", host),
+                           "Give an IP address. Brokers do not resolve the host names in ACLs.");
+    }
+    host = JavaTextOf(address);
   }
-  // Brokers compare the text with Java's form of the address, which has all eight groups.
-  for (uint16_t& group : groups) group = ntohs(group);
-  return std::optional<std::string>(fmt::format("{:x}", fmt::join(groups, ":")));
+  return hosts;
 }
 
 absl::StatusOr<int> CheckAccess(Session& session) {
@@ -189,7 +200,8 @@ absl::StatusOr<int> CheckAccess(Session& session) {
   AccessQuestion question{wanted.operation, wanted.resource_type, wanted.resource_name,
                           UserNameOf(words[0])};
   wanted.principal = "User:" + *question.user;
-  ASSIGN_OR_RETURN(question.host, HostOption(session.options()));
+  ASSIGN_OR_RETURN(const std::vector<std::string> hosts, HostOptions(session.options()));
+  if (!hosts.empty()) question.host = hosts.front();
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   absl::StatusOr<AccessDescription> decision = client::DescribeAccess(*client, question);
   const bool is_confirmed = !LacksDescribeAccess(decision.status());

@@ -2,8 +2,8 @@
 // brokers, the commands work out what they can from the ACLs and the client's settings.
 #pragma once
 
-#include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "cli/garam/session.h"
@@ -13,7 +13,7 @@ namespace garam::cli {
 // Returns 0 if the access is allowed, and 1 if it is denied.
 absl::StatusOr<int> CheckAccess(Session& session);
 
-// The value of --host as brokers spell that address, or nothing if the option is absent.
-absl::StatusOr<std::optional<std::string>> HostOption(const Options& options);
+// The values of --host, as brokers spell those addresses.
+absl::StatusOr<std::vector<std::string>> HostOptions(const Options& options);
 
 }  // namespace garam::cli

@@ -50,10 +50,17 @@ absl::StatusOr<std::vector<Acl>> AclsOfArguments(const Options& options, AclPerm
   const std::vector<std::string>& words = options.words();
   const std::string user = UserNameOf(words[0]);
   if (user.empty()) return ErrorWithHint("USER is empty", "Give a name, or '*' for all users.");
-  ASSIGN_OR_RETURN(const std::optional<std::string> host, HostOption(options));
-  const Acl entry{
-      .principal = "User:" + user, .host = host.value_or("*"), .permission = permission};
-  return AclsOfWords(entry, words[1], std::span(words).subspan(2), FinalStarOf(options));
+  ASSIGN_OR_RETURN(std::vector<std::string> hosts, HostOptions(options));
+  if (hosts.empty()) hosts = {"*"};
+  std::vector<Acl> acls;
+  for (const std::string& host : hosts) {
+    const Acl entry{.principal = "User:" + user, .host = host, .permission = permission};
+    ASSIGN_OR_RETURN(
+        const std::vector<Acl> of_host,
+        AclsOfWords(entry, words[1], std::span(words).subspan(2), FinalStarOf(options)));
+    acls.insert(acls.end(), of_host.begin(), of_host.end());
+  }
+  return acls;
 }
 
 // `field` is the JSON field that reports the change.
@@ -95,10 +102,11 @@ absl::StatusOr<std::vector<AclFilter>> RemovalFilters(const Options& options) {
   }
   std::vector<AclFilter> filters;
   if (options.Has("all")) {
-    AclFilter& filter = filters.emplace_back();
-    filter.principal = "User:" + UserNameOf(words[0]);
-    ASSIGN_OR_RETURN(filter.host, HostOption(options));
+    AclFilter filter{.principal = "User:" + UserNameOf(words[0])};
     if (options.Has("deny")) filter.permission = AclPermission::kDeny;
+    ASSIGN_OR_RETURN(const std::vector<std::string> hosts, HostOptions(options));
+    if (hosts.empty()) filters.push_back(filter);
+    for (const std::string& host : hosts) filters.emplace_back(filter).host = host;
     return filters;
   }
   const auto permission = options.Has("deny") ? AclPermission::kDeny : AclPermission::kAllow;
@@ -133,18 +141,20 @@ constexpr Option kAclListOptions[] = {
 };
 constexpr Option kAclAddOptions[] = {
     {.name = "host",
-     .help = "Apply the ACL only to clients at this IP address.",
+     .help = "Apply the ACL only to clients at this IP address; repeatable.",
      .type = Type::kText,
-     .value = "ADDRESS"},
+     .value = "ADDRESS",
+     .is_repeatable = true},
     kAclLiteral,
 };
 constexpr Option kAclRemoveOptions[] = {
     {.name = "deny", .help = "Remove ACLs that deny, instead of ACLs that allow."},
     {.name = "all", .help = "Remove all ACLs that name the user, whether they allow or deny."},
     {.name = "host",
-     .help = "Remove only the ACLs for this IP address, or for '*'; default: for every host.",
+     .help = "Remove only the ACLs for this IP address, or for '*'; repeatable; default: all.",
      .type = Type::kText,
-     .value = "ADDRESS"},
+     .value = "ADDRESS",
+     .is_repeatable = true},
     kAclLiteral,
 };
 constexpr Option kAclCheckOptions[] = {

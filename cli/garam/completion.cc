@@ -85,6 +85,16 @@ absl::StatusOr<std::vector<std::string>> NamesOf(std::string_view kind, client::
   return names;
 }
 
+std::string EscapeForBash(std::string_view text) {
+  constexpr std::string_view kSpecial = " !\"#$&'()*;<>?[\\]^`{|}~";
+  std::string escaped;
+  for (const char each : text) {
+    if (kSpecial.find(each) != std::string_view::npos) escaped += '\\';
+    escaped += each;
+  }
+  return escaped;
+}
+
 absl::StatusOr<int> Complete(Session& session) {
   std::vector<std::string> words = session.words();
   const auto* const shell = std::find_if(std::begin(kShells), std::end(kShells),
@@ -114,8 +124,8 @@ absl::StatusOr<int> Complete(Session& session) {
     // The shell shows these names and types them into its command line.
     if (!name.starts_with(typed) || EscapeControls(name) != name) continue;
     if (shell->name == "bash") {
-      // Bash replaces only the text after the last colon.
-      out << name.substr(typed.rfind(':') + 1) << "\n";
+      // Bash replaces only the text after the last colon, and does not quote it.
+      out << EscapeForBash(name.substr(typed.rfind(':') + 1)) << "\n";
     } else {
       // In zsh, a description follows the first colon that is not escaped.
       out << (shell->name == "zsh" ? absl::StrReplaceAll(name, {{":", "\\:"}}) : name) << "\n";

@@ -58,17 +58,28 @@ absl::StatusOr<client::Properties> UserFileProperties(Session& session, const st
   ASSIGN_OR_RETURN(const client::Properties own, session.ClientProperties());
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   client::Properties properties;
-  for (const auto& [key, value] : own) {
-    if (key == "bootstrap.servers" || key.starts_with("ssl.truststore.") ||
-        key == "ssl.ca.location" || key == "ssl.endpoint.identification.algorithm") {
-      properties[key] = value;
-    }
+  for (const char* key : {"bootstrap.servers", "ssl.endpoint.identification.algorithm"}) {
+    if (own.contains(key)) properties[key] = own.at(key);
   }
-  const bool has_tls = UsesTls(client->settings().security.protocol);
+  // The trust store's file or password may also be that of the caller's key store.
+  const std::shared_ptr<const tls::Context>& context = client->settings().security.tls_context;
+  if (context != nullptr && !context->material().trusted_pem.empty()) {
+    properties["ssl.truststore.type"] = "PEM";
+    properties["ssl.truststore.certificates"] = context->material().trusted_pem;
+  }
+  const bool has_tls = context != nullptr;
   properties["security.protocol"] = has_tls ? "SASL_SSL" : "SASL_PLAINTEXT";
   properties["sasl.mechanism"] = std::string(sasl::NameOf(password.mechanism));
   properties["sasl.jaas.config"] = JaasLoginText(password.mechanism, name, password.text);
   return properties;
+}
+
+// Whether the error shows that the cluster has changed no password.
+bool IsRejection(const absl::Status& error) {
+  using enum kafka::ErrorCode;
+  const kafka::ErrorCode code = client::CodeOf(error);
+  return code == kClusterAuthorizationFailed || code == kUnacceptableCredential ||
+         code == kUnsupportedSaslMechanism || code == kUnsupportedVersion;
 }
 
 // Gives every credential of `user` a new password, and prints `done`.
@@ -92,6 +103,12 @@ absl::StatusOr<int> SetUserPassword(Session& session, const client::User& user,
   }
   if (const absl::Status status = client::SetPasswords(*client, user.name, passwords);
       !status.ok()) {
+    if (!IsRejection(status)) {
+      return client::WithHint(status,
+                              fmt::format("The new password may be in force for some mechanisms. "
+                                          "Set it again with `garam user password {}`.",
+                                          ShellWord(user.name)));
+    }
     if (file) std::remove(file->c_str());
     return status;
   }
@@ -159,11 +176,17 @@ absl::Status DeleteScramUser(Session& session, client::Client& client, const std
                 {{"user", name}, {"deleted", true}});
   // This request fails on a cluster without an authorizer, which has no ACLs to mention.
   const auto acls = client::DescribeAcls(client, {.principal = "User:" + name});
-  if (acls.ok() && !acls->empty()) {
+  // Removing a Deny ACL would give the user's open connections more rights.
+  const auto allows = [](const Acl& acl) { return acl.permission == AclPermission::kAllow; };
+  if (acls.ok() && !acls->empty() && std::ranges::all_of(*acls, allows)) {
     session.PrintNote(fmt::format(
         "The user still has {}. Connections that are open keep their rights until you run `garam "
         "acl remove {} --all`.",
         Counted(acls->size(), "ACL"), ShellWord(name)));
+  } else if (acls.ok() && !acls->empty()) {
+    session.PrintNote(fmt::format(
+        "The user still has {}. Keep those that deny while the user's connections are open.",
+        Counted(acls->size(), "ACL")));
   }
   return absl::OkStatus();
 }

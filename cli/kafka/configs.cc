@@ -246,13 +246,7 @@ absl::StatusOr<Entities> ChosenEntities(const Options& options, client::Network&
 
 // Joins the arguments for an error message, which may end up in a log.
 std::string ArgumentsWithoutSecrets(std::vector<std::string> arguments) {
-  for (std::string& argument : arguments) {
-    for (const char* word : {"password=", "password =", "jaas.config", "secret", "keystore.key"}) {
-      if (argument.find('=') != std::string::npos && argument.find(word) != std::string::npos) {
-        argument = "[hidden]";
-      }
-    }
-  }
+  for (std::string& argument : arguments) argument = HideSecret(argument);
   return fmt::format("{}", fmt::join(arguments, " "));
 }
 

@@ -50,6 +50,12 @@ TEST_F(OldOptionsTest, LeavesValuesAndOptionsOfOtherCommands) {
               ElementsAre("x"));
 }
 
+TEST_F(OldOptionsTest, TheLineToUseHidesPasswords) {
+  EXPECT_EQ(Run("kafka-configs --zookeeper z:1 --alter --add-config SCRAM-SHA-256=[password=s3]"),
+            1);
+  EXPECT_THAT(err_.str(), EndsWith(" --add-config '[hidden]'\n"));
+}
+
 TEST_F(OldOptionsTest, ZookeeperPrintsTheLineToUseAndRunsNothing) {
   EXPECT_EQ(Run("kafka-topics --delete --zookeeper=z:2181/kafka --topic it's.*"), 1);
   EXPECT_THAT(err_.str(), EndsWith("\n  kafka-topics --delete --bootstrap-server localhost:9092 "

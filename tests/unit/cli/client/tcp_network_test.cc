@@ -83,6 +83,16 @@ TEST_F(TlsClientTest, AnEmptyIdentificationAlgorithmTurnsOffOnlyTheCheckOfTheNam
   EXPECT_TRUE(IsAuthenticationError(Echo("elsewhere", properties).status()));
 }
 
+TEST_F(TlsClientTest, TakesTheAuthorityFromLibrdkafkasKeys) {
+  const auto trusted =
+      SecurityOf({{"security.protocol", "SSL"}, {"ssl.ca.pem", authority_.certificate_pem()}}, "");
+  ASSERT_TRUE(trusted.ok()) << trusted.status();
+  EXPECT_EQ(trusted->tls_context->material().trusted_pem, authority_.certificate_pem());
+  const auto missing =
+      SecurityOf({{"security.protocol", "SSL"}, {"ssl.ca.location", "/missing.pem"}}, "");
+  EXPECT_THAT(std::string(missing.status().message()), HasSubstr("/missing.pem"));
+}
+
 TEST_F(TlsClientTest, ReportsThatTheBrokerRequiresACertificate) {
   client_auth_ = tls::ClientAuth::kRequired;
   const absl::Status status = Echo("127.0.0.1", {}).status();

@@ -65,6 +65,15 @@ TEST_F(GaramAclTest, AnIpv6HostIsSpelledAsBrokersSpellIt) {
   EXPECT_THAT(Stored(), ElementsAre("deny User:a all on cluster from 2001:db8:0:0:0:0:0:1"));
 }
 
+TEST_F(GaramAclTest, EachHostGetsAnAclAndAMappedAddressIsSpelledAsIpv4) {
+  const std::string hosts = " --host 192.0.2.7 --host ::ffff:192.0.2.8";
+  EXPECT_EQ(Run("acl deny a all cluster" + hosts), 0) << err_.str();
+  EXPECT_THAT(Stored(), ElementsAre("deny User:a all on cluster from 192.0.2.7",
+                                    "deny User:a all on cluster from 192.0.2.8"));
+  EXPECT_EQ(Run("acl remove a --all" + hosts), 0) << err_.str();
+  EXPECT_THAT(Stored(), IsEmpty());
+}
+
 TEST_F(GaramAclTest, ListsTheAclsThatApplyToAUserOrAResource) {
   EXPECT_EQ(Run("acl allow a read ord*"), 0);
   EXPECT_EQ(Run("acl allow b write logs"), 0);

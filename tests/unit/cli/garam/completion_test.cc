@@ -56,6 +56,15 @@ TEST_F(GaramCompletionTest, CompletesNamesFromTheSpecifiedCluster) {
   EXPECT_EQ(After("cluster drain "), "7\n");
 }
 
+TEST_F(GaramCompletionTest, BashGetsNoNameThatItWouldRunOrSplit) {
+  network_.handler = [](const Request& request) {
+    kafka::ListGroupsResponse response;
+    if (request.to.host == "b1") response.groups.emplace_back().group_id = "a b;$(id)";
+    return FakeNetwork::Reply(request, response);
+  };
+  EXPECT_EQ(After("config list -g a"), "a\\ b\\;\\$\\(id\\)\n");
+}
+
 TEST_F(GaramCompletionTest, CompletesResourcesAsEachShellTreatsColons) {
   EXPECT_EQ(After("acl check a read t"), "topic:events\ntopic:orders\n");
   EXPECT_EQ(After("acl check a read topic:o"), "orders\n");

@@ -120,5 +120,20 @@ TEST_F(GaramUserTest, DeleteContinuesAfterAMissingUserAndMentionsAcls) {
   EXPECT_THAT(cluster_.users, IsEmpty());
 }
 
+TEST_F(GaramUserTest, DeleteDoesNotAdviseToRemoveADenial) {
+  EXPECT_EQ(Run("user create alice --generate"), 0);
+  EXPECT_EQ(Run("acl deny alice all topic:*"), 0);
+  EXPECT_EQ(Run("user delete alice"), 0);
+  EXPECT_THAT(err_.str(),
+              testing::AllOf(HasSubstr("Keep those that deny"), Not(HasSubstr("--all"))));
+}
+
+TEST_F(GaramUserTest, AChangeWithAnUnknownResultKeepsTheFile) {
+  cluster_.error = kafka::ErrorCode::kUnknownServerError;
+  EXPECT_EQ(Run("user create alice --generate --save " + file_), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("may be in force"));
+  EXPECT_TRUE(std::filesystem::exists(file_));
+}
+
 }  // namespace
 }  // namespace garam::cli
