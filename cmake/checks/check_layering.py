@@ -98,7 +98,7 @@ LAYERS = {
     "cli": ["common", "cli/client", "cli/records", "proto/kafka"],
     "cli/backup": ["common", "common/sasl", "cli/client", "proto/kafka"],
     "cli/client": ["common", "common/sasl", "common/tls", "proto/kafka"],
-    "cli/experiment": ["common", "cli/client", "cli/records", "proto/kafka"],
+    "cli/experiment": ["common", "common/tls", "cli/client", "cli/records", "proto/kafka"],
     "cli/garam": [
         "common", "cli", "cli/backup", "cli/client", "cli/experiment", "cli/kafka", "cli/records", "proto/kafka",
         "common/sasl", "common/tls",
