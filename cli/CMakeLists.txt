@@ -155,7 +155,8 @@ garam_library(garam_own_commands
     garam/access.cc garam/acl.cc garam/acl_words.cc
     garam/client_file.cc
     garam/command_groups.cc
-    garam/cluster.cc garam/cluster_moves.cc garam/cluster_view.cc garam/move_plan.cc
+    garam/cluster.cc garam/cluster_moves.cc garam/cluster_view.cc
+    garam/byte_balance.cc garam/move_plan.cc garam/partition_sizes.cc
     garam/completion.cc garam/completion_words.cc
     garam/config.cc
     garam/controller.cc

@@ -154,6 +154,7 @@ constexpr Option kReassignOptions[] = {
      .type = Type::kInteger,
      .value = "COUNT",
      .letter = 'r'},
+    {.name = "by-count", .help = "Balance the number of replicas, and ignore their sizes."},
     kDryRun,
     kNoWait,
 };
@@ -194,15 +195,17 @@ std::span<const Action> ClusterActions() {
            "cluster with `kafka-cluster unregister --id BROKER`."},
       {.name = "reassign",
        .words = "[TOPIC...]",
-       .summary = "Spread topics evenly over the brokers, with as few moves as possible.",
+       .summary = "Spread topics evenly over the brokers by size, copying little data.",
        .examples = "garam cluster reassign\n"
                    "garam cluster reassign orders --to 1,2,3\n"
                    "garam cluster reassign orders --replicas 3 --dry-run",
        .options = kReassignOptions,
        .run = ReassignTopics,
        .details =
-           "Without a TOPIC, all topics are reassigned. Ctrl-C stops the wait, not the moves. Use\n"
-           "kafka-reassign-partitions to cancel or throttle them."},
+           "Without a TOPIC, all topics are reassigned. Large partitions are spread by bytes, and\n"
+           "small ones by count. --dry-run also shows each broker's bytes before and after.\n"
+           "Ctrl-C stops the wait, not the moves. Use kafka-reassign-partitions to cancel or\n"
+           "throttle them."},
       {.name = "elect",
        .words = "[TOPIC...]",
        .summary = "Move the leadership of partitions to their preferred (first) replicas.",

@@ -12,6 +12,7 @@
 #include "cli/garam/cluster_view.h"
 #include "cli/garam/hints.h"
 #include "cli/garam/move_plan.h"
+#include "cli/garam/partition_sizes.h"
 #include "common/escape.h"
 #include "common/numbers.h"
 #include "common/status.h"
@@ -26,6 +27,7 @@ using Partition = std::pair<std::string, int32_t>;
 
 constexpr int32_t kClusterMovesTimeoutMs = 10'000;
 constexpr milliseconds kMovesPollInterval{500};
+constexpr std::string_view kNoMovesText = "No partitions need to move.";
 
 // The partitions that are being reassigned, each with the replicas that are being removed.
 using Moving = std::map<Partition, std::vector<int32_t>>;
@@ -84,31 +86,77 @@ absl::Status AwaitMoves(Session& session, client::Client& client,
   }
 }
 
-Table TableOf(const ClusterView& view, const std::vector<Placement>& moves) {
+// With `has_sizes`, the JSON has the size of each partition too.
+Table TableOf(const ClusterView& view, const std::vector<Placement>& moves, bool has_sizes) {
   std::map<Partition, boost::json::array> current;
   for (const Topic& topic : view.topics) {
     for (const auto& partition : topic.partitions) {
       current[{*topic.name, partition.partition_index}] = ListOf(partition.replica_nodes);
     }
   }
-  Table table({"topic", "partition", "replicas", "new_replicas"});
+  std::vector<std::string> columns{"topic", "partition", "replicas", "new_replicas"};
+  if (has_sizes) columns.emplace_back("bytes");
+  Table table(std::move(columns));
+  if (has_sizes) table.HideLastColumn();
   for (const Placement& move : moves) {
-    table.Add(
-        {move.topic, move.partition, current[{move.topic, move.partition}], ListOf(move.replicas)});
+    std::vector<Cell> row{move.topic, move.partition, current[{move.topic, move.partition}],
+                          ListOf(move.replicas)};
+    if (has_sizes) row.emplace_back(move.bytes);
+    table.Add(std::move(row));
   }
   return table;
 }
 
-// Starts the moves and waits for them, subject to --dry-run and --no-wait. Also waits for
-// `partitions`, which are already moving. `done` is printed at the end.
-absl::StatusOr<int> ExecuteMoves(Session& session, const ClusterView& view,
-                                 const std::vector<Placement>& moves,
+// As in "512 B" and "1.5 GiB".
+std::string SizeText(int64_t bytes) {
+  if (bytes < 1024) return fmt::format("{} B", bytes);
+  constexpr std::string_view kPrefixes = "KMGTP";
+  double size = static_cast<double>(bytes) / 1024;
+  size_t prefix = 0;
+  for (; size >= 1024 && prefix + 1 < kPrefixes.size(); ++prefix) size /= 1024;
+  return fmt::format("{:.1f} {}iB", size, kPrefixes[prefix]);
+}
+
+// Each broker's replicas and bytes before and after the moves, and the bytes that they copy.
+std::string LoadsText(const ClusterView& view, const std::vector<Placement>& placements,
+                      const std::vector<Placement>& moves, const Terminal& terminal) {
+  struct Load {
+    size_t replicas = 0;
+    int64_t bytes = 0;
+
+    void Add(const Placement& placement) {
+      ++replicas;
+      bytes += placement.bytes;
+    }
+  };
+  std::map<Partition, const Placement*> moved;
+  for (const Placement& move : moves) moved[{move.topic, move.partition}] = &move;
+  std::map<int32_t, Load> before;
+  std::map<int32_t, Load> after;
+  Load copied;
+  for (const Placement& placement : placements) {
+    const auto move = moved.find({placement.topic, placement.partition});
+    for (const int32_t broker : placement.replicas) before[broker].Add(placement);
+    for (const int32_t broker : (move == moved.end() ? placement : *move->second).replicas) {
+      after[broker].Add(placement);
+      if (std::ranges::count(placement.replicas, broker) == 0) copied.Add(placement);
+    }
+  }
+  Table table({"broker", "replicas", "new_replicas", "size", "new_size"});
+  for (const auto& broker : view.brokers) {
+    const int32_t id = broker.broker_id;
+    table.Add({id, before[id].replicas, after[id].replicas, SizeText(before[id].bytes),
+               SizeText(after[id].bytes)});
+  }
+  return fmt::format("\n{}\n{} to copy, in {}.\n", table.Text(terminal), SizeText(copied.bytes),
+                     Counted(copied.replicas, "replica"));
+}
+
+// Starts the moves and waits for them, subject to --no-wait. Also waits for `partitions`, which are
+// already moving. `done` is printed at the end.
+absl::StatusOr<int> ExecuteMoves(Session& session, const std::vector<Placement>& moves,
                                  std::set<Partition> partitions, std::string_view done) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  if (session.options().Has("dry-run")) {
-    session.Print(TableOf(view, moves), "No partitions need to move.");
-    return 0;
-  }
   for (const Placement& move : moves) partitions.emplace(move.topic, move.partition);
   const std::string count = Counted(partitions.size(), "partition");
   if (!moves.empty()) RETURN_IF_ERROR(StartMoves(*client, moves));
@@ -138,6 +186,14 @@ std::vector<Placement> PlacementsOf(const std::vector<Topic>& topics, const Movi
     }
   }
   return placements;
+}
+
+// Sets the size of each placement. One that no running broker reports counts as empty.
+absl::Status AddSizes(client::Client& client, const ClusterView& view,
+                      std::vector<Placement>& placements) {
+  ASSIGN_OR_RETURN(PartitionSizes sizes, ReadPartitionSizes(client, view.BrokerIds(true)));
+  for (Placement& each : placements) each.bytes = sizes[{each.topic, each.partition}];
+  return absl::OkStatus();
 }
 
 MoveGoal GoalOf(const ClusterView& view) {
@@ -217,14 +273,18 @@ absl::StatusOr<int> DrainBroker(Session& session) {
   std::vector<Placement> placements = PlacementsOf(view.topics, moving);
   for (Placement& placement : placements) placement.may_move = has_drained(placement.replicas);
   ASSIGN_OR_RETURN(const std::vector<Placement> moves, PlanMoves(std::move(placements), goal));
+  if (session.options().Has("dry-run")) {
+    session.Print(TableOf(view, moves, /*has_sizes=*/false), kNoMovesText);
+    return 0;
+  }
   std::set<Partition> leaving;  // Already moving off the broker.
   for (const auto& [partition, removing] : moving) {
     if (has_drained(removing)) leaving.insert(partition);
   }
   ASSIGN_OR_RETURN(const int code,
-                   ExecuteMoves(session, view, moves, std::move(leaving),
+                   ExecuteMoves(session, moves, std::move(leaving),
                                 fmt::format("Broker {} has no replicas left.", name)));
-  if (!session.options().Has("dry-run")) PrintUnregisterHint(session, view, drained);
+  PrintUnregisterHint(session, view, drained);
   return code;
 }
 
@@ -250,8 +310,22 @@ absl::StatusOr<int> ReassignTopics(Session& session) {
   for (Placement& placement : placements) {
     placement.may_move = names.empty() || names.contains(placement.topic);
   }
-  ASSIGN_OR_RETURN(const std::vector<Placement> moves, PlanMoves(std::move(placements), goal));
-  return ExecuteMoves(session, view, moves, {}, "The topics are spread evenly.");
+  const bool has_sizes = !options.Has("by-count");
+  if (has_sizes) RETURN_IF_ERROR(AddSizes(*client, view, placements));
+  ASSIGN_OR_RETURN(const std::vector<Placement> moves, PlanMoves(placements, goal));
+  for (const auto& [broker, target] : goal.brokers) {
+    if (target.is_up) continue;
+    session.PrintNote(fmt::format("Broker {} is down, so no replicas move to it.", broker));
+  }
+  if (!options.Has("dry-run")) {
+    return ExecuteMoves(session, moves, {}, "The topics are spread evenly.");
+  }
+  session.Print(TableOf(view, moves, has_sizes), kNoMovesText);
+  // Standard output has only the moves, because scripts read it.
+  if (has_sizes && !session.wants_json()) {
+    session.invocation().err << LoadsText(view, placements, moves, session.environment().err);
+  }
+  return 0;
 }
 
 }  // namespace garam::cli

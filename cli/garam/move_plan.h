@@ -1,4 +1,4 @@
-// Plans replica assignments with as few moves as possible.
+// Plans replica assignments that copy few bytes (docs/brokers.md, "How reassign plans").
 //
 // Threads: any.
 #pragma once
@@ -18,6 +18,7 @@ struct Placement {
   int32_t partition = 0;
   std::vector<int32_t> replicas;  // The first is the preferred leader.
   bool may_move = true;           // If false, the partition only counts as load.
+  int64_t bytes = 0;              // The size of one replica.
 
   friend bool operator==(const Placement&, const Placement&) = default;
 };
@@ -34,8 +35,12 @@ struct MoveGoal {
 };
 
 // Returns the new placements of the partitions that change. A new replica goes to a rack that has
-// none yet, and there to the least loaded broker. Fails if there are too few brokers.
+// none yet, and there to the least loaded broker. Large partitions are balanced by bytes, and small
+// ones by the brokers' replica counts. Planning again from the result changes nothing. Fails if
+// there are too few brokers.
+//
+// If `steps` is given, it receives the number of moves that were considered.
 absl::StatusOr<std::vector<Placement>> PlanMoves(std::vector<Placement> placements,
-                                                 const MoveGoal& goal);
+                                                 const MoveGoal& goal, int64_t* steps = nullptr);
 
 }  // namespace garam::cli

@@ -36,7 +36,7 @@ END_TO_END = {
     "cli/backup/": "backup backup_security migrate",
     "cli/client/": "garam wrong_port",
     "cli/experiment/": "experiment",
-    "cli/garam/": "beginners_errors garam garam_group garam_records security_commands",
+    "cli/garam/": "balance beginners_errors garam garam_group garam_records security_commands",
     "cli/garam/health": "garam read_only",
     "cli/garam/recover": "recover",
     "cli/garam/backup.cc": "backup backup_security migrate",

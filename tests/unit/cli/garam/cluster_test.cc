@@ -2,6 +2,7 @@
 
 #include "proto/kafka/alter_partition_reassignments.h"
 #include "proto/kafka/describe_cluster.h"
+#include "proto/kafka/describe_log_dirs.h"
 #include "proto/kafka/elect_leaders.h"
 #include "proto/kafka/list_partition_reassignments.h"
 #include "tests/unit/cli/garam/garam_test.h"
@@ -35,6 +36,7 @@ class GaramClusterTest : public GaramTest {
       return FakeNetwork::Reply(request, response);
     }
     if (request.api == ApiKey::kDescribeQuorum) return ReplyQuorum(request, voters_);
+    if (request.api == ApiKey::kDescribeLogDirs) return ReplyLogDirs(request);
     if (request.api == ApiKey::kAlterPartitionReassignments) {
       const auto sent = request.As<kafka::AlterPartitionReassignmentsRequest>();
       kafka::AlterPartitionReassignmentsResponse response;
@@ -63,6 +65,29 @@ class GaramClusterTest : public GaramTest {
     return FakeNetwork::Reply(request, response);
   }
 
+  // Reports the partitions of "orders" with the sizes that `mebibytes_` has for the broker.
+  FakeNetwork::Result ReplyLogDirs(const Request& request) {
+    kafka::DescribeLogDirsResponse response;
+    response.error_code = log_dirs_error_;
+    auto& topic = response.results.emplace_back().topics.emplace_back();
+    topic.name = "orders";
+    for (const int64_t size : mebibytes_[request.to.host]) {
+      auto& partition = topic.partitions.emplace_back();
+      partition.partition_index = static_cast<int32_t>(topic.partitions.size()) - 1;
+      partition.partition_size = size << 20;
+    }
+    return FakeNetwork::Reply(request, response);
+  }
+
+  // Broker 1 has partitions of 3, 1 and 2 GiB, and broker 2 an empty one. Broker 3 has none.
+  void AddSkewedTopic() {
+    AddTopic("orders", {1, 1, 1, 2});
+    for (auto& each : network_.topics[0].partitions) each.replica_nodes = {each.leader_id};
+    mebibytes_["b1"] = {3072, 1024, 2048};
+  }
+
+  std::map<std::string, std::vector<int64_t>> mebibytes_;
+  kafka::ErrorCode log_dirs_error_ = kafka::ErrorCode::kNone;
   int32_t brokers_ = 3;
   int32_t voters_ = 3;
   int32_t down_ = 0;
@@ -146,6 +171,66 @@ TEST_F(GaramClusterTest, ReassignChangesTheNumberOfReplicas) {
   EXPECT_THAT(moved_, ElementsAre(testing::SizeIs(1)));
   EXPECT_EQ(polls_, 3);
   EXPECT_THAT(out_.str(), HasSubstr("1 partition to move;"));
+}
+
+TEST_F(GaramClusterTest, ADryRunOfReassignShowsTheBytes) {
+  AddSkewedTopic();
+  EXPECT_EQ(Run("cluster reassign --dry-run"), 0) << err_.str();
+  EXPECT_EQ(out_.str(),
+            "TOPIC   PARTITION  REPLICAS  NEW-REPLICAS\n"
+            "orders          1  1         3\n"
+            "orders          2  1         2\n");
+  EXPECT_EQ(err_.str(),
+            "\n"
+            "BROKER  REPLICAS  NEW-REPLICAS  SIZE     NEW-SIZE\n"
+            "     1         3             1  6.0 GiB  3.0 GiB\n"
+            "     2         1             2  0 B      2.0 GiB\n"
+            "     3         0             1  0 B      1.0 GiB\n"
+            "\n"
+            "3.0 GiB to copy, in 2 replicas.\n");
+  EXPECT_EQ(Run("cluster reassign --dry-run --json"), 0);
+  EXPECT_THAT(out_.str(), testing::StartsWith(R"([{"topic":"orders","partition":1,"replicas":[1],)"
+                                              R"("new_replicas":[3],"bytes":1073741824},)"));
+  EXPECT_EQ(err_.str(), "");
+  EXPECT_TRUE(moved_.empty());
+}
+
+TEST_F(GaramClusterTest, APartitionHasTheSizeOfItsLargestReplica) {
+  AddTopic("orders", {1});
+  mebibytes_ = {{"b1", {2}}, {"b2", {7}}, {"b3", {-1}}};
+  EXPECT_EQ(Run("cluster reassign --dry-run"), 0) << err_.str();
+  EXPECT_EQ(out_.str(), "");
+  EXPECT_THAT(err_.str(), testing::StartsWith("No partitions need to move.\n"));
+  EXPECT_THAT(err_.str(), HasSubstr("     3         1             1  7.0 MiB  7.0 MiB\n"));
+}
+
+TEST_F(GaramClusterTest, ReassignDoesNotAskABrokerThatIsDown) {
+  AddSkewedTopic();
+  down_ = 2;
+  network_.down = {"b2"};
+  EXPECT_EQ(Run("cluster reassign --no-wait"), 0) << err_.str();
+  EXPECT_THAT(moved_, ElementsAre(ElementsAre(3), ElementsAre(3)));
+  EXPECT_EQ(err_.str(), "note: Broker 2 is down, so no replicas move to it.\n");
+}
+
+TEST_F(GaramClusterTest, ReassignMovesNothingIfARunningBrokerDoesNotRespond) {
+  AddSkewedTopic();
+  network_.silent = {"b2"};
+  EXPECT_EQ(Run("cluster reassign"), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("error: cannot read the partition sizes from broker 2"));
+  EXPECT_THAT(err_.str(), HasSubstr("--by-count"));
+  EXPECT_TRUE(moved_.empty());
+}
+
+TEST_F(GaramClusterTest, WithoutTheRightToReadSizesOnlyByCountMovesReplicas) {
+  AddSkewedTopic();
+  log_dirs_error_ = kafka::ErrorCode::kClusterAuthorizationFailed;
+  EXPECT_EQ(Run("cluster reassign"), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("garam acl allow USER describe cluster"));
+  EXPECT_TRUE(moved_.empty());
+  EXPECT_EQ(Run("cluster reassign --by-count --dry-run --json"), 0) << err_.str();
+  EXPECT_EQ(out_.str(), R"([{"topic":"orders","partition":0,"replicas":[1],"new_replicas":[3]}])"
+                        "\n");
 }
 
 TEST_F(GaramClusterTest, ElectListsFailedPartitions) {
