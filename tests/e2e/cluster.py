@@ -60,6 +60,12 @@ def program():
     return path
 
 
+def default_settings() -> dict[str, str]:
+    """The settings of every broker, unless its test sets the same key."""
+    shards = os.environ.get("GARAM_E2E_SHARDS")
+    return {"garam.shards": shards} if shards else {}
+
+
 class Broker:
     """One broker: its files, its process, its port."""
 
@@ -73,16 +79,17 @@ class Broker:
         self.settings = settings
         self.program = None  # Another one than GARAMD.
         self.enter = []      # What comes before its command.
+        self.runner = []     # A program that runs the broker in its own process, such as valgrind.
         self.process = None
         self.start_session = None  # In a secured cluster, logs a new connection in (secure.py).
 
     def start(self, **overrides):
-        lines = {**self.settings, **overrides}
+        lines = {**default_settings(), **self.settings, **overrides}
         self.config.write_text("".join(f"{key}={value}\n" for key, value in lines.items()))
         command = (kafka_broker.command(self) if os.environ.get("GARAMD") == "kafka"
                    else [self.program or program(), "--config", str(self.config)])
         # setpriv: if the test run itself is killed, its brokers go with it.
-        command = [*self.enter, "setpriv", "--pdeathsig", "KILL", *command]
+        command = [*self.enter, "setpriv", "--pdeathsig", "KILL", *self.runner, *command]
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(
                 command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)

@@ -44,3 +44,11 @@ def test_each_broker_has_two_event_loops(healthy):
         names = [thread.read_text().strip() for thread in threads]
         loops = sorted(name for name in names if name.startswith("garam-shard-"))
         assert loops == ["garam-shard-0", "garam-shard-1"]
+
+
+def test_the_environment_sets_the_shards_unless_the_test_does(make_cluster, monkeypatch):
+    monkeypatch.setenv("GARAM_E2E_SHARDS", "4")
+    for settings, expected in ({}, 4), ({"garam.shards": 2}, 2):
+        broker = make_cluster(1, settings).start()[1]
+        threads = pathlib.Path(f"/proc/{broker.process.pid}/task").glob("*/comm")
+        assert sum(thread.read_text().startswith("garam-shard-") for thread in threads) == expected
