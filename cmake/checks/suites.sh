@@ -65,6 +65,13 @@ nemesis_run() {
     "$VENV/bin/python" tests/nemesis/main.py "$@"
 }
 
+count_costs() { GARAMD="$(tested_broker)" python tests/costs/main.py "$@"; }
+
+cost_tests() {
+  "$VENV/bin/python" -m pytest tests/costs -q
+  count_costs "$@"
+}
+
 simulator() { build/release/tests/sim/sim --first "$(seed_of_commit)" "$@"; }
 simulator_mutations() { build/release/tests/sim/sim_mutations --first "$(seed_of_commit)"; }
 
@@ -153,7 +160,7 @@ cmd_test() {
     named_tests "$@"
     return
   fi
-  need_test_packages "${FORMAT_PACKAGES[@]}" "${LINT_PACKAGES[@]}" "${CLANG_PACKAGES[@]}"
+  need_test_packages "${FORMAT_PACKAGES[@]}" "${LINT_PACKAGES[@]}" "${CLANG_PACKAGES[@]}" "${COST_PACKAGES[@]}"
   in_background stage "download of clients and frameworks" prepare_clients
   required_stage "static checks" static_checks
   required_stage "build with ASan and UBSan" compile asan-quick unit_tests
@@ -162,6 +169,7 @@ cmd_test() {
   required_stage "unit tests of the commands and tools" unit_tests release tools
   in_background when_idle stages_without_clusters
   stage "end-to-end tests" parallel_pytest tests/e2e -m "not long"
+  stage "costs: instructions and system calls" cost_tests
   in_background stage "frameworks" framework_tests
   stage "tests of the nemesis" nemesis_unit_tests
   stage "nemesis, seed $(seed_of_commit)" nemesis_run --seed "$(seed_of_commit)" --minutes "$NEMESIS_MINUTES"
@@ -209,6 +217,8 @@ address_end_to_end_tests() {
   GARAMD="$ROOT/build/asan/broker/app/garamd" GARAM_E2E_PATIENCE=5 \
     "$VENV/bin/python" -m pytest "${SANITIZED_END_TO_END[@]}"
 }
+
+four_shard_end_to_end_tests() { GARAM_E2E_SHARDS=4 parallel_pytest tests/e2e -m "not long"; }
 
 sanitized_unit_tests() {
   compile asan unit_tests tools_tests
@@ -307,6 +317,7 @@ cmd_soak() {
   soak_stage "simulator, loss of a majority" majority_loss_simulations
   soak_stage "fuzzers" fuzzers
   soak_stage "end-to-end tests, long" run_pytest tests/e2e
+  soak_stage "end-to-end tests with four shards" four_shard_end_to_end_tests
   soak_stage "package and image, in containers" container_tests
   soak_stage "upgrade of each release, and back" upgrade_from_releases
   soak_stage "nemesis, ten minutes" nemesis_run --minutes 10
