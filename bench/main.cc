@@ -1,5 +1,6 @@
 // garam-bench: loads a cluster over the Kafka protocol. See README.md beside this file.
 #include <boost/json/serialize.hpp>
+#include <csignal>
 #include <cstdio>
 #include <string>
 #include <vector>
@@ -11,6 +12,8 @@
 #include "bench/fetch_load.h"
 #include "bench/produce_load.h"
 #include "bench/report.h"
+#include "bench/stall_watch.h"
+#include "bench/topic_wait.h"
 #include "cli/client/acls.h"
 #include "cli/client/settings.h"
 #include "cli/experiment/cluster.h"
@@ -38,11 +41,17 @@ struct Arguments {
   CreateTopicSpec create;
   std::vector<std::string> configs;
   bool consume = false;
+  int consumers = 0;
+  double megabytes_max = 0;
+  std::string goal = "leaders";
+  TopicWait wait;
   FetchLimits fetch;
   bool again_from_start = false;
   size_t acl_count = 100'000;
   absl::Status (*run)(const Arguments& arguments) = nullptr;  // The selected subcommand.
 };
+
+volatile std::sig_atomic_t is_interrupted = 0;
 
 void Print(const Arguments& arguments, const std::string& line, const boost::json::object& json) {
   std::printf("%s\n", (arguments.json ? boost::json::serialize(json) : line).c_str());
@@ -72,7 +81,14 @@ absl::Status RunProduce(const Arguments& arguments) {
   options.records_per_batch = RecordsPerBatch(arguments.record_bytes, arguments.batch_bytes);
   options.in_flight = arguments.in_flight;
   options.producers = arguments.producers;
-  options.consume = arguments.consume;
+  options.consumers = arguments.consume ? 1 : arguments.consumers;
+  options.megabytes_max = arguments.megabytes_max;
+  // The first SIGINT ends the measurement with a result, and the second ends the process.
+  options.is_interrupted = &is_interrupted;
+  std::signal(SIGINT, [](int) {
+    is_interrupted = 1;
+    std::signal(SIGINT, SIG_DFL);
+  });
   options.partitions_per_request = arguments.partitions_per_request;
   options.requests_per_s = arguments.rate;
   options.warmup_s = arguments.warmup_s;
@@ -94,7 +110,7 @@ absl::Status RunProduce(const Arguments& arguments) {
   json["first_error"] = int64_t{result.first_error};
   json["client_cpu_s"] = result.client_cpu_seconds;
   json["latency_us"] = LatencyJson(result.latency_us);
-  if (options.consume) json["end_to_end_us"] = LatencyJson(result.end_to_end_us);
+  if (options.consumers > 0) json["end_to_end_us"] = LatencyJson(result.end_to_end_us);
   json["megabytes_by_second"] =
       boost::json::array(result.megabytes_by_second.begin(), result.megabytes_by_second.end());
   Print(arguments,
@@ -155,6 +171,29 @@ absl::Status RunReady(const Arguments& arguments) {
   return WaitReady(bootstrap, bootstrap.size(), static_cast<int64_t>(arguments.measure_s * 1000));
 }
 
+absl::Status RunAwait(const Arguments& arguments) {
+  TopicWait wait = arguments.wait;
+  ASSIGN_OR_RETURN(wait.brokers, BootstrapOf(arguments));
+  const std::optional<TopicGoal> goal = TopicGoalOf(arguments.goal);
+  if (!goal) {
+    return MakeError(Errc::kInvalidRequest, "--until must be leaders, shrunk, in-sync or writable");
+  }
+  wait.goal = *goal;
+  wait.topic = arguments.topic;
+  wait.timeout_ms = static_cast<int64_t>(arguments.measure_s * 1000);
+  ASSIGN_OR_RETURN(const TopicState topic, AwaitTopic(wait));
+  boost::json::array leaders;
+  for (const PartitionState& partition : topic.partitions) leaders.emplace_back(partition.leader);
+  Print(arguments, absl::StrCat(leaders.size(), " partitions: ", arguments.goal),
+        {{"leaders", leaders}});
+  return absl::OkStatus();
+}
+
+absl::Status RunStalls(const Arguments& arguments) {
+  ASSIGN_OR_RETURN(const std::vector<Endpoint> bootstrap, BootstrapOf(arguments));
+  return WatchStalls(bootstrap, arguments.topic);
+}
+
 absl::Status RunAcls(const Arguments& arguments) {
   ASSIGN_OR_RETURN(const std::vector<Endpoint> bootstrap, BootstrapOf(arguments));
   client::Client admin = ClientOf(bootstrap, static_cast<int64_t>(arguments.measure_s * 1000));
@@ -189,7 +228,13 @@ void AddLoadCommands(ArgumentParser& parser, Arguments& arguments) {
                 arguments.producers);
     parser.Bind({"partitions-per-request", "COUNT", "Number of partitions in each request."},
                 arguments.partitions_per_request);
+    parser.Bind({"consumers", "COUNT", "Also measure the end-to-end latency to these consumers."},
+                arguments.consumers);
+    parser.Bind({"megabytes", "MB", "End the measurement after this much data."},
+                arguments.megabytes_max);
   });
+  parser.AddSubcommand("stalls", "Keep writing, and print the longest stall for each input line.",
+                       [&] { arguments.run = RunStalls; });
   parser.AddSubcommand("fetch", "Read the topic and discard the records.", [&] {
     arguments.run = RunFetch;
     parser.Bind({"seconds", "SECONDS", "Maximum duration."}, arguments.measure_s);
@@ -213,6 +258,15 @@ void AddClusterCommands(ArgumentParser& parser, Arguments& arguments) {
   });
   parser.AddSubcommand("delete", "Delete the topic.", [&] {
     arguments.run = RunDelete;
+    parser.Bind(kTimeout, arguments.measure_s);
+  });
+  parser.AddSubcommand("await", "Wait until every partition has reached a state.", [&] {
+    arguments.run = RunAwait;
+    arguments.measure_s = 60;
+    parser.Bind({"until", "leaders|shrunk|in-sync|writable", "The state."}, arguments.goal);
+    parser.Bind({"without", "NODE", "A broker that must not lead or, for shrunk, be in an ISR."},
+                arguments.wait.absent);
+    parser.Bind({"interval-ms", "MS", "Time between two checks."}, arguments.wait.interval_ms);
     parser.Bind(kTimeout, arguments.measure_s);
   });
   parser.AddSubcommand("acls", "Create ACLs on and around the topic.", [&] {

@@ -28,14 +28,7 @@ ProduceLoad::~ProduceLoad() = default;
 absl::Status ProduceLoad::Connect() {
   ASSIGN_OR_RETURN(const ClusterState state, DescribeReady(options_.bootstrap, options_.topic));
   const TopicState& topic = *state.Find(options_.topic);
-  if (options_.consume) {
-    if (topic.partitions.size() != 1 || options_.records_per_batch != 1) {
-      return MakeError(Errc::kInvalidRequest,
-                       "--consume needs one partition and one record per batch");
-    }
-    ASSIGN_OR_RETURN(tail_, TailReader::Open(poller_, state.brokers.at(topic.partitions[0].leader),
-                                             options_.topic, 0, &arrivals_));
-  }
+  RETURN_IF_ERROR(ConnectConsumers(state));
   const auto by_leader = EncodeGroups(topic);
   for (int producer = 0; producer < options_.producers; ++producer) {
     for (const auto& [leader, groups] : by_leader) {
@@ -43,6 +36,21 @@ absl::Status ProduceLoad::Connect() {
       // Producers start at different partitions, as independent ones would.
       const size_t turn = static_cast<size_t>(producer) % groups.size();
       lanes_.push_back({producer, std::move(connection), groups, turn, {}});
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ProduceLoad::ConnectConsumers(const ClusterState& state) {
+  if (options_.consumers > 0 && options_.partitions_per_request != 1) {
+    return MakeError(Errc::kInvalidRequest, "consumers need one partition per request");
+  }
+  for (int consumer = 0; consumer < options_.consumers; ++consumer) {
+    for (const PartitionState& partition : state.Find(options_.topic)->partitions) {
+      Tail& tail = tails_.emplace(partition.index, Tail{})->second;
+      ASSIGN_OR_RETURN(tail.reader,
+                       TailReader::Open(poller_, state.brokers.at(partition.leader), options_.topic,
+                                        partition.index, &tail.arrivals));
     }
   }
   return absl::OkStatus();
@@ -84,11 +92,14 @@ absl::StatusOr<ProduceResult> ProduceLoad::Run() {
   counted_to_ns_ = counted_from_ns_ + static_cast<int64_t>(options_.measure_s * kNsPerSecond);
   while (broken_.ok() && NowNs() < counted_from_ns_) Turn(NowNs(), counted_from_ns_);
   const Usage before = UsageNow();
-  while (broken_.ok() && NowNs() < counted_to_ns_) Turn(NowNs(), counted_to_ns_);
+  while (broken_.ok() && NowNs() < counted_to_ns_) {
+    Turn(NowNs(), counted_to_ns_);
+    if (EndsEarly()) counted_to_ns_ = std::min(counted_to_ns_, NowNs());
+  }
   sending_ = false;
   RETURN_IF_ERROR(broken_);
   RETURN_IF_ERROR(Drain());
-  if (tail_ != nullptr) RETURN_IF_ERROR(DrainTail());
+  for (const auto& [partition, tail] : tails_) RETURN_IF_ERROR(DrainTail(tail));
   // Without acknowledgements the data has arrived only when the barrier behind it has.
   const int64_t end = options_.acks == 0 ? NowNs() : counted_to_ns_;
   result_.seconds = static_cast<double>(end - counted_from_ns_) / kNsPerSecond;
@@ -96,6 +107,24 @@ absl::StatusOr<ProduceResult> ProduceLoad::Run() {
   result_.records = result_.batches * static_cast<int64_t>(options_.records_per_batch);
   result_.record_bytes = result_.records * static_cast<int64_t>(options_.record_bytes);
   return std::move(result_);
+}
+
+absl::Status ProduceLoad::WriteOnce() {
+  RETURN_IF_ERROR(Connect());
+  sending_ = false;
+  for (Lane& lane : lanes_) {
+    for (const Group* group : lane.groups) lane.connection->SendShared(group->frame, kNever);
+  }
+  RETURN_IF_ERROR(Drain());
+  if (result_.errors == 0) return broken_;
+  return MakeError(Errc::kUnknown, absl::StrCat("a write returned error ", result_.first_error));
+}
+
+bool ProduceLoad::EndsEarly() const {
+  if (options_.is_interrupted != nullptr && *options_.is_interrupted != 0) return true;
+  const auto batch_bytes = static_cast<double>(options_.records_per_batch * options_.record_bytes);
+  return options_.megabytes_max > 0 &&
+         static_cast<double>(result_.batches) * batch_bytes >= options_.megabytes_max * 1e6;
 }
 
 void ProduceLoad::Turn(int64_t now_ns, int64_t until_ns) {
@@ -180,8 +209,10 @@ void ProduceLoad::OnAnswer(Connection& connection, int64_t cookie, std::string_v
     OnRefused(connection, *answer);
   } else if (cookie != kNever) {
     Count(now, cookie, answer->partitions);
-    if (tail_ != nullptr && cookie >= counted_from_ns_ && cookie < counted_to_ns_) {
-      arrivals_.OnProduced(answer->base_offset, cookie);
+    if (cookie >= counted_from_ns_ && cookie < counted_to_ns_) {
+      for (auto [tail, end] = tails_.equal_range(answer->partition); tail != end; ++tail) {
+        tail->second.arrivals.OnProduced(answer->base_offset, cookie);
+      }
     }
   }
   if (!sending_) return;
@@ -238,17 +269,17 @@ absl::Status ProduceLoad::Drain() {
   return absl::OkStatus();
 }
 
-absl::Status ProduceLoad::DrainTail() {
+absl::Status ProduceLoad::DrainTail(const Tail& tail) {
   const int64_t deadline = NowNs() + kDrainNs;
-  while (tail_->status().ok() && arrivals_.missing() > 0 && NowNs() < deadline) {
+  while (tail.reader->status().ok() && tail.arrivals.missing() > 0 && NowNs() < deadline) {
     poller_.RunOnce(deadline);
   }
-  RETURN_IF_ERROR(tail_->status());
-  if (arrivals_.missing() > 0) {
+  RETURN_IF_ERROR(tail.reader->status());
+  if (tail.arrivals.missing() > 0) {
     return MakeError(Errc::kTimedOut,
-                     absl::StrCat(arrivals_.missing(), " acknowledged records never arrived"));
+                     absl::StrCat(tail.arrivals.missing(), " acknowledged records never arrived"));
   }
-  result_.end_to_end_us = arrivals_.latency_us();
+  result_.end_to_end_us.Merge(tail.arrivals.latency_us());
   return absl::OkStatus();
 }
 

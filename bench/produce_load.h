@@ -8,6 +8,7 @@
 // Errors:  Run() fails when a connection breaks or too many requests are refused.
 #pragma once
 
+#include <csignal>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -38,15 +39,17 @@ struct ProduceOptions {
   size_t in_flight = 5;  // Requests a connection.
   int producers = 1;
   size_t partitions_per_request = 1;  // Fewer where a leader has no more.
-  bool consume = false;       // Also read the topic's end, for the time from producer to consumer.
+  int consumers = 0;  // Each reads every partition's end, for the time from producer to consumer.
   double requests_per_s = 0;  // Of all producers together; 0: closed loop.
   double warmup_s = 2;
   double measure_s = 10;
+  double megabytes_max = 0;  // The measurement ends early after this much; 0: no limit.
+  const volatile std::sig_atomic_t* is_interrupted = nullptr;  // It also ends when this is set.
 };
 
 struct ProduceResult {
   Histogram latency_us;     // Of acknowledged requests; empty for acks=0.
-  Histogram end_to_end_us;  // With `consume`: until the consumer had the record.
+  Histogram end_to_end_us;  // With consumers: until one had the batch.
   int64_t requests = 0;
   int64_t batches = 0;
   int64_t records = 0;
@@ -64,6 +67,8 @@ class ProduceLoad final : public Connection::Listener {
   ~ProduceLoad() override;
 
   absl::StatusOr<ProduceResult> Run();
+  // Instead of Run(): sends one batch to every partition, and fails unless all are acknowledged.
+  absl::Status WriteOnce();
 
   void OnAnswer(Connection& connection, int64_t cookie, std::string_view body) override;
   void OnClosed(Connection& connection) override;
@@ -85,7 +90,15 @@ class ProduceLoad final : public Connection::Listener {
     std::deque<int64_t> backlog;  // Intended times of an open loop that found the window full.
   };
 
+  // One consumer's reading of one partition.
+  struct Tail {
+    ArrivalMatcher arrivals;
+    std::unique_ptr<TailReader> reader;
+  };
+
   absl::Status Connect();
+  absl::Status ConnectConsumers(const ClusterState& state);
+  bool EndsEarly() const;
   // The groups of each leader.
   std::map<int32_t, std::vector<const Group*>> EncodeGroups(const TopicState& topic);
   bool HasRoom(const Lane& lane) const;
@@ -98,15 +111,14 @@ class ProduceLoad final : public Connection::Listener {
   // Waits for what is in flight; with acks=0 for one acknowledged request behind all the others.
   absl::Status Drain();
   // The consumer gets what was acknowledged last.
-  absl::Status DrainTail();
+  absl::Status DrainTail(const Tail& tail);
   Lane& LaneOf(const Connection& connection);
 
   const ProduceOptions options_;
   Poller poller_;
   std::deque<Group> groups_;  // Never moved: frames are borrowed while they are sent.
   std::vector<Lane> lanes_;
-  ArrivalMatcher arrivals_;
-  std::unique_ptr<TailReader> tail_;
+  std::multimap<int32_t, Tail> tails_;  // By partition.
   size_t next_lane_ = 0;
   std::optional<Schedule> schedule_;
   bool sending_ = true;

@@ -43,7 +43,8 @@ void TailReader::OnAnswer(Connection&, int64_t, std::string_view body) {
     while (left.size() >= RecordBatchView::kHeaderBytes) {
       const RecordBatchView batch(left.data());
       if (batch.batch_length() < 0 || batch.size_bytes() > left.size()) break;
-      matcher_->OnSeen(next_offset_, batch.next_offset().value(), now);
+      // The producer knows a batch by its first offset.
+      matcher_->OnSeen(batch.base_offset().value(), batch.base_offset().value() + 1, now);
       next_offset_ = batch.next_offset().value();
       left.remove_prefix(batch.size_bytes());
     }

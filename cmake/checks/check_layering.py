@@ -112,6 +112,8 @@ LAYERS = {
         "common", "storage", "storage/compaction", "raft", "broker/partition", "proto",
         "proto/kafka", "cli/client", "cli/experiment",
     ],
+    "bench/floor": ["common", "bench", "cli/experiment"],
+    "bench/stock": ["bench", "cli/experiment"],
 }
 # Free of both tables: tests look into every room, and build output is not ours.
 FREE = ("tests", "build")
@@ -125,7 +127,7 @@ ROOMS = [
     ("ZooKeeper", re.compile(r"^zookeeper/"), ["broker/peers/zookeeper"], 1),
     ("cjose", re.compile(r"^cjose/"), ["common/sasl/key_set"], 1),
     ("Asio", re.compile(r"^boost/(asio|beast)(/|\.hpp)"), ASIO_ROOMS, None),
-    ("librdkafka", re.compile(r"^librdkafka/"), ["cli/records"], None),
+    ("librdkafka", re.compile(r"^librdkafka/"), ["cli/records", "bench/stock"], None),
     ("RE2", re.compile(r"^re2/"), ["coordinator/groups/topic_regex"], 1),
     ("PCRE2", re.compile(r"^pcre2"), ["cli/topic_filter", "common/tls/principal_mapping"], 2),
     ("OpenSSL", re.compile(r"^openssl/"), ["common/sasl", "common/tls"], None),
