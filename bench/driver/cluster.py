@@ -6,7 +6,7 @@ import signal
 import subprocess
 import time
 
-from driver import load, paths, procfs, tls
+from driver import load, paths, ports, procfs, tls
 
 
 class StartError(Exception):
@@ -17,7 +17,6 @@ class Cluster:
     """One cluster; start() and stop() may alternate. Its data folder is removed by wipe()."""
 
     name = "?"
-    base_port = 0
     #: Topic settings for acknowledging after (F) and without (P) a flush to the disk.
     modes = {}
 
@@ -25,7 +24,10 @@ class Cluster:
         self.brokers = brokers
         self.uses_tls = uses_tls
         self.listener = "SSL" if uses_tls else "PLAINTEXT"
-        self.data = paths.DATA / self.name
+        # No other cluster has these ports, so none has this directory either.
+        self.ports = ports.reserve()
+        self.base_port = self.ports.first
+        self.data = paths.DATA / f"cluster-{self.base_port}"
         self.processes = {}
         self.ready_s = None
 
@@ -67,10 +69,17 @@ class Cluster:
         """Returns the brokers' settings for TLS, if the cluster uses it."""
         return tls.set_up(self.data) if self.uses_tls else {}
 
-    def wipe(self):
+    def wipe(self, trims=True):
         shutil.rmtree(self.data, ignore_errors=True)
-        subprocess.run(["sync"], check=False)
-        subprocess.run(["fstrim", "/"], check=False, capture_output=True)
+        if trims:
+            subprocess.run(["sync"], check=False)
+            if shutil.which("fstrim"):
+                subprocess.run(["fstrim", "/"], check=False, capture_output=True)
+
+    def wipe_node(self, node):
+        """Gives a stopped broker an empty data directory."""
+        shutil.rmtree(self.folder(node))
+        self.folder(node).mkdir()
 
     def start(self):
         """Starts all brokers; returns the seconds from the first exec until each lists all."""
@@ -82,10 +91,10 @@ class Cluster:
         return self.ready_s
 
     def start_node(self, node):
-        log = open(self.data / f"broker-{node}.log", "ab")
-        self.processes[node] = subprocess.Popen(
-            self.command(node), stdout=log, stderr=log, stdin=subprocess.DEVNULL,
-            cwd=self.data, env=self.environment(), start_new_session=True)
+        with open(self.data / f"broker-{node}.log", "ab") as log:
+            self.processes[node] = subprocess.Popen(
+                self.command(node), stdout=log, stderr=log, stdin=subprocess.DEVNULL,
+                cwd=self.data, env=self.environment(), start_new_session=True)
 
     def wait_ready(self, seconds=90):
         waiting = subprocess.Popen(load.command(self, "ready", "--seconds", seconds),
@@ -117,10 +126,10 @@ class Cluster:
     def wait_node(self, node, seconds=60):
         self.processes[node].wait(seconds)
 
-    def stop(self):
+    def stop(self, number=signal.SIGTERM):
         for process in self.processes.values():
             if process.poll() is None:
-                process.send_signal(signal.SIGTERM)
+                process.send_signal(number)
         for process in self.processes.values():
             try:
                 process.wait(30)

@@ -9,7 +9,6 @@ from driver.kafka import LONG_MAX
 
 class Garam(Cluster):
     name = "garam"
-    base_port = 29092
     #: F is Garam's default.
     modes = {"P": {"flush.messages": LONG_MAX}, "F": {}}
 
@@ -23,6 +22,9 @@ class Garam(Cluster):
         return self.base_port + 200 + node - 1
 
     def version(self):
+        if self.garamd != paths.GARAMD:
+            printed = subprocess.run([self.garamd, "--version"], capture_output=True, text=True).stdout
+            return f"Garam from the file {self.garamd.name} ({printed.strip()})"
         commit = subprocess.run(["git", "-C", str(paths.ROOT), "rev-parse", "--short", "HEAD"],
                                 capture_output=True, text=True).stdout.strip()
         return f"Garam {commit}"

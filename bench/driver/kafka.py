@@ -1,7 +1,9 @@
 """Apache Kafka: three combined KRaft nodes from jars of Maven Central."""
 
+import fcntl
 import shutil
 import subprocess
+import sys
 
 from driver import paths
 from driver.cluster import Cluster, StartError
@@ -30,12 +32,11 @@ CLUSTER_ID = "4L6g3nShT-eMCtK--X86sw"
 
 class Kafka(Cluster):
     name = "kafka"
-    base_port = 19092
     modes = {"P": {}, "F": {"flush.messages": 1}}
 
-    def __init__(self, brokers=3, tuned=True, uses_tls=False):
+    def __init__(self, brokers=3, tuned=True, uses_tls=False, settings=None):
         super().__init__(brokers, uses_tls)
-        self.settings = dict(TUNED) if tuned else {}
+        self.settings = (TUNED if tuned else {}) | (settings or {})
         self.label = f"Kafka {paths.KAFKA_VERSION}, config {'B (tuned)' if tuned else 'A (stock)'}"
 
     def version(self):
@@ -66,25 +67,49 @@ class Kafka(Cluster):
                 "min.insync.replicas": min(2, self.brokers),
                 "offsets.topic.replication.factor": min(3, self.brokers),
                 # Space of deleted topics comes back between two scenarios.
-                "file.delete.delay.ms": 1000,
+                "log.segment.delete.delay.ms": 200,
+                "log.initial.task.delay.ms": 1000,
             } | security | self.settings
             path = self.data / f"node-{node}.properties"
             path.write_text("".join(f"{key}={value}\n" for key, value in properties.items()))
-            done = subprocess.run(
-                ["java", "-cp", f"{paths.KAFKA_JARS}/*", "kafka.tools.StorageTool", "format",
-                 "-t", CLUSTER_ID, "-c", str(path)], capture_output=True, text=True)
-            if done.returncode != 0:
-                raise StartError(f"Kafka's storage was not formatted:\n{done.stdout}{done.stderr}")
+        self.format(self.nodes())
+
+    def format(self, nodes):
+        # A short-lived JVM starts faster without its optimizing compiler.
+        running = [subprocess.Popen(
+            ["java", "-XX:TieredStopAtLevel=1", "-cp", f"{paths.KAFKA_JARS}/*", "kafka.tools.StorageTool",
+             "format", "-t", CLUSTER_ID, "-c", str(self.data / f"node-{node}.properties")],
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) for node in nodes]
+        outputs = [process.communicate()[0] for process in running]
+        for process, output in zip(running, outputs):
+            if process.returncode != 0:
+                raise StartError(f"Kafka's storage was not formatted:\n{output}")
+
+    def wipe_node(self, node):
+        super().wipe_node(node)
+        self.format([node])
+
+
+def missing_tool():
+    return next((tool for tool in ("java", "mvn") if shutil.which(tool) is None), None)
 
 
 def fetch_jars():
-    if (paths.KAFKA_JARS / f"kafka_2.13-{paths.KAFKA_VERSION}.jar").exists():
-        return
-    for tool in ("java", "mvn"):
-        if shutil.which(tool) is None:
-            raise StartError(f"{tool} is missing: apt-get install openjdk-17-jre-headless maven")
-    print("fetching Kafka's jars from Maven Central", flush=True)
-    subprocess.run(
-        ["mvn", "-q", "-B", "-f", str(paths.KAFKA_POM),
-         "org.apache.maven.plugins:maven-dependency-plugin:3.6.0:copy-dependencies",
-         "-DincludeScope=runtime", f"-DoutputDirectory={paths.KAFKA_JARS}"], check=True)
+    """Fetches the jars unless they were fetched completely with the present pom.xml."""
+    if tool := missing_tool():
+        raise StartError(f"{tool} is missing: apt-get install default-jdk-headless maven")
+    paths.KAFKA_JARS.parent.mkdir(parents=True, exist_ok=True)
+    marker = paths.KAFKA_JARS / "complete"
+    with open(paths.KAFKA_JARS.parent / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if marker.exists() and marker.read_bytes() == paths.KAFKA_POM.read_bytes():
+            return
+        print(f"fetching Kafka {paths.KAFKA_VERSION} from Maven Central", file=sys.stderr, flush=True)
+        shutil.rmtree(paths.KAFKA_JARS, ignore_errors=True)
+        done = subprocess.run(
+            ["mvn", "-q", "-B", "-f", str(paths.KAFKA_POM),
+             "org.apache.maven.plugins:maven-dependency-plugin:3.6.0:copy-dependencies",
+             "-DincludeScope=runtime", f"-DoutputDirectory={paths.KAFKA_JARS}"], capture_output=True, text=True)
+        if done.returncode != 0:
+            raise StartError(f"Kafka's jars could not be fetched:\n{done.stdout}{done.stderr}")
+        marker.write_bytes(paths.KAFKA_POM.read_bytes())

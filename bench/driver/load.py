@@ -10,12 +10,15 @@ class LoadError(Exception):
     pass
 
 
+def security(cluster):
+    return ["--command-config", str(tls.client_file(cluster.data))] if cluster.uses_tls else []
+
+
 def command(cluster, verb, *arguments, topic="bench"):
     if not paths.GENERATOR.exists():
         raise LoadError(f"{paths.GENERATOR} is not built: ninja -C build/release garam-bench")
-    security = ["--command-config", str(tls.client_file(cluster.data))] if cluster.uses_tls else []
-    return [str(paths.GENERATOR), "--bootstrap", cluster.bootstrap, "--topic", topic, "--json", *security,
-            verb, *(str(argument) for argument in arguments)]
+    return [str(paths.GENERATOR), "--bootstrap", cluster.bootstrap, "--topic", topic, "--json",
+            *security(cluster), verb, *(str(argument) for argument in arguments)]
 
 
 def run(cluster, verb, *arguments, topic="bench"):

@@ -4,14 +4,14 @@ The load alternates between them in short runs, because a machine's speed drifts
 """
 
 import collections
-import dataclasses
 import statistics
 from collections.abc import Callable
 
 from driver import load, scenarios, table
 from driver.garam import Garam
 
-PROFILE = dataclasses.replace(scenarios.QUICK, rtt_s=0.25, produce_s=0.4, settle_s=0.05)
+RTT_WINDOW = scenarios.Window(settle_s=0.05, seconds=0.25)
+PRODUCE_WINDOW = scenarios.Window(settle_s=0.05, seconds=0.4)
 RUNS = 6  # Per cluster and round, after one warm-up run.
 RECORD_BYTES = 100
 LOADS = ("rtt-F", "rtt-P", "produce-F", "produce-P")  # P is last because it leaves unflushed data.
@@ -20,16 +20,15 @@ Results = dict[str, float]
 
 class Other(Garam):
     name = "garam-other"
-    base_port = Garam.base_port + 10
 
 
 def run_load(cluster: Garam, kind: str, mode: str) -> Results:
     topic = f"{kind}-{mode}"
     if kind == "rtt":
-        result = scenarios.round_trip(cluster, PROFILE, topic, RECORD_BYTES, rate=0)
+        result = scenarios.round_trip(cluster, RTT_WINDOW, topic, RECORD_BYTES)
         units = {"p50_us": "p50 in us", "cpu_us_per_request": "CPU us per request"}
     else:
-        result = scenarios.produce(cluster, PROFILE, topic, acks="all")
+        result = scenarios.produce(cluster, PRODUCE_WINDOW, topic, scenarios.BULK)
         units = {"mb_per_s": "MB/s", "cpu_s_per_gb": "CPU-s/GB"}
     if result["errors"]:
         raise load.LoadError(f"{cluster.garamd} refused records")

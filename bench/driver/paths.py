@@ -1,14 +1,19 @@
 """Where things are, and what they are called."""
 
 import pathlib
+import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = ROOT / "build" / "release"
 GENERATOR = BUILD / "bench" / "garam-bench"
+FLOOR = BUILD / "bench" / "floor-bench"
+LIBRDKAFKA_LOAD = BUILD / "bench" / "librdkafka-bench"
+JAVA_LOAD = ROOT / "bench" / "stock" / "JavaLoad.java"
 GARAM = BUILD / "cli" / "garam"
+KAFKA_TOPICS = BUILD / "bin" / "kafka-topics"
 GARAMD = BUILD / "broker" / "app" / "garamd"
-KAFKA_JARS = ROOT / "build" / "kafka"
 KAFKA_POM = ROOT / "bench" / "kafka" / "pom.xml"
-KAFKA_VERSION = "4.3.1"
+KAFKA_VERSION = re.findall(r"kafka_2\.13</artifactId>\s*<version>(.+?)<", KAFKA_POM.read_text())[0]
+KAFKA_JARS = ROOT / "build" / "kafka" / KAFKA_VERSION
 RESULTS = ROOT / "build" / "bench"
 DATA = RESULTS / "data"

@@ -3,6 +3,7 @@
 import dataclasses
 import os
 import pathlib
+import time
 
 TICKS = os.sysconf("SC_CLK_TCK")
 
@@ -17,6 +18,7 @@ class Usage:
     rss_peak_mib: float = 0.0  # Of the largest process.
     pss_mib: float = 0.0  # Of the largest process.
     written_mib: float = 0.0
+    read_mib: float = 0.0  # From the disk.
 
 
 def _status(path):
@@ -37,13 +39,20 @@ def _pss_mib(process):
     return 0.0
 
 
+def cpu_seconds(pid):
+    """From the clock that clock_getcpuclockid(3) returns. /proc has only whole ticks."""
+    return time.clock_gettime(~pid << 3 | 2)
+
+
+def reset_rss_peak(pid):
+    pathlib.Path(f"/proc/{pid}/clear_refs").write_text("5")
+
+
 def usage_of(pids):
     total = Usage()
     for pid in pids:
         process = pathlib.Path(f"/proc/{pid}")
-        # After the name, which may hold anything, the fields are numbered from 3.
-        fields = (process / "stat").read_text().rpartition(")")[2].split()
-        total.cpu_s += (int(fields[11]) + int(fields[12])) / TICKS
+        total.cpu_s += cpu_seconds(pid)
         status = _status(process / "status")
         total.rss_mib = max(total.rss_mib, int(status["VmRSS"].split()[0]) / 1024)
         total.rss_peak_mib = max(total.rss_peak_mib, int(status["VmHWM"].split()[0]) / 1024)
@@ -56,6 +65,8 @@ def usage_of(pids):
         for line in (process / "io").read_text().splitlines():
             if line.startswith("write_bytes:"):
                 total.written_mib += int(line.split()[1]) / 2**20
+            elif line.startswith("read_bytes:"):
+                total.read_mib += int(line.split()[1]) / 2**20
     return total
 
 

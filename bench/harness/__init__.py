@@ -1,0 +1,1 @@
+"""The parts of bench/run: its scenarios, its rounds and its reports."""

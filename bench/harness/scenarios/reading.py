@@ -1,0 +1,102 @@
+"""S6 and S7: consumers at the end of a topic, and consumers that read it from the start."""
+
+import concurrent.futures
+import dataclasses
+import os
+import pathlib
+import time
+
+from driver import load, scenarios
+from driver.scenarios import PARTITIONS, Shape
+
+from harness import clients
+from harness.clients import Result
+from harness.trial import WAIT_S, Trial
+
+STEADY = Shape(batch_bytes=16 << 10, producers=1)
+STEADY_MB_PER_S = 10
+TAIL_CONSUMERS = (1, 4, 16)
+COLD_CONSUMERS = (1, 4)
+#: Longer than Garam waits before it returns a leadership to the preferred replica.
+LEADER_SETTLE_S = 10
+
+
+def tail_load(trial: Trial, topic: str, shape: Shape) -> Result:
+    """The time includes the wait until all consumers have all records."""
+    result = scenarios.produce(trial.cluster, trial.window, topic, shape)
+    delivered_mb = shape.consumers * result.get("megabytes", 0)
+    if not delivered_mb:
+        return dict(result)
+    return dict(result, delivered_mb_per_s=delivered_mb / result["seconds"],
+                cpu_s_per_delivered_gb=1000 * result["broker_cpu_s"] / delivered_mb)
+
+
+def fan_out(trial: Trial) -> None:
+    with trial.topic(6, "P") as topic:
+        for consumers in TAIL_CONSUMERS:
+            shape = dataclasses.replace(STEADY, consumers=consumers)
+            trial.note(f"fan-out {consumers}", tail_load(trial, topic, shape.at(STEADY_MB_PER_S)))
+        trial.note("fan-out, highest rate", tail_load(trial, topic, shape))
+
+
+def topic_files(trial: Trial, topic: str) -> list[pathlib.Path]:
+    return [path for node in trial.cluster.nodes() for path in trial.cluster.folder(node).glob(f"{topic}-*/*")]
+
+
+def write_back(files: list[pathlib.Path], evicts: bool) -> None:
+    """Syncs the files. The kernel evicts only clean pages."""
+    for path in files:
+        try:
+            descriptor = os.open(path, os.O_RDONLY)
+        except FileNotFoundError:  # The broker has replaced a temporary file.
+            continue
+        try:
+            os.fsync(descriptor)
+            if evicts:
+                os.posix_fadvise(descriptor, 0, 0, os.POSIX_FADV_DONTNEED)
+        finally:
+            os.close(descriptor)
+
+
+def empty_own_cache(trial: Trial, topics: list[str]) -> None:
+    """Restarts Garam, which keeps recent batches in its own memory, and waits for the previous leaders."""
+    def leaders() -> list[list[int]]:
+        return [trial.wait(topic, "in-sync") for topic in topics]
+
+    before = leaders()
+    trial.cluster.stop()
+    trial.cluster.start()
+    deadline = time.monotonic() + LEADER_SETTLE_S
+    while leaders() != before and time.monotonic() < deadline:
+        time.sleep(0.2)
+
+
+def cold_read(trial: Trial, topic: str, written: str, consumers: int) -> Result:
+    """Each consumer reads all of `topic` from the disk, while a producer writes to `written`."""
+    cluster = trial.cluster
+    write_back(topic_files(trial, topic), evicts=True)
+    with (clients.background_load(cluster, written, "produce", *STEADY.at(STEADY_MB_PER_S).options()) as producer,
+          concurrent.futures.ThreadPoolExecutor(consumers) as pool):
+        meter = scenarios.Meter(cluster)
+        reads = list(pool.map(lambda _: load.run(cluster, "fetch", "--seconds", WAIT_S, topic=topic), range(consumers)))
+        used = meter.stop(sum(read["client_cpu_s"] for read in reads))
+        writes = producer.interrupt()
+    total = {"megabytes": sum(read["megabytes"] for read in reads), "seconds": max(read["seconds"] for read in reads)}
+    return dict(scenarios.metrics_of(total, used), producer_p99_us=writes["latency_us"]["p99"], errors=writes["errors"],
+                disk_percent=100 * used["read_mib"] * 1.048576 / reads[0]["megabytes"])
+
+
+def catch_up(trial: Trial) -> None:
+    with trial.topic(PARTITIONS, "P") as topic, trial.topic(3, "P") as written:
+        trial.fill(topic)
+        write_back(topic_files(trial, topic), evicts=False)
+        trial.note("fetch", scenarios.fetch(trial.cluster, trial.headline, topic))
+        for name in clients.installed_stock_clients():
+            with trial.stock_client(name) as client:
+                trial.note(f"fetch {name}", trial.stock_load(name, client, "fetch", topic))
+        if not trial.is_kafka:
+            empty_own_cache(trial, [topic, written])
+        trial.note("producer alone",
+                   scenarios.produce(trial.cluster, trial.window, written, STEADY.at(STEADY_MB_PER_S)))
+        for consumers in COLD_CONSUMERS:
+            trial.note(f"cold read {consumers}", cold_read(trial, topic, written, consumers))

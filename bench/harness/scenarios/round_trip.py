@@ -1,0 +1,25 @@
+"""S1: the latency of one record on one partition."""
+
+from driver import scenarios
+
+from harness import clients
+from harness.trial import MODES, Trial
+
+
+def raw(trial: Trial) -> None:
+    cluster = trial.cluster
+    for mode in MODES:
+        with trial.topic(1, mode) as topic:
+            trial.note(f"rtt 100 B {mode}", scenarios.round_trip(cluster, trial.headline, topic, 100))
+            trial.note(f"rtt 1 KiB {mode}", scenarios.round_trip(cluster, trial.window, topic, 1024))
+            for rate, seconds in ((100, trial.size.headline_s), (1000, trial.size.window_s)):
+                trial.note(f"rtt 100 B at {rate}/s {mode}",
+                           scenarios.round_trip(cluster, scenarios.Window(0, seconds), topic, 100, rate))
+
+
+def stock(trial: Trial) -> None:
+    with trial.topic(1, "P") as cached, trial.topic(1, "F") as synced:
+        for name in clients.installed_stock_clients():
+            with trial.stock_client(name) as client:
+                trial.note(f"rtt {name} P", trial.stock_load(name, client, "rtt", cached))
+                trial.note(f"rtt {name} F", trial.stock_load(name, client, "rtt", synced, is_warm=True))

@@ -1,0 +1,157 @@
+"""One run: the rounds, the clusters in each round, and the file with their results."""
+
+import contextlib
+import dataclasses
+import datetime
+import functools
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterator
+
+from driver import load, paths, procfs, table
+from driver.cluster import Cluster, StartError
+
+from harness import floor, plan
+from harness.clients import Result
+from harness.plan import Needs, Step
+from harness.scenarios import warm_up
+from harness.sizes import Size
+from harness.trial import Trial
+
+FAILURES = (StartError, load.LoadError, OSError, subprocess.TimeoutExpired)
+FREE_GIB_MIN = 20
+SHOWN_METRICS = ("ready_s", "p50_us", "p99_us", "mb_per_s", "cpu_percent", "stall_ms", "leaders_ms", "in_sync_s",
+                 "cpu_s")
+
+
+@dataclasses.dataclass(frozen=True)
+class System:
+    name: str
+    make: Callable[..., Cluster]  # Takes `brokers` and `uses_tls`.
+
+
+def say(text: str) -> None:
+    print(f"{datetime.datetime.now():%H:%M:%S} {text}", file=sys.stderr, flush=True)
+
+
+class Session:
+    def __init__(self, profile: str, size: Size, steps: list[Step], uses_tls: bool) -> None:
+        self.size, self.steps, self.uses_tls = size, steps, uses_tls
+        self.is_smoke = profile == "smoke"
+        self.results: Result = {
+            "date": f"{datetime.datetime.now(datetime.UTC):%Y-%m-%d %H:%M} UTC", "machine": procfs.machine_line(),
+            "profile": profile, "size": dataclasses.asdict(size), "tls": uses_tls, "rounds": 0,
+            "versions": [], "warnings": [], "failures": [], "runs": [],
+        }
+        self.file = paths.RESULTS / f"results-{datetime.datetime.now():%Y%m%d-%H%M%S}-{os.getpid()}.json"
+
+    def run_round(self, number: int, systems: list[System]) -> None:
+        """The floor comes after the first system, so that it is close in time to both."""
+        turns: list[Callable[[], None]] = [functools.partial(self.run_system, system, number)
+                                           for system in plan.in_order(systems, number)]
+        if not self.uses_tls:
+            turns.insert(1, functools.partial(self.run_floor, number))
+        for turn in turns:
+            turn()
+        self.results["rounds"] = number + 1
+        self.save()
+
+    def run_floor(self, number: int) -> None:
+        run = self.new_run("floor", number)
+        try:
+            for name, result in floor.measure_all(self.size, {step.scenario for step in self.steps}):
+                self.note(run, name, result)
+        except FAILURES as error:
+            self.note_failure(run, "floor-bench", error)
+        if not self.is_smoke:
+            os.sync()  # The next cluster must not wait for the removal of the floor's files.
+
+    def run_system(self, system: System, number: int) -> None:
+        run, began = self.new_run(system.name, number), time.monotonic()
+        waiting = plan.steps_for(system.name, self.steps, self.uses_tls, number < self.size.slow_rounds)
+        while waiting:
+            needs = waiting[0].needs
+            try:
+                with self.started(system, needs, run) as trial:
+                    self.run_steps(trial, waiting, run)
+            except FAILURES as error:
+                self.note_failure(run, "the start", error)
+                waiting = [step for step in waiting if step.needs != needs]
+        run["seconds"] = round(time.monotonic() - began, 1)
+
+    def run_steps(self, trial: Trial, waiting: list[Step], run: Result) -> None:
+        """Removes the steps that it has run. It stops at a failure, which leaves the cluster in an unknown state."""
+        while True:
+            step, began = waiting.pop(0), time.monotonic()
+            try:
+                step.run(trial)
+            except FAILURES as error:
+                self.note_failure(run, step.name, error)
+                return
+            run["step_seconds"][step.name] = round(time.monotonic() - began, 1)
+            if not waiting or step.needs != Needs.WARM or waiting[0].needs != Needs.WARM:
+                return
+
+    @contextlib.contextmanager
+    def started(self, system: System, needs: Needs, run: Result) -> Iterator[Trial]:
+        free_gib = shutil.disk_usage(paths.RESULTS).free / 2**30
+        if free_gib < FREE_GIB_MIN and not self.is_smoke:
+            raise SystemExit(f"only {free_gib:.0f} GiB are free, {FREE_GIB_MIN} are needed")
+        cluster = system.make(brokers=1 if needs == Needs.ONE_BROKER else 3,
+                              uses_tls=self.uses_tls or needs == Needs.TLS)
+        trial = Trial(cluster, self.size, functools.partial(self.note, run), self.note_version, self.first_of_kafka)
+        try:
+            cluster.wipe(trims=False)
+            cluster.configure()
+            run["version"] = cluster.version()
+            self.note_version(run["version"])
+            ready_s = cluster.start()
+            if needs == Needs.WARM:
+                trial.note("start", {"ready_s": ready_s})
+                warm_up.idle(trial)
+                warm_up.warm_up(trial)
+            yield trial
+        finally:
+            try:
+                cluster.stop(signal.SIGKILL)
+                cluster.wipe(trims=not self.is_smoke)
+            finally:  # Again, in case the run was interrupted just now.
+                cluster.stop(signal.SIGKILL)
+                cluster.wipe(trims=False)
+                cluster.ports.release()
+
+    def new_run(self, name: str, number: int) -> Result:
+        run: Result = {"cluster": name, "round": number, "scenarios": {}, "step_seconds": {}}
+        self.results["runs"].append(run)
+        return run
+
+    def note(self, run: Result, name: str, result: Result) -> None:
+        run["scenarios"][name] = result
+        shown = [f"{metric}={table.spread(value if isinstance(value, list) else [value])}"
+                 for metric, value in result.items() if metric in SHOWN_METRICS]
+        say(f"round {run['round'] + 1}, {run['cluster']}, {name}: {'  '.join(shown) or 'done'}")
+        self.save()
+
+    def note_failure(self, run: Result, what: str, error: Exception) -> None:
+        where = f"{run['cluster']}, round {run['round'] + 1}, {what}"
+        say(f"{where} failed: {error}")
+        self.results["failures"].append(f"{where}: {str(error).partition(os.linesep)[0]}")
+
+    def note_version(self, version: str) -> None:
+        if version not in self.results["versions"]:
+            self.results["versions"].append(version)
+
+    def first_of_kafka(self, name: str) -> Result:
+        return next((run["scenarios"][name] for run in self.results["runs"]
+                     if run["cluster"] == "kafka" and name in run["scenarios"]), {})
+
+    def save(self) -> None:
+        """Replaces the file in one step, so that an interruption cannot leave half of it."""
+        temporary = self.file.with_suffix(".tmp")
+        temporary.write_text(json.dumps(self.results, indent=1))
+        temporary.replace(self.file)

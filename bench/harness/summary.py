@@ -1,0 +1,117 @@
+"""Reduces the saved results of a run to the lines of its table and the notes above it."""
+
+import dataclasses
+import statistics
+
+from harness import rows
+from harness.clients import Result
+from harness.rows import Metric, Row
+from harness.sizes import FULL
+from harness.targets import Basis
+
+OTHERS_SHARE_MAX = 0.10
+STEAL_SHARE_MAX = 0.02
+WARM_GROWTH_MAX = 1.15
+Samples = dict[int, list[float]]  # By round.
+
+
+@dataclasses.dataclass(frozen=True)
+class Line:
+    section: str
+    row: Row
+    kafka: list[float]  # The samples of all rounds.
+    garam: list[float]
+    floor: list[float]
+    times_better: list[float]  # Than Kafka, within each round.
+    times_floor: list[float]
+
+    @property
+    def is_met(self) -> bool | None:
+        if self.row.target is None:
+            return None
+        values = {Basis.VALUE: self.garam, Basis.KAFKA: self.times_better, Basis.FLOOR: self.times_floor}
+        return self.row.target.is_met(values[self.row.target.basis])
+
+
+def samples_of(results: Result, system: str, measurement: str, metric: Metric) -> Samples:
+    """Where a round has two configurations of a system, it takes the better one."""
+    found: dict[int, list[list[float]]] = {}
+    for run in results["runs"]:
+        value = run["scenarios"].get(measurement, {}).get(metric.key)
+        if run["cluster"] == system and value is not None:
+            found.setdefault(run["round"], []).append(value if isinstance(value, list) else [value])
+    best = max if metric.more_is_better else min
+    samples = {number: best(choices, key=statistics.median) for number, choices in found.items()}
+    return {0: [max(pooled(samples))]} if metric.shows_worst and samples else samples
+
+
+def pooled(samples: Samples) -> list[float]:
+    return [value for values in samples.values() for value in values]
+
+
+def ratios(above: Samples, below: Samples) -> list[float]:
+    pairs = [(statistics.median(above[number]), statistics.median(below[number]))
+             for number in above if number in below]
+    return [dividend / divisor for dividend, divisor in pairs if dividend > 0 and divisor > 0]
+
+
+def line_of(results: Result, section: str, row: Row) -> Line:
+    kafka = samples_of(results, "kafka", row.kafka or row.measurement, row.metric)
+    garam = samples_of(results, "garam", row.measurement, row.metric)
+    floor = samples_of(results, "floor", row.floor or row.measurement, row.metric)
+    if results.get("tls", True):  # The targets and the floor are for plaintext. An old file does not say what it is.
+        row, floor = dataclasses.replace(row, target=None), {}
+    better = ratios(garam, kafka) if row.metric.more_is_better else ratios(kafka, garam)
+    return Line(section, row, pooled(kafka), pooled(garam), pooled(floor), better if row.metric.is_ranked else [],
+                ratios(garam, floor))
+
+
+def lines_of(results: Result) -> list[Line]:
+    """Omits the rows that neither system has measured."""
+    size = dataclasses.replace(FULL, **results.get("size", {}))
+    lines = [line_of(results, section, row) for section, listed in rows.by_section(size).items() for row in listed]
+    return [line for line in lines if line.kafka or line.garam]
+
+
+def machine_notes(measured: list[Result]) -> list[str]:
+    notes = []
+    others = statistics.median([each["other_cpu_share"] for each in measured if "other_cpu_share" in each] or [0])
+    if others > OTHERS_SHARE_MAX:
+        notes.append(f"the machine was busy: other processes used {100 * others:.0f} % of the CPU (median)")
+    steal = [each["steal_share"] for each in measured if each.get("steal_share", 0) > STEAL_SHARE_MAX]
+    if steal:
+        notes.append(f"{len(steal)} of {len(measured)} measurements had more than {100 * STEAL_SHARE_MAX:.0f} % "
+                     f"CPU steal, and up to {100 * max(steal):.1f} %")
+    return notes
+
+
+def run_notes(run: Result) -> list[str]:
+    where = f"{run['cluster']}, round {run['round'] + 1}"
+    notes = []
+    for name, result in run["scenarios"].items():
+        if result.get("errors"):
+            notes.append(f"{where}, {name}: {result['errors']} requests were rejected")
+        if result.get("requests_per_s") == 0:
+            notes.append(f"{where}, {name}: no request was acknowledged during the measurement")
+        if any(result.get("lost", [])):
+            notes.append(f"{where}, {name}: {sum(result['lost'])} acknowledged records were lost")
+    rates = run["scenarios"].get("warm-up", {}).get("requests_per_s", [])
+    if run["cluster"] == "kafka" and len(rates) > 1 and rates[-1] > WARM_GROWTH_MAX * max(rates[:-1]):
+        notes.append(f"{where}: the JVM was still getting faster at the end of its warm-up")
+    return notes
+
+
+def notes_of(results: Result) -> list[str]:
+    """What a reader must know before trusting the numbers."""
+    notes = [*results["warnings"], *(f"failed: {failure}" for failure in results.get("failures", []))]
+    if "size" not in results:  # The first format of the file has all of its notes in "warnings".
+        return notes
+    if results["profile"] == "smoke":
+        notes.append("the smoke size checks the harness, and its numbers compare nothing")
+    if any(run["round"] >= results["rounds"] for run in results["runs"]):
+        notes.append(f"round {results['rounds'] + 1} is incomplete")
+    slow_rounds = results["size"].get("slow_rounds", results["rounds"])
+    if results["rounds"] > slow_rounds and any(run["cluster"] == "kafka" for run in results["runs"]):
+        notes.append(f"Kafka runs S5, S9, S10 and TLS only up to round {slow_rounds}")
+    notes += machine_notes([result for run in results["runs"] for result in run["scenarios"].values()])
+    return notes + [note for run in results["runs"] for note in run_notes(run)]

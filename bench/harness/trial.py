@@ -1,0 +1,129 @@
+"""What a step of a scenario works with: one running cluster, the run's size, and a place for results."""
+
+import contextlib
+import dataclasses
+import itertools
+import os
+import signal
+import time
+from collections.abc import Callable, Iterator
+
+from driver import load, paths, scenarios
+from driver.cluster import Cluster
+
+from harness import clients
+from harness.clients import Client, Result
+from harness.sizes import Size
+
+MODES = ("P", "F")
+WAIT_S = 300
+TOPIC_NUMBERS = itertools.count(1)
+
+
+@dataclasses.dataclass
+class Trial:
+    cluster: Cluster
+    size: Size
+    note: Callable[[str, Result], None]  # Stores the metrics of a measurement under its name.
+    note_version: Callable[[str], None]
+    first_of_kafka: Callable[[str], Result]  # Kafka's first result with this name in the run, or an empty one.
+    topics: list[str] = dataclasses.field(default_factory=list)
+
+    @property
+    def is_kafka(self) -> bool:
+        return bool(self.cluster.name == "kafka")
+
+    @property
+    def headline(self) -> scenarios.Window:
+        return scenarios.Window(self.size.settle_s, self.size.headline_s)
+
+    @property
+    def window(self) -> scenarios.Window:
+        return scenarios.Window(self.size.settle_s, self.size.window_s)
+
+    @property
+    def idle_window(self) -> scenarios.Window:
+        return scenarios.Window(self.size.idle_s / 2, self.size.idle_s)
+
+    def create(self, partitions: int, mode: str | None = None) -> str:
+        """Creates a topic and waits for its leaders and full ISRs. Without a mode it has the default durability."""
+        topic = f"bench-{next(TOPIC_NUMBERS)}"
+        self.topics.append(topic)
+        # `garam-bench create` would request the metadata so often that it slows the creation of a large topic.
+        command = [paths.KAFKA_TOPICS, "--bootstrap-server", self.cluster.bootstrap, *load.security(self.cluster),
+                   "--create", "--topic", topic, "--partitions", partitions,
+                   "--replication-factor", self.cluster.brokers]
+        for key, value in self.cluster.modes[mode].items() if mode else ():
+            command += ["--config", f"{key}={value}"]
+        clients.output_of(command)
+        self.wait(topic, "in-sync", interval_ms=max(10, partitions // 100))
+        return topic
+
+    def remove_topics(self) -> None:
+        """Returns when their files are gone, so that the removal does not slow the next measurement.
+
+        Garam frees the space of a deleted topic at only 100 MB/s, and replacing its cluster takes under a second.
+        Kafka's brokers must keep running to stay warm.
+        """
+        if self.is_kafka:
+            for topic in self.topics:
+                load.run(self.cluster, "delete", "--seconds", WAIT_S, topic=topic)
+            self._await_removal()
+        else:
+            self.cluster.stop(signal.SIGKILL)
+            self.cluster.wipe(trims=False)
+            self.cluster.configure()
+            self.cluster.start()
+        self.topics.clear()
+        directory = os.open(self.cluster.data, os.O_RDONLY)
+        os.fsync(directory)  # The file system discards the freed blocks when it commits its journal.
+        os.close(directory)
+
+    def _await_removal(self) -> None:
+        prefixes = tuple(f"{topic}-" for topic in self.topics)
+        deadline = time.monotonic() + WAIT_S
+        for node in self.cluster.nodes():
+            while any(name.startswith(prefixes) for name in os.listdir(self.cluster.folder(node))):
+                if time.monotonic() > deadline:
+                    raise load.LoadError(f"broker {node} still has the files of a deleted topic")
+                time.sleep(0.05)
+
+    @contextlib.contextmanager
+    def topic(self, partitions: int, mode: str | None = None) -> Iterator[str]:
+        """A topic that accepts writes. The outermost block removes all topics, unless it fails."""
+        is_outermost = not self.topics
+        topic = self.create(partitions, mode)
+        self.wait(topic, "writable")
+        yield topic
+        if is_outermost:
+            self.remove_topics()
+
+    def fill(self, topic: str) -> None:
+        load.run(self.cluster, "produce", *scenarios.BULK.options(), "--warmup", 0, "--seconds", WAIT_S,
+                 "--megabytes", self.size.stored_mb, topic=topic)
+
+    def wait(self, topic: str, goal: str, without: int = -1, interval_ms: int = 10) -> list[int]:
+        """Waits until all brokers but `without` report a goal of `garam-bench await`. Returns the leaders."""
+        brokers = ",".join(f"127.0.0.1:{self.cluster.port(node)}" for node in self.cluster.nodes() if node != without)
+        result = load.run(self.cluster, "await", "--until", goal, f"--without={without}", "--bootstrap", brokers,
+                          "--interval-ms", interval_ms, "--seconds", WAIT_S, topic=topic)
+        return list(result["leaders"])
+
+    def stop_broker(self, node: int, number: signal.Signals, topic: str) -> None:
+        """Returns when the broker has exited and has left the topic's ISRs."""
+        self.cluster.signal_node(node, number)
+        self.cluster.wait_node(node, WAIT_S)
+        self.wait(topic, "shrunk", without=node)
+
+    @contextlib.contextmanager
+    def stock_client(self, name: str) -> Iterator[Client]:
+        command = clients.java_command if name == "Java" else clients.librdkafka_command
+        with Client(command(self.cluster)) as client:
+            self.note_version(client.read()["version"])
+            yield client
+
+    def stock_load(self, name: str, client: Client, workload: str, topic: str, is_warm: bool = False) -> Result:
+        """Measures a workload of a stock client. `is_warm` says that this client has run the workload before."""
+        needs_warm_up = name == "Java" and not is_warm
+        client.ask(workload, topic, self.size.java_warm_s if needs_warm_up else self.size.settle_s)
+        return dict(scenarios.metered(self.cluster, lambda: client.ask(workload, topic, self.size.headline_s)))
