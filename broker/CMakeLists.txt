@@ -40,11 +40,11 @@ garam_library(garam_broker
     partition/log_offsets.cc partition/log_settings.cc partition/offset_search.cc
     partition/partition_context.cc partition/partition_reader.cc partition/partition_set.cc
     partition/partition_writer.cc partition/produce_waiters.cc partition/producer_ids.cc
-    partition/producer_keeper.cc partition/producer_state.cc
+    partition/producer_keeper.cc partition/producer_state.cc partition/replica_files.cc
     partition/retention.cc partition/topic_traffic.cc partition/transaction_index.cc
     partition/transactions.cc
     peers/peer_addresses.cc
-    replica/commit_points.cc
+    replica/commit_points.cc replica/early_messages.cc
     replica/batch_cache.cc replica/batch_writer.cc replica/counted_pool.cc
     replica/hard_state_writer.cc replica/initial_state.cc replica/limited_pool.cc
     replica/log_copy.cc replica/replica.cc replica/replication_throttle.cc replica/shard.cc
@@ -56,7 +56,7 @@ garam_library(garam_broker
     upkeep/scrub_schedule.cc upkeep/scrubber.cc upkeep/sweep.cc upkeep/background_tasks.cc
   DEPS garam_compaction garam_config garam_metadata garam_fetch garam_groups garam_metrics garam_raft
        garam_storage garam_transactions garam_common
-       absl::btree absl::flat_hash_map absl::function_ref)
+       absl::btree absl::flat_hash_map absl::flat_hash_set absl::function_ref)
 
 add_subdirectory(security)
 add_subdirectory(peers)

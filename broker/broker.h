@@ -67,8 +67,11 @@ class Broker {
   virtual std::shared_ptr<const MetadataImage> image() const = 0;
   // Brokers alive and registered where they are, in this broker's view, itself too. Any thread.
   virtual std::set<NodeId> live_brokers() const = 0;
-  // Those, and brokers that have only just gone: what Metadata lists for clients that read and
-  // write (broker/cluster/node_manager.h has the reason). Any thread.
+  // Whether another broker has lost its connections so recently that its partitions are probably
+  // still electing their leaders. Any thread.
+  virtual bool is_failing_over() const { return false; }
+  // The live brokers, and those that have only just gone: what Metadata lists for clients that read
+  // and write (broker/cluster/node_manager.h has the reason). Any thread.
   virtual std::set<NodeId> listed_brokers() const = 0;
   // The leader of group 0; kNoNode while there is none. Any thread.
   virtual NodeId controller() const = 0;

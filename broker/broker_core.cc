@@ -60,8 +60,11 @@ constexpr Duration kProducerIdsTimeout = std::chrono::seconds(5);
 
 // The share of the memory budget that recent batches may hold.
 constexpr int64_t kRecentBatchesShare = 4;
-// Of that, the share of written entries that are kept for followers. The rest is the batch cache.
+// Of that, the share of written entries that are kept for followers. The rest is for unwritten
+// ones.
 constexpr size_t kWrittenTailsShare = 4;
+// The batch cache serves only consumers at the end of a log. The page cache serves all others.
+constexpr size_t kBatchCacheShare = 8;
 constexpr int64_t kCoordinatorsShare = 4;
 constexpr int64_t kCoordinatorsBytesMin = int64_t{64} << 20;
 
@@ -182,9 +185,10 @@ PartitionSet::Options BrokerCore::SetOptions() {
 void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
   const size_t recent = static_cast<size_t>(config_.memory_budget_bytes / kRecentBatchesShare) /
                         env_.executors.size();
-  const size_t cache = recent - recent / kWrittenTailsShare;
+  const size_t written = recent / kWrittenTailsShare;
   // Unwritten entries are the most recent batches, so they share their buffers with the cache.
-  const TailMemory::Limits tails{.written_bytes_max = recent - cache, .unwritten_bytes_max = cache};
+  const TailMemory::Limits tails{.written_bytes_max = written,
+                                 .unwritten_bytes_max = recent - written};
   for (size_t id = 0; id < env_.executors.size(); ++id) {
     shards_.push_back(std::make_unique<Shard>(
         ShardEnv{id,
@@ -199,7 +203,7 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
                  throttle_,
                  env_.random.Next(),
                  env_.boot_id,
-                 cache,
+                 recent / kBatchCacheShare,
                  config_.copy_bytes_per_second,
                  env_.on_fatal,
                  env_.folder.identity().incarnation,

@@ -13,13 +13,14 @@ ThreadPool::ThreadPool(const std::string& name, size_t threads_max, size_t backg
 ThreadPool::~ThreadPool() { Stop(); }
 
 void ThreadPool::SubmitTo(Lane& lane, Task job) {
-  std::lock_guard lock(lane.mutex);
+  std::unique_lock lock(lane.mutex);
   if (lane.stopped) return;
   lane.jobs.push_back(std::move(job));
   // A waiting thread may already be meant for an earlier job, hence the comparison with all jobs.
   if (lane.idle < lane.jobs.size() && lane.threads.size() < lane.threads_max) {
     lane.threads.emplace_back([&lane] { Run(lane); });
   }
+  lock.unlock();  // Otherwise the thread would wake up only to wait for the mutex.
   lane.work.notify_one();
 }
 

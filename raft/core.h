@@ -111,7 +111,8 @@ class Core {
   // when ours has that entry, for what follows it may have been acknowledged.
   bool NeedsInstall(LogIndex last, Term last_term) const;
   // Asks a quorum whether this node still leads; Ready::confirmed_round says when it did. What was
-  // committed before the question is then known here (Raft thesis 6.4). kNotLeader.
+  // committed before the question is then known here (Raft thesis 6.4), and no entry of an earlier
+  // term that this log lacks can be committed any more. kNotLeader.
   absl::StatusOr<uint64_t> AskStillLeader(MonoTime now);
 
   // Learners may be filled slowly. `pace` is told what has just been sent to one and says until
@@ -160,9 +161,10 @@ class Core {
   bool CanLeadWithout(const std::set<NodeId>& lost) const {
     return QuorumAmong(NodeState::kUp, lost);
   }
-  // Leads, and an entry of its own term is committed: what it says of the group is true (pitfall
-  // 17).
+  // Leads, and knows the commit index: what it says of the group is true (pitfall 17).
   bool confirmed() const { return is_leader() && commit_ >= term_start_; }
+  // False for a leader that has omitted its no-op, until it appends an entry.
+  bool has_entry_of_term() const { return last_term() == term(); }
   // Whether the log may have lost its end. Ends by catching up, or by being elected by all.
   bool in_doubt() const { return options_.in_doubt; }
   // Whether the log was damaged, and has not been copied again in full.
@@ -210,6 +212,11 @@ class Core {
     uint64_t hard_state_version;
     Outgoing outgoing;
   };
+  struct RefusedPreVote {
+    NodeId from;
+    VoteRequest request;
+    MonoTime at;
+  };
 
   // core.cc
   void Send(NodeId to, Message message);
@@ -226,12 +233,16 @@ class Core {
 
   // election.cc
   void StepVoteRequest(NodeId from, const VoteRequest& request, MonoTime now);
+  void StepPreVoteRequest(NodeId from, const VoteRequest& request, MonoTime now);
+  void RefuseVote(NodeId from, const VoteRequest& request, MonoTime now, bool in_doubt = false);
+  void YieldTo(NodeId candidate, MonoTime now);
   void StepVoteReply(NodeId from, const VoteReply& reply, MonoTime now);
   void StepTimeoutNow(NodeId from, const TimeoutNow& message, MonoTime now);
   void BecomeFollower(Term term, NodeId leader, MonoTime now);
   enum class Round { kPreVote, kVote, kTransfer, kLastResort };
   void StartElection(Round round, MonoTime now);
   void BecomeLeader(MonoTime now);
+  bool KnowsLogCommitted() const;
   void CountVotes(MonoTime now);
   VoteResult Tally() const;
   bool LastResortIsOpen() const;
@@ -265,6 +276,8 @@ class Core {
   void SendToAll(MonoTime now);
   void MaybeCommit(MonoTime now);
   void LeaveBehind(Progress& peer, MonoTime now);
+  void AppendNoop();
+  bool HasCommittedInTerm() const { return log_.TermAt(commit_) == term(); }
   void MaybeConfirmRound();
   void CheckQuorum(MonoTime now);
   void MaybeFinishTransfer();
@@ -303,6 +316,7 @@ class Core {
   bool Contradicts(const Append& message) const;
   bool AgreesAt(LogIndex prev_index, Term prev_term) const;
   bool TakeEntries(Append& message);
+  void DropAbandonedEntries(const Append& message);
   static bool TooFarBehind(const Append& message, LogIndex hint);
   void Reject(NodeId to, const Append& message);
   void Acknowledge(bool always);
@@ -330,6 +344,11 @@ class Core {
   bool election_staggered_ = false;  // How election_at_ was armed, to arm it again after a pause.
   bool pause_credited_ = false;      // The last deadline passed in our own pause: once in a row.
   uint64_t candidate_version_ = 0;   // Our own vote counts when this version is durable.
+  std::optional<Term> yielded_in_;   // See YieldTo.
+  // The last one that was refused only because the leader seemed to be up.
+  std::optional<RefusedPreVote> refused_prevote_;
+  // The last term whose leader was seen with the same log as this one, all of it committed.
+  Term settled_term_;
   std::set<NodeId> votes_;
   std::set<NodeId> refusals_;
   std::set<NodeId> doubtful_;  // Pre-vote: would vote for us, were they sure of their logs.
@@ -343,7 +362,7 @@ class Core {
   std::map<NodeId, Progress> progress_;
   Pace pace_;
   uint32_t last_session_ = 0;  // A member that leaves and comes back must not hear an old number.
-  LogIndex term_start_;        // Of our no-op.
+  LogIndex term_start_;        // Of our no-op; without one, the end of the inherited log.
   uint64_t last_round_ = 0;    // Of questions whether we still lead.
   uint64_t confirmed_round_ = 0;
   size_t uncommitted_bytes_ = 0;

@@ -70,20 +70,44 @@ bool Core::LogIsUpToDate(const VoteRequest& request) const {
          (request.last_term == own && request.last_index >= last_index());
 }
 
-void Core::StepVoteRequest(NodeId from, const VoteRequest& request, MonoTime now) {
-  auto refuse = [&](bool in_doubt = false) {
-    Send(from, VoteReply{term(), request.pre, false, in_doubt});
-    // Whoever asks its leader for a vote does not know of it.
-    if (is_leader()) Nudge(from, now);
-  };
-  if (!request.transfer && request.term >= term() && LeaderSticks(from)) return refuse();
-  if (request.pre) {
-    if (request.term <= term() || !MayVote() || !LogIsUpToDate(request)) return refuse();
-    if (in_doubt()) return refuse(/*in_doubt=*/MayHelpOut());
-    Send(from, VoteReply{request.term, true, true});
-    return;
+void Core::RefuseVote(NodeId from, const VoteRequest& request, MonoTime now, bool in_doubt) {
+  Send(from, VoteReply{term(), request.pre, false, in_doubt});
+  // Whoever asks its leader for a vote does not know of it.
+  if (is_leader()) Nudge(from, now);
+}
+
+void Core::StepPreVoteRequest(NodeId from, const VoteRequest& request, MonoTime now) {
+  if (request.term <= term() || !MayVote()) return RefuseVote(from, request, now);
+  if (!LogIsUpToDate(request)) {
+    // The candidate that ranks before this replica cannot win, so this one need not wait for it.
+    if (role_ == Role::kFollower && election_at_ && election_staggered_) election_at_ = now;
+    return RefuseVote(from, request, now);
   }
-  if (request.term < term()) return refuse();
+  if (in_doubt()) return RefuseVote(from, request, now, /*in_doubt=*/MayHelpOut());
+  Send(from, VoteReply{request.term, true, true});
+  YieldTo(from, now);
+}
+
+// On busy brokers the pre-votes of two replicas can cross, and both would win them and split the
+// vote. The one that ranks later withdraws, but only once in a term: the other may never win.
+void Core::YieldTo(NodeId candidate, MonoTime now) {
+  const bool may_withdraw = role_ == Role::kFollower || role_ == Role::kPreCandidate;
+  if (!may_withdraw || !election_at_ || yielded_in_ == term()) return;
+  if (Turn(self(), now) < Turn(candidate, now)) return;
+  yielded_in_ = term();
+  role_ = Role::kFollower;
+  const MonoTime before = *election_at_;
+  ArmElection(options_.timing.prevote_retry, options_.timing.prevote_retry_jitter, now);
+  if (election_at_) election_at_ = std::max(before, *election_at_);
+}
+
+void Core::StepVoteRequest(NodeId from, const VoteRequest& request, MonoTime now) {
+  if (!request.transfer && request.term >= term() && LeaderSticks(from)) {
+    if (request.pre) refused_prevote_ = {from, request, now};
+    return RefuseVote(from, request, now);
+  }
+  if (request.pre) return StepPreVoteRequest(from, request, now);
+  if (request.term < term()) return RefuseVote(from, request, now);
   const std::optional<MonoTime> own_turn = election_at_;
   if (request.term > term()) BecomeFollower(request.term, kNoNode, now);
   const bool free_to_vote =
@@ -96,7 +120,7 @@ void Core::StepVoteRequest(NodeId from, const VoteRequest& request, MonoTime now
     if (role_ == Role::kFollower && own_turn && election_at_) {
       election_at_ = std::min(*election_at_, *own_turn);
     }
-    return refuse();
+    return RefuseVote(from, request, now);
   }
   SetHardState({term(), from, request.incarnation});
   Send(from, VoteReply{term(), false, true});
@@ -248,6 +272,16 @@ bool Core::EverybodyIn(const std::set<NodeId>& nodes) const {
   return true;
 }
 
+// Of a replica that has just won a clean election: whether a no-op would tell it nothing new. A
+// leader between the settled term and this one may have left entries that differ from committed
+// ones, if its election was unclean, and only an entry of this term would outrank those.
+bool Core::KnowsLogCommitted() const {
+  const Configuration& members = configuration();
+  if (members.has_witness() || configuration_index() > commit_) return false;
+  if (progress_.empty()) return durable_index() == last_index();
+  return commit_ == last_index() && (last_index() == LogIndex(0) || settled_term_ + 1 == term());
+}
+
 void Core::BecomeLeader(MonoTime now) {
   GARAM_CHECK(role_ == Role::kCandidate && voted_for() == self(), "term {}", term().value());
   role_ = Role::kLeader;
@@ -260,9 +294,11 @@ void Core::BecomeLeader(MonoTime now) {
   commit_moved_at_ = now;
   RebuildProgress(now);
   const bool recovers = RecoveredBetween(last_term(), term());
-  // Only an entry of our own term can commit what came before it (pitfall 1).
-  if (!Mutated(Mutation::kNoNoop)) {
-    AppendToLog({last_index() + 1, term(), EntryKind::kNoop, Bytes()});
+  const bool is_clean = !recovers && !last_resort_ && !IsUnclean();
+  if (options_.may_omit_noop && is_clean && KnowsLogCommitted()) {
+    MoveCommit(last_index(), now);
+  } else if (!Mutated(Mutation::kNoNoop)) {
+    AppendNoop();  // Only an entry of our own term can commit what came before it (pitfall 1).
   }
   term_start_ = Mutated(Mutation::kNoNoop) ? commit_ : last_index();
   elected_uncleanly_ = IsUnclean() || recovers;
@@ -381,6 +417,11 @@ void Core::ForgetLeader(MonoTime now) {
   const std::optional<MonoTime> before = election_at_;
   ArmStaggered(now);
   if (before && election_at_) election_at_ = std::min(*before, *election_at_);
+  // The candidate has learned of the loss a moment before this replica, and is still counting.
+  const std::optional<RefusedPreVote> refused = std::exchange(refused_prevote_, std::nullopt);
+  if (refused && now - refused->at < options_.timing.stagger) {
+    StepPreVoteRequest(refused->from, refused->request, now);
+  }
 }
 
 void Core::ArmElection(Duration base, Duration jitter, MonoTime now) {

@@ -44,6 +44,7 @@ void Core::StepAppend(NodeId from, Append message, MonoTime now) {
   }
   if (!AgreesAt(message.prev_index, message.prev_term)) return Reject(from, message);
   const LogIndex last = message.prev_index + static_cast<int64_t>(message.entries.size());
+  DropAbandonedEntries(message);
   const bool took = TakeEntries(message);
   // Pitfall 5.
   const LogIndex commit =
@@ -51,6 +52,7 @@ void Core::StepAppend(NodeId from, Append message, MonoTime now) {
   // Pitfall 4: what this leader has shown to agree, never simply what we have.
   verified_ = std::max(verified_, Mutated(Mutation::kAckOwnLast) ? last_index() : last);
   MoveCommit(commit, now);
+  if (commit_ == last_index() && commit_ == message.leader_last) settled_term_ = term();
   compact_before_ = std::max(compact_before_, message.compact_before);
   MaybeEndDoubt();
   // New entries are answered when they are written or durable; anything else at once.
@@ -103,6 +105,15 @@ bool Core::Contradicts(const Append& message) const {
 // What is committed agrees with every leader that can be, whether we still have it or not.
 bool Core::AgreesAt(LogIndex prev_index, Term prev_term) const {
   return prev_index <= commit_ || log_.TermAt(prev_index) == prev_term;
+}
+
+// A leader without a no-op has no entry that would conflict with those of earlier terms beyond its
+// log end. They cannot be committed, or it would have them.
+void Core::DropAbandonedEntries(const Append& message) {
+  const LogIndex next = message.prev_index + 1;
+  const bool at_leader_end = message.entries.empty() && message.prev_index == message.leader_last;
+  if (!at_leader_end || next <= commit_ || next > last_index()) return;
+  if (log_.TermAt(next) < message.term) TruncateLog(next);
 }
 
 // Appends what the log lacks; says whether there was any.

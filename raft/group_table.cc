@@ -29,8 +29,10 @@ Core* GroupTable::Find(RaftGroupId group) const {
 
 void GroupTable::Touch(RaftGroupId group) {
   auto found = groups_.find(group);
-  if (found == groups_.end()) return;
-  Entry& entry = found->second;
+  if (found != groups_.end()) Touch(group, found->second);
+}
+
+void GroupTable::Touch(RaftGroupId group, Entry& entry) {
   const std::optional<MonoTime> deadline = entry.core->NextDeadline();
   if (deadline == entry.deadline) return;
   if (entry.deadline) deadlines_.erase({*entry.deadline, group});
@@ -49,8 +51,9 @@ std::vector<RaftGroupId> GroupTable::Tick(MonoTime now) {
     due.push_back(at->second);
   }
   for (RaftGroupId group : due) {
-    groups_.at(group).core->Tick(now);
-    Touch(group);
+    Entry& entry = groups_.at(group);
+    entry.core->Tick(now);
+    Touch(group, entry);
   }
   return due;
 }
@@ -60,9 +63,12 @@ std::vector<RaftGroupId> GroupTable::TellMembers(NodeId node, Tell tell) {
   std::vector<RaftGroupId> touched;
   for (auto& [group, entry] : groups_) {
     // A core that has no such member today may get one: it must know the node's state anyway.
-    tell(*entry.core);
-    Touch(group);
-    const Configuration& members = entry.core->configuration();
+    Core& core = *entry.core;
+    tell(core);
+    Touch(group, entry);
+    const bool follows_third = !core.is_leader() && core.has_live_leader() && core.leader() != node;
+    if (follows_third && !core.has_ready()) continue;
+    const Configuration& members = core.configuration();
     if (members.Find(node) || members.Witnesses().contains(node)) touched.push_back(group);
   }
   return touched;

@@ -14,6 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
 #include "common/clock.h"
 #include "common/ids.h"
 #include "raft/core.h"
@@ -35,7 +37,8 @@ class GroupTable {
   // Ticks every group whose deadline has come.
   std::vector<RaftGroupId> Tick(MonoTime now);
 
-  // To every group that has the node as a member.
+  // To every group. The result has those that the node is a member of, except for the ones that
+  // just go on following a third node.
   std::vector<RaftGroupId> NodeUp(NodeId node, MonoTime now);
   std::vector<RaftGroupId> NodeSuspect(NodeId node, MonoTime now);
   std::vector<RaftGroupId> NodeDown(NodeId node, MonoTime now);
@@ -53,11 +56,12 @@ class GroupTable {
     std::optional<MonoTime> deadline;
   };
 
+  void Touch(RaftGroupId group, Entry& entry);
   template <class Tell>
   std::vector<RaftGroupId> TellMembers(NodeId node, Tell tell);
 
-  std::map<RaftGroupId, Entry> groups_;
-  std::set<std::pair<MonoTime, RaftGroupId>> deadlines_;
+  absl::btree_map<RaftGroupId, Entry> groups_;
+  absl::btree_set<std::pair<MonoTime, RaftGroupId>> deadlines_;
   std::map<NodeId, NodeState> nodes_;  // Only those not kUp.
   std::map<NodeId, MonoTime> started_;
 };

@@ -10,11 +10,12 @@ namespace garam::raft {
 IsrTracker::IsrTracker(NodeId self, Duration lag_max, Duration own_pause)
     : self_(self), lag_max_(lag_max), own_pause_(own_pause) {}
 
-void IsrTracker::Start(const std::vector<NodeId>& replicas, LogIndex last, MonoTime now) {
+void IsrTracker::Start(const std::vector<NodeId>& replicas, LogIndex last, MonoTime now,
+                       bool has_noop) {
   replicas_.clear();
   last_ = last;
   commit_ = last;  // Nobody joins before the no-op is committed.
-  inherited_ = last - 1;
+  inherited_ = has_noop ? last - 1 : last;
   confirmed_ = false;
   settle_by_.reset();
   for (NodeId node : replicas) {

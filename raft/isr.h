@@ -33,11 +33,12 @@ class IsrTracker {
   // `own_pause`: a Tick that comes later than this was our own pause.
   IsrTracker(NodeId self, Duration lag_max, Duration own_pause);
 
-  // A new leadership with these replicas (self among them), whose no-op has the index `last`.
-  // Followers are awaited, unless their node is not up or they cannot append. The version goes on
-  // rising.
-  void Start(const std::vector<NodeId>& replicas, LogIndex last, MonoTime now);
-  // The no-op of this leadership is committed: from now on lag is judged.
+  // A new leadership with these replicas (self among them), whose log ends at `last`: with its
+  // no-op, if it has one. Followers are awaited, unless their node is not up or they cannot append.
+  // The version goes on rising.
+  void Start(const std::vector<NodeId>& replicas, LogIndex last, MonoTime now,
+             bool has_noop = true);
+  // That entry is committed: from now on lag is judged.
   void Confirm(MonoTime now);
   void SetReplicas(const std::vector<NodeId>& replicas, MonoTime now);
 

@@ -38,7 +38,7 @@ absl::StatusOr<LogIndex> Core::Propose(Term expected_term, std::vector<LogEntry>
     }
     if (entry.kind != EntryKind::kConfiguration) continue;
     // Pitfall 11: one at a time, and none before our own term has committed something.
-    if (new_members || !confirmed() || configuration_index() > commit_) {
+    if (new_members || !HasCommittedInTerm() || configuration_index() > commit_) {
       return MakeError(Errc::kInvalidRequest, "another membership change is not committed yet");
     }
     RETURN_IF_ERROR(Configuration::Decode(entry.bytes.view()).status());
@@ -232,6 +232,10 @@ void Core::LeaveBehind(Progress& peer, MonoTime now) {
 absl::StatusOr<uint64_t> Core::AskStillLeader(MonoTime now) {
   if (!confirmed()) return MakeError(Errc::kNotLeader, "this replica is not the confirmed leader");
   const uint64_t round = ++last_round_;
+  if (!has_entry_of_term()) {
+    AppendNoop();
+    SendToAll(now);
+  }
   for (auto& [node, peer] : progress_) {
     if (StateOf(node) != NodeState::kDown) SendEmpty(node, peer, now);
   }
@@ -239,9 +243,11 @@ absl::StatusOr<uint64_t> Core::AskStillLeader(MonoTime now) {
   return round;
 }
 
+void Core::AppendNoop() { AppendToLog({last_index() + 1, term(), EntryKind::kNoop, Bytes()}); }
+
 // Raft thesis 6.4: an answer to an append of this term says that nobody newer led when it was sent.
 void Core::MaybeConfirmRound() {
-  if (confirmed_round_ == last_round_) return;
+  if (confirmed_round_ == last_round_ || !HasCommittedInTerm()) return;
   const LogIndex heard = configuration().QuorumIndex(
       [this](NodeId node) {
         auto found = progress_.find(node);
@@ -326,6 +332,7 @@ void Core::MaybeCommit(MonoTime now) {
   const bool own_term = log_.TermAt(index) == term() || Mutated(Mutation::kCommitOldTerm);
   const bool own_set = !configuration().has_witness() || index >= configuration_index();
   if (index > commit_ && own_term && own_set) MoveCommit(index, now);
+  if (is_leader()) MaybeConfirmRound();
   if (configuration().has_witness()) TellWitnesses(now);
 }
 

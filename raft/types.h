@@ -47,7 +47,7 @@ struct Timing {
   Duration prevote_retry_jitter = Millis(120);
   // After a node-down event: rank * stagger + a random part of stagger_jitter.
   Duration stagger = Millis(60);
-  Duration stagger_jitter = Millis(20);
+  Duration stagger_jitter = Millis(5);
   // A follower that was told nothing for so long after the commit moved gets an empty append.
   Duration commit_notice = Millis(5);
   // Something is on its way to a follower and nothing came back for so long: ask with an empty one.
@@ -77,6 +77,9 @@ struct CoreOptions {
   // When too few voters are sure of their logs, the best log of those that are up is enough, though
   // one that is down may have had more. Otherwise all must be there.
   bool unclean_election = false;
+  // A new leader that already knows its whole log to be committed appends no no-op
+  // (docs/design/replication.md#elections-without-a-log-write).
+  bool may_omit_noop = false;
   Timing timing;
   size_t append_bytes_max = size_t{1} << 20;        // Payload of one Append; at least one entry.
   size_t inflight_bytes_max = size_t{8} << 20;      // Sent to one follower, not acknowledged yet.

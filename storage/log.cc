@@ -20,29 +20,15 @@ void LowerTo(const LogPoint& end, LogPoint& point) {
 
 std::string ParentOf(const std::string& dir) { return dir.substr(0, dir.rfind('/')); }
 
-// Makes the folder and the file with its names, or checks whose they are.
-absl::Status PrepareFolder(FileSystem& fs, const std::string& dir, const LogIdentity& identity) {
-  RETURN_IF_ERROR(fs.MakeDirectory(dir));
-  absl::StatusOr<LogIdentity> found = ReadLogIdentity(fs, dir);
-  if (found.ok()) {
-    if (found->group == identity.group) return absl::OkStatus();
-    return MakeError(Errc::kStorage,
-                     absl::StrCat(dir, " holds the log of ", PartitionName(*found), " (Raft ID ",
-                                  found->group.value(), "), not of ", PartitionName(identity),
-                                  " (Raft ID ", identity.group.value(), ")"));
-  }
-  if (!absl::IsNotFound(found.status())) return found.status();
-  RETURN_IF_ERROR(fs.SyncDirectory(ParentOf(dir)));
-  return WriteLogIdentity(fs, dir, identity);
-}
-
-// What compaction had not finished.
-absl::Status RemoveCleaned(FileSystem& fs, const std::string& dir) {
-  ASSIGN_OR_RETURN(std::vector<std::string> names, fs.List(dir));
+// Completes or discards what an earlier process had begun in a folder that has these `names`.
+absl::Status PrepareFolder(const LogEnv& env, const std::string& dir, const LogIdentity& identity,
+                           const std::vector<std::string>& names) {
+  RETURN_IF_ERROR(ClaimFolder(env.fs, dir, identity));
   for (const std::string& name : names) {
-    if (name.ends_with(kCleanedSuffix)) RETURN_IF_ERROR(fs.Remove(absl::StrCat(dir, "/", name)));
+    if (!name.ends_with(kCleanedSuffix)) continue;
+    RETURN_IF_ERROR(env.fs.Remove(absl::StrCat(dir, "/", name)));
   }
-  return absl::OkStatus();
+  return CarryOutInstall(env.fs, env.kv, identity.group, dir);
 }
 
 }  // namespace
@@ -50,12 +36,13 @@ absl::Status RemoveCleaned(FileSystem& fs, const std::string& dir) {
 absl::StatusOr<std::unique_ptr<Log>> Log::Open(const LogEnv& env, const LogIdentity& identity,
                                                std::string dir, const LogOptions& options,
                                                LogObserver& observer) {
-  RETURN_IF_ERROR(PrepareFolder(env.fs, dir, identity));
-  RETURN_IF_ERROR(CarryOutInstall(env.fs, env.kv, identity.group, dir));
-  RETURN_IF_ERROR(RemoveCleaned(env.fs, dir));
+  RETURN_IF_ERROR(env.fs.MakeDirectory(dir));
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, env.fs.List(dir));
+  if (!names.empty()) RETURN_IF_ERROR(PrepareFolder(env, dir, identity, names));
   LogRecovery recovery(env.fs, env.kv, identity.group, dir, options.index_interval_bytes);
   ASSIGN_OR_RETURN(RecoveredLog found, recovery.Run());
   auto log = std::unique_ptr<Log>(new Log(env, identity, std::move(dir), options, observer));
+  if (names.empty()) log->ops_.emplace_back().kind = WriteOp::Kind::kClaim;
   log->Adopt(std::move(found));
   return log;
 }

@@ -62,15 +62,46 @@ absl::StatusOr<LogIdentity> ReadLogIdentity(FileSystem& fs, const std::string& d
   return identity;
 }
 
+absl::Status ClaimFolder(FileSystem& fs, const std::string& dir, const LogIdentity& identity) {
+  const absl::StatusOr<LogIdentity> found = ReadLogIdentity(fs, dir);
+  if (found.ok()) {
+    if (found->group == identity.group) return absl::OkStatus();
+    return MakeError(Errc::kStorage,
+                     absl::StrCat(dir, " holds the log of ", PartitionName(*found), " (Raft ID ",
+                                  found->group.value(), "), not of ", PartitionName(identity),
+                                  " (Raft ID ", identity.group.value(), ")"));
+  }
+  if (!absl::IsNotFound(found.status())) return found.status();
+  RETURN_IF_ERROR(fs.SyncDirectory(dir.substr(0, dir.rfind('/'))));
+  return WriteLogIdentity(fs, dir, identity);
+}
+
+std::optional<LogIdentity> ParseLogFolderName(const std::string& name) {
+  const size_t dot = name.rfind('.');
+  const size_t dash = name.rfind('-');
+  if (dot == std::string::npos || dash == 0 || dash > dot) return std::nullopt;
+  LogIdentity identity;
+  uint64_t group = 0;
+  if (!absl::SimpleAtoi(name.substr(dot + 1), &group) ||
+      !absl::SimpleAtoi(name.substr(dash + 1, dot - dash - 1), &identity.partition)) {
+    return std::nullopt;
+  }
+  identity.group = RaftGroupId(group);
+  identity.topic = name.substr(0, dash);
+  return LogFolderName(identity) == name ? std::optional(identity) : std::nullopt;
+}
+
 absl::StatusOr<std::vector<LogIdentity>> FindLogs(FileSystem& fs, const std::string& data_dir,
                                                   absl::FunctionRef<bool(RaftGroupId)> wanted) {
   ASSIGN_OR_RETURN(const std::vector<std::string> names, fs.List(data_dir));
   std::vector<LogIdentity> logs;
   for (const std::string& name : names) {
-    uint64_t group = 0;
-    if (!absl::SimpleAtoi(name.substr(name.rfind('.') + 1), &group)) continue;
-    if (!wanted(RaftGroupId(group))) continue;
-    absl::StatusOr<LogIdentity> identity = ReadLogIdentity(fs, absl::StrCat(data_dir, "/", name));
+    const std::optional<LogIdentity> named = ParseLogFolderName(name);
+    if (!named || !wanted(named->group)) continue;
+    const std::string dir = absl::StrCat(data_dir, "/", name);
+    const absl::StatusOr<std::vector<std::string>> inside = fs.List(dir);
+    absl::StatusOr<LogIdentity> identity =
+        inside.ok() && inside->empty() ? *named : ReadLogIdentity(fs, dir);
     if (identity.ok() && LogFolderName(*identity) == name) logs.push_back(*std::move(identity));
   }
   return logs;

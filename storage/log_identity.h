@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -38,8 +39,15 @@ absl::Status WriteLogIdentity(FileSystem& fs, const std::string& dir, const LogI
 // kNotFound when `dir` has no such file: a folder whose making was cut short.
 absl::StatusOr<LogIdentity> ReadLogIdentity(FileSystem& fs, const std::string& dir);
 
+// Writes that file if it is missing, and makes `dir` itself durable before it. An error if the file
+// names another group.
+absl::Status ClaimFolder(FileSystem& fs, const std::string& dir, const LogIdentity& identity);
+
+// The inverse of LogFolderName. The result has no topic id, and its topic may be shortened.
+std::optional<LogIdentity> ParseLogFolderName(const std::string& name);
+
 // The logs in `data_dir` whose groups are `wanted`. A directory counts only if its name agrees with
-// the identity in it.
+// the identity in it, or if it is empty, as that of a log without entries is.
 absl::StatusOr<std::vector<LogIdentity>> FindLogs(FileSystem& fs, const std::string& data_dir,
                                                   absl::FunctionRef<bool(RaftGroupId)> wanted);
 

@@ -95,6 +95,7 @@ void Log::MaybeStartInstall() {
 
 // On the pool.
 absl::StatusOr<RecoveredLog> Log::CarryOut(int32_t index_interval_bytes) const {
+  RETURN_IF_ERROR(ClaimFolder(env_.fs, dir_, identity_));
   RETURN_IF_ERROR(CarryOutInstall(env_.fs, env_.kv, identity_.group, dir_));
   return LogRecovery(env_.fs, env_.kv, identity_.group, dir_, index_interval_bytes).Run();
 }

@@ -39,6 +39,7 @@ void Log::StartJob(bool sync) {
   flight.bytes = dirty_bytes_;
   flight.records = dirty_records_;
   auto job = std::make_unique<WriteJob>();
+  job->identity = &identity_;
   job->ops.swap(ops_);
   job->dirty.swap(dirty_);
   job->sealed.swap(sealed_indexes_);

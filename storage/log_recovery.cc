@@ -35,6 +35,7 @@ absl::StatusOr<std::vector<LogRecovery::Candidate>> LogRecovery::ListCandidates(
   ASSIGN_OR_RETURN(std::vector<std::string> names, fs_.List(dir_));
   std::vector<Candidate> candidates;
   for (const std::string& name : names) {
+    if (name.ends_with(kGivenUpSuffix)) given_up_.push_back(absl::StrCat(dir_, "/", name));
     std::optional<std::pair<Offset, LogIndex>> place = ParseSegmentFileName(name);
     if (!place) continue;
     Candidate candidate;
@@ -221,9 +222,7 @@ absl::Status LogRecovery::NoteTimes(File& file, Segment& segment) {
 
 // An earlier process had begun to.
 void LogRecovery::DropGivenUp() {
-  const absl::StatusOr<std::vector<std::string>> paths = GivenUpIn(fs_, dir_);
-  if (!paths.ok()) return;
-  for (const std::string& path : *paths) {
+  for (const std::string& path : given_up_) {
     const absl::Status removed = fs_.RemoveTree(path);
     if (!removed.ok()) LogWarn("cannot delete {}: {}", path, removed.ToString());
   }
@@ -340,8 +339,8 @@ absl::Status LogRecovery::Settle(const std::vector<Candidate>& cut) {
     LogInfo("{}: deleted, because compaction had replaced it", path);
     RETURN_IF_ERROR(fs_.Remove(path));
   }
-  const bool all_below_mark = mark_ && !found_.segments.empty() &&
-                              found_.segments.back()->end.index == mark_->point.at.index;
+  const bool all_below_mark = found_.segments.empty() ||
+                              (mark_ && found_.segments.back()->end.index == mark_->point.at.index);
   // What the process did before it died may be in the page cache only, names too.
   if (!cut.empty() || !replaced_.empty() || !all_below_mark)
     RETURN_IF_ERROR(fs_.SyncDirectory(dir_));

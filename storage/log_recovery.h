@@ -105,6 +105,7 @@ class LogRecovery {
   const int32_t index_interval_bytes_;
   std::optional<DurableMark> mark_;
   std::vector<std::string> replaced_;  // Paths.
+  std::vector<std::string> given_up_;  // The same.
   RecoveredLog found_;
   bool rows_lost_ = false;  // This log may be older than all rows.
   bool tail_bad_ = false;   // The last taken segment ends with bytes that are no frame.

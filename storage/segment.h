@@ -52,7 +52,7 @@ class SegmentFile {
   std::shared_ptr<File> file_;  // Guarded by mutex_.
   int64_t reserved_end_ = 0;
   int64_t zeroed_end_ = 0;
-  int64_t step_ = 64 << 10;
+  int64_t step_ = 8 << 10;
 };
 
 // The checksum of a compacted segment; nothing: of one that is as it was written.

@@ -48,6 +48,8 @@ absl::Status WriteJob::RunOp(FileSystem& fs, KvStore& kv, const std::string& dir
   switch (op.kind) {
     case WriteOp::Kind::kAppend:
       return Append(op);
+    case WriteOp::Kind::kClaim:
+      return ClaimFolder(fs, dir, *identity);
     case WriteOp::Kind::kCreate:
       *names_changed = true;
       return op.file->Create();

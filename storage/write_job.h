@@ -1,7 +1,7 @@
 // What a log asks of its disk, as a list of operations that one pool job carries out in order.
 //
 // Threads:   built on the log's executor, run once on the pool, taken back by the executor.
-// Ownership: shares the files and bytes it needs; refers to nothing of the log.
+// Ownership: shares the files and bytes it needs; of the log it refers only to the identity.
 #pragma once
 
 #include <cstddef>
@@ -16,6 +16,7 @@
 #include "common/bytes.h"
 #include "storage/file_system.h"
 #include "storage/kv_store.h"
+#include "storage/log_identity.h"
 #include "storage/log_rows.h"
 #include "storage/segment.h"
 
@@ -24,6 +25,7 @@ namespace garam::storage {
 struct WriteOp {
   enum class Kind {
     kAppend,     // Writes `pieces` at `position` of `file`.
+    kClaim,      // ClaimFolder: precedes the first segment of a new log.
     kCreate,     // Makes `file`.
     kTruncate,   // Ends `file` at `position`.
     kRemove,     // Removes `file`'s name; ok when it is gone. What is large is to be freed slowly.
@@ -52,6 +54,7 @@ struct SealedIndex {
 
 class WriteJob {
  public:
+  const LogIdentity* identity = nullptr;  // Only for kClaim.
   std::deque<WriteOp> ops;
   // Files that hold unsynced bytes from before; the job adds its own.
   std::vector<std::shared_ptr<SegmentFile>> dirty;

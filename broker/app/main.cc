@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/synchronization/mutex.h"
 #include "broker/app/broker_process.h"
 #include "broker/app/command_line.h"
 #include "broker/app/config_page.h"
@@ -91,6 +92,8 @@ int Run(const CommandLine& command_line) {
   SetLogLevel(loaded->config.log_level);
   for (const std::string& note : loaded->notes) LogInfo("{}", note);
   RaiseFileLimit();
+  // Debian's Abseil would record the lock order of each of gRPC's mutexes, as in a debug build.
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   // A few event loops share the work: an arena for each pool thread would only hold memory.
   mallopt(M_ARENA_MAX, 2);
   // Request frames come and go by the hundred kilobytes: given back to the system each time, their

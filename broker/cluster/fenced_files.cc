@@ -7,6 +7,7 @@
 #include "common/logging.h"
 #include "common/status.h"
 #include "coordinator/metadata/node_identity_file.h"
+#include "storage/log_identity.h"
 
 namespace garam {
 namespace {
@@ -20,7 +21,9 @@ bool BelongsToBroker(storage::FileSystem& files, const std::string& data_directo
                      const std::string& name) {
   if (name == kNodeIdentityFile || name == "kv" || name == "kv.damaged") return true;
   const absl::StatusOr<std::vector<std::string>> inside = files.List(data_directory + "/" + name);
-  return inside.ok() && std::ranges::count(*inside, "partition.properties") > 0;
+  if (!inside.ok()) return false;
+  return inside->empty() ? storage::ParseLogFolderName(name).has_value()
+                         : std::ranges::count(*inside, "partition.properties") > 0;
 }
 
 }  // namespace

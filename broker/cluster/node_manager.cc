@@ -23,6 +23,9 @@ constexpr uint64_t kLedPerHeartbeat = 100;
 // As long as Kafka lists a broker that is silent (broker.session.timeout.ms).
 constexpr Duration kStaysListed = Millis(9000);
 
+// The elections after the loss of a broker normally take a tenth of this.
+constexpr Duration kFailoverMax = Millis(250);
+
 // How the streams of a pair are numbered for the liveness machine.
 constexpr uint64_t kControlStreamId = 0;
 constexpr uint64_t kFirstEntryStreamId = 1;
@@ -230,11 +233,16 @@ bool NodeManager::IsThere(NodeId node) const {
 
 void NodeManager::SetInDoubt(NodeId node, bool in_doubt) {
   std::lock_guard lock(mutex_);
-  if (in_doubt) {
-    in_doubt_.insert(node);
-  } else {
+  if (!in_doubt) {
     in_doubt_.erase(node);
+  } else if (in_doubt_.insert(node).second && live_.contains(node)) {
+    failing_over_until_ = options_.clock.Mono() + kFailoverMax;
   }
+}
+
+bool NodeManager::IsFailingOver() const {
+  std::lock_guard lock(mutex_);
+  return options_.clock.Mono() < failing_over_until_;
 }
 
 void NodeManager::SetLive(NodeId node, bool live) {

@@ -115,6 +115,8 @@ class NodeManager final : public PeerEvents {
   // Whether the node is live and no stream of it has just closed. One that has not been heard of
   // since is most likely dead; the handshake under way will tell. Any thread.
   bool IsThere(NodeId node) const;
+  // Whether a live node has stopped being there a moment ago. Any thread.
+  bool IsFailingOver() const;
 
   // PeerEvents
   absl::Status Admit(const NodeIdentity& peer) override;  // Any thread.
@@ -218,6 +220,7 @@ class NodeManager final : public PeerEvents {
   std::set<NodeId> silent_;              // Guarded by mutex_.
   std::map<NodeId, MonoTime> left_at_;   // Guarded by mutex_. Of nodes no longer live.
   std::set<NodeId> in_doubt_;            // Guarded by mutex_.
+  MonoTime failing_over_until_{};        // Guarded by mutex_.
   std::map<NodeId, Reached> reached_;    // Guarded by mutex_.
   std::map<NodeId, Place> places_;       // Guarded by mutex_.
   std::map<NodeId, uint64_t> silences_;  // Guarded by mutex_. How often each was suspected.

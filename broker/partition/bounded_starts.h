@@ -53,6 +53,7 @@ class BoundedStarts {
   }
   // Discards all waiting operations.
   void DropWaiting() { waiting_.clear(); }
+  size_t waiting() const { return waiting_.size(); }
 
  private:
   void StartWaiting() {

@@ -124,10 +124,7 @@ void DataPartition::SetCanAppend(NodeId node, bool can_append) {
   OnProgress();
 }
 
-void DataPartition::OnNode(NodeId node, bool reachable) {
-  leadership_.OnNode(node, reachable);
-  OnProgress();
-}
+void DataPartition::OnNode(NodeId node, bool reachable) { leadership_.OnNode(node, reachable); }
 
 // Batches wait for that, and readers of committed transactions.
 void DataPartition::OnProducersReady() {

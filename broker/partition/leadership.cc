@@ -87,7 +87,8 @@ void Leadership::OnRole() {
     if (leading()) {
       SyncConfiguration();
       SyncReplicationSet();
-      isr_.Start(replicas_, replica.core().last_index(), context_.shard.now());
+      isr_.Start(replicas_, replica.core().last_index(), context_.shard.now(),
+                 replica.core().has_entry_of_term());
     }
   }
   AnnounceState();
@@ -205,7 +206,11 @@ void Leadership::ArmIsr() {
 
 // A configuration takes effect when it is appended, not when it is committed.
 void Leadership::SyncConfiguration() {
-  std::vector<NodeId> voters = context_.replica.core().configuration().VoterNodes();
+  const raft::Configuration& members = context_.replica.core().configuration();
+  // The usual case is decided without an allocation, because this runs for every request.
+  if (!members.joint() && std::ranges::equal(members.voters, replicas_, {}, &raft::Member::node))
+    return;
+  std::vector<NodeId> voters = members.VoterNodes();
   if (voters.empty() || voters == replicas_) return;
   const Shard& shard = context_.shard;
   for (NodeId node : voters) {
@@ -251,10 +256,11 @@ void Leadership::Reconfigure() {
       raft::NextConfiguration(core.configuration(), committed, wanted_,
                               [&core](NodeId node) { return core.IsCaughtUp(node); });
   if (!next || !WitnessesCanAgree(core, *next, wanted_)) return;
+  LogEntry entry{LogIndex(0), core.term(), EntryKind::kConfiguration, Bytes::Take(next->Encode())};
+  // A membership change must follow a committed entry of the leader's own term (pitfall 11).
+  if (!core.has_entry_of_term()) entry = {LogIndex(0), core.term(), EntryKind::kNoop, Bytes()};
   // This fails during a leadership transfer; the next leader continues the reassignment.
-  const absl::StatusOr<LogIndex> proposed = context_.replica.Propose(
-      core.term(),
-      {{LogIndex(0), core.term(), EntryKind::kConfiguration, Bytes::Take(next->Encode())}});
+  const absl::StatusOr<LogIndex> proposed = context_.replica.Propose(core.term(), {entry});
   if (!proposed.ok()) {
     LogDebug("{}: cannot propose the next configuration: {}", context_.identity.name(),
              proposed.status().ToString());

@@ -1,7 +1,6 @@
 #include "broker/partition/partition_set.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "broker/config/topic_config_parse.h"
@@ -24,7 +23,8 @@ PartitionSet::PartitionSet(Options options)
       reaper_(options_.shards[0]->log_env().fs, options_.shards[0]->pool(),
               options_.shards[0]->executor(), options_.shards[0]->clock()),
       opens_(options_.shards[0]->executor(), options_.shards[0]->clock(), kAtOnceMax),
-      closes_(options_.shards[0]->executor(), options_.shards[0]->clock(), kAtOnceMax) {}
+      closes_(options_.shards[0]->executor(), options_.shards[0]->clock(), kAtOnceMax),
+      last_batches_(options_.shards.size()) {}
 
 PartitionSet::~PartitionSet() {
   for (auto& [group, entry] : entries_) {
@@ -206,8 +206,21 @@ void PartitionSet::AddPartition(const TopicImage& topic, int32_t index, const Re
   QueueOpen(std::move(opening));
 }
 
+// The longer the queue is, the more logs share a pool job and an iteration of the event loop.
 void PartitionSet::QueueOpen(Opening opening) {
-  opens_.Add([this, opening = std::move(opening)]() mutable { TryOpen(std::move(opening)); });
+  const storage::LogIdentity& log = opening.identity;
+  const size_t shard = ShardOf(log.topic_id, log.partition, options_.shards.size());
+  const std::shared_ptr<std::vector<Opening>> waiting = last_batches_[shard].lock();
+  if (waiting != nullptr && waiting->size() < std::min(opens_.waiting(), kOpensPerBatchMax)) {
+    return waiting->push_back(std::move(opening));
+  }
+  auto batch = std::make_shared<std::vector<Opening>>();
+  batch->push_back(std::move(opening));
+  last_batches_[shard] = batch;
+  opens_.Add([this, shard, batch = std::move(batch)] {
+    if (last_batches_[shard].lock() == batch) last_batches_[shard].reset();
+    OpenBatch(*options_.shards[shard], std::move(*batch));
+  });
 }
 
 // Made at the first attempt to open it.
@@ -232,27 +245,46 @@ std::shared_ptr<DataPartition> PartitionSet::PartitionFor(const Opening& opening
   return entry.partition;
 }
 
-void PartitionSet::TryOpen(Opening opening) {
-  ++busy_;
-  const std::shared_ptr<DataPartition> partition = PartitionFor(opening);
-  Shard& shard = *options_.shards[partition->shard()];
-  shard.pool().Submit([this, &shard, partition, opening = std::move(opening)] {
-    auto found = std::make_shared<absl::StatusOr<Found>>(
-        OpenFiles(shard.log_env(), opening, partition->observer()));
-    shard.executor().Post([this, partition, opening, found, finished = shard.clock().Mono()] {
-      // A log that has entries opens without a pause, because clients are waiting for it.
-      const bool is_new =
-          found->ok() && (*found)->log != nullptr && (*found)->log->last_index() == LogIndex(0);
-      const bool again =
-          storage::IsPassing(found->status()) && !Mutated(Mutation::kUnopenedForgotten);
-      OnOpened(partition, opening, std::move(*found));
-      options_.shards[0]->executor().Post([this, opening, again, is_new, finished] {
-        if (again) OpenLater(opening);
-        is_new ? opens_.DoneAndPause(finished) : opens_.Done();
-        OnTried(opening.identity.group);
-      });
-    });
+void PartitionSet::OpenBatch(Shard& shard, std::vector<Opening> openings) {
+  std::vector<Attempt> attempts;
+  attempts.reserve(openings.size());
+  for (Opening& opening : openings) {
+    std::shared_ptr<DataPartition> partition = PartitionFor(opening);
+    attempts.push_back({std::move(opening), std::move(partition), Found()});
+  }
+  busy_ += attempts.size();
+  shard.pool().Submit([this, &shard, attempts = std::move(attempts)]() mutable {
+    for (Attempt& attempt : attempts) {
+      attempt.found =
+          OpenReplicaFiles(shard.log_env(), attempt.opening, attempt.partition->observer());
+    }
+    shard.executor().Post(
+        [this, attempts = std::move(attempts), finished = shard.clock().Mono()]() mutable {
+          OnBatchOpened(std::move(attempts), finished);
+        });
   });
+}
+
+// On the partitions' shard.
+void PartitionSet::OnBatchOpened(std::vector<Attempt> attempts, MonoTime finished) {
+  bool all_new = true;
+  std::vector<RaftGroupId> groups;
+  std::vector<Opening> again;
+  for (auto& [opening, partition, found] : attempts) {
+    all_new &= found.ok() && found->log != nullptr && found->log->last_index() == LogIndex(0);
+    groups.push_back(opening.identity.group);
+    if (storage::IsPassing(found.status()) && !Mutated(Mutation::kUnopenedForgotten)) {
+      again.push_back(opening);
+    }
+    OnOpened(partition, opening, std::move(found));
+  }
+  options_.shards[0]->executor().Post(
+      [this, groups = std::move(groups), again = std::move(again), all_new, finished] {
+        for (const Opening& opening : again) OpenLater(opening);
+        // Logs that have entries open without a pause, because clients are waiting for them.
+        all_new ? opens_.DoneAndPause(finished) : opens_.Done();
+        for (const RaftGroupId group : groups) OnTried(group);
+      });
 }
 
 // A full disk may have space again, and descriptors come back. Whoever is to leave meanwhile is
@@ -276,22 +308,6 @@ DataPartition::Events PartitionSet::EventsOf(LogIndex since) {
             options_.shards[0]->executor().Post([this, group] { Replace(group); });
           },
           std::move(leaderless)};
-}
-
-absl::Status PartitionSet::RemoveLog(const storage::LogEnv& env,
-                                     const storage::LogIdentity& identity,
-                                     const std::string& folder) {
-  RETURN_IF_ERROR(storage::Log::Remove(env.fs, env.kv, identity.group, folder));
-  return RemoveRows(env, identity.group);
-}
-
-// Those beside the log's own.
-absl::Status PartitionSet::RemoveRows(const storage::LogEnv& env, RaftGroupId group) {
-  storage::KvBatch rows;
-  rows.Delete(storage::KvFamily::kPartition, ProducerKeeper::RowKey(group));
-  rows.Delete(storage::KvFamily::kPartition, CommitPoints::KeyOf(group));
-  RETURN_IF_ERROR(env.kv.Write(rows, /*sync=*/false));
-  return storage::HardStateStore(env.kv).ClearUnflushed({group});
 }
 
 void PartitionSet::FinishDeletions(std::vector<std::string> paths) {
@@ -323,7 +339,9 @@ void PartitionSet::RemoveLeftBehind(const storage::LogIdentity& identity) {
   closes_.Add([this, &shard = *options_.shards[0], identity] {
     shard.pool().Submit([this, &shard, identity] {
       const bool removed =
-          !stopped_ && RemoveFiles(shard.log_env(), identity, LogIndex(0), Leave::kDeleted).ok();
+          !stopped_ && RemoveReplicaFiles(shard.log_env(), identity, FolderOf(identity),
+                                          LogIndex(0), Leave::kDeleted)
+                           .ok();
       shard.executor().Post([this, identity, removed, finished = shard.clock().Mono()] {
         if (removed) reaper_.Reap(storage::GivenUpPath(FolderOf(identity)), Duration(0));
         --busy_;
@@ -332,64 +350,6 @@ void PartitionSet::RemoveLeftBehind(const storage::LogIdentity& identity) {
       });
     });
   });
-}
-
-absl::Status PartitionSet::SetAside(const storage::LogEnv& env, RaftGroupId group,
-                                    const std::string& folder) {
-  // In this order: a log that begins anew without the row would vote as if it had lost nothing.
-  storage::HardStateStore store(env.kv);
-  RETURN_IF_ERROR(store.SaveUnflushed({group}, storage::kDamagedLog));
-  return storage::Log::SetAside(env.fs, env.kv, group, folder);
-}
-
-absl::Status PartitionSet::Succeed(const storage::LogEnv& env, const Opening& opening,
-                                   std::optional<LogIndex> previous) {
-  const RaftGroupId group = opening.identity.group;
-  storage::HardStateStore store(env.kv);
-  if (LeadsRecovery(opening.image, opening.here)) {
-    if (opening.image.recovery->empty && env.fs.List(opening.folder).ok()) {
-      RETURN_IF_ERROR(storage::Log::SetAside(env.fs, env.kv, group, opening.folder));
-    }
-    // This log defines the partition from now on, so it cannot lack anything.
-    return opening.image.recovery->empty ? RemoveRows(env, group) : store.ClearUnflushed({group});
-  }
-  // The log of an earlier replica of this group is removed, but only if a row identifies it as
-  // such. A log without a row may be the only copy, so the new replica takes it over.
-  if (!previous || InheritsLog(opening.image, opening.here)) return absl::OkStatus();
-  RETURN_IF_ERROR(store.SaveSince(group, *previous + 1));
-  return RemoveLog(env, opening.identity, opening.folder);
-}
-
-absl::StatusOr<PartitionSet::Found> PartitionSet::OpenFiles(const storage::LogEnv& env,
-                                                            const Opening& opening,
-                                                            storage::LogObserver& observer) {
-  Found found;
-  const RaftGroupId group = opening.identity.group;
-  const storage::LogOptions options = LogOptionsOf(*opening.config);
-  storage::HardStateStore store(env.kv);
-  ASSIGN_OR_RETURN(const std::optional<LogIndex> stored_since, store.LoadSince(group));
-  // The image is older than this broker's leave: what it promised as this replica is gone.
-  found.left = stored_since && *stored_since > opening.here.since;
-  if (found.left) return found;
-  if (stored_since.value_or(LogIndex(0)) != opening.here.since) {
-    RETURN_IF_ERROR(Succeed(env, opening, stored_since));
-    RETURN_IF_ERROR(store.SaveSince(group, opening.here.since));
-  }
-  auto log = storage::Log::Open(env, opening.identity, opening.folder, options, observer);
-  // Nobody else has what an only replica had: what is left of it must not be put away.
-  if (storage::IsDamaged(log.status()) && opening.image.replicas.size() > 1) {
-    LogError("{}: {}; moving the files to {} and copying the log again from the leader",
-             storage::PartitionName(opening.identity), std::string(log.status().message()),
-             storage::AsideFolder(opening.folder));
-    RETURN_IF_ERROR(SetAside(env, group, opening.folder));
-    log = storage::Log::Open(env, opening.identity, opening.folder, options, observer);
-  }
-  ASSIGN_OR_RETURN(found.log, std::move(log));
-  ASSIGN_OR_RETURN(std::optional<HardState> stored, store.Load(group));
-  if (stored) found.hard_state = *stored;
-  ASSIGN_OR_RETURN(found.unflushed_boot, store.LoadUnflushed(group));
-  ASSIGN_OR_RETURN(found.committed, CommitPoints::Load(env.kv, group));
-  return found;
 }
 
 raft::CoreOptions PartitionSet::CoreOptionsOf(const Shard& shard, const Opening& opening,
@@ -404,6 +364,8 @@ raft::CoreOptions PartitionSet::CoreOptionsOf(const Shard& shard, const Opening&
   options.damaged = found.unflushed_boot == storage::kDamagedLog;
   options.life = opening.life;
   options.unclean_election = opening.config->unclean_leader_election;
+  // A coordinator responds from its state, so no entry of an earlier leader may appear later.
+  options.may_omit_noop = !IsInternalTopic(opening.identity.topic);
   options.timing = options_.timing;
   options.append_bytes_max = options_.append_bytes_max;
   options.inflight_bytes_max = options_.inflight_bytes_max;
@@ -534,7 +496,8 @@ void PartitionSet::StartClose(RaftGroupId group) {
             : MakeError(Errc::kNotLeader, "the replica was removed from this broker");
     partition->Stop(reason, [this, &shard, identity, since, why] {
       shard.pool().Submit([this, &shard, identity, since, why] {
-        const absl::Status removed = RemoveFiles(shard.log_env(), identity, since, why);
+        const absl::Status removed =
+            RemoveReplicaFiles(shard.log_env(), identity, FolderOf(identity), since, why);
         options_.shards[0]->executor().Post(
             [this, group = identity.group, why, removed, finished = shard.clock().Mono()] {
               closes_.DoneAndPause(finished);
@@ -543,31 +506,6 @@ void PartitionSet::StartClose(RaftGroupId group) {
       });
     });
   });
-}
-
-// A group that goes on may have this node back one day: what it voted must not be forgotten, for a
-// late request of the same term would find it free to vote again.
-absl::Status PartitionSet::RemoveFiles(const storage::LogEnv& env,
-                                       const storage::LogIdentity& identity, LogIndex since,
-                                       Leave why) const {
-  if (why == Leave::kRecovered) return absl::OkStatus();
-  const std::string folder = FolderOf(identity);
-  storage::HardStateStore store(env.kv);
-  // First: an older image, after a loss of power, must not make a voter of what is left.
-  absl::Status removed =
-      why == Leave::kMoved ? store.SaveSince(identity.group, since + 1) : absl::OkStatus();
-  if (removed.ok() && why == Leave::kDamaged) {
-    removed = SetAside(env, identity.group, folder);
-  } else if (removed.ok()) {
-    removed = storage::Log::GiveUp(env.fs, env.kv, identity.group, folder);
-    if (removed.ok()) removed = RemoveRows(env, identity.group);
-  }
-  if (removed.ok() && why == Leave::kDeleted) removed = store.Remove(identity.group);
-  if (!removed.ok()) {
-    LogWarn("{}: cannot delete the directory {} of the removed replica: {}",
-            storage::PartitionName(identity), folder, removed.ToString());
-  }
-  return removed;
 }
 
 void PartitionSet::OnClosed(RaftGroupId group, Leave why, const absl::Status& removed) {

@@ -2,7 +2,7 @@
 // and idempotent): opens the logs of new ones, closes and deletes what is gone.
 //
 // A change costs work in proportion to the topics that it touches. Only a few logs are opened or
-// removed at a time: each takes several syncs, on the pool that also writes all other logs.
+// removed at a time: each may take several syncs, on the pool that also writes all other logs.
 //
 // Threads:   Start, Follow, Stop and the other changes on executor 0; Find, FindFrom and All from
 //            any.
@@ -22,6 +22,7 @@
 #include "absl/status/statusor.h"
 #include "broker/partition/bounded_starts.h"
 #include "broker/partition/data_partition.h"
+#include "broker/partition/replica_files.h"
 #include "broker/replica/shard.h"
 #include "common/ids.h"
 #include "coordinator/metadata/metadata_image.h"
@@ -34,6 +35,8 @@ class PartitionSet {
  public:
   // Logs that are being opened at once, and logs that are being removed at once.
   static constexpr size_t kAtOnceMax = 4;
+  // Logs that one pool job opens, one after the other.
+  static constexpr size_t kOpensPerBatchMax = 64;
 
   struct Options {
     std::vector<Shard*> shards;
@@ -93,11 +96,13 @@ class PartitionSet {
   static size_t ShardOf(const TopicId& topic, int32_t partition, size_t shards);
 
  private:
-  enum class Leave {
-    kDeleted,    // The topic is.
-    kMoved,      // The group goes on, and this node's promises in it with it.
-    kDamaged,    // The same, and another replica takes this one's place here.
-    kRecovered,  // Another replica takes this one's place here, and keeps its log.
+  using Found = ReplicaFiles;
+  using Leave = LeaveReason;
+  using Opening = ReplicaOpening;
+  struct Attempt {
+    Opening opening;
+    std::shared_ptr<DataPartition> partition;
+    absl::StatusOr<Found> found;
   };
   struct Entry {
     std::shared_ptr<DataPartition> partition;  // Null until its opening starts.
@@ -133,45 +138,16 @@ class PartitionSet {
   bool Redirect(const PartitionImage& image);
   void Tell(const Entry& entry);
   DataPartition::Events EventsOf(LogIndex since);
-  // What the disk has of a partition.
-  struct Found {
-    std::unique_ptr<storage::Log> log;
-    HardState hard_state;
-    std::optional<std::string> unflushed_boot;  // Another one than now: in doubt.
-    std::optional<CommitPoint> committed;
-    bool left = false;  // This replica has been given up; no log.
-  };
-  // What is to be opened, and as what.
-  struct Opening {
-    storage::LogIdentity identity;
-    std::string folder;
-    std::shared_ptr<const TopicConfig> config;
-    PartitionImage image;
-    ReplicaImage here;
-    uint32_t life = 0;  // How many replicas of the group this process has closed for damage.
-  };
-  static absl::StatusOr<Found> OpenFiles(const storage::LogEnv& env, const Opening& opening,
-                                         storage::LogObserver& observer);
-  // Prepares the files of the broker's previous replica for a new one. `previous` is its `since`.
-  static absl::Status Succeed(const storage::LogEnv& env, const Opening& opening,
-                              std::optional<LogIndex> previous);
-  // Keeps a damaged log's files aside, having noted durably that its promises may be forgotten.
-  static absl::Status SetAside(const storage::LogEnv& env, RaftGroupId group,
-                               const std::string& folder);
   void QueueOpen(Opening opening);
   std::shared_ptr<DataPartition> PartitionFor(const Opening& opening);
-  void TryOpen(Opening opening);
+  void OpenBatch(Shard& shard, std::vector<Opening> openings);
+  void OnBatchOpened(std::vector<Attempt> attempts, MonoTime finished);
   void OpenLater(Opening opening);
   void OnOpened(std::shared_ptr<DataPartition> partition, const Opening& opening,
                 absl::StatusOr<Found> found);
   void CannotOpen(const storage::LogIdentity& identity, const absl::Status& status) const;
   raft::CoreOptions CoreOptionsOf(const Shard& shard, const Opening& opening,
                                   const Found& found) const;
-  static absl::Status RemoveLog(const storage::LogEnv& env, const storage::LogIdentity& identity,
-                                const std::string& folder);
-  static absl::Status RemoveRows(const storage::LogEnv& env, RaftGroupId group);
-  absl::Status RemoveFiles(const storage::LogEnv& env, const storage::LogIdentity& identity,
-                           LogIndex since, Leave why) const;
   void FindLeftBehind();
   void RemoveLeftBehind(const storage::LogIdentity& identity);
   void Replace(RaftGroupId group);
@@ -195,8 +171,9 @@ class PartitionSet {
   // Those that met an error that passes. Executor 0, as the timer.
   std::vector<Opening> unopened_;
   TimerId reopen_timer_ = kNoTimer;
-  BoundedStarts opens_;  // Executor 0, as the next three.
+  BoundedStarts opens_;  // Executor 0, as the next four.
   BoundedStarts closes_;
+  std::vector<std::weak_ptr<std::vector<Opening>>> last_batches_;  // By shard; not started yet.
   std::shared_ptr<const MetadataImage> image_ = MetadataImage::Empty();  // The newest.
   std::map<std::string, std::string> topic_defaults_;                    // By that image.
   mutable std::mutex mutex_;

@@ -4,45 +4,40 @@
 
 namespace garam {
 
-void BatchCache::Added(PartitionTail* tail, uint64_t sequence, size_t bytes) {
+BatchCache::Order::iterator BatchCache::Add(PartitionTail* tail, size_t bytes) {
   bytes_ += bytes;
-  order_.push_back({tail, sequence});
-  while (bytes_ > bytes_max_ && !order_.empty()) {
-    Item oldest = order_.front();
-    order_.pop_front();
-    oldest.tail->EvictFront(oldest.sequence);
-  }
+  return order_.insert(order_.end(), tail);
 }
 
-void BatchCache::Forget(PartitionTail* tail) {
-  std::erase_if(order_, [tail](const Item& item) { return item.tail == tail; });
+void BatchCache::Remove(Order::iterator place, size_t bytes) {
+  bytes_ -= bytes;
+  order_.erase(place);
+}
+
+void BatchCache::EvictExcess() {
+  while (bytes_ + order_.size() * kBatchOverheadBytes > bytes_max_) order_.front()->EvictFront();
 }
 
 void PartitionTail::Add(Offset base, Offset next, Bytes batch) {
   if (!batches_.empty() && batches_.back().next != base) Clear();
-  size_t size = batch.size();
-  uint64_t sequence = next_sequence_++;
-  batches_.push_back({base, next, sequence, std::move(batch)});
-  cache_.Added(this, sequence, size);
+  const auto place = cache_.Add(this, batch.size());
+  batches_.push_back({base, next, place, std::move(batch)});
+  cache_.EvictExcess();
 }
 
 void PartitionTail::TruncateTo(Offset next) {
   while (!batches_.empty() && batches_.back().next > next) {
-    cache_.Removed(batches_.back().bytes.size());
+    cache_.Remove(batches_.back().place, batches_.back().bytes.size());
     batches_.pop_back();
   }
 }
 
 void PartitionTail::DropBefore(Offset offset) {
-  while (!batches_.empty() && batches_.front().base < offset) EvictFront(batches_.front().sequence);
+  while (!batches_.empty() && batches_.front().base < offset) EvictFront();
 }
 
 void PartitionTail::Clear() {
-  if (next_sequence_ == 0) return;
-  for (const Batch& batch : batches_) cache_.Removed(batch.bytes.size());
-  batches_.clear();
-  cache_.Forget(this);
-  next_sequence_ = 0;  // The cache knows nothing of this run any more.
+  while (!batches_.empty()) EvictFront();
 }
 
 bool PartitionTail::Covers(Offset offset) const {
@@ -65,9 +60,8 @@ std::vector<Bytes> PartitionTail::Read(Offset from, Offset end, size_t bytes_max
   return found;
 }
 
-void PartitionTail::EvictFront(uint64_t sequence) {
-  if (batches_.empty() || batches_.front().sequence != sequence) return;
-  cache_.Removed(batches_.front().bytes.size());
+void PartitionTail::EvictFront() {
+  cache_.Remove(batches_.front().place, batches_.front().bytes.size());
   batches_.pop_front();
 }
 

@@ -8,8 +8,8 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <deque>
+#include <list>
 #include <vector>
 
 #include "common/bytes.h"
@@ -25,22 +25,23 @@ class BatchCache {
   BatchCache(const BatchCache&) = delete;
   BatchCache& operator=(const BatchCache&) = delete;
 
+  // What a cached batch takes in memory beside its own bytes, more or less.
+  static constexpr size_t kBatchOverheadBytes = 128;
+
+  // Of the batches alone.
   size_t bytes() const { return bytes_; }
 
  private:
   friend class PartitionTail;
-  struct Item {
-    PartitionTail* tail;
-    uint64_t sequence;
-  };
+  using Order = std::list<PartitionTail*>;  // The owner of each batch, oldest first.
 
-  void Added(PartitionTail* tail, uint64_t sequence, size_t bytes);
-  void Removed(size_t bytes) { bytes_ -= bytes; }
-  void Forget(PartitionTail* tail);
+  Order::iterator Add(PartitionTail* tail, size_t bytes);
+  void Remove(Order::iterator place, size_t bytes);
+  void EvictExcess();
 
   size_t bytes_max_;
   size_t bytes_ = 0;
-  std::deque<Item> order_;  // Oldest first; items whose batch is gone already are skipped.
+  Order order_;
 };
 
 // The cached run of one partition: contiguous in offsets, ending at the newest batch.
@@ -71,15 +72,14 @@ class PartitionTail {
   struct Batch {
     Offset base;
     Offset next;
-    uint64_t sequence;
+    BatchCache::Order::iterator place;
     Bytes bytes;
   };
 
-  void EvictFront(uint64_t sequence);
+  void EvictFront();
   size_t PositionOf(Offset offset) const;
 
   BatchCache& cache_;
-  uint64_t next_sequence_ = 0;
   std::deque<Batch> batches_;
 };
 

@@ -200,14 +200,14 @@ void Replica::ReleaseMemory() {
 
 void Replica::MarkDirty() {
   if (dirty_ || closed_) return;
-  dirty_ = true;
-  shard_.MarkDirty(this);
+  dirty_ = shard_.MarkDirty(this);
 }
 
 void Replica::Drain() {
   dirty_ = false;
   if (closed_ || installing_) return;
   while (!failed_ && core_->has_ready()) Carry(core_->TakeReady());
+  drained_commit_ = core_->commit_index();
   CheckLogMatchesCore();
   if (was_in_doubt_ && !core_->in_doubt()) AfterDoubt();
   events_.OnProgress();

@@ -55,7 +55,7 @@ class ReplicaEvents {
   // The log is damaged, and the leader has what it held: the owner is to close this replica, and
   // to begin another one in its place. Once.
   virtual void OnReplaceable() = 0;
-  // A node of the cluster became reachable, or no longer is.
+  // A node of the cluster became reachable, or no longer is. OnProgress follows where that matters.
   virtual void OnNode(NodeId node, bool reachable) = 0;
   // What the entries up to some committed one have made, be it above the copy's end: it goes beside
   // a copy of the log. An error: the copy must wait.
@@ -101,6 +101,8 @@ class Replica final : public storage::LogObserver {
   bool leads() const { return core_->is_leader(); }
   // Leads, and an entry of its own term has committed: what it says of the group is true.
   bool confirmed() const { return core_->confirmed(); }
+  // Whether a client may be waiting for this replica's next Drain.
+  bool has_entries_under_way() const { return attached() && core_->last_index() > drained_commit_; }
   // How long appends of this replica as leader have taken to be committed, of those that were
   // timed.
   struct CommitTimes {
@@ -209,6 +211,7 @@ class Replica final : public storage::LogObserver {
   std::unique_ptr<raft::Core> core_;
   std::unique_ptr<storage::Log> log_;
   ReplicaEvents& events_;
+  LogIndex drained_commit_;  // The commit index at the last Drain.
   bool dirty_ = false;
   bool failed_ = false;
   bool held_ = false;

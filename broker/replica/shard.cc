@@ -9,10 +9,8 @@
 namespace garam {
 namespace {
 
-// How long a message of a group that is not here waits for the group: a created topic reaches the
-// brokers one after another.
-constexpr Duration kEarlyMax = Millis(2000);
-constexpr size_t kEarlyCountMax = 4096;
+// Draining so many replicas takes a few milliseconds.
+constexpr size_t kIdleReplicasPerTurn = 128;
 
 // A follower with the same limits takes full windows from several leaders without refusing any.
 size_t CatchUpWindowBytes(const TailMemory::Limits& limits) {
@@ -60,13 +58,8 @@ absl::Status Shard::Store(const HardStateWriter::Records& records) {
 void Shard::Add(Replica* replica) {
   replicas_[replica->group()] = replica;
   table_.Add(replica->core(), now());
-  std::vector<Early> early = std::exchange(early_, {});
-  for (Early& one : early) {
-    if (one.message.group == replica->group()) {
-      replica->Step(one.from, std::move(one.message.message));
-    } else if (one.until > now()) {
-      early_.push_back(std::move(one));
-    }
+  for (EarlyMessages::Early& early : early_.Take(replica->group(), now())) {
+    replica->Step(early.from, std::move(early.message.message));
   }
 }
 
@@ -90,9 +83,25 @@ void Shard::MarkDirty(const std::vector<RaftGroupId>& groups) {
   }
 }
 
-void Shard::MarkDirty(Replica* replica) {
-  dirty_.push_back(replica);
+// The loss or return of a broker changes thousands of groups at once. Those that have no entries
+// under way are spread over several turns, so that they do not delay the others.
+bool Shard::MarkDirty(Replica* replica) {
   ScheduleTurnEnd();
+  if (dirty_.size() < kIdleReplicasPerTurn || replica->has_entries_under_way()) {
+    dirty_.push_back(replica);
+    return true;
+  }
+  if (in_backlog_.insert(replica->group()).second) backlog_.push_back(replica->group());
+  return false;
+}
+
+void Shard::TakeFromBacklog() {
+  while (!backlog_.empty() && dirty_.size() < kIdleReplicasPerTurn) {
+    const RaftGroupId group = backlog_.front();
+    backlog_.pop_front();
+    in_backlog_.erase(group);
+    if (Replica* replica = Find(group)) replica->MarkDirty();
+  }
 }
 
 void Shard::SaveHardState(RaftGroupId group, HardState state, Task durable) {
@@ -138,22 +147,30 @@ void Shard::ScheduleTurnEnd() {
   }));
 }
 
+void Shard::DrainDirty() {
+  while (!dirty_.empty()) {
+    Replica* replica = dirty_.back();
+    dirty_.pop_back();
+    replica->Drain();
+    if (handing_over_) GiveAway(*replica);
+  }
+}
+
 void Shard::EndTurn() {
   if (ending_turn_) return;
   ending_turn_ = true;
+  DrainDirty();
+  TakeFromBacklog();
   do {
-    while (!dirty_.empty()) {
-      Replica* replica = dirty_.back();
-      dirty_.pop_back();
-      replica->Drain();
-      if (handing_over_) GiveAway(*replica);
-    }
+    DrainDirty();
   } while (ResumeNextWaiting());
   if (tail_memory_.NeedsEviction()) ScheduleEviction();
   Flush();
-  if (handed_over_ != nullptr && still_led_.empty()) std::exchange(handed_over_, nullptr)();
+  if (handed_over_ != nullptr && still_led_.empty() && backlog_.empty()) {
+    std::exchange(handed_over_, nullptr)();
+  }
   ending_turn_ = false;
-  if (!dirty_.empty()) ScheduleTurnEnd();
+  if (!dirty_.empty() || !backlog_.empty()) ScheduleTurnEnd();
   ArmTimer();
 }
 
@@ -242,12 +259,7 @@ void Shard::KeepEarly(NodeId from, GroupMessage message) {
   // Batches may be large, and their leader sends them again.
   const auto* const append = std::get_if<raft::Append>(&message.message);
   if (append != nullptr && HasBatch(append->entries)) return;
-  if (early_.size() >= kEarlyCountMax) {
-    MonoTime at = now();
-    std::erase_if(early_, [at](const Early& early) { return early.until <= at; });
-    if (early_.size() >= kEarlyCountMax) return;
-  }
-  early_.push_back({from, std::move(message), now() + kEarlyMax});
+  early_.Keep(from, std::move(message), now());
 }
 
 void Shard::TellNode(NodeId node, bool reachable) {
@@ -255,20 +267,20 @@ void Shard::TellNode(NodeId node, bool reachable) {
 }
 
 void Shard::NodeUp(NodeId node) {
-  MarkDirty(table_.NodeUp(node, now()));
   TellNode(node, true);
+  MarkDirty(table_.NodeUp(node, now()));
   EndTurn();
 }
 
 void Shard::NodeSuspect(NodeId node) {
-  MarkDirty(table_.NodeSuspect(node, now()));
   TellNode(node, false);
+  MarkDirty(table_.NodeSuspect(node, now()));
   EndTurn();
 }
 
 void Shard::NodeDown(NodeId node) {
-  MarkDirty(table_.NodeDown(node, now()));
   TellNode(node, false);
+  MarkDirty(table_.NodeDown(node, now()));
   EndTurn();
 }
 

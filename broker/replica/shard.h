@@ -9,6 +9,7 @@
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -18,12 +19,14 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "broker/peers/peers.h"
 #include "broker/replica/batch_cache.h"
 #include "broker/replica/catch_up_windows.h"
 #include "broker/replica/commit_points.h"
 #include "broker/replica/copy_pacer.h"
 #include "broker/replica/copy_slots.h"
+#include "broker/replica/early_messages.h"
 #include "broker/replica/hard_state_writer.h"
 #include "broker/replica/limited_pool.h"
 #include "broker/replica/replica.h"
@@ -109,7 +112,8 @@ class Shard {
 
   void ScheduleTurnEnd();
   // Asks for a Drain at the end of this turn.
-  void MarkDirty(Replica* replica);
+  // False if this turn has too much to do. The shard calls Replica::MarkDirty again later.
+  bool MarkDirty(Replica* replica);
   // Makes `state` durable with the others of this turn.
   void SaveHardState(RaftGroupId group, HardState state, Task durable);
   // Likewise notes that the group's log is not flushed.
@@ -168,12 +172,6 @@ class Shard {
   const absl::btree_map<RaftGroupId, Replica*>& replicas() const { return replicas_; }
 
  private:
-  struct Early {
-    NodeId from;
-    GroupMessage message;
-    MonoTime until;
-  };
-
   absl::Status Store(const HardStateWriter::Records& records);
   void EndTurn();
   bool ResumeNextWaiting();
@@ -185,6 +183,8 @@ class Shard {
   void KeepEarly(NodeId from, GroupMessage message);
   void GiveAway(Replica& replica);
   void MarkDirty(const std::vector<RaftGroupId>& groups);
+  void DrainDirty();
+  void TakeFromBacklog();
   void TellNode(NodeId node, bool reachable);
 
   ShardEnv env_;
@@ -201,9 +201,11 @@ class Shard {
   absl::btree_map<RaftGroupId, Replica*> replicas_;  // Ordered: walks over it show outside.
   raft::GroupTable table_;
   std::vector<Replica*> dirty_;
+  std::deque<RaftGroupId> backlog_;  // To be marked dirty in a later turn.
+  absl::flat_hash_set<RaftGroupId> in_backlog_;
   std::map<NodeId, std::vector<GroupMessage>> to_streams_;
   std::map<NodeId, std::vector<GroupMessage>> to_control_;
-  std::vector<Early> early_;
+  EarlyMessages early_;
   TimerId timer_ = kNoTimer;
   MonoTime timer_for_;
   bool turn_end_scheduled_ = false;

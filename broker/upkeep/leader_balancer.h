@@ -21,7 +21,7 @@ class LeaderBalancer {
     Duration settle = Millis(5000);  // In sync for so long, before it leads.
     Duration settle_max = Millis(300'000);
     Duration flap = Millis(60'000);  // Down so soon after it was given something: it flaps.
-    size_t at_once = 50;
+    size_t at_once = 200;
   };
   // A partition led here whose preferred replica is another one, up and in sync.
   struct Stray {

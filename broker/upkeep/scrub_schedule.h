@@ -45,8 +45,8 @@ class ScrubSchedule {
  private:
   // Who starts has better things to do.
   static constexpr Duration kStart = Millis(1000);
-  // A group without records costs next to nothing, but not nothing.
-  static constexpr Duration kBetweenGroups = Millis(1);
+  // Each group wakes the event loop, even one without records. This keeps that below 1% of a core.
+  static constexpr Duration kBetweenGroups = Millis(20);
 
   const Options options_;
   std::optional<RaftGroupId> group_;  // Unset: the walk begins.

@@ -39,7 +39,7 @@ void IsrCheck::RaiseRequired(const raft::Core& core, Duration lag_max, ReplicaSt
     state.commits.clear();
   }
   if (pauses_ || !core.confirmed()) return;
-  const Position commit(core.term(), core.commit_index());
+  const Position commit(terms.TermAt(core.commit_index()), core.commit_index());
   if (commit > (state.commits.empty() ? state.required : state.commits.back().second)) {
     state.commits.emplace_back(world_.now(), commit);
   }

@@ -12,14 +12,30 @@ constexpr Duration kWaitMax = Millis(500);
 constexpr Duration kPollInterval = Millis(5);
 constexpr Duration kCreateTimeout = std::chrono::seconds(5);
 
-bool HasLeaders(const Broker& broker, const MetadataImage& image, const std::string& name) {
-  const std::shared_ptr<const TopicImage> topic = image.FindTopic(name);
-  if (topic == nullptr) return true;
-  for (size_t i = 0; i < topic->partitions.size(); ++i) {
-    if (broker.StateOf(*topic, static_cast<int32_t>(i)).leader == kNoNode) return false;
+// Whether all partitions of some topics have leaders. Each call continues at the first partition
+// that had none, so that all calls together visit every partition once.
+class LeaderSearch {
+ public:
+  LeaderSearch(const Broker& broker, std::vector<std::string> topics)
+      : broker_(broker), topics_(std::move(topics)) {}
+
+  bool operator()() {
+    const std::shared_ptr<const MetadataImage> image = broker_.image();
+    for (; !topics_.empty(); topics_.pop_back(), partition_ = 0) {
+      const std::shared_ptr<const TopicImage> topic = image->FindTopic(topics_.back());
+      for (; topic != nullptr && std::cmp_less(partition_, topic->partitions.size());
+           ++partition_) {
+        if (broker_.StateOf(*topic, partition_).leader == kNoNode) return false;
+      }
+    }
+    return true;
   }
-  return true;
-}
+
+ private:
+  const Broker& broker_;
+  std::vector<std::string> topics_;
+  int32_t partition_ = 0;  // Of the last topic.
+};
 
 }  // namespace
 
@@ -37,11 +53,14 @@ void WhenHolds(RequestPtr request, MonoTime deadline, absl::AnyInvocable<bool()>
 void WhenLeadersStand(RequestPtr request, std::vector<std::string> topics, Task then) {
   Broker& broker = request->broker();
   const MonoTime deadline = broker.clock().Mono() + kWaitMax;
-  auto holds = [&broker, topics = std::move(topics)]() mutable {
-    const std::shared_ptr<const MetadataImage> image = broker.image();
-    // Stops at the first topic without leaders, so that a poll does not visit all that remain.
-    while (!topics.empty() && HasLeaders(broker, *image, topics.back())) topics.pop_back();
-    return topics.empty();
+  WhenHolds(std::move(request), deadline, LeaderSearch(broker, std::move(topics)), std::move(then));
+}
+
+void WhenFailoverEnds(RequestPtr request, std::vector<std::string> topics, Task then) {
+  Broker& broker = request->broker();
+  const MonoTime deadline = broker.clock().Mono() + kWaitMax;
+  auto holds = [&broker, have_leaders = LeaderSearch(broker, std::move(topics))]() mutable {
+    return !broker.is_failing_over() || have_leaders();
   };
   WhenHolds(std::move(request), deadline, std::move(holds), std::move(then));
 }

@@ -20,6 +20,9 @@ void WhenHolds(RequestPtr request, MonoTime deadline, absl::AnyInvocable<bool()>
 // broker's image knows the topics; at the latest after half a second.
 void WhenLeadersStand(RequestPtr request, std::vector<std::string> topics, Task then);
 
+// The same, but only while Broker::is_failing_over.
+void WhenFailoverEnds(RequestPtr request, std::vector<std::string> topics, Task then);
+
 // Has the internal topic made if there is none, and runs `then` when its leaders stand, as above.
 void WhenInternalTopicStands(RequestPtr request, std::string_view topic, Task then);
 

@@ -49,7 +49,7 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     std::vector<TopicSpec> specs = TopicsToCreate();
     // A consumer's last question can wait behind its fetch. It must not bring back a topic that was
     // deleted since.
-    if (specs.empty() || request_->ClientIsGone()) return Answer();
+    if (specs.empty() || request_->ClientIsGone()) return AnswerAfterFailover();
     Broker& broker = request_->broker();
     std::vector<std::string> names;
     for (const TopicSpec& spec : specs) names.push_back(spec.name);
@@ -98,6 +98,21 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
       }
     }
     return specs;
+  }
+
+  // A client that is told "no leader" asks again after 100 ms or more, which is much longer than
+  // the election takes.
+  void AnswerAfterFailover() {
+    if (!request_->broker().is_failing_over() || WantsAll()) return Answer();
+    std::vector<std::string> names;
+    const std::shared_ptr<const MetadataImage> image = request_->broker().image();
+    for (const auto& asked : *message_.topics) {
+      const std::shared_ptr<const TopicImage> topic =
+          asked.topic_id.IsZero() ? image->FindTopic(asked.name.value_or(""))
+                                  : image->FindTopic(asked.topic_id);
+      if (topic != nullptr && IsVisible(topic->name)) names.push_back(topic->name);
+    }
+    WhenFailoverEnds(request_, std::move(names), [self = shared_from_this()] { self->Answer(); });
   }
 
   void Answer() {

@@ -63,6 +63,34 @@ TEST_F(LeadersClusterTest, TheOldLeaderIsReportedUntilATransferCompletes) {
   EXPECT_EQ(cluster_.LeaderOf("t"), other);
 }
 
+TEST_F(LeadersClusterTest, ManyIdlePartitionsFailOverWithoutWritingTheirLogs) {
+  constexpr int32_t kPartitions = 1200;
+  BrokerCore& survivor = cluster_.core(NodeId(1));
+  survivor.AskController(CreateTopics{{{.name = "wide", .num_partitions = kPartitions}}},
+                         cluster_.clock().Mono() + Millis(10'000), 0, [](const auto&) {});
+  const auto all_in_sync = [&](size_t replicas) {
+    const std::shared_ptr<const TopicImage> topic = survivor.image()->FindTopic("wide");
+    for (int32_t index = kPartitions - 1; topic != nullptr && index >= 0; --index) {
+      const PartitionState state = survivor.StateOf(*topic, index);
+      if (state.leader == kNoNode || state.isr.size() != replicas) return false;
+    }
+    return topic != nullptr;
+  };
+  const auto run_until_in_sync = [&](size_t replicas) {
+    for (int ms = 0; ms < 2000 && !all_in_sync(replicas); ++ms) {
+      while (cluster_.Step() != TestCluster::Stepped::kClock) continue;
+    }
+    return all_in_sync(replicas);
+  };
+  ASSERT_TRUE(run_until_in_sync(3));
+  const storage::FakeFileSystem& files = cluster_.files(NodeId(1));
+  const size_t syncs = files.CountOf(storage::FakeFileSystem::Call::kSync);
+  cluster_.Kill(NodeId(3));
+  ASSERT_TRUE(run_until_in_sync(2));
+  // Only the metadata log may have been written.
+  EXPECT_LT(files.CountOf(storage::FakeFileSystem::Call::kSync) - syncs, 10u);
+}
+
 TEST_F(LeadersClusterTest, ANewLeaderLeavesAReplicaThatLacksRecordsOutOfTheIsr) {
   const NodeId leader = cluster_.LeaderOf("t");
   const NodeId next(leader.value() % 3 + 1);

@@ -179,6 +179,7 @@ void Cluster::Drain(NodeId id) {
       oracle_.Handed(image, from);
       node.writes.push_back(std::move(write));
     }
+    if (ready.confirmed_round) node.confirmed_round = *ready.confirmed_round;
     if (ready.role) {
       node.role_changes.push_back(*ready.role);
       if (ready.role->role == Role::kLeader) oracle_.LeaderElected(ready.role->term, id, image);

@@ -122,6 +122,7 @@ class Cluster {
   const std::vector<RoleChange>& role_changes(NodeId node) const {
     return nodes_.at(node).role_changes;
   }
+  uint64_t confirmed_round(NodeId node) const { return nodes_.at(node).confirmed_round; }
   // Everything that left, lost or not, since the last ClearSent.
   const std::vector<Envelope>& sent() const { return sent_; }
   void ClearSent() { sent_.clear(); }
@@ -147,6 +148,7 @@ class Cluster {
     MonoTime disk_free_at;
     LogIndex first_index{1};
     std::vector<RoleChange> role_changes;
+    uint64_t confirmed_round = 0;
   };
 
   void StepWitness(const Envelope& envelope);

@@ -88,6 +88,7 @@ class Storm {
       core.append_bytes_max = batch;
       core.inflight_bytes_max = window;
       core.uncommitted_bytes_max = uncommitted;
+      core.may_omit_noop = seed % 2 == 1;
       core.timing.append_retry = Millis(300);
     };
     return options;

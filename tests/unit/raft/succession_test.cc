@@ -50,5 +50,51 @@ TEST_F(SuccessionTest, ATransferAvoidsARecentlyRestartedReplica) {
   EXPECT_EQ(cluster().Leader(), kB);
 }
 
+TEST_F(SuccessionTest, AVoterThatLearnsOfTheLossLateStillGrantsThePreVote) {
+  MakeLedPreferring(kB);
+  cluster().Crash(kA, Cluster::Loss::kProcess);
+  cluster().Do(kB, [&](Core& b) { b.NodeDown(kA, now()); });
+  cluster().RunFor(Millis(10));
+  ASSERT_EQ(core(kB).role(), Role::kPreCandidate);
+  cluster().Do(kC, [&](Core& c) { c.NodeDown(kA, now()); });
+  cluster().Run();
+  EXPECT_EQ(cluster().Leader(), kB);
+}
+
+TEST_F(SuccessionTest, AReplicaWithALongerLogDoesNotWaitForItsTurn) {
+  MakeLedPreferring(kB);
+  cluster().Cut(kA, kB);
+  ASSERT_TRUE(cluster().Propose(kA, "only on A and C").ok());
+  cluster().Run();
+  EXPECT_EQ(SuccessorOfA(), kC);
+}
+
+TEST_F(SuccessionTest, PreVotesThatCrossDoNotSplitTheVote) {
+  MakeLedPreferring(kB);
+  const Term before = core(kA).term();
+  cluster().message_delay = [](const Envelope&) { return Millis(5); };
+  cluster().Crash(kA, Cluster::Loss::kProcess);
+  cluster().AnnounceDown(kA);
+  for (const NodeId node : {kC, kB}) cluster().Do(node, [&](Core& one) { one.Campaign(now()); });
+  cluster().RunFor(Millis(50));
+  EXPECT_EQ(cluster().Leader(), kB);
+  EXPECT_EQ(core(kB).term(), before + 1);
+}
+
+TEST_F(SuccessionTest, AReplicaYieldsOnlyOnceToACandidateThatCannotWin) {
+  MakeLedPreferring(kB);
+  cluster().Crash(kA, Cluster::Loss::kProcess);
+  cluster().filter = [](const Envelope& envelope) {
+    const auto* reply = std::get_if<VoteReply>(&envelope.message);
+    return envelope.to != kB || reply == nullptr;
+  };
+  cluster().AnnounceDown(kA);
+  for (int round = 0; round < 10; ++round) {
+    cluster().Do(kB, [&](Core& b) { b.Campaign(now()); });
+    cluster().RunFor(Millis(50));
+  }
+  EXPECT_EQ(cluster().Leader(), kC);
+}
+
 }  // namespace
 }  // namespace garam::raft

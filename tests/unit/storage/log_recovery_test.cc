@@ -308,7 +308,30 @@ TEST_F(LogRecoveryTest, TheFullNamesAreInTheFolder) {
   EXPECT_TRUE(name.ends_with("-12.9"));
   auto opened = Log::Open(env(), identity, "data/" + name, options_, observer_);
   ASSERT_TRUE(opened.ok());
+  log_ = *std::move(opened);
+  Append("a");
+  Crash();
   EXPECT_EQ(*ReadLogIdentity(fs_, "data/" + name), identity);
+}
+
+TEST_F(LogRecoveryTest, ALogWithoutEntriesIsAnEmptyFolderAndCostsNoSync) {
+  const size_t directory_syncs = fs_.CountOf(FakeFileSystem::Call::kSyncDirectory);
+  for (int start = 0; start < 2; ++start) {
+    Open();
+    Close();
+  }
+  EXPECT_THAT(*fs_.List(kDir), ::testing::IsEmpty());
+  EXPECT_EQ(fs_.CountOf(FakeFileSystem::Call::kSyncDirectory), directory_syncs);
+  EXPECT_EQ(fs_.CountOf(FakeFileSystem::Call::kSync), 0u);
+}
+
+TEST_F(LogRecoveryTest, AnEmptyFolderIsFoundByItsName) {
+  Open();
+  for (const char* other : {"data/lost+found", "data/notes.7", "data/t-01.7", "data/-0.7"}) {
+    ASSERT_TRUE(fs_.MakeDirectory(other).ok());
+  }
+  const LogIdentity named{RaftGroupId(7), "topic", 0, {}};
+  EXPECT_THAT(*FindLogs(fs_, kRoot, [](RaftGroupId) { return true; }), ElementsAre(named));
 }
 
 TEST_F(LogRecoveryTest, AKilledProcessLosesNothingThatWasWritten) {

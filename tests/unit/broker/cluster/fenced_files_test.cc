@@ -23,7 +23,8 @@ class FencedFilesTest : public ::testing::Test {
   // Each file contains its own name.
   void Fill() {
     files_.Wipe();
-    for (const char* directory : {"/data", "/data/kv", "/data/t-0", "/data/lost+found"}) {
+    for (const char* directory :
+         {"/data", "/data/kv", "/data/t-0", "/data/empty-0.9", "/data/lost+found"}) {
       ASSERT_THAT(files_.MakeDirectory(directory), IsOk());
     }
     ASSERT_THAT(files_.SyncDirectory("/"), IsOk());

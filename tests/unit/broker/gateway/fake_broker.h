@@ -295,6 +295,8 @@ class FakeBroker final : public Broker {
   NodeId controller() const override { return controller_node; }
   bool may_be_cut_off() const override { return cut_off; }
   ReplicaView replica_view() const override { return replicas; }
+  bool is_failing_over() const override { return failing_over; }
+  bool failing_over = false;
   bool cut_off = false;
   ReplicaView replicas;
   void RequestUncleanElections(std::vector<RaftGroupId> groups) override {

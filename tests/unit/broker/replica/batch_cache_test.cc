@@ -31,7 +31,7 @@ TEST(BatchCacheTest, NeverReturnsABatchThatEndsAboveTheLimit) {
 }
 
 TEST(BatchCacheTest, TheOldestBatchOfAnyPartitionGoesFirst) {
-  BatchCache cache(250);
+  BatchCache cache(250 + 2 * BatchCache::kBatchOverheadBytes);
   PartitionTail a(cache);
   PartitionTail b(cache);
   a.Add(Offset(0), Offset(1), BytesOfSize(100));
@@ -40,6 +40,15 @@ TEST(BatchCacheTest, TheOldestBatchOfAnyPartitionGoesFirst) {
   EXPECT_FALSE(a.Covers(Offset(0)));
   EXPECT_TRUE(b.Covers(Offset(0)));
   EXPECT_EQ(cache.bytes(), 200u);
+}
+
+TEST(BatchCacheTest, TinyBatchesCountWithTheirOverhead) {
+  BatchCache cache(10 * (1 + BatchCache::kBatchOverheadBytes));
+  PartitionTail tail(cache);
+  for (int64_t base = 0; base < 100; ++base)
+    tail.Add(Offset(base), Offset(base + 1), BytesOfSize(1));
+  EXPECT_FALSE(tail.Covers(Offset(89)));
+  EXPECT_TRUE(tail.Covers(Offset(90)));
 }
 
 TEST(BatchCacheTest, TruncationAndGapsDropWhatIsNoLongerTrue) {

@@ -273,6 +273,30 @@ TEST_F(ClusterHandlersTest, AFirstUseIsAnsweredWhenTheLeaderStands) {
   EXPECT_EQ(response.topics[0].partitions[0].leader_id, 2);
 }
 
+TEST_F(ClusterHandlersTest, MetadataWaitsForANewLeaderOnlyDuringAFailover) {
+  Create({"moving", 1, 3, {}, {}});
+  UseImage();
+  EXPECT_EQ(Metadata(About({"moving"}), 4).topics[0].partitions[0].leader_id, -1);
+  broker_.failing_over = true;
+  Send(About({"moving"}), 4);
+  home_.RunFor(Millis(20));
+  EXPECT_FALSE(sink_->finished);
+  broker_.states[{"moving", 0}].leader = NodeId(2);
+  home_.RunFor(Millis(5));
+  EXPECT_EQ(Answer<kafka::MetadataResponse>(4).topics[0].partitions[0].leader_id, 2);
+}
+
+TEST_F(ClusterHandlersTest, MetadataReportsNoLeaderOnceTheFailoverIsOver) {
+  Create({"moving", 1, 3, {}, {}});
+  UseImage();
+  broker_.failing_over = true;
+  Send(About({"moving"}), 4);
+  home_.RunFor(Millis(20));
+  broker_.failing_over = false;
+  home_.RunFor(Millis(5));
+  EXPECT_EQ(Answer<kafka::MetadataResponse>(4).topics[0].partitions[0].leader_id, -1);
+}
+
 TEST_F(ClusterHandlersTest, ACreatedTopicWithoutLeadersIsAnsweredAfterHalfASecond) {
   broker_.on_create = [this] {
     Create({"fresh", 1, 3, {}, {}});

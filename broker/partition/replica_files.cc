@@ -1,0 +1,114 @@
+#include "broker/partition/replica_files.h"
+
+#include <utility>
+
+#include "broker/partition/log_settings.h"
+#include "broker/partition/partition_members.h"
+#include "broker/partition/producer_keeper.h"
+#include "common/logging.h"
+#include "common/status.h"
+#include "storage/hard_state_store.h"
+
+namespace garam {
+namespace {
+
+// Those beside the log's own.
+absl::Status RemoveRows(const storage::LogEnv& env, RaftGroupId group) {
+  storage::KvBatch rows;
+  rows.Delete(storage::KvFamily::kPartition, ProducerKeeper::RowKey(group));
+  rows.Delete(storage::KvFamily::kPartition, CommitPoints::KeyOf(group));
+  RETURN_IF_ERROR(env.kv.Write(rows, /*sync=*/false));
+  return storage::HardStateStore(env.kv).ClearUnflushed({group});
+}
+
+absl::Status RemoveLog(const storage::LogEnv& env, const storage::LogIdentity& identity,
+                       const std::string& folder) {
+  RETURN_IF_ERROR(storage::Log::Remove(env.fs, env.kv, identity.group, folder));
+  return RemoveRows(env, identity.group);
+}
+
+// Keeps a damaged log's files aside, having noted durably that its promises may be forgotten.
+absl::Status SetAside(const storage::LogEnv& env, RaftGroupId group, const std::string& folder) {
+  // In this order: a log that begins anew without the row would vote as if it had lost nothing.
+  storage::HardStateStore store(env.kv);
+  RETURN_IF_ERROR(store.SaveUnflushed({group}, storage::kDamagedLog));
+  return storage::Log::SetAside(env.fs, env.kv, group, folder);
+}
+
+// Prepares the files of the broker's previous replica for a new one. `previous` is its `since`.
+absl::Status Succeed(const storage::LogEnv& env, const ReplicaOpening& opening,
+                     std::optional<LogIndex> previous) {
+  const RaftGroupId group = opening.identity.group;
+  storage::HardStateStore store(env.kv);
+  if (LeadsRecovery(opening.image, opening.here)) {
+    if (opening.image.recovery->empty && env.fs.List(opening.folder).ok()) {
+      RETURN_IF_ERROR(storage::Log::SetAside(env.fs, env.kv, group, opening.folder));
+    }
+    // This log defines the partition from now on, so it cannot lack anything.
+    return opening.image.recovery->empty ? RemoveRows(env, group) : store.ClearUnflushed({group});
+  }
+  // The log of an earlier replica of this group is removed, but only if a row identifies it as
+  // such. A log without a row may be the only copy, so the new replica takes it over.
+  if (!previous || InheritsLog(opening.image, opening.here)) return absl::OkStatus();
+  RETURN_IF_ERROR(store.SaveSince(group, *previous + 1));
+  return RemoveLog(env, opening.identity, opening.folder);
+}
+
+}  // namespace
+
+absl::StatusOr<ReplicaFiles> OpenReplicaFiles(const storage::LogEnv& env,
+                                              const ReplicaOpening& opening,
+                                              storage::LogObserver& observer) {
+  ReplicaFiles found;
+  const RaftGroupId group = opening.identity.group;
+  const storage::LogOptions options = LogOptionsOf(*opening.config);
+  storage::HardStateStore store(env.kv);
+  ASSIGN_OR_RETURN(const std::optional<LogIndex> stored_since, store.LoadSince(group));
+  // The image is older than this broker's leave: what it promised as this replica is gone.
+  found.left = stored_since && *stored_since > opening.here.since;
+  if (found.left) return found;
+  if (stored_since.value_or(LogIndex(0)) != opening.here.since) {
+    RETURN_IF_ERROR(Succeed(env, opening, stored_since));
+    RETURN_IF_ERROR(store.SaveSince(group, opening.here.since));
+  }
+  auto log = storage::Log::Open(env, opening.identity, opening.folder, options, observer);
+  // Nobody else has what an only replica had: what is left of it must not be put away.
+  if (storage::IsDamaged(log.status()) && opening.image.replicas.size() > 1) {
+    LogError("{}: {}; moving the files to {} and copying the log again from the leader",
+             storage::PartitionName(opening.identity), std::string(log.status().message()),
+             storage::AsideFolder(opening.folder));
+    RETURN_IF_ERROR(SetAside(env, group, opening.folder));
+    log = storage::Log::Open(env, opening.identity, opening.folder, options, observer);
+  }
+  ASSIGN_OR_RETURN(found.log, std::move(log));
+  ASSIGN_OR_RETURN(std::optional<HardState> stored, store.Load(group));
+  if (stored) found.hard_state = *stored;
+  ASSIGN_OR_RETURN(found.unflushed_boot, store.LoadUnflushed(group));
+  ASSIGN_OR_RETURN(found.committed, CommitPoints::Load(env.kv, group));
+  return found;
+}
+
+// A group that goes on may have this node back one day: what it voted must not be forgotten, for a
+// late request of the same term would find it free to vote again.
+absl::Status RemoveReplicaFiles(const storage::LogEnv& env, const storage::LogIdentity& identity,
+                                const std::string& folder, LogIndex since, LeaveReason why) {
+  if (why == LeaveReason::kRecovered) return absl::OkStatus();
+  storage::HardStateStore store(env.kv);
+  // First: an older image, after a loss of power, must not make a voter of what is left.
+  absl::Status removed =
+      why == LeaveReason::kMoved ? store.SaveSince(identity.group, since + 1) : absl::OkStatus();
+  if (removed.ok() && why == LeaveReason::kDamaged) {
+    removed = SetAside(env, identity.group, folder);
+  } else if (removed.ok()) {
+    removed = storage::Log::GiveUp(env.fs, env.kv, identity.group, folder);
+    if (removed.ok()) removed = RemoveRows(env, identity.group);
+  }
+  if (removed.ok() && why == LeaveReason::kDeleted) removed = store.Remove(identity.group);
+  if (!removed.ok()) {
+    LogWarn("{}: cannot delete the directory {} of the removed replica: {}",
+            storage::PartitionName(identity), folder, removed.ToString());
+  }
+  return removed;
+}
+
+}  // namespace garam
