@@ -18,6 +18,7 @@ pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 pkg_check_modules(RDKAFKA REQUIRED IMPORTED_TARGET rdkafka)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
+pkg_check_modules(TCMALLOC REQUIRED IMPORTED_TARGET libtcmalloc_minimal)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 # With pkg-config's list of libraries, a static build would link a second copy of OpenSSL.
 find_library(CJOSE_LIBRARY cjose REQUIRED)

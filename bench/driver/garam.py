@@ -10,7 +10,8 @@ from driver.kafka import LONG_MAX
 class Garam(Cluster):
     name = "garam"
     #: F is Garam's default.
-    modes = {"P": {"flush.messages": LONG_MAX}, "F": {}}
+    #: In P, Kafka leaves the flush to the kernel, which by default writes a page after 30 s.
+    modes = {"P": {"flush.messages": LONG_MAX, "flush.ms": 30_000}, "F": {}}
 
     def __init__(self, brokers=3, settings=None, metrics=False, garamd=paths.GARAMD, uses_tls=False):
         super().__init__(brokers, uses_tls)

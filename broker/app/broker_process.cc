@@ -15,6 +15,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "broker/app/heap_trim.h"
 #include "broker/app/machine_facts.h"
 #include "broker/app/process_events.h"
 #include "broker/cluster/lost_rows.h"
@@ -113,6 +114,7 @@ absl::Status BrokerProcess::Start() {
     loops_.push_back(std::make_unique<ShardLoop>(absl::StrCat("garam-shard-", i)));
     executors.push_back(loops_.back().get());
   }
+  TrimHeapPeriodically(*loops_[0], pool_);
   BrokerCore::Env env{std::move(executors),
                       pool_,
                       clock_,

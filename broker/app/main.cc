@@ -1,5 +1,4 @@
 // garamd: the broker.
-#include <malloc.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -94,12 +93,6 @@ int Run(const CommandLine& command_line) {
   RaiseFileLimit();
   // Debian's Abseil would record the lock order of each of gRPC's mutexes, as in a debug build.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
-  // A few event loops share the work: an arena for each pool thread would only hold memory.
-  mallopt(M_ARENA_MAX, 2);
-  // Request frames come and go by the hundred kilobytes: given back to the system each time, their
-  // pages would be cleared and mapped anew for every request.
-  mallopt(M_MMAP_THRESHOLD, 8 << 20);
-  mallopt(M_TRIM_THRESHOLD, 64 << 20);
 
   BrokerProcess process(loaded->config, events);
   absl::Status status = process.Start();

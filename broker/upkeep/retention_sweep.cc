@@ -6,6 +6,9 @@ namespace garam {
 namespace {
 
 constexpr Duration kStart = Millis(30'000);
+// Partitions that are due within this time share one step, so that an idle broker wakes up rarely.
+constexpr Duration kRetentionStepSpan = Millis(500);
+constexpr size_t kRetentionVisitsMax = 128;
 
 }  // namespace
 
@@ -22,11 +25,16 @@ void RetentionSweep::Step() {
     began_ = sweep_.now();
   }
   if (round_.empty()) return sweep_.StepAt(began_ + every_);
-  if (const Sweep::PartitionPtr here = round_[next_++].lock()) {
-    sweep_.Visit(here, [](DataPartition& partition) { partition.ApplyRetention(); });
+  const Duration apart = every_ / static_cast<Duration::rep>(round_.size());
+  const auto due = [&] { return began_ + apart * static_cast<Duration::rep>(next_); };
+  const MonoTime until = due() + kRetentionStepSpan;
+  const size_t end = std::min(round_.size(), next_ + kRetentionVisitsMax);
+  for (; next_ < end && due() < until; ++next_) {
+    if (const Sweep::PartitionPtr here = round_[next_].lock()) {
+      sweep_.Visit(here, [](DataPartition& partition) { partition.ApplyRetention(); });
+    }
   }
-  sweep_.StepAt(began_ + every_ / static_cast<Duration::rep>(round_.size()) *
-                             static_cast<Duration::rep>(next_));
+  sweep_.StepAt(due());
 }
 
 }  // namespace garam

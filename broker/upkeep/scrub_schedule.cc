@@ -6,7 +6,10 @@
 namespace garam {
 
 std::optional<ScrubSchedule::Step> ScrubSchedule::Next(GroupFrom group_from, MonoTime now) {
-  if (!group_) walk_began_ = now;
+  if (!group_) {
+    walk_began_ = now;
+    groups_done_ = 0;
+  }
   RaftGroupId lowest(0);
   if (group_) lowest = group_done_ ? *group_ + 1 : *group_;
   // A group that is here no longer is done.
@@ -14,7 +17,7 @@ std::optional<ScrubSchedule::Step> ScrubSchedule::Next(GroupFrom group_from, Mon
   if (group_ != before) from_ = LogIndex(1);
   group_done_ = false;
   if (!group_) {
-    due_ = std::max(now + kBetweenGroups, walk_began_ + options_.walk);
+    due_ = std::max(now + kBetweenWalks, walk_began_ + options_.walk);
     return std::nullopt;
   }
   return Step{*group_, from_, options_.step_bytes};
@@ -28,7 +31,8 @@ void ScrubSchedule::Read(LogIndex next, size_t bytes, MonoTime now) {
 
 void ScrubSchedule::GroupDone(MonoTime now) {
   group_done_ = true;
-  due_ = std::max(due_, now) + kBetweenGroups;
+  due_ = std::max(due_, now);
+  if (++groups_done_ % kGroupsPerPause == 0) due_ += kPause;
 }
 
 }  // namespace garam

@@ -45,12 +45,15 @@ class ScrubSchedule {
  private:
   // Who starts has better things to do.
   static constexpr Duration kStart = Millis(1000);
-  // Each group wakes the event loop, even one without records. This keeps that below 1% of a core.
-  static constexpr Duration kBetweenGroups = Millis(20);
+  // Even a group without records costs some CPU time, and waking the event loop costs more.
+  static constexpr size_t kGroupsPerPause = 16;
+  static constexpr Duration kPause = Millis(400);
+  static constexpr Duration kBetweenWalks = Millis(1);
 
   const Options options_;
   std::optional<RaftGroupId> group_;  // Unset: the walk begins.
   bool group_done_ = false;
+  size_t groups_done_ = 0;  // In this walk.
   LogIndex from_{1};
   MonoTime walk_began_;
   MonoTime due_;

@@ -130,6 +130,7 @@ ROOMS = [
     ("librdkafka", re.compile(r"^librdkafka/"), ["cli/records", "bench/stock"], None),
     ("RE2", re.compile(r"^re2/"), ["coordinator/groups/topic_regex"], 1),
     ("PCRE2", re.compile(r"^pcre2"), ["cli/topic_filter", "common/tls/principal_mapping"], 2),
+    ("tcmalloc", re.compile(r"^gperftools/"), ["broker/app/heap_trim"], 1),
     ("OpenSSL", re.compile(r"^openssl/"), ["common/sasl", "common/tls"], None),
     ("prometheus-cpp", re.compile(r"^prometheus/"), ["common/metrics", "broker/http"], None),
 ]

@@ -7,11 +7,10 @@ garam_library(garam_sim
   DEPS garam_broker garam_storage_fakes)
 add_executable(sim main.cc shrink.cc)
 # The simulator spends a tenth of its time in malloc. Sanitizers have their own allocators.
-find_library(GARAM_TCMALLOC tcmalloc_minimal)
-if(GARAM_ASAN OR GARAM_TSAN OR GARAM_FUZZ OR NOT GARAM_TCMALLOC)
-  set(GARAM_TCMALLOC "")
+if(NOT (GARAM_ASAN OR GARAM_TSAN OR GARAM_FUZZ))
+  set(allocator PkgConfig::TCMALLOC)
 endif()
-target_link_libraries(sim PRIVATE garam_sim ${GARAM_TCMALLOC})
+target_link_libraries(sim PRIVATE garam_sim ${allocator})
 
 # The simulator with libraries whose deliberate bugs can be enabled, to check that it detects each.
 garam_mutated(garam_raft DEPS garam_common)
@@ -27,7 +26,7 @@ garam_mutated(garam_broker
        absl::btree absl::flat_hash_map absl::function_ref)
 add_executable(sim_mutations EXCLUDE_FROM_ALL
   mutations_main.cc $<TARGET_OBJECTS:garam_sim> $<TARGET_OBJECTS:garam_storage_fakes>)
-target_link_libraries(sim_mutations PRIVATE garam_broker_mutated ${GARAM_TCMALLOC})
+target_link_libraries(sim_mutations PRIVATE garam_broker_mutated ${allocator})
 
 garam_test(sim_test SLOW SOURCES sim_test.cc DEPS garam_sim)
 # A seed takes 50 times as long without optimization, so ./dev test runs these in the release build.

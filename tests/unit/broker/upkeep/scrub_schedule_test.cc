@@ -68,6 +68,24 @@ TEST_F(ScrubScheduleTest, AWalkThatTakesLongerThanItsRestBeginsAgainAtOnce) {
   EXPECT_LE(schedule_.due() - now_, Millis(10));
 }
 
+TEST_F(ScrubScheduleTest, ManyEmptyGroupsAreSpreadOverTimeButFitInAnHour) {
+  groups_.clear();
+  for (uint64_t group = 1; group <= 50'000; ++group) groups_.insert(RaftGroupId(group));
+  const auto group_from = [this](RaftGroupId lowest) {
+    const auto found = groups_.lower_bound(lowest);
+    return found == groups_.end() ? std::nullopt : std::optional(*found);
+  };
+  const MonoTime began = now_ = schedule_.due();
+  size_t pauses = 0;
+  while (schedule_.Next(group_from, now_)) {
+    schedule_.GroupDone(now_);
+    pauses += std::exchange(now_, schedule_.due()) < schedule_.due() ? 1 : 0;
+  }
+  EXPECT_LT(pauses, groups_.size() / 10);
+  EXPECT_GT(now_ - began, std::chrono::minutes(10));
+  EXPECT_LT(now_ - began, std::chrono::hours(1));
+}
+
 TEST_F(ScrubScheduleTest, GroupsThatGoAndComeAreNoTrouble) {
   Take();
   groups_ = {RaftGroupId(4), RaftGroupId(9)};
