@@ -96,9 +96,7 @@ void Core::YieldTo(NodeId candidate, MonoTime now) {
   if (Turn(self(), now) < Turn(candidate, now)) return;
   yielded_in_ = term();
   role_ = Role::kFollower;
-  const MonoTime before = *election_at_;
-  ArmElection(options_.timing.prevote_retry, options_.timing.prevote_retry_jitter, now);
-  if (election_at_) election_at_ = std::max(before, *election_at_);
+  ArmElection(options_.timing.election, options_.timing.election_jitter, now);
 }
 
 void Core::StepVoteRequest(NodeId from, const VoteRequest& request, MonoTime now) {

@@ -87,7 +87,7 @@ void Shard::MarkDirty(const std::vector<RaftGroupId>& groups) {
 // under way are spread over several turns, so that they do not delay the others.
 bool Shard::MarkDirty(Replica* replica) {
   ScheduleTurnEnd();
-  if (dirty_.size() < kIdleReplicasPerTurn || replica->has_entries_under_way()) {
+  if (replica->has_entries_under_way() || idle_in_turn_++ < kIdleReplicasPerTurn) {
     dirty_.push_back(replica);
     return true;
   }
@@ -95,8 +95,10 @@ bool Shard::MarkDirty(Replica* replica) {
   return false;
 }
 
+// EndTurn may run many times in one iteration of the event loop, but this runs only once.
 void Shard::TakeFromBacklog() {
-  while (!backlog_.empty() && dirty_.size() < kIdleReplicasPerTurn) {
+  idle_in_turn_ = 0;
+  while (!backlog_.empty() && idle_in_turn_ < kIdleReplicasPerTurn) {
     const RaftGroupId group = backlog_.front();
     backlog_.pop_front();
     in_backlog_.erase(group);
@@ -142,27 +144,22 @@ void Shard::ScheduleTurnEnd() {
   if (turn_end_scheduled_ || ending_turn_) return;
   turn_end_scheduled_ = true;
   env_.executor.Post(lifetime_.Guard([this] {
+    TakeFromBacklog();
     turn_end_scheduled_ = false;
     EndTurn();
   }));
 }
 
-void Shard::DrainDirty() {
-  while (!dirty_.empty()) {
-    Replica* replica = dirty_.back();
-    dirty_.pop_back();
-    replica->Drain();
-    if (handing_over_) GiveAway(*replica);
-  }
-}
-
 void Shard::EndTurn() {
   if (ending_turn_) return;
   ending_turn_ = true;
-  DrainDirty();
-  TakeFromBacklog();
   do {
-    DrainDirty();
+    while (!dirty_.empty()) {
+      Replica* replica = dirty_.back();
+      dirty_.pop_back();
+      replica->Drain();
+      if (handing_over_) GiveAway(*replica);
+    }
   } while (ResumeNextWaiting());
   if (tail_memory_.NeedsEviction()) ScheduleEviction();
   Flush();

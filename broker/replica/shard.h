@@ -183,7 +183,6 @@ class Shard {
   void KeepEarly(NodeId from, GroupMessage message);
   void GiveAway(Replica& replica);
   void MarkDirty(const std::vector<RaftGroupId>& groups);
-  void DrainDirty();
   void TakeFromBacklog();
   void TellNode(NodeId node, bool reachable);
 
@@ -203,6 +202,7 @@ class Shard {
   std::vector<Replica*> dirty_;
   std::deque<RaftGroupId> backlog_;  // To be marked dirty in a later turn.
   absl::flat_hash_set<RaftGroupId> in_backlog_;
+  size_t idle_in_turn_ = 0;  // Replicas without entries under way that have asked for a Drain.
   std::map<NodeId, std::vector<GroupMessage>> to_streams_;
   std::map<NodeId, std::vector<GroupMessage>> to_control_;
   EarlyMessages early_;

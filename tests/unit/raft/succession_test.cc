@@ -89,7 +89,7 @@ TEST_F(SuccessionTest, AReplicaYieldsOnlyOnceToACandidateThatCannotWin) {
     return envelope.to != kB || reply == nullptr;
   };
   cluster().AnnounceDown(kA);
-  for (int round = 0; round < 10; ++round) {
+  for (int round = 0; round < 16; ++round) {
     cluster().Do(kB, [&](Core& b) { b.Campaign(now()); });
     cluster().RunFor(Millis(50));
   }
