@@ -20,6 +20,16 @@ WAIT_S = 300
 TOPIC_NUMBERS = itertools.count(1)
 
 
+def create_topic(cluster: Cluster, topic: str, partitions: int, mode: str | None = None) -> None:
+    """Does not wait for leaders. `garam-bench create` would request the metadata so often that it slows a creation."""
+    command = [paths.KAFKA_TOPICS, "--bootstrap-server", cluster.bootstrap, *load.security(cluster),
+               "--create", "--topic", topic, "--partitions", partitions,
+               "--replication-factor", min(3, cluster.brokers)]
+    for key, value in cluster.modes[mode].items() if mode else ():
+        command += ["--config", f"{key}={value}"]
+    clients.output_of(command)
+
+
 @dataclasses.dataclass
 class Trial:
     cluster: Cluster
@@ -49,13 +59,7 @@ class Trial:
         """Creates a topic and waits for its leaders and full ISRs. Without a mode it has the default durability."""
         topic = f"bench-{next(TOPIC_NUMBERS)}"
         self.topics.append(topic)
-        # `garam-bench create` would request the metadata so often that it slows the creation of a large topic.
-        command = [paths.KAFKA_TOPICS, "--bootstrap-server", self.cluster.bootstrap, *load.security(self.cluster),
-                   "--create", "--topic", topic, "--partitions", partitions,
-                   "--replication-factor", self.cluster.brokers]
-        for key, value in self.cluster.modes[mode].items() if mode else ():
-            command += ["--config", f"{key}={value}"]
-        clients.output_of(command)
+        create_topic(self.cluster, topic, partitions, mode)
         self.wait(topic, "in-sync", interval_ms=max(10, partitions // 100))
         return topic
 

@@ -22,6 +22,8 @@ constexpr size_t kTailBytesMax = size_t{1} << 20;
 // What an entry in memory takes beside its payload, more or less.
 constexpr size_t kTailEntryBytes = 128;
 
+constexpr Duration kActiveAfterBatch = std::chrono::seconds(5);
+
 // How often a damaged replica looks whether it can be done without.
 constexpr Duration kAskForReplacement = Millis(200);
 
@@ -198,6 +200,10 @@ void Replica::ReleaseMemory() {
   shard_.ScheduleTurnEnd();
 }
 
+bool Replica::IsActive() const {
+  return attached() && (core_->last_index() > log_->last_index() || shard_.now() < active_until_);
+}
+
 void Replica::MarkDirty() {
   if (dirty_ || closed_) return;
   dirty_ = shard_.MarkDirty(this);
@@ -207,7 +213,6 @@ void Replica::Drain() {
   dirty_ = false;
   if (closed_ || installing_) return;
   while (!failed_ && core_->has_ready()) Carry(core_->TakeReady());
-  drained_commit_ = core_->commit_index();
   CheckLogMatchesCore();
   if (was_in_doubt_ && !core_->in_doubt()) AfterDoubt();
   events_.OnProgress();
@@ -379,6 +384,7 @@ void Replica::Persist(const raft::Ready& ready) {
   if (std::ranges::any_of(ready.entries, needs_sync)) log_->Flush();
   if (!ready.entries.empty()) {
     shard_.NoteWrite(ready.entries);
+    if (HasBatch(ready.entries)) active_until_ = shard_.now() + kActiveAfterBatch;
     if (leads() && !timed_) timed_.emplace(ready.entries.back().index, shard_.now());
     events_.OnAppended(ready.entries);
   }

@@ -101,8 +101,9 @@ class Replica final : public storage::LogObserver {
   bool leads() const { return core_->is_leader(); }
   // Leads, and an entry of its own term has committed: what it says of the group is true.
   bool confirmed() const { return core_->confirmed(); }
-  // Whether a client may be waiting for this replica's next Drain.
-  bool has_entries_under_way() const { return attached() && core_->last_index() > drained_commit_; }
+  // Whether it has entries to write, or has written batches recently: clients may be waiting for
+  // it.
+  bool IsActive() const;
   // How long appends of this replica as leader have taken to be committed, of those that were
   // timed.
   struct CommitTimes {
@@ -211,7 +212,7 @@ class Replica final : public storage::LogObserver {
   std::unique_ptr<raft::Core> core_;
   std::unique_ptr<storage::Log> log_;
   ReplicaEvents& events_;
-  LogIndex drained_commit_;  // The commit index at the last Drain.
+  MonoTime active_until_{};
   bool dirty_ = false;
   bool failed_ = false;
   bool held_ = false;

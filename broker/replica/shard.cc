@@ -83,11 +83,11 @@ void Shard::MarkDirty(const std::vector<RaftGroupId>& groups) {
   }
 }
 
-// The loss or return of a broker changes thousands of groups at once. Those that have no entries
-// under way are spread over several turns, so that they do not delay the others.
+// The loss or return of a broker changes thousands of groups at once. The idle ones are spread over
+// several turns, so that they do not delay the active ones.
 bool Shard::MarkDirty(Replica* replica) {
   ScheduleTurnEnd();
-  if (replica->has_entries_under_way() || idle_in_turn_++ < kIdleReplicasPerTurn) {
+  if (replica->IsActive() || idle_in_turn_++ < kIdleReplicasPerTurn) {
     dirty_.push_back(replica);
     return true;
   }

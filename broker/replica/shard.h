@@ -202,7 +202,7 @@ class Shard {
   std::vector<Replica*> dirty_;
   std::deque<RaftGroupId> backlog_;  // To be marked dirty in a later turn.
   absl::flat_hash_set<RaftGroupId> in_backlog_;
-  size_t idle_in_turn_ = 0;  // Replicas without entries under way that have asked for a Drain.
+  size_t idle_in_turn_ = 0;  // Replicas that are not active, and have asked for a Drain.
   std::map<NodeId, std::vector<GroupMessage>> to_streams_;
   std::map<NodeId, std::vector<GroupMessage>> to_control_;
   EarlyMessages early_;

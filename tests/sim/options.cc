@@ -318,6 +318,12 @@ void UncleanElections(Options& options) {
   options.min_isr = std::min(options.min_isr, 2);
 }
 
+// Most nodes are not voters of the metadata group, and each has few of the replicas.
+void ThirtyNodes(Options& options) {
+  options.nodes = 30;
+  options.partitions = 16;
+}
+
 struct Profile {
   std::string_view name;
   void (*bend)(Options&);
@@ -356,6 +362,7 @@ constexpr std::array kProfiles = {
     Profile{"outage", Outages},
     Profile{"recovery", Recoveries},
     Profile{"unclean", UncleanElections},
+    Profile{"thirty-nodes", ThirtyNodes},
 };
 
 // What came later is drawn later, so that seeds keep what they had.

@@ -104,15 +104,16 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
   // the election takes.
   void AnswerAfterFailover() {
     if (!request_->broker().is_failing_over() || WantsAll()) return Answer();
-    std::vector<std::string> names;
+    std::set<std::string> names;
     const std::shared_ptr<const MetadataImage> image = request_->broker().image();
     for (const auto& asked : *message_.topics) {
       const std::shared_ptr<const TopicImage> topic =
           asked.topic_id.IsZero() ? image->FindTopic(asked.name.value_or(""))
                                   : image->FindTopic(asked.topic_id);
-      if (topic != nullptr && IsVisible(topic->name)) names.push_back(topic->name);
+      if (topic != nullptr && IsVisible(topic->name)) names.insert(topic->name);
     }
-    WhenFailoverEnds(request_, std::move(names), [self = shared_from_this()] { self->Answer(); });
+    WhenFailoverEnds(request_, {names.begin(), names.end()},
+                     [self = shared_from_this()] { self->Answer(); });
   }
 
   void Answer() {
