@@ -165,6 +165,10 @@ class Core {
   bool confirmed() const { return is_leader() && commit_ >= term_start_; }
   // False for a leader that has omitted its no-op, until it appends an entry.
   bool has_entry_of_term() const { return last_term() == term(); }
+  // Whether it is or was the leader of its current term. After a restart only its log can tell.
+  bool has_led_term() const {
+    return voted_for() == self() && (led_term_ == term() || has_entry_of_term());
+  }
   // Whether the log may have lost its end. Ends by catching up, or by being elected by all.
   bool in_doubt() const { return options_.in_doubt; }
   // Whether the log was damaged, and has not been copied again in full.
@@ -361,6 +365,7 @@ class Core {
   // Leading.
   std::map<NodeId, Progress> progress_;
   Pace pace_;
+  Term led_term_;
   uint32_t last_session_ = 0;  // A member that leaves and comes back must not hear an old number.
   LogIndex term_start_;        // Of our no-op; without one, the end of the inherited log.
   uint64_t last_round_ = 0;    // Of questions whether we still lead.

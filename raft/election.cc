@@ -276,7 +276,9 @@ bool Core::EverybodyIn(const std::set<NodeId>& nodes) const {
 bool Core::KnowsLogCommitted() const {
   const Configuration& members = configuration();
   if (members.has_witness() || configuration_index() > commit_) return false;
-  if (progress_.empty()) return durable_index() == last_index();
+  // The log of an only replica must not stay empty: its entries show that the disk was not
+  // replaced.
+  if (progress_.empty()) return last_index() > LogIndex(0) && durable_index() == last_index();
   return commit_ == last_index() && (last_index() == LogIndex(0) || settled_term_ + 1 == term());
 }
 
@@ -284,6 +286,7 @@ void Core::BecomeLeader(MonoTime now) {
   GARAM_CHECK(role_ == Role::kCandidate && voted_for() == self(), "term {}", term().value());
   role_ = Role::kLeader;
   leader_ = self();
+  led_term_ = term();
   options_.in_doubt = false;  // Elected by all: what is lost is lost, this log is the group's.
   election_at_.reset();
   pause_credited_ = false;

@@ -231,6 +231,9 @@ void Core::LeaveBehind(Progress& peer, MonoTime now) {
 
 absl::StatusOr<uint64_t> Core::AskStillLeader(MonoTime now) {
   if (!confirmed()) return MakeError(Errc::kNotLeader, "this replica is not the confirmed leader");
+  if (transferring() && !has_entry_of_term()) {
+    return MakeError(Errc::kNotLeader, "the leadership is being transferred");
+  }
   const uint64_t round = ++last_round_;
   if (!has_entry_of_term()) {
     AppendNoop();

@@ -257,6 +257,8 @@ absl::Status FakeFileSystem::RemoveTree(const std::string& path) {
 
 absl::Status FakeFileSystem::MakeDirectory(const std::string& path) {
   std::lock_guard lock(mutex_);
+  if (folders_seen_.contains(path)) return absl::OkStatus();
+  if (int fault = Fault(Call::kCreate, path)) return Error(fault, path);
   folders_seen_.insert(path);
   return absl::OkStatus();
 }

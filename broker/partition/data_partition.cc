@@ -64,6 +64,8 @@ void DataPartition::Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<sto
   });
   context_.replica.Attach(std::move(core), std::move(log), noted);
   checkpoint_.Open(committed);
+  // A log that is compacted to its end is committed from the start, and no event reports that.
+  context_.offsets.OnCommitted(context_.replica.core().commit_index());
   producers_.Start();
   if (groups_ != nullptr) groups_->Start();
   if (transactions_ != nullptr) transactions_->Start();
@@ -193,7 +195,10 @@ void DataPartition::OnProgress() {
   UpdateLeaderless();
   leadership_.WarnIfLackingRecords();
   if (!leadership_.leading()) return;
-  if (leadership_.OnProgress()) reader_.Wake(0);
+  if (leadership_.OnProgress()) {
+    producers_.OnLeaderConfirmed();
+    reader_.Wake(0);
+  }
   writer_.OnProgress();
   leadership_.Reconfigure();
   compaction_->RaiseBound();

@@ -211,7 +211,9 @@ void PartitionSet::QueueOpen(Opening opening) {
   const storage::LogIdentity& log = opening.identity;
   const size_t shard = ShardOf(log.topic_id, log.partition, options_.shards.size());
   const std::shared_ptr<std::vector<Opening>> waiting = last_batches_[shard].lock();
-  if (waiting != nullptr && waiting->size() < std::min(opens_.waiting(), kOpensPerBatchMax)) {
+  // An only replica creates its files right after it is opened, which takes several syncs.
+  const size_t batch_max = opening.image.replicas.size() == 1 ? 1 : kOpensPerBatchMax;
+  if (waiting != nullptr && waiting->size() < std::min(opens_.waiting(), batch_max)) {
     return waiting->push_back(std::move(opening));
   }
   auto batch = std::make_shared<std::vector<Opening>>();
@@ -250,11 +252,12 @@ void PartitionSet::OpenBatch(Shard& shard, std::vector<Opening> openings) {
   attempts.reserve(openings.size());
   for (Opening& opening : openings) {
     std::shared_ptr<DataPartition> partition = PartitionFor(opening);
-    attempts.push_back({std::move(opening), std::move(partition), Found()});
+    attempts.push_back({std::move(opening), std::move(partition), std::nullopt});
   }
   busy_ += attempts.size();
   shard.pool().Submit([this, &shard, attempts = std::move(attempts)]() mutable {
     for (Attempt& attempt : attempts) {
+      if (stopped_) break;
       attempt.found =
           OpenReplicaFiles(shard.log_env(), attempt.opening, attempt.partition->observer());
     }
@@ -270,9 +273,11 @@ void PartitionSet::OnBatchOpened(std::vector<Attempt> attempts, MonoTime finishe
   bool all_new = true;
   std::vector<RaftGroupId> groups;
   std::vector<Opening> again;
-  for (auto& [opening, partition, found] : attempts) {
-    all_new &= found.ok() && found->log != nullptr && found->log->last_index() == LogIndex(0);
+  for (auto& [opening, partition, result] : attempts) {
     groups.push_back(opening.identity.group);
+    if (!result) continue;
+    absl::StatusOr<Found>& found = *result;
+    all_new &= found.ok() && found->log != nullptr && found->log->last_index() == LogIndex(0);
     if (storage::IsPassing(found.status()) && !Mutated(Mutation::kUnopenedForgotten)) {
       again.push_back(opening);
     }

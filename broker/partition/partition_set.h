@@ -102,7 +102,7 @@ class PartitionSet {
   struct Attempt {
     Opening opening;
     std::shared_ptr<DataPartition> partition;
-    absl::StatusOr<Found> found;
+    std::optional<absl::StatusOr<Found>> found;  // Unset if the broker began to stop first.
   };
   struct Entry {
     std::shared_ptr<DataPartition> partition;  // Null until its opening starts.

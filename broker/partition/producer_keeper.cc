@@ -72,7 +72,8 @@ void ProducerKeeper::Close(Task closed) {
   // So that the next start reads nothing. What was proposed may not have come to the log, and what
   // has come from a leader not to a log that takes no writes.
   const LogIndex last = replica_.core().last_index();
-  const bool whole = last == replica_.core().commit_index() && state_.last_index() == last;
+  const bool whole = last == replica_.core().commit_index() && state_.last_index() == last &&
+                     replica_.log().terms().TermAt(last) == replica_.core().last_term();
   if (ready_ && bytes_ > 0 && whole) Save(MakeSnapshot(state_, last));
   closing_ = true;
   expiry_.Cancel();
@@ -408,6 +409,11 @@ void ProducerKeeper::OnTruncated(LogIndex from) {
   transactions_.TruncateTo(from);
   if (!state_.TruncateTo(from)) return Restart();
   if (!ready_) next_ = std::min(next_, from);
+}
+
+void ProducerKeeper::OnLeaderConfirmed() {
+  if (awaited_) Restart();  // The awaited entry is lost, as in OnAppended.
+  MaybeExpire();
 }
 
 void ProducerKeeper::OnLeadershipEnd() {

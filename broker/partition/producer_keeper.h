@@ -79,6 +79,8 @@ class ProducerKeeper {
   void OnInstalled();
   // Compaction has taken the aborted records below `clean` out.
   void OnCompacted(Offset clean) { transactions_.ForgetBelow(clean); }
+  // This replica leads and knows the commit index. No entry need be appended or committed for that.
+  void OnLeaderConfirmed();
   // What was proposed and never reached the log is nobody's.
   void OnLeadershipEnd();
 

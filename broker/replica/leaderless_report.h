@@ -14,7 +14,7 @@ inline LeaderlessReplica LeaderlessReportOf(const Replica& replica) {
           .last_term = core.last_term(),
           .last_index = core.last_index(),
           .end_offset = replica.log().next_offset(),
-          .was_leader = core.voted_for() == core.self() && core.last_term() == core.term()};
+          .was_leader = core.has_led_term()};
 }
 
 }  // namespace garam

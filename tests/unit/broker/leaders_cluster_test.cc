@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/testing/status_matchers.h"
+#include "tests/unit/broker/batch_builder.h"
 #include "tests/unit/broker/test_cluster.h"
 
 namespace garam {
@@ -89,6 +90,41 @@ TEST_F(LeadersClusterTest, ManyIdlePartitionsFailOverWithoutWritingTheirLogs) {
   ASSERT_TRUE(run_until_in_sync(2));
   // Only the metadata log may have been written.
   EXPECT_LT(files.CountOf(storage::FakeFileSystem::Call::kSync) - syncs, 10u);
+}
+
+// An unclean election can leave such a snapshot. Here it is taken from a longer log.
+TEST_F(LeadersClusterTest, AnIdleLeaderStopsWaitingForTheEntryOfAProducerSnapshot) {
+  ASSERT_TRUE(Write());
+  ASSERT_TRUE(cluster_.CreateTopic("longer"));
+  for (int32_t sequence = 0; sequence < 3; ++sequence) {
+    BatchBuilder batch;
+    batch.producer_id = 5;
+    batch.producer_epoch = 0;
+    batch.base_sequence = sequence;
+    cluster_.PartitionOn(cluster_.LeaderOf("longer"), "longer")
+        ->Produce(batch.Build(), Acks::kNone, cluster_.clock().Mono() + Millis(1000),
+                  [](const auto& result) { EXPECT_THAT(result, IsOk()); });
+    cluster_.RunUntil([] { return false; }, 20);
+  }
+  const NodeId next(cluster_.LeaderOf("t").value() % 3 + 1);
+  const auto partition = [&](const std::string& topic) {
+    return std::dynamic_pointer_cast<DataPartition>(cluster_.PartitionOn(next, topic));
+  };
+  const std::string from = ProducerKeeper::RowKey(partition("longer")->group());
+  const std::string to = ProducerKeeper::RowKey(partition("t")->group());
+  bool stopped = false;
+  cluster_.core(next).Stop([&stopped] { stopped = true; });
+  ASSERT_TRUE(cluster_.RunUntil([&] { return stopped; }));
+  cluster_.Kill(next);
+  storage::KvBatch copy;
+  copy.Put(storage::KvFamily::kPartition, to,
+           cluster_.rows(next).Get(storage::KvFamily::kPartition, from)->value());
+  ASSERT_THAT(cluster_.rows(next).Write(copy, /*sync=*/true), IsOk());
+  cluster_.Start(next);
+  cluster_.RunUntil([] { return false; }, 2000);
+  ASSERT_FALSE(partition("t")->producers().ready());
+  ASSERT_TRUE(HandOver(next));
+  EXPECT_TRUE(cluster_.RunUntil([&] { return partition("t")->producers().ready(); }, 100));
 }
 
 TEST_F(LeadersClusterTest, ANewLeaderLeavesAReplicaThatLacksRecordsOutOfTheIsr) {

@@ -310,16 +310,18 @@ NodeId TestCluster::LeaderOf(const std::string& topic) {
   return kNoNode;
 }
 
+// A broker that has just restarted ranks last in an election, so `node` wins after a few kills.
 bool TestCluster::LetLead(const std::string& topic, NodeId node) {
-  const NodeId leader = LeaderOf(topic);
-  const NodeId other(6 - leader.value() - node.value());
-  Kill(leader);
-  if (!RunUntil([&] { return LeaderOf(topic) != kNoNode; })) return false;
-  if (LeaderOf(topic) == node) return true;
-  Start(leader);
-  if (!RunUntil([&] { return IsrOf(topic).size() == 3; })) return false;
-  Kill(other);
-  return RunUntil([&] { return LeaderOf(topic) == node; }, 60000);
+  constexpr int kKillsMax = 8;
+  for (int kills = 0; kills < kKillsMax; ++kills) {
+    const NodeId leader = LeaderOf(topic);
+    Kill(leader);
+    if (!RunUntil([&] { return LeaderOf(topic) != kNoNode; }, 60000)) return false;
+    if (LeaderOf(topic) == node) return true;
+    Start(leader);
+    if (!RunUntil([&] { return IsrOf(topic).size() == 3; })) return false;
+  }
+  return false;
 }
 
 bool TestCluster::Produce(const std::string& topic, const std::string& value,

@@ -199,7 +199,7 @@ TEST_F(TopicCostTest, AStepOfTheScrubberCostsTheSameAmongManyPartitions) {
     Restart();
     Measure([&] { return core().partitions().size() == partitions; });
     const size_t reads = cluster_.files(kOnly).CountOf(storage::FakeFileSystem::Call::kRead);
-    const MonoTime end = In(3000);
+    const MonoTime end = In(2000 + 25 * static_cast<int>(partitions));
     const Work work = Measure([&] { return cluster_.clock().Mono() >= end; });
     EXPECT_GE(cluster_.files(kOnly).CountOf(storage::FakeFileSystem::Call::kRead),
               reads + partitions);

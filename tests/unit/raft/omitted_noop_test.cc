@@ -129,13 +129,23 @@ TEST_F(OmittedNoopTest, AMembershipChangeNeedsACommittedEntryOfTheTerm) {
 
 TEST_F(OmittedNoopTest, TheOnlyReplicaCommitsItsLogAtARestartWithoutAWrite) {
   MakeIdle(1);
-  Commit(kA, "a");
+  ASSERT_EQ(core(kA).last_index(), LogIndex(1)) << "the first election appends a no-op";
   cluster().Crash(kA, Cluster::Loss::kPower);
   cluster().Restart(kA);
   cluster().RunFor(Millis(50));
   EXPECT_TRUE(core(kA).confirmed());
   EXPECT_EQ(core(kA).last_index(), LogIndex(1));
   EXPECT_EQ(core(kA).commit_index(), LogIndex(1));
+}
+
+TEST_F(OmittedNoopTest, AFormerLeaderWithoutAnEntryKnowsThatItHasLed) {
+  MakeIdle();
+  cluster().AnnounceDown(kB);
+  cluster().AnnounceDown(kC);
+  cluster().RunFor(Millis(1000));
+  ASSERT_FALSE(core(kA).is_leader());
+  EXPECT_TRUE(core(kA).has_led_term());
+  EXPECT_FALSE(core(kB).has_led_term());
 }
 
 }  // namespace

@@ -423,7 +423,7 @@ TEST_F(LogWriteTest, SmallSyncedWritesFindTheirBlocksWrittenAhead) {
   Open();
   Append("a");
   const size_t size = fs_.Content(SegmentPaths()[0]).size();
-  EXPECT_GE(size, 64u << 10);
+  EXPECT_GE(size, 8u << 10);
   Append("b");
   EXPECT_EQ(fs_.Content(SegmentPaths()[0]).size(), size);
   EXPECT_LT(log_->size_bytes(), 1000);

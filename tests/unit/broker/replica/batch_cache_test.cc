@@ -76,7 +76,7 @@ TEST(BatchCacheTest, WhatTheLogHasReplacedGoesAndTheRestStays) {
 }
 
 TEST(BatchCacheTest, ADeletedPartitionLeavesNothingBehind) {
-  BatchCache cache(150);
+  BatchCache cache(150 + BatchCache::kBatchOverheadBytes);
   {
     PartitionTail gone(cache);
     gone.Add(Offset(0), Offset(1), BytesOfSize(100));

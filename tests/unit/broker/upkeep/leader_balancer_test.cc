@@ -62,9 +62,9 @@ TEST_F(LeaderBalancerTest, ANodeThatGoesDownMuchLaterDoesNotFlap) {
 
 TEST_F(LeaderBalancerTest, ManyGoInPortions) {
   std::vector<LeaderBalancer::Stray> strays;
-  for (uint64_t group = 1; group <= 120; ++group) strays.push_back(Stray(group));
+  for (uint64_t group = 1; group <= 500; ++group) strays.push_back(Stray(group));
   balancer_.Pick(strays, At(0));
-  EXPECT_THAT(balancer_.Pick(strays, At(5000)), SizeIs(50));
+  EXPECT_THAT(balancer_.Pick(strays, At(5000)), SizeIs(200));
 }
 
 }  // namespace

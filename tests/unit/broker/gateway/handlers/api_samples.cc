@@ -87,7 +87,7 @@ void FillAclFilter(Filter& filter) {
 
 void AddRecordSamples(ApiSampleList& list) {
   list.Add<GARAM_MESSAGES(Produce)>(
-      kTopicDenied, [](auto& m, const SampleInput& in) { AddBatch(m, in, BatchBuilder{}); });
+      kTopicDenied, [](auto& m, const SampleInput& in) { AddBatch(m, in, BatchBuilder()); });
   list.Add<GARAM_MESSAGES(Produce)>(kIdDenied, [](auto& m, const SampleInput& in) {
     m.transactional_id = in.transactional_id;
     BatchBuilder batch;
@@ -128,7 +128,7 @@ void AddRecordSamples(ApiSampleList& list) {
     topic.name = in.topic;
     auto& partition = topic.partitions.emplace_back();
     partition.restore_id = "restore";
-    partition.records = BatchBuilder{}.Build();
+    partition.records = BatchBuilder().Build();
   });
 }
 
