@@ -259,6 +259,7 @@ absl::Status FakeFileSystem::MakeDirectory(const std::string& path) {
   std::lock_guard lock(mutex_);
   if (folders_seen_.contains(path)) return absl::OkStatus();
   if (int fault = Fault(Call::kCreate, path)) return Error(fault, path);
+  if (quota_ && UsedBytes() >= *quota_) return IoError(ENOSPC, path);
   folders_seen_.insert(path);
   return absl::OkStatus();
 }

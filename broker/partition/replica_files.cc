@@ -41,7 +41,7 @@ absl::Status Succeed(const storage::LogEnv& env, const ReplicaOpening& opening,
   const RaftGroupId group = opening.identity.group;
   storage::HardStateStore store(env.kv);
   if (LeadsRecovery(opening.image, opening.here)) {
-    if (opening.image.recovery->empty && env.fs.List(opening.folder).ok()) {
+    if (opening.image.recovery->empty && !absl::IsNotFound(env.fs.List(opening.folder).status())) {
       RETURN_IF_ERROR(storage::Log::SetAside(env.fs, env.kv, group, opening.folder));
     }
     // This log defines the partition from now on, so it cannot lack anything.

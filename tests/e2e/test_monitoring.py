@@ -114,9 +114,10 @@ def watched(tmp_path_factory):
 
 @pytest.fixture
 def situation(request, watched):
-    """The `watched` fixture, once no alert fires."""
+    """The `watched` fixture, once all replicas are in sync and no alert fires."""
     cluster, watcher = watched
     request.node.clusters_made = [cluster]
+    cluster.wait_whole(TOPIC)
     await_no_alerts(watcher)
     return cluster, watcher
 
