@@ -259,6 +259,7 @@ class Core {
   bool LeaderSticks(NodeId candidate) const;
   bool LogIsUpToDate(const VoteRequest& request) const;
   void ArmElection(Duration base, Duration jitter, MonoTime now);
+  bool AwaitsVoterThatIsUp() const;
   void ArmStaggered(MonoTime now);
   void ForgetLeader(MonoTime now);
   void TickElection(MonoTime now);
@@ -349,6 +350,7 @@ class Core {
   bool pause_credited_ = false;      // The last deadline passed in our own pause: once in a row.
   uint64_t candidate_version_ = 0;   // Our own vote counts when this version is durable.
   std::optional<Term> yielded_in_;   // See YieldTo.
+  int late_rounds_ = 0;              // Each one doubles the election timeouts; see TickElection.
   // The last one that was refused only because the leader seemed to be up.
   std::optional<RefusedPreVote> refused_prevote_;
   // The last term whose leader was seen with the same log as this one, all of it committed.

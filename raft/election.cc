@@ -19,6 +19,9 @@ namespace {
 // Of processes that run for longer than this none is the younger one.
 constexpr Duration kGrownUp = std::chrono::minutes(1);
 
+// The election timeouts grow to at most 16 times their configured values.
+constexpr int kLateRoundsMax = 4;
+
 // No election can follow this term. Only an invalid message brings a replica there.
 constexpr Term kLastTerm{std::numeric_limits<Term::rep>::max()};
 
@@ -287,6 +290,7 @@ void Core::BecomeLeader(MonoTime now) {
   role_ = Role::kLeader;
   leader_ = self();
   led_term_ = term();
+  late_rounds_ = 0;
   options_.in_doubt = false;  // Elected by all: what is lost is lost, this log is the group's.
   election_at_.reset();
   pause_credited_ = false;
@@ -375,6 +379,7 @@ NodeId Core::BestSuccessor(MonoTime now) const {
 
 void Core::NodeUp(NodeId node, MonoTime now) {
   nodes_.erase(node);
+  late_rounds_ = 0;
   if (is_leader()) {
     FitReplicationSet(now);
     CheckQuorum(now);
@@ -429,7 +434,7 @@ void Core::ArmElection(Duration base, Duration jitter, MonoTime now) {
   election_at_.reset();
   if (!MayStand()) return;
   election_staggered_ = false;
-  election_at_ = now + base + RandomUpTo(jitter);
+  election_at_ = now + (base + RandomUpTo(jitter)) * (1 << late_rounds_);
 }
 
 void Core::ArmStaggered(MonoTime now) {
@@ -477,6 +482,14 @@ Duration Core::RandomUpTo(Duration bound) {
   return Duration(static_cast<Duration::rep>(random_.Below(static_cast<uint64_t>(bound.count()))));
 }
 
+bool Core::AwaitsVoterThatIsUp() const {
+  if (role_ != Role::kPreCandidate && role_ != Role::kCandidate) return false;
+  return std::ranges::any_of(configuration().VoterNodes(), [this](NodeId voter) {
+    return voter != self() && StateOf(voter) == NodeState::kUp && !votes_.contains(voter) &&
+           !refusals_.contains(voter) && !doubtful_.contains(voter);
+  });
+}
+
 void Core::TickElection(MonoTime now) {
   if (!election_at_ || now < *election_at_) return;
   const Timing& timing = options_.timing;
@@ -488,6 +501,9 @@ void Core::TickElection(MonoTime now) {
     return ArmElection(timing.election, timing.election_jitter, now);
   }
   pause_credited_ = false;
+  // A voter that is up but has not responded may be busy with thousands of other elections. If the
+  // timeout stayed shorter than its queue, each retry would lengthen the queue and none would win.
+  if (AwaitsVoterThatIsUp()) late_rounds_ = std::min(late_rounds_ + 1, kLateRoundsMax);
   StartElection(Round::kPreVote, now);
 }
 

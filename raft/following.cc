@@ -60,6 +60,7 @@ void Core::StepAppend(NodeId from, Append message, MonoTime now) {
 }
 
 void Core::HeardLeader(MonoTime now) {
+  late_rounds_ = 0;
   pause_credited_ = false;
   lacks_records_ = false;
   unclean_until_.reset();

@@ -96,5 +96,14 @@ TEST_F(SuccessionTest, AReplicaYieldsOnlyOnceToACandidateThatCannotWin) {
   EXPECT_EQ(cluster().Leader(), kC);
 }
 
+TEST_F(SuccessionTest, ALeaderIsElectedWhenResponsesTakeLongerThanTheElectionTimeout) {
+  MakeLedPreferring(kB);
+  cluster().message_delay = [](const Envelope&) { return Millis(1500); };
+  cluster().Crash(kA, Cluster::Loss::kProcess);
+  cluster().AnnounceDown(kA);
+  cluster().RunFor(std::chrono::seconds(20));
+  EXPECT_NE(cluster().Leader(), kNoNode);
+}
+
 }  // namespace
 }  // namespace garam::raft
