@@ -71,6 +71,12 @@ TEST(FixedSeedsTest, PastBugsStayFixed) {
   }
 }
 
+// In this seed a leader without a no-op truncates a follower's log while the log is being opened.
+TEST(FixedSeedsTest, TheOracleAcceptsATruncationDuringARestart) {
+  SetLogLevel(LogLevel::kOff);
+  EXPECT_EQ(sim::Run(Options::Draw(1541965324), false).failure, "");
+}
+
 // The sums show that the schedules reach read-only replicas and recoveries.
 TEST(FixedSeedsTest, AClusterSurvivesTheLossOfAMajority) {
   SetLogLevel(LogLevel::kOff);

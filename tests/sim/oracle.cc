@@ -132,6 +132,10 @@ void Oracle::CheckRestart(NodeId node, RaftGroupId group, const raft::Core& core
   const bool lossless = !view.after_power || durable_counts(group);
   for (LogIndex i(1); i <= kept && lossless; i = i + 1) {
     if (i > core.last_index()) {
+      // A later leader may have truncated the log while it was being opened.
+      const auto at = static_cast<size_t>(i.value() - 1);
+      const bool committed = i <= truth.frontier() && truth.committed[at].term == view.terms[at];
+      if (core.leader() != kNoNode && core.term() > view.terms[at] && !committed) break;
       Fail(node, group,
            absl::StrCat("the log ends at ", core.last_index().value(),
                         " after a restart, but had entry ", kept.value()));
