@@ -8,8 +8,9 @@ from cluster import Cluster, eventually
 from test_garam import run
 
 MIB = 1 << 20
-# An even count alone would not do: the first partitions are the empty ones.
-SIZES_MIB = [0] * 8 + [2, 2, 2, 2, 4, 4, 4, 4, 8, 8]
+# An even count alone would not do: the first partitions are the empty ones. The others are equal, because
+# the plan for a few mixed sizes depends on how many batch headers the producer has added to each.
+SIZES_MIB = [0] * 10 + [5] * 8
 RECORD_BYTES = MIB // 8
 
 
