@@ -131,17 +131,16 @@ void Oracle::CheckRestart(NodeId node, RaftGroupId group, const raft::Core& core
   if (core.first_index() > view.commit + 1) kept = std::min(kept, view.commit);
   const bool lossless = !view.after_power || durable_counts(group);
   for (LogIndex i(1); i <= kept && lossless; i = i + 1) {
+    const Term term = view.terms[static_cast<size_t>(i.value() - 1)];
     if (i > core.last_index()) {
       // A later leader may have truncated the log while it was being opened.
-      const auto at = static_cast<size_t>(i.value() - 1);
-      const bool committed = i <= truth.frontier() && truth.committed[at].term == view.terms[at];
-      if (core.leader() != kNoNode && core.term() > view.terms[at] && !committed) break;
+      if (core.leader() != kNoNode && core.term() > term && !truth.IsCommitted(i, term)) break;
       Fail(node, group,
            absl::StrCat("the log ends at ", core.last_index().value(),
                         " after a restart, but had entry ", kept.value()));
       break;
     }
-    if (TermOf(core, truth, view, i) == view.terms[static_cast<size_t>(i.value() - 1)]) continue;
+    if (TermOf(core, truth, view, i) == term) continue;
     // What a leader sent while the log was being opened may have replaced the rest at once.
     if ((core.leader() != kNoNode || core.term() > view.term) && i > view.commit) break;
     Fail(node, group, absl::StrCat("entry ", i.value(), " has another term after a restart"));

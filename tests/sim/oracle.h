@@ -199,6 +199,9 @@ class Oracle {
     Offset starts;     // and at least.
     Offset asked;      // The largest that is committed.
     LogIndex frontier() const { return LogIndex(static_cast<int64_t>(committed.size())); }
+    bool IsCommitted(LogIndex index, Term term) const {
+      return index <= frontier() && committed[static_cast<size_t>(index.value() - 1)].term == term;
+    }
   };
   // The state of a group that all its histories share.
   struct Group {

@@ -86,8 +86,7 @@ void Oracle::BeginHistory(NodeId node, const raft::Core& core, const View& view)
     if (HistoryOf(term) == history) break;
     const size_t at = truth.inherited.size();
     truth.inherited.push_back(term);
-    if (truth.committed.size() == at && i <= before.frontier() &&
-        before.committed[at].term == term) {
+    if (truth.committed.size() == at && before.IsCommitted(i, term)) {
       Extend(node, core.group(), truth, before.committed[at]);
     }
   }
@@ -115,9 +114,7 @@ int Oracle::HistoryOfCommitted(const raft::Core& core) {
     if (history < source.first_history || history > source.last_history) continue;
     found = history;
     if (commit == LogIndex(0)) break;
-    const auto at = static_cast<size_t>(commit.value() - 1);
-    if (commit <= truth.frontier() && truth.committed[at].term == core.terms().TermAt(commit))
-      break;
+    if (truth.IsCommitted(commit, core.terms().TermAt(commit))) break;
   }
   return found;
 }
