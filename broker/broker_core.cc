@@ -8,6 +8,7 @@
 #include "broker/config/dynamic_config.h"
 #include "broker/metadata_catch_up.h"
 #include "broker/transactions/transaction_server.h"
+#include "common/logging.h"
 #include "common/status.h"
 #include "coordinator/metadata/internal_topics.h"
 
@@ -215,12 +216,20 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
                    const GroupPlace* const place = metadata->FindGroup(group);
                    if (place == nullptr) return "a deleted partition";
                    return place->topic->name + "-" + std::to_string(place->partition);
-                 }}));
+                 },
+                 env_.folder.path(),
+                 config_.journal}));
     shards_.back()->SetProducerExpiration(config_.producer_expiration);
   }
 }
 
+void BrokerCore::EmptyJournals() {
+  const absl::Status emptied = storage::EmptyJournals(files_, env_.kv, env_.folder.path());
+  if (!emptied.ok()) LogWarn("cannot empty the append journal: {}", std::string(emptied.message()));
+}
+
 void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
+  EmptyJournals();
   MakeShards(control, streams);
   partitions_ = std::make_unique<PartitionSet>(SetOptions());
   BackgroundTasks::Env upkeep{{env_.executors, env_.clock, *partitions_},

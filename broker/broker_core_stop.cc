@@ -59,11 +59,15 @@ void BrokerCore::Stop(Task done) {
 
 // A pool job posts its completion to a shard, and the completion may submit another job. The core
 // is idle when no job was submitted during one pass over all shards that began with an idle pool.
+// Then no log needs the append journals, and an older release can start without them.
 void BrokerCore::AwaitQuiet(Task done) {
   pool_.WhenIdle([this, done = std::move(done)]() mutable {
     VisitExecutors(0, [this, before = pool_.submitted(), done = std::move(done)]() mutable {
       if (pool_.submitted() != before) return AwaitQuiet(std::move(done));
-      env_.executors[0]->Post(std::move(done));
+      env_.pool.Submit([this, done = std::move(done)]() mutable {
+        EmptyJournals();
+        env_.executors[0]->Post(std::move(done));
+      });
     });
   });
 }

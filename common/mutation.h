@@ -79,6 +79,10 @@ enum class Mutation : uint8_t {
   kRecoveryKeepsTerm,      // A recovery raises the term by one only.
   kRecoveryFromWorstLog,   // A recovery continues the shortest surviving log.
   kFencedAdmitted,         // A broker that was declared lost may connect again.
+  // The append journal.
+  kJournalNotSynced,           // Appends are durable although the journal was not synced.
+  kJournalReusedEarly,         // A file is overwritten before its checkpoint has ended.
+  kJournalOutlivesTruncation,  // The records of truncated entries stay valid.
   kCount,
 };
 

@@ -14,6 +14,8 @@ constexpr char kUnflushedPrefix = 'u';
 constexpr char kSincePrefix = 'r';
 constexpr char kWitnessPrefix = 'w';
 constexpr char kOwnerKey[] = "owner";
+// Of the owner row while an append journal exists. Released brokers refuse to start with it.
+constexpr char kJournalOwnerFormat = 2;
 constexpr size_t kOwnerBytes = 1 + 8 + 1;
 constexpr size_t kStateBytes = 1 + 4 + 4 + 8;
 constexpr size_t kWitnessBytes = kStateBytes + 4 + 8;  // And 4 for each excluded voter.
@@ -167,11 +169,23 @@ absl::Status HardStateStore::SaveOwner(const RowsOwner& owner) {
 absl::StatusOr<std::optional<RowsOwner>> HardStateStore::LoadOwner() {
   ASSIGN_OR_RETURN(std::optional<std::string> value, kv_.Get(KvFamily::kHardState, kOwnerKey));
   if (!value) return std::optional<RowsOwner>();
-  if (value->size() != kOwnerBytes || value->front() != kStateFormat) {
+  if (value->size() != kOwnerBytes ||
+      (value->front() != kStateFormat && value->front() != kJournalOwnerFormat)) {
     return MakeError(Errc::kStorage, "RocksDB holds its owner's incarnation in an unknown format");
   }
   return std::optional<RowsOwner>(
       {Incarnation(LoadBigEndian<uint64_t>(value->data() + 1)), value->back() != 0});
+}
+
+absl::Status HardStateStore::SetUsesJournal(bool uses) {
+  ASSIGN_OR_RETURN(std::optional<std::string> value, kv_.Get(KvFamily::kHardState, kOwnerKey));
+  if (!value || !value->starts_with(uses ? kStateFormat : kJournalOwnerFormat)) {
+    return absl::OkStatus();
+  }
+  value->front() = uses ? kJournalOwnerFormat : kStateFormat;
+  KvBatch batch;
+  batch.Put(KvFamily::kHardState, kOwnerKey, *std::move(value));
+  return kv_.Write(batch, /*sync=*/true);
 }
 
 absl::Status HardStateStore::Remove(RaftGroupId group) {

@@ -7,8 +7,10 @@
 #include "common/check.h"
 #include "common/log_start.h"
 #include "common/logging.h"
+#include "common/mutation.h"
 #include "common/record_batch.h"
 #include "common/status.h"
+#include "storage/append_journal.h"
 #include "storage/frame_scanner.h"
 
 namespace garam::storage {
@@ -36,6 +38,7 @@ absl::Status PrepareFolder(const LogEnv& env, const std::string& dir, const LogI
 absl::StatusOr<std::unique_ptr<Log>> Log::Open(const LogEnv& env, const LogIdentity& identity,
                                                std::string dir, const LogOptions& options,
                                                LogObserver& observer) {
+  RETURN_IF_ERROR(ReplayJournals(env.fs, env.kv, ParentOf(dir), identity.group));
   RETURN_IF_ERROR(env.fs.MakeDirectory(dir));
   ASSIGN_OR_RETURN(const std::vector<std::string> names, env.fs.List(dir));
   if (!names.empty()) RETURN_IF_ERROR(PrepareFolder(env, dir, identity, names));
@@ -149,6 +152,7 @@ void Log::Fail(const absl::Status& status) {
            std::string(status.message()));
   failed_ = status;
   ops_.clear();
+  if (env_.journal != nullptr) env_.journal->Abandon(identity_.group);
   env_.home.Cancel(flush_timer_);
   env_.home.Cancel(retry_timer_);
   Notify([status](LogObserver& observer) { observer.OnFailed(status); });
@@ -255,6 +259,7 @@ absl::Status Log::Append(const LogEntry& entry) {
   segment.last_term = entry.term;
   if (entry.kind == EntryKind::kRoll) {
     segment.rolled = true;
+    LeaveJournal();
     BeginSegment({identity_.group, appended_.at.index, appended_.at.offset, entry.term});
   }
   return absl::OkStatus();
@@ -412,6 +417,7 @@ absl::Status Log::Truncate(LogIndex from) {
   if (end.at.offset == segment.header.base_offset) segment.first_timestamp_ms = -1;
   segment.index->TruncateFrom(from);
   segment.index_rows = std::min(segment.index_rows, segment.index->rows().size());
+  if (!Mutated(Mutation::kJournalOutlivesTruncation)) LeaveJournal();
   StageLoweredMark(end);
   std::move(removals.begin(), removals.end(), std::back_inserter(ops_));
   WriteOp cut;

@@ -6,7 +6,8 @@
 //
 // How a write travels: Write moves the appended end and turns entries into operations (WriteOp).
 //   Mode F (flush_messages = 1): one pool job writes and syncs all operations that have gathered;
-//     meanwhile the next ones gather. OnWritten and OnDurable come when it ends.
+//     meanwhile the next ones gather. OnWritten and OnDurable come when it ends. While many
+//     logs are waiting, small appends share one fsync (storage/append_journal.h).
 //   Mode P (flush_messages > 1): Write itself puts plain entries into the file, and says so by its
 //     return value. The sync follows in the background, within flush_ms or flush_messages records.
 // A truncation lowers every end at once. A job that runs meanwhile does not raise them again
@@ -195,6 +196,7 @@ class Log {
   struct Flight {
     bool writes = false;  // Else it only syncs, and inline writes may go on beside it.
     bool sync = false;
+    bool journaled = false;  // The append journal is synced in place of the segment.
     uint64_t seq = 0;
     LogPoint end;
     size_t bytes = 0;     // Unsynced ones that the sync covers,
@@ -233,6 +235,9 @@ class Log {
   // log_jobs.cc: jobs, syncs, marks, the end.
   void MaybeStartJob();
   void StartJob(bool sync);
+  bool MayUseJournal() const;
+  void SubmitToJournal(std::unique_ptr<WriteJob> job);
+  void LeaveJournal();
   void StageMark(WriteJob& job, Flight& flight);
   void FinishJob(std::unique_ptr<WriteJob> job, const absl::Status& status);
   void JobSucceeded(Flight flight);
@@ -312,6 +317,7 @@ class Log {
   int64_t dirty_records_ = 0;
   bool sync_wanted_ = false;
   std::optional<Flight> flight_;
+  uint64_t journal_token_ = 0;  // Of the active segment's records in the journal; 0: it has none.
   TimerId flush_timer_ = kNoTimer;
   TimerId retry_timer_ = kNoTimer;
 

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
+#include "storage/append_journal.h"
 #include "storage/log.h"
 
 namespace garam::storage {
@@ -123,6 +124,8 @@ void Log::TakeInstalled(RecoveredLog found) {
   dirty_bytes_ = 0;
   dirty_records_ = 0;
   mark_.reset();
+  journal_token_ = 0;  // It was deleted with the other rows.
+  if (env_.journal != nullptr) env_.journal->Synced(identity_.group);
   written_seq_ = durable_seq_ = appended_seq_;
   env_.home.Cancel(std::exchange(flush_timer_, kNoTimer));
   env_.home.Cancel(std::exchange(retry_timer_, kNoTimer));

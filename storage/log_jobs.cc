@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "common/mutation.h"
+#include "storage/append_journal.h"
 #include "storage/log.h"
 
 namespace garam::storage {
@@ -34,6 +35,7 @@ void Log::StartJob(bool sync) {
   Flight flight;
   flight.writes = !ops_.empty() || written_seq_ < appended_seq_;
   flight.sync = sync;
+  flight.journaled = MayUseJournal();
   flight.seq = appended_seq_;
   flight.end = appended_;
   flight.bytes = dirty_bytes_;
@@ -43,13 +45,15 @@ void Log::StartJob(bool sync) {
   job->ops.swap(ops_);
   job->dirty.swap(dirty_);
   job->sealed.swap(sealed_indexes_);
-  job->sync = sync;
-  if (sync) {
+  job->sync = sync && !flight.journaled;
+  if (job->sync) {
     sync_wanted_ = false;
     StageMark(*job, flight);
+    if (env_.journal != nullptr) env_.journal->SyncStarted();
   }
   flight_ = std::move(flight);
   ++in_flight_;
+  if (flight_->journaled) return SubmitToJournal(std::move(job));
   env_.pool.Submit([this, job = std::move(job)]() mutable {
     absl::Status status = job->Run(env_.fs, rows_, env_.kv, dir_);
     env_.home.Post([this, job = std::move(job), status = std::move(status)]() mutable {
@@ -57,6 +61,44 @@ void Log::StartJob(bool sync) {
       FlightEnded();
     });
   });
+}
+
+// Only for a single append to a log that is durable up to there, and whose mark is not needed now.
+bool Log::MayUseJournal() const {
+  if (env_.journal == nullptr || !ModeF() || sync_wanted_ || !held_.ok() || !mark_) return false;
+  return durable_seq_ == written_seq_ && ops_.size() == 1 &&
+         ops_.front().kind == WriteOp::Kind::kAppend && env_.journal->Accepts(ops_.front().bytes);
+}
+
+void Log::SubmitToJournal(std::unique_ptr<WriteJob> job) {
+  const bool is_token_new = journal_token_ == 0;
+  if (is_token_new) journal_token_ = env_.journal->NewToken();
+  const auto request_sync = [this] {
+    sync_wanted_ = true;
+    MaybeStartJob();
+  };
+  const auto done = [this](std::unique_ptr<WriteJob> ended, const absl::Status& status,
+                           bool durable) {
+    if (!durable) {
+      // The token may not have been stored. The next job syncs the segment.
+      flight_->sync = false;
+      sync_wanted_ = true;
+      LeaveJournal();
+    }
+    FinishJob(std::move(ended), status);
+    FlightEnded();
+  };
+  env_.journal->Submit(
+      {identity_.group, journal_token_, is_token_new, std::move(job), request_sync, done});
+}
+
+// Queues what makes the log's records in the journal unnecessary, and then invalid.
+void Log::LeaveJournal() {
+  if (std::exchange(journal_token_, 0) == 0 || !failed_.ok()) return;
+  WriteOp leave;
+  leave.kind = WriteOp::Kind::kLeaveJournal;
+  rows_.StageDropJournalToken(leave.rows);
+  ops_.push_back(std::move(leave));
 }
 
 void Log::StageMark(WriteJob& job, Flight& flight) {
@@ -104,6 +146,11 @@ void Log::FinishJob(std::unique_ptr<WriteJob> job, const absl::Status& status) {
       reaper_.Reap(std::move(gone.path), BoundedMillis(options_.file_delete_delay_ms),
                    std::move(gone.users));
     }
+  }
+  if (env_.journal != nullptr) {
+    if (job->sync) env_.journal->SyncEnded();
+    if (job->sync && status.ok()) env_.journal->Synced(identity_.group);
+    if (!failed_.ok()) env_.journal->Abandon(identity_.group);
   }
   MaybeStartInstall();
   if (!failed_.ok()) return;
@@ -315,6 +362,7 @@ void Log::Close(absl::AnyInvocable<void() &&> done) {
     trim.file = active().file;
     trim.position = appended_.at.position;
     ops_.push_back(std::move(trim));
+    LeaveJournal();
   }
   const bool mark_behind = !mark_ || mark_->at.index != appended_.at.index;
   sync_wanted_ = appended_seq_ > 0 || (mark_behind && last_index() >= first_index());
@@ -329,6 +377,7 @@ void Log::FlightEnded() {
 
 void Log::MaybeFinishClose() {
   if (in_flight_ > 0 || !closed_) return;
+  if (env_.journal != nullptr) env_.journal->Abandon(identity_.group);
   env_.home.Post(std::move(closed_));
   closed_ = nullptr;
 }

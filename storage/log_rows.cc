@@ -1,6 +1,7 @@
 #include "storage/log_rows.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 #include <vector>
 
@@ -20,6 +21,7 @@ constexpr char kConfigurations = 'c';
 constexpr char kStart = 'o';
 constexpr char kPendingStarts = 'p';
 constexpr char kClean = 'k';
+constexpr char kJournalToken = 'j';
 constexpr char kUnsealed = 'a';
 constexpr char kSealed = 'i';
 constexpr size_t kMarkBytes = 1 + 8 + kPointBytes + 4 + 8;
@@ -27,6 +29,7 @@ constexpr size_t kTermRowBytes = 4 + 8 + 8;
 constexpr size_t kConfigurationBytes = 8 + 4;  // Before the payload.
 constexpr size_t kStartRowBytes = 8 + 8;
 constexpr size_t kCleanBytes = 1 + 8 + 8;
+constexpr size_t kTokenBytes = 1 + 8;  // Before the segment's name.
 constexpr size_t kRowsInPiece = 1024;
 constexpr size_t kPiecesMax = 1 << 22;
 
@@ -62,6 +65,13 @@ absl::Status OutOfOrder(const char* what, RaftGroupId group) {
 absl::Status UnknownFormat(const char* what, RaftGroupId group) {
   return MakeError(Errc::kStorage, absl::StrCat("RocksDB holds ", what, " of the log (Raft ID ",
                                                 group.value(), ") in an unknown format"));
+}
+
+absl::StatusOr<JournalToken> DecodeJournalToken(RaftGroupId group, const std::string& value) {
+  if (value.size() <= kTokenBytes || value[0] != kRowFormat) {
+    return UnknownFormat("the journal token", group);
+  }
+  return JournalToken{group, LoadBigEndian<uint64_t>(&value[1]), value.substr(kTokenBytes)};
 }
 
 }  // namespace
@@ -309,13 +319,43 @@ void LogRows::StageDropSealed(LogIndex base, KvBatch& batch) const {
                     SegmentKey(kSealed, group_, base + 1));
 }
 
+absl::StatusOr<std::vector<JournalToken>> LoadJournalTokens(KvStore& kv) {
+  ASSIGN_OR_RETURN(const std::vector<KvStore::Row> rows,
+                   kv.Scan(KvFamily::kPartition, std::string(1, kJournalToken),
+                           std::string(1, kJournalToken + 1), std::numeric_limits<size_t>::max()));
+  std::vector<JournalToken> tokens;
+  for (const auto& [key, value] : rows) {
+    const RaftGroupId group(LoadBigEndian<uint64_t>(&key[1]));
+    ASSIGN_OR_RETURN(tokens.emplace_back(), DecodeJournalToken(group, value));
+  }
+  return tokens;
+}
+
+absl::StatusOr<std::optional<JournalToken>> LogRows::LoadJournalToken() {
+  ASSIGN_OR_RETURN(const std::optional<std::string> value,
+                   kv_.Get(KvFamily::kPartition, GroupKey(kJournalToken, group_)));
+  if (!value) return std::optional<JournalToken>();
+  return DecodeJournalToken(group_, *value);
+}
+
+void LogRows::StageJournalToken(uint64_t token, const std::string& segment, KvBatch& batch) const {
+  std::string value(kTokenBytes, kRowFormat);
+  StoreBigEndian<uint64_t>(&value[1], token);
+  batch.Put(KvFamily::kPartition, GroupKey(kJournalToken, group_), value + segment);
+}
+
+void LogRows::StageDropJournalToken(KvBatch& batch) const {
+  batch.Delete(KvFamily::kPartition, GroupKey(kJournalToken, group_));
+}
+
 absl::Status LogRows::RemoveAll() {
   KvBatch index;
   index.DeleteRange(KvFamily::kIndex, GroupKey(kSealed, group_),
                     GroupKey(kSealed, RaftGroupId(group_.value() + 1)));
   RETURN_IF_ERROR(kv_.Write(index, /*sync=*/false));
   KvBatch rows;
-  for (char prefix : {kMark, kTerms, kConfigurations, kStart, kPendingStarts, kClean}) {
+  for (char prefix :
+       {kMark, kTerms, kConfigurations, kStart, kPendingStarts, kClean, kJournalToken}) {
     rows.Delete(KvFamily::kPartition, GroupKey(prefix, group_));
   }
   rows.DeleteRange(KvFamily::kPartition, GroupKey(kUnsealed, group_),

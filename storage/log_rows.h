@@ -7,6 +7,7 @@
 //   o<group>                 the log start
 //   p<group>                 log starts up to the mark that were not committed yet
 //   k<group>                 how far compaction has come
+//   j<group>                 the token of the log's records in the append journal
 //   a<group><base><number>   index rows of a segment that has no footer yet, up to the mark
 // kIndex (not journaled):
 //   i<group><base><number>   index rows of a sealed segment; those of a compacted one name it
@@ -69,6 +70,16 @@ struct CleanPoint {
   friend bool operator==(const CleanPoint&, const CleanPoint&) = default;
 };
 
+// Makes the records with this token in the append journal valid (storage/append_journal.h).
+struct JournalToken {
+  RaftGroupId group;
+  uint64_t value = 0;
+  std::string segment;  // The file that they belong to, relative to the data directory.
+};
+
+// Of all logs.
+absl::StatusOr<std::vector<JournalToken>> LoadJournalTokens(KvStore& kv);
+
 // By index, ascending.
 using LogStartRows = std::vector<LogStartRow>;
 
@@ -83,6 +94,7 @@ class LogRows {
   absl::StatusOr<std::optional<Offset>> LoadStart();
   absl::StatusOr<LogStartRows> LoadPendingStarts();
   absl::StatusOr<CleanPoint> LoadClean();
+  absl::StatusOr<std::optional<JournalToken>> LoadJournalToken();
   // Durably.
   absl::Status SaveStart(Offset start);
   // Appends the a-rows of the segment to `index`. How many there are; 0 when they are not as they
@@ -107,6 +119,8 @@ class LogRows {
   // Of that segment and every later one.
   void StageDropUnsealedFrom(LogIndex base, KvBatch& batch) const;
   void StageDropSealed(LogIndex base, KvBatch& batch) const;
+  void StageJournalToken(uint64_t token, const std::string& segment, KvBatch& batch) const;
+  void StageDropJournalToken(KvBatch& batch) const;
 
   // Forgets every row of the group, durably.
   absl::Status RemoveAll();

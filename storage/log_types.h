@@ -19,12 +19,15 @@
 
 namespace garam::storage {
 
+class AppendJournal;
+
 struct LogEnv {
   FileSystem& fs;
   KvStore& kv;
   BlockingPool& pool;
   Executor& home;
   const Clock& clock;
+  AppendJournal* journal = nullptr;  // The shard's. Null: the log always syncs its own segments.
 };
 
 struct LogOptions {

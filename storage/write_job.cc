@@ -21,6 +21,16 @@ void WriteJob::NoteDirty(const std::shared_ptr<SegmentFile>& file) {
   if (std::find(dirty.begin(), dirty.end(), file) == dirty.end()) dirty.push_back(file);
 }
 
+absl::Status WriteJob::SyncDirty() {
+  for (const std::shared_ptr<SegmentFile>& file : dirty) {
+    if (Mutated(Mutation::kSyncSkipped)) continue;
+    ASSIGN_OR_RETURN(std::shared_ptr<File> open, file->Get());
+    RETURN_IF_ERROR(open->Sync());
+  }
+  dirty.clear();
+  return absl::OkStatus();
+}
+
 absl::Status WriteJob::Append(WriteOp& op) {
   ASSIGN_OR_RETURN(std::shared_ptr<File> file, op.file->Get());
   const bool zeroed = sync && op.bytes <= kZeroedJobBytesMax;
@@ -75,6 +85,9 @@ absl::Status WriteJob::RunOp(FileSystem& fs, KvStore& kv, const std::string& dir
       return fs.SyncDirectory(dir);
     case WriteOp::Kind::kSyncNames:
       return fs.SyncDirectory(dir);
+    case WriteOp::Kind::kLeaveJournal:
+      RETURN_IF_ERROR(SyncDirty());
+      [[fallthrough]];
     case WriteOp::Kind::kRows:
       return kv.Write(op.rows, /*sync=*/true);
   }
@@ -109,12 +122,7 @@ absl::Status WriteJob::Run(FileSystem& fs, LogRows& rows, KvStore& kv, const std
   if (names_changed) status = SyncNames(fs, dir, std::move(status));
   RETURN_IF_ERROR(status);
   if (sync) {
-    for (const std::shared_ptr<SegmentFile>& file : dirty) {
-      if (Mutated(Mutation::kSyncSkipped)) continue;
-      ASSIGN_OR_RETURN(std::shared_ptr<File> open, file->Get());
-      RETURN_IF_ERROR(open->Sync());
-    }
-    dirty.clear();
+    RETURN_IF_ERROR(SyncDirty());
     if (!mark.empty()) {
       // Without it a restart only looks at more of the log.
       if (absl::Status written = kv.Write(mark, /*sync=*/false); !written.ok()) {

@@ -34,6 +34,7 @@ struct WriteOp {
                  // `replaced`, which had that name, is as if it were removed.
     kSyncNames,  // Makes durable which names there are.
     kRows,       // Writes `rows`, synced: what follows must not be seen without them.
+    kLeaveJournal,  // Syncs the dirty files, and then is a kRows that deletes the journal token.
   };
   Kind kind;
   std::shared_ptr<SegmentFile> file;
@@ -83,6 +84,7 @@ class WriteJob {
   absl::Status SyncNames(FileSystem& fs, const std::string& dir, absl::Status before);
   absl::Status TakeName(const std::shared_ptr<SegmentFile>& from,
                         absl::FunctionRef<absl::Status()> take);
+  absl::Status SyncDirty();
   void NoteDirty(const std::shared_ptr<SegmentFile>& file);
 };
 

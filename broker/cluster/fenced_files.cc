@@ -7,6 +7,7 @@
 #include "common/logging.h"
 #include "common/status.h"
 #include "coordinator/metadata/node_identity_file.h"
+#include "storage/append_journal.h"
 #include "storage/log_identity.h"
 
 namespace garam {
@@ -19,7 +20,10 @@ constexpr std::string_view kFencedPrefix = "fenced_";
 // Other files in the data directory, such as `lost+found`, stay where they are.
 bool BelongsToBroker(storage::FileSystem& files, const std::string& data_directory,
                      const std::string& name) {
-  if (name == kNodeIdentityFile || name == "kv" || name == "kv.damaged") return true;
+  if (name == kNodeIdentityFile || name == "kv" || name == "kv.damaged" ||
+      name == storage::kJournalDirectory) {
+    return true;
+  }
   const absl::StatusOr<std::vector<std::string>> inside = files.List(data_directory + "/" + name);
   if (!inside.ok()) return false;
   return inside->empty() ? storage::ParseLogFolderName(name).has_value()

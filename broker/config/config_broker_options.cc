@@ -103,6 +103,10 @@ constexpr std::array kBrokerOptions = {
     ConfigOption{
         "garam.copy.bytes.per.second", kLong, "100000000",
         "The maximum rate at which a replica that is far behind copies segments; 0: no limit", 0},
+    ConfigOption{"garam.journal.min.logs", kInt, "8",
+                 "Small appends share one fsync while this many logs of a shard are waiting for "
+                 "one; 0: never",
+                 0},
     ConfigOption{
         "garam.metadata.segment.bytes", kInt, "4194304",
         "The segment size of the metadata log; a snapshot replaces all but the last two segments",

@@ -40,6 +40,7 @@
 #include "common/random.h"
 #include "common/transaction.h"
 #include "raft/group_table.h"
+#include "storage/append_journal.h"
 #include "storage/file_system.h"
 #include "storage/hard_state_store.h"
 #include "storage/kv_store.h"
@@ -70,6 +71,8 @@ struct ShardEnv {
   TailMemory::Limits tail_limits{};
   // Names the group's partition in log lines (`orders-3`). Any thread.
   std::function<std::string(RaftGroupId)> partition_name{};
+  std::string data_directory{};
+  storage::JournalOptions journal{.logs_min = 0};
 };
 
 class Shard {
@@ -105,7 +108,9 @@ class Shard {
   void SetProducerExpiration(Duration expiration) { producer_expiration_ = expiration; }
   const TransactionLimits& transaction_limits() const { return env_.transaction_limits; }
   PeerControl& control() { return env_.control; }
-  storage::LogEnv log_env() { return {env_.files, env_.kv, env_.pool, env_.executor, env_.clock}; }
+  storage::LogEnv log_env() {
+    return {env_.files, env_.kv, env_.pool, env_.executor, env_.clock, &journal_};
+  }
 
   void Add(Replica* replica);
   void Remove(Replica* replica);
@@ -189,6 +194,11 @@ class Shard {
   ShardEnv env_;
   LimitedPool heavy_pool_{env_.pool, kHeavyJobsMax};
   SeededRandom random_;
+  storage::AppendJournal journal_{{env_.files, env_.kv, env_.pool, env_.executor, env_.clock},
+                                  env_.data_directory,
+                                  env_.id,
+                                  env_.journal,
+                                  ~env_.random_seed};
   BatchCache batch_cache_;
   CommitPoints commit_points_{env_.executor, env_.pool, env_.kv};
   CopyPacer copy_pacer_;

@@ -101,6 +101,9 @@ const std::vector<Row>& Rows() {
       {Mutation::kRecoveryKeepsTerm, "a recovery keeps the term", 500, "unclean"},
       {Mutation::kRecoveryFromWorstLog, "a recovery from the worst log", 500, "recovery"},
       {Mutation::kFencedAdmitted, "a fenced broker admitted", 500, "recovery"},
+      {Mutation::kJournalNotSynced, "journal not synced", 500, "journal"},
+      {Mutation::kJournalReusedEarly, "journal reused early", 2000, "journal", 105},
+      {Mutation::kJournalOutlivesTruncation, "journal outlives a truncation", 500, "journal", 10},
   };
   return rows;
 }

@@ -77,6 +77,7 @@ BrokerConfig SimNode::Config() const {
   if (env_.options.metadata_segment_bytes > 0) {
     config.metadata_segment_bytes = env_.options.metadata_segment_bytes;
   }
+  config.journal = env_.options.journal;
   config.leader_settle = env_.options.leader_settle;
   config.append_bytes_max = env_.options.append_bytes_max;
   config.inflight_bytes_max = env_.options.inflight_bytes_max;

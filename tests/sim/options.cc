@@ -56,6 +56,15 @@ void LosingPower(Options& options) {
   options.unflushed = false;
 }
 
+// Small appends go through the journal while leaders change and the power fails.
+void Journaled(Options& options) {
+  LosingPower(options);
+  options.faults[static_cast<size_t>(Fault::kCut)] = true;
+  options.fault_every = Millis(200);
+  options.partitions = 4;
+  options.journal.logs_min = 1;
+}
+
 // Writes are under way for so long that leaders change meanwhile.
 void Stalls(Options& options) {
   Only(options, {Fault::kSlowDisk, Fault::kKill, Fault::kCut});
@@ -334,6 +343,7 @@ constexpr std::array kProfiles = {
     Profile{"hectic", Hectic},
     Profile{"pairs", Pairs},
     Profile{"power", LosingPower},
+    Profile{"journal", Journaled},
     Profile{"stalls", Stalls},
     Profile{"blackouts", Blackouts},
     Profile{"figure-8", FigureEight},
@@ -393,6 +403,8 @@ void DrawTheLater(Random& random, Options& options) {
   options.faults[static_cast<size_t>(Fault::kTransactions)] = random.Below(4) == 0;
   options.faults[static_cast<size_t>(Fault::kStale)] =
       random.Below(3) == 0 && options.has(Fault::kTransactions);
+  options.journal.logs_min = static_cast<size_t>(Pick<4>(random, {1, 2, 8, 8}));
+  options.journal.file_bytes = Pick<3>(random, {500, 5000, 1 << 20});
 }
 
 }  // namespace
@@ -502,6 +514,8 @@ std::string Options::ToString() const {
     absl::StrAppend(&text, " (", retention_ms, " ms and ", retention_bytes, " bytes kept)");
   }
   absl::StrAppend(&text, " (", memory_budget_bytes, " bytes of memory)");
+  absl::StrAppend(&text, " (journals of ", journal.file_bytes, " bytes from ", journal.logs_min,
+                  " logs)");
   if (producer_expiration > Duration(0)) {
     absl::StrAppend(&text, " (producers kept for ", ms(producer_expiration), " ms)");
   }

@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "common/clock.h"
+#include "storage/journal_options.h"
 
 namespace garam::sim {
 
@@ -87,6 +88,7 @@ struct Options {
   size_t inflight_bytes_max = 8 << 20;
   int64_t memory_budget_bytes = 16 << 20;
   Duration leader_settle = Millis(5000);
+  storage::JournalOptions journal;
   int64_t retention_ms = -1;     // In force under kRetention, as the next; -1: none.
   int64_t retention_bytes = -1;  // The same.
   // How long producers are remembered that send nothing, and so they sometimes rest; 0: for good.

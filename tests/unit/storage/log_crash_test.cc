@@ -22,6 +22,7 @@ class LogCrashTest : public LogFixture {
     options_.index_interval_bytes = 100 + static_cast<int32_t>(random.Below(1000));
     options_.inline_dirty_bytes_max = random.Below(2) == 0 ? 300 : 1 << 20;
     for (int life = 0; life < 4; ++life) {
+      if (seed % 2 == 0) StartWithJournal();
       Open();
       if (HasFatalFailure()) return;
       CheckRecovered();
@@ -32,6 +33,15 @@ class LogCrashTest : public LogFixture {
     Open();
     if (HasFatalFailure()) return;
     CheckRecovered();
+  }
+
+  void StartWithJournal() {
+    // Otherwise as if this had failed: Log::Open replays the files, and they stay.
+    if (random_->Below(4) != 0) {
+      ASSERT_TRUE(EmptyJournals(fs_, kv_, kRoot).ok());
+    }
+    StartJournal({.logs_min = 1, .file_bytes = random_->Below(2) == 0 ? 2000 : 1 << 20},
+                 random_->Next());
   }
 
   void CheckRecovered() {
@@ -218,7 +228,7 @@ class LogCrashTest : public LogFixture {
 };
 
 TEST_F(LogCrashTest, NothingAcknowledgedIsMissingAfterAnyCrash) {
-  const uint64_t seeds = SeedsToRun(800);
+  const uint64_t seeds = SeedsToRun(1600);
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
     SCOPED_TRACE(seed);
     LogCrashTest_NothingAcknowledgedIsMissingAfterAnyCrash_Test fresh;

@@ -16,6 +16,7 @@
 #include "common/record_batch.h"
 #include "common/status.h"
 #include "common/testing/fake_executor.h"
+#include "storage/append_journal.h"
 #include "storage/fake_file_system.h"
 #include "storage/fake_kv_store.h"
 #include "storage/log.h"
@@ -78,7 +79,11 @@ class LogFixture : public ::testing::Test {
   }
   ~LogFixture() override { Drop(); }
 
-  LogEnv env() { return {fs_, kv_, pool_, home_, clock_}; }
+  LogEnv env() { return {fs_, kv_, pool_, home_, clock_, journal_.get()}; }
+  // For the logs that are opened next. It ends with the process.
+  void StartJournal(const JournalOptions& options, uint64_t seed) {
+    journal_ = std::make_unique<AppendJournal>(env(), kRoot, 0, options, seed);
+  }
 
   absl::Status TryOpen() {
     observer_ = RecordingObserver();
@@ -97,6 +102,7 @@ class LogFixture : public ::testing::Test {
     pool_.Drop();
     home_.Drop();
     log_.reset();
+    journal_.reset();
   }
   // Power lost.
   void Crash() {
@@ -203,6 +209,7 @@ class LogFixture : public ::testing::Test {
   FakeBlockingPool pool_;
   RecordingObserver observer_;
   LogOptions options_;
+  std::unique_ptr<AppendJournal> journal_;
   std::unique_ptr<Log> log_;
   uint64_t seq_ = 0;
   Term term_{1};
