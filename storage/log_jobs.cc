@@ -27,7 +27,8 @@ void Log::MoveWritten(const LogPoint& end, uint64_t seq) {
 void Log::MaybeStartJob() {
   if (flight_ || installing_ || !failed_.ok() || retry_timer_ != kNoTimer) return;
   const bool writes = !ops_.empty() || written_seq_ < appended_seq_;
-  const bool sync = sync_wanted_ || (ModeF() && (writes || durable_seq_ < written_seq_));
+  const bool sync =
+      sync_wanted_ || (ModeF() && !closing_ && (writes || durable_seq_ < written_seq_));
   if (writes || sync) StartJob(sync);
 }
 
@@ -365,7 +366,9 @@ void Log::Close(absl::AnyInvocable<void() &&> done) {
     LeaveJournal();
   }
   const bool mark_behind = !mark_ || mark_->at.index != appended_.at.index;
-  sync_wanted_ = appended_seq_ > 0 || (mark_behind && last_index() >= first_index());
+  // The trim alone needs no sync: recovery repeats it. That matters with thousands of idle logs.
+  const bool unsynced = appended_seq_ > 0 && (sync_wanted_ || durable_seq_ < appended_seq_);
+  sync_wanted_ = unsynced || (mark_behind && last_index() >= first_index());
   MaybeStartJob();
   MaybeFinishClose();
 }

@@ -46,6 +46,7 @@ void PartitionSet::Start(std::shared_ptr<const MetadataImage> image) {
   image_ = std::move(image);
   topic_defaults_ = options_.topic_defaults(*image_);
   ReconcileAll();
+  started_ = true;
   FindLeftBehind();
 }
 
@@ -211,8 +212,8 @@ void PartitionSet::QueueOpen(Opening opening) {
   const storage::LogIdentity& log = opening.identity;
   const size_t shard = ShardOf(log.topic_id, log.partition, options_.shards.size());
   const std::shared_ptr<std::vector<Opening>> waiting = last_batches_[shard].lock();
-  // An only replica creates its files right after it is opened, which takes several syncs.
-  const size_t batch_max = opening.image.replicas.size() == 1 ? 1 : kOpensPerBatchMax;
+  // A new only replica creates its files right after it is opened, which takes several syncs.
+  const size_t batch_max = started_ && opening.image.replicas.size() == 1 ? 1 : kOpensPerBatchMax;
   if (waiting != nullptr && waiting->size() < std::min(opens_.waiting(), batch_max)) {
     return waiting->push_back(std::move(opening));
   }

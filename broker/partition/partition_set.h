@@ -168,6 +168,7 @@ class PartitionSet {
   std::atomic<bool> stopped_{false};
   size_t busy_ = 0;  // Replicas that are being opened, closed or stopped. Executor 0, as the next.
   Task on_stopped_;
+  bool started_ = false;  // The replicas of the first image are queued. Executor 0.
   // Those that met an error that passes. Executor 0, as the timer.
   std::vector<Opening> unopened_;
   TimerId reopen_timer_ = kNoTimer;

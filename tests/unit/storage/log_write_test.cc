@@ -442,5 +442,17 @@ TEST_F(LogWriteTest, RemoveLeavesNothingBehind) {
   EXPECT_TRUE(Log::Remove(fs_, kv_, RaftGroupId(8), "data/other-0.8").ok());
 }
 
+TEST_F(LogWriteTest, ClosingAndOpeningADurableLogNeedNoSync) {
+  Open();
+  Append("durable, and below the mark");
+  const size_t syncs = fs_.CountOf(FakeFileSystem::Call::kSync);
+  Close();
+  Open();
+  EXPECT_EQ(fs_.CountOf(FakeFileSystem::Call::kSync), syncs);
+  Crash();
+  Open();
+  EXPECT_THAT(Payloads(), ::testing::ElementsAre("durable, and below the mark"));
+}
+
 }  // namespace
 }  // namespace garam::storage
