@@ -8,7 +8,6 @@
 #include "broker/config/dynamic_config.h"
 #include "broker/metadata_catch_up.h"
 #include "broker/transactions/transaction_server.h"
-#include "common/logging.h"
 #include "common/status.h"
 #include "coordinator/metadata/internal_topics.h"
 
@@ -223,13 +222,7 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
   }
 }
 
-void BrokerCore::EmptyJournals() {
-  const absl::Status emptied = storage::EmptyJournals(files_, env_.kv, env_.folder.path());
-  if (!emptied.ok()) LogWarn("cannot empty the append journal: {}", std::string(emptied.message()));
-}
-
 void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
-  EmptyJournals();
   MakeShards(control, streams);
   partitions_ = std::make_unique<PartitionSet>(SetOptions());
   BackgroundTasks::Env upkeep{{env_.executors, env_.clock, *partitions_},

@@ -129,8 +129,6 @@ class BrokerCore final : public Broker {
   Cluster::Env ClusterEnv();
   PartitionSet::Options SetOptions();
   void MakeShards(PeerControl& control, PeerStreams& streams);
-  // Blocks. No log may be open.
-  void EmptyJournals();
 
   void OnOpened(std::shared_ptr<const MetadataImage> image);
   void OnApplied(const MetadataImage::Applied& applied);

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "broker/broker_core.h"
+#include "storage/append_journal.h"
 
 namespace garam {
 namespace {
@@ -65,7 +66,7 @@ void BrokerCore::AwaitQuiet(Task done) {
     VisitExecutors(0, [this, before = pool_.submitted(), done = std::move(done)]() mutable {
       if (pool_.submitted() != before) return AwaitQuiet(std::move(done));
       env_.pool.Submit([this, done = std::move(done)]() mutable {
-        EmptyJournals();
+        storage::EmptyJournals(files_, env_.kv, env_.folder.path());
         env_.executors[0]->Post(std::move(done));
       });
     });

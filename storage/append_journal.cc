@@ -133,6 +133,15 @@ class Replay {
   absl::flat_hash_map<uint64_t, size_t> place_of_token_;
 };
 
+absl::Status ReplayAndRemove(FileSystem& fs, KvStore& kv, const std::string& data_directory) {
+  ASSIGN_OR_RETURN(const std::vector<JournalToken> tokens, LoadJournalTokens(kv));
+  if (!tokens.empty()) LogInfo("replaying the append journal for {} logs", tokens.size());
+  RETURN_IF_ERROR(Replay(fs, data_directory, tokens).Run(kv));
+  // Files that a power loss restores have no valid records.
+  RETURN_IF_ERROR(fs.RemoveTree(JournalsIn(data_directory)));
+  return HardStateStore(kv).SetUsesJournal(false);
+}
+
 }  // namespace
 
 AppendJournal::AppendJournal(const LogEnv& env, const std::string& data_directory, size_t shard,
@@ -287,13 +296,10 @@ absl::Status ReplayJournals(FileSystem& fs, KvStore& kv, const std::string& data
   return Replay(fs, data_directory, {*std::move(token)}).Run(kv);
 }
 
-absl::Status EmptyJournals(FileSystem& fs, KvStore& kv, const std::string& data_directory) {
-  ASSIGN_OR_RETURN(const std::vector<JournalToken> tokens, LoadJournalTokens(kv));
-  if (!tokens.empty()) LogInfo("replaying the append journal for {} logs", tokens.size());
-  RETURN_IF_ERROR(Replay(fs, data_directory, tokens).Run(kv));
-  // Files that a power loss restores have no valid records.
-  RETURN_IF_ERROR(fs.RemoveTree(JournalsIn(data_directory)));
-  return HardStateStore(kv).SetUsesJournal(false);
+bool EmptyJournals(FileSystem& fs, KvStore& kv, const std::string& data_directory) {
+  const absl::Status status = ReplayAndRemove(fs, kv, data_directory);
+  if (!status.ok()) LogWarn("cannot empty the append journal: {}", std::string(status.message()));
+  return status.ok();
 }
 
 }  // namespace garam::storage

@@ -130,8 +130,8 @@ absl::Status ReplayJournals(FileSystem& fs, KvStore& kv, const std::string& data
                             RaftGroupId group);
 
 // Does the same for all logs and deletes the journals. Call it while no log is open: before the
-// broker starts, and after it has stopped. After an error the journals stay, and Log::Open replays
-// them for each log that still needs them.
-absl::Status EmptyJournals(FileSystem& fs, KvStore& kv, const std::string& data_directory);
+// broker starts, and after it has stopped. After an error it logs a warning and returns false. The
+// journals then stay, and Log::Open replays them for each log that still needs them.
+bool EmptyJournals(FileSystem& fs, KvStore& kv, const std::string& data_directory);
 
 }  // namespace garam::storage

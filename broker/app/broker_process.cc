@@ -24,6 +24,7 @@
 #include "broker/replica/shard.h"
 #include "common/logging.h"
 #include "common/status.h"
+#include "storage/append_journal.h"
 #include "storage/rocks_kv_store.h"
 
 namespace garam {
@@ -108,6 +109,7 @@ absl::Status BrokerProcess::Start() {
   RETURN_IF_ERROR(OpenSecurity());
   ASSIGN_OR_RETURN(folder_, DataFolder::Open(files_, config_.data_dir, config_.node_id, random_));
   ASSIGN_OR_RETURN(kv_, OpenRows(files_, *folder_, storage::OpenRocksKvStore));
+  storage::EmptyJournals(files_, *kv_, folder_->path());
   RETURN_IF_ERROR(CheckForLostRows(files_, *kv_, *folder_, random_));
   std::vector<Executor*> executors;
   for (size_t i = 0; i < config_.shards; ++i) {
@@ -136,6 +138,11 @@ absl::Status BrokerProcess::Start() {
   MakePlanes();
   RETURN_IF_ERROR(ListenToPeers());
   core_->Start(*control_, *streams_);
+  // Only now can the core handle messages from other nodes.
+  if (peer_port_ != nullptr) {
+    streams_->Start();
+    peer_port_->Start();
+  }
   security_->Start();
   return ListenToMonitors();
 }
@@ -254,8 +261,6 @@ absl::Status BrokerProcess::ListenToPeers() {
   }
   // Either port may yield an authenticated connection for either plane.
   control_->Start();
-  streams_->Start();
-  peer_port_->Start();
   return absl::OkStatus();
 }
 

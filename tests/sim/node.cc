@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "broker/cluster/lost_rows.h"
 #include "common/status.h"
+#include "storage/append_journal.h"
 #include "tests/sim/consumer_members.h"
 #include "tests/sim/planes.h"
 
@@ -131,6 +132,7 @@ void SimNode::Start() {
   absl::StatusOr<std::unique_ptr<DataFolder>> folder =
       DataFolder::Open(files_, "/data", id_, random_);
   absl::Status opened = folder.status();
+  if (opened.ok()) storage::EmptyJournals(files_, kv_, "/data");
   if (opened.ok()) opened = CheckForLostRows(files_, kv_, **folder, random_);
   if (!opened.ok()) {
     if (!MayGiveUp())

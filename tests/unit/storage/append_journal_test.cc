@@ -55,7 +55,7 @@ class AppendJournalTest : public LogFixture {
   void CrashAndOpen() {
     Crash();
     others_.clear();
-    ASSERT_TRUE(EmptyJournals(fs_, kv_, kRoot).ok());
+    ASSERT_TRUE(EmptyJournals(fs_, kv_, kRoot));
     Open();
   }
   // Makes `call` fail for the files whose paths contain `part`.
@@ -162,7 +162,7 @@ TEST_F(AppendJournalTest, TwoFilesAreReused) {
 TEST_F(AppendJournalTest, LogsSyncTheirSegmentsWhenItFails) {
   for (const auto& [call, error] : {std::pair(Call::kWrite, ENOSPC), std::pair(Call::kSync, EIO)}) {
     Crash();
-    ASSERT_TRUE(EmptyJournals(fs_, kv_, kRoot).ok());
+    ASSERT_TRUE(EmptyJournals(fs_, kv_, kRoot));
     ASSERT_TRUE(Log::Remove(fs_, kv_, RaftGroupId(7), kDir).ok());
     PlanFrom(LogIndex(1), Offset(0));
     Start();
@@ -197,7 +197,7 @@ TEST_F(AppendJournalTest, ALogWhoseReplayFailedReplaysWhenItOpens) {
   Append("second");
   Crash();
   FailFiles(kDir, Call::kWrite, ENOSPC);
-  EXPECT_TRUE(IsPassing(EmptyJournals(fs_, kv_, kRoot)));
+  EXPECT_FALSE(EmptyJournals(fs_, kv_, kRoot));
   EXPECT_TRUE(IsPassing(TryOpen()));
   // The next process does not overwrite the file.
   StartJournal({.logs_min = 1}, 2);

@@ -38,7 +38,7 @@ class LogCrashTest : public LogFixture {
   void StartWithJournal() {
     // Otherwise as if this had failed: Log::Open replays the files, and they stay.
     if (random_->Below(4) != 0) {
-      ASSERT_TRUE(EmptyJournals(fs_, kv_, kRoot).ok());
+      ASSERT_TRUE(EmptyJournals(fs_, kv_, kRoot));
     }
     StartJournal({.logs_min = 1, .file_bytes = random_->Below(2) == 0 ? 2000 : 1 << 20},
                  random_->Next());
