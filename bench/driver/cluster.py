@@ -45,6 +45,10 @@ class Cluster:
     def environment(self):
         return dict(os.environ)
 
+    def compiler_cpu_s(self) -> float:
+        """The CPU time that the brokers have spent on compiling their own code."""
+        return 0.0
+
     # What is common.
     def nodes(self):
         return range(1, self.brokers + 1)

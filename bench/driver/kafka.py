@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import sys
 
-from driver import paths
+from driver import paths, procfs
 from driver.cluster import Cluster, StartError
 
 LONG_MAX = 9223372036854775807
@@ -26,7 +26,8 @@ TUNED = {
 
 HEAP = ["-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
         "-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent",
-        "-Djava.awt.headless=true"]
+        "-Djava.awt.headless=true",
+        "-XX:-UseDynamicNumberOfCompilerThreads"]  # The CPU time of a thread that has ended cannot be read.
 CLUSTER_ID = "4L6g3nShT-eMCtK--X86sw"
 
 
@@ -41,6 +42,9 @@ class Kafka(Cluster):
 
     def version(self):
         return self.label
+
+    def compiler_cpu_s(self) -> float:
+        return sum(procfs.compiler_seconds(pid) for pid in self.pids())
 
     def _java(self):
         return ["java", *HEAP, "-cp", f"{paths.KAFKA_JARS}/*"]

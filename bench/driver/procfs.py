@@ -1,5 +1,6 @@
 """What Linux says about processes and the machine."""
 
+import contextlib
 import dataclasses
 import os
 import pathlib
@@ -42,6 +43,16 @@ def _pss_mib(process):
 def cpu_seconds(pid):
     """From the clock that clock_getcpuclockid(3) returns. /proc has only whole ticks."""
     return time.clock_gettime(~pid << 3 | 2)
+
+
+def compiler_seconds(pid: int) -> float:
+    """The CPU time of a JVM's compiler threads."""
+    seconds = 0.0
+    for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(OSError):  # The thread has just ended.
+            if "CompilerThre" in (task / "comm").read_text():
+                seconds += int((task / "schedstat").read_text().split()[0]) / 1e9
+    return seconds
 
 
 def reset_rss_peak(pid):

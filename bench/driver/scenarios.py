@@ -6,8 +6,14 @@ counted over exactly the measured call: warm-up is a call of its own.
 
 import dataclasses
 import time
+from collections.abc import Callable
 
 from driver import load, procfs
+from driver.cluster import Cluster
+
+#: A JVM is warm for a load if its compilers use less than this share of its CPU time.
+COMPILER_SHARE_MAX = 0.05
+SETTLING_LOADS_MAX = 8
 
 
 @dataclasses.dataclass(frozen=True)
@@ -54,6 +60,7 @@ class Meter:
         for pid in cluster.pids():
             procfs.reset_rss_peak(pid)
         self.usage = cluster.usage()
+        self.compiler_cpu_s = cluster.compiler_cpu_s()
         self.machine = procfs.machine_time()
         self.began = time.monotonic()
 
@@ -67,6 +74,7 @@ class Meter:
         return {
             "seconds": seconds,
             "broker_cpu_s": cpu,
+            "compiler_share": (self.cluster.compiler_cpu_s() - self.compiler_cpu_s) / cpu if cpu > 0 else 0.0,
             "client_cpu_s": client_cpu_s,
             "machine_cpu_s": busy,
             # Anything else that ran: softirq of our own traffic, and whoever shares the machine.
@@ -119,9 +127,28 @@ def metered(cluster, run):
     return metrics_of(result, meter.stop(result["client_cpu_s"]))
 
 
+def await_compilers(cluster: Cluster) -> None:
+    """Returns when the brokers have compiled the code that is queued, or after 10 s."""
+    for _ in range(50):
+        before = cluster.compiler_cpu_s()
+        time.sleep(0.2)
+        if cluster.compiler_cpu_s() - before < 0.02:
+            return
+
+
+def settle(cluster: Cluster, run_load: Callable[[], object]) -> None:
+    """Runs a load once, and again while it makes the brokers compile code."""
+    for _ in range(SETTLING_LOADS_MAX):
+        meter = Meter(cluster)
+        run_load()
+        if meter.stop()["compiler_share"] < COMPILER_SHARE_MAX:
+            return
+        await_compilers(cluster)
+
+
 def _settled(cluster, window, topic, *command, settling=()):
     if window.settle_s:
-        load.run(cluster, *command, *settling, "--seconds", window.settle_s, topic=topic)
+        settle(cluster, lambda: load.run(cluster, *command, *settling, "--seconds", window.settle_s, topic=topic))
     return metered(cluster, lambda: load.run(cluster, *command, "--seconds", window.seconds, topic=topic))
 
 

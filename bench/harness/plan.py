@@ -23,7 +23,7 @@ class Needs(enum.Enum):
 
 class OnKafka(enum.Enum):
     ALWAYS = enum.auto()
-    FIRST_ROUNDS = enum.auto()  # See Size.slow_rounds. No target depends on Kafka's result in such a step.
+    LAST_ROUND = enum.auto()  # The step starts new JVMs. No target depends on Kafka's result in it.
     NEVER = enum.auto()
 
 
@@ -51,15 +51,15 @@ STEPS = (
     Step("S4", throughput.large_records),
     Step("S6", reading.fan_out),
     Step("S7", reading.catch_up),
-    Step("S5.many", partitions.many, on_kafka=OnKafka.FIRST_ROUNDS),
-    Step("S9.librdkafka", failover.with_librdkafka, on_kafka=OnKafka.FIRST_ROUNDS),
+    Step("S5.many", partitions.many),
+    Step("S9.librdkafka", failover.with_librdkafka, on_kafka=OnKafka.LAST_ROUND),
     Step("S9.busy", failover.on_busy_cores, on_kafka=OnKafka.NEVER),
-    Step("S9.java", failover.with_java, on_kafka=OnKafka.FIRST_ROUNDS),
-    Step("S9.signals", failover.other_signals, on_kafka=OnKafka.FIRST_ROUNDS),
-    Step("S10.restarts", recovery.restarts, on_kafka=OnKafka.FIRST_ROUNDS),
+    Step("S9.java", failover.with_java, on_kafka=OnKafka.LAST_ROUND),
+    Step("S9.signals", failover.other_signals, on_kafka=OnKafka.LAST_ROUND),
+    Step("S10.restarts", recovery.restarts, on_kafka=OnKafka.LAST_ROUND),
     Step("S5.large", partitions.large, Needs.NEW, OnKafka.NEVER),
     Step("S10.large", recovery.large_restart, Needs.ONE_BROKER, OnKafka.NEVER),
-    Step("TLS", encrypted.with_tls, Needs.TLS, OnKafka.FIRST_ROUNDS),
+    Step("TLS", encrypted.with_tls, Needs.TLS, OnKafka.LAST_ROUND),
 )
 
 
@@ -75,8 +75,8 @@ def select(words: list[str]) -> tuple[list[str], list[Step]]:
     return systems or list(SYSTEMS), steps or list(STEPS)
 
 
-def steps_for(system: str, steps: list[Step], uses_tls: bool, is_first_rounds: bool = True) -> list[Step]:
-    on_kafka = {OnKafka.ALWAYS: True, OnKafka.FIRST_ROUNDS: is_first_rounds, OnKafka.NEVER: False}
+def steps_for(system: str, steps: list[Step], uses_tls: bool, is_last_round: bool = True) -> list[Step]:
+    on_kafka = {OnKafka.ALWAYS: True, OnKafka.LAST_ROUND: is_last_round, OnKafka.NEVER: False}
     return [step for step in steps
             if (system != "kafka" or on_kafka[step.on_kafka]) and (step.supports_tls or not uses_tls)]
 

@@ -25,8 +25,10 @@ from harness.trial import Trial
 
 FAILURES = (StartError, load.LoadError, OSError, subprocess.TimeoutExpired)
 FREE_GIB_MIN = 20
+#: After a pause, Kafka elects a controller and may fence its brokers, but reports neither to clients at first.
+RESUME_S = 6
 SHOWN_METRICS = ("ready_s", "p50_us", "p99_us", "mb_per_s", "cpu_percent", "stall_ms", "leaders_ms", "in_sync_s",
-                 "cpu_s")
+                 "cpu_s", "compiler_share")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -48,6 +50,8 @@ class Session:
             "profile": profile, "size": dataclasses.asdict(size), "tls": uses_tls, "rounds": 0,
             "versions": [], "warnings": [], "failures": [], "runs": [],
         }
+        # Kafka takes minutes to become warm, so its cluster is paused between rounds instead of being replaced.
+        self.paused: dict[System, Trial] = {}
         self.file = paths.RESULTS / f"results-{datetime.datetime.now():%Y%m%d-%H%M%S}-{os.getpid()}.json"
 
     def run_round(self, number: int, systems: list[System]) -> None:
@@ -73,57 +77,89 @@ class Session:
 
     def run_system(self, system: System, number: int) -> None:
         run, began = self.new_run(system.name, number), time.monotonic()
-        waiting = plan.steps_for(system.name, self.steps, self.uses_tls, number < self.size.slow_rounds)
+        is_last_round = number == self.size.rounds - 1
+        waiting = plan.steps_for(system.name, self.steps, self.uses_tls, is_last_round)
         while waiting:
             needs = waiting[0].needs
             try:
                 with self.started(system, needs, run) as trial:
-                    self.run_steps(trial, waiting, run)
+                    is_intact = self.run_steps(trial, waiting, run)
+                    if is_intact and trial.is_kafka and needs == Needs.WARM and not is_last_round:
+                        self.pause(system, trial)
             except FAILURES as error:
                 self.note_failure(run, "the start", error)
                 waiting = [step for step in waiting if step.needs != needs]
         run["seconds"] = round(time.monotonic() - began, 1)
 
-    def run_steps(self, trial: Trial, waiting: list[Step], run: Result) -> None:
-        """Removes the steps that it has run. It stops at a failure, which leaves the cluster in an unknown state."""
+    def run_steps(self, trial: Trial, waiting: list[Step], run: Result) -> bool:
+        """Removes the steps that it has run. Returns False at a failure, which leaves the cluster's state unknown."""
         while True:
             step, began = waiting.pop(0), time.monotonic()
             try:
                 step.run(trial)
             except FAILURES as error:
                 self.note_failure(run, step.name, error)
-                return
+                return False
             run["step_seconds"][step.name] = round(time.monotonic() - began, 1)
             if not waiting or step.needs != Needs.WARM or waiting[0].needs != Needs.WARM:
-                return
+                return True
 
     @contextlib.contextmanager
     def started(self, system: System, needs: Needs, run: Result) -> Iterator[Trial]:
         free_gib = shutil.disk_usage(paths.RESULTS).free / 2**30
         if free_gib < FREE_GIB_MIN and not self.is_smoke:
             raise SystemExit(f"only {free_gib:.0f} GiB are free, {FREE_GIB_MIN} are needed")
-        cluster = system.make(brokers=1 if needs == Needs.ONE_BROKER else 3,
-                              uses_tls=self.uses_tls or needs == Needs.TLS)
-        trial = Trial(cluster, self.size, functools.partial(self.note, run), self.note_version, self.first_of_kafka)
+        note = functools.partial(self.note, run)
+        paused = self.paused.pop(system, None) if needs == Needs.WARM else None
+        cluster = paused.cluster if paused else system.make(brokers=1 if needs == Needs.ONE_BROKER else 3,
+                                                            uses_tls=self.uses_tls or needs == Needs.TLS)
+        trial = Trial(cluster, self.size, note, self.note_version, self.first_of_kafka)
         try:
-            cluster.wipe(trims=False)
-            cluster.configure()
+            if paused:
+                self.resume(trial)
+            else:
+                self.start(trial, needs)
             run["version"] = cluster.version()
             self.note_version(run["version"])
-            ready_s = cluster.start()
             if needs == Needs.WARM:
-                trial.note("start", {"ready_s": ready_s})
-                warm_up.idle(trial)
                 warm_up.warm_up(trial)
             yield trial
         finally:
-            try:
-                cluster.stop(signal.SIGKILL)
-                cluster.wipe(trims=not self.is_smoke)
-            finally:  # Again, in case the run was interrupted just now.
-                cluster.stop(signal.SIGKILL)
-                cluster.wipe(trims=False)
-                cluster.ports.release()
+            if self.paused.get(system) is not trial:
+                self.remove(cluster)
+
+    def start(self, trial: Trial, needs: Needs) -> None:
+        trial.cluster.wipe(trims=False)
+        trial.cluster.configure()
+        ready_s = trial.cluster.start()
+        if needs == Needs.WARM:
+            trial.note("start", {"ready_s": ready_s})
+            warm_up.idle(trial)
+
+    def pause(self, system: System, trial: Trial) -> None:
+        for node in trial.cluster.nodes():
+            trial.cluster.signal_node(node, signal.SIGSTOP)
+        self.paused[system] = trial
+        os.sync()
+
+    def resume(self, trial: Trial) -> None:
+        for node in trial.cluster.nodes():
+            trial.cluster.signal_node(node, signal.SIGCONT)
+        time.sleep(RESUME_S)
+        trial.cluster.wait_ready()
+
+    def remove(self, cluster: Cluster) -> None:
+        try:
+            cluster.stop(signal.SIGKILL)
+            cluster.wipe(trims=not self.is_smoke)
+        finally:  # Again, in case the run was interrupted just now.
+            cluster.stop(signal.SIGKILL)
+            cluster.wipe(trims=False)
+            cluster.ports.release()
+
+    def close(self) -> None:
+        while self.paused:
+            self.remove(self.paused.popitem()[1].cluster)
 
     def new_run(self, name: str, number: int) -> Result:
         run: Result = {"cluster": name, "round": number, "scenarios": {}, "step_seconds": {}}

@@ -8,8 +8,7 @@ class Size:
     """`bench/run --size NAME=VALUE` overrides a field."""
 
     rounds: int
-    slow_rounds: int  # Kafka runs the steps that take it long in only this many rounds.
-    kafka_warm_s: float  # The TLS cluster, which has fewer workloads, gets half of this.
+    kafka_warm_s: float  # At most. The warm-up ends when the JVM has stopped compiling.
     java_warm_s: float  # For each workload of the Java client.
     settle_s: float  # The same load before each measurement.
     headline_s: float  # The measurements that have a target, and their cross-checks.
@@ -24,13 +23,13 @@ class Size:
     kills: int  # S9: Garam's kills with librdkafka in a round. Every other case has fewer.
 
 
-SMOKE = Size(rounds=1, slow_rounds=2, kafka_warm_s=1, java_warm_s=0.2, settle_s=0.1, headline_s=0.3, window_s=0.3,
+SMOKE = Size(rounds=1, kafka_warm_s=1, java_warm_s=0.2, settle_s=0.1, headline_s=0.3, window_s=0.3,
              idle_s=0.5, stored_mb=30, partitions=60, large_partitions=200, return_s=1, restart_partitions=200,
              connections=200, kills=1)
-FULL = Size(rounds=5, slow_rounds=2, kafka_warm_s=60, java_warm_s=3, settle_s=0.5, headline_s=3, window_s=1.5,
+FULL = Size(rounds=5, kafka_warm_s=300, java_warm_s=3, settle_s=0.5, headline_s=3, window_s=1.5,
             idle_s=4, stored_mb=1000, partitions=1000, large_partitions=10_000, return_s=20, restart_partitions=18_000,
             connections=10_000, kills=4)
-QUICK = dataclasses.replace(FULL, rounds=1, kafka_warm_s=30, stored_mb=500, connections=5000)
+QUICK = dataclasses.replace(FULL, rounds=1, stored_mb=500, connections=5000)
 SIZES = {"smoke": SMOKE, "quick": QUICK, "full": FULL}
 
 

@@ -11,7 +11,7 @@ from harness.targets import Basis
 
 OTHERS_SHARE_MAX = 0.10
 STEAL_SHARE_MAX = 0.02
-WARM_GROWTH_MAX = 1.15
+COMPILER_SHARE_NOTED = 0.10
 Samples = dict[int, list[float]]  # By round.
 
 
@@ -95,10 +95,16 @@ def run_notes(run: Result) -> list[str]:
             notes.append(f"{where}, {name}: no request was acknowledged during the measurement")
         if any(result.get("lost", [])):
             notes.append(f"{where}, {name}: {sum(result['lost'])} acknowledged records were lost")
-    rates = run["scenarios"].get("warm-up", {}).get("requests_per_s", [])
-    if run["cluster"] == "kafka" and len(rates) > 1 and rates[-1] > WARM_GROWTH_MAX * max(rates[:-1]):
-        notes.append(f"{where}: the JVM was still getting faster at the end of its warm-up")
     return notes
+
+
+def compiler_notes(runs: list[Result]) -> list[str]:
+    shares = [result["compiler_share"] for run in runs if run["cluster"] == "kafka"
+              for name, result in run["scenarios"].items() if "compiler_share" in result and name != "idle"]
+    if count := sum(share > COMPILER_SHARE_NOTED for share in shares):
+        return [f"in {count} of Kafka's {len(shares)} measurements, compiling took more than "
+                f"{100 * COMPILER_SHARE_NOTED:.0f} % of its CPU time"]
+    return []
 
 
 def notes_of(results: Result) -> list[str]:
@@ -110,8 +116,8 @@ def notes_of(results: Result) -> list[str]:
         notes.append("the smoke size checks the harness, and its numbers compare nothing")
     if any(run["round"] >= results["rounds"] for run in results["runs"]):
         notes.append(f"round {results['rounds'] + 1} is incomplete")
-    slow_rounds = results["size"].get("slow_rounds", results["rounds"])
-    if results["rounds"] > slow_rounds and any(run["cluster"] == "kafka" for run in results["runs"]):
-        notes.append(f"Kafka runs S5, S9, S10 and TLS only up to round {slow_rounds}")
+    if results["rounds"] > 1 and any(run["cluster"] == "kafka" for run in results["runs"]):
+        notes.append("Kafka's empty cluster, S9, S10 and TLS are measured in only one round")
+    notes += compiler_notes(results["runs"])
     notes += machine_notes([result for run in results["runs"] for result in run["scenarios"].values()])
     return notes + [note for run in results["runs"] for note in run_notes(run)]

@@ -128,6 +128,7 @@ class Trial:
 
     def stock_load(self, name: str, client: Client, workload: str, topic: str, is_warm: bool = False) -> Result:
         """Measures a workload of a stock client. `is_warm` says that this client has run the workload before."""
-        needs_warm_up = name == "Java" and not is_warm
-        client.ask(workload, topic, self.size.java_warm_s if needs_warm_up else self.size.settle_s)
+        if name == "Java" and not is_warm:
+            client.ask(workload, topic, self.size.java_warm_s)
+        scenarios.settle(self.cluster, lambda: client.ask(workload, topic, self.size.settle_s))
         return dict(scenarios.metered(self.cluster, lambda: client.ask(workload, topic, self.size.headline_s)))

@@ -8,7 +8,7 @@ from harness.trial import MODES, Trial
 
 def with_tls(trial: Trial) -> None:
     cluster = trial.cluster
-    warm_up.warm_up(trial, "TLS warm-up", share=0.5)
+    warm_up.warm_up(trial, "TLS warm-up")
     for mode in MODES:
         with trial.topic(1, mode) as topic:
             trial.note(f"TLS rtt {mode}", scenarios.round_trip(cluster, trial.window, topic, 100))

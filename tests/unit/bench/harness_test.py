@@ -57,6 +57,11 @@ class TableTest(unittest.TestCase):
         self.assertEqual(line_titled(results, RTT_TITLE).times_better, [4])
         self.assertIn("round 2 is incomplete", summary.notes_of(results))
 
+    def test_a_jvm_that_was_compiling_is_noted(self) -> None:
+        measured = {"fetch": {"compiler_share": 0.5}, RTT: {"compiler_share": 0.01}}
+        self.assertEqual(summary.notes_of(results_of(run("kafka", 0, measured))),
+                         ["in 1 of Kafka's 2 measurements, compiling took more than 10 % of its CPU time"])
+
     def test_lost_records_are_noted_and_zero_is_shown(self) -> None:
         results = results_of(run("garam", 0, {KILL: {"lost": [0, 3], "duplicated": [0, 0]}}))
         self.assertEqual([line.garam for line in summary.lines_of(results)], [[3], [0]])
@@ -148,8 +153,8 @@ class PlanTest(unittest.TestCase):
         self.assertEqual({step.scenario for step in plan.STEPS}, {"TLS", *(f"S{number}" for number in range(1, 11))})
 
     def test_kafka_runs_every_step_that_a_target_needs_in_all_rounds(self) -> None:
-        later = plan.steps_for("kafka", list(plan.STEPS), uses_tls=False, is_first_rounds=False)
-        self.assertEqual({step.scenario for step in later}, {"S1", "S2", "S3", "S4", "S6", "S7", "S8"})
+        later = plan.steps_for("kafka", list(plan.STEPS), uses_tls=False, is_last_round=False)
+        self.assertEqual({step.scenario for step in later}, {"S1", "S2", "S3", "S4", "S5", "S6", "S7", "S8"})
         compared = {section.split()[0] for section, listed in rows.by_section(sizes.FULL).items()
                     if any("Kafka" in str(row.target) for row in listed)}
         self.assertEqual(compared, {"S1", "S2", "S7"})
