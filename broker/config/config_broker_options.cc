@@ -103,7 +103,7 @@ constexpr std::array kBrokerOptions = {
     ConfigOption{
         "garam.copy.bytes.per.second", kLong, "100000000",
         "The maximum rate at which a replica that is far behind copies segments; 0: no limit", 0},
-    ConfigOption{"garam.journal.min.logs", kInt, "8",
+    ConfigOption{"garam.journal.min.logs", kInt, "3",
                  "Small appends share one fsync while this many logs of a shard are waiting for "
                  "one; 0: never",
                  0},

@@ -16,7 +16,7 @@ def idle(trial: Trial) -> None:
 def run_cycle(trial: Trial, seconds: float) -> None:
     """The topics are new in each cycle, because creating and deleting one makes the JVM discard compiled code."""
     small = scenarios.Shape(record_bytes=100, batch_bytes=0)
-    batches = scenarios.Shape(batch_bytes=16 << 10, in_flight=1, producers=1, partitions_per_request=2, consumers=1)
+    batches = scenarios.Shape(batch_bytes=16 << 10, in_flight=1, producers=1, consumers=1)
     with trial.topic(scenarios.PARTITIONS, "P") as cached, trial.topic(3, "F") as synced:
         loads = ((cached, "produce", *small.options(), "--warmup", 0),
                  (synced, "produce", *small.options(), "--warmup", 0),

@@ -86,7 +86,7 @@ TEST_F(AppendJournalTest, ManyLogsShareOneSyncAndSurviveAPowerLoss) {
 
 TEST_F(AppendJournalTest, FewLogsAndLargeAppendsDoNotUseIt) {
   Start({});
-  OpenOthers(7);
+  OpenOthers(2);
   AppendToOthers();
   AppendToOthers();
   others_.clear();
