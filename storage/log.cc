@@ -310,9 +310,7 @@ bool Log::MayWriteInline() const {
   if (ops_.empty()) return true;
   const WriteOp& op = ops_.front();
   if (ops_.size() != 1 || op.kind != WriteOp::Kind::kAppend) return false;
-  const std::shared_ptr<File> file = op.file->GetIfOpen();
-  return file != nullptr && file->IsOpen() &&
-         op.file->Reserved(op.position + static_cast<int64_t>(op.bytes)) &&
+  return op.file->IsOpen() && op.file->Reserved(op.position + static_cast<int64_t>(op.bytes)) &&
          dirty_bytes_ <= options_.inline_dirty_bytes_max;
 }
 

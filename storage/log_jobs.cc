@@ -67,8 +67,10 @@ void Log::StartJob(bool sync) {
 // Only for a single append to a log that is durable up to there, and whose mark is not needed now.
 bool Log::MayUseJournal() const {
   if (env_.journal == nullptr || !ModeF() || sync_wanted_ || !held_.ok() || !mark_) return false;
-  return durable_seq_ == written_seq_ && ops_.size() == 1 &&
-         ops_.front().kind == WriteOp::Kind::kAppend && env_.journal->Accepts(ops_.front().bytes);
+  if (durable_seq_ != written_seq_ || ops_.size() != 1) return false;
+  const WriteOp& op = ops_.front();
+  // Opening a file may wait for the sync of another, and would delay the whole batch.
+  return op.kind == WriteOp::Kind::kAppend && env_.journal->Accepts(op.bytes) && op.file->IsOpen();
 }
 
 void Log::SubmitToJournal(std::unique_ptr<WriteJob> job) {

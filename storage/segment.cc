@@ -30,6 +30,11 @@ std::shared_ptr<File> SegmentFile::GetIfOpen() {
   return file_;
 }
 
+bool SegmentFile::IsOpen() {
+  const std::shared_ptr<File> file = GetIfOpen();
+  return file != nullptr && file->IsOpen();
+}
+
 absl::Status SegmentFile::Create() {
   std::lock_guard lock(mutex_);
   if (file_) return absl::OkStatus();

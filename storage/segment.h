@@ -32,6 +32,8 @@ class SegmentFile {
   absl::StatusOr<std::shared_ptr<File>> Get();
   // The same without blocking: null when it is not open.
   std::shared_ptr<File> GetIfOpen();
+  // Whether it is open and has a descriptor. Only a hint, like File::IsOpen.
+  bool IsOpen();
   // Makes the file; ok when this object has made it before.
   absl::Status Create();
 
