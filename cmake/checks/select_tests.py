@@ -61,7 +61,7 @@ END_TO_END = {
     "docs/migration.md": "migrate",
     "proto/": "clients upgrade",
     "raft/": "failover reassign two_replicas",
-    "storage/": "disks durability_trace retention upgrade",
+    "storage/": "disks durability_trace journal retention upgrade",
     "storage/compaction/": "compaction",
     "tests/e2e/clients/": "group_clients transactions uis",
     "tests/e2e/commands/": "commands",
