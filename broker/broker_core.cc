@@ -217,7 +217,7 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
                    return place->topic->name + "-" + std::to_string(place->partition);
                  },
                  env_.folder.path(),
-                 config_.journal}));
+                 {config_.journal_logs_min, config_.journal_file_bytes}}));
     shards_.back()->SetProducerExpiration(config_.producer_expiration);
   }
 }

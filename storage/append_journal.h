@@ -38,7 +38,6 @@
 #include "absl/status/status.h"
 #include "common/lifetime.h"
 #include "common/random.h"
-#include "storage/journal_options.h"
 #include "storage/log_types.h"
 #include "storage/write_job.h"
 
@@ -46,6 +45,13 @@ namespace garam::storage {
 
 // The subdirectory of the data directory that has the journals of all shards.
 inline constexpr char kJournalDirectory[] = "journal";
+
+struct JournalOptions {
+  // The journal is used while this many logs of the shard are waiting for an fsync. 0: never.
+  size_t logs_min = 0;
+  // A file of this size is closed, and its checkpoint begins.
+  int64_t file_bytes = 64 << 20;
+};
 
 class AppendJournal {
  public:

@@ -172,7 +172,7 @@ absl::Status Loader::LoadTopics() {
   config_.retention_check_every = MillisOf("log.retention.check.interval.ms");
   config_.producer_expiration = MillisOf("producer.id.expiration.ms");
   config_.copy_bytes_per_second = *settings_.Int("garam.copy.bytes.per.second");
-  config_.journal.logs_min = static_cast<size_t>(*settings_.Int("garam.journal.min.logs"));
+  config_.journal_logs_min = static_cast<size_t>(*settings_.Int("garam.journal.min.logs"));
   config_.metadata_segment_bytes = *settings_.Int("garam.metadata.segment.bytes");
   for (const TopicOption& topic : TopicOptions()) {
     const ConfigSetting* setting = settings_.Find(topic.broker_key);

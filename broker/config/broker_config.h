@@ -24,7 +24,6 @@
 #include "common/logging.h"
 #include "common/text_file.h"
 #include "coordinator/metadata/discovery.h"
-#include "storage/journal_options.h"
 
 namespace garam {
 
@@ -107,8 +106,9 @@ struct BrokerConfig {
   Duration retention_check_every = Millis(300'000);
   Duration producer_expiration = std::chrono::hours(24);  // producer.id.expiration.ms
   int64_t copy_bytes_per_second = 100'000'000;  // Of segments, from others, a shard. 0: any.
-  storage::JournalOptions journal;
-  int64_t metadata_segment_bytes = 4 << 20;  // Group 0's log is kept as a snapshot beyond these.
+  size_t journal_logs_min = 3;                  // As in storage::JournalOptions.
+  int64_t journal_file_bytes = 64 << 20;        // The same.
+  int64_t metadata_segment_bytes = 4 << 20;     // Group 0's log is kept as a snapshot beyond these.
 
   // Requests and connections.
   int64_t socket_request_max_bytes = 104857600;

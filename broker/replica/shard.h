@@ -72,7 +72,7 @@ struct ShardEnv {
   // Names the group's partition in log lines (`orders-3`). Any thread.
   std::function<std::string(RaftGroupId)> partition_name{};
   std::string data_directory{};
-  storage::JournalOptions journal{.logs_min = 0};
+  storage::JournalOptions journal{};
 };
 
 class Shard {

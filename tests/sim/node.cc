@@ -78,7 +78,8 @@ BrokerConfig SimNode::Config() const {
   if (env_.options.metadata_segment_bytes > 0) {
     config.metadata_segment_bytes = env_.options.metadata_segment_bytes;
   }
-  config.journal = env_.options.journal;
+  config.journal_logs_min = env_.options.journal.logs_min;
+  config.journal_file_bytes = env_.options.journal.file_bytes;
   config.leader_settle = env_.options.leader_settle;
   config.append_bytes_max = env_.options.append_bytes_max;
   config.inflight_bytes_max = env_.options.inflight_bytes_max;

@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "common/clock.h"
-#include "storage/journal_options.h"
+#include "storage/append_journal.h"
 
 namespace garam::sim {
 

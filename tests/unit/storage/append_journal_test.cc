@@ -72,7 +72,7 @@ class AppendJournalTest : public LogFixture {
 };
 
 TEST_F(AppendJournalTest, ManyLogsShareOneSyncAndSurviveAPowerLoss) {
-  Start({});
+  Start({.logs_min = 3});
   OpenOthers(100);
   AppendToOthers();
   AppendToOthers();
@@ -85,7 +85,7 @@ TEST_F(AppendJournalTest, ManyLogsShareOneSyncAndSurviveAPowerLoss) {
 }
 
 TEST_F(AppendJournalTest, FewLogsAndLargeAppendsDoNotUseIt) {
-  Start({});
+  Start({.logs_min = 3});
   OpenOthers(2);
   AppendToOthers();
   AppendToOthers();
@@ -103,7 +103,7 @@ TEST_F(AppendJournalTest, FewLogsAndLargeAppendsDoNotUseIt) {
 }
 
 TEST_F(AppendJournalTest, ItIsNoLongerUsedWhenTheLoadFalls) {
-  Start({});
+  Start({.logs_min = 3});
   OpenOthers(20);
   AppendToOthers();
   AppendToOthers();
