@@ -13,8 +13,8 @@ def raw(trial: Trial) -> None:
             trial.note(f"rtt 100 B {mode}", scenarios.round_trip(cluster, trial.headline, topic, 100))
             trial.note(f"rtt 1 KiB {mode}", scenarios.round_trip(cluster, trial.window, topic, 1024))
             for rate, seconds in ((100, trial.size.headline_s), (1000, trial.size.window_s)):
-                trial.note(f"rtt 100 B at {rate}/s {mode}",
-                           scenarios.round_trip(cluster, scenarios.Window(trial.size.settle_s, seconds), topic, 100, rate))
+                window = scenarios.Window(trial.size.settle_s, seconds)
+                trial.note(f"rtt 100 B at {rate}/s {mode}", scenarios.round_trip(cluster, window, topic, 100, rate))
 
 
 def stock(trial: Trial) -> None:

@@ -39,4 +39,5 @@ def warm_up(trial: Trial, name: str = "warm-up") -> None:
         share = meter.stop()["compiler_share"]
         seconds = time.monotonic() - began
         if share < scenarios.COMPILER_SHARE_MAX or seconds >= trial.size.kafka_warm_s:
-            return trial.note(name, {"seconds": seconds, "compiler_share": share})
+            break
+    trial.note(name, {"seconds": seconds, "compiler_share": share})

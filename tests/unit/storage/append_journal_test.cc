@@ -59,7 +59,7 @@ class AppendJournalTest : public LogFixture {
     Open();
   }
   // Makes `call` fail for the files whose paths contain `part`.
-  void FailFiles(std::string part, Call call, int error) {
+  void FailFiles(const std::string& part, Call call, int error) {
     fs_.SetFaults([=](Call made, const std::string& path) {
       return made == call && path.find(part) != std::string::npos ? error : 0;
     });
