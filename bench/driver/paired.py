@@ -4,6 +4,7 @@ The load alternates between them in short runs, because a machine's speed drifts
 """
 
 import collections
+import signal
 import statistics
 from collections.abc import Callable
 
@@ -60,6 +61,10 @@ def one_round(clusters: list[Garam], only: str | None, prepare: Callable[[], Non
             found |= run_alternately(clusters, *name.split("-"))
         return found
     finally:
+        # Every cluster gets its signal first, because an interruption may end this block at any time.
+        for cluster in clusters:
+            for node in cluster.processes:
+                cluster.signal_node(node, signal.SIGKILL)
         for cluster in clusters:
             cluster.stop()
             cluster.wipe()

@@ -51,7 +51,7 @@ class Session:
             "versions": [], "warnings": [], "failures": [], "runs": [],
         }
         # Kafka takes minutes to become warm, so its cluster is paused between rounds instead of being replaced.
-        self.paused: dict[System, Trial] = {}
+        self.paused: dict[System, Cluster] = {}
         self.file = paths.RESULTS / f"results-{datetime.datetime.now():%Y%m%d-%H%M%S}-{os.getpid()}.json"
 
     def run_round(self, number: int, systems: list[System]) -> None:
@@ -85,7 +85,7 @@ class Session:
                 with self.started(system, needs, run) as trial:
                     is_intact = self.run_steps(trial, waiting, run)
                     if is_intact and trial.is_kafka and needs == Needs.WARM and not is_last_round:
-                        self.pause(system, trial)
+                        self.pause(system, trial.cluster)
             except FAILURES as error:
                 self.note_failure(run, "the start", error)
                 waiting = [step for step in waiting if step.needs != needs]
@@ -111,12 +111,12 @@ class Session:
             raise SystemExit(f"only {free_gib:.0f} GiB are free, {FREE_GIB_MIN} are needed")
         note = functools.partial(self.note, run)
         paused = self.paused.pop(system, None) if needs == Needs.WARM else None
-        cluster = paused.cluster if paused else system.make(brokers=1 if needs == Needs.ONE_BROKER else 3,
-                                                            uses_tls=self.uses_tls or needs == Needs.TLS)
+        cluster = paused or system.make(brokers=1 if needs == Needs.ONE_BROKER else 3,
+                                        uses_tls=self.uses_tls or needs == Needs.TLS)
         trial = Trial(cluster, self.size, note, self.note_version, self.first_of_kafka)
         try:
             if paused:
-                self.resume(trial)
+                self.resume(cluster)
             else:
                 self.start(trial, needs)
             run["version"] = cluster.version()
@@ -125,7 +125,7 @@ class Session:
                 warm_up.warm_up(trial)
             yield trial
         finally:
-            if self.paused.get(system) is not trial:
+            if self.paused.get(system) is not cluster:
                 self.remove(cluster)
 
     def start(self, trial: Trial, needs: Needs) -> None:
@@ -136,17 +136,17 @@ class Session:
             trial.note("start", {"ready_s": ready_s})
             warm_up.idle(trial)
 
-    def pause(self, system: System, trial: Trial) -> None:
-        for node in trial.cluster.nodes():
-            trial.cluster.signal_node(node, signal.SIGSTOP)
-        self.paused[system] = trial
+    def pause(self, system: System, cluster: Cluster) -> None:
+        for node in cluster.nodes():
+            cluster.signal_node(node, signal.SIGSTOP)
+        self.paused[system] = cluster
         os.sync()
 
-    def resume(self, trial: Trial) -> None:
-        for node in trial.cluster.nodes():
-            trial.cluster.signal_node(node, signal.SIGCONT)
+    def resume(self, cluster: Cluster) -> None:
+        for node in cluster.nodes():
+            cluster.signal_node(node, signal.SIGCONT)
         time.sleep(RESUME_S)
-        trial.cluster.wait_ready()
+        cluster.wait_ready()
 
     def remove(self, cluster: Cluster) -> None:
         try:
@@ -159,7 +159,7 @@ class Session:
 
     def close(self) -> None:
         while self.paused:
-            self.remove(self.paused.popitem()[1].cluster)
+            self.remove(self.paused.popitem()[1])
 
     def new_run(self, name: str, number: int) -> Result:
         run: Result = {"cluster": name, "round": number, "scenarios": {}, "step_seconds": {}}

@@ -50,7 +50,7 @@ def unbatched(trial: Trial) -> None:
         with trial.topic(PARTITIONS, mode) as topic:
             trial.note(f"unbatched {mode}", scenarios.produce(trial.cluster, trial.window, topic, UNBATCHED))
             trial.note(f"unbatched at {UNBATCHED_PER_S}/s {mode}",
-                       scenarios.produce(trial.cluster, Window(0, trial.size.window_s), topic, paced))
+                       scenarios.produce(trial.cluster, trial.window, topic, paced))
 
 
 def large_records(trial: Trial) -> None:
