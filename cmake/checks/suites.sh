@@ -235,6 +235,7 @@ build_released() {
   git cat-file -e "$1^{commit}" 2>/dev/null ||
     die "this clone lacks the released commit $1: run git fetch --unshallow, or name that" \
       "release's broker in $variable"
+  need_packages "${RELEASED_PACKAGES[@]}"
   say "building the broker of release $1"
   rm -rf "$tree"
   mkdir -p "$tree"
