@@ -142,6 +142,7 @@ class BrokerCore final : public Broker {
   EachDone BackOn(size_t shard, EachDone done);
   void FetchProducerIds(uint32_t count, ProducerIds::Done done);
   void FinishHandOver();
+  void FinishStop(Task done);
   void AwaitQuiet(Task done);
   void VisitExecutors(size_t first, Task done);
   absl::StatusOr<std::shared_ptr<Partition>> FindIn(const std::shared_ptr<const TopicImage>& topic,

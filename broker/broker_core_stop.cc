@@ -53,22 +53,28 @@ void BrokerCore::Stop(Task done) {
       shard->executor().Post([shard = shard.get()] { shard->StopWitnesses(); });
     }
     partitions_->Stop([this, done = std::move(done)]() mutable {
-      cluster_.Close([this, done = std::move(done)]() mutable { AwaitQuiet(std::move(done)); });
+      cluster_.Close([this, done = std::move(done)]() mutable { FinishStop(std::move(done)); });
+    });
+  });
+}
+
+// No log of an idle core needs the append journals, and an older release cannot start with them.
+void BrokerCore::FinishStop(Task done) {
+  AwaitQuiet([this, done = std::move(done)]() mutable {
+    env_.pool.Submit([this, done = std::move(done)]() mutable {
+      storage::EmptyJournals(files_, env_.kv, env_.folder.path());
+      env_.executors[0]->Post(std::move(done));
     });
   });
 }
 
 // A pool job posts its completion to a shard, and the completion may submit another job. The core
 // is idle when no job was submitted during one pass over all shards that began with an idle pool.
-// Then no log needs the append journals, and an older release can start without them.
 void BrokerCore::AwaitQuiet(Task done) {
   pool_.WhenIdle([this, done = std::move(done)]() mutable {
     VisitExecutors(0, [this, before = pool_.submitted(), done = std::move(done)]() mutable {
       if (pool_.submitted() != before) return AwaitQuiet(std::move(done));
-      env_.pool.Submit([this, done = std::move(done)]() mutable {
-        storage::EmptyJournals(files_, env_.kv, env_.folder.path());
-        env_.executors[0]->Post(std::move(done));
-      });
+      std::move(done)();
     });
   });
 }

@@ -90,8 +90,8 @@ class AppendJournal {
   struct JournalFile {
     std::shared_ptr<SegmentFile> file;
     int64_t size = 0;
-    bool closed = false;  // It takes no records until `logs` is empty.
-    bool kept = false;    // It takes no records again.
+    bool closed = false;  // The file takes no records until `logs` is empty.
+    bool kept = false;    // The file never takes records again.
     // The logs with records here that their segments may lack, and their `request_sync`.
     absl::btree_map<RaftGroupId, std::function<void()>> logs;
   };
@@ -99,7 +99,7 @@ class AppendJournal {
     std::shared_ptr<SegmentFile> file;
     int64_t position = 0;
     std::vector<Append> appends;
-    std::vector<absl::Status> results;  // Of each append's job.
+    std::vector<absl::Status> results;  // Each append's job has one result.
     int64_t bytes = 0;
     absl::Status status;
   };

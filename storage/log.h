@@ -196,7 +196,6 @@ class Log {
   struct Flight {
     bool writes = false;  // Else it only syncs, and inline writes may go on beside it.
     bool sync = false;
-    bool journaled = false;  // The append journal is synced in place of the segment.
     uint64_t seq = 0;
     LogPoint end;
     size_t bytes = 0;     // Unsynced ones that the sync covers,
@@ -317,7 +316,7 @@ class Log {
   int64_t dirty_records_ = 0;
   bool sync_wanted_ = false;
   std::optional<Flight> flight_;
-  uint64_t journal_token_ = 0;  // Of the active segment's records in the journal; 0: it has none.
+  uint64_t journal_token_ = 0;  // The token is 0 while the journal has no record of this log.
   TimerId flush_timer_ = kNoTimer;
   TimerId retry_timer_ = kNoTimer;
 

@@ -33,10 +33,10 @@ void Log::MaybeStartJob() {
 }
 
 void Log::StartJob(bool sync) {
+  const bool uses_journal = MayUseJournal();
   Flight flight;
   flight.writes = !ops_.empty() || written_seq_ < appended_seq_;
   flight.sync = sync;
-  flight.journaled = MayUseJournal();
   flight.seq = appended_seq_;
   flight.end = appended_;
   flight.bytes = dirty_bytes_;
@@ -46,7 +46,7 @@ void Log::StartJob(bool sync) {
   job->ops.swap(ops_);
   job->dirty.swap(dirty_);
   job->sealed.swap(sealed_indexes_);
-  job->sync = sync && !flight.journaled;
+  job->sync = sync && !uses_journal;
   if (job->sync) {
     sync_wanted_ = false;
     StageMark(*job, flight);
@@ -54,7 +54,7 @@ void Log::StartJob(bool sync) {
   }
   flight_ = std::move(flight);
   ++in_flight_;
-  if (flight_->journaled) return SubmitToJournal(std::move(job));
+  if (uses_journal) return SubmitToJournal(std::move(job));
   env_.pool.Submit([this, job = std::move(job)]() mutable {
     absl::Status status = job->Run(env_.fs, rows_, env_.kv, dir_);
     env_.home.Post([this, job = std::move(job), status = std::move(status)]() mutable {

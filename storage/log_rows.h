@@ -77,7 +77,7 @@ struct JournalToken {
   std::string segment;  // The file that they belong to, relative to the data directory.
 };
 
-// Of all logs.
+// Returns the tokens of all logs.
 absl::StatusOr<std::vector<JournalToken>> LoadJournalTokens(KvStore& kv);
 
 // By index, ascending.

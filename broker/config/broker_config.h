@@ -106,8 +106,8 @@ struct BrokerConfig {
   Duration retention_check_every = Millis(300'000);
   Duration producer_expiration = std::chrono::hours(24);  // producer.id.expiration.ms
   int64_t copy_bytes_per_second = 100'000'000;  // Of segments, from others, a shard. 0: any.
-  size_t journal_logs_min = 3;                  // As in storage::JournalOptions.
-  int64_t journal_file_bytes = 64 << 20;        // The same.
+  size_t journal_logs_min = 3;                  // storage::JournalOptions describes this value
+  int64_t journal_file_bytes = 64 << 20;        // and this one.
   int64_t metadata_segment_bytes = 4 << 20;     // Group 0's log is kept as a snapshot beyond these.
 
   // Requests and connections.

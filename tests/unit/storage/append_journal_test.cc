@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "storage/hard_state_store.h"
+#include "storage/log_rows.h"
 #include "tests/unit/storage/log_fixture.h"
 
 namespace garam::storage {
@@ -126,8 +127,10 @@ TEST_F(AppendJournalTest, TruncatedEntriesDoNotReturn) {
 TEST_F(AppendJournalTest, RecordsDoNotReachALaterLogInTheSameDirectory) {
   Start();
   Append("of the removed log");
-  Close();
+  Crash();
+  ASSERT_EQ(LoadJournalTokens(kv_).value().size(), 1u);
   ASSERT_TRUE(Log::Remove(fs_, kv_, RaftGroupId(7), kDir).ok());
+  EXPECT_TRUE(LoadJournalTokens(kv_).value().empty());
   Open();
   PlanFromEnd();
   Append("other");
