@@ -24,6 +24,11 @@ garam_library(garam_client
     client/users.cc
   DEPS garam_common garam_kafka garam_sasl garam_tls fmt::fmt)
 
+# The commands and the console share these three libraries, so they must not use librdkafka.
+add_subdirectory(admin)
+add_subdirectory(browse)
+add_subdirectory(dead_letters)
+
 # Backup, restore and migration.
 garam_library(garam_backup
   SOURCES
@@ -72,18 +77,17 @@ garam_library(garam_cli
     command.cc
     few_brokers.cc
     flush_on_signal.cc
-    group_offsets.cc
     json.cc
-    offset_reset.cc
     old_options.cc
     options.cc
+    partition_argument.cc
     record_lines.cc
     record_printer.cc
     stop_signal.cc
     subcommands.cc
     topic_filter.cc
     whole_file.cc
-  DEPS garam_boost_json garam_client garam_records garam_topic_regex)
+  DEPS garam_admin garam_boost_json garam_client garam_records garam_topic_regex)
 target_compile_definitions(garam_cli PUBLIC GARAM_VERSION="${PROJECT_VERSION}")
 target_link_libraries(garam_cli PRIVATE PkgConfig::PCRE2)
 
@@ -155,8 +159,7 @@ garam_library(garam_own_commands
     garam/access.cc garam/acl.cc garam/acl_words.cc
     garam/client_file.cc
     garam/command_groups.cc
-    garam/cluster.cc garam/cluster_moves.cc garam/cluster_view.cc
-    garam/byte_balance.cc garam/move_plan.cc garam/partition_sizes.cc
+    garam/cluster.cc garam/cluster_moves.cc
     garam/completion.cc garam/completion_words.cc
     garam/config.cc
     garam/controller.cc
@@ -178,7 +181,7 @@ garam_library(garam_own_commands
     garam/terminal.cc
     garam/topic.cc
     garam/user.cc
-  DEPS garam_backup garam_kafka_commands garam_experiment)
+  DEPS garam_backup garam_dead_letters garam_kafka_commands garam_experiment)
 
 add_executable(garam garam/main.cc)
 target_link_libraries(garam PRIVATE garam_own_commands)

@@ -16,6 +16,7 @@
 
 #include "absl/status/statusor.h"
 #include "broker/config/cleaner_settings.h"
+#include "broker/config/console_settings.h"
 #include "broker/config/group_settings.h"
 #include "broker/config/security_settings.h"
 #include "broker/config/transaction_settings.h"
@@ -94,6 +95,7 @@ struct BrokerConfig {
   // Broker-level values of topic settings, by the topic's key; only what was set explicitly.
   std::map<std::string, std::string> topic_defaults{};
 
+  ConsoleSettings console{};
   GroupSettings groups{};
   TransactionSettings transactions{};
   SecuritySettings security{};

@@ -7,7 +7,7 @@
 #include <map>
 
 #include "cli/garam/cluster_moves.h"
-#include "cli/garam/cluster_view.h"
+#include "cli/admin/cluster_view.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/controller.h"
 #include "cli/garam/hints.h"

@@ -9,10 +9,10 @@
 #include <set>
 
 #include "absl/strings/str_split.h"
-#include "cli/garam/cluster_view.h"
+#include "cli/admin/cluster_view.h"
 #include "cli/garam/hints.h"
-#include "cli/garam/move_plan.h"
-#include "cli/garam/partition_sizes.h"
+#include "cli/admin/move_plan.h"
+#include "cli/admin/partition_sizes.h"
 #include "common/escape.h"
 #include "common/numbers.h"
 #include "common/status.h"

@@ -1,5 +1,5 @@
 // `garam cluster drain` and `garam cluster reassign`. The command plans the moves
-// (cli/garam/move_plan.h), and the cluster executes them.
+// (cli/admin/move_plan.h), and the cluster executes them.
 #pragma once
 
 #include <cstddef>

@@ -5,7 +5,7 @@
 #include "absl/strings/str_replace.h"
 #include "cli/client/groups.h"
 #include "cli/client/users.h"
-#include "cli/garam/cluster_view.h"
+#include "cli/admin/cluster_view.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/completion_words.h"
 #include "cli/garam/hints.h"

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "cli/garam/cluster_view.h"
+#include "cli/admin/cluster_view.h"
 #include "cli/garam/hints.h"
 #include "common/status.h"
 

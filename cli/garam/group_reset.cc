@@ -7,9 +7,10 @@
 #include <set>
 
 #include "cli/client/times.h"
-#include "cli/garam/cluster_view.h"
+#include "cli/admin/cluster_view.h"
 #include "cli/garam/hints.h"
-#include "cli/group_offsets.h"
+#include "cli/admin/group_offsets.h"
+#include "cli/partition_argument.h"
 #include "common/numbers.h"
 
 namespace garam::cli {

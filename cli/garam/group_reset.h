@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/garam/session.h"
-#include "cli/offset_reset.h"
+#include "cli/admin/offset_reset.h"
 
 namespace garam::cli {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
-#include "cli/garam/cluster_view.h"
+#include "cli/admin/cluster_view.h"
 #include "cli/garam/hints.h"
 #include "cli/garam/recover_offsets.h"
 #include "cli/garam/recover_plan.h"

@@ -8,7 +8,7 @@
 
 #include "cli/client/offsets.h"
 #include "cli/few_brokers.h"
-#include "cli/garam/cluster_view.h"
+#include "cli/admin/cluster_view.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/controller.h"
 #include "cli/garam/hints.h"

@@ -13,7 +13,7 @@
 #include "cli/client/groups.h"
 #include "cli/command.h"
 #include "cli/kafka/table.h"
-#include "cli/offset_reset.h"
+#include "cli/admin/offset_reset.h"
 
 namespace garam::cli {
 

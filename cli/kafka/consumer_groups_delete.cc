@@ -4,7 +4,8 @@
 
 #include <ostream>
 
-#include "cli/group_offsets.h"
+#include "cli/admin/group_offsets.h"
+#include "cli/partition_argument.h"
 #include "cli/kafka/consumer_groups.h"
 
 namespace garam::cli {

@@ -7,9 +7,10 @@
 #include <ostream>
 
 #include "cli/client/times.h"
-#include "cli/group_offsets.h"
+#include "cli/admin/group_offsets.h"
+#include "cli/partition_argument.h"
 #include "cli/kafka/consumer_groups.h"
-#include "cli/offset_reset.h"
+#include "cli/admin/offset_reset.h"
 #include "common/text_file.h"
 
 namespace garam::cli {

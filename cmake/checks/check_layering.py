@@ -78,7 +78,7 @@ LAYERS = {
     ],
     "broker/gateway": [
         "common", "broker", "broker/asio", "broker/config", "broker/partition", "broker/quota",
-        "broker/gateway/handlers", "broker/security", "coordinator/metadata", "proto/kafka",
+        "broker/gateway/handlers", "broker/peers", "broker/security", "coordinator/metadata", "proto/kafka",
     ],
     "broker/gateway/handlers": [
         "common", "coordinator/metadata", "coordinator/groups", "coordinator/groups/streams",
@@ -89,22 +89,33 @@ LAYERS = {
     "broker/http": [
         "common", "coordinator/metadata", "broker", "broker/asio", "broker/config", "common/sasl", "broker/security",
     ],
+    "broker/console": [
+        "common", "coordinator/metadata", "broker", "broker/config", "broker/console/api", "broker/http",
+        "broker/peers", "cli/client", "proto/kafka",
+    ],
+    "broker/console/api": [
+        "common", "common/sasl", "broker/config", "cli/admin", "cli/browse", "cli/client", "cli/dead_letters",
+        "proto/kafka",
+    ],
     "broker/app": [
-        "broker/peers/auth",
+        "broker/console", "broker/peers", "broker/peers/auth",
         "common", "storage", "broker", "broker/asio", "broker/config", "broker/replica", "broker/cluster",
         "broker/peers/grpc", "broker/peers/streams", "broker/peers/wire", "broker/peers/zookeeper", "broker/gateway",
         "broker/http", "broker/security", "common/sasl",
     ],
     "cli": ["common", "cli/client", "cli/records", "proto/kafka"],
+    "cli/admin": ["common", "cli/client", "proto/kafka"],
+    "cli/browse": ["common", "cli/admin", "cli/client", "proto/kafka"],
+    "cli/dead_letters": ["common", "cli/admin", "cli/browse", "cli/client", "proto/kafka"],
     "cli/backup": ["common", "common/sasl", "cli/client", "proto/kafka"],
     "cli/client": ["common", "common/sasl", "common/tls", "proto/kafka"],
     "cli/experiment": ["common", "common/tls", "cli/client", "cli/records", "proto/kafka"],
     "cli/garam": [
         "common", "cli", "cli/backup", "cli/client", "cli/experiment", "cli/kafka", "cli/records", "proto/kafka",
-        "common/sasl", "common/tls",
+        "cli/admin", "cli/browse", "cli/dead_letters", "common/sasl", "common/tls",
     ],
     "cli/kafka": [
-        "common", "cli", "cli/client", "cli/records", "coordinator/groups", "proto/kafka", "storage",
+        "common", "cli", "cli/admin", "cli/client", "cli/records", "coordinator/groups", "proto/kafka", "storage",
         "common/sasl",
     ],
     "cli/records": ["common", "common/sasl", "common/tls", "cli/client", "proto/kafka"],

@@ -1,4 +1,4 @@
-#include "cli/offset_reset.h"
+#include "cli/admin/offset_reset.h"
 #include "cli/client/times.h"
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-#include "cli/garam/move_plan.h"
+#include "cli/admin/move_plan.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "cli/garam/byte_balance.h"
+#include "cli/admin/byte_balance.h"
 
 #include <algorithm>
 #include <iterator>

@@ -9,12 +9,9 @@
 
 #include "absl/status/statusor.h"
 #include "cli/client/groups.h"
-#include "cli/offset_reset.h"
+#include "cli/admin/offset_reset.h"
 
 namespace garam::cli {
-
-// Parses an argument such as topic:0,1. Fails with a UsageError.
-absl::StatusOr<std::vector<client::TopicPartition>> ParsePartitions(const std::string& argument);
 
 // The time in ms since 1970, rounded up so that no record produced so far is newer.
 int64_t CurrentTimeMs();

@@ -1,10 +1,10 @@
-#include "cli/garam/cluster_view.h"
+#include "cli/admin/cluster_view.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "cli/garam/hints.h"
+#include "cli/client/hint.h"
 #include "common/arguments.h"
 #include "common/status.h"
 
@@ -46,7 +46,7 @@ absl::StatusOr<Topic> FindTopic(client::Client& client, const std::vector<Topic>
   others.reserve(topics.size());
   for (const Topic& each : topics) others.push_back(*each.name);
   const std::string suggestion = DidYouMean(name, others);
-  return ErrorWithHint(
+  return client::ErrorWithHint(
       fmt::format("topic '{}' does not exist", name),
       suggestion.empty()
           ? "`garam topic list` lists the topics, and `garam topic create` creates one."
@@ -68,7 +68,7 @@ absl::Status CheckPartition(const Topic& topic, std::optional<int64_t> partition
   if (!partition || std::any_of(topic.partitions.begin(), topic.partitions.end(), matches)) {
     return absl::OkStatus();
   }
-  return ErrorWithHint(fmt::format("topic {} has no partition {}", *topic.name, *partition),
+  return client::ErrorWithHint(fmt::format("topic {} has no partition {}", *topic.name, *partition),
                        fmt::format("`garam topic describe {}` shows its partitions.", *topic.name));
 }
 

@@ -1,4 +1,4 @@
-#include "cli/garam/move_plan.h"
+#include "cli/admin/move_plan.h"
 
 #include <fmt/format.h>
 
@@ -8,8 +8,8 @@
 #include <tuple>
 #include <utility>
 
-#include "cli/garam/byte_balance.h"
-#include "cli/garam/hints.h"
+#include "cli/admin/byte_balance.h"
+#include "cli/client/hint.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -148,7 +148,7 @@ class Planner {
   }
 
   static absl::Status TooFewBrokers(const Placement& placement, size_t wanted) {
-    return ErrorWithHint(
+    return client::ErrorWithHint(
         fmt::format("partition {} of topic {} needs {} brokers, but fewer are available",
                     placement.partition, placement.topic, wanted),
         "Start or specify more brokers, or lower the replication factor: `garam cluster reassign "

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/garam/cluster_view.h"
+#include "cli/admin/cluster_view.h"
 
 namespace garam::cli {
 

@@ -1,12 +1,12 @@
-#include "cli/garam/partition_sizes.h"
+#include "cli/admin/partition_sizes.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <string>
 
-#include "cli/garam/cluster_view.h"
-#include "cli/garam/hints.h"
+#include "cli/admin/cluster_view.h"
+#include "cli/client/hint.h"
 #include "proto/kafka/describe_log_dirs.h"
 
 namespace garam::cli {
@@ -16,7 +16,7 @@ namespace {
 constexpr int64_t kPartitionBytesMax = int64_t{1} << 44;
 
 absl::Status SizesError(int32_t broker, const absl::Status& cause) {
-  return ErrorWithHint(
+  return client::ErrorWithHint(
       fmt::format("cannot read the partition sizes from broker {}: {}", broker,
                   std::string(cause.message())),
       fmt::format("{}, or balance without sizes: `garam cluster reassign --by-count`.",
