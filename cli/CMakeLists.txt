@@ -43,7 +43,7 @@ garam_library(garam_records
   SOURCES
     records/consumer.cc records/handle.cc records/partitioner.cc records/producer.cc records/settings.cc
     records/rejections.cc records/security.cc records/start_offsets.cc records/subscription.cc records/warning_text.cc
-  DEPS garam_client)
+  DEPS garam_admin garam_client)
 target_link_libraries(garam_records PRIVATE PkgConfig::RDKAFKA)
 
 # Experiments on a cluster: non-blocking clients, a ledger of records, and fault injection.

@@ -1,7 +1,6 @@
 #include "cli/records/partitioner.h"
 
 #include <fmt/format.h>
-#include <librdkafka/rdkafka.h>
 
 #include <vector>
 
@@ -9,10 +8,6 @@
 #include "common/numbers.h"
 
 namespace garam::records {
-
-int32_t PartitionOfKey(std::string_view key, int32_t count) {
-  return rd_kafka_msg_partitioner_murmur2(nullptr, key.data(), key.size(), count, nullptr, nullptr);
-}
 
 absl::StatusOr<Partitioner::Settings> Partitioner::Read(const client::Properties& properties) {
   Settings settings;

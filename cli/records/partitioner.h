@@ -1,5 +1,6 @@
-// Chooses the partition of a record as Kafka's producer does: by the hash of its key, or else by
-// filling a batch for one partition before it switches to another.
+// Chooses the partition of a record as Kafka's producer does: by the hash of its key
+// (cli/admin/key_partition.h), or else by filling a batch for one partition before it switches to
+// another.
 //
 // Threads: any.
 #pragma once
@@ -8,7 +9,6 @@
 #include <cstdint>
 #include <mutex>
 #include <random>
-#include <string_view>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
@@ -16,8 +16,6 @@
 #include "cli/records/settings.h"
 
 namespace garam::records {
-
-int32_t PartitionOfKey(std::string_view key, int32_t count);
 
 class Partitioner {
  public:

@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "cli/admin/key_partition.h"
 #include "cli/client/configs.h"
 #include "cli/client/errors.h"
 #include "cli/records/handle.h"
@@ -249,7 +250,7 @@ class NativeProducer final : public Producer, private HandleOwner {
   int32_t PartitionOf(const rd_kafka_topic_t* topic, const void* key, size_t key_bytes,
                       int32_t count, size_t bytes) {
     if (partitioner_.NeedsKeyOf(key != nullptr)) {
-      return PartitionOfKey({static_cast<const char*>(key), key_bytes}, count);
+      return cli::JavaPartitionOfKey({static_cast<const char*>(key), key_bytes}, count);
     }
     return partitioner_.Choose(bytes, count, [&](int32_t partition) {
       return rd_kafka_topic_partition_available(topic, partition) != 0;

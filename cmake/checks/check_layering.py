@@ -118,7 +118,7 @@ LAYERS = {
         "common", "cli", "cli/admin", "cli/client", "cli/records", "coordinator/groups", "proto/kafka", "storage",
         "common/sasl",
     ],
-    "cli/records": ["common", "common/sasl", "common/tls", "cli/client", "proto/kafka"],
+    "cli/records": ["common", "common/sasl", "common/tls", "cli/admin", "cli/client", "proto/kafka"],
     "bench": [
         "common", "storage", "storage/compaction", "raft", "broker/partition", "proto",
         "proto/kafka", "cli/client", "cli/experiment",
