@@ -1,0 +1,61 @@
+// Reads the records of a partition, including markers and the records of open and aborted
+// transactions. It sends one small Fetch request at a time, never waits for new records, and holds
+// one response and one decompressed record.
+//
+// Threads: one.
+// Errors:  those of client::Client, and kCorruptRecord for a damaged batch.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "cli/browse/record.h"
+#include "cli/client/client.h"
+#include "common/uuid.h"
+
+namespace garam::browse {
+
+// Fetch and Produce requests identify a topic by its id.
+struct Topic {
+  std::string name;
+  Uuid id{};
+  int32_t partitions = 0;
+};
+
+// Never creates the topic.
+absl::StatusOr<Topic> FindTopic(client::Client& client, const std::string& name);
+
+// The offsets [from, to) of a partition.
+struct Range {
+  int32_t partition = 0;
+  int64_t from = 0;
+  int64_t to = 0;
+
+  friend bool operator==(const Range&, const Range&) = default;
+};
+
+struct Progress {
+  // Where to continue. At most Range::to, and equal to it once the whole range has been read.
+  int64_t next = 0;
+  int64_t bytes = 0;  // The larger of the fetched and the decompressed bytes.
+  // The leader has nothing at `next` yet: it is at or after the high watermark.
+  bool is_at_end = false;
+};
+
+// Returns false to stop after this record. The record is valid only during the call.
+using Visitor = absl::FunctionRef<bool(const Record&)>;
+
+// Visits the records of `range` in order, until the range or the partition ends, the visitor stops,
+// or about `bytes_max` bytes have been read. It reads at least one batch. Offsets that retention or
+// compaction has removed are skipped. After an error, some records may have been visited.
+absl::StatusOr<Progress> ReadRange(client::Client& client, const Topic& topic, const Range& range,
+                                   int64_t bytes_max, Visitor visit);
+
+// Returns nothing if the partition has no record at `offset`.
+absl::StatusOr<std::optional<Record>> ReadRecord(client::Client& client, const Topic& topic,
+                                                 int32_t partition, int64_t offset);
+
+}  // namespace garam::browse
