@@ -1,0 +1,57 @@
+"""Fixtures of the web console's tests."""
+import os
+
+import pytest
+from playwright.sync_api import expect, sync_playwright
+
+import browser
+import web_console
+from cluster import Cluster
+
+expect.set_options(timeout=browser.TIMEOUT_MS)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def needs_garam():
+    if os.environ.get("GARAMD") == "kafka":
+        pytest.skip("Kafka has no console")
+
+
+@pytest.fixture(scope="module")
+def shared(tmp_path_factory, broker_settings):
+    """Replaces the fixture of the parent directory, so that `healthy` has consoles."""
+    made = Cluster(tmp_path_factory.mktemp("shared"), settings=broker_settings)
+    try:
+        yield web_console.start(web_console.enable(made))
+    finally:
+        made.close()
+
+
+@pytest.fixture
+def three(make_cluster, broker_settings):
+    """Three new brokers with consoles, which the test may kill."""
+    return web_console.start(web_console.enable(make_cluster(3, broker_settings)))
+
+
+@pytest.fixture
+def api(healthy):
+    """The API of broker 1 of the shared cluster."""
+    return web_console.Api(healthy[1])
+
+
+@pytest.fixture(scope="module")
+def chromium():
+    """Playwright occupies the thread's event loop, so it ends before the tests of another file run."""
+    with sync_playwright() as playwright:
+        yield browser.launch(playwright)
+
+
+@pytest.fixture
+def page(chromium):
+    """A tab in a new browser profile, 1400 px wide, in English and in the zone UTC+9."""
+    problems = []
+    context = browser.new_context(chromium, problems)
+    yield context.new_page()
+    context.unroute_all(behavior="ignoreErrors")
+    context.close()
+    assert not problems
