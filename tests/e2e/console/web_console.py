@@ -1,4 +1,4 @@
-"""Turns the web console on, and calls its API. Every request and response is checked against the OpenAPI description."""
+"""Turns the web console on, and calls its API. Requests and responses are checked against the OpenAPI description."""
 import base64
 import contextlib
 import functools
@@ -193,5 +193,5 @@ def start(cluster):
     """Starts a cluster, and waits until every console responds."""
     cluster.start()
     for broker in cluster.running():
-        eventually(lambda api=Api(broker): api.raw("GET", "/console/ping")[0] == 200, what="the console")
+        eventually(lambda each=broker: Api(each).raw("GET", "/console/ping")[0] == 200, what="the console")
     return cluster

@@ -41,7 +41,7 @@ export function shellLine(...words) {
  * @param {...(Word | readonly Word[])} words
  */
 export function command(...words) {
-  return shellLine(...words, "--bootstrap-server", session.bootstrap,
+  return shellLine(...words, words.flat()[0] === "garam" ? "--brokers" : "--bootstrap-server", session.bootstrap,
     session.is_secured && ["--command-config", "client.properties"]);
 }
 
