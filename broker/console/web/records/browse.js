@@ -1,0 +1,98 @@
+// Pages of records, and the live tail.
+import { postQuery } from "../lib/api.js";
+import { h, update } from "../lib/dom.js";
+import { button, emptyState } from "../lib/widgets.js";
+import { failureNotices } from "./list.js";
+import { PAGE_RECORDS, partitionOf, positionOf } from "./selection.js";
+import { t } from "./texts.js";
+
+/**
+ * @typedef {object} Screen
+ * @property {import("../lib/page.js").Page} page
+ * @property {import("./list.js").RecordTable} table
+ * @property {Element} status Above the table.
+ * @property {Element} footer
+ * @property {(partitions: number) => void} showHeader
+ */
+
+const TAIL_RECORDS = 200;
+const TAIL_INTERVAL_MS = 1000;
+
+/** @param {Api.RecordList} list @param {boolean} isWholeTopic */
+function emptyPage({ cursor, failures }, isWholeTopic) {
+  if (failures.length) return null;
+  if (cursor) return emptyState({ icon: "records", title: t("noRecordsYet") });
+  if (isWholeTopic) return emptyState({ icon: "records", title: t("noRecords"), text: t("noRecordsHint") });
+  return emptyState({ icon: "records", title: t("noRecordsHere"), text: t("noRecordsHereHint") });
+}
+
+/** @param {Screen} screen */
+export function showPages({ page, table, status, footer, showHeader }) {
+  const position = positionOf(page);
+  /** @typedef {{cursor?: string, previous: Map<number, bigint>, earlier?: Place}} Place */
+  /** @type {Place} */
+  let wanted = { previous: new Map() };
+  let opensFirst = position.start === "offset" && position.partition !== undefined;
+  /** @param {Place} place */
+  const turnTo = (place) => {
+    wanted = place;
+    page.refresh();
+  };
+  /** @type {Api.PartitionFailure[]} Later cursors may not have these partitions. */
+  let firstFailures = [];
+  page.poll(async (signal) => {
+    const place = wanted;
+    const { cursor, previous, earlier } = place;
+    const list = await postQuery("/topics/{topic}/records/page", { ...position, limit: PAGE_RECORDS, ...(cursor && { cursor }) }, signal);
+    const { records, unmerged_partitions: unmerged } = list;
+    if (!cursor) firstFailures = list.failures;
+    showHeader(list.partitions);
+    update(status, failureNotices(list.failures.length ? list.failures : firstFailures),
+      unmerged > 0 && h("div", { class: "hint" }, t("unmerged", { count: unmerged })));
+    table.update(records, emptyPage(list, !cursor && position.partition === undefined && !position.offset && !position.timestamp), previous);
+    if (opensFirst && records[0] && records[0].offset === position.offset) table.open(records[0]);
+    opensFirst = false;
+    const next = { cursor: list.cursor ?? "", previous: new Map(previous), earlier: place };
+    for (const { partition, offset } of records) next.previous.set(partition, BigInt(offset));
+    const options = { iconOnly: true, small: true };
+    update(footer, (records.length > 0 || list.cursor || earlier) && h("div", { class: "pager" },
+      t("shown", { count: records.length }), list.cursor && ` · ${t("offsetsLeft", { count: BigInt(list.offsets_left) })}`,
+      button(t("previous"), () => earlier && turnTo(earlier), { ...options, icon: "left", disabled: !earlier }),
+      button(t("next"), () => turnTo(next), { ...options, icon: "right", disabled: !list.cursor })));
+  }, Infinity);
+}
+
+/** @param {Screen} screen */
+export function showTail({ page, table, status, showHeader }) {
+  /** @type {Api.Record[]} */
+  let records = [];
+  /** @type {Api.PartitionFailure[]} */
+  let failures = [];
+  let cursor = "";
+  let skipped = 0n;
+  let isPaused = false;
+  const toggle = () => {
+    isPaused = !isPaused;
+    showStatus();
+    page.refresh();
+  };
+  const showStatus = () => update(status,
+    h("div", { class: "row" },
+      h("span", { class: `dot ${isPaused ? "neutral" : "ok"}` }), h("strong", null, t(isPaused ? "paused" : "live")),
+      h("span", { class: "muted" }, t("tailHint", { count: TAIL_RECORDS }), skipped > 0 && ` ${t("skipped", { count: skipped })}`),
+      h("div", { class: "push" }, button(t(isPaused ? "resume" : "pause"), toggle, { icon: isPaused ? "play" : "pause", small: true }))),
+    failureNotices(failures));
+  page.poll(async (signal) => {
+    if (isPaused) return;
+    const list = await postQuery("/topics/{topic}/records/tail", { ...partitionOf(page), limit: PAGE_RECORDS, ...(cursor && { cursor }) }, signal);
+    if (isPaused) return;
+    if (cursor) skipped += BigInt(list.offsets_left);
+    cursor = list.cursor ?? "";
+    failures = list.failures;
+    showHeader(list.partitions);
+    showStatus();
+    if (records.length && !list.records.length) return;
+    records = [...list.records, ...records].slice(0, TAIL_RECORDS);
+    table.update(records, emptyState({ icon: "records", title: t("waiting") }));
+  }, TAIL_INTERVAL_MS);
+}
