@@ -2,8 +2,8 @@
 """Lints the files that are newer than the first release.
 
 released_files.txt lists the present paths of the sources and scripts of that release, which are exempt. The
-others are checked by clang-tidy (C++), ruff (Python), mypy (Python outside tests) and shellcheck. Nothing is
-done while no file is newer than the last success.
+others are checked by clang-tidy (C++), ruff (Python), mypy (Python outside tests), shellcheck and tsc (the
+console's JavaScript). Nothing is done while no file is newer than the last success.
 """
 import argparse
 import concurrent.futures
@@ -22,6 +22,8 @@ import check_pages
 SETTINGS = pathlib.Path(__file__).parent
 # clang-tidy spends most of its time on headers, so sources are linted in batches. Larger batches need more memory.
 BATCH_SIZE = 60
+# A change to any of these can break the types of every page.
+CONSOLE_TYPES = ("broker/console/check_types.py", "broker/console/openapi/", "broker/console/web/")
 
 
 def new_files(names: list[str], released: set[str]) -> list[str]:
@@ -59,6 +61,8 @@ def lint_scripts(root: pathlib.Path, names: list[str]) -> Iterator[str]:
         yield complaints(root, sys.executable, "-m", "mypy", f"--config-file={SETTINGS / 'mypy.ini'}", *typed)
     if shell:
         yield complaints(root, "shellcheck", "--external-sources", *shell)
+    if any(name.startswith(CONSOLE_TYPES) for name in names):
+        yield complaints(root, sys.executable, "broker/console/check_types.py")
 
 
 def flags_of(build: pathlib.Path) -> list[str]:
@@ -107,7 +111,8 @@ def main() -> int:
     parser.add_argument("--only", nargs="*", metavar="FILE", help="lint only these files")
     options = parser.parse_args()
     build, root = options.build.resolve(), SETTINGS.resolve().parent.parent
-    paths = list(check_pages.sources(root))
+    paths = [*check_pages.sources(root), *(root / "broker/console").rglob("*.js"),
+             *(root / "broker/console").rglob("*.json")]
     passed = build / "lint" / "passed"
     begun = time.time()
     if passed.exists() and all(path.stat().st_mtime <= passed.stat().st_mtime for path in paths):

@@ -11,19 +11,21 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 # These end-to-end files run after every change.
 ALWAYS = "readme kcat_round_trip"
 # The end-to-end files, without test_ and .py, for a path that begins with the key. The longest key counts.
+# A name that ends in a slash stands for all files of that subdirectory.
 END_TO_END = {
     "broker/": "failover metadata start stop",
     "broker/app/": "addresses start stop two_shards layouts",
     "broker/asio/": "bad_input small_requests two_shards",
     "broker/cluster/": "addresses failover membership metadata upgrade layouts read_only recover",
     "broker/config/": "security_images configs released_settings start layouts",
+    "broker/console/": "console/",
     "broker/gateway/": "bad_input clients compression epochs small_requests",
     "broker/gateway/access.cc": "authorization",
     "broker/gateway/handlers/": "admin authorization beginners_errors clients commands transaction_errors uis",
     "broker/gateway/handlers/restore_records.cc": "backup",
     "broker/gateway/login": "logins secure_clients",
     "broker/security/": "logins",
-    "broker/http/": "http_security metrics",
+    "broker/http/": "console/ http_security metrics",
     "broker/partition/": "compaction hanging_transactions idempotence log_start nearby_reads read_only transactions "
                          "upgrade",
     "broker/peers/": "addresses failover layouts peer_security slow_dns",
@@ -33,8 +35,11 @@ END_TO_END = {
     "broker/transactions/": "bank decided_transactions transactions",
     "broker/upkeep/": "compaction disks retention",
     "cli/": "command_parity garam",
+    "cli/admin/": "balance command_parity console/ garam garam_group security_commands",
     "cli/backup/": "backup backup_security migrate",
+    "cli/browse/": "console/",
     "cli/client/": "garam wrong_port",
+    "cli/dead_letters/": "console/",
     "cli/experiment/": "experiment",
     "cli/garam/": "balance beginners_errors garam garam_group garam_records security_commands",
     "cli/garam/health": "garam read_only",
@@ -65,6 +70,7 @@ END_TO_END = {
     "storage/compaction/": "compaction",
     "tests/e2e/clients/": "group_clients transactions uis",
     "tests/e2e/commands/": "commands",
+    "tests/e2e/console/": "console/",
     "tests/e2e/labs/": "labs",
     "tests/e2e/parity/": "command_parity",
     "tests/released_settings/": "released_settings",
@@ -81,7 +87,10 @@ def end_to_end_files(changed: list[str]) -> list[str]:
         keys = [key for key in END_TO_END if path.startswith(key)]
         names += END_TO_END[max(keys, key=len)].split() if keys else []
         names += re.findall(r"^tests/e2e/test_(\w+)\.py$", path)
-    return [f"tests/e2e/test_{name}.py" for name in sorted(set(names))]
+    files = {f"tests/e2e/test_{name}.py" for name in names if not name.endswith("/")}
+    files |= {file.relative_to(ROOT).as_posix() for name in names if name.endswith("/")
+              for file in (ROOT / "tests/e2e" / name).glob("test_*.py")}
+    return sorted(files)
 
 
 def matches(words: list[str], *names: str) -> bool:
@@ -118,7 +127,7 @@ def unit_selections(words: list[str], build: pathlib.Path) -> list[str]:
 def end_to_end_selections(words: list[str], directory: pathlib.Path) -> list[str]:
     """Files and test functions, as pytest names them."""
     found = []
-    for file in sorted(directory.glob("test_*.py")):
+    for file in sorted(directory.rglob("test_*.py")):
         tests = re.findall(r"^def (test_\w+)", file.read_text(), re.MULTILINE)
         found += [str(file)] if matches(words, file.stem) else [
             f"{file}::{test}" for test in tests if matches(words, test)]

@@ -227,7 +227,8 @@ class Selection(Tree):
         self.assertEqual([f"tests/e2e/test_{name}.py" for name in names], files)
 
     def test_the_table_names_exactly_the_files_that_exist(self):
-        present = [f"tests/e2e/{file.name}" for file in (select_tests.ROOT / "tests" / "e2e").glob("test_*.py")]
+        present = [file.relative_to(select_tests.ROOT).as_posix()
+                   for file in (select_tests.ROOT / "tests" / "e2e").rglob("test_*.py")]
         self.assertEqual(set(present), set(select_tests.end_to_end_files(list(select_tests.END_TO_END))))
 
     def test_a_name_selects_unit_tests_by_program_file_or_test(self):

@@ -83,7 +83,7 @@ container_tests() {
 }
 
 need_test_packages() {
-  need_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" "$@"
+  need_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" "${BROWSER_PACKAGES[@]}" "$@"
   need_commands "${TEST_COMMANDS[@]}"
   need_venv
 }
