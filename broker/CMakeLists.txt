@@ -4,6 +4,7 @@ add_subdirectory(asio)
 garam_library(garam_config
   SOURCES
     config/broker_config.cc config/config_broker_options.cc config/config_cluster.cc
+    config/config_console.cc
     config/config_foreign_keys.cc config/config_image_security.cc config/config_listener_keys.cc
     config/config_security.cc config/config_security_options.cc config/dynamic_tls.cc
     config/config_group_options.cc config/config_listeners.cc config/config_option.cc
@@ -16,6 +17,7 @@ garam_library(garam_config
 garam_library(garam_fetch
   SOURCES
     broker_status.cc
+    events/event_log.cc
     gateway/batch_validation.cc gateway/fetch.cc gateway/fetch_sessions.cc
     partition/record_reader.cc
     quota/quota_manager.cc
@@ -62,4 +64,5 @@ add_subdirectory(security)
 add_subdirectory(peers)
 add_subdirectory(gateway)
 add_subdirectory(http)
+add_subdirectory(console)
 add_subdirectory(app)

@@ -1,5 +1,6 @@
 # Three brokers: localhost:9092, localhost:9093 and localhost:9094 for programs on this machine;
 # kafka1:9092, kafka2:9092 and kafka3:9092 in containers. See docs/containers.md.
+# The console is at http://localhost:9644.
 #
 #   docker compose --file deploy/compose.yaml up --detach --wait
 #   docker exec -it kafka1 kafka-topics --bootstrap-server localhost:9092 --list
@@ -21,7 +22,9 @@ x-settings: &settings
   KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
   KAFKA_LISTENERS: PLAINTEXT://:9092,HOST://:19092,CONTROLLER://:9190
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT,CONTROLLER:PLAINTEXT
-  KAFKA_GARAM_HTTP_LISTENER: :9644  # For Prometheus. Only containers can reach it.
+  KAFKA_GARAM_HTTP_LISTENER: :9644  # For Prometheus and the console.
+  KAFKA_GARAM_CONSOLE_MODE: read-write
+  KAFKA_GARAM_CONSOLE_URLS: http://localhost:9644,http://localhost:9645,http://localhost:9646
 
 x-tool: &tool
   profiles: [tools]
@@ -40,7 +43,7 @@ services:
     container_name: kafka1
     hostname: kafka1
     # There is no authentication, so the ports are published on localhost only.
-    ports: ["127.0.0.1:9092:19092"]
+    ports: ["127.0.0.1:9092:19092", "127.0.0.1:9644:9644"]
     volumes: ["kafka1:/var/lib/kafka/data"]
     environment:
       <<: *settings
@@ -51,7 +54,7 @@ services:
     <<: *broker
     container_name: kafka2
     hostname: kafka2
-    ports: ["127.0.0.1:9093:19092"]
+    ports: ["127.0.0.1:9093:19092", "127.0.0.1:9645:9644"]
     volumes: ["kafka2:/var/lib/kafka/data"]
     environment:
       <<: *settings
@@ -62,7 +65,7 @@ services:
     <<: *broker
     container_name: kafka3
     hostname: kafka3
-    ports: ["127.0.0.1:9094:19092"]
+    ports: ["127.0.0.1:9094:19092", "127.0.0.1:9646:9644"]
     volumes: ["kafka3:/var/lib/kafka/data"]
     environment:
       <<: *settings

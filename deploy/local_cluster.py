@@ -178,7 +178,14 @@ def check_ports(count, port):
 def write_configurations(data, count, port, protocol, settings):
     voters = ",".join(f"{i + 1}@{HOST}:{port + CONTROL_PORTS_FROM + i}" for i in range(count))
     brokers = []
-    for i, http_port in enumerate(http_ports(count, port)):
+    free_ports = http_ports(count, port)
+    scheme = "https" if protocol == local_security.PROTOCOL else "http"
+    # The user may turn the HTTP listener off, or move it to an address that others can reach.
+    console = {} if "garam.http.listener" in settings else {
+        "garam.console.mode": "read-write",
+        "garam.console.urls": ",".join(f"{scheme}://{HOST}:{each}" for each in free_ports),
+    }
+    for i, http_port in enumerate(free_ports):
         broker = Broker(data, i + 1)
         lines = {
             "node.id": str(i + 1),
@@ -187,6 +194,7 @@ def write_configurations(data, count, port, protocol, settings):
             "controller.quorum.voters": voters,
             "log.dirs": str(broker.folder),
             "garam.http.listener": f"{HOST}:{http_port}",
+            **console,
         }
         lines.update(settings)
         broker.folder.mkdir(exist_ok=True)
@@ -286,6 +294,12 @@ def say_metrics(brokers):
         say(f"to read them: curl --cacert {shlex.quote(authority)} --user admin {pages[0]}")
 
 
+def say_console(brokers: list[Broker]) -> None:
+    properties = brokers[0].properties()
+    if properties.get("garam.console.mode", "off") != "off":
+        say(f"console: {'https' if brokers[0].is_secured() else 'http'}://{brokers[0].http()}/console/")
+
+
 def say_client_settings(text: str) -> None:
     if text:
         say(f"\nThese settings log in as the super user.\n\n{text}\n")
@@ -340,6 +354,7 @@ def run_detached(options):
     say_client_settings(client_settings)
     say(f"{len(brokers)} brokers ready in {took:.2f} s; data and logs in {options.data}")
     say_metrics(brokers)
+    say_console(brokers)
     say(f"bootstrap servers: {bootstrap(brokers)}")
     return 0
 
@@ -414,6 +429,7 @@ def run_foreground(options):
         wait_ready(brokers, {broker.number for broker in brokers})
         say_client_settings(client_settings)
         say_metrics(brokers)
+        say_console(brokers)
         say(f"{len(brokers)} brokers ready in {time.monotonic() - began:.2f} s; bootstrap "
             f"servers: {bootstrap(brokers)}; Ctrl-C stops them")
         codes = watch(brokers)

@@ -211,6 +211,7 @@ absl::Status BrokerProcess::ListenToMonitors() {
   http_ = std::make_unique<HttpServer>(*loops_[0], *config_.http_listener,
                                        HttpSecurityOf(*security_, *core_));
   AddAdminRoutes(*http_, *core_, metrics_, cluster_metrics_);
+  if (config_.console.mode != ConsoleMode::kOff) MountConsole();
   metrics_.AddSource(CollectProcessMetrics);
   metrics_.AddSource(storage::CollectDiskMetrics);
   idle_ = std::make_unique<IdleMetrics>(loops_, pool_);
@@ -223,6 +224,21 @@ absl::Status BrokerProcess::ListenToMonitors() {
   metrics_.AddSource([this](MetricSink& sink) { security_->CollectMetrics(sink); });
   core_->AddMetrics(metrics_, cluster_metrics_);
   return http_->Start();
+}
+
+void BrokerProcess::MountConsole() {
+  auto relay = [this](NodeId node, RelayedRequest request, Duration timeout, RelayDone done) {
+    if (node == config_.node_id) return HandleRelayed(std::move(request), std::move(done));
+    control_->Relay(node, std::move(request), timeout, std::move(done));
+  };
+  console_ = std::make_unique<console::Console>(*core_, std::move(relay), GARAM_VERSION);
+  http_->Mount(*console_);
+}
+
+void BrokerProcess::HandleRelayed(RelayedRequest request, RelayDone done) {
+  Gateway* const gateway = serving_;
+  if (gateway == nullptr) return std::move(done)(absl::UnavailableError("the broker is starting"));
+  gateway->Relay(std::move(request), std::move(done));
 }
 
 void BrokerProcess::MakePlanes() {
@@ -241,6 +257,7 @@ void BrokerProcess::MakePlanes() {
   control_options.stream_port = [this] {
     return config_.stream_port == 0 ? config_.control_address.port : config_.stream_port;
   };
+  control_options.on_relayed = std::bind_front(&BrokerProcess::HandleRelayed, this);
   if (authenticator_->initiates()) control_options.tunnels = tunnels_.get();
   control_ =
       std::make_unique<ControlPlane>(std::move(control_options), *loops_[0], core_->events());
@@ -308,6 +325,11 @@ void BrokerProcess::LogReady() const {
   LogInfo("garamd ready: {} {} of cluster {} at {}",
           config_.controller_only ? "controller" : "broker", config_.node_id.value(),
           core_->identity().cluster_id, absl::StrJoin(addresses, ", "));
+  if (console_ != nullptr) {
+    const std::vector<std::string>& urls = config_.console.urls;
+    LogInfo("the console is at {}/console/",
+            urls.empty() ? config_.http_listener->ToString() : urls.front());
+  }
   LogInfo(
       "for tools that wait for Kafka's log: [KafkaServer id={}] started "
       "(kafka.server.KafkaServer); "
@@ -316,6 +338,7 @@ void BrokerProcess::LogReady() const {
 }
 
 void BrokerProcess::CloseDoors() {
+  if (console_ != nullptr) console_->Stop();
   if (peer_port_ != nullptr) peer_port_->Close();
   if (gateway_ != nullptr) gateway_->Stop();
   streams_->Stop();

@@ -16,6 +16,7 @@
 #include "broker/broker_core.h"
 #include "broker/cluster/data_folder.h"
 #include "broker/config/broker_config.h"
+#include "broker/console/console.h"
 #include "broker/gateway/gateway.h"
 #include "broker/http/http_server.h"
 #include "broker/peers/auth/control_tunnels.h"
@@ -62,6 +63,8 @@ class BrokerProcess {
   absl::Status ListenToPeers();
   TcpListener::Delay Route(std::string_view first_bytes, TcpSocket& socket);
   absl::Status ListenToMonitors();
+  void MountConsole();
+  void HandleRelayed(RelayedRequest request, RelayDone done);
   size_t LogDescriptorsMax() const;
   void CloseDoors();
   void EndThreads();
@@ -91,6 +94,7 @@ class BrokerProcess {
   std::unique_ptr<IdleMetrics> idle_;       // Unset without garam.http.listener, as http_.
   Metrics metrics_;
   Metrics cluster_metrics_;
+  std::unique_ptr<console::Console> console_;  // Null if the console is off.
   std::unique_ptr<HttpServer> http_;
 };
 

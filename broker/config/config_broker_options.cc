@@ -76,8 +76,17 @@ constexpr std::array kBrokerOptions = {
                  "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
                  "The security protocol of each listener name: PLAINTEXT, SSL, SASL_PLAINTEXT or "
                  "SASL_SSL. The name of garam.http.listener is GARAM_HTTP"},
-    ConfigOption{"garam.http.listener", kString, nullptr,
-                 "The host:port that serves /metrics, /health and /ready; default: none"},
+    ConfigOption{
+        "garam.http.listener", kString, nullptr,
+        "The host:port that serves /metrics, /health, /ready and the console; default: none"},
+    ConfigOption{.name = "garam.console.mode",
+                 .fallback = "off",
+                 .doc = "What the web console at garam.http.listener offers: off, metadata (no "
+                        "records and no changes), read-only or read-write",
+                 .accepted = "off, metadata, read-only, read-write"},
+    ConfigOption{"garam.console.urls", kList, "",
+                 "The URLs at which browsers reach each broker's garam.http.listener. The console "
+                 "fails over between them, and accepts their host names"},
     ConfigOption{
         "garam.metrics.series.max", kInt, "10000",
         "The maximum number of series per metric; another metric counts the omitted series", 1},

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "broker/config/config_cluster.h"
+#include "broker/config/config_console.h"
 #include "broker/config/config_image_security.h"
 #include "broker/config/config_listener_keys.h"
 #include "broker/config/config_listeners.h"
@@ -96,6 +97,7 @@ absl::Status SecurityLoader::Load(std::vector<std::string> problems) {
     RETURN_IF_ERROR(LoadSasl(name, listener));
   }
   RETURN_IF_ERROR(LoadHttp());
+  RETURN_IF_ERROR(LoadConsole(settings_, config_));
   RETURN_IF_ERROR(LoadInitialUsers());
   return LoadPeerSecurity(settings_, image_.java_options, config_, warnings_);
 }

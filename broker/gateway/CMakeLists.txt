@@ -3,7 +3,8 @@ file(GLOB handlers RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS handle
 garam_library(garam_gateway
   SOURCES access.cc
           connection.cc connection_limits.cc dispatch.cc error_map.cc frame_assembler.cc gateway.cc incoming_memory.cc
-          login.cc login_connection.cc pending_logins.cc request.cc request_metrics.cc request_start.cc ${handlers}
+          login.cc login_connection.cc pending_logins.cc relayed_requests.cc request.cc request_metrics.cc
+          request_start.cc ${handlers}
   DEPS garam_asio garam_common garam_config garam_metadata garam_fetch garam_groups garam_kafka garam_security
        garam_transactions
        absl::flat_hash_map absl::flat_hash_set absl::strings)

@@ -216,15 +216,7 @@ void Connection::StartRequest(Frame frame) {
   if (!row->overlaps) blocking_ = request.get();
   services_->counts.AddTime(request->api_key(), RequestPhase::kQueue,
                             request->started() - frame.whole_at);
-  Handle(*row, request);
-}
-
-void Connection::Handle(const ApiRow& row, const RequestPtr& request) {
-  const bool charged = services_->quotas.active(QuotaKind::kRequest);
-  if (charged) request->StartClock();
-  row.handler(request);
-  if (charged) request->StopClock();
-  if (!request->finished()) request->SetHandled(services_->broker.clock().Mono());
+  CallHandler(*row, request);
 }
 
 void Connection::OnFinished(Request& request) {

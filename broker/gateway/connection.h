@@ -25,8 +25,6 @@
 
 namespace garam {
 
-struct ApiRow;
-
 class Connection final : public AnswerSink,
                          public ByteStream::Waiter,
                          public std::enable_shared_from_this<Connection> {
@@ -62,7 +60,6 @@ class Connection final : public AnswerSink,
   void Pump();
   void StartPending();
   void StartRequest(Frame frame);
-  void Handle(const ApiRow& row, const RequestPtr& request);
   void SchedulePump();
 
   void WaitReadable();

@@ -165,6 +165,7 @@ Gateway::Gateway(Broker& broker, Security& security, std::vector<ShardLoop*> loo
     shards_.push_back(std::make_unique<Shard>(
         Shard{loops[i], std::move(services), {}, std::move(pending_logins)}));
   }
+  relayed_ = std::make_shared<RelayedRequests>(shards_.back()->services);
   held_back_ = std::make_unique<HeldBack>(*loops[0]);
   constexpr char kRateKey[] = "max.connection.creation.rate";
   const BrokerConfig& config = broker.config();
@@ -345,8 +346,16 @@ void Gateway::Serve(Shard& shard, ClientConnection client) {
   });
 }
 
+void Gateway::Relay(RelayedRequest request, RelayDone done) {
+  shards_.back()->loop->Post(
+      [relayed = relayed_, request = std::move(request), done = std::move(done)]() mutable {
+        relayed->Handle(std::move(request), std::move(done));
+      });
+}
+
 void Gateway::Stop() {
   if (std::exchange(stopped_, true) || !started_) return;
+  shards_.back()->loop->RunAndWait([this] { relayed_->Stop(); });
   for (const auto& listener : listeners_) listener->Close();
   shards_[0]->loop->RunAndWait([this] { held_back_->Close(); });
   // Every connection that was accepted has been posted to its shard before this.

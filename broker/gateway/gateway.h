@@ -20,6 +20,7 @@
 #include "broker/gateway/connection.h"
 #include "broker/gateway/connection_limits.h"
 #include "broker/gateway/pending_logins.h"
+#include "broker/gateway/relayed_requests.h"
 #include "broker/gateway/request_metrics.h"
 #include "broker/gateway/shard_services.h"
 #include "broker/quota/token_bucket.h"
@@ -43,6 +44,8 @@ class Gateway {
   absl::Status Start();
   // Takes a connection of that listener, or delays it. On shard 0, between Start and Stop.
   TcpListener::Delay Offer(TcpSocket& socket, const std::string& listener);
+  // Handles a request of a console. Any thread.
+  void Relay(RelayedRequest request, RelayDone done);
   // Closes the listeners and every connection; what is under way is dropped. Idempotent.
   void Stop();
 
@@ -101,7 +104,8 @@ class Gateway {
   std::unique_ptr<HeldBack> held_back_;
   CreationRate rate_;  // Of all listeners together.
   std::vector<std::unique_ptr<TcpListener>> listeners_;
-  size_t next_shard_ = 0;  // Shard 0's.
+  std::shared_ptr<RelayedRequests> relayed_;  // On the last shard.
+  size_t next_shard_ = 0;                     // Shard 0's.
   bool started_ = false;
   bool stopped_ = false;
 };

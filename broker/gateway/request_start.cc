@@ -20,4 +20,12 @@ absl::StatusOr<RequestStart> ReadRequestStart(kafka::Reader& reader) {
   return RequestStart{header, row};
 }
 
+void CallHandler(const ApiRow& row, const RequestPtr& request) {
+  const bool charged = request->services().quotas.active(QuotaKind::kRequest);
+  if (charged) request->StartClock();
+  row.handler(request);
+  if (charged) request->StopClock();
+  if (!request->finished()) request->SetHandled(request->broker().clock().Mono());
+}
+
 }  // namespace garam

@@ -1,6 +1,6 @@
-// Reads the header of a request, and finds the API's row in the dispatch table.
+// Reads the header of a request, finds the API's row in the dispatch table, and calls its handler.
 //
-// Threads: any. Pure.
+// Threads: CallHandler on the request's shard. ReadRequestStart is pure.
 #pragma once
 
 #include "absl/status/statusor.h"
@@ -17,5 +17,8 @@ struct RequestStart {
 // Leaves `reader` before the message. Fails for an unsupported API or version, except for
 // ApiVersions, which responds to every version.
 absl::StatusOr<RequestStart> ReadRequestStart(kafka::Reader& reader);
+
+// Charges the handler's time to the caller's request quota.
+void CallHandler(const ApiRow& row, const RequestPtr& request);
 
 }  // namespace garam

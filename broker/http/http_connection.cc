@@ -9,6 +9,7 @@
 #include <boost/beast/http/error.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <cerrno>
+#include <limits>
 #include <utility>
 
 #include "broker/asio/tls_stream.h"
@@ -21,8 +22,7 @@ namespace http = boost::beast::http;
 
 constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 constexpr uint32_t kHeaderBytesMax = 8192;
-constexpr uint64_t kBodyBytesMax = 4096;
-constexpr size_t kRequestBytesMax = 64 << 10;  // Includes the framing of a chunked body.
+constexpr size_t kFramingBytesMax = 60 << 10;  // The headers, and those of a body's chunks.
 constexpr size_t kReadBytes = 4096;
 constexpr char kTlsHandshakeRecord = 0x16;
 
@@ -33,6 +33,16 @@ absl::StatusOr<std::optional<char>> PeekFirstByte(int socket) {
   if (received > 0) return std::optional<char>(first);
   if (received < 0 && (errno == EAGAIN || errno == EINTR)) return std::optional<char>();
   return absl::UnavailableError("closed by the peer");
+}
+
+absl::StatusOr<uint64_t> BodyLimitOf(const http::request_parser<http::string_body>& parser,
+                                     const HttpConnection::AdmitBody& admit_body) {
+  const uint64_t length = parser.content_length().value_or(0);
+  if (!parser.chunked() && length <= HttpConnection::kSmallBodyBytesMax) return length;
+  const auto target = parser.get().target();
+  absl::StatusOr<uint64_t> limit = admit_body({target.data(), target.size()});
+  if (limit.ok() && length > *limit) return absl::OutOfRangeError("the body is too large");
+  return limit;
 }
 
 }  // namespace
@@ -69,23 +79,32 @@ asio::awaitable<absl::Status> HttpConnection::Open(const HttpSecurity& security)
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> HttpConnection::Read(HttpRequest& request) {
+asio::awaitable<absl::Status> HttpConnection::Read(HttpRequest& request, AdmitBody admit_body) {
   http::request_parser<http::string_body> parser;
   parser.header_limit(kHeaderBytesMax);
-  parser.body_limit(kBodyBytesMax);
+  parser.body_limit(std::numeric_limits<uint64_t>::max());
+  std::optional<uint64_t> body_limit;  // Set once the headers are complete.
   size_t parsed_bytes = 0;
   while (!parser.is_done()) {
     boost::beast::error_code error = http::error::need_more;
     if (!input_.empty()) {
+      // The parser returns after the headers, before it allocates memory for the body.
       const size_t parsed = parser.put(asio::const_buffer(input_.data(), input_.size()), error);
       input_.erase(0, parsed);
       parsed_bytes += parsed;
     }
-    if (!error) continue;
+    if (!error && !body_limit.has_value()) {
+      const absl::StatusOr<uint64_t> limit = BodyLimitOf(parser, admit_body);
+      if (!limit.ok()) co_return limit.status();
+      body_limit = *limit;
+      parser.body_limit(*limit);
+    }
     if (error == http::error::bad_method) co_return absl::InvalidArgumentError("not HTTP");
-    if (error != http::error::need_more || parsed_bytes + input_.size() > kRequestBytesMax) {
+    if ((error && error != http::error::need_more) ||
+        parsed_bytes + input_.size() > body_limit.value_or(0) + kFramingBytesMax) {
       co_return absl::UnavailableError("the request is malformed or too large");
     }
+    if (!error) continue;
     const absl::Status received = co_await Receive();
     if (!received.ok()) co_return received;
   }

@@ -3,14 +3,15 @@
 // Threads:   the loop. One operation at a time.
 // Ownership: held by std::shared_ptr. A pending wait keeps the connection alive, so call Close.
 // Errors:    kInvalidArgument if the peer does not speak HTTP; kUnauthenticated if its TLS
-// handshake
-//            has failed; otherwise kUnavailable. Each error ends the connection.
+//            handshake has failed; kOutOfRange if a body is too large; otherwise kUnavailable. Each
+//            error ends the connection.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/http/message.hpp>
 #include <boost/beast/http/string_body.hpp>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -37,7 +38,11 @@ class HttpConnection final : public ByteStream::Waiter,
   // Call it first. On a TLS listener, the first byte decides whether the connection uses TLS, so
   // that health checks work without it.
   boost::asio::awaitable<absl::Status> Open(const HttpSecurity& security);
-  boost::asio::awaitable<absl::Status> Read(HttpRequest& request);
+  // A body of more than kSmallBodyBytesMax, or of unknown length, needs the consent of
+  // `admit_body`, which receives the request's target and returns the largest size that it accepts.
+  static constexpr uint64_t kSmallBodyBytesMax = 4096;
+  using AdmitBody = std::function<absl::StatusOr<uint64_t>(std::string_view target)>;
+  boost::asio::awaitable<absl::Status> Read(HttpRequest& request, AdmitBody admit_body);
   boost::asio::awaitable<absl::Status> Write(std::string bytes);
   // A pending operation fails. Idempotent.
   void Close();

@@ -34,7 +34,8 @@ void HttpGuard::OnHandshake(const HttpCaller& caller) {
   }
 }
 
-void HttpGuard::Admit(HttpCaller caller, AclOperation operation, std::string request, Done done) {
+void HttpGuard::Admit(HttpCaller caller, std::optional<AclOperation> operation, std::string request,
+                      Done done) {
   if (stopped_) return;
   Attempt attempt{std::move(caller), operation, std::move(request), std::move(done)};
   const ListenerSecurity& listener = security_.listener;
@@ -46,9 +47,9 @@ void HttpGuard::Admit(HttpCaller caller, AclOperation operation, std::string req
     return RefuseLogin(std::move(attempt), 403, "this route needs a client certificate");
   }
   if (listener.sasl != nullptr) return LogIn(std::move(attempt));
-  if (!subject.has_value()) return Decide(std::move(attempt), std::string(kAnonymousUser));
+  if (!subject.has_value()) return Decide(std::move(attempt), std::string(kAnonymousUser), "");
   std::optional<std::string> user = listener.settings.principals.Map(*subject);
-  if (user.has_value()) return Decide(std::move(attempt), *std::move(user));
+  if (user.has_value()) return Decide(std::move(attempt), *std::move(user), "certificate");
   RefuseLogin(std::move(attempt), 403,
               absl::StrCat("no rule of ssl.principal.mapping.rules matches the subject ",
                            EscapeControls(*subject)));
@@ -71,7 +72,7 @@ void HttpGuard::LogIn(Attempt attempt) {
   if (const auto known = sessions_.find(SessionKeyOf(attempt.caller)); known != sessions_.end()) {
     const Session& session = known->second;
     if (now < session.ends && session.scram == ScramCredentialsOf(session.scram_user)) {
-      return Decide(std::move(attempt), session.user);
+      return Decide(std::move(attempt), session.user, sasl::NameOf(session.mechanism));
     }
     sessions_.erase(known);
   }
@@ -113,6 +114,7 @@ void HttpGuard::OnChecked(Attempt attempt, Session session, const HttpLogin& log
   --pending_logins_;
   security_.audit.LoggedIn(OriginOf(host, result.user), sasl::NameOf(login.mechanism));
   session.user = result.user;
+  session.mechanism = login.mechanism;
   if (result.expires_at_ms.has_value()) {
     const int64_t now_ms = security_.clock.WallMs();
     const Duration left = BoundedMillis(std::max(*result.expires_at_ms, now_ms) - now_ms);
@@ -123,27 +125,32 @@ void HttpGuard::OnChecked(Attempt attempt, Session session, const HttpLogin& log
                                              [](const auto& entry) { return entry.second.ends; }));
   }
   sessions_[SessionKeyOf(attempt.caller)] = std::move(session);
-  Decide(std::move(attempt), result.user);
+  Decide(std::move(attempt), result.user, sasl::NameOf(login.mechanism));
 }
 
-void HttpGuard::Decide(Attempt attempt, std::string user) {
+void HttpGuard::Decide(Attempt attempt, std::string user, std::string_view login_method) {
   const AuthorizerSettings& authorizer = security_.settings.authorizer;
   if (authorizer.enabled && !acls_loaded_ && !authorizer.super_users.contains(user)) {
     return std::move(attempt.done)(
         Refusal(503, "this broker has not loaded its ACLs yet, and admits only super users"));
   }
+  HttpAdmission admission{.user = user,
+                          .address = attempt.caller.host,
+                          .protocol = security_.listener.settings.protocol,
+                          .login_method = std::string(login_method)};
+  if (!attempt.operation.has_value()) return std::move(attempt.done)(std::move(admission));
   const Access access{.user = user,
                       .host = attempt.caller.host,
-                      .operation = attempt.operation,
+                      .operation = *attempt.operation,
                       .resource_type = AclResourceType::kCluster,
                       .resource_name = kAclClusterName};
   const std::shared_ptr<const MetadataImage> image = security_.image();
   const AccessDecision decision = Authorize(authorizer, *image, access);
-  if (decision.allowed) return std::move(attempt.done)(HttpAdmission{.user = std::move(user)});
+  if (decision.allowed) return std::move(attempt.done)(std::move(admission));
   security_.audit.Denied(attempt.request, access, decision.acl);
   std::move(attempt.done)(
       Refusal(403, absl::StrCat("User:", EscapeControls(user), " lacks the operation ",
-                                std::string(NameOf(attempt.operation)), " on the cluster")));
+                                std::string(NameOf(*attempt.operation)), " on the cluster")));
 }
 
 std::string HttpGuard::SessionKeyOf(const HttpCaller& caller) const {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "broker/http/http_application.h"
 #include "broker/http/http_credentials.h"
 #include "broker/http/http_response.h"
 #include "broker/http/http_security.h"
@@ -30,11 +31,6 @@ struct HttpCaller {
   std::string authorization{};           // The request's header.
 };
 
-struct HttpAdmission {
-  std::string user{};
-  std::optional<HttpResponse> refusal{};  // Unset if the caller is admitted.
-};
-
 class HttpGuard : public std::enable_shared_from_this<HttpGuard> {
  public:
   using Done = absl::AnyInvocable<void(HttpAdmission) &&>;
@@ -46,8 +42,10 @@ class HttpGuard : public std::enable_shared_from_this<HttpGuard> {
 
   HttpGuard(Executor& loop, HttpSecurity security);
 
-  // `operation` is the right on the cluster that the route needs. `request` is for the audit log.
-  void Admit(HttpCaller caller, AclOperation operation, std::string request, Done done);
+  // `operation` is the right on the cluster that the route needs, if any. `request` is for the
+  // audit log.
+  void Admit(HttpCaller caller, std::optional<AclOperation> operation, std::string request,
+             Done done);
   // Audits a connection whose TLS handshake has succeeded.
   void OnHandshake(const HttpCaller& caller);
   void OnAclsLoaded() { acls_loaded_ = true; }
@@ -61,13 +59,14 @@ class HttpGuard : public std::enable_shared_from_this<HttpGuard> {
  private:
   struct Attempt {
     HttpCaller caller;
-    AclOperation operation;
+    std::optional<AclOperation> operation;
     std::string request;
     Done done;
   };
   using StoredCredentials = std::vector<std::optional<sasl::ScramCredential>>;
   struct Session {
     std::string user{};
+    sasl::Mechanism mechanism = sasl::Mechanism::kPlain;
     MonoTime began{};
     MonoTime ends{};
     std::string scram_user{};   // The name in the header; empty for a token.
@@ -76,7 +75,7 @@ class HttpGuard : public std::enable_shared_from_this<HttpGuard> {
 
   void LogIn(Attempt attempt);
   void OnChecked(Attempt attempt, Session session, const HttpLogin& login);
-  void Decide(Attempt attempt, std::string user);
+  void Decide(Attempt attempt, std::string user, std::string_view login_method);
   void RefuseLogin(Attempt attempt, unsigned status, const std::string& cause);
   std::string SessionKeyOf(const HttpCaller& caller) const;
   StoredCredentials ScramCredentialsOf(const std::string& user) const;

@@ -22,9 +22,8 @@ namespace asio = boost::asio;
 namespace http = boost::beast::http;
 
 constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
-constexpr std::string_view kNotHttp =
-    "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
 constexpr size_t kConnectionsMax = 2 * HttpGuard::kPendingLoginsMax;
+constexpr size_t kLargeBodiesMax = 8;
 constexpr size_t kAuditedPathBytesMax = 64;
 constexpr std::chrono::seconds kWriteTimeout{10};
 constexpr std::chrono::seconds kIdleTimeout{60};
@@ -57,12 +56,42 @@ HttpCaller CallerOf(const HttpConnection& connection, const HttpRequest& request
           .authorization = std::string(HeaderOf(request, "Authorization"))};
 }
 
+std::string_view PathOf(std::string_view target) { return target.substr(0, target.find('?')); }
+
+// Takes the body out of `request`.
+HttpMessage MessageOf(HttpRequest& request) {
+  const std::string target(request.target());
+  const std::string_view path = PathOf(target);
+  return {
+      .method = request.method() == http::verb::head ? "GET" : std::string(request.method_string()),
+      .path = std::string(path),
+      .query = target.substr(std::min(path.size() + 1, target.size())),
+      .host = std::string(HeaderOf(request, "Host")),
+      .origin = std::string(HeaderOf(request, "Origin")),
+      .sec_fetch_site = std::string(HeaderOf(request, "Sec-Fetch-Site")),
+      .accept_encoding = std::string(HeaderOf(request, "Accept-Encoding")),
+      .if_none_match = std::string(HeaderOf(request, "If-None-Match")),
+      .body = std::move(request.body())};
+}
+
+// The response to a request that could not be read, or nothing. A Kafka client at the wrong port
+// learns from it what the port speaks.
+std::string RejectionOf(const absl::Status& error) {
+  const char* const status = absl::IsInvalidArgument(error)     ? "400 Bad Request"
+                             : absl::IsOutOfRange(error)        ? "413 Payload Too Large"
+                             : absl::IsResourceExhausted(error) ? "503 Service Unavailable"
+                                                                : nullptr;
+  if (status == nullptr) return {};
+  return absl::StrCat("HTTP/1.1 ", status, "\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
+}
+
 std::string Serialize(const HttpRequest& request, const HttpResponse& answer, bool keep_alive) {
   http::response<http::empty_body> head{static_cast<http::status>(answer.status),
                                         request.version()};
   head.set(http::field::content_type, answer.content_type);
   head.set(http::field::cache_control, "no-store");
   if (!answer.challenge.empty()) head.set(http::field::www_authenticate, answer.challenge);
+  for (const auto& [name, value] : answer.headers) head.set(name, value);
   head.keep_alive(keep_alive);
   head.content_length(answer.body.size());
   std::ostringstream text;
@@ -135,6 +164,7 @@ asio::awaitable<void> HttpServer::Serve(TcpSocket socket) {
   const auto connection = std::make_shared<HttpConnection>(loop_, std::move(socket));
   const absl::Cleanup gone = [this, open = connection.get()] {
     silent_.remove(open);
+    large_bodies_.erase(open);
     open->Close();
     --connections_;
   };
@@ -142,10 +172,8 @@ asio::awaitable<void> HttpServer::Serve(TcpSocket socket) {
     HttpRequest request;
     const absl::Status read = co_await AwaitRequest(*connection, first, request);
     connection->ExpireAfter(kWriteTimeout);
-    if (absl::IsInvalidArgument(read)) {
-      // A Kafka client at the wrong port learns from this what the port speaks.
-      std::string refusal(kNotHttp);
-      const absl::Status written = co_await connection->Write(std::move(refusal));
+    if (std::string rejection = RejectionOf(read); !rejection.empty()) {
+      const absl::Status written = co_await connection->Write(std::move(rejection));
       written.IgnoreError();  // The connection is closed in any case.
     }
     if (!read.ok()) break;
@@ -153,6 +181,7 @@ asio::awaitable<void> HttpServer::Serve(TcpSocket socket) {
     if (first) guard_->OnHandshake(caller);
     const HttpResponse answer = co_await Ask(request, std::move(caller));
     if (tasks_.cancelled()) break;
+    large_bodies_.erase(connection.get());
     const bool keep_alive = request.keep_alive() && answer.status != 401;
     std::string bytes = Serialize(request, answer, keep_alive);
     connection->ExpireAfter(kWriteTimeout);
@@ -169,7 +198,9 @@ asio::awaitable<absl::Status> HttpServer::AwaitRequest(HttpConnection& connectio
   silent_.push_back(&connection);
   absl::Status status;
   if (first) status = co_await connection.Open(security);
-  if (status.ok()) status = co_await connection.Read(request);
+  HttpConnection::AdmitBody admit_body =
+      std::bind_front(&HttpServer::AdmitBody, this, std::ref(connection));
+  if (status.ok()) status = co_await connection.Read(request, std::move(admit_body));
   silent_.remove(&connection);
   if (absl::IsUnauthenticated(status)) {
     security.audit.LoginFailed(guard_->OriginOf(connection.host(), ""),
@@ -178,8 +209,23 @@ asio::awaitable<absl::Status> HttpServer::AwaitRequest(HttpConnection& connectio
   co_return status;
 }
 
+// Only the application takes large bodies. They arrive before the login is checked, so they are
+// few, and each must arrive soon.
+absl::StatusOr<uint64_t> HttpServer::AdmitBody(HttpConnection& connection,
+                                               std::string_view target) {
+  if (application_ == nullptr || !application_->Serves(PathOf(target))) {
+    return HttpConnection::kSmallBodyBytesMax;
+  }
+  if (large_bodies_.size() >= kLargeBodiesMax) {
+    return absl::ResourceExhaustedError("too many large requests are in progress");
+  }
+  large_bodies_.insert(&connection);
+  connection.ExpireAfter(kWriteTimeout);
+  return HttpApplication::kBodyBytesMax;
+}
+
 // Every response passes through the loop's queue, so pipelined requests cannot occupy the loop.
-asio::awaitable<HttpResponse> HttpServer::Ask(const HttpRequest& request, HttpCaller caller) {
+asio::awaitable<HttpResponse> HttpServer::Ask(HttpRequest& request, HttpCaller caller) {
   const auto pending = std::make_shared<PendingAnswer>(loop_.context(), answer_max_);
   const std::weak_ptr<PendingAnswer> waiting = pending;
   Answer(request, std::move(caller), [&loop = loop_, waiting](HttpResponse response) {
@@ -194,14 +240,27 @@ asio::awaitable<HttpResponse> HttpServer::Ask(const HttpRequest& request, HttpCa
   co_return std::move(pending->response);
 }
 
-void HttpServer::Answer(const HttpRequest& request, HttpCaller caller, HttpDone done) {
+void HttpServer::CallApplication(HttpMessage message, HttpCaller caller, HttpDone done) {
+  if (std::optional<HttpResponse> response = application_->RespondWithoutLogin(message)) {
+    return std::move(done)(*std::move(response));
+  }
+  guard_->Admit(std::move(caller), std::nullopt, /*request=*/{},
+                [this, message = std::move(message),
+                 done = std::move(done)](HttpAdmission admission) mutable {
+                  application_->Handle(std::move(message), std::move(admission), std::move(done));
+                });
+}
+
+void HttpServer::Answer(HttpRequest& request, HttpCaller caller, HttpDone done) {
+  const std::string path(PathOf({request.target().data(), request.target().size()}));
+  if (application_ != nullptr && application_->Serves(path)) {
+    return CallApplication(MessageOf(request), std::move(caller), std::move(done));
+  }
   const bool post = request.method() == http::verb::post;
   if (post && IsFromForeignPage(request)) return std::move(done)(kForeignPage);
   if (!post && request.method() != http::verb::get && request.method() != http::verb::head) {
     return std::move(done)(kNotAllowed);
   }
-  const std::string target(request.target());
-  const std::string path = target.substr(0, target.find('?'));
   const auto route =
       std::ranges::find_if(routes_, [&](const HttpRoute& each) { return Serves(each, path); });
   if (route == routes_.end()) return std::move(done)({.status = 404, .body = "not found\n"});

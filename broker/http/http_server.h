@@ -2,7 +2,8 @@
 // POST where something is to be done.
 // It takes connections up to a limit, closes those that are slow or silent, and where there is no
 // room for another, the one that has been silent for longest. POSTs of other sites' pages are
-// refused. Each route has a rule, which HttpGuard enforces before the handler runs.
+// refused. Each route has a rule, which HttpGuard enforces before the handler runs. An
+// HttpApplication may serve further paths.
 //
 // Threads:   Route, Start and Stop on the owner's thread. Handlers run on the loop, so they must be
 //            quick and must not block; they may answer later, from any thread. The loop must be
@@ -16,6 +17,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +27,7 @@
 #include "broker/asio/task_group.h"
 #include "broker/asio/tcp_listener.h"
 #include "broker/config/broker_config.h"
+#include "broker/http/http_application.h"
 #include "broker/http/http_connection.h"
 #include "broker/http/http_guard.h"
 #include "broker/http/http_response.h"
@@ -37,9 +40,6 @@ struct HttpCall {
   bool post = false;   // Else it changes nothing: GET or HEAD.
   std::string rest{};  // Of the path, behind the route's prefix; without the query.
 };
-
-// Takes the answer, once. One that comes too late is dropped, also after the server has stopped.
-using HttpDone = absl::AnyInvocable<void(HttpResponse) &&>;
 
 // The callers who may GET a route. A POST always needs the operation Alter on the cluster.
 enum class HttpRule { kAnybody, kDescribeCluster };
@@ -68,6 +68,8 @@ class HttpServer {
   void Route(std::string path, HttpRule rule, Handler handler);
   // The same for every longer path that begins with `prefix`, and for POST too.
   void RouteUnder(std::string prefix, HttpRule rule, Handler handler);
+  // Before Start. `application` outlives Stop.
+  void Mount(HttpApplication& application) { application_ = &application; }
   const std::vector<HttpRoute>& routes() const { return routes_; }
 
   absl::Status Start();
@@ -85,8 +87,10 @@ class HttpServer {
   boost::asio::awaitable<void> Serve(TcpSocket socket);
   boost::asio::awaitable<absl::Status> AwaitRequest(HttpConnection& connection, bool first,
                                                     HttpRequest& request);
-  boost::asio::awaitable<HttpResponse> Ask(const HttpRequest& request, HttpCaller caller);
-  void Answer(const HttpRequest& request, HttpCaller caller, HttpDone done);
+  absl::StatusOr<uint64_t> AdmitBody(HttpConnection& connection, std::string_view target);
+  boost::asio::awaitable<HttpResponse> Ask(HttpRequest& request, HttpCaller caller);
+  void CallApplication(HttpMessage message, HttpCaller caller, HttpDone done);
+  void Answer(HttpRequest& request, HttpCaller caller, HttpDone done);
   void CallIfAdmitted(const HttpRoute& route, HttpCall call, HttpCaller caller, HttpDone done);
 
   ShardLoop& loop_;
@@ -94,11 +98,13 @@ class HttpServer {
   const Duration answer_max_;
   const std::shared_ptr<HttpGuard> guard_;
   std::vector<HttpRoute> routes_;
+  HttpApplication* application_ = nullptr;
   TaskGroup tasks_;
   TcpListener listener_;
   // Of the loop.
   size_t connections_ = 0;
-  std::list<HttpConnection*> silent_;  // Waiting for a request, the longest first.
+  std::list<HttpConnection*> silent_;       // Waiting for a request, the longest first.
+  std::set<HttpConnection*> large_bodies_;  // Receiving or handling a large request.
   bool started_ = false;
 };
 

@@ -7,9 +7,7 @@
 #include "absl/strings/strip.h"
 
 namespace garam {
-namespace {
 
-// Whether a Host header is localhost or an IP address: "localhost:9644", "[::1]:9644", "10.0.0.1".
 bool IsAddressOrLocalhost(std::string_view host) {
   const size_t colon = host.rfind(':');
   if (colon != std::string_view::npos && host.find(']', colon) == std::string_view::npos) {
@@ -21,8 +19,6 @@ bool IsAddressOrLocalhost(std::string_view host) {
   boost::asio::ip::make_address(std::string(host), error);
   return !error;
 }
-
-}  // namespace
 
 bool IsTrustedOrigin(std::string_view host, std::string_view origin,
                      std::string_view sec_fetch_site) {

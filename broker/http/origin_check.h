@@ -9,6 +9,9 @@
 
 namespace garam {
 
+// Whether a Host header is localhost or an IP address: "localhost:9644", "[::1]:9644", "10.0.0.1".
+bool IsAddressOrLocalhost(std::string_view host);
+
 // Whether a request with these headers ("" if absent) may change state. A browser's request may if
 // its page came from this listener, addressed by IP address or as localhost. A host name is not
 // trusted, because another site can point its name at this listener (DNS rebinding).

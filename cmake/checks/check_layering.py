@@ -45,6 +45,7 @@ LAYERS = {
     "broker/security": [
         "common", "common/sasl", "common/tls", "coordinator/metadata", "broker/config", "broker/quota",
     ],
+    "broker/events": ["common"],
     "broker/quota": ["common", "coordinator/metadata"],
     "broker/peers": ["common", "raft", "coordinator/metadata", "broker/config"],
     "broker/peers/wire": ["common", "raft", "broker/peers"],
@@ -55,11 +56,11 @@ LAYERS = {
     "broker/replica": ["common", "raft", "storage", "coordinator/metadata", "broker/config", "broker/peers"],
     "broker/partition": [
         "common", "raft", "storage", "storage/compaction", "coordinator/metadata", "coordinator/groups",
-        "coordinator/transactions", "broker/config", "broker/peers", "broker/replica",
+        "coordinator/transactions", "broker/config", "broker/events", "broker/peers", "broker/replica",
     ],
     "broker/cluster": [
         "common", "raft", "storage", "coordinator/metadata", "broker/config", "broker/peers", "broker/replica",
-        "common/sasl",
+        "broker/events", "common/sasl",
     ],
     "broker/upkeep": [
         "common", "storage", "coordinator/metadata", "broker/config", "broker/partition", "broker/cluster",
@@ -75,6 +76,7 @@ LAYERS = {
     "broker": [
         "common", "storage", "coordinator/metadata", "broker/config", "broker/quota", "broker/replica",
         "broker/partition", "broker/cluster", "broker/cluster_metrics", "broker/transactions", "broker/upkeep",
+        "broker/events",
     ],
     "broker/gateway": [
         "common", "broker", "broker/asio", "broker/config", "broker/partition", "broker/quota",
@@ -83,7 +85,7 @@ LAYERS = {
     "broker/gateway/handlers": [
         "common", "coordinator/metadata", "coordinator/groups", "coordinator/groups/streams",
         "coordinator/transactions", "broker", "broker/config", "broker/partition",
-        "broker/quota", "broker/gateway", "proto/kafka",
+        "broker/events", "broker/quota", "broker/gateway", "proto/kafka",
         "common/sasl",
     ],
     "broker/http": [
@@ -91,7 +93,7 @@ LAYERS = {
     ],
     "broker/console": [
         "common", "coordinator/metadata", "broker", "broker/config", "broker/console/api", "broker/http",
-        "broker/peers", "cli/client", "proto/kafka",
+        "broker/peers", "cli/client", "common/sasl", "proto/kafka",
     ],
     "broker/console/api": [
         "common", "common/sasl", "broker/config", "cli/admin", "cli/browse", "cli/client", "cli/dead_letters",
@@ -139,7 +141,7 @@ ROOMS = [
     ("cjose", re.compile(r"^cjose/"), ["common/sasl/key_set"], 1),
     ("Asio", re.compile(r"^boost/(asio|beast)(/|\.hpp)"), ASIO_ROOMS, None),
     ("librdkafka", re.compile(r"^librdkafka/"), ["cli/records", "bench/stock"], None),
-    ("RE2", re.compile(r"^re2/"), ["coordinator/groups/topic_regex"], 1),
+    ("RE2", re.compile(r"^re2/"), ["cli/browse/text_filter", "coordinator/groups/topic_regex"], 2),
     ("PCRE2", re.compile(r"^pcre2"), ["cli/topic_filter", "common/tls/principal_mapping"], 2),
     ("tcmalloc", re.compile(r"^gperftools/"), ["broker/app/heap_trim"], 1),
     ("OpenSSL", re.compile(r"^openssl/"), ["common/sasl", "common/tls"], None),

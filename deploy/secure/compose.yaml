@@ -1,4 +1,5 @@
 # Three brokers with TLS, passwords and ACLs, at the addresses of ../compose.yaml. See docs/containers.md.
+# The console is at https://localhost:9644.
 #
 #   deploy/secure/up                       starts them, and prints the settings for clients
 #   deploy/secure/up --profile monitoring  adds Grafana (localhost:3000) and Prometheus (9090)
@@ -24,7 +25,9 @@ x-settings: &settings
   KAFKA_LISTENERS: INTERNAL://:9092,HOST://:19092,CONTROLLER://:9190
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: INTERNAL:SASL_SSL,HOST:SASL_SSL,CONTROLLER:SASL_SSL,GARAM_HTTP:SASL_SSL
   KAFKA_GARAM_PEER_SECURITY: require
-  KAFKA_GARAM_HTTP_LISTENER: :9644  # For Prometheus. Only containers can reach it.
+  KAFKA_GARAM_HTTP_LISTENER: :9644  # For Prometheus and the console.
+  KAFKA_GARAM_CONSOLE_MODE: read-write
+  KAFKA_GARAM_CONSOLE_URLS: https://localhost:9644,https://localhost:9645,https://localhost:9646
   GARAM_COMMAND_CONFIG: /etc/kafka/secrets/admin.properties  # For `garam` and the image's scripts.
 
 services:
@@ -48,7 +51,7 @@ services:
     <<: *broker
     container_name: kafka1
     hostname: kafka1
-    ports: ["127.0.0.1:9092:19092"]
+    ports: ["127.0.0.1:9092:19092", "127.0.0.1:9644:9644"]
     volumes: ["config:/etc/kafka:ro", "kafka1:/var/lib/kafka/data"]
     environment:
       <<: *settings
@@ -59,7 +62,7 @@ services:
     <<: *broker
     container_name: kafka2
     hostname: kafka2
-    ports: ["127.0.0.1:9093:19092"]
+    ports: ["127.0.0.1:9093:19092", "127.0.0.1:9645:9644"]
     volumes: ["config:/etc/kafka:ro", "kafka2:/var/lib/kafka/data"]
     environment:
       <<: *settings
@@ -70,7 +73,7 @@ services:
     <<: *broker
     container_name: kafka3
     hostname: kafka3
-    ports: ["127.0.0.1:9094:19092"]
+    ports: ["127.0.0.1:9094:19092", "127.0.0.1:9646:9644"]
     volumes: ["config:/etc/kafka:ro", "kafka3:/var/lib/kafka/data"]
     environment:
       <<: *settings

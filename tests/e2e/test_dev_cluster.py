@@ -1,4 +1,5 @@
 """`./dev cluster`: start, look, kill, start again, stop."""
+import json
 import os
 import pathlib
 import re
@@ -173,6 +174,14 @@ def test_what_it_cannot_do_it_says_in_one_line(dev):
     assert "--brokers" in dev.refused("--brokers", 8)
     assert "key=value" in dev.refused("--set", "nothing")
     assert "no cluster" in dev.refused("--stop")
+
+
+def test_the_console_is_at_the_printed_address(dev):
+    address = re.search(r"^console: (\S+)$", dev.ok("--port", dev.port, "--detach"), re.MULTILINE)[1]
+    with urllib.request.urlopen(f"{address}brokers.json", timeout=10 * PATIENCE) as response:
+        assert json.load(response)["urls"] == [f"http://{HOST}:{dev.port + 552 + i}" for i in range(3)]
+    dev.ok("--stop")
+    assert "console: " not in dev.ok("--port", dev.port, "--detach", "--set", "garam.console.mode=off")
 
 
 def test_metrics_move_out_of_the_way(dev):

@@ -106,8 +106,10 @@ void ControlPlane::Start() {
   auto on_peer = [peers = peers_](const NodeIdentity& identity) {
     if (auto peer = peers->Find(identity.node)) peer->Wake(identity.start_id);
   };
-  service_ = std::make_unique<ControlService>(std::make_shared<const ControlService::Context>(
-      executor_, events_, options_.self, options_.stream_port, on_peer));
+  service_ = std::make_unique<ControlService>(
+      std::make_shared<const ControlService::Context>(executor_, events_, options_.self,
+                                                      options_.stream_port, on_peer),
+      options_.on_relayed);
   grpc::ServerBuilder builder;
   acceptor_ = builder.experimental().AddExternalConnectionAcceptor(
       grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
@@ -313,6 +315,24 @@ void ControlPlane::CopyLog(NodeId node, CopyRequest request, CopyDone done) {
         if (!status.ok()) return std::move(done)(status);
         std::move(done)(
             CopyReply{std::move(*reply.mutable_bytes()), std::move(*reply.mutable_snapshot())});
+      },
+      &ControlPeer::copy_channel);
+}
+
+void ControlPlane::Relay(NodeId node, RelayedRequest request, Duration timeout, RelayDone done) {
+  using Reply = control::RelayReply;
+  control::RelayRequest message;
+  message.set_user(std::move(request.caller.user));
+  message.set_address(std::move(request.caller.address));
+  message.set_security_protocol(std::string(NameOf(request.caller.protocol)));
+  message.set_login_method(std::move(request.caller.login_method));
+  message.set_frame(std::move(request.frame));
+  Call<control::RelayRequest, Reply>(
+      peers_->Find(node), timeout, std::move(message),
+      [](auto* async, auto... args) { async->Relay(args...); },
+      [done = std::move(done)](const absl::Status& status, Reply& reply) mutable {
+        if (!status.ok()) return std::move(done)(status);
+        std::move(done)(std::move(*reply.mutable_frame()));
       },
       &ControlPeer::copy_channel);
 }

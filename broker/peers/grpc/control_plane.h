@@ -18,6 +18,7 @@
 #include "broker/peers/grpc/control_peer.h"
 #include "broker/peers/grpc/control_service.h"
 #include "broker/peers/peers.h"
+#include "broker/peers/relayed_request.h"
 #include "broker/peers/tunnel_dialer.h"
 #include "common/executor.h"
 
@@ -33,6 +34,8 @@ struct ControlOptions {
   std::function<uint16_t()> stream_port;
   // Makes the outgoing connections if they are secured. It outlives what executor 0 has queued.
   TunnelDialer* tunnels = nullptr;
+  // Handles the Kafka requests of other brokers' consoles. Any thread.
+  RelayHandler on_relayed{};
 };
 
 class ControlPlane final : public PeerControl {
@@ -74,6 +77,10 @@ class ControlPlane final : public PeerControl {
   void RequestMetrics(NodeId node, MetricsRequest question, MetricsDone done) override;
   void AskTransactions(NodeId node, std::vector<TransactionCall> calls,
                        TransactionsDone done) override;
+
+  // Has the gateway of `node` handle the request. It uses the connection of CopyLog, so that
+  // heartbeats and votes do not wait for records. An older release responds with an error.
+  void Relay(NodeId node, RelayedRequest request, Duration timeout, RelayDone done);
 
  private:
   class Peers;

@@ -150,4 +150,23 @@ grpc::ServerUnaryReactor* ControlService::Transactions(grpc::CallbackServerConte
   return reactor;
 }
 
+grpc::ServerUnaryReactor* ControlService::Relay(grpc::CallbackServerContext* /*call*/,
+                                                const control::RelayRequest* request,
+                                                control::RelayReply* reply) {
+  auto [answer, reactor] = UnaryAnswer<control::RelayReply>::Make(reply);
+  const std::optional<SecurityProtocol> protocol =
+      SecurityProtocolNamed(request->security_protocol());
+  if (on_relayed_ == nullptr || !protocol.has_value()) {
+    answer.Finish(MakeError(Errc::kInvalidRequest, "this node cannot handle the relayed request"));
+    return reactor;
+  }
+  on_relayed_(
+      {{request->user(), request->address(), *protocol, request->login_method()}, request->frame()},
+      [kept = std::move(answer)](absl::StatusOr<std::string> frame) mutable {
+        kept.Finish(frame.status(),
+                    [&](control::RelayReply& to) { to.set_frame(*std::move(frame)); });
+      });
+  return reactor;
+}
+
 }  // namespace garam

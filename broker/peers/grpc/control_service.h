@@ -9,6 +9,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "broker/peers/peers.h"
+#include "broker/peers/relayed_request.h"
 #include "broker/peers/wire/refusal_log.h"
 #include "common/executor.h"
 #include "proto/control.grpc.pb.h"
@@ -35,7 +36,8 @@ class ControlService final : public control::Control::CallbackService {
     mutable RefusalLog refusals;
   };
 
-  explicit ControlService(std::shared_ptr<const Context> context) : context_(std::move(context)) {}
+  ControlService(std::shared_ptr<const Context> context, RelayHandler on_relayed)
+      : context_(std::move(context)), on_relayed_(std::move(on_relayed)) {}
 
   grpc::ServerBidiReactor<control::Envelope, control::Welcome>* Pair(
       grpc::CallbackServerContext* call) override;
@@ -66,9 +68,13 @@ class ControlService final : public control::Control::CallbackService {
   grpc::ServerUnaryReactor* Transactions(grpc::CallbackServerContext* call,
                                          const control::TransactionsRequest* request,
                                          control::TransactionsReply* reply) override;
+  grpc::ServerUnaryReactor* Relay(grpc::CallbackServerContext* call,
+                                  const control::RelayRequest* request,
+                                  control::RelayReply* reply) override;
 
  private:
   const std::shared_ptr<const Context> context_;
+  const RelayHandler on_relayed_;
 };
 
 }  // namespace garam

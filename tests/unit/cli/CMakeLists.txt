@@ -1,3 +1,4 @@
+add_subdirectory(console)
 add_subdirectory(experiment)
 
 garam_test(cli_test TOOLS

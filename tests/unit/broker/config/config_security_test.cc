@@ -262,5 +262,37 @@ TEST_F(ConfigSecurityTest, NoOtherDynamicKeyTakesEffectAndNoVariableIsExpanded) 
   EXPECT_TRUE(EffectiveTlsSettings(config, *image, "CERT_ONLY").value() == expected);
 }
 
+TEST_F(ConfigSecurityTest, TheConsoleHasItsOwnSwitch) {
+  EXPECT_EQ(Config("garam.http.listener=:3").console.mode, ConsoleMode::kOff);
+  const ConsoleSettings console = Config(
+                                      "garam.http.listener=:3\ngaram.console.mode=read-only\n"
+                                      "garam.console.urls=http://a:3/, https://b/garam")
+                                      .console;
+  EXPECT_EQ(console.mode, ConsoleMode::kReadOnly);
+  EXPECT_THAT(console.urls, ElementsAre("http://a:3", "https://b/garam"));
+  EXPECT_THAT(Refusal("garam.console.mode=read-only"), HasSubstr("needs garam.http.listener"));
+  EXPECT_THAT(Refusal("garam.http.listener=:3\ngaram.console.mode=true"), HasSubstr("read-write"));
+}
+
+TEST_F(ConfigSecurityTest, AConsoleUrlCannotAlterTheContentSecurityPolicy) {
+  for (const std::string url : {"*", "a:3", "file:///a", "http://a; script-src *", "http://*.a"}) {
+    EXPECT_THAT(
+        Refusal("garam.http.listener=:3\ngaram.console.mode=metadata\ngaram.console.urls=" + url),
+        HasSubstr("must be a URL"))
+        << url;
+  }
+}
+
+TEST_F(ConfigSecurityTest, TheConsoleNeedsALoginIfClientsDo) {
+  const std::string on = "garam.console.mode=metadata\n";
+  for (const std::string protocol : {"PLAINTEXT", "SSL"}) {
+    EXPECT_THAT(Refusal(WithHttp(protocol, on)), HasSubstr("listener OUT needs a login"));
+  }
+  EXPECT_EQ(Config(WithHttp("SASL_SSL", on)).console.mode, ConsoleMode::kMetadata);
+  EXPECT_EQ(Config(WithHttp("SSL", on + "listener.name.garam_http.ssl.client.auth=required"))
+                .console.mode,
+            ConsoleMode::kMetadata);
+}
+
 }  // namespace
 }  // namespace garam

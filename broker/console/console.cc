@@ -1,0 +1,193 @@
+#include "broker/console/console.h"
+
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value_from.hpp>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "broker/console/api/errors.h"
+#include "broker/console/files.h"
+#include "common/escape.h"
+
+namespace garam::console {
+namespace {
+
+constexpr std::string_view kPagePrefix = "/console/";
+constexpr std::string_view kApiPrefix = "/console/api/v1";
+
+constexpr size_t kWorkerThreads = 4;
+// Pending requests and logins together leave some of the server's connections for health checks.
+constexpr size_t kPendingMax = 24;
+constexpr size_t kPendingOfCallerMax = 16;
+// Added to the nice value of the console's threads, so that clients' requests run first.
+constexpr int kWorkerNiceness = 5;
+constexpr int kScannerNiceness = 10;
+
+HttpResponse JsonResponse(unsigned status, const boost::json::object& body) {
+  return {.status = status,
+          .content_type = "application/json",
+          .body = EscapeSerializedJson(boost::json::serialize(body))};
+}
+
+HttpResponse ErrorResponse(unsigned status, std::string_view code, std::string_view message) {
+  return JsonResponse(status, {{"error", {{"code", code}, {"message", message}}}});
+}
+
+HttpResponse ResponseOf(const Result& result) {
+  if (result.ok()) return JsonResponse(200, *result);
+  return JsonResponse(StatusOfError(result.status()), {{"error", ErrorJson(result.status())}});
+}
+
+// A browser would show its own dialog for the challenge Basic, instead of the page's login form.
+HttpResponse LoginRefusal(const HttpResponse& refusal) {
+  HttpResponse response =
+      ErrorResponse(refusal.status, refusal.status == 503 ? "BUSY" : "UNAUTHENTICATED",
+                    std::string(absl::StripAsciiWhitespace(refusal.body)));
+  if (!refusal.challenge.empty()) response.challenge = "Bearer realm=\"garam\"";
+  return response;
+}
+
+// On Linux each thread has its own nice value. A failure only leaves the priority as it was.
+void LowerPriority(int niceness) {
+  setpriority(PRIO_PROCESS, gettid(), getpriority(PRIO_PROCESS, getpid()) + niceness);
+}
+
+}  // namespace
+
+Console::Console(const Broker& broker, RelayTo relay, std::string version)
+    : broker_(broker),
+      relay_(std::move(relay)),
+      version_(std::move(version)),
+      policy_(broker.config().console.urls),
+      workers_("garam-web", kWorkerThreads),
+      scanner_("garam-scan", 1) {}
+
+bool Console::Serves(std::string_view path) const {
+  return path == "/" || path == "/console" || path.starts_with(kPagePrefix);
+}
+
+std::optional<HttpResponse> Console::RespondWithoutLogin(const HttpMessage& message) const {
+  std::optional<HttpResponse> response = PublicResponse(message);
+  if (response.has_value()) policy_.AddHeaders(message.origin, *response);
+  return response;
+}
+
+std::optional<HttpResponse> Console::PublicResponse(const HttpMessage& message) const {
+  if (const absl::Status host = policy_.CheckHost(message); !host.ok()) return ResponseOf(host);
+  // A link on another site may lead to the page, so the files are served to any page.
+  if (!message.path.starts_with(kPagePrefix)) {
+    return HttpResponse{.status = 302, .headers = {{"Location", "console/"}}};
+  }
+  const std::string name = message.path.substr(kPagePrefix.size());
+  if (message.method == "GET") {
+    if (std::optional<HttpResponse> file = ServeFile(name, message)) return file;
+  }
+  if (const absl::Status page = policy_.CheckPage(message); !page.ok()) return ResponseOf(page);
+  if (message.method == "OPTIONS") return HttpResponse{};
+  if (name == "ping") {
+    if (stopping_) return ResponseOf(absl::UnavailableError("the broker is stopping"));
+    return JsonResponse(200, {});
+  }
+  if (name == "brokers.json") {
+    return JsonResponse(200, {{"urls", boost::json::value_from(broker_.config().console.urls)}});
+  }
+  if (message.path.starts_with(kApiPrefix)) return std::nullopt;
+  return ResponseOf(absl::NotFoundError("there is no such file"));
+}
+
+void Console::Handle(HttpMessage message, HttpAdmission admission, HttpDone done) {
+  HttpDone respond = [this, origin = message.origin,
+                      done = std::move(done)](HttpResponse response) mutable {
+    policy_.AddHeaders(origin, response);
+    std::move(done)(std::move(response));
+  };
+  if (admission.refusal.has_value()) return std::move(respond)(LoginRefusal(*admission.refusal));
+  message.path.erase(0, kApiPrefix.size());
+  if (message.method == "GET" && message.path == "/session") {
+    return std::move(respond)(JsonResponse(200, Session(admission)));
+  }
+  Dispatch(std::move(message), std::move(admission), std::move(respond));
+}
+
+// Commands are typed where the browser runs. In a compose file, the listener for that host is at
+// localhost, or else is usually the last one.
+boost::json::object Console::Session(const HttpAdmission& admission) const {
+  const BrokerConfig& config = broker_.config();
+  const auto local = std::ranges::find_if(config.advertised_listeners, [](const Listener& each) {
+    return each.address.host == "localhost" || each.address.host == "127.0.0.1";
+  });
+  const Listener& listener =
+      local == config.advertised_listeners.end() ? config.advertised_listeners.back() : *local;
+  return {{"user", admission.user},
+          {"mode", kConsoleModeNames[static_cast<int>(config.console.mode)]},
+          {"broker", config.node_id.value()},
+          {"version", version_},
+          {"bootstrap", listener.address.ToString()},
+          {"is_secured",
+           config.security.listeners.at(listener.name).protocol != SecurityProtocol::kPlaintext}};
+}
+
+void Console::Dispatch(HttpMessage message, HttpAdmission admission, HttpDone done) {
+  absl::StatusOr<RouteMatch> match =
+      FindRoute(routes_, broker_.config().console.mode, message.method, message.path);
+  if (!match.ok()) return std::move(done)(ResponseOf(match.status()));
+  std::string caller = absl::StrCat(admission.address, " ", admission.user);
+  if (!Enter(caller)) {
+    return std::move(done)(
+        ErrorResponse(503, "BUSY", "too many console requests are pending: repeat the request"));
+  }
+  ThreadPool& pool = match->route->is_scan ? scanner_ : workers_;
+  pool.Submit([this, match = *std::move(match), message = std::move(message),
+               admission = std::move(admission), caller = std::move(caller),
+               done = std::move(done)]() mutable {
+    LowerPriority(match.route->is_scan ? kScannerNiceness : kWorkerNiceness);
+    HttpResponse response = ResponseOf(Run(match, message, admission));
+    Leave(caller);
+    std::move(done)(std::move(response));
+  });
+}
+
+Result Console::Run(const RouteMatch& match, const HttpMessage& message,
+                    const HttpAdmission& admission) {
+  ASSIGN_OR_RETURN(const boost::json::value input,
+                   ReadInput(match.parameters, message.query, message.body));
+  RelayNetwork network(broker_, relay_, stopping_,
+                       {.user = admission.user,
+                        .address = admission.address,
+                        .protocol = admission.protocol,
+                        .login_method = admission.login_method});
+  const client::milliseconds timeout = message.method == "GET" ? kReadTimeout : kChangeTimeout;
+  client::Client client({.bootstrap = {RelayNetwork::Self()},
+                         .client_id = "garam-console",
+                         .request_timeout = timeout,
+                         .api_timeout = timeout,
+                         .retry_backoff = client::milliseconds(25),
+                         .retry_backoff_max = client::milliseconds(200)},
+                        network, [](std::string_view /*warning*/) {});
+  return match.route->handler({client, network, Input(input)});
+}
+
+bool Console::Enter(const std::string& caller) {
+  const std::lock_guard lock(mutex_);
+  if (pending_.size() >= kPendingMax || pending_.count(caller) >= kPendingOfCallerMax) return false;
+  pending_.insert(caller);
+  return true;
+}
+
+void Console::Leave(const std::string& caller) {
+  const std::lock_guard lock(mutex_);
+  pending_.erase(pending_.find(caller));
+}
+
+void Console::Stop() {
+  stopping_ = true;
+  workers_.Stop();
+  scanner_.Stop();
+}
+
+}  // namespace garam::console
