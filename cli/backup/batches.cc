@@ -1,7 +1,6 @@
 #include "cli/backup/batches.h"
 
 #include <algorithm>
-#include <set>
 #include <string>
 
 #include "common/batch_bytes.h"
@@ -100,34 +99,13 @@ absl::StatusOr<std::optional<int64_t>> FirstOffsetAfter(const RecordBatchView& b
   return found;
 }
 
-// Applies a fetch response's list of aborted transactions to its batches, in order.
-class AbortFilter {
- public:
-  explicit AbortFilter(std::vector<AbortedStart> aborted) : ahead_(std::move(aborted)) {
-    std::ranges::sort(ahead_, std::greater(), &AbortedStart::first_offset);
-  }
-
-  bool HasCommittedRecords(const RecordBatchView& batch) {
-    while (!ahead_.empty() && Offset(ahead_.back().first_offset) <= batch.last_offset()) {
-      aborting_.insert(ahead_.back().producer_id);
-      ahead_.pop_back();
-    }
-    if (batch.control()) aborting_.erase(batch.producer_id());
-    return !batch.control() && !(batch.transactional() && aborting_.contains(batch.producer_id()));
-  }
-
- private:
-  std::vector<AbortedStart> ahead_;  // The next one is last.
-  std::set<int64_t> aborting_;       // The producers whose abort marker has not been seen yet.
-};
-
 }  // namespace
 
 absl::StatusOr<Chunk> CommittedChunk(std::string_view fetched, std::vector<AbortedStart> aborted,
                                      int64_t end, Position& position) {
   Chunk chunk{.from = position.offset};
   chunk.batches.reserve(fetched.size());
-  AbortFilter filter(std::move(aborted));
+  client::AbortFilter filter(std::move(aborted));
   std::string scratch;
   while (fetched.size() > RecordBatchView::kMagicAt && position.offset < end) {
     const RecordBatchView next(fetched.data());

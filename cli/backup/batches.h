@@ -13,15 +13,12 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "cli/backup/topic.h"
+#include "cli/client/abort_filter.h"
 #include "common/record_batch.h"
 
 namespace garam::backup {
 
-// An entry of a fetch response's list of aborted transactions.
-struct AbortedStart {
-  int64_t producer_id = -1;
-  int64_t first_offset = 0;
-};
+using client::AbortedStart;
 
 // Makes a chunk of the records of a read_committed fetch at `position`, up to the offset `end`, and
 // advances `position`. It drops markers, aborted batches and an incomplete last batch. The batches

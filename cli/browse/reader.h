@@ -9,8 +9,8 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "cli/browse/record.h"
 #include "cli/client/client.h"
@@ -23,19 +23,11 @@ struct Topic {
   std::string name;
   Uuid id{};
   int32_t partitions = 0;
+  std::vector<int32_t> leaders{};  // By partition, when the topic was looked up. -1 if unavailable.
 };
 
 // Never creates the topic.
 absl::StatusOr<Topic> FindTopic(client::Client& client, const std::string& name);
-
-// The offsets [from, to) of a partition.
-struct Range {
-  int32_t partition = 0;
-  int64_t from = 0;
-  int64_t to = 0;
-
-  friend bool operator==(const Range&, const Range&) = default;
-};
 
 struct Progress {
   // Where to continue. At most Range::to, and equal to it once the whole range has been read.
@@ -44,9 +36,6 @@ struct Progress {
   // The leader has nothing at `next` yet: it is at or after the high watermark.
   bool is_at_end = false;
 };
-
-// Returns false to stop after this record. The record is valid only during the call.
-using Visitor = absl::FunctionRef<bool(const Record&)>;
 
 // Visits the records of `range` in order, until the range or the partition ends, the visitor stops,
 // or about `bytes_max` bytes have been read. It reads at least one batch. Offsets that retention or

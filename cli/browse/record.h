@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
+
 namespace garam::browse {
 
 // The contents of a record that exceeds one of these limits are not read.
@@ -53,6 +55,18 @@ struct Record {
   int64_t producer_id = -1;
   TransactionState transaction = TransactionState::kNone;
   Marker marker = Marker::kNone;
+};
+
+// Returns false to stop after this record. The record is valid only during the call.
+using Visitor = absl::FunctionRef<bool(const Record&)>;
+
+// The offsets [from, to) of a partition.
+struct Range {
+  int32_t partition = 0;
+  int64_t from = 0;
+  int64_t to = 0;
+
+  friend bool operator==(const Range&, const Range&) = default;
 };
 
 }  // namespace garam::browse

@@ -27,6 +27,9 @@ inline constexpr size_t kShownBytesMax = 1 << 20;
 // base64.
 boost::json::value BytesJson(const std::optional<std::string>& bytes, size_t bytes_max);
 
+// Bytes that are base64 even if they are UTF-8.
+boost::json::object Base64Json(const std::string& bytes, size_t bytes_max);
+
 // The key and the value are cut to `bytes_max` each. The headers get twice that in total: values
 // are cut, and further headers are left out. The member is_cut says whether anything is missing.
 boost::json::object RecordJson(const browse::Record& record, size_t bytes_max);

@@ -39,6 +39,8 @@ export class RecordTable {
   /** @type {Map<string, {whole?: Api.Record, error?: unknown}>} */
   #open = new Map();
   element = h("div");
+  /** @type {number | undefined} The topic's partition count, once it is known. */
+  partitions;
 
   /** @param {import("../lib/page.js").Page} page */
   constructor(page) {
@@ -129,7 +131,7 @@ export class RecordTable {
       error !== undefined && errorNotice(error),
       recordView(this.#topic, record),
       h("div", { class: "row" },
-        canWrite() && hasContents && button(t("produceCopy"), () => produceDialog(this.#page, record),
+        canWrite() && hasContents && button(t("produceCopy"), () => produceDialog(this.#page, this.partitions, record),
           { icon: "edit", small: true, disabled: record.is_cut, ...(record.is_cut && { title: t("tooLargeToEdit") }) }),
         copyButton(address.href, t("copyLink"))));
   }

@@ -47,7 +47,7 @@ function showHeader(page, partitions) {
     subtitle: [partitions !== undefined && `${t("partitionCount", { count: partitions })} · `, h("a", { href: link("topics", { topic }) }, t("topicDetails"))],
     actions: [
       h("a", { class: "button", href: tailLink }, icon(isTail ? "stop" : "play"), t(isTail ? "endTail" : "liveTail")),
-      canWrite() && button(t("produce"), () => produceDialog(page), { kind: "primary", icon: "send" }),
+      canWrite() && button(t("produce"), () => produceDialog(page, partitions), { kind: "primary", icon: "send" }),
     ],
   });
 }
@@ -58,7 +58,7 @@ export function show(page) {
   /** @type {import("./browse.js").Screen} */
   const screen = {
     page, table: new RecordTable(page), status: h("div", { class: "list-status" }), footer: h("div"),
-    showHeader: (partitions) => showHeader(page, partitions),
+    showHeader: (partitions) => showHeader(page, (screen.table.partitions = partitions)),
   };
   showHeader(page);
   // The form stays outside the page's content, so that the user can correct a selection that fails.

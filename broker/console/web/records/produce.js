@@ -1,5 +1,5 @@
 // The dialog that produces a record.
-import { ApiError, post } from "../lib/api.js";
+import { ApiError, get, post } from "../lib/api.js";
 import { command, shellLine } from "../lib/command.js";
 import { formDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
@@ -8,6 +8,8 @@ import { arrayOf, base64OfHex, hexOf, isBinary } from "./bytes.js";
 import { t } from "./texts.js";
 
 /** @typedef {{text: string} | {base64: string} | null} BytesInput */
+
+const PREVIEWED_KEY_CHARACTERS = 256;
 
 /**
  * Edits a byte string as text or hex, or sets it to null. Typing into a null one makes it text.
@@ -80,7 +82,6 @@ function headersEditor(initial) {
 }
 
 /**
- * `garam produce` has no choice of the partitioner.
  * @param {string} topic @param {number | undefined} partition
  * @param {{key: BytesInput, value: BytesInput, headers: {name: string, value: BytesInput}[]}} contents
  */
@@ -95,9 +96,20 @@ function produceCommand(topic, partition, { key, value, headers }) {
 }
 
 /**
- * @param {import("../lib/page.js").Page} page @param {Api.Record} [original] Its contents are the initial ones.
+ * Undefined if it is not known in advance. A failure does not prevent producing.
+ * @param {BytesInput} key @param {number | undefined} count @param {Api.ProduceRequest} target @param {AbortSignal} signal
  */
-export function produceDialog(page, original) {
+async function partitionOfKey(key, count, { partitioner }, signal) {
+  if (!partitioner || !count || !key || !("text" in key) || key.text.length > PREVIEWED_KEY_CHARACTERS) return undefined;
+  const response = await get("/key-partitions", { key: key.text, count: [count] }, signal).catch(() => null);
+  return response?.results[0]?.[partitioner] ?? undefined;
+}
+
+/**
+ * @param {import("../lib/page.js").Page} page @param {number | undefined} partitions
+ * @param {Api.Record} [original] Its contents are the initial ones.
+ */
+export function produceDialog(page, partitions, original) {
   const topic = page.param("topic");
   const key = bytesEditor(t("key"), original?.key ?? null, { rows: 1, nullHint: t("nullKey") });
   const value = bytesEditor(t("value"), original ? original.value : { text: "", size: "0", is_cut: false }, { rows: 7, nullHint: t("nullValue") });
@@ -108,6 +120,8 @@ export function produceDialog(page, original) {
     (partitioner === "chosen" ? { partition: Number(partition) } : { partitioner: partitioner === "java" ? "java" : "librdkafka" });
   // The leader recognizes a record that is sent again with the same producer id.
   let attempt = { request: "", producer_id: "" };
+  /** @type {number | undefined} */
+  let keyPartition;
   formDialog(page, {
     title: t("produceTo", { topic }), submitLabel: t("produce"), wide: true,
     fields: {
@@ -116,7 +130,16 @@ export function produceDialog(page, original) {
     },
     visible: ({ partitioner }) => ({ partition: partitioner === "chosen" }),
     content: [[key, value].map(({ label, select, area }) => h("div", { class: "editor" }, h("div", { class: "row" }, label, select), area)), headers.element],
-    command: (values) => produceCommand(topic, targetOf(values).partition, contents()),
+    preview: async (values, signal) => {
+      const partition = await partitionOfKey(key.read(), partitions, targetOf(values), signal);
+      if (!signal.aborted) keyPartition = partition;
+      return partition !== undefined && h("div", { class: "hint" }, t("keyPartition", { partition: String(partition) }));
+    },
+    command: (values) => {
+      // garam produce hashes keys as the Java client does.
+      if (values.partitioner !== "librdkafka" || !key.read()) return produceCommand(topic, targetOf(values).partition, contents());
+      return keyPartition === undefined ? "" : produceCommand(topic, keyPartition, contents());
+    },
     submit: async (values) => {
       const input = { topic, ...targetOf(values), ...contents() };
       const request = JSON.stringify(input);

@@ -131,11 +131,14 @@ export function selectionForm(page) {
       .map(([name, { read }]) => [name, name === "time" ? timeFromInput(read()) : read()]);
     const before = location.hash;
     location.hash = link("records", { topic: page.param("topic"), ...Object.fromEntries(query) });
+    const focused = Object.entries(fields).find(([, { control }]) => control === document.activeElement)?.[0] ?? "q";
+    // The page's own listener runs first, and replaces this form.
+    addEventListener("hashchange", () => document.getElementsByName(focused)[0]?.focus(), { once: true });
     if (location.hash === before) dispatchEvent(new HashChangeEvent("hashchange"));
   };
+  for (const [name, { control }] of Object.entries(fields)) control.name = name;
   showFields();
-  const { partition, start, offset, time, ...searchFields } = fields;
   return h("form", { class: "controls", oninput: showFields, onsubmit },
-    h("div", { class: "toolbar" }, [partition, start, offset, time, ...Object.values(searchFields)].map(({ element }) => element),
+    h("div", { class: "toolbar" }, Object.values(fields).map(({ element }) => element),
       h("button", { type: "submit", class: "button primary" }, icon("search"), t("show"))));
 }

@@ -93,6 +93,7 @@ export const t = defineTexts({
   java: ["By key, like the Java client", "키 기준 (Java 클라이언트 방식)"],
   librdkafka: ["By key, like librdkafka", "키 기준 (librdkafka 방식)"],
   chosen: ["A specific partition", "직접 지정"],
+  keyPartition: ["This key goes to partition {partition}.", "이 키는 파티션 {partition}에 기록됩니다."],
   encoding: ["Encoding of {label}", "{label} 입력 형식"],
   headerName: ["Header name", "헤더 이름"],
   headerValue: ["Header value", "헤더 값"],

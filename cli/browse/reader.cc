@@ -1,0 +1,130 @@
+#include "cli/browse/reader.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "cli/browse/fetched_records.h"
+#include "cli/client/offsets.h"
+#include "cli/client/topics.h"
+#include "proto/kafka/fetch.h"
+
+namespace garam::browse {
+namespace {
+
+using FetchedPartition = kafka::FetchResponse::PartitionData;
+
+// The leader copies cached records on an event loop, which also serves producers.
+constexpr int64_t kFetchBytesMax = 256 << 10;
+constexpr int64_t kFetchBytesMin = 16 << 10;
+// Keeps the response small when only a few offsets are wanted.
+constexpr int64_t kFetchBytesPerOffset = 2 << 10;
+
+absl::StatusOr<FetchedPartition> FetchPartition(client::Client& client, const Topic& topic,
+                                                const Range& range, int64_t bytes_max,
+                                                client::Isolation isolation) {
+  const int64_t offsets = std::min(range.to - range.from, kFetchBytesMax);
+  kafka::FetchRequest request;
+  request.max_bytes = static_cast<int32_t>(std::clamp(
+      std::min(bytes_max, offsets * kFetchBytesPerOffset), kFetchBytesMin, kFetchBytesMax));
+  request.isolation_level = static_cast<int8_t>(isolation);
+  request.topics.push_back({topic.name, topic.id, {}});
+  auto& wanted = request.topics.back().partitions.emplace_back();
+  wanted.partition = range.partition;
+  wanted.fetch_offset = range.from;
+  wanted.partition_max_bytes = request.max_bytes;
+  const auto check = [](const kafka::FetchResponse& response) {
+    RETURN_IF_ERROR(client::ErrorOf(response));
+    if (response.responses.size() != 1) return client::IncompleteResponse();
+    return client::FirstError(response.responses.front().partitions);
+  };
+  ASSIGN_OR_RETURN(kafka::FetchResponse response,
+                   client.Send<kafka::FetchResponse>(
+                       client::Target::Leader(topic.name, range.partition), request, check));
+  return std::move(response.responses.front().partitions.front());
+}
+
+std::vector<client::AbortedStart> AbortedIn(const FetchedPartition& fetched) {
+  std::vector<client::AbortedStart> aborted;
+  if (!fetched.aborted_transactions) return aborted;
+  for (const auto& each : *fetched.aborted_transactions) {
+    aborted.push_back({each.producer_id, each.first_offset});
+  }
+  return aborted;
+}
+
+// Only a read_committed response lists the aborted transactions, and only a read_uncommitted one
+// has the records after the last stable offset.
+absl::StatusOr<Visited> FetchAndVisit(client::Client& client, const Topic& topic,
+                                      const Range& range, int64_t bytes_max, Visitor visit) {
+  ASSIGN_OR_RETURN(FetchedPartition data, FetchPartition(client, topic, range, bytes_max,
+                                                         client::Isolation::kReadCommitted));
+  Fetched fetched{.aborted = AbortedIn(data)};
+  if (range.from >= data.last_stable_offset && range.from < data.high_watermark) {
+    ASSIGN_OR_RETURN(
+        data, FetchPartition(client, topic, range, bytes_max, client::Isolation::kReadUncommitted));
+    fetched.aborted.reset();
+  }
+  const Bytes batches = data.records ? data.records->Joined() : Bytes();
+  fetched.batches = batches.view();
+  ASSIGN_OR_RETURN(Visited visited, VisitFetched(fetched, range, bytes_max, visit));
+  visited.plain_bytes = std::max(visited.plain_bytes, static_cast<int64_t>(batches.size()));
+  return visited;
+}
+
+// Advances past the offsets of `range` that are before the start of the log.
+absl::StatusOr<Visited> SkipDeletedOffsets(client::Client& client, const Topic& topic,
+                                           const Range& range) {
+  const client::TopicPartition partition{topic.name, range.partition};
+  const client::OffsetsAt starts = client::ListOffsets(client, {partition}, client::kEarliest);
+  ASSIGN_OR_RETURN(const int64_t start, starts.at(partition));
+  return Visited{.next = std::clamp(start, range.from, range.to)};
+}
+
+}  // namespace
+
+absl::StatusOr<Topic> FindTopic(client::Client& client, const std::string& name) {
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata,
+                   client::LookUpTopic(client, name, /*may_create=*/false));
+  const auto& found = metadata.topics.front();
+  Topic topic{name, found.topic_id, static_cast<int32_t>(found.partitions.size())};
+  topic.leaders.assign(found.partitions.size(), -1);
+  for (const auto& partition : found.partitions) {
+    const auto index = static_cast<size_t>(partition.partition_index);
+    if (index < topic.leaders.size()) topic.leaders[index] = partition.leader_id;
+  }
+  return topic;
+}
+
+absl::StatusOr<Progress> ReadRange(client::Client& client, const Topic& topic, const Range& range,
+                                   int64_t bytes_max, Visitor visit) {
+  Progress progress{.next = std::min(std::max<int64_t>(range.from, 0), range.to)};
+  while (progress.next < range.to) {
+    const Range rest{range.partition, progress.next, range.to};
+    absl::StatusOr<Visited> visited =
+        FetchAndVisit(client, topic, rest, bytes_max - progress.bytes, visit);
+    if (client::CodeOf(visited.status()) == kafka::ErrorCode::kOffsetOutOfRange) {
+      visited = SkipDeletedOffsets(client, topic, rest);
+    }
+    RETURN_IF_ERROR(visited.status());
+    progress.is_at_end = visited->next == progress.next;
+    progress.next = visited->next;
+    progress.bytes += visited->plain_bytes;
+    if (progress.is_at_end || visited->is_stopped) break;
+    if (progress.bytes > 0 && progress.bytes >= bytes_max) break;
+  }
+  return progress;
+}
+
+absl::StatusOr<std::optional<Record>> ReadRecord(client::Client& client, const Topic& topic,
+                                                 int32_t partition, int64_t offset) {
+  std::optional<Record> found;
+  if (offset < 0 || offset == INT64_MAX) return found;
+  const auto keep = [&found](const Record& record) {
+    found = record;
+    return false;
+  };
+  RETURN_IF_ERROR(ReadRange(client, topic, {partition, offset, offset + 1}, 1, keep).status());
+  return found;
+}
+
+}  // namespace garam::browse
