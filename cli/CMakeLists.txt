@@ -9,6 +9,8 @@ garam_library(garam_client
     client/client.cc
     client/configs.cc
     client/errors.cc
+    client/events.cc
+    client/group_description.cc
     client/groups.cc
     client/listener_probe.cc
     client/login.cc
@@ -72,7 +74,6 @@ garam_library(garam_experiment
 # Code shared by `garam` and the kafka-* commands.
 garam_library(garam_cli
   SOURCES
-    acl_operations.cc
     broker_program.cc
     command.cc
     few_brokers.cc
@@ -163,6 +164,7 @@ garam_library(garam_own_commands
     garam/completion.cc garam/completion_words.cc
     garam/config.cc
     garam/controller.cc
+    garam/dlq.cc garam/dlq_redrive.cc garam/dlq_show.cc
     garam/experiment.cc garam/experiment_majority.cc garam/experiment_report.cc
     garam/consume.cc
     garam/group.cc garam/group_lag.cc garam/group_list.cc garam/group_reset.cc

@@ -1,5 +1,7 @@
 #include "cli/admin/group_offsets.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 
@@ -40,6 +42,37 @@ absl::StatusOr<std::map<TopicPartition, KnownOffsets>> ReadKnownOffsets(
     }));
   }
   return known;
+}
+
+absl::StatusOr<std::vector<PartitionReset>> PlanReset(client::Client& client,
+                                                      const OffsetReset& reset,
+                                                      const std::set<TopicPartition>& partitions,
+                                                      const client::CommittedOffsets& committed) {
+  OffsetResets resets;
+  for (const TopicPartition& each : partitions) resets[each] = reset;
+  ASSIGN_OR_RETURN(const auto known, ReadKnownOffsets(client, resets, committed));
+  std::vector<PartitionReset> plan;
+  for (const auto& [partition, now] : known)
+    plan.push_back({partition, now, PlanOffset(reset, now)});
+  return plan;
+}
+
+absl::StatusOr<std::vector<client::GroupMember>> ReadActiveMembers(client::Client& client,
+                                                                   const std::string& group) {
+  auto description = client::DescribeGroup(client, group);
+  if (client::CodeOf(description.status()) == kafka::ErrorCode::kGroupIdNotFound) {
+    return std::vector<client::GroupMember>();
+  }
+  RETURN_IF_ERROR(description.status());
+  return std::move(description->members);
+}
+
+absl::Status CheckInactive(client::Client& client, const std::string& group) {
+  ASSIGN_OR_RETURN(const auto members, ReadActiveMembers(client, group));
+  if (members.empty()) return absl::OkStatus();
+  return client::KafkaError(kafka::ErrorCode::kNonEmptyGroup,
+                            fmt::format("Group {} is in use: it has {} member{}.", group,
+                                        members.size(), members.size() == 1 ? "" : "s"));
 }
 
 }  // namespace garam::cli

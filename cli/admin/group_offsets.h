@@ -1,15 +1,17 @@
-// Helpers for the commands that reset a group's offsets.
+// The requests that prepare the reset of a group's offsets.
 //
 // Threads, errors: the same as cli/client/client.h.
 #pragma once
 
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/client/groups.h"
 #include "cli/admin/offset_reset.h"
+#include "cli/client/groups.h"
 
 namespace garam::cli {
 
@@ -22,5 +24,22 @@ using OffsetResets = std::map<client::TopicPartition, OffsetReset>;
 // none is to a time.
 absl::StatusOr<std::map<client::TopicPartition, KnownOffsets>> ReadKnownOffsets(
     client::Client& client, const OffsetResets& resets, const client::CommittedOffsets& committed);
+
+struct PartitionReset {
+  client::TopicPartition partition;
+  KnownOffsets known;
+  std::optional<PlannedOffset> planned;  // The result of PlanOffset.
+};
+
+// Plans the same reset for all `partitions`. Changes nothing.
+absl::StatusOr<std::vector<PartitionReset>> PlanReset(
+    client::Client& client, const OffsetReset& reset,
+    const std::set<client::TopicPartition>& partitions, const client::CommittedOffsets& committed);
+
+// The members that prevent a reset. A group that does not exist has none.
+absl::StatusOr<std::vector<client::GroupMember>> ReadActiveMembers(client::Client& client,
+                                                                   const std::string& group);
+// Fails with kNonEmptyGroup if there are such members.
+absl::Status CheckInactive(client::Client& client, const std::string& group);
 
 }  // namespace garam::cli

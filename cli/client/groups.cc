@@ -6,10 +6,8 @@
 #include <cctype>
 #include <set>
 
-#include "proto/kafka/consumer_group_describe.h"
-#include "proto/kafka/consumer_protocol.h"
+#include "cli/client/group_description.h"
 #include "proto/kafka/delete_groups.h"
-#include "proto/kafka/describe_groups.h"
 #include "proto/kafka/leave_group.h"
 #include "proto/kafka/list_groups.h"
 #include "proto/kafka/offset_commit.h"
@@ -20,8 +18,6 @@ namespace garam::client {
 namespace {
 
 using kafka::ErrorCode;
-using ClassicGroup = kafka::DescribeGroupsResponse::DescribedGroup;
-using ConsumerGroup = kafka::ConsumerGroupDescribeResponse::DescribedGroup;
 
 // Partitions must be added in the order of their topics, so that the request has each topic once.
 template <class Topics, class Partition>
@@ -30,66 +26,17 @@ void AddPartition(Topics& topics, const std::string& topic, Partition partition)
   topics.back().partitions.push_back(std::move(partition));
 }
 
-std::vector<TopicPartition> PartitionsOf(const Bytes& assignment) {
-  std::vector<TopicPartition> partitions;
-  for (const auto& [topic, numbers] : kafka::AssignedPartitions(assignment)) {
-    for (const int32_t number : numbers) partitions.push_back({topic, number});
-  }
-  std::sort(partitions.begin(), partitions.end());
-  return partitions;
-}
-
-std::vector<TopicPartition> PartitionsOf(
-    const kafka::ConsumerGroupDescribeResponse::Assignment& assignment) {
-  std::vector<TopicPartition> partitions;
-  for (const auto& topic : assignment.topic_partitions) {
-    for (const int32_t number : topic.partitions) partitions.push_back({topic.topic_name, number});
-  }
-  std::sort(partitions.begin(), partitions.end());
-  return partitions;
-}
-
 constexpr std::string_view kStreamsProtocolType = "streams";
 
-// A group that only has committed offsets has no protocol type.
-bool IsConsumerProtocol(std::string_view protocol_type) {
-  return protocol_type.empty() || protocol_type == kafka::kConsumerProtocolType;
-}
-
 // Other programs also form groups, but their assignments are not partitions.
-absl::Status CheckConsumers(const ClassicGroup& group) {
+absl::Status CheckConsumers(const DescribedClassicGroup& group) {
   if (IsConsumerProtocol(group.protocol_type)) return absl::OkStatus();
   return KafkaError(
       ErrorCode::kInconsistentGroupProtocol,
       fmt::format("GroupId {} is not a consumer group ({}).", group.group_id, group.protocol_type));
 }
 
-absl::Status CheckConsumers(const ConsumerGroup& /*group*/) { return absl::OkStatus(); }
-
-void Fill(GroupDescription& description, const ClassicGroup& group) {
-  description.state = group.group_state;
-  description.assignor = group.protocol_data;
-  for (const auto& member : group.members) {
-    description.members.push_back({member.member_id, member.group_instance_id.value_or(""),
-                                   member.client_id, member.client_host,
-                                   PartitionsOf(member.member_assignment)});
-  }
-}
-
-void Fill(GroupDescription& description, const ConsumerGroup& group) {
-  description.state = group.group_state;
-  description.assignor = group.assignor_name;
-  description.epoch = group.group_epoch;
-  description.target_epoch = group.assignment_epoch;
-  for (const auto& member : group.members) {
-    GroupMember& one = description.members.emplace_back(
-        GroupMember{member.member_id, member.instance_id.value_or(""), member.client_id,
-                    member.client_host, PartitionsOf(member.assignment)});
-    one.target = PartitionsOf(member.target_assignment);
-    one.epoch = member.member_epoch;
-    if (member.member_type >= 0) one.is_upgraded = member.member_type == 1;
-  }
-}
+absl::Status CheckConsumers(const DescribedConsumerGroup& /*group*/) { return absl::OkStatus(); }
 
 // Describes the group `description.id` with `request`, and fills in `description`.
 template <class Response, class Request>
@@ -98,7 +45,9 @@ absl::Status Describe(Client& client, const Request& request, GroupDescription& 
                    client.Send<Response>(Target::Group(description.id), request,
                                          [](const auto& each) { return FirstError(each.groups); }));
   RETURN_IF_ERROR(CheckConsumers(response.groups.front()));
-  Fill(description, response.groups.front());
+  std::string id = std::move(description.id);
+  description = DescriptionOf(response.groups.front());
+  description.id = std::move(id);
   return absl::OkStatus();
 }
 
@@ -262,22 +211,7 @@ absl::StatusOr<CommittedOffsets> FetchOffsets(Client& client, const std::string&
                                             Target::Group(group), request, [](const auto& each) {
                                               return FirstError(each.groups);
                                             }));
-  CommittedOffsets offsets;
-  for (const auto& found : response.groups) {
-    for (const auto& topic : found.topics) {
-      for (const auto& partition : topic.partitions) {
-        RETURN_IF_ERROR(KafkaError(partition.error_code));
-        if (partition.committed_offset < 0) continue;
-        CommittedOffset& offset = offsets[{topic.name, partition.partition_index}];
-        offset.offset = partition.committed_offset;
-        offset.metadata = partition.metadata.value_or("");
-        if (partition.committed_leader_epoch >= 0) {
-          offset.leader_epoch = partition.committed_leader_epoch;
-        }
-      }
-    }
-  }
-  return offsets;
+  return CommittedOffsetsOf(response.groups.front());
 }
 
 std::optional<int64_t> GroupProgress::Lag() const {

@@ -6,10 +6,10 @@
 #include <ostream>
 #include <set>
 
-#include "cli/client/times.h"
 #include "cli/admin/cluster_view.h"
-#include "cli/garam/hints.h"
 #include "cli/admin/group_offsets.h"
+#include "cli/client/times.h"
+#include "cli/garam/hints.h"
 #include "cli/partition_argument.h"
 #include "common/numbers.h"
 
@@ -17,7 +17,6 @@ namespace garam::cli {
 namespace {
 
 using client::TopicPartition;
-using kafka::ErrorCode;
 using To = OffsetReset::To;
 
 // Fills in the fields that Kafka's date-time format requires and `text` omits.
@@ -61,17 +60,6 @@ std::string_view Explain(PlannedOffset::Note note) {
       return "Partitions without a record at or after that time are set to their end offset.\n";
   }
   return {};
-}
-
-// Succeeds if the group has no members or does not exist.
-absl::Status CheckInactive(client::Client& client, const std::string& group) {
-  const auto description = client::DescribeGroup(client, group);
-  if (client::CodeOf(description.status()) == ErrorCode::kGroupIdNotFound) return absl::OkStatus();
-  RETURN_IF_ERROR(description.status());
-  if (description->members.empty()) return absl::OkStatus();
-  return client::KafkaError(ErrorCode::kNonEmptyGroup,
-                            fmt::format("Group {} is in use: it has {}.", group,
-                                        Counted(description->members.size(), "member")));
 }
 
 // Resolves arguments such as orders and orders:0,2 to partitions.
@@ -153,14 +141,11 @@ absl::StatusOr<int> ResetGroup(Session& session) {
   RETURN_IF_ERROR(CheckInactive(*client, group));
   ASSIGN_OR_RETURN(const auto committed, client::FetchOffsets(*client, group));
   ASSIGN_OR_RETURN(const auto partitions, PartitionsToReset(*client, group, topics, committed));
-  OffsetResets resets;
-  for (const TopicPartition& each : partitions) resets[each] = reset;
-  ASSIGN_OR_RETURN(const auto known, ReadKnownOffsets(*client, resets, committed));
+  ASSIGN_OR_RETURN(const auto plan, PlanReset(*client, reset, partitions, committed));
   std::map<TopicPartition, int64_t> offsets;
   std::set<std::string_view> notes;
   Table table({"topic", "partition", "from", "to"});
-  for (const auto& [partition, now] : known) {
-    const std::optional<PlannedOffset> planned = PlanOffset(reset, now);
+  for (const auto& [partition, now, planned] : plan) {
     if (!planned) {
       return ErrorWithHint(fmt::format("{} has no committed offset to shift", partition.ToString()),
                            "Use --to for partitions that the group has not read yet.");

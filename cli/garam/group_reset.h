@@ -8,8 +8,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "cli/garam/session.h"
 #include "cli/admin/offset_reset.h"
+#include "cli/garam/session.h"
 
 namespace garam::cli {
 

@@ -6,25 +6,22 @@
 #include <boost/json/object.hpp>
 #include <ostream>
 
+#include "cli/admin/cluster_view.h"
+#include "cli/admin/topic_changes.h"
 #include "cli/client/offsets.h"
 #include "cli/few_brokers.h"
-#include "cli/admin/cluster_view.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/controller.h"
 #include "cli/garam/hints.h"
 #include "cli/garam/session.h"
 #include "cli/garam/settings.h"
 #include "common/status.h"
-#include "proto/kafka/create_partitions.h"
-#include "proto/kafka/create_topics.h"
 #include "proto/kafka/delete_topics.h"
 
 namespace garam::cli {
 namespace {
 
 using Type = Option::Type;
-
-constexpr int32_t kTopicTimeoutMs = 10'000;
 
 absl::StatusOr<int> ListTopics(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
@@ -62,17 +59,9 @@ absl::StatusOr<int> ListTopics(Session& session) {
 absl::Status CreateOne(Session& session, client::Client& client,
                        const std::vector<client::ConfigChange>& configs, const std::string& name) {
   const Options& options = session.options();
-  kafka::CreateTopicsRequest request;
-  request.timeout_ms = kTopicTimeoutMs;
-  auto& topic = request.topics.emplace_back();
-  topic.name = name;
-  topic.num_partitions = static_cast<int32_t>(options.Number("partitions").value_or(-1));
-  topic.replication_factor = static_cast<int16_t>(
-      std::clamp<int64_t>(options.Number("replicas").value_or(-1), INT16_MIN, INT16_MAX));
-  for (const auto& [key, value] : configs) topic.configs.push_back({key, *value});
-  const auto response = client.Send<kafka::CreateTopicsResponse>(
-      client::Target::Controller(), request,
-      [](const auto& reply) { return client::FirstError(reply.topics); });
+  const auto response =
+      CreateTopic(client, {name, static_cast<int32_t>(options.Number("partitions").value_or(-1)),
+                           static_cast<int32_t>(options.Number("replicas").value_or(-1)), configs});
   if (client::CodeOf(response.status()) == kafka::ErrorCode::kTopicAlreadyExists &&
       options.Has("if-not-exists")) {
     session.Print(fmt::format("Topic {} already exists.", name),
@@ -80,21 +69,21 @@ absl::Status CreateOne(Session& session, client::Client& client,
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(response.status());
-  const auto& created = response->topics.front();
-  if (created.num_partitions < 0) {  // The user may not describe the topic's settings.
+  const TopicSize& created = *response;
+  if (created.partitions < 0) {  // The user may not describe the topic's settings.
     session.Print(
         fmt::format("Created topic {}.", name),
         {{"topic", name}, {"created", true}, {"partitions", nullptr}, {"replicas", nullptr}});
     return absl::OkStatus();
   }
   session.Print(fmt::format("Created topic {}: {}, {}.", name,
-                            Counted(static_cast<size_t>(created.num_partitions), "partition"),
-                            Counted(static_cast<size_t>(created.replication_factor), "replica")),
+                            Counted(static_cast<size_t>(created.partitions), "partition"),
+                            Counted(static_cast<size_t>(created.replicas), "replica")),
                 {{"topic", name},
                  {"created", true},
-                 {"partitions", created.num_partitions},
-                 {"replicas", created.replication_factor}});
-  const std::string warning = FewBrokersWarning(client, name, created.replication_factor);
+                 {"partitions", created.partitions},
+                 {"replicas", created.replicas}});
+  const std::string warning = FewBrokersWarning(client, name, created.replicas);
   if (!warning.empty()) session.invocation().err << "hint: " << warning << "\n";
   return absl::OkStatus();
 }
@@ -191,20 +180,6 @@ absl::StatusOr<int> DescribeTopics(Session& session) {
     ASSIGN_OR_RETURN(const Topic topic, FindTopic(*client, topics, name));
     return DescribeTopic(session, *client, topic);
   });
-}
-
-absl::Status AddPartitions(client::Client& client, const std::string& name, int32_t count) {
-  kafka::CreatePartitionsRequest request;
-  request.timeout_ms = kTopicTimeoutMs;
-  auto& topic = request.topics.emplace_back();
-  topic.name = name;
-  topic.count = count;
-  topic.assignments.reset();
-  return client
-      .Send<kafka::CreatePartitionsResponse>(
-          client::Target::Controller(), request,
-          [](const auto& reply) { return client::FirstError(reply.results); })
-      .status();
 }
 
 absl::StatusOr<int> Alter(Session& session) {

@@ -6,9 +6,9 @@
 #include <ostream>
 #include <set>
 
+#include "cli/admin/topic_changes.h"
 #include "cli/json.h"
 #include "cli/kafka/commands.h"
-#include "proto/kafka/delete_records.h"
 
 namespace garam::cli {
 namespace {
@@ -16,8 +16,6 @@ namespace {
 using client::TopicPartition;
 using Type = Option::Type;
 using Offsets = std::map<TopicPartition, int64_t>;
-
-constexpr int32_t kDeleteRecordsTimeoutMs = 30'000;
 
 constexpr Option kDeleteRecordsOptions[] = {
     {"bootstrap-server", "REQUIRED: The brokers to connect to, as host:port, separated by commas.",
@@ -52,34 +50,11 @@ absl::StatusOr<Offsets> ReadOffsets(const std::string& path) {
       "Offset json file contains duplicate topic partitions: {}", fmt::join(duplicates, ",")));
 }
 
-void DeleteRecords(client::Client& client, const Offsets& offsets, std::ostream& out) {
-  Offsets low_watermarks;  // The log start offsets after the deletion.
-  const auto send =
-      [&](const client::Target& leader,
-          const std::vector<TopicPartition>& batch) -> absl::StatusOr<client::Client::Outcomes> {
-    kafka::DeleteRecordsRequest request;
-    request.timeout_ms = kDeleteRecordsTimeoutMs;
-    for (const TopicPartition& each : batch) {
-      request.topics.push_back({each.topic, {{each.partition, offsets.at(each)}}});
-    }
-    ASSIGN_OR_RETURN(const auto response,
-                     client.Send<kafka::DeleteRecordsResponse>(leader, request));
-    client::Client::Outcomes outcomes;
-    for (const auto& topic : response.topics) {
-      for (const auto& partition : topic.partitions) {
-        const TopicPartition each{topic.name, partition.partition_index};
-        outcomes[each] = client::KafkaError(partition.error_code);
-        low_watermarks[each] = partition.low_watermark;
-      }
-    }
-    return outcomes;
-  };
-  std::vector<TopicPartition> partitions;
-  for (const auto& [partition, offset] : offsets) partitions.push_back(partition);
-  for (const auto& [partition, status] : client.AskLeaders(partitions, send)) {
+void PrintLowWatermarks(const client::OffsetsAt& low_watermarks, std::ostream& out) {
+  for (const auto& [partition, offset] : low_watermarks) {
     out << fmt::format("partition: {}\t{}\n", partition.ToString(),
-                       status.ok() ? fmt::format("low_watermark: {}", low_watermarks[partition])
-                                   : fmt::format("error: {}", ErrorText(status)));
+                       offset.ok() ? fmt::format("low_watermark: {}", *offset)
+                                   : fmt::format("error: {}", ErrorText(offset.status())));
   }
 }
 
@@ -94,7 +69,7 @@ int RunKafkaDeleteRecords(Invocation& invocation) {
         ASSIGN_OR_RETURN(const Offsets offsets, ReadOffsets(*options.Text("offset-json-file")));
         invocation.out << "Executing records delete operation\n"
                        << "Records delete operation completed:\n";
-        DeleteRecords(*client, offsets, invocation.out);
+        PrintLowWatermarks(DeleteRecords(*client, offsets), invocation.out);
         return 0;
       });
 }

@@ -1,7 +1,8 @@
-import { t } from "../lib/texts.js";
-import { card, emptyState } from "../lib/widgets.js";
+import { showGroup } from "./detail.js";
+import { showGroups } from "./list.js";
 
 /** @param {import("../lib/page.js").Page} page */
 export function show(page) {
-  page.root.append(card({}, emptyState({ icon: page.area, title: t("noRows") })));
+  const group = page.ref("group");
+  return group ? showGroup(page, group) : showGroups(page);
 }

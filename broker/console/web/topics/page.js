@@ -1,7 +1,8 @@
-import { t } from "../lib/texts.js";
-import { card, emptyState } from "../lib/widgets.js";
+import { showTopic } from "./detail.js";
+import { showTopics } from "./list.js";
 
 /** @param {import("../lib/page.js").Page} page */
 export function show(page) {
-  page.root.append(card({}, emptyState({ icon: page.area, title: t("noRows") })));
+  const topic = page.param("topic");
+  return topic ? showTopic(page, topic) : showTopics(page);
 }

@@ -1,0 +1,96 @@
+// The list of topics.
+import { get } from "../lib/api.js";
+import { commandBox } from "../lib/command.js";
+import { field } from "../lib/dialog.js";
+import { h, update } from "../lib/dom.js";
+import { formatBytes, formatNumber } from "../lib/format.js";
+import { link } from "../lib/page.js";
+import { canReadRecords, canWrite } from "../lib/session.js";
+import { Table } from "../lib/table.js";
+import { badge, button, card, emptyState, stat } from "../lib/widgets.js";
+import { createTopic } from "./actions.js";
+import { garam } from "./shared.js";
+import { t } from "./texts.js";
+
+/** @param {Api.TopicSummary} topic */
+export function healthBadges({ offline, read_only, under_replicated }) {
+  return [
+    offline > 0 && badge(t("offlineCount", { count: offline }), "danger"),
+    read_only > 0 && badge(t("readOnlyCount", { count: read_only }), "danger"),
+    under_replicated > 0 && badge(t("underReplicatedCount", { count: under_replicated }), "warn"),
+    offline + read_only + under_replicated === 0 && badge(t("healthy"), "ok"),
+  ];
+}
+
+/** @param {Api.TopicSummary[]} topics */
+export function sizeStat(topics) {
+  const isKnown = !topics.length || topics.some(({ bytes }) => bytes !== null);
+  const sum = topics.reduce((all, { bytes }) => all + Number(bytes), 0);
+  return stat(t("size"), isKnown ? formatBytes(sum) : "–", { detail: t(isKnown ? "sizeDetail" : "sizeUnknown") });
+}
+
+/**
+ * Sorts unavailable topics before under-replicated ones.
+ * @param {Api.TopicSummary} topic
+ */
+function severity({ offline, read_only, under_replicated }) {
+  return offline + read_only > 0 ? 2 : Math.sign(under_replicated);
+}
+
+/** @returns {(import("../lib/table.js").Column<Api.TopicSummary> | false)[]} */
+function columns() {
+  return [
+    { id: "name", title: t("name"), sort: ({ name }) => name, cell: ({ name, is_internal }) => [
+      h("a", { class: "name", href: link("topics", { topic: name }) }, name), is_internal && [" ", badge(t("internal"))]] },
+    { id: "health", title: t("health"), sort: (topic) => -severity(topic),
+      cell: (topic) => h("div", { class: "row" }, healthBadges(topic)) },
+    { id: "partitions", title: t("partitions"), numeric: true, sort: ({ partitions }) => partitions,
+      cell: ({ partitions }) => formatNumber(partitions) },
+    { id: "replicas", title: t("replicas"), numeric: true, wide: true, sort: ({ replicas }) => replicas,
+      cell: ({ replicas }) => replicas },
+    { id: "size", title: t("size"), numeric: true, sort: ({ bytes }) => Number(bytes),
+      cell: ({ bytes }) => (bytes === null ? "–" : formatBytes(bytes)) },
+    canReadRecords() && { id: "records", title: h("span", { class: "visually-hidden" }, t("records")), numeric: true, wide: true,
+      cell: ({ name }) => h("a", { href: link("records", { topic: name }) }, t("records")) },
+  ];
+}
+
+/** @param {import("../lib/page.js").Page} page */
+export function showTopics(page) {
+  /** @type {Api.TopicSummary[]} */
+  let all = [];
+  const stats = h("div", { class: "stats" });
+  const internal = field({
+    label: t("showInternal"), type: "checkbox", value: page.param("internal") === "true",
+    props: { onchange: () => {
+      page.setParams({ internal: internal.read() });
+      draw();
+    } },
+  });
+  /** @type {Table<Api.TopicSummary>} */
+  const table = new Table({
+    page, label: t("topics"), columns: columns(), key: ({ name }) => name, filter: ({ name }) => name, sort: "name",
+    toolbar: internal.element,
+    empty: () => emptyState({ icon: "topics", title: t("noTopics"), text: t("noTopicsHint") },
+      commandBox(garam("topic create", ["orders"], "--partitions", 3))),
+  });
+  const draw = () => {
+    const topics = all.filter(({ is_internal }) => !is_internal || page.param("internal") === "true");
+    const unhealthy = topics.filter(severity).length;
+    update(stats,
+      stat(t("topics"), formatNumber(topics.length)),
+      stat(t("partitions"), formatNumber(topics.reduce((sum, { partitions }) => sum + partitions, 0))),
+      sizeStat(topics),
+      stat(t("unhealthy"), formatNumber(unhealthy), { tone: unhealthy ? "warn" : "neutral" }));
+    table.update(topics);
+  };
+  page.setHeader({
+    title: t("topics"),
+    actions: canWrite() && button(t("create"), () => createTopic(page), { kind: "primary", icon: "plus" }),
+  });
+  page.root.append(stats, card({ flush: true }, table.element));
+  page.poll(async (signal) => {
+    all = (await get("/topics", { sizes: true }, signal)).topics;
+    draw();
+  }, 3000);
+}

@@ -1,0 +1,28 @@
+// Converts a coordinator's responses about one group.
+//
+// Threads: any. Pure.
+#pragma once
+
+#include "cli/client/groups.h"
+#include "proto/kafka/consumer_group_describe.h"
+#include "proto/kafka/describe_groups.h"
+#include "proto/kafka/offset_fetch.h"
+
+namespace garam::client {
+
+using DescribedClassicGroup = kafka::DescribeGroupsResponse::DescribedGroup;
+using DescribedConsumerGroup = kafka::ConsumerGroupDescribeResponse::DescribedGroup;
+
+// Whether the members of a classic group are consumers. Other programs, such as Kafka Connect, also
+// form groups. A group that only has committed offsets has no protocol type.
+bool IsConsumerProtocol(std::string_view protocol_type);
+
+// The coordinator's id and address are not set. Members that are not consumers have no partitions.
+GroupDescription DescriptionOf(const DescribedClassicGroup& group);
+GroupDescription DescriptionOf(const DescribedConsumerGroup& group);
+
+// Fails with the first error of a partition.
+absl::StatusOr<CommittedOffsets> CommittedOffsetsOf(
+    const kafka::OffsetFetchResponse::OffsetFetchResponseGroup& group);
+
+}  // namespace garam::client
