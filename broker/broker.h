@@ -18,6 +18,7 @@
 #include "absl/status/statusor.h"
 #include "broker/config/broker_config.h"
 #include "broker/partition/partition.h"
+#include "common/broker_event.h"
 #include "common/clock.h"
 #include "common/executor.h"
 #include "common/ids.h"
@@ -29,6 +30,7 @@
 
 namespace garam {
 
+class EventLog;
 class QuotaManager;
 
 struct PartitionState {
@@ -129,6 +131,11 @@ class Broker {
 
   // What clients may do, and did. Any thread.
   virtual QuotaManager& quotas() = 0;
+
+  // Null if this broker records no events. Any thread.
+  virtual const EventLog* event_log() const { return nullptr; }
+  // Any thread.
+  virtual BrokerTraffic traffic() const { return {}; }
 
  protected:
   using ControllerDone = absl::AnyInvocable<void(absl::StatusOr<ControllerResult>) &&>;

@@ -95,6 +95,7 @@ void ChooseReadOnlyReplica(const LeaderlessReports& reports, const std::set<Node
 BrokerCore::BrokerCore(BrokerConfig config, Env env)
     : config_(std::move(config)),
       env_(std::move(env)),
+      event_log_(env_.clock),
       files_(env_.files, env_.log_descriptors_max),
       pool_(env_.pool),
       cluster_(config_, ClusterEnv()),
@@ -132,7 +133,8 @@ Cluster::Env BrokerCore::ClusterEnv() {
       },
       env_.on_ready,
       env_.on_fatal,
-      env_.discovery_service};
+      env_.discovery_service,
+      &event_log_};
 }
 
 PartitionSet::Options BrokerCore::SetOptions() {
@@ -178,7 +180,7 @@ PartitionSet::Options BrokerCore::SetOptions() {
            .available = [this] { return cluster_.available_nodes(); },
            .report =
                [this](RaftGroupId group, const std::optional<LeaderlessReplica>& report) {
-                 cluster_.leaders().leaderless().Set(config_.node_id, group, report);
+                 cluster_.ReportLeaderless(group, report);
                }}};
 }
 
@@ -217,12 +219,14 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
                    return place->topic->name + "-" + std::to_string(place->partition);
                  },
                  env_.folder.path(),
-                 {config_.journal_logs_min, config_.journal_file_bytes}}));
+                 {config_.journal_logs_min, config_.journal_file_bytes},
+                 &event_log_}));
     shards_.back()->SetProducerExpiration(config_.producer_expiration);
   }
 }
 
 void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
+  event_log_.Add({.kind = EventKind::kStarted});
   MakeShards(control, streams);
   partitions_ = std::make_unique<PartitionSet>(SetOptions());
   BackgroundTasks::Env upkeep{{env_.executors, env_.clock, *partitions_},

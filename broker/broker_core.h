@@ -21,6 +21,7 @@
 #include "broker/broker.h"
 #include "broker/cluster/cluster.h"
 #include "broker/cluster_metrics/collector.h"
+#include "broker/events/event_log.h"
 #include "broker/partition/partition_set.h"
 #include "broker/partition/producer_ids.h"
 #include "broker/quorum_metrics.h"
@@ -122,6 +123,8 @@ class BrokerCore final : public Broker {
   void JoinTransaction(TransactionJoin join, MonoTime deadline, size_t shard,
                        EachDone done) override;
   QuotaManager& quotas() override { return quotas_; }
+  const EventLog* event_log() const override { return &event_log_; }
+  BrokerTraffic traffic() const override { return partitions_->traffic(); }
 
  private:
   void CallController(ControllerRequest request, MonoTime deadline, size_t shard,
@@ -150,6 +153,7 @@ class BrokerCore final : public Broker {
 
   const BrokerConfig config_;
   Env env_;
+  EventLog event_log_;
   storage::DescriptorCache files_;  // Over env_.files.
   CountedPool pool_;
   ReplicationThrottle throttle_;

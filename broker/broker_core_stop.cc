@@ -16,6 +16,7 @@ constexpr Duration kClientRefreshWait = Millis(200);
 void BrokerCore::HandOver(MonoTime deadline, Task done) {
   env_.executors[0]->Post([this, deadline, done = std::move(done)]() mutable {
     stopping_ = true;
+    event_log_.Add({.kind = EventKind::kStopping});
     cluster_.BeginStop();
     background_tasks_->Stop();
     handed_over_ = std::move(done);

@@ -35,7 +35,7 @@ Cluster::Cluster(const BrokerConfig& config, Env env)
       router_({env_.shards, env_.shard_of, [this] { return image(); }}),
       nodes_(NodeOptions()),
       leader_tracker_({env_.executor, env_.clock, config_.node_id, leaders_, nodes_,
-                       [this] { return image(); }}),
+                       [this] { return image(); }, env_.event_log}),
       formation_(FormationOptions()),
       controller_(ControllerOptions()),
       initial_users_({env_.clock, config_.security.initial_users, [this] { return image(); },
@@ -85,7 +85,8 @@ NodeManager::Options Cluster::NodeOptions() {
               [this](const NodeIdentity& peer) {
                 return CheckNotFenced(*image(), peer.node, peer.incarnation);
               },
-          .on_fenced = std::bind_front(&Cluster::OnFenced, this)};
+          .on_fenced = std::bind_front(&Cluster::OnFenced, this),
+          .event_log = env_.event_log};
 }
 
 ClusterFormation::Options Cluster::FormationOptions() {

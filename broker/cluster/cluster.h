@@ -74,6 +74,7 @@ class Cluster {
     // Any thread, possibly more than once.
     std::function<void(absl::Status)> on_fatal;
     DiscoveryService* discovery_service = nullptr;
+    EventLog* event_log = nullptr;
   };
 
   Cluster(const BrokerConfig& config, Env env);
@@ -118,6 +119,9 @@ class Cluster {
   // See LeaderTracker's functions with these names.
   LeaderState StateOf(RaftGroupId group) const { return leader_tracker_.StateOf(group); }
   void Announce(const LeaderState& state) { leader_tracker_.Announce(state); }
+  void ReportLeaderless(RaftGroupId group, const std::optional<LeaderlessReplica>& report) {
+    leader_tracker_.ReportLeaderless(group, report);
+  }
   void Forget(RaftGroupId group) { leader_tracker_.Forget(group); }
   void CollectMetrics(MetricSink& sink) { leader_tracker_.CollectMetrics(sink); }
   // The local replica of the metadata group, or null until it is open. Use it on executor 0.

@@ -72,7 +72,10 @@ LeaderHistory::Changes LeaderHistory::Record(const LeaderState& state, const std
                                                  : "transfer";
     ++topics_[topic].changes[std::string(changes.elected)];
     unclean_elections_ += state.unclean;
-    if (outage != outages_.end()) elections_.Observe(now - outage->second.since);
+    if (outage != outages_.end()) {
+      changes.leaderless_for = now - outage->second.since;
+      elections_.Observe(*changes.leaderless_for);
+    }
     group = {self_, state.term};
   }
   if (state.isr_version == 0) return changes;  // The new leader cannot commit yet.

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -29,6 +30,8 @@ class LeaderHistory {
     NodeId previous_leader = kNoNode;
     std::vector<NodeId> left_isr{};
     std::vector<NodeId> joined_isr{};
+    // If elected after the previous leader was lost: the time since this replica noticed that.
+    std::optional<Duration> leaderless_for{};
   };
 
   explicit LeaderHistory(NodeId self) : self_(self) {}

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "broker/cluster/metadata_group.h"
+#include "broker/events/event_log.h"
 #include "common/logging.h"
 
 namespace garam {
@@ -35,6 +36,19 @@ std::string WhyElected(const LeaderHistory::Changes& changes, NodeId self) {
                       changes.elected == "transfer" ? " transferred leadership" : " was lost");
 }
 
+struct IsrDeparture {
+  std::string_view cause;  // Of the event.
+  std::string_view text;   // Of the log line.
+};
+
+IsrDeparture WhyLeftIsr(const GroupPlace& place, NodeId node, const NodeManager& nodes) {
+  if (std::ranges::count(place.image().destination(), node, &ReplicaImage::node) == 0) {
+    return {"reassigned", "the partition was reassigned"};
+  }
+  if (!nodes.IsThere(node)) return {"unreachable", "it is unreachable"};
+  return {"behind", "it is behind, stopping or cannot write"};
+}
+
 }  // namespace
 
 LeaderTracker::LeaderTracker(Options options)
@@ -50,12 +64,53 @@ void LeaderTracker::Announce(const LeaderState& state) {
         history_.Record(state, place == nullptr ? MetadataGroup::kTopicName : place->topic->name,
                         options_.leaders.Get(state.group).isr, options_.clock.Mono());
     if (place != nullptr) LogChanges(*place, changes);
+    if (options_.event_log != nullptr) AddEvents(place, state.term, changes);
   }
   // A leader that lost its majority steps down within its term.
   if (state.leader != options_.self)
     options_.leaders.Resign(options_.self, state.group, state.term);
   if (!options_.leaders.Merge(state) || state.leader != options_.self) return;
   options_.executor.Post([this, state] { options_.nodes.Push(state); });
+}
+
+// `place` is null for the metadata group.
+void LeaderTracker::AddEvents(const GroupPlace* place, Term term,
+                              const LeaderHistory::Changes& changes) {
+  EventLog& log = *options_.event_log;
+  if (!changes.elected.empty()) {
+    const EventLog::Change election{
+        .kind = place == nullptr ? EventKind::kControllerElected : EventKind::kLeaderElected,
+        .cause = changes.elected,
+        .broker = changes.previous_leader.value(),
+        .epoch = term.value(),
+        .duration_us =
+            changes.leaderless_for ? *changes.leaderless_for / std::chrono::microseconds(1) : -1};
+    if (place == nullptr) return log.Add(election);
+    log.AddForPartition(election, place->topic->name, place->partition);
+  }
+  if (place == nullptr) return;
+  for (const NodeId node : changes.left_isr) {
+    log.AddForPartition(
+        {EventKind::kLeftIsr, WhyLeftIsr(*place, node, options_.nodes).cause, node.value()},
+        place->topic->name, place->partition);
+  }
+  for (const NodeId node : changes.joined_isr) {
+    log.AddForPartition({EventKind::kJoinedIsr, "", node.value()}, place->topic->name,
+                        place->partition);
+  }
+}
+
+void LeaderTracker::ReportLeaderless(RaftGroupId group,
+                                     const std::optional<LeaderlessReplica>& report) {
+  const bool was_read_only = options_.leaders.leaderless().Set(options_.self, group, report);
+  const bool is_read_only = report && report->serves_reads;
+  if (was_read_only == is_read_only || options_.event_log == nullptr) return;
+  const std::shared_ptr<const MetadataImage> image = options_.image();
+  const GroupPlace* const place = image->FindGroup(group);
+  if (place == nullptr) return;
+  options_.event_log->AddForPartition(
+      {.kind = is_read_only ? EventKind::kReadOnly : EventKind::kWritable}, place->topic->name,
+      place->partition);
 }
 
 void LeaderTracker::Forget(RaftGroupId group) {
@@ -84,12 +139,7 @@ void LeaderTracker::CollectMetrics(MetricSink& sink) {
 void LeaderTracker::LogChanges(const GroupPlace& place, const LeaderHistory::Changes& changes) {
   if (!changes.elected.empty()) LogChange(place, WhyElected(changes, options_.self));
   for (const NodeId node : changes.left_isr) {
-    const PartitionImage& partition = place.image();
-    const bool stays = std::ranges::count(partition.destination(), node, &ReplicaImage::node) > 0;
-    const char* const why = !stays ? "the partition was reassigned"
-                            : !options_.nodes.IsThere(node)
-                                ? "it is unreachable"
-                                : "it is behind, stopping or cannot write";
+    const std::string why(WhyLeftIsr(place, node, options_.nodes).text);
     LogChange(place, absl::StrCat("broker ", node.value(), " left the ISR, because ", why));
   }
   for (const NodeId node : changes.joined_isr) {

@@ -1,6 +1,6 @@
 // Tracks the leaders and ISRs that local replicas report. It records each change in the leader
-// table, pushes it to the other brokers if this broker is the leader, counts it for metrics, and
-// logs it.
+// table, pushes it to the other brokers if this broker is the leader, counts it for metrics, logs
+// it, and adds it to the broker's events.
 //
 // Threads:   any, except where marked "executor 0".
 // Ownership: the objects that Options refers to outlive it.
@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -30,12 +31,16 @@ class LeaderTracker {
     LeaderTable& leaders;
     NodeManager& nodes;
     std::function<std::shared_ptr<const MetadataImage>()> image;  // Any thread.
+    EventLog* event_log = nullptr;
   };
 
   explicit LeaderTracker(Options options);
 
   // Records the leader and ISR that a local replica has learned for its group.
   void Announce(const LeaderState& state);
+  // Records the state of a local replica that has no leader, or with nothing, the end of that
+  // state.
+  void ReportLeaderless(RaftGroupId group, const std::optional<LeaderlessReplica>& report);
   // The group's replica has been removed from this broker.
   void Forget(RaftGroupId group);
   // The group's entry in the leader table, but with kNoNode for a leader that is probably down.
@@ -53,6 +58,7 @@ class LeaderTracker {
   void FlushLog();
 
  private:
+  void AddEvents(const GroupPlace* place, Term term, const LeaderHistory::Changes& changes);
   void LogChanges(const GroupPlace& place, const LeaderHistory::Changes& changes);
   void LogChange(const GroupPlace& place, std::string change);
 

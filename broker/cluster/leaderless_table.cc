@@ -19,23 +19,26 @@ uint64_t HashOfReport(const LeaderlessReplica& report) {
 
 }  // namespace
 
-void LeaderlessTable::NodeReports::Set(RaftGroupId group,
+bool LeaderlessTable::NodeReports::Set(RaftGroupId group,
                                        const std::optional<LeaderlessReplica>& report) {
+  bool served_reads = false;
   if (const auto known = by_group.find(group); known != by_group.end()) {
     hash -= HashOfReport(known->second);
-    read_only -= known->second.serves_reads ? 1 : 0;
+    served_reads = known->second.serves_reads;
+    read_only -= served_reads ? 1 : 0;
     by_group.erase(known);
   }
-  if (!report) return;
+  if (!report) return served_reads;
   hash += HashOfReport(*report);
   read_only += report->serves_reads ? 1 : 0;
   by_group.emplace(group, *report);
+  return served_reads;
 }
 
-void LeaderlessTable::Set(NodeId node, RaftGroupId group,
+bool LeaderlessTable::Set(NodeId node, RaftGroupId group,
                           const std::optional<LeaderlessReplica>& report) {
   std::lock_guard lock(mutex_);
-  nodes_[node].Set(group, report);
+  return nodes_[node].Set(group, report);
 }
 
 void LeaderlessTable::Replace(NodeId node, const std::vector<LeaderlessReplica>& reports) {

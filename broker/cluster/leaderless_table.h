@@ -20,8 +20,9 @@ namespace garam {
 
 class LeaderlessTable {
  public:
-  // Sets or, with nothing, removes the report of one replica.
-  void Set(NodeId node, RaftGroupId group, const std::optional<LeaderlessReplica>& report);
+  // Sets or, with nothing, removes the report of one replica. Returns whether the replica served
+  // reads before.
+  bool Set(NodeId node, RaftGroupId group, const std::optional<LeaderlessReplica>& report);
   void Replace(NodeId node, const std::vector<LeaderlessReplica>& reports);
 
   std::vector<LeaderlessReplica> ReportsBy(NodeId node) const;
@@ -39,7 +40,7 @@ class LeaderlessTable {
     uint64_t hash = 0;
     size_t read_only = 0;
 
-    void Set(RaftGroupId group, const std::optional<LeaderlessReplica>& report);
+    bool Set(RaftGroupId group, const std::optional<LeaderlessReplica>& report);
   };
 
   mutable std::mutex mutex_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/config/config_listeners.h"
+#include "broker/events/event_log.h"
 #include "common/logging.h"
 #include "common/mutation.h"
 #include "common/status.h"
@@ -35,6 +36,18 @@ const MetricFamily kSilences{MetricKind::kCounter,
                               "Times that this broker received no heartbeat from a peer for "
                               "garam.suspect.ms, by the peer's node.id",
                               "sum by (peer) (increase(garam_peer_silences_total[5m])) > 0"}};
+
+void RecordLiveness(const raft::LivenessEvent& event, bool was_live, EventLog& log) {
+  using Kind = raft::LivenessEvent::Kind;
+  const int32_t node = event.node.value();
+  if (event.kind == Kind::kRestarted) {
+    log.Add({EventKind::kBrokerUp, "restarted", node});
+  } else if (event.kind == Kind::kUp) {
+    if (!was_live) log.Add({EventKind::kBrokerUp, "connected", node});
+  } else if (was_live) {
+    log.Add({EventKind::kBrokerDown, event.kind == Kind::kDown ? "disconnected" : "silent", node});
+  }
+}
 
 }  // namespace
 
@@ -293,6 +306,9 @@ void NodeManager::TakeLivenessNews() {
 }
 
 void NodeManager::Tell(const raft::LivenessEvent& event) {
+  if (options_.event_log != nullptr) {
+    RecordLiveness(event, live().contains(event.node), *options_.event_log);
+  }
   switch (event.kind) {
     case raft::LivenessEvent::Kind::kUp:
       LogInfo("node {} is up", event.node.value());

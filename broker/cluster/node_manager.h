@@ -27,6 +27,8 @@
 
 namespace garam {
 
+class EventLog;
+
 enum class NodeEvent { kUp, kSuspect, kDown, kRestarted, kReset };
 
 class NodeManager final : public PeerEvents {
@@ -65,6 +67,7 @@ class NodeManager final : public PeerEvents {
         [](const NodeIdentity&) { return absl::OkStatus(); };
     // A peer has rejected this node, because this node was declared lost.
     std::function<void(const std::string& reason)> on_fenced = [](const std::string&) {};
+    EventLog* event_log = nullptr;
   };
 
   explicit NodeManager(Options options);

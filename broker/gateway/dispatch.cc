@@ -27,6 +27,7 @@ void HandleDescribeAcls(RequestPtr request);
 void HandleDescribeClientQuotas(RequestPtr request);
 void HandleDescribeCluster(RequestPtr request);
 void HandleDescribeConfigs(RequestPtr request);
+void HandleDescribeEvents(RequestPtr request);
 void HandleDescribeGroups(RequestPtr request);
 void HandleDescribeLastCommit(RequestPtr request);
 void HandleDescribeLogDirs(RequestPtr request);
@@ -188,6 +189,9 @@ constexpr ApiRow kRows[] = {
     {ApiKey::kDescribeReadOnlyPartitions, HandleDescribeReadOnlyPartitions, {kDescribeOnTopic}},
     {ApiKey::kDescribeLastCommit, HandleDescribeLastCommit, {kDescribeOnId}},
     {ApiKey::kDescribeAccess, HandleDescribeAccess, {kDescribeOnCluster}},
+    {ApiKey::kDescribeEvents,
+     HandleDescribeEvents,
+     {kDescribeOnCluster, kDescribeOnGroup, kDescribeOnTopic}},
 };
 
 }  // namespace

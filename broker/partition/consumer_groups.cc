@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "broker/config/config_option.h"
 #include "broker/config/dynamic_config.h"
+#include "broker/events/event_log.h"
 #include "broker/replica/shard.h"
 #include "coordinator/groups/group_topics.h"
 
@@ -101,6 +102,19 @@ StreamsSettings StreamsSettingsOf(const GroupConfigs& configs, StreamsSettings s
   return settings;
 }
 
+void RecordRebalance(const CompletedRebalance& rebalance, CoordinatorTimes& times, EventLog* log) {
+  if (rebalance.members > 0) times.AddRebalance(rebalance.cause, rebalance.took);
+  if (log == nullptr) return;
+  log->AddRebalance(rebalance.group, {.cause = rebalance.cause,
+                                      .epoch = rebalance.generation,
+                                      .duration_us = rebalance.took / std::chrono::microseconds(1),
+                                      .protocol = std::string(rebalance.protocol),
+                                      .member_id = rebalance.member.id,
+                                      .client_id = rebalance.member.client_id,
+                                      .members = static_cast<int32_t>(rebalance.members),
+                                      .moved = rebalance.moved});
+}
+
 }  // namespace
 
 ConsumerGroups::ConsumerGroups(const CoordinatorHost::Parts& parts, const GroupSettings& settings,
@@ -141,8 +155,10 @@ GroupCoordinator::Env ConsumerGroups::EnvOf(Shard& shard, const Image& image,
                      const TransactionPermit& permit, GroupCoordinator::StatusDone done) {
                 host_.Append(records, std::move(done), producer, permit);
               },
-          .rebalanced = [&times](const char* reason,
-                                 Duration took) { times.AddRebalance(reason, took); },
+          .rebalanced =
+              [&times, &shard](const CompletedRebalance& rebalance) {
+                RecordRebalance(rebalance, times, shard.event_log());
+              },
           .streams_settings =
               [this, image, node = shard.self()](const std::string& group) {
                 return StreamsSettingsOf(GroupConfigs(*image(), node, "streams", group),

@@ -91,6 +91,7 @@ class PartitionSet {
     traffic_.CollectMetrics(sink);
     times_.CollectMetrics(sink);
   }
+  BrokerTraffic traffic() const { return traffic_.Total(); }
 
   // The shard of a partition: in memory only, so it may change from start to start.
   static size_t ShardOf(const TopicId& topic, int32_t partition, size_t shards);

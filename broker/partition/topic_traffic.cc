@@ -64,6 +64,19 @@ std::shared_ptr<TopicTraffic> TopicTrafficRegistry::Of(const std::string& topic)
   return traffic;
 }
 
+BrokerTraffic TopicTrafficRegistry::Total() const {
+  BrokerTraffic total;
+  const auto add = [&total](const TopicTraffic& traffic) {
+    total.records_in += static_cast<int64_t>(traffic.records_in.value());
+    total.bytes_in += static_cast<int64_t>(traffic.bytes_in.value());
+    total.bytes_out += static_cast<int64_t>(traffic.bytes_out.value());
+  };
+  std::lock_guard lock(mutex_);
+  add(removed_topics_);
+  for (const auto& [name, traffic] : topics_) add(*traffic);
+  return total;
+}
+
 void TopicTrafficRegistry::CollectMetrics(MetricSink& sink) {
   std::lock_guard lock(mutex_);
   std::erase_if(topics_, [this](const auto& topic) {

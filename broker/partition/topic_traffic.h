@@ -10,6 +10,7 @@
 #include <mutex>
 #include <string>
 
+#include "common/broker_event.h"
 #include "common/metrics.h"
 
 namespace garam {
@@ -32,9 +33,10 @@ class TopicTrafficRegistry {
   // Reports each topic and the broker's total. A topic that has no partition left on this broker
   // counts only in the total.
   void CollectMetrics(MetricSink& sink);
+  BrokerTraffic Total() const;
 
  private:
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   std::map<std::string, std::shared_ptr<TopicTraffic>> topics_;  // Guarded by mutex_.
   TopicTraffic removed_topics_;                                  // Guarded by mutex_.
 };

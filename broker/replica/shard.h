@@ -47,6 +47,8 @@
 
 namespace garam {
 
+class EventLog;
+
 struct ShardEnv {
   size_t id = 0;
   NodeId self;
@@ -73,6 +75,7 @@ struct ShardEnv {
   std::function<std::string(RaftGroupId)> partition_name{};
   std::string data_directory{};
   storage::JournalOptions journal{};
+  EventLog* event_log = nullptr;
 };
 
 class Shard {
@@ -92,6 +95,7 @@ class Shard {
   // For what keeps a processor busy.
   BlockingPool& heavy_pool() { return heavy_pool_; }
   const Clock& clock() const { return env_.clock; }
+  EventLog* event_log() const { return env_.event_log; }  // May be null.
   MonoTime now() const { return env_.clock.Mono(); }
   Random& random() { return random_; }
   const std::string& boot_id() const { return env_.boot_id; }

@@ -18,6 +18,7 @@
 #include "absl/status/status.h"
 #include "coordinator/groups/group_records.h"
 #include "coordinator/groups/group_types.h"
+#include "coordinator/groups/rebalance.h"
 
 namespace garam {
 
@@ -69,6 +70,10 @@ class AssignedGroup {
   virtual void AddTombstones(Records& records) const = 0;
 
   bool empty() const { return size() == 0; }
+  RebalanceNotes& notes() { return notes_; }
+
+ private:
+  RebalanceNotes notes_;
 };
 
 }  // namespace garam

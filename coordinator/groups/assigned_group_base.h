@@ -6,6 +6,7 @@
 //   State, Member, Target, Request  the stored group, one member, a target assignment, a heartbeat
 //   kMemberMetadataRecord, kMemberAssignmentRecord, kMemberTargetRecord, kTargetEpochRecord,
 //   kAddMemberTombstones            the functions that build its records
+//   CountGained                     the partitions or active tasks that a member's target gains
 //
 // A stored state may be inconsistent: it can come from a log that lacks rejected appends, or from
 // the assignment of a classic group's leader. So a partition may have two owners, and a member's
@@ -200,6 +201,7 @@ class AssignedGroupBase : public AssignedGroup {
     const auto found = state_.members.find(id);
     GARAM_CHECK(found != state_.members.end());
     CountOwnership(found->second, -1);
+    notes().member = MemberLabel::Of(id, found->second.facts.client_id);
     if (found->second.facts.instance_id) static_ids_.erase(*found->second.facts.instance_id);
     state_.members.erase(found);
     state_.target.erase(id);
@@ -219,6 +221,9 @@ class AssignedGroupBase : public AssignedGroup {
     for (const auto& [id, assignment] : target) {
       const auto previous = state_.target.find(id);
       if (previous != state_.target.end() && previous->second == assignment) continue;
+      notes().moved += previous == state_.target.end()
+                           ? Protocol::CountGained({}, assignment)
+                           : Protocol::CountGained(previous->second, assignment);
       records.push_back(Protocol::kMemberTargetRecord(group_id(), id, assignment));
     }
     state_.target = std::move(target);

@@ -201,7 +201,8 @@ bool GroupCoordinator::Group::AllHavePartitions() const {
 }
 
 // Judged from outside: whatever deals partitions out anew begins a generation, or an epoch.
-void GroupCoordinator::WatchRebalance(Group& group, Cause cause) const {
+void GroupCoordinator::WatchRebalance(const std::string& name, Group& group, Cause cause) const {
+  RebalanceNotes& notes = group.classic ? group.classic->notes() : group.assigned()->notes();
   const size_t members = group.size();
   const size_t had = std::exchange(group.members, members);
   const bool joining =
@@ -213,11 +214,20 @@ void GroupCoordinator::WatchRebalance(Group& group, Cause cause) const {
                                : members == had        ? "metadata"
                                : cause == Cause::kTime ? "timeout"
                                                        : "leave";
-    group.rebalance = {reason, env_.now().mono};
+    group.rebalance = {reason, env_.now().mono, members == had ? MemberLabel() : notes.member};
   }
   if (!group.rebalance || !(group.empty() || group.AllHavePartitions())) return;
-  const auto [reason, since] = *std::exchange(group.rebalance, std::nullopt);
-  if (!group.empty() && env_.rebalanced) env_.rebalanced(reason, env_.now().mono - since);
+  Group::Rebalance rebalance = *std::exchange(group.rebalance, std::nullopt);
+  const int32_t moved = std::exchange(notes, {}).moved;
+  if (!env_.rebalanced) return;
+  env_.rebalanced({.group = name,
+                   .protocol = group.classic ? "classic" : group.assigned()->type(),
+                   .cause = rebalance.cause,
+                   .member = std::move(rebalance.member),
+                   .took = env_.now().mono - rebalance.since,
+                   .generation = current,
+                   .members = members,
+                   .moved = moved});
 }
 
 void GroupCoordinator::Settle(const std::string& group, Cause cause) {
@@ -227,7 +237,7 @@ void GroupCoordinator::Settle(const std::string& group, Cause cause) {
       found == groups_.end() && leads_ ? store_.Find(group) : nullptr;
   if (found == groups_.end() && stored == nullptr) return;
   Group& entry = stored != nullptr ? Make(group, stored) : *found->second;
-  WatchRebalance(entry, cause);
+  WatchRebalance(group, entry, cause);
   // Somebody asked, and nothing came of it.
   const bool vain = entry.classic && entry.classic->untouched() && !entry.deleting &&
                     !entry.reloading && entry.last_append == nullptr;

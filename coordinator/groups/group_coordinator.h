@@ -30,6 +30,7 @@
 #include "coordinator/groups/consumer/consumer_group.h"
 #include "coordinator/groups/group_store.h"
 #include "coordinator/groups/group_types.h"
+#include "coordinator/groups/rebalance.h"
 #include "coordinator/groups/streams/streams_group.h"
 
 namespace garam {
@@ -57,9 +58,9 @@ class GroupCoordinator final : public HostedCoordinator {
     std::function<void(std::vector<GroupRecord>, const ProducerIdentity&, const TransactionPermit&,
                        StatusDone done)>
         append_pending{};
-    // Every member of a group has its partitions, so long after the group began to deal them out
-    // anew because of a "join", a "leave", a "timeout" or "metadata". None: nobody is told.
-    std::function<void(const char* reason, Duration took)> rebalanced{};
+    // Called when every member of a group has its partitions, or the group has become empty.
+    // Optional.
+    std::function<void(const CompletedRebalance&)> rebalanced{};
     // As `times`, of streams groups.
     std::function<StreamsSettings(const std::string& group)> streams_settings{};
   };
@@ -172,7 +173,12 @@ class GroupCoordinator final : public HostedCoordinator {
     // As it was last looked at.
     size_t members = 0;
     int32_t generation = 0;
-    std::optional<std::pair<const char*, MonoTime>> rebalance{};  // Under way: why, and since when.
+    struct Rebalance {
+      const char* cause;
+      MonoTime since;
+      MemberLabel member;
+    };
+    std::optional<Rebalance> rebalance{};  // In progress.
 
     // The one that the broker assigns to; null: it is a classic group.
     AssignedGroup* assigned() const {
@@ -203,7 +209,7 @@ class GroupCoordinator final : public HostedCoordinator {
   absl::Status CheckJoin(const JoinRequest& request) const;
   absl::Status CheckFirstCommit(const std::string& group, const OffsetCommit& commit) const;
   void Settle(const std::string& group, Cause cause = Cause::kRequest);
-  void WatchRebalance(Group& group, Cause cause) const;
+  void WatchRebalance(const std::string& name, Group& group, Cause cause) const;
   void Erase(const std::string& group);
   void RunReplies();
   void Append(std::vector<GroupRecord> records, StatusDone done,

@@ -198,6 +198,8 @@ GARAM_CASES = [
     Case("DescribeAccess of oneself", 0, [], user=None, host=None),
     Case("DescribeAccess of another user", 0, [cluster("Describe")],
          operation=3, resource_type=2, resource_name=NAME, user="nobody", host=None),
+    Case("DescribeEvents of a broker", 0, [cluster("Describe")], group_id=None),
+    Case("DescribeEvents of a group", 0, [group("Describe")], group_id=NAME),
 ]
 NAMED_CASES = {f"case-{number}": case for number, case in enumerate(CASES + ([] if IS_KAFKA else GARAM_CASES))}
 

@@ -148,12 +148,26 @@ void ClassicGroup::OnStored(int32_t generation, const std::map<std::string, Byte
   bytes_.reset();
   for (auto& [id, member] : members_) {
     const auto given = assignments.find(id);
-    member.assignment = given == assignments.end() ? Bytes() : given->second;
+    const Bytes before =
+        std::exchange(member.assignment, given == assignments.end() ? Bytes() : given->second);
+    NoteMoved(before, member.assignment);
     if (member.sync == nullptr) continue;
     Hear(member, now);
     Reply(std::exchange(member.sync, nullptr),
           {absl::OkStatus(), protocol_type_, protocol_, member.assignment});
   }
+}
+
+void ClassicGroup::NoteMoved(const Bytes& before, const Bytes& after) {
+  // Parsing a larger assignment would delay the other work of the event loop.
+  constexpr size_t kParsedBytesMax = 64 << 10;
+  if (protocol_type_ != kafka::kConsumerProtocolType ||
+      std::max(before.size(), after.size()) > kParsedBytesMax) {
+    notes_.moved = -1;
+  }
+  if (notes_.moved < 0 || before.view() == after.view()) return;
+  notes_.moved +=
+      CountGainedPartitions(kafka::AssignedPartitions(before), kafka::AssignedPartitions(after));
 }
 
 void ClassicGroup::FailSyncs(const absl::Status& reason) {
@@ -221,6 +235,7 @@ void ClassicGroup::Erase(Members::iterator member) {
     Reply(std::exchange(member->second.sync, nullptr), {UnknownMember()});
   }
   if (member->second.instance_id) static_ids_.erase(*member->second.instance_id);
+  notes_.member = MemberLabel::Of(member->first, member->second.client_id);
   const bool led = member->first == leader_;
   members_.erase(member);
   if (led) leader_ = members_.empty() ? "" : members_.begin()->first;

@@ -23,6 +23,7 @@
 #include "common/lifetime.h"
 #include "common/memory_budget.h"
 #include "coordinator/groups/group_types.h"
+#include "coordinator/groups/rebalance.h"
 #include "proto/kafka/group_records.h"
 
 namespace garam {
@@ -91,6 +92,8 @@ class ClassicGroup {
   // Whether a member reads `topic`, as far as the members' metadata can be understood.
   bool SubscribesTo(const std::string& topic) const;
 
+  RebalanceNotes& notes() { return notes_; }
+
   static std::string_view NameOf(State state);
 
  private:
@@ -138,6 +141,7 @@ class ClassicGroup {
   void Erase(Members::iterator member);
   void OnStored(int32_t generation, const std::map<std::string, Bytes>& assignments,
                 const absl::Status& status);
+  void NoteMoved(const Bytes& before, const Bytes& after);
   void FailSyncs(const absl::Status& reason);
   void Hear(Member& member, Moment now);
   void DropSilent(Moment now);
@@ -170,6 +174,7 @@ class ClassicGroup {
   std::optional<MonoTime> sync_until_;  // CompletingRebalance.
   MonoTime next_check_ = MonoTime::max();  // No member expires before.
   mutable std::optional<size_t> bytes_;    // Nothing: to be counted.
+  RebalanceNotes notes_;
   Lifetime lifetime_;
 };
 

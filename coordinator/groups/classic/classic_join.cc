@@ -199,6 +199,7 @@ void ClassicGroup::AddMember(const std::string& id, JoinRequest request, Moment 
   member.instance_id = request.member.instance_id;
   if (member.instance_id) static_ids_[*member.instance_id] = id;
   member.is_new = true;
+  notes_.member = MemberLabel::Of(id, request.client_id);
   UpdateMember(member, std::move(request), std::move(done));
   member.expires_at = now.mono + kNewMemberPatience;
   next_check_ = std::min(next_check_, member.expires_at);
@@ -228,7 +229,10 @@ void ClassicGroup::MaybePrepareRebalance(Moment now) {
 
 void ClassicGroup::PrepareRebalance(Moment now) {
   if (state_ == State::kCompletingRebalance) {
-    for (auto& [id, member] : members_) member.assignment = Bytes();
+    for (auto& [id, member] : members_) {
+      if (!member.assignment.empty()) notes_.moved = -1;
+      member.assignment = Bytes();
+    }
     FailSyncs(Rebalancing());
   }
   sync_until_.reset();

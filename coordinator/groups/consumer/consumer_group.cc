@@ -85,6 +85,7 @@ bool ConsumerGroup::Update(const ConsumerHeartbeat& request, std::optional<Resol
                            Records& records) {
   const std::string& id = request.member_id;
   const auto [place, is_new] = state_.members.try_emplace(id);
+  if (is_new) notes().member = MemberLabel::Of(id, request.client_id);
   ConsumerMember& member = place->second;
   ConsumerFacts facts = member.facts;
   if (request.instance_id) facts.instance_id = request.instance_id;

@@ -57,6 +57,9 @@ struct ConsumerProtocolTraits {
   static constexpr auto kMemberTargetRecord = ConsumerTargetRecord;
   static constexpr auto kTargetEpochRecord = ConsumerTargetEpochRecord;
   static constexpr auto kAddMemberTombstones = AddMemberTombstones;
+  static int32_t CountGained(const TopicPartitions& before, const TopicPartitions& after) {
+    return CountGainedPartitions(before, after);
+  }
 };
 
 class ConsumerGroup final : public AssignedGroupBase<ConsumerProtocolTraits> {

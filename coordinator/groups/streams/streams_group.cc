@@ -84,6 +84,7 @@ absl::StatusOr<StreamsHeartbeatResult> StreamsGroup::Leave(const StreamsHeartbea
 bool StreamsGroup::UpdateMember(const StreamsHeartbeat& request, Records& records) {
   const std::string& id = request.member_id;
   const auto [place, is_new] = state_.members.try_emplace(id);
+  if (is_new) notes().member = MemberLabel::Of(id, request.client_id);
   StreamsMember& member = place->second;
   StreamsMemberMetadata metadata = member.facts;
   if (request.instance_id) metadata.instance_id = request.instance_id;

@@ -57,6 +57,11 @@ struct StreamsProtocolTraits {
   static constexpr auto kMemberTargetRecord = StreamsTargetRecord;
   static constexpr auto kTargetEpochRecord = StreamsTargetEpochRecord;
   static constexpr auto kAddMemberTombstones = AddStreamsMemberTombstones;
+  static int32_t CountGained(const TaskSet& before, const TaskSet& after) {
+    int32_t gained = 0;
+    for (const TaskId& task : after.active) gained += before.active.contains(task) ? 0 : 1;
+    return gained;
+  }
 };
 
 class StreamsGroup final : public AssignedGroupBase<StreamsProtocolTraits> {

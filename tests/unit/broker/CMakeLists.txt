@@ -45,6 +45,10 @@ garam_test(cluster_test SLOW
           recovery_cluster_test.cc security_cluster_test.cc waiting_producers_test.cc
   DEPS garam_broker garam_storage_fakes garam_testing)
 
+garam_test(events_test
+  SOURCES events/event_log_test.cc events/events_cluster_test.cc test_cluster.cc ${CMAKE_SOURCE_DIR}/tests/sim/planes.cc
+  DEPS garam_broker garam_storage_fakes garam_testing)
+
 # A program of its own, because it replaces operator new.
 garam_test(topic_cost_test
   SOURCES test_cluster.cc topic_cost_test.cc ${CMAKE_SOURCE_DIR}/tests/sim/planes.cc

@@ -296,6 +296,8 @@ class FakeBroker final : public Broker {
   bool may_be_cut_off() const override { return cut_off; }
   ReplicaView replica_view() const override { return replicas; }
   bool is_failing_over() const override { return failing_over; }
+  const EventLog* event_log() const override { return events; }
+  const EventLog* events = nullptr;
   bool failing_over = false;
   bool cut_off = false;
   ReplicaView replicas;

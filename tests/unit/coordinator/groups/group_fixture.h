@@ -1,6 +1,7 @@
 // A coordinator over a log that commits when the test says so.
 #pragma once
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -79,7 +80,12 @@ class GroupTest : public ::testing::Test {
                const TransactionPermit&, GroupCoordinator::StatusDone done) {
           waiting_.push_back({std::move(records), std::move(done), producer});
         },
-        [this](const char* reason, Duration took) { rebalances_.emplace_back(reason, took); }});
+        [this](const CompletedRebalance& rebalance) {
+          if (rebalance.members > 0) rebalances_.emplace_back(rebalance.cause, rebalance.took);
+          last_rebalance_ =
+              fmt::format("{} {}: {} {}, {} members, {} moved", rebalance.protocol, rebalance.group,
+                          rebalance.cause, rebalance.member.id, rebalance.members, rebalance.moved);
+        }});
     for (const Entry& entry : log_) Apply(entry);
     coordinator_->Lead();
   }
@@ -200,6 +206,7 @@ class GroupTest : public ::testing::Test {
   std::map<std::string, ConsumerTimes> times_{};  // Of groups that have their own.
   GroupLimits limits_;
   std::vector<std::pair<std::string, Duration>> rebalances_;  // That are over.
+  std::string last_rebalance_;
   MemoryBudget* memory_ = nullptr;
   FakeTopics topics_;
   SeededRandom random_{7};

@@ -20,6 +20,7 @@
 #include "proto/kafka/describe_client_quotas.h"
 #include "proto/kafka/describe_cluster.h"
 #include "proto/kafka/describe_configs.h"
+#include "proto/kafka/describe_events.h"
 #include "proto/kafka/describe_log_dirs.h"
 #include "proto/kafka/describe_producers.h"
 #include "proto/kafka/describe_quorum.h"
@@ -295,6 +296,9 @@ void AddSecuritySamples(ApiSampleList& list) {
     m.user = "bob";
     m.host = std::nullopt;
   });
+  list.Add<GARAM_MESSAGES(DescribeEvents)>(kClusterDenied, kDefaultFields);
+  list.Add<GARAM_MESSAGES(DescribeEvents)>(
+      kGroupDenied, [](auto& m, const SampleInput& in) { m.group_id = in.group; });
 }
 
 }  // namespace

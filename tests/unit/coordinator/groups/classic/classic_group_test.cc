@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "proto/kafka/consumer_protocol.h"
 #include "tests/unit/coordinator/groups/group_fixture.h"
 
 namespace garam {
@@ -317,6 +318,23 @@ TEST_F(ClassicGroupTest, TheLeadersSecondAssignmentDoesNotReplaceTheOneBeingStor
   EXPECT_EQ(again->answer->assignment.view(), "first");
   Open();
   EXPECT_EQ(Sync(leader, 1)->answer->assignment.view(), "first");
+}
+
+TEST_F(ClassicGroupTest, AReportedRebalanceNamesItsMemberAndCountsTheMovedPartitions) {
+  const auto assign = [this](const Joined& leader, std::vector<int32_t> partitions) {
+    while (!leader->there()) Pass(Millis(100));
+    const std::string id = leader->answer->member_id;
+    Sync(id, leader->answer->generation,
+         {{id, kafka::EncodeAssignment(0, {{"t", std::move(partitions)}})}});
+    Commit();
+    return id;
+  };
+  const std::string id = assign(Join(Request()), {1, 0});
+  EXPECT_EQ(last_rebalance_, "classic g: join " + id + ", 1 members, 2 moved");
+  assign(Join(Request(id)), {0, 1, 2});
+  EXPECT_EQ(last_rebalance_, "classic g: metadata , 1 members, 1 moved");
+  EXPECT_TRUE(coordinator_->Leave("g", {{id, {}}}).ok());
+  EXPECT_EQ(last_rebalance_, "classic g: leave " + id + ", 0 members, 0 moved");
 }
 
 }  // namespace

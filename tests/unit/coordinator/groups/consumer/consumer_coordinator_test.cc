@@ -461,11 +461,13 @@ TEST_F(ConsumerCoordinatorTest, ASilentMemberIsWhyTheOthersAreDealtPartitionsAne
   EXPECT_THAT(rebalances_, SizeIs(1)) << "b waits for what a has";
   for (const char* member : {"a", "b", "a", "b"}) beat(member);
   EXPECT_THAT(rebalances_, ElementsAre(_, Pair("join", _)));
+  EXPECT_EQ(last_rebalance_, "consumer g: join b, 2 members, 1 moved");
   for (int i = 0; i < 60; ++i) {
     Pass(Millis(1000));
     beat("a");
   }
   EXPECT_THAT(rebalances_, ElementsAre(_, _, Pair("timeout", _)));
+  EXPECT_EQ(last_rebalance_, "consumer g: timeout b, 1 members, 1 moved");
 }
 
 }  // namespace

@@ -52,6 +52,7 @@ TEST_F(StreamsCoordinatorTest, RespondsOnceTheRecordsAreCommitted) {
   ASSERT_TRUE(joined->has_value() && (*joined)->ok());
   EXPECT_EQ((**joined)->tasks->active.size(), 4u);
   EXPECT_EQ(ListedType(), "streams");
+  EXPECT_EQ(last_rebalance_, "streams g: join a, 1 members, 4 moved");
   Open();
   EXPECT_EQ(ErrorOf(At("a", (**joined)->epoch)), std::nullopt)
       << "the next coordinator knows the member";
