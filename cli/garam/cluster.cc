@@ -6,22 +6,22 @@
 #include <boost/json/array.hpp>
 #include <map>
 
-#include "cli/garam/cluster_moves.h"
 #include "cli/admin/cluster_view.h"
+#include "cli/admin/reassignment.h"
+#include "cli/garam/cluster_moves.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/controller.h"
 #include "cli/garam/hints.h"
 #include "cli/garam/recover.h"
 #include "cli/garam/session.h"
 #include "common/status.h"
-#include "proto/kafka/elect_leaders.h"
 
 namespace garam::cli {
 namespace {
 
 using Type = Option::Type;
 
-constexpr int32_t kClusterTimeoutMs = 10'000;
+constexpr client::milliseconds kPreferredElectionTimeout{10'000};
 
 absl::StatusOr<int> Status(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
@@ -91,46 +91,15 @@ absl::StatusOr<int> Brokers(Session& session) {
   return 0;
 }
 
-using Results = std::vector<kafka::ElectLeadersResponse::ReplicaElectionResult>;
-
-// Elects the preferred leaders of the named topics, or of all topics if `names` is empty.
-absl::StatusOr<Results> ElectPreferred(client::Client& client,
-                                       const std::vector<std::string>& names) {
-  kafka::ElectLeadersRequest request;
-  request.timeout_ms = kClusterTimeoutMs;
-  if (names.empty()) {
-    request.topic_partitions.reset();
-  } else {
-    ASSIGN_OR_RETURN(const std::vector<Topic> topics, FindTopics(client, names));
-    for (size_t i = 0; i < names.size(); ++i) {
-      auto& requested = request.topic_partitions->emplace_back();
-      requested.topic = names[i];
-      for (const auto& partition : topics[i].partitions) {
-        requested.partitions.push_back(partition.partition_index);
-      }
-    }
-  }
-  ASSIGN_OR_RETURN(auto response,
-                   client.Send<kafka::ElectLeadersResponse>(client::Target::Controller(), request));
-  if (!names.empty() && response.replica_election_results.empty())
-    return client::IncompleteResponse();
-  return std::move(response.replica_election_results);
-}
-
 absl::StatusOr<int> Elect(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const Results results, ElectPreferred(*client, session.words()));
+  ASSIGN_OR_RETURN(const ElectionOutcome outcome,
+                   ElectPreferred(*client, session.words(), kPreferredElectionTimeout));
+  const size_t elected = outcome.elected;
+  const size_t failed = outcome.failed.size();
   Table failures({"topic", "partition", "reason"});
-  size_t elected = 0;
-  size_t failed = 0;
-  for (const auto& topic : results) {
-    for (const auto& partition : topic.partition_result) {
-      const absl::Status status = client::ErrorOf(partition);
-      if (status.ok()) ++elected;
-      if (status.ok() || partition.error_code == kafka::ErrorCode::kElectionNotNeeded) continue;
-      ++failed;
-      failures.Add({topic.topic, partition.partition_id, std::string(status.message())});
-    }
+  for (const auto& [partition, status] : outcome.failed) {
+    failures.Add({partition.topic, partition.partition, std::string(status.message())});
   }
   std::string text = elected == 0 && failed == 0
                          ? "Every partition has its preferred leader.\n"

@@ -1,0 +1,148 @@
+"""The Cluster page while brokers fail and return."""
+import json
+import re
+import signal
+import threading
+
+import confluent_kafka
+import pytest
+from playwright.sync_api import expect
+
+import browser
+import secure
+import web_console
+from cluster import eventually
+from web_console import Api, page_url
+
+
+@pytest.fixture(scope="module")
+def broker_settings():
+    return {"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "3"}
+
+
+@pytest.fixture
+def orders(three):
+    """A cluster in which a producer writes to `orders`, and the group `billing` reads it."""
+    for topic, partitions, replicas in ("orders", 6, 3), ("payments", 3, 3), ("shipments", 12, 3), ("clicks", 90, 3):
+        three.create_topic(topic, partitions, replicas)
+    stop = threading.Event()
+    consumer = confluent_kafka.Consumer({"bootstrap.servers": three.bootstrap(), "group.id": "billing", "client.id": "billing-1"})
+    producer = confluent_kafka.Producer({"bootstrap.servers": three.bootstrap()})
+
+    def run():
+        consumer.subscribe(["orders"])
+        while not stop.wait(0.02):
+            for partition in range(6) if len(producer) < 1000 else ():
+                producer.produce("orders", b"x" * 1000, partition=partition)
+            producer.poll(0)
+            consumer.consume(100, 0)
+
+    thread = threading.Thread(target=run)
+    thread.start()
+    yield three
+    stop.set()
+    thread.join()
+    producer.purge()
+    three.kill_all()
+
+
+def tiles(page, topic, broker, state):
+    return page.locator(f"[data-topic='{topic}'] [data-broker='{broker}'] .tile.{state}")
+
+
+def story(page, title):
+    return page.locator(".story", has=page.get_by_role("heading", name=title)).first
+
+
+def reports(api, **query):
+    return {broker["id"]: broker["report"] for broker in api.get("/cluster/events", **query)["brokers"] if "report" in broker}
+
+
+def test_a_failover_and_the_return(orders, page):
+    page.goto(page_url(orders[1]))
+    expect(tiles(page, "orders", 3, "leader")).to_have_count(2)
+    expect(story(page, "Group billing rebalanced")).to_contain_text(re.compile("billing-1 joined.*1 member · 6 moved"))
+    expect(page.locator(".stat", has_text="Produced")).to_contain_text("KiB/s")
+    expect(page.locator("[data-topic='clicks'] .summary")).to_have_count(3)
+    expect(page.locator("[data-topic='__consumer_offsets']")).to_have_count(0)
+    led = sum(list(orders.leaders(topic).values()).count(3) for topic in ("orders", "payments", "shipments", "clicks"))
+
+    orders[3].kill()
+    expect(tiles(page, "orders", 3, "down")).to_have_count(6)
+    expect(page.locator("[data-topic='orders'] .tile.leader")).to_have_count(6)
+    failure = story(page, "Broker 3 went down")
+    expect(failure).to_contain_text("Brokers 1, 2 lost the connection to it")
+    expect(failure).to_contain_text(re.compile(rf"{led} partitions had new leaders [\d.]+ m?s after the failure was noticed"))
+    expect(failure).to_contain_text("Broker 3 left the ISR of")
+    # Only broker 3 has reported this.
+    expect(story(page, "Broker 3 started")).to_contain_text("The process started")
+    browser.screenshots(page, "cluster", lambda _: expect(page.locator(".failover")).to_be_visible())
+
+    orders[3].start()
+    expect(tiles(page, "orders", 3, "down")).to_have_count(0)
+    expect(story(page, "Broker 3 started")).to_contain_text("Broker 3 caught up and joined the ISR")
+    page.get_by_label("Internal topics").check()
+    page.get_by_label("Filter topics").fill("OFFSETS")
+    expect(page.locator("[data-topic]")).to_have_text([re.compile("__consumer_offsets")])
+    assert page.url.endswith("?internal=true&topic=OFFSETS")
+
+
+def test_one_broker_is_left(three, page):
+    three.create_topic("orders", 3, 3)
+    page.goto(page_url(three[2]))
+    expect(page.locator(".tile.leader[title]")).to_have_count(3)
+    three[3].kill()
+    three[2].kill()
+    expect(tiles(page, "orders", 1, "read_only")).to_have_count(3)
+    expect(page.get_by_text("No controller")).to_be_visible()
+    expect(story(page, "Broker 2 went down")).to_contain_text("3 partitions became read-only on broker 1")
+    browser.screenshots(page, "cluster-one-left", lambda _: expect(page.locator(".story.down")).to_have_count(2))
+    api = Api(three[1])
+    assert [broker["id"] for broker in api.get("/cluster/disks")["brokers"]] == [1]
+    assert api.error("GET", "/cluster/brokers/2/configs").status == 404
+    assert api.get("/cluster/election-plan")["ready"] == 0
+    three[2].start()
+    expect(story(page, "Broker 2 started")).to_contain_text("3 partitions are no longer read-only on broker 1")
+
+
+def test_a_frozen_broker_leaves_a_partial_result(three):
+    three.create_topic("orders", 3, 3)
+    api = Api(three[1])
+    cursors = [report["cursor"] for report in reports(api).values()]
+    three[3].signal(signal.SIGSTOP)
+    assert 3 not in reports(api)
+
+    def silences():
+        return [event for report in reports(api, after=cursors).values() for event in report["events"]
+                if (event["kind"], event["cause"], event.get("broker")) == ("broker_down", "silent", 3)]
+
+    eventually(lambda: {event["reporter"] for event in silences()} == {1, 2})
+    assert all(event["kind"] != "started" for event in reports(api, after=cursors)[1]["events"])
+    assert [broker["is_up"] for broker in api.get("/cluster")["brokers"]] == [True, True, False]
+    assert api.error("GET", "/cluster/events", after="1.x").status == 400
+
+
+def test_rights_and_secrets(make_cluster, page):
+    cluster = make_cluster(1, {})
+    security = web_console.enable_secured(cluster, "read-only")
+    web_console.start(cluster)
+    for topic in "open", "hidden":
+        cluster.create_topic(topic, 1, 1)
+    security.add_acl("alice", "Describe", "topic", "open")
+    page.goto(page_url(cluster[1]))
+    browser.log_in(page, "alice")
+    expect(page.locator("[data-topic]")).to_have_text([re.compile("open")])
+    expect(page.get_by_text("CLUSTER_AUTHORIZATION_FAILED")).to_be_visible()
+    expect(page.get_by_role("button", name="Drain a broker")).to_have_count(0)
+
+    alice = Api(cluster[1], "alice")
+    for path in "disks", "spread-plan", "brokers/1/configs":
+        assert alice.error("GET", f"/cluster/{path}").status == 403
+    security.add_acl("alice", "Describe", "cluster")
+    assert {event["topic"] for event in reports(alice)[1]["events"] if "topic" in event} == {"open"}
+
+    secret = secure.password_of("bob")
+    [key] = [key for key, value in cluster[1].settings.items() if secret in str(value)]
+    configs = Api(cluster[1], secure.ADMIN).get("/cluster/brokers/1/configs")["configs"]
+    assert [config["is_sensitive"] for config in configs if config["name"] == key] == [True]
+    assert secret not in json.dumps(configs)

@@ -1,0 +1,121 @@
+"""The Cluster page's actions, its limits, and how it groups events."""
+import pytest
+from playwright.sync_api import expect
+
+import browser
+import web_console
+from cluster import eventually
+from web_console import Api, page_url
+
+
+@pytest.fixture(scope="module")
+def broker_settings():
+    return {"auto.leader.rebalance.enable": "false"}
+
+
+def open_dialog(page, name):
+    page.get_by_role("button", name=name).click()
+    return page.get_by_role("dialog")
+
+
+def hosts(cluster, topic):
+    return sorted(broker for replicas in cluster.replicas(topic) for broker in replicas)
+
+
+def test_drain_and_reassignment(three, page):
+    three.create_topic("orders", 6, 2)
+    page.goto(page_url(three[1]))
+    dialog = open_dialog(page, "Drain a broker")
+    expect(dialog).to_contain_text("4 partitions change, with 4 replicas to copy")
+    assert web_console.run_command(browser.shown_command(page) + " --dry-run").count("orders") == 4
+    assert hosts(three, "orders").count(3) == 4
+    dialog.get_by_role("button", name="Start moves").click()
+    expect(page.get_by_text("The reassignment has finished")).to_be_visible()
+    expect(page.locator("[data-topic='orders'] [data-broker='3'] .tile")).to_have_count(0)
+
+    def preview(_):
+        page.locator(".page-header button").nth(1).click()
+        expect(page.locator(".preview-table")).to_have_count(2)
+
+    browser.screenshots(page, "cluster-reassign", preview)
+    dialog.get_by_label("Replication factor").fill("4")
+    expect(dialog).to_contain_text("needs 4 brokers")
+    expect(dialog.get_by_role("button", name="Start moves")).to_be_disabled()
+    dialog.get_by_label("Replication factor").fill("")
+    dialog.get_by_role("button", name="Start moves").click()
+    eventually(lambda: hosts(three, "orders") == [1] * 4 + [2] * 4 + [3] * 4)
+
+
+def test_progress_and_preferred_election(three, page):
+    three.create_topic("orders", 6, 3)
+    three.create_topic("single", 1, 1)
+    [[source]] = three.replicas("single")
+    lost, serving = source % 3 + 1, source
+    api = Api(three[serving])
+    three[lost].kill()
+    page.goto(page_url(three[serving]))
+    move = {"topic": "single", "partition": 0, "from": [source], "to": [lost]}
+    assert api.post("/cluster/reassignments", {"moves": [move]}) == {"started": 1}
+    expect(page.get_by_text("Reassigning: 0 of 1 partition has moved")).to_be_visible()
+    expect(page.locator(f"[data-broker='{lost}'] .tile.adding")).to_have_count(1)
+    assert api.post("/cluster/reassignments", {"moves": [move]}) == {"started": 1}
+    plan = api.get("/cluster/election-plan", topic="orders")
+    assert (plan["count"], plan["ready"]) == (2, 0)
+    assert api.post("/cluster/elections", {"topics": ["orders"]})["failed_count"] == 2
+
+    three[lost].start()
+    expect(page.get_by_text("The reassignment has finished")).to_be_visible()
+    three.wait_whole("orders")
+    expect(page.locator("[data-topic='orders'] .skew").first).to_contain_text("Leader skew")
+    dialog = open_dialog(page, "Elect preferred leaders")
+    expect(dialog).to_contain_text("2 of 2 partitions can get the preferred leader now")
+    command = browser.shown_command(page)
+    dialog.get_by_role("button", name="Elect", exact=True).click()
+    expect(page.locator(f"[data-topic='orders'] [data-broker='{lost}'] .tile.leader")).to_have_count(2)
+    expect(page.locator(".skew")).to_have_count(0)
+    assert "Every partition has its preferred leader" in web_console.run_command(command)
+
+
+def test_a_stale_or_invalid_plan_moves_nothing(healthy, api):
+    healthy.create_topic("stale", 2, 1)
+    [first], [second] = before = healthy.replicas("stale")
+    valid = {"topic": "stale", "partition": 0, "from": [first], "to": [first % 3 + 1]}
+    stale = {"topic": "stale", "partition": 1, "from": [second % 3 + 1], "to": [(second + 1) % 3 + 1]}
+    for moves, status in ([valid, stale], 409), ([valid | {"topic": "none"}], 409), ([valid | {"to": []}], 400), ([], 400):
+        assert api.error("POST", "/cluster/reassignments", {"moves": moves}).status == status
+    assert api.error("POST", "/cluster/reassignments", {"moves": [valid | {"to": [9]}]}).code == "INVALID_REPLICA_ASSIGNMENT"
+    assert healthy.replicas("stale") == before
+    for query in {"broker": 9}, {"topic": "none"}, {"replicas": 0}:
+        assert api.error("GET", "/cluster/spread-plan", **query).status == 400
+    assert api.error("GET", "/cluster/drain-plan").status == 400
+
+
+def test_many_topics_and_partitions_are_summarised(healthy, api):
+    healthy.create_topic("many", 65, 1)
+    with healthy[1].connect() as connection:
+        for number in range(50):
+            connection.create_topic(f"many-{number}", 1, 1)
+    eventually(lambda: api.get("/cluster", topic="man")["matching_topics"] == 51)
+    topics = api.get("/cluster", topic="man")["topics"]
+    assert len(topics) == 50
+    assert ["partitions" in topic for topic in topics[:2]] == [False, True]
+    assert len(api.get("/cluster", topic="many")["topics"][0]["partitions"]) == 65
+
+
+def test_configuration_and_stories(healthy, page):
+    page.goto(page_url(healthy[1]))
+    page.get_by_role("link", name="Broker 2").click()
+    expect(page.get_by_role("row").filter(has_text="auto.leader.rebalance.enable")).to_contain_text("false")
+    assert "node.id=2" in web_console.run_command(page.locator(".command code").inner_text())
+    browser.screenshots(page, "cluster-configs")
+
+    rows = [(0, 1, "leader_elected", "transfer", 3), (200, 1, "broker_down", "disconnected", 3),
+            (201, 2, "broker_down", "disconnected", 3), (5000, 3, "started", "", None), (5010, 3, "broker_up", "connected", 1),
+            (5011, 1, "broker_up", "restarted", 3), (5100, 1, "joined_isr", "", 3), (9000, 3, "leader_elected", "transfer", 1),
+            (200_000, 1, "left_isr", "behind", 3)]
+    events = [{"key": str(time), "time_ms": time, "reporter": reporter, "kind": kind, "cause": cause}
+              | ({"broker": broker} if broker else {}) for time, reporter, kind, cause, broker in rows]
+    assert page.evaluate("""async (events) => {
+        const { storiesOf, stepsOf } = await import("./cluster/stories.js");
+        return storiesOf(events).map((story) => [story.type, story.subject, stepsOf(story).map((step) => step.map((event) => event.time_ms))]);
+    }""", events) == [["replicas", "", [[200_000]]], ["up", 3, [[5000], [5011], [5100], [9000]]], ["down", 3, [[0], [200, 201]]]]
