@@ -1,12 +1,11 @@
 #include "cli/garam/access.h"
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <array>
 #include <boost/json/object.hpp>
 
+#include "cli/admin/security_names.h"
 #include "cli/client/acls.h"
 #include "cli/garam/acl_words.h"
 #include "cli/garam/commands.h"
@@ -163,28 +162,17 @@ absl::StatusOr<int> WhoAmI(Session& session) {
   return 0;
 }
 
-// Brokers compare the text with Java's form of the address: IPv4 for a mapped address, and
-// otherwise all eight groups.
-std::string JavaTextOf(const in6_addr& address) {
-  const std::span bytes(address.s6_addr);
-  if (IN6_IS_ADDR_V4MAPPED(&address)) return fmt::format("{}", fmt::join(bytes.last<4>(), "."));
-  std::array<int, 8> groups{};
-  for (size_t i = 0; i < groups.size(); ++i) groups[i] = bytes[2 * i] << 8 | bytes[2 * i + 1];
-  return fmt::format("{:x}", fmt::join(groups, ":"));
-}
-
 }  // namespace
 
 absl::StatusOr<std::vector<std::string>> HostOptions(const Options& options) {
   std::vector<std::string> hosts = options.Texts("host");
   for (std::string& host : hosts) {
-    in6_addr address{};
-    if (host == "*" || inet_pton(AF_INET, host.c_str(), &address) == 1) continue;
-    if (inet_pton(AF_INET6, host.c_str(), &address) != 1) {
+    const std::optional<std::string> spelled = AclHostOf(host);
+    if (!spelled) {
       return ErrorWithHint(fmt::format("--host cannot be '{}'", host),
                            "Give an IP address. Brokers do not resolve the host names in ACLs.");
     }
-    host = JavaTextOf(address);
+    host = *spelled;
   }
   return hosts;
 }

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <boost/json/object.hpp>
 
-#include "cli/acl_operations.h"
+#include "cli/admin/acl_operations.h"
 #include "cli/client/acls.h"
 #include "cli/garam/access.h"
 #include "cli/garam/acl_words.h"

@@ -8,7 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
-#include "cli/acl_operations.h"
+#include "cli/admin/acl_operations.h"
 #include "cli/garam/hints.h"
 #include "cli/garam/terminal.h"
 #include "common/escape.h"

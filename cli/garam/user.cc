@@ -8,6 +8,7 @@
 #include <ostream>
 
 #include "absl/strings/ascii.h"
+#include "cli/admin/security_names.h"
 #include "cli/client/acls.h"
 #include "cli/client/users.h"
 #include "cli/garam/acl_words.h"
@@ -126,12 +127,7 @@ absl::StatusOr<int> SetUserPassword(Session& session, const client::User& user,
 
 absl::StatusOr<client::User> NewScramUser(const Options& options) {
   client::User user{UserNameOf(options.words()[0])};
-  if (user.name.empty() || user.name == "*" || user.name == kAnonymousUser ||
-      !CheckUtf8(user.name).ok()) {
-    return ErrorWithHint(fmt::format("a user cannot be named '{}'", user.name),
-                         "A name is UTF-8 text. In ACLs, * stands for all users, and ANONYMOUS for "
-                         "clients that do not log in.");
-  }
+  RETURN_IF_ERROR(CheckNewUserName(user.name));
   const std::string wanted = absl::AsciiStrToUpper(options.Text("mechanism").value_or(""));
   for (const auto mechanism : {sasl::Mechanism::kScramSha256, sasl::Mechanism::kScramSha512}) {
     if (!wanted.empty() && wanted != sasl::NameOf(mechanism)) continue;

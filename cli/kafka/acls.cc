@@ -9,7 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
-#include "cli/acl_operations.h"
+#include "cli/admin/acl_operations.h"
 #include "cli/kafka/acls_selection.h"
 #include "cli/kafka/commands.h"
 #include "common/status.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "cli/acl_operations.h"
+#include "cli/admin/acl_operations.h"
 #include "cli/command.h"
 #include "common/status.h"
 

@@ -10,7 +10,6 @@
 #include "cli/kafka/commands.h"
 #include "cli/kafka/table.h"
 #include "common/clock.h"
-#include "proto/kafka/init_producer_id.h"
 #include "proto/kafka/list_transactions.h"
 
 namespace garam::cli {
@@ -19,8 +18,6 @@ namespace {
 using client::Target;
 using client::TopicPartition;
 using Type = Option::Type;
-
-constexpr int32_t kTransactionsTimeoutMs = 30'000;
 
 constexpr Option kTransactionsOptions[] = {
     {.name = "version", .help = "Display the version.", .letter = 'v'},
@@ -219,14 +216,9 @@ absl::Status Abort(client::Client& client, const Options& options) {
   return status.ok() ? status : TransactionError(what, status);
 }
 
-// InitProducerId bumps the producer epoch, which aborts the open transaction.
 absl::Status Terminate(client::Client& client, const Options& options) {
   const std::string id = *options.Text("transactionalId");
-  kafka::InitProducerIdRequest request;
-  request.transactional_id = id;
-  request.transaction_timeout_ms = kTransactionsTimeoutMs;
-  const absl::Status status =
-      client.Send<kafka::InitProducerIdResponse>(Target::Transaction(id), request).status();
+  const absl::Status status = FenceProducer(client, id);
   return status.ok()
              ? status
              : TransactionError(fmt::format("force terminate transactionalId `{}`", id), status);
@@ -244,73 +236,6 @@ absl::Status ActOnTransactions(Invocation& invocation, const Options& options) {
 }
 
 }  // namespace
-
-absl::StatusOr<Producers> DescribeProducers(client::Client& client,
-                                            const std::vector<TopicPartition>& partitions,
-                                            std::optional<int32_t> broker) {
-  Producers producers;
-  const auto send =
-      [&](const Target& target,
-          const std::vector<TopicPartition>& batch) -> absl::StatusOr<client::Client::Outcomes> {
-    kafka::DescribeProducersRequest request;
-    for (const TopicPartition& each : batch) {
-      request.topics.push_back({each.topic, {each.partition}});
-    }
-    ASSIGN_OR_RETURN(auto response, client.Send<kafka::DescribeProducersResponse>(target, request));
-    client::Client::Outcomes outcomes;
-    for (auto& topic : response.topics) {
-      for (auto& partition : topic.partitions) {
-        const TopicPartition each{topic.name, partition.partition_index};
-        outcomes[each] = client::ErrorOf(partition);
-        producers[each] = std::move(partition.active_producers);
-      }
-    }
-    return outcomes;
-  };
-  client::Client::Outcomes outcomes;
-  if (broker) {
-    ASSIGN_OR_RETURN(outcomes, send(Target::Node(*broker), partitions));
-  } else {
-    outcomes = client.AskLeaders(partitions, send);
-  }
-  for (const auto& [partition, status] : outcomes) RETURN_IF_ERROR(status);
-  for (const TopicPartition& each : partitions) {
-    if (!producers.contains(each)) return client::IncompleteResponse();
-  }
-  return producers;
-}
-
-absl::StatusOr<Transaction> DescribeTransaction(client::Client& client, const std::string& id) {
-  kafka::DescribeTransactionsRequest request;
-  request.transactional_ids.push_back(id);
-  const auto check = [](const auto& each) { return client::FirstError(each.transaction_states); };
-  ASSIGN_OR_RETURN(auto response, client.Send<kafka::DescribeTransactionsResponse>(
-                                      Target::Transaction(id), request, check));
-  return std::move(response.transaction_states[0]);
-}
-
-TransactionEnd AbortMarkerOf(const ProducerState& producer) {
-  TransactionEnd marker;
-  marker.producer_id = producer.producer_id;
-  marker.producer_epoch = static_cast<int16_t>(producer.producer_epoch);
-  marker.coordinator_epoch = std::max(0, producer.coordinator_epoch);
-  return marker;
-}
-
-absl::Status WriteTransactionMarker(client::Client& client, const TopicPartition& partition,
-                                    TransactionEnd marker) {
-  marker.topics.push_back({partition.topic, {partition.partition}});
-  kafka::WriteTxnMarkersRequest request;
-  request.markers.push_back(std::move(marker));
-  const auto check = [](const kafka::WriteTxnMarkersResponse& response) {
-    if (response.markers.empty()) return client::IncompleteResponse();
-    return client::FirstPartitionError(response.markers.front().topics, 1);
-  };
-  return client
-      .Send<kafka::WriteTxnMarkersResponse>(Target::Leader(partition.topic, partition.partition),
-                                            request, check)
-      .status();
-}
 
 absl::Status TransactionError(std::string_view what, const absl::Status& why) {
   return absl::InvalidArgumentError(

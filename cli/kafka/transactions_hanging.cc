@@ -7,13 +7,11 @@
 #include "cli/kafka/table.h"
 #include "cli/kafka/transactions.h"
 #include "common/clock.h"
-#include "proto/kafka/list_transactions.h"
 
 namespace garam::cli {
 namespace {
 
 using client::TopicPartition;
-using OpenTransactions = std::vector<std::pair<TopicPartition, ProducerState>>;
 
 constexpr int64_t kMinuteMs = 60'000;
 constexpr int64_t kTimeoutMinutes = 15;
@@ -43,43 +41,7 @@ absl::StatusOr<std::vector<TopicPartition>> PartitionsToSearch(client::Client& c
   return partitions;
 }
 
-// A transaction hangs if its coordinator does not list the partition, since the coordinator will
-// then never write a marker there.
-absl::StatusOr<bool> Hangs(client::Client& client, const std::string& id,
-                           const TopicPartition& partition) {
-  const absl::StatusOr<Transaction> known = DescribeTransaction(client, id);
-  if (client::CodeOf(known.status()) == kafka::ErrorCode::kTransactionalIdNotFound) return true;
-  RETURN_IF_ERROR(known.status());
-  return !IncludesPartition(*known, partition);
-}
-
 }  // namespace
-
-absl::StatusOr<std::map<int64_t, std::string>> TransactionalIdsOf(
-    client::Client& client, const std::set<int64_t>& producer_ids) {
-  std::map<int64_t, std::string> ids;
-  if (producer_ids.empty()) return ids;
-  kafka::ListTransactionsRequest request;
-  request.producer_id_filters.assign(producer_ids.begin(), producer_ids.end());
-  // The cached list of brokers could lack a new coordinator.
-  const std::vector<std::string> no_topics;
-  ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Metadata(&no_topics));
-  for (const auto& broker : cluster.brokers) {
-    ASSIGN_OR_RETURN(const auto response, client.Send<kafka::ListTransactionsResponse>(
-                                              client::Target::Node(broker.node_id), request));
-    for (const auto& each : response.transaction_states) {
-      ids[each.producer_id] = each.transactional_id;
-    }
-  }
-  return ids;
-}
-
-bool IncludesPartition(const Transaction& transaction, const TopicPartition& partition) {
-  return std::ranges::any_of(transaction.topics, [&](const auto& topic) {
-    return topic.topic == partition.topic &&
-           std::ranges::count(topic.partitions, partition.partition) > 0;
-  });
-}
 
 absl::Status FindHanging(client::Client& client, const Options& options, std::ostream& out) {
   if (!options.Has("topic") && !options.Has("broker-id")) {
@@ -98,24 +60,9 @@ absl::Status FindHanging(client::Client& client, const Options& options, std::os
   const int64_t now_ms = SystemClock().WallMs();
   const int64_t allowed_ms =
       options.Number("max-transaction-timeout").value_or(kTimeoutMinutes) * kMinuteMs;
-  OpenTransactions open;
-  for (const auto& [partition, states] : producers) {
-    for (const ProducerState& state : states) {
-      const bool is_open = state.current_txn_start_offset >= 0;
-      if (is_open && now_ms - state.last_timestamp > allowed_ms)
-        open.emplace_back(partition, state);
-    }
-  }
-  std::set<int64_t> producer_ids;
-  for (const auto& [partition, state] : open) producer_ids.insert(state.producer_id);
-  ASSIGN_OR_RETURN(const auto ids, TransactionalIdsOf(client, producer_ids));
+  ASSIGN_OR_RETURN(const auto hanging, HangingTransactions(client, producers, now_ms - allowed_ms));
   std::vector<Row> rows;
-  for (const auto& [partition, state] : open) {
-    const auto id = ids.find(state.producer_id);
-    if (id != ids.end()) {
-      ASSIGN_OR_RETURN(const bool hangs, Hangs(client, id->second, partition));
-      if (!hangs) continue;
-    }
+  for (const auto& [partition, state] : hanging) {
     rows.push_back(
         {partition.topic, std::to_string(partition.partition), std::to_string(state.producer_id),
          std::to_string(state.producer_epoch), std::to_string(state.coordinator_epoch),

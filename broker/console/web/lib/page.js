@@ -5,7 +5,7 @@ import { h, update } from "./dom.js";
 import { icon } from "./icons.js";
 import { formatQuery, parseQuery } from "./query.js";
 import { t } from "./texts.js";
-import { errorNotice, errorState, loading } from "./widgets.js";
+import { errorNotice, errorState, loading, tabs } from "./widgets.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 /** @typedef {import("./query.js").Query} Query */
@@ -29,6 +29,7 @@ export function navigate(area, query) {
 export class Page {
   #query;
   #header = h("header", { class: "page-header" });
+  #tabs = h("div");
   #status = h("div", { class: "page-status" });
   /** @type {Map<object, unknown>} The last error of each poll that is failing. */
   #errors = new Map();
@@ -44,7 +45,7 @@ export class Page {
     this.signal = signal;
     /** The page's content. Its children are stacked with a gap. */
     this.root = h("div", { class: "stack" });
-    this.element = h("div", { class: `page page-${area}` }, this.#header, this.#status, this.root);
+    this.element = h("div", { class: `page page-${area}` }, this.#header, this.#tabs, this.#status, this.root);
     this.setHeader({ title: t(area) });
   }
 
@@ -105,6 +106,14 @@ export class Page {
         h("div", { class: "row" }, h("h1", null, title), badges),
         subtitle && h("p", null, subtitle)),
       h("div", { class: "row" }, actions));
+  }
+
+  /**
+   * Shows tabs below the header. They remain while the content is loading or has failed.
+   * @param {Parameters<typeof tabs>[0]} items
+   */
+  setTabs(items) {
+    update(this.#tabs, tabs(items));
   }
 
   /**

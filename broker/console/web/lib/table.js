@@ -2,7 +2,7 @@
 import { h, keep, update } from "./dom.js";
 import { icon } from "./icons.js";
 import { t } from "./texts.js";
-import { button, emptyState } from "./widgets.js";
+import { button, emptyState, searchBox } from "./widgets.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 /**
@@ -59,14 +59,29 @@ export class Table {
       sort: page?.param(`${prefix}sort`) || (options.sort ?? ""),
       page: Math.max(parseInt(page?.param(`${prefix}page`) ?? "") || 1, 1),
     };
-    /** @type {HTMLInputElement} */
-    const input = h("input", {
-      type: "search", value: this.#state.q, placeholder: t("filter"), "aria-label": `${t("filter")}: ${options.label}`,
-      oninput: () => this.#change({ q: input.value, page: 1 }),
-    });
+    const search = filter && searchBox(options.label, this.#state.q, (q) => this.#change({ q, page: 1 }));
     this.element = keep(h("div", { class: "table" },
-      (filter || toolbar) && h("div", { class: "toolbar" }, filter && h("div", { class: "search" }, icon("search"), input), toolbar),
+      (filter || toolbar) && h("div", { class: "toolbar" }, search, toolbar),
       this.#body));
+  }
+
+  /**
+   * A table whose rows the broker filters: the filter's input sets the parameter q, and refreshes the page.
+   * @template R
+   * @param {TableOptions<R> & {page: import("./page.js").Page, filter?: undefined}} options
+   */
+  static withRemoteFilter(options) {
+    const { page, prefix = "", label, toolbar, empty } = options;
+    /** @type {Table<R>} */
+    const table = new Table({
+      ...options,
+      toolbar: [searchBox(label, page.param(`${prefix}q`), (q) => {
+        table.#change({ q, page: 1 });
+        page.refresh();
+      }), toolbar],
+      empty: () => (table.#state.q ? emptyState({ icon: "search", title: t("noMatch") }) : empty?.()),
+    });
+    return table;
   }
 
   /** @param {readonly R[]} rows */

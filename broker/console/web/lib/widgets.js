@@ -75,6 +75,14 @@ export function segmented(label, options, value, onChange) {
     h("button", { type: "button", "aria-pressed": each === value, onclick: () => onChange(each) }, text)));
 }
 
+/** @param {string} subject @param {string} value @param {(value: string) => void} onInput */
+export function searchBox(subject, value, onInput) {
+  return h("div", { class: "search" }, icon("search"), h("input", {
+    type: "search", value, placeholder: t("filter"), "aria-label": `${t("filter")}: ${subject}`,
+    oninput: ({ target }) => onInput(/** @type {HTMLInputElement} */ (target).value),
+  }));
+}
+
 /** @param {Tone} tone @param {...Child} content */
 export function notice(tone, ...content) {
   return h("div", { class: `notice ${tone}`, role: tone === "danger" ? "alert" : null },

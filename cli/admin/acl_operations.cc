@@ -1,4 +1,4 @@
-#include "cli/acl_operations.h"
+#include "cli/admin/acl_operations.h"
 
 #include <algorithm>
 
