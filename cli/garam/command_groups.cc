@@ -31,6 +31,7 @@ std::span<const CommandGroup> CommandGroups() {
       {"consume", "print the records of topics", ConsumeActions()},
       {"group", "list, describe, reset and delete consumer groups, and watch their lag",
        GroupActions()},
+      {"dlq", "list dead-letter topics, show their letters, and send them again", DlqActions()},
       {"config", "list and change settings of topics, brokers and groups", ConfigActions()},
       {"cluster", "show the cluster's status, drain a broker, reassign partitions",
        ClusterActions()},

@@ -13,6 +13,7 @@ std::span<const Action> ClusterActions();
 std::span<const Action> CompletionActions();
 std::span<const Action> ConfigActions();
 std::span<const Action> ConsumeActions();
+std::span<const Action> DlqActions();
 std::span<const Action> ExperimentActions();
 std::span<const Action> GroupActions();
 std::span<const Action> HealthActions();

@@ -1,7 +1,11 @@
-import { t } from "../lib/texts.js";
-import { card, emptyState } from "../lib/widgets.js";
+// The dead letters: their topics, the letters of one topic, or one letter.
+import { showLetter } from "./letter.js";
+import { showTopic } from "./topic.js";
+import { showTopics } from "./topics.js";
 
 /** @param {import("../lib/page.js").Page} page */
 export function show(page) {
-  page.root.append(card({}, emptyState({ icon: page.area, title: t("noRows") })));
+  if (!page.param("topic")) showTopics(page);
+  else if (page.param("letter")) showLetter(page);
+  else showTopic(page);
 }

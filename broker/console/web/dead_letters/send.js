@@ -1,0 +1,209 @@
+// The dialog that previews and sends letters, and corrects a single one.
+import { ApiError, post, postQuery } from "../lib/api.js";
+import { command } from "../lib/command.js";
+import { formDialog } from "../lib/dialog.js";
+import { h, update } from "../lib/dom.js";
+import { icon } from "../lib/icons.js";
+import { notice, progressBar } from "../lib/widgets.js";
+import { correctionOf, correctionOptions, valuesOf } from "./correction.js";
+import { shortList, unavailableNotice } from "./parts.js";
+import { t } from "./texts.js";
+
+/** @typedef {import("./correction.js").Values & Record<"target" | "again", string>} Values */
+/**
+ * @typedef {object} SendOptions
+ * @property {{letters?: string[], cause?: string}} selection Empty for the whole topic.
+ * @property {boolean} lacksSource Some letters do not name their original topic.
+ * @property {string | null} guess The topic that the name suggests.
+ * @property {Api.DeadLetterRecord} [outgoing] The record to correct.
+ * @property {() => void} [onSent]
+ */
+
+const FAILURES_SHOWN = 3;
+/** @type {import("./correction.js").Contents} */
+const EMPTY = { key: null, value: { text: "", size: "0", is_cut: false }, headers: [] };
+
+/** @param {readonly Api.DeadLetterRange[]} ranges */
+function offsetsIn(ranges) {
+  return ranges.reduce((sum, { from, to }) => sum + Number(BigInt(to) - BigInt(from)), 0);
+}
+
+/** @param {Api.DeadLetterPreview} preview @param {Api.DeadLetterPreview} step */
+function addStep(preview, step) {
+  preview.destinations.push(...step.destinations);
+  preview.failures = [...preview.failures, ...step.failures].slice(0, FAILURES_SHOWN);
+  preview.already_sent += step.already_sent;
+  preview.unconfirmed += step.unconfirmed;
+  preview.failed += step.failed;
+  preview.remaining = step.remaining;
+}
+
+/** @param {Api.DeadLetterPreview["destinations"]} destinations */
+function destinationList(destinations) {
+  /** @type {Map<string, {count: number, partitions: Set<number>}>} */
+  const topics = new Map();
+  for (const { topic, partition, letters } of destinations) {
+    const { count, partitions } = topics.get(topic) ?? { count: 0, partitions: new Set() };
+    topics.set(topic, { count: count + letters, partitions: partitions.add(partition) });
+  }
+  return [...topics].map(([topic, { count, partitions }]) => h("div", { class: "destination" }, icon("send"),
+    h("strong", null, t("toSend", { count, topic })),
+    h("span", { class: "hint" }, t("partitions", { count: partitions.size, list: shortList([...partitions].sort((a, b) => a - b)) }))));
+}
+
+/**
+ * Throws if nothing would be sent, which disables the form's button.
+ * @param {Api.DeadLetterPreview} preview
+ */
+function previewContent({ destinations, already_sent, unconfirmed, failed, failures, unavailable }) {
+  if (!destinations.length && !unconfirmed) {
+    throw failures[0]?.error ?? new Error(t(already_sent ? "nothingLeft" : "nothingSelected"));
+  }
+  return [
+    h("div", { class: "plan" }, destinationList(destinations),
+      already_sent > 0 && h("div", { class: "muted" }, t("skipped", { count: already_sent })),
+      unconfirmed > 0 && h("div", null, t("toFinish", { count: unconfirmed }))),
+    failed > 0 && notice("danger", t("cannotSend", { count: failed }),
+      failures.slice(0, FAILURES_SHOWN).map(({ letter, error }) => h("div", { class: "hint" }, `${letter}: ${error?.message}`))),
+    unavailableNotice(unavailable),
+    notice("warn", t("everyGroup")),
+  ];
+}
+
+class SendForm {
+  #topic;
+  #options;
+  /** The record in the fields; null if there are none. */
+  #contents;
+  #progress = h("div");
+  /** @type {Api.DeadLetterPreview | undefined} */
+  #preview;
+  #closed;
+
+  /** @param {import("../lib/page.js").Page} page @param {SendOptions} options */
+  constructor(page, options) {
+    const { outgoing, selection } = options;
+    this.#topic = page.param("topic");
+    this.#options = options;
+    this.#contents = !outgoing || outgoing.record?.is_cut ? null : outgoing.record ?? EMPTY;
+    const isEditable = this.#contents !== null;
+    this.#closed = formDialog(page, {
+      title: outgoing ? t("correctTitle", { id: selection.letters?.[0] ?? "" }) : t("sendTitle", { topic: this.#topic }),
+      intro: outgoing?.error?.message ?? (outgoing && !isEditable && t("tooLarge")),
+      wide: isEditable, submitLabel: t("send"), fields: this.#fields(), content: this.#progress,
+      visible: ({ keyFormat, valueFormat }) => ({
+        keyFormat: isEditable, valueFormat: isEditable, headers: isEditable,
+        key: isEditable && keyFormat !== "null", value: isEditable && valueFormat !== "null",
+      }),
+      preview: (values, signal) => this.#plan(values, signal),
+      command: (values) => this.#command(values),
+      submit: (values) => this.#send(values),
+    }).dialog.signal;
+  }
+
+  /** @returns {Record<keyof Values, import("../lib/dialog.js").Field>} */
+  #fields() {
+    const { lacksSource, guess } = this.#options;
+    const initial = valuesOf(this.#contents ?? EMPTY);
+    /** @type {[string, string][]} */
+    const formats = [["text", t("text")], ["hex", "Hex"], ["null", "null"]];
+    return {
+      target: lacksSource
+        ? { label: t("target"), required: true, value: guess ?? "", hint: t(guess ? "targetGuessed" : "targetNeeded") }
+        : { label: t("target"), props: { placeholder: t("targetDefault") } },
+      keyFormat: { label: t("keyFormat"), options: formats, value: initial.keyFormat, half: true },
+      valueFormat: { label: t("valueFormat"), options: formats, value: initial.valueFormat, half: true },
+      key: { label: t("key"), type: "textarea", value: initial.key, props: { rows: 1 } },
+      value: { label: t("value"), type: "textarea", value: initial.value, props: { rows: 4 } },
+      headers: { label: t("headers"), type: "textarea", value: initial.headers, hint: t("headersHint"), props: { rows: 2 } },
+      again: { label: t("again"), type: "checkbox" },
+    };
+  }
+
+  /**
+   * The correction, if the user has made one, and the options of the command for it.
+   * @param {Values} values
+   */
+  #correction(values) {
+    const contents = this.#contents;
+    if (!contents) return { words: [] };
+    const correction = correctionOf(values, contents);
+    const words = correctionOptions(correction, contents === EMPTY ? null : correctionOf(valuesOf(contents), contents));
+    return words.length ? { words, correction } : { words };
+  }
+
+  /** @param {Values} values */
+  #input(values) {
+    const { correction } = this.#correction(values);
+    return { topic: this.#topic, cause: this.#options.selection.cause ?? "", target: values.target.trim(), ...(correction && { correction }) };
+  }
+
+  /** @param {Values} values */
+  #command(values) {
+    const { letters, cause } = this.#options.selection;
+    const target = values.target.trim();
+    try {
+      return command("garam", "dlq", "redrive", this.#topic, letters ?? (cause ? ["--cause", cause] : "--all"),
+        target !== "" && ["--to", target], this.#correction(values).words, values.again !== "" && "--again");
+    } catch {
+      return ""; // The preview shows what is wrong with the correction.
+    }
+  }
+
+  /** @param {string} label @param {readonly Api.DeadLetterRange[]} all @param {readonly Api.DeadLetterRange[]} remaining */
+  #showProgress(label, all, remaining) {
+    update(this.#progress, remaining.length > 0 && progressBar(1 - offsetsIn(remaining) / offsetsIn(all), label));
+  }
+
+  /** @param {Values} values @param {AbortSignal} signal */
+  async #plan(values, signal) {
+    const { letters } = this.#options.selection;
+    const input = { ...this.#input(values), again: values.again !== "" };
+    const preview = await postQuery("/dead-letters/{topic}/preview", { ...input, ...(letters && { letters }) }, signal);
+    while (preview.remaining.length) {
+      const { topic_id, remaining } = preview;
+      addStep(preview, await postQuery("/dead-letters/{topic}/preview", { ...input, topic_id, ranges: remaining }, signal));
+      this.#showProgress(t("planning"), preview.ranges, preview.remaining);
+    }
+    this.#preview = preview;
+    return previewContent(preview);
+  }
+
+  /**
+   * Sends the previewed letters, and none that have arrived since. Closing the dialog stops it.
+   * @param {Values} values
+   */
+  async #send(values) {
+    if (!this.#preview) return;
+    const { topic_id, ranges, history_end } = this.#preview;
+    const input = { ...this.#input(values), topic_id, again_before: values.again ? history_end : "0" };
+    const counts = { sent: 0, already_sent: 0, finished: 0, unconfirmed: 0, failed: 0 };
+    /** @type {Api.Error | null | undefined} */
+    let problem;
+    try {
+      for (let remaining = ranges; remaining.length && !this.#closed.aborted;) {
+        const step = await post("/dead-letters/{topic}/send", { ...input, ranges: remaining });
+        for (const { state } of step.outcomes) counts[state]++;
+        problem = step.interruption ?? problem ?? step.outcomes.find(({ error }) => error)?.error;
+        remaining = step.interruption ? [] : step.remaining;
+        this.#showProgress(t("sending"), ranges, remaining);
+      }
+    } catch (error) {
+      if (error instanceof ApiError && (error.status === 0 || error.status === 503)) error.hint = t("safeToRepeat");
+      throw error;
+    }
+    const before = counts.already_sent + counts.finished;
+    const summary = `${t("done", { count: counts.sent })} ${before ? t("doneBefore", { count: before }) : ""}`.trim();
+    if (problem) {
+      const { code, message, hint = t("safeToRepeat") } = problem;
+      throw new ApiError(200, { code, hint, message: `${summary} ${t("problems", counts)} ${message}` });
+    }
+    this.#options.onSent?.();
+    return summary;
+  }
+}
+
+/** @param {import("../lib/page.js").Page} page @param {SendOptions} options */
+export function sendDialog(page, options) {
+  return new SendForm(page, options);
+}

@@ -1,0 +1,165 @@
+#include "cli/dead_letters/letters.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "cli/admin/topic_offsets.h"
+#include "cli/client/hint.h"
+#include "cli/client/offsets.h"
+#include "cli/dead_letters/causes.h"
+#include "common/status.h"
+
+namespace garam::dead_letters {
+namespace {
+
+constexpr int64_t kStepBytesMax = 8 << 20;
+constexpr int64_t kStepRecordsMax = 10'000;
+constexpr int kStepRangesMax = 100;
+
+bool IsCommittedData(const browse::Record& record) {
+  return record.marker == browse::Marker::kNone &&
+         (record.transaction == browse::TransactionState::kNone ||
+          record.transaction == browse::TransactionState::kCommitted);
+}
+
+Letter LetterOf(const browse::Record& record) {
+  Failure failure = FailureOf(record.contents.headers);
+  Cause cause = CauseOf(failure);
+  return {record, std::move(failure), std::move(cause)};
+}
+
+absl::StatusOr<std::optional<browse::Record>> ReadCommittedRecord(client::Client& client,
+                                                                  const browse::Topic& topic,
+                                                                  LetterId id) {
+  if (id.partition < 0 || id.partition >= topic.partitions || id.offset < 0) return std::nullopt;
+  ASSIGN_OR_RETURN(auto record, browse::ReadRecord(client, topic, id.partition, id.offset));
+  if (record && !IsCommittedData(*record)) record.reset();
+  return record;
+}
+
+}  // namespace
+
+absl::StatusOr<browse::Topic> FindTopicOnce(client::Client& client, const std::string& name) {
+  const std::vector<std::string> names{name};
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(&names));
+  const auto& topic = metadata.topics.front();
+  if (topic.error_code == kafka::ErrorCode::kUnknownTopicOrPartition) {
+    return client::WithHint(absl::NotFoundError(fmt::format("topic '{}' does not exist", name)),
+                            "`garam topic list` lists the topics.");
+  }
+  if (topic.error_code == kafka::ErrorCode::kTopicAuthorizationFailed) {
+    return client::TopicAuthorizationError(name);
+  }
+  // A topic that is being created has a retriable error.
+  if (topic.error_code != kafka::ErrorCode::kNone || topic.partitions.empty()) {
+    return browse::FindTopic(client, name);
+  }
+  return browse::Topic{name, topic.topic_id, static_cast<int32_t>(topic.partitions.size())};
+}
+
+std::vector<browse::Range> JoinRanges(std::vector<browse::Range> ranges) {
+  std::ranges::sort(ranges, {},
+                    [](const auto& each) { return std::pair(each.partition, each.from); });
+  std::vector<browse::Range> joined;
+  for (const browse::Range& range : ranges) {
+    if (range.from >= range.to) continue;
+    if (!joined.empty() && joined.back().partition == range.partition &&
+        joined.back().to >= range.from) {
+      joined.back().to = std::max(joined.back().to, range.to);
+    } else {
+      joined.push_back(range);
+    }
+  }
+  return joined;
+}
+
+std::vector<browse::Range> RangesOf(const std::vector<LetterId>& letters) {
+  std::vector<browse::Range> ranges;
+  for (const LetterId& each : letters)
+    ranges.push_back({each.partition, each.offset, each.offset + 1});
+  return JoinRanges(std::move(ranges));
+}
+
+int64_t OffsetsIn(const std::vector<browse::Range>& ranges) {
+  int64_t offsets = 0;
+  for (const browse::Range& range : ranges) offsets += range.to - range.from;
+  return offsets;
+}
+
+absl::StatusOr<Extent> ReadExtent(client::Client& client, const browse::Topic& topic,
+                                  LetterId from) {
+  std::set<client::TopicPartition> partitions;
+  for (int32_t each = from.partition; each < topic.partitions; ++each) {
+    partitions.insert({topic.name, each});
+  }
+  ASSIGN_OR_RETURN(const cli::TopicsByName topics, cli::ReadTopicsByName(client, {topic.name}));
+  const client::OffsetsAt starts =
+      cli::ListAvailableOffsets(client, topics, partitions, client::kEarliest);
+  const client::OffsetsAt ends = cli::ListAvailableOffsets(
+      client, topics, partitions, client::kLatest, client::Isolation::kReadCommitted);
+  Extent extent;
+  for (const client::TopicPartition& each : partitions) {
+    const absl::StatusOr<int64_t>& start = starts.at(each);
+    const absl::StatusOr<int64_t>& end = ends.at(each);
+    if (!start.ok() || !end.ok()) {
+      extent.unavailable[each.partition] = start.ok() ? end.status() : start.status();
+      continue;
+    }
+    const int64_t first = std::max(*start, each.partition == from.partition ? from.offset : 0);
+    if (first < *end) extent.ranges.push_back({each.partition, first, *end});
+  }
+  if (std::ssize(extent.unavailable) == topic.partitions) return extent.unavailable.begin()->second;
+  return extent;
+}
+
+absl::Status NoLetter(const browse::Topic& topic, LetterId id) {
+  return client::WithHint(
+      absl::NotFoundError(fmt::format("{} has no letter at {}", topic.name, id.ToString())),
+      fmt::format("`garam dlq show {} --letters` lists its letters.", topic.name));
+}
+
+absl::Status ReadStep(client::Client& client, const browse::Topic& topic,
+                      std::vector<browse::Range>& ranges, LetterVisitor visit) {
+  int64_t bytes = 0, records = 0;
+  bool wants_more = true;
+  const auto visit_record = [&](const browse::Record& record) {
+    if (IsCommittedData(record)) wants_more = visit(LetterOf(record));
+    wants_more = wants_more && ++records < kStepRecordsMax;
+    return wants_more;
+  };
+  for (int count = 0; count < kStepRangesMax && !ranges.empty(); ++count) {
+    browse::Range& range = ranges.front();
+    if (range.partition < 0 || range.partition >= topic.partitions || range.from < 0) {
+      return NoLetter(topic, {range.partition, range.from});
+    }
+    ASSIGN_OR_RETURN(const browse::Progress progress,
+                     browse::ReadRange(client, topic, range, kStepBytesMax - bytes, visit_record));
+    range.from = progress.next;
+    if (range.from >= range.to || progress.is_at_end) ranges.erase(ranges.begin());
+    bytes += progress.bytes;
+    if (!wants_more || bytes >= kStepBytesMax) break;
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Letter> ReadLetter(client::Client& client, const browse::Topic& topic, LetterId id) {
+  ASSIGN_OR_RETURN(const auto record, ReadCommittedRecord(client, topic, id));
+  if (record) return LetterOf(*record);
+  return NoLetter(topic, id);
+}
+
+absl::StatusOr<browse::Record> ReadOriginal(client::Client& client, const Failure& failure) {
+  if (failure.topic.empty() || !failure.partition || !failure.offset) {
+    return absl::NotFoundError("the letter's headers do not name the original record");
+  }
+  ASSIGN_OR_RETURN(const browse::Topic topic, FindTopicOnce(client, failure.topic));
+  ASSIGN_OR_RETURN(auto record,
+                   ReadCommittedRecord(client, topic, {*failure.partition, *failure.offset}));
+  if (record) return *std::move(record);
+  return absl::NotFoundError(fmt::format("{}-{} has no record at offset {} any more", failure.topic,
+                                         *failure.partition, *failure.offset));
+}
+
+}  // namespace garam::dead_letters

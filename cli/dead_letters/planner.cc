@@ -1,0 +1,136 @@
+#include "cli/dead_letters/planner.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "cli/client/hint.h"
+#include "common/status.h"
+
+namespace garam::dead_letters {
+namespace {
+
+// The cost of a step. A delivery costs 1, and more if it needs requests of its own.
+constexpr size_t kPlanCostMax = kBatchLettersMax;
+constexpr size_t kRequestCost = 10;
+constexpr size_t kPlanBytesMax = 8 << 20;
+
+// Ranges that contain `letters`. Reading across a small gap is quicker than another request.
+std::vector<browse::Range> RangesAround(const std::set<LetterId>& letters) {
+  constexpr int64_t kGapMax = 100;
+  std::vector<browse::Range> ranges;
+  for (const LetterId& letter : letters) {
+    if (ranges.empty() || ranges.back().partition != letter.partition ||
+        letter.offset - ranges.back().to > kGapMax) {
+      ranges.push_back({letter.partition, letter.offset});
+    }
+    ranges.back().to = letter.offset + 1;
+  }
+  return ranges;
+}
+
+absl::Status CheckCorrection(const Selection& selection) {
+  const std::vector<browse::Range>& ranges = selection.ranges;
+  if (selection.correction && (ranges.size() != 1 || ranges[0].to - 1 != ranges[0].from)) {
+    return client::ErrorWithHint("a correction applies to exactly one letter",
+                                 "Select one letter.");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<browse::Contents> WholeContents(const browse::Record& record) {
+  if (!record.is_too_large) return record.contents;
+  return absl::FailedPreconditionError("the record is too large to be read");
+}
+
+}  // namespace
+
+absl::StatusOr<browse::Contents> ContentsToSend(client::Client& client, const Letter& letter) {
+  if (IsSentFromOriginal(letter)) {
+    ASSIGN_OR_RETURN(const browse::Record original, ReadOriginal(client, letter.failure));
+    return WholeContents(original);
+  }
+  ASSIGN_OR_RETURN(browse::Contents contents, WholeContents(letter.record));
+  contents.headers = WithoutHeadersOf(letter.failure.convention, std::move(contents.headers));
+  return contents;
+}
+
+absl::StatusOr<Delivery> Planner::Plan(const Letter& letter) {
+  ASSIGN_OR_RETURN(const std::string name, TargetOf(letter, topic_.name, selection_.target));
+  auto target = targets_.find(name);
+  if (target == targets_.end()) target = targets_.emplace(name, FindTopicOnce(client_, name)).first;
+  RETURN_IF_ERROR(target->second.status());
+  Delivery delivery{letter.id(), *target->second};
+  if (corrected_ == letter.id()) {
+    delivery.contents = *selection_.correction;
+  } else {
+    ASSIGN_OR_RETURN(delivery.contents, ContentsToSend(client_, letter));
+  }
+  delivery.partition = PartitionFor(letter, delivery.target, delivery.contents.key);
+  return delivery;
+}
+
+absl::StatusOr<std::vector<PlannedLetter>> Planner::PlanStep(const History& history) {
+  RETURN_IF_ERROR(CheckCorrection(selection_));
+  if (selection_.correction)
+    corrected_ = {selection_.ranges[0].partition, selection_.ranges[0].from};
+  std::vector<PlannedLetter> planned;
+  std::set<client::TopicPartition> partitions;
+  size_t cost = 0, bytes = 0;
+  absl::Status interruption;
+  RETURN_IF_ERROR(ReadStep(client_, topic_, selection_.ranges, [&](const Letter& letter) {
+    if (!selection_.cause.empty() && letter.cause.id != selection_.cause) return true;
+    PlannedLetter& each = planned.emplace_back();
+    each.id = letter.id();
+    each.action = ActionFor(history.MarkOf(each.id), selection_.again_before);
+    if (each.action == Action::kSkip) return true;
+    ++cost;
+    if (each.action == Action::kFinish) return cost < kPlanCostMax;
+    const size_t lookups = targets_.size() + partitions.size();
+    each.delivery = Plan(letter);
+    if (each.delivery.ok()) {
+      partitions.insert({each.delivery->target.name, each.delivery->partition});
+      bytes += BytesOf(each.delivery->contents);
+    } else if (kafka::IsRetriable(client::CodeOf(each.delivery.status()))) {
+      interruption = each.delivery.status();
+    }
+    cost += kRequestCost * (targets_.size() + partitions.size() - lookups);
+    if (IsSentFromOriginal(letter)) cost += kRequestCost;
+    return interruption.ok() && cost < kPlanCostMax && bytes < kPlanBytesMax;
+  }));
+  RETURN_IF_ERROR(interruption);
+  return planned;
+}
+
+absl::StatusOr<std::vector<Delivery>> Planner::PlanAgain(const Claim& claim) {
+  const std::set<LetterId> letters(claim.letters.begin(), claim.letters.end());
+  std::vector<browse::Range> ranges = RangesAround(letters);
+  std::vector<Delivery> deliveries;
+  absl::Status error;
+  size_t bytes = 0;
+  const auto visit = [&](const Letter& letter) {
+    if (!letters.contains(letter.id())) return true;
+    absl::StatusOr<Delivery> delivery = Plan(letter);
+    error = delivery.status();
+    if (!error.ok()) return false;
+    bytes += BytesOf(delivery->contents);
+    // The target may have got more partitions since.
+    delivery->partition = claim.partition;
+    deliveries.push_back(*std::move(delivery));
+    return bytes <= browse::kRecordBytesMax;
+  };
+  while (!ranges.empty() && error.ok() && bytes <= browse::kRecordBytesMax) {
+    RETURN_IF_ERROR(ReadStep(client_, topic_, ranges, visit));
+  }
+  RETURN_IF_ERROR(error);
+  const auto has_target = [&](const Delivery& each) { return each.target.id == claim.target_id; };
+  if (!deliveries.empty() && std::ranges::all_of(deliveries, has_target) &&
+      ClaimOf(deliveries, claim.end_offset) == claim) {
+    return deliveries;
+  }
+  return absl::FailedPreconditionError(
+      "it had another target or other contents, or some of its letters have been deleted");
+}
+
+}  // namespace garam::dead_letters

@@ -1,0 +1,66 @@
+// Sends dead letters again, each at most once (history.h), in bounded steps.
+//
+// Threads: one. Any number of processes may send the same letters at the same time.
+// Errors:  those of client::Client. After any error or crash, repeating the call is safe.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/browse/reader.h"
+#include "cli/client/client.h"
+#include "cli/dead_letters/history.h"
+#include "cli/dead_letters/planner.h"
+
+namespace garam::dead_letters {
+
+struct Preview {
+  // The number of letters that would be sent to each partition.
+  std::map<client::TopicPartition, int64_t> destinations;
+  int64_t already_sent = 0;
+  int64_t unconfirmed = 0;
+  int64_t failed = 0;
+  std::map<LetterId, absl::Status> failures;  // The first five.
+  // The value of Selection::again_before that overrides all sends so far, and no later one.
+  int64_t history_end = 0;
+};
+
+// Adds the next letters of `selection` to `preview`, and removes them from `selection`.
+absl::Status PreviewStep(client::Client& client, const browse::Topic& topic, Selection& selection,
+                         Preview& preview);
+
+struct Outcome {
+  enum class State : uint8_t {
+    kSent,
+    kAlreadySent,
+    kFinished,     // This step has finished or confirmed the send of another request.
+    kUnconfirmed,  // The letter may have been sent.
+    kFailed,       // The letter has not been sent.
+  };
+
+  State state = State::kFailed;
+  client::TopicPartition destination{};  // Not for kFailed.
+  std::optional<int64_t> offset{};
+  absl::Status error{};  // For kUnconfirmed and kFailed.
+};
+
+// The name in the API and in the output of commands, such as already_sent.
+std::string_view NameOf(Outcome::State state);
+
+struct SendResult {
+  std::map<LetterId, Outcome> outcomes;
+  // An error that the following letters would meet too, such as an unavailable partition.
+  absl::Status interruption;
+};
+
+// Sends the next letters of `selection`, and removes them from it. An error means that nothing has
+// been sent.
+absl::StatusOr<SendResult> SendStep(client::Client& client, const browse::Topic& topic,
+                                    Selection& selection);
+
+}  // namespace garam::dead_letters

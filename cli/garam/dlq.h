@@ -1,0 +1,31 @@
+// The actions of `garam dlq` that have their own source files.
+//
+// Threads: one.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/dead_letters/letters.h"
+#include "cli/garam/session.h"
+
+namespace garam::cli {
+
+// The arguments TOPIC [LETTER...], and the option --cause.
+struct LetterArguments {
+  client::Client* client = nullptr;
+  browse::Topic topic;
+  std::vector<dead_letters::LetterId> letters;
+  std::string cause;
+};
+
+absl::StatusOr<LetterArguments> ReadLetterArguments(Session& session);
+
+// The whole topic. Fails if a partition is unavailable, because its letters would be missing.
+absl::StatusOr<std::vector<browse::Range>> AllLetters(const LetterArguments& arguments);
+
+absl::StatusOr<int> ShowDeadLetters(Session& session);
+absl::StatusOr<int> RedriveDeadLetters(Session& session);
+
+}  // namespace garam::cli

@@ -1,0 +1,186 @@
+// garam dlq redrive.
+#include <fmt/format.h>
+
+#include <boost/json/object.hpp>
+#include <ostream>
+
+#include "cli/dead_letters/discovery.h"
+#include "cli/dead_letters/history_log.h"
+#include "cli/dead_letters/redrive.h"
+#include "cli/garam/dlq.h"
+#include "cli/garam/hints.h"
+#include "cli/garam/record_json.h"
+#include "common/status.h"
+
+namespace garam::cli {
+namespace {
+
+namespace dl = dead_letters;
+
+absl::StatusOr<browse::Contents> ParseCorrection(const std::string& line) {
+  ASSIGN_OR_RETURN(const ParsedRecord parsed, ParsedRecord::Parse(line));
+  const records::Record record = parsed.Get();
+  const auto copy = [](const auto& bytes) { return std::optional<std::string>(bytes); };
+  browse::Contents contents{copy(record.key), copy(record.value)};
+  for (const records::Header& header : record.headers) {
+    contents.headers.push_back({std::string(header.key), copy(header.value)});
+  }
+  return contents;
+}
+
+absl::StatusOr<std::optional<browse::Contents>> RequestedCorrection(
+    const Options& options, const LetterArguments& arguments) {
+  if (!options.Has("key") && !options.Has("value") && !options.Has("record")) return std::nullopt;
+  if (arguments.letters.size() != 1) {
+    return ErrorWithHint("--key, --value and --record apply to exactly one letter",
+                         "Name the letter after the topic, as in 0:17.");
+  }
+  browse::Contents contents;
+  if (const std::optional<std::string> line = options.Text("record")) {
+    ASSIGN_OR_RETURN(contents, ParseCorrection(*line));
+  } else {
+    ASSIGN_OR_RETURN(const dl::Letter letter,
+                     dl::ReadLetter(*arguments.client, arguments.topic, arguments.letters[0]));
+    ASSIGN_OR_RETURN(contents, dl::ContentsToSend(*arguments.client, letter));
+  }
+  if (options.Has("key")) contents.key = options.Text("key");
+  if (options.Has("value")) contents.value = options.Text("value");
+  return contents;
+}
+
+absl::StatusOr<dl::Selection> RequestedSelection(const Options& options,
+                                                 const LetterArguments& arguments) {
+  if (int{!arguments.letters.empty()} + options.Has("cause") + options.Has("all") != 1) {
+    return ErrorWithHint("select the letters in exactly one way",
+                         "Name letters such as 0:17 after the topic, or use --cause or --all.");
+  }
+  dl::Selection selection{.ranges = dl::RangesOf(arguments.letters),
+                          .cause = arguments.cause,
+                          .target = options.Text("to").value_or("")};
+  if (arguments.letters.empty()) {
+    ASSIGN_OR_RETURN(selection.ranges, AllLetters(arguments));
+  }
+  // Otherwise a mistyped letter would be skipped silently.
+  for (const dl::LetterId id : arguments.letters) {
+    RETURN_IF_ERROR(dl::ReadLetter(*arguments.client, arguments.topic, id).status());
+  }
+  ASSIGN_OR_RETURN(selection.correction, RequestedCorrection(options, arguments));
+  if (options.Has("again")) {
+    dl::HistoryLog log(*arguments.client, arguments.topic);
+    RETURN_IF_ERROR(log.Read());
+    selection.again_before = log.end();
+  }
+  return selection;
+}
+
+// Prints the errors of letters. It prints only the first few, because many tend to be the same.
+class LetterErrors {
+ public:
+  LetterErrors(Session& session, const LetterArguments& arguments)
+      : session_(session), arguments_(arguments) {}
+
+  void Print(dl::LetterId letter, absl::Status error) {
+    constexpr int kPrintedMax = 5;
+    if (++count_ > kPrintedMax) return;
+    if (dl::LacksTarget(error)) {
+      const std::string guess =
+          dl::GuessSource(*arguments_.client, arguments_.topic.name).value_or("");
+      error = WithHint(
+          error, guess.empty() ? "Name the target with --to TOPIC."
+                               : fmt::format("If the letters belong to {0}, add --to {0}.", guess));
+    }
+    session_.PrintError(error, "letter " + letter.ToString());
+  }
+  int ExitCode() const { return count_ > 0 ? 1 : 0; }
+
+ private:
+  Session& session_;
+  const LetterArguments& arguments_;
+  int64_t count_ = 0;
+};
+
+absl::StatusOr<int> PreviewRedrive(Session& session, const LetterArguments& arguments,
+                                   dl::Selection selection) {
+  dl::Preview preview;
+  while (!selection.ranges.empty()) {
+    RETURN_IF_ERROR(dl::PreviewStep(*arguments.client, arguments.topic, selection, preview));
+  }
+  Table table({"topic", "partition", "letters"});
+  for (const auto& [target, letters] : preview.destinations) {
+    table.Add({target.topic, target.partition, letters});
+  }
+  session.Print(table, "No letter would be sent.");
+  LetterErrors errors(session, arguments);
+  for (const auto& [letter, error] : preview.failures) errors.Print(letter, error);
+  if (!table.is_empty()) session.PrintNote("Every group of a target topic would get the records.");
+  session.invocation().err << fmt::format(
+      "{} already sent, {} unconfirmed, {} cannot be sent. Nothing was sent, because of "
+      "--dry-run.\n",
+      preview.already_sent, preview.unconfirmed, preview.failed);
+  return errors.ExitCode();
+}
+
+void PrintLetterOutcome(Session& session, dl::LetterId letter, const dl::Outcome& outcome) {
+  boost::json::object object{{"letter", letter.ToString()}, {"state", NameOf(outcome.state)}};
+  const client::TopicPartition& target = outcome.destination;
+  if (!outcome.offset) {
+    object["error"] = std::string(outcome.error.message());
+    if (session.wants_json()) session.Print("", object);
+    return;
+  }
+  object["topic"] = target.topic;
+  object["partition"] = target.partition;
+  object["offset"] = *outcome.offset;
+  const bool is_new = outcome.state == dl::Outcome::State::kSent;
+  session.Print(
+      fmt::format("Letter {} {} to {}:{}:{}.", letter.ToString(),
+                  is_new ? "was sent" : "was sent by an earlier request",
+                  session.terminal().Escape(target.topic), target.partition, *outcome.offset),
+      object);
+}
+
+absl::StatusOr<int> Redrive(Session& session, const LetterArguments& arguments,
+                            dl::Selection selection) {
+  using State = dl::Outcome::State;
+  std::map<State, int64_t> counts;
+  LetterErrors errors(session, arguments);
+  absl::Status interruption;
+  while (interruption.ok() && !selection.ranges.empty()) {
+    const absl::StatusOr<dl::SendResult> result =
+        dl::SendStep(*arguments.client, arguments.topic, selection);
+    interruption = result.ok() ? result->interruption : result.status();
+    if (!result.ok()) break;
+    for (const auto& [letter, outcome] : result->outcomes) {
+      ++counts[outcome.state];
+      const bool is_named = !arguments.letters.empty();
+      if (outcome.state != State::kAlreadySent || is_named || session.wants_json()) {
+        PrintLetterOutcome(session, letter, outcome);
+      }
+      if (!outcome.error.ok() && outcome.error != interruption) errors.Print(letter, outcome.error);
+    }
+    session.invocation().out.flush();
+  }
+  session.invocation().err << fmt::format("{} sent, {} already sent, {} unconfirmed, {} failed.\n",
+                                          counts[State::kSent],
+                                          counts[State::kAlreadySent] + counts[State::kFinished],
+                                          counts[State::kUnconfirmed], counts[State::kFailed]);
+  if (counts[State::kAlreadySent] > 0 && !arguments.letters.empty()) {
+    session.PrintNote("To send a letter once more, add --again.");
+  }
+  RETURN_IF_ERROR(interruption);
+  return errors.ExitCode();
+}
+
+}  // namespace
+
+absl::StatusOr<int> RedriveDeadLetters(Session& session) {
+  ASSIGN_OR_RETURN(const LetterArguments arguments, ReadLetterArguments(session));
+  ASSIGN_OR_RETURN(dl::Selection selection, RequestedSelection(session.options(), arguments));
+  if (dl::IsRetryTopic(arguments.topic.name)) {
+    session.PrintNote("This looks like a retry topic, whose application retries the records too.");
+  }
+  const auto run = session.options().Has("dry-run") ? PreviewRedrive : Redrive;
+  return run(session, arguments, std::move(selection));
+}
+
+}  // namespace garam::cli
