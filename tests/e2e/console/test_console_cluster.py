@@ -26,7 +26,8 @@ def orders(three):
     for topic, partitions, replicas in ("orders", 6, 3), ("payments", 3, 3), ("shipments", 12, 3), ("clicks", 90, 3):
         three.create_topic(topic, partitions, replicas)
     stop = threading.Event()
-    consumer = confluent_kafka.Consumer({"bootstrap.servers": three.bootstrap(), "group.id": "billing", "client.id": "billing-1"})
+    consumer = confluent_kafka.Consumer(
+        {"bootstrap.servers": three.bootstrap(), "group.id": "billing", "client.id": "billing-1"})
     producer = confluent_kafka.Producer({"bootstrap.servers": three.bootstrap()})
 
     def run():
@@ -55,7 +56,8 @@ def story(page, title):
 
 
 def reports(api, **query):
-    return {broker["id"]: broker["report"] for broker in api.get("/cluster/events", **query)["brokers"] if "report" in broker}
+    brokers = api.get("/cluster/events", **query)["brokers"]
+    return {broker["id"]: broker["report"] for broker in brokers if "report" in broker}
 
 
 def test_a_failover_and_the_return(orders, page):
@@ -72,7 +74,7 @@ def test_a_failover_and_the_return(orders, page):
     expect(page.locator("[data-topic='orders'] .tile.leader")).to_have_count(6)
     failure = story(page, "Broker 3 went down")
     expect(failure).to_contain_text("Brokers 1, 2 lost the connection to it")
-    expect(failure).to_contain_text(re.compile(rf"{led} partitions had new leaders [\d.]+ m?s after the failure was noticed"))
+    expect(failure).to_contain_text(re.compile(rf"{led} partitions had new leaders [\d.]+\sm?s after the failure"))
     expect(failure).to_contain_text("Broker 3 left the ISR of")
     # Only broker 3 has reported this.
     expect(story(page, "Broker 3 started")).to_contain_text("The process started")

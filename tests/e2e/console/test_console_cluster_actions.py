@@ -81,9 +81,13 @@ def test_a_stale_or_invalid_plan_moves_nothing(healthy, api):
     [first], [second] = before = healthy.replicas("stale")
     valid = {"topic": "stale", "partition": 0, "from": [first], "to": [first % 3 + 1]}
     stale = {"topic": "stale", "partition": 1, "from": [second % 3 + 1], "to": [(second + 1) % 3 + 1]}
-    for moves, status in ([valid, stale], 409), ([valid | {"topic": "none"}], 409), ([valid | {"to": []}], 400), ([], 400):
-        assert api.error("POST", "/cluster/reassignments", {"moves": moves}).status == status
-    assert api.error("POST", "/cluster/reassignments", {"moves": [valid | {"to": [9]}]}).code == "INVALID_REPLICA_ASSIGNMENT"
+
+    def refusal(*moves):
+        return api.error("POST", "/cluster/reassignments", {"moves": list(moves)})
+
+    assert refusal(valid, stale).status == refusal(valid | {"topic": "none"}).status == 409
+    assert refusal().status == refusal(valid | {"to": []}).status == 400
+    assert refusal(valid | {"to": [9]}).code == "INVALID_REPLICA_ASSIGNMENT"
     assert healthy.replicas("stale") == before
     for query in {"broker": 9}, {"topic": "none"}, {"replicas": 0}:
         assert api.error("GET", "/cluster/spread-plan", **query).status == 400
@@ -109,13 +113,18 @@ def test_configuration_and_stories(healthy, page):
     assert "node.id=2" in web_console.run_command(page.locator(".command code").inner_text())
     browser.screenshots(page, "cluster-configs")
 
-    rows = [(0, 1, "leader_elected", "transfer", 3), (200, 1, "broker_down", "disconnected", 3),
-            (201, 2, "broker_down", "disconnected", 3), (5000, 3, "started", "", None), (5010, 3, "broker_up", "connected", 1),
-            (5011, 1, "broker_up", "restarted", 3), (5100, 1, "joined_isr", "", 3), (9000, 3, "leader_elected", "transfer", 1),
-            (200_000, 1, "left_isr", "behind", 3)]
+    # Broker 3 shuts down and returns. The columns are time, reporter, kind, cause and broker.
+    rows = [(-4000, 1, "started", "", None), (0, 1, "leader_elected", "transfer", 3),
+            (200, 1, "broker_down", "disconnected", 3), (201, 2, "broker_down", "disconnected", 3),
+            (5000, 3, "started", "", None), (5010, 3, "broker_up", "connected", 1),
+            (5011, 1, "broker_up", "restarted", 3), (5100, 1, "joined_isr", "", 3),
+            (9000, 3, "leader_elected", "transfer", 1), (200_000, 1, "left_isr", "behind", 3)]
     events = [{"key": str(time), "time_ms": time, "reporter": reporter, "kind": kind, "cause": cause}
               | ({"broker": broker} if broker else {}) for time, reporter, kind, cause, broker in rows]
-    assert page.evaluate("""async (events) => {
+    stories = page.evaluate("""async (events) => {
         const { storiesOf, stepsOf } = await import("./cluster/stories.js");
-        return storiesOf(events).map((story) => [story.type, story.subject, stepsOf(story).map((step) => step.map((event) => event.time_ms))]);
-    }""", events) == [["replicas", "", [[200_000]]], ["up", 3, [[5000], [5011], [5100], [9000]]], ["down", 3, [[0], [200, 201]]]]
+        const times = (step) => step.map((event) => event.time_ms);
+        return storiesOf(events).map((story) => [story.type, story.subject, stepsOf(story).map(times)]);
+    }""", events)
+    assert stories == [["replicas", "", [[200_000]]], ["up", 3, [[5000], [5011], [5100], [9000]]],
+                       ["down", 3, [[0], [200, 201]]], ["up", 1, [[-4000]]]]

@@ -56,14 +56,14 @@ function movePreview({ move_count: count, moves, brokers, copied, has_sizes, dow
     warning,
     notice("info", t("planned", { count, copies: copied.replicas }), has_sizes && ` (${formatBytes(copied.bytes)})`),
     count > moves.length && notice("warn", t("plannedInPart", { count: moves.length })),
-    previewTable([t("brokerColumn"), t("replicas"), t("preferredLeaders"), t("size")], brokers.map(({ id, before, after }) => [
+    h("div", { class: "columns" }, previewTable([t("brokerColumn"), t("replicas"), t("preferredLeaders"), t("size")], brokers.map(({ id, before, after }) => [
       id,
       change(formatNumber(before.replicas), formatNumber(after.replicas)),
       change(formatNumber(before.preferred_leaders), formatNumber(after.preferred_leaders)),
       has_sizes ? change(formatBytes(before.bytes), formatBytes(after.bytes)) : "–",
     ])),
     previewTable([t("partition"), t("replicas")], moves.slice(0, PREVIEW_ROWS_MAX).map(({ topic, partition, from, to }) =>
-      [`${topic}-${partition}`, change(from.join(", "), to.join(", "))]), count),
+      [`${topic}-${partition}`, change(from.join(", "), to.join(", "))]), count)),
   ];
 }
 

@@ -71,10 +71,11 @@ function summary(counts) {
     present.map((state) => h("div", { key: state, class: "pair" }, h("span", null, t(state)), formatNumber(counts[state]))));
 }
 
-/** @param {Api.ClusterTopic} topic @param {Api.ClusterBroker} broker */
-function cell({ name, shares, partitions }, { id, is_up }) {
+/** @param {Api.ClusterTopic} topic @param {Api.ClusterBroker} broker @param {boolean} isAllUp */
+function cell({ name, shares, partitions }, { id, is_up }, isAllUp) {
   const share = shares.find(({ broker }) => broker === id);
-  const skews = [share?.has_leader_skew && t("leaderSkew"), share?.has_replica_skew && t("replicaSkew")].filter(Boolean);
+  // While a broker is down, almost every topic has leader skew. The brokers' headings still count it.
+  const skews = [isAllUp && share?.has_leader_skew && t("leaderSkew"), share?.has_replica_skew && t("replicaSkew")].filter(Boolean);
   return h("div", { key: id, role: "cell", class: `lane ${is_up ? "up" : "lost"}`, "data-broker": id },
     partitions ? h("div", { class: "tiles" }, partitions.map((partition) => tile(name, partition, id))) : share && summary(share.states),
     skews.length > 0 && h("div", { class: "skew", title: t("skewHint") }, `▲ ${skews.join(", ")}`));
@@ -87,8 +88,8 @@ function topicRow({ page, cluster }, topic) {
     h("div", { role: "rowheader" },
       h("a", { class: "name", href: link("topics", { topic: name }) }, name),
       h("div", { class: "hint" }, t("partitionCount", { count })),
-      !partitions && count <= TILE_PARTITIONS_MAX && h("a", { class: "hint", href: page.linkWith({ topic: name }) }, t("showTiles"))),
-    cluster.brokers.map((broker) => cell(topic, broker)));
+      !partitions && count <= TILE_PARTITIONS_MAX && h("a", { class: "show-tiles", href: page.linkWith({ topic: name }) }, t("showTiles"))),
+    cluster.brokers.map((broker) => cell(topic, broker, cluster.brokers.every(({ is_up }) => is_up))));
 }
 
 /** @param {Board} board */

@@ -12,16 +12,15 @@ export function healthBadge({ counts, brokers }) {
 }
 
 /** @param {Api.ClusterCounts} counts */
-function replicationStat({ leaderless, read_only, under_replicated, internal_partitions }) {
+function replicationStat({ leaderless, read_only, under_replicated }) {
   if (leaderless) return stat(t("leaderless"), formatNumber(leaderless), { tone: "danger", detail: t("readOnlyCount", { count: read_only }) });
   if (!under_replicated) return stat(t("underReplicated"), "0", { detail: t("allInSync") });
-  return stat(t("underReplicated"), formatNumber(under_replicated), { tone: "warn", detail: t(internal_partitions ? "withInternal" : "allWritable") });
+  return stat(t("underReplicated"), formatNumber(under_replicated), { tone: "warn", detail: t("allWritable") });
 }
 
 /** @param {import("./board.js").Board} board */
-export function stats({ page, cluster: { brokers, counts }, controller, history }) {
+export function stats({ cluster: { brokers, counts }, controller, history }) {
   const up = brokers.filter(({ is_up }) => is_up).length;
-  const hidesInternal = Number(!page.param("internal"));
   const rates = history.rates();
   const rate = rates.at(-1);
   /** @param {"produced" | "fetched"} label @param {"bytesIn" | "bytesOut"} name @param {string} [title] */
@@ -32,8 +31,9 @@ export function stats({ page, cluster: { brokers, counts }, controller, history 
       tone: up === brokers.length ? "neutral" : controller < 0 ? "danger" : "warn",
       detail: controller < 0 ? t("noController") : t("controllerIs", { id: String(controller) }),
     }),
-    stat(t("partitions"), formatNumber(counts.partitions - hidesInternal * counts.internal_partitions),
-      { detail: t("inTopics", { count: counts.topics - hidesInternal * counts.internal_topics }) }),
+    stat(t("partitions"), formatNumber(counts.partitions), {
+      detail: t(counts.internal_topics ? "inTopicsWithInternal" : "inTopics", { count: counts.topics, internal: counts.internal_topics }),
+    }),
     replicationStat(counts),
     throughput("produced", "bytesIn", t("recordsPerSecond", { count: Math.round(rate?.recordsIn ?? 0) })),
     throughput("fetched", "bytesOut"),

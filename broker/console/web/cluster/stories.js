@@ -40,7 +40,8 @@ function brokerStories(events) {
     const continues = (story) => story?.type === type && event.time_ms - story.first.time_ms < SAME_CHANGE_MS;
     const [story, own] = [latest.get(broker), latest.get(reporter)];
     // A broker that has just started connects to the others, which is no news about them.
-    if (kind === "broker_up" && continues(own) && own?.first.kind === "started" && !continues(story)) continue;
+    const isNewcomer = own?.first.kind === "started" && continues(own);
+    if (kind === "broker_up" && isNewcomer && !(story && continues(story) && own.first.time_ms - story.first.time_ms < SAME_STORY_MS)) continue;
     if (story && continues(story) && !(kind === "started" && story.events.some((each) => each.kind === kind))) {
       story.events.push(event);
     } else {
@@ -52,11 +53,20 @@ function brokerStories(events) {
 }
 
 /**
+ * A broker that has restarted also knows of no previous leader, but its term is later.
+ * @param {Event} event
+ */
+export function isFirstElection({ cause, epoch }) {
+  return cause === "start" && epoch === "1";
+}
+
+/**
  * The failure or return that explains an event of partitions or of the controller.
  * @param {Event} event @param {Story[]} stories The newest first.
  */
-function causeOf({ kind, cause, broker, reporter, time_ms }, stories) {
-  if (kind === "rebalance" || cause === "start" || cause === "reassigned") return undefined;
+function causeOf(event, stories) {
+  const { kind, cause, broker, reporter, time_ms } = event;
+  if (kind === "rebalance" || isFirstElection(event) || cause === "reassigned") return undefined;
   const recent = stories.filter(({ first }) => first.time_ms <= time_ms && time_ms - first.time_ms < CONSEQUENCE_MS);
   /** @param {number | undefined} id @param {"down" | "up"} type */
   const latest = (id, type) => [recent.find(({ subject }) => subject === id)].find((story) => story?.type === type);
@@ -68,16 +78,17 @@ function causeOf({ kind, cause, broker, reporter, time_ms }, stories) {
     type === "down" && subject === broker && first.time_ms > time_ms && first.time_ms - time_ms < HAND_OVER_MS);
   const failure = latest(broker, "down");
   if (kind === "left_isr") return failure ?? shutdown;
-  if (cause === "transfer") return failure ?? latest(reporter, "up") ?? shutdown;
+  if (cause === "transfer") return failure ?? shutdown ?? latest(reporter, "up");
   // After the majority was lost, it is a broker's return that allows an election.
   return recent[0]?.type === "up" ? shutdown ?? anyReturn : failure ?? shutdown;
 }
 
 /** @param {Event} event @returns {Story["type"]} */
-function typeOf({ kind, cause }) {
+function typeOf(event) {
+  const { kind } = event;
   if (kind === "rebalance") return kind;
   if (kind !== "leader_elected" && kind !== "controller_elected") return "replicas";
-  return cause === "start" ? "created" : "leaders";
+  return isFirstElection(event) ? "created" : "leaders";
 }
 
 /**
@@ -115,10 +126,10 @@ export function stepsOf({ events }) {
   const open = new Map();
   for (const event of events) {
     const { kind, cause, broker, reporter } = event;
-    const hasManyReporters = ["broker_down", "broker_up", "left_isr", "joined_isr"].includes(kind);
+    const hasManyReporters = ["broker_down", "broker_up", "left_isr", "joined_isr"].includes(kind) || isFirstElection(event);
     const key = kind === "rebalance" ? event.key : [kind, kind !== "broker_up" && cause, broker, hasManyReporters || reporter].join();
     let step = open.get(key);
-    if (step && event.time_ms - step[0].time_ms < SAME_STEP_MS) {
+    if (step && event.time_ms - (step.at(-1)?.time_ms ?? 0) < SAME_STEP_MS) {
       step.push(event);
     } else {
       steps.push((step = [event]));

@@ -4,12 +4,12 @@ import { formatClock, formatDuration, formatTime } from "../lib/format.js";
 import { icon } from "../lib/icons.js";
 import { link } from "../lib/page.js";
 import { emptyState } from "../lib/widgets.js";
-import { stepsOf } from "./stories.js";
+import { isFirstElection, stepsOf } from "./stories.js";
 import { t } from "./texts.js";
 
 const STORIES_MAX = 40;
 const STEPS_MAX = 12;
-const NAMED_PARTITIONS_MAX = 4;
+const NAMES_MAX = 3;
 const DAY_MS = 86_400_000;
 
 /** @typedef {import("./stories.js").Story} Story */
@@ -52,7 +52,9 @@ function sentenceOf(step) {
     case "broker_down": return t(cause === "silent" ? cause : "disconnected", observers);
     case "broker_up": return t("reached", observers);
     case "controller_elected": return t("controllerElected", values);
-    case "leader_elected": return t(cause === "transfer" ? "transferred" : cause === "unclean" ? cause : "elected", values);
+    case "leader_elected":
+      if (isFirstElection(step[0])) return t("firstLeaders", values);
+      return t(cause === "transfer" ? "transferred" : cause === "unclean" ? cause : "elected", values);
     case "left_isr": return t("leftIsr", { ...values, id: String(broker) });
     case "joined_isr": return t("joinedIsr", { ...values, id: String(broker) });
     case "read_only": return t("becameReadOnly", values);
@@ -62,18 +64,32 @@ function sentenceOf(step) {
   }
 }
 
+/**
+ * The partitions of a step if they are few, and else its topics.
+ * @param {Step} step
+ */
+function namesOf(step) {
+  const isFew = countPartitions(step) <= NAMES_MAX;
+  const names = [...new Set(step.flatMap(({ topic, partitions = [] }) =>
+    (isFew ? partitions.map((partition) => `${topic}-${partition}`) : topic ?? [])))];
+  names.sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
+  return names.slice(0, NAMES_MAX).join(", ") + (names.length > NAMES_MAX ? "\u00a0…" : "");
+}
+
+/** @param {number} ms */
+function formatOffset(ms) {
+  return ms < 1000 ? `+${ms} ms` : `+${(ms / 1000).toFixed(3)} s`;
+}
+
 /** @param {Step} step @returns {unknown[]} The parts that are not falsy. */
 function detailOf(step) {
   const [{ kind, cause, epoch, members = 0, moved, duration_ms = 0 }] = step;
   if (kind === "rebalance") {
     return [t("members", { count: members }), moved && t("movedPartitions", { count: moved }), t("took", { time: formatDuration(duration_ms) })];
   }
-  const names = step.flatMap(({ topic, partitions = [] }) => partitions.map((partition) => `${topic}-${partition}`))
-    .sort((a, b) => a.localeCompare(b, "en", { numeric: true })).slice(0, NAMED_PARTITIONS_MAX);
-  const count = countPartitions(step);
   return [
-    names.length && names.join(", ") + (count > names.length ? ", …" : ""),
-    epoch !== undefined && count <= 1 && t("term", { epoch }),
+    namesOf(step),
+    epoch !== undefined && countPartitions(step) <= 1 && t("term", { epoch }),
     (cause === "behind" || cause === "reassigned") && t(cause),
   ];
 }
@@ -82,7 +98,7 @@ function detailOf(step) {
 function failoverOf({ type, first, events }) {
   const elections = events.filter(({ kind, cause }) => kind === "leader_elected" && cause === "timeout");
   if (type !== "down" || !elections.length) return null;
-  const time = formatDuration(Math.max(endOf(elections) - first.time_ms, 0));
+  const time = formatDuration(Math.max(endOf(elections) - first.time_ms, 0)).replaceAll(" ", "\u00a0");
   return h("p", { class: "failover" }, t("failover", { count: countPartitions(elections), time }));
 }
 
@@ -100,7 +116,7 @@ function storyElement(story) {
     h("ol", { class: "steps" }, shown.map((step) => {
       const detail = detailOf(step).filter(Boolean).join(" · ");
       return h("li", { key: step[0].key },
-        h("time", { title: formatTime(step[0].time_ms) }, `+${formatDuration(step[0].time_ms - start)}`),
+        h("time", { title: formatTime(step[0].time_ms) }, formatOffset(step[0].time_ms - start)),
         h("div", null, sentenceOf(step), detail && h("div", { class: "hint" }, detail)));
     })),
     steps.length > STEPS_MAX && h("p", { class: "hint" }, t("moreSteps", { count: steps.length - STEPS_MAX })));

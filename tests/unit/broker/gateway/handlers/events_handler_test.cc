@@ -53,7 +53,9 @@ TEST_F(EventsHandlerTest, ContinuesAtTheCursor) {
   const auto first = Ask<kafka::DescribeEventsResponse>(kafka::DescribeEventsRequest(), 0);
   EXPECT_EQ(first.controller_id, 1);
   log_.Add({EventKind::kBrokerUp, "connected", 2});
-  EXPECT_THAT(Seen({.started_ms = first.started_ms, .after_sequence = first.last_sequence}),
+  EXPECT_THAT(Seen({.started_ms = first.started_ms,
+                    .after_sequence = first.last_sequence,
+                    .group_id = std::nullopt}),
               ::testing::ElementsAre("connected"));
 }
 
