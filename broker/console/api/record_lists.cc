@@ -69,16 +69,18 @@ class RecordCollector {
     return absl::OkStatus();
   }
 
-  // Takes the matching records of one partition after the other. The partitions that it has read go
-  // to the end of the cursor, so that all partitions advance.
+  // Takes a share of the matches from one partition after the other. The partitions that it has
+  // read go to the end of the cursor, so that all partitions advance.
   absl::Status Search(browse::Filter& filter, const browse::Parts& parts, size_t limit) {
     context_.filter = &filter;
     context_.parts = parts;
     const auto continues = [&] { return records_.size() < limit && !IsOver(kSearchStepTime); };
+    const size_t share = limit / std::max<size_t>(scans_.size(), 1) + 1;
     auto scan = scans_.begin();
     for (; scan != scans_.end() && continues(); ++scan) {
-      while (scan->NeedsWindow() && failures_.IsWorthReading(scan->partition()) && continues()) {
-        RETURN_IF_ERROR(ReadWindow(*scan, limit - records_.size()));
+      const size_t goal = std::min(limit, records_.size() + share);
+      while (records_.size() < goal && IsReadable(*scan) && continues()) {
+        RETURN_IF_ERROR(ReadWindow(*scan, goal - records_.size()));
         while (scan->has_record()) records_.push_back(scan->TakeRecord());
         PaceSearch();
       }
@@ -122,6 +124,10 @@ class RecordCollector {
     return scan.NeedsWindow() && !failures_.Has(scan.partition());
   }
 
+  bool IsReadable(const PartitionScan& scan) {
+    return scan.NeedsWindow() && failures_.IsWorthReading(scan.partition());
+  }
+
   absl::Status ReadWindow(PartitionScan& scan, size_t count) {
     const absl::Status status = scan.ReadWindow(context_, count);
     if (status.ok()) {
@@ -140,10 +146,7 @@ class RecordCollector {
   }
 
   absl::Status FindRecord(PartitionScan& scan, size_t count) {
-    while (scan.NeedsWindow() && failures_.IsWorthReading(scan.partition()) &&
-           !IsOver(kRecordPageTime)) {
-      RETURN_IF_ERROR(ReadWindow(scan, count));
-    }
+    while (IsReadable(scan) && !IsOver(kRecordPageTime)) RETURN_IF_ERROR(ReadWindow(scan, count));
     return absl::OkStatus();
   }
 

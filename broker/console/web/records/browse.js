@@ -1,5 +1,5 @@
 // Pages of records, and the live tail.
-import { postQuery } from "../lib/api.js";
+import { ApiError, postQuery } from "../lib/api.js";
 import { h, update } from "../lib/dom.js";
 import { button, emptyState } from "../lib/widgets.js";
 import { failureNotices } from "./list.js";
@@ -15,6 +15,7 @@ import { t } from "./texts.js";
  * @property {(partitions: number) => void} showHeader
  */
 
+const RETRY_MS = 2000;
 const TAIL_RECORDS = 200;
 const TAIL_INTERVAL_MS = 1000;
 
@@ -40,12 +41,15 @@ export function showPages({ page, table, status, footer, showHeader }) {
   };
   /** @type {Api.PartitionFailure[]} Later cursors may not have these partitions. */
   let firstFailures = [];
+  let retry = 0;
   page.poll(async (signal) => {
     const place = wanted;
     const { cursor, previous, earlier } = place;
     const list = await postQuery("/topics/{topic}/records/page", { ...position, limit: PAGE_RECORDS, ...(cursor && { cursor }) }, signal);
     const { records, unmerged_partitions: unmerged } = list;
     if (!cursor) firstFailures = list.failures;
+    clearTimeout(retry);
+    if (list.failures.length) retry = setTimeout(() => page.refresh(), RETRY_MS);
     showHeader(list.partitions);
     update(status, failureNotices(list.failures.length ? list.failures : firstFailures),
       unmerged > 0 && h("div", { class: "hint" }, t("unmerged", { count: unmerged })));
@@ -84,7 +88,12 @@ export function showTail({ page, table, status, showHeader }) {
     failureNotices(failures));
   page.poll(async (signal) => {
     if (isPaused) return;
-    const list = await postQuery("/topics/{topic}/records/tail", { ...partitionOf(page), limit: PAGE_RECORDS, ...(cursor && { cursor }) }, signal);
+    const input = { ...partitionOf(page), limit: PAGE_RECORDS, ...(cursor && { cursor }) };
+    const list = await postQuery("/topics/{topic}/records/tail", input, signal).catch((error) => {
+      // The topic has been deleted and created again.
+      if (error instanceof ApiError && error.status === 409) [cursor, records] = ["", []];
+      throw error;
+    });
     if (isPaused) return;
     if (cursor) skipped += BigInt(list.offsets_left);
     cursor = list.cursor ?? "";

@@ -12,6 +12,7 @@ import { bytesPreview, recordBadge, recordView } from "./view.js";
 
 /** @typedef {import("../lib/dom.js").Child} Child */
 
+const COLUMNS = 6;
 const OPEN_RECORDS_MAX = 10;
 const LISTED_PARTITIONS_MAX = 20;
 const OFFSET_CHARACTERS_MIN = 4;
@@ -107,10 +108,8 @@ export class RecordTable {
     const hasContents = !marker && !record.is_too_large;
     const onclick = () => (this.#open.delete(id) ? this.#draw() : this.open(record));
     const classes = ["summary", isOpen && "selected", record.transaction === "aborted" && "is-aborted"].filter(Boolean).join(" ");
-    // A cell that spans hidden columns would bring them back.
-    const colspan = matchMedia("(max-width: 820px)").matches ? 3 : 6;
     return [
-      gap !== undefined && h("tr", { key: `gap ${id}`, class: "gap" }, h("td", { colspan }, t("gap", { count: gap, partition }))),
+      gap !== undefined && h("tr", { key: `gap ${id}`, class: "gap" }, h("td", { colspan: COLUMNS }, t("gap", { count: gap, partition }))),
       h("tr", { key: id, class: classes, onclick },
         h("td", null, h("button", { type: "button", class: "toggle", "aria-expanded": isOpen, "aria-label": t("details", { partition, offset }) },
           icon(isOpen ? "down" : "right"), offset)),
@@ -119,7 +118,7 @@ export class RecordTable {
         h("td", { class: "key wide" }, hasContents && bytesPreview(record.key)),
         h("td", { class: "value" }, h("div", null, recordBadge(record), hasContents && bytesPreview(record.value))),
         h("td", { class: "numeric wide muted" }, formatBytes(record.size))),
-      isOpen && h("tr", { key: `detail ${id}`, class: "detail" }, h("td", { colspan }, this.#detail(record, hasContents))),
+      isOpen && h("tr", { key: `detail ${id}`, class: "detail" }, h("td", { colspan: COLUMNS }, this.#detail(record, hasContents))),
     ];
   }
 

@@ -81,6 +81,8 @@ export class Search {
     totals.unexamined += step.unexamined_records;
     this.#screen.showHeader(step.partitions);
     if (!step.records.length) return;
+    const direction = this.#request.start === "newest" ? -1 : 1;
+    step.records.sort((a, b) => direction * (Number(a.timestamp) - Number(b.timestamp)));
     this.#records = [...this.#records, ...step.records].slice(-SHOWN_MATCHES_MAX);
     this.#screen.table.update(this.#records, null);
   }

@@ -138,7 +138,9 @@ export function selectionForm(page) {
   };
   for (const [name, { control }] of Object.entries(fields)) control.name = name;
   showFields();
+  const { partition, start, offset, time, kind, in: part, ...query } = fields;
   return h("form", { class: "controls", oninput: showFields, onsubmit },
-    h("div", { class: "toolbar" }, Object.values(fields).map(({ element }) => element),
+    h("div", { class: "toolbar" }, [partition, start, offset, time, kind, part].map(({ element }) => element)),
+    h("div", { class: "toolbar" }, Object.values(query).map(({ element }) => element),
       h("button", { type: "submit", class: "button primary" }, icon("search"), t("show"))));
 }
