@@ -129,9 +129,10 @@ class RecordCollector {
   }
 
   absl::Status ReadWindow(PartitionScan& scan, size_t count) {
-    const absl::Status status = scan.ReadWindow(context_, count);
+    const absl::StatusOr<bool> has_advanced = scan.ReadWindow(context_, count);
+    const absl::Status& status = has_advanced.status();
     if (status.ok()) {
-      has_progress_ = true;
+      has_progress_ = has_progress_ || *has_advanced;
       return status;
     }
     // The other partitions get the full time, although this one may have waited for its leader.

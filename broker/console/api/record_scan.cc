@@ -34,14 +34,11 @@ absl::Status NoRecordsYetAt(int64_t offset) {
 
 }  // namespace
 
-absl::Status PartitionScan::ReadWindow(ScanContext& context, size_t count) {
+absl::StatusOr<bool> PartitionScan::ReadWindow(ScanContext& context, size_t count) {
   if (span_ == 0) span_ = static_cast<int64_t>(count);
-  if (!context.is_backward) return ReadForward(context, count);
-  // A window of one offset is never too large.
-  for (;;) {
-    ASSIGN_OR_RETURN(const bool is_read, TryBackward(context, count));
-    if (is_read) return absl::OkStatus();
-  }
+  if (context.is_backward) return TryBackward(context, count);
+  RETURN_IF_ERROR(ReadForward(context, count));
+  return true;
 }
 
 absl::Status PartitionScan::ReadForward(ScanContext& context, size_t count) {

@@ -12,7 +12,7 @@
 #include <cstdint>
 #include <deque>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "cli/browse/filter.h"
 #include "cli/browse/reader.h"
 
@@ -36,9 +36,10 @@ class PartitionScan {
  public:
   explicit PartitionScan(const browse::Range& range) : unread_(range) {}
 
-  // Reads one window, and keeps at most `count` (> 0) of its records. It advances by at least one
-  // offset, but may find nothing. Requires NeedsWindow().
-  absl::Status ReadWindow(ScanContext& context, size_t count);
+  // Reads one window, and keeps at most `count` (> 0) of its records. Requires NeedsWindow().
+  // Returns whether the scan has advanced. If not, the window was too large, and the next one has
+  // at most half its offsets. A window of one offset is never too large.
+  absl::StatusOr<bool> ReadWindow(ScanContext& context, size_t count);
 
   int32_t partition() const { return unread_.partition; }
   bool NeedsWindow() const { return found_.empty() && unread_.from < unread_.to; }
@@ -57,7 +58,6 @@ class PartitionScan {
   };
 
   absl::Status ReadForward(ScanContext& context, size_t count);
-  // Returns false, with a smaller span_, if the window was too large.
   absl::StatusOr<bool> TryBackward(ScanContext& context, size_t count);
 
   browse::Range unread_;
