@@ -12,6 +12,7 @@
 #include "cli/admin/acl_operations.h"
 #include "cli/admin/security_names.h"
 #include "cli/client/acls.h"
+#include "cli/client/hint.h"
 #include "cli/client/users.h"
 
 namespace garam::console {
@@ -261,19 +262,30 @@ Result GetAccess(const Call& call) {
   return result;
 }
 
+// Kafka's error does not name the missing right.
+template <Result (*Handler)(const Call&)>
+Result WithRightsHint(const Call& call) {
+  Result result = Handler(call);
+  if (client::CodeOf(result.status()) != kafka::ErrorCode::kClusterAuthorizationFailed)
+    return result;
+  return client::WithHint(result.status(),
+                          "Viewing users, ACLs and the access of others needs Describe on the "
+                          "cluster. Changing users and ACLs needs Alter on the cluster.");
+}
+
 }  // namespace
 
 std::vector<Route> SecurityRoutes() {
   using enum ConsoleMode;
   return {{"GET", "/security", kMetadata, GetSecurity},
-          {"GET", "/users", kMetadata, GetScramUsers},
-          {"POST", "/users", kReadWrite, CreateScramUser},
-          {"PATCH", "/user", kReadWrite, ChangeScramPassword},
-          {"DELETE", "/user", kReadWrite, DeleteScramUser},
-          {"GET", "/acls", kMetadata, GetAcls},
-          {"POST", "/acls", kReadWrite, CreateRequestedAcls},
-          {"DELETE", "/acl", kReadWrite, DeleteRequestedAcl},
-          {"GET", "/access", kMetadata, GetAccess}};
+          {"GET", "/users", kMetadata, WithRightsHint<GetScramUsers>},
+          {"POST", "/users", kReadWrite, WithRightsHint<CreateScramUser>},
+          {"PATCH", "/user", kReadWrite, WithRightsHint<ChangeScramPassword>},
+          {"DELETE", "/user", kReadWrite, WithRightsHint<DeleteScramUser>},
+          {"GET", "/acls", kMetadata, WithRightsHint<GetAcls>},
+          {"POST", "/acls", kReadWrite, WithRightsHint<CreateRequestedAcls>},
+          {"DELETE", "/acl", kReadWrite, WithRightsHint<DeleteRequestedAcl>},
+          {"GET", "/access", kMetadata, WithRightsHint<GetAccess>}};
 }
 
 }  // namespace garam::console

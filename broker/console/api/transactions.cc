@@ -258,8 +258,12 @@ Result GetHangingTransactions(const Call& call) {
                                  {"start_offset", Exact(state.current_txn_start_offset)},
                                  {"last_write_ms", Exact(state.last_timestamp)}});
   }
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, call.client.Cluster());
+  json::array brokers;
+  for (const auto& broker : cluster.brokers) brokers.emplace_back(broker.node_id);
   return json::object{
       {"hanging", std::move(found)},
+      {"brokers", std::move(brokers)},
       {"partition_count", all.size()},
       {"searched_count", all.size() - rest.size() + step.size()},
       {"failed_count", failed.size()},

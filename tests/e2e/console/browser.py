@@ -15,6 +15,7 @@ WIDE, NARROW = {"width": 1400, "height": 900}, {"width": 400, "height": 800}
 FLAGS = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync"]
 LANGUAGES = {"en": "English", "ko": "한국어"}
+THEMES = {"light": re.compile("Light|밝게"), "dark": re.compile("Dark|어둡게")}
 REPORT_VIOLATIONS = """addEventListener("securitypolicyviolation",
     (event) => reportError(new Error(`${event.violatedDirective} forbids ${event.blockedURI}`)))"""
 # A table may scroll inside its card, but the page and dialogs may not.
@@ -87,7 +88,7 @@ def screenshots(page, name, prepare=None):
         for size in NARROW, WIDE:
             page.set_viewport_size(size)
             for theme in ("dark", "light") if directory else ():
-                page.evaluate("(theme) => { document.documentElement.dataset.theme = theme; }", theme)
+                page.locator(".sidebar button", has_text=THEMES[theme]).dispatch_event("click")
                 page.screenshot(path=pathlib.Path(directory) / f"{name}-{size['width']}-{language}-{theme}.png",
                                 full_page=not page.locator("dialog[open]").count())
             assert page.evaluate(OVERFLOW) <= 0, f"{name} overflows at {size['width']} px in {language}"

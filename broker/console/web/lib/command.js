@@ -47,7 +47,9 @@ export function command(...words) {
 
 /** @param {string} text One or more lines. */
 export function commandBox(text) {
+  // Browsers would break a line at the hyphens of an option.
+  const parts = text.split(/(?<= )(--[\w-]{1,32})/).map((part, index) => (index % 2 ? h("span", { class: "nowrap" }, part) : part));
   return h("div", { class: "command" },
     h("div", { class: "command-title" }, t("command"), copyButton(text)),
-    h("pre", { tabindex: 0 }, h("code", null, text)));
+    h("pre", { tabindex: 0 }, h("code", null, parts)));
 }

@@ -4,7 +4,7 @@ import { commandBox } from "../lib/command.js";
 import { field, formDialog } from "../lib/dialog.js";
 import { h, update } from "../lib/dom.js";
 import { formatNumber, formatTime } from "../lib/format.js";
-import { canWrite, session } from "../lib/session.js";
+import { canWrite } from "../lib/session.js";
 import { Table } from "../lib/table.js";
 import { button, card, emptyState, errorNotice, facts, loading, notice, progressBar } from "../lib/widgets.js";
 import { offsetLink, topicLink, transactionsCommand } from "./parts.js";
@@ -53,7 +53,7 @@ function hangingTable(page, onChange) {
  */
 async function* searchSteps(topic, minutes, signal) {
   /** @type {Api.HangingTransactionSearch} */
-  let sum = { hanging: [], partition_count: 1, searched_count: 0, failed_count: 0, error: null };
+  let sum = { hanging: [], brokers: [], partition_count: 1, searched_count: 0, failed_count: 0, error: null };
   while (sum.searched_count < sum.partition_count && sum.hanging.length < FOUND_MAX) {
     const input = { topic: topic || undefined, idle_minutes: minutes, first: sum.searched_count };
     const step = await get("/hanging-transactions", input, signal);
@@ -61,6 +61,15 @@ async function* searchSteps(topic, minutes, signal) {
     sum = { ...step, hanging: [...sum.hanging, ...step.hanging], failed_count, error: sum.error ?? step.error };
     yield sum;
   }
+}
+
+/**
+ * find-hanging searches one topic or one broker.
+ * @param {string} topic @param {number} minutes @param {number[]} brokers
+ */
+function searchCommands(topic, minutes, brokers) {
+  const scopes = topic ? [["--topic", topic]] : brokers.map((broker) => ["--broker-id", broker]);
+  return scopes.map((scope) => transactionsCommand("find-hanging", ...scope, "--max-transaction-timeout", minutes)).join("\n");
 }
 
 /** @param {Api.HangingTransactionSearch} search */
@@ -89,12 +98,13 @@ export function showHanging(page) {
     const { signal } = (searching = new AbortController());
     const name = topic.read().trim();
     page.setParams({ topic: name, minutes: minutes.read() === DEFAULT_MINUTES ? null : minutes.read() });
-    const scope = name ? ["--topic", name] : ["--broker-id", session.broker];
-    update(equivalent, commandBox(transactionsCommand("find-hanging", ...scope, "--max-transaction-timeout", minutes.read())));
+    const idle = Number(minutes.read());
+    update(equivalent);
     update(status, loading());
     results.hidden = true;
     try {
-      for await (const sum of searchSteps(name, Number(minutes.read()), signal)) {
+      for await (const sum of searchSteps(name, idle, signal)) {
+        update(equivalent, commandBox(searchCommands(name, idle, sum.brokers)));
         update(status, progressOf(sum));
         table.update(sum.hanging);
         results.hidden = !sum.hanging.length && sum.searched_count < sum.partition_count;
