@@ -94,6 +94,7 @@ def test_one_broker_is_left(three, page):
     page.goto(page_url(three[2]))
     expect(page.locator(".tile.leader[title]")).to_have_count(3)
     three[3].kill()
+    expect(story(page, "Broker 3 went down")).to_be_visible()
     three[2].kill()
     expect(tiles(page, "orders", 1, "read_only")).to_have_count(3)
     expect(page.get_by_text("No controller")).to_be_visible()
