@@ -1,6 +1,7 @@
 #include "cli/admin/group_lag.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "common/saturated.h"
@@ -15,6 +16,21 @@ std::optional<UnreadRange> UnreadRangeOf(const client::GroupProgress& progress) 
   const int64_t lag = progress.Unread().value_or(0);
   if (lag <= 0) return std::nullopt;
   return UnreadRange{*progress.end - lag, *progress.end};
+}
+
+// Retention may have deleted the first records that a group has not read.
+UnreadRanges RetainedRanges(client::Client& client, const TopicsByName& topics,
+                            const UnreadRanges& ranges) {
+  std::set<client::TopicPartition> partitions;
+  for (const auto& [partition, range] : ranges) partitions.insert(partition);
+  UnreadRanges retained;
+  for (const auto& [partition, start] :
+       ListAvailableOffsets(client, topics, partitions, client::kEarliest)) {
+    const UnreadRange& range = ranges.at(partition);
+    if (!start.ok() || *start >= range.end) continue;
+    retained[partition] = {std::max(range.from, *start), range.end};
+  }
+  return retained;
 }
 
 UnreadByPosition WithPositions(const std::map<client::TopicPartition, FirstUnread>& found,
@@ -42,7 +58,8 @@ UnreadByPosition ReadUnreadOfGroup(client::Client& client, const TopicsByName& t
   for (const client::GroupProgress* each : wanted) {
     if (const auto range = UnreadRangeOf(*each)) ranges[each->partition] = *range;
   }
-  return WithPositions(ReadFirstUnread(client, topics, ranges, kPartitionBytes, kRounds), ranges);
+  const UnreadRanges retained = RetainedRanges(client, topics, ranges);
+  return WithPositions(ReadFirstUnread(client, topics, retained, kPartitionBytes, kRounds), ranges);
 }
 
 UnreadByPosition ReadTrailingMarkers(client::Client& client, const ProgressOfGroups& progress) {

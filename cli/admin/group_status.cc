@@ -1,5 +1,6 @@
 #include "cli/admin/group_status.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -123,7 +124,10 @@ void ForEachGroupBatch(client::Client& client, std::span<GroupStatus> groups,
 
 // No broker lists the groups of a partition of __consumer_offsets that has no leader.
 absl::Status CheckGroupCoordinators(const kafka::MetadataResponse& metadata) {
-  if (PartitionsWithoutLeader(metadata.topics, {}).empty()) return absl::OkStatus();
+  const auto lacks_leader = [](const Topic& topic) {
+    return topic.name == "__consumer_offsets" && CountPartitions(topic).leaderless > 0;
+  };
+  if (std::ranges::none_of(metadata.topics, lacks_leader)) return absl::OkStatus();
   return client::KafkaError(kafka::ErrorCode::kCoordinatorNotAvailable,
                             "Some partitions of __consumer_offsets have no leader.");
 }
@@ -162,9 +166,11 @@ std::vector<client::GroupProgress> PositionsOfGroup(const GroupStatus& group,
 }  // namespace
 
 absl::StatusOr<ListedGroups> ListAvailableGroups(client::Client& client) {
-  const std::vector<std::string> names = {"__consumer_offsets"};
-  ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Metadata(&names));
-  ListedGroups listed{.groups = {}, .error = CheckGroupCoordinators(cluster)};
+  // A request that names __consumer_offsets would count as a denial for most users.
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(nullptr));
+  // Metadata with topics still lists a broker for some seconds after it has stopped.
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
+  ListedGroups listed{.groups = {}, .error = CheckGroupCoordinators(metadata)};
   // Two brokers can list a group whose coordinator moves between the requests.
   std::map<std::string, GroupStatus> by_id;
   for (const auto& broker : cluster.brokers) {

@@ -28,12 +28,16 @@ absl::Status CheckHasLeader(const TopicsByName& topics, const client::TopicParti
 
 absl::StatusOr<TopicsByName> ReadTopicsByName(client::Client& client,
                                               const std::set<std::string>& names) {
-  const std::vector<std::string> list(names.begin(), names.end());
-  ASSIGN_OR_RETURN(kafka::MetadataResponse metadata, client.Metadata(&list));
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.include_topic_authorized_operations = true;
+  for (const std::string& name : names) request.topics->push_back({{}, name});
+  ASSIGN_OR_RETURN(auto metadata,
+                   client.Send<kafka::MetadataResponse>(client::Target::Any(), request));
   TopicsByName topics;
   for (Topic& topic : metadata.topics) {
     std::ranges::sort(topic.partitions, {}, &TopicsPartition::partition_index);
-    std::string name = *topic.name;
+    std::string name = topic.name.value_or("");
     topics.emplace(std::move(name), std::move(topic));
   }
   const auto is_returned = [&](const std::string& name) { return topics.contains(name); };

@@ -12,14 +12,22 @@
 #include "absl/status/statusor.h"
 #include "cli/admin/cluster_view.h"
 #include "cli/client/offsets.h"
+#include "common/acl.h"
 
 namespace garam::cli {
 
-// The partitions of each topic are sorted. A topic's error is in its entry.
+// The partitions of each topic are sorted. An entry has the topic's error, and the operations that
+// the user may perform on it.
 using TopicsByName = std::map<std::string, Topic>;
 
 absl::StatusOr<TopicsByName> ReadTopicsByName(client::Client& client,
                                               const std::set<std::string>& names);
+
+// Whether a response's authorized operations include `operation`. An optional request that is sent
+// periodically should check this first, because brokers log denials and raise an alert for them.
+inline bool IncludesOperation(int32_t authorized_operations, AclOperation operation) {
+  return (authorized_operations & (1 << static_cast<int>(operation))) != 0;
+}
 
 // Like client::ListOffsets, but a partition that has no leader in `topics` fails at once.
 client::OffsetsAt ListAvailableOffsets(

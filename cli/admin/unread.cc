@@ -1,5 +1,6 @@
 #include "cli/admin/unread.h"
 
+#include <utility>
 #include <vector>
 
 #include "common/record_batch.h"
@@ -63,7 +64,8 @@ std::optional<FirstUnread> FirstUnreadOf(std::string_view batches, UnreadRange r
 
 std::map<client::TopicPartition, FirstUnread> ReadFirstUnread(
     client::Client& client, const TopicsByName& topics,
-    std::map<client::TopicPartition, UnreadRange> ranges, int32_t partition_bytes, int rounds) {
+    const std::map<client::TopicPartition, UnreadRange>& ranges, int32_t partition_bytes,
+    int rounds) {
   std::map<Uuid, std::string> names;
   for (const auto& [name, topic] : topics) names[topic.topic_id] = name;
   std::map<client::TopicPartition, FirstUnread> found;
@@ -90,7 +92,10 @@ std::map<client::TopicPartition, FirstUnread> ReadFirstUnread(
     }
     return none;
   };
-  for (const auto& [partition, range] : ranges) pending.push_back(partition);
+  for (const auto& [partition, range] : ranges) {
+    const int32_t operations = topics.at(partition.topic).topic_authorized_operations;
+    if (IncludesOperation(operations, AclOperation::kRead)) pending.push_back(partition);
+  }
   for (int round = 0; round < rounds && !pending.empty(); ++round) {
     client.AskLeaders(std::exchange(pending, {}), fetch);
   }

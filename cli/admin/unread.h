@@ -34,6 +34,7 @@ std::optional<FirstUnread> FirstUnreadOf(std::string_view batches, UnreadRange r
 // one larger batch. Partitions that this does not cover, or that fail, are left out of the result.
 std::map<client::TopicPartition, FirstUnread> ReadFirstUnread(
     client::Client& client, const TopicsByName& topics,
-    std::map<client::TopicPartition, UnreadRange> ranges, int32_t partition_bytes, int rounds);
+    const std::map<client::TopicPartition, UnreadRange>& ranges, int32_t partition_bytes,
+    int rounds);
 
 }  // namespace garam::cli

@@ -19,10 +19,15 @@ namespace json = boost::json;
 // The sizes from the brokers that respond. A caller without Describe on the cluster gets none.
 cli::PartitionSizes AvailablePartitionSizes(client::Client& client) {
   cli::PartitionSizes largest;
-  const auto cluster = client.Cluster();
-  if (!cluster.ok()) return largest;
+  kafka::DescribeClusterRequest request;
+  request.include_cluster_authorized_operations = true;
+  const auto cluster = client.Send<kafka::DescribeClusterResponse>(client::Target::Any(), request);
+  if (!cluster.ok() ||
+      !cli::IncludesOperation(cluster->cluster_authorized_operations, AclOperation::kDescribe)) {
+    return largest;
+  }
   for (const auto& broker : cluster->brokers) {
-    const auto sizes = cli::ReadPartitionSizes(client, {broker.node_id});
+    const auto sizes = cli::ReadPartitionSizes(client, {broker.broker_id});
     if (!sizes.ok()) continue;
     for (const auto& [partition, bytes] : *sizes) {
       largest[partition] = std::max(largest[partition], bytes);
@@ -73,7 +78,8 @@ Result GetTopics(const Call& call) {
 void AddGroupsOfTopic(client::Client& client, const std::string& topic,
                       const std::set<client::TopicPartition>& shown, json::object& result) {
   constexpr size_t kGroupsMax = 20;
-  auto listed = cli::ListAvailableGroups(client).value_or(cli::ListedGroups());
+  absl::StatusOr<cli::ListedGroups> read = cli::ListAvailableGroups(client);
+  cli::ListedGroups listed = read.ok() ? *std::move(read) : cli::ListedGroups{{}, read.status()};
   cli::ReadCommittedOffsets(client, listed.groups);
   json::array groups;
   size_t count = 0;

@@ -117,8 +117,9 @@ def test_lag_in_time_and_lag_of_a_marker(healthy, api, page):
     assert markers == {"done": True, "slow": False}
     slow = api.get("/group", id="slow")
     assert [(each["lag"], int(each["lag_ms"]) // HOUR_MS) for each in slow["partitions"]] == [("2", 0), ("8", 20)]
+    api.post("/topics/aged/delete-records", {"partitions": [{"partition": 1, "before": "10"}]})
     page.goto(page_url(healthy[1], "#/groups?group=slow"))
-    expect(stat(page, "Time behind")).to_contain_text("20 h")
+    expect(stat(page, "Time behind")).to_contain_text("10 h")
     commit(healthy, "slow", "aged", {0: 3, 1: 15})
     expect(page.get_by_text("The lag consists only of transaction markers")).to_be_visible()
     expect(stat(page, "Time behind")).to_have_text("0 ms")

@@ -32,6 +32,8 @@ def test_the_pages_outlive_the_coordinator_and_the_majority(three, page):
     expect(rebalances).to_contain_text("after")
     expect(rebalances).to_contain_text("before")
     expect(page.get_by_role("cell", name="LEADER_NOT_AVAILABLE")).to_have_count(1)
+    error = Api(last).get("/groups")["error"]
+    assert not error or error["code"] != "REQUEST_TIMED_OUT", "the list does not wait for the dead broker"
     second.kill()
     expect(page.get_by_role("cell", name="LEADER_NOT_AVAILABLE")).to_have_count(2)
     expect(page.get_by_text("≥ 6")).to_be_visible()
@@ -82,6 +84,8 @@ def test_a_user_sees_what_the_acls_allow(make_cluster, broker_settings, page):
     assert [(each["name"], each["bytes"]) for each in alice.get("/topics", sizes=True)["topics"]] == [("open", None)]
     assert [(each["id"], each["lag"]) for each in alice.get("/groups")["groups"]] == [("open-app", "4")]
     assert alice.get("/group", id="open-app")["lag_ms"] is None, "a timestamp is part of a record"
+    assert alice.get("/topics/open")["group_count"] == 1
+    assert "kafka-acls" not in cluster[1].log_text(), "a page that only polls causes no denials"
     assert Api(cluster[1], secure.ADMIN).get("/group", id="open-app")["lag_ms"] is not None
     for method, path, body, query in [
         ("GET", "/topics/secret", None, {}), ("GET", "/topics/open/configs", None, {}),
@@ -94,6 +98,7 @@ def test_a_user_sees_what_the_acls_allow(make_cluster, broker_settings, page):
         ("POST", "/group/offsets", {"offsets": [{"topic": "open", "partition": 0, "offset": "0"}]}, {"id": "open-app"}),
     ]:
         assert alice.error(method, path, body, **query).status == 403, path
+    eventually(lambda: "kafka-acls" in cluster[1].log_text(), what="a denial in the log")
     deletion = alice.post("/topics/open/delete-records", {"partitions": [{"partition": 0, "before": "-1"}]})
     assert deletion["partitions"][0]["error"]["code"] == "TOPIC_AUTHORIZATION_FAILED"
     page.goto(page_url(cluster[1], "#/topics?topic=open&tab=configuration"))

@@ -183,7 +183,7 @@ def test_edits_configs_and_locates_a_key(healthy, api, page):
     dialog.get_by_label("Value").fill("60000")
     submit(dialog)
     rows = page.locator("tbody tr")
-    expect(rows.nth(0)).to_contain_text("60000 1 minDefault: 604800000")
+    expect(rows.nth(0)).to_contain_text("60000 = 1 minDefault: 604800000")
     expect(rows.nth(1)).to_contain_text("segment.ms Override")
     browser.screenshots(page, "topic-configs", lambda _: expect(rows.first).to_be_visible())
     submit(open_dialog(page, "Reset segment.ms to its default"))

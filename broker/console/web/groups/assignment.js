@@ -32,8 +32,8 @@ export class MemberColors {
 function memberNode({ id, instance_id, client_id, host, partitions }, color) {
   return h("li", { key: id }, h("div", { class: "node member", title: id, style: { "--tone": color } },
     h("span", { class: "name truncate" }, instance_id || client_id || shortId(id)),
-    h("span", { class: "hint truncate" }, shortId(id), h("span", { class: "wide" }, ` · ${host}`),
-      partitions > 0 && ` · ${t("partitionCount", { count: partitions })}`)));
+    h("span", { class: "hint truncate" }, shortId(id),
+      h("span", { class: "wide" }, ` · ${host}`, partitions > 0 && ` · ${t("partitionCount", { count: partitions })}`))));
 }
 
 /** @param {Api.GroupPartition} each @param {Api.GroupMember | undefined} owner @param {MemberColors} colors */

@@ -41,12 +41,14 @@ function drawHeader(page, id, detail) {
   });
 }
 
-/** @param {Sample[]} samples @param {"lag" | "lag_ms"} name */
-function chart(samples, name) {
+/** @param {Sample[]} samples @param {"lag" | "lag_ms"} name @param {(value: bigint) => string} format */
+function chart(samples, name, format) {
   const known = samples.filter((sample) => sample[name] !== null);
   const seconds = Math.max(Math.round(((known.at(-1)?.time ?? 0) - (known[0]?.time ?? 0)) / 1000), 1);
-  const label = t("history", { duration: formatDuration(1000 * seconds) });
-  return known.length > 0 && h("div", { class: "history" }, sparkline(known.map((sample) => Number(sample[name])), label), label);
+  const values = known.map((sample) => BigInt(sample[name] ?? 0));
+  const peak = format(values.reduce((a, b) => (a > b ? a : b), 0n));
+  const label = t("history", { duration: formatDuration(1000 * seconds), peak });
+  return values.length > 0 && h("div", { class: "history" }, sparkline(values.map(Number), label), label);
 }
 
 /** @param {Api.GroupDetail} detail @param {Sample[]} samples */
@@ -57,9 +59,9 @@ function statsOf({ group, lag_ms, idle_count, partition_count, unassigned_count 
     hasPartitions(group) && [
       stat(t("partitions"), formatNumber(partition_count),
         { detail: unassigned_count > 0 && t("unassignedCount", { count: unassigned_count }) }),
-      stat(t("lag"), lagLabel(group), { detail: [chart(samples, "lag"), group.is_lag_partial && t("lagPartial")] }),
+      stat(t("lag"), lagLabel(group), { detail: [chart(samples, "lag", formatNumber), group.is_lag_partial && t("lagPartial")] }),
       stat(t("lagTime"), lag_ms === null ? "–" : formatDuration(lag_ms),
-        { detail: lag_ms === null ? group.lag !== null && t("lagTimeUnknown") : chart(samples, "lag_ms") }),
+        { detail: lag_ms === null ? group.lag !== null && t("lagTimeUnknown") : chart(samples, "lag_ms", formatDuration) }),
     ],
   ];
 }

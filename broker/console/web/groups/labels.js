@@ -41,7 +41,7 @@ export function lagLabel({ lag, is_only_markers, is_lag_partial }) {
  * @param {string} id
  */
 export function shortId(id) {
-  return id && `…${id.slice(-6)}`;
+  return id && `#${id.slice(-6)}`;
 }
 
 /** @param {Api.GroupMember} member */

@@ -36,9 +36,9 @@ function item(rebalance) {
     h("span", { class: "dot" }),
     h("div", null,
       h("span", { class: "name" }, text ? t(text) : cause), " ",
-      h("span", { class: "muted", title: member_id }, client_id, " ", shortId(member_id)),
-      h("div", { class: "hint" }, details.filter(Boolean).join(" · "))),
-    h("time", { class: "hint", title: formatTime(time_ms) }, formatClock(time_ms)));
+      h("span", { class: "muted", title: member_id }, client_id, " ", shortId(member_id))),
+    h("time", { class: "hint", title: formatTime(time_ms) }, formatClock(time_ms)),
+    h("p", { class: "hint" }, details.filter(Boolean).join(" · ")));
 }
 
 /** @param {Api.GroupRebalance[]} rebalances */

@@ -38,8 +38,8 @@ export const t = defineTexts({
   lagCount: ["lag {count}", "랙 {count}"],
   lagTime: ["Time behind", "지연 시간"],
   lagTimeHint: ["Age of the oldest unread record", "읽지 않은 가장 오래된 레코드 기준"],
-  lagTimeUnknown: ["The first unread record could not be read", "읽지 않은 첫 레코드를 확인하지 못했습니다"],
-  history: ["Last {duration}", "최근 {duration}"],
+  lagTimeUnknown: ["The first unread record is not accessible", "읽지 않은 첫 레코드에 접근할 수 없습니다"],
+  history: ["Last {duration}, peak {peak}", "최근 {duration}, 최대 {peak}"],
   lagPartial: ["The lag of some partitions is unknown", "일부 파티션의 랙을 알 수 없습니다"],
   marker: ["marker", "마커"],
   markerHint: [

@@ -12,12 +12,13 @@ import { t } from "./texts.js";
 /** @typedef {import("../lib/page.js").Page} Page */
 
 /**
- * "7 d" for retention.ms=604800000. Small and practically unlimited values get no such text.
+ * "= 7 d" for retention.ms=604800000. Small and practically unlimited values get no such text.
  * @param {string} name @param {string | null} value
  */
 function withUnit(name, value) {
   if (!/^\d{4,15}$/.test(value ?? "")) return "";
-  return name.endsWith(".ms") ? formatDuration(Number(value)) : name.endsWith(".bytes") ? formatBytes(Number(value)) : "";
+  if (name.endsWith(".ms")) return `= ${formatDuration(Number(value))}`;
+  return name.endsWith(".bytes") ? `= ${formatBytes(Number(value))}` : "";
 }
 
 /** @param {Api.TopicConfig} config */
@@ -31,7 +32,7 @@ function edit(page, topic, config) {
   formDialog(page, {
     title: t("edit", { name }), submitLabel: t("save"), intro: h("span", { lang: "en" }, config.documentation),
     fields: { value: { label: t("value"), value: config.value ?? "", hint: defaultText(config) } },
-    preview: ({ value }) => withUnit(name, value) && h("div", { class: "muted" }, `= ${withUnit(name, value)}`),
+    preview: ({ value }) => withUnit(name, value) && h("div", { class: "muted" }, withUnit(name, value)),
     command: ({ value }) => garam("topic alter", [topic], "--set", `${name}=${value}`),
     submit: ({ value }) => patch("/topics/{topic}/configs", { topic, set: [{ name, value }] }).then(() => t("saved", { name })),
   });
@@ -58,7 +59,8 @@ export function configsTab(page, topic) {
         h("span", { class: "name" }, name), is_override && [" ", badge(t("override"), "info")],
         h("div", { class: "hint wide", lang: "en" }, documentation)] },
       { id: "value", title: t("value"), cell: (config) => [
-        h("code", null, config.value || "–"), " ", h("span", { class: "muted nowrap" }, withUnit(config.name, config.value)),
+        h("code", null, config.value || "–"), " ",
+        h("span", { class: "hint nowrap" }, withUnit(config.name, config.value)),
         config.is_override && h("div", { class: "hint" }, defaultText(config))] },
       canWrite() && { id: "actions", title: "", numeric: true, cell: (config) => [
         config.is_override && button(t("reset", { name: config.name }), () => reset(page, topic, config), { ...options, icon: "refresh" }),

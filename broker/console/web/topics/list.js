@@ -48,7 +48,7 @@ function columns() {
       cell: ({ partitions }) => formatNumber(partitions) },
     { id: "replicas", title: t("replicas"), numeric: true, wide: true, sort: ({ replicas }) => replicas,
       cell: ({ replicas }) => replicas },
-    { id: "size", title: t("size"), numeric: true, sort: ({ bytes }) => Number(bytes),
+    { id: "size", title: t("size"), numeric: true, wide: true, sort: ({ bytes }) => Number(bytes),
       cell: ({ bytes }) => (bytes === null ? "–" : formatBytes(bytes)) },
     canReadRecords() && { id: "records", title: h("span", { class: "visually-hidden" }, t("records")), numeric: true, wide: true,
       cell: ({ name }) => h("a", { href: link("records", { topic: name }) }, t("records")) },

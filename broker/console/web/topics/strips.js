@@ -43,7 +43,8 @@ function commitLabel({ group, color, offset }, start, end) {
 /** @param {Api.TopicPartitionDetail} partition @param {Commit[]} commits */
 function strip(partition, commits) {
   if (partition.start === null || partition.end === null) {
-    return h("div", { class: "offsets muted" }, h("div", { class: "strip blank" }), partition.error?.message);
+    const reason = partition.leader < 0 ? t("offsetsUnknown") : partition.error?.message;
+    return h("div", { class: "offsets muted" }, h("div", { class: "strip blank" }), reason);
   }
   const [start, end, stable] = [BigInt(partition.start), BigInt(partition.end), BigInt(partition.stable ?? partition.end)];
   return h("div", { class: "offsets" },
