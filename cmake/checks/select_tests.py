@@ -42,6 +42,7 @@ END_TO_END = {
     "cli/dead_letters/": "console/",
     "cli/experiment/": "experiment",
     "cli/garam/": "balance beginners_errors garam garam_group garam_records security_commands",
+    "cli/garam/dlq": "console/ garam",
     "cli/garam/health": "garam read_only",
     "cli/garam/recover": "recover",
     "cli/garam/backup.cc": "backup backup_security migrate",
