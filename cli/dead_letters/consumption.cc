@@ -38,21 +38,20 @@ GroupPositions GroupPositions::Read(client::Client& client, const std::vector<Ma
   }
   GroupPositions positions;
   if (partitions.empty()) return positions;
-  // A broker that is down must not delay the letters themselves.
-  const client::milliseconds timeout = client.SetApiTimeout(client::milliseconds{500});
   if (const auto cluster = client.Cluster(); cluster.ok()) {
     for (const auto& broker : cluster->brokers) {
       positions.ReadBroker(client, broker.node_id, partitions);
     }
   }
-  client.SetApiTimeout(timeout);
   return positions;
 }
 
 void GroupPositions::ReadBroker(client::Client& client, int32_t broker,
                                 const std::set<client::TopicPartition>& partitions) {
   const client::Target target = client::Target::Node(broker);
-  const auto listed = client.Send<kafka::ListGroupsResponse>(target, kafka::ListGroupsRequest());
+  // A coordinator that is unavailable must not delay the letters, so its error is not retried.
+  const auto listed = client.Send<kafka::ListGroupsResponse>(
+      target, kafka::ListGroupsRequest(), [](const auto&) { return absl::OkStatus(); });
   if (!listed.ok()) return;
   std::vector<std::string> groups;
   for (const auto& group : listed->groups) groups.push_back(group.group_id);

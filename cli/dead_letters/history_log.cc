@@ -5,10 +5,12 @@
 #include <algorithm>
 #include <limits>
 #include <set>
+#include <utility>
 
 #include "cli/admin/group_offsets.h"
 #include "cli/admin/topic_changes.h"
 #include "cli/browse/writer.h"
+#include "cli/client/configs.h"
 #include "cli/client/hint.h"
 #include "cli/client/offsets.h"
 #include "cli/dead_letters/letters.h"
@@ -36,13 +38,25 @@ absl::Status ExplainDenial(const absl::Status& status) {
 
 }  // namespace
 
+absl::Status HistoryLog::LookUp() {
+  if (topic_) return absl::OkStatus();
+  absl::StatusOr<browse::Topic> topic = FindTopicOnce(client_, std::string(kHistoryTopic));
+  if (absl::IsNotFound(topic.status())) return absl::OkStatus();
+  RETURN_IF_ERROR(ExplainDenial(topic.status()));
+  topic_ = *std::move(topic);
+  return absl::OkStatus();
+}
+
+absl::Status HistoryLog::ReadIfAvailable() {
+  RETURN_IF_ERROR(LookUp());
+  if (!topic_) return absl::OkStatus();
+  RETURN_IF_ERROR(CheckLeader(*topic_, 0));
+  return Read();
+}
+
 absl::Status HistoryLog::Read() {
-  if (!topic_) {
-    absl::StatusOr<browse::Topic> topic = FindTopicOnce(client_, std::string(kHistoryTopic));
-    if (absl::IsNotFound(topic.status())) return absl::OkStatus();
-    RETURN_IF_ERROR(ExplainDenial(topic.status()));
-    topic_ = *std::move(topic);
-  }
+  RETURN_IF_ERROR(LookUp());
+  if (!topic_) return absl::OkStatus();
   old_before_ms_ = cli::CurrentTimeMs() - kObsoleteAfterMs;
   const browse::Range rest{0, end_, std::numeric_limits<int64_t>::max()};
   const auto progress =
@@ -94,8 +108,24 @@ absl::Status HistoryLog::Create() {
   return absl::OkStatus();
 }
 
+// A consumer's request may have created the topic with the default policy, which deletes entries.
+absl::Status HistoryLog::CheckCleanupPolicy() {
+  if (std::exchange(is_policy_checked_, true)) return absl::OkStatus();
+  const auto configs = client::DescribeConfigs(client_, {.name = std::string(kHistoryTopic)});
+  // Senders need not have the right DescribeConfigs.
+  if (!configs.ok()) return absl::OkStatus();
+  const auto policy =
+      std::ranges::find(*configs, std::string("cleanup.policy"), &client::Config::name);
+  if (policy == configs->end() || policy->value == "compact") return absl::OkStatus();
+  return client::WithHint(
+      absl::FailedPreconditionError(
+          fmt::format("retention would delete the entries of {}", kHistoryTopic)),
+      fmt::format("Run `garam config set --topic {} cleanup.policy=compact`.", kHistoryTopic));
+}
+
 absl::Status HistoryLog::Write(std::span<const browse::Contents> records) {
   if (!topic_) RETURN_IF_ERROR(Create());
+  RETURN_IF_ERROR(CheckCleanupPolicy());
   int64_t written_end = end_;
   while (!records.empty()) {
     const auto some = records.first(std::min(records.size(), kEntriesPerWrite));

@@ -32,6 +32,8 @@ class HistoryLog {
   // Applies the entries that have been appended since the last call. If the topic does not exist,
   // the history is empty.
   absl::Status Read();
+  // The same, but fails at once while the topic has no leader.
+  absl::Status ReadIfAvailable();
   // Appends `entries`, and reads up to them at least. Creates the topic if necessary. After an
   // error, some entries may have been appended.
   absl::Status Append(std::span<const Entry> entries);
@@ -44,7 +46,9 @@ class HistoryLog {
   int64_t end() const { return end_; }
 
  private:
+  absl::Status LookUp();
   absl::Status Create();
+  absl::Status CheckCleanupPolicy();
   absl::Status Write(std::span<const browse::Contents> records);
   void Apply(const browse::Record& record);
   std::vector<std::string> KeysOfDeletedLetters();
@@ -53,6 +57,7 @@ class HistoryLog {
   client::Client& client_;
   const Subject subject_;
   std::optional<browse::Topic> topic_;
+  bool is_policy_checked_ = false;
   History history_;
   int64_t end_ = 0;
   int64_t old_before_ms_ = 0;

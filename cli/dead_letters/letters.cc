@@ -34,6 +34,7 @@ absl::StatusOr<std::optional<browse::Record>> ReadCommittedRecord(client::Client
                                                                   const browse::Topic& topic,
                                                                   LetterId id) {
   if (id.partition < 0 || id.partition >= topic.partitions || id.offset < 0) return std::nullopt;
+  RETURN_IF_ERROR(CheckLeader(topic, id.partition));
   ASSIGN_OR_RETURN(auto record, browse::ReadRecord(client, topic, id.partition, id.offset));
   if (record && !IsCommittedData(*record)) record.reset();
   return record;
@@ -52,11 +53,14 @@ absl::StatusOr<browse::Topic> FindTopicOnce(client::Client& client, const std::s
   if (topic.error_code == kafka::ErrorCode::kTopicAuthorizationFailed) {
     return client::TopicAuthorizationError(name);
   }
-  // A topic that is being created has a retriable error.
-  if (topic.error_code != kafka::ErrorCode::kNone || topic.partitions.empty()) {
-    return browse::FindTopic(client, name);
-  }
-  return browse::Topic{name, topic.topic_id, static_cast<int32_t>(topic.partitions.size())};
+  return browse::FindTopic(client, name);
+}
+
+absl::Status CheckLeader(const browse::Topic& topic, int32_t partition) {
+  const auto index = static_cast<size_t>(partition);
+  if (index >= topic.leaders.size() || topic.leaders[index] >= 0) return absl::OkStatus();
+  return client::KafkaError(kafka::ErrorCode::kLeaderNotAvailable,
+                            fmt::format("{}-{} has no leader.", topic.name, partition));
 }
 
 std::vector<browse::Range> JoinRanges(std::vector<browse::Range> ranges) {

@@ -38,6 +38,9 @@ struct Letter {
 // Unlike browse::FindTopic, fails at once with kNotFound if the topic does not exist.
 absl::StatusOr<browse::Topic> FindTopicOnce(client::Client& client, const std::string& name);
 
+// Fails if the partition had no leader when the topic was looked up. A request would wait for one.
+absl::Status CheckLeader(const browse::Topic& topic, int32_t partition);
+
 // Sorts `ranges`, joins those that touch or overlap, and removes empty ones.
 std::vector<browse::Range> JoinRanges(std::vector<browse::Range> ranges);
 

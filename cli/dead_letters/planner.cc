@@ -61,7 +61,7 @@ absl::StatusOr<Delivery> Planner::Plan(const Letter& letter) {
   auto target = targets_.find(name);
   if (target == targets_.end()) target = targets_.emplace(name, FindTopicOnce(client_, name)).first;
   RETURN_IF_ERROR(target->second.status());
-  Delivery delivery{letter.id(), *target->second};
+  Delivery delivery{letter.id(), {name, target->second->id, target->second->partitions}};
   if (corrected_ == letter.id()) {
     delivery.contents = *selection_.correction;
   } else {

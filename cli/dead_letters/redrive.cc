@@ -295,7 +295,7 @@ void Sender::ReportPending(const absl::Status& error) {
 absl::Status PreviewStep(client::Client& client, const browse::Topic& topic, Selection& selection,
                          Preview& preview) {
   HistoryLog log(client, topic);
-  RETURN_IF_ERROR(log.Read());
+  RETURN_IF_ERROR(log.ReadIfAvailable());
   preview.history_end = log.end();
   ASSIGN_OR_RETURN(const std::vector<PlannedLetter> planned,
                    Planner(client, topic, selection).PlanStep(log.history()));

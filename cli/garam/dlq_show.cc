@@ -205,7 +205,7 @@ absl::Status PrintLetter(Session& session, const LetterArguments& arguments,
 absl::StatusOr<int> ShowDeadLetters(Session& session) {
   ASSIGN_OR_RETURN(const LetterArguments arguments, ReadLetterArguments(session));
   dl::HistoryLog log(*arguments.client, arguments.topic);
-  if (const absl::Status status = log.Read(); !status.ok()) {
+  if (const absl::Status status = log.ReadIfAvailable(); !status.ok()) {
     session.PrintNote(fmt::format("Letters that have been sent may appear as unsent: {}",
                                   std::string(status.message())));
   }

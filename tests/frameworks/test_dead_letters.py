@@ -69,7 +69,8 @@ def test_connect(three: Cluster, tmp_path: pathlib.Path) -> None:
     produce(three, "lines", [{"value": "not JSON"}])
     sink = tmp_path / "sink"
     config = {"connector.class": "FileSink", "topics": "lines", "file": str(sink), "tasks.max": "1",
-              "value.converter": "org.apache.kafka.connect.json.JsonConverter", "value.converter.schemas.enable": "false",
+              "value.converter": "org.apache.kafka.connect.json.JsonConverter",
+              "value.converter.schemas.enable": "false",
               "errors.tolerance": "all", "errors.deadletterqueue.topic.name": "rejects",
               "errors.deadletterqueue.context.headers.enable": "true"}
     with Programs(tmp_path) as programs:

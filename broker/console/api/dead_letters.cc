@@ -123,7 +123,7 @@ Result DescribeDeadLetterTopic(const Call& call) {
   ASSIGN_OR_RETURN(const dl::Extent extent, dl::ReadExtent(call.client, topic));
   ASSIGN_OR_RETURN(const std::string guess, dl::GuessSource(call.client, topic.name));
   dl::HistoryLog log(call.client, topic);
-  const absl::Status history_status = log.Read();
+  const absl::Status history_status = log.ReadIfAvailable();
   dl::Digest version;
   version.Add(topic.id.raw()).Add(Exact(log.end()));
   for (const browse::Range& range : extent.ranges) {
@@ -141,7 +141,7 @@ Result CountDeadLetterCauses(const Call& call) {
   ASSIGN_OR_RETURN(const browse::Topic topic, DeadLetterTopicOf(call));
   ASSIGN_OR_RETURN(dl::Extent extent, LettersAfterCursor(call, topic));
   dl::HistoryLog log(call.client, topic);
-  const absl::Status history_status = log.Read();
+  const absl::Status history_status = log.ReadIfAvailable();
   dl::CauseCounter counter;
   RETURN_IF_ERROR(dl::ReadStep(call.client, topic, extent.ranges, [&](const dl::Letter& letter) {
     counter.Add(letter, log.history());
@@ -174,7 +174,7 @@ Result ListDeadLetters(const Call& call) {
     ASSIGN_OR_RETURN(extent, LettersAfterCursor(call, topic));
   }
   dl::HistoryLog log(call.client, topic);
-  const absl::Status history_status = log.Read();
+  const absl::Status history_status = log.ReadIfAvailable();
   LetterRows rows;
   RETURN_IF_ERROR(dl::ReadStep(call.client, topic, extent.ranges, [&](const dl::Letter& letter) {
     const bool has_cause = cause.empty() || letter.cause.id == cause;
@@ -213,7 +213,7 @@ Result ShowDeadLetter(const Call& call) {
   ASSIGN_OR_RETURN(const browse::Topic topic, DeadLetterTopicOf(call));
   ASSIGN_OR_RETURN(const dl::Letter letter, dl::ReadLetter(call.client, topic, id));
   dl::HistoryLog log(call.client, topic);
-  const absl::Status history_status = log.Read();
+  const absl::Status history_status = log.ReadIfAvailable();
   LetterRows rows;
   rows.Add(letter);
   return json::object{{"letter", rows.Finish(call.client, log.history()).front()},

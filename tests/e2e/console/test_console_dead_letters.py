@@ -1,6 +1,5 @@
 """Dead letters through the API and through `garam dlq`."""
 import base64
-import json
 
 import confluent_kafka
 import pytest
@@ -26,7 +25,8 @@ def test_finds_topics_by_name_and_by_headers(healthy, api):
     produce(healthy, "find-retry-1000", [{"value": "x", "headers": [("kafka_original-topic", "find")]}])
     produce(healthy, "find", [{"value": "came back", "headers": spring_headers("find", 0, 0)}])
 
-    found = {name: (topic["convention"], topic["source"], topic["is_source_guessed"], topic["offsets"], topic["is_retry"])
+    fields = "convention", "source", "is_source_guessed", "offsets", "is_retry"
+    found = {name: tuple(topic[field] for field in fields)
              for name, topic in found_topics(api).items() if "find" in name}
     assert found == {"find-dlq": ("none", "find", True, "0", False),
                      "error.find.billing": ("spring-cloud-stream", "find", True, "0", False),
@@ -70,7 +70,8 @@ def test_sends_one_cause_and_skips_aborted_and_open_letters(healthy, api):
     produce(healthy, "causes-dlt", [{"value": "other", "partition": 0,
                                      "headers": spring_headers("causes", 0, 0, exception="Other")}])
     producer = transactional_producer(healthy, "causes")
-    for value, end in ("aborted", producer.abort_transaction), ("committed", producer.commit_transaction), ("open", None):
+    ends = {"aborted": producer.abort_transaction, "committed": producer.commit_transaction, "open": None}
+    for value, end in ends.items():
         producer.begin_transaction()
         producer.produce("causes-dlt", value, partition=0, headers=spring_headers("causes", 0, 0, "order 1 is bad"))
         producer.flush(WAIT_S)
@@ -101,7 +102,7 @@ def test_corrections(healthy, api):
         "key": {"text": "새 키"}, "value": {"base64": base64.b64encode(b"\xff").decode()},
         "headers": [{"name": "fixed", "value": {"text": "yes"}}]})
     dlq(healthy, "redrive", "fix-dlt", "0:1", "--key", "k")
-    dlq(healthy, "redrive", "fix-dlt", "0:2", "--record", json.dumps({"value": None, "headers": [{"key": "h", "value": ""}]}))
+    dlq(healthy, "redrive", "fix-dlt", "0:2", "--record", '{"value": null, "headers": [{"key": "h", "value": ""}]}')
 
     def contents(topic):
         return [(each.key(), each.value(), each.headers()) for each in stored(healthy, topic)]
@@ -168,7 +169,7 @@ def test_modes(make_cluster, mode):
         assert api.error("GET", "/dead-letters/orders-dlt/letters").status == 403
     else:
         assert api.post("/dead-letters/orders-dlt/preview")["destinations"][0]["letters"] == 1
-        assert HISTORY not in cluster.metadata([HISTORY]).topics or cluster.metadata([HISTORY]).topics[HISTORY].error
+        assert cluster.metadata([HISTORY]).topics[HISTORY].error, "a preview creates no topic"
 
 
 def test_needs_exactly_the_documented_rights(make_cluster):
@@ -186,10 +187,8 @@ def test_needs_exactly_the_documented_rights(make_cluster):
     assert detail["original"]["error"]["code"] == detail["history_error"]["code"] == "TOPIC_AUTHORIZATION_FAILED"
     assert HISTORY in alice.error("POST", f"{path}/send", body).message
 
-    for operation, topic in ("Read", HISTORY), ("Describe", "orders"), ("Create", HISTORY), ("Write", HISTORY):
+    for operation, topic in ("Read", HISTORY), ("Describe", "orders"), ("Write", HISTORY), ("Create", HISTORY):
         security.add_acl("alice", operation, "topic", topic)
-        security.add_acl("alice", "IdempotentWrite", "cluster")
         assert states(alice.post(f"{path}/send", body)["outcomes"]) == ["failed"]
-    security.remove_acl("alice", "IdempotentWrite", "cluster")
     security.add_acl("alice", "Write", "topic", "orders")
     assert [(each["state"], each["offset"]) for each in alice.post(f"{path}/send", body)["outcomes"]] == [("sent", "0")]

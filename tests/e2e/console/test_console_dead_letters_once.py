@@ -82,7 +82,8 @@ def test_a_sender_that_is_killed_again_and_again(healthy):
     expected = fill(healthy, "killed", 12_000, partitions=3)
     for topic in 3 * ["killed", HISTORY]:
         before = end_offset(healthy, topic)
-        with subprocess.Popen(dlq_words(healthy, "redrive", "killed-dlt", "--all"), stdout=subprocess.DEVNULL) as sender:
+        words = dlq_words(healthy, "redrive", "killed-dlt", "--all")
+        with subprocess.Popen(words, stdout=subprocess.DEVNULL) as sender:
             with healthy.connect_leader(topic) as connection:
                 while sender.poll() is None and connection.fetch(topic, 0, before).high_watermark == before:
                     pass
@@ -121,8 +122,9 @@ def test_old_entries_are_removed_with_their_letters_or_their_topic(healthy, api)
     forge_claim(healthy, api, "young", ["0:0"])
     with healthy[1].connect() as connection:
         assert connection.delete_topic("deleted-dlt") == connection.delete_topic("young-dlt") == wire.NONE
-    web_console.run_command(f"kafka-delete-records --bootstrap-server {healthy.bootstrap()} --offset-json-file /dev/stdin",
-                            stdin=json.dumps({"partitions": [{"topic": "trimmed-dlt", "partition": 0, "offset": 1}]}))
+    web_console.run_command(
+        f"kafka-delete-records --bootstrap-server {healthy.bootstrap()} --offset-json-file /dev/stdin",
+        stdin=json.dumps({"partitions": [{"topic": "trimmed-dlt", "partition": 0, "offset": 1}]}))
     send(api, "trimmed-dlt", letters=["0:2"])
     assert {int(each.key().split(b"/")[2]) for each in stored(healthy, HISTORY) if each.value() is None} == removed
 
@@ -152,3 +154,18 @@ def test_brokers_fail_in_the_middle(three, tmp_path):
     assert states(dlq_json(three, "redrive", "strict-dlt", "--all")) == 2 * ["finished"]
     assert write(three, "strict", [b"0", b"1"], producer_id) == (wire.NONE, 0), "a delayed request of the first sender"
     assert values(three, "strict") == [b"0", b"1"]
+
+
+def test_sends_nothing_without_a_usable_history(three):
+    fill(three, "orders", 1)
+    three.create_topic(HISTORY, 1, replicas=1)
+    assert "cleanup.policy=compact" in dlq(three, "redrive", "orders-dlt", "--all", code=1).stderr
+
+    victim = three.leader(HISTORY)
+    api = web_console.Api(three[victim.node % 3 + 1])
+    victim.kill()
+    eventually(lambda: api.get("/dead-letters/orders-dlt")["history_error"])
+    listed = api.get("/dead-letters/orders-dlt/letters")
+    assert len(listed["letters"]) == 1 and listed["history_error"]
+    assert api.error("POST", "/dead-letters/orders-dlt/preview").status == 503
+    assert values(three, "orders") == []

@@ -54,7 +54,7 @@ def test_selects_letters_and_causes(healthy, page):
     expected = fill(healthy, "orders", 60)
     produce(healthy, "orders-dlt", [
         {"key": f"user-{number}", "value": json.dumps({"order": number, "coupon": "봄맞이"}, ensure_ascii=False),
-         "headers": spring_headers("orders", 0, number, f"Coupon '봄맞이' expired {number} days ago", "shop.CouponExpired")}
+         "headers": spring_headers("orders", 0, number, f"'봄맞이' ended {number} days ago", "shop.CouponExpired")}
         for number in range(4)])
     page.goto(web_console.page_url(healthy[1], "#/dead_letters?topic=orders-dlt"))
     for letter in "0:1", "0:3":
@@ -67,7 +67,8 @@ def test_selects_letters_and_causes(healthy, page):
 
     page.get_by_role("row", name="order # is bad").get_by_role("button", name="Send again").click()
     expect(page.locator("dialog")).to_contain_text("2 letters have been sent before")
-    produce(healthy, "orders-dlt", [{"value": "after the preview", "headers": spring_headers("orders", 0, 0, "order 1 is bad")}])
+    produce(healthy, "orders-dlt", [{"value": "after the preview",
+                                     "headers": spring_headers("orders", 0, 0, "order 1 is bad")}])
     press_send(page)
     assert values(healthy, "orders") == expected
 
@@ -76,7 +77,8 @@ def test_selects_letters_and_causes(healthy, page):
     page.get_by_role("link", name="CouponExpired").click()
     expect(page.get_by_role("table", name="Letters").locator("tbody tr")).to_have_count(4)
     page.goto(web_console.page_url(healthy[1], "#/dead_letters"))
-    browser.screenshots(page, "dead-letters-topics", lambda _: expect(page.get_by_role("link", name="orders-dlt")).to_be_visible())
+    browser.screenshots(page, "dead-letters-topics",
+                        lambda _: expect(page.get_by_role("link", name="orders-dlt")).to_be_visible())
 
 
 def test_html_stays_text_and_unchanged_headers_keep_their_bytes(healthy, page):

@@ -57,8 +57,8 @@ export function showLetter(page) {
       guess = (await get("/dead-letters/{topic}", { topic }, signal)).guessed_target;
       detail = await get("/dead-letters/{topic}/letters/{partition}/{offset}", { topic, partition: Number(partition), offset }, signal);
     }
-    const { letter, outgoing } = detail;
-    const send = () => sendDialog(page, { selection: { letters: [letter.id] }, lacksSource: letter.source === null, guess, outgoing });
+    const { letter: { id: shown, source }, outgoing } = detail;
+    const send = () => sendDialog(page, { selection: { letters: [shown] }, lacksSource: source === null, guess, outgoing, source });
     page.setHeader({ ...header, actions: canWrite() && button(t("correct"), send, { kind: "primary", icon: "edit" }) });
     update(page.root, historyNotice(detail.history_error), failureCard(detail),
       h("div", { class: "columns" }, card({ title: t("deadLetter") }, recordView(topic, detail.record)), originalCard(detail)),

@@ -7,12 +7,10 @@ import { canWrite } from "../lib/session.js";
 import { Table } from "../lib/table.js";
 import { button, card, emptyState, loading, segmented } from "../lib/widgets.js";
 import { bytesPreview } from "../records/view.js";
-import { causeName, sendState } from "./parts.js";
+import { causeName, nextScanTime, sendState } from "./parts.js";
 import { t } from "./texts.js";
 
 const PAGE_LETTERS = 50;
-// A long search for letters is repeated so rarely that it takes a tenth of the time.
-const PAUSE_FACTOR = 10;
 
 export class LetterList {
   #page;
@@ -50,7 +48,7 @@ export class LetterList {
     if (version !== this.#searchedVersion && begin >= this.#nextSearch) {
       await this.#search(signal);
       this.#searchedVersion = version;
-      this.#nextSearch = begin + PAUSE_FACTOR * (performance.now() - begin);
+      this.#nextSearch = nextScanTime(begin);
     } else {
       const letter = this.#letters.filter((each) => each.last_send || version !== this.#searchedVersion).map(({ id }) => id);
       if (!letter.length) return;

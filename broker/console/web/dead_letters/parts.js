@@ -60,3 +60,11 @@ export function shortList(numbers) {
 export function unavailableNotice(partitions) {
   return partitions.length > 0 && notice("warn", t("unavailable", { count: partitions.length, partitions: shortList(partitions) }));
 }
+
+/**
+ * When to repeat a scan that has just ended, so that scanning takes at most a tenth of the time.
+ * @param {number} begin The scan's start, from performance.now().
+ */
+export function nextScanTime(begin) {
+  return begin + 10 * (performance.now() - begin);
+}

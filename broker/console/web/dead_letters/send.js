@@ -16,6 +16,7 @@ import { t } from "./texts.js";
  * @property {boolean} lacksSource Some letters do not name their original topic.
  * @property {string | null} guess The topic that the name suggests.
  * @property {Api.DeadLetterRecord} [outgoing] The record to correct.
+ * @property {string | null} [source] Its original topic.
  * @property {() => void} [onSent]
  */
 
@@ -66,7 +67,6 @@ function previewContent({ destinations, already_sent, unconfirmed, failed, failu
     failed > 0 && notice("danger", t("cannotSend", { count: failed }),
       failures.slice(0, FAILURES_SHOWN).map(({ letter, error }) => h("div", { class: "hint" }, `${letter}: ${error?.message}`))),
     unavailableNotice(unavailable),
-    notice("warn", t("everyGroup")),
   ];
 }
 
@@ -89,7 +89,8 @@ class SendForm {
     const isEditable = this.#contents !== null;
     this.#closed = formDialog(page, {
       title: outgoing ? t("correctTitle", { id: selection.letters?.[0] ?? "" }) : t("sendTitle", { topic: this.#topic }),
-      intro: outgoing?.error?.message ?? (outgoing && !isEditable && t("tooLarge")),
+      intro: h("div", { class: "stack send-intro" }, notice("warn", t("everyGroup")),
+        outgoing?.error?.message ?? (outgoing && !isEditable && t("tooLarge"))),
       wide: isEditable, submitLabel: t("send"), fields: this.#fields(), content: this.#progress,
       visible: ({ keyFormat, valueFormat }) => ({
         keyFormat: isEditable, valueFormat: isEditable, headers: isEditable,
@@ -103,19 +104,19 @@ class SendForm {
 
   /** @returns {Record<keyof Values, import("../lib/dialog.js").Field>} */
   #fields() {
-    const { lacksSource, guess } = this.#options;
+    const { lacksSource, guess, source } = this.#options;
     const initial = valuesOf(this.#contents ?? EMPTY);
     /** @type {[string, string][]} */
     const formats = [["text", t("text")], ["hex", "Hex"], ["null", "null"]];
     return {
       target: lacksSource
         ? { label: t("target"), required: true, value: guess ?? "", hint: t(guess ? "targetGuessed" : "targetNeeded") }
-        : { label: t("target"), props: { placeholder: t("targetDefault") } },
+        : { label: t("target"), props: { placeholder: source ?? t("targetDefault") } },
       keyFormat: { label: t("keyFormat"), options: formats, value: initial.keyFormat, half: true },
       valueFormat: { label: t("valueFormat"), options: formats, value: initial.valueFormat, half: true },
       key: { label: t("key"), type: "textarea", value: initial.key, props: { rows: 1 } },
       value: { label: t("value"), type: "textarea", value: initial.value, props: { rows: 4 } },
-      headers: { label: t("headers"), type: "textarea", value: initial.headers, hint: t("headersHint"), props: { rows: 2 } },
+      headers: { label: t("headers"), type: "textarea", value: initial.headers, hint: t("headersHint"), props: { rows: Math.min(initial.headers.split("\n").length + 1, 5) } },
       again: { label: t("again"), type: "checkbox" },
     };
   }

@@ -111,7 +111,7 @@ export const t = defineTexts({
   nothingLeft: ["The selected letters have been sent before.", "선택한 데드 레터는 이미 보냈습니다."],
   nothingSelected: ["The selected letters no longer exist.", "선택한 데드 레터가 더 이상 존재하지 않습니다."],
   done: ["Sent {count} {count|letter|letters}.", "데드 레터 {count}개를 보냈습니다."],
-  doneBefore: ["{count} had been sent by another request.", "{count}개는 다른 요청이 이미 보냈습니다."],
+  doneBefore: ["{count} had been sent before.", "{count}개는 이미 보낸 상태였습니다."],
   problems: ["{failed} failed and {unconfirmed} unconfirmed.", "실패 {failed}개, 확인되지 않음 {unconfirmed}개."],
   safeToRepeat: ["It is safe to press Send again: no letter is sent twice.", "보내기를 다시 눌러도 됩니다. 같은 데드 레터가 두 번 전송되지 않습니다."],
 });

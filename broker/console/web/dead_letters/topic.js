@@ -7,7 +7,7 @@ import { canWrite } from "../lib/session.js";
 import { Table } from "../lib/table.js";
 import { button, card, emptyState, notice, progressBar, stat } from "../lib/widgets.js";
 import { LetterList } from "./letters.js";
-import { causeName, historyNotice, unavailableNotice } from "./parts.js";
+import { causeName, historyNotice, nextScanTime, unavailableNotice } from "./parts.js";
 import { sendDialog } from "./send.js";
 import { t } from "./texts.js";
 
@@ -15,8 +15,6 @@ import { t } from "./texts.js";
 /** @typedef {{causes: Map<string, Api.DeadLetterCause>, others: number}} Counts */
 
 const CAUSES_MAX = 500;
-// A topic that keeps changing is counted again so rarely that it takes a tenth of the time.
-const PAUSE_FACTOR = 10;
 
 /** @param {Counts} counts @param {Api.DeadLetterCauses} step */
 function addStep(counts, step) {
@@ -119,7 +117,7 @@ class TopicView {
       update(this.#progress, cursor !== null && progressBar(1 - Number(step.remaining_offsets) / Number(state.offsets), t("counting")));
     }
     this.#countedVersion = state.version;
-    this.#nextCount = begin + PAUSE_FACTOR * (performance.now() - begin);
+    this.#nextCount = nextScanTime(begin);
   }
 
   /** @param {Counts} counts */
@@ -152,7 +150,7 @@ class TopicView {
         cell: (row) => (this.#state?.history_error ? "–" : formatNumber(row.sent)) },
       { id: "last", title: t("last"), numeric: true, wide: true, sort: (row) => BigInt(row.last_timestamp), cell: (row) => formatTime(row.last_timestamp) },
       canWrite() && { id: "send", title: h("span", { class: "visually-hidden" }, t("send")), numeric: true,
-        cell: (row) => button(t("sendAgain"), () => this.#send({ cause: row.id }, row.without_source > 0), { small: true }) },
+        cell: (row) => button(t("sendAgain"), () => this.#send({ cause: row.id }, row.without_source > 0), { small: true, icon: "send", title: t("sendAgain") }) },
     ];
     return new Table({
       page, columns, label: t("causes"), key: (row) => row.id, sort: "-letters", pageSize: 8,

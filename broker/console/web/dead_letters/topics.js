@@ -8,14 +8,12 @@ import { link, navigate } from "../lib/page.js";
 import { Table } from "../lib/table.js";
 import { t as shared } from "../lib/texts.js";
 import { badge, button, card, emptyState } from "../lib/widgets.js";
-import { conventionName } from "./parts.js";
+import { conventionName, nextScanTime } from "./parts.js";
 import { t } from "./texts.js";
 
 /** @typedef {import("../lib/page.js").Page} Page */
 
 const REFRESH_MS = 3000;
-// A search of many topics is repeated so rarely that it takes a tenth of the time.
-const PAUSE_FACTOR = 10;
 
 /** @param {Page} page */
 function openOther(page) {
@@ -58,7 +56,7 @@ export function showTopics(page) {
     actions: button(t("openOther"), () => openOther(page), { icon: "search" }),
   });
   const table = topicTable(page);
-  const status = h("div", { class: "row hint", role: "status" });
+  const status = h("div", { class: "row hint", role: "status" }, h("span", { class: "spinner" }), shared("loading"));
   page.root.append(card({ flush: true }, table.element), status, commandBox(command("garam", "dlq", "list")));
   let isFirst = true;
   let nextSearch = 0;
@@ -75,6 +73,6 @@ export function showTopics(page) {
       if (isFirst) update(status, cursor !== null && [h("span", { class: "spinner" }), t("searching")]);
     }
     isFirst = false;
-    nextSearch = begin + PAUSE_FACTOR * (performance.now() - begin);
+    nextSearch = nextScanTime(begin);
   }, REFRESH_MS, { inBackground: true });
 }
