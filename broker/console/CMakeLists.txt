@@ -5,7 +5,6 @@ set(GARAM_PRECOMPILED garam_o1_headers)
 # The handlers of the HTTP API.
 file(GLOB handlers RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS api/*.cc)
 garam_library(garam_console_api SOURCES ${handlers} DEPS garam_admin garam_browse garam_dead_letters)
-set_target_properties(garam_console_api PROPERTIES UNITY_BUILD OFF)  # TEMPORARY
 
 # The page's files, compressed. They are outside the unity build, so that a change compiles quickly.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)

@@ -4,7 +4,7 @@
 #include <boost/json/value.hpp>
 
 #include "broker/console/api/errors.h"
-#include "broker/console/api/groups_json.h"
+#include "broker/console/api/json_values.h"
 #include "broker/console/api/record_json.h"
 #include "cli/dead_letters/causes.h"
 #include "cli/dead_letters/consumption.h"
@@ -46,7 +46,7 @@ json::value LastSendJson(const std::optional<dl::Mark>& mark, const dl::GroupPos
   json::array groups;
   for (const dl::Consumption& each : positions.Of(*mark, original_group)) {
     groups.push_back(
-        {{"group", each.group}, {"ref", GroupRef(each.group)}, {"is_consumed", each.is_consumed}});
+        {{"group", each.group}, {"ref", PercentEncoded(each.group)}, {"is_consumed", each.is_consumed}});
   }
   return json::object{{"topic", mark->batch->claim.target},
                       {"partition", mark->batch->claim.partition},

@@ -4,7 +4,7 @@
 
 #include "broker/console/api/dead_letters.h"
 #include "broker/console/api/errors.h"
-#include "broker/console/api/groups_json.h"
+#include "broker/console/api/json_values.h"
 #include "broker/console/api/record_json.h"
 #include "cli/client/hint.h"
 #include "cli/dead_letters/redrive.h"

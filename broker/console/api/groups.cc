@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 
-#include "broker/console/api/groups_json.h"
+#include "broker/console/api/json_values.h"
 #include "broker/console/api/groups_reset.h"
 #include "broker/console/api/route.h"
 #include "cli/admin/group_lag.h"
@@ -27,7 +27,7 @@ json::object GroupSummaryJson(const cli::GroupStatus& group,
   }
   const cli::GroupLag lag = cli::SumLag(progress, unread);
   return {{"id", group.description.id},
-          {"ref", GroupRef(group.description.id)},
+          {"ref", PercentEncoded(group.description.id)},
           {"type", group.type},
           {"protocol", group.protocol},
           {"state", group.description.state},

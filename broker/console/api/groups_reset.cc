@@ -2,7 +2,7 @@
 
 #include <boost/json/array.hpp>
 
-#include "broker/console/api/groups_json.h"
+#include "broker/console/api/json_values.h"
 #include "cli/admin/group_offsets.h"
 #include "cli/admin/topic_offsets.h"
 

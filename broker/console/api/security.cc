@@ -7,7 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
-#include "broker/console/api/groups_json.h"
+#include "broker/console/api/json_values.h"
 #include "broker/console/api/route.h"
 #include "cli/admin/acl_operations.h"
 #include "cli/admin/security_names.h"
@@ -55,7 +55,7 @@ Result GetScramUsers(const Call& call) {
                                          {"iterations", iterations}});
     }
     rows.push_back(json::object{{"name", user.name},
-                                {"ref", GroupRef(user.name)},
+                                {"ref", PercentEncoded(user.name)},
                                 {"credentials", std::move(credentials)}});
   }
   result["users"] = std::move(rows);
@@ -143,9 +143,9 @@ json::object AclJson(const Acl& acl) {
           {"pattern_type", std::string(NameOf(acl.pattern_type))},
           {"resource_name", acl.resource_name},
           {"host", acl.host},
-          {"refs", json::object{{"principal", GroupRef(acl.principal)},
-                                {"resource_name", GroupRef(acl.resource_name)},
-                                {"host", GroupRef(acl.host)}}}};
+          {"refs", json::object{{"principal", PercentEncoded(acl.principal)},
+                                {"resource_name", PercentEncoded(acl.resource_name)},
+                                {"host", PercentEncoded(acl.host)}}}};
 }
 
 Result GetAcls(const Call& call) {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 
-#include "broker/console/api/groups_json.h"
+#include "broker/console/api/json_values.h"
 #include "broker/console/api/route.h"
 #include "cli/admin/group_status.h"
 #include "cli/admin/key_partition.h"
@@ -96,7 +96,7 @@ void AddGroupsOfTopic(client::Client& client, const std::string& topic,
           json::object{{"partition", each.partition}, {"offset", Exact(found->second.offset)}});
     }
     groups.push_back(json::object{{"id", group.description.id},
-                                  {"ref", GroupRef(group.description.id)},
+                                  {"ref", PercentEncoded(group.description.id)},
                                   {"offsets", std::move(offsets)}});
   }
   result["groups"] = std::move(groups);

@@ -6,7 +6,7 @@
 #include <limits>
 #include <span>
 
-#include "broker/console/api/groups_json.h"
+#include "broker/console/api/json_values.h"
 #include "broker/console/api/route.h"
 #include "cli/admin/cluster_view.h"
 #include "cli/admin/group_offsets.h"
@@ -48,7 +48,7 @@ json::object TransactionJson(const ListedTransaction& listed, int64_t now_ms) {
   constexpr size_t kTopicsMax = 3;
   const cli::Transaction& state = listed.state;
   json::object result = {
-      {"id", state.transactional_id},      {"ref", GroupRef(state.transactional_id)},
+      {"id", state.transactional_id},      {"ref", PercentEncoded(state.transactional_id)},
       {"state", state.transaction_state},  {"is_open", IsOpenTransaction(state)},
       {"coordinator", listed.coordinator}, {"producer_id", Exact(state.producer_id)}};
   if (!listed.is_described) return result;

@@ -1,4 +1,4 @@
-// The parts of responses that the routes of topics and of groups share.
+// The parts of responses that several routes share.
 //
 // Threads: any. Pure.
 #pragma once
@@ -17,8 +17,8 @@
 
 namespace garam::console {
 
-// The percent-encoded form of a group id, which can hold any bytes.
-std::string GroupRef(std::string_view id);
+// The `ref` of a name that can hold any bytes, such as a group id. A query takes it as it is.
+std::string PercentEncoded(std::string_view id);
 
 boost::json::object GroupMemberJson(const client::GroupMember& member);
 

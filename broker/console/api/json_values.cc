@@ -1,4 +1,4 @@
-#include "broker/console/api/groups_json.h"
+#include "broker/console/api/json_values.h"
 
 #include <fmt/format.h>
 
@@ -8,7 +8,7 @@
 
 namespace garam::console {
 
-std::string GroupRef(std::string_view id) {
+std::string PercentEncoded(std::string_view id) {
   std::string ref;
   for (const char letter : id) {
     const bool is_plain =
