@@ -5,6 +5,7 @@ import contextlib
 import dataclasses
 import http.client
 import json
+import os
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -83,6 +84,8 @@ class Tab:
     errors: int = 0
 
     def __call__(self, ended: threading.Event) -> None:
+        # A browser runs on another machine, so this thread must not take the brokers' processors.
+        os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
         polls = sorted(((poll.at_s + self.phase_s) % self.period_s, index) for index, poll in enumerate(self.polls))
         with connect(self.port) as connection:
             while not ended.is_set():

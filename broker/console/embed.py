@@ -4,10 +4,13 @@
     embed.py OUTPUT     writes the source
     embed.py            prints the OpenAPI description
 """
+import graphlib
 import gzip
 import hashlib
 import json
 import pathlib
+import posixpath
+import re
 import sys
 from typing import Any
 
@@ -20,6 +23,9 @@ CONTENT_TYPES = {
     ".svg": "image/svg+xml",
 }
 COMPRESSED_BYTES_MAX = 300_000
+ENTRY_MODULE = "app.js"
+IMPORT = re.compile(r'^import (\{[^}]*\}) from "(\.[^"]*)";$', re.MULTILINE)
+EXPORT = re.compile(r"^export ((?:async function|function|class|const) (\w+))", re.MULTILINE)
 
 
 def description() -> dict[str, Any]:
@@ -40,11 +46,34 @@ def description() -> dict[str, Any]:
     return merged
 
 
+def scoped(name: str, text: str) -> tuple[str, list[str]]:
+    """Converts a module into a block that stores its exports in `$modules`. Also returns the modules that it imports."""
+    imported: list[str] = []
+
+    def convert_import(found: re.Match[str]) -> str:
+        imported.append(posixpath.normpath(posixpath.join(posixpath.dirname(name), found[2])))
+        return f'const {found[1].replace(" as ", ": ")} = $modules["{imported[-1]}"];'
+
+    exports = ", ".join(found[2] for found in EXPORT.finditer(text))
+    body = EXPORT.sub(r"\1", IMPORT.sub(convert_import, text))
+    if unsupported := re.search(r"^(import|export)\b.*", body, re.MULTILINE):
+        sys.exit(f"{name}: only named imports, and exported functions, classes and constants work: {unsupported[0]}")
+    return f'{{\n{body}$modules["{name}"] = {{ {exports} }};\n}}\n', imported
+
+
+def joined(modules: dict[str, bytes]) -> bytes:
+    """One script, in which each module follows those that it imports. Imports must not form a cycle."""
+    parts = {name: scoped(name, text.decode()) for name, text in modules.items()}
+    order = graphlib.TopologicalSorter({name: imported for name, (_, imported) in parts.items()}).static_order()
+    return ("const $modules = {};\n" + "".join(parts[name][0] for name in order)).encode()
+
+
 def files() -> dict[str, bytes]:
     web = HERE / "web"
     found = {path.relative_to(web).as_posix(): path.read_bytes()
              for path in sorted(web.rglob("*")) if path.suffix in CONTENT_TYPES and path.suffix != ".json"}
-    return {**found, "api/v1/openapi.json": json.dumps(description(), indent=1).encode()}
+    modules = {name: found.pop(name) for name in list(found) if name.endswith(".js")}
+    return {**found, ENTRY_MODULE: joined(modules), "api/v1/openapi.json": json.dumps(description(), indent=1).encode()}
 
 
 def source() -> str:

@@ -16,7 +16,8 @@ namespace {
 // The groups of one request, by id.
 using GroupBatch = std::map<std::string, GroupStatus*>;
 
-constexpr size_t kGroupsPerRequest = 500;
+// A broker builds each response in one step of its event loop.
+constexpr size_t kGroupsPerRequest = 25;
 
 absl::Status Complete(client::Client& /*client*/, const client::DescribedClassicGroup& described,
                       GroupStatus& group) {
@@ -123,7 +124,18 @@ void ForEachGroupBatch(client::Client& client, std::span<GroupStatus> groups,
 }
 
 // No broker lists the groups of a partition of __consumer_offsets that has no leader.
-absl::Status CheckGroupCoordinators(const kafka::MetadataResponse& metadata) {
+absl::Status CheckGroupCoordinators(client::Client& client) {
+  // The metadata of all topics is expensive, and a request that names __consumer_offsets would
+  // count as a denial for most users. While all brokers are up, they report a missing leader
+  // themselves.
+  kafka::DescribeClusterRequest request;
+  request.include_fenced_brokers = true;
+  ASSIGN_OR_RETURN(const auto cluster,
+                   client.Send<kafka::DescribeClusterResponse>(client::Target::Any(), request));
+  if (std::ranges::none_of(cluster.brokers, [](const auto& broker) { return broker.is_fenced; })) {
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(nullptr));
   const auto lacks_leader = [](const Topic& topic) {
     return topic.name == "__consumer_offsets" && CountPartitions(topic).leaderless > 0;
   };
@@ -166,11 +178,9 @@ std::vector<client::GroupProgress> PositionsOfGroup(const GroupStatus& group,
 }  // namespace
 
 absl::StatusOr<ListedGroups> ListAvailableGroups(client::Client& client) {
-  // A request that names __consumer_offsets would count as a denial for most users.
-  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(nullptr));
   // Metadata with topics still lists a broker for some seconds after it has stopped.
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
-  ListedGroups listed{.groups = {}, .error = CheckGroupCoordinators(metadata)};
+  ListedGroups listed{.groups = {}, .error = CheckGroupCoordinators(client)};
   // Two brokers can list a group whose coordinator moves between the requests.
   std::map<std::string, GroupStatus> by_id;
   for (const auto& broker : cluster.brokers) {

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <string>
 
-#include "cli/admin/cluster_view.h"
 #include "cli/client/hint.h"
 #include "proto/kafka/describe_log_dirs.h"
 
@@ -28,9 +27,15 @@ absl::Status SizesError(int32_t broker, const absl::Status& cause) {
 }  // namespace
 
 absl::StatusOr<PartitionSizes> ReadPartitionSizes(client::Client& client,
-                                                  const std::vector<int32_t>& brokers) {
+                                                  const std::vector<int32_t>& brokers,
+                                                  const Topic* only) {
   kafka::DescribeLogDirsRequest request;
   request.topics.reset();
+  if (only != nullptr) {
+    auto& requested = request.topics.emplace().emplace_back();
+    requested.topic = *only->name;
+    for (const auto& each : only->partitions) requested.partitions.push_back(each.partition_index);
+  }
   PartitionSizes sizes;
   for (const int32_t broker : brokers) {
     const auto response =

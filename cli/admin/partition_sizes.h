@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "cli/admin/cluster_view.h"
 #include "cli/client/client.h"
 #include "cli/client/topic_partition.h"
 
@@ -17,8 +18,9 @@ using PartitionSizes = std::map<client::TopicPartition, int64_t>;
 
 // The bytes of each partition's largest replica on `brokers`: another one may still be catching up.
 // A partition that none of them reports has no entry. Fails if a broker refuses or does not
-// respond.
+// respond. `only` limits the request to one topic.
 absl::StatusOr<PartitionSizes> ReadPartitionSizes(client::Client& client,
-                                                  const std::vector<int32_t>& brokers);
+                                                  const std::vector<int32_t>& brokers,
+                                                  const Topic* only = nullptr);
 
 }  // namespace garam::cli

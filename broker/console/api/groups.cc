@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 
-#include "broker/console/api/json_values.h"
 #include "broker/console/api/groups_reset.h"
+#include "broker/console/api/json_values.h"
 #include "broker/console/api/route.h"
 #include "cli/admin/group_lag.h"
 #include "cli/admin/group_offsets.h"
@@ -56,6 +56,7 @@ Result GetGroups(const Call& call) {
   }
   json::object result;
   result["groups"] = std::move(groups);
+  result["cluster_group_count"] = listed.groups.size();
   result["error"] = ErrorOrNull(listed.error);
   return result;
 }

@@ -17,7 +17,8 @@ namespace {
 namespace json = boost::json;
 
 // The sizes from the brokers that respond. A caller without Describe on the cluster gets none.
-cli::PartitionSizes AvailablePartitionSizes(client::Client& client) {
+cli::PartitionSizes AvailablePartitionSizes(client::Client& client,
+                                            const cli::Topic* only = nullptr) {
   cli::PartitionSizes largest;
   kafka::DescribeClusterRequest request;
   request.include_cluster_authorized_operations = true;
@@ -27,7 +28,7 @@ cli::PartitionSizes AvailablePartitionSizes(client::Client& client) {
     return largest;
   }
   for (const auto& broker : cluster->brokers) {
-    const auto sizes = cli::ReadPartitionSizes(client, {broker.broker_id});
+    const auto sizes = cli::ReadPartitionSizes(client, {broker.broker_id}, only);
     if (!sizes.ok()) continue;
     for (const auto& [partition, bytes] : *sizes) {
       largest[partition] = std::max(largest[partition], bytes);
@@ -101,6 +102,7 @@ void AddGroupsOfTopic(client::Client& client, const std::string& topic,
   }
   result["groups"] = std::move(groups);
   result["group_count"] = count;
+  result["cluster_group_count"] = listed.groups.size();
   result["groups_error"] = ErrorOrNull(listed.error);
 }
 
@@ -111,7 +113,7 @@ Result GetTopic(const Call& call) {
   RETURN_IF_ERROR(client::ErrorOf(topic));
   ASSIGN_OR_RETURN(const auto page, RequestedPage(call.input, topic.partitions));
   ASSIGN_OR_RETURN(const auto read_only, client::DescribeReadOnly(call.client, {name}));
-  const cli::PartitionSizes sizes = AvailablePartitionSizes(call.client);
+  const cli::PartitionSizes sizes = AvailablePartitionSizes(call.client, &topic);
   std::set<client::TopicPartition> shown;
   for (const auto& partition : page) shown.insert({name, partition.partition_index});
   // Offsets only grow, so reading them in this order keeps each at or below the next.

@@ -20,7 +20,7 @@ namespace {
 using kafka::DescribeLogDirsRequest;
 using kafka::DescribeLogDirsResponse;
 
-constexpr size_t kLooksPerTurn = 500;
+constexpr size_t kLooksPerTurn = 100;
 // What one takes while the answer is made, more or less.
 constexpr size_t kLookBytes = 128;
 // For the next replica to be opened, as after a start. One that takes longer counts as offline.

@@ -3,13 +3,16 @@
 // Brokers do not ask this way, so whatever replica id a request has, a client sent it, and it gets
 // a client's answer: an error would leave it with the offset beside it, -1, which careless ones
 // use.
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/each_partition.h"
 #include "broker/gateway/handlers/handlers.h"
+#include "broker/gateway/handlers/large_response.h"
 #include "broker/gateway/handlers/partition_calls.h"
 #include "common/partial_responses.h"
 #include "proto/kafka/list_offsets.h"
@@ -26,6 +29,7 @@ constexpr int16_t kFirstVersionWithOffsetNotAvailable = 5;
 
 constexpr Duration kPatience = Millis(500);
 constexpr Duration kLookAgain = Millis(5);
+constexpr size_t kLookupsPerTurn = 100;
 
 struct SpecialTime {
   int64_t timestamp;
@@ -105,29 +109,55 @@ void Fill(const absl::StatusOr<FoundOffset>& found, int16_t version,
   if (version >= kFirstVersionWithLeaderEpoch) answer.leader_epoch = found->leader_epoch.value();
 }
 
+class ListOffsetsOperation : public std::enable_shared_from_this<ListOffsetsOperation> {
+ public:
+  ListOffsetsOperation(RequestPtr request, ListOffsetsRequest message)
+      : request_(std::move(request)), message_(std::move(message)) {}
+
+  // Returns whether partitions are left.
+  bool LookUpSome() {
+    TopicChecks topics(*request_, AclOperation::kDescribe);
+    for (const size_t end = std::min(named_.size(), next_ + kLookupsPerTurn); next_ < end;
+         ++next_) {
+      const auto& each = named_[next_];
+      DoneWith<FoundOffset> done = parts_.Expect([self = shared_from_this(), answer = each.answer](
+                                                     const absl::StatusOr<FoundOffset>& found) {
+        Fill(found, self->request_->version(), *answer);
+      });
+      if (const absl::Status access = topics.Check(each.topic); !access.ok()) {
+        std::move(done)(access);
+      } else if (each.repeated) {
+        std::move(done)(MakeError(Errc::kInvalidRequest, "duplicate partition in the request"));
+      } else {
+        Look({request_, deadline_, IsolationOf(message_.isolation_level), each.topic, *each.asked},
+             std::move(done));
+      }
+    }
+    if (next_ < named_.size()) return true;
+    parts_.AllRequested();
+    return false;
+  }
+
+ private:
+  const RequestPtr request_;
+  const ListOffsetsRequest message_;
+  const MonoTime deadline_ = request_->broker().clock().Mono() + kPatience;
+  ListOffsetsResponse response_;
+  const std::vector<NamedPartition<ListOffsetsRequest::ListOffsetsPartition,
+                                   ListOffsetsResponse::ListOffsetsPartitionResponse>>
+      named_ = LayOutAnswers(message_, response_);
+  size_t next_ = 0;
+  PartialResponses parts_{[this] { request_->Answer(response_); }};
+};
+
 }  // namespace
 
 void HandleListOffsets(RequestPtr request) {
-  const std::optional<ListOffsetsRequest> message = request->Decode<ListOffsetsRequest>();
+  std::optional<ListOffsetsRequest> message = request->Decode<ListOffsetsRequest>();
   if (!message.has_value()) return;
-  const MonoTime deadline = request->broker().clock().Mono() + kPatience;
-  const Isolation isolation = IsolationOf(message->isolation_level);
-  auto response = std::make_shared<ListOffsetsResponse>();
-  PartialResponses parts([request, response] { request->Answer(*response); });
-  TopicChecks topics(*request, AclOperation::kDescribe);
-  for (const auto& each : LayOutAnswers(*message, *response)) {
-    DoneWith<FoundOffset> done = parts.Expect(
-        [answer = each.answer, version = request->version()](
-            const absl::StatusOr<FoundOffset>& found) { Fill(found, version, *answer); });
-    if (const absl::Status access = topics.Check(each.topic); !access.ok()) {
-      std::move(done)(access);
-    } else if (each.repeated) {
-      std::move(done)(MakeError(Errc::kInvalidRequest, "duplicate partition in the request"));
-    } else {
-      Look({request, deadline, isolation, each.topic, *each.asked}, std::move(done));
-    }
-  }
-  parts.AllRequested();
+  auto operation = std::make_shared<ListOffsetsOperation>(request, *std::move(message));
+  RunInChunks(std::move(request),
+              [operation = std::move(operation)] { return operation->LookUpSome(); });
 }
 
 }  // namespace garam

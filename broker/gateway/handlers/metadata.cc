@@ -26,7 +26,7 @@ using kafka::MetadataResponse;
 constexpr Duration kCreationWait = Millis(2000);
 // What a partition takes while the answer is made, more or less.
 constexpr size_t kPartitionBytes = 256;
-constexpr int kPartitionsPerTurn = 500;
+constexpr int kPartitionsPerTurn = 200;
 
 // The oldest version names only replicas that are alive, and says that there are others.
 void LeaveOutOffline(MetadataResponse::MetadataResponsePartition& partition) {

@@ -19,8 +19,10 @@ import { timeline } from "./timeline.js";
 
 const POLL_MS = 500;
 const DISK_POLL_MS = 10_000;
-// The metadata of a larger cluster costs the broker more, so the page requests it less often.
-const PARTITIONS_PER_POLL = 2000;
+// The metadata of a larger cluster costs the broker more, so the page requests it less often. A new
+// event makes the page request it at once.
+const PARTITIONS_PER_POLL = 500;
+const DISK_POLL_MS_PER_PARTITION = 6;
 const INTERNAL_TOPICS = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
 /** @typedef {import("../lib/page.js").Page} Page */
@@ -121,6 +123,7 @@ class Overview {
       // The timeline reports a missing right.
       if (!(error instanceof ApiError && error.status === 403)) throw error;
     }
+    return (this.#cluster?.counts.partitions ?? 0) * DISK_POLL_MS_PER_PARTITION;
   }
 
   /** @param {Api.Cluster} cluster */

@@ -8,12 +8,13 @@ import { link, navigate } from "../lib/page.js";
 import { Table } from "../lib/table.js";
 import { t as shared } from "../lib/texts.js";
 import { badge, button, card, emptyState } from "../lib/widgets.js";
-import { conventionName, nextScanTime } from "./parts.js";
+import { conventionName } from "./parts.js";
 import { t } from "./texts.js";
 
 /** @typedef {import("../lib/page.js").Page} Page */
 
 const REFRESH_MS = 3000;
+const REFRESH_MS_PER_STEP = 20_000;
 
 /** @param {Page} page */
 function openOther(page) {
@@ -59,13 +60,11 @@ export function showTopics(page) {
   const status = h("div", { class: "row hint", role: "status" }, h("span", { class: "spinner" }), shared("loading"));
   page.root.append(card({ flush: true }, table.element), status, commandBox(command("garam", "dlq", "list")));
   let isFirst = true;
-  let nextSearch = 0;
   page.poll(async (signal) => {
-    const begin = performance.now();
-    if (begin < nextSearch) return;
+    let steps = 0;
     /** @type {Api.DeadLetterTopic[]} */
     const topics = [];
-    for (let cursor = /** @type {string | null} */ (""); cursor !== null;) {
+    for (let cursor = /** @type {string | null} */ (""); cursor !== null; steps++) {
       const step = await get("/dead-letters", { cursor }, signal);
       topics.push(...step.topics);
       cursor = step.cursor;
@@ -73,6 +72,6 @@ export function showTopics(page) {
       if (isFirst) update(status, cursor !== null && [h("span", { class: "spinner" }), t("searching")]);
     }
     isFirst = false;
-    nextSearch = nextScanTime(begin);
+    return (steps - 1) * REFRESH_MS_PER_STEP;
   }, REFRESH_MS, { inBackground: true });
 }

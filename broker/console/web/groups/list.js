@@ -10,6 +10,8 @@ import { badge, card, emptyState, notice, stat } from "../lib/widgets.js";
 import { isRebalancing, lagLabel, stateBadge, typeOf } from "./labels.js";
 import { t } from "./texts.js";
 
+const POLL_MS_PER_GROUP = 30;
+
 const TOPICS_SHOWN = 2;
 
 /** @param {Api.GroupSummary} group */
@@ -52,7 +54,7 @@ export function showGroups(page) {
   }
   page.root.append(warning, stats, card({ flush: true }, table.element));
   page.poll(async (signal) => {
-    const { groups, error } = await get("/groups", topic ? { topic } : {}, signal);
+    const { groups, cluster_group_count, error } = await get("/groups", topic ? { topic } : {}, signal);
     const rebalancing = groups.filter(isRebalancing).length;
     update(warning, error && notice("warn", t("incomplete", { reason: error.message })));
     update(stats,
@@ -61,5 +63,6 @@ export function showGroups(page) {
       stat(t("rebalancing"), formatNumber(rebalancing), { tone: rebalancing ? "warn" : "neutral" }),
       stat(t("totalLag"), formatNumber(groups.reduce((sum, { lag }) => sum + BigInt(lag ?? 0), 0n))));
     table.update(groups);
+    return cluster_group_count * POLL_MS_PER_GROUP;
   });
 }

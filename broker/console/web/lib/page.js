@@ -120,6 +120,7 @@ export class Page {
    * Calls `load` now, and again `intervalMs` after each call has ended, while the tab is visible.
    * Until the first success, a spinner or the error replaces the page's content, unless `inBackground`
    * is set. Later errors appear above the content. An interval of Infinity loads only on refresh().
+   * `load` may return a longer interval, because its request costs more on a large cluster.
    * @param {(signal: AbortSignal) => Promise<unknown>} load @param {number} [intervalMs]
    * @param {{inBackground?: boolean}} options
    */
@@ -132,11 +133,11 @@ export class Page {
       let wake = () => {};
       const woken = new Promise((resolve) => this.#refreshers.add((wake = () => resolve(null))));
       try {
-        await load(this.signal);
+        const longerMs = await load(this.signal);
         this.#errors.delete(load);
         if (isFirst) this.#firstLoads--;
         isFirst = false;
-        delayMs = intervalMs;
+        delayMs = Math.max(intervalMs, typeof longerMs === "number" ? longerMs : 0);
       } catch (error) {
         if (this.signal.aborted) return;
         if (!(error instanceof ApiError)) reportError(error);

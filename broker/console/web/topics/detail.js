@@ -17,6 +17,9 @@ import { t } from "./texts.js";
 /** @typedef {import("../lib/page.js").Page} Page */
 /** @typedef {{element: Element, draw?: (detail: Api.TopicDetail) => void}} Tab */
 
+// Finding the groups of a topic reads the offsets of all groups.
+const POLL_MS_PER_GROUP = 10;
+
 /** @param {Page} page @param {Api.TopicSummary} topic */
 function drawHeader(page, topic) {
   page.setHeader({
@@ -62,5 +65,6 @@ export function showTopic(page, name) {
       sizeStat([topic]),
       stat(t("groups"), h("a", { href: link("groups", { topic: name }) }, formatNumber(group_count))));
     tab.draw?.(detail);
+    return detail.cluster_group_count * POLL_MS_PER_GROUP;
   });
 }

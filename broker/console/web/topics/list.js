@@ -12,6 +12,8 @@ import { createTopic } from "./actions.js";
 import { garam } from "./shared.js";
 import { t } from "./texts.js";
 
+const POLL_MS_PER_PARTITION = 3;
+
 /** @param {Api.TopicSummary} topic */
 export function healthBadges({ offline, read_only, under_replicated }) {
   return [
@@ -92,5 +94,6 @@ export function showTopics(page) {
   page.poll(async (signal) => {
     all = (await get("/topics", { sizes: true }, signal)).topics;
     draw();
+    return all.reduce((sum, { partitions }) => sum + partitions, 0) * POLL_MS_PER_PARTITION;
   }, 3000);
 }

@@ -49,6 +49,19 @@ TEST_F(OffsetsHandlersTest, FindsATimeOnEveryVersion) {
   }
 }
 
+TEST_F(OffsetsHandlersTest, RespondsForEveryPartitionOfALongList) {
+  ListOffsetsRequest message = At(1000);
+  auto& requested = message.topics[0].partitions;
+  for (int32_t index = 1; index < 350; ++index) requested.push_back({index, -1, 1000});
+  std::ranges::reverse(requested);
+  const auto found = Ask<ListOffsetsResponse>(message, 7).topics.at(0).partitions;
+  ASSERT_THAT(found, SizeIs(350));
+  EXPECT_EQ(std::ranges::count(found, ErrorCode::kNone,
+                               &ListOffsetsResponse::ListOffsetsPartitionResponse::error_code),
+            1);
+  EXPECT_EQ(found.back().offset, 7);
+}
+
 TEST_F(OffsetsHandlersTest, SpecialTimesBelongToTheirVersions) {
   for (const auto& [time, first] : std::vector<std::pair<int64_t, int16_t>>{
            {-1, 1}, {-2, 1}, {-3, 7}, {-4, 8}, {-5, 9}, {-6, 11}}) {
