@@ -47,7 +47,7 @@ def description() -> dict[str, Any]:
 
 
 def scoped(name: str, text: str) -> tuple[str, list[str]]:
-    """Converts a module into a block that stores its exports in `$modules`. Also returns the modules that it imports."""
+    """Converts a module into a block that stores its exports in `$modules`. Also returns its imports."""
     imported: list[str] = []
 
     def convert_import(found: re.Match[str]) -> str:

@@ -68,8 +68,9 @@ absl::Status CheckPartition(const Topic& topic, std::optional<int64_t> partition
   if (!partition || std::any_of(topic.partitions.begin(), topic.partitions.end(), matches)) {
     return absl::OkStatus();
   }
-  return client::ErrorWithHint(fmt::format("topic {} has no partition {}", *topic.name, *partition),
-                       fmt::format("`garam topic describe {}` shows its partitions.", *topic.name));
+  return client::ErrorWithHint(
+      fmt::format("topic {} has no partition {}", *topic.name, *partition),
+      fmt::format("`garam topic describe {}` shows its partitions.", *topic.name));
 }
 
 std::string PartitionsWithoutLeader(const std::vector<Topic>& topics,

@@ -3,9 +3,9 @@
 #include <ostream>
 
 #include "absl/strings/str_replace.h"
+#include "cli/admin/cluster_view.h"
 #include "cli/client/groups.h"
 #include "cli/client/users.h"
-#include "cli/admin/cluster_view.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/completion_words.h"
 #include "cli/garam/hints.h"

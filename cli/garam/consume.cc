@@ -12,12 +12,12 @@
 #include <utility>
 
 #include "cli/admin/cluster_view.h"
+#include "cli/admin/group_offsets.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/group_reset.h"
 #include "cli/garam/hints.h"
 #include "cli/garam/record_json.h"
 #include "cli/garam/session.h"
-#include "cli/admin/group_offsets.h"
 #include "cli/json.h"
 #include "cli/record_printer.h"
 #include "cli/records/consumer.h"

@@ -11,10 +11,10 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "cli/admin/cluster_view.h"
 #include "cli/client/errors.h"
 #include "cli/codec_names.h"
 #include "cli/flush_on_signal.h"
-#include "cli/admin/cluster_view.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/hints.h"
 #include "cli/garam/record_json.h"

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "cli/admin/offset_reset.h"
 #include "cli/client/groups.h"
 #include "cli/command.h"
 #include "cli/kafka/table.h"
-#include "cli/admin/offset_reset.h"
 
 namespace garam::cli {
 

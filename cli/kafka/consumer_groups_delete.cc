@@ -5,8 +5,8 @@
 #include <ostream>
 
 #include "cli/admin/group_offsets.h"
-#include "cli/partition_argument.h"
 #include "cli/kafka/consumer_groups.h"
+#include "cli/partition_argument.h"
 
 namespace garam::cli {
 namespace {

@@ -6,11 +6,11 @@
 #include <chrono>
 #include <ostream>
 
-#include "cli/client/times.h"
 #include "cli/admin/group_offsets.h"
-#include "cli/partition_argument.h"
-#include "cli/kafka/consumer_groups.h"
 #include "cli/admin/offset_reset.h"
+#include "cli/client/times.h"
+#include "cli/kafka/consumer_groups.h"
+#include "cli/partition_argument.h"
 #include "common/text_file.h"
 
 namespace garam::cli {

@@ -6,8 +6,8 @@
 #include <ostream>
 
 #include "absl/strings/str_split.h"
-#include "cli/client/topics.h"
 #include "cli/admin/group_offsets.h"
+#include "cli/client/topics.h"
 #include "cli/kafka/commands.h"
 #include "cli/kafka/consumer_groups.h"
 #include "cli/kafka/streams_topics.h"

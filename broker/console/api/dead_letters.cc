@@ -45,8 +45,9 @@ json::value LastSendJson(const std::optional<dl::Mark>& mark, const dl::GroupPos
   if (!mark) return nullptr;
   json::array groups;
   for (const dl::Consumption& each : positions.Of(*mark, original_group)) {
-    groups.push_back(
-        {{"group", each.group}, {"ref", PercentEncoded(each.group)}, {"is_consumed", each.is_consumed}});
+    groups.push_back({{"group", each.group},
+                      {"ref", PercentEncoded(each.group)},
+                      {"is_consumed", each.is_consumed}});
   }
   return json::object{{"topic", mark->batch->claim.target},
                       {"partition", mark->batch->claim.partition},
