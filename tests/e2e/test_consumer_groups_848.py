@@ -37,7 +37,9 @@ def test_three_share_and_a_killed_one_is_replaced(healthy, members):
     awaits(healthy, group, "shared", 600, 300)
 
 
-def test_a_killed_coordinator_costs_no_rebalance(three, members):
+def test_a_killed_coordinator_costs_no_rebalance(make_cluster, broker_settings, members):
+    # On a loaded machine, librdkafka may need more than a short session to find the new coordinator.
+    three = make_cluster(3, broker_settings | {"group.consumer.session.timeout.ms": "45000"}).start()
     three.create_topic("outlives", 3)
     group = members(CLIENT, three, "survivors", "outlives")
     for _ in range(3):

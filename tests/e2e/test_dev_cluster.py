@@ -81,7 +81,7 @@ def test_a_detached_cluster_is_ready_and_survives_kill_and_start(dev):
     out = dev.ok("--port", dev.port, "--detach", "--set", "num.partitions=2")
     bootstrap = ",".join(f"{HOST}:{dev.port + i}" for i in range(3))
     assert f"bootstrap servers: {bootstrap}" in out
-    pages = re.findall(r"http://[\w./:]+", out)
+    pages = re.findall(r"http://[\w.:]+/metrics[\w/]*", out)
     assert len(pages) == 4
     for page in pages:
         with urllib.request.urlopen(page, timeout=10 * PATIENCE) as answer:

@@ -36,6 +36,13 @@ def serve_from_source(route):
     route.fulfill(path=SOURCE / "web" / (name or "index.html"), headers={"Content-Security-Policy": policy})
 
 
+def use_source(context):
+    """Loads the page's files from the source tree. A test can then import a module, which the broker does not serve."""
+    # Chromium does not know that a substituted page is local.
+    context.grant_permissions(["local-network-access"])
+    context.route(re.compile(r"/console/((?!api/)[\w/]+\.(js|css|svg|html))?$"), serve_from_source)
+
+
 def new_context(chromium, problems, **options):
     """Script errors, violations of the Content-Security-Policy and requests to other hosts are added to `problems`."""
     def check_host(request):
@@ -50,9 +57,7 @@ def new_context(chromium, problems, **options):
     context.on("weberror", lambda event: problems.append(event.error.stack or event.error.message))
     context.on("request", check_host)
     if os.environ.get("GARAM_CONSOLE_SOURCE"):
-        # Chromium does not know that a substituted page is local.
-        context.grant_permissions(["local-network-access"])
-        context.route(re.compile(r"/console/((?!api/)[\w/]+\.(js|css|svg|html))?$"), serve_from_source)
+        use_source(context)
     return context
 
 

@@ -107,6 +107,7 @@ def test_many_topics_and_partitions_are_summarised(healthy, api):
 
 
 def test_configuration_and_stories(healthy, page):
+    browser.use_source(page.context)
     page.goto(page_url(healthy[1]))
     page.get_by_role("link", name="Broker 2").click()
     expect(page.get_by_role("row").filter(has_text="auto.leader.rebalance.enable")).to_contain_text("false")

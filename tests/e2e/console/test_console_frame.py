@@ -25,6 +25,7 @@ def broker(tmp_path_factory):
 
 @pytest.fixture
 def users(broker, page):
+    browser.use_source(page.context)
     page.goto(page_url(broker, "#/security"))
     expect(page.locator("tbody tr")).to_have_count(50)
     return page
