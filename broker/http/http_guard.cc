@@ -49,7 +49,7 @@ void HttpGuard::Admit(HttpCaller caller, std::optional<AclOperation> operation, 
   if (listener.sasl != nullptr) return LogIn(std::move(attempt));
   if (!subject.has_value()) return Decide(std::move(attempt), std::string(kAnonymousUser), "");
   std::optional<std::string> user = listener.settings.principals.Map(*subject);
-  if (user.has_value()) return Decide(std::move(attempt), *std::move(user), "certificate");
+  if (user.has_value()) return Decide(std::move(attempt), *user, "certificate");
   RefuseLogin(std::move(attempt), 403,
               absl::StrCat("no rule of ssl.principal.mapping.rules matches the subject ",
                            EscapeControls(*subject)));
@@ -128,7 +128,7 @@ void HttpGuard::OnChecked(Attempt attempt, Session session, const HttpLogin& log
   Decide(std::move(attempt), result.user, sasl::NameOf(login.mechanism));
 }
 
-void HttpGuard::Decide(Attempt attempt, std::string user, std::string_view login_method) {
+void HttpGuard::Decide(Attempt attempt, const std::string& user, std::string_view login_method) {
   const AuthorizerSettings& authorizer = security_.settings.authorizer;
   if (authorizer.enabled && !acls_loaded_ && !authorizer.super_users.contains(user)) {
     return std::move(attempt.done)(

@@ -75,7 +75,7 @@ class HttpGuard : public std::enable_shared_from_this<HttpGuard> {
 
   void LogIn(Attempt attempt);
   void OnChecked(Attempt attempt, Session session, const HttpLogin& login);
-  void Decide(Attempt attempt, std::string user, std::string_view login_method);
+  void Decide(Attempt attempt, const std::string& user, std::string_view login_method);
   void RefuseLogin(Attempt attempt, unsigned status, const std::string& cause);
   std::string SessionKeyOf(const HttpCaller& caller) const;
   StoredCredentials ScramCredentialsOf(const std::string& user) const;
