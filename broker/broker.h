@@ -32,6 +32,7 @@ namespace garam {
 
 class EventLog;
 class QuotaManager;
+class ShareService;
 
 struct PartitionState {
   NodeId leader = kNoNode;  // kNoNode: nobody leads, or its leader is not alive.
@@ -131,6 +132,9 @@ class Broker {
 
   // What clients may do, and did. Any thread.
   virtual QuotaManager& quotas() = 0;
+
+  // The records that this broker delivers to share groups. Any thread.
+  virtual ShareService& shares() = 0;
 
   // Null if this broker records no events. Any thread.
   virtual const EventLog* event_log() const { return nullptr; }

@@ -26,6 +26,7 @@ absl::StatusCode CodeOf(Errc errc) {
     case Errc::kGroupNotFound:
     case Errc::kTransactionalIdNotFound:
     case Errc::kResourceNotFound:
+    case Errc::kShareSessionNotFound:
       return absl::StatusCode::kNotFound;
     case Errc::kNotLeader:
     case Errc::kLeaderNotReady:
@@ -54,6 +55,8 @@ absl::StatusCode CodeOf(Errc errc) {
     case Errc::kProducerFenced:
     case Errc::kTransactionAbortable:
     case Errc::kSecurityDisabled:
+    case Errc::kInvalidRecordState:
+    case Errc::kFencedStateEpoch:
       return absl::StatusCode::kFailedPrecondition;
     case Errc::kOffsetOutOfRange:
       return absl::StatusCode::kOutOfRange;
@@ -62,6 +65,7 @@ absl::StatusCode CodeOf(Errc errc) {
       return absl::StatusCode::kDataLoss;
     case Errc::kThrottled:
     case Errc::kGroupFull:
+    case Errc::kShareSessionLimitReached:
       return absl::StatusCode::kResourceExhausted;
     case Errc::kTopicExists:
       return absl::StatusCode::kAlreadyExists;
@@ -106,6 +110,7 @@ absl::StatusCode CodeOf(Errc errc) {
     case Errc::kInvalidTransactionTimeout:
     case Errc::kUnacceptableCredential:
     case Errc::kDuplicateResource:
+    case Errc::kInvalidShareSessionEpoch:
       return absl::StatusCode::kInvalidArgument;
   }
   return absl::StatusCode::kInternal;
@@ -224,6 +229,11 @@ std::string_view ErrcName(Errc errc) {
     GARAM_ERRC_NAME(UnacceptableCredential);
     GARAM_ERRC_NAME(ResourceNotFound);
     GARAM_ERRC_NAME(DuplicateResource);
+    GARAM_ERRC_NAME(InvalidRecordState);
+    GARAM_ERRC_NAME(ShareSessionNotFound);
+    GARAM_ERRC_NAME(InvalidShareSessionEpoch);
+    GARAM_ERRC_NAME(ShareSessionLimitReached);
+    GARAM_ERRC_NAME(FencedStateEpoch);
 #undef GARAM_ERRC_NAME
   }
   return "Unknown";

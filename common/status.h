@@ -95,6 +95,12 @@ enum class Errc : int {
   kUnacceptableCredential,              // A SCRAM credential breaks a rule.
   kResourceNotFound,                    // The SCRAM credential does not exist.
   kDuplicateResource,                   // The request names a user twice.
+
+  kInvalidRecordState,        // The member does not hold the record that it acknowledges.
+  kShareSessionNotFound,      // This broker has no such share session.
+  kInvalidShareSessionEpoch,  // The share session epoch is out of order.
+  kShareSessionLimitReached,  // group.share.max.share.sessions sessions are open.
+  kFencedStateEpoch,          // A share partition's state was reset, or loaded again.
 };
 
 // A Status whose code follows `errc` and whose payload carries it. `message` is for a person: one

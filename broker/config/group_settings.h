@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "broker/config/share_settings.h"
 #include "common/memory_budget.h"
 #include "coordinator/groups/group_types.h"
 #include "coordinator/metadata/internal_topic_settings.h"
@@ -14,6 +15,7 @@ struct GroupSettings {
   Duration commit_timeout = Millis(5000);  // offsets.commit.timeout.ms
   Duration expiry_check_every = std::chrono::minutes(10);
   InternalTopicSettings topic{};  // __consumer_offsets
+  ShareBrokerSettings shares{};
   // What all groups may keep on this broker; null: no limit.
   std::shared_ptr<MemoryBudget> memory{};
 };

@@ -171,6 +171,16 @@ ErrorCode ToErrorCode(Errc errc) {
       return ErrorCode::kResourceNotFound;
     case Errc::kDuplicateResource:
       return ErrorCode::kDuplicateResource;
+    case Errc::kInvalidRecordState:
+      return ErrorCode::kInvalidRecordState;
+    case Errc::kShareSessionNotFound:
+      return ErrorCode::kShareSessionNotFound;
+    case Errc::kInvalidShareSessionEpoch:
+      return ErrorCode::kInvalidShareSessionEpoch;
+    case Errc::kShareSessionLimitReached:
+      return ErrorCode::kShareSessionLimitReached;
+    case Errc::kFencedStateEpoch:
+      return ErrorCode::kFencedStateEpoch;
   }
   return ErrorCode::kUnknownServerError;  // Not one of the enumerators.
 }

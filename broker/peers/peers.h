@@ -170,6 +170,10 @@ class PeerControl {
   // A broker of an older release does not understand it: any error.
   virtual void AskTransactions(NodeId node, std::vector<TransactionCall> calls,
                                TransactionsDone done) = 0;
+  // A serialized request for share groups (proto/share.proto). It is sent at most once. A broker of
+  // an older release does not understand it: any error.
+  virtual void CallShare(NodeId node, std::string request, Duration timeout,
+                         absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) = 0;
 };
 
 // The TCP plane. Each shard has its own connection to each peer; answers to what came in on a
@@ -214,6 +218,8 @@ class PeerEvents {
   virtual void OnUncleanElectionsRequested(std::vector<RaftGroupId> groups) = 0;
   virtual void OnMetricsRequest(MetricsRequest question, MetricsDone done) = 0;
   virtual void OnTransactionsAsked(std::vector<TransactionCall> calls, TransactionsDone done) = 0;
+  virtual void OnShareCall(std::string request,
+                           absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) = 0;
   // Called on the executor of the shard whose loop read the messages; the core hands them on to
   // the groups' own shards.
   virtual void OnStreamMessages(NodeId from, size_t shard, std::vector<GroupMessage> messages) = 0;

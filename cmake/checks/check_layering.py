@@ -28,13 +28,14 @@ LAYERS = {
     "coordinator/metadata": ["common", "common/sasl", "raft", "proto", "proto/kafka"],
     "coordinator/groups": [
         "common", "proto/kafka", "coordinator/groups/assignors", "coordinator/groups/classic",
-        "coordinator/groups/consumer", "coordinator/groups/streams",
+        "coordinator/groups/consumer", "coordinator/groups/share", "coordinator/groups/streams",
     ],
     "coordinator/groups/assignors": ["common", "coordinator/groups"],
     "coordinator/groups/classic": ["common", "proto/kafka", "coordinator/groups"],
     "coordinator/groups/consumer": [
         "common", "proto/kafka", "coordinator/groups", "coordinator/groups/assignors", "coordinator/groups/classic",
     ],
+    "coordinator/groups/share": ["common", "proto/kafka", "coordinator/groups", "coordinator/groups/assignors"],
     "coordinator/groups/streams": ["common", "proto/kafka", "coordinator/groups"],
     "coordinator/transactions": ["common", "proto/kafka"],
     "broker/asio": ["common", "common/tls"],
@@ -73,20 +74,26 @@ LAYERS = {
         "common", "coordinator/metadata", "coordinator/groups", "coordinator/transactions", "broker/peers",
         "broker/partition",
     ],
+    "broker/share": ["common", "broker/config", "broker/partition"],
+    "broker/share/cluster": [
+        "common", "proto", "coordinator/metadata", "coordinator/groups", "broker/config", "broker/peers",
+        "broker/partition", "broker/replica", "broker/share",
+    ],
     "broker": [
         "common", "storage", "coordinator/metadata", "broker/config", "broker/quota", "broker/replica",
         "broker/partition", "broker/cluster", "broker/cluster_metrics", "broker/transactions", "broker/upkeep",
-        "broker/events",
+        "broker/events", "broker/share", "broker/share/cluster",
     ],
     "broker/gateway": [
         "common", "broker", "broker/asio", "broker/config", "broker/partition", "broker/quota",
         "broker/gateway/handlers", "broker/peers", "broker/security", "coordinator/metadata", "proto/kafka",
+        "broker/share",
     ],
     "broker/gateway/handlers": [
         "common", "coordinator/metadata", "coordinator/groups", "coordinator/groups/streams",
         "coordinator/transactions", "broker", "broker/config", "broker/partition",
         "broker/events", "broker/quota", "broker/gateway", "proto/kafka",
-        "common/sasl",
+        "common/sasl", "broker/share", "coordinator/groups/share",
     ],
     "broker/http": [
         "common", "coordinator/metadata", "broker", "broker/asio", "broker/config", "common/sasl", "broker/security",

@@ -70,6 +70,11 @@ struct StreamsGroupLimits : StreamsSettings {
   size_t group_size_max = SIZE_MAX;  // Members.
 };
 
+// Of share groups (KIP-932). The times are those of groups that have none of their own.
+struct ShareGroupLimits : ConsumerTimes {
+  size_t group_size_max = 200;  // Members.
+};
+
 // What a client may make the coordinator keep, and for how long.
 struct GroupLimits {
   Duration session_timeout_min = Millis(6000);
@@ -84,6 +89,7 @@ struct GroupLimits {
   Duration offsets_retention = std::chrono::hours(24 * 7);
   ConsumerGroupLimits consumers{};
   StreamsGroupLimits streams{};
+  ShareGroupLimits shares{};
 };
 
 struct CommittedOffset {
@@ -176,7 +182,7 @@ struct GroupListing {
   std::string group{};
   std::string protocol_type{};
   std::string state{};
-  std::string type{};  // "classic", "consumer" or "streams".
+  std::string type{};  // "classic", "consumer", "share" or "streams".
   size_t members = 0;
   int32_t generation = 0;       // Or epoch.
   uint64_t offset_commits = 0;  // Since this coordinator has led the group.

@@ -13,6 +13,7 @@
 //   5      dedicated controllers
 //   6      recovery (coordinator/metadata/recovery.h); restored topics (garam.restore.id)
 //   7      ACLs and SCRAM users
+//   8      share groups (their records in __consumer_offsets, and their settings)
 //
 // To add something that the previous release would not understand, or would lose:
 //
@@ -41,7 +42,7 @@
 namespace garam {
 
 // The highest level that this build supports; kMetadataFormatMin is the lowest.
-inline constexpr uint32_t kClusterLevelMax = 7;
+inline constexpr uint32_t kClusterLevelMax = 8;
 
 // An older leader would reject transaction markers, and its consumers would see aborted records.
 inline constexpr uint32_t kTransactionsLevel = 4;
@@ -57,6 +58,10 @@ inline constexpr uint32_t kRestoreLevel = 6;
 
 // An older broker would treat the commands for ACLs and SCRAM users as corrupt.
 inline constexpr uint32_t kSecurityLevel = 7;
+
+// An older coordinator would not know the records of a share group, and would give its id to
+// another group.
+inline constexpr uint32_t kShareGroupsLevel = 8;
 
 // The controller raises the cluster to this level as soon as every broker supports it. That rules
 // out a rollback, so increase it only for formats that brokers use without a user's request.

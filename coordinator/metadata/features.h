@@ -29,6 +29,7 @@ struct Feature {
 
 inline constexpr std::string_view kMetadataVersionFeature = "metadata.version";
 inline constexpr std::string_view kGroupVersionFeature = "group.version";
+inline constexpr std::string_view kShareVersionFeature = "share.version";
 inline constexpr std::string_view kStreamsVersionFeature = "streams.version";
 inline constexpr std::string_view kTransactionVersionFeature = "transaction.version";
 
