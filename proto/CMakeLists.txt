@@ -1,6 +1,6 @@
 # Protocol buffers: garam_proto has the messages of every file in GARAM_PROTOS, garam_control_proto
 # the gRPC stubs of control.proto. Included as "proto/<name>.pb.h".
-set(GARAM_PROTOS control metadata controller)
+set(GARAM_PROTOS control metadata controller share)
 
 set(generated ${CMAKE_BINARY_DIR}/generated)
 file(MAKE_DIRECTORY ${generated}/proto)

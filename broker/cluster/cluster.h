@@ -70,6 +70,9 @@ class Cluster {
     std::function<void(MetricsRequest, MetricsDone)> on_metrics_request;
     // A peer sends transaction markers or verification requests for partitions on this broker.
     std::function<void(std::vector<TransactionCall>, TransactionsDone)> on_transaction_calls;
+    // A peer sends a serialized request for share groups.
+    std::function<void(std::string, absl::AnyInvocable<void(absl::StatusOr<std::string>) &&>)>
+        on_share_call;
     std::function<void()> on_ready;  // Called once.
     // Any thread, possibly more than once.
     std::function<void(absl::Status)> on_fatal;
@@ -109,6 +112,8 @@ class Cluster {
   std::set<NodeId> live_brokers() const { return WithoutControllers(nodes_.serving()); }
   std::set<NodeId> listed_brokers() const;
   bool is_failing_over() const { return nodes_.IsFailingOver(); }
+  // See NodeManager::IsThere.
+  bool IsReachable(NodeId node) const { return nodes_.IsThere(node); }
   bool may_be_cut_off() const { return !nodes_.silent().empty(); }
   ReplicaView replica_view() const;
   std::set<NodeId> available_nodes() const { return metadata_.AvailableNodes(); }

@@ -14,6 +14,9 @@ constexpr Duration kCallTimeout = std::chrono::seconds(1);
 constexpr Errc kRefused = Errc::kNoController;
 // Not every time: a copy would make up for a marker that is wrongly left out.
 constexpr size_t kLateMarkerEvery = 8;
+constexpr size_t kLateShareCallEvery = 61;
+// At least this many calls overtake a late request.
+constexpr size_t kLateShareCallDistance = 3;
 
 HandshakeResult ResultOf(const absl::StatusOr<NodeIdentity>& peer) {
   if (peer.ok()) return {HandshakeOutcome::kDone, *peer, 1, ""};
@@ -173,6 +176,31 @@ void Planes::AskTransactions(NodeId node, std::vector<TransactionCall> calls,
       [late = std::move(late), calls = std::move(calls)](PeerEvents& events, auto reply) {
         if (!late.empty()) events.OnTransactionsAsked(late, [](const auto&) {});
         events.OnTransactionsAsked(calls, reply);
+      },
+      std::move(done));
+}
+
+// A request arrives at most once, but it may arrive after its call has failed and the caller has
+// sent later ones.
+void Planes::CallShare(NodeId node, std::string request, Duration timeout,
+                       absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) {
+  const size_t phase = ++share_calls_ % kLateShareCallEvery;
+  if (env_.delays_share_calls && phase == 0 && !late_share_requests_.contains(node)) {
+    late_share_requests_[node] = std::move(request);
+    return Ask(
+        node, timeout,
+        [](PeerEvents&, auto reply) { reply(MakeError(Errc::kTimedOut, "no response")); },
+        std::move(done));
+  }
+  std::string late;
+  if (phase >= kLateShareCallDistance) {
+    if (auto held = late_share_requests_.extract(node)) late = std::move(held.mapped());
+  }
+  Ask(
+      node, timeout,
+      [late = std::move(late), request = std::move(request)](PeerEvents& events, auto reply) {
+        events.OnShareCall(request, reply);
+        if (!late.empty()) events.OnShareCall(late, [](const auto&) {});
       },
       std::move(done));
 }

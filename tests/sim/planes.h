@@ -54,6 +54,8 @@ class Planes final : public PeerControl, public PeerStreams {
     std::function<void(std::vector<GroupMessage>&)> on_send;
     // Whether the entry streams to the node lose the messages of group 0. May be null.
     std::function<bool(NodeId)> withholds_metadata{};
+    // Whether some calls for share groups fail, and their requests arrive later.
+    bool delays_share_calls = true;
   };
 
   explicit Planes(Env env) : env_(std::move(env)) {}
@@ -84,6 +86,8 @@ class Planes final : public PeerControl, public PeerStreams {
   void RequestMetrics(NodeId node, MetricsRequest question, MetricsDone done) override;
   void AskTransactions(NodeId node, std::vector<TransactionCall> calls,
                        TransactionsDone done) override;
+  void CallShare(NodeId node, std::string request, Duration timeout,
+                 absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) override;
 
   // PeerStreams
   bool Send(NodeId to, size_t shard, std::vector<GroupMessage> messages) override;
@@ -102,6 +106,9 @@ class Planes final : public PeerControl, public PeerStreams {
   // The last one of each partition and producer.
   std::map<std::pair<RaftGroupId, int64_t>, TransactionCall> markers_;
   size_t markers_sent_ = 0;
+  size_t share_calls_ = 0;
+  // By destination: a request whose call has failed, and that arrives after a later one.
+  std::map<NodeId, std::string> late_share_requests_;
 };
 
 }  // namespace garam::sim

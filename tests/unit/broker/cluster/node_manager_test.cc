@@ -100,7 +100,8 @@ class NodeManagerTest : public ::testing::Test {
             [](CopyRequest, CopyDone) {},
             [](const std::vector<RaftGroupId>&) {},
             [](MetricsRequest, MetricsDone) {},
-            [](std::vector<TransactionCall>, TransactionsDone) {}};
+            [](std::vector<TransactionCall>, TransactionsDone) {},
+            [](const std::string&, auto) {}};
   }
 
   FakeClock clock_;

@@ -95,6 +95,11 @@ class FakePeerEvents final : public PeerEvents {
     Note<void>([&] { transactions_asked.push_back(std::move(calls)); });
     std::move(done)(Get(transactions_answer));
   }
+  void OnShareCall(std::string request,
+                   absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) override {
+    Note<void>([&] { share_requests.push_back(std::move(request)); });
+    std::move(done)(Get(share_response));
+  }
   void OnStreamMessages(NodeId from, size_t shard, std::vector<GroupMessage> messages) override {
     if (auto notice = Get(on_stream_messages)) notice(from, shard, messages);
     Note<void>([&] { Append(stream_messages, std::move(messages)); });
@@ -134,6 +139,7 @@ class FakePeerEvents final : public PeerEvents {
   absl::StatusOr<CopyReply> copy_answer = CopyReply();
   absl::StatusOr<MetricsResponse> metrics_response = MetricsResponse();
   absl::StatusOr<TransactionCallResults> transactions_answer = TransactionCallResults();
+  absl::StatusOr<std::string> share_response = std::string();
   absl::Status offer_answer;
   std::function<void(std::string, absl::AnyInvocable<void(absl::StatusOr<std::string>) &&>)>
       on_controller_call;
@@ -145,6 +151,7 @@ class FakePeerEvents final : public PeerEvents {
   std::vector<RaftGroupId> unclean_elections;
   std::vector<MetricsRequest> metrics_requests;
   std::vector<std::vector<TransactionCall>> transactions_asked;
+  std::vector<std::string> share_requests;
   std::vector<NodeId> handshakes;
   std::map<NodeId, int> heartbeats;
   StartId last_start_id;
