@@ -17,6 +17,7 @@ namespace {
 constexpr int16_t kMetadataVersionMin = 7;     // 3.3-IV3
 constexpr int16_t kMetadataVersionFirst = 30;  // 4.3-IV0: of clusters of the first release.
 constexpr int16_t kMetadataVersionMax = 33;    // 4.4-IV2
+constexpr int16_t kShareVersionMax = kShareVersionWithDeadLetters;
 constexpr int16_t kStreamsVersionMax = 1;
 constexpr int16_t kTransactionVersionMax = 2;
 
@@ -24,6 +25,7 @@ constexpr std::array kFeatures = {
     Feature{kGroupVersionFeature, 0, 1, 1},
     Feature{kMetadataVersionFeature, kMetadataVersionMin, kMetadataVersionMax,
             kMetadataVersionFirst},
+    Feature{kShareVersionFeature, 0, kShareVersionMax, 0},
     Feature{kStreamsVersionFeature, 0, kStreamsVersionMax, 0},
     Feature{kTransactionVersionFeature, 0, kTransactionVersionMax, 0},
 };
@@ -79,18 +81,18 @@ absl::Status Check(const FeatureUpdate& update, int16_t current) {
   return CheckMetadataDowngrade(update, current);
 }
 
-// The cluster level at which every broker understands the feature at this level.
+}  // namespace
+
 uint32_t ClusterLevelFor(const FeatureUpdate& update) {
   constexpr uint32_t kNewerMetadataVersionsLevel = 2;
   if (update.name == kMetadataVersionFeature && update.level > kMetadataVersionFirst) {
     return kNewerMetadataVersionsLevel;
   }
+  if (update.name == kShareVersionFeature && update.level > 0) return kShareGroupsLevel;
   const bool is_new =
       update.name == kTransactionVersionFeature || update.name == kStreamsVersionFeature;
   return is_new && update.level > 0 ? kTransactionsLevel : kMetadataFormatMin;
 }
-
-}  // namespace
 
 std::span<const Feature> SupportedFeatures() { return kFeatures; }
 
@@ -106,6 +108,7 @@ std::string FirstFeatureLevels() {
   metadata::SetFeatureLevels& set = *command.mutable_set_feature_levels();
   for (const auto& [name, level] :
        {std::pair{kMetadataVersionFeature, kMetadataVersionMax},
+        std::pair{kShareVersionFeature, kShareVersionMax},
         std::pair{kStreamsVersionFeature, kStreamsVersionMax},
         std::pair{kTransactionVersionFeature, kTransactionVersionMax}}) {
     metadata::FeatureLevel& feature = *set.add_features();

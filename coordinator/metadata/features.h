@@ -33,6 +33,9 @@ inline constexpr std::string_view kShareVersionFeature = "share.version";
 inline constexpr std::string_view kStreamsVersionFeature = "streams.version";
 inline constexpr std::string_view kTransactionVersionFeature = "transaction.version";
 
+// The level of share.version from which share groups write dead letters.
+inline constexpr int16_t kShareVersionWithDeadLetters = 2;
+
 // What this build has, by name.
 std::span<const Feature> SupportedFeatures();
 
@@ -51,6 +54,9 @@ struct FeatureUpdate {
   FeatureUpdateKind kind = FeatureUpdateKind::kUpgrade;
   friend bool operator==(const FeatureUpdate&, const FeatureUpdate&) = default;
 };
+
+// The cluster level at which every broker supports the feature at this level.
+uint32_t ClusterLevelFor(const FeatureUpdate& update);
 
 // The command that makes all of them, or none: the first that cannot be is the error
 // (kInvalidUpdateVersion). Empty when all is so already.

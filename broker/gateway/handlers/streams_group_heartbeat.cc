@@ -10,12 +10,12 @@
 #include "absl/strings/str_join.h"
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/group_calls.h"
+#include "broker/gateway/handlers/group_features.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/topic_creation.h"
 #include "broker/gateway/handlers/topology_topics.h"
 #include "common/status.h"
 #include "coordinator/groups/streams/task_ids.h"
-#include "coordinator/metadata/cluster_level.h"
 #include "coordinator/metadata/controller.h"
 #include "coordinator/metadata/features.h"
 
@@ -272,37 +272,12 @@ void SendToCoordinator(const RequestPtr& request, const std::string& group,
       });
 }
 
-// The first release cannot read the records of streams groups, so their first use raises the
-// cluster level. It does so by setting streams.version to its current value, `version`. If that
-// fails, the response has an error that clients retry.
-void EnsureStreamsClusterLevel(const RequestPtr& request, int16_t version, Task then) {
-  Broker& broker = request->broker();
-  const std::shared_ptr<const MetadataImage> image = broker.image();
-  if (ClusterLevelOf(*image) >= kTransactionsLevel) return std::move(then)();
-  const auto reject = [request](const absl::Status& reason) {
-    RespondToStreamsMember(
-        *request, MakeError(Errc::kCoordinatorNotAvailable, std::string(reason.message())));
-  };
-  const absl::Status supported = RequireLevel(*image, kTransactionsLevel, "streams groups");
-  if (!supported.ok()) return reject(supported);
-  // As a downgrade, the update cannot enable a feature that an operator has just disabled.
-  const FeatureUpdate confirmation{std::string(kStreamsVersionFeature), version,
-                                   FeatureUpdateKind::kSafeDowngrade};
-  broker.AskController(UpdateFeatures{{confirmation}}, broker.clock().Mono() + kControllerWait,
-                       request->services().shard,
-                       [reject, then = std::move(then)](const absl::Status& status) mutable {
-                         if (!status.ok()) return reject(status);
-                         std::move(then)();
-                       });
-}
-
 }  // namespace
 
 void HandleStreamsGroupHeartbeat(RequestPtr request) {
   const auto message = request->Decode<StreamsGroupHeartbeatRequest>();
   if (!message.has_value()) return;
-  const int16_t version = FeatureLevelOf(*request->broker().image(), kStreamsVersionFeature);
-  if (version < 1) {
+  if (FeatureLevelOf(*request->broker().image(), kStreamsVersionFeature) < 1) {
     return RespondToStreamsMember(
         *request, MakeError(Errc::kUnsupportedVersion,
                             "the feature streams.version is at 0: raise it to 1, or "
@@ -316,9 +291,11 @@ void HandleStreamsGroupHeartbeat(RequestPtr request) {
   if (absl::Status status = CheckHeartbeat(message->group_id, *heartbeat); !status.ok()) {
     return RespondToStreamsMember(*request, std::move(status));
   }
-  EnsureStreamsClusterLevel(request, version,
+  EnsureFeatureClusterLevel(request, kStreamsVersionFeature,
                             [request, group = std::string(message->group_id),
-                             heartbeat = *std::move(heartbeat)]() mutable {
+                             heartbeat = *std::move(heartbeat)](absl::Status level) mutable {
+                              if (!level.ok())
+                                return RespondToStreamsMember(*request, std::move(level));
                               SendToCoordinator(request, group, std::move(heartbeat));
                             });
 }
