@@ -11,6 +11,7 @@ void HandleAlterClientQuotas(RequestPtr request);
 void HandleAlterConfigs(RequestPtr request);
 void HandleAlterPartitionReassignments(RequestPtr request);
 void HandleAlterReplicaLogDirs(RequestPtr request);
+void HandleAlterShareGroupOffsets(RequestPtr request);
 void HandleAlterUserScramCredentials(RequestPtr request);
 void HandleApiVersions(RequestPtr request);
 void HandleConsumerGroupDescribe(RequestPtr request);
@@ -21,6 +22,7 @@ void HandleCreateTopics(RequestPtr request);
 void HandleDeleteAcls(RequestPtr request);
 void HandleDeleteGroups(RequestPtr request);
 void HandleDeleteRecords(RequestPtr request);
+void HandleDeleteShareGroupOffsets(RequestPtr request);
 void HandleDeleteTopics(RequestPtr request);
 void HandleDescribeAccess(RequestPtr request);
 void HandleDescribeAcls(RequestPtr request);
@@ -34,6 +36,8 @@ void HandleDescribeLogDirs(RequestPtr request);
 void HandleDescribeProducers(RequestPtr request);
 void HandleDescribeQuorum(RequestPtr request);
 void HandleDescribeReadOnlyPartitions(RequestPtr request);
+void HandleDescribeShareGroupOffsets(RequestPtr request);
+void HandleDescribeShareWindows(RequestPtr request);
 void HandleDescribeTopicPartitions(RequestPtr request);
 void HandleDescribeTransactions(RequestPtr request);
 void HandleDescribeUserScramCredentials(RequestPtr request);
@@ -61,6 +65,10 @@ void HandleRecoverCluster(RequestPtr request);
 void HandleRestoreRecords(RequestPtr request);
 void HandleSaslAuthenticate(RequestPtr request);
 void HandleSaslHandshake(RequestPtr request);
+void HandleShareAcknowledge(RequestPtr request);
+void HandleShareFetch(RequestPtr request);
+void HandleShareGroupDescribe(RequestPtr request);
+void HandleShareGroupHeartbeat(RequestPtr request);
 void HandleStreamsGroupDescribe(RequestPtr request);
 void HandleStreamsGroupHeartbeat(RequestPtr request);
 void HandleSyncGroup(RequestPtr request);
@@ -178,12 +186,23 @@ constexpr ApiRow kRows[] = {
      {kDescribeOnGroup, kDescribeOnTopic}},
     {ApiKey::kListConfigResources, HandleListConfigResources, {kDescribeConfigsOnCluster}},
     {ApiKey::kDescribeTopicPartitions, HandleDescribeTopicPartitions, {kDescribeOnTopic}},
+    {ApiKey::kShareGroupHeartbeat, HandleShareGroupHeartbeat, {kReadOnGroup, kDescribeOnTopic}},
+    {ApiKey::kShareGroupDescribe, HandleShareGroupDescribe, {kDescribeOnGroup, kDescribeOnTopic}},
+    {ApiKey::kShareFetch, HandleShareFetch, {kReadOnGroup, kReadOnTopic}},
+    {ApiKey::kShareAcknowledge, HandleShareAcknowledge, {kReadOnGroup, kReadOnTopic}},
     {ApiKey::kStreamsGroupHeartbeat,
      HandleStreamsGroupHeartbeat,
      {kReadOnGroup, kDescribeOnTopic, kCreateOnTopic, kCreateOnCluster}},
     {ApiKey::kStreamsGroupDescribe,
      HandleStreamsGroupDescribe,
      {kDescribeOnGroup, kDescribeOnTopic}},
+    {ApiKey::kDescribeShareGroupOffsets,
+     HandleDescribeShareGroupOffsets,
+     {kDescribeOnGroup, kDescribeOnTopic}},
+    {ApiKey::kAlterShareGroupOffsets, HandleAlterShareGroupOffsets, {kReadOnGroup, kReadOnTopic}},
+    {ApiKey::kDeleteShareGroupOffsets,
+     HandleDeleteShareGroupOffsets,
+     {kDeleteOnGroup, kReadOnTopic}},
     {ApiKey::kRestoreRecords, HandleRestoreRecords, {kAlterOnCluster}},
     {ApiKey::kRecoverCluster, HandleRecoverCluster, {kAlterOnCluster}},
     {ApiKey::kDescribeReadOnlyPartitions, HandleDescribeReadOnlyPartitions, {kDescribeOnTopic}},
@@ -192,6 +211,9 @@ constexpr ApiRow kRows[] = {
     {ApiKey::kDescribeEvents,
      HandleDescribeEvents,
      {kDescribeOnCluster, kDescribeOnGroup, kDescribeOnTopic}},
+    {ApiKey::kDescribeShareWindows,
+     HandleDescribeShareWindows,
+     {kDescribeOnGroup, kDescribeOnTopic}},
 };
 
 }  // namespace
