@@ -42,10 +42,30 @@ struct GroupReport {
   friend bool operator==(const GroupReport&, const GroupReport&) = default;
 };
 
+// A share group, as reported by its coordinator.
+struct ShareGroupReport {
+  // The stored state of one of its share partitions.
+  struct Progress {
+    RaftGroupId partition;
+    Offset start;
+    int64_t finished = 0;   // Acknowledged and archived records from `start` on.
+    int64_t archiving = 0;  // Records that wait for their dead letters.
+    friend bool operator==(const Progress&, const Progress&) = default;
+  };
+
+  std::string name;
+  std::string state;
+  int64_t members = 0;
+  int64_t epoch = 0;
+  std::vector<Progress> partitions{};
+  friend bool operator==(const ShareGroupReport&, const ShareGroupReport&) = default;
+};
+
 struct BrokerReport {
   std::vector<LedPartition> led{};
   std::vector<GroupReport> groups{};
   // Used only for this broker's own /metrics page; not sent to peers.
+  std::vector<ShareGroupReport> share_groups{};
   size_t unfinished_transactions = 0;
   int64_t oldest_transaction_ms = INT64_MAX;  // Start of the oldest one, in wall time.
   size_t producers = 0;                       // Producer states, summed over all partitions.
