@@ -22,7 +22,7 @@ absl::Status AsRetriableByGroupMembers(const absl::Status& status) {
 
 }  // namespace
 
-absl::Status CheckShareGroupsEnabled(const Request& request) {
+absl::Status CheckShareGroupsEnabled(Request& request) {
   if (FeatureLevelOf(*request.broker().image(), kShareVersionFeature) > 0) return absl::OkStatus();
   return MakeError(Errc::kUnsupportedVersion,
                    "Share groups are not enabled on this cluster. Enable them with "

@@ -13,7 +13,7 @@
 namespace garam {
 
 // kUnsupportedVersion if share.version is 0. Every share group API checks this first.
-absl::Status CheckShareGroupsEnabled(const Request& request);
+absl::Status CheckShareGroupsEnabled(Request& request);
 
 // Puts the cluster level of the enabled `feature` into effect. Call it before a request that may
 // create a group, because older releases cannot read the group's records. `done` runs once, and
