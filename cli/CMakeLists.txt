@@ -24,6 +24,7 @@ garam_library(garam_client
     client/times.cc
     client/topics.cc
     client/users.cc
+    client/share_groups.cc
   DEPS garam_common garam_kafka garam_sasl garam_tls fmt::fmt)
 
 # The commands and the console share these three libraries, so they must not use librdkafka.

@@ -13,9 +13,9 @@ using UnreadRanges = std::map<client::TopicPartition, UnreadRange>;
 
 // Returns nothing unless the partition is known to have a lag.
 std::optional<UnreadRange> UnreadRangeOf(const client::GroupProgress& progress) {
-  const int64_t lag = progress.Unread().value_or(0);
-  if (lag <= 0) return std::nullopt;
-  return UnreadRange{*progress.end - lag, *progress.end};
+  if (progress.Unread().value_or(0) <= 0) return std::nullopt;
+  return UnreadRange{progress.committed ? progress.committed->offset : *progress.begin,
+                     *progress.end};
 }
 
 // Retention may have deleted the first records that a group has not read.

@@ -1,4 +1,5 @@
-// The lag of a group in records and in time.
+// The lag of a group in records and in time. For a share group, the first unread record is the one
+// at the start offset.
 //
 // The functions that read do a bounded amount of work, and leave out what they cannot read. They
 // need Read on the topics.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "cli/client/share_groups.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -55,6 +56,31 @@ absl::StatusOr<std::vector<PartitionReset>> PlanReset(client::Client& client,
   for (const auto& [partition, now] : known)
     plan.push_back({partition, now, PlanOffset(reset, now)});
   return plan;
+}
+
+absl::StatusOr<GroupToReset> ReadGroupToReset(client::Client& client, const std::string& group) {
+  GroupToReset found;
+  found.description.id = group;
+  auto description = client::DescribeGroup(client, group);
+  if (client::CodeOf(description.status()) == kafka::ErrorCode::kGroupIdNotFound) return found;
+  ASSIGN_OR_RETURN(found.description, std::move(description));
+  ASSIGN_OR_RETURN(found.committed, client::FetchOffsetsOf(client, found.description));
+  return found;
+}
+
+absl::Status CheckInactive(const client::GroupDescription& group) {
+  const size_t members = group.members.size();
+  if (members == 0) return absl::OkStatus();
+  return client::KafkaError(kafka::ErrorCode::kNonEmptyGroup,
+                            fmt::format("Group {} is in use: it has {} member{}.", group.id,
+                                        members, members == 1 ? "" : "s"));
+}
+
+absl::Status ApplyReset(client::Client& client, const client::GroupDescription& group,
+                        const std::map<TopicPartition, int64_t>& offsets) {
+  RETURN_IF_ERROR(CheckInactive(group));
+  return group.is_share ? client::AlterShareOffsets(client, group.id, offsets)
+                        : client::CommitOffsets(client, group.id, offsets);
 }
 
 absl::StatusOr<std::vector<client::GroupMember>> ReadActiveMembers(client::Client& client,

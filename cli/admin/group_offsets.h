@@ -36,6 +36,19 @@ absl::StatusOr<std::vector<PartitionReset>> PlanReset(
     client::Client& client, const OffsetReset& reset,
     const std::set<client::TopicPartition>& partitions, const client::CommittedOffsets& committed);
 
+// A group of any type. A group that does not exist is a consumer group without members or offsets.
+struct GroupToReset {
+  client::GroupDescription description;  // Its members prevent a reset.
+  client::CommittedOffsets committed;    // For a share group: the start offsets.
+};
+absl::StatusOr<GroupToReset> ReadGroupToReset(client::Client& client, const std::string& group);
+// Fails with kNonEmptyGroup if the group has members.
+absl::Status CheckInactive(const client::GroupDescription& group);
+// Commits `offsets`, or makes them the start offsets of a share group. Calls CheckInactive first.
+absl::Status ApplyReset(client::Client& client, const client::GroupDescription& group,
+                        const std::map<client::TopicPartition, int64_t>& offsets);
+
+// To be removed: callers should use ReadGroupToReset and ApplyReset, which cover share groups.
 // The members that prevent a reset. A group that does not exist has none.
 absl::StatusOr<std::vector<client::GroupMember>> ReadActiveMembers(client::Client& client,
                                                                    const std::string& group);

@@ -56,6 +56,24 @@ absl::Status Complete(client::Client& /*client*/,
   return absl::OkStatus();
 }
 
+absl::Status Complete(client::Client& /*client*/, const client::DescribedShareGroup& described,
+                      GroupStatus& group) {
+  group.description = client::DescriptionOf(described);
+  group.protocol = "share";
+  for (const auto& member : described.members) {
+    const auto& topics = member.subscribed_topic_names;
+    group.subscribed.insert(topics.begin(), topics.end());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Complete(client::Client& /*client*/, const client::DescribedShareOffsets& described,
+                      GroupStatus& group) {
+  ASSIGN_OR_RETURN(client::CommittedOffsets offsets, client::StartOffsetsOf(described));
+  group.committed = client::WithoutUnstarted(std::move(offsets));
+  return absl::OkStatus();
+}
+
 // Sends a request that names the groups of `batch`, and sets each group's result or error.
 template <class Response, class Request>
 void CompleteBatch(client::Client& client, const client::Target& target, const Request& request,
@@ -88,6 +106,9 @@ void DescribeBatch(client::Client& client, const client::Target& target, const G
   if (type == "consumer") {
     const kafka::ConsumerGroupDescribeRequest request{.group_ids = ids};
     CompleteBatch<kafka::ConsumerGroupDescribeResponse>(client, target, request, batch);
+  } else if (type == "share") {
+    const kafka::ShareGroupDescribeRequest request{.group_ids = ids};
+    CompleteBatch<kafka::ShareGroupDescribeResponse>(client, target, request, batch);
   } else if (type == "streams") {
     const kafka::StreamsGroupDescribeRequest request{.group_ids = ids};
     CompleteBatch<kafka::StreamsGroupDescribeResponse>(client, target, request, batch);
@@ -97,15 +118,26 @@ void DescribeBatch(client::Client& client, const client::Target& target, const G
   }
 }
 
-void FetchOffsetsOfBatch(client::Client& client, const client::Target& target,
-                         const GroupBatch& batch) {
-  kafka::OffsetFetchRequest request;
+template <class Request>
+Request RequestForAllTopics(const GroupBatch& batch) {
+  Request request;
   for (const auto& [id, group] : batch) {
     auto& requested = request.groups.emplace_back();
     requested.group_id = id;
     requested.topics.reset();
   }
-  CompleteBatch<kafka::OffsetFetchResponse>(client, target, request, batch);
+  return request;
+}
+
+void FetchOffsetsOfBatch(client::Client& client, const client::Target& target,
+                         const GroupBatch& batch) {
+  if (batch.begin()->second->type == "share") {
+    const auto request = RequestForAllTopics<kafka::DescribeShareGroupOffsetsRequest>(batch);
+    CompleteBatch<kafka::DescribeShareGroupOffsetsResponse>(client, target, request, batch);
+  } else {
+    const auto request = RequestForAllTopics<kafka::OffsetFetchRequest>(batch);
+    CompleteBatch<kafka::OffsetFetchResponse>(client, target, request, batch);
+  }
 }
 
 // Calls `send` for batches of the `wanted` groups that have the same coordinator and type.
@@ -165,7 +197,11 @@ std::vector<client::GroupProgress> PositionsOfGroup(const GroupStatus& group,
   }
   for (const auto& [partition, offset] : group.committed) positions[partition].committed = offset;
   for (const client::GroupMember& member : group.description.members) {
-    for (const client::TopicPartition& each : member.assigned) positions[each].member = &member;
+    for (const client::TopicPartition& each : member.assigned) {
+      client::GroupProgress& position = positions[each];
+      position.member = &member;
+      ++position.member_count;
+    }
   }
   std::vector<client::GroupProgress> sorted;
   for (auto& [partition, position] : positions) {
@@ -195,6 +231,7 @@ absl::StatusOr<ListedGroups> ListAvailableGroups(client::Client& client) {
       group.description.id = listing.group_id;
       group.description.state = listing.group_state;
       group.description.coordinator = broker.node_id;
+      group.description.is_share = group.type == "share";
     }
   }
   for (auto& [id, group] : by_id) listed.groups.push_back(std::move(group));
@@ -216,13 +253,18 @@ void ReadCommittedOffsets(client::Client& client, std::span<GroupStatus> groups)
 absl::StatusOr<GroupStatus> ReadGroupStatus(client::Client& client, const std::string& id) {
   const client::Target coordinator = client::Target::Group(id);
   GroupStatus group;
-  for (const char* const type : {"classic", "consumer", "streams"}) {
+  for (const char* const type : {"classic", "consumer", "streams", "share"}) {
+    const absl::Status not_found = group.error;
     group.type = type;
     DescribeBatch(client, coordinator, {{id, &group}});
+    // A cluster that lacks the API has no group of this type.
+    if (client::CodeOf(group.error) == kafka::ErrorCode::kUnsupportedVersion && !not_found.ok()) {
+      group.error = not_found;
+    }
     if (client::CodeOf(group.error) != kafka::ErrorCode::kGroupIdNotFound) break;
   }
   RETURN_IF_ERROR(group.error);
-  ASSIGN_OR_RETURN(group.committed, client::FetchOffsets(client, id));
+  ASSIGN_OR_RETURN(group.committed, client::FetchOffsetsOf(client, group.description));
   ASSIGN_OR_RETURN(const client::Client::Broker broker, client.BrokerOf(coordinator));
   group.description.coordinator = broker.node_id;
   return group;
@@ -250,6 +292,20 @@ absl::StatusOr<ProgressOfGroups> ReadProgressOfGroups(client::Client& client,
     }
   }
   return progress;
+}
+
+client::ShareWindows ReadShareWindows(client::Client& client, const std::string& group,
+                                      const TopicsByName& topics,
+                                      std::span<const client::GroupProgress> shown) {
+  std::map<client::TopicPartition, Uuid> partitions;
+  for (const client::GroupProgress& each : shown) {
+    if (each.end.ok()) partitions[each.partition] = topics.at(each.partition.topic).topic_id;
+  }
+  client::ShareWindows windows = client::DescribeShareWindows(client, group, partitions);
+  std::erase_if(windows, [](const auto& entry) {
+    return client::CodeOf(entry.second.status()) == kafka::ErrorCode::kUnsupportedVersion;
+  });
+  return windows;
 }
 
 }  // namespace garam::cli

@@ -14,16 +14,17 @@
 #include "absl/status/statusor.h"
 #include "cli/admin/topic_offsets.h"
 #include "cli/client/groups.h"
+#include "cli/client/share_groups.h"
 
 namespace garam::cli {
 
 struct GroupStatus {
-  std::string type{};      // classic, consumer or streams.
+  std::string type{};      // classic, consumer, share or streams.
   std::string protocol{};  // As in client::GroupListing.
   client::GroupDescription description{};
-  std::set<std::string> subscribed{};  // The topics that the members name.
-  client::CommittedOffsets committed{};
-  absl::Status error{};  // Why the members or the offsets are missing.
+  std::set<std::string> subscribed{};    // The topics that the members name.
+  client::CommittedOffsets committed{};  // For a share group: the start offsets.
+  absl::Status error{};                  // Why the members or the offsets are missing.
 };
 
 struct ListedGroups {
@@ -50,5 +51,11 @@ struct ProgressOfGroups {
 // `groups` must outlive the result.
 absl::StatusOr<ProgressOfGroups> ReadProgressOfGroups(client::Client& client,
                                                       std::span<const GroupStatus> groups);
+
+// The delivery windows of a share group in the partitions `shown`, with one request to each leader.
+// Partitions without a leader are left out, and so are all if the cluster is Apache Kafka.
+client::ShareWindows ReadShareWindows(client::Client& client, const std::string& group,
+                                      const TopicsByName& topics,
+                                      std::span<const client::GroupProgress> shown);
 
 }  // namespace garam::cli

@@ -16,16 +16,6 @@ std::vector<TopicPartition> PartitionsOf(const Bytes& assignment) {
   return partitions;
 }
 
-std::vector<TopicPartition> PartitionsOf(
-    const kafka::ConsumerGroupDescribeResponse::Assignment& assignment) {
-  std::vector<TopicPartition> partitions;
-  for (const auto& topic : assignment.topic_partitions) {
-    for (const int32_t number : topic.partitions) partitions.push_back({topic.topic_name, number});
-  }
-  std::sort(partitions.begin(), partitions.end());
-  return partitions;
-}
-
 }  // namespace
 
 bool IsConsumerProtocol(std::string_view protocol_type) {
@@ -56,8 +46,8 @@ GroupDescription DescriptionOf(const DescribedConsumerGroup& group) {
   for (const auto& member : group.members) {
     GroupMember& one = description.members.emplace_back(
         GroupMember{member.member_id, member.instance_id.value_or(""), member.client_id,
-                    member.client_host, PartitionsOf(member.assignment)});
-    one.target = PartitionsOf(member.target_assignment);
+                    member.client_host, PartitionsOfAssignment(member.assignment)});
+    one.target = PartitionsOfAssignment(member.target_assignment);
     one.epoch = member.member_epoch;
     if (member.member_type >= 0) one.is_upgraded = member.member_type == 1;
   }

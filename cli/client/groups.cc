@@ -7,6 +7,7 @@
 #include <set>
 
 #include "cli/client/group_description.h"
+#include "cli/client/share_groups.h"
 #include "proto/kafka/delete_groups.h"
 #include "proto/kafka/leave_group.h"
 #include "proto/kafka/list_groups.h"
@@ -27,6 +28,7 @@ void AddPartition(Topics& topics, const std::string& topic, Partition partition)
 }
 
 constexpr std::string_view kStreamsProtocolType = "streams";
+constexpr std::string_view kShareProtocolType = "share";
 
 // Other programs also form groups, but their assignments are not partitions.
 absl::Status CheckConsumers(const DescribedClassicGroup& group) {
@@ -95,14 +97,6 @@ std::vector<TopicPartition> PartitionsOf(
   return partitions;
 }
 
-absl::StatusOr<GroupDescription> WithCoordinator(Client& client, GroupDescription description) {
-  ASSIGN_OR_RETURN(const Client::Broker coordinator,
-                   client.BrokerOf(Target::Group(description.id)));
-  description.coordinator = coordinator.node_id;
-  description.address = {coordinator.host, static_cast<uint16_t>(coordinator.port)};
-  return description;
-}
-
 }  // namespace
 
 absl::StatusOr<std::vector<GroupListing>> ListAllGroups(Client& client,
@@ -136,9 +130,18 @@ absl::StatusOr<std::vector<GroupListing>> ListGroups(Client& client,
                                                      const std::vector<std::string>& states) {
   ASSIGN_OR_RETURN(std::vector<GroupListing> listings, ListAllGroups(client, types, states));
   std::erase_if(listings, [](const GroupListing& group) {
-    return group.protocol != kStreamsProtocolType && !IsConsumerProtocol(group.protocol);
+    return group.protocol != kStreamsProtocolType && group.protocol != kShareProtocolType &&
+           !IsConsumerProtocol(group.protocol);
   });
   return listings;
+}
+
+absl::StatusOr<GroupDescription> WithCoordinator(Client& client, GroupDescription description) {
+  ASSIGN_OR_RETURN(const Client::Broker coordinator,
+                   client.BrokerOf(Target::Group(description.id)));
+  description.coordinator = coordinator.node_id;
+  description.address = {coordinator.host, static_cast<uint16_t>(coordinator.port)};
+  return description;
 }
 
 absl::StatusOr<GroupDescription> DescribeConsumerGroup(Client& client, const std::string& group) {
@@ -199,7 +202,12 @@ absl::StatusOr<GroupDescription> DescribeGroup(Client& client, const std::string
   absl::StatusOr<GroupDescription> consumers = DescribeConsumerGroup(client, group);
   if (CodeOf(consumers.status()) != ErrorCode::kGroupIdNotFound) return consumers;
   absl::StatusOr<GroupDescription> streams = DescribeStreamsGroup(client, group);
-  return streams.ok() ? streams : consumers;
+  if (streams.ok()) return streams;
+  absl::StatusOr<GroupDescription> share = DescribeShareGroup(client, group);
+  const ErrorCode code = CodeOf(share.status());
+  const bool is_missing =
+      code == ErrorCode::kGroupIdNotFound || code == ErrorCode::kUnsupportedVersion;
+  return is_missing ? consumers : share;
 }
 
 absl::StatusOr<CommittedOffsets> FetchOffsets(Client& client, const std::string& group) {
@@ -214,9 +222,15 @@ absl::StatusOr<CommittedOffsets> FetchOffsets(Client& client, const std::string&
   return CommittedOffsetsOf(response.groups.front());
 }
 
+absl::StatusOr<CommittedOffsets> FetchOffsetsOf(Client& client, const GroupDescription& group) {
+  if (!group.is_share) return FetchOffsets(client, group.id);
+  ASSIGN_OR_RETURN(CommittedOffsets offsets, ListShareOffsets(client, group.id));
+  return WithoutUnstarted(std::move(offsets));
+}
+
 std::optional<int64_t> GroupProgress::Lag() const {
   if (!committed || !end.ok()) return std::nullopt;
-  return *end - committed->offset;
+  return committed->share_lag.value_or(*end - committed->offset);
 }
 
 std::optional<int64_t> GroupProgress::Unread() const {
@@ -226,7 +240,7 @@ std::optional<int64_t> GroupProgress::Unread() const {
 
 absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
                                                         const GroupDescription& group) {
-  ASSIGN_OR_RETURN(const CommittedOffsets committed, FetchOffsets(client, group.id));
+  ASSIGN_OR_RETURN(const CommittedOffsets committed, FetchOffsetsOf(client, group));
   std::vector<const GroupMember*> members;
   for (const GroupMember& member : group.members) members.push_back(&member);
   std::stable_sort(members.begin(), members.end(), [](const auto* a, const auto* b) {
@@ -234,8 +248,10 @@ absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
   });
   std::vector<GroupProgress> progress;
   std::set<TopicPartition> partitions;
+  std::map<TopicPartition, int32_t> member_counts;
   for (const GroupMember* member : members) {
     for (const TopicPartition& each : member->assigned) {
+      if (++member_counts[each] > 1 && group.is_share) continue;
       const auto offset = committed.find(each);
       progress.push_back(
           {each, member, offset == committed.end() ? std::nullopt : std::optional(offset->second)});
@@ -251,6 +267,7 @@ absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
   const OffsetsAt begins =
       ListOffsets(client, std::vector(partitions.begin(), partitions.end()), kEarliest);
   for (GroupProgress& one : progress) {
+    one.member_count = member_counts[one.partition];
     one.end = ends.at(one.partition);
     if (!one.committed) one.begin = begins.at(one.partition);
   }

@@ -1,4 +1,4 @@
-// Requests to the coordinators of consumer groups and streams groups.
+// Requests to the coordinators of groups. Those for share groups only are in share_groups.h.
 //
 // Threads and errors are those of Client.
 #pragma once
@@ -18,9 +18,9 @@ namespace garam::client {
 
 struct GroupListing {
   std::string id;
-  std::string type;        // Classic, Consumer, Streams
+  std::string type;        // Classic, Consumer, Share, Streams
   std::string state;       // Stable, Empty …
-  std::string protocol{};  // consumer, streams, connect …; empty if it only has offsets.
+  std::string protocol{};  // consumer, share, connect …; empty if it only has offsets.
 };
 
 // The groups on all brokers, sorted by id. `types` and `states` filter them unless empty.
@@ -55,7 +55,11 @@ struct GroupDescription {
   // Not set in classic groups.
   std::optional<int32_t> epoch{};
   std::optional<int32_t> target_epoch{};
+  bool is_share = false;  // In a share group, several members can have the same partition.
 };
+
+// Sets the coordinator's id and address.
+absl::StatusOr<GroupDescription> WithCoordinator(Client& client, GroupDescription description);
 
 // Fails with kInconsistentGroupProtocol for another kind of group, such as Kafka Connect's.
 absl::StatusOr<GroupDescription> DescribeConsumerGroup(Client& client, const std::string& group);
@@ -66,18 +70,25 @@ using StreamsGroup = kafka::StreamsGroupDescribeResponse::DescribedGroup;
 absl::StatusOr<StreamsGroup> ReadStreamsGroup(Client& client, const std::string& group,
                                               bool with_topology_description = false);
 absl::StatusOr<GroupDescription> DescriptionOf(Client& client, const StreamsGroup& group);
-// Describes a consumer group or a streams group.
+// Describes a consumer group, a share group or a streams group.
 absl::StatusOr<GroupDescription> DescribeGroup(Client& client, const std::string& group);
 
+// For a share group, this is the start offset: the group has finished all records below it.
 struct CommittedOffset {
   int64_t offset = 0;
   std::optional<int32_t> leader_epoch{};
   std::string metadata{};
+  // The lag that a share group's coordinator reports. It leaves out the records after the start
+  // offset that are finished.
+  std::optional<int64_t> share_lag{};
 };
 using CommittedOffsets = std::map<TopicPartition, CommittedOffset>;
 
 // All committed offsets of a group. The result is empty if the group does not exist.
 absl::StatusOr<CommittedOffsets> FetchOffsets(Client& client, const std::string& group);
+
+// The committed offsets, or the start offsets if it is a share group.
+absl::StatusOr<CommittedOffsets> FetchOffsetsOf(Client& client, const GroupDescription& group);
 
 // A group's position in one partition.
 struct GroupProgress {
@@ -86,6 +97,7 @@ struct GroupProgress {
   std::optional<CommittedOffset> committed{};
   absl::StatusOr<int64_t> end = 0;    // The offset after the last record.
   absl::StatusOr<int64_t> begin = 0;  // The log start offset, if nothing is committed.
+  int32_t member_count = 0;           // Above 1 only in a share group; `member` is one of them.
 
   // The lag as Kafka reports it: nothing without a committed offset.
   std::optional<int64_t> Lag() const;
@@ -95,7 +107,7 @@ struct GroupProgress {
 
 // Lists the assigned partitions, starting with the member that has the most, and then the other
 // partitions that have a committed offset. A failed offset lookup is an error in `end` or `begin`.
-// `group` must outlive the result.
+// A share group's partitions are listed once each. `group` must outlive the result.
 absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
                                                         const GroupDescription& group);
 

@@ -145,7 +145,8 @@ absl::StatusOr<std::vector<client::GroupListing>> ReadGroups(
   }
   ASSIGN_OR_RETURN(std::vector<client::GroupListing> groups,
                    client::ListGroups(client, types, states));
-  std::erase_if(groups, [](const auto& group) { return group.type == "Streams"; });
+  std::erase_if(groups,
+                [](const auto& group) { return group.type == "Share" || group.type == "Streams"; });
   return groups;
 }
 
