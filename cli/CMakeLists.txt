@@ -21,7 +21,6 @@ garam_library(garam_client
     client/security.cc
     client/settings.cc
     client/tcp_network.cc
-    client/times.cc
     client/topics.cc
     client/users.cc
     client/share_groups.cc

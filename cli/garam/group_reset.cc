@@ -8,10 +8,10 @@
 
 #include "cli/admin/cluster_view.h"
 #include "cli/admin/group_offsets.h"
-#include "cli/client/times.h"
 #include "cli/garam/hints.h"
 #include "cli/partition_argument.h"
 #include "common/numbers.h"
+#include "common/times.h"
 
 namespace garam::cli {
 namespace {
@@ -115,7 +115,7 @@ absl::StatusOr<OffsetReset> ParseTarget(const std::string& text) {
   if (text == "latest") return OffsetReset{To::kLatest};
   int64_t offset = 0;
   if (ParseNumber(text, offset) && offset >= 0) return OffsetReset{To::kOffset, offset};
-  const absl::StatusOr<int64_t> time = client::ParseDateTime(CompleteDateTime(text));
+  const absl::StatusOr<int64_t> time = ParseDateTime(CompleteDateTime(text));
   if (time.ok()) return OffsetReset{To::kTime, *time};
   return ErrorWithHint(fmt::format("invalid position '{}'", text),
                        "Use earliest, latest, an offset, or a time like 2030-01-31T12:00 (UTC) or "
@@ -126,8 +126,7 @@ absl::StatusOr<OffsetReset> ParseAge(const std::string& text, int64_t now_ms) {
   const size_t days = text.find_first_of("dD");
   const size_t clock = days == std::string::npos ? 0 : days + 1;
   const std::string rest = text.substr(clock);
-  const auto age =
-      client::ParseDuration("P" + text.substr(0, clock) + (rest.empty() ? "" : "T" + rest));
+  const auto age = ParseDuration("P" + text.substr(0, clock) + (rest.empty() ? "" : "T" + rest));
   if (age.ok()) return OffsetReset{To::kTime, now_ms - age->count()};
   return ErrorWithHint(fmt::format("invalid duration '{}'", text),
                        "Use a duration like 90s, 10m, 1h30m or 3d.");

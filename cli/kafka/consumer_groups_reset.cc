@@ -8,10 +8,10 @@
 
 #include "cli/admin/group_offsets.h"
 #include "cli/admin/offset_reset.h"
-#include "cli/client/times.h"
 #include "cli/kafka/consumer_groups.h"
 #include "cli/partition_argument.h"
 #include "common/text_file.h"
+#include "common/times.h"
 
 namespace garam::cli {
 namespace {
@@ -187,14 +187,14 @@ absl::StatusOr<OffsetReset> ParseReset(const Options& options) {
   if (options.Has("to-latest")) return OffsetReset{To::kLatest};
   if (options.Has("to-current")) return OffsetReset{To::kCurrent};
   if (const auto text = options.Text("to-datetime")) {
-    const absl::StatusOr<int64_t> time = client::ParseDateTime(*text);
+    const absl::StatusOr<int64_t> time = ParseDateTime(*text);
     if (time.ok()) return OffsetReset{To::kTime, *time};
     return absl::InvalidArgumentError(
         fmt::format("java.text.ParseException: {}\nA time is written as 2030-01-31T23:59:59.999",
                     std::string(time.status().message())));
   }
   if (const auto text = options.Text("by-duration")) {
-    ASSIGN_OR_RETURN(const std::chrono::milliseconds duration, client::ParseDuration(*text));
+    ASSIGN_OR_RETURN(const std::chrono::milliseconds duration, ParseDuration(*text));
     return OffsetReset{To::kTime, CurrentTimeMs() - duration.count()};
   }
   return UsageError(

@@ -9,9 +9,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "cli/client/times.h"
 #include "common/numbers.h"
 #include "common/status.h"
+#include "common/times.h"
 
 namespace garam::records {
 namespace {
@@ -46,7 +46,7 @@ Value KibibytesOf(const std::string& value) {
 
 absl::StatusOr<std::chrono::milliseconds> ResetDuration(std::string_view strategy) {
   ASSIGN_OR_RETURN(const std::chrono::milliseconds duration,
-                   client::ParseDuration(strategy.substr(kByDurationPrefix.size())));
+                   ParseDuration(strategy.substr(kByDurationPrefix.size())));
   if (duration.count() < 0) return absl::InvalidArgumentError("The duration is negative");
   return duration;
 }

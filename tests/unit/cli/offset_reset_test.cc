@@ -1,5 +1,5 @@
 #include "cli/admin/offset_reset.h"
-#include "cli/client/times.h"
+#include "common/times.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -61,10 +61,10 @@ TEST(DateTime, IsUtcOrHasAZone) {
        {"2023-11-14T22:13:24.500", "2023-11-14T22:13:24.500Z", "2023-11-15T07:13:24.500+09",
         "2023-11-15T07:13:24.500+0900", "2023-11-15T07:13:24.500+09:00",
         "2023-11-14T17:13:24.500-05:00"}) {
-    EXPECT_EQ(client::ParseDateTime(text).value_or(-1), kTime) << text;
+    EXPECT_EQ(ParseDateTime(text).value_or(-1), kTime) << text;
   }
-  EXPECT_EQ(client::ParseDateTime("2023-11-14T22:13:24.5").value_or(-1), kTime - 495);
-  EXPECT_EQ(client::ParseDateTime("1970-1-1T0:0:0.0").value_or(-1), 0);
+  EXPECT_EQ(ParseDateTime("2023-11-14T22:13:24.5").value_or(-1), kTime - 495);
+  EXPECT_EQ(ParseDateTime("1970-1-1T0:0:0.0").value_or(-1), 0);
 }
 
 TEST(DateTime, MustBeComplete) {
@@ -73,10 +73,10 @@ TEST(DateTime, MustBeComplete) {
         "2023-02-30T22:13:24.500", "2023-11-14T24:13:24.500", "2023-11-14T22:60:24.500",
         "2023-11-14T22:13:24.1500", "2023-11-14T22:13:24.500+9:00", "2023-11-14T22:13:24.500EST",
         "2023-11-14T22:13:24.500+", "2023-11-14T22:13:24.500+24:00", "T"}) {
-    EXPECT_THAT(std::string(client::ParseDateTime(text).status().message()),
+    EXPECT_THAT(std::string(ParseDateTime(text).status().message()),
                 HasSubstr("Unparseable date: \"" + text));
   }
-  EXPECT_THAT(std::string(client::ParseDateTime("2023-11-14").status().message()),
+  EXPECT_THAT(std::string(ParseDateTime("2023-11-14").status().message()),
               HasSubstr("does not contain a 'T'"));
 }
 
@@ -93,12 +93,12 @@ TEST(Duration, IsReadAsInJava) {
                                  {"-PT-1S", 1'000},
                                  {"PT0S", 0},
                                  {"PT1M", 60'000}}) {
-    const auto duration = client::ParseDuration(text);
+    const auto duration = ParseDuration(text);
     EXPECT_EQ(duration.ok() ? duration->count() : -1, ms) << text;
   }
   for (const std::string text : {"", "P", "PT", "P1DT", "1D", "P1Y", "P1H", "PT1D", "PT1M1H", "P1",
                                  "PT1HT1M", "P1.5D", "P1D ", "P99999999999D"}) {
-    EXPECT_EQ(client::ParseDuration(text).status().message(), "Text cannot be parsed to a Duration")
+    EXPECT_EQ(ParseDuration(text).status().message(), "Text cannot be parsed to a Duration")
         << text;
   }
 }

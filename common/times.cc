@@ -1,4 +1,4 @@
-#include "cli/client/times.h"
+#include "common/times.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "common/numbers.h"
 
-namespace garam::client {
+namespace garam {
 namespace {
 
 bool IsDigit(char letter) { return letter >= '0' && letter <= '9'; }
@@ -132,4 +132,4 @@ absl::StatusOr<std::chrono::milliseconds> ParseDuration(std::string_view text) {
   return std::chrono::milliseconds(sign * total);
 }
 
-}  // namespace garam::client
+}  // namespace garam
