@@ -11,6 +11,7 @@ garam_library(garam_config
     config/config_registry.cc config/config_running_options.cc config/config_sources.cc
     config/config_topic_options.cc config/config_view.cc config/dynamic_config.cc
     config/peer_security.cc config/throttled_replicas.cc config/topic_config_parse.cc
+    config/config_share_options.cc config/group_bounds.cc config/share_config.cc
   DEPS garam_common garam_metadata absl::strings garam_sasl garam_tls)
 
 # The parts that the gateway and the HTTP server share with the core. They use no threads and no I/O.

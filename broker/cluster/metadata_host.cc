@@ -131,7 +131,7 @@ ControllerDefaults MetadataHost::Defaults() const {
     return TakeBrokerConfigs(node, options_.config, configs);
   };
   defaults.take_resource_configs = [this](ConfiguredKind kind, ConfigMap& configs) {
-    return TakeResourceConfigs(kind, options_.config, configs);
+    return TakeResourceConfigs(kind, *image(), options_.config, configs);
   };
   defaults.list_default = [this](ConfigScope scope, const std::string& key) {
     return ListDefault(options_.config, scope, key);

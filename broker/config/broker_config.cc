@@ -17,6 +17,7 @@ namespace garam {
 namespace {
 
 constexpr char kReplicaSelectors[] = "org.apache.kafka.common.replica.";
+constexpr char kUsedAnyway[] = "; the value is used anyway";
 constexpr int64_t kMemoryBudgetMax = int64_t{1} << 30;
 constexpr int64_t kMemoryBudgetMin = int64_t{64} << 20;
 constexpr size_t kCoresPerShard = 4;
@@ -38,7 +39,12 @@ class Loader {
   absl::Status LoadGroups();
   // Returns the errors of times that contradict each other.
   std::vector<absl::Status> LoadGroupTimes(const std::string& kind, ConsumerTimes& times);
+  // As LoadGroupTimes, but contradictions are warnings, because a release ignored these keys.
+  void LoadFormerlyIgnoredGroupTimes(const std::string& kind, ConsumerTimes& times);
+  // Checks the key `kind`.`what` against `kind`.min.`what` and `kind`.max.`what`.
+  absl::Status CheckGroupDefault(const std::string& kind, const char* what) const;
   void LoadStreamsGroups();
+  void LoadShareGroups();
   absl::Status LoadConsumerGroups();
   void LoadTransactions();
   absl::Status LoadTimings();
@@ -210,22 +216,28 @@ absl::Status Loader::LoadGroups() {
                            "must not be above group.max.session.timeout.ms");
   }
   LoadStreamsGroups();
+  LoadShareGroups();
   return LoadConsumerGroups();
 }
 
-// `kind`: group.consumer or group.streams.
+absl::Status Loader::CheckGroupDefault(const std::string& kind, const char* what) const {
+  const std::string key = absl::StrCat(kind, ".", what);
+  const std::string least = absl::StrCat(kind, ".min.", what);
+  const std::string most = absl::StrCat(kind, ".max.", what);
+  const int64_t value = *settings_.Int(key);
+  if (*settings_.Int(least) <= value && value <= *settings_.Int(most)) return absl::OkStatus();
+  return settings_.Error(key, absl::StrCat("must be between ", least, " and ", most));
+}
+
+// `kind`: group.consumer, group.share or group.streams.
 std::vector<absl::Status> Loader::LoadGroupTimes(const std::string& kind, ConsumerTimes& times) {
   std::vector<absl::Status> errors;
   for (const auto& [what, place] : {std::pair("assignment.interval.ms", &times.assignment_interval),
                                     std::pair("heartbeat.interval.ms", &times.heartbeat_interval),
                                     std::pair("session.timeout.ms", &times.session_timeout)}) {
-    const std::string key = absl::StrCat(kind, ".", what);
-    const std::string least = absl::StrCat(kind, ".min.", what);
-    const std::string most = absl::StrCat(kind, ".max.", what);
-    *place = MillisOf(key.c_str());
-    if (*place < MillisOf(least.c_str()) || *place > MillisOf(most.c_str())) {
-      errors.push_back(
-          settings_.Error(key, absl::StrCat("must be between ", least, " and ", most)));
+    *place = MillisOf(absl::StrCat(kind, ".", what).c_str());
+    if (absl::Status status = CheckGroupDefault(kind, what); !status.ok()) {
+      errors.push_back(std::move(status));
     }
   }
   if (times.heartbeat_interval >= times.session_timeout) {
@@ -235,20 +247,44 @@ std::vector<absl::Status> Loader::LoadGroupTimes(const std::string& kind, Consum
   return errors;
 }
 
+void Loader::LoadFormerlyIgnoredGroupTimes(const std::string& kind, ConsumerTimes& times) {
+  const std::string heartbeat = absl::StrCat(kind, ".heartbeat.interval.ms");
+  const std::string session = absl::StrCat(kind, ".session.timeout.ms");
+  if (MillisOf(heartbeat.c_str()) >= MillisOf(session.c_str())) {
+    Warn(heartbeat, absl::StrCat("must be below ", session, "; the defaults of both are used"));
+    settings_.Unset(heartbeat);
+    settings_.Unset(session);
+  }
+  for (const absl::Status& error : LoadGroupTimes(kind, times)) {
+    warnings_.push_back(absl::StrCat(error.message(), kUsedAnyway));
+  }
+}
+
+// Both releases ignored these keys, so their contradictions are warnings.
+void Loader::LoadShareGroups() {
+  ShareGroupLimits& limits = config_.groups.limits.shares;
+  LoadFormerlyIgnoredGroupTimes("group.share", limits);
+  limits.group_size_max = static_cast<size_t>(*settings_.Int("group.share.max.size"));
+  for (const char* const what :
+       {"delivery.count.limit", "partition.max.record.locks", "record.lock.duration.ms"}) {
+    if (const absl::Status status = CheckGroupDefault("group.share", what); !status.ok()) {
+      warnings_.push_back(absl::StrCat(status.message(), kUsedAnyway));
+    }
+  }
+  ShareBrokerSettings& shares = config_.groups.shares;
+  shares.defaults.delivery_count_limit =
+      static_cast<int16_t>(*settings_.Int("group.share.delivery.count.limit"));
+  shares.defaults.record_locks_max =
+      static_cast<int32_t>(*settings_.Int("group.share.partition.max.record.locks"));
+  shares.defaults.lock_duration = MillisOf("group.share.record.lock.duration.ms");
+  shares.sessions_max = static_cast<size_t>(*settings_.Int("group.share.max.share.sessions"));
+  shares.write_timeout = MillisOf("share.coordinator.write.timeout.ms");
+}
+
 // Release 729dd57 ignored these keys, so their contradictions are warnings.
 void Loader::LoadStreamsGroups() {
-  constexpr char kHeartbeat[] = "group.streams.heartbeat.interval.ms";
-  constexpr char kSession[] = "group.streams.session.timeout.ms";
-  if (MillisOf(kHeartbeat) >= MillisOf(kSession)) {
-    Warn(kHeartbeat, absl::StrCat("must be below ", kSession, "; the defaults of both are used"));
-    settings_.Unset(kHeartbeat);
-    settings_.Unset(kSession);
-  }
-  constexpr char kUsed[] = "; the value is used anyway";
   StreamsGroupLimits& limits = config_.groups.limits.streams;
-  for (const absl::Status& error : LoadGroupTimes("group.streams", limits)) {
-    warnings_.push_back(absl::StrCat(error.message(), kUsed));
-  }
+  LoadFormerlyIgnoredGroupTimes("group.streams", limits);
   limits.initial_rebalance_delay = MillisOf("group.streams.initial.rebalance.delay.ms");
   limits.standby_replicas =
       static_cast<int32_t>(*settings_.Int("group.streams.num.standby.replicas"));
@@ -256,7 +292,7 @@ void Loader::LoadStreamsGroups() {
   limits.group_size_max = static_cast<size_t>(*settings_.Int("group.streams.max.size"));
   if (limits.standby_replicas > *settings_.Int("group.streams.max.standby.replicas")) {
     Warn("group.streams.num.standby.replicas",
-         absl::StrCat("must not be above group.streams.max.standby.replicas", kUsed));
+         absl::StrCat("must not be above group.streams.max.standby.replicas", kUsedAnyway));
   }
 }
 

@@ -341,7 +341,8 @@ std::span<const ConfigOption> BrokerOptions() {
   static const auto* const all = [] {
     auto* const options =
         new std::vector<ConfigOption>(kBrokerOptions.begin(), kBrokerOptions.end());
-    for (const std::span<const ConfigOption> more : {SecurityOptions(), PeerSecurityOptions()}) {
+    for (const std::span<const ConfigOption> more :
+         {ShareOptions(), SecurityOptions(), PeerSecurityOptions()}) {
       options->insert(options->end(), more.begin(), more.end());
     }
     return options;

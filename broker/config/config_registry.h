@@ -46,11 +46,20 @@ std::span<const ConfigOption> BrokerOptions();
 // Also finds the broker keys of topic defaults, under the topic option's type and range.
 const ConfigOption* FindBrokerOption(std::string_view name);
 
+// The part of BrokerOptions() for share groups.
+std::span<const ConfigOption> ShareOptions();
+inline constexpr std::string_view kDeadLetterPrefixKey = "errors.deadletterqueue.topic.name.prefix";
+inline constexpr std::string_view kDeadLetterAutoCreateKey =
+    "errors.deadletterqueue.auto.create.topics.enable";
+// The group keys whose values need more checks than their type and range.
+inline constexpr std::string_view kDeadLetterTopicKey = "errors.deadletterqueue.topic.name";
+inline constexpr std::string_view kShareOffsetResetKey = "share.auto.offset.reset";
+
 // The part of BrokerOptions() for TLS, SASL and authorization.
 std::span<const ConfigOption> SecurityOptions();
 // Whether `name` begins as one of Kafka's keys for these subjects does. The key may be unknown.
 bool IsSecurityKey(std::string_view name);
-// The only key for which an empty value differs from no value.
+// For this key and kDeadLetterPrefixKey, an empty value differs from no value.
 inline constexpr std::string_view kHostNameCheckKey = "ssl.endpoint.identification.algorithm";
 
 // Keys of brokers that are of no use at their start, or of none here at all: those that Kafka

@@ -13,7 +13,10 @@ constexpr std::string_view kNoEffect = "No effect in Garam; the value is only st
 
 // Dynamic keys that the broker also reads at startup. BrokerOptions() defines them.
 constexpr std::array kDynamicBrokerKeys = {
+    kDeadLetterAutoCreateKey,
+    kDeadLetterPrefixKey,
     std::string_view("group.consumer.assignment.interval.ms"),
+    std::string_view("group.share.assignment.interval.ms"),
     std::string_view("group.streams.assignment.interval.ms"),
     std::string_view("log.cleaner.backoff.ms"),
     std::string_view("log.cleaner.dedupe.buffer.size"),
@@ -43,15 +46,12 @@ constexpr std::array kDynamicBrokerKeys = {
 
 constexpr std::array kRunningOptions = {
     ConfigOption{"background.threads", kInt, "10", kNoEffect, 1},
-    ConfigOption{"errors.deadletterqueue.auto.create.topics.enable", kBoolean, "false", kNoEffect},
-    ConfigOption{"errors.deadletterqueue.topic.name.prefix", kString, "dlq.", kNoEffect},
     ConfigOption{"follower.fetch.last.tiered.offset.enable", kBoolean, "false", kNoEffect},
     ConfigOption{"follower.replication.throttled.rate", kLong, "9223372036854775807",
                  "The maximum rate, in bytes per second, at which the replicas in "
                  "follower.replication.throttled.replicas receive records while they catch up",
                  0},
     ConfigOption{"group.coordinator.cached.buffer.max.bytes", kInt, "1048588", kNoEffect, 524288},
-    ConfigOption{"group.share.assignment.interval.ms", kInt, "1000", kNoEffect, 0},
     ConfigOption{
         "leader.replication.throttled.rate", kLong, "9223372036854775807",
         "The maximum rate, in bytes per second, at which the leaders in "

@@ -344,7 +344,8 @@ std::optional<std::string> ConfigSettings::Lookup(std::string_view key) const {
   const ConfigSetting* const setting = Find(key);
   if (setting == nullptr) return std::nullopt;
   const std::string_view value = ConfigTrim(setting->value);
-  if (value.empty() && !key.ends_with(kHostNameCheckKey)) return std::nullopt;
+  const bool may_be_empty = key.ends_with(kHostNameCheckKey) || key == kDeadLetterPrefixKey;
+  if (value.empty() && !may_be_empty) return std::nullopt;
   return std::string(value);
 }
 

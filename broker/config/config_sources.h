@@ -30,7 +30,8 @@ class ConfigSettings {
  public:
   // What was set, also to nothing.
   const ConfigSetting* Find(std::string_view key) const;
-  // The trimmed value, without a default. An empty value is unset, except for kHostNameCheckKey.
+  // The trimmed value, without a default. An empty value is unset, except for kHostNameCheckKey
+  // and kDeadLetterPrefixKey.
   std::optional<std::string> Lookup(std::string_view key) const;
   // What was set to something, by key.
   std::map<std::string, std::string> Given() const;

@@ -221,11 +221,12 @@ std::vector<ShownConfig> ShowResourceConfigs(ConfiguredKind kind, std::string_vi
     std::vector<ConfigSynonym> synonyms;
     AddIfSet(set, option.name, group ? ConfigSource::kGroup : ConfigSource::kClientMetrics,
              synonyms);
-    if (group) {
-      // What the broker has for every group.
-      const std::string key = absl::StrCat("group.", std::string(option.name));
-      for (ConfigSynonym& synonym :
-           BrokerSynonyms({key}, FindBrokerOption(key)->fallback, image, config)) {
+    // Kafka lists its internal keys only if they are set.
+    if (synonyms.empty() && option.name == "share.assignor.offload.enable") continue;
+    // The broker's default for all groups, if the key has one.
+    const std::string key = absl::StrCat("group.", std::string(option.name));
+    if (const ConfigOption* const broker = group ? FindBrokerOption(key) : nullptr) {
+      for (ConfigSynonym& synonym : BrokerSynonyms({key}, broker->fallback, image, config)) {
         synonyms.push_back(std::move(synonym));
       }
     }

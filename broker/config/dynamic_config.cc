@@ -8,6 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "broker/config/config_registry.h"
+#include "broker/config/group_bounds.h"
+#include "broker/config/share_config.h"
 #include "common/status.h"
 
 namespace garam {
@@ -97,11 +99,8 @@ std::span<const ConfigOption> OptionsOf(ConfiguredKind kind) {
   return kind == ConfiguredKind::kGroup ? GroupOptions() : ClientMetricsOptions();
 }
 
-// As this broker was given it.
 int64_t BrokerValue(const BrokerConfig& broker, const std::string& key) {
-  const auto given = broker.given.find(key);
-  return ConfigInt(given == broker.given.end() ? std::string_view(FindBrokerOption(key)->fallback)
-                                               : ConfigTrim(given->second));
+  return ConfigInt(StaticBrokerValue(broker, key));
 }
 
 // What is in force where `configs` are set for a group.
@@ -114,18 +113,25 @@ int64_t GroupValue(const ConfigMap& configs, const std::string& key, const Broke
 // A client does not set what the broker's operator does not allow.
 absl::Status CheckBounds(const std::string& key, const std::string& value,
                          const BrokerConfig& broker) {
-  const size_t dot = key.find('.');
-  const std::string kind = absl::StrCat("group.", key.substr(0, dot));
-  std::string what = key.substr(dot + 1);
-  if (what.starts_with("num.")) what = what.substr(4);  // num.standby.replicas
-  const std::string least_key = absl::StrCat(kind, ".min.", what);
-  const std::string most_key = absl::StrCat(kind, ".max.", what);
-  if (FindBrokerOption(most_key) == nullptr) return absl::OkStatus();
-  const int64_t least = FindBrokerOption(least_key) == nullptr ? 0 : BrokerValue(broker, least_key);
-  const int64_t most = BrokerValue(broker, most_key);
-  if (least <= ConfigInt(value) && ConfigInt(value) <= most) return absl::OkStatus();
+  const std::optional<GroupConfigBounds> bounds = GroupConfigBoundsOf(broker, key);
+  if (!bounds || (bounds->min <= ConfigInt(value) && ConfigInt(value) <= bounds->max)) {
+    return absl::OkStatus();
+  }
+  return MakeError(Errc::kInvalidConfig, absl::StrCat(key, " must be in the range ", bounds->min,
+                                                      " to ", bounds->max, " inclusive."));
+}
+
+absl::Status CheckShareValue(const std::string& key, const std::string& value,
+                             const MetadataImage& image, const BrokerConfig& broker) {
+  if (key == kDeadLetterTopicKey && !value.empty()) {
+    return CheckDeadLetterTopicName(value, DeadLetterPolicyOf(image, broker));
+  }
+  if (key != kShareOffsetResetKey || ParseShareOffsetReset(value)) return absl::OkStatus();
   return MakeError(Errc::kInvalidConfig,
-                   absl::StrCat(key, " must be in the range ", least, " to ", most, " inclusive."));
+                   absl::StrCat("Invalid value ", value, " for configuration ", key,
+                                ": Invalid value `", value, "` for configuration ", key,
+                                ". The value must be either 'earliest', 'latest' or of the format "
+                                "'by_duration:<PnDTnHnMn.nS>'."));
 }
 
 // The one such value that can be changed for all groups of a kind while brokers run.
@@ -145,7 +151,8 @@ absl::Status CheckAssignmentInterval(const std::string& kind, const ConfigMap& c
                        : absl::StrCat(set->first, " must be less than or equal to ", most));
 }
 
-absl::Status TakeGroupConfigs(ConfigMap& configs, const BrokerConfig& broker) {
+absl::Status TakeGroupConfigs(const MetadataImage& image, const BrokerConfig& broker,
+                              ConfigMap& configs) {
   for (auto& [key, value] : configs) {
     const ConfigOption* option = Find(GroupOptions(), key);
     if (option == nullptr) {
@@ -154,8 +161,9 @@ absl::Status TakeGroupConfigs(ConfigMap& configs, const BrokerConfig& broker) {
     RETURN_IF_ERROR(CheckConfigValue(*option, value));
     value = PlainConfigValue(*option, value);
     RETURN_IF_ERROR(CheckBounds(key, value, broker));
+    RETURN_IF_ERROR(CheckShareValue(key, value, image, broker));
   }
-  for (const char* const kind : {"consumer", "streams"}) {
+  for (const char* const kind : {"consumer", "share", "streams"}) {
     const std::string session = absl::StrCat(kind, ".session.timeout.ms");
     const std::string heartbeat = absl::StrCat(kind, ".heartbeat.interval.ms");
     if (GroupValue(configs, session, broker) > GroupValue(configs, heartbeat, broker)) continue;
@@ -201,9 +209,9 @@ absl::Status TakeClientMetrics(ConfigMap& configs) {
 
 }  // namespace
 
-absl::Status TakeResourceConfigs(ConfiguredKind kind, const BrokerConfig& broker,
-                                 ConfigMap& configs) {
-  return kind == ConfiguredKind::kGroup ? TakeGroupConfigs(configs, broker)
+absl::Status TakeResourceConfigs(ConfiguredKind kind, const MetadataImage& image,
+                                 const BrokerConfig& broker, ConfigMap& configs) {
+  return kind == ConfiguredKind::kGroup ? TakeGroupConfigs(image, broker, configs)
                                         : TakeClientMetrics(configs);
 }
 
@@ -222,6 +230,7 @@ absl::Status TakeBrokerConfigs(NodeId node, const BrokerConfig& broker, ConfigMa
   }
   for (auto& [key, value] : configs) RETURN_IF_ERROR(TakeBrokerValue(key, value));
   RETURN_IF_ERROR(CheckAssignmentInterval("group.consumer", configs, broker));
+  RETURN_IF_ERROR(CheckAssignmentInterval("group.share", configs, broker));
   return CheckAssignmentInterval("group.streams", configs, broker);
 }
 

@@ -31,8 +31,8 @@ absl::StatusOr<std::vector<EffectiveConfig>> TakeTopicConfigs(const MetadataImag
                                                               ConfigMap& configs);
 // For a group (kInvalidConfig), or for a subscription to the metrics of clients (kInvalidRequest,
 // kInvalidConfig for what it matches).
-absl::Status TakeResourceConfigs(ConfiguredKind kind, const BrokerConfig& broker,
-                                 ConfigMap& configs);
+absl::Status TakeResourceConfigs(ConfiguredKind kind, const MetadataImage& image,
+                                 const BrokerConfig& broker, ConfigMap& configs);
 
 // What is set of a broker's key for running brokers: for this one, or else for all.
 std::optional<std::string> SetWhileRunning(const MetadataImage& image, NodeId node,

@@ -144,7 +144,11 @@ absl::StatusOr<std::string> ChangeResource(const MetadataImage& image,
     RETURN_IF_ERROR(defaults.take_resource_configs(kind, configs));
   }
   if (configs == before) return std::string();
-  metadata::Command command = NewCommand();
+  uint32_t level = kMetadataFormatMin;
+  if (kind == ConfiguredKind::kGroup) {
+    ASSIGN_OR_RETURN(level, LevelOfGroupConfigs(image, configs));
+  }
+  metadata::Command command = NewCommand(level);
   *command.mutable_set_resource_configs() = ToProto(kind, name, configs);
   return command.SerializeAsString();
 }

@@ -45,4 +45,14 @@ absl::StatusOr<uint32_t> LevelOfTopicConfigs(const MetadataImage& image,
   return kMetadataFormatMin;
 }
 
+absl::StatusOr<uint32_t> LevelOfGroupConfigs(const MetadataImage& image,
+                                             const std::map<std::string, std::string>& configs) {
+  for (const auto& [key, value] : configs) {
+    if (!key.starts_with("share.") && !key.starts_with("errors.deadletterqueue.")) continue;
+    RETURN_IF_ERROR(RequireLevel(image, kShareGroupsLevel, key));
+    return kShareGroupsLevel;
+  }
+  return kMetadataFormatMin;
+}
+
 }  // namespace garam
