@@ -38,6 +38,7 @@ garam_library(garam_backup
     backup/backup.cc backup/backup_reader.cc backup/backup_writer.cc backup/batches.cc backup/chunk_format.cc
     backup/destination.cc backup/fetcher.cc backup/file.cc backup/manifest.cc backup/meter.cc backup/migration.cc
     backup/plan.cc backup/record_sender.cc backup/requests.cc backup/restore.cc backup/source.cc
+    backup/share_groups.cc
   DEPS garam_boost_json garam_client)
 
 # The producer and consumer of the commands, built on librdkafka.
@@ -141,6 +142,7 @@ garam_library(garam_kafka_commands
     kafka/verifiable_membership.cc kafka/verifiable_producer.cc kafka/verifiable_sender.cc
     # For kafka-dump-log. Linking garam_storage would put RocksDB into `garam`.
     ../storage/frame.cc
+    kafka/share_groups.cc kafka/share_groups_describe.cc
   DEPS garam_cli)
 
 # Embeds the HTML template of an experiment's report as a string.
@@ -183,6 +185,7 @@ garam_library(garam_own_commands
     garam/terminal.cc
     garam/topic.cc
     garam/user.cc
+    garam/share_partitions.cc
   DEPS garam_backup garam_dead_letters garam_kafka_commands garam_experiment)
 
 add_executable(garam garam/main.cc)

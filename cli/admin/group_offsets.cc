@@ -83,22 +83,4 @@ absl::Status ApplyReset(client::Client& client, const client::GroupDescription& 
                         : client::CommitOffsets(client, group.id, offsets);
 }
 
-absl::StatusOr<std::vector<client::GroupMember>> ReadActiveMembers(client::Client& client,
-                                                                   const std::string& group) {
-  auto description = client::DescribeGroup(client, group);
-  if (client::CodeOf(description.status()) == kafka::ErrorCode::kGroupIdNotFound) {
-    return std::vector<client::GroupMember>();
-  }
-  RETURN_IF_ERROR(description.status());
-  return std::move(description->members);
-}
-
-absl::Status CheckInactive(client::Client& client, const std::string& group) {
-  ASSIGN_OR_RETURN(const auto members, ReadActiveMembers(client, group));
-  if (members.empty()) return absl::OkStatus();
-  return client::KafkaError(kafka::ErrorCode::kNonEmptyGroup,
-                            fmt::format("Group {} is in use: it has {} member{}.", group,
-                                        members.size(), members.size() == 1 ? "" : "s"));
-}
-
 }  // namespace garam::cli

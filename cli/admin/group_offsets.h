@@ -48,11 +48,4 @@ absl::Status CheckInactive(const client::GroupDescription& group);
 absl::Status ApplyReset(client::Client& client, const client::GroupDescription& group,
                         const std::map<client::TopicPartition, int64_t>& offsets);
 
-// To be removed: callers should use ReadGroupToReset and ApplyReset, which cover share groups.
-// The members that prevent a reset. A group that does not exist has none.
-absl::StatusOr<std::vector<client::GroupMember>> ReadActiveMembers(client::Client& client,
-                                                                   const std::string& group);
-// Fails with kNonEmptyGroup if there are such members.
-absl::Status CheckInactive(client::Client& client, const std::string& group);
-
 }  // namespace garam::cli

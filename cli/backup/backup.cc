@@ -12,6 +12,7 @@
 #include "cli/backup/backup_writer.h"
 #include "cli/backup/fetcher.h"
 #include "cli/backup/plan.h"
+#include "cli/backup/share_groups.h"
 
 namespace garam::backup {
 namespace {
@@ -28,6 +29,18 @@ void WarnOfMissingTopics(const Manifest& manifest, const Merged& merged,
     if (present.contains(i) || IsReplaced(name) || !matches(name)) continue;
     meter.Warn(fmt::format("topic {} is no longer in the cluster; the backup keeps it", name));
   }
+}
+
+// A share group keeps its saved configuration if this run may not read it.
+absl::Status UpdateShareGroupConfigs(client::Client& client, const Manifest& manifest,
+                                     const Merged& merged, std::vector<Topic>& topics,
+                                     Meter& meter) {
+  for (size_t t = 0; t < topics.size(); ++t) {
+    for (const auto& [id, configs] : manifest.topics[merged.indexes[t]].share_groups) {
+      if (topics[t].share_groups.contains(id)) topics[t].share_groups[id] = configs;
+    }
+  }
+  return ReadShareGroupConfigs(client, topics, meter);
 }
 
 absl::Status SaveRecords(client::Client& client, client::Network& network,
@@ -67,13 +80,16 @@ absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
   const Merged merged = MergeTopics(topics, truncated, manifest);
   for (const std::string& warning : merged.warnings) meter.Warn(warning);
   WarnOfMissingTopics(manifest, merged, options.matches, meter);
+  RETURN_IF_ERROR(UpdateShareGroupConfigs(client, manifest, merged, topics, meter));
   RETURN_IF_ERROR(SaveRecords(client, network, topics, merged.indexes, *writer, meter));
   // The groups' offsets are saved last, so that they never refer to records that are missing.
   for (size_t t = 0; t < topics.size(); ++t) {
     Topic& saved = manifest.topics[merged.indexes[t]];
     saved.saved_ms = options.now_ms;
+    saved.share_groups = topics[t].share_groups;
     for (size_t i = 0; i < topics[t].partitions.size(); ++i) {
       saved.partitions[i].groups = topics[t].partitions[i].groups;
+      saved.partitions[i].share_starts = topics[t].partitions[i].share_starts;
     }
   }
   Saved result{std::move(topics)};

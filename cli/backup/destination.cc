@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cli/backup/plan.h"
+#include "cli/backup/share_groups.h"
 #include "cli/client/configs.h"
 #include "cli/client/groups.h"
 #include "cli/client/hint.h"
@@ -263,13 +264,11 @@ absl::Status Destination::CommitGroups(const std::vector<Topic>& topics, const P
   }
   for (const auto& [id, offsets] : groups) {
     const absl::Status status = client::CommitFullOffsets(client_, id, offsets);
-    if (client::CodeOf(status) == kafka::ErrorCode::kUnknownMemberId) {
-      return client::ErrorWithHint(
-          fmt::format(
-              "group {} has members in the destination cluster, so its offsets cannot be set", id),
-          "Stop its consumers and run the command again, or add --no-groups.");
-    }
+    if (client::CodeOf(status) == kafka::ErrorCode::kUnknownMemberId) return GroupHasMembers(id);
     if (!status.ok()) return ErrorAbout("group " + id, status);
+  }
+  for (const auto& [id, group] : PlanShareGroups(topics, ends)) {
+    RETURN_IF_ERROR(RestoreShareGroup(client_, id, group, meter_));
   }
   return absl::OkStatus();
 }

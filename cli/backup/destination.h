@@ -58,7 +58,7 @@ class Destination {
   absl::Status Write(const std::vector<Topic>& topics,
                      absl::FunctionRef<absl::Status(ChunkSink)> read);
 
-  // Commits the groups' offsets. An offset past `ends` is lowered to it.
+  // Commits the groups' offsets, and restores share groups. An offset past `ends` is lowered to it.
   absl::Status CommitGroups(const std::vector<Topic>& topics, const Positions& ends);
 
   // Opens the topics that are still closed, and waits until their leaders accept producers.

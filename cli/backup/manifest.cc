@@ -37,11 +37,17 @@ json::object ToJson(const Partition& partition) {
                                   {"offset", committed.offset},
                                   {"metadata", Escaped(committed.metadata)}});
   }
-  return {{"start_offset", partition.start_offset},
-          {"end_offset", partition.end.offset},
-          {"leader_epoch", partition.end.leader_epoch},
-          {"records", partition.records},
-          {"groups", std::move(groups)}};
+  json::array share_starts;
+  for (const auto& [id, start] : partition.share_starts) {
+    share_starts.push_back(json::object{{"id", Escaped(id)}, {"offset", start}});
+  }
+  json::object object{{"start_offset", partition.start_offset},
+                      {"end_offset", partition.end.offset},
+                      {"leader_epoch", partition.end.leader_epoch},
+                      {"records", partition.records},
+                      {"groups", std::move(groups)}};
+  if (!share_starts.empty()) object["share_starts"] = std::move(share_starts);
+  return object;
 }
 
 json::object ToJson(const Acl& acl) {
@@ -79,6 +85,11 @@ json::object ToJson(const Topic& topic) {
                       {"configs", ToJson(topic.configs)}, {"inherited", ToJson(topic.inherited)},
                       {"saved_ms", topic.saved_ms},       {"partitions", std::move(partitions)}};
   AddOptionalItems(object, "removed_denials", topic.removed_denials);
+  json::array share_groups;
+  for (const auto& [id, configs] : topic.share_groups) {
+    share_groups.push_back(json::object{{"id", Escaped(id)}, {"configs", ToJson(configs)}});
+  }
+  if (!share_groups.empty()) object["share_groups"] = std::move(share_groups);
   return object;
 }
 
@@ -146,6 +157,9 @@ Partition ReadPartition(FieldReader& read, const json::value& object) {
     partition.groups[read.Text(group, "id")] = {read.Number(group, "offset", 0, INT64_MAX),
                                                 read.Text(group, "metadata")};
   }
+  for (const json::value& start : read.OptionalItems(object, "share_starts")) {
+    partition.share_starts[read.Text(start, "id")] = read.Number(start, "offset", 0, INT64_MAX);
+  }
   return partition;
 }
 
@@ -174,6 +188,9 @@ Topic ReadTopic(FieldReader& read, const json::value& object) {
   read.Require(!topic.partitions.empty(), "partitions");
   for (const json::value& acl : read.OptionalItems(object, "removed_denials")) {
     if (read.invalid() == nullptr) topic.removed_denials.push_back(ReadAcl(read, acl));
+  }
+  for (const json::value& group : read.OptionalItems(object, "share_groups")) {
+    topic.share_groups[read.Text(group, "id")] = ReadConfigs(read, read.Items(group, "configs"));
   }
   return topic;
 }

@@ -7,6 +7,7 @@
 
 #include "cli/backup/fetcher.h"
 #include "cli/backup/plan.h"
+#include "cli/backup/share_groups.h"
 #include "cli/client/hint.h"
 
 namespace garam::backup {
@@ -123,6 +124,7 @@ absl::StatusOr<std::vector<Topic>> Migration::CutOver(const CutOverOptions& opti
     RETURN_IF_ERROR(CopyRecords(topics));
     if (!options.is_forced) RETURN_IF_ERROR(CheckQuiet(topics, options.quiet_period));
     if (!options.with_groups) RemoveGroups(topics);
+    RETURN_IF_ERROR(ReadShareGroupConfigs(source_, topics, meter_));
     RETURN_IF_ERROR(destination_.CommitGroups(topics, EndsOf(topics)));
   }
   RETURN_IF_ERROR(destination_.Open(topics));

@@ -36,6 +36,7 @@ absl::Status SourceIsActive(const std::string& message, std::string_view advice)
 std::set<std::string> GroupsOf(const std::vector<Topic>& topics) {
   std::set<std::string> groups;
   for (const Topic& topic : topics) {
+    for (const auto& [id, configs] : topic.share_groups) groups.insert(id);
     for (const Partition& partition : topic.partitions) {
       for (const auto& [id, offset] : partition.groups) groups.insert(id);
     }
@@ -45,7 +46,11 @@ std::set<std::string> GroupsOf(const std::vector<Topic>& topics) {
 
 void RemoveGroups(std::vector<Topic>& topics) {
   for (Topic& topic : topics) {
-    for (Partition& partition : topic.partitions) partition.groups.clear();
+    topic.share_groups.clear();
+    for (Partition& partition : topic.partitions) {
+      partition.groups.clear();
+      partition.share_starts.clear();
+    }
   }
 }
 
@@ -192,7 +197,7 @@ absl::Status CheckUnchanged(const std::vector<Topic>& copied, const std::vector<
             fmt::format("{}-{} has new records or an open transaction", now[t].name, i),
             "Stop the producers");
       }
-      if (before.groups != after.groups) {
+      if (before.groups != after.groups || before.share_starts != after.share_starts) {
         return SourceIsActive(
             fmt::format("a group still commits offsets for {}-{}", now[t].name, i),
             "Stop the consumers");

@@ -18,7 +18,7 @@
 
 namespace garam::backup {
 
-// The ids of the groups that have offsets in `topics`.
+// The ids of the groups that have offsets in `topics`, and of the share groups that read them.
 std::set<std::string> GroupsOf(const std::vector<Topic>& topics);
 void RemoveGroups(std::vector<Topic>& topics);
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cli/client/configs.h"
+#include "cli/client/hint.h"
 #include "common/restore.h"
 
 namespace garam::backup {
@@ -14,6 +15,13 @@ absl::Status ErrorAbout(const std::string& subject, const absl::Status& error) {
   error.ForEachPayload(
       [&](absl::string_view type, const absl::Cord& payload) { result.SetPayload(type, payload); });
   return result;
+}
+
+absl::Status GroupHasMembers(const std::string& id) {
+  return client::ErrorWithHint(
+      fmt::format("group {} has members in the destination cluster, so its offsets cannot be set",
+                  id),
+      "Stop its consumers and run the command again, or add --no-groups.");
 }
 
 absl::StatusOr<std::map<std::string, TopicConfigs>> DescribeTopicConfigs(

@@ -17,6 +17,9 @@ namespace garam::backup {
 // `error` with "`subject`: " before its message. It keeps its code and hint.
 absl::Status ErrorAbout(const std::string& subject, const absl::Status& error);
 
+// The error for a group whose offsets cannot be set in the destination.
+absl::Status GroupHasMembers(const std::string& id);
+
 struct TopicConfigs {
   Configs own{};
   Configs defaults{};  // The values of the keys that the topic does not set.

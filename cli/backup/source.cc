@@ -9,6 +9,7 @@
 #include "cli/backup/requests.h"
 #include "cli/client/groups.h"
 #include "cli/client/hint.h"
+#include "cli/client/share_groups.h"
 #include "common/restore.h"
 
 namespace garam::backup {
@@ -84,13 +85,22 @@ absl::StatusOr<std::vector<Topic>> DescribeSourceTopics(client::Client& client,
 absl::Status ReadGroupOffsets(client::Client& client, std::vector<Topic>& topics) {
   ASSIGN_OR_RETURN(const auto groups, ListEveryGroup(client));
   for (const client::GroupListing& group : groups) {
-    const absl::StatusOr<client::CommittedOffsets> offsets = client::FetchOffsets(client, group.id);
+    const bool is_share = group.type == "Share";
+    const absl::StatusOr<client::CommittedOffsets> offsets =
+        is_share ? client::ListShareOffsets(client, group.id)
+                 : client::FetchOffsets(client, group.id);
     if (!offsets.ok()) return ErrorAbout("group " + group.id, offsets.status());
     for (const auto& [where, committed] : *offsets) {
       Topic* const topic = FindByName(topics, where.topic);
       const auto index = static_cast<size_t>(where.partition);
       if (topic == nullptr || index >= topic->partitions.size()) continue;
-      topic->partitions[index].groups[group.id] = {committed.offset, committed.metadata};
+      Partition& partition = topic->partitions[index];
+      if (is_share) {
+        topic->share_groups.try_emplace(group.id);
+        if (committed.offset >= 0) partition.share_starts[group.id] = committed.offset;
+      } else {
+        partition.groups[group.id] = {committed.offset, committed.metadata};
+      }
     }
   }
   return absl::OkStatus();

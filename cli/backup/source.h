@@ -22,8 +22,9 @@ using TopicMatcher = std::function<bool(const std::string& name)>;
 absl::StatusOr<std::vector<Topic>> DescribeSourceTopics(client::Client& client,
                                                         const TopicMatcher& matches, Meter& meter);
 
-// Fills in the groups' committed offsets. Call it before ReadLogOffsets, so that the offsets of a
-// read_committed consumer do not lie past the ends.
+// Fills in the groups' committed offsets, and the share groups without their configurations. Call
+// it before ReadLogOffsets, so that the offsets of a read_committed consumer do not lie past the
+// ends.
 absl::Status ReadGroupOffsets(client::Client& client, std::vector<Topic>& topics);
 
 // Fills in the partitions' start offsets and ends.

@@ -38,8 +38,9 @@ struct GroupOffset {
 struct Partition {
   int64_t start_offset = 0;
   Position end{};
-  int64_t records = 0;                          // Known only in a backup.
-  std::map<std::string, GroupOffset> groups{};  // By group id.
+  int64_t records = 0;                            // Known only in a backup.
+  std::map<std::string, GroupOffset> groups{};    // By group id.
+  std::map<std::string, int64_t> share_starts{};  // The start offsets of share groups.
 
   friend bool operator==(const Partition&, const Partition&) = default;
 };
@@ -56,6 +57,9 @@ struct Topic {
   int64_t saved_ms = 0;  // The start of the last backup of it that finished; 0 if none did.
   // The Deny ACLs that covered these records, and that the source has removed since.
   std::vector<Acl> removed_denials{};
+  // The share groups that read the topic, with their own configurations. They include groups that
+  // have no start offset yet.
+  std::map<std::string, Configs> share_groups{};
 
   friend bool operator==(const Topic&, const Topic&) = default;
 };

@@ -116,6 +116,13 @@ constexpr ErrorInfo kErrorInfos[] = {
     {ErrorCode::kBrokerIdNotRegistered, "", "The given broker ID was not registered."},
     {ErrorCode::kTransactionalIdNotFound, "", "The transactionalId could not be found."},
     {ErrorCode::kFetchSessionTopicIdError, "FetchSessionTopicIdException", ""},
+    {ErrorCode::kInvalidRecordState, "",
+     "The record state is invalid. The acknowledgement of delivery could not be completed."},
+    {ErrorCode::kShareSessionNotFound, "", "The share session was not found."},
+    {ErrorCode::kInvalidShareSessionEpoch, "", "The share session epoch is invalid."},
+    {ErrorCode::kFencedStateEpoch, "",
+     "The coordinator rejected the request because the state epoch did not match."},
+    {ErrorCode::kShareSessionLimitReached, "", "The limit of share sessions has been reached."},
     {ErrorCode::kInvalidRegularExpression, "InvalidRegularExpression", ""},
 };
 

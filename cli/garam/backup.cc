@@ -346,8 +346,9 @@ constexpr Option kCopyReplicasOption = {
     .type = Option::Type::kInteger,
     .value = "COUNT",
     .letter = 'r'};
-constexpr Option kCopyNoGroupsOption = {.name = "no-groups",
-                                        .help = "Do not set the offsets of consumer groups."};
+constexpr Option kCopyNoGroupsOption = {
+    .name = "no-groups",
+    .help = "Do not set the offsets of groups, nor the configurations of share groups."};
 constexpr Option kCopyAclsOption = {.name = "acls", .help = "Also add the source's ACLs."};
 constexpr Option kCopyOnlyAclsOption = {.name = "only-acls",
                                         .help = "Add the source's ACLs, and copy nothing else."};

@@ -10,6 +10,7 @@
 #include "cli/garam/group_list.h"
 #include "cli/garam/group_reset.h"
 #include "cli/garam/session.h"
+#include "cli/garam/share_partitions.h"
 
 namespace garam::cli {
 namespace {
@@ -57,14 +58,22 @@ absl::Status DescribeGroup(Session& session, client::Client& client, const std::
   ASSIGN_OR_RETURN(const client::GroupDescription group, client::DescribeGroup(client, name));
   ASSIGN_OR_RETURN(const auto progress, client::ReadProgress(client, group));
   const Table members = MembersOf(group);
-  const Table partitions = PartitionsOfGroup(progress);
+  ASSIGN_OR_RETURN(const PartitionsReport read,
+                   group.is_share ? ReadSharePartitions(client, name, progress)
+                                  : PartitionsReport{PartitionsOfGroup(progress)});
+  const Table& partitions = read.table;
   const Terminal& terminal = session.terminal();
   std::string text = fmt::format(
-      "{}  {}{}, coordinated by broker {}\n", terminal.Paint(terminal.Escape(name), Colour::kBold),
+      "{}  {}{}{}, coordinated by broker {}\n",
+      terminal.Paint(terminal.Escape(name), Colour::kBold), group.is_share ? "share group, " : "",
       terminal.Escape(group.state),
       group.assignor.empty() ? "" : ", " + terminal.Escape(group.assignor), group.coordinator);
   if (!group.members.empty()) text += "\n" + members.Text(terminal);
   if (!progress.empty()) text += "\n" + partitions.Text(terminal);
+  if (!read.problems.empty()) text += "\n";
+  for (const std::string& problem : read.problems) {
+    text += terminal.Paint(terminal.Escape(problem), Colour::kWarning) + "\n";
+  }
   session.PrintParagraph(text, {{"group", name},
                                 {"state", group.state},
                                 {"assignor", group.assignor},
@@ -122,7 +131,7 @@ std::span<const Action> GroupActions() {
   static constexpr Action kActions[] = {
       {"list",
        "",
-       "List consumer groups and Kafka Streams groups.",
+       "List consumer groups, share groups and Kafka Streams groups.",
        "garam group list",
        {},
        ListGroups},

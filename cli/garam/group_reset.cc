@@ -137,8 +137,9 @@ absl::StatusOr<int> ResetGroup(Session& session) {
   const std::vector<std::string> topics(session.words().begin() + 1, session.words().end());
   ASSIGN_OR_RETURN(const OffsetReset reset, RequestedReset(session.options()));
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  RETURN_IF_ERROR(CheckInactive(*client, group));
-  ASSIGN_OR_RETURN(const auto committed, client::FetchOffsets(*client, group));
+  ASSIGN_OR_RETURN(const GroupToReset found, ReadGroupToReset(*client, group));
+  RETURN_IF_ERROR(CheckInactive(found.description));
+  const client::CommittedOffsets& committed = found.committed;
   ASSIGN_OR_RETURN(const auto partitions, PartitionsToReset(*client, group, topics, committed));
   ASSIGN_OR_RETURN(const auto plan, PlanReset(*client, reset, partitions, committed));
   std::map<TopicPartition, int64_t> offsets;
@@ -154,7 +155,7 @@ absl::StatusOr<int> ResetGroup(Session& session) {
     table.Add({partition.topic, partition.partition, OrNull(now.committed), planned->offset});
   }
   const bool is_dry = session.options().Has("dry-run");
-  if (!is_dry) RETURN_IF_ERROR(client::CommitOffsets(*client, group, offsets));
+  if (!is_dry) RETURN_IF_ERROR(ApplyReset(*client, found.description, offsets));
   session.Print(table);
   for (const std::string_view note : notes) session.invocation().err << note;
   if (is_dry) session.invocation().err << "Nothing was changed, because of --dry-run.\n";

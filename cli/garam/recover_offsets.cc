@@ -46,8 +46,11 @@ absl::StatusOr<std::vector<OffsetBeyondEnd>> FindOffsetsBeyondEnd(
   std::vector<OffsetBeyondEnd> found;
   std::set<client::TopicPartition> partitions;
   for (const client::GroupListing& group : groups) {
+    client::GroupDescription description;
+    description.id = group.id;
+    description.is_share = group.type == "Share";
     ASSIGN_OR_RETURN(const client::CommittedOffsets offsets,
-                     client::FetchOffsets(client, group.id));
+                     client::FetchOffsetsOf(client, description));
     for (const auto& [partition, committed] : offsets) {
       const auto epoch = leader_epochs.find(partition);
       // An offset with the current epoch follows a record that the current leader has written.

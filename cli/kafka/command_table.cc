@@ -32,6 +32,8 @@ constexpr Command kCommands[] = {
     {"kafka-run-class", RunKafkaRunClass, "run one of these commands by its Java class name"},
     {"kafka-server-start", RunKafkaServerStart, "start a broker with a server.properties"},
     {"kafka-server-stop", RunKafkaServerStop, "stop the brokers that run on this machine"},
+    {"kafka-share-groups", RunKafkaShareGroups,
+     "show and delete share groups, reset their offsets"},
     {"kafka-storage", RunKafkaStorage, "format a log directory with a cluster ID"},
     {"kafka-streams-application-reset", RunKafkaStreamsApplicationReset,
      "reset a Kafka Streams application"},

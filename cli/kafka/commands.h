@@ -26,6 +26,7 @@ int RunKafkaReassignPartitions(Invocation& invocation);
 int RunKafkaRunClass(Invocation& invocation);
 int RunKafkaServerStart(Invocation& invocation);
 int RunKafkaServerStop(Invocation& invocation);
+int RunKafkaShareGroups(Invocation& invocation);
 int RunKafkaStorage(Invocation& invocation);
 int RunKafkaStreamsApplicationReset(Invocation& invocation);
 int RunKafkaStreamsGroups(Invocation& invocation);

@@ -83,8 +83,6 @@ constexpr std::string_view kConsumerGroupsActions[] = {
     "list", "describe", "delete", "reset-offsets", "delete-offsets", "validate-regex"};
 constexpr std::string_view kResets[] = {"to-offset", "to-datetime", "by-duration", "to-earliest",
                                         "to-latest", "to-current",  "shift-by",    "from-file"};
-constexpr std::pair<std::string_view, std::string_view> kExcluded[] = {
-    {"group", "all-groups"}, {"group", "list"}, {"topic", "list"}, {"topic", "describe"}};
 
 template <class Names>
 int64_t CountGiven(const Options& options, const Names& names) {
@@ -93,15 +91,11 @@ int64_t CountGiven(const Options& options, const Names& names) {
 }
 
 absl::Status CheckReset(const Options& options, std::ostream& err) {
-  if (options.Has("dry-run") && options.Has("execute")) {
-    return UsageError("Option [reset-offsets] only accepts one of [execute] and [dry-run]");
-  }
-  if (!options.Has("dry-run") && !options.Has("execute")) {
-    err << "WARN: No action will be performed as the --execute option is missing. In version 5.0, "
-           "this command will require either --dry-run or --execute to be specified. You should "
-           "add the --dry-run option explicitly if you are scripting this command and want to keep "
-           "the current default behavior without prompting.\n";
-  }
+  if (options.Has("dry-run") || options.Has("execute")) return CheckDryRunOrExecute(options);
+  err << "WARN: No action will be performed as the --execute option is missing. In version 5.0, "
+         "this command will require either --dry-run or --execute to be specified. You should "
+         "add the --dry-run option explicitly if you are scripting this command and want to keep "
+         "the current default behavior without prompting.\n";
   return absl::OkStatus();
 }
 
@@ -126,9 +120,9 @@ absl::Status CheckConsumerGroupsOptions(const Options& options, std::ostream& er
     return UsageError("Option [delete-offsets] takes the following options: [group], [topic]");
   }
   if (options.Has("reset-offsets")) RETURN_IF_ERROR(CheckOneReset(options));
-  for (const auto& [one, other] : kExcluded) {
-    if (options.Has(one) && options.Has(other)) return NotTogether(one, other);
-  }
+  RETURN_IF_ERROR(CheckNotTogether(
+      options,
+      {{"group", "all-groups"}, {"group", "list"}, {"topic", "list"}, {"topic", "describe"}}));
   if (CountGiven(options, kConsumerGroupsActions) != 1) {
     return UsageError(fmt::format("Command must include exactly one action: --{}",
                                   fmt::join(kConsumerGroupsActions, ", --")));
@@ -191,9 +185,7 @@ absl::Status ValidateRegex(const Options& options, std::ostream& out) {
 absl::Status ActOnGroups(const Options& options, Invocation& invocation) {
   if (options.Has("validate-regex")) return ValidateRegex(options, invocation.out);
   RETURN_IF_ERROR(options.Check());
-  const std::string timeout = std::to_string(options.Number("timeout").value_or(30'000));
-  ASSIGN_OR_RETURN(const auto client, MakeClient(invocation, options, "command-config",
-                                                 {{"default.api.timeout.ms", timeout}}));
+  ASSIGN_OR_RETURN(const auto client, MakeGroupsClient(invocation, options));
   if (options.Has("list")) return ListGroups(*client, options, invocation.out);
   if (options.Has("describe")) return DescribeGroups(*client, options, invocation);
   if (options.Has("delete")) return DeleteGroups(*client, options, invocation.out);
@@ -245,6 +237,44 @@ absl::Status CheckOneReset(const Options& options) {
     }
   }
   return absl::OkStatus();
+}
+
+absl::Status CheckDryRunOrExecute(const Options& options) {
+  if (options.Has("dry-run") != options.Has("execute")) return absl::OkStatus();
+  return UsageError(options.Has("execute")
+                        ? "Option [reset-offsets] only accepts one of [execute] and [dry-run]"
+                        : "Option [reset-offsets] takes the option: [execute] or [dry-run]");
+}
+
+absl::Status CheckNotTogether(
+    const Options& options,
+    std::initializer_list<std::pair<std::string_view, std::string_view>> pairs) {
+  for (const auto& [one, other] : pairs) {
+    if (options.Has(one) && options.Has(other)) return NotTogether(one, other);
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> OnlyGroup(const Options& options) {
+  if (options.Texts("group").size() == 1) return *options.Text("group");
+  return absl::InvalidArgumentError(
+      "Found multiple arguments for option group, but you asked for only one");
+}
+
+absl::StatusOr<std::unique_ptr<client::Client>> MakeGroupsClient(Invocation& invocation,
+                                                                 const Options& options) {
+  const std::string timeout = std::to_string(options.Number("timeout").value_or(30'000));
+  return MakeClient(invocation, options, "command-config", {{"default.api.timeout.ms", timeout}});
+}
+
+absl::StatusOr<int> ReportGroupsFailure(std::string_view type, const absl::Status& status,
+                                        Invocation& invocation) {
+  if (IsUsageError(status)) return status;
+  const std::string text(status.message());
+  PrintError(invocation.out, fmt::format("Executing {} group command failed due to {}", type,
+                                         text.substr(0, text.find('\n'))));
+  invocation.err << text << "\n";
+  return 0;
 }
 
 absl::StatusOr<std::vector<std::string>> ParseNames(const std::optional<std::string>& list,
@@ -303,6 +333,16 @@ void PrintAligned(const std::vector<Column>& columns, const std::vector<Row>& ro
   for (const auto& row : rows) print(row);
 }
 
+void PrintGroupList(const std::vector<client::GroupListing>& groups, const Options& options,
+                    std::ostream& out) {
+  std::vector<Row> rows;
+  for (const auto& group : groups) {
+    rows.push_back({group.id, group.state});
+    if (!options.Has("state")) out << group.id << "\n";
+  }
+  if (options.Has("state")) PrintAligned({{"GROUP", 15}, {"STATE"}}, rows, out);
+}
+
 absl::StatusOr<std::set<std::string>> ChosenGroups(client::Client& client, const Options& options) {
   const std::vector<std::string> named = options.Texts("group");
   std::set<std::string> groups(named.begin(), named.end());
@@ -314,18 +354,13 @@ absl::StatusOr<std::set<std::string>> ChosenGroups(client::Client& client, const
 }
 
 int RunKafkaConsumerGroups(Invocation& invocation) {
-  return RunWithOptions(
-      invocation, kConsumerGroupsSyntax, [&](const Options& options) -> absl::StatusOr<int> {
-        RETURN_IF_ERROR(CheckConsumerGroupsOptions(options, invocation.err));
-        const absl::Status status = ActOnGroups(options, invocation);
-        if (status.ok()) return 0;
-        if (IsUsageError(status)) return status;
-        const std::string text(status.message());
-        PrintError(invocation.out, fmt::format("Executing consumer group command failed due to {}",
-                                               text.substr(0, text.find('\n'))));
-        invocation.err << text << "\n";
-        return 0;
-      });
+  return RunWithOptions(invocation, kConsumerGroupsSyntax,
+                        [&](const Options& options) -> absl::StatusOr<int> {
+                          RETURN_IF_ERROR(CheckConsumerGroupsOptions(options, invocation.err));
+                          const absl::Status status = ActOnGroups(options, invocation);
+                          if (status.ok()) return 0;
+                          return ReportGroupsFailure("consumer", status, invocation);
+                        });
 }
 
 }  // namespace garam::cli

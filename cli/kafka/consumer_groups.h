@@ -1,12 +1,15 @@
-// Functions that the actions of kafka-consumer-groups share with each other and with the Kafka
-// Streams commands.
+// Functions that the actions of kafka-consumer-groups share with each other, with
+// kafka-share-groups and with the Kafka Streams commands.
 #pragma once
 
 #include <functional>
+#include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -28,6 +31,22 @@ absl::Status CheckDescribeGroups(const Options& options,
                                  std::initializer_list<std::string_view> views);
 // Fails if more than one reset target (--to-offset, --shift-by and so on) is given.
 absl::Status CheckOneReset(const Options& options);
+// Fails unless --reset-offsets has exactly one of --dry-run and --execute.
+absl::Status CheckDryRunOrExecute(const Options& options);
+// Fails if both options of a pair are given.
+absl::Status CheckNotTogether(
+    const Options& options,
+    std::initializer_list<std::pair<std::string_view, std::string_view>> pairs);
+// The value of --group, which must be given. Fails if there are several.
+absl::StatusOr<std::string> OnlyGroup(const Options& options);
+
+// A client with the options --command-config and --timeout.
+absl::StatusOr<std::unique_ptr<client::Client>> MakeGroupsClient(Invocation& invocation,
+                                                                 const Options& options);
+// Prints the failure of a command for groups of this `type`, and returns the exit code 0, as
+// Kafka's commands do. Returns a usage error without printing it.
+absl::StatusOr<int> ReportGroupsFailure(std::string_view type, const absl::Status& status,
+                                        Invocation& invocation);
 
 // Parses a comma-separated list, ignoring case. Returns the names as `valid` spells them.
 absl::StatusOr<std::vector<std::string>> ParseNames(const std::optional<std::string>& list,
@@ -52,6 +71,17 @@ void PrintAligned(const std::vector<Column>& columns, const std::vector<Row>& ro
 void PrintColumns(const std::vector<Column>& columns,
                   const std::vector<std::vector<std::string>>& rows, std::ostream& out);
 
+// Prints the groups' ids, and with --state their states.
+void PrintGroupList(const std::vector<client::GroupListing>& groups, const Options& options,
+                    std::ostream& out);
+
+template <class Number>
+std::string NumberOrDash(const std::optional<Number>& number) {
+  return number ? std::to_string(*number) : "-";
+}
+// Formats sorted partitions as "orders:0,1;payments:2", or as "-" if there are none.
+std::string AssignmentText(const std::vector<client::TopicPartition>& partitions);
+
 // The groups given with --group, or all consumer groups with --all-groups.
 absl::StatusOr<std::set<std::string>> ChosenGroups(client::Client& client, const Options& options);
 
@@ -70,6 +100,7 @@ struct ResetSteps {
       choose_partitions;
   // Called after --execute has reset a group that exists. May be empty.
   std::function<absl::Status(const std::string& group)> after_reset{};
+  bool is_share = false;
 };
 // Computes and prints the new offsets of `groups`, and commits them if --execute is given.
 absl::Status ResetOffsetsOf(client::Client& client, const std::set<std::string>& groups,
@@ -79,6 +110,11 @@ absl::Status ResetOffsetsOf(client::Client& client, const std::set<std::string>&
 // Deletes the offsets of `topics`, each given as topic or topic:0,1, and prints the results.
 absl::Status DeleteOffsetsOf(client::Client& client, const std::string& group,
                              const std::vector<std::string>& topics, std::ostream& out);
+
+// Calls `delete_one` for each of `groups`, which have this `type`, and prints the results.
+void DeleteEachGroup(std::string_view type, const std::set<std::string>& groups,
+                     absl::FunctionRef<absl::Status(const std::string& group)> delete_one,
+                     std::ostream& out);
 
 absl::Status DeleteGroups(client::Client& client, const Options& options, std::ostream& out);
 absl::Status DeleteOffsets(client::Client& client, const Options& options, std::ostream& out);

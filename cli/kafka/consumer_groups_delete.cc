@@ -39,12 +39,13 @@ void PrintOutcome(const std::string& group, const absl::Status& status, std::ost
 
 }  // namespace
 
-absl::Status DeleteGroups(client::Client& client, const Options& options, std::ostream& out) {
-  ASSIGN_OR_RETURN(const std::set<std::string> groups, ChosenGroups(client, options));
+void DeleteEachGroup(std::string_view type, const std::set<std::string>& groups,
+                     absl::FunctionRef<absl::Status(const std::string& group)> delete_one,
+                     std::ostream& out) {
   std::vector<std::string> deleted;
   std::vector<std::string> failed;
   for (const std::string& group : groups) {
-    const absl::Status status = client::DeleteGroup(client, group);
+    const absl::Status status = delete_one(group);
     if (status.ok()) {
       deleted.push_back(fmt::format("'{}'", group));
     } else {
@@ -54,23 +55,26 @@ absl::Status DeleteGroups(client::Client& client, const Options& options, std::o
   }
   const std::string names = fmt::format("{}", fmt::join(deleted, ", "));
   if (failed.empty()) {
-    out << fmt::format("Deletion of requested consumer groups ({}) was successful.\n", names);
-    return absl::OkStatus();
+    out << fmt::format("Deletion of requested {} groups ({}) was successful.\n", type, names);
+    return;
   }
-  PrintError(out, "Deletion of some consumer groups failed:");
+  PrintError(out, fmt::format("Deletion of some {} groups failed:", type));
   out << fmt::format("{}", fmt::join(failed, ""));
   if (!deleted.empty()) {
-    out << fmt::format("\nThese consumer groups were deleted successfully: {}\n", names);
+    out << fmt::format("\nThese {} groups were deleted successfully: {}\n", type, names);
   }
+}
+
+absl::Status DeleteGroups(client::Client& client, const Options& options, std::ostream& out) {
+  ASSIGN_OR_RETURN(const std::set<std::string> groups, ChosenGroups(client, options));
+  const auto delete_one = [&](const std::string& id) { return client::DeleteGroup(client, id); };
+  DeleteEachGroup("consumer", groups, delete_one, out);
   return absl::OkStatus();
 }
 
 absl::Status DeleteOffsets(client::Client& client, const Options& options, std::ostream& out) {
-  if (options.Texts("group").size() > 1) {
-    return absl::InvalidArgumentError(
-        "Found multiple arguments for option group, but you asked for only one");
-  }
-  return DeleteOffsetsOf(client, *options.Text("group"), options.Texts("topic"), out);
+  ASSIGN_OR_RETURN(const std::string group, OnlyGroup(options));
+  return DeleteOffsetsOf(client, group, options.Texts("topic"), out);
 }
 
 absl::Status DeleteOffsetsOf(client::Client& client, const std::string& group,

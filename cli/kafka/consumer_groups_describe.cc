@@ -16,11 +16,6 @@ using client::TopicPartition;
 
 constexpr char kNone[] = "-";
 
-template <class Number>
-std::string TextOf(const std::optional<Number>& number) {
-  return number ? std::to_string(*number) : kNone;
-}
-
 // Prints a notice unless the group is stable. Returns false if the group does not exist.
 bool ReportGroupState(const GroupDescription& group, Invocation& invocation) {
   if (group.state == "Dead") {
@@ -35,21 +30,6 @@ bool ReportGroupState(const GroupDescription& group, Invocation& invocation) {
   return true;
 }
 
-// Formats partitions as "orders:0,1;payments:2".
-std::string TextOf(const std::vector<TopicPartition>& partitions) {
-  std::string text;
-  const TopicPartition* last = nullptr;
-  for (const TopicPartition& each : partitions) {
-    if (last != nullptr && last->topic == each.topic) {
-      text += fmt::format(",{}", each.partition);
-    } else {
-      text += fmt::format("{}{}:{}", last == nullptr ? "" : ";", each.topic, each.partition);
-    }
-    last = &each;
-  }
-  return text.empty() ? kNone : text;
-}
-
 absl::Status DescribeOffsets(client::Client& client, const GroupDescription& group, bool is_verbose,
                              Invocation& invocation) {
   const auto progress = client::ReadProgress(client, group);
@@ -61,9 +41,9 @@ absl::Status DescribeOffsets(client::Client& client, const GroupDescription& gro
     const GroupMember* const member = each.member;
     rows.push_back(
         {group.id, each.partition.topic, std::to_string(each.partition.partition),
-         TextOf(committed ? committed->leader_epoch : std::nullopt),
+         NumberOrDash(committed ? committed->leader_epoch : std::nullopt),
          committed ? std::to_string(committed->offset) : kNone, std::to_string(*each.end),
-         TextOf(each.Lag()), member == nullptr ? kNone : member->id,
+         NumberOrDash(each.Lag()), member == nullptr ? kNone : member->id,
          member == nullptr ? kNone : member->host, member == nullptr ? kNone : member->client_id});
   }
   if (!ReportGroupState(group, invocation) || rows.empty()) return absl::OkStatus();
@@ -103,8 +83,8 @@ void DescribeMembers(const GroupDescription& group, bool is_verbose, Invocation&
     if (has_static) row.push_back(member.instance_id);
     row.insert(row.end(), {member.host, member.client_id, std::to_string(member.assigned.size())});
     if (!is_verbose) continue;
-    row.insert(row.end(), {TextOf(member.epoch), TextOf(member.assigned),
-                           TextOf(group.target_epoch), TextOf(member.target)});
+    row.insert(row.end(), {NumberOrDash(member.epoch), AssignmentText(member.assigned),
+                           NumberOrDash(group.target_epoch), AssignmentText(member.target)});
     if (is_migrating) row.emplace_back(*member.is_upgraded ? "true" : "false");
   }
   PrintColumns(columns, rows, invocation.out);
@@ -118,7 +98,7 @@ void DescribeState(const GroupDescription& group, bool is_verbose, Invocation& i
              group.assignor.empty() ? kNone : group.assignor, group.state};
   if (is_verbose) {
     columns.insert(columns.end(), {{"GROUP-EPOCH", 15}, {"TARGET-ASSIGNMENT-EPOCH", 25}});
-    row.insert(row.end(), {TextOf(group.epoch), TextOf(group.target_epoch)});
+    row.insert(row.end(), {NumberOrDash(group.epoch), NumberOrDash(group.target_epoch)});
   }
   columns.push_back({"#MEMBERS"});
   row.push_back(std::to_string(group.members.size()));
@@ -126,6 +106,20 @@ void DescribeState(const GroupDescription& group, bool is_verbose, Invocation& i
 }
 
 }  // namespace
+
+std::string AssignmentText(const std::vector<TopicPartition>& partitions) {
+  std::string text;
+  const TopicPartition* last = nullptr;
+  for (const TopicPartition& each : partitions) {
+    if (last != nullptr && last->topic == each.topic) {
+      text += fmt::format(",{}", each.partition);
+    } else {
+      text += fmt::format("{}{}:{}", last == nullptr ? "" : ";", each.topic, each.partition);
+    }
+    last = &each;
+  }
+  return text.empty() ? kNone : text;
+}
 
 absl::Status DescribeGroups(client::Client& client, const Options& options,
                             Invocation& invocation) {

@@ -142,12 +142,15 @@ class Resetter {
                              group, description->state));
       return Offsets();
     }
-    const auto committed = client::FetchOffsets(client_, group);
+    client::GroupDescription inactive;
+    inactive.id = group;
+    inactive.is_share = steps_.is_share;
+    const auto committed = client::FetchOffsetsOf(client_, inactive);
     if (!committed.ok()) return AsExecutionException(committed.status());
     ASSIGN_OR_RETURN(const OffsetResets resets, RequestedResets(group, *committed));
     ASSIGN_OR_RETURN(Offsets offsets, PlanResets(client_, resets, *committed, invocation_));
     if (!options_.Has("execute")) return offsets;
-    RETURN_IF_ERROR(client::CommitOffsets(client_, group, offsets));
+    RETURN_IF_ERROR(ApplyReset(client_, inactive, offsets));
     if (description.ok() && steps_.after_reset) RETURN_IF_ERROR(steps_.after_reset(group));
     return offsets;
   }
@@ -245,7 +248,8 @@ absl::Status ResetOffsetsOf(client::Client& client, const std::set<std::string>&
           {group, partition.topic, std::to_string(partition.partition), std::to_string(offset)});
     }
   }
-  if (!options.Has("export")) {
+  // kafka-share-groups prints no heading without rows.
+  if (!options.Has("export") && !(steps.is_share && rows.empty())) {
     PrintColumns({{"GROUP", 15}, {"TOPIC", 15}, {"PARTITION", 10}, {"NEW-OFFSET"}}, rows,
                  invocation.out);
     return absl::OkStatus();

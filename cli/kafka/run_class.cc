@@ -42,6 +42,7 @@ constexpr ToolClass kToolClasses[] = {
     {"MetadataQuorumCommand", "kafka-metadata-quorum"},
     {"ProducerPerformance", "kafka-producer-perf-test"},
     {"ReassignPartitionsCommand", "kafka-reassign-partitions"},
+    {"ShareGroupCommand", "kafka-share-groups"},
     {"StorageTool", "kafka-storage"},
     {"StreamsGroupCommand", "kafka-streams-groups"},
     {"StreamsResetter", "kafka-streams-application-reset"},

@@ -71,15 +71,12 @@ absl::Status CheckStreamsDeletions(const Options& options) {
 }
 
 absl::Status CheckStreamsReset(const Options& options) {
-  const int modes = int{options.Has("dry-run")} + int{options.Has("execute")};
-  if (!options.Has("reset-offsets")) {
-    if (modes == 0) return absl::OkStatus();
-    return UsageError("Only Option [reset-offsets] accepts [execute] or [dry-run]");
+  if (options.Has("reset-offsets")) {
+    RETURN_IF_ERROR(CheckDryRunOrExecute(options));
+    return CheckOneReset(options);
   }
-  if (modes == 1) return CheckOneReset(options);
-  return UsageError(modes == 0
-                        ? "Option [reset-offsets] takes the option: [execute] or [dry-run]"
-                        : "Option [reset-offsets] only accepts one of [execute] and [dry-run]");
+  if (!options.Has("dry-run") && !options.Has("execute")) return absl::OkStatus();
+  return UsageError("Only Option [reset-offsets] accepts [execute] or [dry-run]");
 }
 
 absl::Status CheckStreamsGroupsOptions(const Options& options) {
@@ -98,14 +95,10 @@ absl::Status CheckStreamsGroupsOptions(const Options& options) {
   }
   RETURN_IF_ERROR(CheckStreamsReset(options));
   RETURN_IF_ERROR(CheckStreamsDeletions(options));
-  constexpr std::pair<std::string_view, std::string_view> kConflicts[] = {
-      {"group", "all-groups"},
-      {"group", "list"},
-      {"input-topic", "list"},
-      {"input-topic", "describe"}};
-  for (const auto& [one, other] : kConflicts) {
-    if (options.Has(one) && options.Has(other)) return NotTogether(one, other);
-  }
+  RETURN_IF_ERROR(CheckNotTogether(options, {{"group", "all-groups"},
+                                             {"group", "list"},
+                                             {"input-topic", "list"},
+                                             {"input-topic", "describe"}}));
   if (actions == 1) return options.Check();
   return UsageError(
       "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, or "
@@ -139,12 +132,7 @@ class StreamsGroupsAction {
                                                    {"Dead", "NotReady", "Empty", "Stable",
                                                     "Reconciling", "Assigning"}));
     ASSIGN_OR_RETURN(const auto groups, client::ListGroups(client_, {"Streams"}, states));
-    std::vector<Row> rows;
-    for (const auto& group : groups) {
-      rows.push_back({group.id, group.state});
-      if (!options_.Has("state")) out_ << group.id << "\n";
-    }
-    if (options_.Has("state")) PrintAligned({{"GROUP", 15}, {"STATE"}}, rows, out_);
+    PrintGroupList(groups, options_, out_);
     return absl::OkStatus();
   }
 
@@ -314,9 +302,7 @@ class StreamsGroupsAction {
 
 absl::StatusOr<int> ActOnStreamsGroups(Invocation& invocation, const Options& options) {
   RETURN_IF_ERROR(CheckStreamsGroupsOptions(options));
-  const std::string timeout_ms = std::to_string(options.Number("timeout").value_or(30'000));
-  const auto client =
-      MakeClient(invocation, options, "command-config", {{"default.api.timeout.ms", timeout_ms}});
+  const auto client = MakeGroupsClient(invocation, options);
   absl::StatusOr<int> code =
       client.ok() ? StreamsGroupsAction(**client, options, invocation).Run() : client.status();
   if (!code.ok() && !IsUsageError(code.status())) {
