@@ -24,6 +24,14 @@ garam_library(garam_fetch
     quota/quota_manager.cc
   DEPS garam_common garam_metadata garam_metrics absl::flat_hash_map absl::hash absl::strings)
 
+# The delivery of records to share groups, which the gateway calls. It uses no threads and no I/O.
+garam_library(garam_share
+  SOURCES
+    share/acquisition.cc share/dead_letter_sender.cc share/delivery_window.cc share/log_batches.cc
+    share/share_fetch.cc share/share_metrics.cc share/share_partition.cc share/share_partition_fetch.cc
+    share/share_service.cc share/share_shard.cc share/share_state_loader.cc share/share_state_writer.cc
+  DEPS garam_common garam_metrics)
+
 # The broker core, and the modules that only it uses.
 garam_library(garam_broker
   SOURCES

@@ -1,0 +1,348 @@
+#include "broker/share/delivery_window.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "common/check.h"
+#include "common/mutation.h"
+#include "common/status.h"
+
+namespace garam {
+namespace {
+
+// A batch can take the window beyond share.partition.max.record.locks, but not beyond this. Only
+// one archived range can follow these offsets.
+constexpr int64_t kWindowOffsetsMax = static_cast<int64_t>(kShareRangesMax) - 1;
+
+bool HasRenewal(const Acknowledgement& acknowledgement) {
+  return std::ranges::count(acknowledgement.types, AcknowledgeType::kRenew) > 0;
+}
+
+// Calls `visit(first, last, type)` for each run of offsets with one type.
+template <class Visit>
+void ForEachTypeRun(const Acknowledgement& acknowledgement, Visit visit) {
+  const std::vector<AcknowledgeType>& types = acknowledgement.types;
+  if (types.size() == 1) return visit(acknowledgement.first, acknowledgement.last, types.front());
+  for (auto run = types.begin(); run != types.end();) {
+    const auto next = std::find_if(run, types.end(), [&](auto type) { return type != *run; });
+    visit(acknowledgement.first + (run - types.begin()),
+          acknowledgement.first + (next - types.begin() - 1), *run);
+    run = next;
+  }
+}
+
+}  // namespace
+
+absl::Status CheckAcknowledgements(std::span<const Acknowledgement> acknowledgements) {
+  Offset previous(-1);
+  for (const Acknowledgement& each : acknowledgements) {
+    if (each.first <= previous || each.last < each.first) {
+      return InvalidRequest("the acknowledged ranges must be ascending and must not overlap");
+    }
+    if (each.types.size() != 1 &&
+        static_cast<int64_t>(each.types.size()) - 1 != each.last - each.first) {
+      return InvalidRequest("a range needs one acknowledge type, or one for each offset");
+    }
+    if (std::ranges::any_of(each.types, [](AcknowledgeType type) {
+          return type < AcknowledgeType::kGap || type > AcknowledgeType::kRenew;
+        })) {
+      return InvalidRequest("the acknowledge type is unknown");
+    }
+    previous = each.last;
+  }
+  return absl::OkStatus();
+}
+
+DeliveryWindow::DeliveryWindow(const ShareState& state) : start_(state.start), end_(state.start) {
+  for (const DeliveryRange& range : state.ranges) {
+    GARAM_CHECK(end_ <= range.first && range.state != DeliveryState::kAcquired);
+    if (end_ < range.first) Append(range.first - 1, DeliveryState::kAvailable);
+    ranges_.emplace_hint(ranges_.end(), range.first,
+                         Range{range.last, range.state, range.delivery_count, range.rejected});
+    end_ = range.last + 1;
+  }
+  Normalize();
+}
+
+DeliveryRange DeliveryWindow::ToDeliveryRange(const Ranges::value_type& entry) {
+  const auto& [first, range] = entry;
+  return {first, range.last, range.state, range.delivery_count, range.rejected};
+}
+
+void DeliveryWindow::Append(Offset last, DeliveryState state) {
+  ranges_.emplace_hint(ranges_.end(), end_, Range{last, state});
+  end_ = last + 1;
+}
+
+// Returns the range that begins at `first`, which is in [start_, end_].
+DeliveryWindow::Ranges::iterator DeliveryWindow::SplitAt(Offset first) {
+  if (first == end_) return ranges_.end();
+  const auto containing = std::prev(ranges_.upper_bound(first));
+  if (containing->first == first) return containing;
+  const auto second = ranges_.emplace_hint(std::next(containing), first, containing->second);
+  containing->second.last = first - 1;
+  return second;
+}
+
+// Calls `change` for the ranges of those offsets of [first, last] that are in the window.
+template <class Change>
+void DeliveryWindow::Update(Offset first, Offset last, Change change) {
+  first = std::max(first, start_);
+  last = std::min(last, end_ - 1);
+  if (last < first) return;
+  const auto stop = SplitAt(last + 1);
+  for (auto it = SplitAt(first); it != stop; ++it) change(it->second);
+}
+
+void DeliveryWindow::AdvanceStart() {
+  while (!ranges_.empty()) {
+    const Range& range = ranges_.begin()->second;
+    const bool skipped = Mutated(Mutation::kShareStartSkips) &&
+                         range.state == DeliveryState::kAvailable && range.delivery_count > 0;
+    if (!IsFinished(range.state) && !skipped) return;
+    start_ = range.last + 1;
+    ranges_.erase(ranges_.begin());
+  }
+}
+
+// Every change ends with this. It joins equal neighbours, and derives the summaries.
+void DeliveryWindow::Normalize() {
+  AdvanceStart();
+  counts_ = {};
+  first_available_.reset();
+  next_expiration_.reset();
+  for (auto it = ranges_.begin(); it != ranges_.end(); ++it) {
+    auto& [first, range] = *it;
+    for (auto next = std::next(it); next != ranges_.end(); next = ranges_.erase(next)) {
+      const Range& other = next->second;
+      if (other.state != range.state || other.delivery_count != range.delivery_count ||
+          other.rejected != range.rejected || other.lock != range.lock) {
+        break;
+      }
+      range.last = other.last;
+    }
+    counts_[static_cast<size_t>(range.state)] += range.last - first + 1;
+    const bool available = range.state == DeliveryState::kAvailable ||
+                           (Mutated(Mutation::kShareLockIgnored) && range.lock);
+    if (available && !first_available_) first_available_ = first;
+    if (range.lock) {
+      next_expiration_ =
+          std::min(next_expiration_.value_or(MonoTime::max()), range.lock->expires_at);
+    }
+  }
+}
+
+ShareState DeliveryWindow::StateToStore() const {
+  ShareState state{start_};
+  for (const auto& entry : ranges_) {
+    DeliveryRange range = ToDeliveryRange(entry);
+    if (range.state == DeliveryState::kAcquired) {
+      range.state = DeliveryState::kAvailable;
+      --range.delivery_count;
+    }
+    if (range.state == DeliveryState::kAvailable && range.delivery_count == 0) continue;
+    state.ranges.push_back(range);
+  }
+  return state;
+}
+
+std::optional<Offset> DeliveryWindow::NextOffset(int64_t size_max) const {
+  if (first_available_) return first_available_;
+  return end_ - start_ < size_max ? std::optional(end_) : std::nullopt;
+}
+
+std::vector<AcquiredRange> DeliveryWindow::Acquire(const Fetch& fetch,
+                                                   const ShareSettings& settings, MonoTime now) {
+  GARAM_CHECK(fetch.from <= end_ && fetch.limits.records_max > 0);
+  const auto lock = std::make_shared<const Lock>(Lock{fetch.member, now + settings.lock_duration});
+  Acquisition acquisition(fetch.limits, settings.delivery_count_limit);
+  Offset next = fetch.from;
+  for (const LogBatch& batch : fetch.batches) {
+    ArchiveAvailable(next, batch.deliverable ? batch.first - 1 : batch.last);
+    if (batch.deliverable && !AcquireInBatch(std::max({batch.first, next, start_}), batch.last,
+                                             fetch.size_max, lock, acquisition)) {
+      break;
+    }
+    next = batch.last + 1;
+  }
+  Normalize();
+  return acquisition.TakeRanges();
+}
+
+// `first` is not above end_.
+void DeliveryWindow::ArchiveAvailable(Offset first, Offset last) {
+  if (last < first) return;
+  if (last >= end_) Append(last, DeliveryState::kAvailable);
+  Update(first, last, [this](Range& range) {
+    if (range.state != DeliveryState::kAvailable) return;
+    range.state = DeliveryState::kArchived;
+    ++revision_;
+  });
+  AdvanceStart();
+}
+
+// Returns whether the fetch continues with the next batch.
+bool DeliveryWindow::AcquireInBatch(Offset first, Offset last, int64_t size_max,
+                                    const std::shared_ptr<const Lock>& lock,
+                                    Acquisition& acquisition) {
+  while (first <= last) {
+    if (first == end_) {
+      const int64_t size = end_ - start_;
+      if (size >= size_max) return false;
+      const int64_t room = (acquisition.exact() ? size_max : kWindowOffsetsMax) - size;
+      const int64_t added = acquisition.Admit(0, std::min(last - first + 1, room));
+      if (added == 0) return false;
+      Append(first + (added - 1), DeliveryState::kAvailable);
+    }
+    Range& range = SplitAt(first)->second;
+    Offset through = std::min(range.last, last);
+    if (range.state == DeliveryState::kAvailable ||
+        (Mutated(Mutation::kShareLockIgnored) && range.lock)) {
+      const int64_t admitted = acquisition.Admit(range.delivery_count, range.last - first + 1);
+      if (admitted == 0) return false;
+      through = std::min(through, first + (admitted - 1));
+      SplitAt(through + 1);
+      range.state = DeliveryState::kAcquired;
+      range.lock = lock;
+      acquisition.Add({first, through, ++range.delivery_count});
+    }
+    first = through + 1;
+  }
+  return acquisition.EndBatch();
+}
+
+void DeliveryWindow::UndoAcquire(const std::string& member,
+                                 std::span<const AcquiredRange> acquired) {
+  for (const AcquiredRange& each : acquired) {
+    Update(each.first, each.last, [&](Range& range) {
+      if (!range.HeldBy(member) || range.delivery_count != each.delivery_count) return;
+      range.state = DeliveryState::kAvailable;
+      range.lock = nullptr;
+      --range.delivery_count;
+    });
+  }
+  Normalize();
+}
+
+absl::Status DeliveryWindow::CheckHeld(const std::string& member,
+                                       const Acknowledgement& acknowledgement) const {
+  if (acknowledgement.last < start_) return absl::OkStatus();
+  if (ranges_.empty()) return MakeError(Errc::kInvalidRecordState, "no record is acquired");
+  if (acknowledgement.last >= end_) {
+    return InvalidRequest("the acknowledged offsets are beyond the acquired records");
+  }
+  for (auto it = std::prev(ranges_.upper_bound(std::max(acknowledgement.first, start_)));
+       it != ranges_.end() && it->first <= acknowledgement.last; ++it) {
+    if (it->second.HeldBy(member)) continue;
+    return MakeError(Errc::kInvalidRecordState,
+                     it->second.lock ? "another member has acquired the record"
+                                     : "the record is not acquired; its lock may have expired");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status DeliveryWindow::Acknowledge(const std::string& member,
+                                         std::span<const Acknowledgement> acknowledgements,
+                                         const ShareSettings& settings, MonoTime now) {
+  RETURN_IF_ERROR(CheckAcknowledgements(acknowledgements));
+  std::shared_ptr<const Lock> renewed;
+  if (std::ranges::any_of(acknowledgements, HasRenewal)) {
+    if (!settings.renewals) {
+      return MakeError(Errc::kInvalidRecordState,
+                       "share.renew.acknowledge.enable is false for this group");
+    }
+    renewed = std::make_shared<const Lock>(Lock{member, now + settings.lock_duration});
+  }
+  for (const Acknowledgement& each : acknowledgements) RETURN_IF_ERROR(CheckHeld(member, each));
+  for (const Acknowledgement& each : acknowledgements) {
+    ForEachTypeRun(each, [&](Offset first, Offset last, AcknowledgeType type) {
+      Update(first, last, [&](Range& range) {
+        if (type == AcknowledgeType::kRenew) {
+          range.lock = renewed;
+        } else {
+          Apply(type, settings, range);
+        }
+      });
+    });
+  }
+  Normalize();
+  return absl::OkStatus();
+}
+
+// Ends the lock of an acquired range.
+void DeliveryWindow::Apply(AcknowledgeType type, const ShareSettings& settings, Range& range) {
+  GARAM_CHECK(range.state == DeliveryState::kAcquired && type != AcknowledgeType::kRenew);
+  range.lock = nullptr;
+  ++revision_;
+  if (type == AcknowledgeType::kAccept) {
+    range.state = DeliveryState::kAcknowledged;
+  } else if (type == AcknowledgeType::kRelease &&
+             range.delivery_count < settings.delivery_count_limit) {
+    range.state = DeliveryState::kAvailable;
+  } else if (type == AcknowledgeType::kGap || settings.dead_letter_topic.empty()) {
+    range.state = DeliveryState::kArchived;
+  } else {
+    range.state = DeliveryState::kArchiving;
+    range.rejected = type == AcknowledgeType::kReject;
+  }
+}
+
+void DeliveryWindow::Release(const std::string& member, const ShareSettings& settings) {
+  for (auto& [first, range] : ranges_) {
+    if (range.HeldBy(member)) Apply(AcknowledgeType::kRelease, settings, range);
+  }
+  Normalize();
+}
+
+int64_t DeliveryWindow::ExpireLocks(const ShareSettings& settings, MonoTime now) {
+  const int64_t acquired = count(DeliveryState::kAcquired);
+  for (auto& [first, range] : ranges_) {
+    if (range.lock && range.lock->expires_at <= now) {
+      Apply(AcknowledgeType::kRelease, settings, range);
+    }
+  }
+  Normalize();
+  return acquired - count(DeliveryState::kAcquired);
+}
+
+void DeliveryWindow::FollowLogStart(Offset log_start) {
+  if (log_start <= start_) return;
+  ArchiveAvailable(start_, log_start - 1);
+  Normalize();
+}
+
+std::vector<DeliveryRange> DeliveryWindow::WaitingDeadLetters(size_t ranges_max) const {
+  std::vector<DeliveryRange> waiting;
+  for (auto it = ranges_.begin(); it != ranges_.end() && waiting.size() < ranges_max; ++it) {
+    if (it->second.state == DeliveryState::kArchiving) waiting.push_back(ToDeliveryRange(*it));
+  }
+  return waiting;
+}
+
+void DeliveryWindow::ArchiveDeadLetters(std::span<const DeliveryRange> written, Offset last) {
+  for (const DeliveryRange& each : written) {
+    Update(each.first, std::min(each.last, last), [this](Range& range) {
+      GARAM_CHECK(range.state == DeliveryState::kArchiving);
+      range.state = DeliveryState::kArchived;
+      range.rejected = false;
+      ++revision_;
+    });
+  }
+  Normalize();
+}
+
+WindowDescription DeliveryWindow::Describe(size_t ranges_max, MonoTime now) const {
+  WindowDescription description{start_, end_, counts_};
+  for (const auto& entry : ranges_) {
+    if (description.ranges.size() == ranges_max) break;
+    description.ranges.push_back({ToDeliveryRange(entry)});
+    if (const std::shared_ptr<const Lock>& lock = entry.second.lock) {
+      description.ranges.back().member = lock->member;
+      description.ranges.back().lock_remaining = std::max(lock->expires_at - now, Duration(0));
+    }
+  }
+  return description;
+}
+
+}  // namespace garam

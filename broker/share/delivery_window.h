@@ -1,0 +1,135 @@
+// The delivery state of each offset of a share partition, from its start offset to the last offset
+// that was acquired. Pure: the time, the settings and the log's batches are passed in.
+//
+// Threads: the owner's.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "broker/config/share_settings.h"
+#include "broker/share/acquisition.h"
+#include "broker/share/share_types.h"
+#include "common/clock.h"
+#include "common/share_state.h"
+
+namespace garam {
+
+// A batch of the log, as the window sees it.
+struct LogBatch {
+  Offset first;
+  Offset last;
+  bool deliverable = true;  // False for a transaction marker or an aborted batch.
+};
+
+// Checks the form of a request's acknowledgements for one partition. kInvalidRequest.
+absl::Status CheckAcknowledgements(std::span<const Acknowledgement> acknowledgements);
+
+class DeliveryWindow {
+ public:
+  // `state` has a start offset.
+  explicit DeliveryWindow(const ShareState& state);
+
+  Offset start() const { return start_; }
+  Offset end() const { return end_; }
+  // The number of offsets in the window that have `state`.
+  int64_t count(DeliveryState state) const { return counts_[static_cast<size_t>(state)]; }
+  std::optional<MonoTime> next_expiration() const { return next_expiration_; }
+  size_t range_count() const { return ranges_.size(); }
+
+  // Increases whenever the result of StateToStore changes.
+  uint64_t revision() const { return revision_; }
+  // Increases the revision, so that the state is stored again.
+  void RaiseRevision() { ++revision_; }
+  // An acquired record is stored as it was before its acquisition.
+  ShareState StateToStore() const;
+
+  // The first offset that a fetch can acquire. Nothing if the window has `size_max` offsets and
+  // none of them is available.
+  std::optional<Offset> NextOffset(int64_t size_max) const;
+
+  struct Fetch {
+    const std::string& member;
+    const AcquireLimits& limits;
+    int64_t size_max;                   // As for NextOffset.
+    Offset from;                        // Where the read began.
+    std::span<const LogBatch> batches;  // What it returned.
+  };
+  // Acquires available records of the batches. On the way, it archives the available offsets that
+  // are in no deliverable batch.
+  std::vector<AcquiredRange> Acquire(const Fetch& fetch, const ShareSettings& settings,
+                                     MonoTime now);
+  // Undoes an acquisition whose records were not sent to the member.
+  void UndoAcquire(const std::string& member, std::span<const AcquiredRange> acquired);
+
+  // Applies all acknowledgements or none. It ignores offsets below the start offset.
+  // kInvalidRequest, kInvalidRecordState.
+  absl::Status Acknowledge(const std::string& member,
+                           std::span<const Acknowledgement> acknowledgements,
+                           const ShareSettings& settings, MonoTime now);
+  // Releases all records that the member holds.
+  void Release(const std::string& member, const ShareSettings& settings);
+  // Releases the records whose locks have expired, and returns their number.
+  int64_t ExpireLocks(const ShareSettings& settings, MonoTime now);
+  // Archives the available records below the log start offset. A record that a member holds, or
+  // that waits for its dead letter, keeps its state.
+  void FollowLogStart(Offset log_start);
+
+  // The first ranges that wait for their dead letters.
+  std::vector<DeliveryRange> WaitingDeadLetters(size_t ranges_max) const;
+  // Archives `written`, a result of WaitingDeadLetters, up to and including `last`.
+  void ArchiveDeadLetters(std::span<const DeliveryRange> written, Offset last);
+
+  WindowDescription Describe(size_t ranges_max, MonoTime now) const;
+
+ private:
+  struct Lock {
+    std::string member;
+    MonoTime expires_at;
+  };
+  // A range without its first offset, which is the key.
+  struct Range {
+    Offset last;
+    DeliveryState state = DeliveryState::kAvailable;
+    int16_t delivery_count = 0;
+    bool rejected = false;
+    std::shared_ptr<const Lock> lock{};  // Set if and only if the state is kAcquired.
+
+    bool HeldBy(const std::string& member) const { return lock && lock->member == member; }
+  };
+  using Ranges = std::map<Offset, Range>;
+
+  static DeliveryRange ToDeliveryRange(const Ranges::value_type& entry);
+  void Append(Offset last, DeliveryState state);
+  Ranges::iterator SplitAt(Offset first);
+  template <class Change>
+  void Update(Offset first, Offset last, Change change);
+  void AdvanceStart();
+  void Normalize();
+
+  void ArchiveAvailable(Offset first, Offset last);
+  bool AcquireInBatch(Offset first, Offset last, int64_t size_max,
+                      const std::shared_ptr<const Lock>& lock, Acquisition& acquisition);
+  absl::Status CheckHeld(const std::string& member, const Acknowledgement& acknowledgement) const;
+  void Apply(AcknowledgeType type, const ShareSettings& settings, Range& range);
+
+  Offset start_;
+  Offset end_;
+  Ranges ranges_;  // They cover [start_, end_).
+  uint64_t revision_ = 0;
+
+  // Normalize derives these from ranges_.
+  std::array<int64_t, 5> counts_{};
+  std::optional<Offset> first_available_;
+  std::optional<MonoTime> next_expiration_;
+};
+
+}  // namespace garam

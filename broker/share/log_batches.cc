@@ -1,0 +1,57 @@
+#include "broker/share/log_batches.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "common/record_batch.h"
+
+namespace garam {
+
+std::vector<LogBatch> LogBatchesOf(const ReadResult& read) {
+  // The first offset of each aborted transaction, by its producer and its last offset.
+  std::map<std::pair<int64_t, Offset>, Offset> aborted;
+  for (const AbortedTransaction& each : read.aborted) {
+    aborted.emplace(std::pair(each.producer_id, each.last_offset), each.first_offset);
+  }
+  const auto is_aborted = [&aborted](const RecordBatchView& batch) {
+    const auto next = aborted.lower_bound({batch.producer_id(), batch.base_offset()});
+    return batch.transactional() && next != aborted.end() &&
+           next->first.first == batch.producer_id() && next->second <= batch.base_offset();
+  };
+  std::vector<LogBatch> batches;
+  batches.reserve(read.batches.size());
+  for (const Bytes& bytes : read.batches) {
+    const RecordBatchView batch(bytes.data());
+    batches.push_back({batch.base_offset(), batch.last_offset(),
+                       !batch.control() && batch.record_count() > 0 && !is_aborted(batch)});
+  }
+  return batches;
+}
+
+std::vector<Bytes> BatchesWith(std::vector<Bytes> batches, std::span<const AcquiredRange> ranges) {
+  std::erase_if(batches, [ranges](const Bytes& bytes) {
+    const RecordBatchView batch(bytes.data());
+    const auto range =
+        std::ranges::lower_bound(ranges, batch.base_offset(), {}, &AcquiredRange::last);
+    return range == ranges.end() || range->first > batch.last_offset();
+  });
+  return batches;
+}
+
+// The first batch may begin before the first record, and the last one may end after the last.
+size_t ReadSizeEstimate::BytesFor(int64_t records) const {
+  return std::min(static_cast<size_t>(records), kShareRangesMax) * record_bytes_ + 2 * batch_bytes_;
+}
+
+void ReadSizeEstimate::Observe(const ReadResult& read) {
+  size_t records = 0;
+  for (const Bytes& batch : read.batches) {
+    records += static_cast<size_t>(RecordBatchView(batch.data()).record_count());
+  }
+  if (records == 0) return;
+  record_bytes_ = read.bytes / records + 1;
+  batch_bytes_ = read.bytes / read.batches.size() + 1;
+}
+
+}  // namespace garam

@@ -1,0 +1,34 @@
+// Converts between the batches of a read and the offsets of a window. Pure.
+//
+// Threads: any.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "broker/partition/partition.h"
+#include "broker/share/delivery_window.h"
+
+namespace garam {
+
+// One element per batch of `read`.
+std::vector<LogBatch> LogBatchesOf(const ReadResult& read);
+
+// Those of `batches` that contain an offset of `ranges`.
+std::vector<Bytes> BatchesWith(std::vector<Bytes> batches, std::span<const AcquiredRange> ranges);
+
+// Estimates the bytes to read for a number of records. Clients ask for up to 50 MB, but acquire a
+// few hundred records.
+class ReadSizeEstimate {
+ public:
+  size_t BytesFor(int64_t records) const;
+  void Observe(const ReadResult& read);
+
+ private:
+  size_t record_bytes_ = 256;
+  size_t batch_bytes_ = 16 << 10;
+};
+
+}  // namespace garam

@@ -1,0 +1,70 @@
+// What the share partitions of a broker have in common, and what the parts of one of them do.
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "broker/share/share_metrics.h"
+#include "broker/share/share_service.h"
+#include "common/escape.h"
+
+namespace garam {
+
+// Threads: any.
+struct ShareResources {
+  explicit ShareResources(ShareService::Env environment) : env(std::move(environment)) {}
+
+  bool out_of_memory() const {
+    return metrics.bytes.load(std::memory_order_relaxed) >= static_cast<int64_t>(env.bytes_max);
+  }
+  // An increasing number, for a fetch or a ShareOwner.
+  int64_t NextId() { return ++last_id; }
+
+  const ShareService::Env env;
+  ShareMetrics metrics;
+  std::atomic<int64_t> last_id{0};
+};
+
+// Threads: the partition's shard.
+struct ShareContext {
+  Executor& executor() const { return *resources.env.executors[shard]; }
+  ShareBackend& backend() const { return resources.env.backend; }
+  MonoTime now() const { return resources.env.clock.Mono(); }
+  std::shared_ptr<const ShareSettings> settings() const {
+    return backend().SettingsOf(key.group, shard);
+  }
+  // For log lines, e.g. "share group workers, orders-3".
+  std::string name() const {
+    return "share group " + EscapeControls(key.group) + ", " + partition->topic() + "-" +
+           std::to_string(key.partition);
+  }
+
+  ShareResources& resources;
+  const SharePartitionKey key;
+  const std::shared_ptr<Partition> partition;
+  const size_t shard;
+};
+
+// The delay before a failed call is repeated. It stays short for as long as an election takes.
+class RetryDelay {
+ public:
+  explicit RetryDelay(Duration longest) : longest_(longest) {}
+
+  // Call it after each failure. The delay is a quarter of the time since the first one.
+  Duration Next(MonoTime now) {
+    if (!std::exchange(failing_, true)) since_ = now;
+    return std::clamp<Duration>((now - since_) / 4, Millis(10), longest_);
+  }
+  void Reset() { failing_ = false; }
+
+ private:
+  const Duration longest_;
+  bool failing_ = false;
+  MonoTime since_;
+};
+
+}  // namespace garam

@@ -1,0 +1,198 @@
+// The life cycle and the acknowledgements of a share partition. Its fetches are in
+// share_partition_fetch.cc.
+#include "broker/share/share_partition.h"
+
+#include <utility>
+
+#include "common/status.h"
+
+namespace garam {
+namespace {
+
+constexpr Duration kCloseIdleAfter = Millis(60'000);
+// Estimates, with the overhead of the allocator.
+constexpr size_t kSharePartitionBytes = 3072;
+constexpr size_t kWindowRangeBytes = 128;
+
+absl::Status StateIsFenced() {
+  return MakeError(Errc::kNotLeader,
+                   "the share partition has a newer leader, or its offsets were reset");
+}
+
+void CountAcknowledged(std::span<const Acknowledgement> acknowledgements, Offset start,
+                       ShareMetrics& metrics) {
+  std::array<uint64_t, 5> counts{};
+  for (const Acknowledgement& each : acknowledgements) {
+    if (each.last < start) continue;
+    const int64_t offsets_per_type =
+        each.types.size() == 1 ? each.last - std::max(each.first, start) + 1 : 1;
+    for (const AcknowledgeType type : each.types) {
+      counts[static_cast<size_t>(type)] += static_cast<uint64_t>(offsets_per_type);
+    }
+  }
+  for (size_t type = 0; type < counts.size(); ++type) {
+    if (counts[type] > 0) metrics.acknowledged[type].Add(counts[type]);
+  }
+}
+
+}  // namespace
+
+SharePartition::Loaded::Loaded(SharePartition& owner, const ShareStateLoader::Loaded& loaded)
+    : leader_epoch(loaded.owner.leader_epoch),
+      window(loaded.state),
+      writer(owner.context_, loaded.owner, window,
+             {.stored = [&owner] { owner.OnWindowChanged(); },
+              .fenced = [&owner] { owner.Close(absl::OkStatus()); }}),
+      dead_letters(owner.context_, window, writer, [&owner] { owner.OnWindowChanged(); }) {}
+
+SharePartition::SharePartition(ShareContext context, std::function<void()> on_closed)
+    : context_(std::move(context)),
+      on_closed_(std::move(on_closed)),
+      loader_(context_, [this](const auto& loaded) { OnLoaded(loaded); }),
+      used_at_(context_.now()),
+      alarm_(context_.executor(), [this] { OnAlarm(); }) {}
+
+void SharePartition::Start() {
+  watch_ = context_.partition->Watch(
+      lifetime_.Guard([this](size_t new_bytes) { OnPartitionChanged(new_bytes); }));
+  alarm_.ArmNoLaterThan(used_at_ + kCloseIdleAfter);
+  UpdateUsage();
+  loader_.Start();
+}
+
+void SharePartition::OnLoaded(const absl::StatusOr<ShareStateLoader::Loaded>& loaded) {
+  if (!loaded.ok()) return Close(loaded.status());
+  loaded_ = std::make_unique<Loaded>(*this, *loaded);
+  // The next leader would apply share.auto.offset.reset again, and could skip records.
+  if (loaded->changed) StoreBeforeDelivering();
+  OnWindowChanged();
+}
+
+void SharePartition::Close(const absl::Status& reason) {
+  if (closed_) return;
+  closed_ = reason;
+  lifetime_.End();
+  alarm_.Cancel();
+  context_.partition->Unwatch(watch_);
+  loader_.Stop();
+  if (loaded_) {
+    loaded_->dead_letters.Stop();
+    loaded_->writer.Stop(reason.ok() ? StateIsFenced() : reason);
+  }
+  UpdateUsage();
+  on_closed_();
+  for (AcquireRequest& request : std::exchange(requests_, {})) request.End(reason);
+  for (auto& [id, waiter] : std::exchange(waiters_, {})) std::move(waiter.wake)(reason);
+}
+
+void SharePartition::OnPartitionChanged(size_t new_bytes) {
+  if (new_bytes == 0) {
+    const absl::StatusOr<FoundOffset> end = FindEndAsLeader(
+        *context_.partition, loaded_ ? std::optional(loaded_->leader_epoch) : std::nullopt);
+    if (!end.ok() && ErrcOf(end.status()) != Errc::kLeaderNotReady) return Close(end.status());
+    if (!end.ok() && loaded_) return Close(absl::OkStatus());  // This is a new leadership.
+  }
+  WakeOne();
+}
+
+void SharePartition::OnWindowChanged() {
+  loaded_->writer.Flush();
+  loaded_->dead_letters.Send();
+  if (const auto at = loaded_->window.next_expiration()) alarm_.ArmNoLaterThan(*at);
+  UpdateUsage();
+  WakeOne();
+}
+
+void SharePartition::OnAlarm() {
+  const MonoTime now = context_.now();
+  if (loaded_) {
+    context_.resources.metrics.expired_locks.Add(
+        static_cast<uint64_t>(loaded_->window.ExpireLocks(*context_.settings(), now)));
+    OnWindowChanged();
+  }
+  const bool has_work = loaded_ && (loaded_->window.count(DeliveryState::kArchiving) > 0 ||
+                                    loaded_->writer.stored_revision() < loaded_->window.revision());
+  if (has_work || !IsIdle()) used_at_ = now;
+  if (now >= used_at_ + kCloseIdleAfter) return Close(absl::OkStatus());
+  alarm_.ArmNoLaterThan(used_at_ + kCloseIdleAfter);
+}
+
+// Whether no member holds or awaits records.
+bool SharePartition::IsIdle() const {
+  return requests_.empty() && waiters_.empty() &&
+         (!loaded_ || loaded_->window.count(DeliveryState::kAcquired) == 0);
+}
+
+// Offsets can be reset only while the group is empty, and only a write shows that they were.
+void SharePartition::Attach() {
+  if (closed_ || !loaded_ || !IsIdle()) return;
+  StoreBeforeDelivering();
+  OnWindowChanged();
+}
+
+void SharePartition::StoreBeforeDelivering() {
+  loaded_->window.RaiseRevision();
+  loaded_->deliver_from_revision = loaded_->window.revision();
+}
+
+void SharePartition::Acknowledge(const std::string& member,
+                                 std::span<const Acknowledgement> acknowledgements,
+                                 ShareStateWriter::Done done) {
+  if (!loaded_) {
+    return std::move(done)(
+        MakeError(Errc::kInvalidRecordState, "the record was acquired from another leader"));
+  }
+  used_at_ = context_.now();
+  const Offset start = loaded_->window.start();
+  absl::Status status =
+      loaded_->window.Acknowledge(member, acknowledgements, *context_.settings(), used_at_);
+  if (!status.ok()) return std::move(done)(std::move(status));
+  CountAcknowledged(acknowledgements, start, context_.resources.metrics);
+  OnWindowChanged();
+  loaded_->writer.AwaitStored(std::move(done));
+}
+
+void SharePartition::Release(const std::string& member) {
+  if (!loaded_) return;
+  loaded_->window.Release(member, *context_.settings());
+  OnWindowChanged();
+}
+
+void SharePartition::UndoAcquire(const std::string& member,
+                                 std::span<const AcquiredRange> acquired) {
+  if (!loaded_) return;
+  loaded_->window.UndoAcquire(member, acquired);
+  OnWindowChanged();
+}
+
+WindowDescription SharePartition::Describe(size_t ranges_max) const {
+  if (!loaded_) return {};
+  WindowDescription description = loaded_->window.Describe(ranges_max, context_.now());
+  description.dead_letter_error = loaded_->dead_letters.error();
+  return description;
+}
+
+void SharePartition::UpdateUsage() {
+  Usage usage;
+  if (!closed_) {
+    const size_t ranges = loaded_ ? loaded_->window.range_count() : 0;
+    usage.partitions = 1;
+    usage.bytes = static_cast<int64_t>(kSharePartitionBytes + 2 * context_.key.group.size() +
+                                       ranges * kWindowRangeBytes);
+  }
+  if (!closed_ && loaded_) {
+    usage.locked = loaded_->window.count(DeliveryState::kAcquired);
+    usage.waiting_dead_letters = loaded_->window.count(DeliveryState::kArchiving);
+  }
+  const auto add = [](std::atomic<int64_t>& gauge, int64_t change) {
+    if (change != 0) gauge.fetch_add(change, std::memory_order_relaxed);
+  };
+  ShareMetrics& metrics = context_.resources.metrics;
+  add(metrics.partitions, usage.partitions - usage_.partitions);
+  add(metrics.bytes, usage.bytes - usage_.bytes);
+  add(metrics.locked, usage.locked - usage_.locked);
+  add(metrics.waiting_dead_letters, usage.waiting_dead_letters - usage_.waiting_dead_letters);
+  usage_ = usage;
+}
+
+}  // namespace garam

@@ -1,0 +1,141 @@
+// The fetches of a share partition: it reads the log for one at a time, and keeps those waiting
+// that get no records.
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "broker/share/share_partition.h"
+#include "common/status.h"
+
+namespace garam {
+
+void SharePartition::Acquire(AcquireRequest request) {
+  if (closed_) return request.End(*closed_);
+  used_at_ = context_.now();
+  waiters_.erase(request.fetch_id);
+  requests_.push_back(std::move(request));
+  ServeRequests();
+}
+
+// Without memory, a window has room for one batch, so that its group still makes progress.
+int64_t SharePartition::WindowSizeMax(const ShareSettings& settings) const {
+  return context_.resources.out_of_memory() ? 1 : settings.record_locks_max;
+}
+
+// Nothing if no record can be acquired, whatever the log has.
+std::optional<ReadSpec> SharePartition::NextRead() const {
+  if (!loaded_ || loaded_->writer.stored_revision() < loaded_->deliver_from_revision) {
+    return std::nullopt;
+  }
+  const std::shared_ptr<const ShareSettings> settings = context_.settings();
+  const std::optional<Offset> from = loaded_->window.NextOffset(WindowSizeMax(*settings));
+  if (!from) return std::nullopt;
+  ReadSpec spec;
+  spec.from = *from;
+  if (settings->read_committed) spec.isolation = Isolation::kReadCommitted;
+  spec.current_leader_epoch = loaded_->leader_epoch;
+  return spec;
+}
+
+// Also true if the read would fail, because its fetch must handle the error.
+bool SharePartition::HasBytes(ReadSpec spec, size_t bytes_min) const {
+  spec.bytes_max = bytes_min > 1 ? std::numeric_limits<int32_t>::max() : 1;
+  const absl::StatusOr<ReadForecast> forecast = context_.partition->Forecast(spec);
+  return !forecast.ok() || forecast->bytes >= std::max<size_t>(bytes_min, 1);
+}
+
+// A read may complete before it returns.
+void SharePartition::ServeRequests() {
+  if (std::exchange(serving_, true)) return;
+  while (!reading_ && !requests_.empty()) {
+    const AcquireLimits& limits = requests_.front().limits;
+    std::optional<ReadSpec> spec = NextRead();
+    if (!spec || (limits.bytes_min > 1 && !HasBytes(*spec, limits.bytes_min))) {
+      Wait(std::move(requests_.front()));
+      requests_.pop_front();
+      continue;
+    }
+    spec->bytes_max = std::min(limits.bytes_max, read_size_.BytesFor(limits.records_max));
+    spec->first_batch_whole = limits.first_batch_whole;
+    reading_ = true;
+    context_.partition->Read(
+        *spec, lifetime_.Guard([this, from = spec->from](absl::StatusOr<ReadResult> read) {
+          OnRead(from, std::move(read));
+          ServeRequests();
+        }));
+  }
+  serving_ = false;
+}
+
+void SharePartition::OnRead(Offset from, absl::StatusOr<ReadResult> read) {
+  reading_ = false;
+  AcquireRequest request = std::move(requests_.front());
+  requests_.pop_front();
+  if (!read.ok()) return OnReadFailed(from, read.status(), std::move(request));
+  if (read->batches.empty()) {
+    Wait(std::move(request));
+    // Records that were released during the read have not woken this fetch.
+    if (const std::optional<ReadSpec> next = NextRead(); next && next->from != from) WakeOne();
+    return;
+  }
+  read_size_.Observe(*read);
+  const std::shared_ptr<const ShareSettings> settings = context_.settings();
+  loaded_->window.FollowLogStart(read->log_start_offset);
+  AcquiredRecords acquired;
+  acquired.ranges = loaded_->window.Acquire(
+      {request.member, request.limits, WindowSizeMax(*settings), from, LogBatchesOf(*read)},
+      *settings, context_.now());
+  if (acquired.ranges.empty()) {
+    Wait(std::move(request));
+  } else {
+    acquired.batches = BatchesWith(std::move(read->batches), acquired.ranges);
+    context_.resources.metrics.acquired.Add(static_cast<uint64_t>(acquired.count()));
+    std::move(request.done)(std::move(acquired));
+  }
+  OnWindowChanged();
+}
+
+void SharePartition::OnReadFailed(Offset from, const absl::Status& status, AcquireRequest request) {
+  Offset log_start(-1);
+  if (ErrcOf(status) == Errc::kOffsetOutOfRange) {
+    // The search for the earliest offset completes before it returns.
+    context_.partition->FindSpecial(SpecialOffset::kEarliest, Isolation::kReadUncommitted,
+                                    loaded_->leader_epoch,
+                                    [&log_start](const absl::StatusOr<FoundOffset>& found) {
+                                      if (found.ok()) log_start = found->offset;
+                                    });
+  }
+  if (log_start <= from) return request.End(status);
+  loaded_->window.FollowLogStart(log_start);
+  request.End(absl::OkStatus());
+  OnWindowChanged();
+}
+
+void SharePartition::Wait(AcquireRequest request) {
+  waiters_.insert_or_assign(request.fetch_id,
+                            Waiter{request.limits.bytes_min, std::move(request.wake)});
+  std::move(request.done)({});
+}
+
+void SharePartition::StopWaiting(int64_t fetch_id) {
+  waiters_.erase(fetch_id);
+  WakeOne();
+}
+
+// The woken fetch wakes the next one, after it has acquired records or has ended.
+void SharePartition::WakeOne() {
+  if (waiters_.empty()) return;
+  const std::optional<ReadSpec> spec = NextRead();
+  if (!spec || !HasBytes(*spec, 1)) return;
+  size_t too_many_bytes = std::numeric_limits<size_t>::max();
+  for (auto it = waiters_.begin(); it != waiters_.end(); ++it) {
+    const size_t bytes_min = it->second.bytes_min;
+    if (bytes_min >= too_many_bytes) continue;
+    if (bytes_min <= 1 || HasBytes(*spec, bytes_min)) {
+      return std::move(waiters_.extract(it).mapped().wake)(absl::OkStatus());
+    }
+    too_many_bytes = bytes_min;
+  }
+}
+
+}  // namespace garam

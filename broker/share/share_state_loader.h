@@ -1,0 +1,56 @@
+// Loads the state of a share partition from the group's coordinator, applies
+// share.auto.offset.reset if it has no start offset, and fits it to the log. It repeats what fails
+// for a transient reason.
+//
+// Threads:   the partition's shard.
+// Ownership: a part of SharePartition. If it is destroyed first, `done` is not called.
+// Errors:    kGroupNotFound; kNotLeader and the other errors of a partition that cannot be read.
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "absl/status/statusor.h"
+#include "broker/share/share_context.h"
+#include "common/alarm.h"
+#include "common/lifetime.h"
+
+namespace garam {
+
+// Removes the offsets at and above `log_end`, which an unclean election or a reset can leave.
+ShareState ClampToLogEnd(ShareState state, Offset log_end);
+
+// The high watermark and the leader epoch, if this replica is the leader of a writable partition.
+// kLeaderNotReady if it has been elected and does not know the high watermark yet.
+absl::StatusOr<FoundOffset> FindEndAsLeader(Partition& partition, std::optional<Term> leader_epoch);
+
+class ShareStateLoader {
+ public:
+  struct Loaded {
+    ShareOwner owner;
+    ShareState state;
+    bool changed = false;  // It differs from the stored state.
+  };
+  // May be called before Start returns, and must not destroy the loader.
+  using Done = std::function<void(absl::StatusOr<Loaded>)>;
+
+  ShareStateLoader(const ShareContext& context, Done done);
+
+  void Start();
+  // `done` will not be called.
+  void Stop();
+
+ private:
+  void OnLoaded(ShareOwner owner, absl::StatusOr<ShareState> stored);
+  void FindFirstStart(ShareOwner owner, Offset log_end);
+  void OnError(const absl::Status& status);
+  void RetryLater();
+
+  const ShareContext& context_;
+  const Done done_;
+  RetryDelay delay_;
+  Alarm retry_;
+  Lifetime lifetime_;
+};
+
+}  // namespace garam
