@@ -35,6 +35,7 @@ bool BringsData(kafka::ApiKey api) {
 // A request closes only an older connection, so that a client that can reach no other broker does
 // not reconnect constantly.
 constexpr Duration kClosableAfter = Millis(1000);
+constexpr Duration kPeerCheckInterval = Millis(500);
 
 }  // namespace
 
@@ -64,8 +65,8 @@ void Connection::Stop() {
 // ---- Reading ---------------------------------------------------------------------------------
 
 void Connection::WaitReadable() {
-  if (!open() || reading_ || waiting_for_memory_ || !pending_.empty()) return;
-  if (mute_timer_ != kNoTimer) return;
+  if (!open() || reading_ || waiting_for_memory_) return;
+  if (!pending_.empty() || mute_timer_ != kNoTimer) return WatchPeer();
   if (assembler_.wanted_bytes() > 0) return WaitToGrow();
   if (!MayReceive()) return WaitForMemory();
   reading_ = true;
@@ -372,6 +373,26 @@ void Connection::WatchIdle() {
   });
 }
 
+bool Connection::SetCloseHandler(const CloseHandler& handler) {
+  if (open()) close_handler_ = handler;
+  return open();
+}
+
+// A connection that does not read cannot notice that its client has gone. That matters if other
+// clients wait for what the close handler releases.
+void Connection::WatchPeer() {
+  if (close_handler_ == nullptr || peer_timer_ != kNoTimer) return;
+  const MonoTime when = services_->broker.clock().Mono() + kPeerCheckInterval;
+  peer_timer_ = services_->executor().PostAt(when, [weak = weak_from_this()] {
+    const std::shared_ptr<Connection> self = weak.lock();
+    if (self == nullptr || !self->open()) return;
+    self->peer_timer_ = kNoTimer;
+    if (self->reading_) return;
+    if (self->ClientIsGone()) return self->Close({});
+    self->WatchPeer();
+  });
+}
+
 void Connection::StopTimer(TimerId& timer) {
   if (timer != kNoTimer) services_->executor().Cancel(std::exchange(timer, kNoTimer));
 }
@@ -389,7 +410,8 @@ void Connection::Close(std::string_view reason) {
 void Connection::Release() {
   if (!open()) return;
   stream_.reset();
-  for (TimerId* timer : {&idle_timer_, &mute_timer_, &beyond_timer_, &unread_timer_}) {
+  for (TimerId* timer :
+       {&idle_timer_, &mute_timer_, &beyond_timer_, &unread_timer_, &peer_timer_}) {
     StopTimer(*timer);
   }
   services_->counts.queued.fetch_sub(static_cast<int64_t>(pending_.size()),
@@ -400,6 +422,7 @@ void Connection::Release() {
   blocking_ = nullptr;
   const std::deque<RequestPtr> in_flight = std::exchange(in_flight_, {});
   for (const RequestPtr& request : in_flight) request->Cancel();
+  if (const CloseHandler handler = std::exchange(close_handler_, nullptr)) handler(this);
 }
 
 }  // namespace garam

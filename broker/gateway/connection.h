@@ -42,6 +42,7 @@ class Connection final : public AnswerSink,
   void CloseBecause(std::string_view reason) override;
   bool ClientIsGone() const override;
   Login* login() override { return login_.get(); }
+  bool SetCloseHandler(const CloseHandler& handler) override;
 
   void OnReadable() override;
   void OnWritable() override;
@@ -79,6 +80,7 @@ class Connection final : public AnswerSink,
   void DropSent(size_t bytes);
 
   void WatchIdle();
+  void WatchPeer();
   void StopTimer(TimerId& timer);
   // `reason` empty: without a line in the log.
   void Close(std::string_view reason);
@@ -90,6 +92,7 @@ class Connection final : public AnswerSink,
   const std::unique_ptr<Login> login_;  // Null without SASL.
   const std::string peer_;              // Address and port.
   std::function<void()> closed_;
+  CloseHandler close_handler_;  // Set by a request.
 
   FrameAssembler assembler_;
   std::deque<Frame> pending_;          // Framed, not started.
@@ -108,6 +111,7 @@ class Connection final : public AnswerSink,
   TimerId idle_timer_ = kNoTimer;
   TimerId beyond_timer_ = kNoTimer;  // While assembler_.beyond().
   TimerId unread_timer_ = kNoTimer;  // While the client takes its answers slowly.
+  TimerId peer_timer_ = kNoTimer;    // While it does not read, if there is a close handler.
   MonoTime opened_at_;
   bool closing_ = false;  // It closes once the started requests have their responses.
   MonoTime last_activity_;

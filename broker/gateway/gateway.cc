@@ -44,6 +44,12 @@ const MetricFamily kPendingLogins{
      "Client connections that have not completed their TLS handshake or SASL login",
      "garam_pending_logins > 1000"}};
 
+const MetricFamily kOpenShareSessions{
+    kGauge,
+    {"garam_share_sessions", "sessions",
+     "Open share sessions. group.share.max.share.sessions limits them on each broker",
+     "garam_share_sessions"}};
+
 // While clients have as many connections as they may: files may give descriptors back, too.
 constexpr Duration kRoomRetry = Millis(100);
 // Without a memory budget in the configuration.
@@ -157,9 +163,12 @@ Gateway::Gateway(Broker& broker, Security& security, std::vector<ShardLoop*> loo
       limits_(LimitsOf(broker.config(), loops[0]->context())) {
   const std::shared_ptr<GatewayMemory> memory = MakeMemory(broker.config());
   const auto slots = static_cast<size_t>(std::max(broker.config().fetch_session_slots, 0));
+  const auto share_sessions = std::make_shared<ShareSessions>(
+      ShareSessions::Limits{.sessions_max = broker.config().groups.shares.sessions_max});
   for (size_t i = 0; i < loops.size(); ++i) {
-    auto services = std::make_shared<ShardServices>(
-        broker, i, memory, (slots + loops.size() - 1) / loops.size(), security.audit());
+    auto services = std::make_shared<ShardServices>(broker, i, memory,
+                                                    (slots + loops.size() - 1) / loops.size(),
+                                                    share_sessions, security.audit());
     auto pending_logins =
         std::make_unique<PendingLogins>(services, LoginLimitsOf(broker.config(), loops.size()));
     shards_.push_back(std::make_unique<Shard>(
@@ -249,6 +258,7 @@ void Gateway::CollectMetrics(MetricSink& sink) {
   size_t pending_logins = 0;
   for (const auto& shard : shards_) pending_logins += shard->pending_logins->size();
   sink.Add(kPendingLogins, pending_logins);
+  sink.Add(kOpenShareSessions, shards_[0]->services->share_sessions->size());
 }
 
 TcpListener::Delay Gateway::DelayNext(int descriptor, ListenerLoad& listener) {

@@ -1,5 +1,6 @@
 #include "broker/gateway/request.h"
 
+#include <limits>
 #include <utility>
 
 namespace garam {
@@ -7,6 +8,13 @@ namespace garam {
 Duration Request::Charge(QuotaKind kind, size_t bytes) {
   return services_->quotas.Record(kind, quota_client(), static_cast<double>(bytes),
                                   broker().clock().Mono());
+}
+
+size_t Request::FetchBytesMax() {
+  constexpr size_t kNoLimit = std::numeric_limits<size_t>::max();
+  if (!services_->quotas.active(QuotaKind::kFetch)) return kNoLimit;
+  const double most = services_->quotas.MostAtOnce(QuotaKind::kFetch, quota_client());
+  return most < static_cast<double>(kNoLimit) ? static_cast<size_t>(most) : kNoLimit;
 }
 
 void Request::StartClock() { clock_started_ = broker().clock().Mono(); }

@@ -53,6 +53,10 @@ class AnswerSink {
   virtual bool ClientIsGone() const = 0;
   // The connection's SASL state. Null if its listener does not use SASL.
   virtual Login* login() { return nullptr; }
+  // Sets the function that runs when the connection closes, after its requests are cancelled.
+  // Returns false if the requests have no connection.
+  using CloseHandler = std::function<void(const AnswerSink* connection)>;
+  virtual bool SetCloseHandler(const CloseHandler& /*handler*/) { return false; }
 };
 
 class Request : public std::enable_shared_from_this<Request> {
@@ -124,6 +128,9 @@ class Request : public std::enable_shared_from_this<Request> {
   size_t size_bytes() const { return size_bytes_; }  // Of the message.
   // Counts bytes that the client wrote or reads with this; once. How long it is to be left alone.
   Duration Charge(QuotaKind kind, size_t bytes);
+  // The most bytes of records for one response. More would throttle the client for longer than its
+  // fetch quota is measured over.
+  size_t FetchBytesMax();
   // Memory that was charged for the answer before it was made, as with large ones.
   void HoldForAnswer(MemoryBudget::Charge charge) { answer_charge_ = std::move(charge); }
   // Leave it alone for so long at least, once it has its answer.
@@ -159,6 +166,12 @@ class Request : public std::enable_shared_from_this<Request> {
 
   // `cancel` runs if the connection closes before the request is finished.
   void OnCancel(std::function<void()> cancel) { cancel_ = std::move(cancel); }
+
+  // See AnswerSink::SetCloseHandler. Returns the connection's identity, or null if there is none.
+  const AnswerSink* OnConnectionClose(const AnswerSink::CloseHandler& handler) {
+    const std::shared_ptr<AnswerSink> sink = sink_.lock();
+    return sink != nullptr && sink->SetCloseHandler(handler) ? sink.get() : nullptr;
+  }
 
   // For the connection.
   bool finished() const { return finished_; }

@@ -33,6 +33,10 @@ void ForEachError([[maybe_unused]] const Message& message, [[maybe_unused]] cons
     if (message.partition_error_code != kafka::ErrorCode::kNone)
       visit(message.partition_error_code);
   }
+  if constexpr (requires { message.acknowledge_error_code; }) {
+    if (message.acknowledge_error_code != kafka::ErrorCode::kNone)
+      visit(message.acknowledge_error_code);
+  }
   if constexpr (requires { message.coordinators; }) ForEachError(message.coordinators, visit);
   if constexpr (requires { message.entries; }) ForEachError(message.entries, visit);
   if constexpr (requires { message.filter_results; }) ForEachError(message.filter_results, visit);
@@ -59,6 +63,7 @@ void ForEachError([[maybe_unused]] const Message& message, [[maybe_unused]] cons
   if constexpr (requires { message.topics; }) ForEachError(message.topics, visit);
   if constexpr (requires { message.transaction_states; })
     ForEachError(message.transaction_states, visit);
+  if constexpr (requires { message.windows; }) ForEachError(message.windows, visit);
 }
 
 }  // namespace garam

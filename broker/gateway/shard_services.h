@@ -1,7 +1,7 @@
 // What the connections of one shard share.
 //
-// Threads:   one shard, but for the budgets (any) and the broker (as it says).
-// Ownership: held by the gateway and by every request that is under way.
+// Threads:   one shard, but for the budgets and the share sessions (any) and the broker (as it
+// says). Ownership: held by the gateway and by every request that is under way.
 #pragma once
 
 #include <cstddef>
@@ -14,6 +14,7 @@
 #include "broker/gateway/fetch_sessions.h"
 #include "broker/gateway/incoming_memory.h"
 #include "broker/gateway/request_counts.h"
+#include "broker/gateway/share_sessions.h"
 #include "broker/quota/quota_manager.h"
 #include "broker/security/audit_log.h"
 #include "common/memory_budget.h"
@@ -37,13 +38,15 @@ struct ShardServices {
   static constexpr size_t kScratchBytes = 128 * 1024;
 
   ShardServices(Broker& core, size_t shard_number, std::shared_ptr<GatewayMemory> budgets,
-                size_t fetch_session_slots, AuditLog& audit_log)
+                size_t fetch_session_slots, std::shared_ptr<ShareSessions> broker_share_sessions,
+                AuditLog& audit_log)
       : broker(core),
         quotas(core.quotas()),
         audit(audit_log),
         shard(shard_number),
         memory(std::move(budgets)),
         sessions(fetch_session_slots, shard_number, core.shard_count(), random),
+        share_sessions(std::move(broker_share_sessions)),
         scratch(new char[kScratchBytes]) {}
 
   Executor& executor() { return broker.executor(shard); }
@@ -57,6 +60,7 @@ struct ShardServices {
   std::set<std::pair<TopicId, std::string>> audited_restores;
   SystemRandom random;
   FetchSessions sessions;
+  const std::shared_ptr<ShareSessions> share_sessions;  // The same for all shards.
   RequestCounts counts;
   const std::unique_ptr<char[]> scratch;  // For one recv at a time.
 };

@@ -4,7 +4,6 @@
 // Brokers do not replicate by Fetch here: whatever replica a request says it is of, a client sent
 // it, and it reads as one. As in Kafka, such a request needs ClusterAction instead of Read.
 #include <algorithm>
-#include <limits>
 #include <memory>
 #include <optional>
 #include <set>
@@ -97,7 +96,7 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
     plan.bytes_min = static_cast<size_t>(std::max(message.min_bytes, 0));
     plan.bytes_max =
         std::min({static_cast<size_t>(std::max(message.max_bytes, 0)),
-                  static_cast<size_t>(broker.config().fetch_max_bytes), MostWithinQuota()});
+                  static_cast<size_t>(broker.config().fetch_max_bytes), request_->FetchBytesMax()});
     // Many that read at once share what there is.
     plan.reserve = [request = request_](size_t wanted) {
       MemoryBudget::Charge charge = request->services().memory->answers.ChargePart(wanted);
@@ -136,15 +135,6 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
   }
 
  private:
-  // More at once would keep the client waiting for longer than its quota is measured over.
-  size_t MostWithinQuota() {
-    QuotaManager& quotas = request_->services().quotas;
-    constexpr size_t kNoLimit = std::numeric_limits<size_t>::max();
-    if (!quotas.active(QuotaKind::kFetch)) return kNoLimit;
-    const double most = quotas.MostAtOnce(QuotaKind::kFetch, request_->quota_client());
-    return most < static_cast<double>(kNoLimit) ? static_cast<size_t>(most) : kNoLimit;
-  }
-
   // Over its quota a client gets an empty answer, and asks again when it may; nothing counts as
   // sent, neither against the quota nor in its session. True: that was the answer. A batch that is
   // larger than a window's worth would never go: it does when the client is not over its quota
@@ -158,7 +148,7 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
     const Duration wait = request_->Charge(QuotaKind::kFetch, bytes);
     request_->Throttle(wait);
     if (wait == Duration::zero()) return false;
-    if (!over_before && bytes > MostWithinQuota()) return false;
+    if (!over_before && bytes > request_->FetchBytesMax()) return false;
     quotas.TakeBack(QuotaKind::kFetch, request_->quota_client(), static_cast<double>(bytes),
                     request_->broker().clock().Mono());
     FetchResponse response;

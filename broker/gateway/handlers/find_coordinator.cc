@@ -1,11 +1,15 @@
 // FindCoordinator: which broker leads the partition of an internal topic that a group, or a
 // transactional id, hashes to. The first one to ask has the topic made.
+//
+// There is no share coordinator. The group's coordinator stores the state of a share partition, so
+// it is the response for such a key.
 #include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/group_calls.h"
 #include "broker/gateway/handlers/handlers.h"
@@ -21,11 +25,15 @@ using kafka::FindCoordinatorRequest;
 using kafka::FindCoordinatorResponse;
 
 constexpr int16_t kFirstVersionWithManyKeys = 4;
+constexpr int16_t kFirstVersionWithShareKeys = 6;
 
-enum KeyType : int8_t { kGroup = 0, kTransaction = 1 };
+enum KeyType : int8_t { kGroup = 0, kTransaction = 1, kSharePartition = 2 };
 
-std::optional<std::string_view> TopicOf(int8_t key_type) {
+std::optional<std::string_view> TopicOf(int8_t key_type, int16_t version) {
   switch (key_type) {
+    case kSharePartition:
+      if (version < kFirstVersionWithShareKeys) return std::nullopt;
+      return kOffsetsTopic;
     case kGroup:
       return kOffsetsTopic;
     case kTransaction:
@@ -36,12 +44,30 @@ std::optional<std::string_view> TopicOf(int8_t key_type) {
 }
 
 AclResource AclResourceOfKey(int8_t key_type, std::string_view key) {
+  if (key_type == kSharePartition) return AclResource::Cluster();
   return key_type == kGroup ? AclResource::Group(key) : AclResource::TransactionalId(key);
+}
+
+AclOperation AclOperationOfKey(int8_t key_type) {
+  return key_type == kSharePartition ? AclOperation::kClusterAction : AclOperation::kDescribe;
+}
+
+// The key has the form group:topicId:partition, and the group may contain colons.
+absl::StatusOr<std::string_view> GroupOfShareKey(std::string_view key) {
+  const size_t second = key.rfind(':');
+  const size_t first = key.substr(0, second).rfind(':');
+  int32_t partition = 0;
+  if (first == std::string_view::npos || first == 0 ||
+      !Uuid::Parse(key.substr(first + 1, second - first - 1)) ||
+      !absl::SimpleAtoi(std::string(key.substr(second + 1)), &partition)) {
+    return MakeError(Errc::kInvalidRequest, "the key must have the form group:topicId:partition");
+  }
+  return key.substr(0, first);
 }
 
 bool MayDescribeSomeKey(Request& request, const FindCoordinatorRequest& message) {
   const auto may_describe = [&](std::string_view key) {
-    return AllowedQuietly(request, AclOperation::kDescribe,
+    return AllowedQuietly(request, AclOperationOfKey(message.key_type),
                           AclResourceOfKey(message.key_type, key));
   };
   if (request.version() < kFirstVersionWithManyKeys) return may_describe(message.key);
@@ -51,11 +77,15 @@ bool MayDescribeSomeKey(Request& request, const FindCoordinatorRequest& message)
 
 absl::StatusOr<const BrokerEndpoint*> Locate(Request& request, const MetadataImage& image,
                                              int8_t key_type, std::string_view key, NodeId& node) {
-  const std::optional<std::string_view> name = TopicOf(key_type);
+  const std::optional<std::string_view> name = TopicOf(key_type, request.version());
   if (!name) {
     return MakeError(Errc::kInvalidRequest, "this broker has no coordinators of this key type");
   }
-  RETURN_IF_ERROR(CheckAccess(request, AclOperation::kDescribe, AclResourceOfKey(key_type, key)));
+  RETURN_IF_ERROR(
+      CheckAccess(request, AclOperationOfKey(key_type), AclResourceOfKey(key_type, key)));
+  if (key_type == kSharePartition) {
+    ASSIGN_OR_RETURN(key, GroupOfShareKey(key));
+  }
   const std::shared_ptr<const TopicImage> topic = image.FindTopic(*name);
   const absl::Status not_yet =
       MakeError(Errc::kCoordinatorNotAvailable, "the coordinator is not available yet");
@@ -112,7 +142,7 @@ void AnswerNow(const RequestPtr& request, const FindCoordinatorRequest& message)
 void HandleFindCoordinator(RequestPtr request) {
   auto message = request->Decode<FindCoordinatorRequest>();
   if (!message.has_value()) return;
-  const std::optional<std::string_view> topic = TopicOf(message->key_type);
+  const std::optional<std::string_view> topic = TopicOf(message->key_type, request->version());
   if (!topic || !MayDescribeSomeKey(*request, *message)) return AnswerNow(request, *message);
   WhenInternalTopicStands(
       request, *topic, [request, message = *std::move(message)] { AnswerNow(request, message); });

@@ -14,6 +14,7 @@
 
 #include "broker/broker.h"
 #include "broker/quota/quota_manager.h"
+#include "broker/share/share_service.h"
 #include "common/acl.h"
 #include "common/random.h"
 #include "common/record_batch.h"
@@ -22,6 +23,7 @@
 #include "coordinator/groups/group_coordinator.h"
 #include "coordinator/metadata/acl_changes.h"
 #include "coordinator/transactions/transaction_coordinator.h"
+#include "tests/unit/broker/share/fake_share_backend.h"
 
 namespace garam {
 
@@ -329,6 +331,14 @@ class FakeBroker final : public Broker {
     std::move(done)(LogFolder{.path = "/data", .total_bytes = 1000, .usable_bytes = 400});
   }
   QuotaManager& quotas() override { return quota_manager; }
+  ShareService& shares() override {
+    if (shares_ == nullptr) {
+      shares_ =
+          std::make_shared<ShareService>(ShareService::Env{executors_, clock_, share_backend});
+    }
+    return *shares_;
+  }
+  FakeShareBackend share_backend{[this](size_t shard) -> Executor& { return executor(shard); }};
 
   void NewProducerId(size_t, absl::AnyInvocable<void(absl::StatusOr<int64_t>) &&> done) override {
     std::move(done)(new_producer_id);
@@ -498,6 +508,7 @@ class FakeBroker final : public Broker {
   FakeBlockingPool pool_;
   std::shared_ptr<const MetadataImage> image_;
   std::vector<Acl> acls_;
+  std::shared_ptr<ShareService> shares_;  // Created by the first call of shares().
 };
 
 }  // namespace garam

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+
 #include "broker/broker_status.h"
 #include "broker/quota/quota_manager.h"
 #include "common/testing/fake_executor.h"
@@ -44,6 +46,7 @@ class FakeBroker final : public Broker {
     std::move(done)(LogFolder{});
   }
   QuotaManager& quotas() override { return quotas_; }
+  ShareService& shares() override { std::abort(); }  // No admin route uses it.
   void NewProducerId(size_t, absl::AnyInvocable<void(absl::StatusOr<int64_t>) &&> done) override {
     std::move(done)(0);
   }

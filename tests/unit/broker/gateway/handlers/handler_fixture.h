@@ -28,7 +28,13 @@ class FakeSink final : public AnswerSink {
   void CloseBecause(std::string_view why) override { closed = std::string(why); }
   void SetBlocking(Request&, bool blocks) override { blocking = blocks; }
   bool ClientIsGone() const override { return false; }
+  bool SetCloseHandler(const CloseHandler& handler) override {
+    close_handler = handler;
+    return is_connection;
+  }
 
+  bool is_connection = true;  // False imitates a relayed request.
+  CloseHandler close_handler;
   bool finished = false;
   bool blocking = false;
   std::string frame;
@@ -93,8 +99,10 @@ class HandlerFixture : public ClusterFixture {
   FakeBroker broker_{clock_, {&home_, &away_}};
   std::shared_ptr<GatewayMemory> memory_ = std::make_shared<GatewayMemory>(1 << 20, 1 << 20);
   AuditLog audit_{clock_};
+  std::shared_ptr<ShareSessions> share_sessions_ =
+      std::make_shared<ShareSessions>(ShareSessions::Limits{.sessions_max = 3});
   std::shared_ptr<ShardServices> services_ =
-      std::make_shared<ShardServices>(broker_, 0, memory_, 100, audit_);
+      std::make_shared<ShardServices>(broker_, 0, memory_, 100, share_sessions_, audit_);
   std::shared_ptr<const Caller> caller_ =
       std::make_shared<Caller>(Caller{.listener = "PLAINTEXT", .host = "/127.0.0.1"});
   std::shared_ptr<FakeSink> sink_;
