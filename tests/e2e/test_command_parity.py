@@ -23,6 +23,7 @@ import pytest
 
 import garam_tools
 import kafka_tools
+import share_wire
 import test_commands
 from cluster import eventually, lasting
 from streams_member import StreamsMember, Subtopology
@@ -142,6 +143,8 @@ def broker_settings():
     """The records have timestamps in 2023, so retention must be disabled. kafka-acls needs an authorizer."""
     return {"log.retention.ms": "-1", "group.streams.initial.rebalance.delay.ms": 0,
             "group.streams.assignment.interval.ms": 0, "super.users": "User:ANONYMOUS",
+            "group.share.assignment.interval.ms": 0, "group.share.session.timeout.ms": 600_000,
+            "group.share.max.session.timeout.ms": 600_000,
             "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
 
 
@@ -180,8 +183,26 @@ def streams_groups(cluster):
             assert member.send(epoch=-1).error == 0
 
 
+def idle_share_groups(cluster, groups=("queue-k", "queue-g")):
+    for group in groups:
+        assert share_wire.alter_offsets(cluster, group, {"orders": {0: 3, 1: 3, 2: 3}})["error_code"] == 0
+
+
+def share_groups(cluster):
+    idle_share_groups(cluster, ("idle-k", "idle-g", "done-k", "done-g", "busy"))
+    commit(cluster, "plain")
+    for group in "unread-k", "unread-g":
+        share_wire.ShareConsumer(cluster, group, ["orders"]).join().close()
+    share_wire.ShareConsumer(cluster, "busy", ["orders"]).join()
+    with share_wire.ShareConsumer(cluster, "busy", ["orders", "logs"]).join() as member:
+        assert 5 in member.receive("orders").counts
+        assert member.acknowledge("orders", [(5, 5, share_wire.ACCEPT)]) == 0
+
+
 # Extra setup for a command's cases, in addition to `filled`.
-PREPARATIONS = {"kafka-streams-application-reset": old_applications, "kafka-streams-groups": streams_groups}
+PREPARATIONS = {"kafka-streams-application-reset": old_applications, "kafka-streams-groups": streams_groups,
+                "kafka-consumer-groups": idle_share_groups, "kafka-groups": idle_share_groups,
+                "kafka-share-groups": share_groups}
 # Each case of these commands needs a new JVM.
 LONG = {"kafka-verifiable-consumer", "kafka-verifiable-producer"}
 

@@ -237,6 +237,7 @@ LOGINS = [
     ("kafka-producer-perf-test --command-config {} --topic orders --num-records 1 --record-size 1 --throughput -1",
      "1 records sent"),
     ("kafka-reassign-partitions --command-config {} --list", "No partition reassignments"),
+    ("kafka-share-groups --command-config {} --list", ""),
     ("kafka-streams-groups --command-config {} --list", ""),
     ("kafka-topics --command-config {} --list", "orders"),
     ("kafka-transactions --command-config {} list", "TransactionalId"),
