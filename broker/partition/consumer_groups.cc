@@ -57,7 +57,7 @@ class ImageTopics final : public GroupTopics {
 // settings, which override the defaults passed in.
 class GroupConfigs {
  public:
-  // `kind` is "consumer" or "streams".
+  // `kind` is "consumer", "share" or "streams".
   GroupConfigs(const MetadataImage& image, NodeId node, std::string_view kind,
                std::string_view group)
       : image_(image),
@@ -131,6 +131,13 @@ ConsumerGroups::ConsumerGroups(const CoordinatorHost::Parts& parts, const GroupS
 
 GroupCoordinator::Env ConsumerGroups::EnvOf(Shard& shard, const Image& image,
                                             CoordinatorTimes& times) {
+  const auto times_of = [&](std::string_view kind, const ConsumerTimes& defaults) {
+    return [image, node = shard.self(), kind, defaults](const std::string& group) {
+      ConsumerTimes found = defaults;
+      GroupConfigs(*image(), node, kind, group).OverrideTimes(found);
+      return found;
+    };
+  };
   return {.limits = settings_.limits,
           .random = shard.random(),
           .now =
@@ -143,12 +150,7 @@ GroupCoordinator::Env ConsumerGroups::EnvOf(Shard& shard, const Image& image,
               },
           .topics = [image] { return std::make_shared<ImageTopics>(image()); },
           .drain = [this](GroupCoordinator::StatusDone done) { host_.Drain(std::move(done)); },
-          .times =
-              [this, image, node = shard.self()](const std::string& group) {
-                ConsumerTimes found = settings_.limits.consumers;
-                GroupConfigs(*image(), node, "consumer", group).OverrideTimes(found);
-                return found;
-              },
+          .times = times_of("consumer", settings_.limits.consumers),
           .memory = settings_.memory.get(),
           .append_pending =
               [this](const std::vector<GroupRecord>& records, const ProducerIdentity& producer,
@@ -163,7 +165,8 @@ GroupCoordinator::Env ConsumerGroups::EnvOf(Shard& shard, const Image& image,
               [this, image, node = shard.self()](const std::string& group) {
                 return StreamsSettingsOf(GroupConfigs(*image(), node, "streams", group),
                                          settings_.limits.streams);
-              }};
+              },
+          .share_times = times_of("share", settings_.limits.shares)};
 }
 
 }  // namespace garam

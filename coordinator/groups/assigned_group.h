@@ -1,6 +1,6 @@
 // The coordinator's interface to a group in which the broker computes the assignment: a consumer
-// group (consumer_group.h) or a streams group (streams_group.h). The logic that they share is in
-// assigned_group_base.h.
+// group (consumer_group.h), a streams group (streams_group.h) or a share group (share_group.h).
+// Their common logic is in assigned_group_base.h.
 //
 // Threads: the owner's.
 #pragma once
@@ -45,7 +45,7 @@ class AssignedGroup {
   AssignedGroup(const AssignedGroup&) = delete;
   AssignedGroup& operator=(const AssignedGroup&) = delete;
 
-  // "consumer" or "streams": both the group type and the protocol type.
+  // "consumer", "share" or "streams": both the group type and the protocol type.
   virtual std::string_view type() const = 0;
   virtual size_t size() const = 0;
   virtual int32_t epoch() const = 0;

@@ -12,18 +12,10 @@
 #include "coordinator/groups/consumer/consumer_records.h"
 #include "coordinator/groups/group_errors.h"
 #include "coordinator/groups/group_memory.h"
+#include "coordinator/groups/share/share_group.h"
 #include "proto/kafka/consumer_protocol.h"
 
 namespace garam {
-namespace {
-
-absl::Status OffsetsAreReadOnly() {
-  return MakeError(Errc::kCoordinatorNotAvailable,
-                   "the group's partition of __consumer_offsets is read-only, because it has no "
-                   "majority of its replicas");
-}
-
-}  // namespace
 
 GroupCoordinator::GroupCoordinator(Env env) : env_(std::move(env)) {}
 
@@ -127,7 +119,9 @@ GroupCoordinator::Group& GroupCoordinator::Make(const std::string& group,
   const auto is_it = [&](const auto& assigned, bool has_other) {
     return assigned && (!has_other || !assigned->members.empty());
   };
-  if (stored != nullptr && is_it(stored->consumer, stored->classic || stored->streams)) {
+  if (stored != nullptr && stored->is_share_group()) {
+    place->share = NewShareGroup(group, stored);
+  } else if (stored != nullptr && is_it(stored->consumer, stored->classic || stored->streams)) {
     place->consumer = std::make_unique<ConsumerGroup>(ConsumerEnvOf(group), *stored->consumer, now);
   } else if (stored != nullptr && is_it(stored->streams, stored->classic.has_value())) {
     place->streams = std::make_unique<StreamsGroup>(StreamsEnvOf(group), *stored->streams, now);
@@ -195,7 +189,14 @@ void GroupCoordinator::AppendInParts(std::vector<GroupRecord> records, StatusDon
   finish(absl::OkStatus());
 }
 
+AssignedGroup* GroupCoordinator::Group::assigned() const {
+  if (consumer) return consumer.get();
+  if (streams) return streams.get();
+  return share.get();
+}
+
 bool GroupCoordinator::Group::AllHavePartitions() const {
+  if (share) return share->IsReconciled();
   if (assigned() != nullptr) return assigned()->StateName() == "Stable";
   return classic->state() == ClassicGroup::State::kStable;
 }
@@ -343,7 +344,8 @@ void GroupCoordinator::Join(const std::string& group, JoinRequest request, JoinD
   if ((*found)->consumer && !(*found)->empty()) {
     return With(group, [&] { JoinConsumers(group, **found, request, std::move(done)); });
   }
-  if ((*found)->streams && !(*found)->empty()) return refuse(ProtocolDiffers());
+  if ((*found)->share || ((*found)->streams && !(*found)->empty()))
+    return refuse(ProtocolDiffers());
   if (!(*found)->classic) BecomeClassic(group);
   With(group, [&] { (*found)->classic->Join(std::move(request), env_.now(), std::move(done)); });
 }
@@ -352,7 +354,7 @@ void GroupCoordinator::Sync(const std::string& group, SyncRequest request, SyncD
   const auto refuse = [&](absl::Status status) { std::move(done)({std::move(status)}); };
   absl::StatusOr<Group*> found = FindNamed(group);
   if (!found.ok()) return refuse(found.status());
-  if (*found == nullptr || (*found)->streams) return refuse(UnknownMember());
+  if (*found == nullptr || (*found)->streams || (*found)->share) return refuse(UnknownMember());
   if ((*found)->consumer) {
     return With(group, [&] { SyncConsumers(group, **found, request, std::move(done)); });
   }
@@ -362,7 +364,7 @@ void GroupCoordinator::Sync(const std::string& group, SyncRequest request, SyncD
 absl::Status GroupCoordinator::Heartbeat(const std::string& group, const MemberName& member,
                                          int32_t generation) {
   ASSIGN_OR_RETURN(Group* const found, FindNamed(group));
-  if (found == nullptr || found->streams) return UnknownMember();
+  if (found == nullptr || found->streams || found->share) return UnknownMember();
   return With(group, [&] {
     return found->consumer ? found->consumer->Heartbeat(member, generation, env_.now())
                            : found->classic->Heartbeat(member, generation, env_.now());
@@ -457,6 +459,7 @@ absl::StatusOr<const GroupStore::Offsets*> GroupCoordinator::OffsetsOf(
     const std::string& group, const std::optional<EpochOfMember>& by) const {
   if (!leads_) return NotCoordinator();
   const auto known = groups_.find(group);
+  if (known != groups_.end() && known->second->share) return nullptr;
   if (by && known != groups_.end() && known->second->assigned() != nullptr) {
     RETURN_IF_ERROR(known->second->assigned()->CheckFetch(by->member, by->epoch));
   }
@@ -509,6 +512,7 @@ void GroupCoordinator::DeleteOffsets(const std::string& group,
   if (!found.ok()) return std::move(done)(found.status());
   if (*found == nullptr) return std::move(done)(NoSuchGroup(group));
   const Group& entry = **found;
+  if (entry.share) return std::move(done)(WrongGroupType(group, "consumer"));
   if (entry.classic && !entry.empty() &&
       entry.classic->protocol_type() != kafka::kConsumerProtocolType) {
     return std::move(done)(GroupHasMembers());
@@ -577,6 +581,7 @@ void GroupCoordinator::DropTopic(const std::string& topic, const TopicId& id) {
     }
   }
   AppendInParts(std::move(records), [](absl::Status) {});
+  DropShareStates([&id](const TopicId& other) { return other == id; });
 }
 
 std::vector<GroupRecord> GroupCoordinator::Expired(const std::string& group,
@@ -618,7 +623,7 @@ void GroupCoordinator::Expire() {
     if (group.deleting || group.reloading) continue;
     std::vector<GroupRecord> records = Expired(name, stored, now_ms);
     const bool all = records.size() == stored.offsets.size() && stored.pending.empty();
-    if (all && group.empty()) {
+    if (all && group.empty() && !group.share) {  // Share groups never expire.
       over.push_back(name);
     } else {
       AppendInParts(std::move(records), [](absl::Status) {});
@@ -626,12 +631,14 @@ void GroupCoordinator::Expire() {
   }
   std::vector<std::string> without_rows;
   for (const auto& [name, group] : groups_) {
-    if (store_.Find(name) != nullptr) continue;
+    if (store_.Find(name) != nullptr || group->share) continue;
     // A group has had members and no rows if all of its appends failed.
     (group->empty() && group->current() > 0 ? over : without_rows).push_back(name);
   }
   for (const std::string& name : over) DeleteGroup(name, [](absl::Status) {});
   for (const std::string& name : without_rows) Settle(name);
+  // A topic may have been deleted while no broker coordinated these groups.
+  DropShareStates([topics = env_.topics()](const TopicId& id) { return !topics->NameOf(id); });
 }
 
 }  // namespace garam

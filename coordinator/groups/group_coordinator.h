@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "common/executor.h"
 #include "common/hosted_coordinator.h"
 #include "common/lifetime.h"
@@ -31,9 +32,12 @@
 #include "coordinator/groups/group_store.h"
 #include "coordinator/groups/group_types.h"
 #include "coordinator/groups/rebalance.h"
+#include "coordinator/groups/share/share_group_types.h"
 #include "coordinator/groups/streams/streams_group.h"
 
 namespace garam {
+
+class ShareGroup;
 
 class GroupCoordinator final : public HostedCoordinator {
  public:
@@ -63,6 +67,8 @@ class GroupCoordinator final : public HostedCoordinator {
     std::function<void(const CompletedRebalance&)> rebalanced{};
     // As `times`, of streams groups.
     std::function<StreamsSettings(const std::string& group)> streams_settings{};
+    // As `times`, of share groups.
+    std::function<ConsumerTimes(const std::string& group)> share_times{};
   };
 
   explicit GroupCoordinator(Env env);
@@ -75,8 +81,8 @@ class GroupCoordinator final : public HostedCoordinator {
   void EndTransaction(int64_t producer_id, TransactionResult result) override;
   void Clear() override;
   void Lead() override;
-  // Members join, leave and keep their assignments. Changes of offsets and deletions fail with
-  // kCoordinatorNotAvailable.
+  // Members join, leave and keep their assignments. Changes of offsets, deletions, and loading or
+  // storing share states fail with kCoordinatorNotAvailable.
   void LeadInMemory() override;
   void Resign() override;
   void Tick() override;
@@ -108,6 +114,30 @@ class GroupCoordinator final : public HostedCoordinator {
   using StreamsDone = absl::AnyInvocable<void(absl::StatusOr<StreamsHeartbeatResult>) &&>;
   void Heartbeat(const std::string& group, const StreamsHeartbeat& request, StreamsDone done);
   absl::StatusOr<StreamsGroupDescription> DescribeStreams(const std::string& group) const;
+
+  // The same for share groups; as ShareGroup::Heartbeat. A share group never changes its type, and
+  // no other group becomes one.
+  using ShareDone = absl::AnyInvocable<void(absl::StatusOr<ShareHeartbeatResult>) &&>;
+  void Heartbeat(const std::string& group, const ShareHeartbeat& request, ShareDone done);
+  absl::StatusOr<DescribedShareGroup> DescribeShare(const std::string& group) const;
+
+  // As ShareBackend::Load. Also kUnknownTopicId and kGroupFull if the state has to be created.
+  using ShareStateDone = absl::AnyInvocable<void(absl::StatusOr<ShareState>) &&>;
+  void LoadShareState(const SharePartitionKey& key, ShareOwner owner, ShareStateDone done);
+  // As ShareBackend::Store. Also kInvalidRequest for a malformed state, and kGroupFull.
+  void StoreShareState(const SharePartitionKey& key, ShareOwner owner, int64_t sequence,
+                       ShareState state, StatusDone done);
+  // The committed states of a share group, or null. Valid until the next call.
+  absl::StatusOr<const StoredShareStates*> ShareStatesOf(const std::string& group) const;
+  // Replaces the states by empty ones with these start offsets, and creates the group if necessary.
+  // kInvalidGroupId, kGroupNotFound (it has another type), kGroupNotEmpty, kGroupFull.
+  void AlterShareOffsets(const std::string& group, const std::map<TopicIdPartition, Offset>& starts,
+                         StatusDone done);
+  // Deletes all states of `topics`. One status per topic: kUnknownTopic if it has no state.
+  // kInvalidGroupId, kGroupNotFound and kGroupNotEmpty for the whole request.
+  using DeletedDone = absl::AnyInvocable<void(absl::StatusOr<std::vector<absl::Status>>) &&>;
+  void DeleteShareOffsets(const std::string& group, const std::vector<TopicId>& topics,
+                          DeletedDone done);
 
   struct OffsetCommit {
     MemberName member{};
@@ -143,24 +173,24 @@ class GroupCoordinator final : public HostedCoordinator {
   // One status a partition: kGroupSubscribed where a member reads the topic, or a transaction that
   // is open has committed an offset. kGroupNotFound, and
   // kGroupNotEmpty for members of other protocol types, for all of it.
-  using DeletedDone = absl::AnyInvocable<void(absl::StatusOr<std::vector<absl::Status>>) &&>;
   void DeleteOffsets(const std::string& group, const std::vector<TopicPartition>& partitions,
                      DeletedDone done);
   // A group that is not there is Dead, and so is one of another protocol.
   absl::StatusOr<GroupDescription> Describe(const std::string& group) const;
   absl::StatusOr<std::vector<GroupListing>> List() const;
 
-  // The topic is gone: so are the offsets committed for it.
+  // The topic is gone: so are the offsets committed for it, and its share states.
   void DropTopic(const std::string& topic, const TopicId& id);
 
   const GroupStore& store() const { return store_; }
 
  private:
-  // One of the three.
+  // Exactly one of the four pointers is set.
   struct Group {
     std::unique_ptr<ClassicGroup> classic;
     std::unique_ptr<ConsumerGroup> consumer;
     std::unique_ptr<StreamsGroup> streams;
+    std::unique_ptr<ShareGroup> share;
     bool deleting = false;
     bool reloading = false;            // What it holds for appended was not: it is made anew.
     std::optional<MonoTime> deadline;  // As it is in deadlines_.
@@ -181,9 +211,7 @@ class GroupCoordinator final : public HostedCoordinator {
     std::optional<Rebalance> rebalance{};  // In progress.
 
     // The one that the broker assigns to; null: it is a classic group.
-    AssignedGroup* assigned() const {
-      return consumer ? static_cast<AssignedGroup*>(consumer.get()) : streams.get();
-    }
+    AssignedGroup* assigned() const;
     bool empty() const { return assigned() != nullptr ? assigned()->empty() : classic->empty(); }
     size_t size() const { return assigned() != nullptr ? assigned()->size() : classic->size(); }
     // Or epoch.
@@ -254,6 +282,23 @@ class GroupCoordinator final : public HostedCoordinator {
                    Answer answer, Done done);
   absl::Status CheckCommit(Group& entry, const OffsetCommit& commit);
   static bool SubscribesTo(const Group& group, const std::string& topic);
+
+  // Share groups: group_coordinator_shares.cc.
+  std::unique_ptr<ShareGroup> NewShareGroup(const std::string& group,
+                                            const GroupStore::Group* stored) const;
+  // The same errors as FindNamed, and kGroupNotFound unless `group` is a share group.
+  absl::StatusOr<Group*> FindShareGroup(const std::string& group) const;
+  // Calls `change(share_group, records)`, which returns a Status or a StatusOr, and passes its
+  // result to `done` once the records are committed. If `creates` is set and there is no such
+  // group, a successful change creates it.
+  template <class Change, class Done>
+  void ChangeShareGroup(const std::string& group, bool creates, Change change, Done done);
+  // As AppendOf, followed by `states` in as many batches as they need.
+  void AppendWithShareStates(const std::string& group, Group& entry,
+                             std::vector<GroupRecord> records, std::vector<GroupRecord> states,
+                             StatusDone then);
+  // Deletes the states of the topics that `is_deleted` names, in all share groups.
+  void DropShareStates(absl::FunctionRef<bool(const TopicId&)> is_deleted);
 
   const Env env_;
   GroupStore store_;

@@ -9,6 +9,7 @@
 #include "coordinator/groups/consumer/consumer_records.h"
 #include "coordinator/groups/group_coordinator.h"
 #include "coordinator/groups/group_errors.h"
+#include "coordinator/groups/share/share_group.h"
 #include "proto/kafka/consumer_protocol.h"
 
 namespace garam {
@@ -23,6 +24,8 @@ void GroupCoordinator::Heartbeat(const std::string& group, ConsumerHeartbeat req
                                  ConsumerDone done) {
   const absl::StatusOr<Group*> found = Find(group);
   if (!found.ok()) return std::move(done)(found.status());
+  if (*found != nullptr && (*found)->share)
+    return std::move(done)(WrongGroupType(group, "consumer"));
   const bool joins = request.epoch == kJoinEpoch;
   if (joins && request.member_id.empty()) {
     request.member_id = Uuid::Generate(env_.random).ToString();
@@ -188,14 +191,12 @@ absl::StatusOr<ConsumerGroupDescription> GroupCoordinator::DescribeConsumers(
     const std::string& group) const {
   ASSIGN_OR_RETURN(const Group* const found, FindNamed(group));
   if (found == nullptr) return NoSuchGroup(group);
-  if (!found->consumer) {
-    return MakeError(Errc::kGroupNotFound,
-                     absl::StrCat("Group ", group, " is not a consumer group."));
-  }
+  if (!found->consumer) return WrongGroupType(group, "consumer");
   return found->consumer->Describe();
 }
 
 absl::Status GroupCoordinator::CheckCommit(Group& entry, const OffsetCommit& commit) {
+  if (entry.share) return WrongGroupType(entry.share->group_id(), "consumer");
   // Producers before KIP-447 do not say for which member they commit.
   const bool named =
       commit.generation >= 0 || !commit.member.id.empty() || commit.member.instance_id;

@@ -1,19 +1,11 @@
 // GroupCoordinator's handling of streams groups.
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "common/status.h"
 #include "coordinator/groups/group_coordinator.h"
 #include "coordinator/groups/group_errors.h"
 
 namespace garam {
-namespace {
-
-absl::Status NotAStreamsGroup(const std::string& group) {
-  return MakeError(Errc::kGroupNotFound, absl::StrCat("Group ", group, " is not a streams group."));
-}
-
-}  // namespace
 
 StreamsGroup::Env GroupCoordinator::StreamsEnvOf(const std::string& group) const {
   StreamsGroup::Env env{group, env_.limits, env_.topics, {}, env_.memory};
@@ -28,8 +20,8 @@ void GroupCoordinator::Heartbeat(const std::string& group, const StreamsHeartbea
   // A heartbeat that fails must not create a group, so a new group is installed only afterwards.
   std::unique_ptr<StreamsGroup> created;
   if (*found == nullptr || !(*found)->streams) {
-    const bool may_create = *found == nullptr || (*found)->empty();
-    if (!may_create) return std::move(done)(NotAStreamsGroup(group));
+    const bool may_create = *found == nullptr || ((*found)->empty() && !(*found)->share);
+    if (!may_create) return std::move(done)(WrongGroupType(group, "streams"));
     if (request.epoch != kJoinEpoch) return std::move(done)(NoSuchGroup(group));
     if (*found == nullptr) {
       if (absl::Status status = CheckRoom(); !status.ok()) return std::move(done)(status);
@@ -49,7 +41,7 @@ absl::StatusOr<StreamsGroupDescription> GroupCoordinator::DescribeStreams(
     const std::string& group) const {
   ASSIGN_OR_RETURN(const Group* const found, FindNamed(group));
   if (found == nullptr) return NoSuchGroup(group);
-  if (!found->streams) return NotAStreamsGroup(group);
+  if (!found->streams) return WrongGroupType(group, "streams");
   return found->streams->Describe();
 }
 

@@ -18,6 +18,18 @@ inline absl::Status NoSuchGroup(const std::string& group) {
   return MakeError(Errc::kGroupNotFound, absl::StrCat("Group ", group, " not found."));
 }
 
+// `type` is the type that the request needs, such as "consumer".
+inline absl::Status WrongGroupType(const std::string& group, const char* type) {
+  return MakeError(Errc::kGroupNotFound,
+                   absl::StrCat("Group ", group, " is not a ", type, " group."));
+}
+
+inline absl::Status OffsetsAreReadOnly() {
+  return MakeError(Errc::kCoordinatorNotAvailable,
+                   "the group's partition of __consumer_offsets is read-only, because it has no "
+                   "majority of its replicas");
+}
+
 inline absl::Status Reading() {
   return MakeError(Errc::kCoordinatorLoading, "the group is being reloaded: try again");
 }

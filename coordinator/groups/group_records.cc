@@ -86,6 +86,18 @@ absl::StatusOr<GroupRecordKey> ParseKey(const Bytes& key) {
       return kafka::DecodeRecordKey<kafka::StreamsGroupCurrentMemberAssignmentKey>(reader);
     case kStreamsTopologyKind:
       return kafka::DecodeRecordKey<kafka::StreamsGroupTopologyKey>(reader);
+    case kShareMemberKind:
+      return kafka::DecodeRecordKey<kafka::ShareGroupMemberMetadataKey>(reader);
+    case kShareGroupKind:
+      return kafka::DecodeRecordKey<kafka::ShareGroupMetadataKey>(reader);
+    case kShareTargetKind:
+      return kafka::DecodeRecordKey<kafka::ShareGroupTargetAssignmentMetadataKey>(reader);
+    case kShareTargetMemberKind:
+      return kafka::DecodeRecordKey<kafka::ShareGroupTargetAssignmentMemberKey>(reader);
+    case kShareAssignmentKind:
+      return kafka::DecodeRecordKey<kafka::ShareGroupCurrentMemberAssignmentKey>(reader);
+    case kShareStateKind:
+      return kafka::DecodeRecordKey<kafka::SharePartitionStateKey>(reader);
     default:
       return GroupRecordKey();
   }

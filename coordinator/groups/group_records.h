@@ -1,6 +1,6 @@
 // The records of __consumer_offsets, in Kafka's own formats: a key that begins with its kind, a
 // value that begins with its version. Those of consumer groups: consumer_records.h; those of
-// streams groups: streams_records.h.
+// streams groups: streams_records.h; those of share groups: share_records.h.
 //
 // Threads: any.
 #pragma once
@@ -14,6 +14,8 @@
 #include "common/keyed_record.h"
 #include "coordinator/groups/group_types.h"
 #include "proto/kafka/group_records.h"
+#include "proto/kafka/share_group_records.h"
+#include "proto/kafka/share_state_records.h"
 #include "proto/kafka/streams_group_records.h"
 
 namespace garam {
@@ -35,7 +37,10 @@ using GroupRecordKey = std::variant<
     kafka::ConsumerGroupCurrentMemberAssignmentKey, kafka::ConsumerGroupRegularExpressionKey,
     kafka::StreamsGroupMetadataKey, kafka::StreamsGroupMemberMetadataKey,
     kafka::StreamsGroupTargetAssignmentMetadataKey, kafka::StreamsGroupTargetAssignmentMemberKey,
-    kafka::StreamsGroupCurrentMemberAssignmentKey, kafka::StreamsGroupTopologyKey>;
+    kafka::StreamsGroupCurrentMemberAssignmentKey, kafka::StreamsGroupTopologyKey,
+    kafka::ShareGroupMetadataKey, kafka::ShareGroupMemberMetadataKey,
+    kafka::ShareGroupTargetAssignmentMetadataKey, kafka::ShareGroupTargetAssignmentMemberKey,
+    kafka::ShareGroupCurrentMemberAssignmentKey, kafka::SharePartitionStateKey>;
 
 // kCorruptRecord.
 absl::StatusOr<GroupRecordKey> ParseKey(const Bytes& key);

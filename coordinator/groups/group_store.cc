@@ -1,5 +1,6 @@
 #include "coordinator/groups/group_store.h"
 
+#include <tuple>
 #include <utility>
 #include <variant>
 
@@ -8,6 +9,7 @@
 #include "common/status.h"
 #include "coordinator/groups/consumer/consumer_records.h"
 #include "coordinator/groups/group_memory.h"
+#include "coordinator/groups/share/share_records.h"
 #include "coordinator/groups/streams/streams_records.h"
 
 namespace garam {
@@ -24,6 +26,12 @@ size_t TaskBytes(const GroupRecordKey& key, const Bytes& value) {
       std::holds_alternative<kafka::StreamsGroupTargetAssignmentMemberKey>(key) ||
       std::holds_alternative<kafka::StreamsGroupCurrentMemberAssignmentKey>(key);
   return has_tasks ? value.size() / sizeof(int32_t) * kTaskBytes / 3 : 0;
+}
+
+// The coordinator has a second copy of each share state, which includes uncommitted changes.
+size_t ShareCopyBytes(const GroupRecordKey& key, const Bytes& value) {
+  if (!std::holds_alternative<kafka::SharePartitionStateKey>(key)) return 0;
+  return kGroupEntryBytes + value.size();
 }
 
 }  // namespace
@@ -52,6 +60,10 @@ absl::Status GroupStore::Apply(const GroupRecord& record, uint64_t place) {
                                                     record.value);
   } else if (const std::string* const streams = StreamsGroupOf(parsed)) {
     return ApplyTo<kafka::StreamsGroupMetadataKey>(&Group::streams, *streams, parsed, record.value);
+  } else if (const auto* state = std::get_if<kafka::SharePartitionStateKey>(&parsed)) {
+    return ApplyShareState(*state, record.value);
+  } else if (const std::string* const share = ShareGroupOf(parsed)) {
+    return ApplyTo<kafka::ShareGroupMetadataKey>(&Group::share, *share, parsed, record.value);
   }
   return absl::OkStatus();
 }
@@ -135,6 +147,31 @@ absl::Status GroupStore::ApplyTo(std::optional<State> Group::*kind, const std::s
   return absl::OkStatus();
 }
 
+absl::Status GroupStore::ApplyShareState(const kafka::SharePartitionStateKey& key,
+                                         const std::optional<Bytes>& value) {
+  const TopicIdPartition partition{key.topic_id, key.partition};
+  if (value) {
+    ASSIGN_OR_RETURN(StoredShareState parsed, ParseShareState(*value));
+    groups_[key.group_id].share_states[partition] = std::move(parsed);
+  } else if (const auto found = groups_.find(key.group_id); found != groups_.end()) {
+    found->second.share_states.erase(partition);
+    Drop(key.group_id);
+  }
+  return absl::OkStatus();
+}
+
+void GroupStore::ForEachShareState(
+    absl::FunctionRef<void(const SharePartitionKey&, const ShareState&)> visit) const {
+  for (const auto& [name, group] : groups_) {
+    if (group.share_states.empty()) continue;
+    SharePartitionKey key{name};
+    for (const auto& [partition, stored] : group.share_states) {
+      std::tie(key.topic_id, key.partition) = partition;
+      visit(key, stored.state);
+    }
+  }
+}
+
 void GroupStore::Count(const GroupRecord& record, const GroupRecordKey& key) {
   const size_t row = absl::HashOf(record.key.view());
   if (const auto before = row_bytes_.find(row); before != row_bytes_.end()) {
@@ -143,7 +180,8 @@ void GroupStore::Count(const GroupRecord& record, const GroupRecordKey& key) {
     row_bytes_.erase(before);
   }
   if (!record.value) return;
-  const size_t now = StoredBytes(record) + TaskBytes(key, *record.value);
+  const size_t now =
+      StoredBytes(record) + TaskBytes(key, *record.value) + ShareCopyBytes(key, *record.value);
   row_bytes_[row] = static_cast<uint32_t>(now);
   bytes_ += now;
 }

@@ -14,11 +14,13 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "common/transaction.h"
 #include "coordinator/groups/consumer/consumer_types.h"
 #include "coordinator/groups/group_records.h"
 #include "coordinator/groups/group_types.h"
+#include "coordinator/groups/share/share_group_types.h"
 #include "coordinator/groups/streams/streams_types.h"
 
 namespace garam {
@@ -40,11 +42,15 @@ class GroupStore {
     std::optional<kafka::GroupMetadataValue> classic{};
     std::optional<ConsumerGroupState> consumer{};
     std::optional<StreamsGroupState> streams{};
+    std::optional<ShareMembership> share{};
+    StoredShareStates share_states{};
     Offsets offsets{};
     std::map<TopicPartition, std::vector<PendingOffset>> pending{};  // None is before `offsets`.
     bool transactional = false;  // A transaction has committed offsets of the group.
+    bool is_share_group() const { return share || !share_states.empty(); }
     bool empty() const {
-      return !classic && !consumer && !streams && offsets.empty() && pending.empty();
+      return !classic && !consumer && !streams && !is_share_group() && offsets.empty() &&
+             pending.empty();
     }
   };
 
@@ -60,6 +66,10 @@ class GroupStore {
   // Null when nothing is kept of the group.
   const Group* Find(const std::string& group) const;
   const absl::flat_hash_map<std::string, Group>& groups() const { return groups_; }
+  // Visits the state of every share partition. Those of a group are consecutive, and ordered by
+  // topic id and partition. The topic of a state may have been deleted.
+  void ForEachShareState(
+      absl::FunctionRef<void(const SharePartitionKey&, const ShareState&)> visit) const;
   // About what all of it takes in memory.
   size_t bytes() const { return bytes_; }
 
@@ -69,11 +79,13 @@ class GroupStore {
   absl::Status Apply(const GroupRecord& record, uint64_t place);
   std::optional<PendingOffset> TakePending(const Row& row, int64_t producer_id);
   void DropPending(const Row& row, uint64_t before);
-  // For both kinds of groups that the broker assigns to: `GroupKey` is of the record with which
+  // For all kinds of groups that the broker assigns to: `GroupKey` is of the record with which
   // such a group goes.
   template <class GroupKey, class State>
   absl::Status ApplyTo(std::optional<State> Group::*kind, const std::string& group,
                        const GroupRecordKey& key, const std::optional<Bytes>& value);
+  absl::Status ApplyShareState(const kafka::SharePartitionStateKey& key,
+                               const std::optional<Bytes>& value);
   void Drop(const std::string& group);
   void Count(const GroupRecord& record, const GroupRecordKey& key);
 

@@ -33,7 +33,7 @@ struct RebalanceNotes {
 
 struct CompletedRebalance {
   std::string_view group{};
-  std::string_view protocol{};  // "classic", "consumer" or "streams".
+  std::string_view protocol{};  // "classic", "consumer", "share" or "streams".
   const char* cause = "";       // "join", "leave", "timeout" or "metadata".
   MemberLabel member{};         // Empty for "metadata".
   Duration took{};

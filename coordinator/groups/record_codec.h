@@ -1,6 +1,7 @@
 // The kinds of keys in __consumer_offsets.
 //
-// For the files that know the records: group_records.cc, consumer_records.cc, streams_records.cc.
+// For the files that know the records: group_records.cc, consumer_records.cc, streams_records.cc,
+// share_records.cc.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +29,11 @@ enum RecordKind : int16_t {
   kConsumerTargetKind = 6,
   kConsumerTargetMemberKind = 7,
   kConsumerAssignmentKind = 8,
+  kShareMemberKind = 10,
+  kShareGroupKind = 11,
+  kShareTargetKind = 12,
+  kShareTargetMemberKind = 13,
+  kShareAssignmentKind = 14,
   kConsumerRegexKind = 16,
   kStreamsGroupKind = 17,
   kStreamsMemberKind = 19,
@@ -35,6 +41,7 @@ enum RecordKind : int16_t {
   kStreamsTargetMemberKind = 21,
   kStreamsAssignmentKind = 22,
   kStreamsTopologyKind = 23,
+  kShareStateKind = 20000,  // Garam only.
 };
 
 template <class Key>
