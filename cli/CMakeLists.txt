@@ -26,6 +26,12 @@ garam_library(garam_client
     client/share_groups.cc
   DEPS garam_common garam_kafka garam_sasl garam_tls fmt::fmt)
 
+garam_library(garam_share_consumer
+  SOURCES
+    client/share_consumer.cc client/share_consumer_settings.cc client/share_consumer_state.cc client/share_delivery.cc
+    client/share_fetcher.cc client/share_membership.cc client/share_routes.cc client/share_session.cc
+  DEPS garam_client)
+
 # The commands and the console share these three libraries, so they must not use librdkafka.
 add_subdirectory(admin)
 add_subdirectory(browse)
@@ -143,7 +149,9 @@ garam_library(garam_kafka_commands
     # For kafka-dump-log. Linking garam_storage would put RocksDB into `garam`.
     ../storage/frame.cc
     kafka/share_groups.cc kafka/share_groups_describe.cc
-  DEPS garam_cli)
+    kafka/console_consumers.cc kafka/console_share_consumer.cc
+    kafka/consumer_perf_options.cc kafka/share_consumer_perf.cc
+  DEPS garam_cli garam_share_consumer)
 
 # Embeds the HTML template of an experiment's report as a string.
 set(GARAM_EXPERIMENT_PAGE garam/experiment_page.html)

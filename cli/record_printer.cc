@@ -22,6 +22,14 @@ bool IsPipeClosed(int descriptor) {
 
 }  // namespace
 
+absl::Status RecordPrinter::Limits::CheckIdle(steady_clock::time_point since) const {
+  if (IsPipeClosed(out_descriptor)) return CannotWrite();
+  if (idle_timeout && steady_clock::now() - since > *idle_timeout) {
+    return absl::DeadlineExceededError("org.apache.kafka.common.errors.TimeoutException");
+  }
+  return absl::OkStatus();
+}
+
 absl::Status RecordPrinter::Run(const Write& write) {
   while (!limits_.is_over() && (limits_.records == -1 || count_ < limits_.records)) {
     ASSIGN_OR_RETURN(const records::Record* const record, Next());
@@ -51,10 +59,7 @@ absl::StatusOr<const records::Record*> RecordPrinter::Next() {
   while (!limits_.is_over()) {
     ASSIGN_OR_RETURN(record, consumer_.Poll(kStopCheckInterval));
     if (record != nullptr) return record;
-    if (IsPipeClosed(limits_.out_descriptor)) return CannotWrite();
-    if (limits_.idle_timeout && steady_clock::now() - begin > *limits_.idle_timeout) {
-      return absl::DeadlineExceededError("org.apache.kafka.common.errors.TimeoutException");
-    }
+    RETURN_IF_ERROR(limits_.CheckIdle(begin));
   }
   return nullptr;
 }

@@ -23,6 +23,9 @@ class RecordPrinter {
     std::function<bool()> is_over;
     // The descriptor behind `out`. It is polled to detect a closed pipe while no records arrive.
     int out_descriptor = -1;
+
+    // The error of Run, if any, for a consumer that has had no record `since` that time.
+    absl::Status CheckIdle(std::chrono::steady_clock::time_point since) const;
   };
   // Adds a record's text to `out`.
   using Write = std::function<absl::Status(const records::Record& record, std::string& out)>;

@@ -1,16 +1,14 @@
 // kafka-console-consumer.
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <atomic>
 #include <csignal>
 #include <ostream>
 #include <random>
-#include <set>
 
 #include "absl/strings/ascii.h"
 #include "cli/kafka/commands.h"
-#include "cli/kafka/console_formatter.h"
+#include "cli/kafka/console_consumers.h"
 #include "cli/kafka/console_properties.h"
 #include "cli/record_printer.h"
 #include "cli/records/consumer.h"
@@ -22,12 +20,6 @@ namespace garam::cli {
 namespace {
 
 using Type = Option::Type;
-
-constexpr std::string_view kFormatterProperties =
-    "A formatter property, as key=value. Set to true or false: print.value, print.key, "
-    "print.timestamp, print.partition, print.offset, print.headers, print.epoch, print.delivery. "
-    "Set to a string: key.separator, line.separator, headers.separator, null.literal. Set to one "
-    "of Kafka's classes: key.deserializer, value.deserializer, headers.deserializer.";
 
 constexpr Option kConsoleConsumerOptions[] = {
     {"topic", "The topic to read.", Type::kText, "topic"},
@@ -43,41 +35,24 @@ constexpr Option kConsoleConsumerOptions[] = {
     {"consumer.config", "(DEPRECATED) Use --command-config.", Type::kText, "config file"},
     {"command-config", "A properties file with the consumer's configuration.", Type::kText,
      "config file"},
-    {"formatter", "The formatter class. Only Kafka's own formatters are built in.", Type::kText,
-     "class"},
-    {"property", "(DEPRECATED) Use --formatter-property.", Type::kText, "prop", true},
-    {"formatter-property", kFormatterProperties, Type::kText, "prop", true},
-    {"formatter-config", "A properties file with formatter properties.", Type::kText,
-     "config file"},
     {"from-beginning", "Start at the earliest record if the group has no committed offset."},
     {"max-messages", "Exit after this many records.", Type::kInteger, "num_messages"},
     {"timeout-ms", "Exit if no record arrives for this many ms.", Type::kLong, "timeout_ms"},
     {"skip-message-on-error", "Skip a record that cannot be formatted, instead of exiting."},
     {"bootstrap-server", "REQUIRED: The brokers to connect to, as host:port, separated by commas.",
      Type::kText, "server to connect to"},
-    {"key-deserializer", "The deserializer class for keys.", Type::kText, "deserializer for keys"},
-    {"value-deserializer", "The deserializer class for values.", Type::kText,
-     "deserializer for values"},
     {"enable-systest-events", "Print shutdown_complete when the consumer has closed."},
     {"isolation-level", "'read_committed' omits the records of open and aborted transactions.",
      Type::kText, "level"},
     {"group", "The consumer group to join.", Type::kText, "consumer group id"},
 };
+constexpr auto kConsoleConsumerAllOptions = JoinOptions(kConsoleConsumerOptions, kFormatterOptions);
 constexpr Syntax kConsoleConsumerSyntax{
     .summary = "This tool helps to read data from Kafka topics and outputs it to standard output.",
-    .options = kConsoleConsumerOptions,
+    .options = kConsoleConsumerAllOptions,
     .explains_unknown = true};
 
 constexpr Renamed kConsoleConsumerConfig{"consumer.config", "command-config"};
-constexpr Renamed kConsoleConsumerProperty{"consumer-property", "command-property"};
-constexpr Renamed kFormatterProperty{"property", "formatter-property"};
-
-void PrintDeprecated(const Options& options, const Renamed& renamed, std::ostream& out) {
-  if (!options.Has(renamed.old_name)) return;
-  out << fmt::format(
-      "Option --{} is deprecated and will be removed in a future version. Use --{} instead.\n",
-      renamed.old_name, renamed.name);
-}
 
 absl::Status CheckConsoleConsumerOptions(const Options& options, std::ostream& out) {
   if (options.Has("topic") == options.Has("include")) {
@@ -97,47 +72,15 @@ absl::Status CheckConsoleConsumerOptions(const Options& options, std::ostream& o
   if (!options.Has("bootstrap-server")) {
     return UsageError("Missing required argument \"[bootstrap-server]\"");
   }
-  for (const Renamed& renamed : {kConsoleConsumerProperty, kConsoleConsumerConfig}) {
-    RETURN_IF_ERROR(CheckNotTogether(options, renamed.old_name, renamed.name));
-  }
-  PrintDeprecated(options, kConsoleConsumerProperty, out);
-  PrintDeprecated(options, kConsoleConsumerConfig, out);
-  return options.Check();
-}
-
-// Returns the group ID from --group and the properties, which must agree. Empty if none is given.
-absl::StatusOr<std::string> GroupOf(const Options& options, const client::Properties& from_file,
-                                    const client::Properties& from_pairs) {
-  std::set<std::string> groups;
-  if (const auto group = options.Text("group")) groups.insert(*group);
-  for (const client::Properties* properties : {&from_file, &from_pairs}) {
-    const auto found = properties->find("group.id");
-    if (found != properties->end()) groups.insert(found->second);
-  }
-  if (groups.size() > 1) {
-    std::string all;
-    for (const std::string& group : groups) {
-      all += fmt::format("{}'{}'", all.empty() ? "" : ", ", group);
-    }
-    return UsageError(fmt::format(
-        "The group ids provided in different places (directly using '--group', via "
-        "'--consumer-property', or via '--consumer.config') do not match. Detected group ids: {}",
-        all));
-  }
-  if (!groups.empty() && options.Has("partition")) {
-    return UsageError("Options group and partition cannot be specified together.");
-  }
-  return groups.empty() ? "" : *groups.begin();
+  return CheckRenamedConsoleOptions(options, kConsoleConsumerConfig, out);
 }
 
 absl::StatusOr<client::Properties> ConsoleConsumerProperties(const Options& options) {
   ASSIGN_OR_RETURN(client::Properties properties,
-                   ReadPropertiesOf(options, GivenName(options, kConsoleConsumerConfig), {}));
-  client::Properties pairs;
-  AddPairs(options.Texts(GivenName(options, kConsoleConsumerProperty)), pairs);
-  ASSIGN_OR_RETURN(const std::string group, GroupOf(options, properties, pairs));
-  for (const auto& [key, value] : pairs) properties[key] = value;
-
+                   ReadConsoleProperties(options, kConsoleConsumerConfig));
+  if (properties.contains("group.id") && options.Has("partition")) {
+    return UsageError("Options group and partition cannot be specified together.");
+  }
   const bool from_beginning = options.Has("from-beginning");
   const auto reset = properties.find("auto.offset.reset");
   if (reset == properties.end()) {
@@ -148,11 +91,9 @@ absl::StatusOr<client::Properties> ConsoleConsumerProperties(const Options& opti
                     "please remove one option",
                     reset->second));
   }
-  properties["bootstrap.servers"] = *options.Text("bootstrap-server");
   properties.emplace("client.id", "console-consumer");
   if (const auto level = options.Text("isolation-level")) properties["isolation.level"] = *level;
-  properties["group.id"] = group;
-  if (group.empty()) {
+  if (properties["group.id"].empty()) {
     properties["group.id"] = fmt::format("console-consumer-{}", std::random_device()() % 100'000);
     properties.emplace("enable.auto.commit", "false");
   }
@@ -175,40 +116,10 @@ absl::StatusOr<int64_t> OffsetOf(const Options& options) {
                   text));
 }
 
-absl::StatusOr<std::unique_ptr<Formatter>> MakeFormatter(Invocation& invocation,
-                                                         const Options& options) {
-  RETURN_IF_ERROR(CheckNotTogether(options, kFormatterProperty.old_name, kFormatterProperty.name));
-  PrintDeprecated(options, kFormatterProperty, invocation.out);
-  ASSIGN_OR_RETURN(client::Properties properties,
-                   ReadPropertiesOf(options, "formatter-config", {}));
-  for (const std::string side : {"key", "value"}) {
-    const std::string name = options.Text(side + "-deserializer").value_or("");
-    if (!name.empty()) properties[side + ".deserializer"] = name;
-  }
-  AddPairs(options.Texts(GivenName(options, kFormatterProperty)), properties);
-  const std::string name =
-      options.Text("formatter").value_or("org.apache.kafka.tools.consumer.DefaultMessageFormatter");
-  absl::StatusOr<std::unique_ptr<Formatter>> formatter =
-      Formatter::Make(name, properties, [&](std::string_view line) {
-        LogError(invocation, absl::InvalidArgumentError({line.data(), line.size()}));
-      });
-  if (!formatter.ok()) return UsageError(std::string(formatter.status().message()));
-  return formatter;
-}
-
 absl::Status Subscribe(const Options& options, int64_t offset, records::Consumer& consumer) {
   if (!options.Has("partition")) return SubscribeFromOptions(options, consumer);
   const auto partition = static_cast<int32_t>(*options.Number("partition"));
   return consumer.Assign({{*options.Text("topic"), partition, offset}});
-}
-
-RecordPrinter::Limits LimitsOf(const Options& options, const std::atomic<int>& stopped) {
-  RecordPrinter::Limits limits{.records = options.Number("max-messages").value_or(-1),
-                               .is_over = [&stopped] { return stopped != 0; },
-                               .out_descriptor = STDOUT_FILENO};
-  const int64_t timeout_ms = options.Number("timeout-ms").value_or(-1);
-  if (timeout_ms >= 0) limits.idle_timeout = std::chrono::milliseconds(timeout_ms);
-  return limits;
 }
 
 // A record that cannot be formatted causes kDataLoss, unless --skip-message-on-error is given.
@@ -223,22 +134,6 @@ absl::Status Print(Invocation& invocation, const Options& options, Formatter& fo
                                             std::string(status.message()))));
     return absl::OkStatus();
   });
-}
-
-// Logs the error that stopped the consumer, if any. Returns the exit code.
-int ReportConsumerError(Invocation& invocation, const absl::Status& status) {
-  const auto log = [&](std::string_view what) {
-    LogError(invocation, absl::UnknownError(fmt::format("{}\n{}", what, ErrorText(status))));
-  };
-  if (absl::IsCancelled(status)) {
-    invocation.err << "Unable to write to standard out, closing consumer.\n";
-  } else if (absl::IsDataLoss(status)) {
-    log("Unknown error when running consumer: ");
-    return 1;
-  } else if (!status.ok()) {
-    log("Error processing message, terminating consumer process: ");
-  }
-  return 0;
 }
 
 absl::StatusOr<int> Consume(Invocation& invocation, const Options& options) {
@@ -260,8 +155,7 @@ absl::StatusOr<int> Consume(Invocation& invocation, const Options& options) {
   if (status.ok()) status = Print(invocation, options, *formatter, printer);
   const int code = ReportConsumerError(invocation, status);
   consumer->reset();  // Leaves the group.
-  invocation.err << fmt::format("Processed a total of {} messages\n", printer.count());
-  if (options.Has("enable-systest-events")) invocation.out << "shutdown_complete\n";
+  ReportProcessed(invocation, options, printer.count());
   return stopped != 0 ? stopped.load() : code;
 }
 

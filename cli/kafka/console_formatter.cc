@@ -51,7 +51,10 @@ class DefaultFormatter final : public Formatter {
     if (timestamp_) columns.push_back(Timestamp(record));
     if (partition_) columns.push_back(fmt::format("Partition:{}", record.partition));
     if (offset_) columns.push_back(fmt::format("Offset:{}", record.offset));
-    if (delivery_) columns.emplace_back("Delivery:NOT_PRESENT");
+    if (delivery_) {
+      columns.push_back(record.delivery_count ? fmt::format("Delivery:{}", *record.delivery_count)
+                                              : "Delivery:NOT_PRESENT");
+    }
     if (epoch_) columns.emplace_back("Epoch:NOT_PRESENT");
     if (headers_) {
       ASSIGN_OR_RETURN(columns.emplace_back(), Headers(record.headers));

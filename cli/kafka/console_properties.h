@@ -1,6 +1,8 @@
 // Builds the client configuration of the console commands and the perf tests from their options.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,6 +13,15 @@
 #include "cli/records/consumer.h"
 
 namespace garam::cli {
+
+// The options of a command that shares some of them with another.
+template <size_t kOwn, size_t kShared>
+constexpr std::array<Option, kOwn + kShared> JoinOptions(const Option (&own)[kOwn],
+                                                         const Option (&shared)[kShared]) {
+  std::array<Option, kOwn + kShared> all{};
+  std::ranges::copy(shared, std::ranges::copy(own, all.begin()).out);
+  return all;
+}
 
 // An option that has a deprecated name and a current name.
 struct Renamed {

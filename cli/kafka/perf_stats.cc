@@ -111,6 +111,16 @@ std::string ConsumerInterval(const ConsumerStats& all, const ConsumerStats& inte
                      fetch_ms <= 0 ? 0 : RatePerSecond(records, fetch_ms));
 }
 
+std::string ShareConsumerLine(const ConsumerStats& all, const ConsumerStats& interval,
+                              const std::string& date_format) {
+  const int64_t ms = interval.end - interval.begin;
+  return fmt::format("{}, {}, {:.4f}, {:.4f}, {:.4f}, {}, {}", Date(date_format, interval.begin),
+                     Date(date_format, interval.end), static_cast<double>(all.bytes) / kMebibyte,
+                     RatePerSecond(static_cast<double>(interval.bytes) / kMebibyte, ms),
+                     RatePerSecond(static_cast<double>(interval.records), ms), all.records,
+                     ms - interval.join_ms);
+}
+
 absl::StatusOr<std::string> FormatDate(const std::string& pattern, int64_t time_ms) {
   const std::time_t seconds = time_ms / 1000;
   std::tm parts{};

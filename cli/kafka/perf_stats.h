@@ -61,6 +61,9 @@ std::string ConsumerTotal(const ConsumerStats& all, const std::string& date_form
 // The result line of one interval. `all` holds the totals up to the end of that interval.
 std::string ConsumerInterval(const ConsumerStats& all, const ConsumerStats& interval,
                              const std::string& date_format);
+// The same for share consumers. The line has no newline. Its rates are those of `interval`.
+std::string ShareConsumerLine(const ConsumerStats& all, const ConsumerStats& interval,
+                              const std::string& date_format);
 
 // Formats a time as java.text.SimpleDateFormat does, in the local time zone. Fails for pattern
 // letters other than the numeric fields y, M, d, H, m, s and S.

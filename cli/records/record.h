@@ -27,6 +27,7 @@ struct Record {
   std::optional<std::string_view> key{};
   std::optional<std::string_view> value{};
   std::vector<Header> headers{};
+  std::optional<int16_t> delivery_count{};  // Only in a share group.
 };
 
 }  // namespace garam::records
