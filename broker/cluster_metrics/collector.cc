@@ -53,26 +53,29 @@ void ClusterMetricsCollector::SendRequests(const Requests& requests,
 }
 
 // Builds the requests to the partition leaders, with one position for each distinct committed
-// offset. Drops the cached results for all other offsets.
+// offset or start offset. Drops the cached results for all other offsets.
 ClusterMetricsCollector::Requests ClusterMetricsCollector::LagRequestsFor(
-    const std::vector<GroupReport>& groups) {
+    const BrokerReport& report) {
   const MonoTime now = env_.clock.Mono();
   Requests requests;
   UnreadMap current;
-  for (const GroupReport& group : groups) {
-    for (const auto& position : group.committed) {
-      const auto [entry, added] = current.try_emplace(position);
-      if (!added) continue;
-      CachedUnread& cached = entry->second;
-      if (const auto before = unread_.find(position); before != unread_.end()) {
-        cached = before->second;
-      }
-      const bool timed =
-          cached.unread.timestamp_ms < 0 || now - cached.looked_up_at > kTimestampCacheTime;
-      const NodeId leader = env_.state_of(position.first).leader;
-      if (leader == kNoNode) continue;
-      requests[leader].positions.push_back({position.first, position.second, timed});
+  const auto add = [&](RaftGroupId partition, Offset offset) {
+    const auto [entry, added] = current.try_emplace(std::pair(partition, offset));
+    if (!added) return;
+    CachedUnread& cached = entry->second;
+    if (const auto before = unread_.find(entry->first); before != unread_.end()) {
+      cached = before->second;
     }
+    const bool timed =
+        cached.unread.timestamp_ms < 0 || now - cached.looked_up_at > kTimestampCacheTime;
+    const NodeId leader = env_.state_of(partition).leader;
+    if (leader != kNoNode) requests[leader].positions.push_back({partition, offset, timed});
+  };
+  for (const GroupReport& group : report.groups) {
+    for (const auto& [partition, offset] : group.committed) add(partition, offset);
+  }
+  for (const ShareGroupReport& group : report.share_groups) {
+    for (const auto& progress : group.partitions) add(progress.partition, progress.start);
   }
   unread_ = std::move(current);
   return requests;
@@ -100,7 +103,7 @@ void ClusterMetricsCollector::GatherOwn(Metrics::Gathered done) {
     // of its partition.
     HandleRequest({.report = true}, [this, done = std::move(done)](
                                         absl::StatusOr<MetricsResponse> local) mutable {
-      Requests requests = LagRequestsFor(local->report.groups);
+      Requests requests = LagRequestsFor(local->report);
       SendRequests(requests, [this, requests, report = std::move(local->report),
                               done = std::move(done)](const Responses& responses) mutable {
         UpdateUnread(requests, responses);
@@ -108,6 +111,7 @@ void ClusterMetricsCollector::GatherOwn(Metrics::Gathered done) {
                          unread = unread_, now_ms = env_.clock.WallMs()](MetricSink& sink) {
           WritePartitions(*image, state_of, report.led, sink);
           WriteGroups(*image, report.groups, unread, now_ms, sink);
+          WriteShareGroups(*image, report.share_groups, unread, now_ms, sink);
           WriteTransactions(report, now_ms, sink);
         });
       });

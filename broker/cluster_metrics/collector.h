@@ -1,9 +1,9 @@
 // Collects the metrics that need data from several shards or brokers: consumer lag, and the
 // cluster-wide page.
 //
-// Lag needs the committed offsets, which a group's coordinator has, and the high watermarks, which
-// the partition leaders have. On each scrape the coordinator sends one request to each leading
-// broker. No requests are sent between scrapes.
+// Lag needs the committed offsets or the start offsets, which a group's coordinator has, and the
+// high watermarks, which the partition leaders have. On each scrape the coordinator sends one
+// request to each leading broker. No requests are sent between scrapes.
 //
 // Threads:   executor 0. GatherOwn and GatherCluster may be called on any thread.
 // Ownership: the objects that Env refers to outlive it.
@@ -59,7 +59,7 @@ class ClusterMetricsCollector {
 
   Executor& home() const { return *env_.executors[0]; }
   void SendRequests(const Requests& requests, absl::AnyInvocable<void(Responses) &&> done);
-  Requests LagRequestsFor(const std::vector<GroupReport>& groups);
+  Requests LagRequestsFor(const BrokerReport& report);
   void UpdateUnread(const Requests& requests, const Responses& responses);
 
   const Env env_;

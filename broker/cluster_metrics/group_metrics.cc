@@ -13,23 +13,23 @@ using enum MetricKind;
 const MetricFamily kLagRecords{
     kGauge,
     {"garam_group_lag_records", "records",
-     "Records between a consumer group's committed offset and the partition's high watermark",
+     "Records between a consumer group's committed offset and the partition's high watermark; for "
+     "a share group, the unfinished records between its start offset and the high watermark",
      "sum by (group, topic) (garam_group_lag_records)"}};
 const MetricFamily kLagSeconds{kGauge,
                                {"garam_group_lag_seconds", "seconds",
                                 "Age of the first record in a partition that a consumer group has "
-                                "not read, or 0 if there is none",
+                                "not read or a share group has not finished, or 0 if there is none",
                                 "max by (group) (garam_group_lag_seconds)"}};
 const MetricFamily kState{kGauge,
-                          {"garam_group_state", "", "1 for the current state of a consumer group",
+                          {"garam_group_state", "", "1 for the current state of a group",
                            "garam_group_state{state=\"PreparingRebalance\"}"}};
 const MetricFamily kMembers{
-    kGauge,
-    {"garam_group_members", "members", "Members of a consumer group", "garam_group_members"}};
+    kGauge, {"garam_group_members", "members", "Members of a group", "garam_group_members"}};
 const MetricFamily kRebalances{
     kCounter,
     {"garam_group_rebalances_total", "rebalances",
-     "Rebalances since a consumer group was created (its generation or group epoch)",
+     "Rebalances since a group was created (its generation or group epoch)",
      "sum by (group) (increase(garam_group_rebalances_total[5m])) > 3"}};
 const MetricFamily kCommits{
     kCounter,
@@ -41,6 +41,16 @@ const MetricFamily kLastCommit{
     {"garam_group_last_commit_timestamp_seconds", "seconds",
      "Time of a consumer group's last offset commit, in seconds since the Unix epoch",
      "time() - garam_group_last_commit_timestamp_seconds"}};
+const MetricFamily kShareStart{
+    kGauge,
+    {"garam_share_group_start_offset", "offset",
+     "Start offset of a share group in a partition: all records below it are finished",
+     "sum by (group, topic) (rate(garam_share_group_start_offset[1m]))"}};
+const MetricFamily kShareArchiving{
+    kGauge,
+    {"garam_share_group_archiving_records", "records",
+     "Records of a share group in a partition that wait for their dead letters to be stored",
+     "sum by (group, topic) (garam_share_group_archiving_records) > 0"}};
 const MetricFamily kGroups{kGauge,
                            {"kafka_coordinator_group_groupmetadatamanager_numgroups", "groups",
                             "Groups that this broker coordinates",
@@ -71,26 +81,46 @@ const MetricFamily kGroupsCompleting{
      "coordinates",
      "sum(kafka_coordinator_group_groupmetadatamanager_numgroupscompletingrebalance)"}};
 
-void WriteLag(const MetadataImage& image, const GroupReport& group, const UnreadMap& unread,
-              int64_t now_ms, MetricSink& sink) {
-  constexpr double kMillisPerSecond = 1000;
-  for (const auto& position : group.committed) {
-    const GroupPlace* const place = image.FindGroup(position.first);
-    const auto cached = unread.find(position);
-    if (place == nullptr || cached == unread.end()) continue;
-    const auto& [end, timestamp_ms] = cached->second.unread;
-    if (end < Offset(0)) continue;  // The leader has not reported it yet.
-    const int64_t lag = std::max<int64_t>(end - position.second, 0);
-    const std::string index = absl::StrCat(place->partition);
-    const auto gauge = [&](const MetricFamily& family, auto value) {
-      sink.Add(family, {{"group", group.name}, {"topic", place->topic->name}, {"partition", index}},
-               value);
-    };
-    gauge(kLagRecords, lag);
-    if (lag > 0 && timestamp_ms < 0) continue;  // The record has no timestamp.
-    const int64_t age_ms = lag > 0 ? std::max<int64_t>(now_ms - timestamp_ms, 0) : 0;
-    gauge(kLagSeconds, static_cast<double>(age_ms) / kMillisPerSecond);
+// Writes the series of one group on one partition.
+class PartitionSeries {
+ public:
+  PartitionSeries(std::string_view group, const GroupPlace& place, MetricSink& sink)
+      : group_(group),
+        topic_(place.topic->name),
+        index_(absl::StrCat(place.partition)),
+        sink_(sink) {}
+
+  void Add(const MetricFamily& family, auto value) {
+    sink_.Add(family, {{"group", group_}, {"topic", topic_}, {"partition", index_}}, value);
   }
+
+  // The group is done with the records before `position`, and with `finished` later ones.
+  void AddLag(std::pair<RaftGroupId, Offset> position, int64_t finished, const UnreadMap& unread,
+              int64_t now_ms) {
+    constexpr double kMillisPerSecond = 1000;
+    const auto cached = unread.find(position);
+    if (cached == unread.end()) return;
+    const auto& [end, timestamp_ms] = cached->second.unread;
+    if (end < Offset(0)) return;  // The leader has not reported it yet.
+    const int64_t lag = std::max<int64_t>(end - position.second - finished, 0);
+    Add(kLagRecords, lag);
+    if (lag > 0 && timestamp_ms < 0) return;  // The record has no timestamp.
+    const int64_t age_ms = lag > 0 ? std::max<int64_t>(now_ms - timestamp_ms, 0) : 0;
+    Add(kLagSeconds, static_cast<double>(age_ms) / kMillisPerSecond);
+  }
+
+ private:
+  const std::string_view group_;
+  const std::string_view topic_;
+  const std::string index_;
+  MetricSink& sink_;
+};
+
+void WriteMembership(std::string_view group, std::string_view state, int64_t members,
+                     int64_t generation, MetricSink& sink) {
+  sink.Add(kState, {{"group", group}, {"state", state}}, 1);
+  sink.Add(kMembers, {{"group", group}}, members);
+  sink.Add(kRebalances, {{"group", group}}, generation);
 }
 
 void WriteCounts(const std::vector<GroupReport>& groups, MetricSink& sink) {
@@ -114,17 +144,34 @@ void WriteGroups(const MetadataImage& image, const std::vector<GroupReport>& gro
                  const UnreadMap& unread, int64_t now_ms, MetricSink& sink) {
   constexpr double kMillisPerSecond = 1000;
   for (const GroupReport& group : groups) {
-    sink.Add(kState, {{"group", group.name}, {"state", group.state}}, 1);
-    sink.Add(kMembers, {{"group", group.name}}, group.members);
-    sink.Add(kRebalances, {{"group", group.name}}, group.generation);
+    WriteMembership(group.name, group.state, group.members, group.generation, sink);
     sink.Add(kCommits, {{"group", group.name}}, group.offset_commits);
     if (group.last_commit_ms >= 0) {
       sink.Add(kLastCommit, {{"group", group.name}},
                static_cast<double>(group.last_commit_ms) / kMillisPerSecond);
     }
-    WriteLag(image, group, unread, now_ms, sink);
+    for (const auto& position : group.committed) {
+      const GroupPlace* const place = image.FindGroup(position.first);
+      if (place == nullptr) continue;
+      PartitionSeries(group.name, *place, sink).AddLag(position, /*finished=*/0, unread, now_ms);
+    }
   }
   WriteCounts(groups, sink);
+}
+
+void WriteShareGroups(const MetadataImage& image, const std::vector<ShareGroupReport>& groups,
+                      const UnreadMap& unread, int64_t now_ms, MetricSink& sink) {
+  for (const ShareGroupReport& group : groups) {
+    WriteMembership(group.name, group.state, group.members, group.epoch, sink);
+    for (const ShareGroupReport::Progress& progress : group.partitions) {
+      const GroupPlace* const place = image.FindGroup(progress.partition);
+      if (place == nullptr) continue;
+      PartitionSeries series(group.name, *place, sink);
+      series.Add(kShareStart, progress.start.value());
+      series.Add(kShareArchiving, progress.archiving);
+      series.AddLag({progress.partition, progress.start}, progress.finished, unread, now_ms);
+    }
+  }
 }
 
 }  // namespace garam

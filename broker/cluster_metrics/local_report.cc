@@ -1,8 +1,10 @@
 #include "broker/cluster_metrics/local_report.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "common/run_in_steps.h"
 #include "coordinator/groups/group_coordinator.h"
 #include "coordinator/transactions/transaction_coordinator.h"
@@ -45,10 +47,35 @@ void AddCommitted(const MetadataImage& image, const GroupStore::Offsets& offsets
   }
 }
 
+// Adds the share partitions that have a start offset and whose partition exists.
+void AddShareStates(const MetadataImage& image, const GroupStore& store,
+                    std::span<ShareGroupReport> groups) {
+  absl::flat_hash_map<std::string_view, ShareGroupReport*> by_name;
+  for (ShareGroupReport& group : groups) by_name[group.name] = &group;
+  store.ForEachShareState([&](const SharePartitionKey& key, const ShareState& state) {
+    const auto group = by_name.find(key.group);
+    const std::shared_ptr<const TopicImage> topic = image.FindTopic(key.topic_id);
+    const PartitionImage* const partition = topic ? topic->Find(key.partition) : nullptr;
+    if (group == by_name.end() || partition == nullptr || state.start < Offset(0)) return;
+    int64_t archiving = 0;
+    for (const DeliveryRange& range : state.ranges) {
+      if (range.state == DeliveryState::kArchiving) archiving += range.size();
+    }
+    group->second->partitions.push_back(
+        {partition->group, state.start, state.finished_count(), archiving});
+  });
+}
+
 void AddGroups(const MetadataImage& image, const GroupCoordinator& groups, BrokerReport& report) {
   const absl::StatusOr<std::vector<GroupListing>> listings = groups.List();
   if (!listings.ok()) return;
+  const size_t first_share_group = report.share_groups.size();
   for (const GroupListing& listing : *listings) {
+    if (listing.type == "share") {
+      report.share_groups.push_back({listing.group, listing.state,
+                                     static_cast<int64_t>(listing.members), listing.generation});
+      continue;
+    }
     GroupReport& group = report.groups.emplace_back();
     group.name = listing.group;
     group.state = listing.state;
@@ -58,6 +85,7 @@ void AddGroups(const MetadataImage& image, const GroupCoordinator& groups, Broke
     const auto offsets = groups.OffsetsOf(listing.group);
     if (offsets.ok() && *offsets != nullptr) AddCommitted(image, **offsets, group);
   }
+  AddShareStates(image, groups.store(), std::span(report.share_groups).subspan(first_share_group));
 }
 
 void AddTransactions(const TransactionCoordinator& transactions, BrokerReport& report) {
@@ -113,6 +141,7 @@ void Finish(LocalQuery& query) {
     std::move(work.report.led.begin(), work.report.led.end(), std::back_inserter(report.led));
     std::move(work.report.groups.begin(), work.report.groups.end(),
               std::back_inserter(report.groups));
+    std::ranges::move(work.report.share_groups, std::back_inserter(report.share_groups));
     report.unfinished_transactions += work.report.unfinished_transactions;
     report.oldest_transaction_ms =
         std::min(report.oldest_transaction_ms, work.report.oldest_transaction_ms);

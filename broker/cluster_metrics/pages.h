@@ -32,6 +32,8 @@ void WritePartitions(const MetadataImage& image, const StateOf& state_of,
                      const std::vector<LedPartition>& led, MetricSink& sink);
 void WriteGroups(const MetadataImage& image, const std::vector<GroupReport>& groups,
                  const UnreadMap& unread, int64_t now_ms, MetricSink& sink);
+void WriteShareGroups(const MetadataImage& image, const std::vector<ShareGroupReport>& groups,
+                      const UnreadMap& unread, int64_t now_ms, MetricSink& sink);
 void WriteTransactions(const BrokerReport& report, int64_t now_ms, MetricSink& sink);
 
 struct ClusterView {

@@ -58,7 +58,7 @@ SELECTED = '{group=~"$group", topic=~"$topic"}'
 PARTITION_LAG = f"max by (group, topic, partition) (garam_group_lag_records{SELECTED})"
 LAG = f"sum by (group, topic) ({PARTITION_LAG})"
 
-LAG_DASHBOARD = Dashboard("Lag", "Consumer group lag, rebalances and transactions", [
+LAG_DASHBOARD = Dashboard("Lag", "Lag of consumer groups and share groups, dead letters, rebalances and transactions", [
     [
         stat("Total lag", "Unconsumed records of the selected groups and topics.", f"sum({PARTITION_LAG})"),
         stat("Maximum time lag", "The age of the oldest unconsumed record.",
@@ -88,6 +88,26 @@ LAG_DASHBOARD = Dashboard("Lag", "Consumer group lag, rebalances and transaction
         Panel("Time since last offset commit", "An active group usually commits every few seconds.",
               {"{{group}}": 'time() - max by (group) (garam_group_last_commit_timestamp_seconds{group=~"$group"})'},
               unit="s"),
+    ],
+    [
+        Panel("Share groups: progress", "Offsets per second by which the start offset advances. It stops at a record "
+              "that is not finished.",
+              {"{{group}}: {{topic}}": f"sum by (group, topic) (max by (group, topic, partition) "
+                                       f"(deriv(garam_share_group_start_offset{SELECTED}[1m])))"}),
+        Panel("Share groups: waiting dead letters", "Records whose dead letters are not stored yet. The start offset "
+              "cannot pass them.",
+              {"{{group}}: {{topic}}": f"sum by (group, topic) (max by (group, topic, partition) "
+                                       f"(garam_share_group_archiving_records{SELECTED}))"}),
+    ],
+    [
+        Panel("Share groups: deliveries", "Records per second of all groups. Released records and expired locks are "
+              "delivered again.",
+              {"acquired": "sum(rate(garam_share_acquired_records_total[$__rate_interval]))",
+               "{{type}}": "sum by (type) (rate(garam_share_acknowledged_records_total[$__rate_interval]))",
+               "lock expired": "sum(rate(garam_share_expired_locks_total[$__rate_interval]))"}),
+        Panel("Share groups: dead letters written", "Per second, for all groups. A failed attempt is repeated.",
+              {"written": "sum(rate(garam_share_dead_letters_written_total[$__rate_interval]))",
+               "failed attempts": "sum(rate(garam_share_dead_letter_failures_total[$__rate_interval]))"}),
     ],
     [
         Panel("Rebalances by reason", "All groups. join, leave: a member joined or left; timeout: a member timed out; "

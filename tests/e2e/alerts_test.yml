@@ -68,6 +68,20 @@ tests:
         eval_time: 4m
         exp_samples: [{labels: '{alertname="GroupKeepsRebalancing", group="restless"}', value: 1}]
 
+  - name: the dead letters of one share group wait for a minute, another group rejects records all the time
+    interval: 5s
+    input_series:
+      - {series: 'garam_share_group_archiving_records{group="stuck", topic="jobs", partition="0"}', values: "0 2x12 0x5"}
+      - {series: 'garam_share_group_start_offset{group="stuck", topic="jobs", partition="0"}', values: "7x13 9x5"}
+      - {series: 'garam_share_group_archiving_records{group="busy", topic="jobs", partition="0"}', values: "3x20"}
+      - {series: 'garam_share_group_start_offset{group="busy", topic="jobs", partition="0"}', values: "0+100x20"}
+    promql_expr_test:
+      - {expr: *groups, eval_time: 30s}
+      - expr: *groups
+        eval_time: 60s
+        exp_samples: [{labels: '{alertname="DeadLettersWait", group="stuck", topic="jobs"}', value: 1}]
+      - {expr: *groups, eval_time: 75s}
+
   - name: a transaction is open for three minutes, and others end in time
     interval: 30s
     input_series:

@@ -2,12 +2,15 @@
 import pathlib
 import re
 import subprocess
+import time
 
 import confluent_kafka
 import pytest
 
 import cluster as clusters
 import kafka_tools
+import kafka_wire as wire
+import share_wire as share
 from cluster import Cluster, eventually, free_ports
 
 TOPIC = "watched"
@@ -80,6 +83,38 @@ def test_lag_matches_kafkas_tool(scraped):
     assert sorted(lag for lag in lags if lag is not None) == [RECORDS - READ], "only the coordinator has it"
     written = f'kafka_server_brokertopicmetrics_messagesin_total{{topic="{TOPIC}"}}'
     assert sum(page.get(written, 0) for page in pages) == RECORDS
+
+
+def test_the_lag_of_a_share_group_leaves_out_finished_records(scraped):
+    scraped.create_topic("jobs", 1, 3)
+    with scraped.connect_leader("jobs") as leader:
+        for age_s in 3000, 2000, 1000:
+            batch = wire.batch([b"job"] * 4, timestamp=int(time.time() - age_s) * 1000)
+            assert leader.produce("jobs", 0, batch)[0] == wire.NONE
+    share.set_group_configs(scraped, "workers", {"share.auto.offset.reset": "earliest",
+                                                 "errors.deadletterqueue.topic.name": "dlq.missing"})
+
+    def shown():
+        """The group's series on all brokers, by name."""
+        return [(name.partition("{")[0], value) for node in scraped.brokers
+                for name, value in series(scrape(scraped, node)).items() if '{group="workers"' in name]
+
+    with share.ShareConsumer(scraped, "workers", ["jobs"]) as consumer:
+        assert len(consumer.join().receive("jobs").counts) == 12
+        outcomes = [(0, 3, share.ACCEPT), (6, 8, share.ACCEPT), (9, 10, share.REJECT)]
+        assert consumer.acknowledge("jobs", outcomes) == share.NONE
+        assert share.offsets(scraped, "workers") == {("jobs", 0): (4, 5)}
+        found = shown()
+    values = dict(found)
+    assert len(values) == len(found), "only the coordinator has them"
+    assert 2000 <= values.pop("garam_group_lag_seconds") < 3000
+    assert values.pop("garam_group_rebalances_total") > 0
+    assert values == {"garam_group_state": 1, "garam_group_members": 1, "garam_group_lag_records": 5,
+                      "garam_share_group_start_offset": 4, "garam_share_group_archiving_records": 2}
+    assert "workers" not in scrape(scraped, 1, "/metrics/cluster")
+    with scraped[1].connect() as connection:
+        connection.delete_topic("jobs")
+    eventually(lambda: "garam_share_group_start_offset" not in dict(shown()), what="the topic's series end")
 
 
 def test_a_new_leader_counts_the_gap(scraped):

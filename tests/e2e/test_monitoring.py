@@ -16,6 +16,7 @@ import pytest
 import kafka_wire as wire
 import prometheus
 import secure
+import share_wire as share
 import syscalls
 from cluster import HOST, Cluster, eventually, free_ports, program
 
@@ -221,6 +222,27 @@ def test_a_group_sleeps_and_catches_up(situation):
     catching_up = prometheus.panels()["Lag", "Estimated time to catch up"]
     eventually(lambda: watcher.query(*catching_up), what="an estimated time to catch up")
     read(cluster, "sleeper", "slow", 40)
+    await_no_alerts(watcher)
+
+
+def test_the_dead_letters_of_a_share_group_wait_for_their_topic(situation):
+    cluster, watcher = situation
+    cluster.create_topic("jobs", 1)
+    write(cluster, "jobs", 10, age=0)
+    share.set_group_configs(cluster, "workers", {"share.auto.offset.reset": "earliest",
+                                                 "errors.deadletterqueue.topic.name": "dlq.jobs"})
+    with share.ShareConsumer(cluster, "workers", ["jobs"]) as consumer:
+        assert list(consumer.join().receive("jobs").counts) == list(range(10))
+        outcomes = [(0, 2, share.ACCEPT), (3, 4, share.REJECT), (5, 9, share.ACCEPT)]
+        assert consumer.acknowledge("jobs", outcomes) == share.NONE
+        consumer.close()
+    eventually(lambda: "DeadLettersWait" in watcher.firing(), 30, "DeadLettersWait fires", pause=0.1)
+    (waiting,) = prometheus.panels()["Lag", "Share groups: waiting dead letters"]
+    assert await_only_value(watcher, waiting) == 2
+    assert await_only_value(watcher, 'garam_group_lag_records{group="workers"}') == 2
+    cluster.create_topic("dlq.jobs", 1, configs={"errors.deadletterqueue.group.enable": "true"})
+    eventually(lambda: watcher.query('garam_share_group_start_offset{group="workers"} == 10'), 40,
+               "the letters are stored", pause=0.1)
     await_no_alerts(watcher)
 
 

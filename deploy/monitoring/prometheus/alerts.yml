@@ -56,6 +56,16 @@ groups:
           summary: "Group {{ $labels.group }} rebalanced {{ $value | humanize }} times in five minutes: check whether its consumers keep joining and leaving."
           docs: docs/monitoring.md#groupkeepsrebalancing
 
+      # A group that rejects records all the time always has a few waiting, but its start offset advances.
+      - alert: DeadLettersWait
+        expr: >-
+          max by (group, topic) (garam_share_group_archiving_records > 0
+          and changes(garam_share_group_start_offset[20s]) == 0)
+        for: 30s
+        annotations:
+          summary: "Share group {{ $labels.group }} cannot store the dead letters of {{ $labels.topic }}: its page in the console and the log of the partition's leader give the cause."
+          docs: docs/monitoring.md#deadletterswait
+
   - name: transactions
     rules:
       - alert: TransactionStaysOpen
