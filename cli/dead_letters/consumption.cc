@@ -1,16 +1,12 @@
 #include "cli/dead_letters/consumption.h"
 
-#include <algorithm>
-#include <span>
-
-#include "proto/kafka/list_groups.h"
+#include "proto/kafka/describe_share_group_offsets.h"
 #include "proto/kafka/offset_fetch.h"
 
 namespace garam::dead_letters {
 namespace {
 
 constexpr size_t kShownGroupsMax = 10;
-constexpr size_t kGroupsPerRequest = 200;
 
 kafka::OffsetFetchRequest OffsetsRequest(std::span<const std::string> groups,
                                          const std::set<client::TopicPartition>& partitions) {
@@ -29,6 +25,23 @@ kafka::OffsetFetchRequest OffsetsRequest(std::span<const std::string> groups,
   return request;
 }
 
+kafka::DescribeShareGroupOffsetsRequest StartOffsetsRequest(
+    std::span<const std::string> groups, const std::set<client::TopicPartition>& partitions) {
+  kafka::DescribeShareGroupOffsetsRequest request;
+  for (const std::string& group : groups) {
+    auto& requested = request.groups.emplace_back();
+    requested.group_id = group;
+    auto& topics = requested.topics.emplace();
+    for (const client::TopicPartition& each : partitions) {
+      if (topics.empty() || topics.back().topic_name != each.topic) {
+        topics.emplace_back().topic_name = each.topic;
+      }
+      topics.back().partitions.push_back(each.partition);
+    }
+  }
+  return request;
+}
+
 }  // namespace
 
 GroupPositions GroupPositions::Read(client::Client& client, const std::vector<Mark>& marks) {
@@ -38,36 +51,43 @@ GroupPositions GroupPositions::Read(client::Client& client, const std::vector<Ma
   }
   GroupPositions positions;
   if (partitions.empty()) return positions;
-  if (const auto cluster = client.Cluster(); cluster.ok()) {
-    for (const auto& broker : cluster->brokers) {
-      positions.ReadBroker(client, broker.node_id, partitions);
+  ForEachGroupBatch(client, [&](const GroupBatch& batch) {
+    if (batch.are_share_groups) {
+      positions.ReadStartOffsets(client, batch, partitions);
+    } else {
+      positions.ReadCommittedOffsets(client, batch, partitions);
     }
-  }
+  });
   return positions;
 }
 
-void GroupPositions::ReadBroker(client::Client& client, int32_t broker,
-                                const std::set<client::TopicPartition>& partitions) {
-  const client::Target target = client::Target::Node(broker);
-  // A coordinator that is unavailable must not delay the letters, so its error is not retried.
-  const auto listed = client.Send<kafka::ListGroupsResponse>(
-      target, kafka::ListGroupsRequest(), [](const auto&) { return absl::OkStatus(); });
-  if (!listed.ok()) return;
-  std::vector<std::string> groups;
-  for (const auto& group : listed->groups) groups.push_back(group.group_id);
-  for (std::span<const std::string> rest = groups; !rest.empty();) {
-    const auto some = rest.first(std::min(rest.size(), kGroupsPerRequest));
-    rest = rest.subspan(some.size());
-    const auto response =
-        client.Send<kafka::OffsetFetchResponse>(target, OffsetsRequest(some, partitions));
-    if (!response.ok()) return;
-    for (const auto& group : response->groups) {
-      if (group.error_code == kafka::ErrorCode::kNone) groups_.insert(group.group_id);
-      for (const auto& topic : group.topics) {
-        for (const auto& each : topic.partitions) {
-          if (each.committed_offset < 0) continue;
-          committed_[{topic.name, each.partition_index}][group.group_id] = each.committed_offset;
-        }
+void GroupPositions::ReadCommittedOffsets(client::Client& client, const GroupBatch& batch,
+                                          const std::set<client::TopicPartition>& partitions) {
+  const auto response = client.Send<kafka::OffsetFetchResponse>(
+      client::Target::Node(batch.coordinator), OffsetsRequest(batch.groups, partitions));
+  if (!response.ok()) return;
+  for (const auto& group : response->groups) {
+    if (group.error_code == kafka::ErrorCode::kNone) groups_.insert(group.group_id);
+    for (const auto& topic : group.topics) {
+      for (const auto& each : topic.partitions) {
+        if (each.committed_offset < 0) continue;
+        committed_[{topic.name, each.partition_index}][group.group_id] = each.committed_offset;
+      }
+    }
+  }
+}
+
+void GroupPositions::ReadStartOffsets(client::Client& client, const GroupBatch& batch,
+                                      const std::set<client::TopicPartition>& partitions) {
+  const auto response = client.Send<kafka::DescribeShareGroupOffsetsResponse>(
+      client::Target::Node(batch.coordinator), StartOffsetsRequest(batch.groups, partitions));
+  if (!response.ok()) return;
+  for (const auto& group : response->groups) {
+    if (group.error_code == kafka::ErrorCode::kNone) groups_.insert(group.group_id);
+    for (const auto& topic : group.topics) {
+      for (const auto& each : topic.partitions) {
+        if (each.error_code != kafka::ErrorCode::kNone || each.start_offset < 0) continue;
+        committed_[{topic.topic_name, each.partition_index}][group.group_id] = each.start_offset;
       }
     }
   }

@@ -1,4 +1,4 @@
-// Finds out whether consumer groups have consumed the records that were sent again.
+// Finds out whether groups have consumed the records that were sent again.
 //
 // Threads: one.
 // Errors:  none. The result leaves out groups that the user may not describe, and those whose
@@ -12,18 +12,20 @@
 #include <vector>
 
 #include "cli/client/client.h"
+#include "cli/dead_letters/coordinated_groups.h"
 #include "cli/dead_letters/history.h"
 
 namespace garam::dead_letters {
 
 struct Consumption {
   std::string group;
-  bool is_consumed = false;  // The group has committed an offset after the record.
+  // The group's committed offset, or the start offset of a share group, is after the record.
+  bool is_consumed = false;
 };
 
 class GroupPositions {
  public:
-  // Reads the committed offsets of all groups in the partitions to which `marks` were sent.
+  // Reads the offsets of all groups in the partitions to which `marks` were sent.
   static GroupPositions Read(client::Client& client, const std::vector<Mark>& marks);
 
   // The state of `original_group`. If that is empty, the states of up to 10 groups that have an
@@ -31,8 +33,10 @@ class GroupPositions {
   std::vector<Consumption> Of(const Mark& mark, const std::string& original_group) const;
 
  private:
-  void ReadBroker(client::Client& client, int32_t broker,
-                  const std::set<client::TopicPartition>& partitions);
+  void ReadCommittedOffsets(client::Client& client, const GroupBatch& batch,
+                            const std::set<client::TopicPartition>& partitions);
+  void ReadStartOffsets(client::Client& client, const GroupBatch& batch,
+                        const std::set<client::TopicPartition>& partitions);
 
   std::set<std::string> groups_;
   std::map<client::TopicPartition, std::map<std::string, int64_t>> committed_;

@@ -8,6 +8,7 @@
 #include "cli/client/offsets.h"
 #include "cli/dead_letters/history_log.h"
 #include "cli/dead_letters/letters.h"
+#include "cli/dead_letters/share_letter_topics.h"
 #include "common/status.h"
 
 namespace garam::dead_letters {
@@ -73,8 +74,12 @@ absl::StatusOr<int64_t> CountOffsets(const cli::Topic& topic, const StepOffsets&
 }
 
 std::optional<FoundTopic> Examine(client::Client& client, const std::vector<cli::Topic>& topics,
-                                  const cli::Topic& topic, const StepOffsets& offsets) {
+                                  const cli::Topic& topic, const StepOffsets& offsets,
+                                  const ShareLetterTopics& configured) {
   FoundTopic found{.name = *topic.name, .is_retry = IsRetryTopic(*topic.name)};
+  if (const auto groups = configured.find(found.name); groups != configured.end()) {
+    found.share_groups = groups->second;
+  }
   std::optional<browse::Range> sampled;
   found.offsets = CountOffsets(topic, offsets, sampled);
   std::optional<Failure> failure;
@@ -93,7 +98,11 @@ std::optional<FoundTopic> Examine(client::Client& client, const std::vector<cli:
     found.source = failure->topic;
     return found;
   }
-  const std::optional<NameMatch> match = MatchName(found.name);
+  std::optional<NameMatch> match = MatchName(found.name);
+  if (!found.share_groups.empty()) {
+    if (!match) match.emplace();
+    match->convention = Convention::kShareGroup;
+  }
   if (!match) return std::nullopt;
   found.convention = failure ? failure->convention : match->convention;
   for (const std::string& source : match->sources) {
@@ -110,6 +119,7 @@ std::optional<FoundTopic> Examine(client::Client& client, const std::vector<cli:
 
 absl::StatusOr<DiscoveryStep> DiscoverTopics(client::Client& client, client::Network& network,
                                              const std::string& cursor) {
+  const ShareLetterTopics configured = ReadShareLetterTopics(client);
   const client::Time end = network.Now() + kDiscoveryStepTime;
   ASSIGN_OR_RETURN(const std::vector<cli::Topic> topics, cli::ReadTopics(client));
   const Candidates candidates = CandidatesFrom(topics, cursor);
@@ -124,7 +134,7 @@ absl::StatusOr<DiscoveryStep> DiscoverTopics(client::Client& client, client::Net
       step.cursor = key;
       break;
     }
-    if (auto found = Examine(client, topics, *topic, offsets)) {
+    if (auto found = Examine(client, topics, *topic, offsets, configured)) {
       step.topics.push_back(*std::move(found));
     }
   }

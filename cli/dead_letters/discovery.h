@@ -1,4 +1,5 @@
-// Finds the dead-letter topics of a cluster, by their names and by the headers of one record each.
+// Finds the dead-letter topics of a cluster, by their names, by the configurations of share groups,
+// and by the headers of one record each.
 //
 // Threads: one.
 // Errors:  those of client::Client. An error of one topic does not fail the others.
@@ -6,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,7 +24,8 @@ struct FoundTopic {
   // The original topic according to the sampled record, or else to the name. May be empty.
   std::string source{};
   bool is_source_guessed = false;
-  absl::StatusOr<int64_t> offsets = 0;  // An upper bound of the number of letters.
+  absl::StatusOr<int64_t> offsets = 0;   // An upper bound of the number of letters.
+  std::set<std::string> share_groups{};  // Those whose configuration names the topic.
 };
 
 struct DiscoveryStep {

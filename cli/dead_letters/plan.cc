@@ -27,6 +27,18 @@ bool IsSentFromOriginal(const Letter& letter) {
   return letter.failure.convention == Convention::kShareGroup && !contents.key && !contents.value;
 }
 
+bool CanBeOriginal(const Letter& letter, const browse::Record& record) {
+  if (!IsSentFromOriginal(letter)) {
+    const browse::Contents& copy = letter.record.contents;
+    return !record.is_too_large && record.contents.key == copy.key &&
+           record.contents.value == copy.value;
+  }
+  // The clock of the record's producer may be ahead of the broker's.
+  constexpr int64_t kClockSkewMs = 60'000;
+  return record.timestamp_ms < kClockSkewMs ||
+         record.timestamp_ms - kClockSkewMs <= letter.record.timestamp_ms;
+}
+
 absl::StatusOr<std::string> TargetOf(const Letter& letter, const std::string& letter_topic,
                                      const std::string& chosen) {
   const std::string& target = chosen.empty() ? letter.failure.topic : chosen;

@@ -39,6 +39,10 @@ Action ActionFor(const std::optional<Mark>& mark, int64_t again_before);
 // Whether the letter's convention has left out its key and value, so that the original is sent.
 bool IsSentFromOriginal(const Letter& letter);
 
+// Whether the record that is now at the offset that a letter names can be the one that failed. It
+// is another record if its topic has been deleted and created again.
+bool CanBeOriginal(const Letter& letter, const browse::Record& record);
+
 // `chosen` if that is not empty, or else the original topic.
 absl::StatusOr<std::string> TargetOf(const Letter& letter, const std::string& letter_topic,
                                      const std::string& chosen);

@@ -44,12 +44,36 @@ absl::StatusOr<browse::Contents> WholeContents(const browse::Record& record) {
   return absl::FailedPreconditionError("the record is too large to be read");
 }
 
+absl::Status LacksContents(std::string_view reason) {
+  return client::WithHint(
+      absl::NotFoundError(fmt::format("the letter has only headers, and {}", reason)),
+      "Correct the letter to give it a key and a value. With "
+      "errors.deadletterqueue.copy.record.enable=true, a share group's letters contain both.");
+}
+
+// For a letter of headers only.
+absl::StatusOr<browse::Contents> ContentsOfOriginal(client::Client& client, const Letter& letter) {
+  const absl::StatusOr<browse::Record> original = ReadOriginal(client, letter.failure);
+  if (absl::IsNotFound(original.status())) {
+    return LacksContents(std::string(original.status().message()));
+  }
+  RETURN_IF_ERROR(original.status());
+  if (CanBeOriginal(letter, *original)) return WholeContents(*original);
+  return LacksContents(fmt::format(
+      "the record at offset {} of {}-{} is newer than the letter: the topic may have been created "
+      "again",
+      original->offset, letter.failure.topic, original->partition));
+}
+
 }  // namespace
 
 absl::StatusOr<browse::Contents> ContentsToSend(client::Client& client, const Letter& letter) {
-  if (IsSentFromOriginal(letter)) {
-    ASSIGN_OR_RETURN(const browse::Record original, ReadOriginal(client, letter.failure));
-    return WholeContents(original);
+  if (IsSentFromOriginal(letter)) return ContentsOfOriginal(client, letter);
+  if (letter.failure.convention == Convention::kShareGroup) {
+    // The broker copies the key and the value, but only the original has the record's headers.
+    const absl::StatusOr<browse::Record> original = ReadOriginal(client, letter.failure);
+    if (original.ok() && CanBeOriginal(letter, *original)) return original->contents;
+    if (kafka::IsRetriable(client::CodeOf(original.status()))) return original.status();
   }
   ASSIGN_OR_RETURN(browse::Contents contents, WholeContents(letter.record));
   contents.headers = WithoutHeadersOf(letter.failure.convention, std::move(contents.headers));
@@ -96,7 +120,7 @@ absl::StatusOr<std::vector<PlannedLetter>> Planner::PlanStep(const History& hist
       interruption = each.delivery.status();
     }
     cost += kRequestCost * (targets_.size() + partitions.size() - lookups);
-    if (IsSentFromOriginal(letter)) cost += kRequestCost;
+    if (letter.failure.convention == Convention::kShareGroup) cost += kRequestCost;
     return interruption.ok() && cost < kPlanCostMax && bytes < kPlanBytesMax;
   }));
   RETURN_IF_ERROR(interruption);

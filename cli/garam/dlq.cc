@@ -23,14 +23,15 @@ absl::StatusOr<int> ListDeadLetterTopics(Session& session) {
     cursor = step.cursor;
   }
   std::ranges::sort(topics, {}, &dead_letters::FoundTopic::name);
-  Table table({"topic", "kind", "convention", "offsets", "source", "source_from"});
+  Table table({"topic", "kind", "convention", "offsets", "source", "source_from", "share_groups"});
   for (const dead_letters::FoundTopic& topic : topics) {
     using boost::json::value;
     const bool has_source = !topic.source.empty();
     table.Add({topic.name, topic.is_retry ? "retry" : "dead-letter", NameOf(topic.convention),
                topic.offsets.ok() ? value(*topic.offsets) : value(),
                has_source ? value(topic.source) : value(),
-               has_source ? value(topic.is_source_guessed ? "name" : "headers") : value()});
+               has_source ? value(topic.is_source_guessed ? "name" : "headers") : value(),
+               boost::json::array(topic.share_groups.begin(), topic.share_groups.end())});
   }
   session.Print(table,
                 "No dead-letter topics were found. `garam dlq show TOPIC` accepts any topic.");

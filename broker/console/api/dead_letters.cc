@@ -107,7 +107,12 @@ Result FindDeadLetterTopics(const Call& call) {
                    dl::DiscoverTopics(call.client, call.network, cursor));
   json::array topics;
   for (const dl::FoundTopic& topic : step.topics) {
+    json::array groups;
+    for (const std::string& group : topic.share_groups) {
+      groups.push_back({{"group", group}, {"ref", PercentEncoded(group)}});
+    }
     topics.push_back({{"name", topic.name},
+                      {"share_groups", std::move(groups)},
                       {"convention", dl::NameOf(topic.convention)},
                       {"is_retry", topic.is_retry},
                       {"source", LetterTextOrNull(topic.source)},

@@ -1,12 +1,12 @@
 """Writes dead letters, and reads what has been sent again."""
 import json
-import pathlib
 import struct
 import subprocess
 
 import confluent_kafka
 
-from cluster import PATIENCE, eventually, program
+import garam_tools
+from cluster import PATIENCE, eventually
 from records_support import WAIT_S, produce
 
 HISTORY = "__garam_dead_letters"
@@ -62,9 +62,7 @@ def values(cluster, topic):
 
 
 def dlq_words(cluster, *words):
-    directory = pathlib.Path(program()).parent
-    garam = next(path for path in (directory / "garam", directory.parents[1] / "cli/garam") if path.exists())
-    return [garam, "dlq", *words, "--brokers", cluster.bootstrap()]
+    return [garam_tools.program(), "dlq", *words, "--brokers", cluster.bootstrap()]
 
 
 def dlq(cluster, *words, code=0):

@@ -60,7 +60,7 @@ export const t = defineTexts({
     "전송이 진행 중이거나 중단되었습니다. 다시 보내면 중복 없이 이어서 완료합니다."],
   consumed: ["consumed by {group}", "{group} 소비 완료"],
   notConsumed: ["{group} has not consumed it yet", "{group} 아직 소비하지 않음"],
-  consumedHint: ["According to the group's committed offset", "그룹이 커밋한 오프셋 기준입니다"],
+  consumedHint: ["According to the group's committed offset or start offset", "그룹의 커밋 오프셋 또는 시작 오프셋 기준입니다"],
 
   letterTitle: ["Letter {id}", "데드 레터 {id}"],
   deadLetter: ["Dead letter", "데드 레터"],

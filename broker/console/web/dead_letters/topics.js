@@ -5,6 +5,7 @@ import { formDialog } from "../lib/dialog.js";
 import { h, update } from "../lib/dom.js";
 import { formatNumber } from "../lib/format.js";
 import { link, navigate } from "../lib/page.js";
+import { Ref } from "../lib/query.js";
 import { Table } from "../lib/table.js";
 import { t as shared } from "../lib/texts.js";
 import { badge, button, card, emptyState } from "../lib/widgets.js";
@@ -13,6 +14,7 @@ import { t } from "./texts.js";
 
 /** @typedef {import("../lib/page.js").Page} Page */
 
+const GROUPS_SHOWN = 3;
 const REFRESH_MS = 3000;
 const REFRESH_MS_PER_STEP = 20_000;
 
@@ -29,6 +31,13 @@ function openOther(page) {
   });
 }
 
+/** @param {Api.DeadLetterTopic} topic */
+function writerCell({ convention, share_groups }) {
+  return h("div", { class: "row" }, conventionName(convention),
+    share_groups.slice(0, GROUPS_SHOWN).map(({ group, ref }) => h("a", { href: link("groups", { group: new Ref(ref) }) }, group)),
+    share_groups.length > GROUPS_SHOWN && "…");
+}
+
 /** @param {Page} page @returns {Table<Api.DeadLetterTopic>} */
 function topicTable(page) {
   /** @type {import("../lib/table.js").Column<Api.DeadLetterTopic>[]} */
@@ -36,7 +45,7 @@ function topicTable(page) {
     { id: "name", title: t("topic"), sort: (row) => row.name,
       cell: (row) => h("div", { class: "row" }, h("a", { class: "name", href: link("dead_letters", { topic: row.name }) }, row.name),
         row.is_retry && badge(t("retry"), "info", t("retryHint"))) },
-    { id: "convention", title: t("convention"), wide: true, sort: (row) => row.convention, cell: (row) => conventionName(row.convention) },
+    { id: "convention", title: t("convention"), wide: true, sort: (row) => row.convention, cell: writerCell },
     { id: "source", title: t("source"), sort: (row) => row.source ?? "",
       cell: ({ source, is_source_guessed }) => (source === null ? "–" : h("div", { class: "row" },
         h("a", { class: "source", href: link("topics", { topic: source }) }, source),
