@@ -3,11 +3,13 @@
 #include <boost/json/array.hpp>
 
 #include "broker/console/api/groups_reset.h"
+#include "broker/console/api/groups_windows.h"
 #include "broker/console/api/json_values.h"
 #include "broker/console/api/route.h"
 #include "cli/admin/group_lag.h"
 #include "cli/admin/group_offsets.h"
 #include "cli/client/events.h"
+#include "cli/dead_letters/share_letter_topics.h"
 
 namespace garam::console {
 namespace {
@@ -81,21 +83,29 @@ json::object GroupPartitionJson(const client::GroupProgress& progress,
           {"error", ErrorOrNull(progress.end.status())}};
 }
 
-// Adds the members that own a partition of `page`, and the first of those that own none at all.
-void AddGroupMembers(const client::GroupDescription& group,
-                     std::span<const client::GroupProgress> page, json::object& result) {
+// Adds the members that have a partition of `page`, and the first of those that have none at all.
+// Returns the ids of the members of each partition of `page`.
+std::map<client::TopicPartition, json::array> AddGroupMembers(
+    const client::GroupDescription& group, std::span<const client::GroupProgress> page,
+    json::object& result) {
   constexpr size_t kIdleMax = 50;
+  std::map<client::TopicPartition, json::array> owners;
+  for (const client::GroupProgress& each : page) owners.try_emplace(each.partition);
   json::array members;
   size_t idle = 0;
   for (const client::GroupMember& member : group.members) {
-    const bool is_shown =
-        member.assigned.empty()
-            ? ++idle <= kIdleMax
-            : std::ranges::count(page, &member, &client::GroupProgress::member) > 0;
+    bool is_shown = member.assigned.empty() && ++idle <= kIdleMax;
+    for (const client::TopicPartition& partition : member.assigned) {
+      const auto found = owners.find(partition);
+      if (found == owners.end()) continue;
+      found->second.emplace_back(member.id);
+      is_shown = true;
+    }
     if (is_shown) members.push_back(GroupMemberJson(member));
   }
   result["members"] = std::move(members);
   result["idle_count"] = idle;
+  return owners;
 }
 
 Result GetGroup(const Call& call) {
@@ -106,16 +116,28 @@ Result GetGroup(const Call& call) {
   ASSIGN_OR_RETURN(const auto page, RequestedPage(call.input, all));
   const auto unread = cli::ReadUnreadOfGroup(call.client, progress.topics, all, page);
   const int64_t now_ms = cli::CurrentTimeMs();
-  json::array partitions;
-  for (const auto& each : page) partitions.push_back(GroupPartitionJson(each, unread, now_ms));
+  client::ShareWindows windows;
+  std::string letter_topic;
+  if (group.description.is_share) {
+    windows = cli::ReadShareWindows(call.client, id, progress.topics, page);
+    letter_topic = dead_letters::ReadLetterTopicOf(call.client, group.description.coordinator, id);
+  }
   json::object result = {
       {"group", GroupSummaryJson(group, all, unread)},
       {"assignor", group.description.assignor},
       {"lag_ms", AgeOfUnread(cli::SumLag(all, unread).OldestTimestamp(now_ms), now_ms)},
       {"partition_count", all.size()},
       {"unassigned_count", std::ranges::count(all, nullptr, &client::GroupProgress::member)},
-      {"partitions", std::move(partitions)}};
-  AddGroupMembers(group.description, page, result);
+      {"dead_letter_topic", letter_topic.empty() ? json::value() : json::value(letter_topic)}};
+  auto owners = AddGroupMembers(group.description, page, result);
+  json::array partitions;
+  for (const client::GroupProgress& each : page) {
+    json::object partition = GroupPartitionJson(each, unread, now_ms);
+    partition["members"] = std::move(owners[each.partition]);
+    AddShareWindow(windows, each.partition, partition);
+    partitions.push_back(std::move(partition));
+  }
+  result["partitions"] = std::move(partitions);
   return result;
 }
 

@@ -67,8 +67,9 @@ Result PreviewGroupReset(const Call& call) {
   constexpr size_t kMembersMax = 20;
   ASSIGN_OR_RETURN(const auto group, call.input.Required<std::string>("id"));
   ASSIGN_OR_RETURN(const cli::OffsetReset reset, RequestedOffsetReset(call.input));
-  ASSIGN_OR_RETURN(const auto members, cli::ReadActiveMembers(call.client, group));
-  ASSIGN_OR_RETURN(const auto committed, client::FetchOffsets(call.client, group));
+  ASSIGN_OR_RETURN(const cli::GroupToReset found, cli::ReadGroupToReset(call.client, group));
+  const std::vector<client::GroupMember>& members = found.description.members;
+  const client::CommittedOffsets& committed = found.committed;
   ASSIGN_OR_RETURN(const auto scope, RequestedResetScope(call, committed));
   ASSIGN_OR_RETURN(const auto plan, cli::PlanReset(call.client, reset, scope, committed));
   json::array partitions;
@@ -103,8 +104,8 @@ Result CommitGroupOffsets(const Call& call) {
     if (offset < 0) return item.Invalid("offset", "at least 0");
     if (!offsets.emplace(partition, offset).second) return item.Invalid("partition", "unique");
   }
-  RETURN_IF_ERROR(cli::CheckInactive(call.client, group));
-  RETURN_IF_ERROR(client::CommitOffsets(call.client, group, offsets));
+  ASSIGN_OR_RETURN(const cli::GroupToReset found, cli::ReadGroupToReset(call.client, group));
+  RETURN_IF_ERROR(cli::ApplyReset(call.client, found.description, offsets));
   return json::object();
 }
 

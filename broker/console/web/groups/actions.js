@@ -6,7 +6,7 @@ import { formatNumber, timeFromInput, timeToInput, zoneName } from "../lib/forma
 import { navigate } from "../lib/page.js";
 import { badge, button, notice } from "../lib/widgets.js";
 import { garam } from "../topics/shared.js";
-import { memberName } from "./labels.js";
+import { isShare, memberName, offsetTitle } from "./labels.js";
 import { t } from "./texts.js";
 
 /** @typedef {import("../lib/page.js").Page} Page */
@@ -33,9 +33,9 @@ function resetCommand(id, values) {
   return garam("group reset", names, "--to", { earliest: to, latest: to, time, offset: number }[to]);
 }
 
-/** @param {Api.GroupResetPartition[]} partitions */
-function previewTable(partitions) {
-  const titles = [t("committed"), t("newOffset"), t("newLag")];
+/** @param {Api.GroupSummary} group @param {Api.GroupResetPartition[]} partitions */
+function previewTable(group, partitions) {
+  const titles = [offsetTitle(group), t("newOffset"), t("newLag")];
   return [
     h("div", { class: "table-scroll reset-preview", key: "rows", tabindex: 0 }, h("table", { "aria-label": t("reset") },
       h("thead", null, h("tr", null, h("th", { scope: "col" }, t("partition")),
@@ -75,6 +75,7 @@ export function resetOffsets(page, id, group) {
   /** @type {{refresh: () => unknown}} */
   const form = formDialog(page, {
     title: t("reset"), submitLabel: t("reset"), wide: true,
+    content: isShare(group) && notice("info", t("shareResetHint")),
     fields: {
       topic: { label: t("topic"), half: true, suggestions: group.topics, props: { placeholder: t("allTopics") } },
       partition: { label: t("partition"), type: "number", half: true, props: { min: 0, placeholder: t("allPartitions") } },
@@ -89,7 +90,7 @@ export function resetOffsets(page, id, group) {
       return [
         blockingMembers(shown, () => form.refresh()),
         obstacleOf(shown) && notice("warn", obstacleOf(shown)),
-        shown.partitions.length > 0 && previewTable(shown.partitions),
+        shown.partitions.length > 0 && previewTable(group, shown.partitions),
       ];
     },
     command: (values) => resetCommand(id, values),
@@ -105,7 +106,8 @@ export function resetOffsets(page, id, group) {
 /** @param {Page} page @param {Ref} id @param {Api.GroupSummary} group */
 export function deleteGroup(page, id, group) {
   formDialog(page, {
-    title: `${t("delete")}: ${group.id}`, submitLabel: t("delete"), intro: t("deleteIntro"), fields: {}, danger: true,
+    title: `${t("delete")}: ${group.id}`, submitLabel: t("delete"), fields: {}, danger: true,
+    intro: t(isShare(group) ? "shareDeleteIntro" : "deleteIntro"),
     content: group.members > 0 && notice("warn", t("deleteBlocked", { count: group.members })),
     command: () => garam("group delete", [id]),
     submit: async () => {

@@ -9,9 +9,10 @@ import { badge, button, card, emptyState, notice, sparkline, stat } from "../lib
 import { firstPartition, partitionPager } from "../topics/shared.js";
 import { deleteGroup, resetOffsets } from "./actions.js";
 import { MemberColors, assignment } from "./assignment.js";
-import { hasPartitions, isRebalancing, lagLabel, shortId, stateBadge, typeOf } from "./labels.js";
+import { hasPartitions, isRebalancing, isShare, lagLabel, offsetTitle, shortId, stateBadge, typeOf } from "./labels.js";
 import { mergeRebalances, rebalanceList } from "./rebalances.js";
 import { t } from "./texts.js";
+import { deadLetterLink, windowList } from "./windows.js";
 
 /** @typedef {import("../lib/page.js").Page} Page */
 /** @typedef {import("../lib/query.js").Ref} Ref */
@@ -73,17 +74,18 @@ function committedCell({ topic, partition, offset, end }) {
   return canReadRecords() ? h("a", { href: link("records", { topic, partition, offset }) }, formatNumber(offset)) : formatNumber(offset);
 }
 
-/** @param {MemberColors} colors @returns {Table<Api.GroupPartition>} */
-function offsetsTable(colors) {
+/** @param {Api.GroupSummary} group @param {MemberColors} colors @returns {Table<Api.GroupPartition>} */
+function offsetsTable(group, colors) {
   return new Table({
     label: t("offsets"), key: ({ topic, partition }) => `${topic} ${partition}`,
     empty: () => emptyState({ title: t("noOffsets") }),
     columns: [
       { id: "partition", title: t("partition"),
         cell: ({ topic, partition }) => h("a", { class: "name", href: link("topics", { topic }) }, `${topic}-${partition}`) },
-      { id: "member", title: t("member"), wide: true, cell: ({ member }) => (member === null ? "–"
+      isShare(group) && { id: "members", title: t("members"), numeric: true, wide: true, cell: ({ members }) => formatNumber(members.length) },
+      !isShare(group) && { id: "member", title: t("member"), wide: true, cell: ({ member }) => (member === null ? "–"
         : h("span", { title: member }, h("span", { class: "dot", style: { "--tone": colors.of(member) } }), " ", shortId(member))) },
-      { id: "offset", title: t("committed"), numeric: true, cell: committedCell },
+      { id: "offset", title: offsetTitle(group), numeric: true, cell: committedCell },
       { id: "end", title: t("end"), numeric: true, wide: true, cell: ({ end }) => (end === null ? "–" : formatNumber(end)) },
       { id: "lag", title: t("lag"), numeric: true,
         cell: (each) => (each.error ? h("span", { class: "muted", title: each.error.message }, each.error.code) : lagLabel(each)) },
@@ -96,11 +98,12 @@ function offsetsTable(colors) {
 /** @param {Page} page @param {Ref} id */
 export function showGroup(page, id) {
   const known = (history = history.ref === id.encoded ? history : newHistory(id.encoded));
-  const [markers, picture, rebalances, offsets] = [h("div"), h("div"), h("div"), h("div")];
+  const [markers, windows, picture, rebalances, offsets] = [h("div"), h("div"), h("div"), h("div"), h("div")];
   const stats = h("div", { class: "stats" });
-  const table = offsetsTable(known.colors);
+  /** @type {{type: string, table: Table<Api.GroupPartition>} | undefined} */
+  let shown;
   page.setHeader({ title: id.text, back: true });
-  page.root.append(stats, markers, h("div", { class: "columns" },
+  page.root.append(stats, markers, windows, h("div", { class: "columns" },
     card({ title: t("assignment"), flush: true }, picture),
     card({ title: t("rebalances"), actions: h("span", { class: "hint" }, zoneName()), flush: true }, rebalances)), offsets);
   page.poll(async (signal) => {
@@ -113,6 +116,10 @@ export function showGroup(page, id) {
     update(stats, statsOf(detail, known.samples));
     update(markers, group.is_only_markers && notice("info", t("markerHint")));
     update(picture, assignment(detail, known.colors), partitionPager(page, partition_count));
+    update(windows, isShare(group) && card({ title: t("windows"), actions: deadLetterLink(detail), flush: true },
+      windowList(detail, known.colors), partitionPager(page, partition_count)));
+    if (shown?.type !== group.type) shown = { type: group.type, table: offsetsTable(group, known.colors) };
+    const { table } = shown;
     table.update(partitions);
     update(offsets, hasPartitions(group) && card({ title: t("offsets"), flush: true }, table.element, partitionPager(page, partition_count)));
   }, POLL_MS);

@@ -13,7 +13,20 @@ export function isRebalancing({ state }) {
 
 /** @param {Api.GroupSummary} group */
 export function hasPartitions({ protocol }) {
-  return ["", "consumer", "streams"].includes(protocol);
+  return ["", "consumer", "share", "streams"].includes(protocol);
+}
+
+/** @param {Api.GroupSummary} group */
+export function isShare({ type }) {
+  return type === "share";
+}
+
+/**
+ * What the group's position in a partition is called.
+ * @param {Api.GroupSummary} group
+ */
+export function offsetTitle(group) {
+  return t(isShare(group) ? "startOffset" : "committed");
 }
 
 /** @param {Api.GroupSummary} group */

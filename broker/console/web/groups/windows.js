@@ -1,0 +1,131 @@
+// Draws the delivery windows of a share group. Each state has a color, a pattern and an icon.
+import { h } from "../lib/dom.js";
+import { formatDuration, formatNumber } from "../lib/format.js";
+import { icon } from "../lib/icons.js";
+import { link } from "../lib/page.js";
+import { canReadRecords } from "../lib/session.js";
+import { badge, emptyState, notice, progressBar } from "../lib/widgets.js";
+import { memberName, shortId } from "./labels.js";
+import { t } from "./texts.js";
+
+/** @typedef {import("./assignment.js").MemberColors} MemberColors */
+/** @typedef {(id: string) => import("../lib/dom.js").Child} MemberLabel */
+
+const DELIVERY_STATES = /** @type {const} */ (["available", "acquired", "acknowledged", "archiving", "archived"]);
+const STATE_ICONS = /** @type {const} */ ({ available: "clock", acquired: "lock", acknowledged: "check", archiving: "dead_letters", archived: "close" });
+const UNFINISHED_SHOWN = 5;
+
+/** @param {Api.ShareRange} range */
+function offsetsLabel({ first, last }) {
+  return first === last ? formatNumber(first) : `${formatNumber(first)}–${formatNumber(last)}`;
+}
+
+/** @param {Api.DeliveryState} state */
+function stateLabel(state) {
+  return h("span", { class: "state-label" }, h("span", { class: `swatch ${state}` }), t(state));
+}
+
+/** @param {Api.ShareRange} range */
+function segment(range) {
+  const { first, last, state, member, lock_ms } = range;
+  const holder = member !== null && `${shortId(member)} · ${t("lockLeft", { duration: formatDuration(lock_ms ?? 0) })}`;
+  return h("div", {
+    key: first, class: `segment ${state}`, title: [offsetsLabel(range), t(state), holder].filter(Boolean).join(" · "),
+    style: { "flex-grow": String(BigInt(last) - BigInt(first) + 1n) },
+  }, h("span", { class: "tag" }, icon(STATE_ICONS[state]), h("span", null, member === null ? t(state) : shortId(member))));
+}
+
+/**
+ * The offsets after the last listed range.
+ * @param {Api.ShareWindow} window
+ */
+function unlistedOffsets({ start, end, ranges }) {
+  return BigInt(end) - BigInt(ranges.at(-1)?.last ?? BigInt(start) - 1n) - 1n;
+}
+
+/** @param {Api.ShareWindow} window */
+function windowStrip(window) {
+  const { start, end, counts, ranges } = window;
+  const present = DELIVERY_STATES.filter((state) => counts[state] !== "0");
+  const unlisted = unlistedOffsets(window);
+  return [
+    h("div", { class: "segments", role: "img", "aria-label": present.map((state) => `${t(state)}: ${formatNumber(counts[state])}`).join(", ") },
+      ranges.map(segment),
+      unlisted > 0n && h("div", { key: "rest", class: "segment unlisted", title: t("unlisted", { count: Number(unlisted) }),
+        style: { "flex-grow": String(unlisted) } }, "…")),
+    h("div", { class: "axis hint" }, h("span", null, formatNumber(start)), h("span", null, formatNumber(BigInt(end) - 1n))),
+    h("ul", { class: "row counts" }, present.map((state) => h("li", { key: state }, stateLabel(state), " ", h("b", null, formatNumber(counts[state]))))),
+  ];
+}
+
+/** @param {Api.GroupPartition} each @param {Api.ShareRange[]} ranges @param {MemberLabel} memberLabel */
+function rangeList({ topic, partition }, ranges, memberLabel) {
+  return h("ul", { class: "ranges" }, ranges.map((range) => h("li", { key: range.first },
+    canReadRecords() ? h("a", { href: link("records", { topic, partition, offset: range.first }) }, offsetsLabel(range)) : h("span", null, offsetsLabel(range)),
+    h("div", { class: "row" }, stateLabel(range.state),
+      range.member !== null && [memberLabel(range.member), h("span", { class: "nowrap" }, t("lockLeft", { duration: formatDuration(range.lock_ms ?? 0) }))],
+      h("span", { class: "muted nowrap" }, t("deliveries", { count: range.delivery_count }))))));
+}
+
+/** @param {Api.GroupPartition} each @param {Api.ShareWindow} window @param {MemberLabel} memberLabel */
+function unfinishedRanges(each, window, memberLabel) {
+  const unfinished = window.ranges.filter(({ state }) => state !== "acknowledged" && state !== "archived");
+  const rest = unfinished.slice(UNFINISHED_SHOWN);
+  const unlisted = unlistedOffsets(window);
+  return [
+    rangeList(each, unfinished.slice(0, UNFINISHED_SHOWN), memberLabel),
+    rest.length > 0 && h("details", null, h("summary", { class: "hint" }, t("moreRanges", { count: rest.length })), rangeList(each, rest, memberLabel)),
+    unlisted > 0n && h("p", { class: "hint" }, t("unlisted", { count: Number(unlisted) })),
+  ];
+}
+
+/** @param {Api.ShareWindow} window */
+function sizeOfWindow({ start, end }) {
+  return Number(BigInt(end) - BigInt(start));
+}
+
+/** @param {Api.ShareWindow} window */
+function fullness(window) {
+  const [size, max] = [sizeOfWindow(window), window.size_max];
+  return h("div", { class: "row fullness hint", title: "share.partition.max.record.locks" },
+    size >= max && badge(t("full"), "warn"), t("windowSize", { size, max }), progressBar(size / max, t("windowUse"), size >= max ? "warn" : "info"));
+}
+
+/** @param {Api.GroupPartition} each @param {MemberLabel} memberLabel */
+function windowBody(each, memberLabel) {
+  const { window } = each;
+  const error = each.window_error ?? each.error;
+  if (!window) return h("p", { class: "hint" }, error ? t("windowUnknown", { reason: error.message }) : t("notLoaded"));
+  if (sizeOfWindow(window) === 0) return h("p", { class: "hint" }, t("emptyWindow", { offset: formatNumber(window.start) }));
+  return [
+    windowStrip(window),
+    window.dead_letter_error !== null && notice("danger", h("strong", null, t("letterFailed")), h("div", null, window.dead_letter_error)),
+    sizeOfWindow(window) >= window.size_max && notice("warn", t("fullHint", { offset: formatNumber(window.start) })),
+    unfinishedRanges(each, window, memberLabel),
+  ];
+}
+
+/**
+ * Links the dead-letter topic, for the title of the card.
+ * @param {Api.GroupDetail} detail
+ */
+export function deadLetterLink({ dead_letter_topic: topic }) {
+  return topic !== null && h("span", { class: "hint" }, t("letterTopic"), " ",
+    h("a", { class: "name", href: link(canReadRecords() ? "dead_letters" : "topics", { topic }) }, topic));
+}
+
+/** @param {Api.GroupDetail} detail @param {MemberColors} colors */
+export function windowList({ partitions, members }, colors) {
+  if (!partitions.length) return emptyState({ title: t("noWindows") });
+  const byId = new Map(members.map((member) => [member.id, member]));
+  /** @type {MemberLabel} */
+  const memberLabel = (id) => {
+    // A member can hold a lock after it has left the group or lost the partition.
+    const member = byId.get(id);
+    return h("span", { class: "holder", title: id },
+      h("span", { class: "dot", style: { "--tone": member ? colors.of(id) : "var(--muted)" } }), " ", member ? memberName(member) : shortId(id));
+  };
+  return h("ul", { class: "windows", "aria-label": t("windows") }, partitions.map((each) => h("li", { key: `${each.topic} ${each.partition}`, class: "window" },
+    h("div", { class: "row window-title" }, h("h3", { class: "name" }, `${each.topic}-${each.partition}`), each.window && fullness(each.window)),
+    windowBody(each, memberLabel))));
+}
