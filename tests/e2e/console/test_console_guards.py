@@ -11,7 +11,7 @@ import pytest
 
 import kafka_wire as wire
 import web_console
-from cluster import Cluster
+from cluster import Cluster, eventually
 from ports import HOST
 from web_console import Api
 
@@ -157,11 +157,16 @@ def test_other_sites_and_rebound_names_reach_no_operation(healthy):
 
 
 def test_no_request_makes_a_broker_connect_to_an_address_in_it(three):
+    def final_status(operation, text):
+        """The status is 503 while the cluster creates the topic of a coordinator, or elects a leader."""
+        return eventually(lambda: (status := operation.send(Api(three[1]), text)[0]) != 503 and status,
+                          what=f"a final response to {operation}")
+
     with socket.create_server((HOST, 0)) as listener:
         address = f"{HOST}:{listener.getsockname()[1]}"
         for each in operations():
             for text in address, f"http://{address}/":
-                assert each.send(Api(three[1]), text)[0] in (200, 400, 404, 409), each
+                assert final_status(each, text) in (200, 400, 404, 409), each
         assert select.select([listener], [], [], 0)[0] == []
 
 
