@@ -104,7 +104,7 @@ constexpr Option kConfigBroker{
     .type = Type::kText,
     .value = "BROKER"};
 constexpr Option kGroup{.name = "group",
-                        .help = "Settings of this consumer group.",
+                        .help = "Settings of this group.",
                         .type = Type::kText,
                         .value = "GROUP",
                         .letter = 'g'};

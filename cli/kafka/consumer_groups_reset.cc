@@ -123,6 +123,18 @@ absl::StatusOr<Offsets> PlanResets(client::Client& client, const OffsetResets& r
   return offsets;
 }
 
+// Adds the words of Kafka's admin client to the error for a group of another type.
+absl::Status ExplainFailedReset(const absl::Status& status, bool is_share, const Offsets& offsets) {
+  if (client::CodeOf(status) != ErrorCode::kGroupIdNotFound) return status;
+  std::vector<std::string> partitions;
+  for (const auto& [partition, _] : offsets) partitions.push_back(partition.ToString());
+  return client::KafkaError(
+      ErrorCode::kGroupIdNotFound,
+      fmt::format("{}Failed altering group offsets for the following partitions: [{}]",
+                  is_share ? std::string(status.message()) + " " : "",
+                  fmt::join(partitions, ", ")));
+}
+
 class Resetter {
  public:
   // `file` holds the contents of --from-file.
@@ -150,7 +162,8 @@ class Resetter {
     ASSIGN_OR_RETURN(const OffsetResets resets, RequestedResets(group, *committed));
     ASSIGN_OR_RETURN(Offsets offsets, PlanResets(client_, resets, *committed, invocation_));
     if (!options_.Has("execute")) return offsets;
-    RETURN_IF_ERROR(ApplyReset(client_, inactive, offsets));
+    RETURN_IF_ERROR(
+        ExplainFailedReset(ApplyReset(client_, inactive, offsets), steps_.is_share, offsets));
     if (description.ok() && steps_.after_reset) RETURN_IF_ERROR(steps_.after_reset(group));
     return offsets;
   }

@@ -11,7 +11,7 @@
 namespace garam::cli {
 namespace {
 
-// The output about one group. The columns from `verbose_from` on are printed only with --verbose.
+// The output about one group. Only --verbose prints the `verbose_count` columns at `verbose_from`.
 struct ShareGroupTable {
   std::vector<Column> columns;
   std::ptrdiff_t verbose_from = 0;

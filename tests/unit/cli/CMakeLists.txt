@@ -54,3 +54,7 @@ garam_test(security_commands_test TOOLS
 garam_test(backup_test TOOLS
   SOURCES backup/acl_plan_test.cc backup/batches_test.cc backup/directory_test.cc backup/plan_test.cc
   DEPS garam_backup)
+
+garam_test(share_admin_test TOOLS
+  SOURCES backup/share_groups_test.cc garam/share_group_test.cc
+  DEPS garam_own_commands)
