@@ -65,8 +65,12 @@ garam_library(garam_broker
     transactions/transaction_calls.cc transactions/transaction_server.cc
     upkeep/cleaner.cc upkeep/leader_balancer.cc upkeep/retention_sweep.cc
     upkeep/scrub_schedule.cc upkeep/scrubber.cc upkeep/sweep.cc upkeep/background_tasks.cc
+    broker_core_shares.cc share/cluster/cluster_share_backend.cc share/cluster/dead_letter_batch.cc
+    share/cluster/dead_letter_checks.cc share/cluster/dead_letter_topics.cc
+    share/cluster/dead_letter_writer.cc share/cluster/letter_admission.cc
+    share/cluster/share_call_codec.cc share/cluster/share_call_server.cc share/cluster/share_caller.cc
   DEPS garam_compaction garam_config garam_metadata garam_fetch garam_groups garam_metrics garam_raft
-       garam_storage garam_transactions garam_common
+       garam_share garam_proto garam_storage garam_transactions garam_common
        absl::btree absl::flat_hash_map absl::flat_hash_set absl::function_ref)
 
 add_subdirectory(security)

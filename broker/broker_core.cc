@@ -7,6 +7,8 @@
 #include "broker/config/config_option.h"
 #include "broker/config/dynamic_config.h"
 #include "broker/metadata_catch_up.h"
+#include "broker/share/cluster/cluster_share_backend.h"
+#include "broker/share/share_service.h"
 #include "broker/transactions/transaction_server.h"
 #include "common/status.h"
 #include "coordinator/metadata/internal_topics.h"
@@ -131,6 +133,9 @@ Cluster::Env BrokerCore::ClusterEnv() {
       [this](std::vector<TransactionCall> calls, TransactionsDone done) {
         AnswerTransactions(std::move(calls), std::move(done));
       },
+      [this](const std::string& request, auto done) {
+        share_backend_->OnPeerRequest(request, std::move(done));
+      },
       env_.on_ready,
       env_.on_fatal,
       env_.discovery_service,
@@ -247,9 +252,11 @@ void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
       },
       [this](auto done) { CatchUpMetadata(*this, 0, std::move(done)); },
       [this] { return cluster_.caught_up_once(); }});
+  MakeShares(control);
   env_.executors[0]->Post([this, &control, &streams] {
     cluster_.Start(control, streams);
     background_tasks_->Start();
+    share_backend_->Start();
   });
 }
 
@@ -531,6 +538,8 @@ void BrokerCore::AddMetrics(Metrics& own, Metrics& cluster) {
     cluster_.CollectMetrics(sink);
     partitions_->CollectMetrics(sink);
     background_tasks_->CollectMetrics(sink);
+    shares_->CollectMetrics(sink);
+    share_backend_->CollectMetrics(sink);
     const absl::StatusOr<storage::FileSystem::Space> space = env_.files.SpaceOf(env_.folder.path());
     if (!space.ok()) return;
     sink.Add(kDiskFree, {{"path", env_.folder.path()}}, space->usable_bytes);

@@ -41,6 +41,8 @@
 
 namespace garam {
 
+class ClusterShareBackend;
+
 class BrokerCore final : public Broker {
  public:
   struct Env {
@@ -123,6 +125,7 @@ class BrokerCore final : public Broker {
   void JoinTransaction(TransactionJoin join, MonoTime deadline, size_t shard,
                        EachDone done) override;
   QuotaManager& quotas() override { return quotas_; }
+  ShareService& shares() override { return *shares_; }
   const EventLog* event_log() const override { return &event_log_; }
   BrokerTraffic traffic() const override { return partitions_->traffic(); }
 
@@ -132,6 +135,7 @@ class BrokerCore final : public Broker {
   Cluster::Env ClusterEnv();
   PartitionSet::Options SetOptions();
   void MakeShards(PeerControl& control, PeerStreams& streams);
+  void MakeShares(PeerControl& control);
 
   void OnOpened(std::shared_ptr<const MetadataImage> image);
   void OnApplied(const MetadataImage::Applied& applied);
@@ -166,6 +170,8 @@ class BrokerCore final : public Broker {
   std::unique_ptr<BackgroundTasks> background_tasks_;
   std::unique_ptr<ClusterMetricsCollector> metrics_collector_;
   std::unique_ptr<TransactionCalls> transactions_;  // Executor 0.
+  std::unique_ptr<ClusterShareBackend> share_backend_;
+  std::unique_ptr<ShareService> shares_;
 
   // Executor 0.
   std::shared_ptr<const MetadataImage> seen_ = MetadataImage::Empty();  // By OnApplied.

@@ -2,6 +2,8 @@
 #include <utility>
 
 #include "broker/broker_core.h"
+#include "broker/share/cluster/cluster_share_backend.h"
+#include "broker/share/share_service.h"
 #include "storage/append_journal.h"
 
 namespace garam {
@@ -50,6 +52,8 @@ void BrokerCore::Stop(Task done) {
     background_tasks_->Stop();
     cluster_.Disconnect();
     transactions_->Stop();
+    shares_->Stop();
+    share_backend_->Stop();
     for (const auto& shard : shards_) {
       shard->executor().Post([shard = shard.get()] { shard->StopWitnesses(); });
     }

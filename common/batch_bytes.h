@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -22,9 +23,15 @@ inline void AppendVarint(std::string& out, int64_t value) {
   out.push_back(static_cast<char>(raw));
 }
 
-// A record without headers, of its batch's first timestamp; no key or value: a null one.
+struct HeaderView {
+  std::string_view key;
+  std::string_view value;
+};
+
+// Appends a record with its batch's first timestamp. An absent key or value is null.
 inline void AppendRecord(std::string& out, size_t position, std::optional<std::string_view> key,
-                         std::optional<std::string_view> value) {
+                         std::optional<std::string_view> value,
+                         std::span<const HeaderView> headers = {}) {
   std::string body(1, '\0');  // Attributes: none is defined.
   body.reserve(key.value_or("").size() + value.value_or("").size() + 32);
   AppendVarint(body, 0);  // Timestamp delta.
@@ -33,7 +40,13 @@ inline void AppendRecord(std::string& out, size_t position, std::optional<std::s
     AppendVarint(body, bytes ? static_cast<int64_t>(bytes->size()) : -1);
     body += bytes.value_or("");
   }
-  AppendVarint(body, 0);  // Headers.
+  AppendVarint(body, static_cast<int64_t>(headers.size()));
+  for (const HeaderView& header : headers) {
+    for (const std::string_view bytes : {header.key, header.value}) {
+      AppendVarint(body, static_cast<int64_t>(bytes.size()));
+      body += bytes;
+    }
+  }
   AppendVarint(out, static_cast<int64_t>(body.size()));
   out += body;
 }

@@ -112,8 +112,6 @@ class Cluster {
   std::set<NodeId> live_brokers() const { return WithoutControllers(nodes_.serving()); }
   std::set<NodeId> listed_brokers() const;
   bool is_failing_over() const { return nodes_.IsFailingOver(); }
-  // See NodeManager::IsThere.
-  bool IsReachable(NodeId node) const { return nodes_.IsThere(node); }
   bool may_be_cut_off() const { return !nodes_.silent().empty(); }
   ReplicaView replica_view() const;
   std::set<NodeId> available_nodes() const { return metadata_.AvailableNodes(); }

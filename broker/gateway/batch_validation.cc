@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "broker/config/topic_packing.h"
 #include "common/batch_bytes.h"
 #include "common/compression.h"
 #include "common/crc32c.h"
@@ -172,21 +173,6 @@ void PatchTimes(const Bytes& bytes, bool log_append_time, int64_t max_timestamp_
 absl::Status CheckWithoutRecords(const Bytes& batch, const BatchRules& rules) {
   RETURN_IF_ERROR(CheckFrame(batch.view(), rules.topic));
   return CheckHeader(RecordBatchView(batch.data()), rules);
-}
-
-Packing PackingOf(Compression codec, const TopicConfig& topic) {
-  switch (codec) {
-    case Compression::kGzip:
-      return {codec, topic.gzip_level};
-    case Compression::kLz4:
-      return {codec, topic.lz4_level};
-    case Compression::kZstd:
-      return {codec, topic.zstd_level};
-    case Compression::kNone:
-    case Compression::kSnappy:
-      break;
-  }
-  return {codec, 0};
 }
 
 Compression CodecOf(const RecordBatchView& batch) {

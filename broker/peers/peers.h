@@ -218,6 +218,7 @@ class PeerEvents {
   virtual void OnUncleanElectionsRequested(std::vector<RaftGroupId> groups) = 0;
   virtual void OnMetricsRequest(MetricsRequest question, MetricsDone done) = 0;
   virtual void OnTransactionsAsked(std::vector<TransactionCall> calls, TransactionsDone done) = 0;
+  // `done` may be called on any thread.
   virtual void OnShareCall(std::string request,
                            absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) = 0;
   // Called on the executor of the shard whose loop read the messages; the core hands them on to

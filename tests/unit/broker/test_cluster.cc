@@ -142,8 +142,9 @@ void TestCluster::Start(NodeId id) {
                       [&node] { node.ready = true; },
                       [](absl::Status reason) { FAIL() << reason; }};
   ++node.starts;
-  node.planes = std::make_unique<sim::Planes>(sim::Planes::Env{
-      *this, id, [this](NodeId other) -> BrokerCore& { return core(other); }, [](auto&) {}});
+  node.planes = std::make_unique<sim::Planes>(
+      sim::Planes::Env{*this, id, [this](NodeId other) -> BrokerCore& { return core(other); },
+                       [](auto&) {}, nullptr, /*delays_share_calls=*/false});
   node.core = std::make_unique<BrokerCore>(std::move(config), std::move(env));
   node.core->Start(*node.planes, *node.planes);
   TellStreams(id, true);
