@@ -4,9 +4,9 @@
 
 #include <utility>
 
-#include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/group_calls.h"
 #include "broker/gateway/handlers/handlers.h"
+#include "broker/gateway/handlers/heartbeat_response.h"
 #include "common/status.h"
 #include "coordinator/metadata/features.h"
 
@@ -44,22 +44,7 @@ ConsumerHeartbeat ToHeartbeat(const Request& request,
 }
 
 void AnswerWith(Request& request, absl::StatusOr<ConsumerHeartbeatAnswer> answer) {
-  ConsumerGroupHeartbeatResponse response;
-  if (!answer.ok()) {
-    response.error_code = ToErrorCode(answer.status());
-    response.error_message = std::string(answer.status().message());
-    return request.Answer(response);
-  }
-  response.member_id = std::move(answer->member_id);
-  response.member_epoch = answer->epoch;
-  response.heartbeat_interval_ms = answer->heartbeat_interval_ms;
-  if (answer->assignment) {
-    response.assignment.emplace();
-    for (auto& [topic, partitions] : *answer->assignment) {
-      response.assignment->topic_partitions.push_back({topic, std::move(partitions)});
-    }
-  }
-  request.Answer(response);
+  RespondToHeartbeat<ConsumerGroupHeartbeatResponse>(request, std::move(answer));
 }
 
 }  // namespace

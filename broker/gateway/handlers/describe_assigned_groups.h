@@ -1,5 +1,5 @@
-// The common part of the handlers that describe broker-assigned groups: ConsumerGroupDescribe and
-// StreamsGroupDescribe.
+// The common part of the handlers that describe broker-assigned groups: ConsumerGroupDescribe,
+// ShareGroupDescribe and StreamsGroupDescribe.
 //
 // Threads: the request's shard.
 #pragma once
@@ -51,7 +51,9 @@ void DescribeAssignedGroups(
           auto& entry = described.members.emplace_back();
           entry.member_id = std::move(member.id);
           entry.member_epoch = member.epoch;
-          entry.instance_id = std::move(member.facts.instance_id);
+          if constexpr (requires { entry.instance_id; }) {
+            entry.instance_id = std::move(member.facts.instance_id);
+          }
           entry.rack_id = std::move(member.facts.rack);
           entry.client_id = std::move(member.facts.client_id);
           entry.client_host = std::move(member.facts.client_host);

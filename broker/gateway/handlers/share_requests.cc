@@ -11,15 +11,6 @@
 namespace garam {
 namespace {
 
-// Kafka's limit is in characters. The limit in bytes only matters for text that is not UTF-8.
-bool IsValidShareMemberId(std::string_view id) {
-  constexpr size_t kCharactersMax = 36;
-  constexpr size_t kCharacterBytesMax = 4;
-  const auto begins_character = [](char byte) { return (byte & 0xC0) != 0x80; };
-  return !id.empty() && id.size() <= kCharactersMax * kCharacterBytesMax &&
-         std::cmp_less_equal(std::ranges::count_if(id, begins_character), kCharactersMax);
-}
-
 // The checks that do not depend on the window. Kafka makes them first, and on every broker.
 absl::Status CheckShareAcknowledgements(const std::vector<Acknowledgement>& acknowledgements,
                                         bool renews) {
@@ -60,6 +51,15 @@ absl::StatusOr<std::shared_ptr<Partition>> FindAcknowledgedPartition(
 }
 
 }  // namespace
+
+// Kafka's limit is in characters. The limit in bytes only matters for text that is not UTF-8.
+bool IsValidShareMemberId(std::string_view id) {
+  constexpr size_t kCharactersMax = 36;
+  constexpr size_t kCharacterBytesMax = 4;
+  const auto begins_character = [](char byte) { return (byte & 0xC0) != 0x80; };
+  return !id.empty() && id.size() <= kCharactersMax * kCharacterBytesMax &&
+         std::cmp_less_equal(std::ranges::count_if(id, begins_character), kCharactersMax);
+}
 
 absl::StatusOr<ShareMember> CheckShareMember(Request& request,
                                              std::optional<std::string_view> group_id,

@@ -23,6 +23,9 @@
 
 namespace garam {
 
+// Whether `id` has 1 to 36 characters.
+bool IsValidShareMemberId(std::string_view id);
+
 // Checks the feature, both IDs and the right to read the group, in Kafka's order.
 absl::StatusOr<ShareMember> CheckShareMember(Request& request,
                                              std::optional<std::string_view> group_id,
