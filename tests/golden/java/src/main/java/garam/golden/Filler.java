@@ -14,6 +14,7 @@ import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.apache.kafka.common.protocol.types.Schema;
 import org.apache.kafka.common.protocol.types.TaggedFields;
 import org.apache.kafka.common.protocol.types.Type;
+import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
@@ -54,8 +55,12 @@ final class Filler {
       if (Modifier.isStatic(field.getModifiers())) continue;
       Type type = typeOf(schema, field.getName());
       if (type == null) continue;
-      if (mode == Mode.FRESH && !holdsStructs(type)) continue;
       field.setAccessible(true);
+      // Kafka's records default to null even where it cannot encode null, as in ShareFetch.
+      if (field.getType() == BaseRecords.class && !type.isNullable()) {
+        field.set(message, MemoryRecords.EMPTY);
+      }
+      if (mode == Mode.FRESH && !holdsStructs(type)) continue;
       field.set(message, value(type, field, field.get(message)));
     }
     if (mode == Mode.TAGGED && flexible) {
