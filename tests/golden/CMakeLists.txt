@@ -26,7 +26,7 @@ target_compile_definitions(golden_test PRIVATE
   GARAM_GOLDEN_DIR="${CMAKE_CURRENT_SOURCE_DIR}/data")
 
 garam_test(consumer_records_test
-  SOURCES consumer_records_test.cc golden_file.cc streams_records_test.cc
+  SOURCES consumer_records_test.cc golden_file.cc streams_records_test.cc share_records_test.cc
   DEPS garam_groups)
 target_compile_definitions(consumer_records_test PRIVATE
   GARAM_GOLDEN_DIR="${CMAKE_CURRENT_SOURCE_DIR}/data")

@@ -38,7 +38,8 @@ const GoldenCase& FullCaseOf(const GoldenCase& tagged) {
 }
 
 // Kafka has no classes that could write golden bytes for these messages.
-bool IsOfGaramOnlyApi(const MessageOps& ops) {
+bool IsGaramOnlyMessage(const MessageOps& ops) {
+  if (ops.name.starts_with("SharePartitionState")) return true;
   return std::ranges::any_of(kApis, [&](const ApiInfo& api) {
     const std::string name(api.name);
     return IsGaramOnly(api.key) && (ops.name == name + "Request" || ops.name == name + "Response");
@@ -50,7 +51,7 @@ TEST(GoldenTest, CoversEveryCaseOfEveryVersionOfEveryMessage) {
   for (const GoldenCase& golden : AllGolden().cases)
     seen[{golden.message, golden.version}].insert(golden.name);
   for (const MessageOps& ops : AllMessages()) {
-    if (IsOfGaramOnlyApi(ops)) continue;
+    if (IsGaramOnlyMessage(ops)) continue;
     for (int16_t version = ops.min_version; version <= ops.max_version; ++version) {
       std::set<std::string> wanted = {"default", "fresh", "bare", "empty", "null", "full"};
       if (version >= ops.first_flexible_version) wanted.insert("tagged");

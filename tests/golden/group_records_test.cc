@@ -218,6 +218,7 @@ TEST(GroupRecordsTest, AreThoseThatKafkaWrites) {
   for (const GoldenRecord& golden : ReadGolden(GARAM_GOLDEN_DIR).records) {
     SCOPED_TRACE(golden.name);
     if (golden.name.starts_with("streams_")) continue;  // streams_records_test.cc
+    if (golden.name.starts_with("share_")) continue;    // share_records_test.cc
     const auto found = ours.find(golden.name);
     ASSERT_NE(found, ours.end());
     const Record& record = found->second;

@@ -51,6 +51,7 @@ final class GroupRecords {
     records.writeConsumerGroup();
     records.writeMembers();
     StreamsRecords.write(records, TIME_MS);
+    ShareRecords.write(records, TOPIC, TIME_MS);
   }
 
   void write(String name, CoordinatorRecord record) {
