@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "common/endian.h"
 #include "common/restore.h"
 #include "common/status.h"
 #include "common/varint.h"
@@ -108,6 +109,10 @@ absl::Status ShareDelivery::ForEach(absl::FunctionRef<bool(const ShareRecord&)> 
   for (std::string_view rest = batches.view(); continues && !cursor.at_end();) {
     ASSIGN_OR_RETURN(const std::optional<RecordBatchView> batch,
                      NextFetchedBatch(rest, checks_crcs));
+    if (!batch && rest.size() >= sizeof(int64_t) &&
+        LoadBigEndian<int64_t>(rest.data()) <= acquired.back().last_offset) {
+      return MakeError(Errc::kCorruptRecord, "a batch with acquired records is truncated");
+    }
     if (!batch) break;
     rest.remove_prefix(batch->size_bytes());
     if (batch->control() || batch->next_offset().value() <= cursor.next()) continue;

@@ -13,6 +13,7 @@ import pytest
 import garam_tools
 import kafka_tools
 import secure
+import share_wire
 from cluster import PATIENCE, Cluster, eventually
 from test_command_parity import run_both
 
@@ -41,6 +42,8 @@ def security(tmp_path_factory):
     try:
         made.cluster.start().create_topic("orders", 1)
         run("produce", "orders", "first", env=as_user(made, secure.ADMIN))
+        for group in "console-share-consumer", "perf-share-consumer":
+            share_wire.set_group_configs(made.cluster, group, {"share.auto.offset.reset": "earliest"})
         yield made
     finally:
         made.cluster.close()
@@ -226,6 +229,7 @@ LOGINS = [
     ("kafka-console-consumer --command-config {} --topic orders --from-beginning --max-messages 1", "first"),
     ("kafka-console-consumer --consumer.config {} --topic orders --partition 0 --offset 0 --max-messages 1", "first"),
     ("kafka-console-producer --producer.config {} --topic orders --sync", ""),
+    ("kafka-console-share-consumer --command-config {} --topic orders --max-messages 1 --timeout-ms 20000", "first"),
     ("kafka-consumer-groups --command-config {} --list", ""),
     ("kafka-consumer-perf-test --command-config {} --topic orders --num-records 1", "start.time"),
     ("kafka-features --command-config {} describe", "metadata.version"),
@@ -237,6 +241,7 @@ LOGINS = [
     ("kafka-producer-perf-test --command-config {} --topic orders --num-records 1 --record-size 1 --throughput -1",
      "1 records sent"),
     ("kafka-reassign-partitions --command-config {} --list", "No partition reassignments"),
+    ("kafka-share-consumer-perf-test --command-config {} --topic orders --num-records 1", "start.time"),
     ("kafka-share-groups --command-config {} --list", ""),
     ("kafka-streams-groups --command-config {} --list", ""),
     ("kafka-topics --command-config {} --list", "orders"),

@@ -58,3 +58,5 @@ garam_test(backup_test TOOLS
 garam_test(share_admin_test TOOLS
   SOURCES backup/share_groups_test.cc garam/share_group_test.cc
   DEPS garam_own_commands)
+
+garam_test(share_consumer_test TOOLS SOURCES client/share_consumer_test.cc DEPS garam_share_consumer)
