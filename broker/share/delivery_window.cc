@@ -37,6 +37,9 @@ void ForEachTypeRun(const Acknowledgement& acknowledgement, Visit visit) {
 absl::Status CheckAcknowledgements(std::span<const Acknowledgement> acknowledgements) {
   Offset previous(-1);
   for (const Acknowledgement& each : acknowledgements) {
+    if (each.first == previous && previous >= Offset(0)) {
+      return MakeError(Errc::kInvalidRecordState, "an offset is acknowledged twice");  // As Kafka.
+    }
     if (each.first <= previous || each.last < each.first) {
       return InvalidRequest("the acknowledged ranges must be ascending and must not overlap");
     }
