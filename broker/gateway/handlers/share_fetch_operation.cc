@@ -12,13 +12,15 @@ namespace {
 
 using kafka::ShareFetchResponse;
 
-// Clients repeat a failed fetch at once, so a broker that has no memory for a window delays them.
-constexpr Duration kShareOverloadThrottle = Millis(100);
+// Clients repeat a failed fetch at once, so they are delayed if a window cannot be loaded.
+constexpr Duration kShareLoadThrottle = Millis(100);
 
 // The Java client fails its application for most error codes. It retries after
-// OFFSET_NOT_AVAILABLE, so transient errors get that code.
+// OFFSET_NOT_AVAILABLE, so transient errors get that code. It also retries after
+// UNKNOWN_SERVER_ERROR, which Kafka returns until a heartbeat has created the group.
 kafka::ErrorCode ShareFetchErrorCode(const absl::Status& error) {
   const Errc errc = ErrcOf(error);
+  if (errc == Errc::kGroupNotFound) return kafka::ErrorCode::kUnknownServerError;
   const bool transient = errc == Errc::kLeaderNotReady || errc == Errc::kThrottled ||
                          errc == Errc::kTimedOut || errc == Errc::kCoordinatorNotAvailable;
   return transient ? kafka::ErrorCode::kOffsetNotAvailable : ToErrorCode(error);
@@ -145,16 +147,17 @@ void ShareFetchOperation::OnAcknowledged(ShareAcknowledgeItems items) {
 
 void ShareFetchOperation::OnFetched(ShareService::FetchResults results) {
   fetch_ = nullptr;
-  bool overloaded = false;
+  bool cannot_load = false;
   for (size_t i = 0; i < results.size(); ++i) {
     if (results[i].ok()) {
       record_bytes_ += results[i]->bytes();
-    } else if (ErrcOf(results[i].status()) == Errc::kThrottled) {
-      overloaded = true;
+    } else {
+      const Errc errc = ErrcOf(results[i].status());
+      cannot_load = cannot_load || errc == Errc::kThrottled || errc == Errc::kGroupNotFound;
     }
     results_[positions_[i]] = std::move(results[i]);
   }
-  if (overloaded && record_bytes_ == 0) request_->Throttle(kShareOverloadThrottle);
+  if (cannot_load && record_bytes_ == 0) request_->Throttle(kShareLoadThrottle);
   request_->HoldForAnswer(request_->services().memory->answers.ChargeAnyway(record_bytes_));
   FinishPart();
 }

@@ -6,35 +6,14 @@
 #include "absl/strings/str_cat.h"
 #include "broker/gateway/access.h"
 #include "broker/gateway/handlers/group_features.h"
+#include "broker/share/delivery_window.h"
 #include "common/status.h"
 
 namespace garam {
 namespace {
 
-// The checks that do not depend on the window. Kafka makes them first, and on every broker.
-absl::Status CheckShareAcknowledgements(const std::vector<Acknowledgement>& acknowledgements,
-                                        bool renews) {
-  const auto invalid = [](const char* why) { return MakeError(Errc::kInvalidRequest, why); };
-  const AcknowledgeType type_max = renews ? AcknowledgeType::kRenew : AcknowledgeType::kReject;
-  Offset previous_last(-1);
-  for (const auto& [first, last, types] : acknowledgements) {
-    if (first > last || first < previous_last) {
-      return invalid("the acknowledged offsets are not in ascending order");
-    }
-    // The difference of two offsets can exceed an int64_t.
-    const uint64_t span =
-        static_cast<uint64_t>(last.value()) - static_cast<uint64_t>(first.value());
-    if (types.empty() || (types.size() > 1 && types.size() - 1 != span)) {
-      return invalid("an acknowledgement batch needs one type, or one for each offset");
-    }
-    for (const AcknowledgeType type : types) {
-      if (type < AcknowledgeType::kGap || type > type_max) {
-        return invalid("an acknowledgement type is unknown, or is a renewal without IsRenewAck");
-      }
-    }
-    previous_last = last;
-  }
-  return absl::OkStatus();
+bool HasShareRenewal(const Acknowledgement& acknowledgement) {
+  return std::ranges::count(acknowledgement.types, AcknowledgeType::kRenew) > 0;
 }
 
 // Returns null if the item has nothing to acknowledge.
@@ -43,7 +22,10 @@ absl::StatusOr<std::shared_ptr<Partition>> FindAcknowledgedPartition(
   absl::StatusOr<std::shared_ptr<Partition>> partition =
       broker.Find(item.key.topic_id, item.key.partition);
   if (!partition.ok() && ErrcOf(partition.status()) == Errc::kUnknownTopicId) return partition;
-  RETURN_IF_ERROR(CheckShareAcknowledgements(item.acknowledgements, renews));
+  RETURN_IF_ERROR(CheckAcknowledgements(item.acknowledgements));
+  if (!renews && std::ranges::any_of(item.acknowledgements, HasShareRenewal)) {
+    return MakeError(Errc::kInvalidRequest, "a renewal needs IsRenewAck");
+  }
   RETURN_IF_ERROR(topics.Check(item.key.topic_id));
   const bool exists = partition.ok() || ErrcOf(partition.status()) == Errc::kNotLeader;
   if (exists && item.acknowledgements.empty()) return std::shared_ptr<Partition>();
