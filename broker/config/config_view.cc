@@ -229,6 +229,8 @@ std::vector<ShownConfig> ShowResourceConfigs(ConfiguredKind kind, std::string_vi
       for (ConfigSynonym& synonym : BrokerSynonyms({key}, broker->fallback, image, config)) {
         synonyms.push_back(std::move(synonym));
       }
+    } else if (group) {
+      synonyms.push_back({std::string(option.name), option.fallback, ConfigSource::kDefault});
     }
     const std::string value = synonyms.empty() ? option.fallback : *synonyms.front().value;
     all.push_back(Shown(option, option.name, value, std::move(synonyms)));

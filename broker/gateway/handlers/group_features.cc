@@ -37,6 +37,9 @@ void EnsureFeatureClusterLevel(const RequestPtr& request, std::string_view featu
   // enable a feature that an operator has just disabled.
   const FeatureUpdate confirmation{std::string(feature), FeatureLevelOf(*image, feature),
                                    FeatureUpdateKind::kSafeDowngrade};
+  if (confirmation.level == 0) {  // It was disabled after the handler checked it.
+    return std::move(done)(MakeError(Errc::kCoordinatorNotAvailable, confirmation.name + " is 0"));
+  }
   if (ClusterLevelOf(*image) >= ClusterLevelFor(confirmation)) {
     return std::move(done)(absl::OkStatus());
   }

@@ -22,7 +22,7 @@ garam_test(broker_config_test
   SOURCES app/command_line_test.cc config/config_cluster_keys_test.cc config/config_listeners_test.cc config/config_load_test.cc config/config_registry_test.cc
           config/config_image_security_test.cc config/config_security_test.cc
           config/config_sources_test.cc config/config_topic_test.cc config/config_view_test.cc config/peer_security_test.cc config/released_settings_test.cc
-          ${CMAKE_SOURCE_DIR}/broker/app/command_line.cc
+          ${CMAKE_SOURCE_DIR}/broker/app/command_line.cc config/share_config_test.cc
   DEPS garam_config)
 target_compile_definitions(broker_config_test PRIVATE
   GARAM_RELEASED_SETTINGS_DIR="${CMAKE_SOURCE_DIR}/tests/released_settings")
@@ -53,3 +53,7 @@ garam_test(events_test
 garam_test(topic_cost_test
   SOURCES test_cluster.cc topic_cost_test.cc ${CMAKE_SOURCE_DIR}/tests/sim/planes.cc
   DEPS garam_broker garam_storage_fakes garam_testing)
+
+garam_test(share_test
+  SOURCES share/delivery_window_model_test.cc share/delivery_window_test.cc share/share_service_test.cc
+  DEPS garam_share garam_fetch garam_groups garam_metadata garam_testing garam_transactions)

@@ -130,7 +130,7 @@ TEST_F(ConfigViewTest, TheDefaultsOfAllBrokersAreOnlyWhatIsSetForThem) {
 
 TEST_F(ConfigViewTest, GroupsHaveTheSettingsOfTheirProtocols) {
   const auto all = ShowResourceConfigs(ConfiguredKind::kGroup, "g", *image_, config_);
-  ASSERT_EQ(all.size(), 9U);
+  ASSERT_EQ(all.size(), 20U);
   EXPECT_EQ(all[2].config.name, "consumer.session.timeout.ms");
   EXPECT_EQ(all[2].config.value, "45000");
   EXPECT_EQ(all[2].config.source, ConfigSource::kDefault);
@@ -138,12 +138,13 @@ TEST_F(ConfigViewTest, GroupsHaveTheSettingsOfTheirProtocols) {
 
 TEST_F(ConfigViewTest, WhatIsSetForGroupsIsChecked) {
   const auto refusal = [this](ConfigMap configs) {
-    const absl::Status status = TakeResourceConfigs(ConfiguredKind::kGroup, config_, configs);
+    const absl::Status status =
+        TakeResourceConfigs(ConfiguredKind::kGroup, *image_, config_, configs);
     EXPECT_EQ(ErrcOf(status), Errc::kInvalidConfig);
     return std::string(status.message());
   };
   ConfigMap good = {{"consumer.session.timeout.ms", " +50000"}};
-  EXPECT_TRUE(TakeResourceConfigs(ConfiguredKind::kGroup, config_, good).ok());
+  EXPECT_TRUE(TakeResourceConfigs(ConfiguredKind::kGroup, *image_, config_, good).ok());
   EXPECT_THAT(good, ElementsAre(Pair("consumer.session.timeout.ms", "50000")));
   EXPECT_EQ(refusal({{"session.timeout.ms", "1"}}),
             "Unknown group config name: session.timeout.ms");
@@ -160,7 +161,7 @@ TEST_F(ConfigViewTest, WhatIsSetForGroupsIsChecked) {
             "streams.session.timeout.ms must be in the range 45000 to 60000 inclusive.");
   ConfigMap of_streams = {{"streams.initial.rebalance.delay.ms", "100000"},
                           {"streams.rack.aware.assignment.tags", "zone, rack"}};
-  EXPECT_TRUE(TakeResourceConfigs(ConfiguredKind::kGroup, config_, of_streams).ok());
+  EXPECT_TRUE(TakeResourceConfigs(ConfiguredKind::kGroup, *image_, config_, of_streams).ok());
   config_.given["group.consumer.min.session.timeout.ms"] = "100";
   EXPECT_EQ(refusal({{"consumer.session.timeout.ms", "4000"}}),
             "consumer.session.timeout.ms must be greater than consumer.heartbeat.interval.ms");
@@ -168,7 +169,7 @@ TEST_F(ConfigViewTest, WhatIsSetForGroupsIsChecked) {
 
 TEST_F(ConfigViewTest, WhatIsSetForClientMetricsIsChecked) {
   const auto check = [this](ConfigMap configs) {
-    return TakeResourceConfigs(ConfiguredKind::kClientMetrics, config_, configs);
+    return TakeResourceConfigs(ConfiguredKind::kClientMetrics, *image_, config_, configs);
   };
   EXPECT_TRUE(check({{"interval.ms", "100"},
                      {"metrics", "org.apache.kafka.producer.,*"},

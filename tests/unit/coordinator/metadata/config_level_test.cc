@@ -72,5 +72,19 @@ TEST_F(ConfigLevelTest, ARestoreIdCanBeChangedButNotAdded) {
   EXPECT_THAT(set_id("empty", {{"garam.restore.id", ""}}), HasErrc(Errc::kInvalidConfig));
 }
 
+TEST_F(ConfigLevelTest, TheConfigsOfShareGroupsNeedAndRaiseTheirLevel) {
+  const auto plan = [&](const char* key) {
+    return PlanConfigChange(*image_, defaults_,
+                            {.group = "g", .edits = {{key, ConfigOp::kSet, "1"}}});
+  };
+  Register(BrokerOf(3));
+  Apply(plan("consumer.session.timeout.ms"));
+  EXPECT_EQ(ClusterLevelOf(*image_), 1u);
+  EXPECT_THAT(plan("share.session.timeout.ms").status(), HasErrc(Errc::kUnsupportedVersion));
+  Register(NewBroker(3));
+  Apply(plan("errors.deadletterqueue.topic.name"));
+  EXPECT_EQ(ClusterLevelOf(*image_), kShareGroupsLevel);
+}
+
 }  // namespace
 }  // namespace garam

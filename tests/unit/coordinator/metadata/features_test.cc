@@ -80,6 +80,7 @@ TEST_F(FeaturesTest, ANewClusterHasTheLevelsOfItsBuild) {
   Apply(FirstFeatureLevels());
   EXPECT_EQ(Level("metadata.version"), 33);
   EXPECT_EQ(Level("group.version"), 1);
+  EXPECT_EQ(Level("share.version"), 2);
   EXPECT_EQ(Level("transaction.version"), 2);
 }
 
@@ -132,6 +133,18 @@ TEST_F(FeaturesTest, ConfirmingAFeatureOfANewClusterPutsItsClusterLevelInForce) 
   EXPECT_EQ(ClusterLevelOf(*image_), kTransactionsLevel);
   EXPECT_EQ(Level("streams.version"), 1);
   EXPECT_EQ(PlanFeatureUpdates(*image_, {{"streams.version", 1, kSafeDowngrade}}).value(), "");
+}
+
+TEST_F(FeaturesTest, ShareGroupsAreEnabledOnlyWhenEveryBrokerSupportsThem) {
+  EXPECT_EQ(Level("share.version"), 0);
+  BrokerImage older = NewBroker(1);
+  older.format_max = kShareGroupsLevel - 1;
+  Register(older);
+  EXPECT_THAT(Update("share.version", 1, kUpgrade), FailsWith(Errc::kUnsupportedVersion));
+  Register(NewBroker(1));
+  EXPECT_THAT(Update("share.version", 3, kUpgrade), FailsWith(Errc::kInvalidUpdateVersion));
+  ASSERT_THAT(Update("share.version", 1, kUpgrade), IsOk());
+  EXPECT_EQ(ClusterLevelOf(*image_), kShareGroupsLevel);
 }
 
 }  // namespace

@@ -304,7 +304,7 @@ TEST_F(ConfigHandlersTest, WhatIsSetForAGroupIsShownBesideTheDefaults) {
                          {.client_metrics = "m", .edits = {{"metrics", ConfigOp::kSet, "*"}}}));
   UseImage();
   const auto group = Describe(About(kGroup, "g"));
-  ASSERT_THAT(group.configs, SizeIs(9));
+  ASSERT_THAT(group.configs, SizeIs(20));
   EXPECT_EQ(group.configs[1].config_source, 5);
   EXPECT_EQ(group.configs[2].name, "consumer.session.timeout.ms");
   EXPECT_EQ(group.configs[2].value, "50000");
