@@ -85,6 +85,8 @@ void HandleAlterShareGroupOffsets(RequestPtr request) {
   }
   if (!admitted.ok()) return FailShareOffsetsReset(*request, admitted);
   auto reset = std::make_shared<const ShareOffsetsReset>(PlanShareOffsetsReset(*request, *message));
+  // As in Kafka, a request that changes nothing creates no group.
+  if (reset->starts.empty() && !reset->group.empty()) return request->Answer(reset->response);
   EnsureFeatureClusterLevel(request, kShareVersionFeature,
                             [request, reset](const absl::Status& level) {
                               if (!level.ok()) return FailShareOffsetsReset(*request, level);

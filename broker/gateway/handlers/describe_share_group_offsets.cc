@@ -112,7 +112,7 @@ class DescribeShareOffsetsOperation
         }));
   }
 
-  // Returns the partitions that may have a state. As in Kafka, an unknown topic is no error.
+  // Returns those that may have a state. As in Kafka, an unknown topic or partition is no error.
   std::vector<TopicIdPartition> AddNamedPartitions(const NamedGroup& named, GroupResult& group) {
     std::vector<TopicIdPartition> wanted;
     for (const auto& [name, indexes] : *named.topics) {
@@ -128,8 +128,6 @@ class DescribeShareOffsetsOperation
         partition.start_offset = -1;
         if (topic == nullptr) {
           SetErrorAndMessage(partition, access);
-        } else if (topic->Find(index) == nullptr) {
-          SetErrorAndMessage(partition, NoSuchTopicPartition());
         } else {
           wanted.emplace_back(topic->id, index);
         }
