@@ -11,6 +11,9 @@ garam_test(gateway_handlers_test
           handlers/acl_handlers_test.cc handlers/user_handlers_test.cc handlers/events_handler_test.cc
   DEPS garam_gateway garam_testing)
 target_compile_definitions(gateway_handlers_test PRIVATE GARAM_ACLS_PAGE="${CMAKE_SOURCE_DIR}/docs/acls.md")
+garam_test(share_gateway_test
+  SOURCES share_sessions_test.cc handlers/share_fetch_test.cc handlers/share_group_handlers_test.cc
+  DEPS garam_gateway garam_testing)
 garam_test(gateway_test THREADS
   SOURCES gateway_test.cc login_test.cc ../security/audit_log_test.cc ../security/fair_pool_test.cc
   DEPS garam_gateway garam_testing)
