@@ -34,6 +34,7 @@ END_TO_END = {
     "broker/quota/": "admin",
     "broker/replica/": "disks durability_trace failover log_start",
     "broker/cluster_metrics/": "metrics monitoring",
+    "broker/share/cluster/": "share_dead_letters",
     "broker/transactions/": "bank decided_transactions transactions",
     "broker/upkeep/": "compaction disks retention",
     "cli/": "command_parity garam",

@@ -129,6 +129,14 @@ garam_corpus(FOR control_fuzzer COMMAND make_control_corpus DEPENDS make_control
 garam_fuzzer(control_fuzzer SOURCES control_fuzzer.cc DEPS garam_fuzz_control)
 
 garam_corpus(
+  FOR share_call_fuzzer
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/make_share_call_corpus.py
+  DEPENDS make_share_call_corpus.py)
+garam_fuzzer(share_call_fuzzer
+  SOURCES share_call_fuzzer.cc ${CMAKE_SOURCE_DIR}/broker/share/cluster/share_call_codec.cc
+  DEPS garam_common garam_proto)
+
+garam_corpus(
   FOR frame_assembler_fuzzer
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/make_frames_corpus.py
           ${CMAKE_SOURCE_DIR}/tests/golden/data

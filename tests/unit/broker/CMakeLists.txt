@@ -57,3 +57,9 @@ garam_test(topic_cost_test
 garam_test(share_test
   SOURCES share/delivery_window_model_test.cc share/delivery_window_test.cc share/share_service_test.cc
   DEPS garam_share garam_fetch garam_groups garam_metadata garam_testing garam_transactions)
+
+garam_test(share_backend_test
+  SOURCES share/cluster/dead_letter_batch_test.cc share/cluster/letter_admission_test.cc
+          share/cluster/share_backend_cluster_test.cc share/cluster/share_call_codec_test.cc
+          share/cluster/share_caller_test.cc test_cluster.cc ${CMAKE_SOURCE_DIR}/tests/sim/planes.cc
+  DEPS garam_broker garam_storage_fakes garam_testing)

@@ -1,0 +1,77 @@
+// ClusterShareBackend inside whole brokers.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "broker/share/share_service.h"
+#include "common/testing/status_matchers.h"
+#include "tests/unit/broker/test_cluster.h"
+
+namespace garam {
+namespace {
+
+class ShareBackendClusterTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    cluster_.StartAll();
+    ASSERT_TRUE(cluster_.CreateTopic("jobs"));
+  }
+
+  ShareBackend& backend(int node) { return cluster_.core(NodeId(node)).shares().backend(); }
+
+  template <class Result>
+  Result Await(const std::function<void(absl::AnyInvocable<void(Result) &&>)>& start) {
+    std::optional<Result> result;
+    start([&result](Result given) { result = std::move(given); });
+    EXPECT_FALSE(result.has_value()) << "the completion ran inside the call";
+    EXPECT_TRUE(cluster_.RunUntil([&] { return result.has_value(); }));
+    return std::move(result).value();
+  }
+
+  TestCluster cluster_{3};
+};
+
+TEST_F(ShareBackendClusterTest, NoGroupExistsWithoutTheOffsetsTopic) {
+  const auto state = Await<absl::StatusOr<ShareState>>([&](auto done) {
+    backend(2).Load({"workers"}, {Term(1), 1}, 0, std::move(done));
+  });
+  EXPECT_THAT(state, FailsWith(Errc::kGroupNotFound));
+}
+
+TEST_F(ShareBackendClusterTest, AGroupIsNotReportedMissingFromMetadataThatMayBeStale) {
+  cluster_.Kill(NodeId(1));
+  cluster_.Kill(NodeId(3));
+  const auto state = Await<absl::StatusOr<ShareState>>([&](auto done) {
+    backend(2).Load({"workers"}, {Term(1), 1}, 0, std::move(done));
+  });
+  EXPECT_THAT(state, FailsWith(Errc::kTimedOut));
+}
+
+TEST_F(ShareBackendClusterTest, EveryBrokerFindsEndOffsets) {
+  std::optional<Offset> acknowledged;
+  ASSERT_TRUE(cluster_.Produce("jobs", "value", &acknowledged));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return acknowledged.has_value(); }));
+  for (const int node : {1, 2, 3}) {
+    const auto ends = Await<std::vector<absl::StatusOr<Offset>>>([&](auto done) {
+      backend(node).FindEndOffsets({{"other", 0}, {"jobs", 0}, {"jobs", 1}}, 0, std::move(done));
+    });
+    EXPECT_THAT(ends, ::testing::ElementsAre(FailsWith(Errc::kUnknownTopic), Offset(1),
+                                             FailsWith(Errc::kUnknownTopic)));
+  }
+}
+
+TEST_F(ShareBackendClusterTest, SettingsAreCachedUntilTheMetadataChanges) {
+  const std::shared_ptr<const ShareSettings> settings = backend(1).SettingsOf("a", 0);
+  EXPECT_EQ(backend(1).SettingsOf("b", 0), settings);
+  ASSERT_TRUE(cluster_.CreateTopic("more"));
+  EXPECT_NE(backend(1).SettingsOf("a", 0), settings);
+}
+
+TEST_F(ShareBackendClusterTest, AMalformedRequestFromAPeerGetsAnError) {
+  absl::Status status;
+  cluster_.core(NodeId(1)).events().OnShareCall(
+      "\xff", [&](const absl::StatusOr<std::string>& response) { status = response.status(); });
+  EXPECT_THAT(status, FailsWith(Errc::kInvalidRequest));
+}
+
+}  // namespace
+}  // namespace garam
