@@ -27,6 +27,7 @@ END_TO_END = {
     "broker/gateway/share_": "share_delivery share_misuse",
     "broker/gateway/login": "logins secure_clients",
     "broker/security/": "logins",
+    "broker/share/": "share_delivery share_misuse",
     "broker/http/": "console/ http_security metrics",
     "broker/partition/": "compaction hanging_transactions idempotence log_start nearby_reads read_only transactions "
                          "upgrade",

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import base64
 import dataclasses
+import os
 import typing
 import uuid
 from collections.abc import Iterable, Sequence
@@ -29,6 +30,7 @@ INVALID_SHARE_SESSION_EPOCH, FENCED_STATE_EPOCH, SHARE_SESSION_LIMIT_REACHED = 1
 # The coordinator's topic is being created, or its leader is new.
 COORDINATOR_ERRORS = {14, 15, 16}
 
+IS_KAFKA = os.environ.get("GARAMD") == "kafka"
 WAIT = 30
 GROUP_RESOURCE, SET, DELETE = 32, 0, 1
 # Broker settings for tests: short heartbeats, and low bounds for the settings of groups. Kafka accepts them too.
@@ -58,6 +60,16 @@ def topic_id(cluster: Cluster, topic: str) -> bytes:
         (found,) = call(connection, "Metadata", 12, topics=[{"name": topic}], allow_auto_topic_creation=False)["topics"]
     assert found["error_code"] == NONE, f"Metadata of {topic}: {found['error_code']}"
     return bytes(found["topic_id"])
+
+
+def produce(cluster: Cluster, topic: str, *batch_sizes: int, partition: int = 0) -> None:
+    """Appends one batch of each size. A record's value is its position in its batch."""
+    for size in batch_sizes:
+        def is_appended(batch: bytes = wire.batch([b"%d" % i for i in range(size)])) -> bool:
+            with cluster.connect_leader(topic, partition) as connection:
+                return bool(connection.produce(topic, partition, batch).error == NONE)
+
+        eventually(is_appended, WAIT, f"a batch in {topic}-{partition}")
 
 
 def set_group_configs(cluster: Cluster, group: str, configs: dict[str, typing.Any]) -> None:
