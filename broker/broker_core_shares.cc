@@ -49,7 +49,6 @@ void BrokerCore::MakeShares(PeerControl& control) {
                             std::move(done)(created.front().status());
                           });
           },
-      .caught_up_once = [this] { return cluster_.caught_up_once(); },
       .call_bytes_max = ShareMemory(config_, kShareCallsDivisor),
       .letter_bytes_max = ShareMemory(config_, kDeadLettersDivisor)});
   shares_ = std::make_unique<ShareService>(

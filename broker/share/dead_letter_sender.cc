@@ -37,17 +37,9 @@ void DeadLetterSender::Send() {
   }
   if (writer_.stored_revision() < revision_) return;
   writing_ = true;
-  auto done = lifetime_.Guard([this](const absl::StatusOr<Offset>& last) { OnWritten(last); });
-  if (!context_.settings()->dead_letter_topic.empty()) {
-    return context_.backend().WriteDeadLetters(context_.key.group, context_.partition, ranges_,
-                                               std::move(done));
-  }
-  LogWarn(
-      "{}: archiving records without their dead letters, because the group no longer has a "
-      "dead-letter topic",
-      context_.name());
-  context_.executor().Post(
-      [done = std::move(done), last = ranges_.back().last]() mutable { done(last); });
+  context_.backend().WriteDeadLetters(
+      context_.key.group, context_.partition, ranges_,
+      lifetime_.Guard([this](const absl::StatusOr<Offset>& last) { OnWritten(last); }));
 }
 
 void DeadLetterSender::OnWritten(const absl::StatusOr<Offset>& last) {
@@ -66,7 +58,7 @@ void DeadLetterSender::OnFailed(const absl::Status& status) {
   if (error_.ok()) log_from_ = now + kLogFailureAfter;
   error_ = status;
   if (now >= log_from_) {
-    LogWarn("{}: {} records wait for their dead letters: {}", context_.name(),
+    LogWarn("{}: cannot write dead letters ({} waiting): {}", context_.name(),
             window_.count(DeliveryState::kArchiving),
             EscapeControls(std::string(status.message())));
     logged_ = true;

@@ -47,7 +47,8 @@ class ShareBackend {
 
   // Writes one dead letter for each of the first offsets of `ranges`, which are ascending and not
   // empty. `done` receives the last offset whose letter is stored; all before it are stored too.
-  // Every error is retried, including those that only an operator can correct.
+  // Every error is retried, including those that only an operator can correct. If the group no
+  // longer has a dead-letter topic, it succeeds without writing.
   using LettersDone = absl::AnyInvocable<void(absl::StatusOr<Offset>) &&>;
   virtual void WriteDeadLetters(const std::string& group, std::shared_ptr<Partition> source,
                                 std::vector<DeliveryRange> ranges, LettersDone done) = 0;

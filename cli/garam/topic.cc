@@ -97,7 +97,7 @@ absl::StatusOr<int> Create(Session& session) {
   });
 }
 
-boost::json::value OrNull(int32_t node) {
+boost::json::value NodeIdOrNull(int32_t node) {
   return node < 0 ? boost::json::value() : boost::json::value(node);
 }
 
@@ -124,14 +124,14 @@ Table PartitionsOfTopic(client::Client& client, const Topic& topic,
     const int32_t index = partition.partition_index;
     const bool is_in_sync = partition.isr_nodes.size() == partition.replica_nodes.size();
     const bool is_read_only = read_only.partitions.contains({*topic.name, index});
-    table.Add(
-        {index,
-         {OrNull(partition.leader_id), partition.leader_id < 0 ? Colour::kBad : Colour::kNone},
-         ListOf(partition.replica_nodes),
-         {ListOf(partition.isr_nodes), is_in_sync ? Colour::kNone : Colour::kWarning},
-         offset(starts, index),
-         offset(ends, index),
-         {is_read_only, is_read_only ? Colour::kBad : Colour::kNone}});
+    table.Add({index,
+               {NodeIdOrNull(partition.leader_id),
+                partition.leader_id < 0 ? Colour::kBad : Colour::kNone},
+               ListOf(partition.replica_nodes),
+               {ListOf(partition.isr_nodes), is_in_sync ? Colour::kNone : Colour::kWarning},
+               offset(starts, index),
+               offset(ends, index),
+               {is_read_only, is_read_only ? Colour::kBad : Colour::kNone}});
   }
   if (read_only.partitions.empty()) table.HideLastColumn();
   return table;

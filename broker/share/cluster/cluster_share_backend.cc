@@ -7,6 +7,8 @@
 #include "absl/container/flat_hash_map.h"
 #include "broker/config/share_config.h"
 #include "broker/share/cluster/share_call_codec.h"
+#include "common/escape.h"
+#include "common/logging.h"
 #include "common/partial_responses.h"
 #include "common/status.h"
 #include "coordinator/groups/group_coordinator.h"
@@ -37,10 +39,6 @@ bool HasWaitingLetters(const ShareState& state) {
   return std::ranges::any_of(state.ranges, [](const DeliveryRange& range) {
     return range.state == DeliveryState::kArchiving;
   });
-}
-
-bool IsResumeLetters(const ShareCall& call) {
-  return std::holds_alternative<ResumeLettersCall>(call.body);
 }
 
 }  // namespace
@@ -101,11 +99,6 @@ void ClusterShareBackend::OnPeerRequest(
     const std::string& request, absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) {
   absl::StatusOr<std::vector<ShareCall>> calls = DecodeShareCalls(request);
   if (!calls.ok()) return std::move(done)(calls.status());
-  // The metadata from before a restart may lack the group's dead-letter topic. The records would
-  // then be archived without their letters.
-  if (!env_.caught_up_once() && std::ranges::any_of(*calls, IsResumeLetters)) {
-    return std::move(done)(MakeError(Errc::kLeaderNotReady, "the broker is still starting"));
-  }
   server_.Serve(*std::move(calls), 0,
                 [done = std::move(done)](const std::vector<ShareCallResult>& results) mutable {
                   std::move(done)(EncodeShareResults(results));
@@ -167,8 +160,25 @@ void ClusterShareBackend::WriteDeadLetters(const std::string& group,
                                            std::shared_ptr<Partition> source,
                                            std::vector<DeliveryRange> ranges, LettersDone done) {
   const size_t shard = source->shard();
-  shards_[shard]->letters.Write(group, SettingsOf(group, shard), std::move(source),
-                                std::move(ranges), std::move(done));
+  std::shared_ptr<const ShareSettings> settings = SettingsOf(group, shard);
+  if (!settings->dead_letter_topic.empty()) {
+    return shards_[shard]->letters.Write(group, std::move(settings), std::move(source),
+                                         std::move(ranges), std::move(done));
+  }
+  // An earlier leader saw a dead-letter topic. Only current metadata proves that it was removed.
+  shards_[shard]->catch_up.Await([this, group, source = std::move(source),
+                                  ranges = std::move(ranges),
+                                  done = std::move(done)](const absl::Status& caught_up) mutable {
+    if (!SettingsOf(group, source->shard())->dead_letter_topic.empty()) {
+      return WriteDeadLetters(group, std::move(source), std::move(ranges), std::move(done));
+    }
+    if (!caught_up.ok()) return std::move(done)(caught_up);
+    LogWarn(
+        "share group {}, {}-{}: archiving records without their dead letters, because the "
+        "group no longer has a dead-letter topic",
+        EscapeControls(group), source->topic(), source->index());
+    std::move(done)(ranges.back().last);
+  });
 }
 
 void ClusterShareBackend::FindEndOffsets(std::vector<TopicPartition> partitions, size_t shard,
@@ -195,7 +205,7 @@ void ClusterShareBackend::FindEndOffsets(std::vector<TopicPartition> partitions,
 // A new leader of a partition does not know its share groups, but their coordinators do.
 void ClusterShareBackend::SearchWaitingLetters() {
   const std::shared_ptr<const TopicImage> offsets = env_.image()->FindTopic(kOffsetsTopic);
-  if (offsets == nullptr || !env_.caught_up_once()) return;
+  if (offsets == nullptr) return;
   for (const PartitionImage& image : offsets->partitions) {
     if (env_.leader_of(image.group) != env_.config.node_id) continue;
     const std::shared_ptr<Partition> partition = env_.local.find(image.group);

@@ -39,8 +39,6 @@ class ClusterShareBackend final : public ShareBackend {
     std::function<void(size_t shard, StatusDone)> catch_up;
     // Asks the controller, and completes on the executor of `shard`.
     std::function<void(TopicSpec, size_t shard, StatusDone)> create_topic;
-    // See Cluster::caught_up_once. Executor 0.
-    std::function<bool()> caught_up_once;
     size_t call_bytes_max = 0;    // For the calls in flight.
     size_t letter_bytes_max = 0;  // For the dead letters in flight.
   };

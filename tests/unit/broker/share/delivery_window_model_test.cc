@@ -1,0 +1,207 @@
+// Compares DeliveryWindow with a model that has one state per offset, in random runs.
+#include <gtest/gtest.h>
+
+#include "broker/share/delivery_window.h"
+#include "common/random.h"
+#include "common/testing/seeds.h"
+
+namespace garam {
+namespace {
+
+struct ModelRecord {
+  DeliveryState state = DeliveryState::kAvailable;
+  int16_t deliveries = 0;
+  std::string member{};
+  MonoTime expires_at{};
+};
+
+class WindowModel {
+ public:
+  explicit WindowModel(uint64_t seed) : random_(seed) {
+    settings_.record_locks_max = static_cast<int32_t>(5 + Below(60));
+    settings_.delivery_count_limit = static_cast<int16_t>(2 + Below(5));
+    settings_.lock_duration = Millis(20);
+    if (Below(2) == 0) settings_.dead_letter_topic = "dlq.jobs";
+    for (int64_t next = 0; next < 300;) {
+      const int64_t first = next + (Below(8) == 0 ? Below(20) : 0);
+      next = first + 1 + Below(12);
+      log_.push_back({Offset(first), Offset(next - 1), Below(8) != 0});
+      records_.resize(static_cast<size_t>(next));
+      deliverable_.resize(static_cast<size_t>(first), false);
+      deliverable_.resize(static_cast<size_t>(next), log_.back().deliverable);
+    }
+  }
+
+  void Step() {
+    now_ += Millis(1);
+    const std::string member(1, static_cast<char>('a' + Below(3)));
+    const int64_t choice = Below(100);
+    if (choice < 35) {
+      Fetch(member);
+    } else if (choice < 85) {
+      Acknowledge(member);
+    } else if (choice < 88) {
+      window_.Release(member, settings_);
+      ReleaseIf([&](const ModelRecord& record) { return record.member == member; });
+    } else if (choice < 92) {
+      window_.ExpireLocks(settings_, now_);
+      ReleaseIf([&](const ModelRecord& record) { return record.expires_at <= now_; });
+    } else if (choice < 98) {
+      WriteLetters();
+    } else if (choice < 99) {
+      log_start_ = std::min(log_start_ + Below(20), log_.back().last);
+    } else {
+      FailOver();
+    }
+    Compare();
+  }
+
+  bool drained() const { return window_.start() == log_.back().last + 1; }
+
+ private:
+  int64_t Below(int64_t bound) {
+    return static_cast<int64_t>(random_.Below(static_cast<uint64_t>(bound)));
+  }
+  ModelRecord& At(Offset offset) { return records_.at(static_cast<size_t>(offset.value())); }
+
+  void Fetch(const std::string& member) {
+    window_.FollowLogStart(log_start_);
+    const std::optional<Offset> from = window_.NextOffset(settings_.record_locks_max);
+    if (!from) return;
+    const auto first = std::ranges::lower_bound(log_, *from, {}, &LogBatch::last);
+    const auto stop = first + std::min<int64_t>(log_.end() - first, 1 + Below(6));
+    const AcquireLimits limits{static_cast<AcquireMode>(Below(2)), 1 + Below(20), 1 + Below(20)};
+    int64_t count = 0;
+    for (const AcquiredRange& range : window_.Acquire(
+             {member, limits, settings_.record_locks_max, *from, {first, stop}}, settings_, now_)) {
+      for (Offset offset = range.first; offset <= range.last; ++offset, ++count) {
+        ModelRecord& record = At(offset);
+        ASSERT_EQ(record.state, DeliveryState::kAvailable) << offset;
+        ASSERT_TRUE(deliverable_[static_cast<size_t>(offset.value())]) << offset;
+        record = {DeliveryState::kAcquired, ++record.deliveries, member,
+                  now_ + settings_.lock_duration};
+        ASSERT_EQ(record.deliveries, range.delivery_count);
+        ASSERT_LE(record.deliveries, settings_.delivery_count_limit);
+      }
+    }
+    if (limits.mode == AcquireMode::kRecordLimit) {
+      EXPECT_LE(count, limits.records_max);
+    }
+  }
+
+  void Acknowledge(const std::string& member) {
+    if (window_.start() == window_.end()) return;
+    Acknowledgement sent{window_.start() + Below(window_.end() - window_.start()), Offset(0)};
+    sent.last = std::min(sent.first + Below(4), window_.end() - 1);
+    sent.types.resize(Below(2) == 0 ? 1 : static_cast<size_t>(sent.last - sent.first + 1));
+    for (AcknowledgeType& type : sent.types) type = static_cast<AcknowledgeType>(Below(5));
+    bool holds_all = true;
+    for (Offset offset = sent.first; offset <= sent.last; ++offset) {
+      holds_all = holds_all && At(offset).member == member;
+    }
+    ASSERT_EQ(window_.Acknowledge(member, {&sent, 1}, settings_, now_).ok(), holds_all);
+    for (Offset offset = sent.first; holds_all && offset <= sent.last; ++offset) {
+      Apply(sent.types[static_cast<size_t>(offset - sent.first) % sent.types.size()], At(offset));
+    }
+  }
+
+  void Apply(AcknowledgeType type, ModelRecord& record) const {
+    if (type == AcknowledgeType::kRenew) {
+      record.expires_at = now_ + settings_.lock_duration;
+      return;
+    }
+    record.member.clear();
+    const bool at_limit = record.deliveries == settings_.delivery_count_limit;
+    record.state =
+        settings_.dead_letter_topic.empty() ? DeliveryState::kArchived : DeliveryState::kArchiving;
+    if (type == AcknowledgeType::kGap) record.state = DeliveryState::kArchived;
+    if (type == AcknowledgeType::kAccept) record.state = DeliveryState::kAcknowledged;
+    if (type == AcknowledgeType::kRelease && !at_limit) record.state = DeliveryState::kAvailable;
+  }
+
+  template <class Condition>
+  void ReleaseIf(Condition condition) {
+    for (ModelRecord& record : records_) {
+      if (!record.member.empty() && condition(record)) Apply(AcknowledgeType::kRelease, record);
+    }
+  }
+
+  void WriteLetters() {
+    const std::vector<DeliveryRange> waiting = window_.WaitingDeadLetters(3);
+    if (waiting.empty()) return;
+    const Offset last = waiting.back().first + Below(waiting.back().size());
+    window_.ArchiveDeadLetters(waiting, last);
+    for (Offset offset(0); offset <= last; ++offset) {
+      if (At(offset).state == DeliveryState::kArchiving)
+        At(offset).state = DeliveryState::kArchived;
+    }
+  }
+
+  // The next leader gets what was stored at the last change of the revision.
+  void FailOver() {
+    window_ = DeliveryWindow(stored_);
+    stored_revision_ = 0;
+    for (ModelRecord& record : records_) {
+      if (!record.member.empty()) record = {DeliveryState::kAvailable, --record.deliveries};
+    }
+  }
+
+  // The window may archive an available offset that has no deliverable record.
+  void ExpectState(Offset offset, DeliveryState state) {
+    ModelRecord& record = At(offset);
+    const bool has_record =
+        deliverable_[static_cast<size_t>(offset.value())] && offset >= log_start_;
+    if (state == DeliveryState::kArchived && record.state == DeliveryState::kAvailable &&
+        !has_record) {
+      record.state = state;
+    }
+    ASSERT_EQ(record.state, state) << offset;
+  }
+
+  void Compare() {
+    if (std::exchange(stored_revision_, window_.revision()) != window_.revision()) {
+      stored_ = window_.StateToStore();
+    }
+    for (Offset offset(0); offset < window_.start(); ++offset) {
+      if (!IsFinished(At(offset).state)) ExpectState(offset, DeliveryState::kArchived);
+    }
+    const WindowDescription window = window_.Describe(kShareRangesMax, now_);
+    std::array<int64_t, 5> counts{};
+    Offset offset = window.start;
+    for (const auto& [range, member, lock_remaining] : window.ranges) {
+      ASSERT_EQ(range.first, offset);
+      for (; offset <= range.last; ++offset) {
+        ExpectState(offset, range.state);
+        ASSERT_EQ(At(offset).deliveries, range.delivery_count) << offset;
+        ASSERT_EQ(At(offset).member, member) << offset;
+        ++counts[static_cast<size_t>(range.state)];
+      }
+    }
+    ASSERT_EQ(offset, window.end);
+    ASSERT_EQ(counts, window.counts);
+    for (; offset <= log_.back().last; ++offset) ASSERT_EQ(At(offset).deliveries, 0) << offset;
+  }
+
+  SeededRandom random_;
+  ShareSettings settings_;
+  std::vector<LogBatch> log_;
+  Offset log_start_{0};
+  std::vector<bool> deliverable_;
+  std::vector<ModelRecord> records_;
+  MonoTime now_;
+  ShareState stored_{Offset(0)};
+  uint64_t stored_revision_ = 0;
+  DeliveryWindow window_{stored_};
+};
+
+TEST(DeliveryWindowModelTest, AgreesWithOneStatePerOffsetAndDrainsTheLog) {
+  for (uint64_t seed = 0; seed < SeedsToRun(30) && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    WindowModel model(seed);
+    for (int step = 0; step < 50'000 && !model.drained() && !HasFailure(); ++step) model.Step();
+    EXPECT_TRUE(model.drained());
+  }
+}
+
+}  // namespace
+}  // namespace garam

@@ -1,0 +1,201 @@
+#include "broker/share/delivery_window.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <limits>
+
+#include "common/testing/status_matchers.h"
+
+namespace garam {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+using enum AcknowledgeType;
+using enum DeliveryState;
+
+AcquiredRange Acquired(int64_t first, int64_t last, int16_t count = 1) {
+  return {Offset(first), Offset(last), count};
+}
+
+DeliveryRange Stored(int64_t first, int64_t last, DeliveryState state, int16_t count,
+                     bool rejected = false) {
+  return {Offset(first), Offset(last), state, count, rejected};
+}
+
+class DeliveryWindowTest : public ::testing::Test {
+ protected:
+  // A log of `count` batches of `records` records.
+  void MakeLog(int64_t count, int64_t records) {
+    for (int64_t i = 0; i < count; ++i) {
+      log_.push_back({Offset(i * records), Offset((i + 1) * records - 1)});
+    }
+  }
+
+  std::vector<AcquiredRange> Fetch(const std::string& member, int64_t records_max,
+                                   AcquireMode mode = AcquireMode::kBatchOptimized) {
+    const std::optional<Offset> from = window_.NextOffset(settings_.record_locks_max);
+    if (!from) return {};
+    const auto first = std::ranges::lower_bound(log_, *from, {}, &LogBatch::last);
+    const AcquireLimits limits{mode, records_max, range_records_};
+    return window_.Acquire({member, limits, settings_.record_locks_max, *from, {first, log_.end()}},
+                           settings_, now_);
+  }
+
+  absl::Status Ack(const std::string& member, int64_t first, int64_t last,
+                   std::vector<AcknowledgeType> types) {
+    const Acknowledgement acknowledgement{Offset(first), Offset(last), std::move(types)};
+    return window_.Acknowledge(member, {&acknowledgement, 1}, settings_, now_);
+  }
+
+  ShareSettings settings_;
+  int64_t range_records_ = 500;
+  std::vector<LogBatch> log_;
+  MonoTime now_;
+  DeliveryWindow window_{ShareState{Offset(0)}};
+};
+
+TEST_F(DeliveryWindowTest, BatchOptimizedRoundsUpToABatchAndCutsRangesAtBatchEnds) {
+  MakeLog(10, 10);
+  range_records_ = 15;
+  EXPECT_THAT(Fetch("a", 45), ElementsAre(Acquired(0, 19), Acquired(20, 39), Acquired(40, 49)));
+  EXPECT_THAT(Fetch("b", 1), ElementsAre(Acquired(50, 59)));
+}
+
+TEST_F(DeliveryWindowTest, RecordLimitIsExact) {
+  MakeLog(10, 10);
+  EXPECT_THAT(Fetch("a", 13, AcquireMode::kRecordLimit), ElementsAre(Acquired(0, 12)));
+  EXPECT_THAT(Fetch("b", 1, AcquireMode::kRecordLimit), ElementsAre(Acquired(13, 13)));
+  EXPECT_EQ(window_.end(), Offset(14));
+}
+
+TEST_F(DeliveryWindowTest, OneHeldRecordStopsTheWindowAtItsSize) {
+  MakeLog(10, 30);
+  settings_.record_locks_max = 100;
+  EXPECT_THAT(Fetch("a", 1, AcquireMode::kRecordLimit), ElementsAre(Acquired(0, 0)));
+  EXPECT_THAT(Fetch("b", 500), ElementsAre(Acquired(1, 119))) << "a batch is not cut";
+  ASSERT_THAT(Ack("b", 1, 119, {kAccept}), IsOk());
+  EXPECT_EQ(window_.NextOffset(100), std::nullopt);
+  ASSERT_THAT(Ack("a", 0, 0, {kAccept}), IsOk());
+  EXPECT_THAT(Fetch("b", 500, AcquireMode::kRecordLimit), ElementsAre(Acquired(120, 219)));
+}
+
+TEST_F(DeliveryWindowTest, AHugeBatchCannotMakeTheStateTooLargeToStore) {
+  MakeLog(1, 1'000'000);
+  log_.push_back({Offset(5'000'000), Offset(5'000'000), false});
+  const int64_t records = Fetch("a", 1).at(0).size();
+  std::vector<AcknowledgeType> types;
+  for (int64_t i = 0; i < records; ++i) types.push_back(i % 2 == 0 ? kRelease : kAccept);
+  ASSERT_THAT(Ack("a", 0, records - 1, types), IsOk());
+  EXPECT_GT(window_.StateToStore().ranges.size(), kShareRangesMax / 2);
+  EXPECT_LE(window_.StateToStore().ranges.size(), kShareRangesMax);
+}
+
+TEST_F(DeliveryWindowTest, AnAcquisitionIsNotStored) {
+  MakeLog(1, 10);
+  Fetch("a", 10);
+  EXPECT_EQ(window_.revision(), 0U);
+  ASSERT_THAT(Ack("a", 2, 4, {kAccept, kRelease, kReject}), IsOk());
+  Fetch("b", 10);
+  EXPECT_THAT(window_.StateToStore().ranges,
+              ElementsAre(Stored(2, 2, kAcknowledged, 1), Stored(3, 3, kAvailable, 1),
+                          Stored(4, 4, kArchived, 1)));
+  window_ = DeliveryWindow(window_.StateToStore());
+  EXPECT_THAT(Fetch("c", 10), ElementsAre(Acquired(0, 1), Acquired(3, 3, 2), Acquired(5, 9)));
+}
+
+TEST_F(DeliveryWindowTest, AFailedRequestChangesNothing) {
+  MakeLog(2, 10);
+  Fetch("a", 10);
+  Fetch("b", 10);
+  const std::vector<Acknowledgement> both = {{Offset(0), Offset(9), {kAccept}},
+                                             {Offset(10), Offset(10), {kAccept}}};
+  EXPECT_THAT(window_.Acknowledge("a", both, settings_, now_),
+              FailsWith(Errc::kInvalidRecordState));
+  EXPECT_EQ(window_.count(kAcquired), 20);
+  EXPECT_EQ(window_.revision(), 0U);
+}
+
+TEST_F(DeliveryWindowTest, RejectsMalformedAcknowledgements) {
+  constexpr int64_t kMax = std::numeric_limits<int64_t>::max();
+  MakeLog(1, 10);
+  EXPECT_THAT(Ack("a", 0, 0, {kAccept}), FailsWith(Errc::kInvalidRecordState));
+  Fetch("a", 10);
+  EXPECT_THAT(Ack("a", 5, 4, {kAccept}), FailsWith(Errc::kInvalidRequest));
+  EXPECT_THAT(Ack("a", 0, 10, {kAccept}), FailsWith(Errc::kInvalidRequest));
+  EXPECT_THAT(Ack("a", 0, kMax, {kAccept, kAccept}), FailsWith(Errc::kInvalidRequest));
+  EXPECT_THAT(Ack("a", -kMax, kMax, {kAccept, kAccept}), FailsWith(Errc::kInvalidRequest));
+  EXPECT_THAT(Ack("a", 0, 0, {}), FailsWith(Errc::kInvalidRequest));
+  EXPECT_THAT(Ack("a", 0, 0, {AcknowledgeType{5}}), FailsWith(Errc::kInvalidRequest));
+  EXPECT_EQ(window_.count(kAcquired), 10);
+}
+
+TEST_F(DeliveryWindowTest, ARenewalRestartsTheLockOfItsRecordsOnly) {
+  MakeLog(1, 10);
+  Fetch("a", 10);
+  now_ += Millis(20'000);
+  ASSERT_THAT(Ack("a", 3, 3, {kRenew}), IsOk());
+  EXPECT_EQ(window_.revision(), 0U);
+  EXPECT_EQ(window_.ExpireLocks(settings_, now_ + Millis(9999)), 0);
+  EXPECT_EQ(window_.ExpireLocks(settings_, now_ + Millis(10'000)), 9);
+  EXPECT_EQ(window_.next_expiration(), now_ + Millis(30'000));
+  settings_.renewals = false;
+  EXPECT_THAT(Ack("a", 3, 3, {kRenew}), FailsWith(Errc::kInvalidRecordState));
+}
+
+TEST_F(DeliveryWindowTest, ARecordThatEndsItsConsumerSparesItsNeighbours) {
+  MakeLog(1, 100);
+  settings_.dead_letter_topic = "dlq.jobs";
+  for (auto acquired = Fetch("a", 500); !acquired.empty(); acquired = Fetch("a", 500)) {
+    const bool has_bad_record =
+        acquired.front().first <= Offset(42) && Offset(42) <= acquired.back().last;
+    for (const AcquiredRange& range : acquired) {
+      if (has_bad_record) break;
+      ASSERT_THAT(Ack("a", range.first.value(), range.last.value(), {kAccept}), IsOk());
+    }
+    window_.Release("a", settings_);
+  }
+  EXPECT_THAT(window_.WaitingDeadLetters(10), ElementsAre(Stored(42, 42, kArchiving, 5)));
+  EXPECT_EQ(window_.start(), Offset(42));
+  EXPECT_EQ(window_.count(kAcknowledged), 57);
+}
+
+TEST_F(DeliveryWindowTest, ARejectedRecordHoldsTheStartUntilItsLetterIsWritten) {
+  MakeLog(1, 10);
+  settings_.dead_letter_topic = "dlq.jobs";
+  Fetch("a", 10);
+  ASSERT_THAT(Ack("a", 0, 3, {kGap, kReject, kReject, kAccept}), IsOk());
+  window_.FollowLogStart(Offset(1000));
+  const std::vector<DeliveryRange> waiting = window_.WaitingDeadLetters(10);
+  EXPECT_THAT(waiting, ElementsAre(Stored(1, 2, kArchiving, 1, true)));
+  window_.ArchiveDeadLetters(waiting, Offset(1));
+  EXPECT_EQ(window_.start(), Offset(2));
+  window_.ArchiveDeadLetters(window_.WaitingDeadLetters(10), Offset(2));
+  ASSERT_THAT(Ack("a", 0, 9, {kAccept}), IsOk()) << "offsets below the start are ignored";
+  EXPECT_EQ(window_.StateToStore(), ShareState{Offset(1000)});
+}
+
+TEST_F(DeliveryWindowTest, GapsAndUndeliverableBatchesAreArchivedAndTakeNoRoom) {
+  log_ = {{Offset(50'000), Offset(50'004), false},
+          {Offset(90'000), Offset(90'001)},
+          {Offset(90'002), Offset(90'002), false},
+          {Offset(90'010), Offset(90'010)}};
+  EXPECT_THAT(Fetch("a", 10), ElementsAre(Acquired(90'000, 90'001), Acquired(90'010, 90'010)));
+  EXPECT_EQ(window_.start(), Offset(90'000));
+  EXPECT_THAT(window_.StateToStore().ranges, ElementsAre(Stored(90'002, 90'009, kArchived, 0)));
+}
+
+TEST_F(DeliveryWindowTest, UndoingAnAcquisitionLeavesALaterOneAlone) {
+  MakeLog(1, 10);
+  const std::vector<AcquiredRange> first = Fetch("a", 10);
+  window_.UndoAcquire("a", first);
+  EXPECT_EQ(Fetch("a", 10), first) << "the delivery has not counted";
+  window_.Release("a", settings_);
+  EXPECT_THAT(Fetch("a", 10), ElementsAre(Acquired(0, 9, 2)));
+  window_.UndoAcquire("a", first);
+  EXPECT_THAT(Fetch("b", 10), IsEmpty());
+}
+
+}  // namespace
+}  // namespace garam

@@ -1,0 +1,335 @@
+#include "broker/share/share_service.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "common/batch_bytes.h"
+#include "common/testing/status_matchers.h"
+#include "tests/unit/broker/gateway/fake_broker.h"
+#include "tests/unit/broker/share/fake_share_backend.h"
+
+namespace garam {
+namespace {
+
+Bytes ShareTestBatch(size_t records, int64_t transactional_producer = -1) {
+  std::string batch(RecordBatchView::kHeaderBytes, '\0');
+  for (size_t i = 0; i < records; ++i) AppendRecord(batch, i, std::nullopt, "job");
+  if (transactional_producer >= 0) {
+    StoreBigEndian<uint16_t>(batch.data() + RecordBatchView::kAttributesAt,
+                             RecordBatchView::kTransactionalBit);
+  }
+  FinishBatch(batch, records, 0, {.id = transactional_producer});
+  return Bytes::Take(std::move(batch));
+}
+
+// Three partitions on two shards. Requests come from shard 0.
+class ShareServiceTest : public ::testing::Test {
+ protected:
+  struct Fetched {
+    std::shared_ptr<PendingShareFetch> pending;
+    std::optional<ShareService::FetchResults> results;
+
+    // As "first-last/delivery count" or the error's name, with "|" between partitions.
+    std::string text() const {
+      if (!results) return "waiting";
+      std::string text;
+      for (const absl::StatusOr<AcquiredRecords>& result : *results) {
+        if (&result != results->data()) text += "|";
+        if (!result.ok()) text += ErrcName(ErrcOf(result.status()));
+        for (const AcquiredRange& range : result.value_or(AcquiredRecords()).ranges) {
+          text += fmt::format("{}-{}/{}", range.first.value(), range.last.value(),
+                              range.delivery_count);
+        }
+      }
+      return text;
+    }
+  };
+
+  ShareServiceTest() {
+    backend_.settings.offset_reset.kind = ShareOffsetReset::Kind::kEarliest;
+    for (int32_t i = 0; i < 3; ++i) {
+      partitions_.push_back(std::make_shared<FakePartition>("jobs", TopicId(), i, i % 2));
+    }
+    limits_.records_max = limits_.range_records = 10;
+    limits_.bytes_max = 1 << 20;
+  }
+  ~ShareServiceTest() override {
+    service_->Stop();
+    Run();
+  }
+
+  std::unique_ptr<ShareService> MakeService(size_t bytes_max) {
+    return std::make_unique<ShareService>(ShareService::Env{
+        {&executors_[0], &executors_[1]}, clock_, backend_, Millis(5000), bytes_max});
+  }
+  void Run(Duration time = {}) {
+    for (const MonoTime until = clock_.Mono() + time;; clock_.Advance(Millis(10))) {
+      while (executors_[0].RunReady() + executors_[1].RunReady() > 0) continue;
+      if (clock_.Mono() >= until) return;
+    }
+  }
+
+  Fetched& Fetch(const std::string& member, size_t partitions = 1, Duration wait = Millis(500)) {
+    Fetched& fetched = fetches_.emplace_back();
+    ShareFetchPlan plan{{"workers", member}, {}, limits_, clock_.Mono() + wait};
+    plan.partitions.assign(partitions_.begin(), partitions_.begin() + std::ptrdiff_t(partitions));
+    fetched.pending = service_->Fetch(
+        std::move(plan), 0, [&fetched](auto results) { fetched.results = std::move(results); });
+    Run();
+    return fetched;
+  }
+  std::optional<absl::Status>& Ack(const std::string& member, int64_t first, int64_t last,
+                                   AcknowledgeType type = AcknowledgeType::kAccept) {
+    std::optional<absl::Status>& status = statuses_.emplace_back();
+    service_->Acknowledge({"workers", member},
+                          {{partitions_[0], {{Offset(first), Offset(last), {type}}}}}, 0,
+                          [&status](std::vector<absl::Status> each) { status = each.at(0); });
+    Run();
+    return status;
+  }
+  FakeShareBackend::Stored& stored() { return backend_.states[{"workers", TopicId(), 0}]; }
+  void Append(size_t records, size_t partition = 0) {
+    partitions_[partition]->Append(ShareTestBatch(records));
+    Run();
+  }
+
+  FakeClock clock_;
+  std::array<FakeExecutor, 2> executors_{FakeExecutor(clock_), FakeExecutor(clock_)};
+  FakeShareBackend backend_{[this](size_t shard) -> Executor& { return executors_[shard]; }};
+  std::vector<std::shared_ptr<FakePartition>> partitions_;
+  std::unique_ptr<ShareService> service_ = MakeService(1 << 20);
+  AcquireLimits limits_;
+  std::deque<Fetched> fetches_;
+  std::deque<std::optional<absl::Status>> statuses_;
+};
+
+TEST_F(ShareServiceTest, TheFirstStartIsStoredBeforeAnyRecordIsDelivered) {
+  backend_.settings.offset_reset.kind = ShareOffsetReset::Kind::kLatest;
+  backend_.holds_stores = true;
+  Append(5);
+  const Fetched& fetched = Fetch("a");
+  Append(5);
+  EXPECT_EQ(fetched.text(), "waiting");
+  backend_.ContinueStores();
+  Run();
+  EXPECT_EQ(fetched.text(), "5-9/1");
+  EXPECT_EQ(stored().state.start, Offset(5));
+}
+
+TEST_F(ShareServiceTest, PartitionsShareTheLimitsOfAFetch) {
+  EXPECT_EQ(Fetch("a", 3, Millis(0)).text(), "||");
+  for (size_t partition = 0; partition < 3; ++partition) Append(6, partition);
+  limits_.mode = AcquireMode::kRecordLimit;
+  EXPECT_EQ(Fetch("a", 3).text(), "0-5/1||0-3/1");
+  limits_.bytes_max = 1;
+  EXPECT_EQ(Fetch("b", 3).text(), "||4-5/1") << "only the first batch may exceed the bytes";
+}
+
+TEST_F(ShareServiceTest, AcknowledgementsWaitForTheStoreAndShareTheNextOne) {
+  Append(10);
+  Fetch("a");
+  backend_.holds_stores = true;
+  const int before = backend_.stores;
+  const auto& first = Ack("a", 0, 0);
+  for (int64_t offset = 1; offset < 9; ++offset) Ack("a", offset, offset);
+  const auto& last = Ack("a", 9, 9);
+  EXPECT_FALSE(first.has_value());
+  backend_.ContinueStores();
+  Run();
+  EXPECT_THAT(first, ::testing::Optional(IsOk()));
+  EXPECT_FALSE(last.has_value());
+  backend_.ContinueStores();
+  Run();
+  EXPECT_THAT(last, ::testing::Optional(IsOk()));
+  EXPECT_EQ(backend_.stores - before, 2);
+  EXPECT_EQ(stored().state, ShareState{Offset(10)});
+}
+
+TEST_F(ShareServiceTest, LocksSurviveAnOutageOfTheCoordinator) {
+  Append(10);
+  Fetch("a");
+  backend_.store_error = MakeError(Errc::kNotCoordinator, "an election");
+  const auto& status = Ack("a", 0, 4);
+  const Fetched& other = Fetch("b", 1, Millis(6000));
+  Run(Millis(5000));
+  EXPECT_THAT(status, ::testing::Optional(FailsWith(Errc::kCoordinatorNotAvailable)));
+  backend_.store_error = absl::OkStatus();
+  Run(Millis(1000));
+  EXPECT_EQ(other.text(), "");
+  EXPECT_EQ(stored().state.start, Offset(5));
+  EXPECT_THAT(Ack("a", 5, 9), ::testing::Optional(IsOk()));
+}
+
+TEST_F(ShareServiceTest, ANewBatchWakesOneOfManyFetchesAndTheOldestFirst) {
+  for (int i = 0; i < 100; ++i) Fetch(std::to_string(i));
+  const int before = partitions_[0]->reads;
+  Append(10);
+  EXPECT_EQ(fetches_[0].text(), "0-9/1");
+  EXPECT_EQ(fetches_[1].text(), "waiting");
+  EXPECT_EQ(partitions_[0]->reads - before, 1);
+}
+
+TEST_F(ShareServiceTest, AFetchThatEndsPassesItsRecordsToTheNextOne) {
+  Fetched& cancelled = Fetch("a");
+  const Fetched& next = Fetch("b");
+  partitions_[0]->Append(ShareTestBatch(10));
+  executors_[0].RunOne();  // The first fetch has begun its round.
+  cancelled.pending->Cancel();
+  Run();
+  EXPECT_EQ(cancelled.text(), "waiting");
+  EXPECT_EQ(next.text(), "0-9/1");
+}
+
+TEST_F(ShareServiceTest, AnExpiredLockWakesAFetch) {
+  Append(10);
+  Fetch("a");
+  const Fetched& waiting = Fetch("b", 1, Millis(40'000));
+  Run(Millis(29'990));
+  EXPECT_EQ(waiting.text(), "waiting");
+  Run(Millis(10));
+  EXPECT_EQ(waiting.text(), "0-9/2");
+  EXPECT_THAT(Ack("a", 0, 9), ::testing::Optional(FailsWith(Errc::kInvalidRecordState)));
+}
+
+TEST_F(ShareServiceTest, MinBytesDelaysAFetchButNotTheOthers) {
+  limits_.bytes_min = 10'000;
+  const Fetched& large = Fetch("a");
+  limits_.bytes_min = 1;
+  const Fetched& small = Fetch("b");
+  Append(10);
+  Append(10);
+  EXPECT_EQ(small.text(), "0-9/1");
+  EXPECT_EQ(large.text(), "waiting");
+  Run(Millis(500));
+  EXPECT_EQ(large.text(), "10-19/1");
+}
+
+TEST_F(ShareServiceTest, AnUnconfirmedLeaderDeliversNothing) {
+  Append(10);
+  partitions_[0]->still_leads = MakeError(Errc::kTimedOut, "no majority");
+  EXPECT_EQ(Fetch("a").text(), "NotLeader");
+  partitions_[0]->still_leads = absl::OkStatus();
+  EXPECT_EQ(Fetch("b").text(), "0-9/1");
+}
+
+TEST_F(ShareServiceTest, TheEndOfTheLeadershipEndsAllRequests) {
+  Append(10);
+  Fetch("a");
+  backend_.holds_stores = true;
+  const auto& status = Ack("a", 0, 4);
+  const Fetched& waiting = Fetch("b");
+  partitions_[0]->Fail(MakeError(Errc::kNotLeader, "deposed"));
+  Run();
+  EXPECT_EQ(waiting.text(), "NotLeader");
+  EXPECT_THAT(status, ::testing::Optional(FailsWith(Errc::kNotLeader)));
+  EXPECT_THAT(Ack("a", 5, 9), ::testing::Optional(FailsWith(Errc::kUnknownTopic)));
+  EXPECT_EQ(Fetch("b").text(), "NotLeader");
+  EXPECT_EQ(partitions_[0]->watches(), 0U);
+}
+
+TEST_F(ShareServiceTest, ANewSessionSeesAReset) {
+  Append(10);
+  Fetch("a");
+  Ack("a", 0, 9);
+  Append(10);
+  stored().revoked = true;
+  stored().state = {Offset(3)};
+  service_->Attach("workers", {partitions_[0]});
+  limits_.mode = AcquireMode::kRecordLimit;
+  EXPECT_EQ(Fetch("b").text(), "3-12/1");
+}
+
+TEST_F(ShareServiceTest, AStateBeyondTheLogIsClamped) {
+  Append(10);
+  stored().state = {Offset(8), {{Offset(9), Offset(14), DeliveryState::kAcknowledged, 1}}};
+  EXPECT_EQ(Fetch("a").text(), "8-8/1");
+  Append(5);
+  EXPECT_EQ(Fetch("a").text(), "10-14/1");
+}
+
+TEST_F(ShareServiceTest, TheStartFollowsTheLogStart) {
+  stored().state = {Offset(0)};
+  Append(10);
+  Append(10);
+  partitions_[0]->log_start = Offset(15);
+  EXPECT_EQ(Fetch("a").text(), "15-19/1");
+  EXPECT_EQ(stored().state.start, Offset(15));
+}
+
+TEST_F(ShareServiceTest, ReadCommittedSkipsAbortedBatchesOverManyReads) {
+  backend_.settings.read_committed = true;
+  for (int i = 0; i < 3; ++i) partitions_[0]->Append(ShareTestBatch(5, 7));
+  partitions_[0]->Append(ShareTestBatch(5, 8));
+  partitions_[0]->Append(ShareTestBatch(5, 9));
+  partitions_[0]->aborted = {{7, Offset(0), Offset(25)}};
+  partitions_[0]->open_transaction = Offset(20);
+  limits_.bytes_max = 1;
+  EXPECT_EQ(Fetch("a").text(), "15-19/1");
+  EXPECT_EQ(Fetch("a").text(), "waiting");
+}
+
+TEST_F(ShareServiceTest, ALetterIsWrittenAfterTheStoreAndRetriedUntilItSucceeds) {
+  backend_.settings.dead_letter_topic = "dlq.jobs";
+  Append(1);
+  Fetch("a");
+  backend_.holds_stores = true;
+  Ack("a", 0, 0, AcknowledgeType::kReject);
+  EXPECT_TRUE(backend_.letters.empty());
+  backend_.letter_error = MakeError(Errc::kUnknownTopic, "create dlq.jobs");
+  backend_.holds_stores = false;
+  backend_.ContinueStores();
+  Run(Millis(200'000));
+  EXPECT_EQ(stored().state.start, Offset(0));
+  std::vector<WindowDescription> windows;
+  service_->Describe("workers", {partitions_[0]}, 10, 0,
+                     [&windows](auto described) { windows = std::move(described); });
+  Run();
+  EXPECT_THAT(windows.at(0).dead_letter_error, FailsWith(Errc::kUnknownTopic));
+  backend_.letter_error = absl::OkStatus();
+  Run(Millis(2000));
+  EXPECT_EQ(backend_.letters.size(), 1U);
+  EXPECT_EQ(stored().state, ShareState{Offset(1)});
+}
+
+TEST_F(ShareServiceTest, ANewLeaderWritesWaitingLettersWithoutAConsumer) {
+  backend_.settings.dead_letter_topic = "dlq.jobs";
+  Append(10);
+  const DeliveryRange rejected{Offset(0), Offset(1), DeliveryState::kArchiving, 1, true};
+  stored().state = {Offset(0), {rejected}};
+  service_->ResumeDeadLetters("workers", partitions_[0]);
+  Run();
+  EXPECT_EQ(backend_.letters, std::vector{rejected});
+  EXPECT_EQ(stored().state, ShareState{Offset(2)});
+}
+
+TEST_F(ShareServiceTest, LoadingIsRetriedUnlessTheGroupDoesNotExist) {
+  Append(10);
+  backend_.load_error = MakeError(Errc::kGroupNotFound, "no such group");
+  EXPECT_EQ(Fetch("a").text(), "GroupNotFound");
+  backend_.load_error = MakeError(Errc::kNotCoordinator, "an election");
+  const Fetched& fetched = Fetch("a");
+  Run(Millis(100));
+  backend_.load_error = absl::OkStatus();
+  Run(Millis(30));
+  EXPECT_EQ(fetched.text(), "0-9/1");
+}
+
+TEST_F(ShareServiceTest, MemoryIsBoundedAndIdleSharePartitionsFreeIt) {
+  service_ = MakeService(1);
+  Append(10);
+  Append(10);
+  service_->Attach("workers", {partitions_[0]});
+  Run();
+  EXPECT_EQ(Fetch("a", 2).text(), "0-9/1|Throttled");
+  EXPECT_EQ(Fetch("b").text(), "waiting") << "the window has room for one batch";
+  Ack("a", 0, 9);
+  EXPECT_THAT(Ack("b", 10, 19), ::testing::Optional(IsOk()));
+  Run(Millis(61'000));
+  EXPECT_EQ(partitions_[0]->watches(), 0U);
+  std::swap(partitions_[0], partitions_[1]);
+  Append(10);
+  EXPECT_EQ(Fetch("a").text(), "0-9/1");
+}
+
+}  // namespace
+}  // namespace garam
