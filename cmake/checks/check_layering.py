@@ -35,7 +35,9 @@ LAYERS = {
     "coordinator/groups/consumer": [
         "common", "proto/kafka", "coordinator/groups", "coordinator/groups/assignors", "coordinator/groups/classic",
     ],
-    "coordinator/groups/share": ["common", "proto/kafka", "coordinator/groups", "coordinator/groups/assignors"],
+    "coordinator/groups/share": [
+        "common", "proto/kafka", "coordinator/groups", "coordinator/groups/assignors", "coordinator/groups/consumer",
+    ],
     "coordinator/groups/streams": ["common", "proto/kafka", "coordinator/groups"],
     "coordinator/transactions": ["common", "proto/kafka"],
     "broker/asio": ["common", "common/tls"],
@@ -93,7 +95,7 @@ LAYERS = {
         "common", "coordinator/metadata", "coordinator/groups", "coordinator/groups/streams",
         "coordinator/transactions", "broker", "broker/config", "broker/partition",
         "broker/events", "broker/quota", "broker/gateway", "proto/kafka",
-        "common/sasl", "broker/share", "coordinator/groups/share",
+        "common/sasl", "broker/share", "coordinator/groups/consumer", "coordinator/groups/share",
     ],
     "broker/http": [
         "common", "coordinator/metadata", "broker", "broker/asio", "broker/config", "common/sasl", "broker/security",
