@@ -11,6 +11,7 @@
 #include "broker/share/share_service.h"
 #include "broker/transactions/transaction_server.h"
 #include "common/status.h"
+#include "coordinator/metadata/cluster_level.h"
 #include "coordinator/metadata/internal_topics.h"
 
 namespace garam {
@@ -256,7 +257,6 @@ void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
   env_.executors[0]->Post([this, &control, &streams] {
     cluster_.Start(control, streams);
     background_tasks_->Start();
-    share_backend_->Start();
   });
 }
 
@@ -303,12 +303,15 @@ void BrokerCore::OnOpened(std::shared_ptr<const MetadataImage> image) {
   seen_ = std::move(image);
   quotas_.SetQuotas(*seen_->client_quotas());
   partitions_->Start(seen_);
+  if (!stopping_ && ClusterLevelOf(*seen_) >= kShareGroupsLevel) share_backend_->Start();
 }
 
 void BrokerCore::OnApplied(const MetadataImage::Applied& applied) {
   DropOffsets(applied);
   seen_ = applied.image;
   partitions_->Follow(applied);
+  // Below this level no share group exists, so no dead letter can be waiting.
+  if (!stopping_ && ClusterLevelOf(*seen_) >= kShareGroupsLevel) share_backend_->Start();
   if (applied.brokers_changed || applied.broker_configs_changed) FollowSettings(*applied.image);
   if (applied.client_quotas_changed) quotas_.SetQuotas(*applied.image->client_quotas());
 }
