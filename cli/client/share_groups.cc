@@ -66,7 +66,10 @@ absl::StatusOr<CommittedOffsets> StartOffsetsOf(const DescribedShareOffsets& gro
   CommittedOffsets offsets;
   for (const auto& topic : group.topics) {
     for (const auto& partition : topic.partitions) {
-      RETURN_IF_ERROR(ErrorOf(partition));
+      // If only the lag is unknown, Garam returns the start offset with the error. Apache Kafka
+      // leaves both of these fields at 0.
+      const bool has_state = partition.start_offset > 0 || partition.leader_epoch > 0;
+      if (!has_state) RETURN_IF_ERROR(ErrorOf(partition));
       CommittedOffset& start = offsets[{topic.topic_name, partition.partition_index}];
       start.offset = std::max<int64_t>(partition.start_offset, -1);
       if (start.offset < 0) continue;

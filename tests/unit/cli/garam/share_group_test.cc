@@ -37,6 +37,17 @@ TEST(ShareLagTest, CountsFromTheStartOffsetIfTheCoordinatorReportsNoLag) {
   EXPECT_EQ(ShareProgress(0, 2, std::nullopt).Lag(), 8);
 }
 
+TEST(ShareLagTest, AnErrorOfAPartitionCountsOnlyIfItsStartOffsetIsUnknown) {
+  client::DescribedShareOffsets group;
+  auto& partition = group.topics.emplace_back().partitions.emplace_back();
+  partition.error_code = ErrorCode::kLeaderNotAvailable;
+  EXPECT_EQ(client::CodeOf(client::StartOffsetsOf(group).status()), partition.error_code);
+  partition.start_offset = 4;
+  const client::CommittedOffset start = client::StartOffsetsOf(group).value().at({"", 0});
+  EXPECT_EQ(start.offset, 4);
+  EXPECT_EQ(start.share_lag, std::nullopt);
+}
+
 TEST(SharePartitionsTest, ShowsWindowsAndTheirProblems) {
   const std::vector progress = {ShareProgress(0, 2, 7), ShareProgress(1, 10, 0),
                                 ShareProgress(2, 4, 6)};
