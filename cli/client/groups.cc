@@ -155,7 +155,10 @@ absl::StatusOr<GroupDescription> DescribeConsumerGroup(Client& client, const std
       CodeOf(status) == ErrorCode::kUnsupportedVersion) {
     kafka::DescribeGroupsRequest classic;
     classic.groups.push_back(group);
-    status = Describe<kafka::DescribeGroupsResponse>(client, classic, description);
+    const absl::Status second =
+        Describe<kafka::DescribeGroupsResponse>(client, classic, description);
+    // Only the first message says whether the group is missing or has another type.
+    if (CodeOf(second) != CodeOf(status)) status = second;
   }
   RETURN_IF_ERROR(status);
   return WithCoordinator(client, std::move(description));
