@@ -55,7 +55,7 @@ def make_java(sources, folder):
         run(["mvn", "-q", "-B", COPY, f"-Dartifact=org.apache.kafka:kafka-clients:{version}",
              f"-DoutputDirectory={folder}"], folder)
     shutil.copy(sources / "log4j2.properties", folder)
-    own = [str(sources / name) for name in ("Commands.java", "Member.java", "Steps.java", "Transfer.java")]
+    own = [str(path) for path in sources.glob("*.java") if path.name != "Uis.java"]
     run(["javac", "-d", str(folder), "-cp", f"{kafka_jars.JARS}/*", *own], folder)
     run(["javac", "-d", str(folder), "-cp", classes_of_ui(folder, "akhq"),
          str(sources / "Uis.java")], folder)

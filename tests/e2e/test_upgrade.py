@@ -15,7 +15,9 @@ from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
 from confluent_kafka.admin import ConfigResource, ConfigSource
 
 import kafka_wire as wire
+import share_wire
 from cluster import PATIENCE, eventually
+from schema_wire import call
 from test_failover import Scene, terminate
 from test_retention import admin_call
 from test_transactions import await_committed, read_all, transactional, write
@@ -109,10 +111,33 @@ def test_the_data_of_a_release_opens_completely(make_cluster, release, end):
         assert committed(cluster, group, "orders") == offsets, group
     assert {topic: own_configs(cluster, topic) for topic in wanted["configs"]} == wanted["configs"]
     check_next_offsets(cluster, "orders", wanted["records"]["orders"])
+    check_share_groups(cluster, "orders")
     if release != FIRST_RELEASE:
         check_transactions(cluster, wanted["transactions"])
         cluster.leader("pair").kill()  # The witness lets the other replica continue.
         check_next_offsets(cluster, "pair", wanted["records"]["pair"])
+
+
+def enable_share_groups(broker):
+    """Returns the error code and message of kafka-features upgrade --feature share.version=2."""
+    with broker.connect() as connection:
+        response = call(connection, "UpdateFeatures", 2, timeout_ms=int(WAIT * 1000), feature_updates=[
+            {"feature": "share.version", "max_version_level": 2, "upgrade_type": 1}])
+    return response["error_code"], response["error_message"]
+
+
+def check_share_groups(cluster, topic):
+    """Share groups are disabled until the feature is upgraded, and then consume the release's records."""
+    with share_wire.ShareConsumer(cluster, "workers", [topic]) as consumer:
+        refused = consumer.heartbeat()
+        assert refused["error_code"] == wire.UNSUPPORTED_VERSION
+        assert enable_share_groups(cluster[1])[0] == wire.NONE
+        # Brokers apply metadata in order, so a broker that shows this setting has the feature too.
+        share_wire.set_group_configs(cluster, "workers", {"share.auto.offset.reset": "earliest"})
+        acquired = sorted(consumer.join().receive(topic).counts)
+        assert acquired == list(range(len(acquired)))
+        assert consumer.acknowledge(topic, [(0, acquired[-1], share_wire.ACCEPT)]) == wire.NONE
+    assert share_wire.offsets(cluster, "workers")[topic, 0][0] == len(acquired)
 
 
 def check_transactions(cluster, wanted):
@@ -234,6 +259,38 @@ def test_a_new_feature_needs_all_brokers_upgraded_and_then_prevents_rollback(mak
     last.start()
     assert last.process.wait(WAIT) != 0
     assert "start a newer garamd" in last.log_text()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("release", RELEASES)
+def test_share_groups_need_all_brokers_upgraded_and_then_prevent_rollback(make_cluster, release):
+    released = broker_of(release)
+    cluster = make_cluster()
+    for broker in cluster.brokers.values():
+        broker.program = released
+    cluster.start()
+
+    def restart(broker, program):
+        terminate(broker)
+        broker.program = program
+        broker.start()
+
+    for node in 1, 2:
+        restart(cluster[node], None)
+        cluster.wait_ready()
+    while cluster.metadata().controller == 3:  # A controller of the release does not know the feature.
+        restart(cluster[3], released)
+        cluster.wait_ready()
+    error, message = enable_share_groups(cluster[1])
+    assert error != wire.NONE and "share.version can be used once every broker" in message
+    assert "broker 3 runs an older one" in message
+
+    restart(cluster[3], None)
+    cluster.wait_ready()
+    eventually(lambda: enable_share_groups(cluster[3])[0] == wire.NONE, what="the feature is enabled")
+    restart(cluster[3], released)
+    assert cluster[3].process.wait(WAIT) != 0
+    assert "start a newer garamd" in cluster[3].log_text()
 
 
 @pytest.mark.long

@@ -1,11 +1,14 @@
-"""Runs the Spring projects, whose tests are written in Java."""
+"""Runs the Spring projects. Their tests are written in Java, except the one that kills a share listener."""
 import json
 
 import pytest
 
 import maven
 import secure
-from cluster import Cluster
+import share_wire
+import share_workers
+from cluster import Cluster, eventually
+from letters_support import stored
 
 
 @pytest.fixture(scope="module")
@@ -30,3 +33,21 @@ def test_spring_logs_in(make_cluster, broker_settings, mechanism):
         f"spring.kafka.properties.{key}": value
         for key, value in security.java_settings(secure.ADMIN, mechanism).items()}}
     maven.mvn("spring", "test", "-Dtest=ListenerTest", settings={"SPRING_APPLICATION_JSON": json.dumps(properties)})
+
+
+def test_a_share_listener_survives_kills_and_its_exception_leaves_a_dead_letter(make_cluster) -> None:
+    cluster = make_cluster(3, share_workers.SETTINGS).start()
+    cluster.create_topic("dlq.jobs", 1, configs={"errors.deadletterqueue.group.enable": "true"})
+    share_wire.set_group_configs(cluster, "workers", {
+        "errors.deadletterqueue.topic.name": "dlq.jobs", "errors.deadletterqueue.copy.record.enable": "true"})
+    scenario = share_workers.KillScenario(cluster, "workers", "jobs")
+    scenario.run([*maven.java("spring"), "ShareListenerApp", f"--spring.kafka.bootstrap-servers={cluster.bootstrap()}",
+                  "--logging.level.root=error", "--spring.main.banner-mode=off"], after_kills=["bad"])
+
+    ((partition, offset),) = {each.position for worker in scenario.workers for each in worker.deliveries
+                              if each.value == "bad"}
+    (letter,) = eventually(lambda: stored(cluster, "dlq.jobs"), what="the dead letter")
+    assert letter.value() == b"bad"
+    assert {name.removeprefix("__dlq.errors."): value.decode() for name, value in letter.headers()} == {
+        "topic": "jobs", "partition": str(partition), "offset": str(offset), "group": "workers",
+        "delivery.count": "1", "message": "Offset rejected by client."}
