@@ -4,6 +4,7 @@ garam_library(garam_sim
           transaction_gateway.cc transaction_ledger.cc transaction_model.cc transaction_workload.cc transactional_client.cc
           isr_check.cc fake_zookeeper.cc stale_metadata.cc workload.cc world.cc
           majority_loss.cc oracle_histories.cc read_only_clients.cc recovery_requests.cc
+          share_client.cc share_ledger.cc share_workload.cc
   DEPS garam_broker garam_storage_fakes)
 add_executable(sim main.cc shrink.cc)
 # The simulator spends a tenth of its time in malloc. Sanitizers have their own allocators.
@@ -19,13 +20,16 @@ target_link_libraries(garam_storage_mutated PRIVATE RocksDB::rocksdb-shared)
 garam_mutated(garam_compaction DEPS garam_storage_mutated garam_common absl::str_format)
 garam_mutated(garam_transactions DEPS garam_common garam_kafka absl::any_invocable)
 garam_mutated(garam_metadata DEPS garam_common garam_proto absl::function_ref absl::hash)
+garam_mutated(garam_share DEPS garam_common garam_metrics)
 # The mutated metadata library comes first, because other libraries depend on the ordinary one.
 garam_mutated(garam_broker
   DEPS garam_metadata_mutated garam_compaction_mutated garam_config garam_fetch garam_groups garam_raft_mutated
-       garam_storage_mutated garam_transactions_mutated garam_common
+       garam_share_mutated garam_storage_mutated garam_transactions_mutated garam_common
        absl::btree absl::flat_hash_map absl::function_ref)
+# Only one source of garam_groups has a deliberate bug, so the others are not compiled again.
 add_executable(sim_mutations EXCLUDE_FROM_ALL
-  mutations_main.cc $<TARGET_OBJECTS:garam_sim> $<TARGET_OBJECTS:garam_storage_fakes>)
+  mutations_main.cc ${CMAKE_SOURCE_DIR}/coordinator/groups/share/share_states.cc
+  $<TARGET_OBJECTS:garam_sim> $<TARGET_OBJECTS:garam_storage_fakes>)
 target_link_libraries(sim_mutations PRIVATE garam_broker_mutated ${allocator})
 
 garam_test(sim_test SLOW SOURCES sim_test.cc DEPS garam_sim)

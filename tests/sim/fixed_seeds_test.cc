@@ -62,6 +62,7 @@ TEST(FixedSeedsTest, PastBugsStayFixed) {
   for (const Case& regression : kRegressions) {
     Options options = *Options::Draw(regression.seed, regression.profile);
     options.faults[static_cast<size_t>(Fault::kStale)] = false;
+    options.faults[static_cast<size_t>(Fault::kShares)] = regression.profile == "shares";
     // The other bugs were found without transactions.
     if (!regression.profile.starts_with("transactions")) {
       options.faults[static_cast<size_t>(Fault::kTransactions)] = false;
@@ -74,7 +75,9 @@ TEST(FixedSeedsTest, PastBugsStayFixed) {
 // In this seed a leader without a no-op truncates a follower's log while the log is being opened.
 TEST(FixedSeedsTest, TheOracleAcceptsATruncationDuringARestart) {
   SetLogLevel(LogLevel::kOff);
-  EXPECT_EQ(sim::Run(Options::Draw(1541965324), false).failure, "");
+  Options options = Options::Draw(1541965324);
+  options.faults[static_cast<size_t>(Fault::kShares)] = false;
+  EXPECT_EQ(sim::Run(options, false).failure, "");
 }
 
 // The sums show that the schedules reach read-only replicas and recoveries.
@@ -92,6 +95,21 @@ TEST(FixedSeedsTest, AClusterSurvivesTheLossOfAMajority) {
     EXPECT_GT(read_only_reads, 0U) << profile;
     EXPECT_EQ(recoveries > 0, profile != "outage") << profile;
   }
+}
+
+// The sums show that the consumers make progress between the faults.
+TEST(FixedSeedsTest, ShareGroupsLoseAndRepeatNothing) {
+  SetLogLevel(LogLevel::kOff);
+  size_t accepted = 0;
+  size_t dead_letters = 0;
+  for (uint64_t seed = 1; seed <= 200; ++seed) {
+    const Outcome outcome = sim::Run(*Options::Draw(seed, "shares"), false);
+    EXPECT_EQ(outcome.failure, "") << "./dev sim --profile shares --seed " << seed;
+    accepted += outcome.accepted;
+    dead_letters += outcome.dead_letters;
+  }
+  EXPECT_GT(accepted, 2000U);
+  EXPECT_GT(dead_letters, 200U);
 }
 
 TEST(FixedSeedsTest, EachDiscoveryMethodFormsOneCluster) {

@@ -30,6 +30,19 @@ bool LeadsInMemory(DataPartition& partition) {
 
 }  // namespace
 
+void ReachCoordinator(Workload& workload, const Workload::Target& target, GroupClients::Work work) {
+  SimNode* node = workload.BelievedLeader(target);
+  if (node == nullptr) return;
+  workload.OnPartition(
+      *node, target,
+      [work = std::move(work)](SimNode&, const std::shared_ptr<Partition>& partition) {
+        auto& data = dynamic_cast<DataPartition&>(*partition);
+        if (LeadsInMemory(data)) return;
+        const Term term = data.confirmed_term();
+        partition->WithGroups([&](GroupCoordinator& groups) { work(groups, term); });
+      });
+}
+
 void GroupWorkload::Start() {
   const std::string topic(kOffsetsTopic);
   workload_.EnsureTopic(topic, kPartitions);
@@ -42,7 +55,7 @@ void GroupWorkload::Start() {
     options.group = absl::StrCat("group", groups_.size());
     options.members = members;
     options.reach = [this, group = options.group](GroupClients::Work work) {
-      Reach(group, std::move(work));
+      ReachCoordinator(workload_, TargetOf(group), std::move(work));
     };
     groups_.push_back(std::make_unique<GroupClients>(world_, std::move(options)));
     groups_.back()->Start();
@@ -52,9 +65,9 @@ void GroupWorkload::Start() {
   options.topic = "t0";
   options.partitions = options_.partitions;
   options.members = kConsumers;
-  options.pauses = options_.has(Fault::kPause);
+  options.pauses = options_.has_pauses();
   options.reach = [this, group = options.group](ConsumerMembers::Work work) {
-    Reach(group, std::move(work));
+    ReachCoordinator(workload_, TargetOf(group), std::move(work));
   };
   consumers_ = std::make_unique<ConsumerMembers>(world_, std::move(options));
   consumers_->Start();
@@ -82,20 +95,6 @@ std::string GroupWorkload::Waiting() const {
 
 const Workload::Target& GroupWorkload::TargetOf(const std::string& group) const {
   return targets_[static_cast<size_t>(GroupPartition(group, kPartitions))];
-}
-
-void GroupWorkload::Reach(const std::string& group, GroupClients::Work work) {
-  const Workload::Target& target = TargetOf(group);
-  SimNode* node = workload_.BelievedLeader(target);
-  if (node == nullptr) return;
-  workload_.OnPartition(
-      *node, target,
-      [work = std::move(work)](SimNode&, const std::shared_ptr<Partition>& partition) {
-        auto& data = dynamic_cast<DataPartition&>(*partition);
-        if (LeadsInMemory(data)) return;
-        const Term term = data.confirmed_term();
-        partition->WithGroups([&](GroupCoordinator& groups) { work(groups, term); });
-      });
 }
 
 std::string GroupWorkload::WrongAt(DataPartition& partition, const GroupClients& clients,

@@ -18,6 +18,9 @@
 
 namespace garam::sim {
 
+// Runs `work` at the broker that is believed to lead `target`, a partition of __consumer_offsets.
+void ReachCoordinator(Workload& workload, const Workload::Target& target, GroupClients::Work work);
+
 class GroupWorkload {
  public:
   GroupWorkload(World& world, Oracle& oracle, Workload& workload,
@@ -41,7 +44,6 @@ class GroupWorkload {
 
  private:
   const Workload::Target& TargetOf(const std::string& group) const;
-  void Reach(const std::string& group, GroupClients::Work work);
   std::string WrongAt(DataPartition& partition, const GroupClients& clients, bool leads) const;
 
   World& world_;

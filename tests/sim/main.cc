@@ -83,6 +83,9 @@ int RunOne(const Arguments& arguments) {
     std::printf("%zu batches read without a majority, %zu Raft groups recovered\n",
                 outcome.read_only_reads, outcome.recoveries);
   }
+  if (options.has(Fault::kShares)) {
+    std::printf("%zu records accepted, %zu dead letters\n", outcome.accepted, outcome.dead_letters);
+  }
   if (outcome.failure.empty()) return 0;
   Report(options, outcome);
   return 1;

@@ -103,6 +103,12 @@ const std::vector<Row> kRows = {
     {Mutation::kJournalNotSynced, "journal not synced", 500, "journal"},
     {Mutation::kJournalReusedEarly, "journal reused early", 2000, "journal", 105},
     {Mutation::kJournalOutlivesTruncation, "journal outlives a truncation", 500, "journal", 10},
+    {Mutation::kShareAcknowledgedEarly, "share accept before it is stored", 500, "shares"},
+    {Mutation::kShareLeaderUnconfirmed, "share leader unconfirmed", 500, "shares"},
+    {Mutation::kShareOwnerIgnored, "share state of a replaced leader", 2000, "shares"},
+    {Mutation::kShareLockIgnored, "share lock ignored", 500, "shares"},
+    {Mutation::kShareStartSkips, "share start passes a release", 500, "shares"},
+    {Mutation::kShareLetterDropped, "share dead letter dropped", 500, "shares"},
 };
 
 // So many seeds from --first on come before a row's own, so that each commit tries new ones.
@@ -127,7 +133,10 @@ std::vector<uint64_t> SeedsOf(const Row& row, uint64_t first) {
 bool Fails(const Row& row, bool mutated, Progress& progress) {
   progress.mutated = mutated;
   mutation_on = mutated ? row.mutation : Mutation::kNone;
-  const Outcome outcome = Run(*Options::Draw(progress.seed, row.profile), false);
+  Options options = *Options::Draw(progress.seed, row.profile);
+  // Share consumers would make the other searches slower, and change the runs of their seeds.
+  options.faults[static_cast<size_t>(Fault::kShares)] = row.profile == "shares";
+  const Outcome outcome = Run(options, false);
   if (outcome.failure.empty()) return false;
   std::snprintf(progress.failure.data(), progress.failure.size(), "%s", outcome.failure.c_str());
   return true;

@@ -47,7 +47,7 @@ void Nemesis::Do(Fault fault) {
     case Fault::kKill:
       if (!node.running()) return;
       node.Kill();
-      return StartSoon(node, world_.Between(Millis(5), Millis(3000)));
+      return StartSoon(node, Lasting(Millis(5), Millis(3000)));
     case Fault::kPowerLoss:
       return LosePower(node);
     case Fault::kCut:
@@ -60,10 +60,10 @@ void Nemesis::Do(Fault fault) {
     case Fault::kPause:
       if (!node.running()) return;
       world_.Trace(absl::StrCat("node ", node.id().value(), " is paused"));
-      return node.PauseUntil(world_.now() + world_.Between(Millis(50), Millis(3000)));
+      return node.PauseUntil(world_.now() + Lasting(Millis(50), Millis(3000)));
     case Fault::kSlowDisk:
       if (!node.running()) return;
-      return node.pool().StallUntil(world_.now() + world_.Between(Millis(50), Millis(3000)));
+      return node.pool().StallUntil(world_.now() + Lasting(Millis(50), Millis(3000)));
     case Fault::kDiskError:
       return BreakDisk(node);
     case Fault::kDiskFull:
@@ -87,6 +87,8 @@ void Nemesis::Do(Fault fault) {
           absl::StrCat("node ", other.value(), " receives nothing from ", node.id().value()));
       return network_.Stick(node.id(), other);
     }
+    case Fault::kDepose:
+      return Depose();
     case Fault::kStop:
       return Stop(node);
     case Fault::kReorder:
@@ -98,6 +100,7 @@ void Nemesis::Do(Fault fault) {
     case Fault::kCompact:
     case Fault::kTransactions:
     case Fault::kStale:
+    case Fault::kShares:
     case Fault::kOutage:
     case Fault::kRecovery:
     case Fault::kUnclean:
@@ -105,12 +108,39 @@ void Nemesis::Do(Fault fault) {
   }
 }
 
+Duration Nemesis::Lasting(Duration least, Duration most) {
+  return world_.Between(least, most) / options_.fault_speedup;
+}
+
+// The pause outlasts an election. Until the links heal, the node receives only client requests;
+// sometimes it can still reach the others, and one of them may coordinate its groups.
+void Nemesis::Depose() {
+  const std::vector<Workload::Target>& targets = workload_.targets();
+  SimNode* leader = nullptr;
+  if (world_.now() < deposed_until_) return;
+  if (workload_.LeaderOf(targets[world_.Below(targets.size())], &leader) == nullptr) return;
+  world_.Trace(absl::StrCat("node ", leader->id().value(), " is paused and cut off"));
+  const MonoTime resumes = world_.now() + world_.Between(Millis(600), Millis(1000));
+  leader->PauseUntil(resumes);
+  deposed_until_ = resumes + world_.Between(Millis(1), Millis(100));
+  const auto set_links = [this, node = leader->id()](void (Network::*set)(NodeId, NodeId)) {
+    for (const auto& other : nodes_) {
+      if (other->id() == node) continue;
+      (network_.*set)(node, other->id());
+      (network_.*set)(other->id(), node);
+    }
+  };
+  set_links(&Network::Cut);
+  const MonoTime heals = world_.Chance(0.5) ? deposed_until_ : resumes - Micros(1);
+  world_.At(heals, [set_links] { set_links(&Network::Heal); });
+}
+
 void Nemesis::Stop(SimNode& node) {
   if (!node.running()) return;
   // One that is still stopping when everything is healed has to come to its end all the same.
   node.Stop([this, &node] {
     if (stopped_) return node.Start();
-    StartSoon(node, world_.Between(Millis(5), Millis(3000)));
+    StartSoon(node, Lasting(Millis(5), Millis(3000)));
   });
 }
 
@@ -127,7 +157,7 @@ void Nemesis::LosePower(SimNode& node) {
   if (!MayLose(node) || !node.powered()) return;
   lost_power_.insert(node.id());
   if (node.running()) node.LosePower();
-  StartSoon(node, world_.Between(Millis(200), Millis(4000)));
+  StartSoon(node, Lasting(Millis(200), Millis(4000)));
 }
 
 // Another disk may go only when what was on the last one has been learned again. Whoever is in sync
@@ -137,7 +167,7 @@ void Nemesis::LoseDisk(SimNode& node) {
   if (!MayLose(node)) return;
   lost_power_.insert(node.id());
   node.LoseDisk();
-  StartSoon(node, world_.Between(Millis(5), Millis(3000)));
+  StartSoon(node, Lasting(Millis(5), Millis(3000)));
 }
 
 // One follower hears nothing for a moment; of the two that go on without it one loses its disk and
@@ -163,7 +193,7 @@ void Nemesis::LoseTheLatest() {
     LoseDisk(*wiped);
     if (wiped->running() || !leader->running()) return;
     leader->Kill();
-    StartSoon(*leader, world_.Between(Millis(2000), Millis(4000)));
+    StartSoon(*leader, Lasting(Millis(2000), Millis(4000)));
   });
 }
 
@@ -277,7 +307,7 @@ void Nemesis::Cut() {
   }
   world_.Trace(absl::StrCat("links are cut: shape ", shape, " around node ", one.value()));
   for (const auto& [from, to] : links) network_.Cut(from, to);
-  world_.After(world_.Between(Millis(100), Millis(5000)), [this, links] {
+  world_.After(Lasting(Millis(100), Millis(5000)), [this, links] {
     for (const auto& [from, to] : links) network_.Heal(from, to);
   });
 }
@@ -303,7 +333,7 @@ void Nemesis::FillDisk(SimNode& node) {
   node.files().SetQuota(kLarge);
   const int64_t used = kLarge - node.files().SpaceOf("/data")->usable_bytes;
   node.files().SetQuota(used + static_cast<int64_t>(world_.Below(2000)));
-  world_.After(world_.Between(Millis(100), Millis(3000)),
+  world_.After(Lasting(Millis(100), Millis(3000)),
                [&node] { node.files().SetQuota(std::nullopt); });
 }
 

@@ -34,7 +34,9 @@ class Nemesis {
  private:
   void Next();
   void Do(Fault fault);
+  Duration Lasting(Duration least, Duration most);
   void Cut();
+  void Depose();
   void BreakDisk(SimNode& node);
   void FillDisk(SimNode& node);
   void Stop(SimNode& node);
@@ -67,6 +69,7 @@ class Nemesis {
     char byte;
   };
   std::optional<Flipped> flipped_;
+  MonoTime deposed_until_{};
   bool stopped_ = false;
   size_t faults_ = 0;
 };

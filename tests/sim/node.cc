@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "broker/cluster/lost_rows.h"
+#include "broker/config/config_registry.h"
 #include "common/status.h"
 #include "storage/append_journal.h"
 #include "tests/sim/consumer_members.h"
@@ -17,6 +18,20 @@ namespace {
 
 constexpr Duration kHandOverMax = std::chrono::seconds(2);
 constexpr Duration kRestartAfterFencing = Millis(300);
+
+// As defaults of the broker, because a group may not configure such short times or small windows.
+void ConfigureShares(const Options& options, BrokerConfig& config) {
+  config.groups.shares.defaults = options.shares;
+  // ShareWorkload sets these two for the group, so a broker must learn them from the metadata.
+  config.groups.shares.defaults.read_committed = false;
+  config.groups.shares.defaults.dead_letter_topic.clear();
+  config.groups.shares.write_timeout = Millis(1000);
+  config.groups.limits.shares.session_timeout = Millis(1000);
+  config.groups.limits.shares.assignment_interval = Millis(50);
+  if (options.creates_letter_topic_on_demand()) {
+    config.given[std::string(kDeadLetterAutoCreateKey)] = "true";
+  }
+}
 
 }  // namespace
 
@@ -75,6 +90,7 @@ BrokerConfig SimNode::Config() const {
   config.groups.limits.consumers.heartbeat_interval = Millis(50);
   config.groups.limits.consumers.assignment_interval = Millis(100);
   config.groups.commit_timeout = Millis(2000);
+  if (env_.options.has(Fault::kShares)) ConfigureShares(env_.options, config);
   if (env_.options.metadata_segment_bytes > 0) {
     config.metadata_segment_bytes = env_.options.metadata_segment_bytes;
   }

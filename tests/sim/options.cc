@@ -9,10 +9,11 @@ namespace garam::sim {
 namespace {
 
 constexpr std::array<std::string_view, kFaults> kNames = {
-    "kill",      "power-loss", "cut",          "reset",     "pause",  "slow-disk", "disk-error",
-    "disk-full", "clock",      "topics",       "moves",     "wipe",   "stop",      "trims",
-    "stick",     "rot",        "reorder",      "duplicate", "join",   "retry",     "groups",
-    "retention", "compact",    "transactions", "stale",     "outage", "recovery",  "unclean"};
+    "kill",         "power-loss", "cut",    "reset",  "pause",     "slow-disk",
+    "disk-error",   "disk-full",  "clock",  "topics", "moves",     "wipe",
+    "stop",         "trims",      "stick",  "rot",    "depose",    "reorder",
+    "duplicate",    "join",       "retry",  "groups", "retention", "compact",
+    "transactions", "stale",      "shares", "outage", "recovery",  "unclean"};
 
 template <size_t kCount>
 int64_t Pick(Random& random, const std::array<int64_t, kCount>& choices) {
@@ -333,6 +334,35 @@ void ThirtyNodes(Options& options) {
   options.partitions = 16;
 }
 
+// Short runs with brief faults, so that many seeds fit in a minute. The classes of faults and the
+// other workloads are those that the seed has drawn, except the expensive ones.
+void Shares(Options& options) {
+  const auto set = [&options](Fault fault, bool on) {
+    options.faults[static_cast<size_t>(fault)] = on;
+  };
+  for (const Fault fault : {Fault::kShares, Fault::kKill, Fault::kDepose}) set(fault, true);
+  for (const Fault fault : {Fault::kTopics, Fault::kJoin, Fault::kGroups, Fault::kStale}) {
+    set(fault, false);
+  }
+  set(Fault::kTransactions, options.has(Fault::kTransactions) && options.seed % 3 == 0);
+  options.nodes = 3;
+  options.topics = 1;
+  options.partitions = options.seed % 4 == 0 ? 2 : 1;
+  options.replicas = options.replicas == 3 ? 3 : 2;
+  options.min_isr = std::min(options.min_isr, options.replicas - 1);
+  options.length = Millis(2500);
+  options.fault_every = Millis(250);
+  options.fault_speedup = 5;
+  options.produce_every = Millis(60) * options.partitions;
+  options.idle_every = Millis(0);
+  options.value_bytes_max = std::min(options.value_bytes_max, 200);
+  if (options.segment_bytes > 0) options.segment_bytes = 1024;
+  options.retention_ms = std::min<int64_t>(options.retention_ms, 1000);
+  options.leader_settle = Millis(500);
+  options.shares.record_locks_max = options.seed % 5 < 2 ? 8 : 30;
+  options.share_step_every = Millis(40);
+}
+
 struct Profile {
   std::string_view name;
   void (*bend)(Options&);
@@ -373,6 +403,7 @@ constexpr std::array kProfiles = {
     Profile{"recovery", Recoveries},
     Profile{"unclean", UncleanElections},
     Profile{"thirty-nodes", ThirtyNodes},
+    Profile{"shares", Shares},
 };
 
 // What came later is drawn later, so that seeds keep what they had.
@@ -405,6 +436,35 @@ void DrawTheLater(Random& random, Options& options) {
       random.Below(3) == 0 && options.has(Fault::kTransactions);
   options.journal.logs_min = static_cast<size_t>(Pick<4>(random, {1, 2, 8, 8}));
   options.journal.file_bytes = Pick<3>(random, {500, 5000, 1 << 20});
+}
+
+// It has its own random numbers, so a seed is the same without kShares as it was before.
+void DrawShares(Options& options) {
+  SeededRandom random(options.seed * 0x9e3779b97f4a7c15ULL + 2);
+  options.faults[static_cast<size_t>(Fault::kShares)] = random.Below(6) == 0;
+  ShareSettings& shares = options.shares;
+  shares.delivery_count_limit = static_cast<int16_t>(Pick<3>(random, {2, 3, 5}));
+  shares.record_locks_max = static_cast<int32_t>(Pick<3>(random, {30, 100, 100}));
+  shares.lock_duration = Millis(Pick<3>(random, {150, 300, 600}));
+  shares.read_committed = random.Below(3) != 0;
+  if (random.Below(6) != 0) shares.offset_reset.kind = ShareOffsetReset::Kind::kEarliest;
+  if (random.Below(5) != 0) shares.dead_letter_topic = "dlq.sharers";
+  shares.dead_letter_copies_record = random.Below(2) == 0;
+  options.letter_topic = static_cast<LetterTopic>(Pick<5>(random, {0, 0, 0, 1, 2}));
+}
+
+std::string DescribeShares(const Options& options) {
+  static constexpr const char* kCreated[] = {"at the start", "late", "on demand"};
+  const ShareSettings& shares = options.shares;
+  const std::string letters =
+      shares.dead_letter_topic.empty()
+          ? "no dead-letter topic"
+          : absl::StrCat("a dead-letter topic ",
+                         kCreated[static_cast<size_t>(options.letter_topic)]);
+  return absl::StrCat(" (a share window of ", shares.record_locks_max, ", locks of ",
+                      shares.lock_duration / Millis(1), " ms, ", shares.delivery_count_limit,
+                      " deliveries, ", shares.read_committed ? "read_committed, " : "", letters,
+                      ")");
 }
 
 }  // namespace
@@ -476,6 +536,7 @@ Options Options::Draw(uint64_t seed) {
     options.nodes = std::max(options.nodes, 4);
   }
   DrawTheLater(random, options);
+  DrawShares(options);
   if (seed % 8 == 4) ShortOfMemory(options);
   return options;
 }
@@ -485,7 +546,10 @@ absl::StatusOr<Options> Options::Draw(uint64_t seed, std::string_view profile) {
   if (profile.empty()) return options;
   for (const Profile& known : kProfiles) {
     if (known.name != profile) continue;
+    const bool has_shares = options.has(Fault::kShares);
     known.bend(options);
+    // The checks of share groups do not allow for lost records.
+    if (has_shares) options.faults[static_cast<size_t>(Fault::kShares)] = !options.has_recoveries();
     options.profile = known.name;
     return options;
   }
@@ -519,6 +583,7 @@ std::string Options::ToString() const {
   if (producer_expiration > Duration(0)) {
     absl::StrAppend(&text, " (producers kept for ", ms(producer_expiration), " ms)");
   }
+  if (has(Fault::kShares)) text += DescribeShares(*this);
   if (unclean_election) absl::StrAppend(&text, " (unclean elections enabled)");
   for (size_t i = 0; i < kFaults; ++i) {
     if (faults[i]) absl::StrAppend(&text, " ", std::string(kNames[i]));

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "broker/config/share_settings.h"
 #include "common/clock.h"
 #include "storage/append_journal.h"
 
@@ -33,6 +34,7 @@ enum class Fault {
   kTrims,   // Log starts move.
   kStick,   // Control connections swallow what is said one way, until somebody dials anew.
   kRot,     // Bits flip in what one replica of a partition has on its disk.
+  kDepose,  // A leader is paused and cut off, and resumes without knowing of its successor.
   // What a world is like, rather than what happens in it:
   kReorder,    // A loss of power keeps any sectors of what was not synced, not the first ones.
   kDuplicate,  // Messages between replicas arrive twice.
@@ -43,12 +45,13 @@ enum class Fault {
   kCompact,    // Topics are compacted.
   kTransactions,  // Transactional producers are among the clients, and readers of what they commit.
   kStale,         // Brokers that coordinate transactions lack the newest metadata for seconds.
+  kShares,        // Share consumers are among the clients.
   // The schedules of MajorityLoss. A run has at most one.
   kOutage,    // Most nodes are down for some seconds.
   kRecovery,  // Nodes are lost for good, and an operator recovers the cluster.
   kUnclean,   // One partition loses its majority, and gets a leader by an unclean election.
 };
-inline constexpr size_t kFaults = 28;
+inline constexpr size_t kFaults = 30;
 inline constexpr size_t kEvents =
     static_cast<size_t>(Fault::kReorder);  // The others are no events.
 
@@ -57,6 +60,9 @@ absl::StatusOr<Fault> FaultOf(std::string_view name);
 
 // How the nodes find each other.
 enum class Discovery { kVoters, kBootstrapServers, kZooKeeper };
+
+// When the share group's dead-letter topic, if it has one, is created.
+enum class LetterTopic { kAtStart, kLate, kOnDemand };
 
 struct Options {
   uint64_t seed = 1;
@@ -80,6 +86,7 @@ struct Options {
   Duration produce_every = Millis(10);  // Each producer; there is one for each partition.
   Duration idle_every = Millis(0);      // So often, producers rest for a while; 0: never.
   Duration fault_every = Millis(500);
+  int fault_speedup = 1;  // Crashes, cuts, pauses and stalls end so many times sooner.
   int value_bytes_max = 100;
   int segment_bytes = 0;               // 0: the default.
   int metadata_segment_bytes = 0;      // The same of group 0's log.
@@ -97,11 +104,20 @@ struct Options {
   bool lasting_aborts = false;
   // With a limit a log stays compacted up to the middle of a segment for a while.
   int64_t cleaner_bytes_per_second = 0;  // 0: no limit.
+  // In effect under kShares.
+  ShareSettings shares;
+  LetterTopic letter_topic = LetterTopic::kAtStart;
+  Duration share_step_every = Millis(50);  // The time between two requests of a consumer.
 
   std::array<bool, kFaults> faults{};
 
   bool has(Fault fault) const { return faults[static_cast<size_t>(fault)]; }
   bool has_recoveries() const { return has(Fault::kRecovery) || has(Fault::kUnclean); }
+  bool has_pauses() const { return has(Fault::kPause) || has(Fault::kDepose); }
+  // Such a topic has the broker's defaults, and its letters may not fit in small segments.
+  bool creates_letter_topic_on_demand() const {
+    return letter_topic == LetterTopic::kOnDemand && segment_bytes == 0;
+  }
   int founders() const { return has(Fault::kJoin) ? nodes - 1 : nodes; }
   // The nodes that the configuration lists.
   int listed() const { return controllers > 0 ? controllers : founders(); }

@@ -35,6 +35,7 @@ Oracle::Entry Oracle::Describe(const LogEntry& entry) const {
     described.next_offset = batch.next_offset();
     described.value = ValueIn(entry.bytes.view());
     described.sent = ProducerBatch::Of(batch);
+    if (options_.keeps_batches) described.batch = Bytes::Copy(entry.bytes.view());
     if (options_.compacted) described.changes = KeyChangesIn(entry.bytes.view());
     described.max_timestamp_ms = batch.max_timestamp_ms();
     described.bytes = static_cast<int64_t>(batch.size_bytes());
@@ -577,6 +578,12 @@ LogIndex Oracle::frontier(RaftGroupId group) const {
 Offset Oracle::end_offset(RaftGroupId group) const {
   auto found = groups_.find(group);
   return found == groups_.end() ? Offset(0) : found->second.histories.rbegin()->second.end_offset;
+}
+
+std::string_view Oracle::BatchWith(RaftGroupId group, Offset offset) {
+  const Truth& truth = Latest(group);
+  if (offset < Offset(0) || offset >= truth.end_offset) return {};
+  return truth.committed[std::prev(truth.index_of.upper_bound(offset))->second].batch.view();
 }
 
 bool Oracle::Settled(NodeId node, RaftGroupId group) const {

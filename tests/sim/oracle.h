@@ -74,8 +74,9 @@ class Oracle {
     bool unflushed = false;     // Partitions are in mode P.
     int64_t retention_ms = -1;  // Below 0: records never go by themselves, as by the next.
     int64_t retention_bytes = -1;
-    bool compacted = false;   // Logs keep the last record of each key, and what is young.
-    bool recoveries = false;  // Without this, a recovery is a violation.
+    bool compacted = false;      // Logs keep the last record of each key, and what is young.
+    bool recoveries = false;     // Without this, a recovery is a violation.
+    bool keeps_batches = false;  // For BatchWith.
   };
 
   Oracle(World& world, Options options) : world_(world), options_(options) {}
@@ -126,6 +127,10 @@ class Oracle {
   // The committed log of a group's latest history, as far as any node has said so.
   LogIndex frontier(RaftGroupId group) const;
   Offset end_offset(RaftGroupId group) const;
+  // The highest log start offset that is committed.
+  Offset log_start(RaftGroupId group) { return Latest(group).asked; }
+  // The committed batch that contains `offset`, as it was appended. Empty if there is none.
+  std::string_view BatchWith(RaftGroupId group, Offset offset);
   size_t committed_entries() const { return committed_entries_; }
   const TransactionModel& transactions(RaftGroupId group) { return Latest(group).transactions; }
   // The histories that recoveries have begun, in all groups.
@@ -147,6 +152,7 @@ class Oracle {
     Offset next_offset;
     uint64_t value = 0;
     ProducerBatch sent;
+    Bytes batch;                     // With `keeps_batches`.
     std::vector<KeyChange> changes;  // Where logs are compacted.
     int64_t max_timestamp_ms = -1;
     int64_t bytes = 0;  // On the disk, with what surrounds a segment where one ends.

@@ -21,6 +21,7 @@
 #include "tests/sim/node.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/read_only_clients.h"
+#include "tests/sim/share_workload.h"
 #include "tests/sim/stale_metadata.h"
 #include "tests/sim/transaction_workload.h"
 #include "tests/sim/workload.h"
@@ -71,8 +72,9 @@ class Simulation {
     if (options_.has(Fault::kGroups)) client_groups_.Start();
     if (options_.has(Fault::kTransactions)) transactions_.Start();
     if (options_.has(Fault::kStale) && options_.has(Fault::kTransactions)) stale_metadata_.Start();
+    if (options_.has(Fault::kShares)) shares_.Start();
     // A process that is stopped knows nothing of the time that passes.
-    if (!options_.has(Fault::kPause)) KeepWatching();
+    if (!options_.has_pauses()) KeepWatching();
     const MonoTime end = world_.now() + options_.length;
     while (world_.RunNext(end)) {
     }
@@ -87,13 +89,16 @@ class Simulation {
             nemesis_.faults(),
             healed_ms_,
             read_only_clients_.reads(),
-            oracle_.recoveries()};
+            oracle_.recoveries(),
+            shares_.accepted(),
+            shares_.letters()};
   }
 
  private:
   static Oracle::Options OracleOptions(const Options& options) {
     Oracle::Options told{options.nodes, options.unflushed};
     told.recoveries = options.has_recoveries();
+    told.keeps_batches = options.has(Fault::kShares);
     told.compacted = options.has(Fault::kCompact);
     if (options.has(Fault::kRetention)) {
       told.retention_ms = options.retention_ms;
@@ -367,6 +372,7 @@ class Simulation {
     workload_.Stop();
     client_groups_.Stop();
     transactions_.Stop();
+    shares_.Stop();
     stale_metadata_.Stop();
     meeting_place_.Heal();
     nemesis_.StopAndHeal();
@@ -389,6 +395,7 @@ class Simulation {
       const std::string wrong = transactions_.Violation();
       if (!wrong.empty()) world_.Fail(wrong);
     }
+    if (options_.has(Fault::kShares)) DrainShares();
     size_t written = 0;
     size_t read = 0;
     for (const Workload::Target& target : workload_.targets()) {
@@ -410,6 +417,22 @@ class Simulation {
     });
     if (options_.has(Fault::kCompact)) ReadReplicas(2 * entries * options_.disk_latency);
     if (!world_.failed()) read_only_clients_.CheckNothingStored();
+  }
+
+  // The consumers have been gone since the faults ended.
+  void DrainShares() {
+    const auto entries = static_cast<int>(oracle_.committed_entries());
+    const Duration more = 10 * entries * (options_.disk_latency + options_.link_delay);
+    const auto is_idle = [this] {
+      missing_ = shares_.Waiting();
+      return missing_.empty();
+    };
+    Await("dead letters without a consumer", is_idle, ShareWorkload::kResumeTime + more);
+    if (world_.failed()) return;
+    shares_.Drain();
+    Await("the share group to drain", is_idle, more);
+    shares_.Stop();
+    if (!world_.failed()) shares_.CheckOutcomes();
   }
 
   void EndMajorityLoss() {
@@ -506,7 +529,8 @@ class Simulation {
 
   std::vector<Workload::Target> AllTargets() const {
     std::vector<Workload::Target> targets = workload_.targets();
-    for (const auto* more : {&client_groups_.targets(), &transactions_.targets()}) {
+    for (const auto* more :
+         {&client_groups_.targets(), &transactions_.targets(), &shares_.targets()}) {
       targets.insert(targets.end(), more->begin(), more->end());
     }
     return targets;
@@ -578,11 +602,12 @@ class Simulation {
   Workload workload_;
   GroupWorkload client_groups_;
   TransactionWorkload transactions_;
+  ShareWorkload shares_{world_, oracle_, workload_, nodes_, options_};
   StaleMetadata stale_metadata_{world_, network_, workload_, nodes_};
   Nemesis nemesis_;
   ReadOnlyClients read_only_clients_{world_, oracle_, workload_, nodes_};
   MajorityLoss majority_loss_{{world_, options_, network_, oracle_, workload_, nemesis_, nodes_}};
-  IsrCheck isr_check_{world_, options_.has(Fault::kPause)};
+  IsrCheck isr_check_{world_, options_.has_pauses()};
   // By node and shard: of which life.
   std::map<std::pair<NodeId, size_t>, std::pair<uint64_t, std::vector<RaftGroupId>>> groups_;
   std::vector<RaftGroupId> open_groups_;                     // Of the shard at hand.

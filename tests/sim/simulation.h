@@ -23,6 +23,8 @@ struct Outcome {
   int64_t healed_ms = 0;       // How long the cluster took to settle after everything was healed.
   size_t read_only_reads = 0;  // Batches that read-only replicas have served.
   size_t recoveries = 0;       // The number of recovered Raft groups.
+  size_t accepted = 0;         // Records whose accept was acknowledged to a share consumer.
+  size_t dead_letters = 0;
 };
 
 Outcome Run(const Options& options, bool trace);

@@ -144,7 +144,14 @@ void Workload::CreateTopic(const std::string& name, int partitions) {
   }
   spec.configs.push_back({"min.insync.replicas", absl::StrCat(options_.min_isr)});
   if (options_.unclean_election) spec.configs.push_back({"unclean.leader.election.enable", "true"});
-  if (options_.has(Fault::kCompact) || IsInternalTopic(name)) {
+  const bool has_letters = name == options_.shares.dead_letter_topic;
+  if (has_letters) spec.configs.push_back({"errors.deadletterqueue.group.enable", "true"});
+  // A batch of dead letters or of share states may not fit in the smallest segments.
+  const bool has_states = name == kOffsetsTopic && options_.has(Fault::kShares);
+  if (has_letters || (has_states && options_.segment_bytes < 8192)) {
+    spec.configs.push_back({"segment.bytes", absl::StrCat(16 << 20)});
+  }
+  if ((options_.has(Fault::kCompact) && !has_letters) || IsInternalTopic(name)) {
     spec.configs.push_back({"cleanup.policy", "compact"});
     spec.configs.push_back({"min.cleanable.dirty.ratio", "0.01"});
     spec.configs.push_back({"delete.retention.ms", absl::StrCat(kDeleteRetention / Millis(1))});
