@@ -122,6 +122,8 @@ def test_a_window_with_many_ranges_is_counted_in_full(healthy, api, page):
         expect(page.locator(".window")).to_contain_text([
             "The last 300 offsets are counted, but not listed", "Delivery continues at offset 1", "has not loaded"])
         browser.screenshots(page, "share-ranges", lambda _: expect(page.locator(".segments")).to_be_visible())
+        page.get_by_role("button", name="45 more unfinished ranges").click()
+        expect(page.locator(".ranges li")).to_have_count(50)
 
 
 def test_a_share_group_is_reset_and_deleted_once_it_is_empty(healthy, api, page):

@@ -117,7 +117,7 @@ export function showGroup(page, id) {
     update(markers, group.is_only_markers && notice("info", t("markerHint")));
     update(picture, assignment(detail, known.colors), partitionPager(page, partition_count));
     update(windows, isShare(group) && card({ title: t("windows"), actions: deadLetterLink(detail), flush: true },
-      windowList(detail, known.colors), partitionPager(page, partition_count)));
+      windowList(page, detail, known.colors), partitionPager(page, partition_count)));
     if (shown?.type !== group.type) shown = { type: group.type, table: offsetsTable(group, known.colors) };
     const { table } = shown;
     table.update(partitions);

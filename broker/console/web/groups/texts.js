@@ -90,6 +90,7 @@ export const t = defineTexts({
   lockLeft: ["lock expires in {duration}", "{duration} 후 잠금 만료"],
   deliveries: ["{count} {count|delivery|deliveries}", "{count}회 전달"],
   moreRanges: ["{count} more unfinished {count|range|ranges}", "완료되지 않은 구간 {count}개 더 보기"],
+  fewerRanges: ["Show fewer ranges", "구간 접기"],
   unlisted: ["The last {count} {count|offset is|offsets are} counted, but not listed.", "마지막 오프셋 {count}개는 개수에만 포함되고 목록에는 없습니다."],
   windowSize: ["{size} of {max} offsets", "오프셋 {max}개 중 {size}개"],
   windowUse: ["Used share of the window", "윈도우 사용률"],

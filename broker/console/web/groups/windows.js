@@ -4,16 +4,19 @@ import { formatDuration, formatNumber } from "../lib/format.js";
 import { icon } from "../lib/icons.js";
 import { link } from "../lib/page.js";
 import { canReadRecords } from "../lib/session.js";
-import { badge, emptyState, notice, progressBar } from "../lib/widgets.js";
+import { badge, button, emptyState, notice, progressBar } from "../lib/widgets.js";
 import { memberName, shortId } from "./labels.js";
 import { t } from "./texts.js";
 
+/** @typedef {import("../lib/page.js").Page} Page */
 /** @typedef {import("./assignment.js").MemberColors} MemberColors */
 /** @typedef {(id: string) => import("../lib/dom.js").Child} MemberLabel */
 
 const DELIVERY_STATES = /** @type {const} */ (["available", "acquired", "acknowledged", "archiving", "archived"]);
 const STATE_ICONS = /** @type {const} */ ({ available: "clock", acquired: "lock", acknowledged: "check", archiving: "dead_letters", archived: "close" });
 const UNFINISHED_SHOWN = 5;
+// A smaller share of a window has no space for an icon on any screen.
+const TAGGED_SHARE_MIN = 0.02;
 
 /** @param {Api.ShareRange} range */
 function offsetsLabel({ first, last }) {
@@ -25,14 +28,21 @@ function stateLabel(state) {
   return h("span", { class: "state-label" }, h("span", { class: `swatch ${state}` }), t(state));
 }
 
-/** @param {Api.ShareRange} range */
-function segment(range) {
+/** @param {Api.ShareWindow} window */
+function sizeOfWindow({ start, end }) {
+  return Number(BigInt(end) - BigInt(start));
+}
+
+/** @param {Api.ShareRange} range @param {number} windowSize */
+function segment(range, windowSize) {
   const { first, last, state, member, lock_ms } = range;
+  const size = Number(BigInt(last) - BigInt(first)) + 1;
   const holder = member !== null && `${shortId(member)} · ${t("lockLeft", { duration: formatDuration(lock_ms ?? 0) })}`;
   return h("div", {
     key: first, class: `segment ${state}`, title: [offsetsLabel(range), t(state), holder].filter(Boolean).join(" · "),
-    style: { "flex-grow": String(BigInt(last) - BigInt(first) + 1n) },
-  }, h("span", { class: "tag" }, icon(STATE_ICONS[state]), h("span", null, member === null ? t(state) : shortId(member))));
+    style: { "flex-grow": size },
+  }, size >= windowSize * TAGGED_SHARE_MIN &&
+    h("span", { class: "tag" }, icon(STATE_ICONS[state]), h("span", null, member === null ? t(state) : shortId(member))));
 }
 
 /**
@@ -47,10 +57,11 @@ function unlistedOffsets({ start, end, ranges }) {
 function windowStrip(window) {
   const { start, end, counts, ranges } = window;
   const present = DELIVERY_STATES.filter((state) => counts[state] !== "0");
+  const summary = present.map((state) => `${t(state)}: ${formatNumber(counts[state])}`).join(", ");
   const unlisted = unlistedOffsets(window);
   return [
-    h("div", { class: "segments", role: "img", "aria-label": present.map((state) => `${t(state)}: ${formatNumber(counts[state])}`).join(", ") },
-      ranges.map(segment),
+    h("div", { class: "segments", role: "img", "aria-label": summary, style: { "--ranges": ranges.length } },
+      ranges.map((range) => segment(range, sizeOfWindow(window))),
       unlisted > 0n && h("div", { key: "rest", class: "segment unlisted", title: t("unlisted", { count: Number(unlisted) }),
         style: { "flex-grow": String(unlisted) } }, "…")),
     h("div", { class: "axis hint" }, h("span", null, formatNumber(start)), h("span", null, formatNumber(BigInt(end) - 1n))),
@@ -67,21 +78,26 @@ function rangeList({ topic, partition }, ranges, memberLabel) {
       h("span", { class: "muted nowrap" }, t("deliveries", { count: range.delivery_count }))))));
 }
 
-/** @param {Api.GroupPartition} each @param {Api.ShareWindow} window @param {MemberLabel} memberLabel */
-function unfinishedRanges(each, window, memberLabel) {
+/**
+ * Only one partition lists all its ranges, so that a refresh stays cheap.
+ * @param {Page} page @param {Api.GroupPartition} each @param {Api.ShareWindow} window @param {MemberLabel} memberLabel
+ */
+function unfinishedRanges(page, each, window, memberLabel) {
   const unfinished = window.ranges.filter(({ state }) => state !== "acknowledged" && state !== "archived");
-  const rest = unfinished.slice(UNFINISHED_SHOWN);
+  const name = `${each.topic}-${each.partition}`;
+  const isExpanded = page.param("ranges") === name;
+  const toggle = () => {
+    page.setParams({ ranges: isExpanded ? null : name });
+    page.refresh();
+  };
+  const more = unfinished.length - UNFINISHED_SHOWN;
   const unlisted = unlistedOffsets(window);
   return [
-    rangeList(each, unfinished.slice(0, UNFINISHED_SHOWN), memberLabel),
-    rest.length > 0 && h("details", null, h("summary", { class: "hint" }, t("moreRanges", { count: rest.length })), rangeList(each, rest, memberLabel)),
+    rangeList(each, isExpanded ? unfinished : unfinished.slice(0, UNFINISHED_SHOWN), memberLabel),
+    more > 0 && button(isExpanded ? t("fewerRanges") : t("moreRanges", { count: more }), toggle,
+      { kind: "ghost", small: true, icon: isExpanded ? "up" : "down" }),
     unlisted > 0n && h("p", { class: "hint" }, t("unlisted", { count: Number(unlisted) })),
   ];
-}
-
-/** @param {Api.ShareWindow} window */
-function sizeOfWindow({ start, end }) {
-  return Number(BigInt(end) - BigInt(start));
 }
 
 /** @param {Api.ShareWindow} window */
@@ -91,8 +107,8 @@ function fullness(window) {
     size >= max && badge(t("full"), "warn"), t("windowSize", { size, max }), progressBar(size / max, t("windowUse"), size >= max ? "warn" : "info"));
 }
 
-/** @param {Api.GroupPartition} each @param {MemberLabel} memberLabel */
-function windowBody(each, memberLabel) {
+/** @param {Page} page @param {Api.GroupPartition} each @param {MemberLabel} memberLabel */
+function windowBody(page, each, memberLabel) {
   const { window } = each;
   const error = each.window_error ?? each.error;
   if (!window) return h("p", { class: "hint" }, error ? t("windowUnknown", { reason: error.message }) : t("notLoaded"));
@@ -101,7 +117,7 @@ function windowBody(each, memberLabel) {
     windowStrip(window),
     window.dead_letter_error !== null && notice("danger", h("strong", null, t("letterFailed")), h("div", null, window.dead_letter_error)),
     sizeOfWindow(window) >= window.size_max && notice("warn", t("fullHint", { offset: formatNumber(window.start) })),
-    unfinishedRanges(each, window, memberLabel),
+    unfinishedRanges(page, each, window, memberLabel),
   ];
 }
 
@@ -114,8 +130,8 @@ export function deadLetterLink({ dead_letter_topic: topic }) {
     h("a", { class: "name", href: link(canReadRecords() ? "dead_letters" : "topics", { topic }) }, topic));
 }
 
-/** @param {Api.GroupDetail} detail @param {MemberColors} colors */
-export function windowList({ partitions, members }, colors) {
+/** @param {Page} page @param {Api.GroupDetail} detail @param {MemberColors} colors */
+export function windowList(page, { partitions, members }, colors) {
   if (!partitions.length) return emptyState({ title: t("noWindows") });
   const byId = new Map(members.map((member) => [member.id, member]));
   /** @type {MemberLabel} */
@@ -127,5 +143,5 @@ export function windowList({ partitions, members }, colors) {
   };
   return h("ul", { class: "windows", "aria-label": t("windows") }, partitions.map((each) => h("li", { key: `${each.topic} ${each.partition}`, class: "window" },
     h("div", { class: "row window-title" }, h("h3", { class: "name" }, `${each.topic}-${each.partition}`), each.window && fullness(each.window)),
-    windowBody(each, memberLabel))));
+    windowBody(page, each, memberLabel))));
 }
