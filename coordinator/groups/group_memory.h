@@ -40,7 +40,8 @@ inline absl::Status CheckGroupMemory(const MemoryBudget* memory, size_t more, bo
   constexpr size_t kReserveDivisor = 8;
   if (memory == nullptr || more == 0) return absl::OkStatus();
   const size_t reserved = is_new ? memory->bytes_max() / kReserveDivisor : 0;
-  if (memory->Fits(more + reserved)) return absl::OkStatus();
+  // An unused budget admits any size, and the states of a share subscription can have any size.
+  if (more <= memory->bytes_max() && memory->Fits(more + reserved)) return absl::OkStatus();
   return MakeError(Errc::kGroupFull,
                    "the broker has no more memory for groups: delete groups, or raise "
                    "garam.memory.budget.bytes");
