@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
 #include "common/testing/status_matchers.h"
+#include "coordinator/groups/share/share_group.h"
 #include "proto/kafka/consumer_protocol.h"
 #include "tests/unit/coordinator/groups/group_fixture.h"
 
@@ -33,8 +34,10 @@ GroupClients::GroupClients(FuzzHost& host, GroupCoordinator& coordinator, const 
   protocols_ = host_.Pick<std::vector<Protocol>>({{kClassic},
                                                   {kConsumer},
                                                   {kStreams},
+                                                  {kShare},
                                                   {kClassic, kConsumer},
-                                                  {kClassic, kConsumer, kStreams}});
+                                                  {kClassic, kConsumer, kStreams},
+                                                  {kClassic, kConsumer, kStreams, kShare}});
   topics_.Set("a", 3);
   topics_.Set("b", 2);
   clients_.resize(2 + host_.random().Below(4));
@@ -50,6 +53,9 @@ void GroupClients::Step() {
   if (host_.OneIn(8)) Disturb(client);
   if (host_.OneIn(40)) return ChangeTopics();
   if (host_.OneIn(12)) return Administer(client);
+  if (client.protocol == Protocol::kShare && !host_.OneIn(20)) {
+    return host_.OneIn(2) ? HeartbeatAsShare(client) : UseShareStates(client);
+  }
   if (host_.OneIn(8)) return CommitOffsets(client);
   if (client.protocol == Protocol::kConsumer) return HeartbeatAsConsumer(client);
   if (client.protocol == Protocol::kStreams) return HeartbeatAsStreams(client);
@@ -195,7 +201,7 @@ void GroupClients::Leave(Client& client) {
   client.epoch = 0;
 }
 
-// The epoch of the client's next heartbeat in the consumer or the streams protocol.
+// The epoch of the client's next heartbeat in a protocol with member epochs.
 int32_t GroupClients::NextEpoch(Client& client) {
   if (client.name.id.empty()) client.name.id = host_.Pick({"m1", "m2", "m3", "m4", "m5"});
   if (client.epoch <= kJoinEpoch) {
@@ -264,6 +270,27 @@ void GroupClients::HeartbeatAsStreams(Client& client) {
   coordinator_.Heartbeat(client.group, request, std::move(done));
 }
 
+void GroupClients::HeartbeatAsShare(Client& client) {
+  ShareHeartbeat request;
+  request.epoch = std::max(NextEpoch(client), kLeaveEpoch);
+  request.member_id = client.name.id;
+  if (request.epoch == kJoinEpoch || host_.OneIn(8)) request.topics = {AnyTopic(), AnyTopic()};
+  if (host_.OneIn(8)) request.rack = host_.Pick({"r1", "r2"});
+  ASSERT_THAT(CheckHeartbeat(client.group, request), IsOk());
+  auto done = [this, &client, id = Begin("ShareGroupHeartbeat", client, request.epoch)](
+                  const absl::StatusOr<ShareHeartbeatResult>& result) {
+    host_.Complete(id, result.status());
+    if (MustRejoin(result.status())) client.epoch = 0;
+    if (result.ok()) client.epoch = std::max(result->epoch, 0);
+  };
+  coordinator_.Heartbeat(client.group, request, std::move(done));
+}
+
+void GroupClients::UseShareStates(const Client& client) {
+  const std::string topic = AnyTopic();
+  if (topics_.all().contains(topic)) share_leaders_.Step({client.group, topics_.IdOf(topic), 0});
+}
+
 void GroupClients::CommitOffsets(const Client& client) {
   GroupCoordinator::OffsetCommit commit;
   if (!host_.OneIn(3)) {
@@ -303,13 +330,16 @@ void GroupClients::Administer(const Client& client) {
       host_.Complete(host_.Begin("DescribeGroups", group), coordinator_.Describe(group).status());
       host_.Complete(host_.Begin("ConsumerGroupDescribe", group),
                      coordinator_.DescribeConsumers(group).status());
+      host_.Complete(host_.Begin("ShareGroupDescribe", group),
+                     coordinator_.DescribeShare(group).status());
       return host_.Complete(host_.Begin("StreamsGroupDescribe", group),
                             coordinator_.DescribeStreams(group).status());
     default:
-      return coordinator_.DeleteGroup(
-          group, [this, id = host_.Begin("DeleteGroups", group)](const absl::Status& status) {
-            host_.Complete(id, status);
-          });
+      return coordinator_.DeleteGroup(group, [this, group, id = host_.Begin("DeleteGroups", group)](
+                                                 const absl::Status& status) {
+        share_leaders_.OnDeletion(group, status);
+        host_.Complete(id, status);
+      });
   }
 }
 

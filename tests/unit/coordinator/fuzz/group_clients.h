@@ -1,4 +1,4 @@
-// Clients of all three group protocols that share a few group, member and instance ids. A client
+// Clients of all four group protocols that share a few group, member and instance ids. A client
 // usually continues from its last response, and sometimes sends another client's id or a wrong
 // epoch. Every request passes the checks that the gateway makes.
 //
@@ -13,6 +13,7 @@
 
 #include "coordinator/groups/group_coordinator.h"
 #include "tests/unit/coordinator/fuzz/fuzz_host.h"
+#include "tests/unit/coordinator/fuzz/share_leaders.h"
 #include "tests/unit/coordinator/groups/fake_topics.h"
 
 namespace garam {
@@ -28,7 +29,7 @@ class GroupClients {
   void Step();
 
  private:
-  enum class Protocol { kClassic, kConsumer, kStreams };
+  enum class Protocol { kClassic, kConsumer, kStreams, kShare };
   struct Client {
     std::string group{};
     Protocol protocol = Protocol::kClassic;
@@ -55,6 +56,8 @@ class GroupClients {
   int32_t NextEpoch(Client& client);
   void HeartbeatAsConsumer(Client& client);
   void HeartbeatAsStreams(Client& client);
+  void HeartbeatAsShare(Client& client);
+  void UseShareStates(const Client& client);
   void CommitOffsets(const Client& client);
   void Administer(const Client& client);
   void ChangeTopics();
@@ -63,6 +66,7 @@ class GroupClients {
   GroupCoordinator& coordinator_;
   const GroupLimits& limits_;
   FakeTopics& topics_;
+  ShareLeaders share_leaders_{host_, coordinator_};
   std::vector<Protocol> protocols_;  // In use in this run.
   std::vector<Client> clients_;
   int64_t next_offset_ = 0;

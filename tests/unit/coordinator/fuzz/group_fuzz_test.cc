@@ -13,6 +13,7 @@
 #include "common/testing/seeds.h"
 #include "common/testing/status_matchers.h"
 #include "coordinator/groups/consumer/consumer_records.h"
+#include "coordinator/groups/share/share_records.h"
 #include "coordinator/groups/streams/streams_records.h"
 #include "tests/unit/coordinator/fuzz/group_clients.h"
 
@@ -60,6 +61,18 @@ std::string TextOf(const StreamsGroupDescription& group) {
   return text;
 }
 
+std::string TextOf(const DescribedShareGroup& group) {
+  std::string text = absl::StrCat(group.state, " ", group.epoch, " ", group.assignment_epoch, "\n");
+  for (const DescribedShareGroup::Member& member : group.members) {
+    TopicPartitions partitions;
+    for (const auto& topic : member.assigned) partitions[topic.id] = topic.partitions;
+    absl::StrAppend(&text, member.id, " ", member.epoch, " ",
+                    TextOf(ShareMemberRecord("", "", member.facts)),
+                    TextOf(ShareTargetRecord("", "", partitions)));
+  }
+  return text;
+}
+
 template <class Description>
 std::string TextOf(const absl::StatusOr<Description>& description) {
   return description.ok() ? TextOf(*description) : "no such group";
@@ -89,10 +102,12 @@ class GroupRun {
     limits.offsets_retention = std::chrono::minutes(1);
     limits.group_size_max = limits.consumers.group_size_max = limits.streams.group_size_max =
         host_.Pick<size_t>({2, 100, 100});
+    limits.shares.group_size_max = limits.group_size_max;
     limits.consumers.upgrades = !host_.OneIn(8);
     limits.consumers.downgrades = !host_.OneIn(4);
     limits.consumers.assignment_interval = limits.streams.assignment_interval =
         Millis(host_.Pick({0, 0, 500}));
+    limits.shares.assignment_interval = limits.consumers.assignment_interval;
     limits.streams.initial_rebalance_delay = limits.initial_rebalance_delay;
     limits.streams.standby_replicas = host_.Pick({0, 1});
     if (host_.OneIn(2)) limits.streams.rack_tags = {"zone"};
@@ -145,6 +160,7 @@ class GroupRun {
     EXPECT_EQ(TextOf(coordinator_.DescribeConsumers(group)),
               TextOf(loaded.DescribeConsumers(group)));
     EXPECT_EQ(TextOf(coordinator_.DescribeStreams(group)), TextOf(loaded.DescribeStreams(group)));
+    EXPECT_EQ(TextOf(coordinator_.DescribeShare(group)), TextOf(loaded.DescribeShare(group)));
     // A classic group is stored only when it becomes stable or empty, and is not loaded again when
     // that fails.
     const GroupDescription classic = coordinator_.Describe(group).value();
@@ -154,7 +170,7 @@ class GroupRun {
   }
 
   // Without further requests every waiting request completes, and then members, offsets and groups
-  // expire.
+  // expire. Share groups have to be deleted.
   void ExpectEverythingExpires() {
     constexpr int kRoundsMax = 30;
     host_.Settle();
@@ -167,6 +183,10 @@ class GroupRun {
       host_.Pass(std::chrono::minutes(2));
       host_.Settle();
       coordinator_.Expire();
+      for (const std::string& group : Listed(coordinator_)) {
+        if (!coordinator_.DescribeShare(group).ok()) continue;
+        coordinator_.DeleteGroup(group, [](const absl::Status&) {});
+      }
     }
     host_.Settle();
     host_.ExpectAllComplete();
@@ -192,22 +212,28 @@ TEST_P(GroupsFuzzTest, EveryRequestCompletesOnceAndTheLogAgrees) { GroupRun(GetP
 INSTANTIATE_TEST_SUITE_P(Seed, GroupsFuzzTest, ::testing::Range<uint64_t>(0, SeedsToRun(200)));
 
 TEST(GroupsFuzzCoverageTest, EveryKindOfRequestSucceedsInSomeRun) {
-  const std::set<std::string> all = {"ConsumerGroupDescribe",
+  const std::set<std::string> all = {"AlterShareGroupOffsets",
+                                     "ConsumerGroupDescribe",
                                      "ConsumerGroupHeartbeat",
                                      "DeleteGroups",
+                                     "DeleteShareGroupOffsets",
                                      "DescribeGroups",
                                      "Heartbeat",
                                      "JoinGroup",
                                      "LeaveGroup",
+                                     "LoadShareState",
                                      "OffsetCommit",
                                      "OffsetDelete",
                                      "OffsetFetch",
+                                     "ShareGroupDescribe",
+                                     "ShareGroupHeartbeat",
+                                     "StoreShareState",
                                      "StreamsGroupDescribe",
                                      "StreamsGroupHeartbeat",
                                      "SyncGroup",
                                      "TxnOffsetCommit"};
   std::set<std::string> succeeded;
-  for (uint64_t seed = 0; seed < 30 && succeeded != all; ++seed) {
+  for (uint64_t seed = 0; seed < 100 && succeeded != all; ++seed) {
     succeeded.merge(GroupRun(seed).Run());
   }
   EXPECT_EQ(succeeded, all);

@@ -8,3 +8,6 @@ garam_test(groups_test
           streams/streams_coordinator_test.cc streams/streams_group_test.cc streams/streams_topology_test.cc
           streams/task_assignor_test.cc
   DEPS garam_groups)
+garam_test(share_coordinator_test
+  SOURCES share/share_coordinator_test.cc share/share_states_test.cc share/simple_assignor_test.cc
+  DEPS garam_groups)

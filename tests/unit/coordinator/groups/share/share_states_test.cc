@@ -1,0 +1,232 @@
+// The states of share partitions: their creation, fencing, resets and deletion.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "coordinator/groups/share/share_records.h"
+#include "tests/unit/coordinator/groups/share/share_fixture.h"
+
+namespace garam {
+namespace {
+
+using ::testing::Each;
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+constexpr ShareOwner kOldOwner{Term(1), 9};
+constexpr ShareOwner kNewOwner{Term(2), 1};
+
+ShareState StateFrom(int64_t start, size_t ranges = 1) {
+  ShareState state{Offset(start)};
+  for (Offset at(start); state.ranges.size() < ranges; at = at + 2) {
+    state.ranges.push_back({at, at + 1, DeliveryState::kArchiving, 2, /*rejected=*/true});
+  }
+  return state;
+}
+
+class ShareStatesTest : public ShareGroupFixture {
+ protected:
+  Pending<absl::StatusOr<ShareState>> BeginLoad(ShareOwner owner, int32_t partition = 0) {
+    return Begin<absl::StatusOr<ShareState>>([&](auto done) {
+      coordinator_->LoadShareState({"g", topic_, partition}, owner, std::move(done));
+    });
+  }
+  absl::StatusOr<ShareState> Load(ShareOwner owner, int32_t partition = 0) {
+    return Await(BeginLoad(owner, partition));
+  }
+  Pending<absl::Status> BeginStore(ShareOwner owner, int64_t sequence, ShareState state) {
+    return Begin<absl::Status>([&](auto done) {
+      coordinator_->StoreShareState({"g", topic_, 0}, owner, sequence, std::move(state),
+                                    std::move(done));
+    });
+  }
+  absl::Status Store(ShareOwner owner, int64_t sequence, int64_t start) {
+    return Await(BeginStore(owner, sequence, StateFrom(start)));
+  }
+  // The group is empty, and kOldOwner has stored the start offset 10 with sequence 1.
+  void Prepare() {
+    CreateEmptyGroup();
+    ASSERT_EQ(Load(kOldOwner).value(), ShareState());
+    ASSERT_THAT(Store(kOldOwner, 1, 10), IsOk());
+  }
+
+  const TopicId topic_ = topics_.IdOf("t");
+  MemoryBudget budget_{20'000};
+};
+
+TEST_F(ShareStatesTest, ALoadContainsTheStoresInFlightAndFencesLaterOnes) {
+  Prepare();
+  const auto stored = BeginStore(kOldOwner, 2, StateFrom(20));
+  const auto loaded = BeginLoad(kNewOwner);
+  EXPECT_THAT(BeginStore(kOldOwner, 3, StateFrom(30))->value(), FailsWith(Errc::kFencedStateEpoch));
+  EXPECT_FALSE(stored->has_value() || loaded->has_value());
+  EXPECT_EQ(Await(loaded).value(), StateFrom(20));
+  EXPECT_THAT(stored->value(), IsOk());
+  EXPECT_THAT(Load(kOldOwner), FailsWith(Errc::kFencedStateEpoch));
+  EXPECT_THAT(Store(kNewOwner, 1, 40), IsOk());
+  EXPECT_THAT(Starts(), ElementsAre(40, -1, -1));
+}
+
+TEST_F(ShareStatesTest, AnOwnerMustLoadBeforeItStores) {
+  Prepare();
+  EXPECT_THAT(Store(kNewOwner, 5, 20), FailsWith(Errc::kFencedStateEpoch));
+}
+
+TEST_F(ShareStatesTest, ADelayedStoreChangesNothingAndWaitsForTheLaterOne) {
+  Prepare();
+  BeginStore(kOldOwner, 3, StateFrom(30));
+  const auto delayed = BeginStore(kOldOwner, 2, StateFrom(20));
+  EXPECT_FALSE(delayed->has_value());
+  EXPECT_THAT(Await(delayed), IsOk());
+  // A repeated load does not make an old sequence valid again.
+  EXPECT_EQ(Load(kOldOwner).value(), StateFrom(30));
+  EXPECT_THAT(Store(kOldOwner, 3, 20), IsOk());
+  EXPECT_THAT(Starts(), ElementsAre(30, -1, -1));
+}
+
+TEST_F(ShareStatesTest, ALostAppendFailsTheRequestsThatDependOnIt) {
+  Prepare();
+  BeginStore(kOldOwner, 3, StateFrom(30));
+  const auto delayed = BeginStore(kOldOwner, 2, StateFrom(20));
+  const auto loaded = BeginLoad(kNewOwner);
+  FailAppends(Errc::kCoordinatorNotAvailable);
+  EXPECT_THAT(delayed->value(), FailsWith(Errc::kCoordinatorNotAvailable));
+  EXPECT_THAT(loaded->value(), FailsWith(Errc::kCoordinatorNotAvailable));
+  EXPECT_THAT(Store(kOldOwner, 4, 40), FailsWith(Errc::kCoordinatorLoading));
+  EXPECT_EQ(Load(kNewOwner).value(), StateFrom(10));
+}
+
+TEST_F(ShareStatesTest, ALoadContainsAStoreThatTimedOutAndWasCommitted) {
+  Prepare();
+  BeginStore(kOldOwner, 2, StateFrom(20));
+  TimeOutFirstAppend();
+  EXPECT_THAT(Load(kNewOwner), FailsWith(Errc::kCoordinatorLoading));
+  EXPECT_EQ(Load(kNewOwner).value(), StateFrom(20));
+}
+
+TEST_F(ShareStatesTest, TheOwnerAndItsSequenceSurviveAFailover) {
+  Prepare();
+  const auto lost = BeginStore(kOldOwner, 2, StateFrom(20));
+  FailOver();
+  EXPECT_THAT(lost->value(), FailsWith(Errc::kNotCoordinator));
+  EXPECT_THAT(Store(kOldOwner, 1, 5), IsOk());
+  EXPECT_THAT(Starts(), ElementsAre(10, -1, -1));
+  EXPECT_THAT(Load({Term(1), 8}), FailsWith(Errc::kFencedStateEpoch));
+  EXPECT_THAT(Store(kOldOwner, 3, 30), IsOk());
+  EXPECT_THAT(Starts(), ElementsAre(30, -1, -1));
+}
+
+TEST_F(ShareStatesTest, AResetRevokesTheOwner) {
+  Prepare();
+  BeginReset(0, 3);
+  EXPECT_THAT(Store(kOldOwner, 2, 20), FailsWith(Errc::kFencedStateEpoch));
+  FailOver();
+  EXPECT_THAT(Load(kOldOwner), FailsWith(Errc::kFencedStateEpoch));
+  EXPECT_EQ(Load({Term(1), 10}).value(), ShareState{Offset(3)});
+}
+
+TEST_F(ShareStatesTest, OffsetsChangeOnlyWhileTheGroupIsEmpty) {
+  ASSERT_THAT(JoinShare("a"), IsOk());
+  EXPECT_THAT(Await(BeginReset(0, 3)), FailsWith(Errc::kGroupNotEmpty));
+  EXPECT_THAT(DeleteStates(), FailsWith(Errc::kGroupNotEmpty));
+}
+
+TEST_F(ShareStatesTest, ADeletedStateFencesItsOwnerAndStartsAgain) {
+  Prepare();
+  EXPECT_THAT(DeleteStates().value().at(0), IsOk());
+  EXPECT_THAT(DeleteStates().value().at(0), FailsWith(Errc::kUnknownTopic));
+  EXPECT_THAT(Store(kOldOwner, 2, 20), FailsWith(Errc::kFencedStateEpoch));
+  EXPECT_EQ(Load(kNewOwner, 0).value(), ShareState());
+  EXPECT_EQ(Load(kNewOwner, 1).value(), ShareState());
+  EXPECT_THAT(Store(kOldOwner, 3, 20), FailsWith(Errc::kFencedStateEpoch));
+}
+
+TEST_F(ShareStatesTest, ADeletedGroupLeavesNoState) {
+  Prepare();
+  BeginStore(kOldOwner, 2, StateFrom(20));
+  EXPECT_THAT(DeleteShareGroup(), IsOk());
+  EXPECT_THAT(coordinator_->store().groups(), IsEmpty());
+  EXPECT_THAT(Store(kOldOwner, 3, 30), FailsWith(Errc::kFencedStateEpoch));
+  EXPECT_THAT(Load(kNewOwner), FailsWith(Errc::kGroupNotFound));
+}
+
+TEST_F(ShareStatesTest, AnAddedPartitionStartsAtZero) {
+  CreateEmptyGroup();
+  EXPECT_THAT(Load(kOldOwner, 3), FailsWith(Errc::kUnknownTopicId));
+  topics_.Set("t", 5);
+  EXPECT_EQ(Load(kOldOwner, 4).value(), ShareState{Offset(0)});
+  ASSERT_THAT(JoinShare("a"), IsOk());
+  EXPECT_THAT(Starts(), ElementsAre(-1, -1, -1, 0, 0));
+}
+
+TEST_F(ShareStatesTest, AFailoverBetweenTheBatchesOfAWideTopicChangesNoStart) {
+  constexpr int32_t kPartitions = 30'000;
+  topics_.Set("t", kPartitions);
+  const auto joined = BeginHeartbeat(Joining("a"));
+  ASSERT_EQ(waiting_.size(), 2U);
+  Appending second = std::move(waiting_.back());
+  waiting_.pop_back();
+  Commit();
+  EXPECT_FALSE(joined->has_value());
+  FailOver();
+  EXPECT_LT(std::ssize(Starts()), kPartitions);
+  ASSERT_THAT(JoinShare("a"), IsOk());
+  EXPECT_EQ(std::ssize(Starts()), kPartitions);
+  EXPECT_THAT(Starts(), Each(-1));
+}
+
+TEST_F(ShareStatesTest, TheStatesOfADeletedTopicAreDropped) {
+  Prepare();
+  topics_.Set("other", 1);
+  ASSERT_THAT(JoinShare("a", {"other"}), IsOk());
+  topics_.Delete("t");
+  coordinator_->DropTopic("t", topic_);
+  EXPECT_THAT(Store(kOldOwner, 2, 20), FailsWith(Errc::kFencedStateEpoch));
+  EXPECT_THAT(Load(kNewOwner), FailsWith(Errc::kUnknownTopicId));
+  EXPECT_THAT(Starts(), ElementsAre(-1));
+  topics_.Delete("other");  // The coordinator is not told.
+  coordinator_->Expire();
+  Commit();
+  EXPECT_THAT(Starts(), IsEmpty());
+}
+
+TEST_F(ShareStatesTest, AReadOnlyCoordinatorChangesNoState) {
+  Prepare();
+  coordinator_->Resign();
+  coordinator_->LeadInMemory();
+  EXPECT_THAT(Load(kNewOwner), FailsWith(Errc::kCoordinatorNotAvailable));
+  EXPECT_THAT(Store(kOldOwner, 2, 20), FailsWith(Errc::kCoordinatorNotAvailable));
+  EXPECT_THAT(Await(BeginReset(0, 3)), FailsWith(Errc::kCoordinatorNotAvailable));
+  EXPECT_THAT(DeleteStates(), FailsWith(Errc::kCoordinatorNotAvailable));
+  EXPECT_THAT(JoinShare("a"), IsOk());
+}
+
+TEST_F(ShareStatesTest, AMalformedStateIsNeitherStoredNorApplied) {
+  Prepare();
+  std::vector<ShareState> malformed(7, StateFrom(5, 2));
+  malformed[0].start = Offset(6);
+  malformed[1].start = Offset(-1);
+  malformed[2].ranges[1].first = malformed[2].ranges[0].last;
+  malformed[3].ranges[1].last = Offset(0);
+  malformed[4].ranges[0].state = DeliveryState::kAcquired;
+  malformed[5].ranges[0].delivery_count = -1;
+  malformed[6] = StateFrom(5, kShareRangesMax + 1);
+  for (const ShareState& state : malformed) {
+    EXPECT_THAT(Await(BeginStore(kOldOwner, 2, state)), FailsWith(Errc::kInvalidRequest));
+    EXPECT_THAT(coordinator_->Apply(ShareStateRecord("g", {topic_, 0}, {.state = state})),
+                FailsWith(Errc::kCorruptRecord));
+  }
+  EXPECT_THAT(Starts(), ElementsAre(10, -1, -1));
+  EXPECT_THAT(Await(BeginStore(kOldOwner, 2, StateFrom(5, kShareRangesMax))), IsOk());
+}
+
+TEST_F(ShareStatesTest, WithoutMemoryAStateMayChangeButNotGrow) {
+  UseMemory(budget_);
+  Prepare();
+  const MemoryBudget::Charge rest = budget_.ChargeAnyway(budget_.free_bytes());
+  EXPECT_THAT(Await(BeginStore(kOldOwner, 2, StateFrom(20, 2))), FailsWith(Errc::kGroupFull));
+  EXPECT_THAT(Store(kOldOwner, 2, 20), IsOk());
+  EXPECT_THAT(Starts(), ElementsAre(20, -1, -1));
+}
+
+}  // namespace
+}  // namespace garam
