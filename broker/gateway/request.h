@@ -25,6 +25,11 @@
 
 namespace garam {
 
+// What a client has said about itself in ApiVersions.
+struct ClientSoftware {
+  bool is_java = false;  // Apache Kafka's own client.
+};
+
 // The client of a connection, which shares it with its requests. A login sets the principal.
 struct Caller {
   std::string listener;                 // The name of the one that it came in by.
@@ -32,6 +37,8 @@ struct Caller {
   std::string principal = "ANONYMOUS";  // Its name; the type is User.
   SecurityProtocol protocol = SecurityProtocol::kPlaintext;
   std::string login_method{};  // A SASL mechanism, "certificate", or empty.
+  // Copies share it, because ApiVersions comes before a login.
+  std::shared_ptr<ClientSoftware> software = std::make_shared<ClientSoftware>();
 
   std::string_view address() const { return std::string_view(host).substr(1); }
 };

@@ -214,6 +214,7 @@ def test_a_closed_connection_releases_its_records_while_requests_wait(queue: Que
     assert queue.receive(b) == [(0, 3, 2)]
 
 
+@garam_only  # Kafka ends only one session of a connection.
 def test_a_replaced_session_keeps_its_records_and_outlives_its_old_connection(queue: Queue) -> None:
     a, b = queue.create(4, **LONG_LOCKS), queue.member()
     queue.receive(a)
@@ -259,10 +260,11 @@ def test_the_start_follows_deleted_records(queue: Queue) -> None:
     with queue.cluster.connect_leader(queue.name) as connection:
         call(connection, "DeleteRecords", 2, timeout_ms=10_000,
              topics=[{"name": queue.name, "partitions": [{"partition_index": 0, "offset": 6}]}])
-    assert a.receive(queue.name).counts == dict.fromkeys(range(6, 12), 1)
-    queue.acknowledge(a, (0, 3, RELEASE), (6, 11, ACCEPT))
-    queue.await_offsets(12, 0)
+    first = 4 if share.IS_KAFKA else 6  # Kafka also delivers the deleted records of a batch.
+    assert a.receive(queue.name).counts == dict.fromkeys(range(first, 12), 1)
+    queue.acknowledge(a, (0, 3, RELEASE), (first, 11, ACCEPT))
     assert queue.is_idle_for(a)
+    queue.await_offsets(12, 0)
 
 
 def test_compaction_removes_records_of_the_window(queue: Queue) -> None:
@@ -344,6 +346,10 @@ def test_a_new_leader_delivers_the_records_that_were_not_acknowledged(queue: Que
         assert a.receive(queue.name).counts == {2: 1, 3: 2, 6: 1, 7: 1}
         queue.acknowledge(a, (2, 3, ACCEPT), (6, 7, ACCEPT))
         queue.await_offsets(8, 0)
+        # The Java share consumer stays with the old leader for as long as that is listed.
+        with queue.cluster.connect_leader(queue.name) as java:
+            call(java, "ApiVersions", 3, client_software_name="apache-kafka-java", client_software_version="4.4.0")
+            assert leader.node not in java.metadata([queue.name]).brokers
     finally:
         leader.start()
         queue.cluster.wait_ready()

@@ -87,6 +87,7 @@ void HandleApiVersions(RequestPtr request) {
     response.error_code = ErrorCode::kInvalidRequest;
   }
   if (response.error_code != ErrorCode::kNone) return request->Answer(response);
+  request->caller().software->is_java = message->client_software_name == "apache-kafka-java";
   ListApis(message->client_software_name, response);
   ListFeatures(*request->broker().image(), request->version(), response);
   request->Answer(response);

@@ -133,12 +133,14 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     });
   }
 
-  // Who names no topic, as UIs and commands do, asks whom to talk to now.
+  // A broker that has just gone stays listed, for librdkafka. UIs and commands, which name no
+  // topic, would wait for it. The Java share consumer would ignore the partitions' new leaders.
   void AnswerCluster(const MetadataImage& image) {
     const Broker& broker = request_->broker();
-    const bool only_brokers = !WantsAll() && message_.topics->empty();
+    const bool only_alive =
+        request_->caller().software->is_java || (!WantsAll() && message_.topics->empty());
     for (const BrokerRow& row : BrokerRows(broker, image, request_->listener())) {
-      if (only_brokers ? !row.alive : !row.listed) continue;
+      if (only_alive ? !row.alive : !row.listed) continue;
       auto& answer = response_.brokers.emplace_back();
       answer.node_id = row.node.value();
       answer.host = row.endpoint->host;

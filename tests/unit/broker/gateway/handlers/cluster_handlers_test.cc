@@ -81,7 +81,8 @@ TEST_F(ClusterHandlersTest, ShowsWhatIsHandledAndNothingElse) {
                     Row{48, 0, 1}, Row{49, 0, 1}, Row{50, 0, 0}, Row{51, 0, 0}, Row{55, 0, 2},
                     Row{57, 0, 2}, Row{60, 0, 2}, Row{61, 0, 0}, Row{64, 0, 0}, Row{65, 0, 0},
                     Row{66, 0, 2}, Row{68, 0, 1}, Row{69, 0, 1}, Row{74, 0, 1}, Row{75, 0, 0},
-                    Row{88, 0, 1}, Row{89, 0, 1}));
+                    Row{76, 1, 1}, Row{77, 1, 1}, Row{78, 1, 2}, Row{79, 1, 2}, Row{88, 0, 1},
+                    Row{89, 0, 1}, Row{90, 0, 1}, Row{91, 0, 0}, Row{92, 0, 0}));
   }
 }
 
@@ -209,6 +210,18 @@ TEST_F(ClusterHandlersTest, ABrokerThatHasJustGoneIsListedForThoseWhoReadAndWrit
   EXPECT_THAT(Metadata(About({}), 12).brokers, SizeIs(2));
   EXPECT_THAT(Ask<kafka::DescribeClusterResponse>(kafka::DescribeClusterRequest(), 0).brokers,
               SizeIs(2));
+}
+
+TEST_F(ClusterHandlersTest, ABrokerThatHasJustGoneIsNotListedForTheJavaClient) {
+  broker_.live = {NodeId(1), NodeId(2)};
+  broker_.just_gone = {NodeId(3)};
+  const Caller after_login = *caller_;
+  kafka::ApiVersionsRequest message;
+  message.client_software_name = "apache-kafka-java";
+  message.client_software_version = "4.4.0";
+  Ask<kafka::ApiVersionsResponse>(message, 3);
+  caller_ = std::make_shared<const Caller>(after_login);
+  EXPECT_THAT(Metadata(About({"t"}), 12).brokers, SizeIs(2));
 }
 
 TEST_F(ClusterHandlersTest, APartitionWithoutALeaderSaysSo) {
