@@ -12,7 +12,7 @@ from schema_wire import call, schema_of
 IS_KAFKA = os.environ.get("GARAMD") == "kafka"
 UNKNOWN_TOPIC, UNKNOWN_MEMBER_ID, NO_SUCH_PRODUCER, GROUP_ID_NOT_FOUND, TRANSACTIONAL_ID_NOT_FOUND = 3, 25, 49, 69, 105
 LOG_DIR_NOT_FOUND, ELECTION_NOT_NEEDED, NO_REASSIGNMENT, RESOURCE_NOT_FOUND, BROKER_NOT_REGISTERED = 57, 84, 85, 91, 102
-POLICY_VIOLATION, MEMBER_ID_REQUIRED, INVALID_UPDATE_VERSION = 44, 79, 95
+POLICY_VIOLATION, MEMBER_ID_REQUIRED, INVALID_UPDATE_VERSION, SHARE_SESSION_NOT_FOUND = 44, 79, 95, 122
 COORDINATOR_NOT_READY = {14, 15, 16}
 DENIALS = {"topic": 29, "group": 30, "cluster": 31, "transactional_id": 53}
 TOPIC_CONFIGS, BROKER_CONFIGS, GROUP_CONFIGS = 2, 4, 32
@@ -80,6 +80,7 @@ NEW_TOPIC = {"topics": [{"name": NEW_NAME, "num_partitions": 1, "replication_fac
 NOBODYS_ACLS = {"resource_type_filter": 1, "resource_name_filter": None, "pattern_type_filter": 1,
                 "principal_filter": "User:nobody", "host_filter": None, "operation": 1, "permission_type": 1}
 CONSUMER = {"member_id": "m", "rebalance_timeout_ms": 60_000, "topic_partitions": []}
+SHARE_MEMBER = {"group_id": NAME, "member_id": "m", "topics": [{"topic_id": TOPIC_ID, "partitions": [{}]}]}
 AS_TOPIC = DENIALS["topic"]
 
 CASES = [
@@ -145,6 +146,20 @@ CASES = [
          rebalance_timeout_ms=60_000, active_tasks=[], standby_tasks=[], warmup_tasks=[],
          topology={"subtopologies": [{"subtopology_id": "0", "source_topics": [NAME]}]}),
     Case("StreamsGroupDescribe", 0, [group("Describe")], GROUP_ID_NOT_FOUND, group_ids=[NAME]),
+    # Share groups.
+    Case("ShareGroupHeartbeat", 1, [group("Read"), topic("Describe")],
+         group_id=NAME, member_id="m", subscribed_topic_names=[NAME]),
+    Case("ShareGroupDescribe", 1, [group("Describe")], GROUP_ID_NOT_FOUND, group_ids=[NAME]),
+    Case("ShareFetch", 2, [group("Read"), topic("Read")], ANY, max_records=1, **SHARE_MEMBER),
+    Case("ShareAcknowledge", 2, [group("Read")], SHARE_SESSION_NOT_FOUND, share_session_epoch=1, **SHARE_MEMBER),
+    Case("DescribeShareGroupOffsets", 1, [group("Describe"), topic("Describe")],
+         groups=[{"group_id": NAME, "topics": [{"topic_name": NAME, "partitions": [0]}]}]),
+    Case("AlterShareGroupOffsets", 0, [group("Read"), topic("Read")],
+         group_id=NAME, topics=[{"topic_name": NAME, "partitions": [{}]}]),
+    Case("DeleteShareGroupOffsets", 0, [group("Delete")], GROUP_ID_NOT_FOUND,
+         group_id=NAME, topics=[{"topic_name": NAME}]),
+    Case("FindCoordinator of a share partition", 6, [cluster("ClusterAction")],
+         key_type=2, coordinator_keys=["any:4L6g3nShT-eMCtK--X86sw:0"]),
     # Transactions.
     Case("FindCoordinator of a transaction", 4, [transaction("Describe")],
          key_type=wire.TRANSACTION, coordinator_keys=[NAME]),
@@ -200,6 +215,8 @@ GARAM_CASES = [
          operation=3, resource_type=2, resource_name=NAME, user="nobody", host=None),
     Case("DescribeEvents of a broker", 0, [cluster("Describe")], group_id=None),
     Case("DescribeEvents of a group", 0, [group("Describe")], group_id=NAME),
+    Case("DescribeShareWindows", 0, [group("Describe"), topic("Describe")],
+         group_id=NAME, partitions=[{"topic_id": TOPIC_ID}]),
 ]
 NAMED_CASES = {f"case-{number}": case for number, case in enumerate(CASES + ([] if IS_KAFKA else GARAM_CASES))}
 
@@ -208,7 +225,8 @@ NAMED_CASES = {f"case-{number}": case for number, case in enumerate(CASES + ([] 
 def security(tmp_path_factory):
     made = Cluster(tmp_path_factory.mktemp("secured"), 1, {"auto.create.topics.enable": "true"})
     try:
-        secured = secure.configure(made, users=(secure.ADMIN, "lister", "subscriber", "revoked", *NAMED_CASES))
+        users = (secure.ADMIN, "lister", "subscriber", "revoked", "sharer", *NAMED_CASES)
+        secured = secure.configure(made, users=users)
         made.start()
         for kind in (wire.GROUP, wire.TRANSACTION):
             made.coordinator("any", kind)
@@ -344,3 +362,20 @@ def test_a_removed_acl_reaches_an_open_fetch_session(security):
         eventually(lambda: connection.metadata(["revoked"]).topics["revoked"].error, what="the removal of the ACL")
         second = call(connection, "Fetch", 12, session_id=first["session_id"], session_epoch=1)
     assert errors_in(second) == {DENIALS["topic"]}
+
+
+def test_a_share_session_and_share_offsets_need_the_right_on_the_topic(security):
+    member = with_names(SHARE_MEMBER, "sharer", create_topic(security, "sharer"))
+    member["topics"][0]["partitions"][0]["acknowledgement_batches"] = [{"acknowledge_types": [1]}]
+    with security.connect(secure.ADMIN) as admin:
+        assert not errors_in(settled_call(admin, "AlterShareGroupOffsets", 0, group_id="sharer",
+                                          topics=[{"topic_name": "sharer", "partitions": [{}]}]))
+    grant(security, "sharer", group("Read"))
+    grant(security, "sharer", group("Delete"))
+    with security.connect("sharer") as connection:
+        assert not errors_in(call(connection, "ShareFetch", 2, **member | {"topics": []}))
+        assert errors_in(call(connection, "ShareAcknowledge", 2, share_session_epoch=1, **member)) == {AS_TOPIC}
+        listed = call(connection, "DescribeShareGroupOffsets", 1, groups=[{"group_id": "sharer", "topics": None}])
+        assert listed["groups"][0]["topics"] == []
+        deleted = call(connection, "DeleteShareGroupOffsets", 0, group_id="sharer", topics=[{"topic_name": "sharer"}])
+        assert errors_in(deleted) == {AS_TOPIC}

@@ -1,11 +1,15 @@
 // The samples of the APIs of groups and transactions.
 #include "proto/kafka/add_offsets_to_txn.h"
 #include "proto/kafka/add_partitions_to_txn.h"
+#include "proto/kafka/alter_share_group_offsets.h"
 #include "proto/kafka/consumer_group_describe.h"
 #include "proto/kafka/consumer_group_heartbeat.h"
 #include "proto/kafka/delete_groups.h"
+#include "proto/kafka/delete_share_group_offsets.h"
 #include "proto/kafka/describe_groups.h"
 #include "proto/kafka/describe_last_commit.h"
+#include "proto/kafka/describe_share_group_offsets.h"
+#include "proto/kafka/describe_share_windows.h"
 #include "proto/kafka/describe_transactions.h"
 #include "proto/kafka/end_txn.h"
 #include "proto/kafka/find_coordinator.h"
@@ -18,6 +22,10 @@
 #include "proto/kafka/offset_commit.h"
 #include "proto/kafka/offset_delete.h"
 #include "proto/kafka/offset_fetch.h"
+#include "proto/kafka/share_acknowledge.h"
+#include "proto/kafka/share_fetch.h"
+#include "proto/kafka/share_group_describe.h"
+#include "proto/kafka/share_group_heartbeat.h"
 #include "proto/kafka/streams_group_describe.h"
 #include "proto/kafka/streams_group_heartbeat.h"
 #include "proto/kafka/sync_group.h"
@@ -110,6 +118,50 @@ void AddAssignedGroupSamples(ApiSampleList& list) {
       kGroupDenied, [](auto& m, const SampleInput& in) { m.group_ids = {in.group}; });
 }
 
+void AddShareGroupSamples(ApiSampleList& list) {
+  list.Add<GARAM_MESSAGES(ShareGroupHeartbeat)>(kGroupDenied, [](auto& m, const SampleInput& in) {
+    m.group_id = in.group;
+    m.member_id = "m";
+    m.subscribed_topic_names.emplace().push_back(in.topic);
+  });
+  list.Add<GARAM_MESSAGES(ShareGroupDescribe)>(
+      kGroupDenied, [](auto& m, const SampleInput& in) { m.group_ids = {in.group}; });
+  const auto name_partition = [](auto& m, const SampleInput& in) {
+    m.group_id = in.group;
+    m.member_id = "m";
+    m.topics.emplace_back().topic_id = in.topic_id;
+    m.topics.back().partitions.emplace_back();
+  };
+  list.Add<GARAM_MESSAGES(ShareFetch)>(kGroupDenied, name_partition);
+  list.Add<GARAM_MESSAGES(ShareAcknowledge)>(kGroupDenied, name_partition);
+  list.Add<GARAM_MESSAGES(DescribeShareGroupOffsets)>(
+      kGroupDenied, [](auto& m, const SampleInput& in) {
+        m.groups.emplace_back().group_id = in.group;
+        m.groups.back().topics.emplace().push_back({in.topic, {0}});
+      });
+  list.Add<GARAM_MESSAGES(AlterShareGroupOffsets)>(kGroupDenied,
+                                                   [](auto& m, const SampleInput& in) {
+                                                     m.group_id = in.group;
+                                                     m.topics.emplace_back().topic_name = in.topic;
+                                                     m.topics.back().partitions.emplace_back();
+                                                   });
+  list.Add<GARAM_MESSAGES(DeleteShareGroupOffsets)>(kGroupDenied,
+                                                    [](auto& m, const SampleInput& in) {
+                                                      m.group_id = in.group;
+                                                      m.topics.emplace_back().topic_name = in.topic;
+                                                    });
+  list.Add<GARAM_MESSAGES(DescribeShareWindows)>(kGroupDenied, [](auto& m, const SampleInput& in) {
+    m.group_id = in.group;
+    m.partitions.push_back({in.topic_id, 0});
+  });
+  list.Add<GARAM_MESSAGES(FindCoordinator)>(kClusterDenied,
+                                            [](auto& m, const SampleInput&) {
+                                              m.key_type = 2;
+                                              m.coordinator_keys = {"g:4L6g3nShT-eMCtK--X86sw:0"};
+                                            },
+                                            {6});
+}
+
 void AddTransactionSamples(ApiSampleList& list) {
   list.Add<GARAM_MESSAGES(FindCoordinator)>(kIdDenied,
                                             [](auto& m, const SampleInput& in) {
@@ -167,6 +219,7 @@ void AddTransactionSamples(ApiSampleList& list) {
 void AddCoordinatorSamples(ApiSampleList& list) {
   AddClassicGroupSamples(list);
   AddAssignedGroupSamples(list);
+  AddShareGroupSamples(list);
   AddTransactionSamples(list);
 }
 

@@ -61,6 +61,7 @@ class HandlerFixture : public ClusterFixture {
   }
   RequestPtr SendBytes(const std::string& bytes) {
     sink_ = std::make_shared<FakeSink>();
+    sink_->is_connection = sinks_are_connections_;
     kafka::Reader reader(Bytes::Copy(bytes));
     const auto header = kafka::DecodeRequestHeader(reader);
     EXPECT_TRUE(header.ok());
@@ -106,6 +107,7 @@ class HandlerFixture : public ClusterFixture {
   std::shared_ptr<const Caller> caller_ =
       std::make_shared<Caller>(Caller{.listener = "PLAINTEXT", .host = "/127.0.0.1"});
   std::shared_ptr<FakeSink> sink_;
+  bool sinks_are_connections_ = true;
 };
 
 }  // namespace garam
