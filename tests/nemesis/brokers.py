@@ -4,6 +4,7 @@ from cluster import HOST, Broker, Cluster, free_ports
 from disks import Disk
 from names import Names, name
 from network import Network, address
+from share_groups import BROKER_SETTINGS
 
 CLIENT_PORT, CONTROL_PORT = 29092, 29093  # In namespaces where nobody else is.
 
@@ -34,6 +35,7 @@ class NemesisCluster(Cluster):
                 "controller.quorum.voters": voters,
                 "garam.control.listener": f"{host}:{control}",
                 "log.dirs": data,
+                **BROKER_SETTINGS,
             }
             broker = self.brokers[node] = Broker(folder, node, port, settings)
             broker.host = host

@@ -1,4 +1,4 @@
-// The history file: one line for each completed call, and one for each fault.
+// The history file: one line for each completed call, each event of a share group, and each fault.
 #pragma once
 
 #include <fstream>
@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/experiment/history.h"
+#include "tests/nemesis/share_checker.h"
 
 namespace garam::experiment {
 
@@ -19,6 +20,7 @@ class Journal {
   explicit Journal(const std::string& path) : file_(path) {}
 
   void Add(std::string_view partition, const Call& call);
+  void Add(std::string_view partition, const ShareEvent& event);
   void AddFault(std::string_view text);
 
  private:
@@ -28,7 +30,11 @@ class Journal {
   std::ofstream file_;
 };
 
-// Returns the calls by partition, in the order in which they completed.
-absl::StatusOr<std::map<std::string, std::vector<Call>>> LoadJournal(const std::string& path);
+struct PartitionHistory {
+  std::vector<Call> calls;  // In the order in which they completed.
+  std::vector<ShareEvent> share_events;
+};
+
+absl::StatusOr<std::map<std::string, PartitionHistory>> LoadJournal(const std::string& path);
 
 }  // namespace garam::experiment

@@ -10,7 +10,11 @@
 //
 //   fault TEXT            adds the fault to the history
 //   silent NS             lists the partitions that acknowledged no write sent after time NS
-//   stop                  stops all clients
+//   stop                  stops all clients but the share groups
+//   share TOPIC GROUP MS  starts the members of a share group whose locks last MS
+//   drain                 makes them accept all records
+//   leave                 stops them, and notes that the groups have no lag
+//   letter NAME OFFSET    adds a dead letter of partition NAME to the history
 //   move TOPIC N ID...    reassigns partition N, or cancels that without IDs; prints any error
 //   read ID               adds a final read of each partition that the broker leads; lists them
 #include <fmt/format.h>
@@ -30,6 +34,7 @@
 #include "common/numbers.h"
 #include "proto/kafka/error_code.h"
 #include "tests/nemesis/clients.h"
+#include "tests/nemesis/share_members.h"
 
 namespace garam::experiment {
 namespace {
@@ -62,6 +67,7 @@ void Count(const std::vector<Call>& calls, std::map<std::string, int64_t>& count
 }
 
 GapTracker::Window LongestWriteStall(const std::vector<Call>& calls) {
+  if (calls.empty()) return {};
   GapTracker gaps(calls.front().start_ns);
   for (const Call& call : calls) {
     if (call.is_acknowledged()) gaps.OnAck(call.end_ns);
@@ -78,8 +84,12 @@ int CheckJournal(const std::string& path, bool is_strict) {
   std::map<std::string, int64_t> counts;
   Arguments violations;
   int64_t staleness_ns = 0;
-  for (const auto& [partition, calls] : *loaded) {
-    const CheckResult result = Check(calls, is_strict);
+  for (const auto& [partition, history] : *loaded) {
+    const std::vector<Call>& calls = history.calls;
+    CheckResult result = Check(calls, is_strict);
+    CheckResult of_share_group = CheckShareGroup(history.share_events, calls);
+    result.counts.merge(of_share_group.counts);
+    result.violations.merge(of_share_group.violations);
     Count(calls, counts);
     for (const auto& [what, count] : result.counts) counts[std::string(what)] += count;
     for (const auto& [kind, violation] : result.violations) {
@@ -112,16 +122,18 @@ class Session {
                      const std::string& acks, const std::string& seed, const Arguments& topics) {
     ASSIGN_OR_RETURN(const client::Properties properties, client::ReadPropertyMap(properties_file));
     ASSIGN_OR_RETURN(bootstrap_, ParseBootstrap(brokers, properties));
+    seed_ = static_cast<uint32_t>(NumberOf(seed));
     for (const std::string& topic : topics) {
       ClientsPlan plan{.topic = topic,
                        .state = {},
                        .acks = static_cast<int16_t>(NumberOf(acks)),
-                       .seed = static_cast<uint32_t>(NumberOf(seed)),
+                       .seed = seed_,
                        .producer = {}};
       ASSIGN_OR_RETURN(plan.state, DescribeReady(bootstrap_, topic));
       if (plan.acks == -1) {
         ASSIGN_OR_RETURN(plan.producer, NewProducer(bootstrap_));
       }
+      partitions_[topic] = static_cast<int32_t>(plan.state.Find(topic)->partitions.size());
       brokers_ = plan.state.brokers;
       clients_.emplace_back(std::move(plan), journal_);
       topics_.push_back(topic);
@@ -136,6 +148,16 @@ class Session {
     if (command == "fault") journal_.AddFault(line.substr(command.size() + 1));
     if (command == "move") return Move(args);
     if (command == "read") return Read(static_cast<int32_t>(NumberOf(args.at(1))));
+    if (command == "share") StartShareGroup(args.at(1), args.at(2), NumberOf(args.at(3)));
+    if (command == "leave") StopShareGroups();
+    if (command == "letter") {
+      const int64_t offset = NumberOf(args.at(2));
+      journal_.Add(args.at(1),
+                   ShareEvent{.kind = ShareEvent::Kind::kLetter, .first = offset, .last = offset});
+    }
+    for (ShareMembers& members : share_groups_) {
+      if (command == "drain") members.Drain();
+    }
     std::string silent;
     for (Clients& clients : clients_) {
       if (command == "stop") clients.Stop();
@@ -145,6 +167,28 @@ class Session {
   }
 
  private:
+  void StartShareGroup(const std::string& topic, const std::string& group, int64_t lock_ms) {
+    SharePlan plan{.topic = topic,
+                   .partitions = partitions_.at(topic),
+                   .settings = {.client = ClientOf(bootstrap_, 0).settings(), .group = group},
+                   .lock_ns = lock_ms * kNsPerMs,
+                   .seed = seed_};
+    plan.settings.client.retry_backoff = client::milliseconds(250);
+    plan.settings.creates_topics = false;
+    share_groups_.emplace_back(std::move(plan), journal_);
+  }
+
+  void StopShareGroups() {
+    for (ShareMembers& members : share_groups_) members.Leave();
+    share_groups_.clear();
+    for (const auto& [topic, count] : partitions_) {
+      for (int32_t partition = 0; partition < count; ++partition) {
+        journal_.Add(fmt::format("{}-{}", topic, partition),
+                     ShareEvent{.kind = ShareEvent::Kind::kDrained});
+      }
+    }
+  }
+
   std::string Read(int32_t broker) {
     constexpr int64_t kReadTimeoutNs = 30'000 * kNsPerMs;
     std::string read;
@@ -186,7 +230,10 @@ class Session {
   std::vector<Endpoint> bootstrap_;
   std::map<int32_t, Endpoint> brokers_;
   std::deque<Clients> clients_;  // By topic.
+  std::deque<ShareMembers> share_groups_;
   Arguments topics_;
+  std::map<std::string, int32_t> partitions_;  // By topic.
+  uint32_t seed_ = 0;
 };
 
 int Main(const Arguments& args) {

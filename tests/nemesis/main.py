@@ -19,6 +19,7 @@ sys.path.insert(0, str(HERE.parent / "e2e"))
 import cut_off  # noqa: E402
 import isolation  # noqa: E402  The end-to-end tests' modules are found from here on.
 import schedule  # noqa: E402
+import share_groups  # noqa: E402
 from brokers import NemesisCluster  # noqa: E402
 from clients import Clients, check, name_of  # noqa: E402
 from faults import Nemesis  # noqa: E402
@@ -106,15 +107,31 @@ class Run:
                 "segment.bytes": str(SEGMENT_BYTES), **topic.configs})
         self.clients = Clients(self.history, self.cluster.addresses(), properties,
                                -1 if self.options.acks == "all" else 1, self.options.seed, TOPICS)
-        self.nemesis = Nemesis(self.cluster, list(TOPICS), self.clients, self.tell, secured)
+        groups = self._start_share_groups()
+        watched = [*TOPICS, *(groups.OWN_TOPICS if groups else ())]
+        self.nemesis = Nemesis(self.cluster, watched, self.clients, self.tell, secured)
         self.nemesis.run(self._plan())
         self.tell("everything is healed")
+        if groups:
+            groups.drain()
         written, whole = wait_back(self.cluster, list(TOPICS), self.clients)
         self.tell(f"every partition took a write after {written:.2f} s and was whole after "
                   f"{whole:.2f} s")
         self.clients.ask("stop")
+        if groups:
+            groups.finish()
+            self.tell("the share groups have finished all records")
         self._go_home()
         self._read_from_every_broker()
+
+    def _start_share_groups(self):
+        if self.options.cut_off:
+            return None
+        if not share_groups.are_supported(self.cluster):
+            say("these brokers have no share groups")
+            return None
+        return share_groups.ShareGroups(self.cluster, self.clients,
+                                        {name: topic.partitions for name, topic in TOPICS.items()})
 
     def _plan(self):
         if self.options.cut_off:

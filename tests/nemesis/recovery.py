@@ -13,7 +13,7 @@ class NoRecovery(Exception):
     """What is missing, in one line."""
 
 
-def _wait(condition, what):
+def wait_for(condition, what):
     """Like eventually, but what is missing is in the error. `condition` returns it, or "" when whole."""
     missing = ["nothing was seen"]
 
@@ -43,7 +43,7 @@ def _not_whole(cluster, topics):
 def wait_whole(cluster, topics):
     """The seconds that it took."""
     began = time.monotonic()
-    _wait(lambda: _not_whole(cluster, topics), "every ISR is full")
+    wait_for(lambda: _not_whole(cluster, topics), "every ISR is full")
     return time.monotonic() - began
 
 
@@ -61,8 +61,8 @@ def bring_home(cluster, topics, partitions, nodes, move):
     def refused():
         return ", ".join(name for name, replicas in wanted.items() if not move(name, replicas))
 
-    _wait(refused, "everything goes home")
-    _wait(elsewhere, "everything is home")
+    wait_for(refused, "everything goes home")
+    wait_for(elsewhere, "everything is home")
     wait_whole(cluster, topics)
 
 
@@ -82,7 +82,7 @@ def wait_back(cluster, topics, clients):
     def seconds():
         return (time.monotonic_ns() - healed) / 1e9
 
-    _wait(missing, "the cluster is back")
+    wait_for(missing, "the cluster is back")
     return written[0], seconds()
 
 
@@ -115,12 +115,12 @@ class FinalReader:
         for _ in range(RETURNS):
             second.kill()
             second.start()
-            _wait(lambda: self._leaderless(node), f"leaders among brokers {node}, {second.node}")
+            wait_for(lambda: self._leaderless(node), f"leaders among brokers {node}, {second.node}")
             self._read_led(node)
             if not self.missing[node]:
                 break
         first.start()
-        _wait(lambda: _not_whole(self.cluster, self.topics), "the cluster is back")
+        wait_for(lambda: _not_whole(self.cluster, self.topics), "the cluster is back")
 
     def _leaderless(self, node):
         shown = self.cluster.metadata(self.topics, node=node)

@@ -5,6 +5,7 @@ import ssl
 import secure
 from cluster import Cluster, eventually
 from names import name
+from share_groups import group_of
 
 PROTOCOL = "SASL_SSL"
 USER = "alice"  # Not a super user, so that the ACLs decide on each request.
@@ -35,6 +36,7 @@ class Secured:
         for topic in topics:
             for operation in ("Read", "Write"):
                 self.security.add_acl(USER, operation, "topic", topic)
+            self.security.add_acl(USER, "Read", "group", group_of(topic))
         self.security.add_acl(USER, "Alter", "cluster")  # For reassignments.
 
     def client_properties(self) -> pathlib.Path:
