@@ -96,7 +96,8 @@ def little_space(broker):
 def watched(tmp_path_factory):
     """Yields (cluster, Prometheus) for three brokers with traffic. Each test must leave them healthy."""
     directory = tmp_path_factory.mktemp("watched")
-    cluster = Cluster(directory, settings={"group.initial.rebalance.delay.ms": 0})
+    cluster = Cluster(directory, settings={"group.initial.rebalance.delay.ms": 0,
+                                           "group.share.min.record.lock.duration.ms": 1000})
     for broker, port in zip(cluster.brokers.values(), free_ports(3), strict=True):
         broker.settings["garam.http.listener"] = f"{HOST}:{port}"
     give_small_disk(cluster[SMALL])
@@ -230,9 +231,13 @@ def test_the_dead_letters_of_a_share_group_wait_for_their_topic(situation):
     cluster.create_topic("jobs", 1)
     write(cluster, "jobs", 10, age=0)
     share.set_group_configs(cluster, "workers", {"share.auto.offset.reset": "earliest",
+                                                 "share.record.lock.duration.ms": 1000,
                                                  "errors.deadletterqueue.topic.name": "dlq.jobs"})
     with share.ShareConsumer(cluster, "workers", ["jobs"]) as consumer:
-        assert list(consumer.join().receive("jobs").counts) == list(range(10))
+        consumer.join().receive("jobs")
+        eventually(lambda: watcher.query("garam_share_expired_locks_total == 10"), what="the locks expire", pause=0.1)
+        share.set_group_configs(cluster, "workers", {"share.record.lock.duration.ms": 60_000})
+        assert consumer.receive("jobs").counts == dict.fromkeys(range(10), 2)
         outcomes = [(0, 2, share.ACCEPT), (3, 4, share.REJECT), (5, 9, share.ACCEPT)]
         assert consumer.acknowledge("jobs", outcomes) == share.NONE
         consumer.close()
@@ -249,7 +254,9 @@ def test_the_dead_letters_of_a_share_group_wait_for_their_topic(situation):
 def test_a_disk_is_nearly_full(situation):
     cluster, watcher = situation
     with little_space(cluster[SMALL]):
-        await_alerts(watcher, {"DiskNearlyFull"})
+        # A replica falls behind if it needs to extend its segment now.
+        eventually(lambda: watcher.firing() - {"PartitionLacksReplicas"} == {"DiskNearlyFull"}, 30,
+                   "DiskNearlyFull fires", pause=0.1)
     await_no_alerts(watcher)
 
 
