@@ -29,15 +29,15 @@ void Nemesis::Start() {
       node->clock().SetRate(0.9 + static_cast<double>(world_.Below(200)) / 1000);
     }
   }
-  if (!classes_.empty()) Next();
+  if (!classes_.empty()) Next(options_.faults_from);
 }
 
-void Nemesis::Next() {
-  world_.After(world_.Around(options_.fault_every) + Millis(1), [this] {
+void Nemesis::Next(Duration wait) {
+  world_.After(wait + world_.Around(options_.fault_every) + Millis(1), [this] {
     if (stopped_) return;
     ++faults_;
     Do(classes_[world_.Below(classes_.size())]);
-    Next();
+    Next(Duration(0));
   });
 }
 
@@ -120,7 +120,8 @@ void Nemesis::Depose() {
   if (world_.now() < deposed_until_) return;
   if (workload_.LeaderOf(targets[world_.Below(targets.size())], &leader) == nullptr) return;
   world_.Trace(absl::StrCat("node ", leader->id().value(), " is paused and cut off"));
-  const MonoTime resumes = world_.now() + world_.Between(Millis(600), Millis(1000));
+  const MonoTime resumes =
+      world_.now() + world_.Between(2 * options_.failure_timeout, 4 * options_.failure_timeout);
   leader->PauseUntil(resumes);
   deposed_until_ = resumes + world_.Between(Millis(1), Millis(100));
   const auto set_links = [this, node = leader->id()](void (Network::*set)(NodeId, NodeId)) {

@@ -32,7 +32,7 @@ class Nemesis {
   bool EverybodyIsInSync(size_t replicas_min = 3) const;
 
  private:
-  void Next();
+  void Next(Duration wait);
   void Do(Fault fault);
   Duration Lasting(Duration least, Duration most);
   void Cut();

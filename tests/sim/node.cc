@@ -83,6 +83,7 @@ BrokerConfig SimNode::Config() const {
   config.shards = env_.options.shards;
   config.memory_budget_bytes = env_.options.memory_budget_bytes;
   ConfigureDiscovery(config);
+  config.suspect = config.election = env_.options.failure_timeout;
   config.replica_lag_time_max = Millis(1500);
   config.groups.limits.session_timeout_min = Millis(500);
   config.groups.limits.initial_rebalance_delay = Millis(100);

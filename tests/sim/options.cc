@@ -347,19 +347,22 @@ void Shares(Options& options) {
   set(Fault::kTransactions, options.has(Fault::kTransactions) && options.seed % 3 == 0);
   options.nodes = 3;
   options.topics = 1;
-  options.partitions = options.seed % 4 == 0 ? 2 : 1;
+  options.partitions = options.seed % 5 == 0 ? 2 : 1;
   options.replicas = options.replicas == 3 ? 3 : 2;
   options.min_isr = std::min(options.min_isr, options.replicas - 1);
-  options.length = Millis(2500);
-  options.fault_every = Millis(250);
-  options.fault_speedup = 5;
-  options.produce_every = Millis(60) * options.partitions;
+  options.length = Millis(1600);
+  options.faults_from = Millis(300);
+  options.fault_every = Millis(150);
+  options.fault_speedup = 6;
+  options.failure_timeout = Millis(200);
+  options.produce_every = Millis(70) * options.partitions;
   options.idle_every = Millis(0);
   options.value_bytes_max = std::min(options.value_bytes_max, 200);
   if (options.segment_bytes > 0) options.segment_bytes = 1024;
-  options.retention_ms = std::min<int64_t>(options.retention_ms, 1000);
+  options.retention_ms = std::min<int64_t>(options.retention_ms, 500);
   options.leader_settle = Millis(500);
-  options.shares.record_locks_max = options.seed % 5 < 2 ? 8 : 30;
+  options.shares.lock_duration /= 2;
+  options.shares.record_locks_max = options.seed % 7 < 3 ? 8 : 30;
   options.share_step_every = Millis(40);
 }
 

@@ -86,6 +86,8 @@ struct Options {
   Duration produce_every = Millis(10);  // Each producer; there is one for each partition.
   Duration idle_every = Millis(0);      // So often, producers rest for a while; 0: never.
   Duration fault_every = Millis(500);
+  Duration faults_from = Duration(0);
+  Duration failure_timeout = Millis(400);  // garam.suspect.ms and garam.election.ms
   int fault_speedup = 1;  // Crashes, cuts, pauses and stalls end so many times sooner.
   int value_bytes_max = 100;
   int segment_bytes = 0;               // 0: the default.

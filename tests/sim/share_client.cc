@@ -13,7 +13,7 @@ namespace {
 
 constexpr Duration kShareHeartbeatInterval = Millis(150);
 constexpr Duration kShareFetchWaitMax = Millis(100);
-constexpr Duration kShareRequestTimeout = Millis(200);
+constexpr Duration kShareRequestTimeout = Millis(150);
 constexpr Duration kDrainRequestTimeout = Millis(1000);
 constexpr Duration kShareResponseDelay = Micros(10);  // The oracle has seen the broker's turn.
 constexpr int64_t kPoisonEvery = 23;                  // These offsets are always released.

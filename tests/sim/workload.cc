@@ -148,6 +148,8 @@ void Workload::CreateTopic(const std::string& name, int partitions) {
   if (has_letters) spec.configs.push_back({"errors.deadletterqueue.group.enable", "true"});
   // A batch of dead letters or of share states may not fit in the smallest segments.
   const bool has_states = name == kOffsetsTopic && options_.has(Fault::kShares);
+  // Until its first leader has added a witness, a partition of two replicas needs both disks.
+  if ((has_letters || has_states) && options_.replicas == 2) spec.replication_factor = 3;
   if (has_letters || (has_states && options_.segment_bytes < 8192)) {
     spec.configs.push_back({"segment.bytes", absl::StrCat(16 << 20)});
   }
