@@ -1,4 +1,4 @@
-"""Share groups with Kafka's Java client and confluent-kafka. The tests also pass with GARAMD=kafka."""
+"""Share groups with Kafka's Java client and confluent-kafka."""
 import json
 import pathlib
 import subprocess
