@@ -145,7 +145,7 @@ TEST_F(ConfigHandlersTest, WhatHasNoConfigsIsEmptyOrRefused) {
   EXPECT_EQ(Describe(About(kTopic, "none")).error_code, ErrorCode::kUnknownTopicOrPartition);
   EXPECT_EQ(Describe(About(kTopic, "no topic")).error_code, ErrorCode::kInvalidTopicException);
   EXPECT_THAT(Describe(About(kClientMetrics, "m")).configs, SizeIs(3));
-  EXPECT_THAT(Describe(About(kGroup, "g")).configs, SizeIs(9));
+  EXPECT_THAT(Describe(About(kGroup, "g")).configs, SizeIs(20));
   EXPECT_EQ(RefusalToDescribe(kGroup, ""), "Group name must not be empty");
   EXPECT_EQ(RefusalToDescribe(77, "x"), "Unsupported resource type: 77");
 }
