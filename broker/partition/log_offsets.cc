@@ -43,7 +43,10 @@ void LogOffsets::OnAppended(const std::vector<LogEntry>& entries) {
 
 void LogOffsets::OnTruncated(LogIndex from, Offset next) {
   while (!boundaries_.empty() && boundaries_.back().index >= from) boundaries_.pop_back();
-  if (boundaries_.empty()) boundaries_.push_back({from - 1, next, 0});
+  // Most entries that the log had when it was opened have no boundary.
+  if (boundaries_.empty() || boundaries_.back().index < from - 1) {
+    boundaries_.push_back({from - 1, next, 0});
+  }
   appended_ = next;
   if (!Mutated(Mutation::kStaleOffsets)) next_ = next;
 }

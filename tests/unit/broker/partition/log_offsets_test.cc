@@ -44,6 +44,14 @@ TEST_F(LogOffsetsTest, OffsetsOfTruncatedRecordsAreReused) {
   EXPECT_EQ(offsets_.high_watermark(), Offset(2));
 }
 
+TEST_F(LogOffsetsTest, ALogThatIsTruncatedAboveItsStoredCommitPointIsVisibleToItsEnd) {
+  offsets_.Open(Offset(0), LogIndex(8), Offset(17));
+  offsets_.AddBoundary(LogIndex(5), Offset(12));
+  offsets_.OnTruncated(LogIndex(8), Offset(15));
+  offsets_.OnCommitted(LogIndex(7));
+  EXPECT_EQ(offsets_.high_watermark(), Offset(15));
+}
+
 TEST_F(LogOffsetsTest, OffsetsOfProposalsAreFreeWhenTheLeadershipEnds) {
   offsets_.OnAppended({Record(1, 0)});
   offsets_.OnProposed(Offset(5));
