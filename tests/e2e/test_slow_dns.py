@@ -1,4 +1,4 @@
-"""A DNS lookup of a dead broker's name that never completes delays neither the live brokers nor a shutdown."""
+"""Brokers that know each other by name, when DNS lookups are slow or never complete."""
 import os
 import pathlib
 import subprocess
@@ -35,29 +35,49 @@ def enter(tmp_path, hosts):
         server.kill()
 
 
-def test_a_returning_broker_replicates_while_a_dead_ones_name_is_looked_up(make_cluster, hosts, enter):
-    voters = ",".join(f"{node}@kafka{node}:9093" for node in (1, 2, 3))
-    cluster = make_cluster(3, {"controller.quorum.voters": voters})
+class NamedBrokers:
+    """Three voters that know each other by name."""
 
-    def start(node):
-        (hosts / f"kafka{node}").write_text(f"127.0.1.{node}")
-        cluster[node].enter = enter
-        cluster[node].start(**{"garam.control.listener": f"127.0.1.{node}:9093"})
+    def __init__(self, make_cluster, hosts, enter):
+        voters = ",".join(f"{node}@kafka{node}:9093" for node in (1, 2, 3))
+        self.cluster = make_cluster(3, {"controller.quorum.voters": voters})
+        self.hosts = hosts
+        self.enter = enter
+        for node in (1, 2, 3):
+            self.start(node)
+        self.garam("health", "--wait", "50")
+        self.garam("topic", "create", "orders")
+        self.garam("health", "--wait", "50")
 
-    def garam(*words):
-        command = [*enter, garam_tools.program(), *words, "--brokers", f"127.0.0.1:{cluster[1].port}"]
+    def start(self, node):
+        (self.hosts / f"kafka{node}").write_text(f"127.0.1.{node}")
+        self.cluster[node].enter = self.enter
+        self.cluster[node].start(**{"garam.control.listener": f"127.0.1.{node}:9093"})
+
+    def garam(self, *words):
+        command = [*self.enter, garam_tools.program(), *words, "--brokers", f"127.0.0.1:{self.cluster[1].port}"]
         subprocess.run(command, check=True, timeout=60, stdout=subprocess.DEVNULL)
 
-    for node in (1, 2, 3):
-        start(node)
-    garam("health", "--wait", "50")
-    garam("topic", "create", "orders")
-    garam("health", "--wait", "50")
+
+def test_a_returning_broker_replicates_while_a_dead_ones_name_is_looked_up(make_cluster, hosts, enter):
+    brokers = NamedBrokers(make_cluster, hosts, enter)
+    cluster = brokers.cluster
     for node in (2, 3):
         (hosts / f"kafka{node}").unlink()
         cluster[node].kill()
     eventually(lambda: "no leader, with 1 of 3 replicas reachable" in cluster[1].log_text())
-    start(3)
-    garam("produce", "orders", "pear")
+    brokers.start(3)
+    brokers.garam("produce", "orders", "pear")
     assert cluster[1].terminate() == 0
     assert "continuing the shutdown" not in cluster[1].log_text()
+
+
+def test_brokers_replicate_although_each_lookup_takes_longer_than_a_handshake_may(make_cluster, hosts, enter):
+    brokers = NamedBrokers(make_cluster, hosts, enter)
+    for node in (1, 2, 3):
+        brokers.cluster[node].kill()
+    (hosts / ".delay").write_text("0.3")
+    for node in (1, 2, 3):
+        brokers.start(node)
+    brokers.garam("health", "--wait", "30")
+    brokers.garam("produce", "orders", "pear")

@@ -19,6 +19,7 @@ struct ControlPeer::Attempt {
   std::string host;  // The name, or the last IP address.
   int dials = 0;
   std::shared_ptr<ControlChannel> channel;
+  bool uses_stream = false;  // It uses the connection of the pair's stream.
   bool uses_spare = false;
   std::shared_ptr<Stub> stub;
   std::unique_ptr<grpc::ClientContext> context;
@@ -183,7 +184,15 @@ void ControlPeer::Dial(std::shared_ptr<Attempt> attempt) {
   ++attempt->dials;
   const std::shared_ptr<ControlChannel> spare = std::exchange(spare_, nullptr);
   attempt->uses_spare = spare != nullptr && spare->connected();
-  attempt->channel = attempt->uses_spare ? spare : NewChannel(attempt->host);
+  // If each lookup of the name outlasts a handshake, only the stream, which has no deadline, finds
+  // the first address.
+  attempt->uses_stream =
+      !attempt->uses_spare && name_timed_out_ && last_ip_address_.empty() && open_;
+  if (attempt->uses_stream) {
+    attempt->channel = channel_;
+  } else {
+    attempt->channel = attempt->uses_spare ? spare : NewChannel(attempt->host);
+  }
   attempt->host = attempt->channel->host();
   attempt->channel->WithStub(attempt->deadline - MonoTime::clock::now(),
                              [self = shared_from_this(), attempt](ControlChannel::StubResult stub) {
@@ -252,11 +261,13 @@ void ControlPeer::Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& s
     result.reason = status.error_message();
     result.fenced = ErrcOf(FromGrpcStatus(status)) == Errc::kBrokerIdNotRegistered;
   }
-  if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED && !attempt->uses_spare) {
+  if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED && !attempt->uses_spare &&
+      !attempt->uses_stream) {
     KeepAsSpare(attempt->channel);
   }
   const bool by_name = attempt->host == address_.host;
-  name_timed_out_ = by_name && result.outcome == HandshakeOutcome::kTimedOut;
+  name_timed_out_ =
+      by_name && !attempt->uses_stream && result.outcome == HandshakeOutcome::kTimedOut;
   // A failure at the last address says nothing about a peer that may have moved.
   if (!by_name && result.outcome != HandshakeOutcome::kDone) result = HandshakeResult();
   std::move(attempt->done)(std::move(result));
