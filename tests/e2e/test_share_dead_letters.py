@@ -228,6 +228,17 @@ def test_letters_wait_until_an_operator_has_corrected_their_topic(healthy: Clust
 
 
 @only_garam
+def test_removing_the_topic_setting_discards_the_waiting_letters(healthy: Cluster) -> None:
+    queue = Queue(healthy)
+    queue.produce([(None, b"value")])
+    queue.deliver([(0, 0, REJECT)])
+    await_log(healthy, f"the dead-letter topic {queue.letter_topic} does not exist")
+    share.set_group_configs(healthy, queue.group, {"errors.deadletterqueue.topic.name": ""})
+    eventually(lambda: queue.start_offset() == 1, WAIT, "the record is archived")
+    await_log(healthy, f"{queue.topic}-0: archiving records without their dead letters")
+
+
+@only_garam
 def test_a_waiting_record_that_is_deleted_still_gets_its_letter(healthy: Cluster) -> None:
     queue = Queue(healthy, COPY)
     queue.produce([(None, b"deleted"), (None, b"deleted")])

@@ -80,10 +80,6 @@ void DeadLetterWriter::Write(const std::string& group,
   auto attempt = std::make_unique<Attempt>(
       Attempt{std::move(settings), std::move(source), std::move(request), std::move(done)});
   const std::string topic = attempt->topic();
-  if (topic.empty()) {
-    return Finish(std::move(attempt),
-                  MakeError(Errc::kInvalidConfig, "the group has no dead-letter topic"));
-  }
   env_.topics.Find(
       topic, [this, attempt = std::move(attempt)](absl::StatusOr<DeadLetterTopic> found) mutable {
         if (!found.ok()) return Finish(std::move(attempt), found.status());
