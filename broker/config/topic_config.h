@@ -44,7 +44,7 @@ struct TopicConfig {
   int64_t max_compaction_lag_ms = std::numeric_limits<int64_t>::max();
   int64_t delete_retention_ms = 86400000;
   bool unclean_leader_election = false;
-  bool accepts_dead_letters = false;  // errors.deadletterqueue.group.enable
+  bool accepts_dead_letters = false;       // errors.deadletterqueue.group.enable
   ThrottledReplicas leader_throttled{};    // What these send to others,
   ThrottledReplicas follower_throttled{};  // and what these are sent.
   std::string restore_id{};                // Not empty while the topic is being restored.
