@@ -39,9 +39,12 @@ std::vector<Bytes> BatchesWith(std::vector<Bytes> batches, std::span<const Acqui
   return batches;
 }
 
-// The first batch may begin before the first record, and the last one may end after the last.
+// The first batch may begin before the first record, and the last one may end after the last. A
+// small read costs no less than one of kReadBytesMin, and would miss batches of uneven sizes.
 size_t ReadSizeEstimate::BytesFor(int64_t records) const {
-  return std::min(static_cast<size_t>(records), kShareRangesMax) * record_bytes_ + 2 * batch_bytes_;
+  constexpr size_t kReadBytesMin = 8 << 10;
+  const size_t wanted = std::min(static_cast<size_t>(records), kShareRangesMax) * record_bytes_;
+  return std::max(wanted + 2 * batch_bytes_, kReadBytesMin);
 }
 
 void ReadSizeEstimate::Observe(const ReadResult& read) {
