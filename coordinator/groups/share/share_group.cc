@@ -15,7 +15,7 @@ namespace garam {
 namespace {
 
 size_t ShareMetadataBytes(const ShareMemberMetadata& metadata) {
-  return BytesOf(metadata.topics) + (metadata.rack ? metadata.rack->size() : 0) +
+  return garam::BytesOf(metadata.topics) + (metadata.rack ? metadata.rack->size() : 0) +
          metadata.client_id.size();
 }
 
