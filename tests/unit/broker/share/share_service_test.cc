@@ -316,6 +316,7 @@ TEST_F(ShareServiceTest, LoadingIsRetriedUnlessTheGroupDoesNotExist) {
 
 TEST_F(ShareServiceTest, MemoryIsBoundedAndIdleSharePartitionsFreeIt) {
   service_ = MakeService(1);
+  limits_.records_max = 100;
   Append(10);
   Append(10);
   service_->Attach("workers", {partitions_[0]});
