@@ -31,12 +31,14 @@ const MetricFamily kLetterFailures{MetricKind::kCounter,
 constexpr size_t kLetterAttemptOverheadBytes = 32 << 10;
 constexpr Duration kLetterWarningInterval = Millis(1000);
 
-// Returns the records that a read at `from` has proven to be present or absent.
+// Returns the records that a read at `from` has proven to be present or absent. A storage error
+// proves nothing: it may be transient, and another replica may have the record.
 absl::StatusOr<SourceRecords> SourceRecordsOf(absl::StatusOr<ReadResult> read, Offset from) {
   if (!read.ok()) {
-    const Errc error = ErrcOf(read.status());
-    if (error != Errc::kOffsetOutOfRange && error != Errc::kStorage) return read.status();
-    return SourceRecords{.end = from + 1};
+    if (ErrcOf(read.status()) == Errc::kOffsetOutOfRange) return SourceRecords{.end = from + 1};
+    return MakeError(ErrcOf(read.status()),
+                     absl::StrCat("cannot read the record at offset ", from.value(), ": ",
+                                  read.status().message()));
   }
   if (read->batches.empty()) {
     return MakeError(Errc::kLeaderNotReady, "the records for dead letters cannot be read yet");

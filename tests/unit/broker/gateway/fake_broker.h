@@ -114,6 +114,7 @@ class FakePartition final : public Partition {
 
   void Read(ReadSpec spec, absl::AnyInvocable<void(absl::StatusOr<ReadResult>) &&> done) override {
     ++reads;
+    if (!read_error.ok()) return std::move(done)(read_error);
     if (absl::Status status = Check(spec); !status.ok()) return std::move(done)(status);
     ReadResult result;
     result.high_watermark = high_watermark;
@@ -215,6 +216,7 @@ class FakePartition final : public Partition {
   std::vector<AbortedTransaction> aborted;
   std::optional<Offset> open_transaction;  // Where it begins.
   absl::Status still_leads;
+  absl::Status read_error;
   absl::Status error;
   Term epoch{3};
   Offset high_watermark;

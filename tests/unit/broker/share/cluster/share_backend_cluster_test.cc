@@ -3,7 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "broker/share/share_service.h"
+#include "common/batch_bytes.h"
 #include "common/testing/status_matchers.h"
+#include "tests/unit/broker/gateway/fake_broker.h"
 #include "tests/unit/broker/test_cluster.h"
 
 namespace garam {
@@ -64,6 +66,31 @@ TEST_F(ShareBackendClusterTest, SettingsAreCachedUntilTheMetadataChanges) {
   EXPECT_EQ(backend(1).SettingsOf("b", 0), settings);
   ASSERT_TRUE(cluster_.CreateTopic("more"));
   EXPECT_NE(backend(1).SettingsOf("a", 0), settings);
+}
+
+TEST_F(ShareBackendClusterTest, ALetterWaitsWhileItsRecordCannotBeRead) {
+  ASSERT_TRUE(cluster_.CreateTopic("dlq.jobs", {{"errors.deadletterqueue.group.enable", "true"}}));
+  ASSERT_THAT(
+      cluster_.Alter(
+          {.group = "workers",
+           .edits = {{"errors.deadletterqueue.topic.name", ConfigOp::kSet, "dlq.jobs"},
+                     {"errors.deadletterqueue.copy.record.enable", ConfigOp::kSet, "true"}}}),
+      IsOk());
+  ASSERT_TRUE(cluster_.RunUntil(
+      [&] { return backend(1).SettingsOf("workers", 0)->dead_letter_copies_record; }));
+  std::string batch(RecordBatchView::kHeaderBytes, '\0');
+  AppendRecord(batch, 0, std::nullopt, "job");
+  FinishBatch(batch, 1, 0);
+  const auto source = std::make_shared<FakePartition>("jobs", TopicId(), 0, 0);
+  source->Append(Bytes::Take(std::move(batch)));
+  const auto write = [&](auto done) {
+    backend(1).WriteDeadLetters(
+        "workers", source, {{Offset(0), Offset(0), DeliveryState::kArchiving, 1}}, std::move(done));
+  };
+  source->read_error = MakeError(Errc::kStorage, "too many open files");
+  EXPECT_THAT(Await<absl::StatusOr<Offset>>(write), FailsWith(Errc::kStorage));
+  source->read_error = absl::OkStatus();
+  EXPECT_EQ(Await<absl::StatusOr<Offset>>(write), absl::StatusOr<Offset>(Offset(0)));
 }
 
 TEST_F(ShareBackendClusterTest, AMalformedRequestFromAPeerGetsAnError) {
