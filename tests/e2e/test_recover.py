@@ -9,6 +9,7 @@ import pytest
 import garam_tools
 import kafka_wire as wire
 import kcat
+import share_wire as share
 from cluster import eventually
 from test_layouts import with_controllers
 from test_read_only import SETTINGS, VALUES, WAIT, address, await_replicated, fill, garam, lose_majority
@@ -153,6 +154,7 @@ def test_a_survivor_that_lacks_a_marker_and_records(make_cluster, generation):
     kcat.produce(address(cluster), "behind", b"lost\n")
     await_committed(cluster, "behind", [b"x", b"lost"])
     assert garam(cluster, "consume", "behind", "--group", "ahead", "--end").code == 0
+    share.alter_offsets(cluster, "workers", {"behind": {0: 3}})
     assert cluster[1].terminate() == 0
     shutil.rmtree(log)
     shutil.rmtree(cluster[1].data / "kv")
@@ -163,8 +165,9 @@ def test_a_survivor_that_lacks_a_marker_and_records(make_cluster, generation):
     (ended,) = result["ended_transactions"]
     assert (ended["transactional_id"], ended["committed"]) == (producer.name, generation == NEW_EPOCHS)
     await_committed(cluster, "behind", [b"x"] if generation == NEW_EPOCHS else [])
-    (offset,) = result["offsets_beyond_end"]
-    assert garam(cluster, *offset["command"].split()[1:]).code == 0
+    assert sorted(offset["group"] for offset in result["offsets_beyond_end"]) == ["ahead", "workers"]
+    for offset in result["offsets_beyond_end"]:
+        assert garam(cluster, *offset["command"].split()[1:]).code == 0
     again = recover(cluster, "--yes")
     assert again["ended_transactions"] == again["offsets_beyond_end"] == []
 
