@@ -5,9 +5,16 @@ import pytest
 
 import kafka_tools
 from cluster import Cluster
+from kafka_broker import IS_KAFKA
 
 # Background jobs of a shell ignore SIGINT, and every client that is started here would inherit that.
 signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
+def pytest_collection_modifyitems(items):
+    for item in items:
+        if IS_KAFKA and item.get_closest_marker("garam_only"):
+            item.add_marker(pytest.mark.skip(reason="Kafka behaves differently"))
 
 
 @pytest.hookimpl(hookwrapper=True)

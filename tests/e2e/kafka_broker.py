@@ -3,10 +3,12 @@
 A test that speaks of nothing but Kafka's protocol can so be held against Kafka itself: what it expects
 is then a fact, not an opinion.
 """
+import os
 import subprocess
 
 import kafka_jars
 
+IS_KAFKA = os.environ.get("GARAMD") == "kafka"
 CLUSTER_ID = "4L6g3nShT-eMCtK--X86sw"
 JAVA = ["java", "-Xmx400m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp",
         f"{kafka_jars.JARS}/*"]

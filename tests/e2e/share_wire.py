@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import base64
 import dataclasses
-import os
 import typing
 import uuid
 from collections.abc import Iterable, Sequence
@@ -30,7 +29,6 @@ INVALID_SHARE_SESSION_EPOCH, FENCED_STATE_EPOCH, SHARE_SESSION_LIMIT_REACHED = 1
 # The coordinator's topic is being created, or its leader is new.
 COORDINATOR_ERRORS = {14, 15, 16}
 
-IS_KAFKA = os.environ.get("GARAMD") == "kafka"
 WAIT = 30
 GROUP_RESOURCE, SET, DELETE = 32, 0, 1
 # Broker settings for tests: short heartbeats, and low bounds for the settings of groups. Kafka accepts them too.
@@ -194,7 +192,7 @@ class Session:
 @dataclasses.dataclass
 class Fetched:
     """One partition of a ShareFetch response."""
-    error: int  # Of the request, or else of the partition.
+    error: int  # The request's error, or else the partition's.
     acknowledge_error: int
     ranges: list[tuple[int, int, int]]  # The first offset, the last offset and the delivery count.
     batches: list[wire.Batch]

@@ -1,15 +1,14 @@
 """The allowed and denied outcomes of every API. GARAMD=kafka checks the table against Kafka."""
 import dataclasses
-import os
 
 import pytest
 
 import kafka_wire as wire
 import secure
 from cluster import Cluster, eventually
+from kafka_broker import IS_KAFKA
 from schema_wire import call, schema_of
 
-IS_KAFKA = os.environ.get("GARAMD") == "kafka"
 UNKNOWN_TOPIC, UNKNOWN_MEMBER_ID, NO_SUCH_PRODUCER, GROUP_ID_NOT_FOUND, TRANSACTIONAL_ID_NOT_FOUND = 3, 25, 49, 69, 105
 LOG_DIR_NOT_FOUND, ELECTION_NOT_NEEDED, NO_REASSIGNMENT, RESOURCE_NOT_FOUND, BROKER_NOT_REGISTERED = 57, 84, 85, 91, 102
 POLICY_VIOLATION, MEMBER_ID_REQUIRED, INVALID_UPDATE_VERSION, SHARE_SESSION_NOT_FOUND = 44, 79, 95, 122
@@ -298,7 +297,7 @@ def test_outcome(security, name):
         assert errors == {case.allowed} - {0}
 
 
-@pytest.mark.skipif(IS_KAFKA, reason="Kafka has more APIs")
+@pytest.mark.garam_only  # Kafka has more APIs.
 def test_every_api_has_a_case(security):
     with security.connect(secure.ADMIN) as connection:
         offered = call(connection, "ApiVersions", 3, client_software_name="garam", client_software_version="1")

@@ -10,7 +10,6 @@ import secure
 from cluster import HOST, eventually
 from schema_wire import call
 
-garam_only = pytest.mark.skipif(os.environ.get("GARAMD") == "kafka", reason="Kafka does not have this behaviour")
 SASL_AUTHENTICATION_FAILED = 58
 BROKER_CONFIGS = 4
 
@@ -82,7 +81,7 @@ def test_a_certificate_of_another_authority_is_rejected(make_cluster, tmp_path):
             connection.metadata()
 
 
-@garam_only
+@pytest.mark.garam_only
 def test_the_log_explains_each_kind_of_mismatch(make_cluster):
     with_tls, without_tls = start(make_cluster, "SASL_SSL"), start(make_cluster, "SASL_PLAINTEXT")
     with with_tls.cluster[1].connect_plain() as connection, pytest.raises(wire.ConnectionLost):
@@ -96,7 +95,7 @@ def test_the_log_explains_each_kind_of_mismatch(make_cluster):
     await_log(without_tls, "this listener does not use TLS")
 
 
-@garam_only
+@pytest.mark.garam_only
 def test_the_log_has_no_secret_cve_2026_33558(make_cluster):
     security = start(make_cluster, "SASL_SSL", {"garam.log.level": "debug"})
     security.add_scram_user("carol", "SCRAM-SHA-256")
@@ -105,7 +104,7 @@ def test_the_log_has_no_secret_cve_2026_33558(make_cluster):
     assert "-secret" not in security.cluster[1].log_text()
 
 
-@garam_only
+@pytest.mark.garam_only
 def test_a_changed_key_store_is_reloaded_unless_it_is_invalid(make_cluster):
     security = start(make_cluster, "SASL_SSL")
 
@@ -132,7 +131,7 @@ def set_listener_key(security, key, value):
     assert response["responses"][0]["error_code"] == 0
 
 
-@garam_only
+@pytest.mark.garam_only
 @pytest.mark.parametrize("key_store", ["static", "missing"])
 def test_an_authority_that_was_removed_dynamically_stays_removed_after_a_restart(make_cluster, tmp_path, key_store):
     security = secure.configure(make_cluster(1), "SSL", authorizer=False)
@@ -152,7 +151,7 @@ def test_an_authority_that_was_removed_dynamically_stays_removed_after_a_restart
     assert not security.can_log_in("former")
 
 
-@garam_only
+@pytest.mark.garam_only
 def test_a_dynamic_key_store_is_loaded_once_its_file_exists(make_cluster, tmp_path):
     security = start(make_cluster, "SASL_SSL")
     set_listener_key(security, "ssl.keystore.location", tmp_path / "later.pem")
@@ -161,14 +160,14 @@ def test_a_dynamic_key_store_is_loaded_once_its_file_exists(make_cluster, tmp_pa
     await_log(security, "has reloaded its certificates")
 
 
-@garam_only
+@pytest.mark.garam_only
 def test_a_dynamic_key_without_effect_is_reported(make_cluster):
     security = start(make_cluster, "SASL_SSL")
     set_listener_key(security, "ssl.client.auth", "required")
     await_log(security, "have no effect: listener.name.sasl_ssl.ssl.client.auth")
 
 
-@garam_only
+@pytest.mark.garam_only
 def test_a_certificate_without_the_advertised_name_is_reported(make_cluster):
     security = secure.configure(make_cluster(1), "SASL_SSL")
     security.authority.issue("broker", names=("DNS:localhost",))
@@ -176,7 +175,7 @@ def test_a_certificate_without_the_advertised_name_is_reported(make_cluster):
     assert f"advertised as {HOST}, but its certificate is for localhost" in security.cluster[1].log_text()
 
 
-@garam_only
+@pytest.mark.garam_only
 def test_a_user_that_is_added_to_the_jaas_file_needs_no_restart(make_cluster, tmp_path):
     def write_jaas(*users):
         options = " ".join(f'user_{user}="{secure.password_of(user)}"' for user in users)
@@ -194,7 +193,7 @@ def test_a_user_that_is_added_to_the_jaas_file_needs_no_restart(make_cluster, tm
     eventually(lambda: security.can_log_in("carol"))
 
 
-@garam_only
+@pytest.mark.garam_only
 def test_unfinished_handshakes_do_not_lock_out_other_clients(make_cluster):
     settings = {"garam.login.max.connections": 50, "garam.login.timeout.ms": 600_000}
     security = start(make_cluster, "SASL_SSL", settings)

@@ -1,9 +1,8 @@
-"""Dead letters of share groups (KIP-1191). The tests without `only_garam` also pass with GARAMD=kafka."""
+"""Dead letters of share groups (KIP-1191). The tests without `garam_only` also pass with GARAMD=kafka."""
 from __future__ import annotations
 
 import contextlib
 import itertools
-import os
 import re
 import time
 import typing
@@ -15,12 +14,10 @@ from kafka.record.default_records import DefaultRecordBatch, DefaultRecordBatchB
 import kafka_wire as wire
 import share_wire as share
 from cluster import HOST, Cluster, eventually
+from kafka_broker import IS_KAFKA
 from ports import free_ports
 from schema_wire import call
 from share_wire import ACCEPT, NONE, REJECT, RELEASE, WAIT
-
-ON_KAFKA = os.environ.get("GARAMD") == "kafka"
-only_garam = pytest.mark.skipif(ON_KAFKA, reason="Kafka drops a dead letter that it cannot write")
 
 ACCEPTS_LETTERS = {"errors.deadletterqueue.group.enable": "true"}
 COPY = {"errors.deadletterqueue.copy.record.enable": "true"}
@@ -33,7 +30,7 @@ KeyAndValue = tuple[bytes | None, bytes | None]
 
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    count = 1 if ON_KAFKA else 3
+    count = 1 if IS_KAFKA else 3
     with contextlib.closing(Cluster(tmp_path_factory.mktemp("shared"), count, share.FAST_SETTINGS)) as cluster:
         for broker, port in zip(cluster.brokers.values(), free_ports(count), strict=True):
             broker.settings["garam.http.listener"] = f"{HOST}:{port}"
@@ -108,7 +105,7 @@ class Queue:
             return [record for batch in batches for record in DefaultRecordBatch(batch.raw)]
 
         eventually(lambda: len(letters()) >= count, WAIT, f"{count} dead letters", pause=0.05)
-        if not ON_KAFKA:
+        if not IS_KAFKA:
             eventually(lambda: self.start_offset() == self.end_offset, WAIT, "archived records")
         return letters()
 
@@ -181,7 +178,7 @@ def test_a_missing_topic_is_created_if_the_broker_allows_it(healthy: Cluster) ->
         set_config(healthy, BROKER_RESOURCE, "", "errors.deadletterqueue.auto.create.topics.enable", "false")
 
 
-@only_garam
+@pytest.mark.garam_only
 def test_a_full_window_of_rejected_records_gets_one_letter_each_in_order(healthy: Cluster) -> None:
     queue = Queue(healthy, COPY)
     queue.create_letter_topic({"max.message.bytes": "50000"})
@@ -193,7 +190,7 @@ def test_a_full_window_of_rejected_records_gets_one_letter_each_in_order(healthy
     assert metric(healthy, "garam_share_dead_letters_written_total") == written + 2000
 
 
-@only_garam
+@pytest.mark.garam_only
 def test_a_record_that_is_too_large_gets_a_letter_with_headers_only(healthy: Cluster) -> None:
     queue = Queue(healthy, COPY)
     queue.create_letter_topic({"max.message.bytes": "2000"})
@@ -204,7 +201,7 @@ def test_a_record_that_is_too_large_gets_a_letter_with_headers_only(healthy: Clu
     await_log(healthy, f"because they exceed max.message.bytes of {queue.letter_topic}")
 
 
-@only_garam
+@pytest.mark.garam_only
 def test_letters_wait_until_an_operator_has_corrected_their_topic(healthy: Cluster) -> None:
     missing, disabled, compacted, working = (Queue(healthy) for _ in range(4))
     disabled.create_letter_topic({"errors.deadletterqueue.group.enable": "false"})
@@ -227,7 +224,7 @@ def test_letters_wait_until_an_operator_has_corrected_their_topic(healthy: Clust
     assert [len(queue.await_letters(1)) for queue in (missing, disabled, compacted)] == [1, 1, 1]
 
 
-@only_garam
+@pytest.mark.garam_only
 def test_removing_the_topic_setting_discards_the_waiting_letters(healthy: Cluster) -> None:
     queue = Queue(healthy)
     queue.produce([(None, b"value")])
@@ -238,7 +235,7 @@ def test_removing_the_topic_setting_discards_the_waiting_letters(healthy: Cluste
     await_log(healthy, f"{queue.topic}-0: archiving records without their dead letters")
 
 
-@only_garam
+@pytest.mark.garam_only
 def test_a_waiting_record_that_is_deleted_still_gets_its_letter(healthy: Cluster) -> None:
     queue = Queue(healthy, COPY)
     queue.produce([(None, b"deleted"), (None, b"deleted")])
@@ -253,7 +250,7 @@ def test_a_waiting_record_that_is_deleted_still_gets_its_letter(healthy: Cluster
     assert metric(healthy, 'garam_share_dead_letters_without_record_total{reason="unreadable"}') == 2
 
 
-@only_garam
+@pytest.mark.garam_only
 @pytest.mark.parametrize("killed", ["leader", "all"])
 def test_waiting_letters_are_written_after_a_crash_without_a_consumer(healthy: Cluster, killed: str) -> None:
     queue = Queue(healthy, COPY)

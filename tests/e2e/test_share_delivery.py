@@ -13,6 +13,7 @@ import kafka_wire as wire
 import share_wire as share
 from cluster import Cluster, eventually, lasting
 from schema_wire import Codec, call, schema_of
+from kafka_broker import IS_KAFKA
 from share_wire import (ACCEPT, CLOSE, GAP, INVALID_RECORD_STATE, NONE, NOT_LEADER_OR_FOLLOWER, RECORD_LIMIT, REJECT,
                         RELEASE, RENEW, SHARE_SESSION_NOT_FOUND, WAIT, Fetched, Session, ShareConsumer)
 from test_compaction import TOPIC as COMPACTED
@@ -20,7 +21,6 @@ from test_compaction import Writer
 from transactional_producer import NEW_EPOCHS, Producer
 
 NAMES = (f"queue-{number}" for number in itertools.count())
-garam_only = pytest.mark.skipif(share.IS_KAFKA, reason="Kafka does not have this behaviour")
 
 
 @pytest.fixture(scope="module")
@@ -62,7 +62,7 @@ class Queue:
         """Kafka may report an earlier start offset."""
         def differences() -> tuple[int, int] | None:
             shown = share.offsets(self.cluster, self.name)[self.name, 0]
-            return None if shown[1] == lag and (share.IS_KAFKA or shown[0] == start) else shown
+            return None if shown[1] == lag and (IS_KAFKA or shown[0] == start) else shown
 
         assert lasting(differences, WAIT, pause=0.02) is None, f"expected {(start, lag)}"
 
@@ -203,7 +203,7 @@ def send_waiting_fetch(session: Session) -> None:
         "max_wait_ms": 600_000, "min_bytes": 1, "max_records": 1, "batch_size": 1}))
 
 
-@pytest.mark.parametrize("requests", [0, *(pytest.param(count, marks=garam_only) for count in (1, 2))])
+@pytest.mark.parametrize("requests", [0, *(pytest.param(count, marks=pytest.mark.garam_only) for count in (1, 2))])
 def test_a_closed_connection_releases_its_records_while_requests_wait(queue: Queue, requests: int) -> None:
     a, b = queue.create(4, **LONG_LOCKS), queue.member()
     queue.receive(a)
@@ -214,7 +214,7 @@ def test_a_closed_connection_releases_its_records_while_requests_wait(queue: Que
     assert queue.receive(b) == [(0, 3, 2)]
 
 
-@garam_only  # Kafka ends only one session of a connection.
+@pytest.mark.garam_only  # Kafka ends only one session of a connection.
 def test_a_replaced_session_keeps_its_records_and_outlives_its_old_connection(queue: Queue) -> None:
     a, b = queue.create(4, **LONG_LOCKS), queue.member()
     queue.receive(a)
@@ -260,7 +260,7 @@ def test_the_start_follows_deleted_records(queue: Queue) -> None:
     with queue.cluster.connect_leader(queue.name) as connection:
         call(connection, "DeleteRecords", 2, timeout_ms=10_000,
              topics=[{"name": queue.name, "partitions": [{"partition_index": 0, "offset": 6}]}])
-    first = 4 if share.IS_KAFKA else 6  # Kafka also delivers the deleted records of a batch.
+    first = 4 if IS_KAFKA else 6  # Kafka also delivers the deleted records of a batch.
     assert a.receive(queue.name).counts == dict.fromkeys(range(first, 12), 1)
     queue.acknowledge(a, (0, 3, RELEASE), (first, 11, ACCEPT))
     assert queue.is_idle_for(a)
@@ -303,7 +303,7 @@ def set_fetch_quota(cluster: Cluster, bytes_per_second: int | None) -> None:
             "ops": [{"key": "consumer_byte_rate", "value": bytes_per_second or 0, "remove": not bytes_per_second}]}])
 
 
-@garam_only
+@pytest.mark.garam_only
 def test_a_throttled_member_loses_no_delivery(queue: Queue) -> None:
     a, counts = queue.create(), {}
     key, session = (a.ids[queue.name], 0), a.session(queue.name)

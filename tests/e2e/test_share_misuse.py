@@ -12,8 +12,9 @@ import kafka_wire as wire
 import share_wire as share
 from cluster import Cluster, eventually
 from schema_wire import call
+from kafka_broker import IS_KAFKA
 from share_wire import (ACCEPT, CLOSE, FENCED_MEMBER_EPOCH, GAP, GROUP_ID_NOT_FOUND, GROUP_MAX_SIZE_REACHED,
-                        INVALID_GROUP_ID, INVALID_RECORD_STATE, INVALID_REQUEST, INVALID_SHARE_SESSION_EPOCH, IS_KAFKA,
+                        INVALID_GROUP_ID, INVALID_RECORD_STATE, INVALID_REQUEST, INVALID_SHARE_SESSION_EPOCH,
                         NON_EMPTY_GROUP, NONE, OPEN, RELEASE, RENEW, SHARE_SESSION_LIMIT_REACHED,
                         SHARE_SESSION_NOT_FOUND, UNKNOWN_MEMBER_ID, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION,
                         UNSUPPORTED_VERSION, WAIT, Acknowledgement, Message)
