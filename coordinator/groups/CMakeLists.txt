@@ -14,6 +14,7 @@ garam_library(garam_groups
           consumer/consumer_records.cc consumer/member_reconciler.cc
           streams/streams_group.cc streams/streams_group_checks.cc streams/streams_records.cc
           streams/streams_topology.cc streams/task_assignor.cc streams/task_reconciler.cc
+          group_coordinator_deletion.cc
           group_coordinator_shares.cc share/share_group.cc share/share_records.cc share/share_states.cc
           share/simple_assignor.cc
   DEPS garam_common garam_kafka garam_topic_regex absl::flat_hash_map absl::function_ref absl::hash absl::span)

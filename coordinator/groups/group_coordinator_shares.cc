@@ -1,4 +1,6 @@
 // GroupCoordinator's handling of share groups and of the states of their partitions.
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "common/status.h"
@@ -59,17 +61,13 @@ void GroupCoordinator::ChangeShareGroup(const std::string& group, bool creates, 
 void GroupCoordinator::AppendWithShareStates(const std::string& group, Group& entry,
                                              std::vector<GroupRecord> records,
                                              std::vector<GroupRecord> states, StatusDone then) {
-  constexpr size_t kBatchBytes = 1 << 20;
   auto earlier = std::make_shared<absl::Status>();  // Batches complete in order.
-  size_t bytes = 0;
-  for (GroupRecord& state : states) {
-    if (bytes >= kBatchBytes) {
-      AppendOf(group, entry, std::exchange(records, {}),
-               [earlier](const absl::Status& status) { earlier->Update(status); });
-      bytes = 0;
-    }
-    bytes += state.key.size() + (state.value ? state.value->size() : 0);
-    records.push_back(std::move(state));
+  std::vector<std::vector<GroupRecord>> batches = SplitIntoBatches(std::move(states));
+  for (std::vector<GroupRecord>& batch : batches) {
+    std::ranges::move(batch, std::back_inserter(records));
+    if (&batch == &batches.back()) break;
+    AppendOf(group, entry, std::exchange(records, {}),
+             [earlier](const absl::Status& status) { earlier->Update(status); });
   }
   AppendOf(group, entry, std::move(records),
            [earlier, then = std::move(then)](const absl::Status& status) mutable {

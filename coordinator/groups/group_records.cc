@@ -54,6 +54,21 @@ GroupRecord MetadataRecord(const std::string& group, const kafka::GroupMetadataV
 
 GroupRecord MetadataTombstone(const std::string& group) { return {GroupKey(group), std::nullopt}; }
 
+std::vector<std::vector<GroupRecord>> SplitIntoBatches(std::vector<GroupRecord> records) {
+  constexpr size_t kBatchBytes = 1 << 20;
+  std::vector<std::vector<GroupRecord>> batches;
+  size_t bytes = 0;
+  for (GroupRecord& record : records) {
+    if (batches.empty() || bytes >= kBatchBytes) {
+      batches.emplace_back();
+      bytes = 0;
+    }
+    bytes += record.key.size() + (record.value ? record.value->size() : 0);
+    batches.back().push_back(std::move(record));
+  }
+  return batches;
+}
+
 absl::StatusOr<GroupRecordKey> ParseKey(const Bytes& key) {
   kafka::Reader reader(key);
   switch (reader.Int<int16_t>("kind")) {

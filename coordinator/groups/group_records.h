@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "common/keyed_record.h"
@@ -27,6 +28,9 @@ GroupRecord OffsetRecord(const std::string& group, const TopicPartition& partiti
 GroupRecord OffsetTombstone(const std::string& group, const TopicPartition& partition);
 GroupRecord MetadataRecord(const std::string& group, const kafka::GroupMetadataValue& value);
 GroupRecord MetadataTombstone(const std::string& group);
+
+// Splits `records` into batches of about 1 MiB, in order. No batch is empty.
+std::vector<std::vector<GroupRecord>> SplitIntoBatches(std::vector<GroupRecord> records);
 
 // What a record is about. std::monostate: a kind that this broker does not know, as a newer one may
 // have written.
