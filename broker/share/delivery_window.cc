@@ -15,10 +15,6 @@ namespace {
 // one archived range can follow these offsets.
 constexpr int64_t kWindowOffsetsMax = static_cast<int64_t>(kShareRangesMax) - 1;
 
-bool HasRenewal(const Acknowledgement& acknowledgement) {
-  return std::ranges::count(acknowledgement.types, AcknowledgeType::kRenew) > 0;
-}
-
 // Calls `visit(first, last, type)` for each run of offsets with one type.
 template <class Visit>
 void ForEachTypeRun(const Acknowledgement& acknowledgement, Visit visit) {
@@ -113,6 +109,7 @@ void DeliveryWindow::AdvanceStart() {
 void DeliveryWindow::Normalize() {
   AdvanceStart();
   counts_ = {};
+  finished_ranges_ = 0;
   first_available_.reset();
   next_expiration_.reset();
   for (auto it = ranges_.begin(); it != ranges_.end(); ++it) {
@@ -126,6 +123,7 @@ void DeliveryWindow::Normalize() {
       range.last = other.last;
     }
     counts_[static_cast<size_t>(range.state)] += range.last - first + 1;
+    if (IsFinished(range.state)) ++finished_ranges_;
     const bool available = range.state == DeliveryState::kAvailable ||
                            (Mutated(Mutation::kShareLockIgnored) && range.lock);
     if (available && !first_available_) first_available_ = first;
@@ -134,6 +132,12 @@ void DeliveryWindow::Normalize() {
           std::min(next_expiration_.value_or(MonoTime::max()), range.lock->expires_at);
     }
   }
+}
+
+size_t DeliveryWindow::range_capacity() const {
+  return finished_ranges_ +
+         static_cast<size_t>(count(DeliveryState::kAvailable) + count(DeliveryState::kAcquired) +
+                             count(DeliveryState::kArchiving));
 }
 
 ShareState DeliveryWindow::StateToStore() const {
@@ -250,7 +254,7 @@ absl::Status DeliveryWindow::Acknowledge(const std::string& member,
                                          const ShareSettings& settings, MonoTime now) {
   RETURN_IF_ERROR(CheckAcknowledgements(acknowledgements));
   std::shared_ptr<const Lock> renewed;
-  if (std::ranges::any_of(acknowledgements, HasRenewal)) {
+  if (std::ranges::any_of(acknowledgements, &Acknowledgement::has_renewal)) {
     if (!settings.renewals) {
       return MakeError(Errc::kInvalidRecordState,
                        "share.renew.acknowledge.enable is false for this group");

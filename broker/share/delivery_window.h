@@ -43,7 +43,8 @@ class DeliveryWindow {
   // The number of offsets in the window that have `state`.
   int64_t count(DeliveryState state) const { return counts_[static_cast<size_t>(state)]; }
   std::optional<MonoTime> next_expiration() const { return next_expiration_; }
-  size_t range_count() const { return ranges_.size(); }
+  // The most ranges that the window can have before it gains offsets, however members split them.
+  size_t range_capacity() const;
 
   // Increases whenever the result of StateToStore changes.
   uint64_t revision() const { return revision_; }
@@ -61,7 +62,7 @@ class DeliveryWindow {
     const AcquireLimits& limits;
     int64_t size_max;                   // As for NextOffset.
     Offset from;                        // Where the read began.
-    std::span<const LogBatch> batches;  // What it returned.
+    std::span<const LogBatch> batches;  // The result of the read.
   };
   // Acquires available records of the batches. On the way, it archives the available offsets that
   // are in no deliverable batch.
@@ -128,6 +129,7 @@ class DeliveryWindow {
 
   // Normalize derives these from ranges_.
   std::array<int64_t, 5> counts_{};
+  size_t finished_ranges_ = 0;
   std::optional<Offset> first_available_;
   std::optional<MonoTime> next_expiration_;
 };

@@ -1,4 +1,4 @@
-// What the share partitions of a broker have in common, and what the parts of one of them do.
+// The resources of all share partitions of a broker, and the context of one share partition.
 #pragma once
 
 #include <algorithm>
@@ -18,8 +18,11 @@ namespace garam {
 struct ShareResources {
   explicit ShareResources(ShareService::Env environment) : env(std::move(environment)) {}
 
-  bool out_of_memory() const {
-    return metrics.bytes.load(std::memory_order_relaxed) >= static_cast<int64_t>(env.bytes_max);
+  bool may_open() const { return bytes() < env.bytes_max; }
+  // Large windows leave a quarter of the memory, so that they cannot lock out other groups.
+  bool windows_may_grow() const { return bytes() < env.bytes_max / 4 * 3; }
+  size_t bytes() const {
+    return static_cast<size_t>(metrics.bytes.load(std::memory_order_relaxed));
   }
   // An increasing number, for a fetch or a ShareOwner.
   int64_t NextId() { return ++last_id; }

@@ -34,7 +34,8 @@ const MetricFamily kSharePartitions{
 const MetricFamily kWindowBytes{
     MetricKind::kGauge,
     {"garam_share_window_bytes", "bytes",
-     "Estimated memory of the share partitions and their windows", "garam_share_window_bytes"}};
+     "Memory that is reserved for the share partitions and their windows",
+     "garam_share_window_bytes"}};
 const MetricFamily kLocked{
     MetricKind::kGauge,
     {"garam_share_locked_records", "records", "Records that members of share groups hold",

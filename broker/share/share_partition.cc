@@ -2,6 +2,7 @@
 // share_partition_fetch.cc.
 #include "broker/share/share_partition.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/status.h"
@@ -12,7 +13,7 @@ namespace {
 constexpr Duration kCloseIdleAfter = Millis(60'000);
 // Estimates, with the overhead of the allocator.
 constexpr size_t kSharePartitionBytes = 3072;
-constexpr size_t kWindowRangeBytes = 128;
+constexpr size_t kWindowRangeBytes = 80;
 
 absl::Status StateIsFenced() {
   return MakeError(Errc::kNotLeader,
@@ -175,7 +176,9 @@ WindowDescription SharePartition::Describe(size_t ranges_max) const {
 void SharePartition::UpdateUsage() {
   Usage usage;
   if (!closed_) {
-    const size_t ranges = loaded_ ? loaded_->window.range_count() : 0;
+    // An acknowledgement cannot wait for memory, so the ranges that it may add are reserved.
+    const size_t ranges =
+        std::max<size_t>(loaded_ ? loaded_->window.range_capacity() : 0, kSmallWindowOffsets);
     usage.partitions = 1;
     usage.bytes = static_cast<int64_t>(kSharePartitionBytes + 2 * context_.key.group.size() +
                                        ranges * kWindowRangeBytes);

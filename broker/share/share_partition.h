@@ -21,6 +21,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
@@ -76,6 +77,9 @@ class SharePartition {
   void UndoAcquire(const std::string& member, std::span<const AcquiredRange> acquired);
 
  private:
+  // The memory for a window of this many offsets is reserved when the share partition opens.
+  static constexpr int64_t kSmallWindowOffsets = 32;
+
   // The parts that exist once the state is loaded.
   struct Loaded {
     Loaded(SharePartition& owner, const ShareStateLoader::Loaded& loaded);
@@ -106,7 +110,8 @@ class SharePartition {
   bool IsIdle() const;
   void UpdateUsage();
 
-  int64_t WindowSizeMax(const ShareSettings& settings) const;
+  std::vector<AcquiredRange> AcquireFrom(const ReadResult& read, Offset from,
+                                         const AcquireRequest& request);
   std::optional<ReadSpec> NextRead() const;
   bool HasBytes(ReadSpec spec, size_t bytes_min) const;
   void ServeRequests();

@@ -17,18 +17,14 @@ void SharePartition::Acquire(AcquireRequest request) {
   ServeRequests();
 }
 
-// Without memory, a window has room for one batch, so that its group still makes progress.
-int64_t SharePartition::WindowSizeMax(const ShareSettings& settings) const {
-  return context_.resources.out_of_memory() ? 1 : settings.record_locks_max;
-}
-
 // Nothing if no record can be acquired, whatever the log has.
 std::optional<ReadSpec> SharePartition::NextRead() const {
   if (!loaded_ || loaded_->writer.stored_revision() < loaded_->deliver_from_revision) {
     return std::nullopt;
   }
   const std::shared_ptr<const ShareSettings> settings = context_.settings();
-  const std::optional<Offset> from = loaded_->window.NextOffset(WindowSizeMax(*settings));
+  const std::optional<Offset> from = loaded_->window.NextOffset(
+      context_.resources.windows_may_grow() ? settings->record_locks_max : kSmallWindowOffsets);
   if (!from) return std::nullopt;
   ReadSpec spec;
   spec.from = *from;
@@ -79,12 +75,8 @@ void SharePartition::OnRead(Offset from, absl::StatusOr<ReadResult> read) {
     return;
   }
   read_size_.Observe(*read);
-  const std::shared_ptr<const ShareSettings> settings = context_.settings();
   loaded_->window.FollowLogStart(read->log_start_offset);
-  AcquiredRecords acquired;
-  acquired.ranges = loaded_->window.Acquire(
-      {request.member, request.limits, WindowSizeMax(*settings), from, LogBatchesOf(*read)},
-      *settings, context_.now());
+  AcquiredRecords acquired{AcquireFrom(*read, from, request)};
   if (acquired.ranges.empty()) {
     Wait(std::move(request));
   } else {
@@ -93,6 +85,20 @@ void SharePartition::OnRead(Offset from, absl::StatusOr<ReadResult> read) {
     std::move(request.done)(std::move(acquired));
   }
   OnWindowChanged();
+}
+
+// Without memory, the window stays small, so that its group still makes progress.
+std::vector<AcquiredRange> SharePartition::AcquireFrom(const ReadResult& read, Offset from,
+                                                       const AcquireRequest& request) {
+  const std::shared_ptr<const ShareSettings> settings = context_.settings();
+  AcquireLimits limits = request.limits;
+  int64_t size_max = settings->record_locks_max;
+  if (!context_.resources.windows_may_grow()) {
+    limits.mode = AcquireMode::kRecordLimit;
+    size_max = kSmallWindowOffsets;
+  }
+  return loaded_->window.Acquire({request.member, limits, size_max, from, LogBatchesOf(read)},
+                                 *settings, context_.now());
 }
 
 void SharePartition::OnReadFailed(Offset from, const absl::Status& status, AcquireRequest request) {

@@ -55,7 +55,7 @@ class ShareService {
     ShareBackend& backend;
     // The longest wait of an acknowledgement for its state to be stored.
     Duration write_timeout = Millis(5000);
-    // The memory for all windows. Beyond it, no share partition is loaded and no window grows.
+    // The memory for all share partitions and their windows.
     size_t bytes_max = size_t{64} << 20;
   };
 

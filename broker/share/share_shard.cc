@@ -20,7 +20,7 @@ absl::StatusOr<SharePartition*> ShareShard::Open(const std::string& group,
                                                  const std::shared_ptr<Partition>& partition) {
   if (SharePartition* const open = Find(group, *partition)) return open;
   if (stopped_) return BrokerIsStopping();
-  if (resources_.out_of_memory()) {
+  if (!resources_.may_open()) {
     return MakeError(Errc::kThrottled,
                      "the broker has no memory for another share partition; raise "
                      "garam.memory.budget.bytes");

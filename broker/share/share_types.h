@@ -3,6 +3,7 @@
 // Threads: plain values.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -34,6 +35,8 @@ struct Acknowledgement {
   Offset first;
   Offset last;
   std::vector<AcknowledgeType> types{};  // One for all offsets, or one per offset.
+
+  bool has_renewal() const { return std::ranges::count(types, AcknowledgeType::kRenew) > 0; }
 };
 
 // KIP-1206. The numbers are those of the protocol.
@@ -89,7 +92,7 @@ struct WindowDescription {
   Offset end{-1};                    // The offset after the last one that was acquired.
   std::array<int64_t, 5> counts{};   // The number of offsets, by DeliveryState.
   std::vector<Range> ranges{};       // The first ones.
-  absl::Status dead_letter_error{};  // Of the last attempt to store the waiting dead letters.
+  absl::Status dead_letter_error{};  // Why the last write of dead letters failed.
 };
 
 }  // namespace garam

@@ -99,7 +99,9 @@ class WindowModel {
     for (Offset offset = sent.first; offset <= sent.last; ++offset) {
       holds_all = holds_all && At(offset).member == member;
     }
+    const size_t capacity = window_.range_capacity();
     ASSERT_EQ(window_.Acknowledge(member, {&sent, 1}, settings_, now_).ok(), holds_all);
+    ASSERT_LE(window_.range_capacity(), capacity);
     for (Offset offset = sent.first; holds_all && offset <= sent.last; ++offset) {
       Apply(sent.types[static_cast<size_t>(offset - sent.first) % sent.types.size()], At(offset));
     }
@@ -179,6 +181,7 @@ class WindowModel {
     }
     ASSERT_EQ(offset, window.end);
     ASSERT_EQ(counts, window.counts);
+    ASSERT_LE(window.ranges.size(), window_.range_capacity());
     for (; offset <= log_.back().last; ++offset) ASSERT_EQ(At(offset).deliveries, 0) << offset;
   }
 

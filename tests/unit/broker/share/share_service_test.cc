@@ -317,19 +317,30 @@ TEST_F(ShareServiceTest, LoadingIsRetriedUnlessTheGroupDoesNotExist) {
 TEST_F(ShareServiceTest, MemoryIsBoundedAndIdleSharePartitionsFreeIt) {
   service_ = MakeService(1);
   limits_.records_max = 100;
-  Append(10);
-  Append(10);
+  Append(50);
   service_->Attach("workers", {partitions_[0]});
   Run();
-  EXPECT_EQ(Fetch("a", 2).text(), "0-9/1|Throttled");
-  EXPECT_EQ(Fetch("b").text(), "waiting") << "the window has room for one batch";
-  Ack("a", 0, 9);
-  EXPECT_THAT(Ack("b", 10, 19), ::testing::Optional(IsOk()));
+  EXPECT_EQ(Fetch("a", 2).text(), "0-31/1|Throttled");
+  EXPECT_EQ(Fetch("b").text(), "waiting") << "the window stays small";
+  Ack("a", 0, 31);
+  EXPECT_THAT(Ack("b", 32, 49), ::testing::Optional(IsOk()));
   Run(Millis(61'000));
   EXPECT_EQ(partitions_[0]->watches(), 0U);
   std::swap(partitions_[0], partitions_[1]);
   Append(10);
   EXPECT_EQ(Fetch("a").text(), "0-9/1");
+}
+
+TEST_F(ShareServiceTest, LargeWindowsLeaveMemoryForOtherSharePartitions) {
+  service_ = MakeService(100'000);
+  limits_.records_max = limits_.range_records = 1000;
+  Append(1000);
+  Append(1000);
+  Append(1000, 1);
+  EXPECT_EQ(Fetch("a").text(), "0-999/1");
+  EXPECT_EQ(Fetch("b", 2).text(), "|0-31/1") << "each acquired record may become a range";
+  Ack("a", 0, 999);
+  EXPECT_EQ(Fetch("a").text(), "1000-1999/1");
 }
 
 }  // namespace
