@@ -303,15 +303,14 @@ void BrokerCore::OnOpened(std::shared_ptr<const MetadataImage> image) {
   seen_ = std::move(image);
   quotas_.SetQuotas(*seen_->client_quotas());
   partitions_->Start(seen_);
-  if (!stopping_ && ClusterLevelOf(*seen_) >= kShareGroupsLevel) share_backend_->Start();
+  StartDeadLetterSearch();
 }
 
 void BrokerCore::OnApplied(const MetadataImage::Applied& applied) {
   DropOffsets(applied);
   seen_ = applied.image;
   partitions_->Follow(applied);
-  // Below this level no share group exists, so no dead letter can be waiting.
-  if (!stopping_ && ClusterLevelOf(*seen_) >= kShareGroupsLevel) share_backend_->Start();
+  StartDeadLetterSearch();
   if (applied.brokers_changed || applied.broker_configs_changed) FollowSettings(*applied.image);
   if (applied.client_quotas_changed) quotas_.SetQuotas(*applied.image->client_quotas());
 }

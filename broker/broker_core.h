@@ -136,6 +136,7 @@ class BrokerCore final : public Broker {
   PartitionSet::Options SetOptions();
   void MakeShards(PeerControl& control, PeerStreams& streams);
   void MakeShares(PeerControl& control);
+  void StartDeadLetterSearch();
 
   void OnOpened(std::shared_ptr<const MetadataImage> image);
   void OnApplied(const MetadataImage::Applied& applied);

@@ -6,6 +6,7 @@
 #include "broker/metadata_catch_up.h"
 #include "broker/share/cluster/cluster_share_backend.h"
 #include "broker/share/share_service.h"
+#include "coordinator/metadata/cluster_level.h"
 
 namespace garam {
 namespace {
@@ -57,6 +58,11 @@ void BrokerCore::MakeShares(PeerControl& control) {
                         .backend = *share_backend_,
                         .write_timeout = config_.groups.shares.write_timeout,
                         .bytes_max = ShareMemory(config_, kShareWindowsDivisor)});
+}
+
+// Below this level no share group exists, so no dead letter can be waiting.
+void BrokerCore::StartDeadLetterSearch() {
+  if (!stopping_ && ClusterLevelOf(*seen_) >= kShareGroupsLevel) share_backend_->Start();
 }
 
 }  // namespace garam

@@ -43,7 +43,7 @@ class ShareSessions {
   // Whether this broker has a replica of the partition. It must not call the table.
   using IsLocal = absl::FunctionRef<bool(const Key&)>;
 
-  // Of one session, and of one request.
+  // The limit applies to each session and to each request.
   static constexpr size_t kPartitionsMax = 50'000;
 
   struct Limits {
@@ -93,7 +93,7 @@ class ShareSessions {
  private:
   struct Session {
     ConnectionId connection = nullptr;
-    int32_t epoch = 1;  // Of the next request.
+    int32_t epoch = 1;  // The next request must have this epoch.
     uint64_t turn = 0;
     std::shared_ptr<const Keys> partitions{};  // Shared with the fetches in progress.
     Keys forgotten{};                          // The member may still hold records in them.

@@ -39,7 +39,7 @@ class DeadLetterSender {
   DeliveryWindow& window_;
   const ShareStateWriter& writer_;
   const std::function<void()> changed_;
-  std::vector<DeliveryRange> ranges_;  // Of the current attempt.
+  std::vector<DeliveryRange> ranges_;  // The current attempt writes their letters.
   uint64_t revision_ = 0;              // The attempt waits until this revision is stored.
   bool writing_ = false;
   absl::Status error_;

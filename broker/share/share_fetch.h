@@ -36,7 +36,7 @@ class ShareFetch final : public PendingShareFetch, public std::enable_shared_fro
   // One task at a time has it. Partitions are indexes into the plan.
   struct Round {
     std::vector<size_t> partitions;
-    AcquireLimits limits;  // What is left.
+    AcquireLimits limits;  // The unused part of the limits of the fetch.
     size_t tried = 0;
     std::vector<std::pair<size_t, AcquiredRecords>> acquired{};
   };

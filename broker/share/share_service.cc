@@ -97,16 +97,14 @@ void ShareService::Acknowledge(const ShareMember& member,
   const auto shared = std::make_shared<const decltype(requests)>(std::move(requests));
   OnShards(
       *resources_, partitions, [this, member, results, shared](size_t i, const auto& partition) {
-        const std::vector<Acknowledgement>& acknowledgements = (*shared)[i].acknowledgements;
         SharePartition* const share = shards_[partition->shard()]->Find(member.group, *partition);
-        absl::Status status = CheckAcknowledgements(acknowledgements);
-        if (status.ok() && share == nullptr) {
-          status = MakeError(Errc::kUnknownTopic, "this broker has not loaded the share partition");
+        if (share == nullptr) {
+          return results->Set(
+              i, MakeError(Errc::kUnknownTopic, "this broker has not loaded the share partition"));
         }
-        if (!status.ok()) return results->Set(i, std::move(status));
-        share->Acknowledge(member.id, acknowledgements, [results, i](absl::Status stored) {
-          results->Set(i, std::move(stored));
-        });
+        share->Acknowledge(
+            member.id, (*shared)[i].acknowledgements,
+            [results, i](absl::Status stored) { results->Set(i, std::move(stored)); });
       });
 }
 

@@ -1,4 +1,4 @@
-// What a share consumer knows of the cluster: its assignment, the leaders and their addresses.
+// A share consumer's view of the cluster: its assignment, the leaders and their addresses.
 //
 // Threads: one at a time. Pure.
 #pragma once

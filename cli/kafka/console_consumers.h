@@ -1,4 +1,4 @@
-// What kafka-console-consumer and kafka-console-share-consumer have in common.
+// Common code of kafka-console-consumer and kafka-console-share-consumer.
 #pragma once
 
 #include <atomic>

@@ -12,7 +12,7 @@
 
 namespace garam::experiment {
 
-// What happened to the offsets from `first` to `last`.
+// An event for the offsets from `first` to `last`.
 struct ShareEvent {
   enum class Kind {
     kDeliver,  // A fetch acquired them.

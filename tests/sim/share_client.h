@@ -91,7 +91,7 @@ class ShareClient {
   uint64_t step_ = 0;  // Responses to earlier steps are ignored.
   bool is_draining_ = false;
   SimNode* session_at_ = nullptr;
-  // What it will answer for the records that it holds at `session_at_`.
+  // The next acknowledgements for the records that the client holds at `session_at_`.
   Decisions held_;
 };
 

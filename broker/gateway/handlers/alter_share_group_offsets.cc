@@ -21,7 +21,7 @@ using kafka::AlterShareGroupOffsetsResponse;
 
 struct ShareOffsetsReset {
   std::string group{};
-  std::map<TopicIdPartition, Offset> starts{};  // Of a repeated partition, the last one counts.
+  std::map<TopicIdPartition, Offset> starts{};  // The last entry of a partition counts.
   std::vector<TopicPartition> partitions{};     // The same by name, for the audit log.
   AlterShareGroupOffsetsResponse response{};    // For the case that the coordinator accepts it.
 };

@@ -2,7 +2,6 @@
 // broker leads, as it has them in memory. It loads no window.
 #include "proto/kafka/describe_share_windows.h"
 
-#include <chrono>
 #include <memory>
 #include <string>
 #include <utility>
@@ -13,6 +12,7 @@
 #include "broker/gateway/handlers/large_response.h"
 #include "broker/gateway/handlers/share_requests.h"
 #include "common/status.h"
+#include "coordinator/groups/group_types.h"
 
 namespace garam {
 namespace {
@@ -49,8 +49,7 @@ void SetDescribedWindow(WindowDescription from, DescribeShareWindowsResponse::Wi
     row.delivery_state = static_cast<int8_t>(range.state);
     row.delivery_count = range.delivery_count;
     row.member_id = std::move(member);
-    row.lock_remaining_ms =
-        static_cast<int32_t>(std::chrono::duration_cast<Millis>(lock_remaining).count());
+    row.lock_remaining_ms = MillisOf(lock_remaining);
   }
 }
 

@@ -43,7 +43,7 @@ class ShareFetchOperation : public std::enable_shared_from_this<ShareFetchOperat
   const LogIndex checked_acls_;  // The version of the ACLs when the request began.
   // One for each partition of the session.
   std::vector<absl::StatusOr<AcquiredRecords>> results_;
-  std::vector<size_t> positions_;  // Of the fetched partitions in results_.
+  std::vector<size_t> positions_;  // The index in results_ of each fetched partition.
   ShareAcknowledgeItems acknowledged_;
   std::shared_ptr<PendingShareFetch> fetch_;  // While it is in progress.
   size_t parts_missing_ = 1;                  // Start is one of them.

@@ -1,4 +1,4 @@
-// What the handlers that describe share groups or change their offsets have in common.
+// Common code of the handlers that describe share groups or change their offsets.
 //
 // Threads: any; no state.
 #pragma once

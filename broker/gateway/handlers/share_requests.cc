@@ -1,6 +1,5 @@
 #include "broker/gateway/handlers/share_requests.h"
 
-#include <chrono>
 #include <memory>
 
 #include "absl/strings/str_cat.h"
@@ -8,13 +7,10 @@
 #include "broker/gateway/handlers/group_features.h"
 #include "broker/share/delivery_window.h"
 #include "common/status.h"
+#include "coordinator/groups/group_types.h"
 
 namespace garam {
 namespace {
-
-bool HasShareRenewal(const Acknowledgement& acknowledgement) {
-  return std::ranges::count(acknowledgement.types, AcknowledgeType::kRenew) > 0;
-}
 
 // Returns null if the item has nothing to acknowledge.
 absl::StatusOr<std::shared_ptr<Partition>> FindAcknowledgedPartition(
@@ -23,7 +19,7 @@ absl::StatusOr<std::shared_ptr<Partition>> FindAcknowledgedPartition(
       broker.Find(item.key.topic_id, item.key.partition);
   if (!partition.ok() && ErrcOf(partition.status()) == Errc::kUnknownTopicId) return partition;
   RETURN_IF_ERROR(CheckAcknowledgements(item.acknowledgements));
-  if (!renews && std::ranges::any_of(item.acknowledgements, HasShareRenewal)) {
+  if (!renews && std::ranges::any_of(item.acknowledgements, &Acknowledgement::has_renewal)) {
     return MakeError(Errc::kInvalidRequest, "a renewal needs IsRenewAck");
   }
   RETURN_IF_ERROR(topics.Check(item.key.topic_id));
@@ -73,7 +69,7 @@ void AcknowledgeShareItems(Request& request, const ShareMember& member, ShareAck
                            bool renews, absl::AnyInvocable<void(ShareAcknowledgeItems) &&> done) {
   TopicChecks topics(request, AclOperation::kRead);
   std::vector<ShareService::PartitionAcknowledgements> valid;
-  std::vector<size_t> positions;  // Of `valid` in `items`.
+  std::vector<size_t> positions;  // The index in `items` of each element of `valid`.
   for (size_t i = 0; i < items.size(); ++i) {
     absl::StatusOr<std::shared_ptr<Partition>> partition =
         FindAcknowledgedPartition(request.broker(), topics, items[i], renews);
@@ -106,7 +102,7 @@ void ReleaseShareSession(Broker& broker, const ShareSessions::Ended& session) {
 int32_t ShareLockTimeoutMs(Request& request, const ShareMember& member) {
   const std::shared_ptr<const ShareSettings> settings =
       request.broker().shares().backend().SettingsOf(member.group, request.services().shard);
-  return static_cast<int32_t>(std::chrono::duration_cast<Millis>(settings->lock_duration).count());
+  return MillisOf(settings->lock_duration);
 }
 
 }  // namespace garam

@@ -1,4 +1,4 @@
-// What ShareFetch and ShareAcknowledge have in common: the checks of the member, the
+// Common code of ShareFetch and ShareAcknowledge: the checks of the member, the
 // acknowledgements, leader hints and the end of a session.
 //
 // Threads: the request's shard.

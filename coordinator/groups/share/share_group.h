@@ -115,7 +115,7 @@ class ShareGroup final : public AssignedGroupBase<ShareProtocolTraits> {
   const Env env_;
   SharePartitionStates states_;
   std::map<std::string, int32_t> subscribers_;  // The number of members, by topic name.
-  int64_t topics_version_ = -1;                 // Of the last RefreshTopics.
+  int64_t topics_version_ = -1;                 // The last RefreshTopics saw it.
 };
 
 }  // namespace garam

@@ -40,7 +40,7 @@ struct ShareGroupMember {
 
 // The members of a share group and their assignments.
 struct ShareMembership {
-  static constexpr int32_t kFirstEpoch = 1;  // Of a group that has never had a member.
+  static constexpr int32_t kFirstEpoch = 1;  // A group has it until its first member joins.
 
   int32_t epoch = kFirstEpoch;  // Increases whenever a new assignment is needed.
   int64_t topics_hash = 0;
@@ -57,7 +57,7 @@ using TopicIdPartition = std::pair<TopicId, int32_t>;
 struct StoredShareState {
   ShareOwner owner{};
   bool revoked = true;   // `owner` may neither store nor load the state.
-  int64_t sequence = 0;  // Of the owner's last write.
+  int64_t sequence = 0;  // The number of the owner's last write.
   // The topic's partitions from this index on start at offset 0, not at share.auto.offset.reset.
   int32_t initial_partition_count = 0;
   ShareState state{};

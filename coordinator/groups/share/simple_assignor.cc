@@ -58,7 +58,7 @@ class SimpleAssignment {
   struct Member {
     size_t index;
     std::vector<size_t> current{};
-    size_t examined = 0;  // Of `current`.
+    size_t examined = 0;  // The number of examined elements of `current`.
     std::vector<size_t> assigned{};
   };
   struct SharedPartition {

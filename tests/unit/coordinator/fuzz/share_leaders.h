@@ -33,7 +33,7 @@ class ShareLeaders {
     int64_t sequence = 0;
     bool has_loaded = false;
   };
-  // What the successful requests have established.
+  // The state that the successful requests have established.
   struct Known {
     ShareOwner owner{};
     Offset start{-1};
