@@ -3,14 +3,10 @@
 #include <algorithm>
 #include <numeric>
 
-#include "common/mutation.h"
 #include "common/status.h"
 
 namespace garam {
 namespace {
-
-// A leader that hears no majority for this long has probably been replaced.
-constexpr Duration kConfirmTimeout = Millis(2000);
 
 std::vector<size_t> AllIndexes(size_t count) {
   std::vector<size_t> indexes(count);
@@ -86,10 +82,14 @@ void ShareFetch::ContinueRound(std::unique_ptr<Round> round) {
 
 void ShareFetch::TryPartition(std::unique_ptr<Round> round) {
   const size_t partition = round->partitions[round->tried++];
-  AcquireRequest request{id_, plan_.member.id, round->limits};
+  AcquireRequest request{id_, plan_.member.id, round->limits, plan_.acknowledged_at};
   request.wake = [self = shared_from_this(), partition](absl::Status status) {
     self->home().Post(
         [self, partition, status = std::move(status)] { self->OnWoken(partition, status); });
+  };
+  request.confirmed = [self = shared_from_this(), partition](absl::Status status) {
+    self->home().Post(
+        [self, partition, status = std::move(status)] { self->OnConfirmed(partition, status); });
   };
   request.done = [self = shared_from_this(), partition,
                   round = std::move(round)](AcquiredRecords records) mutable {
@@ -100,7 +100,6 @@ void ShareFetch::TryPartition(std::unique_ptr<Round> round) {
       left.bytes_min = 1;
       left.first_batch_whole = false;
       round->acquired.emplace_back(partition, std::move(records));
-      self->ConfirmLeader(partition);
     }
     self->ContinueRound(std::move(round));
   };
@@ -108,16 +107,6 @@ void ShareFetch::TryPartition(std::unique_ptr<Round> round) {
       ShardOf(partition).Open(plan_.member.group, plan_.partitions[partition]);
   if (!share.ok()) return request.End(share.status());
   (*share)->Acquire(std::move(request));
-}
-
-void ShareFetch::ConfirmLeader(size_t partition) {
-  auto done = [self = shared_from_this(), partition](absl::Status status) {
-    self->home().Post(
-        [self, partition, status = std::move(status)] { self->OnConfirmed(partition, status); });
-  };
-  if (Mutated(Mutation::kShareLeaderUnconfirmed)) return done(absl::OkStatus());
-  plan_.partitions[partition]->ConfirmLeader(resources_.env.clock.Mono() + kConfirmTimeout,
-                                             std::move(done));
 }
 
 void ShareFetch::OnRoundEnded(Round& round) {
@@ -145,7 +134,7 @@ void ShareFetch::OnWoken(size_t partition, const absl::Status& status) {
 void ShareFetch::OnConfirmed(size_t partition, const absl::Status& status) {
   if (!status.ok()) {
     errors_[partition] =
-        MakeError(Errc::kNotLeader, "a majority of the replicas has not confirmed this leader");
+        MakeError(Errc::kNotLeader, "this broker could not confirm that it is the leader");
   }
   --unconfirmed_;
   Advance();

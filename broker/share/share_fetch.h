@@ -4,8 +4,7 @@
 // first round tries all of them. If it acquires nothing, the fetch waits, and each later round
 // tries the partitions that have woken it.
 //
-// Acquired records are returned only after a majority has confirmed the leadership. A leader that
-// has been replaced could otherwise deliver records that were accepted at its successor.
+// Acquired records are returned only after their share partitions have confirmed them.
 //
 // Threads:   the fetch's own shard ("home"). A round runs on the shards of its partitions.
 // Ownership: its pending tasks keep it alive.
@@ -48,7 +47,6 @@ class ShareFetch final : public PendingShareFetch, public std::enable_shared_fro
   // On the shards of the partitions.
   void ContinueRound(std::unique_ptr<Round> round);
   void TryPartition(std::unique_ptr<Round> round);
-  void ConfirmLeader(size_t partition);
 
   void StartRound(std::vector<size_t> partitions);
   void OnRoundEnded(Round& round);

@@ -41,10 +41,13 @@ struct AcquireRequest {
   int64_t fetch_id = 0;  // Waiting fetches are woken in this order.
   std::string member{};
   AcquireLimits limits{};
+  std::optional<MonoTime> acknowledged_at{};  // See ShareFetchPlan.
   // Called once. If there are no records, the fetch waits until `wake` or StopWaiting is called.
   absl::AnyInvocable<void(AcquiredRecords) &&> done{};
   // Called with OK if the fetch should try again, or with its error. It may come before `done`.
   absl::AnyInvocable<void(absl::Status) &&> wake{};
+  // Called if `done` has records. They may be sent only if the status is OK.
+  absl::AnyInvocable<void(absl::Status) &&> confirmed{};
 
   // Ends the attempt without records and without a wait.
   void End(const absl::Status& status) {
@@ -116,6 +119,7 @@ class SharePartition {
   bool HasBytes(ReadSpec spec, size_t bytes_min) const;
   void ServeRequests();
   void OnRead(Offset from, absl::StatusOr<ReadResult> read);
+  void Confirm(AcquireRequest& request);
   void OnReadFailed(Offset from, const absl::Status& status, AcquireRequest request);
   void Wait(AcquireRequest request);
   void WakeOne();

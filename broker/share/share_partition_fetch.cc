@@ -5,9 +5,16 @@
 #include <utility>
 
 #include "broker/share/share_partition.h"
+#include "common/mutation.h"
 #include "common/status.h"
 
 namespace garam {
+namespace {
+
+// A leader that hears no majority for this long has probably been replaced.
+constexpr Duration kConfirmTimeout = Millis(2000);
+
+}  // namespace
 
 void SharePartition::Acquire(AcquireRequest request) {
   if (closed_) return request.End(*closed_);
@@ -82,6 +89,7 @@ void SharePartition::OnRead(Offset from, absl::StatusOr<ReadResult> read) {
   } else {
     acquired.batches = BatchesWith(std::move(read->batches), acquired.ranges);
     context_.resources.metrics.acquired.Add(static_cast<uint64_t>(acquired.count()));
+    Confirm(request);
     std::move(request.done)(std::move(acquired));
   }
   OnWindowChanged();
@@ -99,6 +107,29 @@ std::vector<AcquiredRange> SharePartition::AcquireFrom(const ReadResult& read, O
   }
   return loaded_->window.Acquire({request.member, limits, size_max, from, LogBatchesOf(read)},
                                  *settings, context_.now());
+}
+
+// A leader that has been replaced must not deliver records that were accepted at its successor
+// before the fetch arrived. A write that began after the arrival excludes that, because a successor
+// fences it. A fetch with acknowledgements waits for such a write anyway. Other fetches need a
+// majority of the replicas to confirm the leader.
+void SharePartition::Confirm(AcquireRequest& request) {
+  if (Mutated(Mutation::kShareLeaderUnconfirmed)) {
+    return std::move(request.confirmed)(absl::OkStatus());
+  }
+  const auto ask_replicas = [partition = context_.partition,
+                             &clock = context_.resources.env.clock](ShareStateWriter::Done done) {
+    partition->ConfirmLeader(clock.Mono() + kConfirmTimeout, std::move(done));
+  };
+  if (!request.acknowledged_at || !loaded_->writer.WritesSince(*request.acknowledged_at)) {
+    return ask_replicas(std::move(request.confirmed));
+  }
+  loaded_->writer.AwaitWriteSince(
+      *request.acknowledged_at,
+      [ask_replicas, done = std::move(request.confirmed)](const absl::Status& stored) mutable {
+        if (stored.ok() || ErrcOf(stored) == Errc::kFencedStateEpoch) return std::move(done)(stored);
+        ask_replicas(std::move(done));
+      });
 }
 
 void SharePartition::OnReadFailed(Offset from, const absl::Status& status, AcquireRequest request) {

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,8 @@ struct ShareFetchPlan {
   SharedPartitions partitions{};
   AcquireLimits limits{};  // `records_max` and `bytes_max` apply to all partitions together.
   MonoTime deadline{};     // Until then, the fetch waits for records.
+  // If the request also has acknowledgements: a time between its arrival and their submission.
+  std::optional<MonoTime> acknowledged_at{};
 };
 
 // A fetch in progress.

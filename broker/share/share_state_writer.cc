@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/check.h"
 #include "common/mutation.h"
 #include "common/status.h"
 
@@ -19,28 +20,43 @@ ShareStateWriter::ShareStateWriter(const ShareContext& context, ShareOwner owner
 
 void ShareStateWriter::Flush() {
   const uint64_t revision = window_.revision();
-  if (writing_ || retry_.set() || lifetime_.ended() || revision == stored_revision_) return;
-  writing_ = true;
-  context_.backend().Store(
-      context_.key, owner_, ++sequence_, window_.StateToStore(), context_.shard,
-      lifetime_.Guard([this, revision, started = context_.now()](const absl::Status& status) {
-        OnStored(revision, started, status);
-      }));
+  if (write_ || retry_.set() || lifetime_.ended() || revision == stored_revision_) return;
+  write_ = Write{revision, context_.now(), std::exchange(next_observers_, {})};
+  context_.backend().Store(context_.key, owner_, ++sequence_, window_.StateToStore(), context_.shard,
+                           lifetime_.Guard([this](const absl::Status& status) { OnStored(status); }));
 }
 
-void ShareStateWriter::OnStored(uint64_t revision, MonoTime started, const absl::Status& status) {
-  writing_ = false;
+void ShareStateWriter::OnStored(const absl::Status& status) {
   const MonoTime now = context_.now();
   if (!status.ok()) {
     if (ErrcOf(status) == Errc::kFencedStateEpoch) return events_.fenced();
+    EndObservers(status);
+    write_.reset();
     return retry_.ArmNoLaterThan(now + delay_.Next(now));
   }
-  context_.resources.metrics.store_times.Observe(now - started);
+  Write write = *std::exchange(write_, std::nullopt);
+  context_.resources.metrics.store_times.Observe(now - write.started);
   delay_.Reset();
-  stored_revision_ = revision;
+  stored_revision_ = write.revision;
   Flush();
-  while (!waiters_.empty() && waiters_.front().revision <= revision) CompleteFirst(status);
+  for (Done& done : write.observers) std::move(done)(status);
+  while (!waiters_.empty() && waiters_.front().revision <= write.revision) CompleteFirst(status);
   events_.stored();
+}
+
+bool ShareStateWriter::WritesSince(MonoTime since) const {
+  return write_ && (write_->started >= since || window_.revision() > write_->revision);
+}
+
+void ShareStateWriter::AwaitWriteSince(MonoTime since, Done done) {
+  GARAM_CHECK(WritesSince(since) && !lifetime_.ended());
+  (write_->started >= since ? write_->observers : next_observers_).push_back(std::move(done));
+}
+
+void ShareStateWriter::EndObservers(const absl::Status& error) {
+  if (!write_) return;
+  for (Done& done : std::exchange(write_->observers, {})) std::move(done)(error);
+  for (Done& done : std::exchange(next_observers_, {})) std::move(done)(error);
 }
 
 void ShareStateWriter::AwaitStored(Done done) {
@@ -64,6 +80,7 @@ void ShareStateWriter::Stop(const absl::Status& reason) {
   lifetime_.End();
   retry_.Cancel();
   timeout_.Cancel();
+  EndObservers(MakeError(Errc::kFencedStateEpoch, "the share partition has closed"));
   while (!waiters_.empty()) CompleteFirst(reason);
 }
 

@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <optional>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
@@ -36,6 +38,11 @@ class ShareStateWriter {
   // Calls `done` once the window's current revision is stored. kCoordinatorNotAvailable after the
   // write timeout.
   void AwaitStored(Done done);
+  // Whether a write that starts at or after `since` is in flight, or will follow the one that is.
+  bool WritesSince(MonoTime since) const;
+  // Calls `done` with the result of the first such write, which is not repeated. kFencedStateEpoch
+  // if the writer stops before that.
+  void AwaitWriteSince(MonoTime since, Done done);
   // Fails all waiters, and writes no more.
   void Stop(const absl::Status& reason);
 
@@ -48,7 +55,14 @@ class ShareStateWriter {
     Done done;
   };
 
-  void OnStored(uint64_t revision, MonoTime started, const absl::Status& status);
+  struct Write {
+    uint64_t revision;
+    MonoTime started;
+    std::vector<Done> observers{};
+  };
+
+  void OnStored(const absl::Status& status);
+  void EndObservers(const absl::Status& error);
   void FailOverdue();
   void CompleteFirst(const absl::Status& status);
 
@@ -58,7 +72,8 @@ class ShareStateWriter {
   const Events events_;
   uint64_t stored_revision_ = 0;
   int64_t sequence_ = 0;
-  bool writing_ = false;
+  std::optional<Write> write_;         // The one in flight.
+  std::vector<Done> next_observers_;  // They await the write after it.
   std::deque<Waiter> waiters_;  // Revisions and deadlines ascend.
   RetryDelay delay_;
   Alarm retry_;

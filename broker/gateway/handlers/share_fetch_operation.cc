@@ -56,6 +56,7 @@ void ShareFetchOperation::Start(const kafka::ShareFetchRequest& message,
                                 ShareAcknowledgeItems acknowledgements) {
   if (!acknowledgements.empty()) {
     ++parts_missing_;
+    acknowledged_at_ = request_->broker().clock().Mono();
     AcknowledgeShareItems(*request_, member_, std::move(acknowledgements), message.is_renew_ack,
                           [self = shared_from_this()](ShareAcknowledgeItems items) {
                             self->OnAcknowledged(std::move(items));
@@ -123,7 +124,8 @@ void ShareFetchOperation::StartFetch(const kafka::ShareFetchRequest& message,
                  .range_records = std::max(message.batch_size, 1),
                  .bytes_min = std::min<size_t>(std::max(message.min_bytes, 1), bytes_max),
                  .bytes_max = bytes_max},
-      .deadline = broker.clock().Mono() + Millis(wait_ms)};
+      .deadline = broker.clock().Mono() + Millis(wait_ms),
+      .acknowledged_at = acknowledged_at_};
   ++parts_missing_;
   const std::shared_ptr<ShareFetchOperation> self = shared_from_this();
   fetch_ = broker.shares().Fetch(

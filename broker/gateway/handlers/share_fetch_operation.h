@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -45,6 +46,7 @@ class ShareFetchOperation : public std::enable_shared_from_this<ShareFetchOperat
   std::vector<absl::StatusOr<AcquiredRecords>> results_;
   std::vector<size_t> positions_;  // The index in results_ of each fetched partition.
   ShareAcknowledgeItems acknowledged_;
+  std::optional<MonoTime> acknowledged_at_;
   std::shared_ptr<PendingShareFetch> fetch_;  // While it is in progress.
   size_t parts_missing_ = 1;                  // Start is one of them.
   size_t record_bytes_ = 0;
