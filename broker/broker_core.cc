@@ -134,8 +134,8 @@ Cluster::Env BrokerCore::ClusterEnv() {
       [this](std::vector<TransactionCall> calls, TransactionsDone done) {
         AnswerTransactions(std::move(calls), std::move(done));
       },
-      [this](const std::string& request, auto done) {
-        share_backend_->OnPeerRequest(request, std::move(done));
+      [this](NodeId from, size_t shard, ShareMessage message) {
+        share_backend_->OnPeerMessage(from, shard, std::move(message));
       },
       env_.on_ready,
       env_.on_fatal,
@@ -253,7 +253,7 @@ void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
       },
       [this](auto done) { CatchUpMetadata(*this, 0, std::move(done)); },
       [this] { return cluster_.caught_up_once(); }});
-  MakeShares(control);
+  MakeShares(streams);
   env_.executors[0]->Post([this, &control, &streams] {
     cluster_.Start(control, streams);
     background_tasks_->Start();

@@ -135,7 +135,7 @@ class BrokerCore final : public Broker {
   Cluster::Env ClusterEnv();
   PartitionSet::Options SetOptions();
   void MakeShards(PeerControl& control, PeerStreams& streams);
-  void MakeShares(PeerControl& control);
+  void MakeShares(PeerStreams& streams);
   void StartDeadLetterSearch();
 
   void OnOpened(std::shared_ptr<const MetadataImage> image);

@@ -25,7 +25,7 @@ size_t ShareMemory(const BrokerConfig& config, int64_t divisor) {
 
 }  // namespace
 
-void BrokerCore::MakeShares(PeerControl& control) {
+void BrokerCore::MakeShares(PeerStreams& streams) {
   std::vector<BlockingPool*> heavy_pools;
   for (const auto& shard : shards_) heavy_pools.push_back(&shard->heavy_pool());
   using StatusDone = ClusterShareBackend::StatusDone;
@@ -37,7 +37,8 @@ void BrokerCore::MakeShares(PeerControl& control) {
                 }},
       .heavy_pools = std::move(heavy_pools),
       .config = config_,
-      .control = control,
+      .streams = streams,
+      .start_id = cluster_.start_id(),
       .image = [this] { return image(); },
       .leader_of = [this](RaftGroupId group) { return cluster_.StateOf(group).leader; },
       .catch_up = [this](size_t shard,

@@ -81,7 +81,7 @@ NodeManager::Options Cluster::NodeOptions() {
               std::bind_front(&MessageRouter::RequestUncleanElections, &router_),
           .on_metrics_request = env_.on_metrics_request,
           .on_transactions_asked = env_.on_transaction_calls,
-          .on_share_call = env_.on_share_call,
+          .on_share_message = env_.on_share_message,
           .check_not_fenced =
               [this](const NodeIdentity& peer) {
                 return CheckNotFenced(*image(), peer.node, peer.incarnation);

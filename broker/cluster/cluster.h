@@ -70,9 +70,8 @@ class Cluster {
     std::function<void(MetricsRequest, MetricsDone)> on_metrics_request;
     // A peer sends transaction markers or verification requests for partitions on this broker.
     std::function<void(std::vector<TransactionCall>, TransactionsDone)> on_transaction_calls;
-    // A peer sends a serialized request for share groups.
-    std::function<void(std::string, absl::AnyInvocable<void(absl::StatusOr<std::string>) &&>)>
-        on_share_call;
+    // As PeerEvents::OnShareMessage.
+    std::function<void(NodeId from, size_t shard, ShareMessage)> on_share_message;
     std::function<void()> on_ready;  // Called once.
     // Any thread, possibly more than once.
     std::function<void(absl::Status)> on_fatal;
@@ -106,6 +105,7 @@ class Cluster {
   // --- Any thread ---
 
   NodeIdentity identity() const { return formation_.identity(); }
+  StartId start_id() const { return start_id_; }
   raft::Timing timing() const;
   std::shared_ptr<const MetadataImage> image() const { return metadata_.image(); }
   // See Broker's functions with these names.

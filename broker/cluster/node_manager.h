@@ -62,9 +62,7 @@ class NodeManager final : public PeerEvents {
     std::function<void(std::vector<RaftGroupId>)> on_unclean_elections_requested;
     std::function<void(MetricsRequest, MetricsDone)> on_metrics_request;
     std::function<void(std::vector<TransactionCall>, TransactionsDone)> on_transactions_asked;
-    std::function<void(std::string request,
-                       absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done)>
-        on_share_call;
+    std::function<void(NodeId from, size_t shard, ShareMessage)> on_share_message;
     // An error if the peer was declared lost. Any thread.
     std::function<absl::Status(const NodeIdentity& peer)> check_not_fenced =
         [](const NodeIdentity&) { return absl::OkStatus(); };
@@ -148,9 +146,8 @@ class NodeManager final : public PeerEvents {
   void OnTransactionsAsked(std::vector<TransactionCall> calls, TransactionsDone done) override {
     options_.on_transactions_asked(std::move(calls), std::move(done));
   }
-  void OnShareCall(std::string request,
-                   absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) override {
-    options_.on_share_call(std::move(request), std::move(done));
+  void OnShareMessage(NodeId from, size_t shard, ShareMessage message) override {
+    options_.on_share_message(from, shard, std::move(message));
   }
   void OnStreamMessages(NodeId from, size_t shard, std::vector<GroupMessage> messages) override;
 

@@ -40,6 +40,17 @@ struct GroupMessage {
   raft::Message message;
 };
 
+// A request or a response of share groups. A release before cluster level 8 does not understand it.
+struct ShareMessage {
+  bool is_response = false;
+  // The sender of the request chooses these two, and the response repeats them.
+  uint32_t shard = 0;
+  uint64_t number = 0;
+  std::string body{};  // proto/share.proto
+
+  friend bool operator==(const ShareMessage&, const ShareMessage&) = default;
+};
+
 // What a leader says of its partition. Newer = larger (term, isr_version).
 struct LeaderState {
   RaftGroupId group;
@@ -170,14 +181,10 @@ class PeerControl {
   // A broker of an older release does not understand it: any error.
   virtual void AskTransactions(NodeId node, std::vector<TransactionCall> calls,
                                TransactionsDone done) = 0;
-  // A serialized request for share groups (proto/share.proto). It is sent at most once. A broker of
-  // an older release does not understand it: any error.
-  virtual void CallShare(NodeId node, std::string request, Duration timeout,
-                         absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) = 0;
 };
 
 // The TCP plane. Each shard has its own connection to each peer; answers to what came in on a
-// connection go back on it. Threads: `Send` on shard `shard`'s executor only.
+// connection go back on it. Threads: sending is on the executor of `shard` only.
 class PeerStreams {
  public:
   virtual ~PeerStreams() = default;
@@ -187,9 +194,11 @@ class PeerStreams {
   // Queues Append and AppendReply messages; what one turn of the loop queues leaves together.
   // Returns false, dropping them, when the peer's queue is full or not connected.
   virtual bool Send(NodeId to, size_t shard, std::vector<GroupMessage> messages) = 0;
+  // The same for a message of share groups.
+  virtual bool SendShare(NodeId to, size_t shard, const ShareMessage& message) = 0;
 };
 
-// What the planes tell the core. Called on executor 0 but for Admit and OnStreamMessages.
+// What the planes tell the core. Called on executor 0 unless a comment says otherwise.
 class PeerEvents {
  public:
   virtual ~PeerEvents() = default;
@@ -218,12 +227,11 @@ class PeerEvents {
   virtual void OnUncleanElectionsRequested(std::vector<RaftGroupId> groups) = 0;
   virtual void OnMetricsRequest(MetricsRequest question, MetricsDone done) = 0;
   virtual void OnTransactionsAsked(std::vector<TransactionCall> calls, TransactionsDone done) = 0;
-  // `done` may be called on any thread.
-  virtual void OnShareCall(std::string request,
-                           absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) = 0;
   // Called on the executor of the shard whose loop read the messages; the core hands them on to
   // the groups' own shards.
   virtual void OnStreamMessages(NodeId from, size_t shard, std::vector<GroupMessage> messages) = 0;
+  // Called on the executor of `shard`, whose loop read the message.
+  virtual void OnShareMessage(NodeId from, size_t shard, ShareMessage message) = 0;
 };
 
 }  // namespace garam

@@ -127,7 +127,8 @@ void SharePartition::Confirm(AcquireRequest& request) {
   loaded_->writer.AwaitWriteSince(
       *request.acknowledged_at,
       [ask_replicas, done = std::move(request.confirmed)](const absl::Status& stored) mutable {
-        if (stored.ok() || ErrcOf(stored) == Errc::kFencedStateEpoch) return std::move(done)(stored);
+        if (stored.ok() || ErrcOf(stored) == Errc::kFencedStateEpoch)
+          return std::move(done)(stored);
         ask_replicas(std::move(done));
       });
 }

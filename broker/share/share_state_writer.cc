@@ -22,8 +22,9 @@ void ShareStateWriter::Flush() {
   const uint64_t revision = window_.revision();
   if (write_ || retry_.set() || lifetime_.ended() || revision == stored_revision_) return;
   write_ = Write{revision, context_.now(), std::exchange(next_observers_, {})};
-  context_.backend().Store(context_.key, owner_, ++sequence_, window_.StateToStore(), context_.shard,
-                           lifetime_.Guard([this](const absl::Status& status) { OnStored(status); }));
+  context_.backend().Store(
+      context_.key, owner_, ++sequence_, window_.StateToStore(), context_.shard,
+      lifetime_.Guard([this](const absl::Status& status) { OnStored(status); }));
 }
 
 void ShareStateWriter::OnStored(const absl::Status& status) {

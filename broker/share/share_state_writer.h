@@ -72,9 +72,9 @@ class ShareStateWriter {
   const Events events_;
   uint64_t stored_revision_ = 0;
   int64_t sequence_ = 0;
-  std::optional<Write> write_;         // The one in flight.
+  std::optional<Write> write_;        // The one in flight.
   std::vector<Done> next_observers_;  // They await the write after it.
-  std::deque<Waiter> waiters_;  // Revisions and deadlines ascend.
+  std::deque<Waiter> waiters_;        // Revisions and deadlines ascend.
   RetryDelay delay_;
   Alarm retry_;
   Alarm timeout_;

@@ -69,10 +69,10 @@ std::optional<Time> ShareConsumer::first_assigned() const {
 
 void ShareConsumer::SubmitCurrent() {
   if (!current_) return;
-  {
-    const std::lock_guard lock(state_->mutex);
-    state_->Submit(*current_);
-  }
+  std::unique_lock lock(state_->mutex);
+  ShareLeader& leader = state_->Submit(*current_);
+  lock.unlock();  // The leader's thread would otherwise wake up only to wait for the mutex.
+  leader.changed.notify_one();
   current_.reset();
 }
 

@@ -53,12 +53,13 @@ void ShareConsumerState::RequestMetadata() {
   if (!std::exchange(needs_metadata, true)) control_changed.notify_all();
 }
 
-void ShareConsumerState::Submit(ShareDelivery& delivery) {
+ShareLeader& ShareConsumerState::Submit(ShareDelivery& delivery) {
   ShareLeader& leader = leaders.at(delivery.call.broker);
   if (!delivery.acknowledged.empty()) {
     leader.acknowledgements[delivery.id] = std::move(delivery.acknowledged);
   }
-  if (--leader.deliveries == 0) leader.changed.notify_one();
+  --leader.deliveries;
+  return leader;
 }
 
 void ShareConsumerState::Warn(std::string_view text) {

@@ -39,7 +39,8 @@ struct ShareConsumerState : std::enable_shared_from_this<ShareConsumerState> {
   void Reroute();
   void RequestMetadata();
   // Passes the acknowledgements of a finished delivery to the thread of its leader.
-  void Submit(ShareDelivery& delivery);
+  // The caller must notify the returned leader.
+  ShareLeader& Submit(ShareDelivery& delivery);
   // Reports each text once.
   void Warn(std::string_view text);
   // Makes Poll return `status`.

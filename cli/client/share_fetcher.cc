@@ -44,6 +44,7 @@ class ShareFetcher {
       if (state_.is_closing) break;
       needs_pause_ = false;
       SendNext();
+      NotifyApplication();
       if (!needs_pause_) {
         backoff_.Reset();
         continue;
@@ -61,6 +62,13 @@ class ShareFetcher {
   bool HasWork() const {
     return state_.failure.ok() && leader_.deliveries == 0 &&
            (!leader_.partitions.empty() || session_.is_open());
+  }
+
+  // The application would otherwise wake up only to wait for the mutex.
+  void NotifyApplication() {
+    lock_.unlock();
+    state_.application_changed.notify_all();
+    lock_.lock();
   }
 
   void SendNext() {
@@ -161,7 +169,6 @@ class ShareFetcher {
                               .ranges = std::move(ranges),
                               .call = call_,
                               .status = std::move(status)});
-    state_.application_changed.notify_all();
   }
 
   void Deliver(const TopicId& topic_id, kafka::ShareFetchResponse::PartitionData& partition) {
@@ -180,7 +187,6 @@ class ShareFetcher {
                                  .batches = partition.records.Joined(),
                                  .checks_crcs = state_.settings.checks_crcs,
                                  .acquired = std::move(partition.acquired_records)});
-    state_.application_changed.notify_all();
   }
 
   ShareConsumerState& state_;

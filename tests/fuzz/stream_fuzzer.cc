@@ -48,6 +48,13 @@ bool FeedFrame(FrameBuffer& buffer, std::string_view frame) {
     Require(DecodeHello(again).ok(), "a hello cannot be decoded again");
     return true;
   }
+  if (FrameKindOf(frame) == FrameKind::kShare) {
+    const auto share = DecodeShareMessage(frame);
+    if (!share.ok()) return false;
+    EncodeShareMessage(*share, ProtocolRange().max, again);
+    Require(DecodeShareMessage(again) == share, "a share message changed in a round trip");
+    return true;
+  }
   const auto message =
       DecodeMessage(frame, [&](std::string_view part) { return buffer.Keep(part); });
   if (!message.ok()) return false;

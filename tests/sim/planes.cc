@@ -182,27 +182,22 @@ void Planes::AskTransactions(NodeId node, std::vector<TransactionCall> calls,
 
 // A request arrives at most once, but it may arrive after its call has failed and the caller has
 // sent later ones.
-void Planes::CallShare(NodeId node, std::string request, Duration timeout,
-                       absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) {
+bool Planes::SendShare(NodeId to, size_t shard, const ShareMessage& message) {
+  const auto send = [&](const ShareMessage& sent) {
+    return Tell(to, 1 + shard, [from = env_.self, shard, sent](PeerEvents& events) {
+      events.OnShareMessage(from, shard, sent);
+    });
+  };
+  if (message.is_response) return send(message);
   const size_t phase = ++share_calls_ % kLateShareCallEvery;
-  if (env_.delays_share_calls && phase == 0 && !late_share_requests_.contains(node)) {
-    late_share_requests_[node] = std::move(request);
-    return Ask(
-        node, timeout,
-        [](PeerEvents&, auto reply) { reply(MakeError(Errc::kTimedOut, "no response")); },
-        std::move(done));
+  if (env_.delays_share_calls && phase == 0 && late_share_requests_.emplace(to, message).second) {
+    return false;
   }
-  std::string late;
+  const bool is_sent = send(message);
   if (phase >= kLateShareCallDistance) {
-    if (auto held = late_share_requests_.extract(node)) late = std::move(held.mapped());
+    if (const auto late = late_share_requests_.extract(to)) send(late.mapped());
   }
-  Ask(
-      node, timeout,
-      [late = std::move(late), request = std::move(request)](PeerEvents& events, auto reply) {
-        events.OnShareCall(request, reply);
-        if (!late.empty()) events.OnShareCall(late, [](const auto&) {});
-      },
-      std::move(done));
+  return is_sent;
 }
 
 bool Planes::Send(NodeId to, size_t shard, std::vector<GroupMessage> messages) {

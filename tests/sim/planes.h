@@ -86,11 +86,10 @@ class Planes final : public PeerControl, public PeerStreams {
   void RequestMetrics(NodeId node, MetricsRequest question, MetricsDone done) override;
   void AskTransactions(NodeId node, std::vector<TransactionCall> calls,
                        TransactionsDone done) override;
-  void CallShare(NodeId node, std::string request, Duration timeout,
-                 absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) override;
 
   // PeerStreams
   bool Send(NodeId to, size_t shard, std::vector<GroupMessage> messages) override;
+  bool SendShare(NodeId to, size_t shard, const ShareMessage& message) override;
 
  private:
   // Runs `call` with the peer's events and a function that answers; `done` runs once, with the
@@ -108,7 +107,7 @@ class Planes final : public PeerControl, public PeerStreams {
   size_t markers_sent_ = 0;
   size_t share_calls_ = 0;
   // By destination: a request whose call has failed, and that arrives after a later one.
-  std::map<NodeId, std::string> late_share_requests_;
+  std::map<NodeId, ShareMessage> late_share_requests_;
 };
 
 }  // namespace garam::sim

@@ -169,21 +169,27 @@ void ShareClient::Fetch() {
   if (node == nullptr || !ServesShares(*node)) return NextAfter(kShareHeartbeatInterval / 6);
   const bool is_new_session = std::exchange(session_at_, node) != node;
   Send(*node, [this, node, is_new_session, member = member_, assigned = assigned_, step = step_] {
-    ShareFetchPlan plan{member, {}, DrawLimits()};
-    plan.deadline = node->clock().Mono() + env_.world.Between(Millis(0), kShareFetchWaitMax);
-    for (const int32_t index : assigned) {
-      auto partition = node->core().Find(kTopic, index);
-      if (!partition.ok()) continue;
-      const bool leads = MomentAt(*node, **partition).epoch != Term(0);
-      if (leads || index == assigned.front()) plan.partitions.push_back(*std::move(partition));
-    }
-    if (plan.partitions.empty()) return OnResponse(step);
+    const ShareFetchPlan plan = PlanFetch(*node, member, assigned);
     if (is_new_session) node->core().shares().Attach(kGroup, plan.partitions);
     ServeFetch(*node, plan, step);
   });
 }
 
+ShareFetchPlan ShareClient::PlanFetch(SimNode& node, const ShareMember& member,
+                                      const std::vector<int32_t>& assigned) {
+  ShareFetchPlan plan{member, {}, DrawLimits()};
+  plan.deadline = node.clock().Mono() + env_.world.Between(Millis(0), kShareFetchWaitMax);
+  for (const int32_t index : assigned) {
+    auto partition = node.core().Find(kTopic, index);
+    if (!partition.ok()) continue;
+    const bool leads = MomentAt(node, **partition).epoch != Term(0);
+    if (leads || index == assigned.front()) plan.partitions.push_back(*std::move(partition));
+  }
+  return plan;
+}
+
 void ShareClient::ServeFetch(SimNode& node, const ShareFetchPlan& plan, uint64_t step) {
+  if (plan.partitions.empty()) return OnResponse(step);
   World& world = env_.world;
   std::vector<Part> parts;
   for (const std::shared_ptr<Partition>& partition : plan.partitions) {
@@ -271,9 +277,15 @@ void ShareClient::Acknowledge() {
       if (type == AcknowledgeType::kRenew) held_[partition][offset] = Decide(offset);
     }
   }
-  Send(node, [this, &node, member = member_, decisions, step = step_] {
-    ServeAcknowledge(node, member, decisions, step);
-  });
+  const bool fetches = held_.empty() && env_.world.Chance(0.5);
+  Send(node,
+       [this, &node, fetches, member = member_, assigned = assigned_, decisions, step = step_] {
+         if (!fetches) return ServeAcknowledge(node, member, decisions, step);
+         ShareFetchPlan plan = PlanFetch(node, member, assigned);
+         plan.acknowledged_at = node.clock().Mono();
+         ServeAcknowledge(node, member, decisions, /*step=*/0);  // The fetch ends the step.
+         ServeFetch(node, plan, step);
+       });
 }
 
 void ShareClient::ServeAcknowledge(SimNode& node, const ShareMember& member,

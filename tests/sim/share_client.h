@@ -69,6 +69,8 @@ class ShareClient {
 
   void Fetch();
   AcquireLimits DrawLimits();
+  ShareFetchPlan PlanFetch(SimNode& node, const ShareMember& member,
+                           const std::vector<int32_t>& assigned);
   void ServeFetch(SimNode& node, const ShareFetchPlan& plan, uint64_t step);
   void OnFetched(SimNode& node, const ShareFetchPlan& plan, const std::vector<Part>& parts,
                  uint64_t step, ShareService::FetchResults results);

@@ -29,9 +29,6 @@ namespace {
 constexpr Duration kCopyTimeout = Millis(30'000);
 
 constexpr int kRequestBytesMax = 64 << 20;
-// A larger request of a share group uses the connection of CopyLog, so that heartbeats and votes do
-// not wait for it.
-constexpr size_t kSmallRequestBytesMax = 64 << 10;
 
 // gRPC's own lines, which it would print for every refused connection, are for debugging only.
 void QuietGrpc() {
@@ -379,23 +376,6 @@ void ControlPlane::AskTransactions(NodeId node, std::vector<TransactionCall> cal
         if (!status.ok()) return std::move(done)(status);
         std::move(done)(FromProto(reply));
       });
-}
-
-void ControlPlane::CallShare(NodeId node, std::string request, Duration timeout,
-                             absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) {
-  using Reply = control::ShareReply;
-  control::ShareRequest message;
-  const ChannelOf channel =
-      request.size() > kSmallRequestBytesMax ? &ControlPeer::copy_channel : &ControlPeer::channel;
-  message.set_request(std::move(request));
-  Call<control::ShareRequest, Reply>(
-      peers_->Find(node), timeout, std::move(message),
-      [](auto* async, auto... args) { async->CallShare(args...); },
-      [done = std::move(done)](const absl::Status& status, Reply& reply) mutable {
-        if (!status.ok()) return std::move(done)(status);
-        std::move(done)(std::move(*reply.mutable_reply()));
-      },
-      channel);
 }
 
 }  // namespace garam

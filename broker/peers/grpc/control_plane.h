@@ -77,8 +77,6 @@ class ControlPlane final : public PeerControl {
   void RequestMetrics(NodeId node, MetricsRequest question, MetricsDone done) override;
   void AskTransactions(NodeId node, std::vector<TransactionCall> calls,
                        TransactionsDone done) override;
-  void CallShare(NodeId node, std::string request, Duration timeout,
-                 absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) override;
 
   // Has the gateway of `node` handle the request. It uses the connection of CopyLog, so that
   // heartbeats and votes do not wait for records. An older release responds with an error.

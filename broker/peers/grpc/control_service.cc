@@ -150,21 +150,6 @@ grpc::ServerUnaryReactor* ControlService::Transactions(grpc::CallbackServerConte
   return reactor;
 }
 
-grpc::ServerUnaryReactor* ControlService::CallShare(grpc::CallbackServerContext* /*call*/,
-                                                    const control::ShareRequest* request,
-                                                    control::ShareReply* reply) {
-  auto [answer, reactor] = UnaryAnswer<control::ShareReply>::Make(reply);
-  context_->executor.Post(
-      [context = context_, bytes = request->request(), kept = std::move(answer)]() mutable {
-        context->events.OnShareCall(
-            std::move(bytes), [kept = std::move(kept)](absl::StatusOr<std::string> result) mutable {
-              kept.Finish(result.status(),
-                          [&](control::ShareReply& to) { to.set_reply(*std::move(result)); });
-            });
-      });
-  return reactor;
-}
-
 grpc::ServerUnaryReactor* ControlService::Relay(grpc::CallbackServerContext* /*call*/,
                                                 const control::RelayRequest* request,
                                                 control::RelayReply* reply) {

@@ -68,9 +68,6 @@ class ControlService final : public control::Control::CallbackService {
   grpc::ServerUnaryReactor* Transactions(grpc::CallbackServerContext* call,
                                          const control::TransactionsRequest* request,
                                          control::TransactionsReply* reply) override;
-  grpc::ServerUnaryReactor* CallShare(grpc::CallbackServerContext* call,
-                                      const control::ShareRequest* request,
-                                      control::ShareReply* reply) override;
   grpc::ServerUnaryReactor* Relay(grpc::CallbackServerContext* call,
                                   const control::RelayRequest* request,
                                   control::RelayReply* reply) override;

@@ -119,6 +119,9 @@ void OutgoingStream::SendHello(uint64_t attempt, std::unique_ptr<ByteStream> str
   handlers.on_messages = [this, attempt](std::vector<GroupMessage> messages) {
     if (attempt == attempt_ && open_) events_.on_messages(std::move(messages));
   };
+  handlers.on_share = [this, attempt](ShareMessage message) {
+    if (attempt == attempt_ && open_) events_.on_share(std::move(message));
+  };
   handlers.on_closed = [this, attempt](const absl::Status& why) {
     if (attempt == attempt_) Broken(why);
   };

@@ -33,6 +33,7 @@ class OutgoingStream final : public std::enable_shared_from_this<OutgoingStream>
   struct Events {
     absl::AnyInvocable<void(bool open)> on_open;
     absl::AnyInvocable<void(std::vector<GroupMessage>)> on_messages;
+    absl::AnyInvocable<void(ShareMessage)> on_share;
   };
 
   OutgoingStream(ShardLoop& loop, size_t shard, PeerAddress address, const Options& options,
@@ -48,6 +49,7 @@ class OutgoingStream final : public std::enable_shared_from_this<OutgoingStream>
   bool open() const { return open_; }
   // False, dropping it, when not open or the queue has no room.
   bool Send(const GroupMessage& message) { return open_ && connection_->Queue(message); }
+  bool Send(const ShareMessage& message) { return open_ && connection_->Queue(message); }
   size_t queued_bytes() const { return connection_ == nullptr ? 0 : connection_->queued_bytes(); }
 
  private:

@@ -85,4 +85,8 @@ bool ReplicationPlane::Send(NodeId to, size_t shard, std::vector<GroupMessage> m
   return shards_[shard]->Send(to, messages);
 }
 
+bool ReplicationPlane::SendShare(NodeId to, size_t shard, const ShareMessage& message) {
+  return shards_[shard]->Send(to, message);
+}
+
 }  // namespace garam

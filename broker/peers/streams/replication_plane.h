@@ -60,6 +60,7 @@ class ReplicationPlane final : public PeerStreams {
   void SetPeer(PeerAddress address) override;
   void RemovePeer(NodeId node) override;
   bool Send(NodeId to, size_t shard, std::vector<GroupMessage> messages) override;
+  bool SendShare(NodeId to, size_t shard, const ShareMessage& message) override;
 
  private:
   std::unique_ptr<StreamListener> MakeListener();

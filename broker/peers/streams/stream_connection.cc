@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/status.h"
 
 namespace garam {
 namespace {
@@ -45,26 +46,31 @@ void StreamConnection::OnReadable() {
 absl::Status StreamConnection::Deliver() {
   std::vector<GroupMessage> messages;
   absl::Status status;
-  while (!closed_) {
-    auto frame = received_.Next();
-    if (!frame.ok()) status = frame.status();
-    if (!frame.ok() || !frame->has_value()) break;
-    if (FrameKindOf(**frame) == FrameKind::kMessage) {
-      auto message =
-          DecodeMessage(**frame, [this](std::string_view part) { return received_.Keep(part); });
-      if (!message.ok()) status = message.status();
-      if (!message.ok()) break;
-      messages.push_back(*std::move(message));
-    } else {
-      auto hello = DecodeHello(**frame);
-      if (!hello.ok()) status = hello.status();
-      if (!hello.ok()) break;
-      if (auto on_hello = std::exchange(handlers_.on_hello, nullptr)) on_hello(*hello);
-    }
+  while (!closed_ && status.ok()) {
+    const auto frame = received_.Next();
+    if (frame.ok() && !frame->has_value()) break;
+    status = frame.ok() ? TakeFrame(**frame, messages) : frame.status();
   }
   // What came whole before a broken frame counts: it arrived in order.
   if (!messages.empty() && !closed_) handlers_.on_messages(std::move(messages));
   return status;
+}
+
+absl::Status StreamConnection::TakeFrame(std::string_view frame,
+                                         std::vector<GroupMessage>& messages) {
+  const FrameKind kind = FrameKindOf(frame);
+  if (kind == FrameKind::kMessage) {
+    const auto keep = [this](std::string_view part) { return received_.Keep(part); };
+    ASSIGN_OR_RETURN(GroupMessage message, DecodeMessage(frame, keep));
+    messages.push_back(std::move(message));
+  } else if (kind == FrameKind::kShare) {
+    ASSIGN_OR_RETURN(ShareMessage message, DecodeShareMessage(frame));
+    if (handlers_.on_share != nullptr) handlers_.on_share(std::move(message));
+  } else {
+    ASSIGN_OR_RETURN(const StreamHello hello, DecodeHello(frame));
+    if (auto on_hello = std::exchange(handlers_.on_hello, nullptr)) on_hello(hello);
+  }
+  return absl::OkStatus();
 }
 
 void StreamConnection::QueueHello(const StreamHello& hello) {
@@ -81,6 +87,16 @@ bool StreamConnection::Queue(const GroupMessage& message) {
   EncodeMessageHead(message, protocol_, head_);
   queue_.Copy(head_);
   ForEachEntry(message, [this](const LogEntry& entry) { queue_.Share(entry.bytes); });
+  FlushSoon();
+  return true;
+}
+
+bool StreamConnection::Queue(const ShareMessage& message) {
+  if (closed_ || queue_.bytes() >= limits_.queue_bytes_max) return false;
+  std::string frame;
+  EncodeShareMessage(message, protocol_, frame);
+  if (frame.size() > limits_.frame_bytes_max) return false;
+  queue_.Share(Bytes::Take(std::move(frame)));
   FlushSoon();
   return true;
 }

@@ -37,6 +37,7 @@ class StreamConnection final : public ByteStream::Waiter,
   struct Handlers {
     absl::AnyInvocable<void(const StreamHello&)> on_hello;
     absl::AnyInvocable<void(std::vector<GroupMessage>)> on_messages;
+    absl::AnyInvocable<void(ShareMessage)> on_share;  // If it is null, the message is dropped.
     absl::AnyInvocable<void(const absl::Status&)> on_closed;
   };
 
@@ -54,6 +55,8 @@ class StreamConnection final : public ByteStream::Waiter,
   void Agree(ProtocolRange theirs) { protocol_ = AgreedProtocol(theirs); }
   // False, queueing nothing of it, while the queue is full. What makes it full may be of any size.
   bool Queue(const GroupMessage& message);
+  // Also false if the peer would reject the frame for its size.
+  bool Queue(const ShareMessage& message);
   // Closes the socket; forgets what is queued and the handlers.
   void Close();
 
@@ -63,6 +66,7 @@ class StreamConnection final : public ByteStream::Waiter,
   void OnReadable() override;
   void OnWritable() override;
   absl::Status Deliver();
+  absl::Status TakeFrame(std::string_view frame, std::vector<GroupMessage>& messages);
   void FlushSoon();
   void Flush();
   void Fail(const absl::Status& why);

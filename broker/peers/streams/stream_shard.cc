@@ -26,6 +26,9 @@ void StreamShard::SetPeer(const PeerAddress& address) {
   events.on_messages = [this, node](std::vector<GroupMessage> messages) {
     events_.OnStreamMessages(node, shard_, std::move(messages));
   };
+  events.on_share = [this, node](ShareMessage message) {
+    events_.OnShareMessage(node, shard_, std::move(message));
+  };
   stream = std::make_shared<OutgoingStream>(loop_, shard_, address, options_, std::move(events));
   stream->Wake();
 }
@@ -58,6 +61,13 @@ bool StreamShard::Send(NodeId to, const std::vector<GroupMessage>& messages) {
     }
   }
   return all;
+}
+
+bool StreamShard::Send(NodeId to, const ShareMessage& message) {
+  StreamConnection* const responses = message.is_response ? AnswerTo(to) : nullptr;
+  if (responses != nullptr) return responses->Queue(message);
+  const auto outgoing = outgoing_.find(to);
+  return outgoing != outgoing_.end() && outgoing->second->Send(message);
 }
 
 void StreamShard::Adopt(TcpSocket socket, const StreamHello& hello, const StreamHello& welcome) {
@@ -108,6 +118,9 @@ void StreamShard::Register(const std::shared_ptr<StreamConnection>& connection,
   StreamConnection::Handlers handlers;
   handlers.on_messages = [this, node](std::vector<GroupMessage> messages) {
     events_.OnStreamMessages(node, shard_, std::move(messages));
+  };
+  handlers.on_share = [this, node](ShareMessage message) {
+    events_.OnShareMessage(node, shard_, std::move(message));
   };
   handlers.on_closed = [this, node, from = hello.shard, id](const absl::Status& why) {
     // A peer that goes is told of by our own stream to it; one that talks nonsense is not.

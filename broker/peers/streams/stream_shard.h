@@ -30,6 +30,7 @@ class StreamShard {
   void RemovePeer(NodeId node);
   // Everything to `to`; answers on the connection that asked, where this shard has it.
   bool Send(NodeId to, const std::vector<GroupMessage>& messages);
+  bool Send(NodeId to, const ShareMessage& message);
   // Takes over a connection whose hello was accepted; answers it with `welcome`.
   void Adopt(TcpSocket socket, const StreamHello& hello, const StreamHello& welcome);
   // Takes over an authenticated connection whose hello is still to come.

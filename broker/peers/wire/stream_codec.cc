@@ -77,7 +77,7 @@ absl::StatusOr<FrameHeader> ParseFrameHeader(std::string_view bytes, size_t fram
                      absl::StrCat("a frame of peer protocol version ", protocol,
                                   ", but this broker supports ", ours.min, " to ", ours.max));
   }
-  if (header.kind != FrameKind::kHello && header.kind != FrameKind::kMessage) {
+  if (header.kind < FrameKind::kHello || header.kind > FrameKind::kShare) {
     return CorruptFrame("a frame of an unknown kind");
   }
   if (header.frame_bytes() > frame_bytes_max) {
@@ -120,6 +120,28 @@ absl::StatusOr<StreamHello> DecodeHello(std::string_view frame) {
   // A later protocol may say more after this; what it must not do is say less.
   if (!reader.ok()) return CorruptFrame("a truncated handshake");
   return hello;
+}
+
+void EncodeShareMessage(const ShareMessage& message, uint16_t protocol, std::string& out) {
+  const size_t at = OpenFrame(FrameKind::kShare, protocol, out);
+  ByteWriter writer(out);
+  writer.Put(static_cast<uint8_t>(message.is_response));
+  writer.Put(message.shard);
+  writer.Put(message.number);
+  out.append(message.body);
+  CloseFrame(at, 0, out);
+}
+
+absl::StatusOr<ShareMessage> DecodeShareMessage(std::string_view frame) {
+  ASSIGN_OR_RETURN(const std::string_view head, CheckedHead(frame, FrameKind::kShare));
+  ByteReader reader(head);
+  ShareMessage message;
+  message.is_response = reader.Get<uint8_t>() != 0;
+  message.shard = reader.Get<uint32_t>();
+  message.number = reader.Get<uint64_t>();
+  if (!reader.ok()) return CorruptFrame("a truncated message of share groups");
+  message.body = reader.GetBytes(reader.left());
+  return message;
 }
 
 }  // namespace garam

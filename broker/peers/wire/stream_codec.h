@@ -40,6 +40,7 @@ inline constexpr size_t kFrameHeaderBytes = 16;
 enum class FrameKind : uint8_t {
   kHello = 1,    // The first frame each way; the answer's `refusal` ends the connection.
   kMessage = 2,  // One raft message of one group.
+  kShare = 3,    // A ShareMessage. Its body is a part of the head, so the checksum covers it.
 };
 
 struct FrameHeader {
@@ -68,8 +69,10 @@ absl::StatusOr<FrameHeader> ParseFrameHeader(std::string_view bytes, size_t fram
 FrameKind FrameKindOf(std::string_view frame);
 absl::StatusOr<StreamHello> DecodeHello(std::string_view frame);
 absl::StatusOr<GroupMessage> DecodeMessage(std::string_view frame, KeepFn keep);
+absl::StatusOr<ShareMessage> DecodeShareMessage(std::string_view frame);
 
 void EncodeHello(const StreamHello& hello, std::string& out);
+void EncodeShareMessage(const ShareMessage& message, uint16_t protocol, std::string& out);
 // Appends the frame but for the entries' bytes, which must follow it in order; returns their count.
 // `protocol` is what was agreed on with the receiver.
 size_t EncodeMessageHead(const GroupMessage& message, uint16_t protocol, std::string& out);

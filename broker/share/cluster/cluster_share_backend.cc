@@ -47,8 +47,8 @@ bool HasWaitingLetters(const ShareState& state) {
 struct ClusterShareBackend::PerShard {
   PerShard(ClusterShareBackend& backend, size_t shard, std::shared_ptr<MemoryBudget> call_memory)
       : env(backend.env_),
-        caller({backend.executor(shard), env.local.clock, env.config.node_id, env.control,
-                std::move(call_memory), env.leader_of,
+        caller({backend.executor(shard), env.local.clock, env.config.node_id, shard,
+                env.start_id.value(), env.streams, std::move(call_memory), env.leader_of,
                 [&backend, shard](std::vector<ShareCall> calls, ShareCallsDone done) {
                   backend.server_.Serve(std::move(calls), shard, std::move(done));
                 }}),
@@ -95,13 +95,28 @@ void ClusterShareBackend::Stop() {
   }
 }
 
-void ClusterShareBackend::OnPeerRequest(
-    const std::string& request, absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) {
-  absl::StatusOr<std::vector<ShareCall>> calls = DecodeShareCalls(request);
-  if (!calls.ok()) return std::move(done)(calls.status());
-  server_.Serve(*std::move(calls), 0,
-                [done = std::move(done)](const std::vector<ShareCallResult>& results) mutable {
-                  std::move(done)(EncodeShareResults(results));
+void ClusterShareBackend::OnPeerMessage(NodeId from, size_t shard, ShareMessage message) {
+  if (!message.is_response) return Serve(from, shard, message);
+  const size_t caller = message.shard;
+  if (caller == shard) return shards_[caller]->caller.OnResponse(from, message);
+  if (caller >= shards_.size()) return;  // An earlier process of this broker had more shards.
+  executor(caller).Post([this, from, message = std::move(message)] {
+    shards_[message.shard]->caller.OnResponse(from, message);
+  });
+}
+
+// A malformed request gets a response without results.
+void ClusterShareBackend::Serve(NodeId from, size_t shard, const ShareMessage& request) {
+  absl::StatusOr<std::vector<ShareCall>> calls = DecodeShareCalls(request.body);
+  if (!calls.ok()) calls.emplace();
+  server_.Serve(*std::move(calls), shard,
+                [this, from, shard, response = ShareMessage{true, request.shard, request.number}](
+                    const std::vector<ShareCallResult>& results) mutable {
+                  response.body = EncodeShareResults(results);
+                  // If the response is lost, the call times out.
+                  executor(shard).Post([this, from, shard, response = std::move(response)] {
+                    env_.streams.SendShare(from, shard, response);
+                  });
                 });
 }
 

@@ -31,7 +31,8 @@ class ClusterShareBackend final : public ShareBackend {
     ShareCallServer::Env local;
     std::vector<BlockingPool*> heavy_pools;  // One per shard.
     const BrokerConfig& config;
-    PeerControl& control;
+    PeerStreams& streams;
+    StartId start_id;
     std::function<std::shared_ptr<const MetadataImage>()> image;
     // Returns kNoNode if the partition has no leader, or if its leader is unreachable.
     std::function<NodeId(RaftGroupId)> leader_of;
@@ -50,9 +51,8 @@ class ClusterShareBackend final : public ShareBackend {
   void Start();
   // Fails all pending and future calls. Executor 0.
   void Stop();
-  // See PeerEvents::OnShareCall.
-  void OnPeerRequest(const std::string& request,
-                     absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done);
+  // See PeerEvents::OnShareMessage.
+  void OnPeerMessage(NodeId from, size_t shard, ShareMessage message);
   // Any thread.
   void CollectMetrics(MetricSink& sink) const { letter_counters_.CollectMetrics(sink); }
 
@@ -69,6 +69,7 @@ class ClusterShareBackend final : public ShareBackend {
   struct PerShard;
 
   Executor& executor(size_t shard) const { return *env_.local.executors[shard]; }
+  void Serve(NodeId from, size_t shard, const ShareMessage& request);
   void SearchWaitingLetters();
   void ResumeWaitingLetters(Partition& coordinator);
 

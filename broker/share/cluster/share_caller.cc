@@ -53,7 +53,9 @@ absl::Status NoShareResponse(NodeId node, absl::string_view reason) {
 }  // namespace
 
 ShareCaller::ShareCaller(Env env)
-    : env_(std::move(env)), overdue_check_(env_.executor, [this] { FailOverdue(); }) {}
+    : env_(std::move(env)),
+      next_number_(env_.first_number),
+      overdue_check_(env_.executor, [this] { FailOverdue(); }) {}
 
 void ShareCaller::Call(ShareCall call, ShareCallDone done) {
   if (lifetime_.ended()) return FailLater(std::move(done), ShareCallerStopped());
@@ -70,11 +72,11 @@ void ShareCaller::Call(ShareCall call, ShareCallDone done) {
   const size_t bytes = charge.bytes() + LetterBytesOf(call);
   if (messages.empty() || messages.back().calls.size() == kShareCallsPerMessageMax ||
       messages.back().bytes + bytes > kShareMessageBytesMax) {
-    messages.push_back({.memory = {env_.memory}});
+    messages.emplace_back();
   }
   QueuedMessage& message = messages.back();
   message.bytes += bytes;
-  message.memory.charges.push_back(std::move(charge));
+  message.charges.push_back(std::move(charge));
   message.calls.push_back(std::move(call));
   message.completions.push_back(std::move(done));
 }
@@ -115,29 +117,34 @@ void ShareCaller::Send(const Lane& lane, QueuedMessage message) {
   const bool has_letters = LetterBytesOf(message.calls.front()) > 0;
   const Duration timeout =
       node == env_.self || has_letters ? kLongShareCallTimeout : kShareCallTimeout;
-  const uint64_t id = ++last_id_;
-  sent_.emplace(id, SentMessage{lane, env_.clock.Mono() + timeout, std::move(message.completions)});
-  // Runs on any thread.
-  auto on_results = [&executor = env_.executor, memory = std::move(message.memory),
-                     finish = lifetime_.Guard([this, id](Results results) {
-                       Finish(id, std::move(results));
-                     })](Results results) mutable {
-    executor.Post([finish = std::move(finish), results = std::move(results)]() mutable {
-      finish(std::move(results));
-    });
-  };
-  if (node == env_.self) return env_.serve(std::move(message.calls), std::move(on_results));
-  env_.control.CallShare(
-      node, EncodeShareCalls(message.calls), timeout,
-      [node,
-       on_results = std::move(on_results)](const absl::StatusOr<std::string>& response) mutable {
-        on_results(response.ok() ? DecodeShareResults(*response)
-                                 : NoShareResponse(node, response.status().message()));
-      });
+  const uint64_t number = next_number_++;
+  sent_.emplace(number, SentMessage{lane, env_.clock.Mono() + timeout, std::move(message.charges),
+                                    std::move(message.completions)});
+  if (node != env_.self) {
+    const ShareMessage request{false, static_cast<uint32_t>(env_.shard), number,
+                               EncodeShareCalls(message.calls)};
+    if (env_.streams.SendShare(node, env_.shard, request)) return;
+    return Finish(number,
+                  NoShareResponse(node, "it is not connected, or its connection is congested"));
+  }
+  auto finish =
+      lifetime_.Guard([this, number](Results results) { Finish(number, std::move(results)); });
+  env_.serve(std::move(message.calls),
+             [&executor = env_.executor, finish = std::move(finish)](Results results) mutable {
+               executor.Post([finish = std::move(finish), results = std::move(results)]() mutable {
+                 finish(std::move(results));
+               });
+             });
 }
 
-void ShareCaller::Finish(uint64_t id, Results results) {
-  auto message = sent_.extract(id);
+void ShareCaller::OnResponse(NodeId from, const ShareMessage& response) {
+  const auto sent = sent_.find(response.number);
+  if (sent == sent_.end() || sent->second.lane.first != from) return;
+  Finish(response.number, DecodeShareResults(response.body));
+}
+
+void ShareCaller::Finish(uint64_t number, Results results) {
+  auto message = sent_.extract(number);
   if (message.empty()) return;  // FailOverdue has ended it.
   std::vector<ShareCallDone>& completions = message.mapped().completions;
   if (results.ok() && results->size() != completions.size()) {
@@ -153,15 +160,16 @@ void ShareCaller::Finish(uint64_t id, Results results) {
 void ShareCaller::FailOverdue() {
   const MonoTime now = env_.clock.Mono();
   std::vector<std::pair<uint64_t, absl::Status>> overdue;
-  for (const auto& [id, message] : sent_) {
+  for (const auto& [number, message] : sent_) {
     const auto& [node, partition] = message.lane;
     if (now >= message.deadline) {
-      overdue.emplace_back(id, NoShareResponse(node, "the call timed out"));
+      overdue.emplace_back(number, NoShareResponse(node, "the call timed out"));
     } else if (partition && env_.leader_of(*partition) != node) {
-      overdue.emplace_back(id, MakeError(Errc::kNotLeader, "the partition's leader has changed"));
+      overdue.emplace_back(number,
+                           MakeError(Errc::kNotLeader, "the partition's leader has changed"));
     }
   }
-  for (auto& [id, reason] : overdue) Finish(id, std::move(reason));
+  for (auto& [number, reason] : overdue) Finish(number, std::move(reason));
   if (!sent_.empty()) overdue_check_.ArmNoLaterThan(now + kOverdueCheckInterval);
 }
 

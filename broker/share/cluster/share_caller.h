@@ -37,7 +37,10 @@ class ShareCaller {
     Executor& executor;
     const Clock& clock;
     NodeId self;
-    PeerControl& control;
+    size_t shard;
+    // A random number, so that a response to an earlier process matches no message of this one.
+    uint64_t first_number;
+    PeerStreams& streams;
     // For the calls in flight. All shards share it. It does not cover batches of dead letters,
     // which have their own limit.
     std::shared_ptr<MemoryBudget> memory;
@@ -50,6 +53,7 @@ class ShareCaller {
   explicit ShareCaller(Env env);
 
   void Call(ShareCall call, ShareCallDone done);
+  void OnResponse(NodeId from, const ShareMessage& response);
   // The broker that a call would be sent to now, or kLeaderNotReady.
   absl::StatusOr<NodeId> LeaderOf(RaftGroupId destination) const;
   // Fails all pending and future calls with kShuttingDown.
@@ -58,13 +62,8 @@ class ShareCaller {
  private:
   // The broker, and the partition whose commit the calls wait for.
   using Lane = std::pair<NodeId, std::optional<RaftGroupId>>;
-  // A message's memory. The transport keeps it even after the calls have failed.
-  struct Charges {
-    std::shared_ptr<MemoryBudget> budget;
-    std::vector<MemoryBudget::Charge> charges{};
-  };
   struct QueuedMessage {
-    Charges memory;
+    std::vector<MemoryBudget::Charge> charges{};
     std::vector<ShareCall> calls{};
     std::vector<ShareCallDone> completions{};
     size_t bytes = 0;
@@ -72,6 +71,7 @@ class ShareCaller {
   struct SentMessage {
     Lane lane;
     MonoTime deadline;
+    std::vector<MemoryBudget::Charge> charges;
     std::vector<ShareCallDone> completions;
   };
   using Results = absl::StatusOr<std::vector<ShareCallResult>>;
@@ -79,13 +79,13 @@ class ShareCaller {
   void FailLater(ShareCallDone done, absl::Status reason);
   void SendQueued();
   void Send(const Lane& lane, QueuedMessage message);
-  void Finish(uint64_t id, Results results);
+  void Finish(uint64_t number, Results results);
   void FailOverdue();
 
   const Env env_;
   std::map<Lane, std::vector<QueuedMessage>> queued_;  // Not empty while SendQueued is posted.
   std::map<uint64_t, SentMessage> sent_;
-  uint64_t last_id_ = 0;
+  uint64_t next_number_;
   Alarm overdue_check_;
   Lifetime lifetime_;  // Ended by Stop.
 };

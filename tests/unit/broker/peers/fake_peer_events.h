@@ -95,10 +95,8 @@ class FakePeerEvents final : public PeerEvents {
     Note<void>([&] { transactions_asked.push_back(std::move(calls)); });
     std::move(done)(Get(transactions_answer));
   }
-  void OnShareCall(std::string request,
-                   absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) override {
-    Note<void>([&] { share_requests.push_back(std::move(request)); });
-    std::move(done)(Get(share_response));
+  void OnShareMessage(NodeId /*from*/, size_t /*shard*/, ShareMessage message) override {
+    Note<void>([&] { share_messages.push_back(std::move(message)); });
   }
   void OnStreamMessages(NodeId from, size_t shard, std::vector<GroupMessage> messages) override {
     if (auto notice = Get(on_stream_messages)) notice(from, shard, messages);
@@ -139,7 +137,6 @@ class FakePeerEvents final : public PeerEvents {
   absl::StatusOr<CopyReply> copy_answer = CopyReply();
   absl::StatusOr<MetricsResponse> metrics_response = MetricsResponse();
   absl::StatusOr<TransactionCallResults> transactions_answer = TransactionCallResults();
-  absl::StatusOr<std::string> share_response = std::string();
   absl::Status offer_answer;
   std::function<void(std::string, absl::AnyInvocable<void(absl::StatusOr<std::string>) &&>)>
       on_controller_call;
@@ -151,7 +148,7 @@ class FakePeerEvents final : public PeerEvents {
   std::vector<RaftGroupId> unclean_elections;
   std::vector<MetricsRequest> metrics_requests;
   std::vector<std::vector<TransactionCall>> transactions_asked;
-  std::vector<std::string> share_requests;
+  std::vector<ShareMessage> share_messages;
   std::vector<NodeId> handshakes;
   std::map<NodeId, int> heartbeats;
   StartId last_start_id;

@@ -32,9 +32,8 @@ class NoPeers : public PeerControl, public PeerStreams {
   void RequestUncleanElections(NodeId, std::vector<RaftGroupId>) override {}
   void RequestMetrics(NodeId, MetricsRequest, MetricsDone) override {}
   void AskTransactions(NodeId, std::vector<TransactionCall>, TransactionsDone) override {}
-  void CallShare(NodeId, std::string, Duration,
-                 absl::AnyInvocable<void(absl::StatusOr<std::string>) &&>) override {}
   bool Send(NodeId, size_t, std::vector<GroupMessage>) override { return false; }
+  bool SendShare(NodeId, size_t, const ShareMessage&) override { return false; }
 };
 
 }  // namespace garam

@@ -71,7 +71,7 @@ class ShareServiceTest : public ::testing::Test {
 
   Fetched& Fetch(const std::string& member, size_t partitions = 1, Duration wait = Millis(500)) {
     Fetched& fetched = fetches_.emplace_back();
-    ShareFetchPlan plan{{"workers", member}, {}, limits_, clock_.Mono() + wait};
+    ShareFetchPlan plan{{"workers", member}, {}, limits_, clock_.Mono() + wait, acknowledged_at_};
     plan.partitions.assign(partitions_.begin(), partitions_.begin() + std::ptrdiff_t(partitions));
     fetched.pending = service_->Fetch(
         std::move(plan), 0, [&fetched](auto results) { fetched.results = std::move(results); });
@@ -99,6 +99,7 @@ class ShareServiceTest : public ::testing::Test {
   std::vector<std::shared_ptr<FakePartition>> partitions_;
   std::unique_ptr<ShareService> service_ = MakeService(1 << 20);
   AcquireLimits limits_;
+  std::optional<MonoTime> acknowledged_at_;
   std::deque<Fetched> fetches_;
   std::deque<std::optional<absl::Status>> statuses_;
 };
@@ -210,6 +211,59 @@ TEST_F(ShareServiceTest, AnUnconfirmedLeaderDeliversNothing) {
   EXPECT_EQ(Fetch("a").text(), "NotLeader");
   partitions_[0]->still_leads = absl::OkStatus();
   EXPECT_EQ(Fetch("b").text(), "0-9/1");
+}
+
+// The replicas do not confirm the leader, and the write of the first accept is in flight.
+class ShareConfirmationTest : public ShareServiceTest {
+ protected:
+  ShareConfirmationTest() {
+    Append(10);
+    Append(10);
+    Fetch("a");
+    partitions_[0]->still_leads = MakeError(Errc::kTimedOut, "no majority");
+    backend_.holds_stores = true;
+    acknowledged_at_ = clock_.Mono();
+    Ack("a", 0, 4);
+  }
+  void EndWrite() {
+    backend_.ContinueStores();
+    Run();
+  }
+};
+
+TEST_F(ShareConfirmationTest, TheWriteOfItsAcknowledgementsConfirmsAFetch) {
+  const Fetched& fetched = Fetch("a");
+  EXPECT_EQ(fetched.text(), "waiting");
+  EndWrite();
+  EXPECT_EQ(fetched.text(), "10-19/1");
+}
+
+TEST_F(ShareConfirmationTest, AWriteThatBeganBeforeTheFetchDoesNotConfirmIt) {
+  Run(Millis(10));
+  acknowledged_at_ = clock_.Mono();
+  EXPECT_EQ(Fetch("a").text(), "NotLeader");
+  Ack("a", 5, 9);
+  const Fetched& fetched = Fetch("a");
+  EndWrite();
+  EXPECT_EQ(fetched.text(), "waiting");
+  EndWrite();
+  EXPECT_EQ(fetched.text(), "10-19/1");
+}
+
+TEST_F(ShareConfirmationTest, AFencedWriteDeliversNothing) {
+  partitions_[0]->still_leads = absl::OkStatus();
+  const Fetched& fetched = Fetch("a");
+  stored().revoked = true;
+  EndWrite();
+  EXPECT_EQ(fetched.text(), "NotLeader");
+}
+
+TEST_F(ShareConfirmationTest, TheReplicasConfirmAFetchWhoseWriteHasFailed) {
+  const Fetched& fetched = Fetch("a");
+  partitions_[0]->still_leads = absl::OkStatus();
+  backend_.store_error = MakeError(Errc::kNotCoordinator, "an election");
+  EndWrite();
+  EXPECT_EQ(fetched.text(), "10-19/1");
 }
 
 TEST_F(ShareServiceTest, TheEndOfTheLeadershipEndsAllRequests) {

@@ -485,21 +485,6 @@ TEST(ControlPlaneTest, CallsForTransactionsAreAnsweredOneByOne) {
   }));
 }
 
-TEST(ControlPlaneTest, ShareCallsOfAnySizeArriveOnceAndGetTheirResponses) {
-  Node one(Identity(1, 11));
-  Node two(Identity(2, 22));
-  two.core.Set([&] { two.core.share_response = "response\xff"; });
-  one.plane->SetPeer(two.address());
-  const std::vector<std::string> requests{"small\xff", std::string(5 << 20, 'x')};
-  for (const std::string& request : requests) {
-    const auto response = Await<absl::StatusOr<std::string>>([&](auto done) {
-      one.plane->CallShare(NodeId(2), request, Millis(5000), std::move(done));
-    });
-    EXPECT_EQ(response.value_or("error"), "response\xff");
-  }
-  EXPECT_TRUE(two.core.WaitUntil([&] { return two.core.share_requests == requests; }));
-}
-
 absl::StatusOr<std::string> CallController(Node& from, NodeId to, Duration timeout) {
   return Await<absl::StatusOr<std::string>>(
       [&](auto done) { from.plane->CallController(to, "request", timeout, std::move(done)); });

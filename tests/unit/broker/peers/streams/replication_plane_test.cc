@@ -125,6 +125,27 @@ TEST(ReplicationPlaneTest, AnAnswerGoesBackOnTheConnectionThatAsked) {
   EXPECT_FALSE(two.Send(NodeId(1), 0, {Append(6)}));
 }
 
+TEST(ReplicationPlaneTest, ShareMessagesArriveUnlessTheyAreTooLargeForAFrame) {
+  Node one(Identity(1));
+  Node two(Identity(2));
+  one.plane->SetPeer(two.address());
+  ASSERT_TRUE(one.StreamIs(NodeId(2), 0, {true}));
+  const auto send = [](Node& from, int to, const ShareMessage& message) {
+    bool sent = false;
+    from.loops[0]->RunAndWait([&] { sent = from.plane->SendShare(NodeId(to), 0, message); });
+    return sent;
+  };
+  EXPECT_FALSE(send(one, 2, {false, 3, 6, std::string(1 << 20, 'x')}));
+  const std::vector<ShareMessage> requests{{false, 3, 7, "\xff"},
+                                           {false, 3, 8, std::string(900'000, 'x')}};
+  for (const ShareMessage& request : requests) EXPECT_TRUE(send(one, 2, request));
+  EXPECT_TRUE(two.core.WaitUntil([&] { return two.core.share_messages == requests; }));
+  EXPECT_FALSE(send(two, 1, requests[0])) << "only a response may use the connection of the peer";
+  const std::vector<ShareMessage> responses{{true, 3, 7, ""}};
+  EXPECT_TRUE(send(two, 1, responses[0]));
+  EXPECT_TRUE(one.core.WaitUntil([&] { return one.core.share_messages == responses; }));
+}
+
 TEST(ReplicationPlaneTest, EachShardHasItsOwnStreamToTheShardOfItsNumber) {
   Node one(Identity(1), 2);
   Node two(Identity(2), 2);

@@ -93,11 +93,15 @@ TEST_F(ShareBackendClusterTest, ALetterWaitsWhileItsRecordCannotBeRead) {
   EXPECT_EQ(Await<absl::StatusOr<Offset>>(write), absl::StatusOr<Offset>(Offset(0)));
 }
 
-TEST_F(ShareBackendClusterTest, AMalformedRequestFromAPeerGetsAnError) {
-  absl::Status status;
-  cluster_.core(NodeId(1)).events().OnShareCall(
-      "\xff", [&](const absl::StatusOr<std::string>& response) { status = response.status(); });
-  EXPECT_THAT(status, FailsWith(Errc::kInvalidRequest));
+TEST_F(ShareBackendClusterTest, MalformedAndUnexpectedMessagesFromAPeerAreHarmless) {
+  for (const ShareMessage& message :
+       {ShareMessage{false, 0, 1, "\xff"}, ShareMessage{true, 99, 1, "\xff"}}) {
+    cluster_.core(NodeId(1)).events().OnShareMessage(NodeId(2), 0, message);
+  }
+  const auto ends = Await<std::vector<absl::StatusOr<Offset>>>([&](auto done) {
+    backend(2).FindEndOffsets({{"jobs", 0}}, 0, std::move(done));
+  });
+  EXPECT_THAT(ends, ::testing::ElementsAre(Offset(0)));
 }
 
 }  // namespace

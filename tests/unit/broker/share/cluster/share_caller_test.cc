@@ -19,19 +19,20 @@ class ShareCallerTest : public ::testing::Test, public NoPeers {
   struct Sent {
     NodeId node;
     std::vector<ShareCall> calls;
-    absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done;
+    uint64_t number;
   };
 
-  void CallShare(NodeId node, std::string request, Duration,
-                 absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) override {
-    sent_.push_back({node, *DecodeShareCalls(request), std::move(done)});
+  bool SendShare(NodeId node, size_t, const ShareMessage& request) override {
+    sent_.push_back({node, *DecodeShareCalls(request.body), request.number});
+    return is_connected_;
   }
   void Call(uint64_t partition, decltype(ShareCall::body) body = StoreStateCall{}) {
     caller_.Call({RaftGroupId(partition), std::move(body)},
                  [this](ShareCallResult result) { results_.push_back(std::move(result)); });
   }
   void Respond(size_t message, const std::vector<ShareCallResult>& results) {
-    std::exchange(sent_[message].done, nullptr)(EncodeShareResults(results));
+    caller_.OnResponse(sent_[message].node,
+                       {true, 0, sent_[message].number, EncodeShareResults(results)});
     executor_.RunReady();
   }
   std::vector<size_t> CallsPerMessage() {
@@ -46,9 +47,10 @@ class ShareCallerTest : public ::testing::Test, public NoPeers {
   const std::shared_ptr<MemoryBudget> memory_ = std::make_shared<MemoryBudget>(1 << 20);
   // By partition. This broker is node 1.
   std::vector<NodeId> leaders_{kNoNode, NodeId(1), NodeId(2), NodeId(2), NodeId(3)};
+  bool is_connected_ = true;
   std::vector<Sent> sent_;
   std::vector<ShareCallResult> results_;
-  ShareCaller caller_{{executor_, clock_, NodeId(1), *this, memory_,
+  ShareCaller caller_{{executor_, clock_, NodeId(1), 0, 100, *this, memory_,
                        [this](RaftGroupId group) { return leaders_[group.value()]; },
                        [](const std::vector<ShareCall>& calls, ShareCallsDone done) {
                          std::move(done)(
@@ -86,9 +88,12 @@ TEST_F(ShareCallerTest, LocalAndLeaderlessCallsEndInTheSameTurnButNotInsideCall)
 }
 
 TEST_F(ShareCallerTest, AFailedOrUnusableResponseIsTransientAndTheCallIsNotRepeated) {
-  for (const uint64_t partition : {2, 3}) Call(partition);
+  is_connected_ = false;
+  Call(2);
   executor_.RunReady();
-  std::move(sent_[0].done)(MakeError(Errc::kGroupNotFound, "from the transport"));
+  is_connected_ = true;
+  Call(3);
+  executor_.RunReady();
   Respond(1, {ShareCallValue(), ShareCallValue()});
   EXPECT_THAT(results_, ElementsAre(FailsWith(Errc::kTimedOut), FailsWith(Errc::kTimedOut)));
   executor_.RunFor(Millis(10'000));
@@ -108,16 +113,25 @@ TEST_F(ShareCallerTest, ACallToAHangingBrokerEndsWithItsLeadershipOrAtTheDeadlin
   EXPECT_THAT(results_, ElementsAre(FailsWith(Errc::kNotLeader), FailsWith(Errc::kTimedOut)));
 }
 
-TEST_F(ShareCallerTest, AMessageHoldsItsMemoryUntilTheTransportHasEnded) {
+TEST_F(ShareCallerTest, AMessageHoldsItsMemoryUntilItsCallsHaveEnded) {
   const ResumeLettersCall large{std::string(600'000, 'g')};
   Call(2, large);
-  executor_.RunFor(Millis(2100));
-  Call(2, large);
   executor_.RunReady();
-  EXPECT_THAT(results_, ElementsAre(FailsWith(Errc::kTimedOut), FailsWith(Errc::kThrottled)));
-  Respond(0, {ShareCallValue()});
   Call(2, large);
-  EXPECT_THAT(CallsPerMessage(), ElementsAre(1, 1));
+  executor_.RunFor(Millis(2100));
+  EXPECT_THAT(results_, ElementsAre(FailsWith(Errc::kThrottled), FailsWith(Errc::kTimedOut)));
+  EXPECT_EQ(memory_->used(), 0);
+}
+
+TEST_F(ShareCallerTest, AResponseCountsOnlyForTheBrokerAndTheNumberOfItsRequest) {
+  Call(2);
+  executor_.RunReady();
+  const std::string body = EncodeShareResults({ShareCallValue()});
+  caller_.OnResponse(NodeId(3), {true, 0, 100, body});
+  caller_.OnResponse(NodeId(2), {true, 0, 1, body});
+  EXPECT_TRUE(results_.empty());
+  for (int i = 0; i < 2; ++i) caller_.OnResponse(NodeId(2), {true, 0, 100, body});
+  EXPECT_THAT(results_, ElementsAre(IsOk()));
 }
 
 TEST_F(ShareCallerTest, StopFailsSentQueuedAndLaterCalls) {
