@@ -39,12 +39,15 @@ std::vector<Bytes> BatchesWith(std::vector<Bytes> batches, std::span<const Acqui
   return batches;
 }
 
-// The first batch may begin before the first record, and the last one may end after the last. A
-// small read costs no less than one of kReadBytesMin, and would miss batches of uneven sizes.
-size_t ReadSizeEstimate::BytesFor(int64_t records) const {
+// A read that ends with the last acquired batch lets the log continue there without its index. An
+// exact fetch may begin inside a batch. A small read costs no less than one of kReadBytesMin, and
+// would miss batches of uneven sizes.
+size_t ReadSizeEstimate::BytesFor(const AcquireLimits& limits) const {
   constexpr size_t kReadBytesMin = 8 << 10;
-  const size_t wanted = std::min(static_cast<size_t>(records), kShareRangesMax) * record_bytes_;
-  return std::max(wanted + 2 * batch_bytes_, kReadBytesMin);
+  const size_t records = std::min(static_cast<size_t>(limits.records_max), kShareRangesMax);
+  const size_t batches = (records + batch_records_ - 1) / batch_records_ +
+                         (limits.mode == AcquireMode::kRecordLimit ? 1 : 0);
+  return std::max(batches * batch_bytes_ + batch_bytes_ / 2, kReadBytesMin);
 }
 
 void ReadSizeEstimate::Observe(const ReadResult& read) {
@@ -53,7 +56,7 @@ void ReadSizeEstimate::Observe(const ReadResult& read) {
     records += static_cast<size_t>(RecordBatchView(batch.data()).record_count());
   }
   if (records == 0) return;
-  record_bytes_ = read.bytes / records + 1;
+  batch_records_ = std::max<size_t>(records / read.batches.size(), 1);
   batch_bytes_ = read.bytes / read.batches.size() + 1;
 }
 

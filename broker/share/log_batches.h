@@ -23,11 +23,11 @@ std::vector<Bytes> BatchesWith(std::vector<Bytes> batches, std::span<const Acqui
 // few hundred records.
 class ReadSizeEstimate {
  public:
-  size_t BytesFor(int64_t records) const;
+  size_t BytesFor(const AcquireLimits& limits) const;
   void Observe(const ReadResult& read);
 
  private:
-  size_t record_bytes_ = 256;
+  size_t batch_records_ = 64;
   size_t batch_bytes_ = 16 << 10;
 };
 

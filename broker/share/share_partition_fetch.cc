@@ -58,7 +58,7 @@ void SharePartition::ServeRequests() {
       requests_.pop_front();
       continue;
     }
-    spec->bytes_max = std::min(limits.bytes_max, read_size_.BytesFor(limits.records_max));
+    spec->bytes_max = std::min(limits.bytes_max, read_size_.BytesFor(limits));
     spec->first_batch_whole = limits.first_batch_whole;
     reading_ = true;
     context_.partition->Read(
