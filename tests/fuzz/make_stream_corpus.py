@@ -7,7 +7,7 @@ import pathlib
 import struct
 import sys
 
-HELLO, MESSAGE = 1, 2
+HELLO, MESSAGE, SHARE = 1, 2, 3
 
 
 def frame(kind: int, head: bytes, entries: bytes = b"") -> bytes:
@@ -39,6 +39,7 @@ STREAMS = {
     "empty_append": append([]),
     "append_reply": message(4, struct.pack(">IIBQQQQQI", 5, 1, 0, 9, 9, 8, 0, 0, 0)),
     "timeout_now": message(5, struct.pack(">I", 5)),
+    "share": frame(SHARE, struct.pack(">BIQ", 1, 2, 3) + b"body"),
 }
 
 
