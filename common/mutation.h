@@ -84,12 +84,13 @@ enum class Mutation : uint8_t {
   kJournalReusedEarly,         // A file is overwritten before its checkpoint has ended.
   kJournalOutlivesTruncation,  // The records of truncated entries stay valid.
   // Share groups.
-  kShareAcknowledgedEarly,  // An acknowledgement gets its response before it is stored.
-  kShareLeaderUnconfirmed,  // A leader delivers records without asking whether it still leads.
-  kShareOwnerIgnored,       // The coordinator stores the state of a leader that was replaced.
-  kShareLockIgnored,        // A fetch acquires records that another member holds.
-  kShareStartSkips,         // The start offset passes a released record.
-  kShareLetterDropped,      // A record is archived although its dead letter was not stored.
+  kShareAcknowledgedEarly,     // An acknowledgement gets its response before it is stored.
+  kShareLeaderUnconfirmed,     // A leader delivers records without asking whether it still leads.
+  kShareEarlierWriteConfirms,  // A write from before a fetch confirms that fetch.
+  kShareOwnerIgnored,          // The coordinator stores the state of a leader that was replaced.
+  kShareLockIgnored,           // A fetch acquires records that another member holds.
+  kShareStartSkips,            // The start offset passes a released record.
+  kShareLetterDropped,         // A record is archived although its dead letter was not stored.
   kCount,
 };
 

@@ -117,6 +117,7 @@ void SharePartition::Confirm(AcquireRequest& request) {
   if (Mutated(Mutation::kShareLeaderUnconfirmed)) {
     return std::move(request.confirmed)(absl::OkStatus());
   }
+  if (Mutated(Mutation::kShareEarlierWriteConfirms)) request.acknowledged_at = MonoTime::min();
   const auto ask_replicas = [partition = context_.partition,
                              &clock = context_.resources.env.clock](ShareStateWriter::Done done) {
     partition->ConfirmLeader(clock.Mono() + kConfirmTimeout, std::move(done));

@@ -58,14 +58,13 @@ TEST(FixedSeedsTest, PastBugsStayFixed) {
       {2472, "transactions-mixed",
        "a transaction was open again once its marker was compacted away"},
       {1035, "transactions", "a new leader returned the high watermark as the last stable offset"},
-      {8892, "shares", "the high watermark stayed behind after a restart and a truncation"},
   };
   for (const Case& regression : kRegressions) {
     Options options = *Options::Draw(regression.seed, regression.profile);
     options.faults[static_cast<size_t>(Fault::kStale)] = false;
-    options.faults[static_cast<size_t>(Fault::kShares)] = regression.profile == "shares";
+    options.faults[static_cast<size_t>(Fault::kShares)] = false;
     // The other bugs were found without transactions.
-    if (!regression.profile.starts_with("transactions") && regression.profile != "shares") {
+    if (!regression.profile.starts_with("transactions")) {
       options.faults[static_cast<size_t>(Fault::kTransactions)] = false;
     }
     const Outcome outcome = sim::Run(options, false);

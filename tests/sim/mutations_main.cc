@@ -105,6 +105,7 @@ const std::vector<Row> kRows = {
     {Mutation::kJournalOutlivesTruncation, "journal outlives a truncation", 500, "journal", 10},
     {Mutation::kShareAcknowledgedEarly, "share accept before it is stored", 500, "shares"},
     {Mutation::kShareLeaderUnconfirmed, "share leader unconfirmed", 500, "shares"},
+    {Mutation::kShareEarlierWriteConfirms, "share fetch confirmed too early", 3000, "shares"},
     {Mutation::kShareOwnerIgnored, "share state of a replaced leader", 2000, "shares"},
     {Mutation::kShareLockIgnored, "share lock ignored", 500, "shares"},
     {Mutation::kShareStartSkips, "share start passes a release", 500, "shares"},
