@@ -101,7 +101,7 @@ class NodeManagerTest : public ::testing::Test {
             [](const std::vector<RaftGroupId>&) {},
             [](MetricsRequest, MetricsDone) {},
             [](std::vector<TransactionCall>, TransactionsDone) {},
-            [](const std::string&, auto) {}};
+            [](NodeId, size_t, const ShareMessage&) {}};
   }
 
   FakeClock clock_;
