@@ -112,11 +112,14 @@ void ShareFetch::TryPartition(std::unique_ptr<Round> round) {
 void ShareFetch::OnRoundEnded(Round& round) {
   in_round_ = false;
   for (size_t i = 0; i < round.tried; ++i) tried_[round.partitions[i]] = true;
+  size_t bytes = 0;
   for (auto& [partition, records] : round.acquired) {
+    bytes += records.bytes();
     acquired_[partition] = std::move(records);
     ++unconfirmed_;
     waits_ = false;
   }
+  if (bytes > 0 && done_ != nullptr && plan_.on_acquired) plan_.on_acquired(bytes);
   Advance();
 }
 

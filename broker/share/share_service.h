@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -37,6 +38,8 @@ struct ShareFetchPlan {
   MonoTime deadline{};     // Until then, the fetch waits for records.
   // If the request also has acknowledgements: a time between its arrival and their submission.
   std::optional<MonoTime> acknowledged_at{};
+  // Optional. It receives the size of the acquired batches before they wait for their confirmation.
+  std::function<void(size_t bytes)> on_acquired{};
 };
 
 // A fetch in progress.

@@ -126,6 +126,10 @@ void ShareFetchOperation::StartFetch(const kafka::ShareFetchRequest& message,
                  .bytes_max = bytes_max},
       .deadline = broker.clock().Mono() + Millis(wait_ms),
       .acknowledged_at = acknowledged_at_};
+  // `done` keeps this operation alive for as long as the fetch can call it.
+  plan.on_acquired = [this](size_t bytes) {
+    request_->HoldForAnswer(request_->services().memory->answers.ChargeAnyway(bytes));
+  };
   ++parts_missing_;
   const std::shared_ptr<ShareFetchOperation> self = shared_from_this();
   fetch_ = broker.shares().Fetch(
@@ -160,7 +164,6 @@ void ShareFetchOperation::OnFetched(ShareService::FetchResults results) {
     results_[positions_[i]] = std::move(results[i]);
   }
   if (cannot_load && record_bytes_ == 0) request_->Throttle(kShareLoadThrottle);
-  request_->HoldForAnswer(request_->services().memory->answers.ChargeAnyway(record_bytes_));
   FinishPart();
 }
 
