@@ -114,10 +114,10 @@ std::vector<AcquiredRange> SharePartition::AcquireFrom(const ReadResult& read, O
 // fences it. A fetch with acknowledgements waits for such a write anyway. Other fetches need a
 // majority of the replicas to confirm the leader.
 void SharePartition::Confirm(AcquireRequest& request) {
-  if (Mutated(Mutation::kShareLeaderUnconfirmed)) {
+  if (Mutated(Mutation::kShareLeaderUnconfirmed) ||
+      (Mutated(Mutation::kShareEarlierWriteConfirms) && request.acknowledged_at)) {
     return std::move(request.confirmed)(absl::OkStatus());
   }
-  if (Mutated(Mutation::kShareEarlierWriteConfirms)) request.acknowledged_at = MonoTime::min();
   const auto ask_replicas = [partition = context_.partition,
                              &clock = context_.resources.env.clock](ShareStateWriter::Done done) {
     partition->ConfirmLeader(clock.Mono() + kConfirmTimeout, std::move(done));

@@ -112,7 +112,7 @@ void GroupCoordinator::DropTopic(const std::string& topic, const TopicId& id) {
       if (at->second.IsOf(id)) records.push_back(OffsetTombstone(name, at->first));
     }
   }
-  AppendInParts(std::move(records), [](absl::Status) {});
+  AppendInParts(std::move(records), [](const absl::Status&) {});
   DropShareStates([&id](const TopicId& other) { return other == id; });
 }
 
@@ -158,7 +158,7 @@ void GroupCoordinator::Expire() {
     if (all && group.empty() && !group.share) {  // Share groups never expire.
       over.push_back(name);
     } else {
-      AppendInParts(std::move(records), [](absl::Status) {});
+      AppendInParts(std::move(records), [](const absl::Status&) {});
     }
   }
   std::vector<std::string> without_rows;
@@ -167,7 +167,7 @@ void GroupCoordinator::Expire() {
     // A group has had members and no rows if all of its appends failed.
     (group->empty() && group->current() > 0 ? over : without_rows).push_back(name);
   }
-  for (const std::string& name : over) DeleteGroup(name, [](absl::Status) {});
+  for (const std::string& name : over) DeleteGroup(name, [](const absl::Status&) {});
   for (const std::string& name : without_rows) Settle(name);
   // A topic may have been deleted while no broker coordinated these groups.
   DropShareStates([topics = env_.topics()](const TopicId& id) { return !topics->NameOf(id); });
