@@ -80,6 +80,12 @@ TEST(FixedSeedsTest, TheOracleAcceptsATruncationDuringARestart) {
   EXPECT_EQ(sim::Run(options, false).failure, "");
 }
 
+// In this seed a broker is killed, starts, and stops before it has opened its unsynced logs.
+TEST(FixedSeedsTest, AMachineWithUnsyncedLogsStaysOnAfterAStop) {
+  SetLogLevel(LogLevel::kOff);
+  EXPECT_EQ(sim::Run(*Options::Draw(33657, "shares"), false).failure, "");
+}
+
 // The sums show that the schedules reach read-only replicas and recoveries.
 TEST(FixedSeedsTest, AClusterSurvivesTheLossOfAMajority) {
   SetLogLevel(LogLevel::kOff);

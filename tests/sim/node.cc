@@ -242,10 +242,12 @@ void SimNode::Close(Task stopped) {
                        env_.world.Trace(absl::StrCat("node ", id_.value(), " has stopped"));
                        if (!life_->pool.TakeJobs().empty())
                          env_.world.Fail("jobs are still running after the broker has stopped");
+                       // A stop flushes only the logs that are open.
+                       const bool flushed = !env_.has_unopened_writes(id_);
                        End(false);
                        Ended();
-                       // Nothing was left to be flushed: the machine may go off now.
-                       if (!MayGiveUp() && env_.world.Chance(0.3)) {
+                       // If nothing is left to be flushed, the machine may go off now.
+                       if (!MayGiveUp() && env_.world.Chance(0.3) && flushed) {
                          files_.Crash(env_.world.random());
                          kv_.Crash(0);
                          ++boots_;

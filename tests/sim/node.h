@@ -39,6 +39,7 @@ class SimNode final : public Endpoint {
     std::function<void(SimNode&, size_t shard)> between_tasks;
     std::function<void(NodeId, bool power)> on_ended;
     std::function<void(NodeId)> on_wiped;
+    std::function<bool(NodeId)> has_unopened_writes;  // See Oracle::HasUnopenedWrites.
     SentHook on_send;
     FakeZooKeeper& meeting_place;
   };

@@ -484,6 +484,14 @@ void Oracle::OnEnded(NodeId node, bool power) {
   }
 }
 
+bool Oracle::HasUnopenedWrites(NodeId node) const {
+  return std::ranges::any_of(views_, [&](const auto& entry) {
+    const auto& [replica, view] = entry;
+    return replica.first == node && !deleted_.contains(replica.second) && view.fresh &&
+           view.written > view.durable;
+  });
+}
+
 void Oracle::OnWiped(NodeId node) {
   ++disks_[node];
   declared_lost_.erase(node);

@@ -89,6 +89,8 @@ class Oracle {
   void OnSend(NodeId node, const GroupMessage& message, storage::KvStore& kv);
   // The process of `node` has ended; `power`: and so has its machine.
   void OnEnded(NodeId node, bool power);
+  // True if an earlier process of `node` left unsynced entries in a log that has not opened since.
+  bool HasUnopenedWrites(NodeId node) const;
 
   // The disk of `node` is gone: whatever comes back there is another member.
   void OnWiped(NodeId node);

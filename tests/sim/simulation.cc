@@ -116,6 +116,7 @@ class Simulation {
                      [this](SimNode& node, size_t shard) { BetweenTasks(node, shard); },
                      [this](NodeId node, bool power) { oracle_.OnEnded(node, power); },
                      [this](NodeId node) { oracle_.OnWiped(node); },
+                     [this](NodeId node) { return oracle_.HasUnopenedWrites(node); },
                      [this](NodeId from, const GroupMessage& message) { OnSend(from, message); },
                      meeting_place_};
     nodes_.push_back(std::make_unique<SimNode>(std::move(env), id));
