@@ -27,7 +27,7 @@ absl::Status ArgumentParser::Parse(std::span<const std::string> arguments) {
     if (accepts_options && argument == "--") {
       accepts_options = false;
     } else if (accepts_options && LooksLikeOption(argument)) {
-      RETURN_IF_ERROR(ReadOption(arguments));
+      RETURN_IF_ERROR(ReadOptions(arguments));
       continue;
     } else {
       RETURN_IF_ERROR(ReadPositional(argument));
@@ -67,11 +67,33 @@ const ArgumentParser::BoundOption* ArgumentParser::Find(std::string_view dashed)
   return allows_abbreviations_ && prefix_matches == 1 ? abbreviated : nullptr;
 }
 
-absl::Status ArgumentParser::ReadOption(std::span<const std::string>& rest) {
+absl::Status ArgumentParser::ReadOptions(std::span<const std::string>& rest) {
+  const std::string& typed = std::exchange(rest, rest.subspan(1)).front();
+  std::string argument = typed;
+  while (argument.size() > 2 && argument[1] != '-' && argument[2] != '=') {
+    const BoundOption* const flag = Find(argument.substr(0, 2));
+    if (flag == nullptr || !flag->spec.value.empty()) break;
+    if (argument.substr(1) == flag->spec.name) return Handle(*flag, "");
+    const std::string next = {'-', argument[2]};
+    const bool is_known = next != "--" && Find(next) != nullptr;
+    if (bool value = false; !is_known && Store(argument.substr(2), value).ok()) break;  // -etrue
+    RETURN_IF_ERROR(Handle(*flag, ""));
+    if (is_stopped_) return absl::OkStatus();
+    argument.erase(1, 1);
+    if (!is_known) {
+      return Fail(kUnexpectedArgument,
+                  fmt::format("unknown option '{}' in '{}'", argument.substr(0, argument.find('=')),
+                              typed.substr(0, typed.find('='))));
+    }
+  }
+  return ReadOption(argument, rest);
+}
+
+absl::Status ArgumentParser::ReadOption(const std::string& argument,
+                                        std::span<const std::string>& rest) {
   const auto take = [&]() -> const std::string& {
     return std::exchange(rest, rest.subspan(1)).front();
   };
-  const std::string& argument = take();
   const bool is_long = argument.starts_with("--");
   const std::string dashed = argument.substr(0, is_long ? argument.find('=') : 2);
   const BoundOption* const option = Find(dashed);

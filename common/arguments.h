@@ -5,6 +5,9 @@
 // option may appear anywhere after the subcommand that adds it, and any number of times. The
 // arguments after `--` are not options.
 //
+// Short flags may be combined, and may precede one option with a value: `-evn5` is `-e -v -n 5`.
+// A flag's own name is not a combination: if `-e` is `--end`, so is `-end`.
+//
 // Threads:   one.
 // Ownership: texts and bound variables must outlive the parser.
 // Errors:    parsing stops at the first error. Hint() then says how to correct it.
@@ -112,8 +115,10 @@ class ArgumentParser {
 
   // `dashed` is "--name" or "-n". Null if no option matches, or if an abbreviation is ambiguous.
   const BoundOption* Find(std::string_view dashed) const;
-  // Consumes the option at the front of `rest`, and its values.
-  absl::Status ReadOption(std::span<const std::string>& rest);
+  // Consumes the option or the combined options at the front of `rest`, and their values.
+  absl::Status ReadOptions(std::span<const std::string>& rest);
+  // Handles the single option in `argument`, and consumes its values from `rest`.
+  absl::Status ReadOption(const std::string& argument, std::span<const std::string>& rest);
   absl::Status Handle(const BoundOption& option, const std::string& value);
   absl::Status ReadPositional(const std::string& argument);
   absl::Status Fail(ExitCode code, const std::string& message, std::string hint = {});

@@ -60,6 +60,16 @@ def test_standard_input_may_begin_with_a_byte_order_mark(healthy):
     assert [(r["key"], r["value"]) for r in consumed(healthy, "marked")] == [("k", "하나"), ("k", "둘")]
 
 
+def test_short_flags_may_be_combined(healthy):
+    healthy.create_topic("flags", 1)
+    garam(healthy, "produce", "flags", "--key", "k", data=b"a\nb\n")
+    first, second = garam(healthy, "consume", "flags", "--end", "--verbose").splitlines(keepends=True)
+    assert garam(healthy, "consume", "flags", "-ev") == first + second
+    assert garam(healthy, "consume", "-vn", 1, "flags") == first
+    assert garam(healthy, "consume", "flags", "-end") == "a\nb\n"
+    garam(healthy, "consume", "flags", "-ex", code=2)
+
+
 def on_a_terminal(*arguments: str) -> bytes:
     """Runs garam on a pseudo-terminal and returns its output, which must fit the terminal's buffer."""
     ours, theirs = pty.openpty()

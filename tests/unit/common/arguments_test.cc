@@ -16,7 +16,8 @@ struct ExampleProgram {
     parser.Bind({"topic", "TOPIC", "The topic.", 't'}, topic);
     parser.Bind({"seed", "SEED", "The seed."}, seed);
     parser.Bind({"set", "KEY=VALUE", "A setting."}, settings);
-    parser.Bind({"json", "", "Print JSON."}, json);
+    parser.Bind({"json", "", "Print JSON.", 'j'}, json);
+    parser.Bind({"stats", "", "Print statistics.", 's'}, stats);
     parser.Add({"acks", "ACKS", "Only all."}, [](const std::string& value) {
       return value == "all" ? absl::OkStatus() : absl::OutOfRangeError("expected all");
     });
@@ -45,6 +46,7 @@ struct ExampleProgram {
   uint64_t seed = 0;
   std::vector<std::string> settings;
   bool json = false;
+  bool stats = false;
   double rate = 0;
   int16_t replicas = 0;
 };
@@ -86,6 +88,50 @@ TEST(ArgumentParserTest, AFlagMayHaveABooleanValue) {
   ASSERT_THAT(other.Parse({"--json", "--json=false"}), IsOk());
   EXPECT_FALSE(other.json);
   EXPECT_FALSE(ExampleProgram().Parse({"--json=perhaps"}).ok());
+}
+
+TEST(ArgumentParserTest, ShortFlagsMayBeCombined) {
+  for (const std::string argument : {"-js", "-sj", "-jjs"}) {
+    ExampleProgram program;
+    ASSERT_THAT(program.Parse({argument}), IsOk());
+    EXPECT_TRUE(program.json && program.stats) << argument;
+  }
+}
+
+TEST(ArgumentParserTest, TheLastOfCombinedOptionsMayHaveAValue) {
+  for (const std::vector<std::string>& arguments :
+       std::vector<std::vector<std::string>>{{"-jt", "s"}, {"-jts"}, {"-jt=s"}}) {
+    ExampleProgram program;
+    ASSERT_THAT(program.Parse(arguments), IsOk());
+    EXPECT_TRUE(program.json);
+    EXPECT_FALSE(program.stats);
+    EXPECT_EQ(program.topic, "s");
+  }
+}
+
+TEST(ArgumentParserTest, TheNameOrValueOfAFlagIsNotACombination) {
+  ExampleProgram program;
+  ASSERT_THAT(program.Parse({"-stats", "-json", "-j=true", "-jfalse"}), IsOk());
+  EXPECT_TRUE(program.stats);
+  EXPECT_FALSE(program.json);
+  EXPECT_EQ(program.topic, "");
+}
+
+TEST(ArgumentParserTest, RejectsInvalidCombinations) {
+  const auto error = [](const std::string& word) { return ExampleProgram().ErrorAndHint({word}); };
+  EXPECT_THAT(error("-jsx=1"), testing::StartsWith("unknown option '-x' in '-jsx' |"));
+  EXPECT_THAT(error("-j-stats"), testing::StartsWith("unknown option '--stats' in '-j-stats' |"));
+  EXPECT_EQ(error("-jt"), "--topic needs a value | Use --topic TOPIC.");
+}
+
+TEST(ArgumentParserTest, StopIgnoresTheRestOfACombination) {
+  ExampleProgram program;
+  program.parser.Add({"quit", "", "", 'q'}, [&](const std::string&) {
+    program.parser.Stop();
+    return absl::OkStatus();
+  });
+  ASSERT_THAT(program.Parse({"-qjx"}), IsOk());
+  EXPECT_FALSE(program.json);
 }
 
 TEST(ArgumentParserTest, AVectorCollectsAllValuesAndAScalarKeepsTheLast) {

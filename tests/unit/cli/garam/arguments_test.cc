@@ -14,6 +14,8 @@ using testing::HasSubstr;
 constexpr Option kOptions[] = {
     {.name = "count", .help = "", .type = Option::Type::kInteger, .value = "COUNT", .letter = 'c'},
     {.name = "set", .help = "", .type = Option::Type::kText, .is_repeatable = true},
+    {.name = "end", .help = "", .letter = 'e'},
+    {.name = "verbose", .help = "", .letter = 'v'},
 };
 constexpr Action kPots[] = {
     {.name = "fill", .words = "POT...", .options = kOptions},
@@ -58,6 +60,24 @@ TEST(GaramArgumentsTest, ValuesMayBeSeparateOrAttached) {
 TEST(GaramArgumentsTest, AFlagDoesNotIgnoreAValue) {
   EXPECT_THAT(ErrorOf({"look", "--json=false"}), HasSubstr("the option takes no value"));
   EXPECT_TRUE(Parse({"look", "--json=true"}).ok());
+}
+
+TEST(GaramArgumentsTest, ShortFlagsMayBeCombined) {
+  const auto parsed = Parse({"pot", "fill", "-evc", "3", "a"});
+  ASSERT_TRUE(parsed.ok()) << parsed.status();
+  EXPECT_TRUE(parsed->options.Has("end"));
+  EXPECT_TRUE(parsed->options.Has("verbose"));
+  EXPECT_EQ(parsed->options.Number("count"), 3);
+  EXPECT_THAT(parsed->options.words(), ElementsAre("a"));
+}
+
+TEST(GaramArgumentsTest, TheNameOrValueOfAFlagIsNotACombination) {
+  for (const std::string word : {"-verbose", "-vtrue", "-v=true"}) {
+    const auto parsed = Parse({"pot", "fill", "a", word});
+    ASSERT_TRUE(parsed.ok()) << parsed.status();
+    EXPECT_TRUE(parsed->options.Has("verbose")) << word;
+    EXPECT_FALSE(parsed->options.Has("end")) << word;
+  }
 }
 
 TEST(GaramArgumentsTest, TheLastValueWinsUnlessRepeatable) {
