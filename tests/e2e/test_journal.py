@@ -4,7 +4,7 @@ import pytest
 import kafka_wire as wire
 from cluster import PATIENCE
 from test_two_replicas import produce, stored
-from test_upgrade import RELEASES, broker_of
+from test_upgrade import RELEASES_0_1, RELEASES_SINCE_0_2, broker_of
 
 TOPIC = "journaled"
 
@@ -38,7 +38,15 @@ def test_a_start_replays_the_journal_and_a_stop_deletes_it(killed):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize("release", RELEASES_SINCE_0_2)
+def test_a_release_replays_the_journal(killed, release):
+    killed[1].program = broker_of(release)
+    killed.start()
+    assert stored(killed, TOPIC)[1:] == ["small"]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("release", RELEASES_0_1)
 def test_a_release_starts_only_after_the_journal_was_emptied(killed, release):
     broker = killed[1]
     broker.settings = {key: value for key, value in broker.settings.items() if "journal" not in key}

@@ -14,10 +14,13 @@ import pytest
 from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
 from confluent_kafka.admin import ConfigResource, ConfigSource
 
+import garam_tools
 import kafka_wire as wire
 import share_wire
-from cluster import PATIENCE, eventually
+from cluster import PATIENCE, eventually, lasting
+from copies import garam
 from schema_wire import call
+from secure import AUTHORIZER
 from test_failover import Scene, terminate
 from test_retention import admin_call
 from test_transactions import await_committed, read_all, transactional, write
@@ -26,9 +29,16 @@ from test_two_replicas import create, produce, stored
 STORED = pathlib.Path(__file__).parents[1] / "stored"
 RELEASES = sorted(path.name for path in STORED.iterdir())
 FIRST_RELEASE = "729dd57"  # It has no witnesses and no transactions.
+RELEASES_0_1 = [FIRST_RELEASE, "fe85069"]  # They have no ACLs, share groups, append journal or backups.
+RELEASES_SINCE_0_2 = [release for release in RELEASES if release not in RELEASES_0_1]
 WAIT = 30 * PATIENCE  # Seconds.
 PARTITIONS = 3
 GROUP = "readers"
+WITH_ACLS = {"authorizer.class.name": AUTHORIZER, "allow.everyone.if.no.acl.found": "true"}
+# The stored data is as old as its release.
+NO_EXPIRATION = {"log.retention.ms": -1, "offsets.retention.minutes": 2**31 - 1,
+                 "transactional.id.expiration.ms": 100 * 365 * 86_400_000}
+DESCRIBE_USERS = "kafka-configs --describe --entity-type users"
 
 # --- reading a cluster's contents -----------------------------------------------------------------
 
@@ -85,17 +95,76 @@ def log_start(cluster, topic, partition):
     return offset
 
 
+def output_of(cluster, command):
+    """Returns the sorted lines of a kafka-* command, with single spaces and without the column LEADER-EPOCH."""
+    name, *arguments = command.split()
+    ended = garam_tools.run_words(name, ["--bootstrap-server", cluster.bootstrap(), *arguments], seconds=2 * WAIT)
+    assert ended.code == 0, ended
+    rows = [line.split() for line in ended.out.splitlines() if line.strip()]
+    if rows and "LEADER-EPOCH" in rows[0]:
+        column = rows[0].index("LEADER-EPOCH")
+        rows = [row[:column] + row[column + 1:] for row in rows]
+    return sorted(" ".join(row) for row in rows)
+
+
+def check_commands(cluster, wanted):
+    """Waits until each command prints its lines, because any broker may respond."""
+    def differences():
+        return {command: found for command, lines in wanted.items() if (found := output_of(cluster, command)) != lines}
+
+    assert not lasting(differences, WAIT / PATIENCE), wanted
+
+
 # --- stored data of releases ----------------------------------------------------------------------
+
+
+def contents_of(release, end):
+    return json.loads(lzma.decompress((STORED / release / f"{end}.json.xz").read_bytes()))
+
+
+def unpack(release, name, directory):
+    with tarfile.open(STORED / release / f"{name}.tar.xz") as archive:
+        archive.extractall(directory)
+
+
+def settings_of(release):
+    return {} if release in RELEASES_0_1 else WITH_ACLS
 
 
 @pytest.mark.parametrize("end", ["stopped", "killed"])
 @pytest.mark.parametrize("release", RELEASES)
 def test_the_data_of_a_release_opens_completely(make_cluster, release, end):
-    wanted = json.loads(lzma.open(STORED / release / f"{end}.json.xz").read())
-    cluster = make_cluster()
-    with tarfile.open(STORED / release / f"{end}.tar.xz") as archive:
-        archive.extractall(cluster[1].data.parent)
+    wanted = contents_of(release, end)
+    cluster = make_cluster(3, {**settings_of(release), **NO_EXPIRATION})
+    unpack(release, end, cluster[1].data.parent)
     cluster.start()
+    check_topics_and_offsets(cluster, wanted)
+    if release in RELEASES_0_1:
+        check_share_groups(cluster, "orders")
+    else:
+        check_commands(cluster, wanted["commands"])
+        check_share_group_continues(cluster)
+    if release != FIRST_RELEASE:
+        check_transactions(cluster, wanted["transactions"])
+        cluster.leader("pair").kill()  # The witness lets the other replica continue.
+        check_next_offsets(cluster, "pair", wanted["records"]["pair"])
+
+
+@pytest.mark.parametrize("release", RELEASES_SINCE_0_2)
+def test_the_backup_of_a_release_restores_completely(make_cluster, release, tmp_path):
+    wanted = contents_of(release, "stopped")  # The cluster of which the backup was made.
+    cluster = make_cluster(3, WITH_ACLS).start()
+    unpack(release, "backup", tmp_path)
+    assert "The backup is intact" in garam(cluster, "backup", "--verify", tmp_path / "backup")
+    assert "set the password of user app again" in garam(cluster, "restore", tmp_path / "backup", "--acls")
+    check_topics_and_offsets(cluster, wanted)
+    # A backup has no passwords, quotas or aborted records.
+    check_commands(cluster, {**wanted["commands"], DESCRIBE_USERS: []})
+    check_transactions(cluster, {**wanted["transactions"], "aborted": []})
+    check_share_group_continues(cluster)
+
+
+def check_topics_and_offsets(cluster, wanted):
     for topic in {*wanted["configs"], *wanted["records"]}:
         cluster.wait_whole(topic, PARTITIONS)
 
@@ -111,11 +180,16 @@ def test_the_data_of_a_release_opens_completely(make_cluster, release, end):
         assert committed(cluster, group, "orders") == offsets, group
     assert {topic: own_configs(cluster, topic) for topic in wanted["configs"]} == wanted["configs"]
     check_next_offsets(cluster, "orders", wanted["records"]["orders"])
-    check_share_groups(cluster, "orders")
-    if release != FIRST_RELEASE:
-        check_transactions(cluster, wanted["transactions"])
-        cluster.leader("pair").kill()  # The witness lets the other replica continue.
-        check_next_offsets(cluster, "pair", wanted["records"]["pair"])
+
+
+def check_share_group_continues(cluster):
+    """The stored group receives the record at its start offset, and rejecting it adds a dead letter."""
+    start, _ = share_wire.offsets(cluster, "workers")["jobs", 0]
+    letters = read_all(cluster, "dlq.jobs")
+    with share_wire.ShareConsumer(cluster, "workers", ["jobs"]) as consumer:
+        assert min(consumer.join().receive("jobs").counts) == start
+        assert consumer.acknowledge("jobs", [(start, start, share_wire.REJECT)]) == wire.NONE
+        await_committed(cluster, "dlq.jobs", [*letters, b"job %d" % start])
 
 
 def enable_share_groups(broker):
@@ -172,9 +246,10 @@ def check_next_offsets(cluster, topic, rows):
 class Upgrade:
     """Replaces the binaries of a cluster under load, and changes the cluster's state after each step."""
 
-    def __init__(self, cluster, directory, with_transactions):
+    def __init__(self, cluster, directory, release):
         self.cluster = cluster
-        self.with_transactions = with_transactions
+        self.with_transactions = release != FIRST_RELEASE
+        self.with_users_and_share_groups = release in RELEASES_SINCE_0_2
         self.scene = Scene(cluster, "upgraded", 150, directory)
         self.topics = []
 
@@ -203,6 +278,20 @@ class Upgrade:
         eventually(lambda: self.commit(positions), WAIT / PATIENCE, f"offsets of {topic} are committed")
         if self.with_transactions:
             self.abort_and_commit(f"{topic}-transactional")
+        if self.with_users_and_share_groups:
+            self.add_user(topic)
+            self.accept_first_record(topic)
+
+    def add_user(self, name):
+        output_of(self.cluster, f"kafka-configs --alter --user {name} --add-config SCRAM-SHA-256=[password=secret]")
+        output_of(self.cluster, f"kafka-acls --add --allow-principal User:{name} --operation Read --topic private")
+
+    def accept_first_record(self, topic):
+        """The share group has the topic's name."""
+        share_wire.set_group_configs(self.cluster, topic, {"share.auto.offset.reset": "earliest"})
+        with share_wire.ShareConsumer(self.cluster, topic, [topic]) as consumer:
+            assert min(consumer.join().receive(topic).counts) == 4
+            assert consumer.acknowledge(topic, [(4, 4, share_wire.ACCEPT)]) == wire.NONE
 
     def abort_and_commit(self, topic):
         self.cluster.create_topic(topic, PARTITIONS)
@@ -227,6 +316,18 @@ class Upgrade:
             assert committed(self.cluster, GROUP, topic) == {str(p): 4 for p in range(PARTITIONS)}
             if self.with_transactions:
                 await_committed(self.cluster, f"{topic}-transactional", [b"visible"] * PARTITIONS)
+        if self.with_users_and_share_groups:
+            self.check_users_and_share_groups()
+
+    def check_users_and_share_groups(self):
+        check_commands(self.cluster, {
+            DESCRIBE_USERS: [f"SCRAM credential configs for user-principal '{name}' are SCRAM-SHA-256=iterations=4096"
+                             for name in self.topics],
+            "kafka-acls --list": [
+                *(f"(principal=User:{name}, host=*, operation=READ, permissionType=ALLOW)" for name in self.topics),
+                "Current ACLs for resource `ResourcePattern(resourceType=TOPIC, name=private, patternType=LITERAL)`:"]})
+        for topic in self.topics:
+            assert share_wire.offsets(self.cluster, topic)[topic, 0][0] == 5
 
 
 def broker_of(release):
@@ -262,7 +363,7 @@ def test_a_new_feature_needs_all_brokers_upgraded_and_then_prevents_rollback(mak
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize("release", RELEASES_0_1)
 def test_share_groups_need_all_brokers_upgraded_and_then_prevent_rollback(make_cluster, release):
     released = broker_of(release)
     cluster = make_cluster()
@@ -297,11 +398,11 @@ def test_share_groups_need_all_brokers_upgraded_and_then_prevent_rollback(make_c
 @pytest.mark.parametrize("release", RELEASES)
 def test_a_rolling_upgrade_and_rollback(make_cluster, release, tmp_path):
     released = broker_of(release)
-    cluster = make_cluster()
+    cluster = make_cluster(3, settings_of(release))
     for broker in cluster.brokers.values():
         broker.program = released
     cluster.start()
-    upgrade = Upgrade(cluster, tmp_path, with_transactions=release != FIRST_RELEASE)
+    upgrade = Upgrade(cluster, tmp_path, release)
     try:
         upgrade.scene.writers.wait_acks(0, 150)
         upgrade.change_state()

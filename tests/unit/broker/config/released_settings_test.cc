@@ -50,6 +50,7 @@ class ReleasedSettingsTest : public ConfigFixture {
 TEST_F(ReleasedSettingsTest, TheTablesAreRead) {
   EXPECT_GT(releases_["729dd57"].size(), 400U);
   EXPECT_GT(releases_["fe85069"].size(), 30U);
+  EXPECT_GT(releases_["72d49aba"].size(), 30U);
 }
 
 TEST_F(ReleasedSettingsTest, EachValueIsAcceptedAlone) {
