@@ -3,6 +3,8 @@
 #include <openssl/bn.h>
 #include <openssl/ec.h>
 
+#include <ctime>
+
 #include "common/tls/credentials.h"
 #include "common/tls/openssl.h"
 #include "common/tls/pkcs12.h"
@@ -73,10 +75,14 @@ bool AddExtensions(X509* certificate, X509* issuer, Purpose purpose) {
 bool SetSerialAndValidity(X509* certificate, const CertificateRequest& request) {
   constexpr int kSerialBits = 127;
   const Owned<BIGNUM, BN_free> serial(BN_new());
+  std::time_t now = std::time(nullptr);
+  const auto set = [&now](ASN1_TIME* time, std::chrono::seconds from_now) {
+    return X509_time_adj(time, from_now.count(), &now) != nullptr;
+  };
   return BN_rand(serial.get(), kSerialBits, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1 &&
          BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(certificate)) != nullptr &&
-         X509_gmtime_adj(X509_getm_notBefore(certificate), request.valid_from.count()) != nullptr &&
-         X509_gmtime_adj(X509_getm_notAfter(certificate), request.valid_until.count()) != nullptr;
+         set(X509_getm_notBefore(certificate), request.valid_from) &&
+         set(X509_getm_notAfter(certificate), request.valid_until);
 }
 
 // Returns a new key and its certificate, which is self-signed if `issuer` has no key.

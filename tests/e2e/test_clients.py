@@ -67,7 +67,7 @@ def test_librdkafka_writes_and_reads(healthy):
 
 
 def test_librdkafka_finds_offsets_by_time(healthy):
-    healthy.create_topic("by-time", 1)
+    healthy.create_topic("by-time", 1, configs={"retention.ms": "-1"})
     with healthy.connect_leader("by-time") as connection:
         for at in (1000, 2000, 3000):
             made = wire.batch([b"x"], timestamp=1_700_000_000_000 + at)

@@ -158,7 +158,7 @@ def test_ids_may_be_html_or_not_utf8(healthy, api, page):
 
 
 def test_previews_each_kind_of_reset(healthy, api):
-    healthy.create_topic("planned", 2)
+    healthy.create_topic("planned", 2, configs={"retention.ms": "-1"})
     for timestamp in 1000, 2000:
         produce(healthy, "planned", 0, 5, timestamp=timestamp)
     commit(healthy, "planner", "planned", {0: 6})

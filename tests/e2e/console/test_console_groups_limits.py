@@ -50,7 +50,7 @@ def test_the_pages_outlive_the_coordinator_and_the_majority(three, page):
 def test_a_thousand_groups_and_many_partitions(make_cluster, broker_settings, page):
     cluster = web_console.start(web_console.enable(make_cluster(1, broker_settings)))
     api = Api(cluster[1])
-    cluster.create_topic("wide", 120)
+    cluster.create_topic("wide", 120, configs={"retention.ms": "-1"})
     produce(cluster, "wide", 119, 1200, timestamp=1000)
     commit(cluster, "all", "wide", dict.fromkeys(range(120), 0))
     with cluster[1].connect() as connection:
