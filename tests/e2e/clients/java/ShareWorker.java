@@ -30,8 +30,13 @@ public final class ShareWorker {
         offsets.forEach((partition, confirmed) -> say("confirmed", partition.partition(), confirmed));
       }
     });
+    // Each poll that finds no records requests a fetch. If a response is just arriving, that fetch
+    // acquires more records, which the consumer buffers. A single first poll fetches only once.
+    Duration timeout = Duration.ofDays(1);
     while (true) {
-      for (var record : consumer.poll(Duration.ofMillis(200))) {
+      var records = consumer.poll(timeout);
+      timeout = Duration.ofMillis(200);
+      for (var record : records) {
         AcknowledgeType outcome = process(record);
         if (explicit) {
           consumer.acknowledge(record, outcome);
