@@ -12,11 +12,15 @@ import pytest
 from confluent_kafka.admin import AdminClient
 
 import client_programs
+import kafka_wire as wire
 from cluster import eventually
+from share_wire import call_coordinator
 
 WAIT = 60  # Seconds.
 SCRIPT = pathlib.Path(__file__).with_name("group_member.py")
 CLASSIC = {"session.timeout.ms": "6000", "heartbeat.interval.ms": "500"}
+# The default session timeout, for tests in which no member may expire while it restarts or finds a new coordinator.
+LONG_SESSION_MS = "45000"
 # The brokers set the times of the new protocol.
 CONSUMER = {"group.protocol": "consumer"}
 # The program that each client is, and what all of its members are given.
@@ -134,3 +138,14 @@ def awaits(cluster, group, topic, first, count):
 def describe(cluster, group):
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap()})
     return admin.describe_consumer_groups([group])[group].result(WAIT)
+
+
+def committed(cluster, group, topic):
+    """The group's committed offsets, by partition.
+
+    AdminClient.list_consumer_group_offsets would crash the process if the coordinator moved during the call
+    (https://github.com/confluentinc/librdkafka/issues/5040)."""
+    response = call_coordinator(cluster, group, "OffsetFetch", 7, group_id=group, topics=None)
+    assert response["error_code"] == wire.NONE, response
+    return {row["partition_index"]: row["committed_offset"]
+            for each in response["topics"] if each["name"] == topic for row in each["partitions"]}

@@ -6,7 +6,8 @@ import pytest
 import kafka_tools
 import kafka_wire as wire
 from cluster import eventually
-from group_members import WAIT, awaits, describe, members, produce  # noqa: F401 (a fixture)
+from group_members import LONG_SESSION_MS, WAIT, awaits, describe, members, produce  # noqa: F401 (a fixture)
+from share_wire import set_group_configs
 
 CLIENT = "librdkafka-consumer"
 
@@ -38,8 +39,7 @@ def test_three_share_and_a_killed_one_is_replaced(healthy, members):
 
 
 def test_a_killed_coordinator_costs_no_rebalance(make_cluster, broker_settings, members):
-    # On a loaded machine, librdkafka may need more than a short session to find the new coordinator.
-    three = make_cluster(3, broker_settings | {"group.consumer.session.timeout.ms": "45000"}).start()
+    three = make_cluster(3, broker_settings | {"group.consumer.session.timeout.ms": LONG_SESSION_MS}).start()
     three.create_topic("outlives", 3)
     group = members(CLIENT, three, "survivors", "outlives")
     for _ in range(3):
@@ -47,10 +47,12 @@ def test_a_killed_coordinator_costs_no_rebalance(make_cluster, broker_settings, 
     eventually(lambda: group.share(3) and all(m.partitions for m in group.all), WAIT, "they share")
     awaits(three, group, "outlives", 0, 100)
     before = [len(member.assignments) for member in group.all]
-    three[describe(three, "survivors").coordinator.id].kill()
+    described = describe(three, "survivors")
+    three[described.coordinator.id].kill()
     awaits(three, group, "outlives", 100, 300)
     assert [len(member.assignments) for member in group.all] == before
     assert group.share(3)
+    assert {m.member_id for m in describe(three, "survivors").members} == {m.member_id for m in described.members}
 
 
 def test_who_comes_back_reads_on(healthy, members):
@@ -68,6 +70,7 @@ def test_who_comes_back_reads_on(healthy, members):
 
 def test_a_static_member_comes_back_to_what_it_had(healthy, members):
     healthy.create_topic("static", 4)
+    set_group_configs(healthy, "static-group", {"consumer.session.timeout.ms": LONG_SESSION_MS})
     group = members(CLIENT, healthy, "static-group", "static")
     stays = group.add({"group.instance.id": "a"})
     goes = group.add({"group.instance.id": "b"})
@@ -96,6 +99,7 @@ def test_a_regular_expression_finds_topics_as_they_come(healthy, members):
     eventually(lambda: member.partitions == ["red-2-0", "red-2-1"], WAIT, "one is gone")
 
 
+@pytest.mark.extended
 def test_a_group_changes_its_protocol_member_by_member(healthy, members):
     healthy.create_topic("moved", 4)
     old = members("librdkafka", healthy, "movers", "moved")
@@ -121,6 +125,7 @@ def test_a_group_changes_its_protocol_member_by_member(healthy, members):
     assert "movers" in listed, listed
 
 
+@pytest.mark.extended
 def test_kafka_consumer_groups_shows_and_deletes(healthy, members):
     healthy.create_topic("shown", 2)
     group = members(CLIENT, healthy, "shown-group", "shown")

@@ -3,10 +3,9 @@ import signal
 
 import confluent_kafka
 import pytest
-from confluent_kafka.admin import AdminClient
 
 from cluster import PATIENCE, eventually
-from group_members import CLIENTS, Members, describe
+from group_members import CLIENTS, Members, committed, describe
 
 PARTITIONS = 3
 SESSION_MS = str(int(3000 * min(PATIENCE, 3)))
@@ -79,10 +78,7 @@ class Story:
         return floors, [len(member.records) for member in self.members.all]
 
     def offsets_of_coordinator(self):
-        admin = AdminClient({"bootstrap.servers": self.cluster.bootstrap()})
-        asked = confluent_kafka.ConsumerGroupTopicPartitions(self.members.group)
-        found = admin.list_consumer_group_offsets([asked])[self.members.group].result(WAIT)
-        return {part.partition: part.offset for part in found.topic_partitions}
+        return committed(self.cluster, self.members.group, self.topic)
 
 
 @pytest.fixture

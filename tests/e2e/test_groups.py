@@ -2,11 +2,13 @@
 import signal
 
 import pytest
+from confluent_kafka import ConsumerGroupTopicPartitions
+from confluent_kafka.admin import AdminClient
 
 import kafka_tools
 import kafka_wire as wire
 from cluster import eventually
-from group_members import WAIT, awaits, describe, members  # noqa: F401 (a fixture)
+from group_members import LONG_SESSION_MS, WAIT, awaits, describe, members  # noqa: F401 (a fixture)
 
 
 @pytest.fixture(scope="module")
@@ -30,7 +32,7 @@ def test_groups_are_independent_and_more_members_than_partitions_wait(healthy, m
 
 def test_a_killed_coordinator_costs_no_rebalance(three, members):
     three.create_topic("outlives", 3)
-    group = members("librdkafka", three, "survivors", "outlives")
+    group = members("librdkafka", three, "survivors", "outlives", {"session.timeout.ms": LONG_SESSION_MS})
     group.add()
     group.add()
     eventually(lambda: group.share(3) and all(m.partitions for m in group.all), WAIT, "they share")
@@ -47,7 +49,7 @@ def test_a_killed_coordinator_costs_no_rebalance(three, members):
 
 def test_a_static_member_comes_back_without_a_rebalance(healthy, members):
     healthy.create_topic("static", 2)
-    group = members("librdkafka", healthy, "static", "static")
+    group = members("librdkafka", healthy, "static", "static", {"session.timeout.ms": LONG_SESSION_MS})
     stays, goes = group.add({"group.instance.id": "a"}), group.add({"group.instance.id": "b"})
     eventually(lambda: group.share(2) and len(goes.partitions) == 1, WAIT, "they share")
     assignments, had = len(stays.assignments), goes.partitions
@@ -58,6 +60,7 @@ def test_a_static_member_comes_back_without_a_rebalance(healthy, members):
     assert len(stays.assignments) == assignments
 
 
+@pytest.mark.extended
 def test_offsets_go_with_their_topic(healthy, members):
     healthy.create_topic("short-lived", 1)
     group = members("librdkafka", healthy, "outlives-topic", "short-lived")
@@ -73,6 +76,19 @@ def test_offsets_go_with_their_topic(healthy, members):
     awaits(healthy, again, "short-lived", 0, 20)
 
 
+def test_the_admin_client_of_librdkafka_lists_offsets(make_cluster, broker_settings, members):
+    # The call crashes if the coordinator moves, which it cannot do with one broker.
+    cluster = make_cluster(1, broker_settings).start()
+    cluster.create_topic("listed", 1)
+    group = members("librdkafka", cluster, "readers", "listed")
+    group.add()
+    awaits(cluster, group, "listed", 0, 20)
+    eventually(lambda: group.committed() == {0: 20}, WAIT, "the commit")
+    admin = AdminClient({"bootstrap.servers": cluster.bootstrap()})
+    found = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions("readers")])["readers"].result(WAIT)
+    assert [(each.topic, each.partition, each.offset) for each in found.topic_partitions] == [("listed", 0, 20)]
+
+
 def offsets_of(cluster, group):
     """Kafka's own table: by partition, current offset, end and lag."""
     shown = kafka_tools.run("kafka-consumer-groups", cluster, "--describe", "--group", group)
@@ -80,6 +96,7 @@ def offsets_of(cluster, group):
     return {int(row[2]): tuple(row[3:6]) for row in rows}
 
 
+@pytest.mark.extended
 def test_kafka_consumer_groups_shows_resets_and_deletes(healthy, members):
     healthy.create_topic("shown", 2)
     group = members("librdkafka", healthy, "shown-group", "shown")
