@@ -18,6 +18,7 @@ def begin(cluster, name, topic, partitions=(0,)):
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap(), "transactional.id": name,
                                          "transaction.timeout.ms": 600_000})
     producer.init_transactions(WAIT)
+    cluster.wait_whole(STATE)  # The console needs all coordinators, and the producer has waited only for its own.
     producer.begin_transaction()
     for partition in partitions:
         producer.produce(topic, b"open", partition=partition)
