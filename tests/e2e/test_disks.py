@@ -1,6 +1,4 @@
 """Brokers whose disks have rotted while they were down, or fail and stall under them."""
-import time
-
 import pytest
 
 import kafka_wire as wire
@@ -196,14 +194,12 @@ def test_a_disk_that_stalls_changes_no_leader_and_holds_nobody_up(three, trace):
         return {p.index: p.epoch for p in three.metadata([TOPIC], node=1).topics[TOPIC].partitions}
 
     before = epochs()
-    trace(three[VICTIM], sync_delay=0.5, calls=syscalls.SYNCS)
-    took = []
+    # No sync returns while the trace runs, so a write that waited for this disk would time out.
+    stall = trace(three[VICTIM], sync_delay=3600, calls=syscalls.SYNCS)
     for number in range(RECORDS, RECORDS + 10):
         for partition in range(PARTITIONS):
-            began = time.monotonic()
             produce(three, partition, number)
-            took.append(time.monotonic() - began)
-    # Whoever waited for that disk would take half a second each time: a majority is quicker.
-    assert sorted(took)[len(took) // 2] < 0.5
+    stall.stop()
+    assert {call.is_done() for call in stall.calls()} == {False}
     assert epochs() == before
     three.wait_whole(TOPIC, PARTITIONS)
