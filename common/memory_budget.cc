@@ -66,8 +66,8 @@ void MemoryBudget::WakeWaiters() {
   // Outside the lock: an executor that has stopped destroys the charge at once.
   for (auto& [waiter, charge] : ready) {
     Executor& executor = *waiter.executor;
-    executor.Post([granted = std::move(waiter.granted), charge = std::move(charge)]() mutable {
-      std::move(granted)(std::move(charge));
+    executor.Post([granted = std::move(waiter.granted), held = std::move(charge)]() mutable {
+      std::move(granted)(std::move(held));
     });
   }
 }

@@ -38,7 +38,7 @@ void ClusterMetricsCollector::SendRequests(const Requests& requests,
   pending->timer = home().PostAt(env_.clock.Mono() + kResponseTimeout, finish);
   for (const auto& [node, request] : requests) {
     MetricsDone on_response = [this, pending, finish,
-                               node = node](absl::StatusOr<MetricsResponse> response) {
+                               node](absl::StatusOr<MetricsResponse> response) {
       if (response.ok()) pending->responses[node] = *std::move(response);
       if (--pending->missing > 0) return;
       home().Cancel(pending->timer);

@@ -74,8 +74,8 @@ void IncomingMemory::WakeWaiters() {
   // Outside the lock: an executor that has stopped destroys the share at once.
   for (auto& [waiter, share] : ready) {
     Executor& executor = *waiter.executor;
-    executor.Post([granted = std::move(waiter.granted), share = std::move(share)]() mutable {
-      std::move(granted)(std::move(share));
+    executor.Post([granted = std::move(waiter.granted), held = std::move(share)]() mutable {
+      std::move(granted)(std::move(held));
     });
   }
 }

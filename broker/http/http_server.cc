@@ -21,7 +21,6 @@ namespace {
 namespace asio = boost::asio;
 namespace http = boost::beast::http;
 
-constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 constexpr size_t kConnectionsMax = 2 * HttpGuard::kPendingLoginsMax;
 constexpr size_t kLargeBodiesMax = 8;
 constexpr size_t kAuditedPathBytesMax = 64;
@@ -236,7 +235,7 @@ asio::awaitable<HttpResponse> HttpServer::Ask(HttpRequest& request, HttpCaller c
       in_time->timer.cancel();
     });
   });
-  co_await pending->timer.async_wait(kAwait);
+  co_await pending->timer.async_wait(asio::as_tuple(asio::use_awaitable));
   co_return std::move(pending->response);
 }
 

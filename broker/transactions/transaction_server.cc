@@ -117,15 +117,14 @@ void ServeTransactions(const std::vector<Executor*>& executors, const Clock& clo
   }
   for (size_t shard = 0; shard < executors.size(); ++shard) {
     if (by_shard[shard].empty()) continue;
-    executors[shard]->Post(
-        [served, local = std::move(by_shard[shard]), deadline = clock.Mono() + kServeTimeout] {
-          for (const auto& [i, partition] : local) {
-            ServeOne(*partition, served->calls()[i], deadline,
-                     [served, i = i](TransactionCallResult result) {
-                       served->SetResult(i, std::move(result));
-                     });
-          }
-        });
+    executors[shard]->Post([served, local = std::move(by_shard[shard]),
+                            deadline = clock.Mono() + kServeTimeout] {
+      for (const auto& [i, partition] : local) {
+        ServeOne(
+            *partition, served->calls()[i], deadline,
+            [served, i](TransactionCallResult result) { served->SetResult(i, std::move(result)); });
+      }
+    });
   }
 }
 

@@ -5,17 +5,16 @@
 namespace garam::cli {
 
 std::span<const Option> CommonOptions() {
-  using Type = Option::Type;
   static constexpr Option kOptions[] = {
       {.name = "brokers",
        .help = "Bootstrap brokers; default: GARAM_BROKERS, or else 127.0.0.1:9092.",
-       .type = Type::kText,
+       .type = Option::Type::kText,
        .value = "HOST:PORT,...",
        .letter = 'b'},
       {.name = "command-config",
        .help = "A properties file with client settings, such as TLS and SASL; default: "
                "GARAM_COMMAND_CONFIG.",
-       .type = Type::kText,
+       .type = Option::Type::kText,
        .value = "FILE"},
       {.name = "json", .help = "Print JSON."},
       {.name = "help", .help = "Show this help.", .letter = 'h'},

@@ -285,7 +285,7 @@ void MetadataImage::FillVoters() {
   for (const auto& [node, broker] : candidates()) {
     if (voters_.size() >= wanted) return;
     const bool votes = std::any_of(voters_.begin(), voters_.end(),
-                                   [node = node](const auto& voter) { return voter.node == node; });
+                                   [node](const auto& voter) { return voter.node == node; });
     if (votes) continue;
     voters_.push_back({node, broker->incarnation, broker->control_address});
     members_index_ = applied_index_;

@@ -38,7 +38,7 @@ std::string MetadataImage::EncodeSnapshot() const {
     to.set_level(level);
   }
   for (const auto& [kind, all] : resource_configs_) {
-    all.ForEach([&snapshot, kind = kind](const std::string& name, const ConfigMap& configs) {
+    all.ForEach([&snapshot, kind](const std::string& name, const ConfigMap& configs) {
       *snapshot.add_resource_configs() = ToProto(kind, name, configs);
     });
   }

@@ -135,7 +135,7 @@ void ControlPlane::Adopt(int descriptor) {
 void ControlPlane::Stop() {
   if (std::exchange(stopped_, true)) return;
   for (auto& [node, peer] : peers_->TakeAll()) {
-    executor_.Post([peer = std::move(peer)] { peer->Close(); });
+    executor_.Post([ended = std::move(peer)] { ended->Close(); });
   }
   calls_->CancelAll();
   if (server_ != nullptr) server_->Shutdown(GrpcDeadline(Duration::zero()));

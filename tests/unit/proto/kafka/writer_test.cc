@@ -20,7 +20,7 @@ std::string Join(const std::vector<Bytes>& pieces) {
   return all;
 }
 
-std::string Message(const absl::Status& status) { return std::string(status.message()); }
+std::string WriteError(const absl::Status& status) { return std::string(status.message()); }
 
 // One partition with those records.
 FetchResponse ResponseWith(RecordsList records) {
@@ -102,7 +102,7 @@ TEST(WriterTest, FailsOnAFieldThatTheVersionCannotCarryNorIgnore) {
   EXPECT_TRUE(EncodeMessage(response, 10).ok());
   const absl::Status status = EncodeMessage(response, 9).status();
   EXPECT_EQ(ErrcOf(status), Errc::kUnsupportedVersion);
-  EXPECT_THAT(Message(status),
+  EXPECT_THAT(WriteError(status),
               HasSubstr("ProduceResponse v9: PartitionProduceResponse.current_leader"));
 }
 
