@@ -1,21 +1,18 @@
-"""The programs of clients/, built once for a checkout: clients that are not of Python.
+"""The programs of clients/, built once for all clones: clients that are not of Python.
 
 Each function returns the beginning of a command line. Beside them: older releases of kafka-python.
 """
 import functools
-import hashlib
-import json
 import os
 import pathlib
 import shutil
 import subprocess
 import sys
 
+import cache
 import kafka_jars
-from exclusive import exclusive
 
 SOURCES = pathlib.Path(__file__).parent / "clients"
-BUILT = kafka_jars.ROOT / "build" / "e2e-clients"
 # What kafka-clients needs beside itself.
 LIBRARIES = ("jackson-annotations", "jackson-core", "jackson-databind", "log4j-api", "log4j-core",
              "log4j-slf4j-impl", "lz4-java", "slf4j-api", "snappy-java", "zstd-jni")
@@ -27,7 +24,7 @@ COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.6.0:copy"
 
 
 def run(command, folder, settings=None):
-    assert shutil.which(command[0]), f"{command[0]} is missing: ./dev test installs it"
+    assert shutil.which(command[0]), f"{command[0]} is missing: ./dev extended installs it"
     ended = subprocess.run(command, cwd=folder, capture_output=True, text=True,
                            env={**os.environ, **(settings or {})})
     assert ended.returncode == 0, f"{' '.join(command)}:\n{ended.stdout}{ended.stderr}"
@@ -35,19 +32,9 @@ def run(command, folder, settings=None):
 
 def built(name, make):
     """The folder in which make(sources, folder) has built clients/NAME as it is now."""
-    sources, folder = SOURCES / name, BUILT / name
-    digest = hashlib.sha256()
-    for path in sorted(sources.iterdir()):
-        digest.update(path.name.encode() + path.read_bytes())
-    digest.update(json.dumps(OF_UI).encode() + kafka_jars.POM.read_bytes())
-    marker = folder / "complete"
-    with exclusive(folder):
-        if not (marker.exists() and marker.read_text() == digest.hexdigest()):
-            shutil.rmtree(folder, ignore_errors=True)
-            folder.mkdir(parents=True)
-            make(sources, folder)
-            marker.write_text(digest.hexdigest())
-    return folder
+    sources = SOURCES / name
+    entry = cache.entry(f"{name}-clients", *sorted(sources.iterdir()), kafka_jars.POM, pathlib.Path(__file__))
+    return cache.filled(entry, functools.partial(make, sources))
 
 
 def make_java(sources, folder):
@@ -69,7 +56,7 @@ def classes_of_ui(folder, ui):
 def make_go(sources, folder):
     # No other toolchain than the machine's.
     run(["go", "build", "-o", str(folder / "clients"), "."], sources,
-        {"GOTOOLCHAIN": "local", "GOFLAGS": "-mod=readonly", "CGO_ENABLED": "0"})
+        {"GOTOOLCHAIN": "local", "GOFLAGS": "-mod=readonly -buildvcs=false", "CGO_ENABLED": "0"})
 
 
 def make_js(sources, folder):
@@ -80,16 +67,8 @@ def make_js(sources, folder):
 
 def kafka_python(release: str) -> pathlib.Path:
     """What PYTHONPATH must name for a program to import that release of kafka-python."""
-    folder = BUILT / f"kafka-python-{release}"
-    with exclusive(folder):
-        if not folder.exists():
-            half = BUILT / f"{folder.name}.half"
-            shutil.rmtree(half, ignore_errors=True)
-            half.mkdir(parents=True)
-            run([sys.executable, "-m", "pip", "install", "--quiet", "--target", str(half),
-                 f"kafka-python=={release}"], half)
-            half.rename(folder)
-    return folder
+    install = [sys.executable, "-m", "pip", "install", "--quiet", "--target", ".", f"kafka-python=={release}"]
+    return cache.filled(cache.ROOT / f"kafka-python-{release}", functools.partial(run, install))
 
 
 @functools.cache

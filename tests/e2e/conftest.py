@@ -1,4 +1,6 @@
 """Fixtures of the end-to-end tests: clusters that show their logs when a test fails."""
+import os
+import shlex
 import signal
 
 import pytest
@@ -10,11 +12,31 @@ from kafka_broker import IS_KAFKA
 # Background jobs of a shell ignore SIGINT, and every client that is started here would inherit that.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
+# A test that has one of these as a parameter gets the marker `extended`.
+EXTENDED_CLIENTS = ("java", "java-consumer", "franz-go", "kafkajs")
+
+
+def pytest_itemcollected(item):
+    parameters = item.callspec.params.values() if hasattr(item, "callspec") else ()
+    if "chromium" in item.fixturenames or any(value in EXTENDED_CLIENTS for value in parameters):
+        item.add_marker(pytest.mark.extended)
+
 
 def pytest_collection_modifyitems(items):
     for item in items:
         if IS_KAFKA and item.get_closest_marker("garam_only"):
             item.add_marker(pytest.mark.skip(reason="Kafka behaves differently"))
+
+
+def pytest_terminal_summary(terminalreporter, config):
+    """Prints the command that repeats each failed test."""
+    reports = [*terminalreporter.getreports("failed"), *terminalreporter.getreports("error")]
+    settings = [f"{name}={shlex.quote(value)}" for name, value in os.environ.items() if name.startswith("GARAM")]
+    directory = os.path.relpath(config.rootpath)
+    if reports:
+        terminalreporter.section("to repeat")
+    for test in sorted({f"{directory}/{report.nodeid}" for report in reports}):
+        terminalreporter.line(" ".join([*settings, ".venv/bin/python -m pytest", shlex.quote(test)]))
 
 
 @pytest.hookimpl(hookwrapper=True)

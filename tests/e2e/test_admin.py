@@ -13,6 +13,8 @@ import kafka_tools
 import kafka_wire as wire
 from cluster import eventually
 
+pytestmark = pytest.mark.extended
+
 GET_TELEMETRY_SUBSCRIPTIONS, PUSH_TELEMETRY = 71, 72
 
 

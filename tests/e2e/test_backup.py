@@ -266,6 +266,7 @@ def write_backup(directory, topic, start, offsets, end, timestamp):
     (directory / "manifest.jsonl").write_text(f"{head}\n{body}")
 
 
+@pytest.mark.extended
 def test_clients_and_brokers_handle_large_offsets_and_gaps(make_cluster, broker_settings, directory):
     cluster = make_cluster(3, broker_settings).start()
     offsets, end, timestamp = [FAR + 5, FAR + 6, FAR + 2**33], FAR + 2**34, int(time.time() * 1000) - 60_000
@@ -305,5 +306,8 @@ def test_the_commands_of_the_manual(make_cluster, tmp_path):
         old.create_topic(topic, 3)
         copies.write(old, topic, 6, 3)
         copies.commit(old, "billing", topic, 1)
-    copies.play_page("docs/backup.md", tmp_path, old.bootstrap(), {"new1:9092": new.bootstrap()})
+    tomorrow = time.strftime("%Y-%m-%dT%H:%M", time.gmtime(time.time() + 86_400))
+    copies.play_page("docs/backup.md", tmp_path, old.bootstrap(),
+                     {"new1:9092": new.bootstrap(), "2030-01-30T12:00": tomorrow})
     copies.assert_same(old, new, "orders")
+    assert copies.read(old, "orders-old") == copies.read(old, "orders")

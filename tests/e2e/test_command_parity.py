@@ -207,6 +207,7 @@ PREPARATIONS = {"kafka-streams-application-reset": old_applications, "kafka-stre
 LONG = {"kafka-verifiable-consumer", "kafka-verifiable-producer"}
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("command", [pytest.param(name, marks=[pytest.mark.long] if name in LONG else [])
                                      for name in sorted(path.stem for path in CASES.glob("*.txt"))])
 def test_garams_commands_behave_like_kafkas(healthy, filled, tmp_path, command):

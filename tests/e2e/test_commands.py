@@ -145,7 +145,8 @@ def nothing(_):
     pass
 
 
-@pytest.mark.parametrize("tools", [kafka_tools, garam_tools], ids=lambda tools: tools.__name__)
+@pytest.mark.parametrize("tools", [pytest.param(kafka_tools, marks=pytest.mark.extended), garam_tools],
+                         ids=lambda tools: tools.__name__)
 @pytest.mark.parametrize("transcript, prepare", [
     ("topics", nothing), ("records", records), ("configs", records), ("cluster", nothing),
     ("groups", idle_group), ("active-group", active_group),
@@ -154,7 +155,9 @@ def nothing(_):
     ids=lambda value: value if isinstance(value, str) else "")
 def test_commands_answer_as_kafkas_brokers_make_them(make_cluster, tmp_path, transcript, prepare,
                                                          tools):
-    cluster = make_cluster(3, {"group.initial.rebalance.delay.ms": "0"}).start()
+    # Retention would delete the records, which have timestamps in 2023. "configs" shows the default and reads none.
+    retention = {} if prepare is nothing or transcript == "configs" else {"log.retention.ms": "-1"}
+    cluster = make_cluster(3, {"group.initial.rebalance.delay.ms": "0", **retention}).start()
     kept = prepare(cluster)
     wrong = differences(cluster, transcript, tmp_path, tools)
     if kept is not None:

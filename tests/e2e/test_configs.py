@@ -66,6 +66,7 @@ def segments(broker, topic):
     return sorted(path.name for path in broker.data.glob(f"{topic}-0.*/*.log"))
 
 
+@pytest.mark.extended
 def test_kafka_configs_alters_a_topic_that_is_being_written(healthy):
     topic = "altered"
     healthy.create_topic(topic, 1)
@@ -94,6 +95,7 @@ def test_kafka_configs_alters_a_topic_that_is_being_written(healthy):
     assert "Value must be at least 1048576" in refused
 
 
+@pytest.mark.extended
 def test_kafka_configs_sets_defaults_of_running_brokers(healthy):
     topic = "defaulted"
     healthy.create_topic(topic, 1)
@@ -149,6 +151,7 @@ def test_librdkafka_describes_and_alters(healthy):
         "Unknown topic config name: flush.sm, did you mean flush.ms?"
 
 
+@pytest.mark.extended
 def test_kafka_topics_adds_partitions(healthy):
     healthy.create_topic("grown", 2, replicas=2)
     write(healthy, "grown", 3, 10)
@@ -204,6 +207,7 @@ def test_configs_and_partitions_outlive_the_cluster(make_cluster):
     assert (shown.value, shown.source) == ("2000000", ConfigSource.DYNAMIC_BROKER_CONFIG.value)
 
 
+@pytest.mark.extended
 def test_kafka_topics_describes_in_pages(healthy):
     healthy.create_topic("paged", 7)
     shown = kafka_tools.run("kafka-topics", healthy, "--describe", "--topic", "paged",
@@ -211,6 +215,7 @@ def test_kafka_topics_describes_in_pages(healthy):
     assert sorted(int(n) for n in re.findall(r"Partition: (\d+)", shown)) == list(range(7))
 
 
+@pytest.mark.extended
 def test_a_reassignment_is_verified_and_its_throttles_cleared(healthy, tmp_path):
     healthy.create_topic("verified", 1)
     plan = tmp_path / "plan.json"

@@ -64,6 +64,7 @@ def run(command, cluster, *arguments, data=b""):
 READER = "--reader-property"
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("arguments, text, count", [
     ([], "하나\r\ntwo\n\nfour", 4),
     ([READER, "parse.key=true"], "".join(f"열쇠{n}\t{n}\n" for n in range(30)), 30),
@@ -171,7 +172,7 @@ def filled(shared):
     """Topics for the consumer tests, which do not write to them."""
     producer = confluent_kafka.Producer({"bootstrap.servers": shared.bootstrap()})
     for topic, partitions in (("read-me", 3), ("read-numbers", 1)):
-        shared.create_topic(topic, partitions)
+        shared.create_topic(topic, partitions, configs={"retention.ms": "-1"})
     for number in range(12):
         producer.produce("read-me", f"값 {number}" if number % 5 else None, f"열쇠{number}" if number % 4 else None,
                          partition=number % 3, timestamp=FIRST_TIME_MS + number,
@@ -188,6 +189,7 @@ NUMBERS = ["--topic", "read-numbers", "--from-beginning", "--max-messages", "4",
 ONE = ["--topic", "read-me", "--partition", "1"]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("arguments", [
     ["--topic", "read-me", *FROM],
     ["--topic", "read-me", *FROM, SHOW, "print.key=true", SHOW, "print.timestamp=true", SHOW, "print.partition=true",
@@ -226,6 +228,7 @@ def test_a_group_resumes_at_its_committed_offset(healthy):
     assert [read(1), read(2)] == [b"1\n", b"2\n3\n"]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_a_signal_stops_the_consumer_cleanly(healthy, number):
     topic = f"until-{number.name}"
@@ -398,6 +401,7 @@ GOLDEN = pathlib.Path(__file__).resolve().parents[1] / "golden" / "data"
 FORMATTERS = "org.apache.kafka.tools.consumer"
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("formatter, schemas, message, kind", [
     ("OffsetsMessageFormatter", "group_records", "OffsetCommit", 1),
     ("GroupMetadataMessageFormatter", "group_records", "GroupMetadata", 2),
@@ -433,6 +437,7 @@ def test_a_commit_is_found_in_the_offsets_topic(healthy):
     consumer.communicate(timeout=WAIT * PATIENCE)
 
 
+@pytest.mark.extended
 def test_a_config_file_may_be_utf_16(healthy, tmp_path):
     file = tmp_path / "client.properties"
     file.write_text("# 설정\r\nauto.offset.reset = earliest\r\ngroup.id=of-a-file\r\ngruop.id=x\r\n", "utf-16")
@@ -453,6 +458,7 @@ def shape(text):
     return re.sub(r"[\d:-]*\d(\.\d+)?", "#", re.sub(r"\d{4}-\d\d-\d\d [\d:]+", "#", text)).splitlines()
 
 
+@pytest.mark.extended
 def test_perf_tests_print_the_same_lines(healthy):
     for topic in ("perf-k", "perf-g"):
         healthy.create_topic(topic, 3)

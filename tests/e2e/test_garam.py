@@ -97,9 +97,10 @@ def test_a_command_uses_little_cpu_time(healthy):
 @pytest.mark.parametrize("shell, line, expected", [
     ("bash", 'COMP_LINE="garam topic describe "; COMP_POINT=${#COMP_LINE}; _garam; echo "${COMPREPLY[@]}"',
      "orders"),
-    ("zsh", "_describe() { print -l -- ${(P)2}; }; words=(garam topic describe ''); CURRENT=4; _garam",
-     "orders"),
-    ("fish", 'complete --do-complete "garam topic cre"', "create\tCreate topics."),
+    pytest.param("zsh",
+                 "_describe() { print -l -- ${(P)2}; }; words=(garam topic describe ''); CURRENT=4; _garam",
+                 "orders", marks=pytest.mark.extended),
+    pytest.param("fish", 'complete --do-complete "garam topic cre"', "create\tCreate topics.", marks=pytest.mark.extended),
 ])
 def test_shells_complete(healthy, tmp_path, shell, line, expected):
     run("topic create orders -p 3 --if-not-exists", healthy.bootstrap())

@@ -15,7 +15,8 @@ from transactional_producer import NEW_EPOCHS, WAIT, Producer
 TOPIC, STATE = "held", "__transaction_state"
 
 
-@pytest.mark.parametrize("tools", [kafka_tools, garam_tools], ids=["kafka's command", "garam's"])
+@pytest.mark.parametrize("tools", [pytest.param(kafka_tools, marks=pytest.mark.extended), garam_tools],
+                         ids=["kafka's command", "garam's"])
 def test_a_hanging_transaction_is_found_and_aborted(three: Cluster, tools: types.ModuleType) -> None:
     def command(*words: object) -> list[list[str]]:
         ended = tools.call("kafka-transactions", three.bootstrap(), *words, "--topic", TOPIC, "--partition", 0)

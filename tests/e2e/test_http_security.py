@@ -116,6 +116,7 @@ def test_a_bearer_token_identifies_its_user(make_cluster):
     assert [call(security, "/metrics", f"Bearer {token}")[0] for token in tokens] == [200, 403, 401, 401]
 
 
+@pytest.mark.extended
 def test_prometheus_scrapes_as_in_the_secured_compose_file(make_cluster, tmp_path):
     security = start(make_cluster, "SASL_SSL", "SASL_SSL")
     (tmp_path / "password").write_text("scrape-secret\n")

@@ -29,7 +29,8 @@ def with_each_release(*marks):
     """The marks are for the older ones."""
     return pytest.mark.parametrize("kafka_python", [
         pytest.param(None, id="newest"),
-        *(pytest.param(release, id=release, marks=marks) for release in client_programs.OLDER_KAFKA_PYTHON),
+        *(pytest.param(release, id=release, marks=[pytest.mark.extended, *marks])
+          for release in client_programs.OLDER_KAFKA_PYTHON),
     ], indirect=True)
 
 
@@ -131,6 +132,7 @@ def test_three_consumers_share_the_work_and_the_last_one_does_it_all(three, seco
 
 
 @with_each_release(pytest.mark.long)
+@pytest.mark.extended
 def test_what_cannot_be_parsed_goes_to_the_dead_letters(make_cluster, broker_settings, kafka_python):
     """The assignment of seed 000, and how it is looked at in the end."""
     cluster = make_cluster(1, broker_settings).start()
@@ -155,6 +157,7 @@ def test_what_cannot_be_parsed_goes_to_the_dead_letters(make_cluster, broker_set
         again.end(signal.SIGKILL)
 
 
+@pytest.mark.extended
 def test_one_broker_and_the_command_line(make_cluster, broker_settings):
     """Steps 1 and 2 of seed 001, and its clean-up."""
     cluster = make_cluster(1, {**broker_settings, "num.partitions": "1"}).start()
@@ -196,6 +199,7 @@ def test_what_is_written_is_read_from_the_beginning(make_cluster, broker_setting
 
 
 @with_each_release(pytest.mark.long)
+@pytest.mark.extended
 def test_user_activity_and_its_group(make_cluster, broker_settings, kafka_python):
     """Steps 3 and 4 of seed 001, and what it proposes to try."""
     cluster = make_cluster(1, {**broker_settings, "num.partitions": "1"}).start()

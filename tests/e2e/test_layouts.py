@@ -59,6 +59,7 @@ def assert_one_cluster(cluster, nodes, topic):
     assert kcat.consume(f"{HOST}:{cluster[nodes[-1]].port}", topic, "%s\n") == [str(node) for node in nodes]
 
 
+@pytest.mark.extended
 def test_brokers_wait_for_zookeeper_form_one_cluster_and_then_do_not_need_it(make_cluster, tmp_path, request):
     server = ZooKeeper(tmp_path / "zookeeper")
     request.addfinalizer(server.stop)
@@ -84,6 +85,7 @@ def test_brokers_wait_for_zookeeper_form_one_cluster_and_then_do_not_need_it(mak
     assert kcat.consume(f"{HOST}:{cluster[1].port}", "first", "%s\n") == ["1", "2", "3"]
 
 
+@pytest.mark.extended
 def test_topic_creation_in_a_new_cluster_waits_for_more_brokers(make_cluster, zookeeper):
     cluster = with_zookeeper(make_cluster(3), f"{zookeeper.address}/later")
     cluster[3].start()
@@ -95,6 +97,7 @@ def test_topic_creation_in_a_new_cluster_waits_for_more_brokers(make_cluster, zo
     assert health(cluster[1], "--wait", "30").code == 0
 
 
+@pytest.mark.extended
 def test_an_emptied_broker_waits_for_its_cluster_until_all_are_empty(make_cluster, zookeeper):
     cluster = with_zookeeper(make_cluster(2), f"{zookeeper.address}/emptied").start()
     for broker in cluster.brokers.values():
@@ -107,6 +110,7 @@ def test_an_emptied_broker_waits_for_its_cluster_until_all_are_empty(make_cluste
     assert_one_cluster(cluster, [1, 2], "again")
 
 
+@pytest.mark.extended
 def test_two_clusters_on_one_zookeeper_path_are_unhealthy(make_cluster, zookeeper):
     """An earlier release ignored ZooKeeper, so each of its brokers formed a separate cluster."""
     cluster = with_zookeeper(make_cluster(2), "")

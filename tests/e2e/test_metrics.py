@@ -60,6 +60,7 @@ def test_the_manual_lists_every_metric(scraped):
         assert set(re.findall(r"^# TYPE (\w+)", scrape(scraped, 1, path), re.M)) <= named
 
 
+@pytest.mark.extended
 def test_promtool_accepts_the_metrics(scraped):
     """The kafka_ metrics keep the names that existing dashboards use, even if promtool objects."""
     for path in ("/metrics", "/metrics/cluster"):
@@ -69,6 +70,7 @@ def test_promtool_accepts_the_metrics(scraped):
         assert [line for line in complaints if not line.startswith("kafka_")] == []
 
 
+@pytest.mark.extended
 def test_lag_matches_kafkas_tool(scraped):
     shown = kafka_tools.run("kafka-consumer-groups", scraped, "--describe", "--group", "reader")
     row = next(line.split() for line in shown.splitlines() if f" {TOPIC} " in line)

@@ -20,6 +20,8 @@ import share_wire as share
 import syscalls
 from cluster import HOST, Cluster, eventually, free_ports, program
 
+pytestmark = pytest.mark.extended
+
 ALERTS_TEST = pathlib.Path(__file__).parent / "alerts_test.yml"
 TOPIC = "watched"
 PARTITIONS = 6

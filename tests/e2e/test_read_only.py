@@ -160,6 +160,7 @@ def test_kafka_python_reads(survivor, group, isolation):
     assert sorted(values) == VALUES
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("isolation", ISOLATIONS)
 @pytest.mark.parametrize("way", [["--partition", 0], ["--command-property", "group.protocol=classic"],
                                  ["--command-property", "group.protocol=consumer"]],

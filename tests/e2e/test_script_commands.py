@@ -291,6 +291,7 @@ def batches_of(segment):
     return batches
 
 
+@pytest.mark.extended
 def test_dump_log_prints_a_running_brokers_segment_as_kafka_would(healthy, tmp_path):
     healthy.create_topic("dumped", 1)
     for codec in "none", "gzip", "snappy", "lz4", "zstd":

@@ -79,6 +79,7 @@ def start_from_init(cluster, directory, protocol):
     return printed
 
 
+@pytest.mark.extended
 def test_the_settings_that_init_prints_work(make_cluster, tmp_path):
     cluster = make_cluster(3)
     directory = tmp_path / "two words"
@@ -112,6 +113,7 @@ def test_the_settings_that_init_prints_work(make_cluster, tmp_path):
         assert "orders" in kafka_tools.run("kafka-topics", cluster, "--list", "--command-config", file)
 
 
+@pytest.mark.extended
 def test_a_renewed_certificate_is_loaded_and_an_issued_one_logs_in(make_cluster, tmp_path):
     cluster = make_cluster(1)
     directory = tmp_path / "secrets"
@@ -273,6 +275,7 @@ def test_the_console_producer_logs_in_with_single_properties(security, admin):
     "kafka-topics --describe --topic orders",
     "kafka-topics --list",
 ])
+@pytest.mark.extended
 def test_a_denial_prints_as_in_kafkas_commands(security, tmp_path, line):
     command, case = line.split(maxsplit=1)
     case += f" --command-config {security.properties_file('bob')}"

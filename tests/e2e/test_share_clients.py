@@ -36,6 +36,7 @@ def test_no_record_is_lost_or_returns_after_its_accept_when_a_worker_and_a_broke
         worker_command(client, three, "workers", "jobs", "max.poll.records=25", *settings))
 
 
+@pytest.mark.extended
 def test_java_acquires_one_record_of_a_batch_and_renews_its_lock(healthy):
     healthy.create_topic("renewed", 1)
     share_wire.set_group_configs(healthy, "renewing", {
@@ -54,6 +55,7 @@ def test_java_acquires_one_record_of_a_batch_and_renews_its_lock(healthy):
         assert set(worker.counts_of("slow")) == {1}
 
 
+@pytest.mark.extended
 def test_java_admin_changes_a_share_group_only_while_it_is_empty(healthy):
     healthy.create_topic("administered", 1)
     share_wire.set_group_configs(healthy, "admins", FROM_EARLIEST)

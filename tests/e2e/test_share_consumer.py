@@ -65,6 +65,7 @@ def running(cluster, *arguments):
             process.kill()
 
 
+@pytest.mark.extended
 def test_prints_what_kafkas_console_share_consumer_prints(healthy):
     healthy.create_topic("printed", 1)
     producer = confluent_kafka.Producer({"bootstrap.servers": healthy.bootstrap(), "compression.type": "zstd"})
@@ -181,6 +182,7 @@ def test_follows_a_partition_when_its_leader_and_bootstrap_server_fails(three, f
         assert process.wait(WAIT) == 0
 
 
+@pytest.mark.extended
 def test_the_perf_test_prints_kafkas_lines(healthy):
     outputs = []
     for name, tool in ("perf-k", kafka_tools), ("perf-g", garam_tools):

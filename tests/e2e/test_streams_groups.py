@@ -124,6 +124,7 @@ GROUP TOPIC PARTITION OFFSET-LAG
 """
 
 
+@pytest.mark.extended
 def test_commands_show_a_streams_group(make_cluster: Callable[..., Cluster], broker_settings: dict[str, int]) -> None:
     cluster = make_cluster(3, broker_settings).start()
     cluster.create_topic("lines", 3)

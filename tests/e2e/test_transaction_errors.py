@@ -90,12 +90,14 @@ def test_a_misuse_has_kafkas_error(healthy: Cluster, misuse: str) -> None:
     assert errors == (codes if isinstance(codes, tuple) else (codes,) * len(GENERATIONS))
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("steps", JAVA_MISUSES)
 def test_the_java_producer_fails_as_on_kafka(healthy: Cluster, steps: str) -> None:
     timeout_ms, failure = JAVA_MISUSES[steps]
     assert failure_in_java(healthy, steps, timeout_ms).startswith(failure)
 
 
+@pytest.mark.extended
 def test_the_java_producer_fails_after_its_id_expires(make_cluster: Callable[..., Cluster]) -> None:
     cluster = make_cluster(1, {"transactional.id.expiration.ms": 100,
                                "transaction.remove.expired.transaction.cleanup.interval.ms": 100}).start()

@@ -202,6 +202,7 @@ def test_kafka_python_commits_and_aborts(healthy):
     consumer.close()
 
 
+@pytest.mark.extended
 def test_a_thousand_producers_commit_at_once(healthy):
     healthy.create_topic("crowd", 3)
     subprocess.run([*client_programs.go("crowd"), healthy.bootstrap(), "crowd", "1000"], check=True)

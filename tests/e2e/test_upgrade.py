@@ -15,6 +15,7 @@ from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
 from confluent_kafka.admin import ConfigResource, ConfigSource
 
 import garam_tools
+import group_members
 import kafka_wire as wire
 import share_wire
 from cluster import PATIENCE, eventually, lasting
@@ -77,9 +78,7 @@ def latest(rows):
 
 
 def committed(cluster, group, topic):
-    found = admin_call(cluster, "list_consumer_group_offsets", [ConsumerGroupTopicPartitions(group)])
-    return {str(position.partition): position.offset
-            for position in found.topic_partitions if position.topic == topic}
+    return {str(partition): offset for partition, offset in group_members.committed(cluster, group, topic).items()}
 
 
 def own_configs(cluster, topic):
