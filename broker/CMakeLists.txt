@@ -2,16 +2,13 @@ add_subdirectory(asio)
 
 # The registry of configuration keys, and the broker and topic configurations parsed with it.
 garam_library(garam_config
-  SOURCES
-    config/broker_config.cc config/config_broker_options.cc config/config_cluster.cc
-    config/config_console.cc
-    config/config_foreign_keys.cc config/config_image_security.cc config/config_listener_keys.cc
-    config/config_security.cc config/config_security_options.cc config/dynamic_tls.cc
-    config/config_group_options.cc config/config_listeners.cc config/config_option.cc
-    config/config_registry.cc config/config_running_options.cc config/config_sources.cc
-    config/config_topic_options.cc config/config_view.cc config/dynamic_config.cc
-    config/peer_security.cc config/throttled_replicas.cc config/topic_config_parse.cc
-    config/config_share_options.cc config/group_bounds.cc config/share_config.cc
+  COLD config/broker_config.cc config/config_broker_options.cc config/config_cluster.cc config/config_console.cc
+       config/config_foreign_keys.cc config/config_group_options.cc config/config_image_security.cc
+       config/config_listener_keys.cc config/config_listeners.cc config/config_option.cc config/config_registry.cc
+       config/config_running_options.cc config/config_security.cc config/config_security_options.cc
+       config/config_share_options.cc config/config_sources.cc config/config_topic_options.cc config/config_view.cc
+       config/dynamic_config.cc config/dynamic_tls.cc config/group_bounds.cc config/peer_security.cc
+       config/share_config.cc config/throttled_replicas.cc config/topic_config_parse.cc
   DEPS garam_common garam_metadata absl::strings garam_sasl garam_tls)
 
 # The parts that the gateway and the HTTP server share with the core. They use no threads and no I/O.

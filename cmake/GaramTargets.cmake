@@ -1,62 +1,118 @@
-# garam_precompiled(name HEADERS… DEPS…): precompiles the headers for all libraries and tests that are
+# The functions that define libraries, programs and tests. docs/design/build.md gives the reasons.
+
+# garam_precompiled(name [HEADERS…] [DEPS…]): precompiles the common headers and HEADERS for all targets that are
 # defined later in this directory or below. They must use the same compiler options. Do not list Garam's
 # own headers: every change to them would recompile everything.
 function(garam_precompiled name)
   cmake_parse_arguments(ARG "" "" "HEADERS;DEPS" ${ARGN})
   file(CONFIGURE OUTPUT ${name}.cc CONTENT "")
-  add_library(${name} OBJECT ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc)
-  target_precompile_headers(${name} PRIVATE ${ARG_HEADERS})
-  target_link_libraries(${name} PRIVATE ${ARG_DEPS})
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc)
+  target_precompile_headers(${name} PRIVATE
+    <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <cstdint> <deque> <filesystem> <fstream>
+    <functional> <future> <limits> <list> <map> <memory> <mutex> <optional> <random> <set> <span> <string>
+    <string_view> <thread> <utility> <variant> <vector>
+    <absl/container/btree_map.h> <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h>
+    <absl/functional/any_invocable.h> <absl/status/statusor.h> <absl/strings/str_cat.h> <absl/strings/str_join.h>
+    <absl/strings/str_split.h> <boost/json/value.hpp> <fmt/format.h> <fmt/ranges.h>
+    <google/protobuf/extension_set.h> <google/protobuf/message.h> ${ARG_HEADERS})
+  target_link_libraries(${name} PRIVATE absl::statusor Boost::headers fmt::fmt protobuf::libprotobuf ${ARG_DEPS})
   set(GARAM_PRECOMPILED ${name} PARENT_SCOPE)
 endfunction()
 
-set(GARAM_COMMON_HEADERS
-  HEADERS <algorithm> <array> <atomic> <chrono> <cstdint> <deque> <functional> <limits> <map> <memory> <mutex>
-          <optional> <set> <span> <string> <string_view> <utility> <variant> <vector>
-          <absl/container/flat_hash_map.h> <absl/functional/any_invocable.h>
-          <absl/status/statusor.h> <absl/strings/str_cat.h> <fmt/format.h>
-  DEPS absl::any_invocable absl::flat_hash_map absl::statusor absl::strings fmt::fmt)
-# GCC 14 refuses a header that was precompiled at another optimization level.
-garam_precompiled(garam_o1_headers ${GARAM_COMMON_HEADERS})
-target_compile_options(garam_o1_headers PRIVATE $<$<CONFIG:Release>:-O1>)
-garam_precompiled(garam_headers ${GARAM_COMMON_HEADERS})
+garam_precompiled(garam_cold_headers)
+target_compile_options(garam_cold_headers PRIVATE -O0)
+garam_precompiled(garam_headers)
 
-# Larger batches compile faster from scratch, and slower after a change to one source.
-set(GARAM_BATCH_SIZE 24 CACHE STRING "How many sources of a target are compiled together")
-
-# Compiles a target as a unity build, which takes a third as long. Names in unnamed namespaces must
-# therefore be unique within the target.
-function(garam_compile_together name)
-  set_target_properties(${name} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${GARAM_BATCH_SIZE})
+function(garam_use_precompiled name)
   target_precompile_headers(${name} REUSE_FROM ${GARAM_PRECOMPILED})
   # The compiler rejects a precompiled header if a macro that it was built with is not defined.
   target_compile_definitions(${name} PRIVATE $<TARGET_PROPERTY:${GARAM_PRECOMPILED},COMPILE_DEFINITIONS>)
 endfunction()
 
-# garam_library(name SOURCES… DEPS…): one module as a static library.
-function(garam_library name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
-  add_library(${name} STATIC ${ARG_SOURCES})
+# garam_compile_together(name FILES…): adds the files to a target, and compiles its sources as one unit. Names in
+# unnamed namespaces must therefore be unique within the target. CMake's UNITY_BUILD would write absolute paths,
+# with which another clone cannot use the compiler cache.
+function(garam_compile_together name)
+  set(includes "")
+  foreach(file ${ARGN})
+    cmake_path(ABSOLUTE_PATH file NORMALIZE)
+    target_sources(${name} PRIVATE ${file})  # The build generates some of them first.
+    if(file MATCHES "\\.cc$")
+      set_source_files_properties(${file} PROPERTIES HEADER_FILE_ONLY ON)
+      string(REPLACE "${CMAKE_BINARY_DIR}/generated/" "" file "${file}")
+      if(IS_ABSOLUTE "${file}")
+        cmake_path(RELATIVE_PATH file BASE_DIRECTORY ${CMAKE_SOURCE_DIR})
+      endif()
+      string(APPEND includes "#include \"${file}\"\n")
+    endif()
+  endforeach()
+  file(CONFIGURE OUTPUT ${name}.unity.cc CONTENT "${includes}")
+  target_sources(${name} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${name}.unity.cc)
   target_include_directories(${name} PUBLIC ${CMAKE_SOURCE_DIR})
+  garam_use_precompiled(${name})
+endfunction()
+
+# Puts the library's optimized objects before all archives in each garam_program that uses it. The linker keeps
+# the first copy of an inline function, and that must not be the copy of a cold source.
+function(garam_link_first name)
+  target_link_libraries(${name} INTERFACE "$<$<BOOL:$<TARGET_PROPERTY:GARAM_PROGRAM>>:$<TARGET_OBJECTS:${name}>>")
+endfunction()
+
+# garam_cold_unit(library FILES…): compiles the files as a second unit of the library.
+function(garam_cold_unit library)
+  set(name ${library}_cold)
+  add_library(${name} OBJECT)
+  target_include_directories(${name} PRIVATE $<TARGET_PROPERTY:${library},INCLUDE_DIRECTORIES>)
+  target_compile_definitions(${name} PRIVATE $<TARGET_PROPERTY:${library},COMPILE_DEFINITIONS>)
+  if(NOT GARAM_OPTIMIZE_COLD)
+    target_compile_options(${name} PRIVATE -O0)
+    set(GARAM_PRECOMPILED garam_cold_headers)
+  endif()
+  garam_compile_together(${name} ${ARGN})
+  target_sources(${library} PRIVATE $<TARGET_OBJECTS:${name}>)
+endfunction()
+
+# garam_library(name [SOURCES…] [COLD…] [DEPS…]): one module as a static library. COLD lists the sources that do
+# not run for each record or batch; the preset `release` does not optimize them. A file in both lists is optimized.
+function(garam_library name)
+  cmake_parse_arguments(ARG "" "" "SOURCES;COLD;DEPS" ${ARGN})
+  list(REMOVE_ITEM ARG_COLD ${ARG_SOURCES})
+  add_library(${name} STATIC)
   target_link_libraries(${name} PUBLIC ${ARG_DEPS})
-  garam_compile_together(${name})
+  set_property(TARGET ${name} PROPERTY GARAM_SOURCES ${ARG_SOURCES} ${ARG_COLD})
+  if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
+    garam_compile_together(${name} ${ARG_SOURCES} ${ARG_COLD})
+    return()
+  endif()
+  garam_compile_together(${name} ${ARG_SOURCES})
+  garam_link_first(${name})
+  if(ARG_COLD)
+    garam_cold_unit(${name} ${ARG_COLD})
+    target_link_libraries(${name}_cold PRIVATE ${ARG_DEPS})
+  endif()
+endfunction()
+
+# garam_program(name [SOURCES…] DEPS…)
+function(garam_program name)
+  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
+  add_executable(${name})
+  set_property(TARGET ${name} PROPERTY GARAM_PROGRAM ON)
+  target_link_libraries(${name} PRIVATE ${ARG_DEPS})
+  garam_compile_together(${name} ${ARG_SOURCES})
 endfunction()
 
 # garam_mutated(name DEPS…): a copy of the library `name`, called `name`_mutated, with the
 # switches of common/mutation.h compiled in. Only the simulator uses it.
 function(garam_mutated name)
   cmake_parse_arguments(ARG "" "" "DEPS" ${ARGN})
-  get_target_property(sources ${name} SOURCES)
+  get_target_property(sources ${name} GARAM_SOURCES)
   get_target_property(directory ${name} SOURCE_DIR)
   list(TRANSFORM sources PREPEND ${directory}/)
-  add_library(${name}_mutated STATIC EXCLUDE_FROM_ALL ${sources})
-  target_include_directories(${name}_mutated PUBLIC ${CMAKE_SOURCE_DIR})
+  add_library(${name}_mutated STATIC EXCLUDE_FROM_ALL)
   target_compile_definitions(${name}_mutated PUBLIC GARAM_MUTATIONS)
   target_link_libraries(${name}_mutated PUBLIC ${ARG_DEPS})
-  set(GARAM_PRECOMPILED garam_o1_headers)
-  garam_compile_together(${name}_mutated)
+  garam_compile_together(${name}_mutated ${sources})
   # These run for a few seconds only, so compile time matters more than speed.
-  set_target_properties(${name}_mutated PROPERTIES UNITY_BUILD_BATCH_SIZE 100)
   target_compile_options(${name}_mutated PRIVATE $<$<CONFIG:Release>:-O1>)
 endfunction()
 
@@ -75,11 +131,10 @@ add_custom_target(threads_tests)
 # TOOLS: tools_tests builds it instead of unit_tests. SLOW: ctest starts it before the others.
 function(garam_test name)
   cmake_parse_arguments(ARG "THREADS;TOOLS;SLOW" "" "SOURCES;DEPS" ${ARGN})
-  add_executable(${name} EXCLUDE_FROM_ALL ${ARG_SOURCES})
-  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})
-  target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gmock GTest::gtest_main)
-  garam_compile_together(${name})
-  add_test(NAME ${name} COMMAND ${name})
+  garam_program(${name} SOURCES ${ARG_SOURCES} DEPS ${ARG_DEPS} GTest::gmock GTest::gtest_main)
+  set_property(TARGET ${name} PROPERTY EXCLUDE_FROM_ALL ON)
+  # Tests name their data relative to this directory, so that their objects are equal in every clone.
+  add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set(labels unit)
   if(ARG_TOOLS)
     set(labels tools)

@@ -18,10 +18,8 @@ garam_library(garam_metrics
   DEPS garam_common)
 target_link_libraries(garam_metrics PRIVATE prometheus-cpp::core)
 
-# Boost.JSON, for the command-line tools and the HTTP server. Neither needs it fully optimized.
-add_library(garam_boost_json STATIC boost_json.cc)
-target_link_libraries(garam_boost_json PUBLIC Boost::headers)
-target_compile_options(garam_boost_json PRIVATE $<$<CONFIG:Release>:-O1>)
+# Boost.JSON, for the command-line tools and the HTTP server.
+garam_library(garam_boost_json SOURCES boost_json.cc DEPS Boost::headers)
 
 add_subdirectory(sasl)
 add_subdirectory(tls)

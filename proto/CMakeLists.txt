@@ -21,6 +21,8 @@ add_library(garam_proto STATIC ${messages})
 target_include_directories(garam_proto SYSTEM PUBLIC ${generated})
 target_link_libraries(garam_proto PUBLIC protobuf::libprotobuf)
 target_compile_options(garam_proto PRIVATE -w)
+garam_use_precompiled(garam_proto)
+garam_link_first(garam_proto)
 
 set(out ${generated}/proto/control.grpc.pb)
 add_custom_command(
@@ -29,7 +31,6 @@ add_custom_command(
           --plugin=protoc-gen-grpc=${grpc_plugin} proto/control.proto
   DEPENDS ${CMAKE_SOURCE_DIR}/proto/control.proto
   WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM)
-add_library(garam_control_proto STATIC ${out}.cc ${out}.h)
-target_link_libraries(garam_control_proto PUBLIC garam_proto gRPC::grpc++_unsecure)
+garam_library(garam_control_proto SOURCES ${out}.cc ${out}.h DEPS garam_proto gRPC::grpc++_unsecure)
 target_compile_options(garam_control_proto PRIVATE -w)
 add_subdirectory(kafka)

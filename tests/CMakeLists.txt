@@ -3,6 +3,7 @@ if(GARAM_ASAN)
   add_compile_options(-fno-sanitize=undefined)
 endif()
 add_subdirectory(sim)
+add_subdirectory(nemesis)
 # Hostile bytes are for sanitizers to judge.
 if(GARAM_ASAN OR GARAM_FUZZ)
   add_subdirectory(fuzz)
@@ -11,18 +12,14 @@ endif()
 if(NOT GARAM_TSAN AND NOT GARAM_FUZZ)
   add_compile_options(-O0)
 endif()
-garam_precompiled(garam_test_headers
-  HEADERS <gmock/gmock.h> <gtest/gtest.h> <absl/container/flat_hash_map.h> <absl/functional/any_invocable.h>
-          <absl/status/statusor.h> <absl/strings/str_cat.h>
-  DEPS GTest::gmock absl::any_invocable absl::flat_hash_map absl::statusor absl::strings)
+garam_precompiled(garam_test_headers HEADERS <gmock/gmock.h> <gtest/gtest.h> DEPS GTest::gmock)
 add_compile_definitions(GTEST_HAS_PTHREAD=1)  # As that header has it, for libraries without GoogleTest.
 foreach(module common proto/kafka storage raft coordinator broker cli bench)
   add_subdirectory(unit/${module} EXCLUDE_FROM_ALL)
 endforeach()
 add_subdirectory(golden EXCLUDE_FROM_ALL)
-add_subdirectory(nemesis)
 
-# The checks of the tree itself; ./dev test runs them first, by hand.
+# The checks of the tree itself; ./dev check runs them first, by hand.
 add_test(NAME layering COMMAND python3 ${CMAKE_SOURCE_DIR}/cmake/checks/check_layering.py)
 add_test(NAME function_length COMMAND python3 ${CMAKE_SOURCE_DIR}/cmake/checks/check_functions.py)
 add_test(NAME checks_selftest COMMAND python3 ${CMAKE_SOURCE_DIR}/cmake/checks/selftest.py)

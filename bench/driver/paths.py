@@ -4,7 +4,7 @@ import pathlib
 import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-BUILD = ROOT / "build" / "release"
+BUILD = ROOT / "build" / "optimized"
 GENERATOR = BUILD / "bench" / "garam-bench"
 FLOOR = BUILD / "bench" / "floor-bench"
 LIBRDKAFKA_LOAD = BUILD / "bench" / "librdkafka-bench"

@@ -1,10 +1,12 @@
-add_executable(garamd broker_process.cc command_line.cc config_page.cc heap_trim.cc idle_metrics.cc machine_facts.cc main.cc process_events.cc)
-target_link_libraries(garamd PRIVATE garam_broker garam_console garam_gateway garam_control garam_http garam_replication
-                      garam_zookeeper absl::synchronization)
-garam_compile_together(garamd)
-target_compile_definitions(garamd PRIVATE GARAM_VERSION="${PROJECT_VERSION}")
+garam_library(garam_app
+  COLD broker_process.cc command_line.cc config_page.cc heap_trim.cc idle_metrics.cc machine_facts.cc main.cc
+       process_events.cc
+  DEPS garam_broker garam_console garam_gateway garam_control garam_http garam_replication garam_zookeeper
+       absl::synchronization)
+garam_program(garamd DEPS garam_app)
+target_compile_definitions(garam_app PRIVATE GARAM_VERSION="${PROJECT_VERSION}")
 if(NOT (GARAM_ASAN OR GARAM_TSAN OR GARAM_FUZZ))
   # Sanitizers have their own allocators.
-  target_link_libraries(garamd PRIVATE PkgConfig::TCMALLOC)
-  target_compile_definitions(garamd PRIVATE GARAM_TCMALLOC)
+  target_link_libraries(garam_app PRIVATE PkgConfig::TCMALLOC)
+  target_compile_definitions(garam_app PRIVATE GARAM_TCMALLOC)
 endif()

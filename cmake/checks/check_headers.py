@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
 """Fails if a header does not compile alone, or not when it is included twice.
 
-usage: check_headers.py [--bare] BUILD_DIR [ROOT]
+usage: check_headers.py BUILD_DIR [ROOT] [--only FILE…]
 
 Each chain of headers (header_chains.py) becomes a file that includes each header twice, compiled with
 the flags that BUILD_DIR's compile_commands.json gives a source of the last header's folder (or of the
 nearest one), as many at a time as there are cores. A chain is skipped while nothing it includes is
-newer than its last success.
---bare leaves the build's precompiled header out: slower, and shows what leans on that.
+newer than its last success. The build's precompiled header is left out, because it would hide a missing include.
 """
 import argparse
 import concurrent.futures
@@ -23,36 +22,35 @@ import header_chains
 SKIPPED = ("build",)
 # Options with a value that a header's own command has otherwise, or not.
 OUTPUT = ("-o", "-MF", "-MT")
-PRECOMPILED = "-include"
+PRECOMPILED = ("-include", "-Xclang")
 
 
 def folder_of(source, build, root):
     """The folder of the tree that a compiled file stands for, or None. Of sources that are compiled
-    together the file is in the build folder: FOLDER/CMakeFiles/TARGET.dir/Unity/unity_0_cxx.cxx."""
+    together the file is in the build folder: FOLDER/TARGET.unity.cc."""
     if not source.is_relative_to(build):
         return source.parent.relative_to(root).as_posix() if source.is_relative_to(root) else None
-    parts = source.relative_to(build).parts
-    return "/".join(parts[: parts.index("CMakeFiles")]) if "Unity" in parts else None
+    return source.parent.relative_to(build).as_posix() if source.name.endswith(".unity.cc") else None
 
 
-def flags_in(entry, bare):
+def flags_in(entry):
     """Compiler and flags of an entry of compile_commands.json, without source and output."""
     words = iter(entry.get("arguments") or shlex.split(entry["command"]))
     flags = []
     for word in words:
-        if word in OUTPUT or (bare and word == PRECOMPILED):
+        if word in OUTPUT or word in PRECOMPILED:
             next(words)
         elif word not in ("-c", entry["file"]):
             flags.append(word)
     return flags
 
 
-def flags_by_folder(build, root, bare):
+def flags_by_folder(build, root):
     """folder -> compiler and flags of one source there."""
     found = {}
     for entry in json.loads((build / "compile_commands.json").read_text()):
         folder = folder_of(pathlib.Path(entry["directory"], entry["file"]), build, root)
-        flags = flags_in(entry, bare)
+        flags = flags_in(entry)
         # The longest list sees the most include directories.
         if folder is not None and len(flags) > len(found.get(folder, [])):
             found[folder] = flags
@@ -98,34 +96,38 @@ def check(chain, root, flags, work):
     return ""
 
 
-def check_tree(build, root, bare=False):
+def check_tree(build, root, only=None):
     """Returns (number of headers, complaints)."""
-    flags = flags_by_folder(build, root, bare)
+    flags = flags_by_folder(build, root)
     headers = []
     for header in sorted(root.rglob("*.h")):
         parts = header.relative_to(root).parts
         if parts[0] not in SKIPPED and not any(part.startswith(".") for part in parts):
             headers.append(header)
-    work = build / ("header_checks_bare" if bare else "header_checks")
+    work = build / "header_checks"
     work.mkdir(exist_ok=True)
+    chains = header_chains.chains_of(root, headers)
+    if only is not None:
+        headers = [header for header in headers if header.relative_to(root).as_posix() in only]
+        chains = [chain for chain in chains if set(chain) & set(headers)]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         results = pool.map(
             lambda chain: check(
                 chain, root, flags_of(chain[-1].parent.relative_to(root).as_posix(), flags), work
             ),
-            header_chains.chains_of(root, headers),
+            chains,
         )
         return len(headers), [result for result in results if result]
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--bare", action="store_true")
+    parser.add_argument("--only", nargs="*", metavar="FILE", help="check only these headers")
     parser.add_argument("build", type=pathlib.Path)
     default = pathlib.Path(__file__).parent.parent.parent
     parser.add_argument("root", type=pathlib.Path, nargs="?", default=default)
     options = parser.parse_args()
-    count, errors = check_tree(options.build.resolve(), options.root.resolve(), options.bare)
+    count, errors = check_tree(options.build.resolve(), options.root.resolve(), options.only)
     for error in errors:
         print(error)
     print(f"{count} headers, {len(errors)} that do not compile alone")

@@ -3,7 +3,7 @@
 
 released_files.txt lists the present paths of the sources and scripts of that release, which are exempt. The
 others are checked by clang-tidy (C++), ruff (Python), mypy (Python outside tests), shellcheck and tsc (the
-console's JavaScript). Nothing is done while no file is newer than the last success.
+console's JavaScript). clang-tidy skips a source that has passed with the same contents (lint_cache.py).
 """
 import argparse
 import concurrent.futures
@@ -14,10 +14,10 @@ import pathlib
 import re
 import subprocess
 import sys
-import time
 from collections.abc import Iterator
 
 import check_pages
+import lint_cache
 
 SETTINGS = pathlib.Path(__file__).parent
 # clang-tidy spends most of its time on headers, so sources are linted in batches. Larger batches need more memory.
@@ -47,7 +47,9 @@ def suffix_of(path: pathlib.Path) -> str:
 
 def complaints(root: pathlib.Path, *command: str) -> str:
     done = subprocess.run(command, cwd=root, capture_output=True, text=True, check=False)
-    return done.stdout + done.stderr if done.returncode else ""
+    if done.returncode == 0:
+        return ""
+    return done.stdout + done.stderr or f"{command[0]} exited with {done.returncode}\n"
 
 
 def lint_scripts(root: pathlib.Path, names: list[str]) -> Iterator[str]:
@@ -96,13 +98,34 @@ def lint_sources(root: pathlib.Path, build: pathlib.Path, sources: list[str], ch
     return "".join(lint_sources(root, build, part, checked) for part in (sources[:half], sources[half:]))
 
 
-def lint(root: pathlib.Path, build: pathlib.Path, names: list[str]) -> list[str]:
-    """Returns the linters' findings for these files."""
+def open_cache(root: pathlib.Path, build: pathlib.Path) -> lint_cache.LintCache:
+    version = subprocess.run(["clang-tidy-16", "--version"], capture_output=True, text=True, check=True).stdout
+    files = (root / ".clang-tidy", SETTINGS / "released_files.txt", pathlib.Path(__file__))
+    flags = [flag.replace(str(root), "") for flag in flags_of(build)]
+    settings = "\n".join([version, *flags, *(file.read_text() for file in files)])
+    return lint_cache.LintCache(lint_cache.DIRECTORY, [root, build / "generated", pathlib.Path("/usr/include")],
+                                settings)
+
+
+def lint(root: pathlib.Path, build: pathlib.Path, names: list[str], selected: list[str]) -> list[str]:
+    """Returns the linters' findings for the `selected` files. `names` lists all files that are not exempt."""
     checked = [name for name in names if name.endswith((".h", ".cc"))]
+    # A header is linted with its source, if it has one.
     sources = [name for name in checked if name.endswith(".cc") or f"{name[:-2]}.cc" not in checked]
+    stems = {os.path.splitext(name)[0] for name in selected}
+    cache = open_cache(root, build)
+    sources = [name for name in sources if os.path.splitext(name)[0] in stems and not cache.has_passed(name)]
+
+    def lint_batch(batch: list[str]) -> str:
+        found = lint_sources(root, build, batch, checked)
+        if not found:
+            for source in batch:
+                cache.record_pass(source)
+        return found
+
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        parts = [pool.submit(lint_sources, root, build, group, checked) for group in batches_of(sources)]
-        return [finding for finding in (*lint_scripts(root, names), *(part.result() for part in parts)) if finding]
+        parts = pool.map(lint_batch, batches_of(sources))
+        return [finding for finding in (*lint_scripts(root, selected), *parts) if finding]
 
 
 def main() -> int:
@@ -113,23 +136,13 @@ def main() -> int:
     build, root = options.build.resolve(), SETTINGS.resolve().parent.parent
     paths = [*check_pages.sources(root), *(root / "broker/console").rglob("*.js"),
              *(root / "broker/console").rglob("*.json")]
-    passed = build / "lint" / "passed"
-    begun = time.time()
-    if passed.exists() and all(path.stat().st_mtime <= passed.stat().st_mtime for path in paths):
-        return 0
-    passed.parent.mkdir(exist_ok=True)
+    (build / "lint").mkdir(exist_ok=True)
     released = set((SETTINGS / "released_files.txt").read_text().split())
     names = new_files([path.relative_to(root).as_posix() for path in paths], released)
-    if options.only is not None:
-        names = [name for name in names if name in options.only]
-    found = stale_entries(root, released) + lint(root, build, names)
+    selected = [name for name in names if options.only is None or name in options.only]
+    found = stale_entries(root, released) + lint(root, build, names, selected)
     print(*found, sep="\n", end="")
-    if found:
-        return 1
-    if options.only is None:
-        passed.touch()
-        os.utime(passed, (begun, begun))
-    return 0
+    return 1 if found else 0
 
 
 if __name__ == "__main__":

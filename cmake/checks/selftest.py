@@ -10,6 +10,7 @@ import check_headers
 import check_layering
 import check_pages
 import lint
+import lint_cache
 import select_tests
 
 
@@ -153,7 +154,7 @@ class Headers(Tree):
         entries = [{
             "directory": str(self.root / "build"),
             "file": str(source),
-            "command": f"c++ -std=c++20 -I{self.root} {self.flags} -o a.o -c {source}",
+            "command": f"clang++-19 -std=c++20 -I{self.root} {self.flags} -o a.o -c {source}",
         }]
         self.write("build/compile_commands.json", json.dumps(entries))
         for name, text in headers.items():
@@ -178,15 +179,20 @@ class Headers(Tree):
     def test_refuses_a_header_without_a_guard(self):
         self.assertEqual(1, len(self.complaints(a="struct A {};\n")))
 
-    def test_sees_what_is_precompiled_unless_told_not_to(self):
+    def test_leaves_the_precompiled_header_out(self):
         self.write("build/precompiled.hxx", "#include <string>\n")
-        self.flags = f"-include {self.root}/build/precompiled.hxx"
-        leaning = "#pragma once\nstd::string F();\n"
-        self.assertEqual([], self.complaints(a=leaning))
-        self.assertEqual(1, len(check_headers.check_tree(self.root / "build", self.root, bare=True)[1]))
+        for option in ("-include", "-Xclang -include -Xclang"):
+            self.flags = f"{option} {self.root}/build/precompiled.hxx"
+            self.assertEqual([], self.complaints(a="#pragma once\nint F();\n"))
+            self.assertEqual(1, len(self.complaints(a="#pragma once\nstd::string F();\n")))
+
+    def test_checks_only_the_named_headers(self):
+        self.complaints(a="#pragma once\n", b="#pragma once\nB F();\n")
+        for name, failures in (("common/a.h", 0), ("common/b.h", 1)):
+            self.assertEqual(failures, len(check_headers.check_tree(self.root / "build", self.root, [name])[1]))
 
     def test_takes_the_flags_of_sources_that_are_compiled_together(self):
-        self.source = "build/common/CMakeFiles/a.dir/Unity/unity_0_cxx.cxx"
+        self.source = "build/common/a.unity.cc"
         self.flags = "-DNAME=int"
         self.assertEqual([], self.complaints(a="#pragma once\nNAME F();\n"))
 
@@ -211,6 +217,26 @@ class NewFiles(Tree):
         self.write("tests/run.py", "")
         (complaint,) = lint.stale_entries(self.root, self.RELEASED)
         self.assertIn("raft/core.cc does not exist", complaint)
+
+
+class LintResults(Tree):
+    FILES = {"a.cc": '#include "b.h"\n', "b.h": "#include <c.h>\n#include <string>\n", "c.h": "", "other.h": ""}
+
+    def cache(self, clone, changed=None, settings=""):
+        for name, text in self.FILES.items():
+            self.write(f"{clone}/{name}", text + "int x;" * (name == changed))
+        return lint_cache.LintCache(self.root / "cache", [self.root / clone], settings)
+
+    def test_another_clone_reuses_a_pass(self):
+        self.assertFalse(self.cache("first").has_passed("a.cc"))
+        self.cache("first").record_pass("a.cc")
+        self.assertTrue(self.cache("second", changed="other.h").has_passed("a.cc"))
+
+    def test_a_change_to_any_input_discards_a_pass(self):
+        self.cache("first").record_pass("a.cc")
+        for name in ("a.cc", "b.h", "c.h"):
+            self.assertFalse(self.cache("first", changed=name).has_passed("a.cc"), name)
+        self.assertFalse(self.cache("first", settings="other").has_passed("a.cc"))
 
 
 class Commands(Tree):

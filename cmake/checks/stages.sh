@@ -4,12 +4,30 @@
 mkdir -p build/logs
 # A line for each stage that has ended. Stages in the background append to it too.
 RESULTS="$(mktemp build/logs/results.XXXXXX)"
-# The process group of each job in the background. Its output is in build/logs/background-INDEX.log.
+# The process group of each job in the background. Its output is in $RESULTS.INDEX.log.
 BACKGROUND=()
-trap 'end_background; rm -f "$RESULTS"' EXIT
+# If this has words, only the stages with one of them in their names run, and the required ones.
+WANTED=()
+# The command that runs a stage again when it is given the stage's name. Empty if the suite has none.
+REPEAT=""
+trap 'end_background; rm -f "$RESULTS"*' EXIT
 
-# stage NAME COMMAND…: runs the command in a shell of its own, and records its result and time.
-stage() {
+# record RESULT SECONDS NAME
+record() { printf '%-7s %4d s  %s\n' "$@" >>"$RESULTS"; }
+
+# repeat_with COMMAND: the final report lists the command as the way to repeat a failure.
+repeat_with() { echo "to repeat: $1" >>"$RESULTS"; }
+
+is_wanted() {
+  local word
+  for word in "${WANTED[@]:-}"; do
+    [[ "$1" != *"$word"* ]] || return 0
+  done
+  return 1
+}
+
+# run_stage NAME COMMAND…: runs the command in a shell of its own, and records its result and time.
+run_stage() {
   local name="$1" start=$SECONDS code
   shift
   say "$name"
@@ -20,20 +38,29 @@ stage() {
   set -e
   STAGE_RESULT=passed
   ((code == 0)) || STAGE_RESULT=FAILED
-  printf '%-7s %4d s  %s\n' "$STAGE_RESULT" $((SECONDS - start)) "$name" >>"$RESULTS"
+  record "$STAGE_RESULT" $((SECONDS - start)) "$name"
+  ((code == 0)) || [[ -z "$REPEAT" ]] || repeat_with "$REPEAT '$name'"
   say "$name: $STAGE_RESULT after $((SECONDS - start)) s"
 }
 
+# stage NAME COMMAND…
+stage() { if is_wanted "$1"; then run_stage "$@"; fi; }
+
+# skipped_stage NAME REASON
+skipped_stage() { if is_wanted "$1"; then record SKIPPED 0 "$1 ($2)"; fi; }
+
 # required_stage NAME COMMAND…: a stage whose failure ends the suite, or its job in the background.
 required_stage() {
-  stage "$@"
+  run_stage "$@"
   [[ "$STAGE_RESULT" == passed ]] || finish_stages
 }
 
 # in_background COMMAND…: runs stages concurrently with the following ones, until await_background.
 in_background() {
+  local log="$RESULTS.${#BACKGROUND[@]}.log"
+  touch "$log"
   set -m  # A separate process group, so that end_background can kill the whole job.
-  ("$@") >"build/logs/background-${#BACKGROUND[@]}.log" 2>&1 </dev/null &
+  ("$@") >"$log" 2>&1 </dev/null &
   BACKGROUND+=("$!")
   set +m
 }
@@ -44,12 +71,12 @@ when_idle() {
   "$@"
 }
 
-# Waits for all jobs and prints their output.
+# Waits for all jobs, and prints their output as it appears.
 await_background() {
   local index
   for index in "${!BACKGROUND[@]}"; do
-    wait "${BACKGROUND[index]}" || echo "FAILED     0 s  background job $index ended early" >>"$RESULTS"
-    cat "build/logs/background-$index.log"
+    tail --follow --lines=+1 --sleep-interval=0.2 --pid="${BACKGROUND[index]}" "$RESULTS.$index.log"
+    wait "${BACKGROUND[index]}" || record FAILED 0 "background job $index ended early"
   done
   BACKGROUND=()
 }
@@ -59,11 +86,19 @@ end_background() {
   for group in "${BACKGROUND[@]}"; do kill -- "-$group" 2>/dev/null || true; done
 }
 
+count_results() { grep -c "^$1" "$RESULTS" || true; }
+
 # Prints the table and one line of totals. Exits with 1 if a stage has failed.
 finish_stages() {
-  local passed failed
-  passed="$(grep -c '^passed' "$RESULTS" || true)"
-  failed="$(grep -c '^FAILED' "$RESULTS" || true)"
-  printf '\n%s\n\ntotal: %d s\n%d passed, %d failed\n' "$(<"$RESULTS")" "$SECONDS" "$passed" "$failed"
-  ((failed == 0)) || exit 1
+  local word
+  echo
+  grep -v '^to repeat' "$RESULTS" || true
+  echo
+  grep '^to repeat' "$RESULTS" || true
+  printf 'total: %d s\n%d passed, %d failed, %d skipped\n' "$SECONDS" \
+    "$(count_results passed)" "$(count_results FAILED)" "$(count_results SKIPPED)"
+  (($(count_results FAILED) == 0)) || exit 1
+  for word in "${WANTED[@]}"; do
+    grep -v '^SKIPPED' "$RESULTS" | grep -cF -- "$word" >/dev/null || die "no stage with '$word' in its name has run"
+  done
 }

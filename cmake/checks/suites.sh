@@ -1,16 +1,18 @@
 # shellcheck shell=bash
-# The commands check, test and soak of ./dev, which sources this file. docs/checks.md describes them.
+# The commands check, test, extended and soak of ./dev, which sources this file. docs/checks.md describes them.
 
 # shellcheck source=cmake/checks/stages.sh
 source cmake/checks/stages.sh
 
-# The budgets of ./dev test. They do not depend on the speed of the machine.
+# The budgets of ./dev extended. They do not depend on the speed of the machine.
 SIMULATOR_SEEDS=600
 NEMESIS_MINUTES=1
 # The budget of ./dev check.
 SHORT_SIMULATOR_SEEDS=100
 # End-to-end files wait most of the time, so several run at once.
 END_TO_END_WORKERS="${GARAM_E2E_WORKERS:-4}"
+# The tests that run one of these have the marker `extended`.
+EXTENDED_TOOLS=(chromium fish go java javac jq keytool mvn node npm prometheus promtool zsh)
 
 # --- the stages -------------------------------------------------------------------------------
 
@@ -35,7 +37,13 @@ seed_of_commit() {
 }
 
 # unit_tests PRESET LABELS
-unit_tests() { ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j "$(nproc)" -L "$2"; }
+unit_tests() {
+  local ctest=(ctest --test-dir "build/$1" --output-on-failure) failed="build/$1/Testing/Temporary/LastTestsFailed.log"
+  rm -f "$failed"
+  "${ctest[@]}" --no-tests=error -j "$(nproc)" -L "$2" && return
+  repeat_with "${ctest[*]} -R '^($(cut -d: -f2 "$failed" | paste -sd'|'))\$'"
+  return 1
+}
 
 # Randomized unit tests run all their seeds in ./dev soak.
 short_unit_tests() { GARAM_SEEDS_PERCENT=20 unit_tests "$@"; }
@@ -73,7 +81,11 @@ cost_tests() {
 }
 
 simulator() { build/release/tests/sim/sim --first "$(seed_of_commit)" "$@"; }
-simulator_mutations() { build/release/tests/sim/sim_mutations --first "$(seed_of_commit)"; }
+
+simulator_mutations() {
+  compile release sim_mutations
+  build/release/tests/sim/sim_mutations --first "$(seed_of_commit)"
+}
 
 container_tests() {
   need_commands "${CONTAINER_COMMANDS[@]}"
@@ -82,9 +94,9 @@ container_tests() {
     "$VENV/bin/python" -m pytest tests/containers -q --durations=5 "$@"
 }
 
-need_test_packages() {
-  need_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" "${BROWSER_PACKAGES[@]}" "$@"
-  need_commands "${TEST_COMMANDS[@]}"
+need_extended_packages() {
+  need_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" "${EXTENDED_PACKAGES[@]}" "${BROWSER_PACKAGES[@]}" "$@"
+  need_commands "${EXTENDED_COMMANDS[@]}"
   need_venv
 }
 
@@ -103,11 +115,11 @@ cmd_check() {
   listed="$(changed_files "$@")" || die "check takes the commit to compare with"
   mapfile -t changed <<<"$listed"
   mapfile -t files < <(select_tests changed "${changed[@]}")
-  need_test_packages "${FORMAT_PACKAGES[@]}" "${LINT_PACKAGES[@]}"
+  need_extended_packages "${FORMAT_PACKAGES[@]}" "${LINT_PACKAGES[@]}"
   required_stage "static checks" static_checks
   required_stage "release build" compile release all unit_tests tools_tests
   required_stage "unit tests" short_unit_tests release "unit|tools"
-  required_stage "headers compile alone" check_headers build/release
+  required_stage "changed headers compile alone" check_headers build/release --only "${changed[@]}"
   required_stage "linters, on changed files" lint --only "${changed[@]}"
   required_stage "simulator, $SHORT_SIMULATOR_SEEDS seeds from $(seed_of_commit)" \
     simulator --seeds "$SHORT_SIMULATOR_SEEDS"
@@ -139,20 +151,19 @@ named_tests() {
     stage "unit tests" selected_unit_tests "${units[@]}"
   fi
   if ((${#tests[@]})); then
-    need_test_packages
+    need_extended_packages
     [[ -n "${GARAMD:-}" ]] || build_broker
     stage "end-to-end tests" parallel_pytest "${tests[@]}"
   fi
   finish_stages
 }
 
-# These stages need only CPU. They run while the tests of real clusters wait.
-stages_without_clusters() {
-  stage "headers compile alone" check_headers build/asan-quick  # Clang needs 2/3 of GCC's time.
-  stage "linters" lint
-  required_stage "simulator build" compile release all sim_mutations
-  stage "simulator, $SIMULATOR_SEEDS seeds from $(seed_of_commit)" simulator --seeds "$SIMULATOR_SEEDS"
-  stage "simulator catches every mutation" simulator_mutations
+# A test that runs one of EXTENDED_TOOLS fails here, as it would on a machine that lacks the tool.
+basic_end_to_end_tests() {
+  local tool
+  mkdir -p build/refused-tools
+  for tool in "${EXTENDED_TOOLS[@]}"; do ln -sf "$ROOT/cmake/checks/refuse_tool.sh" "build/refused-tools/$tool"; done
+  PATH="$ROOT/build/refused-tools:$PATH" parallel_pytest tests/e2e -m "not long and not extended"
 }
 
 cmd_test() {
@@ -160,15 +171,41 @@ cmd_test() {
     named_tests "$@"
     return
   fi
-  need_test_packages "${FORMAT_PACKAGES[@]}" "${LINT_PACKAGES[@]}" "${CLANG_PACKAGES[@]}" "${COST_PACKAGES[@]}"
-  in_background stage "download of clients and frameworks" prepare_clients
-  required_stage "static checks" static_checks
-  required_stage "build with ASan and UBSan" compile asan-quick unit_tests
-  required_stage "unit tests under ASan and UBSan" short_unit_tests asan-quick unit
-  required_stage "release build" compile release packaged tools_tests nemesis_clients stepped_clock
-  required_stage "unit tests of the commands and tools" unit_tests release tools
+  need_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
+  need_venv
+  required_stage "build of the broker and the commands" compile release packaged
+  # The end-to-end tests leave the cores idle for much of their time.
+  in_background when_idle required_stage "build of the unit tests" compile release unit_tests tools_tests
+  stage "end-to-end tests with Python and kcat" basic_end_to_end_tests
+  await_background
+  stage "unit tests and fixed simulator seeds" short_unit_tests release "unit|tools"
+  finish_stages
+}
+
+# --- extended ---------------------------------------------------------------------------------
+
+quick_sanitized_unit_tests() {
+  compile asan-quick unit_tests
+  short_unit_tests asan-quick unit
+}
+
+# These stages need only CPU. They run while the tests of real clusters wait.
+stages_without_clusters() {
+  stage "linters" lint
+  stage "simulator, $SIMULATOR_SEEDS seeds from $(seed_of_commit)" simulator --seeds "$SIMULATOR_SEEDS"
+  stage "simulator catches every mutation" simulator_mutations
+}
+
+cmd_extended() {
+  WANTED=("$@")
+  REPEAT="GARAM_SEED=$(seed_of_commit) ./dev extended"
+  need_extended_packages "${FORMAT_PACKAGES[@]}" "${LINT_PACKAGES[@]}" "${SANITIZER_PACKAGES[@]}" "${COST_PACKAGES[@]}"
+  in_background stage "download of clients and applications" prepare_clients
+  stage "static checks" static_checks
+  required_stage "release build" compile release all experiment_test
+  stage "unit tests under ASan and UBSan" quick_sanitized_unit_tests
   in_background when_idle stages_without_clusters
-  stage "end-to-end tests" parallel_pytest tests/e2e -m "not long"
+  stage "end-to-end tests with other clients and a browser" parallel_pytest tests/e2e -m "extended and not long"
   stage "costs: instructions and system calls" cost_tests
   in_background stage "frameworks" framework_tests
   stage "tests of the nemesis" nemesis_unit_tests
@@ -177,7 +214,7 @@ cmd_test() {
   if ((EUID == 0)) && command -v dockerd >/dev/null; then
     stage "package and image, in containers" container_tests -m "not long"
   else
-    say "package and image: not tested without dockerd and root; ./dev soak containers installs dockerd"
+    skipped_stage "package and image, in containers" "needs root and dockerd, from the package docker.io"
   fi
   finish_stages
 }
@@ -293,34 +330,24 @@ fuzzers() {
     xargs -0 -n 1 -P "$(nproc)" bash -c 'set -euo pipefail; fuzz_one "$1"' fuzz_one
 }
 
-# soak_stage NAME COMMAND…: a stage, unless WANTED has words and none of them is in the name.
-soak_stage() {
-  local word
-  for word in "${WANTED[@]:-}"; do
-    if [[ "$1" == *"$word"* ]]; then
-      stage "$@"
-      return
-    fi
-  done
-}
-
 cmd_soak() {
-  local WANTED=("$@")
-  need_test_packages "${CLANG_PACKAGES[@]}"
+  WANTED=("$@")
+  REPEAT="GARAM_SEED=$(seed_of_commit) ./dev soak"
+  need_extended_packages "${SANITIZER_PACKAGES[@]}" g++
   required_stage "release build" compile release
-  soak_stage "headers compile without precompiled ones" check_headers --bare build/release
-  soak_stage "unit tests under TSan" thread_unit_tests
-  soak_stage "end-to-end tests with a TSan broker" thread_end_to_end_tests
-  soak_stage "unit tests under ASan and UBSan" sanitized_unit_tests
-  soak_stage "end-to-end tests with an ASan broker" address_end_to_end_tests
-  soak_stage "simulator under ASan, three minutes" address_simulator --seconds 180
-  soak_stage "simulator, fifteen minutes from seed $(seed_of_commit)" simulator --seconds 900
-  soak_stage "simulator, loss of a majority" majority_loss_simulations
-  soak_stage "fuzzers" fuzzers
-  soak_stage "end-to-end tests, long" run_pytest tests/e2e
-  soak_stage "end-to-end tests with four shards" four_shard_end_to_end_tests
-  soak_stage "package and image, in containers" container_tests
-  soak_stage "upgrade of each release, and back" upgrade_from_releases
-  soak_stage "nemesis, ten minutes" nemesis_run --minutes 10
+  stage "all headers compile alone" check_headers build/release
+  stage "unit tests under TSan" thread_unit_tests
+  stage "end-to-end tests with a TSan broker" thread_end_to_end_tests
+  stage "unit tests under ASan and UBSan" sanitized_unit_tests
+  stage "end-to-end tests with an ASan broker" address_end_to_end_tests
+  stage "simulator under ASan, three minutes" address_simulator --seconds 180
+  stage "simulator, fifteen minutes from seed $(seed_of_commit)" simulator --seconds 900
+  stage "simulator, loss of a majority" majority_loss_simulations
+  stage "fuzzers" fuzzers
+  stage "end-to-end tests, long" run_pytest tests/e2e
+  stage "end-to-end tests with four shards" four_shard_end_to_end_tests
+  stage "package and image, in containers" container_tests
+  stage "upgrade of each release, and back" upgrade_from_releases
+  stage "nemesis, ten minutes" nemesis_run --minutes 10
   finish_stages
 }

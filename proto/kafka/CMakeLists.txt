@@ -23,8 +23,15 @@ add_custom_command(
   COMMENT "Generating the Kafka codec"
   VERBATIM)
 
+# The messages that producers and consumers cause all the time.
+set(frequent_messages
+  add_offsets_to_txn add_partitions_to_txn api_key end_txn error_code fetch group_records list_offsets metadata
+  offset_commit produce request_header response_header restore_records share_acknowledge share_fetch
+  share_state_records transaction_records txn_offset_commit)
+list(TRANSFORM frequent_messages REPLACE ".+" "${GARAM_KAFKA_GENERATED_DIR}/\\0.cc")
 garam_library(garam_kafka
-  SOURCES frame.cc reader.cc unsupported_version.cc writer.cc ${sources} consumer_protocol.cc
+  SOURCES frame.cc reader.cc unsupported_version.cc writer.cc ${frequent_messages}
+  COLD ${sources} consumer_protocol.cc
   DEPS garam_common absl::inlined_vector absl::status absl::statusor absl::strings)
 target_include_directories(garam_kafka PUBLIC ${GARAM_GENERATED_DIR})
 set(GARAM_KAFKA_SCHEMAS ${GARAM_KAFKA_SCHEMAS} CACHE INTERNAL "Kafka message schemas")

@@ -9,7 +9,7 @@ from debian import DPKG_OPTIONS
 def run(repository: pathlib.Path, suite: str, directory: pathlib.Path, commands: str, *options: str) -> None:
     """Runs the shell lines `commands` in a clone of HEAD. `options` are passed to mmdebstrap.
 
-    The clone has the same path as `repository`, so that the host's compiler cache has hits.
+    The clone has the same path as `repository`, and uses the host's compiler cache.
     `directory` is mounted at /shared.
     """
     cache = subprocess.run(["ccache", "--get-config", "cache_dir"], capture_output=True, text=True,

@@ -4,6 +4,7 @@ import typing
 
 import pytest
 
+import cache
 import debian
 from engine import Engine
 
@@ -46,7 +47,7 @@ def package() -> pathlib.Path:
 @pytest.fixture(scope="session")
 def bare_engine(package: pathlib.Path) -> typing.Iterator[Engine]:
     """An engine with only the Debian base image."""
-    archive = debian.root_archive(package, WORK)
+    archive = debian.root_archive(package, cache.ROOT / "debian")
     engine = Engine(WORK / "engine")
     try:
         engine.start()

@@ -50,7 +50,7 @@ def test_arm64_cross_builds_and_runs_emulated(tmp_path: pathlib.Path) -> None:
         apt-get install --yes --no-install-recommends g++-aarch64-linux-gnu iproute2 qemu-user {' '.join(packages)}
         PKG_CONFIG_LIBDIR=/usr/lib/aarch64-linux-gnu/pkgconfig cmake --preset release -D CMAKE_SYSTEM_NAME=Linux \\
           -D CMAKE_SYSTEM_PROCESSOR=aarch64 -D CMAKE_C_COMPILER=aarch64-linux-gnu-gcc \\
-          -D CMAKE_CXX_COMPILER=aarch64-linux-gnu-g++
+          -D CMAKE_CXX_COMPILER=aarch64-linux-gnu-g++ -D CMAKE_EXE_LINKER_FLAGS=
         ninja -C build/release -j "$(nproc)" garamd garam
         printf '#!/bin/sh\\nexec qemu-aarch64 {ROOT}/build/release/broker/app/garamd "$@"\\n' >/tmp/garamd
         chmod +x /tmp/garamd

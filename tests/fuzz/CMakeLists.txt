@@ -6,6 +6,7 @@ add_custom_target(fuzzers)
 
 # What the targets check with, and the operator new that AllocationLimit counts.
 garam_library(garam_fuzz_support SOURCES allocation_limit.cc DEPS)
+garam_library(garam_fuzz_replay SOURCES replay_main.cc)
 
 # garam_fuzzer(name SOURCES… DEPS…): `name` is a target and, replaying, a test. Its corpus is what
 # garam_corpus made for it, and what found a bug once: the folder found/name.
@@ -16,14 +17,12 @@ function(garam_fuzzer name)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/found/${name})
     list(APPEND folders ${CMAKE_CURRENT_SOURCE_DIR}/found/${name})
   endif()
-  add_executable(${name} ${ARG_SOURCES} ${corpus}.stamp)
-  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})
-  target_link_libraries(${name} PRIVATE ${ARG_DEPS} garam_fuzz_support)
+  garam_program(${name} SOURCES ${ARG_SOURCES} ${corpus}.stamp DEPS ${ARG_DEPS} garam_fuzz_support)
   if(GARAM_FUZZ)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     add_test(NAME ${name} COMMAND ${name} -runs=0 ${folders})
   else()
-    target_sources(${name} PRIVATE ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/replay_main.cc)
+    target_link_libraries(${name} PRIVATE garam_fuzz_replay)
     add_test(NAME ${name} COMMAND ${name} ${folders})
   endif()
   set_tests_properties(${name} PROPERTIES TIMEOUT ${GARAM_TEST_TIMEOUT_S} LABELS unit)
@@ -74,16 +73,14 @@ garam_corpus(
 garam_fuzzer(peer_handshake_fuzzer SOURCES peer_handshake_fuzzer.cc DEPS garam_peer_auth)
 
 # The files of a backup.
-add_executable(make_backup_corpus make_backup_corpus.cc)
-target_link_libraries(make_backup_corpus PRIVATE garam_backup)
+garam_program(make_backup_corpus SOURCES make_backup_corpus.cc DEPS garam_backup)
 garam_corpus(FOR backup_fuzzer COMMAND make_backup_corpus DEPENDS make_backup_corpus)
 garam_fuzzer(backup_fuzzer SOURCES backup_fuzzer.cc DEPS garam_backup)
 
 # Key stores and principal mapping rules.
 set(stores ${CMAKE_SOURCE_DIR}/tests/unit/common/tls/stores)
 file(GLOB store_files CONFIGURE_DEPENDS ${stores}/*)
-add_executable(make_tls_corpus make_tls_corpus.cc)
-target_link_libraries(make_tls_corpus PRIVATE garam_tls)
+garam_program(make_tls_corpus SOURCES make_tls_corpus.cc DEPS garam_tls)
 garam_corpus(
   FOR key_store_fuzzer principal_mapping_fuzzer
   COMMAND make_tls_corpus ${stores}
@@ -95,8 +92,7 @@ garam_fuzzer(principal_mapping_fuzzer SOURCES principal_mapping_fuzzer.cc DEPS g
 garam_library(garam_fuzz_log
   SOURCES log_harness.cc log_script.cc
   DEPS garam_storage garam_storage_fakes garam_testing)
-add_executable(make_log_corpus make_log_corpus.cc)
-target_link_libraries(make_log_corpus PRIVATE garam_fuzz_log)
+garam_program(make_log_corpus SOURCES make_log_corpus.cc DEPS garam_fuzz_log)
 garam_corpus(
   FOR segment_fuzzer log_damage_fuzzer
   COMMAND make_log_corpus
@@ -106,9 +102,7 @@ garam_fuzzer(log_damage_fuzzer SOURCES log_damage_fuzzer.cc DEPS garam_fuzz_log)
 
 # What the coordinator decodes, and what a broker starts from. One source of the broker's: the rest
 # of its library is not needed here.
-add_executable(make_coordinator_corpus make_coordinator_corpus.cc)
-target_link_libraries(make_coordinator_corpus
-  PRIVATE garam_metadata garam_raft garam_storage_fakes)
+garam_program(make_coordinator_corpus SOURCES make_coordinator_corpus.cc DEPS garam_metadata garam_raft garam_storage_fakes)
 garam_corpus(
   FOR metadata_fuzzer controller_fuzzer state_fuzzer
   COMMAND make_coordinator_corpus
@@ -123,8 +117,7 @@ garam_fuzzer(state_fuzzer
 garam_library(garam_fuzz_control
   SOURCES ${CMAKE_SOURCE_DIR}/broker/peers/grpc/control_convert.cc
   DEPS garam_wire garam_proto)
-add_executable(make_control_corpus make_control_corpus.cc)
-target_link_libraries(make_control_corpus PRIVATE garam_fuzz_control)
+garam_program(make_control_corpus SOURCES make_control_corpus.cc DEPS garam_fuzz_control)
 garam_corpus(FOR control_fuzzer COMMAND make_control_corpus DEPENDS make_control_corpus)
 garam_fuzzer(control_fuzzer SOURCES control_fuzzer.cc DEPS garam_fuzz_control)
 

@@ -20,13 +20,7 @@ garam_library(garam_kafka_ops
   DEPS garam_kafka)
 
 garam_test(golden_test SLOW
-  SOURCES golden_test.cc golden_file.cc group_records_test.cc
-  DEPS garam_kafka_ops)
-target_compile_definitions(golden_test PRIVATE
-  GARAM_GOLDEN_DIR="${CMAKE_CURRENT_SOURCE_DIR}/data")
-
-garam_test(consumer_records_test
-  SOURCES consumer_records_test.cc golden_file.cc streams_records_test.cc share_records_test.cc
-  DEPS garam_groups)
-target_compile_definitions(consumer_records_test PRIVATE
-  GARAM_GOLDEN_DIR="${CMAKE_CURRENT_SOURCE_DIR}/data")
+  SOURCES golden_test.cc golden_file.cc group_records_test.cc consumer_records_test.cc streams_records_test.cc
+          share_records_test.cc
+  DEPS garam_groups garam_kafka_ops)
+target_compile_definitions(golden_test PRIVATE GARAM_GOLDEN_DIR="tests/golden/data")

@@ -6,12 +6,11 @@ garam_library(garam_sim
           majority_loss.cc oracle_histories.cc read_only_clients.cc recovery_requests.cc
           share_client.cc share_ledger.cc share_workload.cc
   DEPS garam_broker garam_storage_fakes)
-add_executable(sim main.cc shrink.cc)
 # The simulator spends a tenth of its time in malloc. Sanitizers have their own allocators.
 if(NOT (GARAM_ASAN OR GARAM_TSAN OR GARAM_FUZZ))
   set(allocator PkgConfig::TCMALLOC)
 endif()
-target_link_libraries(sim PRIVATE garam_sim ${allocator})
+garam_program(sim SOURCES main.cc shrink.cc DEPS garam_sim ${allocator})
 
 # The simulator with libraries whose deliberate bugs can be enabled, to check that it detects each.
 garam_mutated(garam_raft DEPS garam_common)
@@ -31,7 +30,8 @@ add_executable(sim_mutations EXCLUDE_FROM_ALL
   mutations_main.cc ${CMAKE_SOURCE_DIR}/coordinator/groups/share/share_states.cc
   $<TARGET_OBJECTS:garam_sim> $<TARGET_OBJECTS:garam_storage_fakes>)
 target_link_libraries(sim_mutations PRIVATE garam_broker_mutated ${allocator})
+garam_use_precompiled(sim_mutations)
 
-garam_test(sim_test SLOW SOURCES sim_test.cc DEPS garam_sim)
-# A seed takes 50 times as long without optimization, so ./dev test runs these in the release build.
-garam_test(fixed_seeds_test TOOLS SOURCES fixed_seeds_test.cc DEPS garam_sim)
+garam_test(sim_test SLOW SOURCES sim_test.cc DEPS garam_sim ${allocator})
+# A seed takes 50 times as long without optimization, so CI runs these only in the release build.
+garam_test(fixed_seeds_test TOOLS SLOW SOURCES fixed_seeds_test.cc DEPS garam_sim ${allocator})

@@ -1,4 +1,4 @@
 garam_library(garam_zookeeper
-  SOURCES zookeeper_discovery.cc zookeeper_roster.cc zookeeper_session.cc
+  COLD zookeeper_discovery.cc zookeeper_roster.cc zookeeper_session.cc
   DEPS garam_common garam_config)
 target_link_libraries(garam_zookeeper PRIVATE ZooKeeper::client)

@@ -24,8 +24,7 @@ garam_test(broker_config_test
           config/config_sources_test.cc config/config_topic_test.cc config/config_view_test.cc config/peer_security_test.cc config/released_settings_test.cc
           ${CMAKE_SOURCE_DIR}/broker/app/command_line.cc config/share_config_test.cc
   DEPS garam_config)
-target_compile_definitions(broker_config_test PRIVATE
-  GARAM_RELEASED_SETTINGS_DIR="${CMAKE_SOURCE_DIR}/tests/released_settings")
+target_compile_definitions(broker_config_test PRIVATE GARAM_RELEASED_SETTINGS_DIR="tests/released_settings")
 
 add_subdirectory(http)
 
@@ -37,16 +36,13 @@ garam_test(fetch_test
 garam_test(cluster_test SLOW
   SOURCES admin_cluster_test.cc cluster_test.cc compaction_cluster_test.cc config_cluster_test.cc
           controllers_cluster_test.cc copy_cluster_test.cc disk_test.cc leaders_cluster_test.cc nearby_reads_test.cc
-          memory_cluster_test.cc
-          producers_cluster_test.cc retention_cluster_test.cc cluster_metrics_test.cc
+          memory_cluster_test.cc producers_cluster_test.cc retention_cluster_test.cc cluster_metrics_test.cc
           test_cluster.cc transaction_calls_cluster_test.cc transactional_ids_cluster_test.cc
           transactions_cluster_test.cc witness_cluster_test.cc ${CMAKE_SOURCE_DIR}/tests/sim/planes.cc
-          producer_keeper_cluster_test.cc
-          recovery_cluster_test.cc security_cluster_test.cc waiting_producers_test.cc
-  DEPS garam_broker garam_storage_fakes garam_testing)
-
-garam_test(events_test
-  SOURCES events/event_log_test.cc events/events_cluster_test.cc test_cluster.cc ${CMAKE_SOURCE_DIR}/tests/sim/planes.cc
+          producer_keeper_cluster_test.cc recovery_cluster_test.cc security_cluster_test.cc waiting_producers_test.cc
+          events/event_log_test.cc events/events_cluster_test.cc share/cluster/dead_letter_batch_test.cc
+          share/cluster/letter_admission_test.cc share/cluster/share_backend_cluster_test.cc
+          share/cluster/share_call_codec_test.cc share/cluster/share_caller_test.cc
   DEPS garam_broker garam_storage_fakes garam_testing)
 
 # A program of its own, because it replaces operator new.
@@ -57,9 +53,3 @@ garam_test(topic_cost_test
 garam_test(share_test
   SOURCES share/delivery_window_model_test.cc share/delivery_window_test.cc share/share_service_test.cc
   DEPS garam_share garam_fetch garam_groups garam_metadata garam_testing garam_transactions)
-
-garam_test(share_backend_test
-  SOURCES share/cluster/dead_letter_batch_test.cc share/cluster/letter_admission_test.cc
-          share/cluster/share_backend_cluster_test.cc share/cluster/share_call_codec_test.cc
-          share/cluster/share_caller_test.cc test_cluster.cc ${CMAKE_SOURCE_DIR}/tests/sim/planes.cc
-  DEPS garam_broker garam_storage_fakes garam_testing)

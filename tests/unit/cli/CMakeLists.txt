@@ -39,24 +39,9 @@ garam_test(cli_test TOOLS
     topic_filter_test.cc
   DEPS garam_own_commands)
 
-garam_test(kafka_commands_test TOOLS
-  SOURCES
-    kafka/dump_log_test.cc
-    old_options_test.cc
-    kafka/streams_commands_test.cc
-    kafka/verifiable_test.cc
-  DEPS garam_kafka_commands)
-
-garam_test(security_commands_test TOOLS
-  SOURCES garam/acl_test.cc garam/few_rights_test.cc garam/security_test.cc garam/user_test.cc kafka/acls_test.cc
-  DEPS garam_own_commands)
-
-garam_test(backup_test TOOLS
-  SOURCES backup/acl_plan_test.cc backup/batches_test.cc backup/directory_test.cc backup/plan_test.cc
-  DEPS garam_backup)
-
-garam_test(share_admin_test TOOLS
-  SOURCES backup/share_groups_test.cc garam/share_group_test.cc
-  DEPS garam_own_commands)
-
-garam_test(share_consumer_test TOOLS SOURCES client/share_consumer_test.cc DEPS garam_share_consumer)
+garam_test(commands_test TOOLS
+  SOURCES kafka/dump_log_test.cc old_options_test.cc kafka/streams_commands_test.cc kafka/verifiable_test.cc
+          garam/acl_test.cc garam/few_rights_test.cc garam/security_test.cc garam/user_test.cc kafka/acls_test.cc
+          backup/acl_plan_test.cc backup/batches_test.cc backup/directory_test.cc backup/plan_test.cc
+          backup/share_groups_test.cc garam/share_group_test.cc client/share_consumer_test.cc
+  DEPS garam_backup garam_kafka_commands garam_own_commands garam_share_consumer)
