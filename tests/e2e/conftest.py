@@ -5,6 +5,7 @@ import signal
 
 import pytest
 
+import garam_tools
 import kafka_tools
 from cluster import Cluster
 from kafka_broker import IS_KAFKA
@@ -36,7 +37,7 @@ def pytest_terminal_summary(terminalreporter, config):
     if reports:
         terminalreporter.section("to repeat")
     for test in sorted({f"{directory}/{report.nodeid}" for report in reports}):
-        terminalreporter.line(" ".join([*settings, ".venv/bin/python -m pytest", shlex.quote(test)]))
+        terminalreporter.line(" ".join([*settings, "build/venv/bin/python -m pytest", shlex.quote(test)]))
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -58,6 +59,13 @@ def end_leaked_clients():
     yield
     if kafka_tools.MACHINE.has_leaked:
         kafka_tools.MACHINE.close()
+
+
+@pytest.fixture(params=["java", "garam"])
+def either_commands(request, monkeypatch):
+    """Runs the test twice: kafka_tools calls Kafka's commands, or Garam's commands of the same names."""
+    if request.param == "garam":
+        monkeypatch.setattr(kafka_tools, "run_words", garam_tools.run_words)
 
 
 @pytest.fixture(scope="module")

@@ -13,8 +13,6 @@ import kafka_tools
 import kafka_wire as wire
 from cluster import eventually
 
-pytestmark = pytest.mark.extended
-
 GET_TELEMETRY_SUBSCRIPTIONS, PUSH_TELEMETRY = 71, 72
 
 
@@ -31,6 +29,7 @@ def replicas(cluster):
     return {int(row[0]): (int(row[2]), int(row[3]), row[-1]) for row in rows}
 
 
+@pytest.mark.extended
 def test_kafka_metadata_quorum_shows_who_votes(healthy):
     shown = java("kafka-metadata-quorum", healthy, "describe", "--status")
     fields = dict(re.findall(r"^(\w+):\s+(.*)$", shown, re.M))
@@ -47,6 +46,7 @@ def test_kafka_metadata_quorum_shows_who_votes(healthy):
     assert sorted(status for _, _, status in members.values()) == ["Follower", "Follower", "Leader"]
 
 
+@pytest.mark.extended
 def test_a_dead_voter_falls_behind(three):
     controller = three.metadata().controller
     dead = next(node for node in three.brokers if node != controller)
@@ -69,10 +69,12 @@ def features(cluster):
         r"FinalizedVersionLevel: (\S+)", shown)}
 
 
+@pytest.mark.extended
 def test_kafka_features_shows_the_version(healthy):
     assert features(healthy)["metadata.version"] == ["3.3-IV3", "4.4-IV2", "4.4-IV2"]
 
 
+@pytest.mark.extended
 def test_features_that_cannot_be_so_are_refused(healthy):
     upgrade = java("kafka-features", healthy, "upgrade", "--feature", "kraft.version=1", works=False)
     assert "does not support this feature" in upgrade
@@ -88,6 +90,7 @@ def quota(cluster, *arguments, works=True):
     return java("kafka-configs", cluster, *arguments, works=works)
 
 
+@pytest.mark.extended
 def test_quotas_are_set_shown_and_removed(healthy):
     of_client = ("--entity-type", "clients", "--entity-name", "shown")
     everyone = ("--entity-type", "users", "--entity-default")
@@ -107,6 +110,7 @@ def test_quotas_are_set_shown_and_removed(healthy):
         assert "rate" not in quota(healthy, *entity, "--describe")
 
 
+@pytest.mark.usefixtures("either_commands")
 def test_partitions_over_a_quota_are_refused_until_later(healthy):
     everyone = ("--entity-type", "users", "--entity-default")
     quota(healthy, *everyone, "--alter", "--add-config", "controller_mutation_rate=0.1")
@@ -137,6 +141,7 @@ def answered(sockets):
 API_VERSIONS = struct.pack(">ihhih", 10, 18, 0, 1, -1)
 
 
+@pytest.mark.usefixtures("either_commands")
 def test_an_address_that_connects_too_often_is_held_back(healthy):
     ip = ("--entity-type", "ips", "--entity-name", "127.0.0.7")
     quota(healthy, *ip, "--alter", "--add-config", "connection_creation_rate=1")
@@ -162,18 +167,19 @@ def throttles(client_id, cluster, topic, count, size):
     return max(waits, default=0)
 
 
-def test_a_client_over_its_quota_is_slowed_down(healthy):
+@pytest.mark.usefixtures("either_commands")
+def test_a_client_over_its_quota_is_slowed_down(three):
     topic = "slow"
-    healthy.create_topic(topic, 1)
+    three.create_topic(topic, 1)
     client = ("--entity-type", "clients", "--entity-name", "greedy")
     rate = 100_000
-    quota(healthy, *client, "--alter", "--add-config", f"producer_byte_rate={rate},consumer_byte_rate={rate}")
-    assert throttles("modest", healthy, topic, 3, 100_000) == 0
+    quota(three, *client, "--alter", "--add-config", f"producer_byte_rate={rate},consumer_byte_rate={rate}")
+    assert throttles("modest", three, topic, 3, 100_000) == 0
     begin = time.monotonic()
     # Ten seconds' worth is free.
-    assert throttles("greedy", healthy, topic, 20, 80_000) > 0
+    assert throttles("greedy", three, topic, 20, 80_000) > 0
     assert time.monotonic() - begin > 2
-    consumer = kafka.KafkaConsumer(bootstrap_servers=healthy.bootstrap(), client_id="greedy",
+    consumer = kafka.KafkaConsumer(bootstrap_servers=three.bootstrap(), client_id="greedy",
                                    auto_offset_reset="earliest", max_partition_fetch_bytes=200_000)
     consumer.assign([kafka.TopicPartition(topic, 0)])
     begin, got = time.monotonic(), 0
@@ -182,10 +188,11 @@ def test_a_client_over_its_quota_is_slowed_down(healthy):
         assert time.monotonic() - begin < 60
     assert time.monotonic() - begin > 2, "1.9 MB at 0.1 MB a second, less ten seconds' worth"
     consumer.close()
-    quota(healthy, *client, "--alter", "--delete-config", "producer_byte_rate,consumer_byte_rate")
-    assert throttles("greedy", healthy, topic, 3, 100_000) == 0
+    quota(three, *client, "--alter", "--delete-config", "producer_byte_rate,consumer_byte_rate")
+    assert throttles("greedy", three, topic, 3, 100_000) == 0
 
 
+@pytest.mark.usefixtures("either_commands")
 def test_quotas_outlive_a_cluster_that_stops_cleanly(make_cluster):
     cluster = make_cluster(3).start()
     client = ("--entity-type", "clients", "--entity-name", "kept")
@@ -198,6 +205,7 @@ def test_quotas_outlive_a_cluster_that_stops_cleanly(make_cluster):
 
 # ---- Producers -----------------------------------------------------------------------------------
 
+@pytest.mark.extended
 def test_kafka_transactions_describes_idempotent_producers(healthy):
     topic = "produced"
     healthy.create_topic(topic, 1)
@@ -217,6 +225,7 @@ def test_kafka_transactions_describes_idempotent_producers(healthy):
 
 # ---- Groups and client metrics -------------------------------------------------------------------
 
+@pytest.mark.extended
 def test_configs_of_groups_are_stored_and_checked(healthy):
     group = ("--entity-type", "groups", "--entity-name", "configured")
     java("kafka-configs", healthy, *group, "--alter", "--add-config", "consumer.session.timeout.ms=50000")
@@ -228,6 +237,7 @@ def test_configs_of_groups_are_stored_and_checked(healthy):
     java("kafka-configs", healthy, *group, "--alter", "--delete-config", "consumer.session.timeout.ms")
 
 
+@pytest.mark.extended
 def test_client_metrics_are_stored_and_nobody_is_asked_for_them(healthy):
     name = ("--name", "all")
     java("kafka-client-metrics", healthy, "--alter", *name, "--metrics", "org.apache.kafka.producer.",
@@ -244,6 +254,7 @@ def test_client_metrics_are_stored_and_nobody_is_asked_for_them(healthy):
 
 # ---- Disks ---------------------------------------------------------------------------------------
 
+@pytest.mark.extended
 def test_log_dirs_say_how_large_the_disk_is(healthy):
     healthy.create_topic("measured", 1)
     shown = java("kafka-log-dirs", healthy, "--describe", "--topic-list", "measured")
@@ -256,6 +267,7 @@ def test_log_dirs_say_how_large_the_disk_is(healthy):
 
 # ---- What cannot be ------------------------------------------------------------------------------
 
+@pytest.mark.extended
 def test_refusals_say_what_is_wrong(healthy, tmp_path):
     healthy.create_topic("refused", 1)
     of_topic = ("--entity-type", "topics", "--entity-name", "refused")

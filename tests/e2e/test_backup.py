@@ -15,6 +15,7 @@ import kafka_tools
 import kafka_wire as wire
 from cluster import Cluster, eventually
 from copies import garam
+from namespaces import unshare
 
 POLICY_VIOLATION = 44
 FAR = 10**12
@@ -229,7 +230,7 @@ def test_a_full_disk_and_a_damaged_file_give_clear_errors(source, healthy, tmp_p
     script = """mount -t tmpfs -o size=256k tmpfs disk && "$@" --topic fits || exit 2
                 "$@" --topic overflows; echo "exit code $?"; cp -r disk/backup ."""
     (tmp_path / "disk").mkdir()
-    ended = subprocess.run(["unshare", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"]), "sh", "-c",
+    ended = subprocess.run([*unshare("--mount"), "sh", "-c",
                             script, "sh", *copies.command(source, "backup", "disk/backup")],
                            cwd=tmp_path, capture_output=True, text=True, timeout=copies.SECONDS, check=True)
     assert "No space left on device" in ended.stderr and "exit code 1" in ended.stdout

@@ -100,7 +100,8 @@ def test_a_command_uses_little_cpu_time(healthy):
     pytest.param("zsh",
                  "_describe() { print -l -- ${(P)2}; }; words=(garam topic describe ''); CURRENT=4; _garam",
                  "orders", marks=pytest.mark.extended),
-    pytest.param("fish", 'complete --do-complete "garam topic cre"', "create\tCreate topics.", marks=pytest.mark.extended),
+    pytest.param("fish", 'complete --do-complete "garam topic cre"', "create\tCreate topics.",
+                 marks=pytest.mark.extended),
 ])
 def test_shells_complete(healthy, tmp_path, shell, line, expected):
     run("topic create orders -p 3 --if-not-exists", healthy.bootstrap())

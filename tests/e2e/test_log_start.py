@@ -40,7 +40,7 @@ def segments(broker, topic):
     return sorted(path.name for path in broker.data.glob(f"{topic}-0.*/*.log"))
 
 
-@pytest.mark.extended
+@pytest.mark.usefixtures("either_commands")
 def test_who_was_away_while_the_log_start_moved_copies_segments(three, tmp_path):
     three.create_topic("trimmed", 1, configs={"segment.bytes": str(SEGMENT)})
     write(three, "trimmed", range(10))
@@ -86,7 +86,7 @@ def test_a_broker_that_was_away_for_long_gets_the_metadata_as_a_snapshot(make_cl
     assert not cluster.metadata(["topic-0"], node=3).topics["topic-0"].error
 
 
-@pytest.mark.extended
+@pytest.mark.usefixtures("either_commands")
 def test_a_log_start_inside_a_batch_leaves_the_rest_of_it_under_a_new_leader(three, tmp_path):
     three.create_topic("halved", 1, configs={"retention.ms": "-1"})
     with three.connect_leader("halved") as connection:

@@ -60,7 +60,7 @@ def test_a_lost_partition_lists_its_broker_once(three):
     eventually(lambda: shown() == (-1, [2], []), what="no leader, one replica and none in sync")
 
 
-@pytest.mark.extended
+@pytest.mark.usefixtures("either_commands")
 def test_a_broker_joins_and_takes_partitions(three, tmp_path):
     three.create_topic("wide", 3)
     three.add(4).start()
@@ -79,7 +79,7 @@ def test_a_broker_joins_and_takes_partitions(three, tmp_path):
     three.wait_whole("wide", 3)
 
 
-@pytest.mark.extended
+@pytest.mark.usefixtures("either_commands")
 def test_a_drained_broker_is_unregistered_and_nothing_is_lost(make_cluster, tmp_path):
     four = make_cluster(3)
     four[2].settings["garam.http.listener"] = f"{HOST}:{free_ports(1)[0]}"

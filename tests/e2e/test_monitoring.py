@@ -19,6 +19,7 @@ import secure
 import share_wire as share
 import syscalls
 from cluster import HOST, Cluster, eventually, free_ports, program
+from namespaces import unshare
 
 pytestmark = pytest.mark.extended
 
@@ -56,10 +57,10 @@ class Traffic(threading.Thread):
 def give_small_disk(broker):
     """Makes the broker run on a private 256 MiB tmpfs, which is empty at each start."""
     script = broker.data.parent / "on-small-disk"
-    unshare = "unshare --mount" + ("" if os.geteuid() == 0 else " --map-root-user")
+    private = " ".join(unshare("--mount"))
     script.write_text(f"""#!/bin/sh
 mkdir -p {broker.data}
-exec {unshare} sh -c 'mount -t tmpfs -o size=256m tmpfs {broker.data} && exec "$0" "$@"' {program()} "$@"
+exec {private} sh -c 'mount -t tmpfs -o size=256m tmpfs {broker.data} && exec "$0" "$@"' {program()} "$@"
 """)
     script.chmod(0o755)
     broker.program = script

@@ -16,8 +16,8 @@ import kafka_tools
 import kafka_wire as wire
 import kcat
 from cluster import PATIENCE, Cluster, eventually
+from namespaces import private_network
 from ports import HOST
-from test_readme import NETWORK
 from test_transactions import await_committed
 from transactional_producer import NEW_EPOCHS, Producer
 
@@ -256,5 +256,5 @@ def test_clients_that_reach_both_sides_leave_a_broker_that_is_cut_off(tmp_path):
     here = pathlib.Path(__file__).parent
     environment = {**os.environ, "PYTHONPATH": str(here.parent / "nemesis"),
                    "PATH": os.environ["PATH"] + ":/usr/sbin:/sbin"}
-    subprocess.run([*NETWORK, sys.executable, here / "cut_off_scenario.py", tmp_path], env=environment, check=True,
-                   timeout=300 * PATIENCE)
+    subprocess.run([*private_network(), sys.executable, here / "cut_off_scenario.py", tmp_path], env=environment,
+                   check=True, timeout=300 * PATIENCE)

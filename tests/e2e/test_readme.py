@@ -5,12 +5,10 @@ import re
 import shutil
 
 import garam_tools
+from namespaces import private_network
 from shell import Shell, commands_of
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-# A private network namespace, in which 127.0.0.1:9092 is free.
-NETWORK = ["unshare", "--net", *([] if os.geteuid() == 0 else ["--map-root-user"]),
-           "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
 
 
 def tour(name: str) -> str:
@@ -28,7 +26,7 @@ def play_page(name: str, tmp_path: pathlib.Path) -> None:
     shutil.copy(ROOT / "dev", tmp_path)
     shutil.copytree(ROOT / "deploy", tmp_path / "deploy")
     (tmp_path / "build").symlink_to(pathlib.Path(garam_tools.program()).parents[2])
-    shell = Shell(NETWORK, tmp_path, dict(os.environ))
+    shell = Shell(private_network(), tmp_path, dict(os.environ))
     try:
         shell.play(commands_of(tour(name)))
     finally:

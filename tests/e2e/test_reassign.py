@@ -36,7 +36,7 @@ def create(cluster, topic, replicas):
     cluster.wait_whole(topic, len(replicas))
 
 
-@pytest.mark.extended
+@pytest.mark.usefixtures("either_commands")
 @pytest.mark.parametrize("megabytes", [
     pytest.param(20, id="short"),
     pytest.param(1000, id="long", marks=pytest.mark.long),
@@ -82,7 +82,7 @@ def test_a_topic_moves_under_writers_and_nothing_is_lost(make_cluster, tmp_path,
         writers.close()
 
 
-@pytest.mark.extended
+@pytest.mark.usefixtures("either_commands")
 def test_a_move_keeps_to_its_throttle(make_cluster, tmp_path):
     four = make_cluster(4).start()
     target = [[2, 3, 4]] * PARTITIONS
@@ -105,7 +105,7 @@ def test_a_move_keeps_to_its_throttle(make_cluster, tmp_path):
         assert "throttled" not in kafka_tools.run("kafka-configs", four, "--describe", *of)
 
 
-@pytest.mark.extended
+@pytest.mark.usefixtures("either_commands")
 def test_the_preferred_leader_is_elected_when_asked(make_cluster):
     three = make_cluster(3, {"auto.leader.rebalance.enable": "false"}).start()
     create(three, "led", [[2, 3, 1], [3, 1, 2]])
@@ -125,7 +125,7 @@ def test_the_preferred_leader_is_elected_when_asked(make_cluster):
     assert "Valid replica already elected for partitions led-0" in shown
 
 
-@pytest.mark.extended
+@pytest.mark.usefixtures("either_commands")
 def test_leaders_go_back_by_themselves(make_cluster):
     three = make_cluster(3, {"garam.leader.settle.ms": "500"}).start()
     preferred = [[1, 2, 3], [2, 3, 1], [3, 1, 2]] * 4

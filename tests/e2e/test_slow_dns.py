@@ -9,6 +9,7 @@ import pytest
 import garam_tools
 import silent_dns
 from cluster import eventually
+from namespaces import unshare
 
 AS_ROOT = os.geteuid() == 0
 
@@ -24,8 +25,7 @@ def enter(tmp_path, hosts):
     """A command prefix that enters a network namespace whose only DNS server is silent_dns."""
     resolver = tmp_path / "resolv.conf"
     resolver.write_text(f"nameserver {silent_dns.ADDRESS}\noptions timeout:30 attempts:5\n")
-    command = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount",
-               *([] if AS_ROOT else ["--map-root-user"]),
+    command = ["setpriv", "--pdeathsig", "KILL", *unshare("--net", "--mount"),
                "sh", "-c", 'ip link set lo up && mount --bind "$0" /etc/resolv.conf && exec "$@"', resolver,
                sys.executable, pathlib.Path(silent_dns.__file__), hosts]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server:

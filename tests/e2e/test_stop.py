@@ -1,24 +1,21 @@
 """A broker that gets SIGTERM closes its logs in time, whatever other brokers and clients do."""
 import signal
 import struct
+import time
 
 import kafka_wire as wire
-from cluster import PATIENCE, eventually
-from stopwatch import Stopwatch
+from cluster import PATIENCE
 
 # `docker stop` kills after ten seconds.
 SECONDS_MAX = 8.0
 
 
 def stop_in_time(broker):
-    def has_exited():
-        assert stopwatch.seconds() <= SECONDS_MAX * PATIENCE
-        return not broker.is_running()
-
-    stopwatch = Stopwatch([broker.process.pid])
-    broker.signal(signal.SIGTERM)
-    eventually(has_exited, 60, pause=0.05)
-    assert broker.process.returncode == 0, "the logs are closed"
+    at = time.monotonic()
+    assert broker.terminate(SECONDS_MAX) == 0, "the logs are closed"
+    took = time.monotonic() - at
+    print(f"broker {broker.node} stopped in {took:.2f} s")
+    assert took <= SECONDS_MAX * PATIENCE
     assert broker.log_text().rstrip().endswith("stopped")
 
 

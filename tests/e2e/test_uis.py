@@ -3,7 +3,6 @@ Console (franz-go), kafbat kafka-ui and AKHQ (Kafka's own, each in its version).
 one dead every call answers, and soon."""
 import json
 import subprocess
-import threading
 
 import confluent_kafka
 import pytest
@@ -11,7 +10,6 @@ import pytest
 import client_programs
 from cluster import PATIENCE, eventually
 from group_members import Members
-from stopwatch import Stopwatch
 
 UIS = ("console", "kafbat", "akhq")
 TOPIC = "orders"
@@ -56,21 +54,14 @@ class Watched:
         return name
 
     def calls(self, ui, group):
-        """The name, the milliseconds and the outcome of each call. Waiting for a processor does not count."""
+        """[name, milliseconds, how it went] of each call of the UI."""
         command = [*client_programs.ui(ui), self.cluster.bootstrap(), TOPIC, self.idle_group(group)]
-        calls = []
-        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as client:
-            stopwatch = Stopwatch([client.pid, *(broker.process.pid for broker in self.cluster.running())])
-            watchdog = threading.Timer(WAIT * PATIENCE, client.kill)
-            watchdog.start()
-            try:
-                for name, took, went in map(json.loads, client.stdout):
-                    # A lap also includes what the client does before the call, such as starting.
-                    calls.append((name, min(took, round(stopwatch.lap() * 1000)), went))
-                assert client.wait() == 0, f"{ui} failed or hung after these calls: {calls}"
-            finally:
-                watchdog.cancel()
-                client.kill()
+        try:
+            ended = subprocess.run(command, capture_output=True, text=True, timeout=WAIT * PATIENCE)
+        except subprocess.TimeoutExpired as hung:
+            raise AssertionError(f"{ui} hangs behind these calls: {hung.stdout}") from None
+        assert ended.returncode == 0, ended.stdout + ended.stderr
+        calls = [json.loads(line) for line in ended.stdout.splitlines()]
         slowest = max(calls, key=lambda call: call[1])
         print(f"{ui}: {len(calls)} calls, the slowest {slowest[0]} {slowest[1]} ms")
         return calls
@@ -101,8 +92,8 @@ def complaints(calls):
             or took > SECONDS_MAX * 1000 * PATIENCE]
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("ui", UIS)
+@pytest.mark.extended
 def test_each_page_of_a_ui_opens(watched, ui):
     assert not complaints(watched.calls(ui, f"seen-by-{ui}"))
 
