@@ -21,7 +21,8 @@ done
 
 # After a miss, ccache reads the compiler's dependency file instead of running the preprocessor.
 export CCACHE_DEPEND=1
-# By default, ccache does not cache sources that use precompiled or newly generated headers.
-export CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
+# By default, ccache does not cache sources that use precompiled headers. Do not add include_file_mtime:
+# ccache would store an old object for a file that was saved during the compilation.
+export CCACHE_SLOPPINESS=pch_defines,time_macros
 # The compiler writes PWD into precompiled headers and debug information.
 exec env PWD=/proc/self/cwd "${command[@]}"

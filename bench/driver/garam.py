@@ -35,7 +35,7 @@ class Garam(Cluster):
 
     def configure(self):
         if not self.garamd.exists():
-            raise StartError(f"{self.garamd} is not built: run ./dev build")
+            raise StartError(f"{self.garamd} is not built: run ./dev build optimized")
         security = self.set_up_tls()
         if self.uses_tls:
             # The brokers must not fall back to open connections between them.

@@ -16,7 +16,7 @@ def security(cluster):
 
 def command(cluster, verb, *arguments, topic="bench"):
     if not paths.GENERATOR.exists():
-        raise LoadError(f"{paths.GENERATOR} is not built: ninja -C build/optimized garam-bench")
+        raise LoadError(f"{paths.GENERATOR} is not built: run ./dev build optimized")
     return [str(paths.GENERATOR), "--bootstrap", cluster.bootstrap, "--topic", topic, "--json",
             *security(cluster), verb, *(str(argument) for argument in arguments)]
 

@@ -6,7 +6,7 @@ import sys
 from driver import paths
 
 #: ./dev test creates TEST_VENV. Without it, OWN_VENV gets the same client version.
-TEST_VENV = paths.ROOT / ".venv"
+TEST_VENV = paths.ROOT / "build" / "venv"
 OWN_VENV = paths.RESULTS / "venv"
 REQUIREMENTS = paths.ROOT / "tests" / "e2e" / "requirements.txt"
 

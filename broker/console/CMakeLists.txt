@@ -1,7 +1,7 @@
 # The handlers of the HTTP API.
 file(GLOB handlers RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS api/*.cc)
 garam_library(garam_console_api
-  SOURCES api/record_scan.cc
+  SOURCES api/json_values.cc api/record_json.cc api/record_scan.cc
   COLD ${handlers}
   DEPS garam_admin garam_browse garam_dead_letters)
 

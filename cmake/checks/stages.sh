@@ -8,7 +8,7 @@ RESULTS="$(mktemp build/logs/results.XXXXXX)"
 BACKGROUND=()
 # If this has words, only the stages with one of them in their names run, and the required ones.
 WANTED=()
-# The command that runs a stage again when it is given the stage's name. Empty if the suite has none.
+# The command that runs one stage again when it is given the name. Without it, COMMAND_LINE repeats the suite.
 REPEAT=""
 trap 'end_background; rm -f "$RESULTS"*' EXIT
 
@@ -39,7 +39,8 @@ run_stage() {
   STAGE_RESULT=passed
   ((code == 0)) || STAGE_RESULT=FAILED
   record "$STAGE_RESULT" $((SECONDS - start)) "$name"
-  ((code == 0)) || [[ -z "$REPEAT" ]] || repeat_with "$REPEAT '$name'"
+  local repeat="${REPEAT:+$REPEAT ${name@Q}}"
+  ((code == 0)) || repeat_with "${repeat:-$COMMAND_LINE}"
   say "$name: $STAGE_RESULT after $((SECONDS - start)) s"
 }
 
@@ -49,7 +50,7 @@ stage() { if is_wanted "$1"; then run_stage "$@"; fi; }
 # skipped_stage NAME REASON
 skipped_stage() { if is_wanted "$1"; then record SKIPPED 0 "$1 ($2)"; fi; }
 
-# required_stage NAME COMMAND…: a stage whose failure ends the suite, or its job in the background.
+# required_stage NAME COMMAND…: a stage whose failure ends the suite.
 required_stage() {
   run_stage "$@"
   [[ "$STAGE_RESULT" == passed ]] || finish_stages
@@ -94,7 +95,7 @@ finish_stages() {
   echo
   grep -v '^to repeat' "$RESULTS" || true
   echo
-  grep '^to repeat' "$RESULTS" || true
+  grep '^to repeat' "$RESULTS" | sort -u || true
   printf 'total: %d s\n%d passed, %d failed, %d skipped\n' "$SECONDS" \
     "$(count_results passed)" "$(count_results FAILED)" "$(count_results SKIPPED)"
   (($(count_results FAILED) == 0)) || exit 1

@@ -30,11 +30,8 @@ select_tests() { python cmake/checks/select_tests.py "$@"; }
 
 # Each commit explores other seeds. The seed depends on the contents only, so a rebase or a new
 # commit message does not change it. GARAM_SEED repeats an earlier run.
-seed_of_commit() {
-  local tree
-  tree="$(git rev-parse 'HEAD^{tree}' 2>/dev/null || echo 0)"
-  echo "${GARAM_SEED:-$((16#${tree:0:8} + 1))}"
-}
+TREE="$(git rev-parse 'HEAD^{tree}' 2>/dev/null)" || TREE=0
+SEED="${GARAM_SEED:-$((16#${TREE:0:8} + 1))}"
 
 # unit_tests PRESET LABELS
 unit_tests() {
@@ -77,14 +74,17 @@ count_costs() { GARAMD="$(tested_broker)" python tests/costs/main.py "$@"; }
 
 cost_tests() {
   "$VENV/bin/python" -m pytest tests/costs -q
-  count_costs "$@"
+  count_costs "$@" | tee "$(log_of costs)"
+  if grep -q "not compared" "$(log_of costs)"; then
+    record SKIPPED 0 "costs: instructions (they were recorded on another platform)"
+  fi
 }
 
-simulator() { build/release/tests/sim/sim --first "$(seed_of_commit)" "$@"; }
+simulator() { build/release/tests/sim/sim --first "$SEED" "$@"; }
 
 simulator_mutations() {
   compile release sim_mutations
-  build/release/tests/sim/sim_mutations --first "$(seed_of_commit)"
+  build/release/tests/sim/sim_mutations --first "$SEED"
 }
 
 container_tests() {
@@ -121,7 +121,7 @@ cmd_check() {
   required_stage "unit tests" short_unit_tests release "unit|tools"
   required_stage "changed headers compile alone" check_headers build/release --only "${changed[@]}"
   required_stage "linters, on changed files" lint --only "${changed[@]}"
-  required_stage "simulator, $SHORT_SIMULATOR_SEEDS seeds from $(seed_of_commit)" \
+  required_stage "simulator, $SHORT_SIMULATOR_SEEDS seeds from $SEED" \
     simulator --seeds "$SHORT_SIMULATOR_SEEDS"
   required_stage "end-to-end tests, ${#files[@]} files" parallel_pytest -x -m "not long" "${files[@]}"
   finish_stages
@@ -151,8 +151,12 @@ named_tests() {
     stage "unit tests" selected_unit_tests "${units[@]}"
   fi
   if ((${#tests[@]})); then
-    need_extended_packages
+    need_packages "${TEST_PACKAGES[@]}"
+    need_venv
     [[ -n "${GARAMD:-}" ]] || build_broker
+    if [[ "$GARAMD" == kafka ]] || run_pytest --collect-only -m "extended or long" "${tests[@]}" >/dev/null; then
+      need_extended_packages
+    fi
     stage "end-to-end tests" parallel_pytest "${tests[@]}"
   fi
   finish_stages
@@ -166,6 +170,12 @@ basic_end_to_end_tests() {
   PATH="$ROOT/build/refused-tools:$PATH" parallel_pytest tests/e2e -m "not long and not extended"
 }
 
+# Fails if the programs do not compile, instead of running their earlier versions.
+built_unit_tests() {
+  compile release unit_tests tools_tests
+  short_unit_tests release "unit|tools"
+}
+
 cmd_test() {
   if (($#)); then
     named_tests "$@"
@@ -175,10 +185,10 @@ cmd_test() {
   need_venv
   required_stage "build of the broker and the commands" compile release packaged
   # The end-to-end tests leave the cores idle for much of their time.
-  in_background when_idle required_stage "build of the unit tests" compile release unit_tests tools_tests
+  in_background when_idle stage "build of the unit tests" compile release unit_tests tools_tests
   stage "end-to-end tests with Python and kcat" basic_end_to_end_tests
   await_background
-  stage "unit tests and fixed simulator seeds" short_unit_tests release "unit|tools"
+  stage "unit tests and fixed simulator seeds" built_unit_tests
   finish_stages
 }
 
@@ -192,13 +202,13 @@ quick_sanitized_unit_tests() {
 # These stages need only CPU. They run while the tests of real clusters wait.
 stages_without_clusters() {
   stage "linters" lint
-  stage "simulator, $SIMULATOR_SEEDS seeds from $(seed_of_commit)" simulator --seeds "$SIMULATOR_SEEDS"
+  stage "simulator, $SIMULATOR_SEEDS seeds from $SEED" simulator --seeds "$SIMULATOR_SEEDS"
   stage "simulator catches every mutation" simulator_mutations
 }
 
 cmd_extended() {
   WANTED=("$@")
-  REPEAT="GARAM_SEED=$(seed_of_commit) ./dev extended"
+  REPEAT="GARAM_SEED=$SEED ./dev extended"
   need_extended_packages "${FORMAT_PACKAGES[@]}" "${LINT_PACKAGES[@]}" "${SANITIZER_PACKAGES[@]}" "${COST_PACKAGES[@]}"
   in_background stage "download of clients and applications" prepare_clients
   stage "static checks" static_checks
@@ -209,7 +219,7 @@ cmd_extended() {
   stage "costs: instructions and system calls" cost_tests
   in_background stage "frameworks" framework_tests
   stage "tests of the nemesis" nemesis_unit_tests
-  stage "nemesis, seed $(seed_of_commit)" nemesis_run --seed "$(seed_of_commit)" --minutes "$NEMESIS_MINUTES"
+  stage "nemesis, seed $SEED" nemesis_run --seed "$SEED" --minutes "$NEMESIS_MINUTES"
   await_background
   if ((EUID == 0)) && command -v dockerd >/dev/null; then
     stage "package and image, in containers" container_tests -m "not long"
@@ -295,7 +305,7 @@ majority_loss_simulations() {
 
 address_simulator() {
   compile asan sim
-  build/asan/tests/sim/sim --first "$(seed_of_commit)" "$@"
+  build/asan/tests/sim/sim --first "$SEED" "$@"
 }
 
 # Runs one fuzzer, starting from the corpus that the build generated and from the regression inputs in
@@ -332,7 +342,7 @@ fuzzers() {
 
 cmd_soak() {
   WANTED=("$@")
-  REPEAT="GARAM_SEED=$(seed_of_commit) ./dev soak"
+  REPEAT="GARAM_SEED=$SEED ./dev soak"
   need_extended_packages "${SANITIZER_PACKAGES[@]}" g++
   required_stage "release build" compile release
   stage "all headers compile alone" check_headers build/release
@@ -341,7 +351,7 @@ cmd_soak() {
   stage "unit tests under ASan and UBSan" sanitized_unit_tests
   stage "end-to-end tests with an ASan broker" address_end_to_end_tests
   stage "simulator under ASan, three minutes" address_simulator --seconds 180
-  stage "simulator, fifteen minutes from seed $(seed_of_commit)" simulator --seconds 900
+  stage "simulator, fifteen minutes from seed $SEED" simulator --seconds 900
   stage "simulator, loss of a majority" majority_loss_simulations
   stage "fuzzers" fuzzers
   stage "end-to-end tests, long" run_pytest tests/e2e

@@ -4,7 +4,6 @@ import typing
 
 import pytest
 
-import cache
 import debian
 from engine import Engine
 
@@ -47,7 +46,7 @@ def package() -> pathlib.Path:
 @pytest.fixture(scope="session")
 def bare_engine(package: pathlib.Path) -> typing.Iterator[Engine]:
     """An engine with only the Debian base image."""
-    archive = debian.root_archive(package, cache.ROOT / "debian")
+    archive = debian.root_archive(package)
     engine = Engine(WORK / "engine")
     try:
         engine.start()

@@ -6,6 +6,8 @@ import hashlib
 import pathlib
 import subprocess
 
+import cache
+
 SUITE = "bookworm"
 # Needed by the image, by the package test, which runs a whole system in a container, and by ZooKeeper.
 INSTALLED_LATER = ("netcat-openbsd", "systemd", "systemd-sysv", "kcat", "libzookeeper-java", "default-jre-headless")
@@ -14,17 +16,15 @@ DPKG_OPTIONS = ("force-unsafe-io", "path-exclude=/usr/share/doc/*", "path-includ
                 "path-exclude=/usr/share/man/*", "path-exclude=/usr/share/locale/*")
 
 
-def root_archive(package: pathlib.Path, directory: pathlib.Path) -> pathlib.Path:
-    """Returns the system as a tar file in `directory`. It is rebuilt when the package's dependencies change."""
+def root_archive(package: pathlib.Path) -> pathlib.Path:
+    """Returns the system as a tar file in the cache. It is rebuilt when the package's dependencies change."""
     needed = subprocess.run(["dpkg-deb", "--field", package, "Depends"], capture_output=True, check=True)
     name = hashlib.sha256(needed.stdout + pathlib.Path(__file__).read_bytes()).hexdigest()[:16]
-    archive = directory / f"{SUITE}-{name}.tar"
-    if archive.exists():
-        return archive
-    directory.mkdir(parents=True, exist_ok=True)
-    for old in directory.glob(f"{SUITE}-*.tar"):
-        old.unlink()
-    unfinished = directory / f"unfinished-{SUITE}.tar"
+    entry = cache.filled(cache.ROOT / f"{SUITE}-{name}", lambda directory: bootstrap(package, directory / "root.tar"))
+    return entry / "root.tar"
+
+
+def bootstrap(package: pathlib.Path, archive: pathlib.Path) -> None:
     get = 'chroot "$1" apt-get install --yes --no-install-recommends --download-only'
     subprocess.run([
         "mmdebstrap", "--quiet", "--variant=minbase", "--skip=cleanup/apt",
@@ -33,5 +33,4 @@ def root_archive(package: pathlib.Path, directory: pathlib.Path) -> pathlib.Path
         f"--customize-hook=upload {package} /package.deb", f"--customize-hook={get} /package.deb",
         f"--customize-hook={get} {' '.join(INSTALLED_LATER)}",
         '--customize-hook=rm "$1/package.deb" "$1"/var/cache/apt/*.bin',
-        SUITE, unfinished], check=True)
-    return unfinished.rename(archive)
+        SUITE, archive], check=True)

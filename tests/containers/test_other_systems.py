@@ -34,9 +34,11 @@ def test_debian_13_installs_the_package_and_builds_a_clone(package: pathlib.Path
     commands = (f"apt-get install --yes --no-install-recommends iproute2 python3 /shared/{package.name}\n"
              + offline("GARAMD=/usr/bin/garamd " + cluster.format("installed", "garam"))
              + "apt-get purge --yes garam\n./dev package | tee /shared/build.log\n"
+             + offline("GARAMD=$PWD/build/optimized/bin/garamd "
+                       + cluster.format("optimized", "build/optimized/bin/garam"))
              + offline(cluster.format("built", "build/release/bin/garam")))
     clone.run(ROOT, "trixie", tmp_path, commands)
-    assert (tmp_path / "last").read_text().split() == ["10000", "10000"]
+    assert (tmp_path / "last").read_text().split() == ["10000"] * 3
     assert "warning" not in (tmp_path / "build.log").read_text()
 
 
@@ -49,8 +51,8 @@ def test_arm64_cross_builds_and_runs_emulated(tmp_path: pathlib.Path) -> None:
     commands = f"""
         apt-get install --yes --no-install-recommends g++-aarch64-linux-gnu iproute2 qemu-user {' '.join(packages)}
         PKG_CONFIG_LIBDIR=/usr/lib/aarch64-linux-gnu/pkgconfig cmake --preset release -D CMAKE_SYSTEM_NAME=Linux \\
-          -D CMAKE_SYSTEM_PROCESSOR=aarch64 -D CMAKE_C_COMPILER=aarch64-linux-gnu-gcc \\
-          -D CMAKE_CXX_COMPILER=aarch64-linux-gnu-g++ -D CMAKE_EXE_LINKER_FLAGS=
+          -D CMAKE_SYSTEM_PROCESSOR=aarch64 -D CMAKE_C_COMPILER_TARGET=aarch64-linux-gnu \\
+          -D CMAKE_CXX_COMPILER_TARGET=aarch64-linux-gnu
         ninja -C build/release -j "$(nproc)" garamd garam
         printf '#!/bin/sh\\nexec qemu-aarch64 {ROOT}/build/release/broker/app/garamd "$@"\\n' >/tmp/garamd
         chmod +x /tmp/garamd

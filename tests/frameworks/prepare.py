@@ -1,6 +1,6 @@
 """Downloads and builds the clients and applications of the tests. ./dev runs this while it compiles.
 
-The tests do the same on first use, so a failure here only costs time.
+The tests do the same on first use.
 """
 import pathlib
 import sys
