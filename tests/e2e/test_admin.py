@@ -110,7 +110,7 @@ def test_quotas_are_set_shown_and_removed(healthy):
         assert "rate" not in quota(healthy, *entity, "--describe")
 
 
-@pytest.mark.usefixtures("either_commands")
+@pytest.mark.extended
 def test_partitions_over_a_quota_are_refused_until_later(healthy):
     everyone = ("--entity-type", "users", "--entity-default")
     quota(healthy, *everyone, "--alter", "--add-config", "controller_mutation_rate=0.1")
