@@ -5,6 +5,7 @@ To add a case, write a function with `@abusive`. It gets the broker and a list o
 the test, and returns once it has sent its requests.
 """
 import contextlib
+import functools
 import gzip
 import os
 import pathlib
@@ -108,12 +109,16 @@ def unread_responses(broker, held):
         held[-1].send(wire.FETCH, 4, body + wire.array([wire.string("old") + wire.array([partition])]))
 
 
+@functools.cache
+def highly_compressed_batch():
+    return compressed_batch(gzip.compress(record_of_zeros(100 * MIB), 9))
+
+
 @abusive
 def highly_compressed_batches(broker, held):
     """Each batch has 100 KB and decompresses to 100 MiB."""
     held.append(broker.connect(timeout=60))
-    large = compressed_batch(gzip.compress(record_of_zeros(100 * MIB), 9))
-    sent = [held[-1].send_produce("old", 0, large, timeout=60) for _ in range(5)]
+    sent = [held[-1].send_produce("old", 0, highly_compressed_batch(), timeout=60) for _ in range(5)]
     for correlation in sent:
         held[-1].receive_produce(correlation)
 
@@ -176,6 +181,8 @@ class Client:
 @pytest.fixture(scope="module")
 def small(tmp_path_factory):
     """One broker with low resource limits, a topic with many partitions, and a topic with old records."""
+    # Building this batch holds Python's global lock, which would count as the second client's latency.
+    highly_compressed_batch()
     made = cluster.Cluster(tmp_path_factory.mktemp("small"), 1, {
         "garam.memory.budget.bytes": 64 * MIB, "log.segment.bytes": MIB,
         "garam.http.listener": f"{cluster.HOST}:{cluster.free_ports(1)[0]}"})
