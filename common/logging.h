@@ -37,5 +37,10 @@ template <class... Args>
 void LogError(fmt::format_string<Args...> format, Args&&... args) {
   LogLine(LogLevel::kError, fmt::format(format, std::forward<Args>(args)...));
 }
+// No log level hides that a protection is not in force.
+template <class... Args>
+void WarnAlways(fmt::format_string<Args...> format, Args&&... args) {
+  LogAlways(LogLevel::kWarn, fmt::format(format, std::forward<Args>(args)...));
+}
 
 }  // namespace garam

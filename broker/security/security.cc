@@ -42,12 +42,6 @@ absl::Status InListener(const std::string& name, const absl::Status& error) {
   return MakeError(Errc::kInvalidConfig, absl::StrCat("listener ", name, ": ", error.message()));
 }
 
-// No log level hides that a protection is not in force.
-template <class... Args>
-void WarnAlways(fmt::format_string<Args...> format, Args&&... args) {
-  LogAlways(LogLevel::kWarn, fmt::format(format, std::forward<Args>(args)...));
-}
-
 bool ShareAnAuthority(const tls::Context& a, const tls::Context& b) {
   return std::ranges::any_of(a.trusted(), [&b](const tls::Certificate& each) {
     return std::ranges::count(b.trusted(), each.der, &tls::Certificate::der) > 0;

@@ -41,12 +41,10 @@ std::shared_ptr<PeerLogin> PeerAuthenticator::Connect(ShardLoop& loop, TcpSocket
 void PeerAuthenticator::AdmitOldController(NodeId node, std::weak_ptr<const void> connection) {
   PeerTokens& tokens = credentials_->tokens();
   if (!tokens.HasOldController()) {
-    LogAlways(
-        LogLevel::kWarn,
-        fmt::format(
-            "connections between nodes need only the security of the controller listener, also on "
-            "this broker's port, while controller {} runs 0.2.0: upgrade all controllers",
-            node.value()));
+    WarnAlways(
+        "connections between nodes need only the security of the controller listener, also on "
+        "this broker's port, while controller {} runs 0.2.0: upgrade all controllers",
+        node.value());
   }
   tokens.AddOldController(std::move(connection));
 }

@@ -55,20 +55,7 @@ std::string WarningOfOpenNode(const PeerSecuritySettings& settings) {
   return settings.clients_are_checked ? absl::StrCat(kOpen, ": ", kSecretRemedy) : "";
 }
 
-std::string WarningOf(const PeerSecuritySettings& settings, const PeerPolicy& policy) {
-  if (!policy.offered.any()) return WarningOfOpenNode(settings);
-  const bool accepts = settings.mode == PeerSecurityMode::kAccept;
-  if (accepts || settings.mode == PeerSecurityMode::kConnect) {
-    return absl::StrCat(
-        "connections between nodes need not be authenticated yet: once all nodes run with this "
-        "value of garam.peer.security, set it to ",
-        accepts ? "connect, or remove it if the controllers stay less secure" : "require");
-  }
-  if (policy.uses_token) {
-    return "connections between nodes that involve a controller have only the security of the "
-           "controller listener: let only nodes reach the controllers, or give both listeners the "
-           "same protocol";
-  }
+std::string WarningOfCertificates(const PeerPolicy& policy) {
   if (policy.offered.secret) return "";
   if (!policy.requests_certificate) {
     return absl::StrCat(
@@ -82,6 +69,24 @@ std::string WarningOf(const PeerSecuritySettings& settings, const PeerPolicy& po
                           ? " if it names " + absl::StrJoin(policy.certificates->hosts, " or ")
                           : std::string(),
                       ": ", kPrincipalsRemedy, ", or ", kSecretRemedy);
+}
+
+std::string WarningOf(const PeerSecuritySettings& settings, const PeerPolicy& policy) {
+  if (!policy.offered.any()) return WarningOfOpenNode(settings);
+  const bool accepts = settings.mode == PeerSecurityMode::kAccept;
+  if (accepts || settings.mode == PeerSecurityMode::kConnect) {
+    return absl::StrCat(
+        "connections between nodes need not be authenticated yet: once all nodes run with this "
+        "value of garam.peer.security, set it to ",
+        accepts ? "connect, or remove it if the controllers stay less secure" : "require");
+  }
+  std::string warning = WarningOfCertificates(policy);
+  if (!policy.uses_token) return warning;
+  return absl::StrCat(
+      "connections between nodes that involve a controller have only the security of the "
+      "controller listener: let only nodes reach the controllers, or give both listeners the "
+      "same protocol",
+      warning.empty() ? "" : "; also, ", warning);
 }
 
 absl::Status CheckPeerSettings(const PeerSecuritySettings& settings, Protections available) {
