@@ -157,7 +157,8 @@ bool ConfigProviders::IsDeclared(const std::string& provider) const {
   return std::ranges::count(CommaSeparated(Setting("config.providers").value_or("")), provider) > 0;
 }
 
-absl::StatusOr<std::string> ConfigProviders::Resolve(std::string_view value, Origin origin) const {
+absl::StatusOr<std::string> ConfigProviders::Resolve(std::string_view value, Origin origin,
+                                                     EmptyText empty) const {
   const std::vector<ConfigReference> references = ConfigReferencesIn(value);
   if (origin == Origin::kNetwork && references.size() > kDynamicReferencesMax) {
     return Unresolved("a dynamic value can have at most ", kDynamicReferencesMax, " references");
@@ -174,6 +175,9 @@ absl::StatusOr<std::string> ConfigProviders::Resolve(std::string_view value, Ori
       // In the shell's form ${NAME:-DEFAULT}, the default may be a password.
       return Unresolved("cannot resolve ", reference.text.substr(0, reference.text.find(":-")),
                         ": ", text.status().message());
+    }
+    if (empty == EmptyText::kRefused && absl::StripAsciiWhitespace(*text).empty()) {
+      return Unresolved("the value from the config provider is empty");
     }
     resolved.append(value.substr(copied, reference.offset - copied)).append(*text);
     copied = reference.offset + reference.text.size();

@@ -34,6 +34,8 @@ class ConfigProviders {
  public:
   // A value from the network can use only the providers that have an allow list.
   enum class Origin { kLocal, kNetwork };
+  // Whether a reference may stand for nothing, or for white space.
+  enum class EmptyText { kAllowed, kRefused };
 
   // `settings` declare the providers. A declaration is checked when a value refers to it.
   ConfigProviders(std::map<std::string, std::string> settings, Variables variables,
@@ -41,7 +43,8 @@ class ConfigProviders {
 
   bool IsDeclared(const std::string& provider) const;
   // Leaves a reference to an undeclared provider as it is. The inserted text is not resolved again.
-  absl::StatusOr<std::string> Resolve(std::string_view value, Origin origin = Origin::kLocal) const;
+  absl::StatusOr<std::string> Resolve(std::string_view value, Origin origin = Origin::kLocal,
+                                      EmptyText empty = EmptyText::kAllowed) const;
 
  private:
   absl::StatusOr<std::string> Read(const ConfigReference& reference, Origin origin) const;

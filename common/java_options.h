@@ -22,7 +22,7 @@ struct JavaOption {
   bool HasWhiteSpace() const;
   bool RequestsRevocationLists() const;
   bool RequestsOcsp() const;
-  // Whether it limits the versions or algorithms of TLS, or names a file that can.
+  // Whether the option restricts TLS versions or algorithms, directly or through a file.
   bool RestrictsTls() const;
 };
 

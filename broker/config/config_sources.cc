@@ -293,15 +293,11 @@ absl::Status Merger::TakeWritten() {
 absl::Status Merger::TakeWithReferences(const std::string& key, ConfigSetting setting,
                                         const ConfigProviders& providers) {
   const std::string place = absl::StrCat(setting.where, ": ", key, ": ");
-  absl::StatusOr<std::string> resolved = providers.Resolve(setting.value);
+  using enum ConfigProviders::EmptyText;
+  absl::StatusOr<std::string> resolved =
+      providers.Resolve(setting.value, ConfigProviders::Origin::kLocal,
+                        MayBeProvidedEmpty(key) ? kAllowed : kRefused);
   if (!resolved.ok()) return ErrorAt(place, resolved.status());
-  const auto is_empty = [&](const ConfigReference& reference) {
-    return ConfigTrim(providers.Resolve(reference.text).value_or("")).empty();
-  };
-  if (!MayBeProvidedEmpty(key) &&
-      std::ranges::any_of(ConfigReferencesIn(setting.value), is_empty)) {
-    return MakeError(Errc::kInvalidConfig, place + "the value from the config provider is empty");
-  }
   if (HoldsLoginPasswords(absl::AsciiStrToLower(key))) {
     const absl::Status status = CheckProvidersAreDeclared(setting.value, providers);
     if (!status.ok()) return ErrorAt(place, status);

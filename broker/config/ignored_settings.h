@@ -16,7 +16,7 @@ namespace garam {
 
 inline constexpr char kNotEnforced[] = "this setting is not enforced: ";
 
-// What the operator loses because Garam ignores this key of Kafka. Empty if nothing is lost.
+// The reason for a warning about this ignored key of Kafka. Empty if the key needs no warning.
 std::string LossByIgnoringKey(std::string_view key, std::string_view value);
 
 // The warnings about JVM options, and about variables that stand for no key.

@@ -13,7 +13,7 @@ constexpr int16_t kFirstCreateTokenWithRequester = 3;
 
 struct TokenRefusal {
   kafka::ErrorCode error;
-  int64_t timestamp_ms;  // What Kafka puts in the response's timestamps with this error.
+  int64_t timestamp_ms;  // The value of the response's timestamps, as in Kafka.
 };
 
 TokenRefusal TokenRefusalFor(const Caller& caller) {
