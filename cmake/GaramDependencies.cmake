@@ -26,6 +26,3 @@ find_library(JANSSON_LIBRARY jansson REQUIRED)
 add_library(Cjose::cjose UNKNOWN IMPORTED)
 set_target_properties(Cjose::cjose PROPERTIES
   IMPORTED_LOCATION ${CJOSE_LIBRARY} INTERFACE_LINK_LIBRARIES "${JANSSON_LIBRARY};OpenSSL::Crypto")
-find_library(ZOOKEEPER_LIBRARY zookeeper_mt REQUIRED)
-add_library(ZooKeeper::client UNKNOWN IMPORTED)
-set_target_properties(ZooKeeper::client PROPERTIES IMPORTED_LOCATION ${ZOOKEEPER_LIBRARY})

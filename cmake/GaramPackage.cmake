@@ -23,7 +23,7 @@ install(FILES deploy/debian/garamd.service DESTINATION lib/systemd/system)
 install(FILES LICENSE DESTINATION share/doc/garam RENAME copyright)
 # The licences of the linked libraries require their notices to be distributed.
 foreach(package libabsl-dev libbz2-dev libc-ares-dev libfmt-dev libgflags-dev libgrpc-dev liblz4-dev
-                libpcre2-dev libprotobuf-dev libre2-dev librocksdb-dev libsnappy-dev libspdlog-dev libzookeeper-mt-dev
+                libpcre2-dev libprotobuf-dev libre2-dev librocksdb-dev libsnappy-dev libspdlog-dev
                 libzstd-dev prometheus-cpp-dev zlib1g-dev libcjose-dev libjansson-dev libgoogle-perftools-dev)
   install(FILES /usr/share/doc/${package}/copyright DESTINATION share/doc/garam/libraries/${package})
 endforeach()

@@ -55,6 +55,8 @@ struct ZooKeeperSettings {
   bool is_local = false;  // All servers are on the loopback interface.
   // The key that shows that this broker is one of several; empty if none does.
   std::string several_brokers_key{};
+  // Empty without zookeeper.ssl.client.enable. With an error, the broker does not connect.
+  absl::StatusOr<std::optional<tls::Settings>> tls = std::optional<tls::Settings>();
 };
 
 struct BrokerConfig {

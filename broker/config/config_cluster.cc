@@ -21,6 +21,7 @@ constexpr char kBootstrapKey[] = "controller.quorum.bootstrap.servers";
 constexpr char kInitialKey[] = "garam.initial.controllers";
 constexpr char kProtocolMapKey[] = "listener.security.protocol.map";
 constexpr char kZooKeeperKey[] = "zookeeper.connect";
+constexpr char kZooKeeperTlsKey[] = "zookeeper.ssl.client.enable";
 constexpr uint16_t kZooKeeperPort = 2181;
 
 bool IsWildcard(const std::string& host) {
@@ -66,6 +67,14 @@ absl::StatusOr<ZooKeeperSettings> ParseZooKeeper(const std::string& text) {
   zookeeper.is_local = std::ranges::all_of(
       zookeeper.servers, [](const HostPort& server) { return IsLoopbackHost(server.host); });
   return zookeeper;
+}
+
+absl::StatusOr<std::optional<tls::Settings>> ZooKeeperTlsOf(const ConfigSettings& settings) {
+  if (!settings.Bool(kZooKeeperTlsKey)) return std::optional<tls::Settings>();
+  absl::StatusOr<tls::Settings> parsed = tls::SettingsOf(
+      [&](std::string_view key) { return settings.Lookup("zookeeper." + std::string(key)); });
+  if (!parsed.ok()) return settings.Error(kZooKeeperTlsKey, std::string(parsed.status().message()));
+  return std::optional(*std::move(parsed));
 }
 
 class ClusterLoader {
@@ -199,6 +208,8 @@ void ClusterLoader::LoadZooKeeper() {
     return;
   }
   zookeeper->several_brokers_key = KeyForSeveralBrokers();
+  zookeeper->tls = ZooKeeperTlsOf(settings_);
+  if (!zookeeper->tls.ok()) warnings_.emplace_back(zookeeper->tls.status().message());
   config_.zookeeper = *std::move(zookeeper);
 }
 

@@ -79,6 +79,7 @@ constexpr std::string_view kFormerlyIgnoredKeys[] = {
     "transaction.state.log.replication.factor",
     "transaction.state.log.segment.bytes",
     "transactional.id.expiration.ms",
+    "zookeeper.ssl.client.enable",
 };
 
 void Consider(std::string_view name, std::string_view candidate, NearestKey& nearest) {

@@ -71,6 +71,23 @@ constexpr std::array kSecurityOptions = {
                  "Whether a key store that is replaced at run time may have another subject"},
     ConfigOption{"ssl.allow.san.changes", kBoolean, "false",
                  "Whether a key store that is replaced at run time may lack an earlier host name"},
+    // TLS for ZooKeeper.
+    ConfigOption{"zookeeper.ssl.client.enable", kBoolean, "false",
+                 "Whether the broker connects to ZooKeeper with TLS"},
+    ConfigOption{"zookeeper.ssl.keystore.location", kString, nullptr,
+                 "As ssl.keystore.location, for the connection to ZooKeeper"},
+    ConfigOption{"zookeeper.ssl.keystore.password", kPassword, nullptr,
+                 "As ssl.keystore.password, for the connection to ZooKeeper"},
+    ConfigOption{"zookeeper.ssl.truststore.location", kString, nullptr,
+                 "As ssl.truststore.location, for the connection to ZooKeeper"},
+    ConfigOption{"zookeeper.ssl.truststore.password", kPassword, nullptr,
+                 "As ssl.truststore.password, for the connection to ZooKeeper"},
+    ConfigOption{"zookeeper.ssl.enabled.protocols", kList, nullptr,
+                 "As ssl.enabled.protocols, for the connection to ZooKeeper"},
+    ConfigOption{"zookeeper.ssl.cipher.suites", kList, nullptr,
+                 "As ssl.cipher.suites, for the connection to ZooKeeper"},
+    ConfigOption{"zookeeper.ssl.endpoint.identification.algorithm", kString, "HTTPS",
+                 "If it is empty, ZooKeeper's certificate need not have its host name"},
     // SASL.
     ConfigOption{"sasl.enabled.mechanisms", kList, "GSSAPI",
                  "The mechanisms of SASL listeners: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or "

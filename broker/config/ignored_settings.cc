@@ -22,8 +22,11 @@ constexpr char kNoJmx[] =
     "Garam has no JMX and runs no Java agents or reporters; set garam.http.listener and scrape "
     "/metrics";
 constexpr char kOpenZooKeeper[] =
-    "Garam uses ZooKeeper without TLS, a login or ACLs, and only to find other brokers; if "
-    "ZooKeeper requires TLS or a login, set controller.quorum.voters instead of zookeeper.connect";
+    "Garam uses ZooKeeper without a login or ACLs, and only to find other brokers; if "
+    "ZooKeeper requires a login, set controller.quorum.voters instead of zookeeper.connect";
+constexpr char kZooKeeperTlsKeys[] =
+    "Garam has no login for ZooKeeper, and uses TLS only with zookeeper.ssl.client.enable=true";
+constexpr char kZooKeeperRevocation[] = "ZooKeeper's certificate is not checked for revocation";
 constexpr char kOnlyOpenSsl[] = "Garam uses OpenSSL and no Java security providers";
 constexpr char kNoLoginClasses[] =
     "Garam does not run Java classes, so it takes its own password from the JAAS configuration";
@@ -62,10 +65,12 @@ constexpr IgnoredSetting kIgnoredKeys[] = {
     {"ssl.keymanager.algorithm", kOnlyOpenSsl, "pkix,sunx509"},
     {"ssl.provider", kOnlyOpenSsl, "sunjsse"},
     {"ssl.trustmanager.algorithm", kOnlyOpenSsl, "pkix,sunx509"},
-    {"zookeeper.protocol", kOpenZooKeeper, "plaintext"},  // Bitnami's variable.
+    {"zookeeper.protocol", kZooKeeperTlsKeys, "plaintext"},  // Bitnami's variable.
     {"zookeeper.sasl.enabled", kOpenZooKeeper},
     {"zookeeper.set.acl", kOpenZooKeeper},
-    {"zookeeper.ssl.client.enable", kOpenZooKeeper},
+    {"zookeeper.ssl.crl.enable", kZooKeeperRevocation},
+    {"zookeeper.ssl.ocsp.enable", kZooKeeperRevocation},
+    {"zookeeper.ssl.protocol", "set zookeeper.ssl.enabled.protocols", "tls,tlsv1.2"},
     // Durability.
     {"confluent.tier.enable", kNoTiers},
     {"log.message.timestamp.difference.max.ms",
@@ -102,7 +107,7 @@ constexpr IgnoredSetting kIgnoredJavaOptions[] = {
     {"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls",
      "the broker contacts only the URLs in its static configuration"},
     {"-DsocksProxyHost", kNoProxy},
-    {"-Dzookeeper.client.secure", kOpenZooKeeper},
+    {"-Dzookeeper.client.secure", kZooKeeperTlsKeys},
     {"-XX:VMOptionsFile", kNoOptionFiles},
     {"-agentpath:", kNoJmx},
     {"-javaagent:", kNoJmx},

@@ -55,7 +55,7 @@ LAYERS = {
     "broker/peers/auth": ["common", "common/sasl", "common/tls", "broker/asio", "broker/config", "broker/peers"],
     "broker/peers/grpc": ["common", "proto", "broker/peers", "broker/peers/wire"],
     "broker/peers/streams": ["broker/peers/auth", "common", "raft", "broker/asio", "broker/peers", "broker/peers/wire"],
-    "broker/peers/zookeeper": ["common", "coordinator/metadata", "broker/config", "broker/peers"],
+    "broker/peers/zookeeper": ["common", "common/tls", "coordinator/metadata", "broker/config", "broker/peers"],
     "broker/replica": ["common", "raft", "storage", "coordinator/metadata", "broker/config", "broker/peers"],
     "broker/partition": [
         "common", "raft", "storage", "storage/compaction", "coordinator/metadata", "coordinator/groups",
@@ -146,7 +146,6 @@ ASIO_ROOMS = ["broker/peers/auth", "common/sasl/http_client",
 ROOMS = [
     ("gRPC", re.compile(r"^grpc(pp|\+\+)?/|\.grpc\.pb\.h$"), ["broker/peers/grpc"], None),
     ("RocksDB", re.compile(r"^rocksdb/"), ["storage"], 1),
-    ("ZooKeeper", re.compile(r"^zookeeper/"), ["broker/peers/zookeeper"], 1),
     ("cjose", re.compile(r"^cjose/"), ["common/sasl/key_set"], 1),
     ("Asio", re.compile(r"^boost/(asio|beast)(/|\.hpp)"), ASIO_ROOMS, None),
     ("librdkafka", re.compile(r"^librdkafka/"), ["cli/records", "bench/stock"], None),

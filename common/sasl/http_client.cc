@@ -1,75 +1,23 @@
 #include "common/sasl/http_client.h"
 
 #include <fmt/format.h>
-#include <netdb.h>
-#include <sys/socket.h>
 
 #include <array>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
-#include <cerrno>
-#include <future>
 #include <memory>
-#include <system_error>
-#include <thread>
 #include <utility>
 
 #include "common/status.h"
 #include "common/tls/context.h"
-#include "common/tls/socket_stream.h"
+#include "common/tls/host_connection.h"
 
 namespace garam::sasl {
 namespace {
 
-using AddressList = std::shared_ptr<const addrinfo>;
-
-absl::Status SocketError(int error) {
-  return absl::UnavailableError(std::generic_category().message(error));
-}
-
-absl::StatusOr<AddressList> LookUpHost(const std::string& host, uint16_t port) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* list = nullptr;
-  const int error = getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &list);
-  if (error != 0) return absl::UnavailableError(gai_strerror(error));
-  return AddressList(list, &freeaddrinfo);
-}
-
-// getaddrinfo has no timeout, so it runs on a thread that may outlive the request.
-absl::StatusOr<AddressList> ResolveBefore(const Url& url, MonoTime deadline) {
-  std::packaged_task<absl::StatusOr<AddressList>()> task(
-      [host = url.host, port = url.port] { return LookUpHost(host, port); });
-  std::future<absl::StatusOr<AddressList>> result = task.get_future();
-  std::thread thread;
-  try {
-    thread = std::thread(std::move(task));
-  } catch (const std::system_error& error) {
-    return SocketError(error.code().value());
-  }
-  if (result.wait_until(deadline) != std::future_status::ready) {
-    thread.detach();
-    return absl::UnavailableError("the lookup of the host name timed out");
-  }
-  thread.join();
-  return result.get();
-}
-
-absl::StatusOr<std::unique_ptr<tls::SocketStream>> ConnectTo(const Url& url, MonoTime deadline) {
-  ASSIGN_OR_RETURN(const AddressList list, ResolveBefore(url, deadline));
-  const addrinfo* address = list.get();
-  for (; address->ai_next != nullptr; address = address->ai_next) {
-    // An address that does not respond must leave time for the next one.
-    const MonoTime now = SystemClock().Mono();
-    auto stream = tls::SocketStream::Connect(*address, now + (deadline - now) / 3);
-    if (stream.ok()) return stream;
-  }
-  return tls::SocketStream::Connect(*address, deadline);
-}
-
 // Appends to `input`. Returns false at the end of the connection.
 absl::StatusOr<bool> ReadMore(tls::SocketStream& stream, std::string& input, MonoTime deadline) {
-  if (SystemClock().Mono() >= deadline) return SocketError(ETIMEDOUT);
+  if (SystemClock().Mono() >= deadline) return absl::UnavailableError("Connection timed out");
   std::array<char, 16384> buffer;
   const absl::StatusOr<size_t> count = stream.ReadSome(buffer, deadline);
   if (absl::IsUnavailable(count.status())) return false;
@@ -116,7 +64,8 @@ absl::StatusOr<ProviderResponse> ReadHttpResponse(tls::SocketStream& stream, Mon
 absl::StatusOr<ProviderResponse> ExchangeHttp(const ProviderRequest& request,
                                               std::shared_ptr<const tls::Context> context) {
   const MonoTime deadline = SystemClock().Mono() + request.timeout;
-  ASSIGN_OR_RETURN(const auto stream, ConnectTo(request.url, deadline));
+  ASSIGN_OR_RETURN(const auto stream,
+                   tls::ConnectToHost(request.url.host, request.url.port, deadline));
   if (context != nullptr) {
     stream->StartTls(std::move(context), request.url.host);
     RETURN_IF_ERROR(stream->FinishHandshake(deadline));

@@ -101,6 +101,22 @@ def test_brokers_wait_for_zookeeper_form_one_cluster_and_then_do_not_need_it(mak
 
 
 @pytest.mark.extended
+def test_brokers_use_a_zookeeper_with_tls_only_if_they_trust_it(make_cluster, tmp_path, request):
+    authority = secure.Authority(tmp_path / "authority")
+    server = ZooKeeper(tmp_path / "zookeeper", authority)
+    request.addfinalizer(server.stop)
+    settings = {"zookeeper.ssl.client.enable": "true", "zookeeper.ssl.keystore.location": authority.issue("broker").pem,
+                "zookeeper.ssl.truststore.location": secure.Authority(tmp_path / "other").certificate}
+    cluster = with_zookeeper(make_cluster(2, settings), f"{HOST}:{server.start().secure_port}")
+    cluster[2].start()
+    eventually(lambda: re.search("no connection to .*certificate", cluster[2].log_text()), 40)
+    cluster[2].kill()
+    for broker in cluster.brokers.values():
+        broker.settings["zookeeper.ssl.truststore.location"] = authority.certificate
+    assert_one_cluster(cluster.start(), [1, 2], "secured")
+
+
+@pytest.mark.extended
 def test_topic_creation_in_a_new_cluster_waits_for_more_brokers(make_cluster, zookeeper):
     cluster = with_zookeeper(make_cluster(3), f"{zookeeper.address}/later")
     cluster[3].start()

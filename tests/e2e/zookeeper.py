@@ -8,9 +8,15 @@ from ports import HOST, free_ports
 
 
 class ZooKeeper:
-    def __init__(self, directory):
+    def __init__(self, directory, authority=None):
+        """With an authority, `secure_port` requires TLS and a client certificate."""
         self.directory = directory
-        (self.port,) = free_ports(1)
+        self.port, self.secure_port = free_ports(2)
+        self.tls = "" if authority is None else (
+            f"secureClientPortAddress={HOST}\nsecureClientPort={self.secure_port}\nssl.hostnameVerification=false\n"
+            "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n"
+            f"ssl.keyStore.location={authority.issue('zookeeper', names=[f'IP:{HOST}']).pem}\n"
+            f"ssl.trustStore.location={authority.certificate}\nssl.trustStore.type=PEM\n")
         self.address = f"{HOST}:{self.port}"
         self.process = None
 
@@ -21,7 +27,8 @@ class ZooKeeper:
                    str(self.directory / "zoo.cfg")]
         self.directory.mkdir(exist_ok=True)
         (self.directory / "zoo.cfg").write_text(
-            f"clientPortAddress={HOST}\nclientPort={self.port}\ndataDir={self.directory / 'data'}\ntickTime=500\n")
+            f"clientPortAddress={HOST}\nclientPort={self.port}\ndataDir={self.directory / 'data'}\ntickTime=500\n"
+            + self.tls)
         with open(self.directory / "log", "ab") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         eventually(self.is_serving, 60, "ZooKeeper serves", pause=0.1)

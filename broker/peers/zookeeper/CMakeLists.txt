@@ -1,4 +1,3 @@
 garam_library(garam_zookeeper
   COLD zookeeper_discovery.cc zookeeper_roster.cc zookeeper_session.cc
-  DEPS garam_common garam_config)
-target_link_libraries(garam_zookeeper PRIVATE ZooKeeper::client)
+  DEPS garam_common garam_config garam_tls)

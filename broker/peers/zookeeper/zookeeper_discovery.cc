@@ -51,7 +51,7 @@ class ZooKeeperDiscovery::Worker {
   // Any failure ends the session: a ZooKeeper that has lost its data never accepts an old one.
   absl::StatusOr<Roster> RefreshAs(const NodeIdentity& self) {
     if (session_ == nullptr) {
-      ASSIGN_OR_RETURN(session_, ZooKeeperSession::Open(settings_.servers));
+      ASSIGN_OR_RETURN(session_, ZooKeeperSession::Open(settings_));
     }
     absl::StatusOr<Roster> roster = RegisterAndRead(*session_, settings_.chroot, self);
     if (roster.ok()) return roster;

@@ -1,99 +1,198 @@
 #include "broker/peers/zookeeper/zookeeper_session.h"
 
-#define THREADED  // Declares the blocking calls.
-#include <zookeeper/zookeeper.h>
-
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/synchronization/notification.h"
+#include "common/byte_codec.h"
+#include "common/status.h"
+#include "common/tls/context.h"
+#include "common/tls/host_connection.h"
 
 namespace garam {
+
+enum class ZooKeeperSession::Operation : int32_t {
+  kCreate = 1,
+  kGetData = 4,
+  kSetData = 5,
+  kGetChildren = 8,
+  kCloseSession = -11,
+};
+
 namespace {
 
 // A server accepts timeouts of 2 to 20 ticks, and a tick is usually 2 or 3 s.
-constexpr int kSessionTimeoutMs = 6000;
-constexpr absl::Duration kConnectTimeout = absl::Seconds(2);
-constexpr int kDataBytesMax = 512;
+constexpr int32_t kSessionTimeoutMs = 6000;
+// It covers the lookup of the name, which a resolver repeats after 5 s.
+constexpr Duration kConnectTimeout = Millis(6000);
+constexpr Duration kResponseTimeout = Millis(4000);
+constexpr size_t kDataBytesMax = 512;
+constexpr size_t kResponseBytesMax = 1 << 20;  // ZooKeeper's default of jute.maxbuffer.
+constexpr int8_t kNoWatch = 0;
 
-absl::Status StatusOfCall(int code, const std::string& path) {
-  if (code == ZOK) return absl::OkStatus();
-  const std::string message = absl::StrCat(path, ": ", zerror(code));
-  if (code == ZNONODE) return absl::NotFoundError(message);
-  return code == ZNODEEXISTS ? absl::AlreadyExistsError(message) : absl::UnavailableError(message);
+// Integers are big-endian, and a string follows its 32-bit length.
+template <class... Fields>
+std::string Encode(const Fields&... fields) {
+  std::string bytes;
+  const auto append = [&bytes]<class Field>(const Field& field) {
+    if constexpr (std::integral<Field>) {
+      ByteWriter(bytes).Put(field);
+    } else {
+      ByteWriter(bytes).Put(static_cast<int32_t>(field.size()));
+      bytes += field;
+    }
+  };
+  (append(fields), ...);
+  return bytes;
 }
 
-// Runs on the client's own thread.
-void OnSessionEvent(zhandle_t* /*handle*/, int /*type*/, int state, const char* /*path*/,
-                    void* context) {
-  auto* const connected = static_cast<absl::Notification*>(context);
-  if (state == ZOO_CONNECTED_STATE && !connected->HasBeenNotified()) connected->Notify();
+// A null string has the length -1.
+std::string_view DecodeString(ByteReader& reader) {
+  return reader.GetBytes(static_cast<size_t>(std::max(reader.Get<int32_t>(), 0)));
+}
+
+absl::Status InvalidResponse() { return absl::UnavailableError("the response is not valid"); }
+
+absl::Status StatusOfCall(int32_t code, const std::string& path) {
+  constexpr int32_t kNoZnode = -101;
+  constexpr int32_t kNoAuth = -102;
+  constexpr int32_t kZnodeExists = -110;
+  constexpr int32_t kAuthRequired = -124;
+  switch (code) {
+    case 0:
+      return absl::OkStatus();
+    case kNoZnode:
+      return absl::NotFoundError(path + ": the znode does not exist");
+    case kZnodeExists:
+      return absl::AlreadyExistsError(path + ": the znode exists");
+    case kNoAuth:
+    case kAuthRequired:
+      return absl::UnavailableError(
+          path +
+          ": access needs a login; set controller.quorum.voters instead of zookeeper.connect");
+    default:
+      return absl::UnavailableError(absl::StrCat(path, ": ZooKeeper's error ", code));
+  }
+}
+
+absl::StatusOr<std::string> ReadExactly(tls::SocketStream& stream, size_t size, MonoTime deadline) {
+  std::string bytes(size, '\0');
+  for (std::span<char> rest(bytes); !rest.empty();) {
+    ASSIGN_OR_RETURN(const size_t count, stream.ReadSome(rest, deadline));
+    rest = rest.subspan(count);
+  }
+  return bytes;
+}
+
+absl::StatusOr<std::string> Exchange(tls::SocketStream& stream, const std::string& request) {
+  const MonoTime deadline = SystemClock().Mono() + kResponseTimeout;
+  RETURN_IF_ERROR(stream.WriteAll(Encode(request), deadline));
+  ASSIGN_OR_RETURN(const std::string length, ReadExactly(stream, sizeof(uint32_t), deadline));
+  const auto size = LoadBigEndian<uint32_t>(length.data());
+  if (size > kResponseBytesMax) return InvalidResponse();
+  return ReadExactly(stream, size, deadline);
+}
+
+std::string CauseOf(const absl::Status& status) {
+  return status.message().empty() ? "the connection was closed" : std::string(status.message());
+}
+
+// The stores are read for each session, so a renewed certificate needs no restart.
+absl::StatusOr<std::unique_ptr<tls::SocketStream>> StartSession(
+    const HostPort& server, const std::optional<tls::Settings>& tls) {
+  ASSIGN_OR_RETURN(auto stream, tls::ConnectToHost(server.host, server.port,
+                                                   SystemClock().Mono() + kConnectTimeout));
+  if (tls) {
+    ASSIGN_OR_RETURN(const auto source, tls::ContextSource::Open(tls::Role::kClient, *tls));
+    stream->StartTls(source->current(), server.host);
+    RETURN_IF_ERROR(stream->FinishHandshake(SystemClock().Mono() + kResponseTimeout));
+  }
+  constexpr int32_t kProtocolVersion = 0;
+  constexpr int64_t kNoZxid = 0;
+  constexpr int64_t kNewSession = 0;
+  constexpr int8_t kReadWrite = 0;
+  const std::string no_password(16, '\0');
+  ASSIGN_OR_RETURN(const std::string response,
+                   Exchange(*stream, Encode(kProtocolVersion, kNoZxid, kSessionTimeoutMs,
+                                            kNewSession, no_password, kReadWrite)));
+  ByteReader reader(response);
+  const auto version = reader.Get<int32_t>();
+  const auto timeout_ms = reader.Get<int32_t>();
+  if (version != kProtocolVersion || timeout_ms <= 0) return InvalidResponse();
+  return stream;
 }
 
 }  // namespace
 
-struct ZooKeeperSession::Handle {
-  absl::Notification connected;
-  zhandle_t* client = nullptr;
-};
-
-ZooKeeperSession::ZooKeeperSession() : handle_(std::make_unique<Handle>()) {}
-
-ZooKeeperSession::~ZooKeeperSession() {
-  if (handle_->client != nullptr) zookeeper_close(handle_->client);
-}
+ZooKeeperSession::~ZooKeeperSession() { Call(Operation::kCloseSession, "", "").IgnoreError(); }
 
 absl::StatusOr<std::unique_ptr<ZooKeeperSession>> ZooKeeperSession::Open(
-    const std::vector<HostPort>& servers) {
-  zoo_set_debug_level(ZooLogLevel{});  // Otherwise it logs every refused connection.
-  // The client takes IPv6 addresses without brackets.
-  const std::string hosts = absl::StrJoin(servers, ",", [](std::string* out, const HostPort& one) {
-    absl::StrAppend(out, one.host, ":", one.port);
-  });
-  std::unique_ptr<ZooKeeperSession> session(new ZooKeeperSession());
-  Handle& handle = *session->handle_;
-  handle.client = zookeeper_init(hosts.c_str(), OnSessionEvent, kSessionTimeoutMs, nullptr,
-                                 &handle.connected, 0);
-  if (handle.client == nullptr) return absl::NotFoundError(absl::StrCat("unknown host in ", hosts));
-  if (!handle.connected.WaitForNotificationWithTimeout(kConnectTimeout)) {
-    return absl::UnavailableError(absl::StrCat("no connection to ", hosts));
+    const ZooKeeperSettings& settings) {
+  if (!settings.tls.ok()) return absl::UnavailableError(settings.tls.status().message());
+  std::string causes;
+  bool has_known_host = false;
+  for (const HostPort& server : settings.servers) {
+    auto stream = StartSession(server, *settings.tls);
+    if (stream.ok()) {
+      return std::unique_ptr<ZooKeeperSession>(new ZooKeeperSession(*std::move(stream)));
+    }
+    has_known_host |= !absl::IsNotFound(stream.status());
+    absl::StrAppend(&causes, causes.empty() ? "" : "; ", "no connection to ", server.ToString(),
+                    ": ", CauseOf(stream.status()));
   }
-  return session;
+  return has_known_host ? absl::UnavailableError(causes) : absl::NotFoundError(causes);
+}
+
+absl::StatusOr<std::string> ZooKeeperSession::Call(Operation operation, const std::string& path,
+                                                   const std::string& body) {
+  if (stream_ == nullptr) return absl::UnavailableError("the connection was closed");
+  constexpr int32_t kRequestId = 1;  // Only one request is in flight.
+  const absl::StatusOr<std::string> response =
+      Exchange(*stream_, Encode(kRequestId, static_cast<int32_t>(operation)) + body);
+  if (!response.ok()) {
+    stream_.reset();  // A late response must not be taken for that of the next request.
+    return absl::UnavailableError(CauseOf(response.status()));
+  }
+  ByteReader reader(*response);
+  const auto id = reader.Get<int32_t>();
+  reader.Get<int64_t>();  // The server's last zxid.
+  RETURN_IF_ERROR(StatusOfCall(reader.Get<int32_t>(), path));
+  if (!reader.ok() || id != kRequestId) return InvalidResponse();
+  return std::string(reader.GetBytes(reader.left()));
 }
 
 absl::Status ZooKeeperSession::Create(const std::string& path, const std::string& data,
                                       CreateMode create_mode) {
-  const int mode = create_mode == CreateMode::kEphemeral ? ZOO_EPHEMERAL : 0;
-  return StatusOfCall(
-      zoo_create(handle_->client, path.c_str(), data.data(), static_cast<int>(data.size()),
-                 &ZOO_OPEN_ACL_UNSAFE, mode, nullptr, 0),
-      path);
+  constexpr int32_t kAclCount = 1;
+  constexpr int32_t kAllPermissions = 31;
+  const int32_t flags = create_mode == CreateMode::kEphemeral ? 1 : 0;
+  const std::string body = Encode(path, data, kAclCount, kAllPermissions, std::string("world"),
+                                  std::string("anyone"), flags);
+  return Call(Operation::kCreate, path, body).status();
 }
 
 absl::Status ZooKeeperSession::Set(const std::string& path, const std::string& data) {
-  constexpr int kAnyVersion = -1;
-  return StatusOfCall(zoo_set(handle_->client, path.c_str(), data.data(),
-                              static_cast<int>(data.size()), kAnyVersion),
-                      path);
+  constexpr int32_t kAnyVersion = -1;
+  return Call(Operation::kSetData, path, Encode(path, data, kAnyVersion)).status();
 }
 
 absl::StatusOr<ZooKeeperSession::Znode> ZooKeeperSession::Get(const std::string& path) {
-  std::string data(kDataBytesMax, '\0');
-  int size = kDataBytesMax;
-  Stat stat{};
-  const int code = zoo_get(handle_->client, path.c_str(), 0, data.data(), &size, &stat);
-  if (code != ZOK) return StatusOfCall(code, path);
-  data.resize(static_cast<size_t>(std::max(size, 0)));
-  return Znode{std::move(data), stat.czxid};
+  ASSIGN_OR_RETURN(const std::string body, Call(Operation::kGetData, path, Encode(path, kNoWatch)));
+  ByteReader reader(body);
+  Znode znode{std::string(DecodeString(reader).substr(0, kDataBytesMax)), reader.Get<int64_t>()};
+  if (!reader.ok()) return InvalidResponse();
+  return znode;
 }
 
 absl::StatusOr<std::vector<std::string>> ZooKeeperSession::Children(const std::string& path) {
-  String_vector children{};
-  const int code = zoo_get_children(handle_->client, path.c_str(), 0, &children);
-  if (code != ZOK) return StatusOfCall(code, path);
-  std::vector<std::string> names(children.data, children.data + children.count);
-  deallocate_String_vector(&children);
+  ASSIGN_OR_RETURN(const std::string body,
+                   Call(Operation::kGetChildren, path, Encode(path, kNoWatch)));
+  ByteReader reader(body);
+  std::vector<std::string> names;
+  for (auto count = reader.Get<int32_t>(); count > 0 && reader.ok(); --count) {
+    names.emplace_back(DecodeString(reader));
+  }
+  if (!reader.ok()) return InvalidResponse();
   return names;
 }
 

@@ -1,4 +1,4 @@
-// One session with ZooKeeper, through its C client.
+// One session with ZooKeeper. It sends no pings, so the owner must make a call every few seconds.
 //
 // Threads: one. Every call blocks; Open also blocks while it resolves host names.
 // Errors:  NotFound for a missing znode or an unknown host, AlreadyExists, or else Unavailable.
@@ -7,11 +7,13 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "broker/config/broker_config.h"
+#include "common/tls/socket_stream.h"
 
 namespace garam {
 
@@ -23,8 +25,7 @@ class ZooKeeperSession {
   };
   enum class CreateMode { kPersistent, kEphemeral };
 
-  static absl::StatusOr<std::unique_ptr<ZooKeeperSession>> Open(
-      const std::vector<HostPort>& servers);
+  static absl::StatusOr<std::unique_ptr<ZooKeeperSession>> Open(const ZooKeeperSettings& settings);
   // Ends the session, which deletes its ephemeral znodes.
   ~ZooKeeperSession();
 
@@ -35,11 +36,16 @@ class ZooKeeperSession {
   absl::StatusOr<std::vector<std::string>> Children(const std::string& path);
 
  private:
-  struct Handle;
+  enum class Operation : int32_t;
 
-  ZooKeeperSession();
+  explicit ZooKeeperSession(std::unique_ptr<tls::SocketStream> stream)
+      : stream_(std::move(stream)) {}
 
-  std::unique_ptr<Handle> handle_;
+  // Returns the body of the response. `path` is for error messages.
+  absl::StatusOr<std::string> Call(Operation operation, const std::string& path,
+                                   const std::string& body);
+
+  std::unique_ptr<tls::SocketStream> stream_;  // Null after a network error.
 };
 
 }  // namespace garam

@@ -18,6 +18,17 @@ TEST_F(ConfigClusterKeysTest, ZooKeeperHasServersAndAChroot) {
   EXPECT_FALSE(config.zookeeper->is_local);
 }
 
+TEST_F(ConfigClusterKeysTest, ZooKeeperHasItsOwnTlsSettings) {
+  const std::string plain = "zookeeper.connect=z\nzookeeper.ssl.truststore.location=/z\n";
+  const std::string secured =
+      plain + "zookeeper.ssl.client.enable=true\nssl.keystore.location=/k\n";
+  EXPECT_EQ(*Config(plain).zookeeper->tls, std::nullopt);
+  EXPECT_EQ(*Config(secured).zookeeper->tls, tls::Settings{.truststore_location = "/z"});
+  EXPECT_EQ(*Config(secured + "zookeeper.ssl.endpoint.identification.algorithm=").zookeeper->tls,
+            (tls::Settings{.truststore_location = "/z", .verify_host_name = false}));
+  EXPECT_FALSE(Config(secured + "zookeeper.ssl.enabled.protocols=SSLv2").zookeeper->tls.ok());
+}
+
 TEST_F(ConfigClusterKeysTest, ZooKeeperIsNotUsedWithVotersOrIfItsAddressIsInvalid) {
   EXPECT_FALSE(Config("zookeeper.connect=z\nnode.id=1\ncontroller.quorum.voters=1@a:1").zookeeper);
   EXPECT_FALSE(Config("zookeeper.connect=z:port").zookeeper);

@@ -103,7 +103,7 @@ TEST_F(ConfigVariablesTest, AnIgnoredProtectionIsAWarningWithoutItsValue) {
 }
 
 TEST_F(ConfigVariablesTest, TheWarningAboutASecuredZooKeeperGivesTheRemedy) {
-  EXPECT_THAT(Warnings("zookeeper.ssl.client.enable=true"),
+  EXPECT_THAT(Warnings("zookeeper.sasl.enabled=true"),
               ElementsAre(HasSubstr("controller.quorum.voters")));
 }
 
