@@ -184,6 +184,7 @@ PartitionSet::Options BrokerCore::SetOptions() {
           },
           {.serves_reads = config_.read_only_enable,
            .available = [this] { return cluster_.available_nodes(); },
+           .out_of_contact = [this](MonoTime since) { return cluster_.OutOfContactSince(since); },
            .report =
                [this](RaftGroupId group, const std::optional<LeaderlessReplica>& report) {
                  cluster_.ReportLeaderless(group, report);

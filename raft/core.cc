@@ -227,6 +227,10 @@ bool Core::HasQuorumWithout(const std::set<NodeId>& missing) const {
   return IsQuorum(configuration(), {}, {}, [&](NodeId node) { return !missing.contains(node); });
 }
 
+bool Core::HasQuorumIn(const std::set<NodeId>& nodes) const {
+  return IsQuorum(configuration(), {}, {}, [&](NodeId node) { return nodes.contains(node); });
+}
+
 void Core::Send(NodeId to, Message message) {
   if (auto* vote = std::get_if<VoteReply>(&message)) vote->from = options_.incarnation;
   if (auto* reply = std::get_if<AppendReply>(&message)) reply->life = options_.life;
@@ -261,6 +265,7 @@ void Core::MoveCommit(LogIndex to, MonoTime now) {
     uncommitted_.pop_front();
   }
   commit_ = to;
+  if (is_leader()) was_up_to_date_ = true;
   commit_moved_at_ = now;
   while (configurations_.size() > 1 && configurations_[1].index <= commit_) {
     configurations_.erase(configurations_.begin());

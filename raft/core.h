@@ -157,6 +157,9 @@ class Core {
   Term last_term() const { return log_.last_term(); }
   // Whether the voters and witnesses that are not in `missing` could elect a leader.
   bool HasQuorumWithout(const std::set<NodeId>& missing) const;
+  bool HasQuorumIn(const std::set<NodeId>& nodes) const;
+  // Whether this process knew all committed entries when it last led or heard from a leader.
+  bool was_up_to_date() const { return was_up_to_date_; }
   // Whether this leader keeps its quorum if the nodes `lost` count as down.
   bool CanLeadWithout(const std::set<NodeId>& lost) const {
     return QuorumAmong(NodeState::kUp, lost);
@@ -391,6 +394,7 @@ class Core {
   std::optional<LogIndex> doubt_until_;  // Where the leader's log ended when it found us.
   uint64_t heard_round_ = 0;             // Of the append that is being answered.
   bool diverged_ = false;
+  bool was_up_to_date_ = false;
 
   // What the next Ready carries.
   uint64_t last_seq_ = 0;

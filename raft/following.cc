@@ -38,6 +38,7 @@ void Core::StepAppend(NodeId from, Append message, MonoTime now) {
   // acknowledged.
   const bool knows_us = message.life == options_.life;
   if (in_doubt() && !doubt_until_ && knows_us) doubt_until_ = message.leader_last;
+  const bool was_up_to_date = std::exchange(was_up_to_date_, false);
   if (Contradicts(message)) {
     diverged_ = true;
     return;
@@ -53,6 +54,9 @@ void Core::StepAppend(NodeId from, Append message, MonoTime now) {
   verified_ = std::max(verified_, Mutated(Mutation::kAckOwnLast) ? last_index() : last);
   MoveCommit(commit, now);
   if (commit_ == last_index() && commit_ == message.leader_last) settled_term_ = term();
+  // A new leader does not know the commit index at first.
+  was_up_to_date_ = commit_ >= message.commit &&
+                    (was_up_to_date || settled_term_ == term() || HasCommittedInTerm());
   compact_before_ = std::max(compact_before_, message.compact_before);
   MaybeEndDoubt();
   // New entries are answered when they are written or durable; anything else at once.

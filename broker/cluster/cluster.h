@@ -113,6 +113,9 @@ class Cluster {
   std::set<NodeId> listed_brokers() const;
   bool is_failing_over() const { return nodes_.IsFailingOver(); }
   bool may_be_cut_off() const { return !nodes_.silent().empty(); }
+  std::set<NodeId> OutOfContactSince(MonoTime since) const {
+    return nodes_.OutOfContactSince(since);
+  }
   ReplicaView replica_view() const;
   std::set<NodeId> available_nodes() const { return metadata_.AvailableNodes(); }
   std::string Problem() const;  // See Broker::cluster_problem.

@@ -161,6 +161,17 @@ std::set<NodeId> NodeManager::silent() const {
   return silent_;
 }
 
+std::set<NodeId> NodeManager::OutOfContactSince(MonoTime since) const {
+  std::lock_guard lock(mutex_);
+  return gaps_.Since(since);
+}
+
+void NodeManager::SampleContact() {
+  const MonoTime now = options_.clock.Mono();
+  std::lock_guard lock(mutex_);
+  for (const auto& [node, peer] : peers_) gaps_.Sample(node, silent_.contains(node), now);
+}
+
 void NodeManager::SetSilent(NodeId node, bool silent) {
   std::lock_guard lock(mutex_);
   if (silent) {
@@ -271,6 +282,7 @@ void NodeManager::SetLive(NodeId node, bool live) {
 
 void NodeManager::Beat() {
   if (stopped_) return;
+  SampleContact();
   const HeartbeatDigests digests = options_.leaders.DigestsOf(options_.self.node);
   const Duration uptime = options_.clock.Mono() - started_at_;
   for (const auto& [node, peer] : peers_) {

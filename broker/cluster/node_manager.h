@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/cluster/contact_gaps.h"
 #include "broker/cluster/leader_table.h"
 #include "broker/peers/peer_addresses.h"
 #include "broker/peers/peers.h"
@@ -113,6 +114,8 @@ class NodeManager final : public PeerEvents {
   // and whose address does not refuse connections. They may be running behind a network partition.
   // Any thread.
   std::set<NodeId> silent() const;
+  // See ContactGaps::Since. Any thread.
+  std::set<NodeId> OutOfContactSince(MonoTime since) const;
 
   void CollectMetrics(MetricSink& sink) const;  // Any thread.
 
@@ -201,6 +204,7 @@ class NodeManager final : public PeerEvents {
   void TakeFullState(NodeId node, const FullState& state);
   void FlushPushes();
   void SetLive(NodeId node, bool live);
+  void SampleContact();
   void CountSilence(NodeId node);
   void SetSilent(NodeId node, bool silent);
   void SetInDoubt(NodeId node, bool in_doubt);
@@ -225,6 +229,7 @@ class NodeManager final : public PeerEvents {
   mutable std::mutex mutex_;
   std::set<NodeId> live_;                // Guarded by mutex_.
   std::set<NodeId> silent_;              // Guarded by mutex_.
+  ContactGaps gaps_;                     // Guarded by mutex_.
   std::map<NodeId, MonoTime> left_at_;   // Guarded by mutex_. Of nodes no longer live.
   std::set<NodeId> in_doubt_;            // Guarded by mutex_.
   MonoTime failing_over_until_{};        // Guarded by mutex_.

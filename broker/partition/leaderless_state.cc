@@ -4,12 +4,16 @@
 
 #include "broker/replica/leaderless_report.h"
 #include "broker/replica/shard.h"
+#include "coordinator/metadata/metadata_image.h"
 
 namespace garam {
 namespace {
 
 // No event tells a replica that a broker has returned with another data directory.
 constexpr Duration kLeaderlessRecheck = Millis(1000);
+
+// Once contact is restored, a replica learns within this time whether it has missed entries.
+constexpr Duration kLagNoticedWithin = Millis(2000);
 
 bool IsVoter(const raft::Core& core) {
   return core.configuration().MayStand(core.self(), core.incarnation());
@@ -48,6 +52,10 @@ bool LeaderlessState::Update() {
   // A replica that is being rebuilt or filled would present a part of the log as all of it.
   report.serves_reads = !missing.empty() && options_.serves_reads && !replica.core().damaged() &&
                         IsVoter(replica.core());
+  // An old part of a topic is still correct, but an old committed offset is not.
+  if (report.serves_reads && context_.identity.topic == kOffsetsTopic) {
+    report.serves_reads = !MayBeStale();
+  }
   if (!report.serves_reads) missing.clear();
   return Publish(std::move(missing), report);
 }
@@ -72,6 +80,13 @@ std::set<NodeId> LeaderlessState::MissingMajority() const {
     if (!available.contains(node)) missing.insert(node);
   }
   return core.HasQuorumWithout(missing) ? std::set<NodeId>() : missing;
+}
+
+// Whether the other members may have committed entries that this replica lacks.
+bool LeaderlessState::MayBeStale() const {
+  const raft::Core& core = context_.replica.core();
+  return !core.was_up_to_date() ||
+         core.HasQuorumIn(options_.out_of_contact(*leaderless_since_ - kLagNoticedWithin));
 }
 
 bool LeaderlessState::Publish(std::set<NodeId> missing,

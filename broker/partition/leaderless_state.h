@@ -27,6 +27,8 @@ class LeaderlessState {
     LogIndex since{};          // See ReplicaImage.
     // See ReplicaView::available.
     std::function<std::set<NodeId>()> available{};
+    // See ContactGaps::Since.
+    std::function<std::set<NodeId>(MonoTime)> out_of_contact{};
     // Sets or removes this replica's report.
     std::function<void(RaftGroupId, const std::optional<LeaderlessReplica>&)> report{};
   };
@@ -40,6 +42,7 @@ class LeaderlessState {
 
  private:
   std::set<NodeId> MissingMajority() const;
+  bool MayBeStale() const;
   bool Publish(std::set<NodeId> missing, const std::optional<LeaderlessReplica>& report);
 
   PartitionContext& context_;

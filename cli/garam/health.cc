@@ -23,6 +23,14 @@ std::string ReadOnlyAdvice(const std::vector<int32_t>& down) {
       fmt::join(down, ","));
 }
 
+bool HasOfflineOffsets(const ClusterView& view) {
+  return std::ranges::any_of(view.topics, [&](const Topic& topic) {
+    if (topic.name != "__consumer_offsets") return false;
+    const PartitionCounts counts = CountPartitions(topic, view.read_only);
+    return counts.leaderless > counts.read_only;
+  });
+}
+
 std::vector<std::string> ProblemsOf(const ClusterView& view) {
   std::vector<std::string> problems;
   const std::vector<int32_t> down = view.BrokerIds(false);
@@ -40,6 +48,10 @@ std::vector<std::string> ProblemsOf(const ClusterView& view) {
   if (counts.leaderless > counts.read_only) {
     problems.push_back(Counted(counts.leaderless - counts.read_only, "partition") +
                        " without a leader, unavailable for reads and writes");
+  }
+  if (counts.read_only > 0 && HasOfflineOffsets(view)) {
+    problems.emplace_back(
+        "consumer groups wait, because the running brokers may lack their latest commits");
   }
   if (counts.under_replicated > 0) {
     problems.push_back(Counted(counts.under_replicated, "under-replicated partition"));

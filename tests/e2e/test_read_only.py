@@ -57,9 +57,9 @@ def await_replicated(cluster):
         cluster.wait_whole(topic)
 
 
-def await_read_only(cluster):
+def await_read_only(cluster, internal=True):
     def all_are_read_only():
-        status = json.loads(garam(cluster, "topic", "list", "--internal", "--json").out or "[]")
+        status = json.loads(garam(cluster, "topic", "list", *["--internal"] * internal, "--json").out or "[]")
         return status and all(topic["read_only"] == topic["partitions"] for topic in status)
 
     eventually(lambda: CAUSE in garam(cluster, "health").out, WAIT, "a read-only cluster", pause=0.2)
@@ -191,7 +191,7 @@ def test_the_survivor_is_restarted_alone(survivor):
     """The earlier tests of this cluster have given the survivor time to store its commit indexes."""
     survivor[1].kill()
     survivor[1].start()
-    await_read_only(survivor)
+    await_read_only(survivor, internal=False)
     assert sorted(kcat.consume(address(survivor), "t", "%s\n")) == VALUES
 
 
@@ -225,6 +225,28 @@ def test_a_consumer_runs_through_the_outage_without_skipping_or_resetting(three,
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("absence", ["stopped", "paused"])
+def test_a_broker_that_was_away_does_not_serve_its_committed_offsets(three, absence):
+    fill(three)
+    await_replicated(three)
+    three[1].terminate() if absence == "stopped" else three[1].signal(signal.SIGSTOP)
+    eventually(lambda: 1 not in three.metadata(node=2).brokers, WAIT)
+    consumed = garam_tools.run_words("consume", ["t", "--group", "later", "--end", "--brokers", address(three, 2)])
+    assert consumed.code == 0, consumed
+    for node in (2, 3):
+        three[node].kill()
+    three[1].start() if absence == "stopped" else three[1].signal(signal.SIGCONT)
+    await_read_only(three, internal=False)
+    # The plan waits for the reports with which a replica would begin to serve reads.
+    assert garam(three, "cluster", "recover", "--lost", "2,3").code == 0
+    assert set(three.leaders("__consumer_offsets").values()) == {-1}
+    assert "consumer groups wait" in garam(three, "health").out
+    three[2].start()
+    ended = garam(three, "consume", "t", "--group", "later", "--end")
+    assert (ended.code, ended.out) == (0, ""), ended
+
+
+@pytest.mark.long
 def test_the_setting_turns_reads_off(make_cluster):
     cluster = make_cluster(3, {**SETTINGS, "garam.read.only.enable": "false"}).start()
     fill(cluster)
@@ -244,7 +266,7 @@ def test_a_broker_with_silent_peers_closes_a_producers_connection(three):
     for node in (2, 3):
         three[node].signal(signal.SIGSTOP)
     with three[1].connect() as connection:
-        await_read_only(three)
+        await_read_only(three, internal=False)
         assert connection.produce("t", 0, wire.batch([b"no"])).error == NOT_ENOUGH_REPLICAS
         with pytest.raises((wire.ConnectionLost, ConnectionError)):
             connection.metadata()
