@@ -35,12 +35,6 @@ absl::Status Unresolved(const Parts&... parts) {
   return MakeError(Errc::kInvalidConfig, absl::StrCat(parts...));
 }
 
-std::vector<std::string> CommaSeparated(const std::string& list) {
-  std::vector<std::string> items = absl::StrSplit(list, ',', absl::SkipWhitespace());
-  for (std::string& item : items) absl::StripAsciiWhitespace(&item);
-  return items;
-}
-
 absl::Status CheckVariableIsAllowed(const std::string& name, const std::string& pattern) {
   int error = 0;
   PCRE2_SIZE offset = 0;
@@ -69,7 +63,7 @@ absl::StatusOr<std::string> ProvideVariable(const ConfigReference& reference,
 // `file` has no symbolic links and no "..". It is empty if it does not exist.
 absl::Status CheckFileIsAllowed(const fs::path& file, const std::string& allowed_paths) {
   bool is_allowed = false;
-  for (const std::string& item : CommaSeparated(allowed_paths)) {
+  for (const std::string& item : ConfigList(allowed_paths)) {
     std::error_code error;
     const fs::path root = fs::canonical(item, error);
     if (error || !item.starts_with('/')) {
@@ -154,7 +148,7 @@ ConfigProviders::ConfigProviders(std::map<std::string, std::string> settings, Va
       allowed_classes_(JavaOptions(variables_, program).SystemProperty(kAllowedClassesProperty)) {}
 
 bool ConfigProviders::IsDeclared(const std::string& provider) const {
-  return std::ranges::count(CommaSeparated(Setting("config.providers").value_or("")), provider) > 0;
+  return std::ranges::count(ConfigList(Setting("config.providers").value_or("")), provider) > 0;
 }
 
 absl::StatusOr<std::string> ConfigProviders::Resolve(std::string_view value, Origin origin,
@@ -163,7 +157,7 @@ absl::StatusOr<std::string> ConfigProviders::Resolve(std::string_view value, Ori
   if (origin == Origin::kNetwork && references.size() > kDynamicReferencesMax) {
     return Unresolved("a dynamic value can have at most ", kDynamicReferencesMax, " references");
   }
-  for (const std::string& provider : CommaSeparated(Setting("config.providers").value_or(""))) {
+  for (const std::string& provider : ConfigList(Setting("config.providers").value_or(""))) {
     RETURN_IF_ERROR(CheckReferencesAreComplete(value, provider));
   }
   std::string resolved;
@@ -197,7 +191,7 @@ absl::StatusOr<std::string> ConfigProviders::Read(const ConfigReference& referen
     return Unresolved("Garam does not run Java classes: set ", prefix, "class to ", kFileProvider,
                       ", ", kDirectoryProvider, " or ", kVariableProvider);
   }
-  if (allowed_classes_ && std::ranges::count(CommaSeparated(*allowed_classes_), type) == 0) {
+  if (allowed_classes_ && std::ranges::count(ConfigList(*allowed_classes_), type) == 0) {
     return Unresolved("-D", kAllowedClassesProperty, " does not list ", type);
   }
   const std::string list_key =

@@ -5,7 +5,9 @@
 #include <charconv>
 #include <iterator>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "common/status.h"
 #include "common/text_file.h"
 
@@ -178,6 +180,12 @@ std::optional<std::string> UnescapePropertyValue(std::string_view text) {
     }
   }
   return value;
+}
+
+std::vector<std::string> ConfigList(std::string_view value) {
+  std::vector<std::string> items = absl::StrSplit(std::string(value), ',', absl::SkipWhitespace());
+  for (std::string& item : items) absl::StripAsciiWhitespace(&item);
+  return items;
 }
 
 }  // namespace garam

@@ -32,4 +32,7 @@ absl::StatusOr<std::vector<Property>> ReadProperties(const std::string& path);
 // Returns nothing for a broken \u escape.
 std::optional<std::string> UnescapePropertyValue(std::string_view text);
 
+// The items of a comma-separated value, trimmed and without the empty ones.
+std::vector<std::string> ConfigList(std::string_view value);
+
 }  // namespace garam

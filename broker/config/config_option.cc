@@ -186,15 +186,6 @@ double ConfigDouble(std::string_view raw) {
   return absl::SimpleAtod(View(digits), &number) ? number : 0;
 }
 
-std::vector<std::string> ConfigList(std::string_view value) {
-  std::vector<std::string> items;
-  for (absl::string_view item : absl::StrSplit(View(value), ',')) {
-    item = absl::StripAsciiWhitespace(item);
-    if (!item.empty()) items.emplace_back(item);
-  }
-  return items;
-}
-
 std::string_view ConfigTrim(std::string_view value) {
   const absl::string_view trimmed = absl::StripAsciiWhitespace(View(value));
   return {trimmed.data(), trimmed.size()};

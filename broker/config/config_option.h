@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "common/properties.h"
 
 namespace garam {
 
@@ -52,7 +53,6 @@ std::string PlainConfigValue(const ConfigOption& option, std::string_view value)
 bool ConfigBool(std::string_view value);
 int64_t ConfigInt(std::string_view value);
 double ConfigDouble(std::string_view value);
-std::vector<std::string> ConfigList(std::string_view value);  // Trimmed; no empty items.
 
 // `value` without the white space around it.
 std::string_view ConfigTrim(std::string_view value);

@@ -158,6 +158,12 @@ TEST_F(PeerPolicyTest, ABrokerAcceptsItsTokenInPlaceOfWhatItsControllersMayLack)
   EXPECT_EQ(Policy().required_incoming, Policy().offered);
 }
 
+TEST_F(PeerPolicyTest, ABrokerWithATokenWarnsAboutItsClientsCertificates) {
+  UseTls(tls::ClientAuth::kRequired, /*brokers_only=*/true);
+  EXPECT_TRUE(Policy().uses_token);
+  EXPECT_THAT(Policy().warning, HasSubstr("accept a client's certificate too"));
+}
+
 TEST_F(PeerPolicyTest, ASaslPortWithoutAPasswordIsClosedToOtherNodes) {
   settings_.logins.emplace_back();
   settings_.port_needs_credentials = true;
