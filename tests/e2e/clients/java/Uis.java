@@ -62,6 +62,10 @@ public final class Uis {
     Properties settings = new Properties();
     settings.put("bootstrap.servers", bootstrap);
     settings.put("request.timeout.ms", "30000");
+    // Another client loads the classes, so that the first timed call measures only the cluster.
+    try (Admin first = Admin.create(settings)) {
+      first.describeCluster().nodes().toCompletionStage().toCompletableFuture().join();
+    }
     this.admin = Admin.create(settings);
   }
 
