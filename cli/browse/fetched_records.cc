@@ -102,8 +102,8 @@ bool TakeNullable(const char*& at, const char* end, std::optional<std::string>& 
 }
 
 // Reads the `size` bytes of a record's key, value and headers, without consuming them.
-absl::Status PeekContents(PlainBytes& bytes, size_t size, Record& record) {
-  record.is_too_large = size > kRecordBytesMax;
+absl::Status PeekContents(PlainBytes& bytes, size_t size, RecordLimits limits, Record& record) {
+  record.is_too_large = size > limits.bytes_max;
   if (record.is_too_large) return absl::OkStatus();
   ASSIGN_OR_RETURN(const std::string_view rest, bytes.Peek(size));
   const char* at = rest.data();
@@ -114,7 +114,7 @@ absl::Status PeekContents(PlainBytes& bytes, size_t size, Record& record) {
       !ReadVarint(at, end, count) || count < 0) {
     return MalformedRecord();
   }
-  record.is_too_large = static_cast<size_t>(count) > kRecordHeadersMax;
+  record.is_too_large = static_cast<size_t>(count) > limits.headers_max;
   if (record.is_too_large) return absl::OkStatus();
   contents.headers.clear();
   for (int32_t i = 0; i < count; ++i) {
@@ -177,12 +177,19 @@ std::vector<TransactionState> UnstableStates(const std::vector<RecordBatchView>&
   return states;
 }
 
+// The last record that compaction has left of a batch may have deltas, which a new batch must not.
+bool IsCompressedAlone(const RecordBatchView& batch, const RecordHead& head) {
+  return batch.codec_bits() != 0 && batch.record_count() == 1 && head.offset_delta == 0 &&
+         head.timestamp_delta_ms == 0;
+}
+
 absl::Status VisitBatch(const RecordBatchView& batch, TransactionState state, const Range& range,
-                        Visitor visit, Visited& visited) {
+                        const Fetched& fetched, Visitor visit, Visited& visited) {
   Record record{.partition = range.partition,
                 .is_log_append_time = batch.log_append_time(),
                 .codec = batch.codec_bits(),
                 .producer_id = batch.producer_id(),
+                .leader_epoch = batch.leader_epoch().value(),
                 .marker = MarkerOf(batch)};
   if (batch.transactional() && !batch.control()) record.transaction = state;
   PlainBytes bytes(batch);
@@ -195,8 +202,11 @@ absl::Status VisitBatch(const RecordBatchView& batch, TransactionState state, co
     if (record.offset >= visited.next) {
       record.timestamp_ms = TimestampOf(batch, head);
       record.size_bytes = head.body_bytes;
-      if (!batch.control()) RETURN_IF_ERROR(PeekContents(bytes, size, record));
+      if (!batch.control()) RETURN_IF_ERROR(PeekContents(bytes, size, fetched.limits, record));
       if (record.is_too_large) record.contents = {};
+      if (fetched.keeps_compressed && !record.is_too_large && IsCompressedAlone(batch, head)) {
+        record.compressed = {batch.codec_bits(), std::string(batch.records())};
+      }
       visited.next = record.offset + 1;
       visited.is_stopped = !visit(record);
       if (visited.is_stopped) return absl::OkStatus();
@@ -218,7 +228,7 @@ absl::StatusOr<Visited> VisitFetched(const Fetched& fetched, const Range& range,
   for (size_t i = 0; i < batches.size() && visited.next < range.to && !visited.is_stopped; ++i) {
     if (visited.plain_bytes >= plain_bytes_max && visited.next > range.from) break;
     if (batches[i].next_offset() <= Offset(visited.next)) continue;
-    RETURN_IF_ERROR(VisitBatch(batches[i], states[i], range, visit, visited));
+    RETURN_IF_ERROR(VisitBatch(batches[i], states[i], range, fetched, visit, visited));
   }
   return visited;
 }

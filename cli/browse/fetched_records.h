@@ -20,6 +20,8 @@ struct Fetched {
   // The aborted transactions of a read_committed fetch. Absent for a read_uncommitted fetch, which
   // must begin at or after the last stable offset.
   std::optional<std::vector<client::AbortedStart>> aborted{};
+  RecordLimits limits{};
+  bool keeps_compressed = false;  // Whether to set Record::compressed.
 };
 
 struct Visited {

@@ -18,6 +18,8 @@ constexpr int64_t kFetchBytesMax = 256 << 10;
 constexpr int64_t kFetchBytesMin = 16 << 10;
 // Keeps the response small when only a few offsets are wanted.
 constexpr int64_t kFetchBytesPerOffset = 2 << 10;
+// Lets ReadBatches decompress all that it has fetched, unless the ratio is extreme.
+constexpr int64_t kWholeBatchesPlainBytesMax = 2 << 20;
 
 absl::StatusOr<FetchedPartition> FetchPartition(client::Client& client, const Topic& topic,
                                                 const Range& range, int64_t bytes_max,
@@ -52,13 +54,15 @@ std::vector<client::AbortedStart> AbortedIn(const FetchedPartition& fetched) {
   return aborted;
 }
 
+enum class Start : uint8_t { kAtOffset, kAtBatch };
+
 // Only a read_committed response lists the aborted transactions, and only a read_uncommitted one
 // has the records after the last stable offset.
-absl::StatusOr<Visited> FetchAndVisit(client::Client& client, const Topic& topic,
-                                      const Range& range, int64_t bytes_max, Visitor visit) {
+absl::StatusOr<Visited> FetchAndVisit(client::Client& client, const Topic& topic, Range range,
+                                      Start start, int64_t bytes_max, Visitor visit) {
   ASSIGN_OR_RETURN(FetchedPartition data, FetchPartition(client, topic, range, bytes_max,
                                                          client::Isolation::kReadCommitted));
-  Fetched fetched{.aborted = AbortedIn(data)};
+  Fetched fetched{.aborted = AbortedIn(data), .limits = topic.limits};
   if (range.from >= data.last_stable_offset && range.from < data.high_watermark) {
     ASSIGN_OR_RETURN(
         data, FetchPartition(client, topic, range, bytes_max, client::Isolation::kReadUncommitted));
@@ -66,6 +70,11 @@ absl::StatusOr<Visited> FetchAndVisit(client::Client& client, const Topic& topic
   }
   const Bytes batches = data.records ? data.records->Joined() : Bytes();
   fetched.batches = batches.view();
+  if (start == Start::kAtBatch) {
+    range.from = std::min(range.from, data.log_start_offset);
+    bytes_max = kWholeBatchesPlainBytesMax;
+    fetched.keeps_compressed = true;
+  }
   ASSIGN_OR_RETURN(Visited visited, VisitFetched(fetched, range, bytes_max, visit));
   visited.plain_bytes = std::max(visited.plain_bytes, static_cast<int64_t>(batches.size()));
   return visited;
@@ -101,7 +110,7 @@ absl::StatusOr<Progress> ReadRange(client::Client& client, const Topic& topic, c
   while (progress.next < range.to) {
     const Range rest{range.partition, progress.next, range.to};
     absl::StatusOr<Visited> visited =
-        FetchAndVisit(client, topic, rest, bytes_max - progress.bytes, visit);
+        FetchAndVisit(client, topic, rest, Start::kAtOffset, bytes_max - progress.bytes, visit);
     if (client::CodeOf(visited.status()) == kafka::ErrorCode::kOffsetOutOfRange) {
       visited = SkipDeletedOffsets(client, topic, rest);
     }
@@ -113,6 +122,19 @@ absl::StatusOr<Progress> ReadRange(client::Client& client, const Topic& topic, c
     if (progress.bytes > 0 && progress.bytes >= bytes_max) break;
   }
   return progress;
+}
+
+absl::StatusOr<int64_t> ReadBatches(client::Client& client, const Topic& topic, int32_t partition,
+                                    int64_t offset, Visitor visit) {
+  constexpr int64_t kReadAheadBytes = 64 << 10;
+  const Range rest{partition, offset, INT64_MAX};
+  absl::StatusOr<Visited> visited =
+      FetchAndVisit(client, topic, rest, Start::kAtBatch, kReadAheadBytes, visit);
+  if (client::CodeOf(visited.status()) == kafka::ErrorCode::kOffsetOutOfRange) {
+    visited = SkipDeletedOffsets(client, topic, rest);
+  }
+  RETURN_IF_ERROR(visited.status());
+  return std::max(visited->next, offset);
 }
 
 absl::StatusOr<std::optional<Record>> ReadRecord(client::Client& client, const Topic& topic,

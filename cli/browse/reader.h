@@ -24,6 +24,7 @@ struct Topic {
   Uuid id{};
   int32_t partitions = 0;
   std::vector<int32_t> leaders{};  // By partition, when the topic was looked up. -1 if unavailable.
+  RecordLimits limits{};           // For reading it.
 };
 
 // Never creates the topic.
@@ -42,6 +43,11 @@ struct Progress {
 // compaction has removed are skipped. After an error, some records may have been visited.
 absl::StatusOr<Progress> ReadRange(client::Client& client, const Topic& topic, const Range& range,
                                    int64_t bytes_max, Visitor visit);
+
+// Visits the whole batch that holds `offset`, and some small batches after it. Returns where to
+// continue, which is `offset` itself if that is at or after the high watermark.
+absl::StatusOr<int64_t> ReadBatches(client::Client& client, const Topic& topic, int32_t partition,
+                                    int64_t offset, Visitor visit);
 
 // Returns nothing if the partition has no record at `offset`.
 absl::StatusOr<std::optional<Record>> ReadRecord(client::Client& client, const Topic& topic,

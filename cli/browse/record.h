@@ -11,9 +11,15 @@
 
 namespace garam::browse {
 
-// The contents of a record that exceeds one of these limits are not read.
 inline constexpr size_t kRecordBytesMax = size_t{16} << 20;  // After decompression.
 inline constexpr size_t kRecordHeadersMax = 10'000;
+
+// The contents of a record that exceeds one of these limits are not read. The defaults suit the
+// console, which uses a broker's memory.
+struct RecordLimits {
+  size_t bytes_max = kRecordBytesMax;
+  size_t headers_max = kRecordHeadersMax;
+};
 
 struct Header {
   std::string name;
@@ -43,18 +49,26 @@ enum class TransactionState : uint8_t {
 // The kinds of control records. Consumers never see them, but each takes up an offset.
 enum class Marker : uint8_t { kNone, kCommit, kAbort, kOther };
 
+// The compressed part of a batch that has one record. It can follow the header of a new batch.
+struct CompressedRecord {
+  uint8_t codec = 0;  // A value of Compression. 0 if there are no bytes.
+  std::string bytes{};
+};
+
 struct Record {
   int32_t partition = 0;
   int64_t offset = 0;
   int64_t timestamp_ms = -1;
   bool is_log_append_time = false;
   Contents contents{};        // Empty for a marker, and if is_too_large.
-  bool is_too_large = false;  // See kRecordBytesMax.
+  bool is_too_large = false;  // See RecordLimits.
   int64_t size_bytes = 0;     // Of the whole record, after decompression.
   uint8_t codec = 0;          // Of its batch: a value of Compression.
   int64_t producer_id = -1;
+  int32_t leader_epoch = -1;
   TransactionState transaction = TransactionState::kNone;
   Marker marker = Marker::kNone;
+  CompressedRecord compressed{};  // Only from ReadBatches.
 };
 
 // Returns false to stop after this record. The record is valid only during the call.

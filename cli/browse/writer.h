@@ -36,4 +36,10 @@ absl::StatusOr<int64_t> Produce(client::Client& client, const Topic& topic, int3
                                 std::span<const Contents> records, int64_t timestamp_ms,
                                 const Producer& producer);
 
+// Like Produce, but a single record that is too large for the topic is tried with each codec.
+// `stored` is empty, or holds that record. It comes first: its producer may compress better.
+absl::StatusOr<int64_t> ProduceToFit(client::Client& client, const Topic& topic, int32_t partition,
+                                     std::span<const Contents> records, int64_t timestamp_ms,
+                                     const Producer& producer, const CompressedRecord& stored);
+
 }  // namespace garam::browse
