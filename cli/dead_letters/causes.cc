@@ -97,7 +97,7 @@ void CauseCounter::Add(const Letter& letter, const History& history) {
   }
   CauseCount& count = found->second;
   ++count.letters;
-  if (history.IsSent(letter.id())) ++count.sent;
+  if (history.IsSent(letter.id(), letter.stamp)) ++count.sent;
   if (letter.failure.topic.empty()) ++count.without_source;
   count.last_timestamp_ms = std::max(count.last_timestamp_ms, letter.record.timestamp_ms);
 }

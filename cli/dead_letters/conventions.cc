@@ -26,6 +26,7 @@ enum class Field : uint8_t {
   kWrappedException,
   kMessage,
   kStackTrace,
+  kValueOmitted,
 };
 
 struct HeaderSuffix {
@@ -70,8 +71,13 @@ constexpr HeaderSuffix kStreamsSuffixes[] = {
     {"message", Field::kMessage}, {"stacktrace", Field::kStackTrace},
 };
 constexpr HeaderSuffix kShareGroupSuffixes[] = {
-    {"topic", Field::kTopic}, {"partition", Field::kPartition}, {"offset", Field::kOffset},
-    {"group", Field::kGroup}, {"message", Field::kMessage},     {"delivery.count"},
+    {"topic", Field::kTopic},
+    {"partition", Field::kPartition},
+    {"offset", Field::kOffset},
+    {"group", Field::kGroup},
+    {"message", Field::kMessage},
+    {"delivery.count"},
+    {"value.omitted", Field::kValueOmitted},
 };
 constexpr HeaderSuffix kSmallRyeSuffixes[] = {
     {"topic", Field::kTopic},
@@ -246,6 +252,9 @@ Failure FailureOf(const std::vector<Header>& headers) {
         break;
       case Field::kMessage:
         failure.message = text;
+        break;
+      case Field::kValueOmitted:
+        failure.is_value_omitted = true;
         break;
       case Field::kStackTrace:
         failure.stack_trace = text;

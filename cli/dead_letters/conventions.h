@@ -41,6 +41,10 @@ struct Failure {
   std::string exception{};
   std::string message{};
   std::string stack_trace{};
+  bool is_value_omitted =
+      false;  // The letter's value is empty, because the original's did not fit.
+
+  bool NamesRecord() const { return !topic.empty() && partition && offset; }
 };
 
 Failure FailureOf(const std::vector<browse::Header>& headers);

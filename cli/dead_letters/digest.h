@@ -22,6 +22,7 @@ class Digest {
     return *this;
   }
 
+  uint64_t value() const { return state_; }
   std::string Hex() const { return fmt::format("{:016x}", state_); }
 
  private:

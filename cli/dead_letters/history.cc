@@ -18,7 +18,7 @@ namespace {
 namespace json = boost::json;
 
 // In the order of Entry::Kind.
-constexpr std::string_view kEntryKinds[] = {"claim", "join", "sent", "release"};
+constexpr std::string_view kEntryKinds[] = {"claim", "join", "sent", "release", "duplicates"};
 
 // A key is TOPIC/TOPIC_ID/PRODUCER_ID/ATTEMPT/KIND.
 enum KeyPart { kKeyTopic, kKeyTopicId, kKeyProducer, kKeyAttempt, kKeyKind, kKeyParts };
@@ -45,6 +45,39 @@ bool ReadString(const json::value* value, std::string& text) {
   return true;
 }
 
+// Each fingerprint has 8, 16 and 8 hexadecimal digits.
+bool ReadFingerprints(const json::value* value, Claim& claim) {
+  constexpr size_t kDigits = 32;
+  if (value == nullptr) return true;
+  std::string text;
+  if (!ReadString(value, text) || text.size() != claim.letters.size() * kDigits) return false;
+  for (std::string_view rest = text; !rest.empty(); rest.remove_prefix(kDigits)) {
+    Fingerprint& each = claim.fingerprints.emplace_back();
+    if (!ParseNumber(rest.substr(0, 8), each.stamp, 16) ||
+        !ParseNumber(rest.substr(8, 16), each.origin.failure, 16) ||
+        !ParseNumber(rest.substr(24, 8), each.origin.original, 16)) {
+      return false;
+    }
+  }
+  return true;
+}
+
+// Each duplicate is PARTITION:OFFSET/STAMP/INDEX.
+bool ReadDuplicates(const json::value* value, std::vector<Duplicate>& duplicates) {
+  if (value == nullptr || !value->is_array()) return false;
+  for (const json::value& item : value->get_array()) {
+    std::string text;
+    if (!ReadString(&item, text)) return false;
+    const std::vector<std::string> parts = absl::StrSplit(text, absl::MaxSplits('/', 2));
+    const auto letter = parts.size() == 3 ? LetterId::Parse(parts[0]) : std::nullopt;
+    if (!letter) return false;
+    Duplicate& each = duplicates.emplace_back();
+    each.letter = *letter;
+    if (!ParseNumber(parts[1], each.stamp, 16) || !ParseNumber(parts[2], each.index)) return false;
+  }
+  return true;
+}
+
 bool ReadClaim(const json::object& value, Claim& claim) {
   std::string id;
   const json::value* const letters = value.if_contains("letters");
@@ -61,7 +94,7 @@ bool ReadClaim(const json::object& value, Claim& claim) {
     if (!letter) return false;
     claim.letters.push_back(*letter);
   }
-  return !claim.letters.empty();
+  return !claim.letters.empty() && ReadFingerprints(value.if_contains("fingerprints"), claim);
 }
 
 }  // namespace
@@ -92,6 +125,18 @@ browse::Contents EncodeEntry(const Subject& subject, const Entry& entry) {
     value["end_offset"] = claim.end_offset;
     value["digest"] = claim.digest;
     value["letters"] = std::move(letters);
+    std::string fingerprints;
+    for (const Fingerprint& each : claim.fingerprints) {
+      fingerprints +=
+          fmt::format("{:08x}{:016x}{:08x}", each.stamp, each.origin.failure, each.origin.original);
+    }
+    if (!fingerprints.empty()) value["fingerprints"] = fingerprints;
+  } else if (entry.kind == Entry::Kind::kDuplicates) {
+    json::array& letters = value["letters"].emplace_array();
+    for (const Duplicate& each : entry.duplicates) {
+      letters.emplace_back(
+          fmt::format("{}/{:08x}/{}", each.letter.ToString(), each.stamp, each.index));
+    }
   }
   return {.key = fmt::format("{}{}/{}", KeyPrefix(subject, entry.producer_id), entry.attempt,
                              kEntryKinds[static_cast<size_t>(entry.kind)]),
@@ -121,6 +166,10 @@ std::optional<Entry> DecodeEntry(const browse::Contents& record) {
   if (entry.kind == Entry::Kind::kClaim && !ReadClaim(value.get_object(), entry.claim)) {
     return std::nullopt;
   }
+  if (entry.kind == Entry::Kind::kDuplicates &&
+      !ReadDuplicates(value.get_object().if_contains("letters"), entry.duplicates)) {
+    return std::nullopt;
+  }
   return entry;
 }
 
@@ -137,6 +186,8 @@ void History::Apply(int64_t position, int64_t timestamp_ms, Entry entry) {
   } else if (entry.kind == Entry::Kind::kRelease) {
     batch.attempts.erase(entry.attempt);
     released_attempts_.insert(entry.attempt);
+  } else if (entry.kind == Entry::Kind::kDuplicates) {
+    for (const Duplicate& each : entry.duplicates) ApplyDuplicate(batch, each);
   } else if (!batch.base_offset) {
     batch.base_offset = entry.offset;
     // Removing an obsolete claim can let another one win that had lost, and so make this one lose.
@@ -149,11 +200,15 @@ void History::ApplyClaim(int64_t position, int64_t timestamp_ms, Entry entry) {
   if (!is_new) return;
   Batch& batch = place->second;
   batch = {entry.producer_id, position, timestamp_ms, std::move(entry.claim)};
-  const auto was_claimed_unseen = [&](LetterId letter) {
-    const std::optional<Mark> mark = MarkOf(letter);
+  const auto is_unseen = [&](const std::optional<Mark>& mark) {
     return mark && mark->batch->position >= entry.offset;
   };
-  if (std::ranges::any_of(batch.claim.letters, was_claimed_unseen)) return;
+  for (size_t index = 0; index < batch.claim.letters.size(); ++index) {
+    if (is_unseen(LastClaimAt(batch.claim.letters[index])) ||
+        is_unseen(MarkOfOrigin(batch.claim.FingerprintAt(index).origin))) {
+      return;
+    }
+  }
   batch.attempts.insert(entry.attempt);
   Award(batch);
 }
@@ -161,22 +216,55 @@ void History::ApplyClaim(int64_t position, int64_t timestamp_ms, Entry entry) {
 void History::Award(Batch& batch) {
   batch.has_won = true;
   for (size_t index = 0; index < batch.claim.letters.size(); ++index) {
-    places_[batch.claim.letters[index]].push_back({batch.producer_id, index});
+    const auto [stamp, origin] = batch.claim.FingerprintAt(index);
+    places_[batch.claim.letters[index]].push_back({batch.producer_id, index, stamp});
+    if (origin.failure == 0) continue;
+    origins_[origin.failure].push_back({batch.producer_id, index, origin.original});
   }
 }
 
-std::optional<Mark> History::MarkOf(LetterId letter) const {
-  const auto found = places_.find(letter);
-  if (found == places_.end()) return std::nullopt;
-  for (auto place = found->second.rbegin(); place != found->second.rend(); ++place) {
+void History::ApplyDuplicate(Batch& batch, const Duplicate& duplicate) {
+  if (!batch.base_offset || duplicate.index >= batch.claim.letters.size()) return;
+  const std::optional<Mark> mark = MarkOf(duplicate.letter, duplicate.stamp);
+  if (mark && mark->batch->position >= batch.position) return;
+  batch.duplicates.push_back(duplicate.letter);
+  places_[duplicate.letter].push_back(
+      {batch.producer_id, duplicate.index, duplicate.stamp, /*is_duplicate=*/true});
+}
+
+std::optional<Mark> History::LastOf(const Places& places,
+                                    absl::FunctionRef<bool(const Place&)> counts) const {
+  for (auto place = places.rbegin(); place != places.rend(); ++place) {
+    if (!counts(*place)) continue;
     const Batch& batch = batches_.at(place->producer_id);
     if (batch.base_offset || !batch.attempts.empty()) return Mark{&batch, place->index};
   }
   return std::nullopt;
 }
 
-bool History::IsSent(LetterId letter) const {
-  const std::optional<Mark> mark = MarkOf(letter);
+// Ignores stamps and duplicates, so that a sender of release 0.2.0 computes the same result.
+std::optional<Mark> History::LastClaimAt(LetterId letter) const {
+  const auto found = places_.find(letter);
+  if (found == places_.end()) return std::nullopt;
+  return LastOf(found->second, [](const Place& place) { return !place.is_duplicate; });
+}
+
+std::optional<Mark> History::MarkOf(LetterId letter, Stamp stamp) const {
+  const auto found = places_.find(letter);
+  if (found == places_.end()) return std::nullopt;
+  return LastOf(found->second, [&](const Place& place) { return StampsMatch(place.stamp, stamp); });
+}
+
+std::optional<Mark> History::MarkOfOrigin(const Origin& origin) const {
+  const auto found = origins_.find(origin.failure);
+  if (found == origins_.end()) return std::nullopt;
+  return LastOf(found->second, [&](const Place& place) {
+    return origin.Duplicates({origin.failure, place.stamp});
+  });
+}
+
+bool History::IsSent(LetterId letter, Stamp stamp) const {
+  const std::optional<Mark> mark = MarkOf(letter, stamp);
   return mark && mark->Offset();
 }
 
@@ -187,7 +275,7 @@ bool History::Permits(int64_t producer_id, int64_t attempt) const {
 
 bool History::IsCurrent(const Batch& batch) const {
   return std::ranges::all_of(batch.claim.letters, [&](LetterId letter) {
-    const std::optional<Mark> mark = MarkOf(letter);
+    const std::optional<Mark> mark = LastClaimAt(letter);
     return mark && mark->batch == &batch;
   });
 }

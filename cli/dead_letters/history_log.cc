@@ -36,6 +36,12 @@ absl::Status ExplainDenial(const absl::Status& status) {
                   kHistoryTopic));
 }
 
+std::vector<LetterId> LettersMarkedBy(const Batch& batch) {
+  std::vector<LetterId> letters = batch.claim.letters;
+  letters.insert(letters.end(), batch.duplicates.begin(), batch.duplicates.end());
+  return letters;
+}
+
 }  // namespace
 
 absl::Status HistoryLog::LookUp() {
@@ -57,15 +63,21 @@ absl::Status HistoryLog::ReadIfAvailable() {
 absl::Status HistoryLog::Read() {
   RETURN_IF_ERROR(LookUp());
   if (!topic_) return absl::OkStatus();
+  RETURN_IF_ERROR(ReadEntries());
+  return CheckMajority(client_, {client::TopicPartition{topic_->name, 0}});
+}
+
+absl::Status HistoryLog::ReadEntries() {
   old_before_ms_ = cli::CurrentTimeMs() - kObsoleteAfterMs;
   const browse::Range rest{0, end_, std::numeric_limits<int64_t>::max()};
-  const auto progress =
-      browse::ReadRange(client_, *topic_, rest, kHistoryBytesMax, [&](const browse::Record& each) {
-        Apply(each);
-        end_ = each.offset + 1;
-        return true;
-      });
+  const auto progress = browse::ReadRange(client_, *topic_, rest, kHistoryBytesMax - bytes_read_,
+                                          [&](const browse::Record& each) {
+                                            Apply(each);
+                                            end_ = each.offset + 1;
+                                            return true;
+                                          });
   RETURN_IF_ERROR(ExplainDenial(progress.status()));
+  bytes_read_ += progress->bytes;
   if (progress->is_at_end) return absl::OkStatus();
   return client::WithHint(
       absl::FailedPreconditionError(fmt::format("the topic {} holds more than {} MiB",
@@ -131,10 +143,15 @@ absl::Status HistoryLog::Write(std::span<const browse::Contents> records) {
     const auto some = records.first(std::min(records.size(), kEntriesPerWrite));
     const auto offset = browse::Produce(client_, *topic_, 0, some, cli::CurrentTimeMs(), {});
     RETURN_IF_ERROR(ExplainDenial(offset.status()));
+    if (*offset < written_end) {
+      return absl::DataLossError(fmt::format(
+          "{} has just lost entries, so letters that have been sent may appear as unsent",
+          kHistoryTopic));
+    }
     written_end = *offset + static_cast<int64_t>(some.size());
     records = records.subspan(some.size());
   }
-  RETURN_IF_ERROR(Read());
+  RETURN_IF_ERROR(ReadEntries());
   if (end_ >= written_end) return absl::OkStatus();
   return client::KafkaError(ErrorCode::kOffsetNotAvailable,
                             fmt::format("The leader of {} has changed.", kHistoryTopic));
@@ -153,7 +170,7 @@ std::vector<std::string> HistoryLog::KeysOfDeletedLetters() {
   if (old.empty()) return keys;
   std::set<client::TopicPartition> partitions;
   for (const auto& [_, batch] : history_.batches()) {
-    for (const LetterId& letter : batch.claim.letters) {
+    for (const LetterId& letter : LettersMarkedBy(batch)) {
       partitions.insert({subject_.name, letter.partition});
     }
   }
@@ -163,7 +180,7 @@ std::vector<std::string> HistoryLog::KeysOfDeletedLetters() {
     return letter.offset < starts.at({subject_.name, letter.partition}).value_or(0);
   };
   for (const auto& [producer_id, batch] : history_.batches()) {
-    if (!std::ranges::all_of(batch.claim.letters, is_deleted)) continue;
+    if (!std::ranges::all_of(LettersMarkedBy(batch), is_deleted)) continue;
     const std::string prefix = KeyPrefix(subject_, producer_id);
     for (auto key = old.lower_bound(prefix); key != old.end() && key->starts_with(prefix); ++key) {
       keys.push_back(*key);

@@ -30,7 +30,7 @@ class HistoryLog {
       : client_(client), subject_{letters.name, letters.id} {}
 
   // Applies the entries that have been appended since the last call. If the topic does not exist,
-  // the history is empty.
+  // the history is empty. If it is read-only, the call applies the available entries and fails.
   absl::Status Read();
   // The same, but fails at once while the topic has no leader.
   absl::Status ReadIfAvailable();
@@ -47,6 +47,7 @@ class HistoryLog {
 
  private:
   absl::Status LookUp();
+  absl::Status ReadEntries();
   absl::Status Create();
   absl::Status CheckCleanupPolicy();
   absl::Status Write(std::span<const browse::Contents> records);
@@ -60,6 +61,7 @@ class HistoryLog {
   bool is_policy_checked_ = false;
   History history_;
   int64_t end_ = 0;
+  int64_t bytes_read_ = 0;
   int64_t old_before_ms_ = 0;
   std::map<Subject, std::set<std::string>> old_keys_;  // Of old entries that have no tombstone.
 };

@@ -8,7 +8,9 @@
 #include "cli/admin/topic_offsets.h"
 #include "cli/client/hint.h"
 #include "cli/client/offsets.h"
+#include "cli/client/read_only.h"
 #include "cli/dead_letters/causes.h"
+#include "cli/dead_letters/identity.h"
 #include "common/status.h"
 
 namespace garam::dead_letters {
@@ -27,20 +29,19 @@ bool IsCommittedData(const browse::Record& record) {
 Letter LetterOf(const browse::Record& record) {
   Failure failure = FailureOf(record.contents.headers);
   Cause cause = CauseOf(failure);
-  return {record, std::move(failure), std::move(cause)};
+  return {record, std::move(failure), std::move(cause), StampOf(record)};
+}
+
+absl::Status ReadOnlyError(const client::TopicPartition& partition,
+                           const client::ReadOnlyState& state) {
+  return client::WithHint(
+      client::KafkaError(kafka::ErrorCode::kNotEnoughReplicas,
+                         fmt::format("{}-{} may lack its last records, because it is {}",
+                                     partition.topic, partition.partition, state.Text())),
+      "Start the brokers that are down, and try again.");
 }
 
 }  // namespace
-
-absl::StatusOr<std::optional<browse::Record>> ReadCommittedRecord(client::Client& client,
-                                                                  const browse::Topic& topic,
-                                                                  LetterId id) {
-  if (id.partition < 0 || id.partition >= topic.partitions || id.offset < 0) return std::nullopt;
-  RETURN_IF_ERROR(CheckLeader(topic, id.partition));
-  ASSIGN_OR_RETURN(auto record, browse::ReadRecord(client, topic, id.partition, id.offset));
-  if (record && !IsCommittedData(*record)) record.reset();
-  return record;
-}
 
 absl::StatusOr<browse::Topic> FindTopicOnce(client::Client& client, const std::string& name) {
   const std::vector<std::string> names{name};
@@ -61,6 +62,20 @@ absl::Status CheckLeader(const browse::Topic& topic, int32_t partition) {
   if (index >= topic.leaders.size() || topic.leaders[index] >= 0) return absl::OkStatus();
   return client::KafkaError(kafka::ErrorCode::kLeaderNotAvailable,
                             fmt::format("{}-{} has no leader.", topic.name, partition));
+}
+
+absl::Status CheckMajority(client::Client& client,
+                           const std::set<client::TopicPartition>& partitions) {
+  std::vector<std::string> topics;
+  for (const client::TopicPartition& each : partitions) {
+    if (topics.empty() || topics.back() != each.topic) topics.push_back(each.topic);
+  }
+  if (topics.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const client::ReadOnlyState state, client::DescribeReadOnly(client, topics));
+  for (const client::TopicPartition& each : partitions) {
+    if (state.partitions.contains(each)) return ReadOnlyError(each, state);
+  }
+  return absl::OkStatus();
 }
 
 std::vector<browse::Range> JoinRanges(std::vector<browse::Range> ranges) {
@@ -118,6 +133,30 @@ absl::StatusOr<Extent> ReadExtent(client::Client& client, const browse::Topic& t
   return extent;
 }
 
+absl::StatusOr<Extent> ReadCompleteExtent(client::Client& client, const browse::Topic& topic) {
+  // A partition may lose or regain its majority between two requests.
+  ASSIGN_OR_RETURN(const auto before, client::DescribeReadOnly(client, {topic.name}));
+  ASSIGN_OR_RETURN(Extent extent, ReadExtent(client, topic));
+  ASSIGN_OR_RETURN(const auto after, client::DescribeReadOnly(client, {topic.name}));
+  for (const client::ReadOnlyState* const state : {&before, &after}) {
+    for (const client::TopicPartition& each : state->partitions) {
+      extent.unavailable[each.partition] = ReadOnlyError(each, *state);
+    }
+  }
+  if (std::ssize(extent.unavailable) == topic.partitions) return extent.unavailable.begin()->second;
+  std::erase_if(extent.ranges, [&](const browse::Range& each) {
+    return extent.unavailable.contains(each.partition);
+  });
+  return extent;
+}
+
+absl::Status CheckWhole(const browse::Record& record) {
+  if (!record.is_too_large) return absl::OkStatus();
+  return client::WithHint(absl::FailedPreconditionError("the record is too large to be read"),
+                          "The console reads up to 16 MiB and 10,000 headers. `garam dlq redrive` "
+                          "reads up to 128 MiB and a million headers.");
+}
+
 absl::Status NoLetter(const browse::Topic& topic, LetterId id) {
   return client::WithHint(
       absl::NotFoundError(fmt::format("{} has no letter at {}", topic.name, id.ToString())),
@@ -140,6 +179,7 @@ absl::Status ReadStep(client::Client& client, const browse::Topic& topic,
     }
     ASSIGN_OR_RETURN(const browse::Progress progress,
                      browse::ReadRange(client, topic, range, kStepBytesMax - bytes, visit_record));
+    if (progress.is_at_end) RETURN_IF_ERROR(CheckMajority(client, {{topic.name, range.partition}}));
     range.from = progress.next;
     if (range.from >= range.to || progress.is_at_end) ranges.erase(ranges.begin());
     bytes += progress.bytes;
@@ -149,8 +189,11 @@ absl::Status ReadStep(client::Client& client, const browse::Topic& topic,
 }
 
 absl::StatusOr<Letter> ReadLetter(client::Client& client, const browse::Topic& topic, LetterId id) {
-  ASSIGN_OR_RETURN(const auto record, ReadCommittedRecord(client, topic, id));
-  if (record) return LetterOf(*record);
+  if (id.partition < 0 || id.partition >= topic.partitions) return NoLetter(topic, id);
+  RETURN_IF_ERROR(CheckLeader(topic, id.partition));
+  ASSIGN_OR_RETURN(const auto record, browse::ReadRecord(client, topic, id.partition, id.offset));
+  if (record && IsCommittedData(*record)) return LetterOf(*record);
+  RETURN_IF_ERROR(CheckMajority(client, {{topic.name, id.partition}}));
   return NoLetter(topic, id);
 }
 

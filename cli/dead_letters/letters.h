@@ -7,7 +7,7 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,6 +31,7 @@ struct Letter {
   browse::Record record;
   Failure failure;
   Cause cause;
+  Stamp stamp = kAnyStamp;
 
   LetterId id() const { return {record.partition, record.offset}; }
 };
@@ -40,6 +41,11 @@ absl::StatusOr<browse::Topic> FindTopicOnce(client::Client& client, const std::s
 
 // Fails if the partition had no leader when the topic was looked up. A request would wait for one.
 absl::Status CheckLeader(const browse::Topic& topic, int32_t partition);
+
+// Fails with a retriable error if one of `partitions` is read-only. The replica that serves such a
+// partition may lack its last records.
+absl::Status CheckMajority(client::Client& client,
+                           const std::set<client::TopicPartition>& partitions);
 
 // Sorts `ranges`, joins those that touch or overlap, and removes empty ones.
 std::vector<browse::Range> JoinRanges(std::vector<browse::Range> ranges);
@@ -57,23 +63,25 @@ struct Extent {
 absl::StatusOr<Extent> ReadExtent(client::Client& client, const browse::Topic& topic,
                                   LetterId from = {});
 
+// The same for sending: a read-only partition counts as unavailable.
+absl::StatusOr<Extent> ReadCompleteExtent(client::Client& client, const browse::Topic& topic);
+
 // Returns false to end the step after this letter.
 using LetterVisitor = absl::FunctionRef<bool(const Letter& letter)>;
 
 // Visits the letters at the front of `ranges`, and removes the offsets that it has read from
-// `ranges`. A step reads at most about 8 MiB, 10,000 records or 100 ranges.
+// `ranges`. A step reads at most about 8 MiB, 10,000 records or 100 ranges. It fails if a
+// read-only partition ends before its range.
 absl::Status ReadStep(client::Client& client, const browse::Topic& topic,
                       std::vector<browse::Range>& ranges, LetterVisitor visit);
+
+// Fails if the contents of `record` were too large to be read.
+absl::Status CheckWhole(const browse::Record& record);
 
 // A kNotFound error.
 absl::Status NoLetter(const browse::Topic& topic, LetterId id);
 
 // Fails with NoLetter if there is none at `id`.
 absl::StatusOr<Letter> ReadLetter(client::Client& client, const browse::Topic& topic, LetterId id);
-
-// Nothing unless `topic` has a committed record at `id`.
-absl::StatusOr<std::optional<browse::Record>> ReadCommittedRecord(client::Client& client,
-                                                                  const browse::Topic& topic,
-                                                                  LetterId id);
 
 }  // namespace garam::dead_letters

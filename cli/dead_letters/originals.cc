@@ -7,7 +7,6 @@
 #include "cli/client/hint.h"
 #include "cli/client/share_groups.h"
 #include "cli/dead_letters/discovery.h"
-#include "cli/dead_letters/plan.h"
 #include "cli/dead_letters/share_letter_topics.h"
 #include "common/status.h"
 
@@ -29,16 +28,50 @@ absl::Status UntrustedTopic(const std::string& topic) {
 
 bool IsTemporary(const absl::Status& error) { return kafka::IsRetriable(client::CodeOf(error)); }
 
-absl::StatusOr<browse::Contents> WholeContents(const browse::Record& record) {
-  if (!record.is_too_large) return record.contents;
-  return absl::FailedPreconditionError("the record is too large to be read");
+// Whether the original is deleted, or the user may not read it.
+bool IsOutOfReach(const absl::Status& error) {
+  return absl::IsNotFound(error) ||
+         client::CodeOf(error) == kafka::ErrorCode::kTopicAuthorizationFailed;
 }
 
-absl::Status LacksContents(std::string_view reason) {
+absl::StatusOr<browse::Contents> WholeContents(const browse::Record& record) {
+  RETURN_IF_ERROR(CheckWhole(record));
+  return record.contents;
+}
+
+absl::Status LacksContents(const Letter& letter, const Finding& finding) {
+  std::string reason(finding.record.status().message());
+  std::string_view hint =
+      "Correct the letter to give it a key and a value (--key and --value, or --record). With "
+      "errors.deadletterqueue.copy.record.enable=true, a share group's letters contain both.";
+  if (finding.record.ok()) {
+    reason = fmt::format(
+        "the record at offset {} of {}-{} {} than the letter: the topic may have been truncated or "
+        "created again",
+        finding.record->offset, letter.failure.topic, finding.record->partition,
+        finding.age == Age::kOlder ? "has another key" : "is newer");
+    hint =
+        "`garam dlq show TOPIC LETTER --json` prints that record. If it is the original, pass it "
+        "to --record.";
+  }
+  const std::string_view lack = letter.record.contents.key ? "no value" : "only headers";
   return client::WithHint(
-      absl::NotFoundError(fmt::format("the letter has only headers, and {}", reason)),
-      "Correct the letter to give it a key and a value. With "
-      "errors.deadletterqueue.copy.record.enable=true, a share group's letters contain both.");
+      absl::NotFoundError(fmt::format("the letter has {}, and {}", lack, reason)), hint);
+}
+
+absl::Status CheckCommitted(const browse::Record& original) {
+  if (original.transaction == browse::TransactionState::kAborted) {
+    return client::WithHint(
+        absl::FailedPreconditionError("the original belongs to an aborted transaction"),
+        "Sending it would show it to read_committed consumers. If you need it, produce a new "
+        "record.");
+  }
+  if (original.transaction == browse::TransactionState::kOpen) {
+    return client::WithHint(absl::FailedPreconditionError(
+                                "the original's transaction, or an earlier one, is still open"),
+                            "Send the letter after that transaction has ended.");
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -81,31 +114,43 @@ absl::StatusOr<bool> Originals::HasShareGroupRead(const Failure& failure) {
   return start_offsets_[failure.group].contains({failure.topic, *failure.partition});
 }
 
-absl::StatusOr<browse::Record> Originals::Fetch(const Failure& failure) {
-  if (failure.topic.empty() || !failure.partition || !failure.offset) {
-    return absl::NotFoundError("the letter's headers do not name the original record");
+absl::StatusOr<Finding> Originals::Find(const Letter& letter) {
+  const Failure& failure = letter.failure;
+  ASSIGN_OR_RETURN(const bool is_trusted, IsTrusted(failure));
+  const browse::Contents& copy = letter.record.contents;
+  if (!is_trusted && !copy.key && !copy.value) return Finding{UntrustedTopic(failure.topic)};
+  Finding finding{reader_.Read(failure)};
+  const absl::Status status = finding.record.status();
+  if (IsTemporary(status)) return status;
+  if (!is_trusted && !(status.ok() && IsCopyOf(letter, *finding.record))) {
+    return Finding{UntrustedTopic(failure.topic)};
   }
-  ++reads_;
-  const auto [place, is_new] = topics_.try_emplace(failure.topic);
-  absl::StatusOr<browse::Topic>& topic = place->second;
-  if (is_new) topic = FindTopicOnce(client_, failure.topic);
-  RETURN_IF_ERROR(topic.status());
-  ASSIGN_OR_RETURN(auto record,
-                   ReadCommittedRecord(client_, *topic, {*failure.partition, *failure.offset}));
-  topics_read_.insert(failure.topic);
-  if (record) return *std::move(record);
-  return absl::NotFoundError(fmt::format("{}-{} has no record at offset {} any more", failure.topic,
-                                         *failure.partition, *failure.offset));
+  if (IsOutOfReach(status)) return finding;
+  RETURN_IF_ERROR(status);
+  finding.age = AgeOf(finding.record->timestamp_ms, letter);
+  if (finding.age == Age::kUnclear) {
+    // No offset is used twice within a leader epoch.
+    ASSIGN_OR_RETURN(const int64_t start_ms, reader_.EpochStartMs(failure.topic, *finding.record));
+    finding.age = AgeOf(start_ms, letter);
+  }
+  finding.is_original = CanBeOriginal(letter, *finding.record, finding.age);
+  return finding;
+}
+
+absl::StatusOr<const Finding*> Originals::Examine(const Letter& letter) {
+  const std::pair key(letter.id(), letter.stamp);
+  if (examined_ != key) {
+    ASSIGN_OR_RETURN(finding_, Find(letter));
+    examined_ = key;
+  }
+  if (finding_.is_original) RETURN_IF_ERROR(CheckCommitted(*finding_.record));
+  return &finding_;
 }
 
 absl::StatusOr<browse::Record> Originals::Read(const Letter& letter) {
-  ASSIGN_OR_RETURN(const bool is_trusted, IsTrusted(letter.failure));
-  const browse::Contents& copy = letter.record.contents;
-  if (!is_trusted && !copy.key && !copy.value) return UntrustedTopic(letter.failure.topic);
-  if (std::exchange(fetched_for_, letter.id()) != letter.id()) fetched_ = Fetch(letter.failure);
-  const bool is_equal = fetched_.ok() && CanBeOriginal(letter, *fetched_);
-  if (is_trusted || is_equal || IsTemporary(fetched_.status())) return fetched_;
-  return UntrustedTopic(letter.failure.topic);
+  ASSIGN_OR_RETURN(const Finding* const finding, Examine(letter));
+  if (finding->record.ok()) RETURN_IF_ERROR(CheckCommitted(*finding->record));
+  return finding->record;
 }
 
 absl::Status Originals::CheckTarget(const Letter& letter) {
@@ -128,33 +173,20 @@ absl::Status Originals::CheckCorrection(const Letter& letter, const browse::Cont
   return absl::OkStatus();
 }
 
-// For a letter of headers only.
-absl::StatusOr<browse::Contents> Originals::ContentsOfOriginal(const Letter& letter) {
-  const absl::StatusOr<browse::Record> original = Read(letter);
-  if (absl::IsNotFound(original.status())) {
-    return LacksContents(std::string(original.status().message()));
-  }
-  RETURN_IF_ERROR(original.status());
-  if (CanBeOriginal(letter, *original)) return WholeContents(*original);
-  return LacksContents(fmt::format(
-      "the record at offset {} of {}-{} is newer than the letter: the topic may have been created "
-      "again",
-      original->offset, letter.failure.topic, original->partition));
-}
-
 absl::StatusOr<browse::Contents> Originals::ContentsToSend(const Letter& letter) {
-  if (IsSentFromOriginal(letter)) return ContentsOfOriginal(letter);
-  ASSIGN_OR_RETURN(browse::Contents contents, WholeContents(letter.record));
   ASSIGN_OR_RETURN(const bool is_trusted, IsTrusted(letter.failure));
   const bool is_of_share_group = letter.failure.convention == Convention::kShareGroup;
   const bool returns = consent_.target.empty();
   if (is_of_share_group && !is_trusted && !returns) return UntrustedTopic(letter.failure.topic);
+  ASSIGN_OR_RETURN(const Finding* const finding, Examine(letter));
   // A share group's letter lacks the record's headers, and an untrusted topic must get no new ones.
-  if (is_of_share_group || (!is_trusted && returns)) {
-    const absl::StatusOr<browse::Record> original = Read(letter);
-    if (IsTemporary(original.status())) return original.status();
-    if (original.ok() && CanBeOriginal(letter, *original)) return original->contents;
+  if (finding->is_original && (is_of_share_group || (!is_trusted && returns))) {
+    return WholeContents(*finding->record);
   }
+  if (IsSentFromOriginal(letter)) {
+    return is_trusted ? LacksContents(letter, *finding) : UntrustedTopic(letter.failure.topic);
+  }
+  ASSIGN_OR_RETURN(browse::Contents contents, WholeContents(letter.record));
   contents.headers = WithoutHeadersOf(letter.failure.convention, std::move(contents.headers));
   return contents;
 }

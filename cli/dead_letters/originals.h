@@ -3,7 +3,7 @@
 // and write the topic that they name. docs/dead-letters.md lists what counts as evidence.
 //
 // Threads:   one.
-// Ownership: the client must outlive this object, which caches and is meant for one step.
+// Ownership: the client must outlive this object, which caches and is meant for one selection.
 // Errors:    those of client::Client, and the one that NeedsTrust recognizes.
 #pragma once
 
@@ -18,7 +18,9 @@
 #include "absl/status/statusor.h"
 #include "cli/client/client.h"
 #include "cli/client/groups.h"
+#include "cli/dead_letters/identity.h"
 #include "cli/dead_letters/letters.h"
+#include "cli/dead_letters/original_reader.h"
 
 namespace garam::dead_letters {
 
@@ -31,14 +33,31 @@ struct Consent {
 // Whether `error` says that only a letter's headers name its original topic.
 bool NeedsTrust(const absl::Status& error);
 
+// What is at the offset that a letter names.
+struct Finding {
+  absl::StatusOr<browse::Record> record{};
+  Age age = Age::kNewer;
+  bool is_original = false;
+
+  const browse::Record* original() const { return is_original ? &*record : nullptr; }
+};
+
 class Originals {
  public:
-  Originals(client::Client& client, std::string letter_topic, Consent consent)
-      : client_(client), letter_topic_(std::move(letter_topic)), consent_(std::move(consent)) {}
+  // Originals are read with the limits of `letters`.
+  Originals(client::Client& client, const browse::Topic& letters, Consent consent)
+      : client_(client),
+        letter_topic_(letters.name),
+        consent_(std::move(consent)),
+        reader_(client, letters.limits) {}
 
-  // The record that has failed. From an untrusted topic, only a record that equals the letter.
-  // kNotFound if the headers do not name it or it has been deleted.
+  // Reads the record at the offset in the letter's headers. If its topic is not trusted, the record
+  // must have the letter's key and value. Fails with kNotFound if there is no such record.
   absl::StatusOr<browse::Record> Read(const Letter& letter);
+
+  // Fails if the original belongs to an aborted or open transaction, or cannot be read at the
+  // moment. The result is valid until a call for another letter.
+  absl::StatusOr<const Finding*> Examine(const Letter& letter);
 
   // Fails if `letter` would go to a topic that only its headers name.
   absl::Status CheckTarget(const Letter& letter);
@@ -46,19 +65,19 @@ class Originals {
   // Fails if `correction` would take a header of an untrusted original to another topic.
   absl::Status CheckCorrection(const Letter& letter, const browse::Contents& correction);
 
-  // What is sent for `letter` unless the user corrects it.
+  // What is sent for `letter` unless the user corrects it. Fails with kNotFound if only a
+  // correction can supply the contents.
   absl::StatusOr<browse::Contents> ContentsToSend(const Letter& letter);
 
   // The topics from which a record has been read, if only to compare it.
-  const std::set<std::string>& topics_read() const { return topics_read_; }
-  size_t reads() const { return reads_; }
+  const std::set<std::string>& topics_read() const { return reader_.topics_read(); }
+  size_t reads() const { return reader_.reads(); }
 
  private:
   absl::StatusOr<bool> IsTrusted(const Failure& failure);
   absl::StatusOr<bool> IsNamedAfter(const std::string& topic);
   absl::StatusOr<bool> HasShareGroupRead(const Failure& failure);
-  absl::StatusOr<browse::Record> Fetch(const Failure& failure);
-  absl::StatusOr<browse::Contents> ContentsOfOriginal(const Letter& letter);
+  absl::StatusOr<Finding> Find(const Letter& letter);
 
   client::Client& client_;
   const std::string letter_topic_;
@@ -66,11 +85,9 @@ class Originals {
   std::optional<std::vector<std::string>> named_sources_;
   std::optional<std::set<std::string>> share_groups_;  // Those that write to the letters' topic.
   std::map<std::string, client::CommittedOffsets> start_offsets_;  // By share group.
-  std::optional<LetterId> fetched_for_;
-  absl::StatusOr<browse::Record> fetched_;
-  std::map<std::string, absl::StatusOr<browse::Topic>> topics_;
-  std::set<std::string> topics_read_;
-  size_t reads_ = 0;
+  OriginalReader reader_;
+  std::optional<std::pair<LetterId, Stamp>> examined_;
+  Finding finding_;  // For examined_.
 };
 
 }  // namespace garam::dead_letters

@@ -8,6 +8,7 @@
 #include "cli/client/hint.h"
 #include "cli/dead_letters/digest.h"
 #include "cli/dead_letters/history_log.h"
+#include "cli/dead_letters/identity.h"
 
 namespace garam::dead_letters {
 
@@ -22,21 +23,20 @@ Action ActionFor(const std::optional<Mark>& mark, int64_t again_before) {
   return mark->Offset() ? Action::kSkip : Action::kFinish;
 }
 
-bool IsSentFromOriginal(const Letter& letter) {
-  const browse::Contents& contents = letter.record.contents;
-  return letter.failure.convention == Convention::kShareGroup && !contents.key && !contents.value;
+std::optional<Mark> DecidingMark(const History& history, LetterId letter,
+                                 const Fingerprint& fingerprint, int64_t again_before) {
+  const std::optional<Mark> own = history.MarkOf(letter, fingerprint.stamp);
+  if (ActionFor(own, again_before) != Action::kSend) return own;
+  return history.MarkOfOrigin(fingerprint.origin);
 }
 
-bool CanBeOriginal(const Letter& letter, const browse::Record& record) {
-  if (!IsSentFromOriginal(letter)) {
-    const browse::Contents& copy = letter.record.contents;
-    return !record.is_too_large && record.contents.key == copy.key &&
-           record.contents.value == copy.value;
+bool OriginSet::Add(const Origin& origin) {
+  if (origin.failure == 0) return true;
+  for (auto [each, end] = origins_.equal_range(origin.failure); each != end; ++each) {
+    if (origin.Duplicates(each->second)) return false;
   }
-  // The clock of the record's producer may be ahead of the broker's.
-  constexpr int64_t kClockSkewMs = 60'000;
-  return record.timestamp_ms < kClockSkewMs ||
-         record.timestamp_ms - kClockSkewMs <= letter.record.timestamp_ms;
+  origins_.emplace(origin.failure, origin);
+  return true;
 }
 
 absl::StatusOr<std::string> TargetOf(const Letter& letter, const std::string& letter_topic,
@@ -55,9 +55,12 @@ absl::StatusOr<std::string> TargetOf(const Letter& letter, const std::string& le
 bool LacksTarget(const absl::Status& error) { return error.message() == kLacksTargetMessage; }
 
 int32_t PartitionFor(const Letter& letter, const browse::Topic& target,
-                     const std::optional<std::string>& key) {
+                     const std::optional<std::string>& key, const browse::Record* original) {
   const Failure& failure = letter.failure;
-  const bool keeps_key = key == letter.record.contents.key || IsSentFromOriginal(letter);
+  bool keeps_key = key == letter.record.contents.key;
+  if (IsSentFromOriginal(letter) && !letter.record.contents.key) {
+    keeps_key = original == nullptr || key == original->contents.key;
+  }
   if (target.name == failure.topic && failure.partition && *failure.partition < target.partitions &&
       (keeps_key || !key)) {
     return *failure.partition;
@@ -105,6 +108,7 @@ Claim ClaimOf(std::span<const Delivery> batch, int64_t end_offset) {
   Digest digest;
   for (const Delivery& delivery : batch) {
     claim.letters.push_back(delivery.letter);
+    claim.fingerprints.push_back(delivery.fingerprint);
     const browse::Contents& contents = delivery.contents;
     digest.Add(contents.key).Add(contents.value).Add(std::to_string(contents.headers.size()));
     for (const browse::Header& header : contents.headers) digest.Add(header.name).Add(header.value);

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -25,6 +26,10 @@ struct Delivery {
   browse::Contents contents{};
   // The most letters that its batch may have. It shrinks when the target rejects a batch.
   size_t batch_letters_max = kBatchLettersMax;
+  Fingerprint fingerprint{};
+  // The letter names an original that cannot be read, so its transaction may have been aborted.
+  bool is_unchecked = false;
+  browse::CompressedRecord compressed{};  // Of an original that has `contents`.
 };
 
 enum class Action : uint8_t {
@@ -36,12 +41,20 @@ enum class Action : uint8_t {
 // A send that was claimed before the position `again_before` of the history does not count.
 Action ActionFor(const std::optional<Mark>& mark, int64_t again_before);
 
-// Whether the letter's convention has left out its key and value, so that the original is sent.
-bool IsSentFromOriginal(const Letter& letter);
+// The send that decides about a letter: its own, or else that of a letter which it duplicates.
+std::optional<Mark> DecidingMark(const History& history, LetterId letter,
+                                 const Fingerprint& fingerprint, int64_t again_before);
 
-// Whether the record that is now at the offset that a letter names can be the one that failed. It
-// is another record if its topic has been deleted and created again.
-bool CanBeOriginal(const Letter& letter, const browse::Record& record);
+// The origins of letters that are about to be sent.
+class OriginSet {
+ public:
+  // Returns false if `origin` duplicates one of the set.
+  bool Add(const Origin& origin);
+  size_t size() const { return origins_.size(); }
+
+ private:
+  std::multimap<uint64_t, Origin> origins_;  // By Origin::failure.
+};
 
 // `chosen` if that is not empty, or else the original topic.
 absl::StatusOr<std::string> TargetOf(const Letter& letter, const std::string& letter_topic,
@@ -53,7 +66,8 @@ bool LacksTarget(const absl::Status& error);
 // The original partition if the record returns to its topic with its key. Otherwise the partition
 // that Java's producer chooses for the key, and without a key the letter's own partition.
 int32_t PartitionFor(const Letter& letter, const browse::Topic& target,
-                     const std::optional<std::string>& key);
+                     const std::optional<std::string>& key,
+                     const browse::Record* original = nullptr);
 
 size_t BytesOf(const browse::Contents& contents);
 

@@ -40,6 +40,7 @@ absl::Status CheckCorrection(const Selection& selection) {
 }  // namespace
 
 absl::StatusOr<Delivery> Planner::Plan(const Letter& letter) {
+  if (corrected_ != letter.id()) RETURN_IF_ERROR(CheckWhole(letter.record));
   ASSIGN_OR_RETURN(const std::string name,
                    TargetOf(letter, topic_.name, selection_.consent.target));
   RETURN_IF_ERROR(originals_.CheckTarget(letter));
@@ -53,7 +54,16 @@ absl::StatusOr<Delivery> Planner::Plan(const Letter& letter) {
   } else {
     ASSIGN_OR_RETURN(delivery.contents, originals_.ContentsToSend(letter));
   }
-  delivery.partition = PartitionFor(letter, delivery.target, delivery.contents.key);
+  ASSIGN_OR_RETURN(const Finding* const finding, originals_.Examine(letter));
+  const browse::Record* const original = finding->original();
+  delivery.partition = PartitionFor(letter, delivery.target, delivery.contents.key, original);
+  // An equal record that is newer than the letter may have a letter of its own.
+  delivery.fingerprint = {letter.stamp,
+                          OriginOf(letter, finding->age == Age::kOlder ? original : nullptr)};
+  delivery.is_unchecked = letter.failure.NamesRecord() && original == nullptr;
+  if (original != nullptr && original->contents == delivery.contents) {
+    delivery.compressed = original->compressed;
+  }
   return delivery;
 }
 
@@ -69,15 +79,17 @@ absl::StatusOr<std::vector<PlannedLetter>> Planner::PlanStep(const History& hist
     if (!selection_.cause.empty() && letter.cause.id != selection_.cause) return true;
     PlannedLetter& each = planned.emplace_back();
     each.id = letter.id();
-    each.action = ActionFor(history.MarkOf(each.id), selection_.again_before);
+    each.fingerprint.stamp = letter.stamp;
+    each.action = ActionFor(history.MarkOf(each.id, letter.stamp), selection_.again_before);
     if (each.action == Action::kSkip) return true;
     ++cost;
     if (each.action == Action::kFinish) return cost < kPlanCostMax;
     const size_t lookups = targets_.size() + partitions.size() + originals_.reads();
     each.delivery = Plan(letter);
     if (each.delivery.ok()) {
+      each.fingerprint = each.delivery->fingerprint;
       partitions.insert({each.delivery->target.name, each.delivery->partition});
-      bytes += BytesOf(each.delivery->contents);
+      bytes += BytesOf(each.delivery->contents) + each.delivery->compressed.bytes.size();
     } else if (kafka::IsRetriable(client::CodeOf(each.delivery.status()))) {
       interruption = each.delivery.status();
     }
@@ -99,7 +111,7 @@ absl::StatusOr<std::vector<Delivery>> Planner::PlanAgain(const Claim& claim) {
     absl::StatusOr<Delivery> delivery = Plan(letter);
     error = delivery.status();
     if (!error.ok()) return false;
-    bytes += BytesOf(delivery->contents);
+    bytes += BytesOf(delivery->contents) + delivery->compressed.bytes.size();
     // The target may have got more partitions since.
     delivery->partition = claim.partition;
     deliveries.push_back(*std::move(delivery));
@@ -110,9 +122,11 @@ absl::StatusOr<std::vector<Delivery>> Planner::PlanAgain(const Claim& claim) {
   }
   RETURN_IF_ERROR(error);
   const auto has_target = [&](const Delivery& each) { return each.target.id == claim.target_id; };
-  if (!deliveries.empty() && std::ranges::all_of(deliveries, has_target) &&
-      ClaimOf(deliveries, claim.end_offset) == claim) {
-    return deliveries;
+  if (!deliveries.empty() && std::ranges::all_of(deliveries, has_target)) {
+    Claim planned = ClaimOf(deliveries, claim.end_offset);
+    // An origin changes when the original is deleted. The digest shows that the records are equal.
+    planned.fingerprints = claim.fingerprints;
+    if (planned == claim) return deliveries;
   }
   return absl::FailedPreconditionError(
       "it had another target or other contents, or some of its letters have been deleted");

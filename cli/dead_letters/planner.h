@@ -33,18 +33,17 @@ struct Selection {
 
 struct PlannedLetter {
   LetterId id;
-  Action action = Action::kSend;
+  Fingerprint fingerprint{};      // It has an origin only if there is a delivery.
+  Action action = Action::kSend;  // According to the sends of this letter, not of its duplicates.
   // Only for kSend: the delivery, or the reason why the letter cannot be sent.
   absl::StatusOr<Delivery> delivery{};
 };
 
 class Planner {
  public:
-  Planner(client::Client& client, const browse::Topic& topic, Selection& selection)
-      : client_(client),
-        topic_(topic),
-        selection_(selection),
-        originals_(client, topic.name, selection.consent) {}
+  Planner(client::Client& client, const browse::Topic& topic, Selection& selection,
+          Originals& originals)
+      : client_(client), topic_(topic), selection_(selection), originals_(originals) {}
 
   // Plans the next letters, and removes them from the selection. A step has up to 1,000 deliveries.
   absl::StatusOr<std::vector<PlannedLetter>> PlanStep(const History& history);
@@ -53,15 +52,13 @@ class Planner {
   // result in the same records and the same topic: any user who may send letters can write a claim.
   absl::StatusOr<std::vector<Delivery>> PlanAgain(const Claim& claim);
 
-  const Originals& originals() const { return originals_; }
-
  private:
   absl::StatusOr<Delivery> Plan(const Letter& letter);
 
   client::Client& client_;
   const browse::Topic& topic_;
   Selection& selection_;
-  Originals originals_;
+  Originals& originals_;
   std::optional<LetterId> corrected_;
   std::map<std::string, absl::StatusOr<browse::Topic>> targets_;
 };

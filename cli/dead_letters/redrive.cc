@@ -10,7 +10,6 @@
 #include "cli/browse/writer.h"
 #include "cli/client/hint.h"
 #include "cli/client/offsets.h"
-#include "cli/dead_letters/history_log.h"
 #include "common/status.h"
 
 namespace garam::dead_letters {
@@ -22,6 +21,7 @@ using State = Outcome::State;
 // Enough to halve a rejected batch down to one letter, and to lose some claims to other senders.
 constexpr int kRoundsMax = 20;
 constexpr int64_t kPreviewFailuresMax = 5;
+constexpr size_t kPreviewedOriginsMax = 1'000'000;
 constexpr int64_t kSearchBytesMax = 32 << 20;
 // A partition is trusted to remember a producer id for this long. The default of
 // producer.id.expiration.ms is a day.
@@ -83,45 +83,44 @@ struct Attempt {
 // that the history permits, and records the results. Letters that are left start another round.
 class Sender {
  public:
-  Sender(client::Client& client, const browse::Topic& topic, Selection& selection)
-      : client_(client),
-        again_before_(selection.again_before),
-        log_(client, topic),
-        planner_(client, topic, selection) {}
+  Sender(client::Client& client, HistoryLog& log, Planner& planner, int64_t again_before)
+      : client_(client), again_before_(again_before), log_(log), planner_(planner) {}
 
   absl::StatusOr<SendResult> Run();
 
  private:
-  std::optional<Mark> MarkOf(LetterId letter) const { return log_.history().MarkOf(letter); }
+  std::optional<Mark> MarkOf(const PlannedLetter& letter) const {
+    return DecidingMark(log_.history(), letter.id, letter.fingerprint, again_before_);
+  }
   absl::Status RunRound();
+  absl::Status SkipSentLetters();
   absl::Status PrepareClaims(std::vector<Delivery> deliveries, std::vector<Attempt>& attempts);
   absl::Status PrepareJoin(const Batch& batch, std::vector<Attempt>& attempts);
   absl::Status Produce(Attempt& attempt);
   void Conclude(const Attempt& attempt, Entry::Kind kind, int64_t offset = 0);
   void ReportStored(const Claim& claim, int64_t base_offset, State state);
+  void ReportBatch(const Batch& batch, const Outcome& outcome);
   void Report(LetterId letter, Outcome outcome);
   void ReportPending(const absl::Status& error);
 
   client::Client& client_;
   const int64_t again_before_;
-  HistoryLog log_;
-  Planner planner_;
+  HistoryLog& log_;
+  Planner& planner_;
   // The letters without an outcome. Those that only finish an earlier send have no delivery.
-  std::map<LetterId, std::optional<Delivery>> pending_;
+  std::map<LetterId, PlannedLetter> pending_;
   std::vector<Entry> conclusions_;  // Not appended yet.
   SendResult result_;
 };
 
 absl::StatusOr<SendResult> Sender::Run() {
-  RETURN_IF_ERROR(log_.Read());
   ASSIGN_OR_RETURN(std::vector<PlannedLetter> planned, planner_.PlanStep(log_.history()));
   for (PlannedLetter& letter : planned) {
-    std::optional<Delivery>& delivery = pending_[letter.id];
-    if (letter.action != Action::kSend) continue;
-    if (letter.delivery.ok()) {
-      delivery = *std::move(letter.delivery);
+    const LetterId id = letter.id;
+    if (letter.action == Action::kSend && !letter.delivery.ok()) {
+      result_.outcomes[id] = {.error = letter.delivery.status()};
     } else {
-      Report(letter.id, {.error = letter.delivery.status()});
+      pending_[id] = std::move(letter);
     }
   }
   absl::Status& interruption = result_.interruption;
@@ -138,22 +137,47 @@ absl::StatusOr<SendResult> Sender::Run() {
   return std::move(result_);
 }
 
+// Records the duplicates among them, so that a list of letters need not read originals.
+absl::Status Sender::SkipSentLetters() {
+  std::map<int64_t, std::vector<Duplicate>> duplicates;  // By the producer id of the batch.
+  for (auto next = pending_.begin(); next != pending_.end();) {
+    const PlannedLetter& letter = (next++)->second;
+    const std::optional<Mark> mark = MarkOf(letter);
+    if (ActionFor(mark, again_before_) != Action::kSkip) continue;
+    const Batch& batch = *mark->batch;
+    const Stamp stamp = letter.fingerprint.stamp;
+    if (const auto own = log_.history().MarkOf(letter.id, stamp); !own || own->batch != &batch) {
+      duplicates[batch.producer_id].push_back({letter.id, stamp, mark->index});
+    }
+    Report(letter.id,
+           {State::kAlreadySent, {batch.claim.target, batch.claim.partition}, mark->Offset()});
+  }
+  if (duplicates.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const browse::Producer unique, browse::NewIdempotentProducer(client_));
+  for (auto& [producer_id, letters] : duplicates) {
+    conclusions_.push_back({.kind = Entry::Kind::kDuplicates,
+                            .producer_id = producer_id,
+                            .attempt = unique.stamp.id,
+                            .duplicates = std::move(letters)});
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Sender::RunRound() {
+  RETURN_IF_ERROR(SkipSentLetters());
   std::vector<Delivery> deliveries;
   std::set<int64_t> unconfirmed;
+  OriginSet origins;  // A duplicate waits for the result of the first letter.
   for (auto next = pending_.begin(); next != pending_.end();) {
-    const auto& [letter, delivery] = *next++;
+    const PlannedLetter& letter = (next++)->second;
     const std::optional<Mark> mark = MarkOf(letter);
-    const Action action = ActionFor(mark, again_before_);
-    if (action == Action::kFinish) {
+    if (ActionFor(mark, again_before_) == Action::kFinish) {
       unconfirmed.insert(mark->batch->producer_id);
-    } else if (action == Action::kSkip) {
-      const Claim& claim = mark->batch->claim;
-      Report(letter, {State::kAlreadySent, {claim.target, claim.partition}, mark->Offset()});
-    } else if (delivery) {
-      deliveries.push_back(*delivery);
-    } else {
-      Report(letter, {.error = absl::AbortedError("another request has just failed to send it")});
+    } else if (!letter.delivery.ok()) {
+      Report(letter.id,
+             {.error = absl::AbortedError("another request has just failed to send it")});
+    } else if (origins.Add(letter.fingerprint.origin)) {
+      deliveries.push_back(*letter.delivery);
     }
   }
   std::vector<Attempt> attempts;
@@ -180,6 +204,7 @@ absl::Status Sender::PrepareClaims(std::vector<Delivery> deliveries,
   if (deliveries.empty()) return absl::OkStatus();
   std::set<client::TopicPartition> partitions;
   for (const Delivery& each : deliveries) partitions.insert({each.target.name, each.partition});
+  RETURN_IF_ERROR(CheckMajority(client_, partitions));
   const client::OffsetsAt ends =
       client::ListOffsets(client_, {partitions.begin(), partitions.end()}, client::kLatest);
   for (std::vector<Delivery>& batch : SplitIntoBatches(std::move(deliveries))) {
@@ -193,6 +218,7 @@ absl::Status Sender::PrepareClaims(std::vector<Delivery> deliveries,
 }
 
 absl::Status Sender::PrepareJoin(const Batch& batch, std::vector<Attempt>& attempts) {
+  RETURN_IF_ERROR(CheckMajority(client_, {{batch.claim.target, batch.claim.partition}}));
   const Search search = SearchTarget(client_, batch);
   if (search.base_offset) {
     conclusions_.push_back(
@@ -217,27 +243,27 @@ absl::Status Sender::PrepareJoin(const Batch& batch, std::vector<Attempt>& attem
     return absl::OkStatus();
   }
   if (kafka::IsRetriable(client::CodeOf(deliveries.status()))) return deliveries.status();
-  for (const LetterId& letter : batch.claim.letters) {
-    if (const auto mark = MarkOf(letter); !mark || mark->batch != &batch) continue;
-    Report(letter, {.state = State::kUnconfirmed,
-                    .destination = {batch.claim.target, batch.claim.partition},
-                    .error = CannotFinish(batch, deliveries.status())});
-  }
+  ReportBatch(batch, {.state = State::kUnconfirmed,
+                      .destination = {batch.claim.target, batch.claim.partition},
+                      .error = CannotFinish(batch, deliveries.status())});
   return absl::OkStatus();
 }
 
 absl::Status Sender::Produce(Attempt& attempt) {
-  const Claim& claim = log_.history().batches().at(attempt.entry.producer_id).claim;
+  const Batch& batch = log_.history().batches().at(attempt.entry.producer_id);
+  const Claim& claim = batch.claim;
   const bool is_first = attempt.entry.kind == Entry::Kind::kClaim;
   std::vector<browse::Contents> records;
   for (Delivery& delivery : attempt.deliveries) records.push_back(std::move(delivery.contents));
   const browse::Producer producer{{.id = attempt.entry.producer_id, .epoch = 0, .sequence = 0}};
   const absl::StatusOr<int64_t> offset =
-      browse::Produce(client_, attempt.deliveries.front().target, claim.partition, records,
-                      cli::CurrentTimeMs(), producer);
+      browse::ProduceToFit(client_, attempt.deliveries.front().target, claim.partition, records,
+                           cli::CurrentTimeMs(), producer, attempt.deliveries.front().compressed);
   if (offset.ok()) {
     Conclude(attempt, Entry::Kind::kSent, *offset);
     ReportStored(claim, *offset, is_first ? State::kSent : State::kFinished);
+    if (is_first)
+      result_.unchecked += std::ranges::count_if(attempt.deliveries, &Delivery::is_unchecked);
     return absl::OkStatus();
   }
   if (IsRejection(offset.status())) Conclude(attempt, Entry::Kind::kRelease);
@@ -245,13 +271,15 @@ absl::Status Sender::Produce(Attempt& attempt) {
     return client::TopicAuthorizationError(claim.target);
   }
   if (!IsAboutRecords(offset.status())) return offset.status();
-  for (const LetterId& letter : claim.letters) {
-    if (!is_first) {
-      Report(letter, {State::kUnconfirmed, {claim.target, claim.partition}, {}, offset.status()});
-    } else if (claim.letters.size() == 1) {
-      Report(letter, {.error = offset.status()});
-    } else if (const auto found = pending_.find(letter); found != pending_.end() && found->second) {
-      found->second->batch_letters_max = (claim.letters.size() + 1) / 2;
+  if (!is_first) {
+    ReportBatch(batch, {State::kUnconfirmed, {claim.target, claim.partition}, {}, offset.status()});
+  } else if (claim.letters.size() == 1) {
+    ReportBatch(batch, {.error = offset.status()});
+  } else {
+    for (const LetterId& letter : claim.letters) {
+      const auto found = pending_.find(letter);
+      if (found == pending_.end()) continue;
+      found->second.delivery->batch_letters_max = (claim.letters.size() + 1) / 2;
     }
   }
   return absl::OkStatus();
@@ -261,22 +289,36 @@ void Sender::Conclude(const Attempt& attempt, Entry::Kind kind, int64_t offset) 
   conclusions_.push_back({kind, attempt.entry.producer_id, attempt.entry.attempt, offset});
 }
 
+// Ignores the letters of an earlier batch that this step has not selected.
 void Sender::ReportStored(const Claim& claim, int64_t base_offset, State state) {
-  int64_t offset = base_offset;
-  for (const LetterId& letter : claim.letters) {
-    Report(letter, {state, {claim.target, claim.partition}, offset++});
+  for (size_t index = 0; index < claim.letters.size(); ++index) {
+    const auto found = pending_.find(claim.letters[index]);
+    if (found == pending_.end() ||
+        !StampsMatch(found->second.fingerprint.stamp, claim.FingerprintAt(index).stamp)) {
+      continue;
+    }
+    Report(found->first,
+           {state, {claim.target, claim.partition}, base_offset + static_cast<int64_t>(index)});
   }
 }
 
-// Ignores the letters of an earlier batch that this step has not selected.
+// Reports the letters of `batch`, and their duplicates.
+void Sender::ReportBatch(const Batch& batch, const Outcome& outcome) {
+  for (auto next = pending_.begin(); next != pending_.end();) {
+    const PlannedLetter& letter = (next++)->second;
+    if (const auto mark = MarkOf(letter); mark && mark->batch == &batch) Report(letter.id, outcome);
+  }
+}
+
 void Sender::Report(LetterId letter, Outcome outcome) {
-  if (pending_.erase(letter) > 0) result_.outcomes[letter] = std::move(outcome);
+  pending_.erase(letter);
+  result_.outcomes[letter] = std::move(outcome);
 }
 
 void Sender::ReportPending(const absl::Status& error) {
   while (!pending_.empty()) {
     const LetterId letter = pending_.begin()->first;
-    const std::optional<Mark> mark = MarkOf(letter);
+    const std::optional<Mark> mark = MarkOf(pending_.begin()->second);
     const Action action = ActionFor(mark, again_before_);
     Outcome outcome;
     if (action != Action::kSend) {
@@ -292,23 +334,28 @@ void Sender::ReportPending(const absl::Status& error) {
 
 }  // namespace
 
-absl::Status PreviewStep(client::Client& client, const browse::Topic& topic, Selection& selection,
-                         Preview& preview) {
-  HistoryLog log(client, topic);
-  RETURN_IF_ERROR(log.ReadIfAvailable());
-  preview.history_end = log.end();
-  Planner planner(client, topic, selection);
-  ASSIGN_OR_RETURN(const std::vector<PlannedLetter> planned, planner.PlanStep(log.history()));
+absl::Status Redrive::PreviewStep(Preview& preview) {
+  RETURN_IF_ERROR(log_.ReadIfAvailable());
+  preview.history_end = log_.end();
+  Planner planner(client_, topic_, selection_, originals_);
+  ASSIGN_OR_RETURN(const std::vector<PlannedLetter> planned, planner.PlanStep(log_.history()));
+  if (previewed_.size() > kPreviewedOriginsMax) previewed_ = {};
   std::set<const Batch*> unconfirmed;
   for (const PlannedLetter& letter : planned) {
-    if (letter.action == Action::kSkip) {
-      ++preview.already_sent;
-    } else if (letter.action == Action::kFinish) {
+    const std::optional<Mark> mark =
+        DecidingMark(log_.history(), letter.id, letter.fingerprint, selection_.again_before);
+    const Action action = ActionFor(mark, selection_.again_before);
+    if (action == Action::kSkip) {
+      ++(letter.action == Action::kSkip ? preview.already_sent : preview.duplicates);
+    } else if (action == Action::kFinish) {
       ++preview.unconfirmed;
-      unconfirmed.insert(log.history().MarkOf(letter.id)->batch);
+      unconfirmed.insert(mark->batch);
+    } else if (!previewed_.Add(letter.fingerprint.origin)) {
+      ++preview.duplicates;
     } else if (letter.delivery.ok()) {
       ++preview.destinations[{letter.delivery->target.name, letter.delivery->partition}];
       preview.topics_written.insert(letter.delivery->target.name);
+      if (letter.delivery->is_unchecked) ++preview.unchecked;
     } else if (++preview.failed <= kPreviewFailuresMax) {
       preview.failures[letter.id] = letter.delivery.status();
     }
@@ -317,9 +364,9 @@ absl::Status PreviewStep(client::Client& client, const browse::Topic& topic, Sel
     preview.topics_read.insert(batch->claim.target);
     if (planner.PlanAgain(batch->claim).ok()) preview.topics_written.insert(batch->claim.target);
   }
-  const std::set<std::string>& originals = planner.originals().topics_read();
+  const std::set<std::string>& originals = originals_.topics_read();
   preview.topics_read.insert(originals.begin(), originals.end());
-  preview.topics_read.insert({topic.name, std::string(kHistoryTopic)});
+  preview.topics_read.insert({topic_.name, std::string(kHistoryTopic)});
   preview.topics_written.emplace(kHistoryTopic);
   return absl::OkStatus();
 }
@@ -340,9 +387,12 @@ std::string_view NameOf(Outcome::State state) {
   return "failed";
 }
 
-absl::StatusOr<SendResult> SendStep(client::Client& client, const browse::Topic& topic,
-                                    Selection& selection) {
-  return Sender(client, topic, selection).Run();
+absl::StatusOr<SendResult> Redrive::SendStep() {
+  RETURN_IF_ERROR(log_.Read());
+  // The history may have been truncated since the preview. This selection's own sends must count.
+  selection_.again_before = std::min(selection_.again_before, log_.end());
+  Planner planner(client_, topic_, selection_, originals_);
+  return Sender(client_, log_, planner, selection_.again_before).Run();
 }
 
 }  // namespace garam::dead_letters

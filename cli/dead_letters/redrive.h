@@ -16,6 +16,7 @@
 #include "cli/browse/reader.h"
 #include "cli/client/client.h"
 #include "cli/dead_letters/history.h"
+#include "cli/dead_letters/history_log.h"
 #include "cli/dead_letters/planner.h"
 
 namespace garam::dead_letters {
@@ -27,6 +28,8 @@ struct Preview {
   std::set<std::string> topics_read;
   std::set<std::string> topics_written;
   int64_t already_sent = 0;
+  int64_t duplicates = 0;  // Sending would only mark them as sent.
+  int64_t unchecked = 0;   // Among the letters in `destinations`. See Delivery::is_unchecked.
   int64_t unconfirmed = 0;
   int64_t failed = 0;
   std::map<LetterId, absl::Status> failures;  // The first five.
@@ -34,14 +37,10 @@ struct Preview {
   int64_t history_end = 0;
 };
 
-// Adds the next letters of `selection` to `preview`, and removes them from `selection`.
-absl::Status PreviewStep(client::Client& client, const browse::Topic& topic, Selection& selection,
-                         Preview& preview);
-
 struct Outcome {
   enum class State : uint8_t {
     kSent,
-    kAlreadySent,
+    kAlreadySent,  // The letter, or another one about the same failure.
     kFinished,     // This step has finished or confirmed the send of another request.
     kUnconfirmed,  // The letter may have been sent.
     kFailed,       // The letter has not been sent.
@@ -60,11 +59,34 @@ struct SendResult {
   std::map<LetterId, Outcome> outcomes;
   // An error that the following letters would meet too, such as an unavailable partition.
   absl::Status interruption;
+  int64_t unchecked = 0;  // Among the letters with kSent. See Delivery::is_unchecked.
 };
 
-// Sends the next letters of `selection`, and removes them from it. An error means that nothing has
-// been sent.
-absl::StatusOr<SendResult> SendStep(client::Client& client, const browse::Topic& topic,
-                                    Selection& selection);
+// The steps of one selection. They share what they have read of the history and of the originals.
+// The constructor's arguments must outlive the object.
+class Redrive {
+ public:
+  Redrive(client::Client& client, const browse::Topic& topic, Selection& selection)
+      : client_(client),
+        topic_(topic),
+        selection_(selection),
+        log_(client, topic),
+        originals_(client, topic, selection.consent) {}
+
+  // Adds the next letters of the selection to `preview`, and removes them from the selection.
+  absl::Status PreviewStep(Preview& preview);
+
+  // Sends the next letters of the selection, and removes them from it. An error means that nothing
+  // has been sent.
+  absl::StatusOr<SendResult> SendStep();
+
+ private:
+  client::Client& client_;
+  const browse::Topic& topic_;
+  Selection& selection_;
+  HistoryLog log_;
+  Originals originals_;
+  OriginSet previewed_;
+};
 
 }  // namespace garam::dead_letters

@@ -5,9 +5,11 @@
 
 #include <algorithm>
 
+#include "cli/client/hint.h"
 #include "cli/dead_letters/discovery.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/hints.h"
+#include "common/record_cursor.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -101,14 +103,15 @@ absl::StatusOr<LetterArguments> ReadLetterArguments(Session& session) {
   ASSIGN_OR_RETURN(arguments.client, session.Connect());
   ASSIGN_OR_RETURN(arguments.topic,
                    dead_letters::FindTopicOnce(*arguments.client, session.words().front()));
+  arguments.topic.limits = {.bytes_max = kDecompressedBytesMax, .headers_max = 1'000'000};
   return arguments;
 }
 
-absl::StatusOr<std::vector<browse::Range>> AllLetters(const LetterArguments& arguments) {
-  ASSIGN_OR_RETURN(dead_letters::Extent extent,
-                   dead_letters::ReadExtent(*arguments.client, arguments.topic));
+absl::StatusOr<std::vector<browse::Range>> AllLetters(const LetterArguments& arguments,
+                                                      dead_letters::Extent extent) {
   if (extent.unavailable.empty()) return std::move(extent.ranges);
   const auto& [partition, error] = *extent.unavailable.begin();
+  if (client::AttachedHint(error)) return error;  // It names the partition.
   return client::KafkaError(
       client::CodeOf(error),
       fmt::format("{}-{}: {}", arguments.topic.name, partition, std::string(error.message())));

@@ -24,8 +24,9 @@ struct LetterArguments {
 
 absl::StatusOr<LetterArguments> ReadLetterArguments(Session& session);
 
-// The whole topic. Fails if a partition is unavailable, because its letters would be missing.
-absl::StatusOr<std::vector<browse::Range>> AllLetters(const LetterArguments& arguments);
+// Fails if a partition of `extent` is unavailable, because its letters would be missing.
+absl::StatusOr<std::vector<browse::Range>> AllLetters(const LetterArguments& arguments,
+                                                      dead_letters::Extent extent);
 
 absl::StatusOr<int> ShowDeadLetters(Session& session);
 absl::StatusOr<int> RedriveDeadLetters(Session& session);

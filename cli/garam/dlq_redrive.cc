@@ -4,6 +4,7 @@
 
 #include <boost/json/object.hpp>
 #include <ostream>
+#include <set>
 
 #include "cli/dead_letters/discovery.h"
 #include "cli/dead_letters/history_log.h"
@@ -29,6 +30,17 @@ absl::StatusOr<browse::Contents> ParseCorrection(const std::string& line) {
   return contents;
 }
 
+// Without the original, the options must supply all that the letter lacks.
+absl::StatusOr<browse::Contents> ContentsToCorrect(const Options& options, const dl::Letter& letter,
+                                                   dl::Originals& originals) {
+  absl::StatusOr<browse::Contents> contents = originals.ContentsToSend(letter);
+  const std::optional<std::string>& key = letter.record.contents.key;
+  if (absl::IsNotFound(contents.status()) && options.Has("value") && (key || options.Has("key"))) {
+    return browse::Contents{.key = key};
+  }
+  return contents;
+}
+
 absl::StatusOr<std::optional<browse::Contents>> RequestedCorrection(
     const Options& options, const LetterArguments& arguments, dl::Originals& originals) {
   if (!options.Has("key") && !options.Has("value") && !options.Has("record")) return std::nullopt;
@@ -42,11 +54,27 @@ absl::StatusOr<std::optional<browse::Contents>> RequestedCorrection(
   } else {
     ASSIGN_OR_RETURN(const dl::Letter letter,
                      dl::ReadLetter(*arguments.client, arguments.topic, arguments.letters[0]));
-    ASSIGN_OR_RETURN(contents, originals.ContentsToSend(letter));
+    ASSIGN_OR_RETURN(contents, ContentsToCorrect(options, letter, originals));
   }
   if (options.Has("key")) contents.key = options.Text("key");
   if (options.Has("value")) contents.value = options.Text("value");
   return contents;
+}
+
+// Otherwise a mistyped letter would be skipped silently.
+absl::Status CheckNamedLetters(const LetterArguments& arguments) {
+  std::set<dl::LetterId> missing(arguments.letters.begin(), arguments.letters.end());
+  for (const dl::LetterId id : missing)
+    RETURN_IF_ERROR(dl::CheckLeader(arguments.topic, id.partition));
+  std::vector<browse::Range> ranges = dl::RangesOf(arguments.letters);
+  const auto find = [&](const dl::Letter& letter) {
+    missing.erase(letter.id());
+    return true;
+  };
+  while (!ranges.empty()) {
+    RETURN_IF_ERROR(dl::ReadStep(*arguments.client, arguments.topic, ranges, find));
+  }
+  return missing.empty() ? absl::OkStatus() : dl::NoLetter(arguments.topic, *missing.begin());
 }
 
 absl::StatusOr<dl::Selection> RequestedSelection(const Options& options,
@@ -60,12 +88,10 @@ absl::StatusOr<dl::Selection> RequestedSelection(const Options& options,
                           .cause = arguments.cause,
                           .consent = arguments.consent};
   if (arguments.letters.empty()) {
-    ASSIGN_OR_RETURN(selection.ranges, AllLetters(arguments));
+    ASSIGN_OR_RETURN(dl::Extent extent, dl::ReadCompleteExtent(*arguments.client, arguments.topic));
+    ASSIGN_OR_RETURN(selection.ranges, AllLetters(arguments, std::move(extent)));
   }
-  // Otherwise a mistyped letter would be skipped silently.
-  for (const dl::LetterId id : arguments.letters) {
-    RETURN_IF_ERROR(dl::ReadLetter(*arguments.client, arguments.topic, id).status());
-  }
+  RETURN_IF_ERROR(CheckNamedLetters(arguments));
   ASSIGN_OR_RETURN(selection.correction, RequestedCorrection(options, arguments, originals));
   if (options.Has("again")) {
     dl::HistoryLog log(*arguments.client, arguments.topic);
@@ -101,13 +127,20 @@ class LetterErrors {
   int64_t count_ = 0;
 };
 
+void NoteUncheckedLetters(Session& session, int64_t count) {
+  if (count == 0) return;
+  session.PrintNote(
+      fmt::format("Letters that were not checked for aborted transactions, because their originals "
+                  "cannot be read: {}.",
+                  count));
+}
+
 absl::StatusOr<int> PreviewRedrive(Session& session, const LetterArguments& arguments,
                                    dl::Selection selection, const dl::Originals& corrected) {
   dl::Preview preview;
   preview.topics_read = corrected.topics_read();
-  while (!selection.ranges.empty()) {
-    RETURN_IF_ERROR(dl::PreviewStep(*arguments.client, arguments.topic, selection, preview));
-  }
+  dl::Redrive redrive(*arguments.client, arguments.topic, selection);
+  while (!selection.ranges.empty()) RETURN_IF_ERROR(redrive.PreviewStep(preview));
   Table table({"topic", "partition", "letters"});
   for (const auto& [target, letters] : preview.destinations) {
     table.Add({target.topic, target.partition, letters});
@@ -119,6 +152,11 @@ absl::StatusOr<int> PreviewRedrive(Session& session, const LetterArguments& argu
     session.PrintNote(fmt::format("Topics to read: {}.", fmt::join(preview.topics_read, ", ")));
     session.PrintNote(fmt::format("Topics to write: {}.", fmt::join(preview.topics_written, ", ")));
   }
+  if (preview.duplicates > 0) {
+    session.PrintNote(
+        fmt::format("Duplicates that would only be marked as sent: {}.", preview.duplicates));
+  }
+  NoteUncheckedLetters(session, preview.unchecked);
   if (!table.is_empty()) session.PrintNote("Every group of a target topic would get the records.");
   session.invocation().err << fmt::format(
       "{} already sent, {} unconfirmed, {} cannot be sent. Nothing was sent, because of "
@@ -146,17 +184,19 @@ void PrintLetterOutcome(Session& session, dl::LetterId letter, const dl::Outcome
       object);
 }
 
-absl::StatusOr<int> Redrive(Session& session, const LetterArguments& arguments,
-                            dl::Selection selection) {
+absl::StatusOr<int> SendLetters(Session& session, const LetterArguments& arguments,
+                                dl::Selection selection) {
   using State = dl::Outcome::State;
   std::map<State, int64_t> counts;
   LetterErrors errors(session, arguments);
   absl::Status interruption;
+  int64_t unchecked = 0;
+  dl::Redrive redrive(*arguments.client, arguments.topic, selection);
   while (interruption.ok() && !selection.ranges.empty()) {
-    const absl::StatusOr<dl::SendResult> result =
-        dl::SendStep(*arguments.client, arguments.topic, selection);
+    const absl::StatusOr<dl::SendResult> result = redrive.SendStep();
     interruption = result.ok() ? result->interruption : result.status();
     if (!result.ok()) break;
+    unchecked += result->unchecked;
     for (const auto& [letter, outcome] : result->outcomes) {
       ++counts[outcome.state];
       const bool is_named = !arguments.letters.empty();
@@ -167,6 +207,7 @@ absl::StatusOr<int> Redrive(Session& session, const LetterArguments& arguments,
     }
     session.invocation().out.flush();
   }
+  NoteUncheckedLetters(session, unchecked);
   session.invocation().err << fmt::format("{} sent, {} already sent, {} unconfirmed, {} failed.\n",
                                           counts[State::kSent],
                                           counts[State::kAlreadySent] + counts[State::kFinished],
@@ -182,13 +223,14 @@ absl::StatusOr<int> Redrive(Session& session, const LetterArguments& arguments,
 
 absl::StatusOr<int> RedriveDeadLetters(Session& session) {
   ASSIGN_OR_RETURN(const LetterArguments arguments, ReadLetterArguments(session));
-  dl::Originals corrected(*arguments.client, arguments.topic.name, arguments.consent);
+  dl::Originals corrected(*arguments.client, arguments.topic, arguments.consent);
   ASSIGN_OR_RETURN(dl::Selection selection,
                    RequestedSelection(session.options(), arguments, corrected));
   if (dl::IsRetryTopic(arguments.topic.name)) {
     session.PrintNote("This looks like a retry topic, whose application retries the records too.");
   }
-  if (!session.options().Has("dry-run")) return Redrive(session, arguments, std::move(selection));
+  if (!session.options().Has("dry-run"))
+    return SendLetters(session, arguments, std::move(selection));
   return PreviewRedrive(session, arguments, std::move(selection), corrected);
 }
 

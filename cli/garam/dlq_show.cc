@@ -4,6 +4,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
+#include "cli/client/read_only.h"
 #include "cli/dead_letters/causes.h"
 #include "cli/dead_letters/consumption.h"
 #include "cli/dead_letters/history_log.h"
@@ -30,7 +31,13 @@ json::value LetterTextOrNull(std::string_view text) {
 // Visits the topic's letters until `visit` returns false.
 absl::Status VisitAllLetters(Session& session, const LetterArguments& arguments,
                              dl::LetterVisitor visit) {
-  ASSIGN_OR_RETURN(std::vector<browse::Range> ranges, AllLetters(arguments));
+  ASSIGN_OR_RETURN(dl::Extent extent, dl::ReadExtent(*arguments.client, arguments.topic));
+  ASSIGN_OR_RETURN(std::vector<browse::Range> ranges, AllLetters(arguments, std::move(extent)));
+  ASSIGN_OR_RETURN(const client::ReadOnlyState state,
+                   client::DescribeReadOnly(*arguments.client, {arguments.topic.name}));
+  if (!state.partitions.empty()) {
+    session.PrintNote(fmt::format("The last letters may be missing ({}).", state.Text()));
+  }
   bool wants_more = true;
   while (wants_more && !ranges.empty()) {
     RETURN_IF_ERROR(dl::ReadStep(*arguments.client, arguments.topic, ranges, [&](const auto& each) {
@@ -89,6 +96,7 @@ absl::Status PrintLetterList(Session& session, const LetterArguments& arguments,
                              const dl::History& history) {
   struct Row {
     dl::LetterId id;
+    dl::Stamp stamp;
     std::string cause, group, message;
   };
   const int64_t count_max = session.options().Number("max").value_or(kListedLettersDefault);
@@ -98,18 +106,19 @@ absl::Status PrintLetterList(Session& session, const LetterArguments& arguments,
   bool has_more = false;
   RETURN_IF_ERROR(VisitAllLetters(session, arguments, [&](const dl::Letter& letter) {
     if (!arguments.cause.empty() && letter.cause.id != arguments.cause) return true;
-    if (wants_unsent && history.IsSent(letter.id())) return true;
+    if (wants_unsent && history.IsSent(letter.id(), letter.stamp)) return true;
     has_more = std::ssize(rows) >= count_max;
     if (has_more) return false;
-    rows.push_back({letter.id(), letter.cause.id, letter.failure.group,
+    rows.push_back({letter.id(), letter.stamp, letter.cause.id, letter.failure.group,
                     std::string(Utf8Prefix(letter.failure.message, kListedMessageBytesMax))});
-    if (const auto mark = history.MarkOf(letter.id())) marks.push_back(*mark);
+    if (const auto mark = history.MarkOf(letter.id(), letter.stamp)) marks.push_back(*mark);
     return true;
   }));
   const auto positions = dl::GroupPositions::Read(*arguments.client, marks);
   Table table({"letter", "cause", "state", "sent_to", "consumed_by", "message"});
   for (const Row& row : rows) {
-    const LetterState state = StateOfLetter(history.MarkOf(row.id), positions, row.group);
+    const LetterState state =
+        StateOfLetter(history.MarkOf(row.id, row.stamp), positions, row.group);
     table.Add({row.id.ToString(), row.cause, state.name, state.sent_to, state.consumed_by,
                LetterTextOrNull(row.message)});
   }
@@ -180,11 +189,11 @@ absl::Status PrintLetter(Session& session, const LetterArguments& arguments,
   ASSIGN_OR_RETURN(const dl::Letter letter, dl::ReadLetter(client, arguments.topic, id));
   const dl::Failure& failure = letter.failure;
   const absl::StatusOr<browse::Record> original =
-      dl::Originals(client, arguments.topic.name, arguments.consent).Read(letter);
+      dl::Originals(client, arguments.topic, arguments.consent).Read(letter);
   if (dl::NeedsTrust(original.status())) {
     session.PrintNote("The original is not shown. " + HintFor(original.status()));
   }
-  const std::optional<dl::Mark> mark = history.MarkOf(id);
+  const std::optional<dl::Mark> mark = history.MarkOf(id, letter.stamp);
   const auto positions = mark ? dl::GroupPositions::Read(client, {*mark}) : dl::GroupPositions();
   const LetterState state = StateOfLetter(mark, positions, failure.group);
   session.PrintParagraph(

@@ -73,19 +73,20 @@ json::object LetterSummaryJson(const dl::Letter& letter) {
 class LetterRows {
  public:
   void Add(const dl::Letter& letter) {
-    rows_.push_back({letter.id(), letter.failure.group, LetterSummaryJson(letter)});
+    rows_.push_back({letter.id(), letter.stamp, letter.failure.group, LetterSummaryJson(letter)});
   }
   size_t size() const { return rows_.size(); }
 
   json::array Finish(client::Client& client, const dl::History& history) {
     std::vector<dl::Mark> marks;
     for (const Row& row : rows_) {
-      if (const auto mark = history.MarkOf(row.id)) marks.push_back(*mark);
+      if (const auto mark = history.MarkOf(row.id, row.stamp)) marks.push_back(*mark);
     }
     const auto positions = dl::GroupPositions::Read(client, marks);
     json::array letters;
     for (Row& row : rows_) {
-      row.summary["last_send"] = LastSendJson(history.MarkOf(row.id), positions, row.group);
+      row.summary["last_send"] =
+          LastSendJson(history.MarkOf(row.id, row.stamp), positions, row.group);
       letters.push_back(std::move(row.summary));
     }
     return letters;
@@ -94,6 +95,7 @@ class LetterRows {
  private:
   struct Row {
     dl::LetterId id;
+    dl::Stamp stamp;
     std::string group;
     json::object summary;
   };
@@ -184,7 +186,8 @@ Result ListDeadLetters(const Call& call) {
   LetterRows rows;
   RETURN_IF_ERROR(dl::ReadStep(call.client, topic, extent.ranges, [&](const dl::Letter& letter) {
     const bool has_cause = cause.empty() || letter.cause.id == cause;
-    if (has_cause && !(wants_unsent && log.history().IsSent(letter.id()))) rows.Add(letter);
+    if (has_cause && !(wants_unsent && log.history().IsSent(letter.id(), letter.stamp)))
+      rows.Add(letter);
     return rows.size() < kLettersPerPage;
   }));
   return json::object{{"letters", rows.Finish(call.client, log.history())},
@@ -224,7 +227,7 @@ Result ShowDeadLetter(const Call& call) {
   rows.Add(letter);
   dl::Consent consent;
   ASSIGN_OR_RETURN(consent.trusted, call.input.List<std::string>("trust"));
-  dl::Originals originals(call.client, topic.name, std::move(consent));
+  dl::Originals originals(call.client, topic, std::move(consent));
   const absl::StatusOr<browse::Record> original = originals.Read(letter);
   return json::object{{"letter", rows.Finish(call.client, log.history()).front()},
                       {"record", RecordJson(letter.record, kShownBytesMax)},

@@ -76,12 +76,12 @@ Result PreviewDeadLetters(const Call& call) {
   if (sends_again) selection.again_before = std::numeric_limits<int64_t>::max();
   dl::Extent extent;
   if (!call.input.Has("letters") && !call.input.Has("ranges")) {
-    ASSIGN_OR_RETURN(extent, dl::ReadExtent(call.client, topic));
+    ASSIGN_OR_RETURN(extent, dl::ReadCompleteExtent(call.client, topic));
     selection.ranges = extent.ranges;
   }
   json::array ranges = LetterRangesJson(selection.ranges);
   dl::Preview preview;
-  RETURN_IF_ERROR(dl::PreviewStep(call.client, topic, selection, preview));
+  RETURN_IF_ERROR(dl::Redrive(call.client, topic, selection).PreviewStep(preview));
   json::array destinations;
   for (const auto& [target, letters] : preview.destinations) {
     destinations.push_back(
@@ -101,6 +101,8 @@ Result PreviewDeadLetters(const Call& call) {
                       {"topics_read", names(preview.topics_read)},
                       {"topics_written", names(preview.topics_written)},
                       {"already_sent", preview.already_sent},
+                      {"duplicates", preview.duplicates},
+                      {"unchecked", preview.unchecked},
                       {"unconfirmed", preview.unconfirmed},
                       {"failed", preview.failed},
                       {"failures", std::move(failures)}};
@@ -113,7 +115,8 @@ Result SendDeadLetters(const Call& call) {
   ASSIGN_OR_RETURN(const browse::Topic topic, DeadLetterTopicOf(call));
   ASSIGN_OR_RETURN(dl::Selection selection, LetterSelectionOf(call.input, topic));
   ASSIGN_OR_RETURN(selection.again_before, call.input.Or<int64_t>("again_before", 0));
-  ASSIGN_OR_RETURN(const dl::SendResult result, dl::SendStep(call.client, topic, selection));
+  ASSIGN_OR_RETURN(const dl::SendResult result,
+                   dl::Redrive(call.client, topic, selection).SendStep());
   json::array outcomes;
   for (const auto& [letter, outcome] : result.outcomes) {
     outcomes.push_back(LetterOutcomeJson(letter, outcome));

@@ -29,6 +29,16 @@ def text_headers(prefix, topic, offset, **more):
     return [(prefix + name, str(value)) for name, value in values.items()]
 
 
+def share_letter(topic, offset, group="workers", **contents):
+    return {**contents, "headers": text_headers("__dlq.errors.", topic, offset, group=group)}
+
+
+def create_pair(cluster, topic, **topic_options):
+    """Creates `topic` and dlq.TOPIC."""
+    cluster.create_topic(topic, 1, **topic_options)
+    cluster.create_topic(f"dlq.{topic}", 1)
+
+
 def fill(cluster, topic, count, partitions=1, **topic_options):
     """Creates `topic`, and TOPIC-dlt with Spring's letters whose values are numbers. Returns the values, sorted."""
     cluster.create_topic(topic, partitions, **topic_options)

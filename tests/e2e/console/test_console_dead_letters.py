@@ -1,5 +1,6 @@
 """Dead letters through the API and through `garam dlq`."""
 import base64
+import os
 
 import confluent_kafka
 import pytest
@@ -125,7 +126,7 @@ def test_a_letter_without_contents_is_sent_from_its_original(healthy, api):
 
 def test_a_rejected_letter_does_not_hold_up_the_others(healthy, api):
     expected = fill(healthy, "small", 300, configs={"max.message.bytes": "1000"})
-    produce(healthy, "small-dlt", [{"value": "x" * 2000, "headers": spring_headers("small", 0, 0)},
+    produce(healthy, "small-dlt", [{"value": os.urandom(2000), "headers": spring_headers("small", 0, 0)},
                                    {"value": "last", "headers": spring_headers("small", 0, 0)}])
     outcomes = send(api, "small-dlt")
     assert states(outcomes) == 300 * ["sent"] + ["failed", "sent"]

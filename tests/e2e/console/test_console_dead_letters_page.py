@@ -1,5 +1,6 @@
 """The dead-letter pages in a browser."""
 import json
+import re
 import signal
 
 import pytest
@@ -8,8 +9,8 @@ from playwright.sync_api import expect
 import browser
 import web_console
 from cluster import eventually
-from letters_support import HISTORY, fill, spring_headers, stored, text_headers, values
-from records_support import produce
+from letters_support import HISTORY, create_pair, fill, share_letter, spring_headers, stored, text_headers, values
+from records_support import WAIT_S, produce, transactional_producer
 from test_labs import DEAD, EVENT, WAIT, Terminal
 
 HTML = "<img src=x onerror=alert(1)><script>alert(2)</script>"
@@ -145,3 +146,30 @@ def test_a_topic_that_only_the_headers_name_needs_consent(healthy, page):
     expect(page.get_by_text("confidential")).to_have_count(0)
     page.get_by_role("button", name="Trust this topic").click()
     expect(page.get_by_text("confidential").first).to_be_visible()
+
+
+@pytest.mark.extended
+def test_the_preview_names_aborted_duplicated_and_unchecked_letters(healthy, page):
+    create_pair(healthy, "pay")
+    producer = transactional_producer(healthy, "pay")
+    producer.begin_transaction()
+    producer.produce("pay", "aborted")
+    producer.flush(WAIT_S)
+    producer.abort_transaction(WAIT_S)
+    produce(healthy, "dlq.pay", [share_letter("pay", 0, value="aborted"), *2 * [share_letter("pay", 9, value="copy")]])
+    page.goto(web_console.page_url(healthy[1], "#/dead_letters?topic=dlq.pay"))
+    dialog = page.locator("dialog")
+
+    def open_form(_):
+        page.get_by_role("button", name=re.compile("Send all again|모두 다시 보내기")).click()
+        expect(dialog.locator(".destination")).to_be_visible()
+
+    browser.screenshots(page, "dead-letters-preview", open_form)
+    for text in "1 letter to pay", "1 letter is a duplicate", "1 original cannot be read", "an aborted transaction":
+        expect(dialog).to_contain_text(text)
+
+    page.goto(web_console.page_url(healthy[1], "#/dead_letters?topic=dlq.pay&letter=0:0"))
+    page.get_by_role("button", name="Correct and send").click()
+    expect(dialog).to_contain_text("an aborted transaction")
+    expect(dialog.get_by_label("Value", exact=True)).to_be_hidden()
+    expect(dialog.get_by_role("button", name="Send", exact=True)).to_be_disabled()

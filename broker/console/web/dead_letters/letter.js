@@ -67,9 +67,9 @@ export function showLetter(page) {
       guess = (await get("/dead-letters/{topic}", { topic }, signal)).guessed_target;
       detail = await get("/dead-letters/{topic}/letters/{partition}/{offset}", { topic, partition: Number(partition), offset, trust }, signal);
     }
-    const { letter: { id: shown, source }, outgoing, needs_trust } = detail;
-    // Empty fields must not replace an original that is merely untrusted.
-    const editable = needs_trust && outgoing.error ? {} : { outgoing };
+    const { letter: { id: shown, source }, outgoing } = detail;
+    // Empty fields must not replace an original that is merely untrusted, unavailable or not committed.
+    const editable = outgoing.error && outgoing.error.code !== "NOT_FOUND" ? {} : { outgoing };
     const send = () => sendDialog(page, { selection: { letters: [shown] }, lacksSource: source === null, guess, source, trust, ...editable });
     page.setHeader({ ...header, actions: canWrite() && button(t("correct"), send, { kind: "primary", icon: "edit" }) });
     update(page.root, historyNotice(detail.history_error), failureCard(detail),

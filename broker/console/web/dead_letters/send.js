@@ -47,6 +47,8 @@ function addStep(preview, step) {
   preview.topics_written.push(...step.topics_written);
   preview.failures = [...preview.failures, ...step.failures].slice(0, FAILURES_SHOWN);
   preview.already_sent += step.already_sent;
+  preview.duplicates += step.duplicates;
+  preview.unchecked += step.unchecked;
   preview.unconfirmed += step.unconfirmed;
   preview.failed += step.failed;
   preview.remaining = step.remaining;
@@ -69,14 +71,16 @@ function destinationList(destinations) {
  * Throws if nothing would be sent, which disables the form's button.
  * @param {Api.DeadLetterPreview} preview
  */
-function previewContent({ destinations, topics_read, topics_written, already_sent, unconfirmed, failed, failures, unavailable }) {
-  if (!destinations.length && !unconfirmed) {
+function previewContent({ destinations, topics_read, topics_written, already_sent, duplicates, unchecked, unconfirmed, failed, failures, unavailable }) {
+  if (!destinations.length && !unconfirmed && !duplicates) {
     throw failures[0]?.error ?? new Error(t(already_sent ? "nothingLeft" : "nothingSelected"));
   }
   return [
     h("div", { class: "plan" }, destinationList(destinations),
       topicList("topicsRead", topics_read), topicList("topicsWritten", topics_written),
       already_sent > 0 && h("div", { class: "muted" }, t("skipped", { count: already_sent })),
+      duplicates > 0 && h("div", { class: "muted" }, t("duplicates", { count: duplicates })),
+      unchecked > 0 && h("div", null, t("unchecked", { count: unchecked })),
       unconfirmed > 0 && h("div", null, t("toFinish", { count: unconfirmed }))),
     failed > 0 && notice("danger", t("cannotSend", { count: failed }),
       failures.slice(0, FAILURES_SHOWN).map(({ letter, error }) => h("div", { class: "hint" }, `${letter}: ${error?.message}`))),

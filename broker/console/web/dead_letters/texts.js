@@ -112,6 +112,12 @@ export const t = defineTexts({
   toSend: ["{count} {count|letter|letters} to {topic}", "{topic} 토픽으로 {count}개"],
   partitions: ["{count|partition|partitions} {list}", "파티션 {list}"],
   skipped: ["{count} {count|letter has|letters have} been sent before and will be skipped.", "이미 보낸 {count}개는 건너뜁니다."],
+  duplicates: [
+    "{count} {count|letter is a duplicate|letters are duplicates} and will only be marked as sent.",
+    "중복된 {count}개는 보내지 않고 재전송됨으로만 표시합니다."],
+  unchecked: [
+    "{count} {count|original|originals} cannot be read, and {count|was|were} not checked for aborted transactions.",
+    "원본 {count}개를 읽을 수 없어 중단된 트랜잭션의 레코드인지 확인하지 못했습니다."],
   toFinish: [
     "{count} {count|letter belongs|letters belong} to an interrupted send. That send will be finished without duplicates.",
     "{count}개는 전송이 중단된 상태입니다. 중복 없이 이어서 보냅니다."],

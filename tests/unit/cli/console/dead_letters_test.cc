@@ -8,7 +8,9 @@
 #include "cli/dead_letters/causes.h"
 #include "cli/dead_letters/conventions.h"
 #include "cli/dead_letters/history.h"
+#include "cli/dead_letters/identity.h"
 #include "cli/dead_letters/plan.h"
+#include "cli/dead_letters/record_cache.h"
 
 namespace garam::dead_letters {
 namespace {
@@ -178,6 +180,65 @@ TEST(DeadLetterPlanTest, KeepsTheOriginalPartitionOnlyWithTheOriginalTopicAndKey
   EXPECT_EQ(PartitionFor(letter, {"other", {}, 4}, std::nullopt), 3);
 }
 
+Letter ShareLetter(browse::Contents contents = {}, const std::string& group = "g") {
+  return LetterWith({Convention::kShareGroup, "orders", 99, 5, group}, std::move(contents));
+}
+
+TEST(DeadLetterPlanTest, ACorrectedKeyMovesALetterOfHeadersOnly) {
+  const browse::Record original{.contents = {.key = "a"}};
+  EXPECT_EQ(PartitionFor(ShareLetter(), {"orders", {}, 100}, "a", &original), 99);
+  EXPECT_EQ(PartitionFor(ShareLetter(), {"orders", {}, 100}, "b", &original),
+            cli::JavaPartitionOfKey("b", 100));
+}
+
+TEST(DeadLetterIdentityTest, AnOriginalEqualsTheCopyOrIsOlderThanTheLetter) {
+  const browse::Record record{.contents = {"k", "v"}};
+  EXPECT_TRUE(CanBeOriginal(ShareLetter({"k", "v"}), record, Age::kNewer));
+  EXPECT_TRUE(CanBeOriginal(ShareLetter(), record, Age::kOlder));
+  EXPECT_FALSE(CanBeOriginal(ShareLetter(), record, Age::kUnclear));
+  Letter letter = ShareLetter({"k", ""});
+  EXPECT_FALSE(CanBeOriginal(letter, record, Age::kOlder));
+  letter.failure.is_value_omitted = true;
+  EXPECT_TRUE(CanBeOriginal(letter, record, Age::kOlder));
+}
+
+TEST(DeadLetterIdentityTest, DuplicatesShareTheOriginalTheGroupAndTheContents) {
+  const browse::Record original{.timestamp_ms = 1, .contents = {"k", "v"}};
+  const browse::Record successor{.timestamp_ms = 2, .contents = {"k", "v"}};
+  const Origin sent = OriginOf(ShareLetter(), &original);
+  EXPECT_TRUE(OriginOf(ShareLetter({"k", "v"}), &original).Duplicates(sent));
+  EXPECT_TRUE(OriginOf(ShareLetter({"k", "v"}), nullptr).Duplicates(sent));
+  EXPECT_FALSE(OriginOf(ShareLetter({"k", "other"}), nullptr).Duplicates(sent));
+  EXPECT_FALSE(OriginOf(ShareLetter({}, "other"), &original).Duplicates(sent));
+  EXPECT_FALSE(OriginOf(ShareLetter(), &successor).Duplicates(sent));
+  const Origin unnamed = OriginOf(LetterWith({.topic = "orders"}), nullptr);
+  EXPECT_FALSE(unnamed.Duplicates(unnamed));
+}
+
+TEST(DeadLetterCacheTest, TellsGapsFromUnknownOffsets) {
+  const client::TopicPartition partition{"orders", 0};
+  RecordCache cache(10'000);
+  cache.AddGap(partition, 3, 5);
+  cache.Add(partition, {.offset = 5});
+  EXPECT_EQ(cache.Find(partition, 2), nullptr);
+  EXPECT_FALSE(cache.Find(partition, 4)->has_value());
+  EXPECT_TRUE(cache.Find(partition, 5)->has_value());
+  EXPECT_EQ(cache.Find(partition, 6), nullptr);
+}
+
+TEST(DeadLetterCacheTest, AFullCacheKeepsTheNextRecordsOfEveryPartition) {
+  RecordCache cache(100'000);
+  for (int32_t index = 0; index < 4; ++index) {
+    const client::TopicPartition partition{"orders", index};
+    EXPECT_EQ(cache.Find(partition, 500), nullptr);
+    for (int64_t offset = 0; offset < 1000; ++offset) cache.Add(partition, {.offset = offset});
+  }
+  for (int32_t index = 0; index < 4; ++index) {
+    EXPECT_NE(cache.Find({"orders", index}, 510), nullptr);
+    EXPECT_EQ(cache.Find({"orders", index}, 0), nullptr);
+  }
+}
+
 Delivery DeliveryOf(int64_t offset, int32_t partition, size_t bytes = 1) {
   return {{0, offset}, {"orders", {}, 2}, partition, {.value = std::string(bytes, 'x')}};
 }
@@ -217,6 +278,12 @@ class DeadLetterHistoryTest : public ::testing::Test {
   void AppendClaim(int64_t producer, int64_t seen, const std::vector<int64_t>& offsets) {
     Entry entry{Kind::kClaim, producer, producer, seen};
     for (const int64_t offset : offsets) entry.claim.letters.push_back({0, offset});
+    history_.Apply(end_++, 0, std::move(entry));
+  }
+  void ClaimOne(int64_t producer, int64_t seen, int64_t offset, Fingerprint fingerprint) {
+    Entry entry{Kind::kClaim, producer, producer, seen};
+    entry.claim.letters.push_back({0, offset});
+    entry.claim.fingerprints.push_back(fingerprint);
     history_.Apply(end_++, 0, std::move(entry));
   }
   Action ActionAt(int64_t offset, int64_t again_before = 0) const {
@@ -286,6 +353,36 @@ TEST_F(DeadLetterHistoryTest, AStoredBatchCountsEvenIfItsClaimAppearsToHaveLost)
   AppendClaim(11, 0, {1});
   Append(Kind::kSent, 11, 11, 50);
   EXPECT_TRUE(history_.IsSent({0, 1}));
+}
+
+TEST_F(DeadLetterHistoryTest, ANewLetterAtAUsedOffsetIsUnsent) {
+  ClaimOne(10, 0, 1, {.stamp = 7});
+  Append(Kind::kSent, 10, 10, 50);
+  EXPECT_TRUE(history_.IsSent({0, 1}, 7));
+  EXPECT_FALSE(history_.IsSent({0, 1}, 8));
+}
+
+TEST_F(DeadLetterHistoryTest, TheFirstClaimOfTwoDuplicatesWins) {
+  const Fingerprint duplicate{8, {100, 3}};
+  ClaimOne(10, 0, 1, {7, duplicate.origin});
+  ClaimOne(11, 0, 2, duplicate);
+  EXPECT_FALSE(history_.Permits(11, 11));
+  EXPECT_EQ(ActionFor(DecidingMark(history_, {0, 2}, duplicate, 0), 0), Action::kFinish);
+  Append(Kind::kRelease, 10, 10);
+  EXPECT_FALSE(DecidingMark(history_, {0, 2}, duplicate, 0));
+}
+
+TEST(DeadLetterEntryTest, StoresFingerprintsAndDuplicates) {
+  const Subject subject{"orders-dlt", *Uuid::Parse("AAAAAAAAAAAAAAAAAAAAAQ")};
+  Entry claim{Entry::Kind::kClaim, 7, 7, 3, {"orders", subject.id, 2, 40, "ab", {{0, 5}}}};
+  claim.claim.fingerprints.push_back({1, {UINT64_MAX, 3}});
+  EXPECT_THAT(*EncodeEntry(subject, claim).value,
+              ::testing::HasSubstr(R"("fingerprints":"00000001ffffffffffffffff00000003")"));
+  EXPECT_EQ(DecodeEntry(EncodeEntry(subject, claim)), claim);
+  Entry duplicates{Entry::Kind::kDuplicates, 7, 8};
+  duplicates.duplicates.push_back({{0, 6}, 255, 2});
+  EXPECT_EQ(EncodeEntry(subject, duplicates).value, R"({"offset":0,"letters":["0:6/000000ff/2"]})");
+  EXPECT_EQ(DecodeEntry(EncodeEntry(subject, duplicates)), duplicates);
 }
 
 TEST(DeadLetterEntryTest, KeepsItsStoredFormat) {

@@ -1,0 +1,237 @@
+"""Letters whose originals are aborted, duplicated, replaced, deleted or large, and partitions that lack records."""
+import concurrent.futures
+import json
+import random
+import re
+import subprocess
+import time
+
+import pytest
+from confluent_kafka.admin import NewTopic
+
+import test_two_replicas as two_replicas
+import web_console
+from cluster import eventually
+from letters_support import (
+    HISTORY,
+    create_pair,
+    dlq,
+    dlq_json,
+    dlq_words,
+    send,
+    share_letter,
+    spring_headers,
+    states,
+    stored,
+    values,
+)
+from records_support import TIME, WAIT_S, produce, transactional_producer
+from test_retention import admin_call
+
+
+def redrive(cluster, topic, *words, code=0):
+    return states(dlq_json(cluster, "redrive", f"dlq.{topic}", *words, code=code))
+
+
+def delete_records(api, topic, before):
+    api.post(f"/topics/{topic}/delete-records", {"partitions": [{"partition": 0, "before": str(before)}]})
+
+
+@pytest.mark.parametrize("end", ["abort", "commit"])
+def test_a_letter_is_sent_only_after_its_original_is_committed(healthy, api, end):
+    create_pair(healthy, end)
+    healthy.create_topic(f"{end}-other", 1)
+    producer = transactional_producer(healthy, end)
+    producer.begin_transaction()
+    producer.produce(end, "payment")
+    producer.flush(WAIT_S)
+    produce(healthy, f"dlq.{end}", [share_letter(end, 0, "a"), share_letter(end, 0, "b", value="payment"),
+                                    {"value": '"payment"', "headers": spring_headers(end, 0, 0)}])
+    assert ["still open" in each["error"]["message"] for each in send(api, f"dlq.{end}")] == 3 * [True]
+
+    getattr(producer, f"{end}_transaction")(WAIT_S)
+    eventually(lambda: "still open" not in str(api.post(f"/dead-letters/dlq.{end}/preview")))
+    if end == "commit":
+        assert redrive(healthy, end, "--all") == 3 * ["sent"]
+        return
+    for words in (["--all"], ["--all", "--to", "abort-other"], ["0:1", "--key", "k"],
+                  ["0:0", "--record", '{"value": "v"}']):
+        assert "an aborted transaction" in dlq(healthy, "redrive", "dlq.abort", *words, code=1).stderr
+    assert values(healthy, "abort") + values(healthy, "abort-other") == [b"payment"]
+
+
+def test_duplicates_are_sent_once(healthy, api):
+    create_pair(healthy, "twins")
+    produce(healthy, "twins", [{"value": "job"}])
+    letter = share_letter("twins", 0, value="job")
+    produce(healthy, "dlq.twins", [letter, letter, share_letter("twins", 0, "others", value="job")])
+    assert api.post("/dead-letters/dlq.twins/preview")["duplicates"] == 1
+    assert states(send(api, "dlq.twins")) == ["sent", "already_sent", "sent"]
+
+    delete_records(api, "twins", 1)
+    produce(healthy, "dlq.twins", [letter])
+    assert redrive(healthy, "twins", "0:3") == ["already_sent"]
+    assert [row["sent_to"] for row in dlq_json(healthy, "show", "dlq.twins", "--letters")[0]] == [
+        "twins:0:1", "twins:0:1", "twins:0:2", "twins:0:1"]
+    assert redrive(healthy, "twins", "--all", "--again") == ["sent", "already_sent", "sent", "already_sent"]
+    assert len(values(healthy, "twins")) == 4
+
+
+def test_concurrent_senders_of_duplicates(healthy):
+    create_pair(healthy, "rivals")
+    produce(healthy, "rivals", [{"value": "job"}])
+    produce(healthy, "dlq.rivals", 6 * [share_letter("rivals", 0)])
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        list(pool.map(lambda offset: redrive(healthy, "rivals", f"0:{offset}"), range(6)))
+    assert values(healthy, "rivals") == 2 * [b"job"]
+
+
+def test_the_duplicates_of_a_rejected_letter_fail_with_it(healthy, api):
+    create_pair(healthy, "keyed", configs={"cleanup.policy": "compact"})
+    produce(healthy, "dlq.keyed", 30 * [share_letter("keyed", 0, value="no key")])
+    assert [each["error"]["code"] for each in send(api, "dlq.keyed")] == 30 * ["INVALID_RECORD"]
+
+
+def test_an_offset_of_a_new_topic_names_another_record(healthy, api):
+    create_pair(healthy, "renewed")
+    produce(healthy, "renewed", 2 * [{"value": "job", "timestamp": TIME}])
+    produce(healthy, "dlq.renewed", [share_letter("renewed", offset, timestamp=TIME) for offset in (0, 1)])
+    assert redrive(healthy, "renewed", "0:0") == ["sent"]
+    api.delete("/topics/renewed")
+    healthy.create_topic("renewed", 1)
+    produce(healthy, "renewed", 2 * [{"value": "job", "timestamp": TIME + 5000}])
+    produce(healthy, "dlq.renewed", [share_letter("renewed", 0)])
+    assert redrive(healthy, "renewed", "--all", code=1) == ["already_sent", "failed", "sent"]
+
+
+def test_the_clock_of_a_producer_may_be_ahead(healthy):
+    create_pair(healthy, "ahead")
+    produce(healthy, "ahead", [{"value": str(skew), "timestamp": TIME + skew} for skew in (0, 30_000, 600_000)])
+    produce(healthy, "dlq.ahead", [share_letter("ahead", offset, timestamp=TIME) for offset in (1, 2)])
+    assert redrive(healthy, "ahead", "--all", code=1) == ["sent", "failed"]
+    (shown,) = dlq_json(healthy, "show", "dlq.ahead", "0:1")
+    assert redrive(healthy, "ahead", "0:1", "--record", json.dumps(shown["original"])) == ["sent"]
+
+
+def test_originals_are_read_once_in_any_order(healthy):
+    create_pair(healthy, "bulk")
+    produce(healthy, "bulk", [{"value": f"{number:0300}"} for number in range(3000)])
+    shuffled = random.Random(1).sample(range(3000), 3000)
+    produce(healthy, "dlq.bulk", [share_letter("bulk", offset) for offset in shuffled])
+    assert redrive(healthy, "bulk", "--all") == 3000 * ["sent"]
+
+    def served():
+        pages = "".join(healthy.admin(node, "/metrics")[1] for node in healthy.brokers)
+        return sum(map(float, re.findall(r'bytesout_total\{topic="bulk"\} (\S+)', pages)))
+
+    assert eventually(served) < 2 * 3000 * 300
+    assert values(healthy, "bulk") == sorted(2 * [b"%0300d" % number for number in range(3000)])
+
+
+def test_a_correction_supplies_what_the_letter_lacks(healthy, api):
+    create_pair(healthy, "lacking")
+    produce(healthy, "lacking", 4 * [{"key": "k", "value": "large"}])
+    omitted = [share_letter("lacking", offset, key="k", value="") for offset in (1, 3)]
+    for letter in omitted:
+        letter["headers"].append(("__dlq.errors.value.omitted", "true"))
+    produce(healthy, "dlq.lacking", [share_letter("lacking", 0), *omitted, share_letter("lacking", 2, key="tombstone")])
+    delete_records(api, "lacking", 3)
+    ended = dlq(healthy, "redrive", "dlq.lacking", "--all", code=1)
+    assert "2 sent" in ended.stderr and "originals cannot be read: 1." in ended.stderr
+    for half in "--key", "--value":
+        assert "--key and --value" in dlq(healthy, "redrive", "dlq.lacking", "0:0", half, "x", code=1).stderr
+    redrive(healthy, "lacking", "0:0", "--key", "new", "--value", "good")
+    redrive(healthy, "lacking", "0:1", "--value", "small")
+    assert [(each.key(), each.value()) for each in stored(healthy, "lacking")[1:]] == [
+        (b"k", b"large"), (b"tombstone", None), (b"new", b"good"), (b"k", b"small")]
+
+
+@pytest.mark.parametrize(("topic", "codec", "stored_as", "block", "repeats"), [
+    ("exact", "none", "producer", 100_000 - 72, 1), ("gzip", "gzip", "producer", 100, 30_000),
+    ("zstd", "zstd", "producer", 90_000, 5), ("lz4", "lz4", "lz4", 100, 5000),
+    ("snappy", "snappy", "snappy", 10_000, 40)])
+def test_a_record_that_its_topic_accepted_is_sent_again(healthy, api, topic, codec, stored_as, block, repeats):
+    create_pair(healthy, topic, configs={"max.message.bytes": "100000", "compression.type": stored_as})
+    records = [b"small", random.Random(1).randbytes(block) * repeats]
+    produce(healthy, topic, [{"value": each} for each in records],
+            {"compression.type": codec, "message.max.bytes": 10 << 20, "batch.num.messages": 1})
+    produce(healthy, f"dlq.{topic}", [share_letter(topic, offset) for offset in (0, 1)])
+    assert states(send(api, f"dlq.{topic}")) == ["sent", "sent"]
+    assert [each.value() for each in stored(healthy, topic)] == 2 * records
+
+
+def test_a_copy_is_compressed_to_fit(healthy, api):
+    create_pair(healthy, "copies", configs={"max.message.bytes": "100000"})
+    records = [random.Random(1).randbytes(block) * (450_000 // block) for block in (100, 90_000)]
+    produce(healthy, "dlq.copies", [share_letter("copies", 9, value=each) for each in records])
+    assert states(send(api, "dlq.copies")) == ["sent", "sent"]
+    assert values(healthy, "copies") == sorted(records)
+
+
+def test_the_command_sends_records_that_are_too_large_for_the_console(healthy, api):
+    create_pair(healthy, "huge")
+    records = [{"value": bytes(17 << 20)}, {"value": "v", "headers": 10_001 * [("h", "")]}]
+    produce(healthy, "huge", records, {"compression.type": "zstd", "message.max.bytes": 20 << 20})
+    produce(healthy, "dlq.huge", [share_letter("huge", 0), share_letter("huge", 1, value="v")])
+    assert ["garam dlq redrive" in each["error"]["hint"] for each in send(api, "dlq.huge")] == [True, True]
+    assert redrive(healthy, "huge", "--all") == ["sent", "sent"]
+    assert [(len(each.value()), len(each.headers() or [])) for each in stored(healthy, "huge")] == 2 * [
+        (17 << 20, 0), (1, 10_001)]
+
+
+def test_offsets_that_are_used_again_after_an_unclean_election(three):
+    for topic in "jobs", "dlq.jobs":
+        two_replicas.create(three, topic, [1, 2], unclean_leader_election_enable="true")
+    for topic in "out", "jobs-dlt":
+        three.create_topic(topic, 1, replicas=3)
+    three.create_topic(HISTORY, 1, replicas=3, configs={"cleanup.policy": "compact"})
+    three[2].kill()
+    produce(three, "jobs", [{"value": "lost"}])
+    for topic in "dlq.jobs", "jobs-dlt":
+        produce(three, topic, [share_letter("jobs", 2)])
+    assert redrive(three, "jobs", "0:2", "--to", "out") == ["sent"]
+    three[1].kill()
+    three[2].start()
+    for topic in "jobs", "dlq.jobs":
+        two_replicas.wait_leader(three, topic, 2)
+    later = int(time.time() + 2) * 1000
+    produce(three, "jobs", [{"value": "new", "timestamp": later}])
+    produce(three, "dlq.jobs", [share_letter("jobs", 2, timestamp=later)])
+    assert dlq_json(three, "show", "dlq.jobs", "0:2")[0]["state"] == "unsent"
+    assert redrive(three, "jobs", "0:2", "--to", "out") == ["sent"]
+    assert "is newer than the letter" in dlq(three, "redrive", "jobs-dlt", "--all", code=1).stderr
+    assert values(three, "out") == [b"lost", b"new"]
+
+
+@pytest.mark.parametrize("history_replicas", [[1], [1, 2, 3]])
+def test_the_end_of_a_read_only_partition_is_not_trusted(three, history_replicas):
+    layout = {HISTORY: history_replicas, "out": [1], "dlq.jobs": [1], "jobs": [1, 2, 3], "dlq.out": [1, 2, 3]}
+    for topic, replicas in layout.items():
+        config = {"cleanup.policy": "compact" if topic == HISTORY else "delete"}
+        admin_call(three, "create_topics", [NewTopic(topic, 1, replica_assignment=[replicas], config=config)])
+        three.wait_whole(topic, 1)
+    produce(three, "jobs", [{"value": "job"}])
+    produce(three, "dlq.jobs", [share_letter("jobs", offset, value="job") for offset in (0, 1)])
+    for node in 2, 3:
+        three[node].kill()
+    api = web_console.Api(three[1])
+
+    def warns(topic):
+        shown = subprocess.run(dlq_words(three, "show", topic), capture_output=True, text=True, check=False)
+        return "The last letters may be missing" in shown.stderr
+
+    eventually(lambda: warns("dlq.out") and warns("jobs"), WAIT_S, pause=0.2)
+
+    def is_refused(topic, *words):
+        return f"{topic}-0 may lack its last records" in dlq(three, "redrive", *words, code=1).stderr
+
+    assert is_refused("dlq.out", "dlq.out", "--all")
+    assert is_refused("dlq.out", "dlq.out", "0:0")
+    assert api.error("POST", "/dead-letters/dlq.out/preview").status == 503
+    if len(history_replicas) > 1:
+        eventually(lambda: "read-only" in str(api.get("/dead-letters/dlq.jobs")["history_error"]))
+        assert is_refused(HISTORY, "dlq.jobs", "0:0", "--to", "out")
+        return
+    assert is_refused("jobs", "dlq.jobs", "0:1", "--to", "out")
+    assert is_refused("jobs", "dlq.jobs", "0:0")
+    assert redrive(three, "jobs", "0:0", "--to", "out") == ["sent"]
