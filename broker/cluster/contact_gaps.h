@@ -14,15 +14,14 @@ namespace garam {
 
 class ContactGaps {
  public:
-  // A longer time between two samples means that this process was paused.
-  static constexpr Duration kPauseMax = Millis(2000);
+  explicit ContactGaps(Duration heartbeat) : pause_max_(heartbeat + Millis(2000)) {}
 
   // Call it for each peer at every heartbeat. See NodeManager::silent.
   void Sample(NodeId node, bool silent, MonoTime now) {
     Peer& peer = peers_.try_emplace(node, Peer{.sampled_at = now}).first->second;
     // Every peer is silent at first. A replica knows itself whether it has caught up since then.
     if (!silent && !peer.has_responded) peer = {.sampled_at = now, .has_responded = true};
-    if (silent || now - peer.sampled_at > kPauseMax) peer.gap_end = now;
+    if (silent || now - peer.sampled_at > pause_max_) peer.gap_end = now;
     peer.sampled_at = now;
   }
 
@@ -42,6 +41,7 @@ class ContactGaps {
     bool has_responded = false;
   };
 
+  Duration pause_max_;  // A longer time between two samples means that this process was paused.
   std::map<NodeId, Peer> peers_;
 };
 

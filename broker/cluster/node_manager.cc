@@ -55,7 +55,8 @@ NodeManager::NodeManager(Options options)
     : options_(std::move(options)),
       started_at_(options_.clock.Mono()),
       liveness_(options_.timing),
-      live_{options_.self.node} {}
+      live_{options_.self.node},
+      gaps_(options_.timing.heartbeat) {}
 
 NodeManager::~NodeManager() = default;
 

@@ -33,6 +33,7 @@ bool LeaderlessState::Update() {
   const Replica& replica = context_.replica;
   if (!context_.open || replica.failed() || replica.core().has_live_leader()) {
     if (!std::exchange(leaderless_since_, std::nullopt)) return false;
+    may_have_missed_leader_ = false;
     alarm_.Cancel();
     return Publish({}, std::nullopt);
   }
@@ -45,6 +46,7 @@ bool LeaderlessState::Update() {
   alarm_.ArmNoLaterThan(now + kLeaderlessRecheck);
   if (checkpoint_.Restore()) return false;  // Update is called again after the commit.
   std::set<NodeId> missing = MissingMajority();
+  if (missing.empty()) may_have_missed_leader_ = true;
   LeaderlessReplica report = LeaderlessReportOf(replica);
   report.since = options_.since;
   report.high_watermark = context_.offsets.high_watermark();
@@ -85,7 +87,7 @@ std::set<NodeId> LeaderlessState::MissingMajority() const {
 // Whether the other members may have committed entries that this replica lacks.
 bool LeaderlessState::MayBeStale() const {
   const raft::Core& core = context_.replica.core();
-  return !core.was_up_to_date() ||
+  return !core.was_up_to_date() || may_have_missed_leader_ ||
          core.HasQuorumIn(options_.out_of_contact(*leaderless_since_ - kLagNoticedWithin));
 }
 

@@ -50,6 +50,8 @@ class LeaderlessState {
   CommitCheckpoint& checkpoint_;
   const Options options_;
   std::optional<MonoTime> leaderless_since_;
+  // A majority was available without electing a leader, so it may follow one that is out of reach.
+  bool may_have_missed_leader_ = false;
   std::optional<LeaderlessReplica> reported_;
   Alarm alarm_;
 };

@@ -97,6 +97,23 @@ class RecoveredCoreTest : public ::testing::Test {
   std::unique_ptr<Core> core_;
 };
 
+TEST_F(RecoveredCoreTest, IsUpToDateOnlyIfItHasTheLeadersCommittedEntries) {
+  const auto is_up_to_date_after = [&](int64_t prev_index, int64_t commit) {
+    Append append = Probe(kOldTerm, prev_index, kOldTerm);
+    append.commit = LogIndex(commit);
+    append.leader_last = LogIndex(12);
+    RepliesTo(append);
+    return core_->was_up_to_date();
+  };
+  Open(kOldTerm);
+  EXPECT_FALSE(core_->was_up_to_date());
+  EXPECT_FALSE(is_up_to_date_after(10, 0));
+  EXPECT_TRUE(is_up_to_date_after(10, 10));
+  EXPECT_FALSE(is_up_to_date_after(12, 10));
+  EXPECT_TRUE(is_up_to_date_after(10, 10));
+  EXPECT_FALSE(is_up_to_date_after(10, 11));
+}
+
 TEST_F(RecoveredCoreTest, SeizingAppendsTheEntriesInTheNewTermAndCommitsThemOnceDurable) {
   Open(kOldTerm);
   Seize();

@@ -13,7 +13,7 @@ class ContactGapsTest : public testing::Test {
   }
 
  private:
-  ContactGaps gaps_;
+  ContactGaps gaps_{Millis(100)};
 };
 
 TEST_F(ContactGapsTest, TheSilenceAtStartupCountsOnlyUntilThePeerResponds) {
@@ -33,9 +33,9 @@ TEST_F(ContactGapsTest, ALaterSilenceIsRemembered) {
 
 TEST_F(ContactGapsTest, APauseOfThisProcessIsAGap) {
   Sample(100, false);
-  Sample(2100, false);
+  Sample(2200, false);
   EXPECT_FALSE(HasGapAfter(0));
-  Sample(4200, false);
+  Sample(4400, false);
   EXPECT_TRUE(HasGapAfter(4100));
 }
 
