@@ -4,6 +4,7 @@ garam_library(garam_client
   COLD client/acls.cc client/configs.cc client/events.cc client/group_description.cc client/groups.cc
        client/listener_probe.cc client/login.cc client/offsets.cc client/quorum.cc client/read_only.cc
        client/security.cc client/settings.cc client/share_groups.cc client/topics.cc client/users.cc
+       client/current_reads.cc
   DEPS garam_common garam_kafka garam_sasl garam_tls fmt::fmt)
 
 garam_library(garam_share_consumer
@@ -22,7 +23,8 @@ garam_library(garam_backup
   SOURCES backup/backup.cc backup/backup_reader.cc backup/backup_writer.cc backup/batches.cc backup/chunk_format.cc
           backup/destination.cc backup/fetcher.cc backup/file.cc backup/meter.cc backup/migration.cc
           backup/record_sender.cc backup/requests.cc backup/restore.cc backup/source.cc
-  COLD backup/acl_copy.cc backup/acl_plan.cc backup/manifest.cc backup/plan.cc backup/share_groups.cc
+  COLD backup/acl_copy.cc backup/acl_plan.cc backup/copy_check.cc backup/cut.cc backup/log_sample.cc
+       backup/manifest.cc backup/plan.cc backup/share_groups.cc
   DEPS garam_boost_json garam_client)
 
 # The producer and consumer of the commands, built on librdkafka.

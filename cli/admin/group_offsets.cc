@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "cli/client/current_reads.h"
 #include "cli/client/share_groups.h"
 #include "common/status.h"
 
@@ -45,13 +46,34 @@ absl::StatusOr<std::map<TopicPartition, KnownOffsets>> ReadKnownOffsets(
   return known;
 }
 
+absl::StatusOr<std::map<TopicPartition, KnownOffsets>> ReadCurrentOffsets(
+    client::Client& client, const OffsetResets& resets, const client::CommittedOffsets& committed) {
+  std::set<TopicPartition> partitions;
+  bool uses_committed = false;
+  for (const auto& [partition, reset] : resets) {
+    partitions.insert(partition);
+    uses_committed |=
+        reset.to == OffsetReset::To::kCurrent || reset.to == OffsetReset::To::kShifted;
+  }
+  std::map<TopicPartition, KnownOffsets> known;
+  const auto read = [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(known, ReadKnownOffsets(client, resets, committed));
+    return absl::OkStatus();
+  };
+  const auto from_leaders = [&] { return client::ReadFromLeaders(client, partitions, read); };
+  // A read-only coordinator rejects the commit, but a retry would reach its successor.
+  RETURN_IF_ERROR(uses_committed ? client::ReadFromCoordinators(client, from_leaders)
+                                 : from_leaders());
+  return known;
+}
+
 absl::StatusOr<std::vector<PartitionReset>> PlanReset(client::Client& client,
                                                       const OffsetReset& reset,
                                                       const std::set<TopicPartition>& partitions,
                                                       const client::CommittedOffsets& committed) {
   OffsetResets resets;
   for (const TopicPartition& each : partitions) resets[each] = reset;
-  ASSIGN_OR_RETURN(const auto known, ReadKnownOffsets(client, resets, committed));
+  ASSIGN_OR_RETURN(const auto known, ReadCurrentOffsets(client, resets, committed));
   std::vector<PartitionReset> plan;
   for (const auto& [partition, now] : known)
     plan.push_back({partition, now, PlanOffset(reset, now)});

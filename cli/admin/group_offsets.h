@@ -25,6 +25,10 @@ using OffsetResets = std::map<client::TopicPartition, OffsetReset>;
 absl::StatusOr<std::map<client::TopicPartition, KnownOffsets>> ReadKnownOffsets(
     client::Client& client, const OffsetResets& resets, const client::CommittedOffsets& committed);
 
+// The same for offsets that will be committed. Fails if they would come from a read-only replica.
+absl::StatusOr<std::map<client::TopicPartition, KnownOffsets>> ReadCurrentOffsets(
+    client::Client& client, const OffsetResets& resets, const client::CommittedOffsets& committed);
+
 struct PartitionReset {
   client::TopicPartition partition;
   KnownOffsets known;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -10,9 +11,11 @@
 #include "cli/backup/acl_plan.h"
 #include "cli/backup/backup_reader.h"
 #include "cli/backup/backup_writer.h"
+#include "cli/backup/cut.h"
 #include "cli/backup/fetcher.h"
 #include "cli/backup/plan.h"
 #include "cli/backup/share_groups.h"
+#include "cli/client/hint.h"
 
 namespace garam::backup {
 namespace {
@@ -43,25 +46,63 @@ absl::Status UpdateShareGroupConfigs(client::Client& client, const Manifest& man
   return ReadShareGroupConfigs(client, topics, meter);
 }
 
-absl::Status SaveRecords(client::Client& client, client::Network& network,
-                         const std::vector<Topic>& topics, const std::vector<size_t>& indexes,
+absl::Status AcceptStaleSource(const BackupOptions& options, const Manifest& manifest,
+                               Meter& meter) {
+  if (std::ranges::any_of(manifest.topics, [](const Topic& topic) { return topic.saved_ms > 0; })) {
+    return client::ErrorWithHint(
+        fmt::format("--allow-stale could replace newer offsets in {}", options.directory),
+        "Name a new directory.");
+  }
+  meter.Warn("with --allow-stale, the backup may lack topics, records and offsets");
+  return absl::OkStatus();
+}
+
+// Reads the partitions' ends, and gives each topic an entry in the manifest that its log continues.
+absl::StatusOr<Merged> PlanEntries(Source& source, std::vector<Topic>& topics, Manifest& manifest) {
+  RETURN_IF_ERROR(source.ReadLogOffsets(client::Isolation::kReadCommitted, topics));
+  std::set<size_t> truncated;
+  const auto read = [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(
+        truncated, FindTruncatedTopics(source.client(), topics, SavedPositions(manifest, topics)));
+    return absl::OkStatus();
+  };
+  RETURN_IF_ERROR(source.ReadFromLeaders(topics, read));
+  return MergeTopics(topics, truncated, manifest);
+}
+
+// For a topic that was compacted after the records that the backup has.
+void WarnOfMissedTombstones(const Topic& saved, int64_t unsaved_ms, Meter& meter) {
+  const std::optional<int64_t> retention_ms = TombstoneRetentionMs(saved);
+  if (!retention_ms || unsaved_ms <= *retention_ms) return;
+  meter.Warn(
+      fmt::format("topic {} was not saved within its delete.retention.ms={}, so a restore may "
+                  "bring deleted keys back; to prevent that, back up to a new directory",
+                  saved.name, *retention_ms));
+}
+
+absl::Status SaveRecords(Source& source, client::Network& network, int64_t now_ms,
+                         std::vector<Topic>& topics, const std::vector<size_t>& indexes,
                          BackupWriter& writer, Meter& meter) {
   Positions positions = SavedPositions(writer.manifest(), topics);
   client::Time next_commit = network.Now() + kCommitInterval;
-  return FetchChunks(client, topics, positions, meter, [&](Chunk& chunk) -> absl::Status {
-    const Position& reached = positions[chunk.topic][static_cast<size_t>(chunk.partition)];
-    chunk.topic = indexes[chunk.topic];
-    const Topic& saved = writer.manifest().topics[chunk.topic];
-    if (chunk.is_deleted && (chunk.from > 0 || saved.saved_ms > 0)) {
-      meter.WarnOfDeleted(saved.name, chunk);
-    }
-    RETURN_IF_ERROR(writer.Append(chunk, reached.leader_epoch));
-    const client::Time begin = network.Now();
-    if (begin < next_commit) return absl::OkStatus();
-    RETURN_IF_ERROR(writer.Commit());
-    next_commit = begin + kCommitInterval + 10 * (network.Now() - begin);
-    return absl::OkStatus();
-  });
+  return FetchChunksWithAllKeys(
+      source, topics, positions, meter, [&](Chunk& chunk) -> absl::Status {
+        const Position& reached = positions[chunk.topic][static_cast<size_t>(chunk.partition)];
+        chunk.topic = indexes[chunk.topic];
+        const Topic& saved = writer.manifest().topics[chunk.topic];
+        if (chunk.is_deleted && (chunk.from > 0 || saved.saved_ms > 0)) {
+          meter.WarnOfDeleted(saved.name, chunk);
+        }
+        if (chunk.is_compacted && chunk.from > 0 && saved.saved_ms > 0) {
+          WarnOfMissedTombstones(saved, now_ms - saved.saved_ms, meter);
+        }
+        RETURN_IF_ERROR(writer.Append(chunk, reached.leader_epoch));
+        const client::Time begin = network.Now();
+        if (begin < next_commit) return absl::OkStatus();
+        RETURN_IF_ERROR(writer.Commit());
+        next_commit = begin + kCommitInterval + 10 * (network.Now() - begin);
+        return absl::OkStatus();
+      });
 }
 
 }  // namespace
@@ -72,16 +113,27 @@ absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
   ASSIGN_OR_RETURN(const std::unique_ptr<BackupWriter> writer,
                    BackupWriter::Open(options.directory, cluster.cluster_id.value_or("")));
   Manifest& manifest = writer->manifest();
-  ASSIGN_OR_RETURN(std::vector<Topic> topics, DescribeSourceTopics(client, options.matches, meter));
-  RETURN_IF_ERROR(ReadGroupOffsets(client, topics));
-  RETURN_IF_ERROR(ReadLogOffsets(client, client::Isolation::kReadCommitted, topics));
-  ASSIGN_OR_RETURN(const std::set<size_t> truncated,
-                   FindTruncatedTopics(client, topics, SavedPositions(manifest, topics)));
-  const Merged merged = MergeTopics(topics, truncated, manifest);
+  const bool may_be_stale = options.freshness == Freshness::kMayBeStale;
+  if (may_be_stale) RETURN_IF_ERROR(AcceptStaleSource(options, manifest, meter));
+  Source source(client, options.matches, meter, options.freshness);
+  ASSIGN_OR_RETURN(std::vector<Topic> topics, source.DescribeWithGroups(manifest.topics));
+  // The source has just confirmed its metadata. It may have no controller when the copy ends.
+  auto acls = ReadSourceAcls(client, meter);
+  auto users = ReadSourceUsers(client, meter);
+  std::optional<client::TopicPartition> blocked;
+  if (!may_be_stale) {
+    ASSIGN_OR_RETURN(blocked, AwaitTransactions(source, network, topics, options.transaction_wait));
+  }
+  ASSIGN_OR_RETURN(const Merged merged, PlanEntries(source, topics, manifest));
   for (const std::string& warning : merged.warnings) meter.Warn(warning);
   WarnOfMissingTopics(manifest, merged, options.matches, meter);
   RETURN_IF_ERROR(UpdateShareGroupConfigs(client, manifest, merged, topics, meter));
-  RETURN_IF_ERROR(SaveRecords(client, network, topics, merged.indexes, *writer, meter));
+  RETURN_IF_ERROR(
+      SaveRecords(source, network, options.now_ms, topics, merged.indexes, *writer, meter));
+  if (blocked) {
+    RETURN_IF_ERROR(writer->Commit());
+    return TransactionStaysOpen(*blocked);
+  }
   // The groups' offsets are saved last, so that they never refer to records that are missing.
   for (size_t t = 0; t < topics.size(); ++t) {
     Topic& saved = manifest.topics[merged.indexes[t]];
@@ -93,11 +145,11 @@ absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
     }
   }
   Saved result{std::move(topics)};
-  if (auto acls = ReadSourceAcls(client, meter)) {
+  if (acls) {
     result.acls = acls->size();
     ReplaceAcls(*std::move(acls), {merged.indexes.begin(), merged.indexes.end()}, manifest);
   }
-  if (auto users = ReadSourceUsers(client, meter)) {
+  if (users) {
     result.users = users->size();
     manifest.users = *std::move(users);
   }

@@ -5,6 +5,7 @@
 //          backup, and the next run continues it.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -20,7 +21,10 @@ namespace garam::backup {
 struct BackupOptions {
   std::string directory;
   TopicMatcher matches;
-  int64_t now_ms = 0;  // The wall time, which the manifest records.
+  int64_t now_ms = 0;                            // The wall time, which the manifest records.
+  std::chrono::milliseconds transaction_wait{};  // For AwaitTransactions.
+  // A stale source is accepted only if no run has finished in the directory.
+  Freshness freshness = Freshness::kCurrent;
 };
 
 // The result of one run.

@@ -5,6 +5,7 @@
 
 #include "common/batch_bytes.h"
 #include "common/compression.h"
+#include "common/marker_placeholder.h"
 #include "common/record_cursor.h"
 #include "common/record_stream.h"
 #include "common/restore.h"
@@ -52,7 +53,8 @@ absl::Status AppendRange(const RecordBatchView& batch, int64_t from, int64_t to,
   const int64_t base = batch.base_offset().value();
   from = std::max(from, base);
   to = std::min(to, batch.next_offset().value());
-  if (from >= to || batch.record_count() == 0) return absl::OkStatus();
+  if (from >= to || (batch.record_count() == 0 && !IsMarkerPlaceholder(batch)))
+    return absl::OkStatus();
   if (from == base && Offset(to) == batch.next_offset()) {
     chunk.batches += batch.bytes();
     chunk.records += batch.record_count();
@@ -118,12 +120,19 @@ absl::StatusOr<Chunk> CommittedChunk(std::string_view fetched, std::vector<Abort
     fetched.remove_prefix(batch.size_bytes());
     const bool is_committed = filter.HasCommittedRecords(batch);
     if (batch.next_offset() <= Offset(position.offset)) continue;
+    if (batch.base_offset() > Offset(position.offset) ||
+        batch.record_count() <= batch.last_offset_delta()) {
+      chunk.is_compacted = true;
+    }
     if (batch.base_offset() >= Offset(end)) {
       // Compaction has removed the records before `end`. Their leader epoch is unknown.
       position = {end, -1};
       break;
     }
-    if (is_committed) {
+    if (batch.control() && batch.record_count() > 0) {
+      chunk.batches += MarkerPlaceholder(std::max(batch.base_offset(), Offset(position.offset)),
+                                         batch.max_timestamp_ms());
+    } else if (is_committed && batch.record_count() > 0) {
       RETURN_IF_ERROR(AppendRange(WithoutProducer(batch, scratch), position.offset, end, chunk));
     }
     position = {std::min(batch.next_offset().value(), end),
@@ -131,6 +140,19 @@ absl::StatusOr<Chunk> CommittedChunk(std::string_view fetched, std::vector<Abort
   }
   chunk.to = position.offset;
   return chunk;
+}
+
+std::optional<int64_t> EndOfUndecided(std::string_view fetched,
+                                      const std::set<int64_t>& undecided) {
+  std::optional<int64_t> end;
+  for (auto batch = FirstBatchOf(fetched); batch.ok(); batch = FirstBatchOf(fetched)) {
+    if (batch->control() || !batch->transactional() || !undecided.contains(batch->producer_id())) {
+      return std::nullopt;
+    }
+    end = batch->next_offset().value();
+    fetched.remove_prefix(batch->size_bytes());
+  }
+  return end;
 }
 
 absl::StatusOr<bool> CutChunk(Chunk& chunk, int64_t from, std::optional<int64_t> until_ms) {
@@ -157,6 +179,16 @@ absl::Status ForEachBatch(const Chunk& chunk,
     at += batch.size_bytes();
   }
   return absl::OkStatus();
+}
+
+bool HasBatchBefore(const Chunk& chunk, int64_t time_ms) {
+  for (size_t at = 0; at < chunk.batches.size();) {
+    const RecordBatchView batch(chunk.batches.data() + at);
+    const int64_t timestamp_ms = batch.max_timestamp_ms();
+    if (batch.record_count() > 0 && timestamp_ms >= 0 && timestamp_ms < time_ms) return true;
+    at += batch.size_bytes();
+  }
+  return false;
 }
 
 absl::Status ForEachBatchAndGap(const Chunk& chunk,

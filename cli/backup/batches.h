@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -21,10 +22,15 @@ namespace garam::backup {
 using client::AbortedStart;
 
 // Makes a chunk of the records of a read_committed fetch at `position`, up to the offset `end`, and
-// advances `position`. It drops markers, aborted batches and an incomplete last batch. The batches
-// that remain belong to no producer or transaction. The caller sets the topic and the partition.
+// advances `position`. It drops aborted batches and an incomplete last batch, and replaces markers
+// with placeholders. The batches that remain belong to no producer or transaction. The caller sets
+// the topic and the partition.
 absl::StatusOr<Chunk> CommittedChunk(std::string_view fetched, std::vector<AbortedStart> aborted,
                                      int64_t end, Position& position);
+
+// The offset after the whole batches of a read_uncommitted fetch, if all of them hold transactional
+// records of the `undecided` producers.
+std::optional<int64_t> EndOfUndecided(std::string_view fetched, const std::set<int64_t>& undecided);
 
 // Removes the offsets below `from`, which must be less than chunk.to. With `until_ms`, also ends
 // the chunk at its first record with a later timestamp. Returns whether it found such a record.
@@ -33,6 +39,9 @@ absl::StatusOr<bool> CutChunk(Chunk& chunk, int64_t from, std::optional<int64_t>
 // Calls `visit` for each batch of a chunk from CommittedChunk, CutChunk or CheckChunk.
 absl::Status ForEachBatch(const Chunk& chunk,
                           absl::FunctionRef<absl::Status(const RecordBatchView&)> visit);
+
+// Whether the chunk has a batch whose records all have a timestamp before `time_ms`.
+bool HasBatchBefore(const Chunk& chunk, int64_t time_ms);
 
 // Calls `visit` with batches that cover every offset of the chunk: its own, and empty ones between.
 absl::Status ForEachBatchAndGap(const Chunk& chunk,

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cli/backup/batches.h"
 #include "cli/backup/plan.h"
 #include "cli/backup/share_groups.h"
 #include "cli/client/configs.h"
@@ -211,13 +212,27 @@ absl::StatusOr<Positions> Destination::Prepare(const std::vector<Topic>& topics)
   return ListPositions(client_, topics, client::kLatest);
 }
 
-std::optional<int64_t> Destination::RetentionMs(const Topic& topic) const {
-  Configs configs = existing_.at(topic.name).own;
-  configs.merge(Configs(existing_.at(topic.name).defaults));
+std::string Destination::ConfigOf(const Topic& topic, const std::string& key) const {
+  const TopicConfigs& configs = existing_.at(topic.name);
+  if (configs.own.contains(key)) return configs.own.at(key);
+  return configs.defaults.contains(key) ? configs.defaults.at(key) : "";
+}
+
+bool Destination::Compacts(const Topic& topic) const {
+  return ConfigOf(topic, "cleanup.policy").find("compact") != std::string::npos;
+}
+
+void Destination::WarnOfOldRecords(const Topic& topic, const Chunk& chunk) {
   int64_t retention_ms = -1;
-  const bool deletes = configs["cleanup.policy"].find("delete") != std::string::npos &&
-                       ParseNumber(configs["retention.ms"], retention_ms) && retention_ms >= 0;
-  return deletes ? std::optional(retention_ms) : std::nullopt;
+  const bool deletes = ConfigOf(topic, "cleanup.policy").find("delete") != std::string::npos &&
+                       ParseNumber(ConfigOf(topic, "retention.ms"), retention_ms) &&
+                       retention_ms >= 0;
+  if (!deletes || !HasBatchBefore(chunk, options_.now_ms - retention_ms)) return;
+  meter_.Warn(fmt::format(
+      "topic {} has records that are older than its retention.ms={}, so the destination may delete "
+      "them at any time; to keep them, delete the copy and run the command with --config "
+      "retention.ms=-1",
+      topic.name, retention_ms));
 }
 
 absl::Status Destination::Write(const std::vector<Topic>& topics,
@@ -225,6 +240,7 @@ absl::Status Destination::Write(const std::vector<Topic>& topics,
   ASSIGN_OR_RETURN(Leaders leaders, ReadLeaders(client_, topics));
   const auto send = [&](const Chunk& chunk) {
     const Topic& topic = topics[chunk.topic];
+    WarnOfOldRecords(topic, chunk);
     return sender_.Add(topic.name, OwnId(topic), leaders[topic.name][chunk.partition], chunk);
   };
   // A chunk without batches is joined to the next one, whose timestamp its gap then gets.
@@ -252,6 +268,13 @@ absl::Status Destination::Write(const std::vector<Topic>& topics,
 }
 
 absl::Status Destination::CommitGroups(const std::vector<Topic>& topics, const Positions& ends) {
+  // An unclean election or a recovery can have removed acknowledged batches.
+  ASSIGN_OR_RETURN(const Positions actual, ListPositions(client_, topics, client::kLatest));
+  if (const auto shorter = FirstBelow(topics, actual, ends)) {
+    return client::ErrorWithHint(
+        fmt::format("{}: the destination has lost records that were copied", shorter->ToString()),
+        "Run the command again; it copies them again.");
+  }
   std::map<std::string, client::CommittedOffsets> groups;
   for (size_t t = 0; t < topics.size(); ++t) {
     for (size_t i = 0; i < topics[t].partitions.size(); ++i) {
@@ -295,6 +318,13 @@ absl::Status Destination::Open(const std::vector<Topic>& topics) {
     }
   }
   AwaitOpen(std::move(probes));
+  for (const Topic& topic : topics) {
+    if (IsOpen(topic) || !OwnId(topic).empty()) continue;
+    return client::ErrorWithHint(
+        fmt::format("the topics of an earlier run are open now, but it did not copy topic {}",
+                    topic.name),
+        "Copy that topic separately, with --topic.");
+  }
   return absl::OkStatus();
 }
 

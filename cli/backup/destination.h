@@ -32,6 +32,7 @@ struct DestinationOptions {
   // The options that select and name the topics, in any form. Only a run with the same text takes
   // over the opening of the topics.
   std::string selection{};
+  int64_t now_ms = 0;  // The wall time.
 };
 
 class Destination {
@@ -40,6 +41,7 @@ class Destination {
               DestinationOptions options);
 
   const DestinationOptions& options() const { return options_; }
+  client::Client& client() { return client_; }
 
   // Looks up `topics` in the cluster. The other methods take these topics, or some of them.
   absl::Status Inspect(const std::vector<Topic>& topics);
@@ -51,23 +53,28 @@ class Destination {
   // Creates the topics, or updates their partitions and configuration, and returns their log ends.
   // Fails before it changes anything if one of them exists and was not created for these records.
   absl::StatusOr<Positions> Prepare(const std::vector<Topic>& topics);
-  // The age at which the cluster deletes the records of a prepared topic, if it does.
-  std::optional<int64_t> RetentionMs(const Topic& topic) const;
+  // Whether the cluster compacts a prepared topic.
+  bool Compacts(const Topic& topic) const;
 
   // Writes the chunks that `read` passes to its sink, and then advances the log start offsets.
+  // Warns of records that are older than their topic's retention time.
   absl::Status Write(const std::vector<Topic>& topics,
                      absl::FunctionRef<absl::Status(ChunkSink)> read);
 
   // Commits the groups' offsets, and restores share groups. An offset past `ends` is lowered to it.
+  // Fails first if a log ends before `ends`.
   absl::Status CommitGroups(const std::vector<Topic>& topics, const Positions& ends);
 
   // Opens the topics that are still closed, and waits until their leaders accept producers.
+  // Then fails if one of `topics` has no copy.
   absl::Status Open(const std::vector<Topic>& topics);
 
  private:
   // The topic's garam.restore.id if it is being restored from `topic`; otherwise empty.
   std::string OwnId(const Topic& topic) const;
   std::string OpeningId(const Topic& topic) const;
+  std::string ConfigOf(const Topic& topic, const std::string& key) const;
+  void WarnOfOldRecords(const Topic& topic, const Chunk& chunk);
   absl::Status CheckSupported();
   absl::Status CreateMissing(const std::vector<Topic>& topics);
   absl::Status CheckOwned(const Topic& topic) const;

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <set>
 
+#include "cli/backup/copy_check.h"
+#include "cli/backup/cut.h"
 #include "cli/backup/fetcher.h"
 #include "cli/backup/plan.h"
 #include "cli/backup/share_groups.h"
@@ -13,76 +15,148 @@
 namespace garam::backup {
 namespace {
 
-constexpr std::chrono::milliseconds kFollowInterval{500};
+// A pass reads the end of every partition, so the pause between passes grows with their number.
+constexpr std::chrono::milliseconds kFollowIntervalMin{500};
+constexpr std::chrono::milliseconds kFollowIntervalMax{10'000};
+constexpr std::chrono::milliseconds kFollowIntervalPerPartition{2};
+// The number of topics without new records whose configurations and start offsets a pass reads.
+constexpr size_t kRefreshedTopics = 50;
 // A write fails with POLICY_VIOLATION if a cut-over has just opened its topic. A later pass sees
 // that the topic is open.
 constexpr int kViolationsMax = 5;
 
+// For a topic that was compacted after the records that an earlier process has copied.
+void WarnOfPause(const Topic& topic, Meter& meter) {
+  const std::optional<int64_t> retention_ms = TombstoneRetentionMs(topic);
+  if (!retention_ms) return;
+  meter.Warn(fmt::format(
+      "if the migration of topic {} has paused for longer than its delete.retention.ms={}, the "
+      "copy may keep deleted keys; in that case, delete the copy and run the command again",
+      topic.name, *retention_ms));
+}
+
 }  // namespace
 
-absl::StatusOr<std::vector<Topic>> Migration::InspectTopics() {
-  ASSIGN_OR_RETURN(std::vector<Topic> topics, DescribeSourceTopics(source_, matches_, meter_));
-  if (topics.empty() && copied_.empty()) {
+absl::Status Migration::CheckListed(const std::vector<Topic>& listed) {
+  if (listed.empty() && copied_.empty()) {
     return client::ErrorWithHint("the source has no matching topic",
                                  "`garam topic list --brokers HOST:PORT` lists its topics.");
   }
   for (const auto& [name, positions] : copied_) {
-    if (std::ranges::binary_search(topics, name, {}, &Topic::name)) continue;
+    if (std::ranges::binary_search(listed, name, {}, &Topic::name)) continue;
     meter_.Warn(fmt::format("topic {} is no longer in the source; its copy is not opened", name));
   }
-  RETURN_IF_ERROR(destination_.Inspect(topics));
-  return topics;
+  return absl::OkStatus();
 }
 
-absl::Status Migration::CopyRecords(std::vector<Topic>& topics) {
+absl::StatusOr<Positions> Migration::FindPositions(std::vector<Topic>& topics) {
   ASSIGN_OR_RETURN(Positions positions, destination_.Prepare(topics));
-  RETURN_IF_ERROR(ReadLogOffsets(source_, client::Isolation::kReadCommitted, topics));
+  RETURN_IF_ERROR(source_.ReadLogOffsets(client::Isolation::kReadCommitted, topics));
   for (size_t t = 0; t < topics.size(); ++t) {
     const std::vector<Position>& earlier = copied_[topics[t].name];
     for (size_t i = 0; i < std::min(earlier.size(), positions[t].size()); ++i) {
       if (earlier[i].offset == positions[t][i].offset) positions[t][i] = earlier[i];
     }
   }
-  ASSIGN_OR_RETURN(const std::set<size_t> truncated,
-                   FindTruncatedTopics(source_, topics, positions));
-  if (!truncated.empty()) {
-    return client::ErrorWithHint(
-        fmt::format("the source has truncated topic {}, so its copy has records that the source "
-                    "no longer has",
-                    topics[*truncated.begin()].name),
-        "Delete the topic from the destination cluster, and run the command again.");
-  }
+  RETURN_IF_ERROR(source_.ReadFromLeaders(topics, [&] {
+    return CheckCopiesMatch(source_.client(), destination_, network_, topics, positions);
+  }));
+  return positions;
+}
+
+absl::Status Migration::CopyRecords(std::vector<Topic>& topics, Ends ends) {
+  ASSIGN_OR_RETURN(Positions positions, FindPositions(topics));
+  const Positions first = positions;
   const absl::Status status = destination_.Write(topics, [&](ChunkSink write) {
-    return FetchChunks(source_, topics, positions, meter_, [&](Chunk& chunk) {
-      if (chunk.is_deleted && chunk.from > 0) meter_.WarnOfDeleted(topics[chunk.topic].name, chunk);
+    const auto sink = [&](Chunk& chunk) {
+      const Topic& topic = topics[chunk.topic];
+      if (chunk.is_deleted && chunk.from > 0) meter_.WarnOfDeleted(topic.name, chunk);
+      if (chunk.is_compacted && copied_[topic.name].empty() &&
+          first[chunk.topic][static_cast<size_t>(chunk.partition)].offset > 0) {
+        WarnOfPause(topic, meter_);
+      }
       return write(chunk);
-    });
+    };
+    return ends == Ends::kWithAllKeys
+               ? FetchChunksWithAllKeys(source_, topics, positions, meter_, sink)
+               : FetchChunks(source_.client(), topics, positions, meter_, sink);
   });
   for (size_t t = 0; t < topics.size(); ++t) copied_[topics[t].name] = std::move(positions[t]);
   return status;
 }
 
-absl::StatusOr<bool> Migration::FollowOnce() {
-  ASSIGN_OR_RETURN(std::vector<Topic> topics, InspectTopics());
-  if (destination_.IsBeingOpened(topics)) {
+absl::StatusOr<std::vector<Topic>> Migration::SelectChanged(std::vector<Topic> listed) {
+  if (listed.size() <= kRefreshedTopics) return listed;
+  std::erase_if(listed, [&](const Topic& topic) { return opened_.contains(topic.name); });
+  ASSIGN_OR_RETURN(const Positions ends, ListPositions(source_.client(), listed, client::kLatest,
+                                                       client::Isolation::kReadCommitted));
+  const size_t first = next_refreshed_ < listed.size() ? next_refreshed_ : 0;
+  next_refreshed_ = first + kRefreshedTopics;
+  std::vector<Topic> selected;
+  for (size_t t = 0; t < listed.size(); ++t) {
+    const auto copied = copied_.find(listed[t].name);
+    const bool is_idle =
+        copied != copied_.end() &&
+        std::ranges::equal(copied->second, ends[t], {}, &Position::offset, &Position::offset);
+    if (!is_idle || (t >= first && t < next_refreshed_)) selected.push_back(std::move(listed[t]));
+  }
+  return selected;
+}
+
+absl::StatusOr<bool> Migration::FollowOnce(Pass pass) {
+  ASSIGN_OR_RETURN(const std::vector<Topic> listed, source_.ListTopics());
+  std::vector<Topic> topics = listed;
+  if (pass == Pass::kChangedTopics) {
+    ASSIGN_OR_RETURN(topics, SelectChanged(listed));
+  }
+  const bool has_all = topics.size() == listed.size();
+  RETURN_IF_ERROR(source_.ReadConfigs(topics));
+  RETURN_IF_ERROR(CheckListed(has_all ? topics : listed));
+  RETURN_IF_ERROR(destination_.Inspect(topics));
+  const auto is_opened = [&](const Topic& topic) {
+    return copied_.contains(topic.name) && destination_.IsOpen(topic);
+  };
+  const bool is_being_opened = destination_.IsBeingOpened(topics);
+  if (!has_all && (is_being_opened || std::ranges::any_of(topics, is_opened))) {
+    return FollowOnce(Pass::kAllTopics);
+  }
+  if (is_being_opened) {
     RETURN_IF_ERROR(destination_.Open(topics));
     return false;
   }
   // A cut-over can cover some of the topics only.
-  const size_t opened = std::erase_if(topics, [&](const Topic& topic) {
-    return copied_.contains(topic.name) && destination_.IsOpen(topic);
-  });
-  const auto is_followed = [&](const Topic& topic) { return copied_.contains(topic.name); };
-  if (opened > 0 && std::ranges::none_of(topics, is_followed)) return false;
-  RETURN_IF_ERROR(CopyRecords(topics));
-  return true;
+  if (has_all) opened_.clear();
+  for (const Topic& topic : topics) {
+    if (is_opened(topic)) opened_.insert(topic.name);
+  }
+  std::erase_if(topics, is_opened);
+  const auto is_followed = [&](const Topic& topic) {
+    return copied_.contains(topic.name) && !opened_.contains(topic.name);
+  };
+  if (!opened_.empty() && std::ranges::none_of(listed, is_followed)) return false;
+  absl::Status status = CopyRecords(topics, Ends::kCurrent);
+  if (status.ok()) return true;
+  // A copy that was opened during this pass differs from the source once producers write to it.
+  RETURN_IF_ERROR(destination_.Inspect(topics));
+  if (std::ranges::any_of(topics, is_opened)) return FollowOnce(Pass::kAllTopics);
+  return status;
+}
+
+std::chrono::milliseconds Migration::FollowInterval() const {
+  std::chrono::milliseconds interval{0};
+  for (const auto& [name, positions] : copied_)
+    interval += std::ssize(positions) * kFollowIntervalPerPartition;
+  return std::clamp(interval, kFollowIntervalMin, kFollowIntervalMax);
 }
 
 absl::Status Migration::Follow(absl::FunctionRef<void()> caught_up) {
   bool has_caught_up = false;
   int violations = 0;  // In consecutive passes.
+  Pass pass = Pass::kAllTopics;
   while (true) {
-    const absl::StatusOr<bool> continues = FollowOnce();
+    const absl::StatusOr<bool> continues = FollowOnce(pass);
+    // After an error, copied_ may be ahead of the copies.
+    pass = continues.ok() ? Pass::kChangedTopics : Pass::kAllTopics;
     const kafka::ErrorCode code = client::CodeOf(continues.status());
     violations = code == kafka::ErrorCode::kPolicyViolation ? violations + 1 : 0;
     if (continues.ok()) {
@@ -93,12 +167,12 @@ absl::Status Migration::Follow(absl::FunctionRef<void()> caught_up) {
     } else if (violations == 0 || violations > kViolationsMax) {
       return continues.status();
     }
-    network_.Pause(kFollowInterval);
+    network_.Pause(FollowInterval());
   }
 }
 
 absl::Status Migration::CheckNoMembers(const std::vector<Topic>& topics) {
-  ASSIGN_OR_RETURN(const std::vector<std::string> active, FindActiveGroups(source_, topics));
+  ASSIGN_OR_RETURN(const std::vector<std::string> active, source_.FindActiveGroups(topics));
   if (active.empty()) return absl::OkStatus();
   return client::ErrorWithHint(
       fmt::format("these groups still have members in the source: {}", fmt::join(active, ", ")),
@@ -108,24 +182,44 @@ absl::Status Migration::CheckNoMembers(const std::vector<Topic>& topics) {
 absl::Status Migration::CheckQuiet(const std::vector<Topic>& copied,
                                    std::chrono::milliseconds period) {
   network_.Pause(period);
-  ASSIGN_OR_RETURN(std::vector<Topic> now, DescribeSourceTopics(source_, matches_, meter_));
-  RETURN_IF_ERROR(ReadGroupOffsets(source_, now));
+  ASSIGN_OR_RETURN(std::vector<Topic> now, source_.DescribeWithGroups(copied));
   // The copy ends at the first open transaction, and these ends do not.
-  RETURN_IF_ERROR(ReadLogOffsets(source_, client::Isolation::kReadUncommitted, now));
+  RETURN_IF_ERROR(source_.ReadLogOffsets(client::Isolation::kReadUncommitted, now));
   RETURN_IF_ERROR(CheckUnchanged(copied, now));
   return CheckNoMembers(now);
 }
 
+absl::Status Migration::CopyLastRecords(std::vector<Topic>& topics, const CutOverOptions& options) {
+  if (!options.is_forced) {
+    RETURN_IF_ERROR(CheckNoMembers(topics));
+    RETURN_IF_ERROR(CopyRecords(topics, Ends::kCurrent));
+    return CheckQuiet(topics, options.quiet_period);
+  }
+  ASSIGN_OR_RETURN(const auto blocked,
+                   AwaitTransactions(source_, network_, topics, options.transaction_wait));
+  return blocked ? TransactionStaysOpen(*blocked) : CopyRecords(topics, Ends::kWithAllKeys);
+}
+
+absl::Status Migration::CheckRetained(const std::vector<Topic>& topics) {
+  ASSIGN_OR_RETURN(const Positions starts,
+                   ListPositions(destination_.client(), topics, client::kEarliest));
+  ASSIGN_OR_RETURN(const std::vector<std::string> warnings, DescribeExpired(topics, starts));
+  for (const std::string& warning : warnings) meter_.Warn(warning);
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::vector<Topic>> Migration::CutOver(const CutOverOptions& options) {
-  ASSIGN_OR_RETURN(std::vector<Topic> topics, InspectTopics());
+  ASSIGN_OR_RETURN(std::vector<Topic> topics, source_.DescribeWithGroups());
+  RETURN_IF_ERROR(CheckListed(topics));
+  RETURN_IF_ERROR(destination_.Inspect(topics));
   if (!destination_.IsBeingOpened(topics)) {
-    RETURN_IF_ERROR(ReadGroupOffsets(source_, topics));
-    if (!options.is_forced) RETURN_IF_ERROR(CheckNoMembers(topics));
-    RETURN_IF_ERROR(CopyRecords(topics));
-    if (!options.is_forced) RETURN_IF_ERROR(CheckQuiet(topics, options.quiet_period));
+    RETURN_IF_ERROR(CopyLastRecords(topics, options));
     if (!options.with_groups) RemoveGroups(topics);
-    RETURN_IF_ERROR(ReadShareGroupConfigs(source_, topics, meter_));
+    RETURN_IF_ERROR(CheckRetained(topics));
+    RETURN_IF_ERROR(ReadShareGroupConfigs(source_.client(), topics, meter_));
     RETURN_IF_ERROR(destination_.CommitGroups(topics, EndsOf(topics)));
+  } else if (!options.with_groups) {
+    RemoveGroups(topics);
   }
   RETURN_IF_ERROR(destination_.Open(topics));
   return topics;

@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,15 +26,15 @@ struct CutOverOptions {
   std::chrono::milliseconds quiet_period{};
   bool is_forced = false;  // Do not check that the producers and consumers have stopped.
   bool with_groups = true;
+  std::chrono::milliseconds transaction_wait{};  // For AwaitTransactions, if it is forced.
 };
 
 class Migration {
  public:
   Migration(client::Client& source, client::Network& network, TopicMatcher matches,
             Destination& destination, Meter& meter)
-      : source_(source),
+      : source_(source, std::move(matches), meter),
         network_(network),
-        matches_(std::move(matches)),
         destination_(destination),
         meter_(meter) {}
 
@@ -46,22 +47,32 @@ class Migration {
   absl::StatusOr<std::vector<Topic>> CutOver(const CutOverOptions& options);
 
  private:
-  absl::StatusOr<std::vector<Topic>> InspectTopics();
+  enum class Pass { kAllTopics, kChangedTopics };
+  enum class Ends { kCurrent, kWithAllKeys };
+
+  absl::Status CheckListed(const std::vector<Topic>& listed);
+  // The topics whose ends differ from their copies', and the next few of the others.
+  absl::StatusOr<std::vector<Topic>> SelectChanged(std::vector<Topic> listed);
   // Returns false if there is nothing left to follow.
-  absl::StatusOr<bool> FollowOnce();
-  // Copies the records up to the partitions' current ends, which it stores in `topics`.
-  absl::Status CopyRecords(std::vector<Topic>& topics);
+  absl::StatusOr<bool> FollowOnce(Pass pass);
+  std::chrono::milliseconds FollowInterval() const;
+  // Prepares the copies and returns their ends. Stores the source's offsets in `topics`.
+  absl::StatusOr<Positions> FindPositions(std::vector<Topic>& topics);
+  absl::Status CopyRecords(std::vector<Topic>& topics, Ends ends);
+  absl::Status CopyLastRecords(std::vector<Topic>& topics, const CutOverOptions& options);
+  absl::Status CheckRetained(const std::vector<Topic>& topics);
   absl::Status CheckNoMembers(const std::vector<Topic>& topics);
   absl::Status CheckQuiet(const std::vector<Topic>& copied, std::chrono::milliseconds period);
 
-  client::Client& source_;
+  Source source_;
   client::Network& network_;
-  const TopicMatcher matches_;
   Destination& destination_;
   Meter& meter_;
   // How far this process has copied each topic. The destination's log ends decide where to
   // continue, and these positions add the source's leader epochs.
   std::map<std::string, std::vector<Position>> copied_;
+  std::set<std::string> opened_;  // The topics of copied_ that a cut-over has opened.
+  size_t next_refreshed_ = 0;     // The index at which SelectChanged continues.
 };
 
 }  // namespace garam::backup

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cli/client/hint.h"
+#include "common/numbers.h"
 #include "common/restore.h"
 
 namespace garam::backup {
@@ -29,6 +30,16 @@ bool HasValue(const Configs& configs, const std::string& key, const std::string&
 absl::Status SourceIsActive(const std::string& message, std::string_view advice) {
   return client::ErrorWithHint(
       message, fmt::format("{} and cut over again. With --force, later changes are lost.", advice));
+}
+
+// A group that has a valid offset below `offset`.
+std::optional<std::string> GroupBelow(const Partition& partition, int64_t offset) {
+  std::map<std::string, int64_t> positions = partition.share_starts;
+  for (const auto& [id, committed] : partition.groups) positions[id] = committed.offset;
+  for (const auto& [id, position] : positions) {
+    if (position >= partition.start_offset && position < offset) return id;
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -71,6 +82,15 @@ void KeepPortableConfigs(const Configs& own, const Configs& defaults, Topic& top
       topic.inherited.insert(*found);
     }
   }
+}
+
+std::optional<int64_t> TombstoneRetentionMs(const Topic& topic) {
+  Configs configs = topic.configs;
+  configs.insert(topic.inherited.begin(), topic.inherited.end());
+  int64_t retention_ms = 0;
+  const bool compacts = configs["cleanup.policy"].find("compact") != std::string::npos &&
+                        ParseNumber(configs["delete.retention.ms"], retention_ms);
+  return compacts ? std::optional(retention_ms) : std::nullopt;
 }
 
 Positions SavedPositions(const Manifest& manifest, const std::vector<Topic>& topics) {
@@ -205,6 +225,28 @@ absl::Status CheckUnchanged(const std::vector<Topic>& copied, const std::vector<
     }
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<std::string>> DescribeExpired(const std::vector<Topic>& topics,
+                                                         const Positions& copy_starts) {
+  std::vector<std::string> texts;
+  for (size_t t = 0; t < topics.size(); ++t) {
+    for (size_t i = 0; i < topics[t].partitions.size(); ++i) {
+      const Partition& partition = topics[t].partitions[i];
+      const int64_t start = copy_starts[t][i].offset;
+      if (start <= partition.start_offset) continue;
+      texts.push_back(fmt::format(
+          "{}-{}: the destination has deleted offsets {} to {}, which the source still has",
+          topics[t].name, i, partition.start_offset, start - 1));
+      if (const std::optional<std::string> group = GroupBelow(partition, start)) {
+        return client::ErrorWithHint(
+            fmt::format("{} and group {} has not finished", texts.back(), *group),
+            "Let the group read them or reset its offsets; or delete the copy, and migrate the "
+            "topic with --config retention.ms=-1 --config retention.bytes=-1.");
+      }
+    }
+  }
+  return texts;
 }
 
 }  // namespace garam::backup

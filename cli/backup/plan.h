@@ -28,6 +28,9 @@ std::string RestoreIdIn(const Configs& configs);
 // Sets the topic's `configs` and `inherited` to the values that make sense in another cluster.
 void KeepPortableConfigs(const Configs& own, const Configs& defaults, Topic& topic);
 
+// For how long the source keeps the topic's tombstones, if it compacts the topic.
+std::optional<int64_t> TombstoneRetentionMs(const Topic& topic);
+
 // ---- Backup
 
 // Where the backup ends for each partition of `topics`. Offset 0 if it has no topic with that id.
@@ -67,5 +70,10 @@ absl::Status RenameTopics(const std::map<std::string, std::string>& renames,
 
 // Fails unless the source's topics, log ends and group offsets are still as they were `copied`.
 absl::Status CheckUnchanged(const std::vector<Topic>& copied, const std::vector<Topic>& now);
+
+// Describes the partitions whose copies begin later than the source's logs. Fails if a group has
+// yet to read the missing offsets.
+absl::StatusOr<std::vector<std::string>> DescribeExpired(const std::vector<Topic>& topics,
+                                                         const Positions& copy_starts);
 
 }  // namespace garam::backup

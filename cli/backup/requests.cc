@@ -85,4 +85,16 @@ absl::StatusOr<Positions> ListPositions(client::Client& client, const std::vecto
   return positions;
 }
 
+std::optional<client::TopicPartition> FirstBelow(const std::vector<Topic>& topics,
+                                                 const Positions& positions,
+                                                 const Positions& limits) {
+  for (size_t t = 0; t < topics.size(); ++t) {
+    for (size_t i = 0; i < positions[t].size(); ++i) {
+      if (positions[t][i].offset >= limits[t][i].offset) continue;
+      return client::TopicPartition{topics[t].name, static_cast<int32_t>(i)};
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace garam::backup

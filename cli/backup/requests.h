@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,5 +34,10 @@ absl::StatusOr<std::map<std::string, TopicConfigs>> DescribeTopicConfigs(
 absl::StatusOr<Positions> ListPositions(
     client::Client& client, const std::vector<Topic>& topics, int64_t time,
     client::Isolation isolation = client::Isolation::kReadUncommitted);
+
+// The first partition of `topics` whose offset in `positions` is lower than in `limits`.
+std::optional<client::TopicPartition> FirstBelow(const std::vector<Topic>& topics,
+                                                 const Positions& positions,
+                                                 const Positions& limits);
 
 }  // namespace garam::backup

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -19,6 +20,20 @@ struct Selected {
   std::map<size_t, size_t> indexes;  // From the index in the manifest to the index in `topics`.
 };
 
+// A restore may skip an unfinished topic only if no finished run had a topic of that name.
+absl::Status CheckNeverSaved(const Manifest& manifest, const std::string& name) {
+  const auto earlier = std::find_if(
+      manifest.topics.rbegin(), manifest.topics.rend(),
+      [&](const Topic& topic) { return topic.saved_ms > 0 && SourceNameOf(topic.name) == name; });
+  if (earlier == manifest.topics.rend()) return absl::OkStatus();
+  return client::ErrorWithHint(
+      fmt::format("topic {} was truncated or created again, and no backup has finished since",
+                  name),
+      fmt::format("Finish the backup, add --allow-incomplete, or leave the topic out with --topic. "
+                  "`--topic {0} --rename {0}={1}` restores its earlier records.",
+                  earlier->name, name));
+}
+
 absl::StatusOr<Selected> SelectTopics(const Manifest& manifest, const RestoreOptions& options,
                                       Meter& meter) {
   Selected selected;
@@ -26,6 +41,9 @@ absl::StatusOr<Selected> SelectTopics(const Manifest& manifest, const RestoreOpt
     const Topic& topic = manifest.topics[i];
     if (!options.matches(topic.name)) continue;
     if (topic.saved_ms == 0 && !options.allows_incomplete) {
+      const auto takes_its_name = [&](const auto& rename) { return rename.second == topic.name; };
+      if (std::ranges::none_of(options.renames, takes_its_name))
+        RETURN_IF_ERROR(CheckNeverSaved(manifest, topic.name));
       meter.Warn(
           fmt::format("skipping topic {}, whose first backup has not finished; "
                       "--allow-incomplete restores the part that was saved",
@@ -45,32 +63,6 @@ absl::StatusOr<Selected> SelectTopics(const Manifest& manifest, const RestoreOpt
   return selected;
 }
 
-// Warns once for each topic whose restored records are older than its retention time.
-class ExpiryCheck {
- public:
-  ExpiryCheck(const std::vector<Topic>& topics, const Destination& destination, int64_t now_ms)
-      : topics_(topics), now_ms_(now_ms) {
-    for (const Topic& topic : topics) retention_ms_.push_back(destination.RetentionMs(topic));
-  }
-
-  void Check(const Chunk& chunk, Meter& meter) {
-    std::optional<int64_t>& retention_ms = retention_ms_[chunk.topic];
-    if (!retention_ms || chunk.batches.empty()) return;
-    const int64_t timestamp_ms = RecordBatchView(chunk.batches.data()).max_timestamp_ms();
-    if (timestamp_ms < 0 || timestamp_ms >= now_ms_ - *retention_ms) return;
-    meter.Warn(fmt::format(
-        "topic {} has records that are older than its retention.ms={}, so the cluster will delete "
-        "them; to keep them, delete the topic and restore it with --config retention.ms=-1",
-        topics_[chunk.topic].name, *retention_ms));
-    retention_ms.reset();
-  }
-
- private:
-  const std::vector<Topic>& topics_;
-  const int64_t now_ms_;
-  std::vector<std::optional<int64_t>> retention_ms_;
-};
-
 }  // namespace
 
 absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destination& destination,
@@ -85,7 +77,6 @@ absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destin
   }
   ASSIGN_OR_RETURN(Positions positions, destination.Prepare(topics));
   meter.Expect(topics, positions);
-  ExpiryCheck expiry(topics, destination, options.now_ms);
   std::set<std::pair<size_t, int32_t>> past_until;
   const auto is_wanted = [&](const Chunk& chunk) {
     const auto index = selected.indexes.find(chunk.topic);
@@ -101,7 +92,6 @@ absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destin
                        CutChunk(chunk, position.offset, destination.options().until_ms));
       if (is_last) past_until.insert({chunk.topic, chunk.partition});
       position.offset = chunk.to;
-      expiry.Check(chunk, meter);
       meter.Add(chunk);
       return write(chunk);
     });

@@ -26,7 +26,6 @@ struct RestoreOptions {
   std::map<std::string, std::string> renames{};
   bool with_groups = true;
   bool allows_incomplete = false;  // Also restore topics whose first backup has not finished.
-  int64_t now_ms = 0;              // The wall time.
 };
 
 // Returns the restored topics, with their new names.

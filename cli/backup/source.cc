@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "cli/backup/plan.h"
@@ -19,7 +20,7 @@ namespace {
 absl::StatusOr<std::vector<client::GroupListing>> ListEveryGroup(client::Client& client) {
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;
-  request.topics->push_back({{}, "__consumer_offsets"});
+  request.topics->push_back({{}, client::kGroupOffsetsTopic});
   const auto has_leaders = [](const kafka::MetadataResponse& response) {
     for (const auto& topic : response.topics) {
       if (std::ranges::any_of(topic.partitions, [](const auto& p) { return p.leader_id < 0; })) {
@@ -42,13 +43,16 @@ auto* FindByName(Topics& topics, const std::string& name) {
   return found != topics.end() && found->name == name ? &*found : nullptr;
 }
 
-}  // namespace
-
-absl::StatusOr<std::vector<Topic>> DescribeSourceTopics(client::Client& client,
-                                                        const TopicMatcher& matches, Meter& meter) {
-  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(nullptr));
+absl::StatusOr<std::vector<Topic>> ListMatchingTopics(client::Client& client,
+                                                      const TopicMatcher& matches) {
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.topics.reset();
+  ASSIGN_OR_RETURN(const auto metadata,
+                   client.Send<kafka::MetadataResponse>(client::Target::Controller(), request));
   std::vector<Topic> listed;
   for (const auto& each : metadata.topics) {
+    if (!each.name) return client::IncompleteResponse();
     if (each.is_internal || !matches(*each.name)) continue;
     if (each.partitions.empty()) {
       return ErrorAbout(*each.name, client::KafkaError(kafka::ErrorCode::kLeaderNotAvailable));
@@ -65,62 +69,53 @@ absl::StatusOr<std::vector<Topic>> DescribeSourceTopics(client::Client& client,
     topic.replicas = std::max(static_cast<int32_t>(replicas), 1);
   }
   std::ranges::sort(listed, {}, &Topic::name);
-  ASSIGN_OR_RETURN(const auto configs, DescribeTopicConfigs(client, listed));
-  std::vector<Topic> topics;
-  for (Topic& topic : listed) {
-    const auto found = configs.find(topic.name);
-    if (found == configs.end()) {
-      return ErrorAbout(topic.name, client::KafkaError(kafka::ErrorCode::kUnknownTopicOrPartition));
-    }
-    if (!RestoreIdIn(found->second.own).empty()) {
-      meter.Warn(fmt::format("skipping topic {}, which is being restored", topic.name));
-      continue;
-    }
-    KeepPortableConfigs(found->second.own, found->second.defaults, topic);
-    topics.push_back(std::move(topic));
-  }
-  return topics;
+  return listed;
 }
 
-absl::Status ReadGroupOffsets(client::Client& client, std::vector<Topic>& topics) {
+absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListing& group,
+                                std::vector<Topic>& topics) {
+  const bool is_share = group.type == "Share";
+  const absl::StatusOr<client::CommittedOffsets> offsets =
+      is_share ? client::ListShareOffsets(client, group.id)
+               : client::FetchOffsets(client, group.id);
+  if (!offsets.ok()) return ErrorAbout("group " + group.id, offsets.status());
+  for (const auto& [where, committed] : *offsets) {
+    Topic* const topic = FindByName(topics, where.topic);
+    const auto index = static_cast<size_t>(where.partition);
+    if (topic == nullptr || index >= topic->partitions.size()) continue;
+    Partition& partition = topic->partitions[index];
+    if (is_share) {
+      topic->share_groups.try_emplace(group.id);
+      if (committed.offset >= 0) partition.share_starts[group.id] = committed.offset;
+    } else {
+      partition.groups[group.id] = {committed.offset, committed.metadata};
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadGroupOffsets(client::Client& client, const std::vector<Topic>& earlier,
+                              std::vector<Topic>& topics) {
+  std::map<std::string, std::string> unlisted_types;
+  for (const std::string& id : GroupsOf(earlier)) unlisted_types[id] = "Consumer";
+  for (const Topic& topic : earlier) {
+    for (const auto& [id, configs] : topic.share_groups) unlisted_types[id] = "Share";
+  }
   ASSIGN_OR_RETURN(const auto groups, ListEveryGroup(client));
   for (const client::GroupListing& group : groups) {
-    const bool is_share = group.type == "Share";
-    const absl::StatusOr<client::CommittedOffsets> offsets =
-        is_share ? client::ListShareOffsets(client, group.id)
-                 : client::FetchOffsets(client, group.id);
-    if (!offsets.ok()) return ErrorAbout("group " + group.id, offsets.status());
-    for (const auto& [where, committed] : *offsets) {
-      Topic* const topic = FindByName(topics, where.topic);
-      const auto index = static_cast<size_t>(where.partition);
-      if (topic == nullptr || index >= topic->partitions.size()) continue;
-      Partition& partition = topic->partitions[index];
-      if (is_share) {
-        topic->share_groups.try_emplace(group.id);
-        if (committed.offset >= 0) partition.share_starts[group.id] = committed.offset;
-      } else {
-        partition.groups[group.id] = {committed.offset, committed.metadata};
-      }
-    }
+    RETURN_IF_ERROR(ReadOffsetsOfGroup(client, group, topics));
+    unlisted_types.erase(group.id);
+  }
+  // A user who may not describe __consumer_offsets cannot see that a coordinator is missing. Other
+  // errors mean that the group is deleted or hidden.
+  for (const auto& [id, type] : unlisted_types) {
+    absl::Status status = ReadOffsetsOfGroup(client, {id, type, ""}, topics);
+    if (kafka::IsRetriable(client::CodeOf(status))) return status;
   }
   return absl::OkStatus();
 }
 
-absl::Status ReadLogOffsets(client::Client& client, client::Isolation isolation,
-                            std::vector<Topic>& topics) {
-  ASSIGN_OR_RETURN(const Positions starts, ListPositions(client, topics, client::kEarliest));
-  ASSIGN_OR_RETURN(const Positions ends, ListPositions(client, topics, client::kLatest, isolation));
-  for (size_t topic = 0; topic < topics.size(); ++topic) {
-    for (size_t i = 0; i < topics[topic].partitions.size(); ++i) {
-      Partition& partition = topics[topic].partitions[i];
-      partition.start_offset = starts[topic][i].offset;
-      partition.end.offset = std::max(ends[topic][i].offset, partition.start_offset);
-    }
-  }
-  return absl::OkStatus();
-}
-
-absl::StatusOr<std::vector<std::string>> FindActiveGroups(client::Client& client,
+absl::StatusOr<std::vector<std::string>> ListActiveGroups(client::Client& client,
                                                           const std::vector<Topic>& topics) {
   const std::set<std::string> with_offsets = GroupsOf(topics);
   const auto reads_topics = [&](const client::GroupMember& member) {
@@ -141,6 +136,107 @@ absl::StatusOr<std::vector<std::string>> FindActiveGroups(client::Client& client
       active.push_back(listing.id);
     }
   }
+  return active;
+}
+
+}  // namespace
+
+absl::Status Source::ConfirmMetadata() {
+  if (freshness_ == Freshness::kMayBeStale || !may_describe_cluster_) return absl::OkStatus();
+  absl::Status status = client::AwaitCurrentMetadata(client_);
+  if (status.ok() || client::IsAuthenticationError(status)) return status;
+  if (client::CodeOf(status) != kafka::ErrorCode::kClusterAuthorizationFailed) {
+    return ErrorAbout("no controller confirms that the source's topics are up to date", status);
+  }
+  may_describe_cluster_ = false;
+  meter_.Warn("cannot check that the source has a controller: that needs Describe on the cluster");
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<Topic>> Source::ListTopics() {
+  RETURN_IF_ERROR(ConfirmMetadata());
+  return ListMatchingTopics(client_, matches_);
+}
+
+absl::Status Source::ReadConfigs(std::vector<Topic>& topics) {
+  ASSIGN_OR_RETURN(const auto configs, DescribeTopicConfigs(client_, topics));
+  for (Topic& topic : std::exchange(topics, {})) {
+    const auto found = configs.find(topic.name);
+    if (found == configs.end()) {
+      return ErrorAbout(topic.name, client::KafkaError(kafka::ErrorCode::kUnknownTopicOrPartition));
+    }
+    if (!RestoreIdIn(found->second.own).empty()) {
+      meter_.Warn(fmt::format("skipping topic {}, which is being restored", topic.name));
+      continue;
+    }
+    KeepPortableConfigs(found->second.own, found->second.defaults, topic);
+    topics.push_back(std::move(topic));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<Topic>> Source::DescribeWithGroups(const std::vector<Topic>& earlier) {
+  std::vector<Topic> with_groups;
+  const auto read = [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(with_groups, ListTopics());
+    return ReadGroupOffsets(client_, earlier, with_groups);
+  };
+  RETURN_IF_ERROR(ReadFromCoordinators(read));
+  // The offsets may depend on output in a topic or partition that was created in the meantime.
+  ASSIGN_OR_RETURN(std::vector<Topic> topics, ListTopics());
+  for (Topic& topic : topics) {
+    Topic* const before = FindByName(with_groups, topic.name);
+    if (before == nullptr || before->id != topic.id) continue;
+    before->partitions.resize(topic.partitions.size());
+    topic.partitions = std::move(before->partitions);
+    topic.share_groups = std::move(before->share_groups);
+  }
+  RETURN_IF_ERROR(ReadConfigs(topics));
+  return topics;
+}
+
+absl::Status Source::ReadLogOffsets(client::Isolation isolation, std::vector<Topic>& topics) {
+  Positions starts;
+  Positions ends;
+  const auto read = [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(starts, ListPositions(client_, topics, client::kEarliest));
+    ASSIGN_OR_RETURN(ends, ListPositions(client_, topics, client::kLatest, isolation));
+    return absl::OkStatus();
+  };
+  RETURN_IF_ERROR(ReadFromLeaders(topics, read));
+  for (size_t topic = 0; topic < topics.size(); ++topic) {
+    for (size_t i = 0; i < topics[topic].partitions.size(); ++i) {
+      Partition& partition = topics[topic].partitions[i];
+      partition.start_offset = starts[topic][i].offset;
+      partition.end.offset = std::max(ends[topic][i].offset, partition.start_offset);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Source::ReadFromLeaders(const std::vector<Topic>& topics,
+                                     client::RepeatableRead read) {
+  if (freshness_ == Freshness::kMayBeStale) return read();
+  std::set<client::TopicPartition> partitions;
+  for (const Topic& topic : topics) {
+    for (int32_t i = 0; i < std::ssize(topic.partitions); ++i) partitions.insert({topic.name, i});
+  }
+  return client::ReadFromLeaders(client_, partitions, read);
+}
+
+absl::Status Source::ReadFromCoordinators(client::RepeatableRead read) {
+  return freshness_ == Freshness::kMayBeStale ? read()
+                                              : client::ReadFromCoordinators(client_, read);
+}
+
+absl::StatusOr<std::vector<std::string>> Source::FindActiveGroups(
+    const std::vector<Topic>& topics) {
+  std::vector<std::string> active;
+  const auto read = [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(active, ListActiveGroups(client_, topics));
+    return absl::OkStatus();
+  };
+  RETURN_IF_ERROR(ReadFromCoordinators(read));
   return active;
 }
 

@@ -1,6 +1,7 @@
-// Describes the topics and groups of a running cluster, Garam or Apache Kafka.
+// Describes the topics and groups of a running cluster, Garam or Apache Kafka. It fails rather than
+// return the state of a read-only replica, or of a broker without a controller.
 //
-// Threads and errors are those of Client.
+// Threads and errors are those of Client. The arguments of the constructor must outlive it.
 #pragma once
 
 #include <functional>
@@ -11,28 +12,52 @@
 #include "cli/backup/meter.h"
 #include "cli/backup/topic.h"
 #include "cli/client/client.h"
+#include "cli/client/current_reads.h"
 #include "cli/client/offsets.h"
 
 namespace garam::backup {
 
 using TopicMatcher = std::function<bool(const std::string& name)>;
 
-// The matching topics with their configurations, sorted by name. Their partitions have no offsets
-// yet. Internal topics and topics that are being restored are left out.
-absl::StatusOr<std::vector<Topic>> DescribeSourceTopics(client::Client& client,
-                                                        const TopicMatcher& matches, Meter& meter);
+enum class Freshness { kCurrent, kMayBeStale };
 
-// Fills in the groups' committed offsets, and the share groups without their configurations. Call
-// it before ReadLogOffsets, so that the offsets of a read_committed consumer do not lie past the
-// ends.
-absl::Status ReadGroupOffsets(client::Client& client, std::vector<Topic>& topics);
+class Source {
+ public:
+  Source(client::Client& client, TopicMatcher matches, Meter& meter,
+         Freshness freshness = Freshness::kCurrent)
+      : client_(client), matches_(std::move(matches)), meter_(meter), freshness_(freshness) {}
 
-// Fills in the partitions' start offsets and ends.
-absl::Status ReadLogOffsets(client::Client& client, client::Isolation isolation,
-                            std::vector<Topic>& topics);
+  client::Client& client() { return client_; }
 
-// The groups that have members, and have offsets or assignments in `topics`.
-absl::StatusOr<std::vector<std::string>> FindActiveGroups(client::Client& client,
-                                                          const std::vector<Topic>& topics);
+  // The matching topics, sorted by name, without configurations and offsets. Internal topics are
+  // left out.
+  absl::StatusOr<std::vector<Topic>> ListTopics();
+
+  // Fills in the configurations, and removes the topics that are being restored.
+  absl::Status ReadConfigs(std::vector<Topic>& topics);
+
+  // Both of the above, with the groups' offsets and the share groups without their configurations.
+  // The groups of `earlier` are looked up even if no broker lists them.
+  absl::StatusOr<std::vector<Topic>> DescribeWithGroups(const std::vector<Topic>& earlier = {});
+
+  // Fills in the partitions' start offsets and ends.
+  absl::Status ReadLogOffsets(client::Isolation isolation, std::vector<Topic>& topics);
+
+  // client::ReadFromLeaders for all partitions of `topics`.
+  absl::Status ReadFromLeaders(const std::vector<Topic>& topics, client::RepeatableRead read);
+
+  // The groups that have members, and have offsets or assignments in `topics`.
+  absl::StatusOr<std::vector<std::string>> FindActiveGroups(const std::vector<Topic>& topics);
+
+ private:
+  absl::Status ConfirmMetadata();
+  absl::Status ReadFromCoordinators(client::RepeatableRead read);
+
+  client::Client& client_;
+  const TopicMatcher matches_;
+  Meter& meter_;
+  const Freshness freshness_;
+  bool may_describe_cluster_ = true;
+};
 
 }  // namespace garam::backup

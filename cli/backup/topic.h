@@ -73,7 +73,8 @@ struct Chunk {
   int64_t records = 0;
   // Whole batches in ascending order, without producer ids. They need not cover every offset.
   std::string batches{};
-  bool is_deleted = false;  // The source had deleted these offsets before they were copied.
+  bool is_deleted = false;    // The source had deleted these offsets before they were copied.
+  bool is_compacted = false;  // The source's log lacks some of these offsets. It is not stored.
 };
 
 // Receives the chunks of each partition in order. It may modify the chunk.

@@ -102,7 +102,9 @@ std::vector<TopicPartition> PartitionsOf(
 absl::StatusOr<std::vector<GroupListing>> ListAllGroups(Client& client,
                                                         const std::vector<std::string>& types,
                                                         const std::vector<std::string>& states) {
-  ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
+  // The cached brokers would lack one that has started since, and thus its groups.
+  const std::vector<std::string> no_topics;
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Metadata(&no_topics));
   kafka::ListGroupsRequest request;
   request.types_filter.assign(types.begin(), types.end());
   request.states_filter.assign(states.begin(), states.end());

@@ -28,6 +28,9 @@
 namespace garam::cli {
 namespace {
 
+// Twice the producers' default transaction.timeout.ms.
+constexpr int64_t kDefaultTransactionWaitSeconds = 120;
+
 int64_t WallTimeMs() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
@@ -51,6 +54,13 @@ absl::StatusOr<int64_t> ParseByteRate(const Options& options) {
   }
   return ErrorWithHint(fmt::format("invalid rate '{}'", *text),
                        "Use a number of bytes per second, such as 500K, 20M or 1G.");
+}
+
+absl::StatusOr<std::chrono::seconds> ParseSeconds(const Options& options, const char* name,
+                                                  int64_t default_s) {
+  const int64_t seconds = options.Number(name).value_or(default_s);
+  if (seconds >= 0) return std::chrono::seconds(std::min<int64_t>(seconds, INT32_MAX));
+  return ErrorWithHint(fmt::format("--{} is negative", name), "Use a number of seconds.");
 }
 
 absl::StatusOr<backup::Meter> MakeMeter(Session& session) {
@@ -156,10 +166,13 @@ absl::StatusOr<int> RunBackup(Session& session) {
   ASSIGN_OR_RETURN(backup::Meter meter, MakeMeter(session));
   if (session.options().Has("verify")) return VerifyBackup(session, meter);
   ASSIGN_OR_RETURN(const backup::TopicMatcher matches, MakeMatcher(session.options()));
+  backup::BackupOptions wanted{session.words().front(), matches, WallTimeMs()};
+  ASSIGN_OR_RETURN(wanted.transaction_wait, ParseSeconds(session.options(), "transaction-wait",
+                                                         kDefaultTransactionWaitSeconds));
+  if (session.options().Has("allow-stale")) wanted.freshness = backup::Freshness::kMayBeStale;
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const backup::Saved saved,
-                   backup::Backup(*client, session.invocation().network,
-                                  {session.words().front(), matches, WallTimeMs()}, meter));
+                   backup::Backup(*client, session.invocation().network, wanted, meter));
   if (saved.topics.empty() && session.options().Has("topic")) {
     return ErrorWithHint("the cluster has no matching topic",
                          "`garam topic list` lists the topics.");
@@ -194,7 +207,7 @@ absl::StatusOr<std::map<std::string, std::string>> ParseRenames(const Options& o
 absl::StatusOr<std::unique_ptr<backup::Destination>> MakeDestination(Session& session,
                                                                      backup::Meter& meter) {
   const Options& options = session.options();
-  backup::DestinationOptions wanted;
+  backup::DestinationOptions wanted{.now_ms = WallTimeMs()};
   ASSIGN_OR_RETURN(const auto changes, ParseChanges(options.Texts("config"), {}));
   for (const auto& [key, value] : changes) wanted.overrides[key] = *value;
   if (wanted.overrides.contains(kRestoreIdConfig)) {
@@ -223,8 +236,7 @@ absl::StatusOr<int> RunRestore(Session& session) {
                                       .is_selective = options.Has("topic"),
                                       .renames = renames,
                                       .with_groups = !options.Has("no-groups"),
-                                      .allows_incomplete = options.Has("allow-incomplete"),
-                                      .now_ms = WallTimeMs()};
+                                      .allows_incomplete = options.Has("allow-incomplete")};
   ASSIGN_OR_RETURN(const auto saved, backup::ReadRestoredSecurity(wanted, meter));
   std::vector<backup::Topic> topics;
   if (!options.Has("only-acls")) {
@@ -266,8 +278,7 @@ absl::StatusOr<SecurityReport> MigrateSecurity(Session& session, client::Client&
 
 absl::StatusOr<int> MigrateOnlyAcls(Session& session, client::Client& source,
                                     const backup::TopicMatcher& matches, backup::Meter& meter) {
-  ASSIGN_OR_RETURN(auto topics, backup::DescribeSourceTopics(source, matches, meter));
-  RETURN_IF_ERROR(backup::ReadGroupOffsets(source, topics));
+  ASSIGN_OR_RETURN(const auto topics, backup::Source(source, matches, meter).DescribeWithGroups());
   ASSIGN_OR_RETURN(const SecurityReport security, MigrateSecurity(session, source, topics, meter));
   return PrintAddedAcls(session, security);
 }
@@ -293,15 +304,19 @@ absl::StatusOr<int> RunMigrate(Session& session) {
   if (options.Text("from").value_or("").empty()) {
     return ErrorWithHint("--from is missing", "Name a broker of the source: --from HOST:PORT.");
   }
-  for (const char* name : {"force", "quiet-period", "no-groups", "acls"}) {
+  for (const char* name : {"force", "quiet-period", "transaction-wait", "no-groups", "acls"}) {
     if (!options.Has(name) || options.Has("cut-over")) continue;
     return ErrorWithHint(fmt::format("--{} applies only to a cut-over", name), "Add --cut-over.");
   }
   if (options.Has("only-acls") && options.Has("cut-over")) {
     return ErrorWithHint("--only-acls does not cut over", "Remove --cut-over, or use --acls.");
   }
-  const int64_t quiet_s = options.Number("quiet-period").value_or(kDefaultQuietSeconds);
-  if (quiet_s < 0) return ErrorWithHint("--quiet-period is negative", "Use a number of seconds.");
+  backup::CutOverOptions cut_over{.is_forced = options.Has("force"),
+                                  .with_groups = !options.Has("no-groups")};
+  ASSIGN_OR_RETURN(cut_over.quiet_period,
+                   ParseSeconds(options, "quiet-period", kDefaultQuietSeconds));
+  ASSIGN_OR_RETURN(cut_over.transaction_wait,
+                   ParseSeconds(options, "transaction-wait", kDefaultTransactionWaitSeconds));
   ASSIGN_OR_RETURN(backup::Meter meter, MakeMeter(session));
   ASSIGN_OR_RETURN(const backup::TopicMatcher matches, MakeMatcher(options));
   ASSIGN_OR_RETURN(const auto source, ConnectToSource(session));
@@ -314,9 +329,7 @@ absl::StatusOr<int> RunMigrate(Session& session) {
     WarnOfMissingPasswords(*client, SourceUsers(*source, meter), meter);
     return FollowSource(session, migration, meter);
   }
-  ASSIGN_OR_RETURN(const auto topics,
-                   migration.CutOver({std::chrono::seconds(quiet_s), options.Has("force"),
-                                      !options.Has("no-groups")}));
+  ASSIGN_OR_RETURN(const auto topics, migration.CutOver(cut_over));
   ASSIGN_OR_RETURN(const SecurityReport security, MigrateSecurity(session, *source, topics, meter));
   PrintCopied(session, "Migrated", topics, meter.progress(), security);
   return 0;
@@ -349,6 +362,11 @@ constexpr Option kCopyReplicasOption = {
 constexpr Option kCopyNoGroupsOption = {
     .name = "no-groups",
     .help = "Do not set the offsets of groups, nor the configurations of share groups."};
+constexpr Option kCopyTransactionWaitOption = {
+    .name = "transaction-wait",
+    .help = "How long to wait for a transaction that hides committed records; default: 120.",
+    .type = Option::Type::kInteger,
+    .value = "SECONDS"};
 constexpr Option kCopyAclsOption = {.name = "acls", .help = "Also add the source's ACLs."};
 constexpr Option kCopyOnlyAclsOption = {.name = "only-acls",
                                         .help = "Add the source's ACLs, and copy nothing else."};
@@ -356,6 +374,9 @@ constexpr Option kCopyOnlyAclsOption = {.name = "only-acls",
 constexpr Option kBackupOptions[] = {
     kCopyTopicOption,
     kCopyRateOption,
+    kCopyTransactionWaitOption,
+    {.name = "allow-stale",
+     .help = "Save what a cluster without a majority still has, to a new DIR."},
     {.name = "verify", .help = "Check the backup in DIR and list its topics; needs no cluster."},
 };
 constexpr Option kRestoreOptions[] = {
@@ -397,6 +418,7 @@ constexpr Option kMigrateOptions[] = {
      .type = Option::Type::kInteger,
      .value = "SECONDS"},
     {.name = "force", .help = "Cut over even if producers or consumers still use the source."},
+    kCopyTransactionWaitOption,
     kCopyNoGroupsOption,
     kCopyAclsOption,
     kCopyOnlyAclsOption,

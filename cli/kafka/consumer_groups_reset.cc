@@ -106,7 +106,7 @@ absl::StatusOr<Offsets> PlanResets(client::Client& client, const OffsetResets& r
   const auto existing = ReadPartitions(client, std::vector(topics.begin(), topics.end()));
   if (!existing.ok()) return AsExecutionException(existing.status());
   RETURN_IF_ERROR(CheckPartitionsExist(resets, *existing));
-  const auto known = ReadKnownOffsets(client, resets, committed);
+  const auto known = ReadCurrentOffsets(client, resets, committed);
   if (!known.ok()) return AsExecutionException(known.status());
   Offsets offsets;
   for (const auto& [partition, reset] : resets) {

@@ -193,7 +193,7 @@ class ApplicationReset {
          << ")\n";
     ASSIGN_OR_RETURN(const OffsetResets resets, InputResets(partitions));
     ASSIGN_OR_RETURN(const auto committed, client::FetchOffsets(client_, group_));
-    ASSIGN_OR_RETURN(const auto known, ReadKnownOffsets(client_, resets, committed));
+    ASSIGN_OR_RETURN(const auto known, ReadCurrentOffsets(client_, resets, committed));
     for (const auto& [each, reset] : resets) offsets[each] = PlanInput(each, reset, known.at(each));
     for (const auto& [each, offset] : offsets) {
       out_ << fmt::format("Topic: {} Partition: {} Offset: {}\n", each.topic, each.partition,
@@ -215,9 +215,9 @@ class ApplicationReset {
                           fmt::join(intermediates_, ", "));
     }
     const std::set<TopicPartition> inputs = PartitionsOf(inputs_, "input", "Topic: ");
-    std::vector<TopicPartition> to_end;
+    OffsetResets to_end;
     for (const TopicPartition& each : PartitionsOf(intermediates_, "intermediate", "Topic:")) {
-      if (!inputs.contains(each)) to_end.push_back(each);
+      if (!inputs.contains(each)) to_end[each].to = OffsetReset::To::kLatest;
     }
     if (inputs.empty() && to_end.empty()) return absl::OkStatus();
     ASSIGN_OR_RETURN(NewOffsets offsets, PlanInputs(inputs));
@@ -225,8 +225,9 @@ class ApplicationReset {
       out_ << "Following intermediate topics offsets will be reset to end (for consumer group "
            << group_ << ")\n";
     }
-    for (const auto& [each, end] : client::ListOffsets(client_, to_end, client::kLatest)) {
-      ASSIGN_OR_RETURN(offsets[each], end);
+    ASSIGN_OR_RETURN(const auto ends, ReadCurrentOffsets(client_, to_end, {}));
+    for (const auto& [each, known] : ends) {
+      offsets[each] = known.end;
       out_ << "Topic: " << each.topic << "\n";
     }
     if (!is_dry_run_) RETURN_IF_ERROR(client::CommitOffsets(client_, group_, offsets));

@@ -15,8 +15,10 @@
 #include "broker/gateway/handlers/each_partition.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/partition_calls.h"
+#include "common/marker_placeholder.h"
 #include "common/partial_responses.h"
 #include "common/restore.h"
+#include "common/transaction_marker.h"
 #include "proto/kafka/restore_records.h"
 
 namespace garam {
@@ -25,6 +27,14 @@ namespace {
 using kafka::RestoreRecordsRequest;
 using kafka::RestoreRecordsResponse;
 using StatusDone = absl::AnyInvocable<void(absl::Status) &&>;
+
+// A marker without a producer ends no transaction, but retention counts its time as in the source.
+Bytes MarkerFor(const RecordBatchView& placeholder) {
+  std::string marker(
+      EncodeMarker({.result = TransactionResult::kCommit}, placeholder.max_timestamp_ms()).view());
+  PatchRecordBatch(marker.data(), placeholder.base_offset(), placeholder.leader_epoch());
+  return Bytes::Take(std::move(marker));
+}
 
 // Appends `batches` and then advances the log start offset. Runs on the partition's shard. The
 // result is the error of the earliest batch that failed, because that error causes the later ones.
@@ -96,7 +106,7 @@ class RestoreOperation : public std::enable_shared_from_this<RestoreOperation> {
   // Runs on the pool.
   absl::StatusOr<std::vector<Bytes>> SplitAndValidate(const Bytes& records) {
     std::vector<Bytes> batches;
-    for (size_t at = 0; at < records.size() && !is_cancelled_; at += batches.back().size()) {
+    for (size_t at = 0; at < records.size() && !is_cancelled_;) {
       if (++batch_count_ > kRestoreBatchesMax) {
         return InvalidRequest(
             absl::StrCat("the request has more than ", kRestoreBatchesMax, " batches"));
@@ -107,7 +117,9 @@ class RestoreOperation : public std::enable_shared_from_this<RestoreOperation> {
           RecordBatchView(batches.back().data()).next_offset() != batch.base_offset()) {
         return MakeError(Errc::kInvalidRecord, "the offsets of the batches are not consecutive");
       }
-      batches.push_back(records.Slice(at, batch.size_bytes()));
+      batches.push_back(IsMarkerPlaceholder(batch) ? MarkerFor(batch)
+                                                   : records.Slice(at, batch.size_bytes()));
+      at += batch.size_bytes();
     }
     return batches;
   }

@@ -44,4 +44,5 @@ garam_test(commands_test TOOLS
           garam/acl_test.cc garam/few_rights_test.cc garam/security_test.cc garam/user_test.cc kafka/acls_test.cc
           backup/acl_plan_test.cc backup/batches_test.cc backup/directory_test.cc backup/plan_test.cc
           backup/share_groups_test.cc garam/share_group_test.cc client/share_consumer_test.cc
+          client/current_reads_test.cc
   DEPS garam_backup garam_kafka_commands garam_own_commands garam_share_consumer)

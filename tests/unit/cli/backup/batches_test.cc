@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "cli/backup/log_sample.h"
+#include "common/marker_placeholder.h"
 #include "common/record_cursor.h"
 #include "common/restore.h"
 #include "common/testing/status_matchers.h"
@@ -118,6 +120,48 @@ TEST(CommittedChunkTest, RejectsDamagedBatchesAndOldFormats) {
   EXPECT_THAT(CommittedChunk(batch, {}, 9, position), FailsWith(Errc::kCorruptRecord));
   batch[16] = 1;
   EXPECT_THAT(CommittedChunk(batch, {}, 9, position), FailsWith(Errc::kInvalidRecord));
+}
+
+Chunk ChunkOfFetch(const std::string& fetched, int64_t end = 100) {
+  Position position;
+  return *CommittedChunk(fetched, {{7, 0}}, end, position);
+}
+
+TEST(CommittedChunkTest, KeepsTheTimeOfAMarkerAlsoWhenTheChunkIsCut) {
+  const std::string marker = MarkerOf(7, 1);
+  Chunk chunk = ChunkOfFetch(InTransaction(7, 0) + marker);
+  ASSERT_THAT(CutChunk(chunk, 1, 0), IsOk());
+  EXPECT_EQ(chunk.batches,
+            MarkerPlaceholder(Offset(1), RecordBatchView(marker.data()).max_timestamp_ms()));
+}
+
+TEST(CommittedChunkTest, TellsCompactionFromAbortedRecords) {
+  EXPECT_FALSE(ChunkOfFetch(InTransaction(7, 0) + MarkerOf(7, 1)).is_compacted);
+  EXPECT_TRUE(ChunkOfFetch(RecordsAt(0, {0, 2}).String()).is_compacted);
+  EXPECT_TRUE(ChunkOfFetch(RecordsAt(1, {0}).String()).is_compacted);
+  EXPECT_TRUE(ChunkOfFetch(RecordsAt(9, {0}).String(), /*end=*/5).is_compacted);
+}
+
+TEST(EndOfUndecidedTest, AcceptsOnlyTheOpenTransactionsOfTheProducers) {
+  const std::string open = InTransaction(7, 0) + InTransaction(8, 1);
+  EXPECT_EQ(EndOfUndecided(open + open.substr(0, 30), {7, 8}), 2);
+  EXPECT_EQ(EndOfUndecided(open, {7}), std::nullopt);
+  EXPECT_EQ(EndOfUndecided(open + MarkerOf(8, 2), {7, 8}), std::nullopt);
+  EXPECT_EQ(EndOfUndecided(open + OfProducer(8, 2, 0), {7, 8}), std::nullopt);
+}
+
+TEST(LogSampleTest, AllowsCompactedRecordsButNoDifferentOrAbortedOnes) {
+  const auto sample = [](const std::string& fetched) {
+    LogSample made;
+    EXPECT_THAT(made.Add(ChunkOfFetch(fetched)), IsOk());
+    return made;
+  };
+  BatchBuilder builder = RecordsAt(0, {0, 1});
+  const LogSample copy = sample(builder.String());
+  EXPECT_TRUE(copy.Matches(sample(RecordsAt(1, {0}).String())));
+  EXPECT_FALSE(copy.Matches(sample(InTransaction(7, 0) + RecordsAt(1, {0}).String())));
+  builder.records[1].value = "other";
+  EXPECT_FALSE(copy.Matches(sample(builder.String())));
 }
 
 TEST(CutChunkTest, EndsAtTheFirstLaterRecordAndResumesThere) {

@@ -1,0 +1,166 @@
+#include "cli/backup/cut.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "cli/backup/batches.h"
+#include "cli/backup/fetcher.h"
+#include "cli/backup/requests.h"
+#include "cli/client/hint.h"
+#include "proto/kafka/fetch.h"
+#include "proto/kafka/list_transactions.h"
+
+namespace garam::backup {
+namespace {
+
+// The offsets of a partition that an open transaction keeps from read_committed fetches.
+struct UnstableRange {
+  Uuid topic_id{};
+  int64_t from = 0;
+  int64_t to = 0;
+};
+using UnstableRanges = std::map<client::TopicPartition, UnstableRange>;
+
+// Shortens and removes the ranges as the last stable offsets advance.
+absl::Status AwaitStable(client::Client& client, client::Network& network, client::Time deadline,
+                         UnstableRanges& ranges) {
+  constexpr std::chrono::milliseconds kPollInterval{200};
+  while (!ranges.empty()) {
+    std::vector<client::TopicPartition> partitions;
+    for (const auto& [each, range] : ranges) partitions.push_back(each);
+    for (const auto& [each, stable] : client::ListOffsets(client, partitions, client::kLatest,
+                                                          client::Isolation::kReadCommitted)) {
+      if (!stable.ok()) return ErrorAbout(each.ToString(), stable.status());
+      ranges.at(each).from = *stable;
+      if (*stable >= ranges.at(each).to) ranges.erase(each);
+    }
+    if (ranges.empty() || network.Now() >= deadline) break;
+    network.Pause(kPollInterval);
+  }
+  return absl::OkStatus();
+}
+
+// The producers whose transactions are known to be undecided. The caller waits for all others, so
+// an error or an ACL that hides a transaction only costs time.
+std::set<int64_t> ListUndecidedProducers(client::Client& client) {
+  std::set<int64_t> producers;
+  const auto cluster = client.Cluster();
+  if (!cluster.ok()) return producers;
+  kafka::ListTransactionsRequest request;
+  request.state_filters.emplace_back("Ongoing");
+  for (const auto& broker : cluster->brokers) {
+    const auto response =
+        client.Send<kafka::ListTransactionsResponse>(client::Target::Node(broker.node_id), request);
+    if (!response.ok()) break;
+    for (const auto& state : response->transaction_states) producers.insert(state.producer_id);
+  }
+  return producers;
+}
+
+// Whether the log is known to hold only undecided records from `range.from` on. It reads to the
+// current end, because a producer may have committed since `range.to` and begun again.
+bool HoldsOnlyUndecided(client::Client& client, const client::TopicPartition& partition,
+                        const UnstableRange& range, const std::set<int64_t>& undecided) {
+  kafka::FetchRequest request;
+  request.topics.push_back({partition.topic, range.topic_id, {}});
+  auto& wanted = request.topics.back().partitions.emplace_back();
+  wanted.partition = partition.partition;
+  wanted.fetch_offset = range.from;
+  wanted.partition_max_bytes = 1 << 20;
+  std::optional<int64_t> end;
+  while (!end || wanted.fetch_offset < *end) {
+    const auto response = client.Send<kafka::FetchResponse>(
+        client::Target::Leader(partition.topic, partition.partition), request);
+    if (!response.ok() || response->responses.empty() ||
+        !client::FirstError(response->responses[0].partitions).ok()) {
+      return false;
+    }
+    const auto& fetched = response->responses[0].partitions[0];
+    if (!fetched.records) return false;
+    if (!end) end = std::max(fetched.high_watermark, range.to);
+    const std::optional<int64_t> next = EndOfUndecided(fetched.records->Joined().view(), undecided);
+    if (!next || *next <= wanted.fetch_offset) return false;
+    wanted.fetch_offset = *next;
+  }
+  return true;
+}
+
+absl::Status CheckEndsHaveNotFallen(const Positions& before, const std::vector<Topic>& topics) {
+  const std::optional<client::TopicPartition> fallen = FirstBelow(topics, EndsOf(topics), before);
+  if (!fallen) return absl::OkStatus();
+  return client::ErrorWithHint(
+      fmt::format("{}: the log was truncated while it was being copied", fallen->ToString()),
+      "Run the command again.");
+}
+
+}  // namespace
+
+absl::StatusOr<std::optional<client::TopicPartition>> AwaitTransactions(
+    Source& source, client::Network& network, std::vector<Topic> topics,
+    std::chrono::milliseconds wait) {
+  constexpr std::chrono::milliseconds kShortTransaction{400};
+  client::Client& client = source.client();
+  RETURN_IF_ERROR(source.ReadLogOffsets(client::Isolation::kReadUncommitted, topics));
+  UnstableRanges ranges;
+  for (const Topic& topic : topics) {
+    for (size_t i = 0; i < topic.partitions.size(); ++i) {
+      const Partition& partition = topic.partitions[i];
+      if (partition.start_offset == partition.end.offset) continue;
+      ranges[{topic.name, static_cast<int32_t>(i)}] = {topic.id, 0, partition.end.offset};
+    }
+  }
+  const client::Time begin = network.Now();
+  RETURN_IF_ERROR(AwaitStable(client, network, begin + std::min(wait, kShortTransaction), ranges));
+  if (!ranges.empty()) {
+    const std::set<int64_t> undecided = ListUndecidedProducers(client);
+    std::erase_if(ranges, [&](const auto& entry) {
+      return HoldsOnlyUndecided(client, entry.first, entry.second, undecided);
+    });
+    RETURN_IF_ERROR(AwaitStable(client, network, begin + wait, ranges));
+  }
+  return ranges.empty() ? std::nullopt : std::optional(ranges.begin()->first);
+}
+
+absl::Status TransactionStaysOpen(const client::TopicPartition& partition) {
+  return client::ErrorWithHint(
+      fmt::format("{} has an open transaction, so the records after it and the groups' offsets "
+                  "were not copied",
+                  partition.ToString()),
+      "Run the command again with a longer --transaction-wait. `kafka-transactions find-hanging` "
+      "finds transactions that never end.");
+}
+
+absl::Status FetchChunksWithAllKeys(Source& source, std::vector<Topic>& topics,
+                                    Positions& positions, Meter& meter, ChunkSink sink) {
+  constexpr int kPassesMax = 10;
+  for (int pass = 1;; ++pass) {
+    std::set<std::pair<size_t, size_t>> compacted;
+    RETURN_IF_ERROR(FetchChunks(source.client(), topics, positions, meter, [&](Chunk& chunk) {
+      if (chunk.is_compacted) compacted.emplace(chunk.topic, static_cast<size_t>(chunk.partition));
+      return sink(chunk);
+    }));
+    if (compacted.empty()) return absl::OkStatus();
+    // Compaction stays below the last stable offset, so the replacing records do too.
+    std::vector<Topic> later = topics;
+    RETURN_IF_ERROR(source.ReadLogOffsets(client::Isolation::kReadCommitted, later));
+    RETURN_IF_ERROR(CheckEndsHaveNotFallen(EndsOf(topics), later));
+    const auto grown = std::ranges::find_if(compacted, [&](const auto& each) {
+      const auto [t, i] = each;
+      return later[t].partitions[i].end.offset > positions[t][i].offset;
+    });
+    if (grown == compacted.end()) return absl::OkStatus();
+    if (pass == kPassesMax) {
+      return client::ErrorWithHint(
+          fmt::format("{}-{} is compacted faster than it is copied, so the copy may lack keys",
+                      topics[grown->first].name, grown->second),
+          "Raise --rate or the topic's min.compaction.lag.ms, and run the command again.");
+    }
+    topics = std::move(later);
+  }
+}
+
+}  // namespace garam::backup

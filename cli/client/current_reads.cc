@@ -1,0 +1,146 @@
+#include "cli/client/current_reads.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/client/read_only.h"
+#include "common/status.h"
+#include "proto/kafka/describe_quorum.h"
+#include "proto/kafka/describe_read_only_partitions.h"
+
+namespace garam::client {
+namespace {
+
+struct WatchedPartitions {
+  std::vector<std::string> topics;
+  absl::FunctionRef<bool(const TopicPartition&)> includes;
+};
+
+struct LeaderAndEpoch {
+  int32_t node = -1;
+  int32_t epoch = -1;
+
+  bool operator==(const LeaderAndEpoch&) const = default;
+};
+using Leaderships = std::map<TopicPartition, LeaderAndEpoch>;
+
+absl::StatusOr<Leaderships> ReadLeaderships(Client& client, const WatchedPartitions& watched) {
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(&watched.topics));
+  Leaderships leaders;
+  for (const auto& topic : metadata.topics) {
+    for (const auto& partition : topic.partitions) {
+      const TopicPartition each{*topic.name, partition.partition_index};
+      if (partition.leader_id < 0 || !watched.includes(each)) continue;
+      leaders[each] = {partition.leader_id, partition.leader_epoch};
+    }
+  }
+  return leaders;
+}
+
+absl::Status CheckNoneReadOnlyAt(Client& client, const Target& broker,
+                                 const WatchedPartitions& watched) {
+  kafka::DescribeReadOnlyPartitionsRequest request;
+  request.topics.assign(watched.topics.begin(), watched.topics.end());
+  const auto response = client.Send<kafka::DescribeReadOnlyPartitionsResponse>(broker, request);
+  if (CodeOf(response.status()) == kafka::ErrorCode::kUnsupportedVersion) return absl::OkStatus();
+  RETURN_IF_ERROR(response.status());
+  const ReadOnlyState state{.unavailable_brokers = response->unavailable_brokers};
+  for (const auto& topic : response->topics) {
+    for (const int32_t index : topic.partitions) {
+      const TopicPartition each{topic.name, index};
+      if (!watched.includes(each)) continue;
+      return KafkaError(
+          kafka::ErrorCode::kNotEnoughReplicas,
+          fmt::format("{} may be out of date, because it is {}", each.ToString(), state.Text()));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Asks the leaders themselves, because another broker may not know that they are cut off.
+absl::Status CheckNoneReadOnly(Client& client, const Leaderships& leaders,
+                               const WatchedPartitions& watched) {
+  if (leaders.empty()) return CheckNoneReadOnlyAt(client, Target::Any(), watched);
+  std::set<int32_t> asked;
+  for (const auto& [each, leader] : leaders) {
+    if (!asked.insert(leader.node).second) continue;
+    RETURN_IF_ERROR(
+        CheckNoneReadOnlyAt(client, Target::Leader(each.topic, each.partition), watched));
+  }
+  return absl::OkStatus();
+}
+
+// A partition that was read-only only between the two checks has had an election since.
+absl::Status ReadWhileLed(Client& client, const WatchedPartitions& watched, RepeatableRead read) {
+  constexpr int kAttemptsMax = 10;
+  ASSIGN_OR_RETURN(Leaderships before, ReadLeaderships(client, watched));
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    RETURN_IF_ERROR(CheckNoneReadOnly(client, before, watched));
+    RETURN_IF_ERROR(read());
+    RETURN_IF_ERROR(CheckNoneReadOnly(client, before, watched));
+    ASSIGN_OR_RETURN(Leaderships after, ReadLeaderships(client, watched));
+    if (after == before) return absl::OkStatus();
+    before = std::move(after);
+  }
+  return KafkaError(kafka::ErrorCode::kLeaderNotAvailable, "the partitions' leaders keep changing");
+}
+
+// `committed` keeps the high watermark of the first response, so later changes do not prolong the
+// wait.
+absl::Status CheckCaughtUp(const kafka::DescribeQuorumResponse& response, int32_t broker,
+                           std::optional<int64_t>& committed) {
+  RETURN_IF_ERROR(ErrorOf(response));
+  if (response.topics.empty()) return IncompleteResponse();
+  RETURN_IF_ERROR(FirstError(response.topics[0].partitions));
+  const auto& quorum = response.topics[0].partitions[0];
+  if (!committed) committed = quorum.high_watermark;
+  // A broker that has lost its disk can be listed twice.
+  std::optional<int64_t> end;
+  for (const auto* members : {&quorum.current_voters, &quorum.observers}) {
+    for (const auto& member : *members) {
+      if (member.replica_id == broker) end = std::max(end.value_or(0), member.log_end_offset);
+    }
+  }
+  if (!end || *end >= *committed) return absl::OkStatus();
+  return KafkaError(kafka::ErrorCode::kLeaderNotAvailable,
+                    fmt::format("broker {} has not caught up with the controller", broker));
+}
+
+}  // namespace
+
+absl::Status ReadFromLeaders(Client& client, const std::set<TopicPartition>& partitions,
+                             RepeatableRead read) {
+  if (partitions.empty()) return read();
+  std::vector<std::string> topics;
+  for (const TopicPartition& each : partitions) {
+    if (topics.empty() || topics.back() != each.topic) topics.push_back(each.topic);
+  }
+  const auto includes = [&](const TopicPartition& each) { return partitions.contains(each); };
+  return ReadWhileLed(client, {std::move(topics), includes}, read);
+}
+
+absl::Status ReadFromCoordinators(Client& client, RepeatableRead read) {
+  const auto includes = [](const TopicPartition& each) { return each.topic == kGroupOffsetsTopic; };
+  return ReadWhileLed(client, {{kGroupOffsetsTopic}, includes}, read);
+}
+
+absl::Status AwaitCurrentMetadata(Client& client) {
+  ASSIGN_OR_RETURN(const auto versions, client.ApiVersions(Target::Any()));
+  const auto is_garam_only = [](const auto& api) { return kafka::IsGaramOnly(api.api_key); };
+  if (std::ranges::none_of(versions.api_keys, is_garam_only)) return absl::OkStatus();
+  kafka::DescribeQuorumRequest request;
+  request.topics.push_back({"__cluster_metadata", {{0}}});
+  std::optional<int64_t> committed;
+  const auto check = [&](const kafka::DescribeQuorumResponse& response) -> absl::Status {
+    ASSIGN_OR_RETURN(const Client::Broker broker, client.BrokerOf(Target::Controller()));
+    return CheckCaughtUp(response, broker.node_id, committed);
+  };
+  return client.Send<kafka::DescribeQuorumResponse>(Target::Controller(), request, check).status();
+}
+
+}  // namespace garam::client
