@@ -77,6 +77,10 @@ absl::StatusOr<LoadedConfig> Loader::Load() {
   CheckGuards();
   RETURN_IF_ERROR(LoadNode());
   RETURN_IF_ERROR(LoadClusterConfig(settings_, sources_.machine, config_, warnings_));
+  if (config_.zookeeper) {
+    const auto& tls = config_.zookeeper->tls = ZooKeeperTlsOf(settings_, sources_.environment);
+    if (!tls.ok()) warnings_.emplace_back(tls.status().message());
+  }
   CheckUnusedProtections();
   RETURN_IF_ERROR(LoadSecurityConfig(sources_, std::move(merged.security_problems), settings_,
                                      config_, warnings_));

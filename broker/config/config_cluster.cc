@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "broker/config/config_listeners.h"
 #include "broker/config/config_option.h"
+#include "common/java_options.h"
 #include "common/status.h"
 #include "coordinator/metadata/formation_types.h"
 
@@ -21,7 +22,6 @@ constexpr char kBootstrapKey[] = "controller.quorum.bootstrap.servers";
 constexpr char kInitialKey[] = "garam.initial.controllers";
 constexpr char kProtocolMapKey[] = "listener.security.protocol.map";
 constexpr char kZooKeeperKey[] = "zookeeper.connect";
-constexpr char kZooKeeperTlsKey[] = "zookeeper.ssl.client.enable";
 constexpr uint16_t kZooKeeperPort = 2181;
 
 bool IsWildcard(const std::string& host) {
@@ -67,14 +67,6 @@ absl::StatusOr<ZooKeeperSettings> ParseZooKeeper(const std::string& text) {
   zookeeper.is_local = std::ranges::all_of(
       zookeeper.servers, [](const HostPort& server) { return IsLoopbackHost(server.host); });
   return zookeeper;
-}
-
-absl::StatusOr<std::optional<tls::Settings>> ZooKeeperTlsOf(const ConfigSettings& settings) {
-  if (!settings.Bool(kZooKeeperTlsKey)) return std::optional<tls::Settings>();
-  absl::StatusOr<tls::Settings> parsed = tls::SettingsOf(
-      [&](std::string_view key) { return settings.Lookup("zookeeper." + std::string(key)); });
-  if (!parsed.ok()) return settings.Error(kZooKeeperTlsKey, std::string(parsed.status().message()));
-  return std::optional(*std::move(parsed));
 }
 
 class ClusterLoader {
@@ -208,8 +200,6 @@ void ClusterLoader::LoadZooKeeper() {
     return;
   }
   zookeeper->several_brokers_key = KeyForSeveralBrokers();
-  zookeeper->tls = ZooKeeperTlsOf(settings_);
-  if (!zookeeper->tls.ok()) warnings_.emplace_back(zookeeper->tls.status().message());
   config_.zookeeper = *std::move(zookeeper);
 }
 
@@ -411,6 +401,21 @@ absl::StatusOr<std::map<std::string, std::string>> ProtocolMapOf(const ConfigSet
 absl::Status LoadClusterConfig(const ConfigSettings& settings, const MachineFacts& machine,
                                BrokerConfig& config, std::vector<std::string>& warnings) {
   return ClusterLoader(settings, machine, config, warnings).Load();
+}
+
+absl::StatusOr<std::optional<tls::Settings>> ZooKeeperTlsOf(const ConfigSettings& settings,
+                                                            const Variables& variables) {
+  constexpr char kKey[] = "zookeeper.ssl.client.enable";
+  if (!settings.Bool(kKey)) return std::optional<tls::Settings>();
+  absl::StatusOr<tls::Settings> parsed = tls::SettingsOf(
+      [&](std::string_view key) { return settings.Lookup("zookeeper." + std::string(key)); });
+  if (!parsed.ok()) return settings.Error(kKey, std::string(parsed.status().message()));
+  if (parsed->truststore_location.empty()) {
+    const JavaOptions java(variables, JavaProgram::kBroker);
+    parsed->truststore_location = java.TrustStore().value_or("");
+    parsed->truststore_password = java.TrustStorePassword();
+  }
+  return std::optional(*std::move(parsed));
 }
 
 }  // namespace garam

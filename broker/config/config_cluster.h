@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "broker/config/broker_config.h"
 #include "broker/config/config_sources.h"
+#include "common/variables.h"
 
 namespace garam {
 
@@ -20,5 +21,9 @@ absl::StatusOr<std::map<std::string, std::string>> ProtocolMapOf(const ConfigSet
 // `config` must already have the node's ID and role. Also sets each listener's security protocol.
 absl::Status LoadClusterConfig(const ConfigSettings& settings, const MachineFacts& machine,
                                BrokerConfig& config, std::vector<std::string>& warnings);
+
+// The value of ZooKeeperSettings::tls. The default trust store is that of the JVM options.
+absl::StatusOr<std::optional<tls::Settings>> ZooKeeperTlsOf(const ConfigSettings& settings,
+                                                            const Variables& variables);
 
 }  // namespace garam

@@ -108,6 +108,7 @@ constexpr IgnoredSetting kIgnoredJavaOptions[] = {
      "the broker contacts only the URLs in its static configuration"},
     {"-DsocksProxyHost", kNoProxy},
     {"-Dzookeeper.client.secure", kZooKeeperTlsKeys},
+    {"-Dzookeeper.ssl.", "set the broker's zookeeper.ssl.* keys"},
     {"-XX:VMOptionsFile", kNoOptionFiles},
     {"-agentpath:", kNoJmx},
     {"-javaagent:", kNoJmx},

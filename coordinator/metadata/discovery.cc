@@ -106,7 +106,8 @@ Discovered RosterDiscovery::WithoutRoster(MonoTime now) const {
   }
   return {.listed = {{options_.self.node, options_.self.control_address}},
           .proposer = options_.self.node,
-          .waiting_for = "ZooKeeper has not responded: this broker starts a cluster alone"};
+          .waiting_for = absl::StrCat("ZooKeeper is not available (", roster_.status().message(),
+                                      "): this broker starts a cluster alone")};
 }
 
 std::string ConflictIn(const Roster& roster, const std::string& cluster_id) {

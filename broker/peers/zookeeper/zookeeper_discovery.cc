@@ -67,7 +67,7 @@ class ZooKeeperDiscovery::Worker {
     });
   }
 
-  const ZooKeeperSettings settings_;
+  ZooKeeperSettings settings_;  // Used only by the worker thread.
   Executor& executor_;
   std::unique_ptr<ZooKeeperSession> session_;  // Used only by the worker thread.
 

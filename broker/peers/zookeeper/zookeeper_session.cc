@@ -25,7 +25,7 @@ namespace {
 constexpr int32_t kSessionTimeoutMs = 6000;
 // It covers the lookup of the name, which a resolver repeats after 5 s.
 constexpr Duration kConnectTimeout = Millis(6000);
-constexpr Duration kResponseTimeout = Millis(4000);
+constexpr Duration kResponseTimeout = Millis(2000);
 constexpr size_t kDataBytesMax = 512;
 constexpr size_t kResponseBytesMax = 1 << 20;  // ZooKeeper's default of jute.maxbuffer.
 constexpr int8_t kNoWatch = 0;
@@ -127,13 +127,14 @@ absl::StatusOr<std::unique_ptr<tls::SocketStream>> StartSession(
 ZooKeeperSession::~ZooKeeperSession() { Call(Operation::kCloseSession, "", "").IgnoreError(); }
 
 absl::StatusOr<std::unique_ptr<ZooKeeperSession>> ZooKeeperSession::Open(
-    const ZooKeeperSettings& settings) {
+    ZooKeeperSettings& settings) {
   if (!settings.tls.ok()) return absl::UnavailableError(settings.tls.status().message());
   std::string causes;
   bool has_known_host = false;
-  for (const HostPort& server : settings.servers) {
+  for (HostPort& server : settings.servers) {
     auto stream = StartSession(server, *settings.tls);
     if (stream.ok()) {
+      std::swap(server, settings.servers.front());
       return std::unique_ptr<ZooKeeperSession>(new ZooKeeperSession(*std::move(stream)));
     }
     has_known_host |= !absl::IsNotFound(stream.status());

@@ -25,7 +25,8 @@ class ZooKeeperSession {
   };
   enum class CreateMode { kPersistent, kEphemeral };
 
-  static absl::StatusOr<std::unique_ptr<ZooKeeperSession>> Open(const ZooKeeperSettings& settings);
+  // Moves the server that responds to the front of the list, so that the next call tries it first.
+  static absl::StatusOr<std::unique_ptr<ZooKeeperSession>> Open(ZooKeeperSettings& settings);
   // Ends the session, which deletes its ephemeral znodes.
   ~ZooKeeperSession();
 

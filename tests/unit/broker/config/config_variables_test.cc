@@ -75,6 +75,12 @@ TEST_F(ConfigVariablesTest, AListenerWithoutATrustStoreHasThatOfTheJvm) {
             "/own");
 }
 
+TEST_F(ConfigVariablesTest, ZooKeeperWithoutATrustStoreHasThatOfTheJvm) {
+  sources_.environment = {{"KAFKA_OPTS", "-Djavax.net.ssl.trustStore=/jvm"}};
+  EXPECT_EQ(*Config("zookeeper.connect=z\nzookeeper.ssl.client.enable=true").zookeeper->tls,
+            tls::Settings{.truststore_location = "/jvm"});
+}
+
 TEST_F(ConfigVariablesTest, AnInvalidValueThatKafkaDoesNotReadIsAWarning) {
   sources_.environment = {{"KAFKA_LISTENER_NAME_A_B_SSL_CLIENT_AUTH", "need"}};
   EXPECT_THAT(Warnings("listeners=A_B://:1\nlistener.security.protocol.map=A_B:SSL\n"
@@ -105,6 +111,11 @@ TEST_F(ConfigVariablesTest, AnIgnoredProtectionIsAWarningWithoutItsValue) {
 TEST_F(ConfigVariablesTest, TheWarningAboutASecuredZooKeeperGivesTheRemedy) {
   EXPECT_THAT(Warnings("zookeeper.sasl.enabled=true"),
               ElementsAre(HasSubstr("controller.quorum.voters")));
+}
+
+TEST_F(ConfigVariablesTest, AJavaOptionForZooKeepersTlsIsAWarning) {
+  sources_.environment = {{"KAFKA_OPTS", "-Dzookeeper.ssl.trustStore.location=/z"}};
+  EXPECT_THAT(Warnings(""), ElementsAre(HasSubstr("zookeeper.ssl.* keys")));
 }
 
 TEST_F(ConfigVariablesTest, ASettingThatRequestsNothingIsNoWarning) {
