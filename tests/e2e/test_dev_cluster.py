@@ -139,12 +139,11 @@ def test_ctrl_c_stops_a_cluster_in_the_foreground(dev):
                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                preexec_fn=as_from_a_terminal)
     try:
-        lines = []
-        for line in process.stdout:
-            lines.append(line)
-            if "brokers ready" in line:
-                break
-        assert any(line.startswith("broker-1  | ") for line in lines)
+        awaited = {"brokers ready", "broker-1  | "}  # Two threads print them, in either order.
+        while awaited:
+            line = process.stdout.readline()
+            assert line, awaited
+            awaited = {text for text in awaited if text not in line}
         pid = dev.pid(1)
         process.send_signal(signal.SIGINT)
         assert process.wait(30) == 0
