@@ -34,6 +34,7 @@ garam_library(garam_share
 garam_library(garam_broker
   SOURCES
     broker_core.cc broker_core_stop.cc quorum_metrics.cc cluster/cluster.cc
+    cluster/cluster_announcer.cc cluster/cluster_conflicts.cc
     cluster/broker_registration.cc cluster/change_log.cc cluster/cluster_formation.cc
     cluster/leader_tracker.cc cluster/message_router.cc cluster/metadata_host.cc cluster/node_finder.cc
     cluster/controller_answers.cc cluster/controller_client.cc cluster/data_folder.cc

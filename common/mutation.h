@@ -73,6 +73,9 @@ enum class Mutation : uint8_t {
   kRewrittenIsCleaned,     // A start ends what was open in a segment that compaction rewrote.
   kPermitPerProducer,      // A later request restores the permit that a marker has withdrawn.
   kFirstBatchOvertaken,    // A new producer's second batch is stored before its refused first one.
+  // Clusters that are formed again.
+  kFoundersIgnored,    // Nodes with the same cluster id count as one cluster.
+  kSecondClusterKept,  // Emptied voters stay in the unused cluster that they have formed.
   // Loss of a majority.
   kReadOnlyServesTail,     // A read-only replica treats its whole log as committed.
   kRecoveredTermRevealed,  // Replicas that a recovery left out learn its term.

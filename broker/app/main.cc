@@ -1,28 +1,53 @@
 // garamd: the broker.
+#include <fcntl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 #include <iostream>
 #include <string>
+#include <vector>
 
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
 #include "broker/app/broker_process.h"
 #include "broker/app/command_line.h"
 #include "broker/app/config_page.h"
 #include "broker/app/machine_facts.h"
 #include "broker/app/process_events.h"
+#include "broker/cluster/data_folder.h"
+#include "broker/cluster/restart_request.h"
 #include "broker/config/broker_config.h"
+#include "broker/config/config_option.h"
 #include "common/logging.h"
 #include "common/metrics.h"
 #include "common/sasl/scram_users.h"
 #include "common/status.h"
 #include "common/text_file.h"
 #include "common/variables.h"
+#include "storage/posix_file_system.h"
 
 namespace garam {
 namespace {
+
+// Loads the configuration with the directory that has the data at the front of log.dirs.
+absl::StatusOr<LoadedConfig> LoadWithDataDirectory(ConfigSources& sources) {
+  ASSIGN_OR_RETURN(LoadedConfig loaded, LoadBrokerConfig(sources));
+  const auto listed = loaded.config.given.find("log.dirs");
+  if (listed == loaded.config.given.end()) return loaded;
+  std::vector<std::string> directories = ConfigList(listed->second);
+  if (directories.size() < 2) return loaded;
+  storage::PosixFileSystem files;
+  ASSIGN_OR_RETURN(const std::string found,
+                   FindDataDirectory(files, directories, loaded.config.node_id));
+  if (found == directories.front()) return loaded;
+  std::iter_swap(directories.begin(), std::ranges::find(directories, found));
+  sources.sets.push_back("log.dirs=" + absl::StrJoin(directories, ","));
+  return LoadBrokerConfig(sources);
+}
 
 absl::StatusOr<LoadedConfig> Load(const CommandLine& command_line) {
   ConfigSources sources;
@@ -33,7 +58,7 @@ absl::StatusOr<LoadedConfig> Load(const CommandLine& command_line) {
   sources.environment = ProcessVariables();
   sources.sets = command_line.sets;
   sources.machine = DetectMachineFacts();
-  ASSIGN_OR_RETURN(LoadedConfig loaded, LoadBrokerConfig(sources));
+  ASSIGN_OR_RETURN(LoadedConfig loaded, LoadWithDataDirectory(sources));
   // kafka-storage format may have said who forms the cluster, and who its first users are.
   sources.meta_properties = ReadFileBytes(loaded.config.data_dir + "/meta.properties").value_or("");
   const std::string users_file = loaded.config.data_dir + "/" + sasl::kScramUsersFileName;
@@ -69,7 +94,28 @@ int Stop(BrokerProcess& process) {
   return EXIT_SUCCESS;
 }
 
-int Run(const CommandLine& command_line) {
+// Replaces the process with a new run of the program. Returns only if that is not possible.
+void Restart(const CommandLine& command_line, char** argv, const absl::Status& reason) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  // A pipe cannot be read a second time.
+  if (!command_line.file.empty() && !fs::is_regular_file(command_line.file, error)) return;
+  const fs::path program = fs::read_symlink("/proc/self/exe", error);
+  if (error) return;
+  // Libraries open sockets without this flag, and other threads are still using them.
+  for (const fs::directory_entry& entry : fs::directory_iterator("/proc/self/fd", error)) {
+    int descriptor = 0;
+    if (absl::SimpleAtoi(entry.path().filename().string(), &descriptor) &&
+        descriptor > STDERR_FILENO) {
+      fcntl(descriptor, F_SETFD, FD_CLOEXEC);
+    }
+  }
+  if (error) return;
+  LogWarn("{}; restarting", std::string(reason.message()));
+  execv(program.c_str(), argv);
+}
+
+int Run(const CommandLine& command_line, char** argv) {
   // First: the first process of a container loses a signal that nobody waits for yet.
   ProcessEvents events;
   absl::StatusOr<LoadedConfig> loaded = Load(command_line);
@@ -97,6 +143,7 @@ int Run(const CommandLine& command_line) {
         return Stop(process);
     }
   }
+  if (IsRestartRequest(status)) Restart(command_line, argv, status);
   Fail(status);
   // Nothing that is in memory may be promised or stored any more: no orderly stop.
   std::_Exit(EXIT_FAILURE);
@@ -127,5 +174,5 @@ int main(int argc, char** argv) {
     case garam::CommandLine::Action::kRun:
       break;
   }
-  return garam::Run(*command_line);
+  return garam::Run(*command_line, argv);
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "broker/replica/leaderless_report.h"
+#include "common/logging.h"
 #include "common/status.h"
 #include "coordinator/metadata/cluster_level.h"
 #include "coordinator/metadata/recovery.h"
@@ -87,6 +88,8 @@ NodeManager::Options Cluster::NodeOptions() {
                 return CheckNotFenced(*image(), peer.node, peer.incarnation);
               },
           .on_fenced = std::bind_front(&Cluster::OnFenced, this),
+          .on_announced = std::bind_front(&ClusterFormation::OnAnnounced, &formation_),
+          .is_misconfigured = [this] { return formation_.IsMisconfigured(); },
           .event_log = env_.event_log};
 }
 
@@ -101,7 +104,11 @@ ClusterFormation::Options Cluster::FormationOptions() {
           .discovery_service = env_.discovery_service,
           .self = nodes_.self(),
           .metadata_caught_up = [this] { return caught_up_once(); },
+          .has_applied_log = [this] { return HasAppliedMetadataLog(); },
+          .image = [this] { return image(); },
+          .available = [this] { return available_nodes(); },
           .on_formed = std::bind_front(&MetadataHost::Open, &metadata_),
+          .on_leaving = [this] { BeginStop(); },
           .on_fatal = env_.on_fatal};
 }
 
@@ -207,6 +214,24 @@ void Cluster::ReportMetadataReplica() {
   leaders_.leaderless().Set(config_.node_id, kMetadataGroup, report);
 }
 
+bool Cluster::HasAppliedMetadataLog() const {
+  const Replica* const replica = metadata_.replica();
+  return replica != nullptr && image()->applied_index() >= replica->core().last_index();
+}
+
+void Cluster::LogEmptiedVoters(const std::set<NodeId>& with_new_disk) {
+  const Replica* const replica = metadata_.replica();
+  if (with_new_disk.empty() || replica == nullptr || replica->core().has_live_leader() ||
+      replica->core().HasQuorumWithout(with_new_disk)) {
+    return emptied_voters_.clear();
+  }
+  if (std::exchange(emptied_voters_, with_new_disk) == with_new_disk) return;
+  LogError(
+      "no controller can be elected, because a majority of the metadata voters have new data "
+      "directories: start them with their old ones, or run `garam cluster recover --lost {}`",
+      JoinNodes(with_new_disk));
+}
+
 // The stored metadata may lack changes from the time that this broker was down. It must do without
 // them only if there is no controller, in order to serve reads and the request that recovers.
 bool Cluster::SecurityIsLoaded() const {
@@ -222,6 +247,7 @@ void Cluster::RunPeriodicChecks() {
   const std::set<NodeId> with_new_disk = metadata_.NodesWithNewDisk();
   if (!with_new_disk.empty()) router_.BroadcastNewDisks(with_new_disk);
   if (registration_.ready()) {
+    LogEmptiedVoters(with_new_disk);
     leader_tracker_.LogOutages();
     leader_tracker_.LogReadOnly(available_nodes());
   }

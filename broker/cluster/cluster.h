@@ -145,6 +145,8 @@ class Cluster {
   bool SecurityIsLoaded() const;
   void RunPeriodicChecks();
   void ReportMetadataReplica();
+  bool HasAppliedMetadataLog() const;
+  void LogEmptiedVoters(const std::set<NodeId>& with_new_disk);
   void CallNextPart(std::unique_ptr<RequestParts> parts, MonoTime deadline,
                     ControllerClient::Done done);
   std::set<NodeId> WithoutControllers(std::set<NodeId> nodes) const;
@@ -164,6 +166,7 @@ class Cluster {
 
   bool stopping_ = false;
   bool fenced_ = false;
+  std::set<NodeId> emptied_voters_;  // As last logged.
   Lifetime lifetime_;
 };
 

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,6 +17,18 @@ namespace garam {
 namespace {
 
 constexpr char kMetaProperties[] = "meta.properties";  // Kafka's name.
+constexpr char kNextIdentityFile[] = "node.identity.next";
+
+bool HasEntry(storage::FileSystem& files, const std::string& directory, std::string_view name) {
+  const absl::StatusOr<std::vector<std::string>> names = files.List(directory);
+  return names.ok() && std::ranges::count(*names, name) > 0;
+}
+
+absl::StatusOr<StoredIdentity> ReadIdentity(storage::FileSystem& files,
+                                            const std::string& directory, const char* name) {
+  ASSIGN_OR_RETURN(const std::string text, storage::ReadWholeFile(files, directory + "/" + name));
+  return DecodeNodeIdentity(text);
+}
 
 // `why`, and what to do about it.
 std::string WhyNotWritten(const absl::Status& why) {
@@ -27,13 +40,9 @@ std::string WhyNotWritten(const absl::Status& why) {
 // Kafka writes these files when it runs; `kafka-storage format` alone does not. A directory in
 // which a release of Garam has run remains Garam's.
 absl::Status CheckNotKafkas(storage::FileSystem& files, const std::string& path) {
-  const auto has = [&](const std::string& directory, std::string_view name) {
-    const absl::StatusOr<std::vector<std::string>> names = files.List(directory);
-    return names.ok() && std::ranges::count(*names, name) > 0;
-  };
-  if (has(path, kNodeIdentityFile)) return absl::OkStatus();
-  if (!has(path, "recovery-point-offset-checkpoint") &&
-      !has(path + "/__cluster_metadata-0", "quorum-state")) {
+  if (HasEntry(files, path, kNodeIdentityFile)) return absl::OkStatus();
+  if (!HasEntry(files, path, "recovery-point-offset-checkpoint") &&
+      !HasEntry(files, path + "/__cluster_metadata-0", "quorum-state")) {
     return absl::OkStatus();
   }
   return MakeError(Errc::kInvalidConfig,
@@ -43,6 +52,41 @@ absl::Status CheckNotKafkas(storage::FileSystem& files, const std::string& path)
 }
 
 }  // namespace
+
+absl::StatusOr<std::string> FindDataDirectory(storage::FileSystem& files,
+                                              const std::vector<std::string>& directories,
+                                              NodeId node) {
+  // One directory may be listed twice, or under two names.
+  std::map<Incarnation, std::string> with_data;
+  std::vector<std::string> formatted;
+  absl::Status unreadable;
+  for (const std::string& directory : directories) {
+    const absl::StatusOr<StoredIdentity> stored = ReadIdentity(files, directory, kNodeIdentityFile);
+    if (!stored.ok() && !absl::IsNotFound(stored.status())) {
+      unreadable =
+          MakeError(Errc::kInvalidConfig,
+                    absl::StrCat("log.dirs: ", directory, " may have this node's data, but ",
+                                 "cannot be read: ", stored.status().message()));
+      if (directory == directories.front()) return unreadable;
+    } else if (stored.ok() && stored->node != node) {
+      continue;
+    } else if (stored.ok() && stored->proposal) {
+      with_data.try_emplace(stored->incarnation, directory);
+    } else if (HasEntry(files, directory, kMetaProperties)) {
+      formatted.push_back(directory);
+    }
+  }
+  if (with_data.size() > 1) {
+    return MakeError(Errc::kInvalidConfig,
+                     absl::StrCat("log.dirs: both ", with_data.begin()->second, " and ",
+                                  with_data.rbegin()->second, " have data of node ", node.value(),
+                                  ": list only the one to use; releases up to 0.2.0 used the first "
+                                  "in the list"));
+  }
+  if (!with_data.empty()) return with_data.begin()->second;
+  RETURN_IF_ERROR(unreadable);
+  return formatted.empty() ? directories.front() : formatted.front();
+}
 
 absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(storage::FileSystem& files,
                                                              std::string path, NodeId node,
@@ -67,7 +111,9 @@ absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(storage::FileSystem
   folder->lock_ = *std::move(lock);
   RETURN_IF_ERROR(SetAsideFencedFiles(files, folder->path_));
   RETURN_IF_ERROR(folder->LoadIdentity(node, random));
-  RETURN_IF_ERROR(folder->LoadWantedCluster());
+  const absl::Status wanted = folder->LoadWantedCluster();
+  // A member of a cluster does not need the file.
+  if (!wanted.ok() && !folder->identity_.proposal) return wanted;
   return folder;
 }
 
@@ -84,20 +130,36 @@ absl::Status DataFolder::MakeParents() {
 }
 
 absl::Status DataFolder::LoadIdentity(NodeId node, Random& random) {
-  absl::StatusOr<std::string> text =
-      storage::ReadWholeFile(files_, absl::StrCat(path_, "/", kNodeIdentityFile));
-  if (text.ok()) {
-    ASSIGN_OR_RETURN(identity_, DecodeNodeIdentity(*text));
-    return CheckDataFolder(identity_, node, path_);
+  absl::StatusOr<StoredIdentity> stored = ReadIdentity(files_, path_, kNodeIdentityFile);
+  if (absl::IsNotFound(stored.status())) {
+    RETURN_IF_ERROR(MakeIdentity(node, random));
+  } else {
+    ASSIGN_OR_RETURN(identity_, std::move(stored));
+    RETURN_IF_ERROR(CheckDataFolder(identity_, node, path_));
   }
-  if (!absl::IsNotFound(text.status())) return text.status();
+  if (!HasEntry(files_, path_, kNextIdentityFile)) return absl::OkStatus();
+  RETURN_IF_ERROR(files_.Remove(absl::StrCat(path_, "/", kNextIdentityFile)));
+  return files_.SyncDirectory(path_);
+}
+
+absl::Status DataFolder::MakeIdentity(NodeId node, Random& random) {
+  // As a blank node, it would continue this log with the entries of any cluster.
+  if (HasEntry(files_, path_ + "/__cluster_metadata-0.0", "partition.properties")) {
+    return MakeError(
+        Errc::kInvalidConfig,
+        absl::StrCat("log.dirs: ", path_, " has the metadata of a cluster, but no ",
+                     kNodeIdentityFile, ": restore that file, or start with a new data directory"));
+  }
+  absl::StatusOr<StoredIdentity> next = ReadIdentity(files_, path_, kNextIdentityFile);
+  if (!absl::IsNotFound(next.status())) {
+    ASSIGN_OR_RETURN(identity_, std::move(next));
+  }
   identity_.node = node;
   fresh_ = true;
   return TakeNewIncarnation(random);
 }
 
 absl::Status DataFolder::LoadWantedCluster() {
-  if (identity_.proposal) return absl::OkStatus();
   const std::string file = absl::StrCat(path_, "/", kMetaProperties);
   const absl::StatusOr<std::string> bytes = storage::ReadWholeFile(files_, file);
   if (absl::IsNotFound(bytes.status())) return absl::OkStatus();
@@ -120,6 +182,14 @@ absl::Status DataFolder::TakeNewIncarnation(Random& random) {
 
 absl::StatusOr<std::string> DataFolder::MarkFenced() {
   return MarkFencedFiles(files_, path_, identity_.incarnation);
+}
+
+// Without the marker, which comes last, the next Open only removes the other file.
+absl::Status DataFolder::MarkToJoin(const FormationProposal& proposal) {
+  RETURN_IF_ERROR(
+      storage::ReplaceFile(files_, absl::StrCat(path_, "/", kNextIdentityFile),
+                           EncodeNodeIdentity({.node = identity_.node, .proposal = proposal})));
+  return MarkFenced().status();
 }
 
 absl::Status DataFolder::StoreProposal(const FormationProposal& proposal) {

@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -15,6 +16,12 @@
 #include "storage/file_system.h"
 
 namespace garam {
+
+// Returns the directory of log.dirs that has the data of `node`, or else the first formatted one,
+// or else the first. Fails if several have its data, or if an unreadable one may. Changes nothing.
+absl::StatusOr<std::string> FindDataDirectory(storage::FileSystem& files,
+                                              const std::vector<std::string>& directories,
+                                              NodeId node);
 
 class DataFolder {
  public:
@@ -27,8 +34,8 @@ class DataFolder {
   // RocksDB's folder.
   std::string kv_path() const { return path_ + "/kv"; }
   const StoredIdentity& identity() const { return identity_; }
-  // The cluster that kafka-storage format wrote down, for a node that belongs to none yet; empty:
-  // any.
+  // The cluster that kafka-storage format wrote down; empty: any. It restricts the clusters that
+  // the node may form or join, and not the one that it belongs to.
   const std::string& wanted_cluster() const { return wanted_cluster_; }
   // Whether the identity was made by Open.
   bool fresh() const { return fresh_; }
@@ -40,6 +47,8 @@ class DataFolder {
   // Records durably that the cluster has fenced this incarnation. The next Open moves the broker's
   // files to the returned directory and makes a new identity. Blocks.
   absl::StatusOr<std::string> MarkFenced();
+  // The same, and the new identity belongs to the cluster of `proposal`.
+  absl::Status MarkToJoin(const FormationProposal& proposal);
 
  private:
   DataFolder(storage::FileSystem& files, std::string path)
@@ -47,6 +56,7 @@ class DataFolder {
 
   absl::Status MakeParents();
   absl::Status LoadIdentity(NodeId node, Random& random);
+  absl::Status MakeIdentity(NodeId node, Random& random);
   absl::Status LoadWantedCluster();
   absl::Status SaveIdentity();
 

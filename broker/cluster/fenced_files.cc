@@ -60,7 +60,8 @@ absl::Status SetAsideFencedFiles(storage::FileSystem& files, const std::string& 
   RETURN_IF_ERROR(files.SyncDirectory(data_directory));
   RETURN_IF_ERROR(files.Remove(data_directory + "/" + *marker));
   LogWarn(
-      "this broker was declared lost, so it joins as a new broker. Its earlier files are in {}: "
+      "this broker was declared lost or has left its cluster, so it joins as a new broker. Its "
+      "earlier files are in {}: "
       "read them with kafka-dump-log, or delete them to free the space",
       aside);
   return files.SyncDirectory(data_directory);

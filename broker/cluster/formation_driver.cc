@@ -28,6 +28,11 @@ void FormationDriver::OnOffer(FormationProposal proposal, Formation::OfferDone d
   CarryOut();
 }
 
+void FormationDriver::OnAnnounced(const FormationProposal& proposal) {
+  formation_.OnAnnounced(proposal);
+  CarryOut();
+}
+
 void FormationDriver::ArmRound() {
   if (formation_.done()) return;
   timer_ = options_.executor.PostAt(options_.clock.Mono() + Formation::kRoundInterval,

@@ -36,6 +36,8 @@ class FormationDriver {
   FormationStatus Status() const { return formation_.Status(); }
   void Relist(const std::vector<ListedNode>& listed, NodeId proposer);
   void OnOffer(FormationProposal proposal, Formation::OfferDone done);
+  bool MayJoin(const FormationProposal& proposal) const { return formation_.MayJoin(proposal); }
+  void OnAnnounced(const FormationProposal& proposal);
 
  private:
   void CarryOut();

@@ -34,7 +34,10 @@ absl::StatusOr<bool> IsAlone(storage::FileSystem& files, storage::KvStore& kv,
   const StoredIdentity& self = folder.identity();
   if (!self.proposal) return false;
   ASSIGN_OR_RETURN(const raft::Configuration members, MetadataMembers(files, kv, folder));
-  if (members.empty()) return self.proposal->voters.size() == 1;
+  if (members.empty()) {
+    const std::vector<FormationVoter>& founders = self.proposal->voters;
+    return founders.size() == 1 && founders.front().incarnation == self.incarnation;
+  }
   const bool only_voter = members.VoterNodes() == std::vector<NodeId>{self.node};
   if (only_voter && !members.learners.empty()) {
     return MakeError(

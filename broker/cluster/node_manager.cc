@@ -7,6 +7,7 @@
 
 #include "broker/config/config_listeners.h"
 #include "broker/events/event_log.h"
+#include "broker/peers/same_cluster.h"
 #include "common/logging.h"
 #include "common/mutation.h"
 #include "common/status.h"
@@ -91,6 +92,16 @@ void NodeManager::SetPeer(NodeId node, const HostPort& address, AddressSource so
   options_.on_event(node, NodeEvent::kSuspect);
   liveness_.Add(node, options_.clock.Mono());
   TakeLivenessNews();
+}
+
+void NodeManager::SetCluster(std::string cluster_id, uint64_t formation_id) {
+  options_.self.cluster_id = std::move(cluster_id);
+  options_.self.formation_id = formation_id;
+  // Entry streams were refused until now. Setting their address again ends their backoff.
+  for (const auto& [node, peer] : peers_) {
+    if (!peer.port_known) continue;
+    streams_->SetPeer({node, peer.streams.host, peer.dialled.control_port, peer.streams.port});
+  }
 }
 
 // Has the control plane look for the peer where it is most likely to be.
@@ -398,20 +409,23 @@ void NodeManager::OnProbed(NodeId node, const HostPort& where, MonoTime asked_at
       liveness_.HandshakeTimedOut(node, now);
       break;
     case HandshakeOutcome::kRejected:
-      result.fenced ? options_.on_fenced(result.reason) : OnRejected(node, where, result.reason);
+      result.fenced ? options_.on_fenced(result.reason) : OnRejected(node, where, result);
       liveness_.HandshakeTimedOut(node, now);
       break;
   }
   TakeLivenessNews();
 }
 
-void NodeManager::OnRejected(NodeId node, const HostPort& where, const std::string& reason) {
+void NodeManager::OnRejected(NodeId node, const HostPort& where, const HandshakeResult& result) {
+  const std::string& reason = result.reason;
   Peer& peer = peers_.at(node);
   if (!peer.addresses.IsCertain(where)) {
     if (std::exchange(peer.stranger, where) == where) return;
     LogInfo("node {} is no longer at {}: {}", node.value(), where.ToString(), reason);
     return;
   }
+  // The peer may have formed the cluster again, and this node may have the only copy of its data.
+  if (result.other_cluster && !options_.is_misconfigured()) return SetSilent(node, false);
   LogWarn("node {} rejected this node's handshake: {}", node.value(), reason);
   rejected_by_.insert(node);
   if (2 * rejected_by_.size() > peers_.size()) options_.on_rejected(reason);
@@ -488,12 +502,7 @@ void NodeManager::TakeFullState(NodeId node, const FullState& state) {
 
 absl::StatusOr<NodeIdentity> NodeManager::OnHandshake(const NodeIdentity& peer) {
   const NodeIdentity& self = options_.self;
-  if (!peer.cluster_id.empty() && !self.cluster_id.empty() && peer.cluster_id != self.cluster_id) {
-    return MakeError(Errc::kInconsistentClusterId,
-                     fmt::format("broker {} belongs to cluster {}, this one to {}; check "
-                                 "controller.quorum.voters",
-                                 peer.node.value(), peer.cluster_id, self.cluster_id));
-  }
+  RETURN_IF_ERROR(CheckSameCluster(self, peer));
   RETURN_IF_ERROR(Admit(peer));
   if (peers_.contains(peer.node)) {
     LearnAddress(peer);

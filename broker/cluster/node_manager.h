@@ -69,6 +69,9 @@ class NodeManager final : public PeerEvents {
         [](const NodeIdentity&) { return absl::OkStatus(); };
     // A peer has rejected this node, because this node was declared lost.
     std::function<void(const std::string& reason)> on_fenced = [](const std::string&) {};
+    std::function<void(const Announcement&)> on_announced = [](const Announcement&) {};
+    // Whether a rejection by a node of another cluster counts for `on_rejected`.
+    std::function<bool()> is_misconfigured = [] { return true; };
     EventLog* event_log = nullptr;
   };
 
@@ -85,8 +88,8 @@ class NodeManager final : public PeerEvents {
   // never was a peer.
   void RemovePeer(NodeId node);
   std::set<NodeId> peers() const;
-  // The cluster id, once this node belongs to one.
-  void SetClusterId(std::string cluster_id) { options_.self.cluster_id = std::move(cluster_id); }
+  // Call it once this node belongs to a cluster.
+  void SetCluster(std::string cluster_id, uint64_t formation_id);
   const NodeIdentity& self() const { return options_.self; }
 
   // Tells every live peer of changes in what this broker leads; leaves at the end of the turn.
@@ -137,6 +140,9 @@ class NodeManager final : public PeerEvents {
   void OnControllerCall(std::string request,
                         absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) override;
   FormationStatus OnFormationAsked() override;
+  void OnAnnounced(const Announcement& announcement) override {
+    options_.on_announced(announcement);
+  }
   void OnFormationOffered(FormationProposal proposal,
                           absl::AnyInvocable<void(absl::Status) &&> done) override;
   void OnCopyAsked(CopyRequest request, CopyDone done) override;
@@ -194,7 +200,7 @@ class NodeManager final : public PeerEvents {
   void Tell(const raft::LivenessEvent& event);
   void Probe(NodeId node);
   void OnProbed(NodeId node, const HostPort& where, MonoTime asked_at, HandshakeResult result);
-  void OnRejected(NodeId node, const HostPort& where, const std::string& reason);
+  void OnRejected(NodeId node, const HostPort& where, const HandshakeResult& result);
   void LearnAddress(const NodeIdentity& peer);
   void NoteTold(NodeId node, const std::string& address);  // With mutex_ held.
   std::set<NodeId> Serving() const;                        // With mutex_ held.

@@ -172,7 +172,7 @@ absl::Status Loader::LoadNode() {
   std::vector<std::string> folders = settings_.List("log.dirs");
   if (folders.empty()) folders.push_back(settings_.Text("log.dir"));
   if (folders.size() > 1) {
-    notes_.push_back(absl::StrCat("log.dirs: only the first directory, ", folders[0], ", is used"));
+    notes_.push_back(absl::StrCat("log.dirs: only one directory, ", folders[0], ", is used"));
   }
   config_.data_dir = folders[0];
   const std::string rack = settings_.Text("broker.rack");

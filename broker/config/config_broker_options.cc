@@ -25,7 +25,7 @@ constexpr std::array kBrokerOptions = {
         "With org.apache.kafka.common.replica.RackAwareReplicaSelector, a consumer that sets "
         "client.rack reads from a replica in its rack; default: consumers read from the leader"},
     ConfigOption{"log.dirs", kList, nullptr,
-                 "The data directory; only the first in the list is used"},
+                 "The data directory; of several, the one with data or else the first"},
     ConfigOption{"log.dir", kString, "garam-data", "The data directory, if log.dirs is not set"},
     ConfigOption{"config.providers", kList, "",
                  "The names of the providers that replace ${NAME:PATH:KEY} in other values; each "

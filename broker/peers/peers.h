@@ -131,11 +131,12 @@ enum class HandshakeOutcome { kDone, kRefused, kTimedOut, kRejected };
 
 struct HandshakeResult {
   HandshakeOutcome outcome = HandshakeOutcome::kTimedOut;
-  NodeIdentity peer;         // kDone only.
-  uint16_t stream_port = 0;  // kDone only.
-  std::string reason;        // kRejected: one line for the log.
-  std::string ip_address{};  // kDone only: where the peer's name has led.
-  bool fenced = false;       // kRejected only: the caller was declared lost.
+  NodeIdentity peer;           // kDone only.
+  uint16_t stream_port = 0;    // kDone only.
+  std::string reason;          // kRejected: one line for the log.
+  std::string ip_address{};    // kDone only: where the peer's name has led.
+  bool fenced = false;         // kRejected only: the caller was declared lost.
+  bool other_cluster = false;  // kRejected only: the peer belongs to another cluster.
 };
 
 // The gRPC plane, as the core uses it. Threads: any. Completions run on executor 0 (the cluster's).
@@ -169,6 +170,9 @@ class PeerControl {
   virtual void FetchFormationAt(
       std::string host, uint16_t port,
       absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) = 0;
+  // The same, and tells that node of this one's cluster. An older release only responds.
+  virtual void Announce(std::string host, uint16_t port, const Announcement& announcement,
+                        absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) = 0;
   // Offers a proposal to a blank node; ok once that node has it on stable storage.
   virtual void OfferFormation(NodeId node, FormationProposal proposal,
                               absl::AnyInvocable<void(absl::Status) &&> done) = 0;
@@ -208,7 +212,7 @@ class PeerEvents {
   // Any thread.
   virtual absl::Status Admit(const NodeIdentity& peer) = 0;
   // A peer shook hands with us; the reply carries our own identity. Refused with a reason when the
-  // cluster ids differ, the format is newer than ours, or it is not admitted.
+  // clusters differ, the format is newer than ours, or it is not admitted.
   virtual absl::StatusOr<NodeIdentity> OnHandshake(const NodeIdentity& peer) = 0;
   virtual void OnHeartbeat(NodeId from, StartId start_id, const Heartbeat& heartbeat) = 0;
   // The pair's control stream (ours to them) or any entry stream opened or closed.
@@ -220,6 +224,7 @@ class PeerEvents {
   virtual void OnControllerCall(std::string request,
                                 absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) = 0;
   virtual FormationStatus OnFormationAsked() = 0;
+  virtual void OnAnnounced(const Announcement& announcement) = 0;
   // `done` once the proposal is on stable storage, or with the reason why it is not taken.
   virtual void OnFormationOffered(FormationProposal proposal,
                                   absl::AnyInvocable<void(absl::Status) &&> done) = 0;

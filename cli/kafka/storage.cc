@@ -132,13 +132,20 @@ absl::StatusOr<Values> ReadBrokerKeys(const std::string& file) {
   return client::ResolveReferences(std::move(values));
 }
 
-// The first directory in log.dirs, which is the one that garamd uses.
+// The directory of log.dirs that garamd uses: the one with data, a formatted one, or the first.
 absl::StatusOr<std::string> DataDirectoryOf(const Values& config, const std::string& file) {
   for (const char* key : {"log.dirs", "log.dir"}) {
     const auto given = config.find(key);
     if (given == config.end()) continue;
-    const std::vector<std::string> directories = absl::StrSplit(given->second, ',');
-    return std::string(absl::StripAsciiWhitespace(directories[0]));
+    std::vector<std::string> directories = absl::StrSplit(given->second, ',');
+    for (std::string& directory : directories) absl::StripAsciiWhitespace(&directory);
+    std::error_code unreadable;  // garamd reports it.
+    for (const char* name : {kIdentity, kMetaProperties}) {
+      for (const std::string& directory : directories) {
+        if (fs::exists(directory + "/" + name, unreadable)) return directory;
+      }
+    }
+    return directories[0];
   }
   return absl::InvalidArgumentError(
       fmt::format("{} sets no data directory: add log.dirs=DIRECTORY", file));

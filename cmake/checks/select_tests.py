@@ -14,9 +14,9 @@ ALWAYS = "readme kcat_round_trip"
 # A name that ends in a slash stands for all files of that subdirectory.
 END_TO_END = {
     "broker/": "failover metadata start stop",
-    "broker/app/": "addresses start stop two_shards layouts",
+    "broker/app/": "addresses start stop two_shards layouts emptied_voters",
     "broker/asio/": "bad_input small_requests two_shards",
-    "broker/cluster/": "addresses failover membership metadata upgrade layouts read_only recover",
+    "broker/cluster/": "addresses failover membership metadata upgrade layouts read_only recover emptied_voters",
     "broker/config/": "config_providers security_images configs released_settings start layouts",
     "broker/console/": "console/",
     "broker/gateway/": "bad_input clients compression epochs refusals small_requests",

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/status.h"
+#include "coordinator/metadata/formation_conflict.h"
 
 namespace garam {
 namespace {
@@ -127,7 +128,7 @@ std::string ConflictIn(const Roster& roster, const std::string& cluster_id) {
 }
 
 absl::Status CheckSameCluster(const FormationProposal& own, const FormationStatus& named) {
-  if (named.blank || named.proposal == own) return absl::OkStatus();
+  if (named.blank || IsSameCluster(own, named.proposal)) return absl::OkStatus();
   return MakeError(
       Errc::kInconsistentClusterId,
       absl::StrCat("this node has run alone, and its configuration now names node ",

@@ -65,6 +65,8 @@ void Formation::Relist(const std::vector<ListedNode>& listed, NodeId proposer) {
 
 void Formation::Tick() {
   if (phase_ != Phase::kAsking) return;
+  if (++rounds_ == kAnnouncementRounds) Decide();
+  if (phase_ != Phase::kAsking) return;
   Say(WaitingFor());
   AskAll();
 }
@@ -108,6 +110,7 @@ void Formation::Decide() {
   }
   const size_t others = listed_.size() - listed_.count(self_.node);
   if (stranger != nullptr && heard_.size() >= others) return Take(*stranger);
+  if (others == 0 && rules_.is_reachable && rounds_ < kAnnouncementRounds) return;
   if (blank == others && proposing_node_ == self_.node) Propose();
 }
 
@@ -178,6 +181,15 @@ void Formation::OnOffer(FormationProposal proposal, OfferDone done) {
   offers_.push_back(std::move(done));
 }
 
+bool Formation::MayJoin(const FormationProposal& proposal) const {
+  return CheckProposal(proposal).ok() &&
+         (self_.cluster_id.empty() || self_.cluster_id == proposal.cluster_id);
+}
+
+void Formation::OnAnnounced(const FormationProposal& proposal) {
+  if (phase_ == Phase::kAsking && MayJoin(proposal)) Take(proposal);
+}
+
 void Formation::Adopted(FormationProposal proposal) {
   phase_ = Phase::kAdopted;
   const bool founder = StandingIn(proposal) == Standing::kNamed;
@@ -223,7 +235,7 @@ std::string Formation::WaitingFor() const {
     return absl::StrCat("waiting for node.id ", absl::StrJoin(missing, ", "), " of ", rules_.source,
                         " to form a cluster", rules_.advice);
   }
-  if (proposing_node_ == kNoNode) return "";
+  if (proposing_node_ == kNoNode || proposing_node_ == self_.node) return "";
   return absl::StrCat("waiting for node.id ", proposing_node_.value(), " to propose a cluster");
 }
 

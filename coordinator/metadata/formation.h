@@ -35,11 +35,15 @@ struct FormationRules {
   std::string preferred_cluster_id{};
   // The list of nodes comes from Relist.
   bool awaits_list = false;
+  // Other nodes can connect, so this one may have had a cluster with nodes that are not listed.
+  bool is_reachable = false;
 };
 
 class Formation {
  public:
   static constexpr Duration kRoundInterval = Millis(100);
+  // The only listed node waits so many rounds for an announcement before it proposes a cluster.
+  static constexpr int kAnnouncementRounds = 3;
 
   struct Ask {  // PeerControl::FetchFormation; the answer, also a failure, goes to OnStatus.
     NodeId node;
@@ -86,6 +90,10 @@ class Formation {
   // A peer offers a proposal; `done` is called, here or from OnStored, once it is stored or with
   // the reason why it is not taken.
   void OnOffer(FormationProposal proposal, OfferDone done);
+  // Whether this node may join the cluster of a node that it has not asked.
+  bool MayJoin(const FormationProposal& proposal) const;
+  // A member of this cluster has announced it. A blank node joins it if it may.
+  void OnAnnounced(const FormationProposal& proposal);
 
   // What to answer to FetchFormation.
   FormationStatus Status() const;
@@ -118,6 +126,7 @@ class Formation {
   Random& random_;
 
   Phase phase_ = Phase::kAsking;
+  int64_t rounds_ = 0;
   bool proposer_ = false;  // The proposal being stored is this node's own.
   FormationProposal storing_;
   std::vector<OfferDone> offers_;              // Waiting for the store.

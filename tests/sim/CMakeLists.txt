@@ -2,7 +2,7 @@
 garam_library(garam_sim
   SOURCES committed_reader.cc consumer_members.cc group_clients.cc group_workload.cc idempotent_client.cc nemesis.cc network.cc node.cc options.cc oracle.cc oracle_deletions.cc planes.cc sim_executor.cc simulation.cc
           transaction_gateway.cc transaction_ledger.cc transaction_model.cc transaction_workload.cc transactional_client.cc
-          isr_check.cc fake_zookeeper.cc stale_metadata.cc workload.cc world.cc
+          emptied_voters.cc isr_check.cc fake_zookeeper.cc stale_metadata.cc workload.cc world.cc
           majority_loss.cc oracle_histories.cc read_only_clients.cc recovery_requests.cc
           share_client.cc share_ledger.cc share_workload.cc
   DEPS garam_broker garam_storage_fakes)

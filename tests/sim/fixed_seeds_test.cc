@@ -120,7 +120,7 @@ TEST(FixedSeedsTest, ShareGroupsLoseAndRepeatNothing) {
 
 TEST(FixedSeedsTest, EachDiscoveryMethodFormsOneCluster) {
   SetLogLevel(LogLevel::kOff);
-  for (const std::string_view profile : {"zookeeper", "bootstrap", "controllers"}) {
+  for (const std::string_view profile : {"zookeeper", "bootstrap", "controllers", "emptied"}) {
     for (uint64_t seed = 1; seed <= 20; ++seed) {
       EXPECT_EQ(sim::Run(*Options::Draw(seed, profile), false).failure, "")
           << "./dev sim --profile " << profile << " --seed " << seed;

@@ -27,6 +27,7 @@ void MajorityLoss::BeginSoon() {
   env_.world.After(env_.world.Between(Millis(500), Millis(2500)), [this] {
     if (stopped_) return;
     if (!IsHealthy()) return BeginSoon();
+    if (env_.options.empties_voters) return EmptyVoters();
     waiting_ = "the nodes have not all returned";
     if (env_.options.has(Fault::kRecovery)) return BeginRecovery();
     env_.options.has(Fault::kUnclean) ? BeginUncleanElection() : BeginOutage();

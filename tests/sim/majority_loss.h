@@ -52,6 +52,8 @@ class MajorityLoss {
   void KeepRecovering();
   bool SurvivorsHaveFenced() const;
   bool IsRecovered() const;
+  void EmptyVoters();
+  void KeepResolvingConflicts();
   void BeginUncleanElection();
   void KeepElecting(MonoTime until);
   void WithholdMetadata(SimNode& node, Duration time);

@@ -94,6 +94,8 @@ const std::vector<Row> kRows = {
     {Mutation::kRewrittenIsCleaned, "rewritten taken for cleaned", 500, "transactions-compacted",
      15},
     {Mutation::kPermitPerProducer, "a permit per producer", 500, "transactions", 20},
+    {Mutation::kFoundersIgnored, "one cluster id, two clusters", 500, "emptied"},
+    {Mutation::kSecondClusterKept, "a second cluster kept", 500, "emptied"},
     {Mutation::kFirstBatchOvertaken, "a first batch overtaken", 500, "transactions"},
     {Mutation::kReadOnlyServesTail, "a read-only replica serves its tail", 500, "outage"},
     {Mutation::kRecoveredTermRevealed, "a recovery's term revealed", 500, "unclean"},

@@ -209,6 +209,11 @@ bool Nemesis::EverybodyIsInSync(size_t replicas_min) const {
     node->ForEachReplica([&](const Replica& replica) {
       const raft::Core& core = replica.core();
       const raft::Configuration& members = core.configuration();
+      // Beside dedicated controllers, the brokers are always learners.
+      if (options_.empties_voters && options_.controllers > 0 && core.group() == kMetadataGroup) {
+        whole &= core.leader() != kNoNode;
+        return;
+      }
       const size_t voters = members.voters.size();
       whole &= members.learners.empty() && !members.joint() && voters >= replicas_min;
       whole &= voters % 2 == 1 || members.witness.has_value();

@@ -6,7 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "broker/cluster/lost_rows.h"
+#include "broker/cluster/restart_request.h"
 #include "broker/config/config_registry.h"
+#include "broker/peers/same_cluster.h"
 #include "common/status.h"
 #include "storage/append_journal.h"
 #include "tests/sim/consumer_members.h"
@@ -45,6 +47,7 @@ struct SimNode::Life {
   std::unique_ptr<DiscoveryService> discovery_service;
   std::unique_ptr<BrokerCore> core;
   bool ready = false;
+  bool has_cluster = false;
 };
 
 SimNode::SimNode(Env env, NodeId id)
@@ -62,6 +65,7 @@ SimNode::~SimNode() {
 void SimNode::ConfigureDiscovery(BrokerConfig& config) const {
   const Options& options = env_.options;
   config.control_address = ControlAddressOf(id_);
+  if (options.empties_voters && options.seed % 7 != 0) config.cluster_id = "fixed";
   config.controller_only = id_.value() <= options.controllers;
   if (!config.controller_only) config.advertised_listeners.push_back({"PLAINTEXT", {"host", 9092}});
   if (options.discovery == Discovery::kZooKeeper) {
@@ -130,7 +134,7 @@ BrokerConfig SimNode::Config() const {
 
 // The real store is a subdirectory, which DataFolder::Open sets aside with the other fenced files.
 void SimNode::DropRowsIfFenced() {
-  if (!may_be_fenced_) return;
+  if (!may_be_fenced_ && !in_second_cluster_) return;
   const std::vector<std::string> names = files_.List("/data").value_or(std::vector<std::string>());
   const auto is_marker = [](const std::string& name) { return name.ends_with(".pending"); };
   if (std::ranges::none_of(names, is_marker)) return;
@@ -161,10 +165,11 @@ void SimNode::Start() {
   life_ = std::make_unique<Life>(env_.world);
   life_->pool.SetLatency(env_.options.disk_latency);
   life_->folder = *std::move(folder);
+  if (!life_->folder->identity().proposal) joined_in_life_ = life_number_;
   std::vector<Executor*> executors;
   for (size_t i = 0; i < env_.options.shards; ++i) {
-    life_->executors.push_back(std::make_shared<SimExecutor>(
-        env_.world, clock_, [this, i] { env_.after_turn(*this, i); }));
+    life_->executors.push_back(
+        std::make_shared<SimExecutor>(env_.world, clock_, [this, i] { AfterTurn(i); }));
     executors.push_back(life_->executors.back().get());
     const bool evicts = env_.options.unflushed && env_.options.memory_budget_bytes < (1 << 20);
     life_->executors.back()->SetBetweenTasks([this, i, evicts] {
@@ -194,7 +199,28 @@ void SimNode::Start() {
   }
   life_->core = std::make_unique<BrokerCore>(Config(), std::move(core_env));
   life_->core->Start(*life_->planes, *life_->planes);
+  NoteCluster();
   env_.network.Started(id_);
+}
+
+void SimNode::AfterTurn(size_t shard) {
+  NoteCluster();
+  if (!in_second_cluster_) env_.after_turn(*this, shard);
+}
+
+// The real transports also end a connection when a blank node has joined another cluster.
+void SimNode::NoteCluster() {
+  if (!env_.options.empties_voters || down() || life_->has_cluster) return;
+  if (core().identity().cluster_id.empty()) return;
+  life_->has_cluster = true;
+  const std::optional<FormationProposal>& cluster = life_->folder->identity().proposal;
+  if (!first_cluster_) first_cluster_ = cluster;
+  in_second_cluster_ = cluster != first_cluster_;
+  if (in_second_cluster_)
+    env_.world.Trace(absl::StrCat("node ", id_.value(), " is in a second cluster"));
+  for (NodeId peer(1); peer <= NodeId(env_.options.nodes); ++peer) {
+    if (peer != id_ && env_.peer(peer).running() && !Accepts(peer)) env_.network.Reset(id_, peer);
+  }
 }
 
 void SimNode::OnSend(std::vector<GroupMessage>& messages) {
@@ -202,12 +228,14 @@ void SimNode::OnSend(std::vector<GroupMessage>& messages) {
     const std::vector<GroupMessage> again = messages;
     messages.insert(messages.end(), again.begin(), again.end());
   }
+  if (in_second_cluster_) return;
   for (const GroupMessage& message : messages) env_.on_send(id_, message);
 }
 
 void SimNode::OnFatal(const absl::Status& reason, uint64_t life) {
   env_.world.Trace(absl::StrCat("node ", id_.value(), " exits: ", reason.ToString()));
-  const bool fenced = may_be_fenced_ && ErrcOf(reason) == Errc::kBrokerIdNotRegistered;
+  const bool fenced = (may_be_fenced_ && ErrcOf(reason) == Errc::kBrokerIdNotRegistered) ||
+                      (in_second_cluster_ && IsRestartRequest(reason));
   if (fenced) env_.world.After(kRestartAfterFencing, [this] { Start(); });
   if (!fenced && !MayGiveUp()) {
     return env_.world.Fail(
@@ -291,6 +319,7 @@ void SimNode::LoseDisk() {
   env_.world.Trace(absl::StrCat("node ", id_.value(), " loses its disk"));
   End(false);
   files_.Wipe();
+  in_second_cluster_ = false;
   files_.SetFaults(nullptr);  // The new disk is a good one.
   kv_.Wipe();
   env_.on_wiped(id_);
@@ -340,8 +369,10 @@ void SimNode::PauseUntil(MonoTime until) {
   for (auto& executor : life_->executors) executor->PauseUntil(until);
 }
 
-// The real transports authenticate each connection, and reject a fenced incarnation.
+// The real transports authenticate each connection, and reject another cluster or a fenced
+// incarnation.
 bool SimNode::Accepts(NodeId peer) const {
+  if (!CheckSameCluster(core().identity(), env_.peer(peer).core().identity()).ok()) return false;
   const std::shared_ptr<const MetadataImage> image = core().image();
   return image->fenced().empty() ||
          !image->fenced().contains({peer, env_.peer(peer).core().identity().incarnation});
@@ -361,7 +392,7 @@ void SimNode::ConnectionChanged(NodeId peer, size_t channel, bool open) {
 
 BrokerCore& SimNode::core() const { return *life_->core; }
 
-bool SimNode::ready() const { return life_ != nullptr && life_->ready; }
+bool SimNode::ready() const { return life_ != nullptr && life_->ready && !in_second_cluster_; }
 
 SimPool& SimNode::pool() { return life_->pool; }
 
@@ -370,6 +401,7 @@ void SimNode::ForEachReplica(absl::FunctionRef<void(const Replica&)> visit) cons
 }
 
 void SimNode::ForEachReplica(size_t shard, absl::FunctionRef<void(const Replica&)> visit) const {
+  if (in_second_cluster_) return;
   for (const auto& [group, replica] : core().replicas(shard)) visit(*replica);
 }
 

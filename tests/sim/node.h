@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -78,6 +79,14 @@ class SimNode final : public Endpoint {
   // No process at all, not even one that is closing its logs.
   bool down() const { return life_ == nullptr; }
 
+  // Whether the node has formed or joined a second cluster (Options::empties_voters). Clients and
+  // the oracle ignore such a node: they check that it does not affect the first cluster.
+  bool in_second_cluster() const { return in_second_cluster_; }
+  // Such a node may be unable to tell that its cluster is unused.
+  bool restarted_in_second_cluster() const {
+    return in_second_cluster_ && joined_in_life_ != life_number_;
+  }
+
   // Of a running node.
   BrokerCore& core() const;
   bool ready() const;
@@ -97,6 +106,8 @@ class SimNode final : public Endpoint {
   struct Life;
 
   void OnSend(std::vector<GroupMessage>& messages);
+  void AfterTurn(size_t shard);
+  void NoteCluster();
   bool MayGiveUp() const;
   void DropRowsIfFenced();
   void OnFatal(const absl::Status& reason, uint64_t life);
@@ -116,6 +127,9 @@ class SimNode final : public Endpoint {
   storage::FakeKvStore kv_;
   std::unique_ptr<Life> life_;
   uint64_t life_number_ = 0;
+  std::optional<FormationProposal> first_cluster_;
+  uint64_t joined_in_life_ = 0;  // The last one that began without a cluster.
+  bool in_second_cluster_ = false;
   int boots_ = 1;
   bool powered_ = true;
   bool metadata_withheld_ = false;

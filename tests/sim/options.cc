@@ -328,6 +328,19 @@ void UncleanElections(Options& options) {
   options.min_isr = std::min(options.min_isr, 2);
 }
 
+// The layouts: one dedicated controller, three of them, or three listed brokers among five.
+void EmptiedVoters(Options& options) {
+  LosingMajority(options, Fault::kRecovery, {});
+  options.empties_voters = true;
+  options.controllers = std::array{0, 1, 3}[options.seed % 3];
+  options.nodes = options.controllers == 0 ? 5 : 3 + options.controllers;
+  if (options.seed % 5 == 0) options.discovery = Discovery::kBootstrapServers;
+  options.replicas = 3;
+  options.min_isr = 1;
+  options.faults_from = std::chrono::seconds(3);
+  options.length = std::chrono::seconds(12);
+}
+
 // Most nodes are not voters of the metadata group, and each has few of the replicas.
 void ThirtyNodes(Options& options) {
   options.nodes = 30;
@@ -405,6 +418,7 @@ constexpr std::array kProfiles = {
     Profile{"outage", Outages},
     Profile{"recovery", Recoveries},
     Profile{"unclean", UncleanElections},
+    Profile{"emptied", EmptiedVoters},
     Profile{"thirty-nodes", ThirtyNodes},
     Profile{"shares", Shares},
 };

@@ -71,6 +71,8 @@ struct Options {
 
   int nodes = 3;
   int controllers = 0;  // So many of the nodes, the first ones, are dedicated controllers.
+  // Under kRecovery, the listed nodes lose their disks, and may form a second cluster.
+  bool empties_voters = false;
   Discovery discovery = Discovery::kVoters;
   Duration start_within = Millis(50);  // The founders start within this time.
   size_t shards = 1;
@@ -122,7 +124,10 @@ struct Options {
   }
   int founders() const { return has(Fault::kJoin) ? nodes - 1 : nodes; }
   // The nodes that the configuration lists.
-  int listed() const { return controllers > 0 ? controllers : founders(); }
+  int listed() const {
+    if (controllers > 0) return controllers;
+    return empties_voters ? nodes / 2 + 1 : founders();
+  }
   std::string ToString() const;
 
   // As the seed has it, then bent by the profile where one is named. kInvalidArgument: there is

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "broker/peers/same_cluster.h"
 #include "common/status.h"
 
 namespace garam::sim {
@@ -24,9 +25,13 @@ HandshakeResult ResultOf(const absl::StatusOr<NodeIdentity>& peer) {
   HandshakeOutcome outcome = HandshakeOutcome::kRejected;
   if (error == kRefused) outcome = HandshakeOutcome::kRefused;
   if (error == Errc::kTimedOut) outcome = HandshakeOutcome::kTimedOut;
-  return {outcome, {},
-          0,       std::string(peer.status().message()),
-          "",      error == Errc::kBrokerIdNotRegistered};
+  return {outcome,
+          {},
+          0,
+          std::string(peer.status().message()),
+          "",
+          error == Errc::kBrokerIdNotRegistered,
+          error == Errc::kInconsistentClusterId};
 }
 
 }  // namespace
@@ -54,6 +59,19 @@ void Planes::Ask(NodeId node, Duration timeout, Call call,
       [finish](bool refused) {
         finish(MakeError(refused ? kRefused : Errc::kTimedOut, "no response"));
       });
+}
+
+template <class Result, class Call>
+void Planes::AskMember(NodeId node, Duration timeout, Call call,
+                       absl::AnyInvocable<void(Result) &&> done) {
+  const uint64_t own = env_.core(env_.self).identity().formation_id;
+  Ask(
+      node, timeout,
+      [core = env_.core, node, own, call = std::move(call)](PeerEvents& events, auto reply) {
+        const absl::Status same = CheckFormationIds(core(node).identity().formation_id, own);
+        same.ok() ? call(events, reply) : reply(same);
+      },
+      std::move(done));
 }
 
 bool Planes::Tell(NodeId node, size_t channel, std::function<void(PeerEvents&)> tell) {
@@ -98,7 +116,7 @@ void Planes::PushLeaderStates(NodeId node, std::vector<LeaderState> states) {
 
 void Planes::FetchFullState(NodeId node, RangeHashes known,
                             absl::AnyInvocable<void(absl::StatusOr<FullState>) &&> done) {
-  Ask(
+  AskMember(
       node, kCallTimeout,
       [known = std::move(known)](PeerEvents& events, auto reply) {
         reply(events.OnFullStateAsked(known));
@@ -108,7 +126,7 @@ void Planes::FetchFullState(NodeId node, RangeHashes known,
 
 void Planes::CallController(NodeId node, std::string request, Duration timeout,
                             absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) {
-  Ask(
+  AskMember(
       node, timeout,
       [request](PeerEvents& events, auto reply) { events.OnControllerCall(request, reply); },
       std::move(done));
@@ -126,6 +144,17 @@ void Planes::FetchFormationAt(std::string /*host*/, uint16_t port,
   FetchFormation(NodeId(port - kPortOfNodeZero), std::move(done));
 }
 
+void Planes::Announce(std::string /*host*/, uint16_t port, const Announcement& announcement,
+                      absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) {
+  Ask(
+      NodeId(port - kPortOfNodeZero), kCallTimeout,
+      [announcement](PeerEvents& events, auto reply) {
+        events.OnAnnounced(announcement);
+        reply(events.OnFormationAsked());
+      },
+      std::move(done));
+}
+
 void Planes::OfferFormation(NodeId node, FormationProposal proposal,
                             absl::AnyInvocable<void(absl::Status) &&> done) {
   Ask(
@@ -135,7 +164,7 @@ void Planes::OfferFormation(NodeId node, FormationProposal proposal,
 }
 
 void Planes::CopyLog(NodeId node, CopyRequest request, CopyDone done) {
-  Ask(
+  AskMember(
       node, kCallTimeout,
       [request](PeerEvents& events, auto reply) { events.OnCopyAsked(request, reply); },
       std::move(done));
@@ -148,7 +177,7 @@ void Planes::RequestUncleanElections(NodeId node, std::vector<RaftGroupId> group
 }
 
 void Planes::RequestMetrics(NodeId node, MetricsRequest question, MetricsDone done) {
-  Ask(
+  AskMember(
       node, kCallTimeout,
       [question](PeerEvents& events, auto reply) { events.OnMetricsRequest(question, reply); },
       std::move(done));
@@ -171,7 +200,7 @@ std::vector<TransactionCall> Planes::LateMarkers(const std::vector<TransactionCa
 void Planes::AskTransactions(NodeId node, std::vector<TransactionCall> calls,
                              TransactionsDone done) {
   std::vector<TransactionCall> late = LateMarkers(calls);
-  Ask(
+  AskMember(
       node, kCallTimeout,
       [late = std::move(late), calls = std::move(calls)](PeerEvents& events, auto reply) {
         if (!late.empty()) events.OnTransactionsAsked(late, [](const auto&) {});

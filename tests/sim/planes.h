@@ -79,6 +79,8 @@ class Planes final : public PeerControl, public PeerStreams {
                       absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) override;
   void FetchFormationAt(std::string host, uint16_t port,
                         absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) override;
+  void Announce(std::string host, uint16_t port, const Announcement& announcement,
+                absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) override;
   void OfferFormation(NodeId node, FormationProposal proposal,
                       absl::AnyInvocable<void(absl::Status) &&> done) override;
   void CopyLog(NodeId node, CopyRequest request, CopyDone done) override;
@@ -96,6 +98,10 @@ class Planes final : public PeerControl, public PeerStreams {
   // answer or with the reason why there is none.
   template <class Result, class Call>
   void Ask(NodeId node, Duration timeout, Call call, absl::AnyInvocable<void(Result) &&> done);
+  // The same, but a node of another cluster refuses the call.
+  template <class Result, class Call>
+  void AskMember(NodeId node, Duration timeout, Call call,
+                 absl::AnyInvocable<void(Result) &&> done);
   bool Tell(NodeId node, size_t channel, std::function<void(PeerEvents&)> tell);
   // Copies of earlier markers that arrive just before `calls`.
   std::vector<TransactionCall> LateMarkers(const std::vector<TransactionCall>& calls);

@@ -21,11 +21,12 @@ void ToProto(const NodeIdentity& from, control::Identity& to) {
   to.set_start_id(from.start_id.value());
   to.set_cluster_id(from.cluster_id);
   to.set_control_address(from.control_address);
+  to.set_formation_id(from.formation_id);
 }
 
 NodeIdentity FromProto(const control::Identity& from) {
   return {NodeId(from.node()), Incarnation(from.incarnation()), StartId(from.start_id()),
-          from.cluster_id(), from.control_address()};
+          from.cluster_id(),   from.control_address(),          from.formation_id()};
 }
 
 control::Hello MakeHello(const NodeIdentity& self, NodeId to) {
@@ -360,11 +361,14 @@ TransactionCallResults FromProto(const control::TransactionsReply& from) {
 void ToProto(const FormationStatus& from, control::FormationReply& to) {
   ToProto(from.self, *to.mutable_self());
   to.set_blank(from.blank);
+  to.set_use(static_cast<uint32_t>(from.use));
   ToProto(from.proposal, *to.mutable_proposal());
 }
 
 FormationStatus FromProto(const control::FormationReply& from) {
-  return {FromProto(from.self()), from.blank(), FromProto(from.proposal())};
+  const bool is_known = from.use() <= static_cast<uint32_t>(ClusterUse::kUsed);
+  return {FromProto(from.self()), from.blank(), FromProto(from.proposal()),
+          is_known ? static_cast<ClusterUse>(from.use()) : ClusterUse::kUnknown};
 }
 
 }  // namespace garam

@@ -115,6 +115,7 @@ void ControlPeer::StartStream(uint64_t number, std::shared_ptr<Stub> stub) {
   callbacks.on_ended = [self = shared_from_this(), number](const absl::Status& reason) {
     self->context_.executor.Post([self, number, reason] { self->OnEnded(number, reason); });
   };
+  callbacks.formation_id = [identity = context_.self] { return identity().formation_id; };
   auto stream = std::make_shared<PairStream>(std::move(stub), context_.calls, std::move(callbacks));
   {
     std::lock_guard lock(mutex_);
@@ -244,6 +245,7 @@ void ControlPeer::Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& s
     }
     result.outcome = check.ok() ? HandshakeOutcome::kDone : HandshakeOutcome::kRejected;
     result.reason = std::string(check.message());
+    result.other_cluster = !check.ok() && ErrcOf(check) == Errc::kInconsistentClusterId;
     if (check.ok()) {
       last_ip_address_ = result.ip_address = attempt->channel->IpAddressOf(*attempt->context);
     }
@@ -259,7 +261,9 @@ void ControlPeer::Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& s
              status.error_code() != grpc::StatusCode::CANCELLED) {
     result.outcome = HandshakeOutcome::kRejected;
     result.reason = status.error_message();
-    result.fenced = ErrcOf(FromGrpcStatus(status)) == Errc::kBrokerIdNotRegistered;
+    const Errc errc = ErrcOf(FromGrpcStatus(status));
+    result.fenced = errc == Errc::kBrokerIdNotRegistered;
+    result.other_cluster = errc == Errc::kInconsistentClusterId;
   }
   if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED && !attempt->uses_spare &&
       !attempt->uses_stream) {

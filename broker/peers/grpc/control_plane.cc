@@ -220,6 +220,7 @@ void ControlPlane::Call(const std::shared_ptr<ControlPeer>& peer, Duration timeo
   }
   call->request = std::move(request);
   call->context.set_deadline(GrpcDeadline(timeout));
+  call->context.AddMetadata(kFormationIdKey, absl::StrCat(options_.self().formation_id));
   auto send = [calls = calls_, call, start, finish](ControlChannel::StubResult stub) {
     if (!stub.ok()) return finish(absl::UnavailableError(stub.status().message()));
     call->stub = *std::move(stub);
@@ -269,21 +270,29 @@ void ControlPlane::CallController(NodeId node, std::string request, Duration tim
 
 void ControlPlane::FetchFormation(
     NodeId node, absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) {
-  FetchFormation(peers_->Find(node), std::move(done));
+  FetchFormation(peers_->Find(node), {}, std::move(done));
 }
 
 void ControlPlane::FetchFormationAt(
     std::string host, uint16_t port,
     absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) {
-  FetchFormation(MakePeer({kNoNode, std::move(host), port}), std::move(done));
+  FetchFormation(MakePeer({kNoNode, std::move(host), port}), {}, std::move(done));
+}
+
+void ControlPlane::Announce(std::string host, uint16_t port, const Announcement& announcement,
+                            absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) {
+  control::FormationRequest request;
+  ToProto(announcement.sender, *request.mutable_sender());
+  request.set_to(announcement.to.value());
+  FetchFormation(MakePeer({kNoNode, std::move(host), port}), std::move(request), std::move(done));
 }
 
 void ControlPlane::FetchFormation(
-    const std::shared_ptr<ControlPeer>& peer,
+    const std::shared_ptr<ControlPeer>& peer, control::FormationRequest request,
     absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) {
   using Reply = control::FormationReply;
   Call<control::FormationRequest, Reply>(
-      peer, options_.call_timeout, {},
+      peer, options_.call_timeout, std::move(request),
       [](auto* async, auto... args) { async->FetchFormation(args...); },
       [done = std::move(done)](const absl::Status& status, const Reply& reply) mutable {
         if (!status.ok()) return std::move(done)(status);

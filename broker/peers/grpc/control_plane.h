@@ -70,6 +70,8 @@ class ControlPlane final : public PeerControl {
                       absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) override;
   void FetchFormationAt(std::string host, uint16_t port,
                         absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) override;
+  void Announce(std::string host, uint16_t port, const Announcement& announcement,
+                absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) override;
   void OfferFormation(NodeId node, FormationProposal proposal,
                       absl::AnyInvocable<void(absl::Status) &&> done) override;
   void CopyLog(NodeId node, CopyRequest request, CopyDone done) override;
@@ -87,7 +89,7 @@ class ControlPlane final : public PeerControl {
 
   std::shared_ptr<PairStream> StreamTo(NodeId node) const;
   std::shared_ptr<ControlPeer> MakePeer(PeerAddress address) const;
-  void FetchFormation(const std::shared_ptr<ControlPeer>& peer,
+  void FetchFormation(const std::shared_ptr<ControlPeer>& peer, control::FormationRequest request,
                       absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done);
   using ChannelOf = std::shared_ptr<ControlChannel> (ControlPeer::*)() const;
   template <class Request, class Reply, class Begin, class Done>

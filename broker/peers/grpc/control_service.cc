@@ -3,12 +3,30 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "broker/peers/grpc/control_convert.h"
 #include "broker/peers/grpc/pair_receiver.h"
+#include "broker/peers/grpc/status_map.h"
 #include "broker/peers/grpc/unary_answer.h"
+#include "broker/peers/same_cluster.h"
 #include "common/status.h"
 
 namespace garam {
+
+grpc::ServerUnaryReactor* ControlService::RefuseOtherCluster(
+    grpc::CallbackServerContext& call) const {
+  const auto found = call.client_metadata().find(kFormationIdKey);
+  if (found == call.client_metadata().end()) return nullptr;  // An older release.
+  uint64_t id = 0;
+  const absl::Status status =
+      absl::SimpleAtoi(absl::string_view(found->second.data(), found->second.size()), &id)
+          ? CheckFormationIds(context_->self().formation_id, id)
+          : MakeError(Errc::kInvalidRequest, "the formation id is not a number");
+  if (status.ok()) return nullptr;
+  grpc::ServerUnaryReactor* const reactor = call.DefaultReactor();
+  reactor->Finish(ToGrpcStatus(status));
+  return reactor;
+}
 
 grpc::ServerBidiReactor<control::Envelope, control::Welcome>* ControlService::Pair(
     grpc::CallbackServerContext* /*call*/) {
@@ -36,9 +54,10 @@ grpc::ServerUnaryReactor* ControlService::Handshake(grpc::CallbackServerContext*
   return reactor;
 }
 
-grpc::ServerUnaryReactor* ControlService::FetchFullState(grpc::CallbackServerContext* /*call*/,
+grpc::ServerUnaryReactor* ControlService::FetchFullState(grpc::CallbackServerContext* call,
                                                          const control::FullStateRequest* request,
                                                          control::FullStateReply* reply) {
+  if (auto* const refused = RefuseOtherCluster(*call)) return refused;
   auto [answer, reactor] = UnaryAnswer<control::FullStateReply>::Make(reply);
   RangeHashes known;
   for (const auto& range : request->known()) known[RaftGroupId(range.first)] = range.second;
@@ -50,9 +69,10 @@ grpc::ServerUnaryReactor* ControlService::FetchFullState(grpc::CallbackServerCon
   return reactor;
 }
 
-grpc::ServerUnaryReactor* ControlService::CallController(grpc::CallbackServerContext* /*call*/,
+grpc::ServerUnaryReactor* ControlService::CallController(grpc::CallbackServerContext* call,
                                                          const control::ControllerRequest* request,
                                                          control::ControllerReply* reply) {
+  if (auto* const refused = RefuseOtherCluster(*call)) return refused;
   auto [answer, reactor] = UnaryAnswer<control::ControllerReply>::Make(reply);
   context_->executor.Post(
       [context = context_, bytes = request->request(), kept = std::move(answer)]() mutable {
@@ -65,14 +85,18 @@ grpc::ServerUnaryReactor* ControlService::CallController(grpc::CallbackServerCon
   return reactor;
 }
 
-grpc::ServerUnaryReactor* ControlService::FetchFormation(
-    grpc::CallbackServerContext* /*call*/, const control::FormationRequest* /*request*/,
-    control::FormationReply* reply) {
+grpc::ServerUnaryReactor* ControlService::FetchFormation(grpc::CallbackServerContext* /*call*/,
+                                                         const control::FormationRequest* request,
+                                                         control::FormationReply* reply) {
   auto [answer, reactor] = UnaryAnswer<control::FormationReply>::Make(reply);
-  context_->executor.Post([context = context_, kept = std::move(answer)]() mutable {
-    const FormationStatus status = context->events.OnFormationAsked();
-    kept.Finish(absl::OkStatus(), [&](control::FormationReply& to) { ToProto(status, to); });
-  });
+  context_->executor.Post(
+      [context = context_, asked = *request, kept = std::move(answer)]() mutable {
+        if (asked.has_sender()) {
+          context->events.OnAnnounced({FromProto(asked.sender()), NodeId(asked.to())});
+        }
+        const FormationStatus status = context->events.OnFormationAsked();
+        kept.Finish(absl::OkStatus(), [&](control::FormationReply& to) { ToProto(status, to); });
+      });
   return reactor;
 }
 
@@ -89,9 +113,10 @@ grpc::ServerUnaryReactor* ControlService::OfferFormation(grpc::CallbackServerCon
   return reactor;
 }
 
-grpc::ServerUnaryReactor* ControlService::CopyLog(grpc::CallbackServerContext* /*call*/,
+grpc::ServerUnaryReactor* ControlService::CopyLog(grpc::CallbackServerContext* call,
                                                   const control::CopyRequest* request,
                                                   control::CopyReply* reply) {
+  if (auto* const refused = RefuseOtherCluster(*call)) return refused;
   auto [answer, reactor] = UnaryAnswer<control::CopyReply>::Make(reply);
   context_->executor.Post(
       [context = context_, asked = FromProto(*request), kept = std::move(answer)]() mutable {
@@ -107,8 +132,9 @@ grpc::ServerUnaryReactor* ControlService::CopyLog(grpc::CallbackServerContext* /
 }
 
 grpc::ServerUnaryReactor* ControlService::ElectUncleanly(
-    grpc::CallbackServerContext* /*call*/, const control::UncleanElectionRequest* request,
+    grpc::CallbackServerContext* call, const control::UncleanElectionRequest* request,
     control::UncleanElectionReply* reply) {
+  if (auto* const refused = RefuseOtherCluster(*call)) return refused;
   auto [answer, reactor] = UnaryAnswer<control::UncleanElectionReply>::Make(reply);
   std::vector<RaftGroupId> groups(request->groups().begin(), request->groups().end());
   context_->executor.Post(
@@ -119,9 +145,10 @@ grpc::ServerUnaryReactor* ControlService::ElectUncleanly(
   return reactor;
 }
 
-grpc::ServerUnaryReactor* ControlService::Survey(grpc::CallbackServerContext* /*call*/,
+grpc::ServerUnaryReactor* ControlService::Survey(grpc::CallbackServerContext* call,
                                                  const control::SurveyRequest* request,
                                                  control::SurveyReply* reply) {
+  if (auto* const refused = RefuseOtherCluster(*call)) return refused;
   auto [answer, reactor] = UnaryAnswer<control::SurveyReply>::Make(reply);
   context_->executor.Post(
       [context = context_, question = FromProto(*request), kept = std::move(answer)]() mutable {
@@ -134,9 +161,10 @@ grpc::ServerUnaryReactor* ControlService::Survey(grpc::CallbackServerContext* /*
   return reactor;
 }
 
-grpc::ServerUnaryReactor* ControlService::Transactions(grpc::CallbackServerContext* /*call*/,
+grpc::ServerUnaryReactor* ControlService::Transactions(grpc::CallbackServerContext* call,
                                                        const control::TransactionsRequest* request,
                                                        control::TransactionsReply* reply) {
+  if (auto* const refused = RefuseOtherCluster(*call)) return refused;
   auto [answer, reactor] = UnaryAnswer<control::TransactionsReply>::Make(reply);
   context_->executor.Post(
       [context = context_, calls = FromProto(*request), kept = std::move(answer)]() mutable {
@@ -150,9 +178,10 @@ grpc::ServerUnaryReactor* ControlService::Transactions(grpc::CallbackServerConte
   return reactor;
 }
 
-grpc::ServerUnaryReactor* ControlService::Relay(grpc::CallbackServerContext* /*call*/,
+grpc::ServerUnaryReactor* ControlService::Relay(grpc::CallbackServerContext* call,
                                                 const control::RelayRequest* request,
                                                 control::RelayReply* reply) {
+  if (auto* const refused = RefuseOtherCluster(*call)) return refused;
   auto [answer, reactor] = UnaryAnswer<control::RelayReply>::Make(reply);
   const std::optional<SecurityProtocol> protocol =
       SecurityProtocolNamed(request->security_protocol());

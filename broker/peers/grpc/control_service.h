@@ -16,6 +16,9 @@
 
 namespace garam {
 
+// The key of the caller's NodeIdentity::formation_id in the metadata of a unary call.
+inline constexpr char kFormationIdKey[] = "garam-formation-id";
+
 class ControlService final : public control::Control::CallbackService {
  public:
   // Shared with what executor 0 has queued, which may outlive the service.
@@ -73,6 +76,9 @@ class ControlService final : public control::Control::CallbackService {
                                   control::RelayReply* reply) override;
 
  private:
+  // Fails a call from another cluster and returns its reactor. Returns null for any other call.
+  grpc::ServerUnaryReactor* RefuseOtherCluster(grpc::CallbackServerContext& call) const;
+
   const std::shared_ptr<const Context> context_;
   const RelayHandler on_relayed_;
 };

@@ -4,6 +4,7 @@
 
 #include "broker/peers/grpc/control_convert.h"
 #include "broker/peers/grpc/status_map.h"
+#include "broker/peers/same_cluster.h"
 #include "common/status.h"
 
 namespace garam {
@@ -38,6 +39,9 @@ absl::Status PairReceiver::OnHello() {
 }
 
 absl::Status PairReceiver::Deliver() {
+  // Either node may have been blank at the hello.
+  if (own_formation_id_ == 0) own_formation_id_ = context_->self().formation_id;
+  RETURN_IF_ERROR(CheckFormationIds(own_formation_id_, envelope_.formation_id()));
   ASSIGN_OR_RETURN(Delivery delivery, FromProto(envelope_));
   context_->executor.Post([&events = context_->events, from = peer_.node, start_id = peer_.start_id,
                            what = std::move(delivery)]() mutable {

@@ -29,6 +29,7 @@ class PairReceiver final : public grpc::ServerBidiReactor<control::Envelope, con
   control::Envelope envelope_;
   control::Welcome welcome_;
   NodeIdentity peer_;
+  uint64_t own_formation_id_ = 0;
   bool greeted_ = false;
 };
 

@@ -54,6 +54,8 @@ void PairStream::OnWriteDone(bool ok) {
 // Under mutex_.
 void PairStream::WriteSoon() {
   if (write_under_way_ || !has_pending_ || !open_) return;
+  if (formation_id_ == 0) formation_id_ = callbacks_.formation_id();
+  pending_.set_formation_id(formation_id_);
   writing_.Swap(&pending_);
   pending_.Clear();
   has_pending_ = false;

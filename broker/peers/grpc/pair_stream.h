@@ -29,6 +29,8 @@ class PairStream final : public grpc::ClientBidiReactor<control::Envelope, contr
     absl::AnyInvocable<void(const control::Welcome&)> on_open;
     // Once, after the last of the others; `reason` says why.
     absl::AnyInvocable<void(const absl::Status& reason)> on_ended;
+    // This node's current NodeIdentity::formation_id.
+    absl::AnyInvocable<uint64_t()> formation_id;
   };
 
   // What waits for a write may take this much; more is dropped, which Raft and the digests mend.
@@ -66,6 +68,7 @@ class PairStream final : public grpc::ClientBidiReactor<control::Envelope, contr
   control::Envelope writing_;  // In gRPC's hands while write_under_way_.
   control::Envelope pending_;
   uint16_t protocol_ = 0;  // Agreed on when open_.
+  uint64_t formation_id_ = 0;
   bool write_under_way_ = false;
   bool has_pending_ = false;
   bool open_ = false;

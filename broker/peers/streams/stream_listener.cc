@@ -68,6 +68,11 @@ StreamHello StreamListener::ResponseTo(const StreamHello& hello) {
   response.self = options_.self();
   response.to = hello.self.node;
   response.shard = hello.shard;
+  // The stream would stay open whichever cluster the blank node joins.
+  if (response.self.cluster_id.empty() || hello.self.cluster_id.empty()) {
+    response.refusal = "one of the nodes has not joined a cluster yet";
+    return response;
+  }
   const absl::Status status = Check(hello);
   if (status.ok()) return response;
   refusals_.Refused("the replication stream", hello.self.node, status);

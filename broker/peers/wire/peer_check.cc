@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "broker/peers/same_cluster.h"
 #include "common/status.h"
 
 namespace garam {
@@ -16,11 +17,7 @@ absl::Status CheckPeer(const NodeIdentity& self, const NodeIdentity& peer, Proto
                      " to ", theirs.max, ", this broker ", ours.min, " to ", ours.max,
                      theirs.min > ours.max ? ": upgrade this broker" : ": upgrade that broker"));
   }
-  if (!self.cluster_id.empty() && !peer.cluster_id.empty() && self.cluster_id != peer.cluster_id) {
-    return MakeError(Errc::kInconsistentClusterId,
-                     absl::StrCat("broker ", peer.node.value(), " belongs to cluster ",
-                                  peer.cluster_id, ", this broker to ", self.cluster_id));
-  }
+  RETURN_IF_ERROR(CheckSameCluster(self, peer));
   if (self.node == peer.node && self.incarnation != peer.incarnation) {
     return MakeError(Errc::kInvalidRequest,
                      absl::StrCat("another broker also has node.id ", peer.node.value(),

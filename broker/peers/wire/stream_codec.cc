@@ -101,6 +101,7 @@ void EncodeHello(const StreamHello& hello, std::string& out) {
   writer.Put(hello.to.value());
   writer.Put(hello.shard);
   writer.PutText(hello.refusal);
+  if (hello.self.formation_id != 0) writer.Put(hello.self.formation_id);
   CloseFrame(at, 0, out);
 }
 
@@ -117,6 +118,7 @@ absl::StatusOr<StreamHello> DecodeHello(std::string_view frame) {
   hello.to = NodeId(reader.Get<int32_t>());
   hello.shard = reader.Get<uint32_t>();
   hello.refusal = std::string(reader.GetText());
+  if (reader.left() >= sizeof(uint64_t)) hello.self.formation_id = reader.Get<uint64_t>();
   // A later protocol may say more after this; what it must not do is say less.
   if (!reader.ok()) return CorruptFrame("a truncated handshake");
   return hello;

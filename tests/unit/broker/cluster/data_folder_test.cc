@@ -40,9 +40,44 @@ TEST_F(DataFolderTest, AMemberOfAClusterIgnoresMetaProperties) {
   auto directory = OpenWith("cluster.id=the-id\n");
   ASSERT_TRUE((*directory)->StoreProposal({.cluster_id = "formed"}).ok());
   directory->reset();
-  directory = OpenWith("cluster.id=another\n");
+  directory = OpenWith("cluster.id=not valid\n");
   ASSERT_TRUE(directory.ok()) << directory.status();
-  EXPECT_EQ((*directory)->wanted_cluster(), "");
+  EXPECT_EQ((*directory)->identity().proposal->cluster_id, "formed");
+}
+
+TEST_F(DataFolderTest, ANodeJoinsAnotherClusterWithANewIncarnation) {
+  auto directory = OpenWith("");
+  ASSERT_TRUE((*directory)->StoreProposal({.cluster_id = "second"}).ok());
+  const Incarnation before = (*directory)->identity().incarnation;
+  ASSERT_TRUE((*directory)->MarkToJoin({.cluster_id = "first"}).ok());
+  directory->reset();
+  files_.Crash();
+  directory = OpenWith("");
+  ASSERT_TRUE(directory.ok()) << directory.status();
+  EXPECT_EQ((*directory)->identity().proposal->cluster_id, "first");
+  EXPECT_NE((*directory)->identity().incarnation, before);
+  EXPECT_THAT(*files_.List("/data"), testing::Not(testing::Contains("node.identity.next")));
+}
+
+TEST_F(DataFolderTest, TheDirectoryWithThisNodesDataIsFoundAnywhereInTheList) {
+  const auto use = [this](const std::string& path, int node) {
+    const auto directory = DataFolder::Open(files_, path, NodeId(node), random_);
+    ASSERT_TRUE((*directory)->StoreProposal({.cluster_id = "c"}).ok());
+  };
+  const auto find = [this] {
+    return FindDataDirectory(files_, {"/a", "/b", "/c", "/c", "/data"}, NodeId(1))
+        .value_or("refused");
+  };
+  use("/b", 2);
+  EXPECT_EQ(find(), "/a");
+  ASSERT_TRUE(OpenWith("cluster.id=c\n").ok());
+  EXPECT_EQ(find(), "/data");
+  ASSERT_TRUE(storage::ReplaceFile(files_, "/b/node.identity", "damaged").ok());
+  EXPECT_EQ(find(), "refused");
+  use("/c", 1);
+  EXPECT_EQ(find(), "/c");
+  use("/a", 1);
+  EXPECT_EQ(find(), "refused");
 }
 
 TEST_F(DataFolderTest, AnIdThatWouldBreakOtherFilesIsRefused) {

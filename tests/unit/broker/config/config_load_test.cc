@@ -78,7 +78,7 @@ TEST_F(ConfigLoadTest, TheFirstDataFolderIsUsedAndTheOthersAreNoted) {
   EXPECT_EQ(Config("log.dir=a").data_dir, "a");
   EXPECT_EQ(Config("log.dir=a\nlog.dirs=b").data_dir, "b");
   EXPECT_EQ(Config("log.dirs=b, c").data_dir, "b");
-  EXPECT_THAT(Load()->notes, ElementsAre(HasSubstr("only the first directory, b")));
+  EXPECT_THAT(Load()->notes, ElementsAre(HasSubstr("only one directory, b")));
 }
 
 TEST_F(ConfigLoadTest, BrokerKeysBecomeDefaultsOfTopics) {

@@ -75,6 +75,7 @@ class FakePeerEvents final : public PeerEvents {
     Note<void>([&] { kept_calls.push_back(std::move(done)); });
   }
   FormationStatus OnFormationAsked() override { return Get(formation); }
+  void OnAnnounced(const Announcement& /*announcement*/) override {}
   void OnFormationOffered(FormationProposal proposal,
                           absl::AnyInvocable<void(absl::Status) &&> done) override {
     Note<void>([&] { offered = std::move(proposal); });

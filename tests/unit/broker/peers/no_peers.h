@@ -26,6 +26,8 @@ class NoPeers : public PeerControl, public PeerStreams {
                       absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&>) override {}
   void FetchFormationAt(std::string, uint16_t,
                         absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&>) override {}
+  void Announce(std::string, uint16_t, const Announcement&,
+                absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&>) override {}
   void OfferFormation(NodeId, FormationProposal,
                       absl::AnyInvocable<void(absl::Status) &&>) override {}
   void CopyLog(NodeId, CopyRequest, CopyDone) override {}

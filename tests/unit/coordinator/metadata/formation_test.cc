@@ -35,7 +35,7 @@ class FormationTest : public testing::Test {
     node.machine = std::make_unique<Formation>(
         NodeIdentity{
             .node = NodeId(id), .incarnation = node.incarnation, .cluster_id = node.formatted_for},
-        Address(id), listed, node.disk, random_);
+        Address(id), listed, node.disk, random_, rules_);
     node.machine->Start();
     Collect(id);
   }
@@ -124,6 +124,7 @@ class FormationTest : public testing::Test {
   std::vector<int32_t> listed_{1, 2, 3};
   std::map<int32_t, Node> nodes_;
   SeededRandom random_{5};
+  FormationRules rules_;
 };
 
 TEST_F(FormationTest, ANodeWithoutVotersFormsAClusterOfItsOwn) {
@@ -134,6 +135,31 @@ TEST_F(FormationTest, ANodeWithoutVotersFormsAClusterOfItsOwn) {
   ASSERT_EQ(nodes_[7].adopted->voters.size(), 1u);
   EXPECT_EQ(nodes_[7].adopted->voters[0],
             (FormationVoter{NodeId(7), Incarnation(700), "host-7:9093"}));
+}
+
+TEST_F(FormationTest, TheOnlyVoterWaitsBrieflyForAnAnnouncement) {
+  listed_ = {1};
+  rules_.is_reachable = true;
+  Boot(1);
+  Settle(Formation::kAnnouncementRounds);
+  ASSERT_TRUE(nodes_[1].founder);
+  const FormationProposal first = *nodes_[1].adopted;
+  Wipe(1);
+  Boot(1);
+  Settle(Formation::kAnnouncementRounds - 1);
+  nodes_[1].machine->OnAnnounced(first);
+  Settle();
+  EXPECT_EQ(nodes_[1].adopted, first);
+  EXPECT_FALSE(nodes_[1].founder);
+}
+
+TEST_F(FormationTest, ANodeThatWasFormattedForAnotherClusterIgnoresAnAnnouncement) {
+  nodes_[1].formatted_for = "new";
+  BootAll();
+  nodes_[1].machine->OnAnnounced({"old", {{NodeId(1), Incarnation(1)}}});
+  Settle();
+  ExpectOneCluster({1, 2, 3});
+  EXPECT_TRUE(nodes_[1].founder);
 }
 
 TEST_F(FormationTest, AllListedVotersFormOneClusterThatNamesThemAll) {

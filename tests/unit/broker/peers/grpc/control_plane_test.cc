@@ -53,7 +53,11 @@ struct Node {
     loop.Start();
     ControlOptions options;
     options.backoff_max = kTestDeadline / 4;  // What a connection is given, too.
-    options.self = [this] { return core.self(); };
+    options.self = [this] {
+      NodeIdentity self = core.self();
+      self.formation_id = formation_id;
+      return self;
+    };
     options.stream_port = [] { return uint16_t{4711}; };
     plane.emplace(options, loop, core);
     plane->Start();
@@ -81,6 +85,7 @@ struct Node {
   }
 
   FakePeerEvents core;
+  std::atomic<uint64_t> formation_id = 0;
   ShardLoop loop{"shard-0"};
   std::optional<ControlPlane> plane;
   SharedPort listener{loop, "control", [this](std::string_view, TcpSocket& socket) {
@@ -266,6 +271,21 @@ TEST(ControlPlaneTest, AnotherClusterIsRefusedInOneLine) {
   EXPECT_EQ(result.reason, "broker 1 belongs to cluster mine, this broker to yours");
   EXPECT_TRUE(two.core.Look<bool>([&] { return two.core.handshakes.empty(); }));
   EXPECT_TRUE(one.core.Look<bool>([&] { return one.core.control_open.empty(); }));
+}
+
+TEST(ControlPlaneTest, ConnectedNodesThatJoinDifferentClustersAreSeparated) {
+  Node one(Identity(1, 11));
+  Node two(Identity(2, 22));
+  one.plane->SetPeer(two.address());
+  ASSERT_TRUE(one.StreamIs(NodeId(2), {true}));
+  one.formation_id = 1;
+  two.formation_id = 2;
+  one.plane->SendHeartbeat(NodeId(2), {});
+  EXPECT_TRUE(one.StreamIs(NodeId(2), {true, false}));
+  EXPECT_TRUE(one.Handshake(NodeId(2)).other_cluster);
+  const auto state = Await<absl::StatusOr<FullState>>(
+      [&](auto done) { one.plane->FetchFullState(NodeId(2), {}, std::move(done)); });
+  EXPECT_THAT(std::string(state.status().message()), HasSubstr("formed separately"));
 }
 
 TEST(ControlPlaneTest, ABlankBrokerMayTalkToAnyCluster) {

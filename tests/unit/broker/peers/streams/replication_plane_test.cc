@@ -314,6 +314,17 @@ TEST(ReplicationPlaneTest, ARefusalNamesItsReason) {
             "broker 2 belongs to cluster other, this broker to c");
 }
 
+TEST(ReplicationPlaneTest, BlankNodesAndOtherFormationsAreRefused) {
+  const auto formed = [](int node) {
+    NodeIdentity identity = Identity(node);
+    identity.formation_id = static_cast<uint64_t>(node);
+    return identity;
+  };
+  Node one(formed(1));
+  EXPECT_THAT(RefusalOf(one, formed(2), NodeId(1)), HasSubstr("formed separately"));
+  EXPECT_THAT(RefusalOf(one, Identity(2, ""), NodeId(1)), HasSubstr("has not joined a cluster"));
+}
+
 TEST(ReplicationPlaneTest, AHelloMeantForAnotherBrokerIsRefused) {
   Node one(Identity(1));
   EXPECT_THAT(RefusalOf(one, Identity(2), NodeId(3)),
