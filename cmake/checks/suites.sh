@@ -7,6 +7,8 @@ source cmake/checks/stages.sh
 # The budgets of ./dev extended. They do not depend on the speed of the machine.
 SIMULATOR_SEEDS=600
 NEMESIS_MINUTES=1
+# On release 0.2.0, these find a second cluster, stale offsets, skipped and aborted records, and incomplete backups.
+OPERATION_SEEDS=(2 3 7 8)
 # The budget of ./dev check.
 SHORT_SIMULATOR_SEEDS=100
 # End-to-end files wait most of the time, so several run at once.
@@ -214,6 +216,7 @@ cmd_extended() {
   in_background stage "frameworks" framework_tests
   stage "tests of the nemesis" nemesis_unit_tests
   stage "nemesis, seed $SEED" nemesis_run --seed "$SEED" --minutes "$NEMESIS_MINUTES"
+  stage "nemesis, operator actions" nemesis_run operations --seed "${OPERATION_SEEDS[@]}"
   await_background
   if ((EUID == 0)) && command -v dockerd >/dev/null; then
     stage "package and image, in containers" container_tests -m "not long"
@@ -350,5 +353,6 @@ cmd_soak() {
   stage "package and image, in containers" container_tests
   stage "upgrade of each release, and back" upgrade_from_releases
   stage "nemesis, ten minutes" nemesis_run --minutes 10
+  stage "nemesis, 300 sequences of operator actions" nemesis_run operations --seed 1 --sequences 300 --jobs 8
   finish_stages
 }

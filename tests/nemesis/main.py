@@ -23,6 +23,7 @@ import share_groups  # noqa: E402
 from brokers import NemesisCluster  # noqa: E402
 from clients import Clients, check, name_of  # noqa: E402
 from faults import Nemesis  # noqa: E402
+from operations import runner  # noqa: E402
 from recovery import FinalReader, NoRecovery, bring_home, wait_back  # noqa: E402
 from secured import Secured  # noqa: E402
 
@@ -191,7 +192,8 @@ class Run:
 
 
 def parse(arguments):
-    parser = argparse.ArgumentParser(prog="./dev nemesis", description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(prog="./dev nemesis", description=__doc__.splitlines()[0],
+                                     epilog="See also ./dev nemesis operations --help.")
     parser.add_argument("--minutes", type=float, default=10.0, help="how long to inject faults (default 10)")
     parser.add_argument("--seed", type=int, help="the seed of the fault schedule (default: random)")
     parser.add_argument("--first", type=int, default=1, metavar="N",
@@ -218,6 +220,8 @@ def parse(arguments):
 
 
 def main(arguments):
+    if arguments[:1] == ["operations"]:
+        return runner.main(arguments[1:])
     options = parse(arguments)
     if options.check:
         return 0 if check(options.check, options.strict) else 1
