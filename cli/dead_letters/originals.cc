@@ -123,6 +123,8 @@ absl::StatusOr<Finding> Originals::Find(const Letter& letter) {
   const absl::Status status = finding.record.status();
   if (IsTemporary(status)) return status;
   if (!is_trusted && !(status.ok() && IsCopyOf(letter, *finding.record))) {
+    // The letter may hold this record in another serialization, so no target may get it.
+    if (status.ok() && !CheckCommitted(*finding.record).ok()) return UntrustedTopic(failure.topic);
     return Finding{UntrustedTopic(failure.topic)};
   }
   if (IsOutOfReach(status)) return finding;
@@ -143,7 +145,10 @@ absl::StatusOr<const Finding*> Originals::Examine(const Letter& letter) {
     ASSIGN_OR_RETURN(finding_, Find(letter));
     examined_ = key;
   }
-  if (finding_.is_original) RETURN_IF_ERROR(CheckCommitted(*finding_.record));
+  // A later timestamp does not prove that it is another record.
+  if (finding_.record.ok() && CanBeOriginal(letter, *finding_.record, Age::kOlder)) {
+    RETURN_IF_ERROR(CheckCommitted(*finding_.record));
+  }
   return &finding_;
 }
 

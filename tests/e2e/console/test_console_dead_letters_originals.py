@@ -60,6 +60,21 @@ def test_a_letter_is_sent_only_after_its_original_is_committed(healthy, api, end
     assert values(healthy, "abort") + values(healthy, "abort-other") == [b"payment"]
 
 
+def test_an_aborted_record_that_may_be_the_original_is_not_sent(healthy):
+    create_pair(healthy, "doubt")
+    create_pair(healthy, "unrelated")
+    producer = transactional_producer(healthy, "doubt")
+    producer.begin_transaction()
+    producer.produce("doubt", "payment", timestamp=TIME + 5000)
+    producer.flush(WAIT_S)
+    producer.abort_transaction(WAIT_S)
+    for topic in "doubt", "unrelated":
+        produce(healthy, f"dlq.{topic}",
+                [{"value": '"payment"', "timestamp": TIME, "headers": spring_headers("doubt", 0, 0)}])
+        assert redrive(healthy, topic, "--all", "--to", "unrelated", code=1) == ["failed"]
+    assert values(healthy, "unrelated") == []
+
+
 def test_duplicates_are_sent_once(healthy, api):
     create_pair(healthy, "twins")
     produce(healthy, "twins", [{"value": "job"}])
