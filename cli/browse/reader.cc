@@ -21,13 +21,16 @@ constexpr int64_t kFetchBytesPerOffset = 2 << 10;
 // Lets ReadBatches decompress all that it has fetched, unless the ratio is extreme.
 constexpr int64_t kWholeBatchesPlainBytesMax = 2 << 20;
 
+int64_t FetchBytesFor(const Range& range, int64_t bytes_max) {
+  const int64_t offsets = std::min(range.to - range.from, kFetchBytesMax);
+  return std::max(std::min(bytes_max, offsets * kFetchBytesPerOffset), kFetchBytesMin);
+}
+
 absl::StatusOr<FetchedPartition> FetchPartition(client::Client& client, const Topic& topic,
                                                 const Range& range, int64_t bytes_max,
                                                 client::Isolation isolation) {
-  const int64_t offsets = std::min(range.to - range.from, kFetchBytesMax);
   kafka::FetchRequest request;
-  request.max_bytes = static_cast<int32_t>(std::clamp(
-      std::min(bytes_max, offsets * kFetchBytesPerOffset), kFetchBytesMin, kFetchBytesMax));
+  request.max_bytes = static_cast<int32_t>(std::min(bytes_max, kFetchBytesMax));
   request.isolation_level = static_cast<int8_t>(isolation);
   request.topics.push_back({topic.name, topic.id, {}});
   auto& wanted = request.topics.back().partitions.emplace_back();
@@ -60,12 +63,14 @@ enum class Start : uint8_t { kAtOffset, kAtBatch };
 // has the records after the last stable offset.
 absl::StatusOr<Visited> FetchAndVisit(client::Client& client, const Topic& topic, Range range,
                                       Start start, int64_t bytes_max, Visitor visit) {
-  ASSIGN_OR_RETURN(FetchedPartition data, FetchPartition(client, topic, range, bytes_max,
+  const int64_t fetch_bytes =
+      start == Start::kAtBatch ? bytes_max : FetchBytesFor(range, bytes_max);
+  ASSIGN_OR_RETURN(FetchedPartition data, FetchPartition(client, topic, range, fetch_bytes,
                                                          client::Isolation::kReadCommitted));
   Fetched fetched{.aborted = AbortedIn(data), .limits = topic.limits};
   if (range.from >= data.last_stable_offset && range.from < data.high_watermark) {
-    ASSIGN_OR_RETURN(
-        data, FetchPartition(client, topic, range, bytes_max, client::Isolation::kReadUncommitted));
+    ASSIGN_OR_RETURN(data, FetchPartition(client, topic, range, FetchBytesFor(range, bytes_max),
+                                          client::Isolation::kReadUncommitted));
     fetched.aborted.reset();
   }
   const Bytes batches = data.records ? data.records->Joined() : Bytes();
@@ -125,11 +130,10 @@ absl::StatusOr<Progress> ReadRange(client::Client& client, const Topic& topic, c
 }
 
 absl::StatusOr<int64_t> ReadBatches(client::Client& client, const Topic& topic, int32_t partition,
-                                    int64_t offset, Visitor visit) {
-  constexpr int64_t kReadAheadBytes = 64 << 10;
+                                    int64_t offset, int64_t bytes_max, Visitor visit) {
   const Range rest{partition, offset, INT64_MAX};
   absl::StatusOr<Visited> visited =
-      FetchAndVisit(client, topic, rest, Start::kAtBatch, kReadAheadBytes, visit);
+      FetchAndVisit(client, topic, rest, Start::kAtBatch, bytes_max, visit);
   if (client::CodeOf(visited.status()) == kafka::ErrorCode::kOffsetOutOfRange) {
     visited = SkipDeletedOffsets(client, topic, rest);
   }

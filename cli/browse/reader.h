@@ -44,10 +44,10 @@ struct Progress {
 absl::StatusOr<Progress> ReadRange(client::Client& client, const Topic& topic, const Range& range,
                                    int64_t bytes_max, Visitor visit);
 
-// Visits the whole batch that holds `offset`, and some small batches after it. Returns where to
-// continue, which is `offset` itself if that is at or after the high watermark.
+// Visits the whole batch that holds `offset`, and the next ones that fit into `bytes_max` with it.
+// Returns where to continue, which is `offset` itself if that is at or after the high watermark.
 absl::StatusOr<int64_t> ReadBatches(client::Client& client, const Topic& topic, int32_t partition,
-                                    int64_t offset, Visitor visit);
+                                    int64_t offset, int64_t bytes_max, Visitor visit);
 
 // Returns nothing if the partition has no record at `offset`.
 absl::StatusOr<std::optional<Record>> ReadRecord(client::Client& client, const Topic& topic,

@@ -4,22 +4,21 @@
 
 #include <algorithm>
 #include <string>
-#include <string_view>
 
 #include "cli/dead_letters/digest.h"
 
 namespace garam::dead_letters {
 namespace {
 
-Stamp StampOfText(std::string_view text) {
-  const uint64_t hash = Digest().Add(text).value();
+Stamp StampOfHash(uint64_t hash) {
   return std::max<Stamp>(static_cast<Stamp>(hash ^ (hash >> 32)), 1);
 }
 
 }  // namespace
 
 Stamp StampOf(const browse::Record& record) {
-  return StampOfText(fmt::format("{} {}", record.leader_epoch, record.timestamp_ms));
+  return StampOfHash(
+      Digest().Add(fmt::format("{} {}", record.leader_epoch, record.timestamp_ms)).value());
 }
 
 bool IsSentFromOriginal(const Letter& letter) {
@@ -34,18 +33,18 @@ bool IsCopyOf(const Letter& letter, const browse::Record& record) {
          record.contents.key == copy.key && record.contents.value == copy.value;
 }
 
-Age AgeOf(int64_t timestamp_ms, const Letter& letter) {
+Age AgeOf(const browse::Record& record, const Letter& letter) {
   constexpr int64_t kUsualSkewMs = 1'000;
   constexpr int64_t kSkewMsMax = 60'000;
   const int64_t ahead_ms =
-      std::max<int64_t>(timestamp_ms, 0) - std::max<int64_t>(letter.record.timestamp_ms, 0);
+      std::max<int64_t>(record.timestamp_ms, 0) - std::max<int64_t>(letter.record.timestamp_ms, 0);
   if (ahead_ms <= kUsualSkewMs) return Age::kOlder;
-  return ahead_ms <= kSkewMsMax ? Age::kUnclear : Age::kNewer;
+  return ahead_ms <= kSkewMsMax && !record.is_log_append_time ? Age::kUnclear : Age::kNewer;
 }
 
 bool CanBeOriginal(const Letter& letter, const browse::Record& record, Age age) {
   if (IsCopyOf(letter, record)) return true;
-  if (age != Age::kOlder) return false;
+  if (age == Age::kNewer) return false;
   // A framework may serialize the key and the value again, so they can differ.
   if (letter.failure.convention != Convention::kShareGroup || record.is_too_large) return true;
   const browse::Contents& copy = letter.record.contents;
@@ -56,20 +55,21 @@ Origin OriginOf(const Letter& letter, const browse::Record* original) {
   const Failure& failure = letter.failure;
   if (!failure.NamesRecord()) return {};
   const browse::Contents& copy = letter.record.contents;
-  const browse::Contents& sent =
-      original != nullptr && IsSentFromOriginal(letter) ? original->contents : copy;
   Digest digest;
   digest.Add(fmt::format("{} {} {} {}", NameOf(failure.convention), failure.topic,
                          *failure.partition, *failure.offset));
-  digest.Add(failure.group).Add(sent.key).Add(sent.value);
+  digest.Add(failure.group).Add(copy.key).Add(copy.value);
   // A record that fails again with the headers of its first failure gets further headers.
   if (failure.convention != Convention::kShareGroup)
     digest.Add(std::to_string(copy.headers.size()));
   for (const browse::Header& header : WithoutHeadersOf(failure.convention, copy.headers)) {
     digest.Add(header.name).Add(header.value);
   }
-  return {digest.value(),
-          original != nullptr ? StampOfText(std::to_string(original->timestamp_ms)) : kAnyStamp};
+  if (original == nullptr) return {digest.value(), kAnyStamp};
+  Digest stamp;
+  stamp.Add(std::to_string(original->timestamp_ms));
+  if (IsSentFromOriginal(letter)) stamp.Add(original->contents.key).Add(original->contents.value);
+  return {digest.value(), StampOfHash(stamp.value())};
 }
 
 }  // namespace garam::dead_letters

@@ -28,8 +28,8 @@ enum class Age : uint8_t {
   kNewer,
 };
 
-// The age of a record with this timestamp, compared with `letter`.
-Age AgeOf(int64_t timestamp_ms, const Letter& letter);
+// The age of `record`, compared with `letter`.
+Age AgeOf(const browse::Record& record, const Letter& letter);
 
 // Whether `record`, which is at the offset that the letter names, can be the one that failed.
 bool CanBeOriginal(const Letter& letter, const browse::Record& record, Age age);

@@ -2,34 +2,16 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
+#include <utility>
 
 #include "cli/dead_letters/letters.h"
 #include "common/status.h"
-#include "proto/kafka/offset_for_leader_epoch.h"
 
 namespace garam::dead_letters {
 namespace {
 
 constexpr size_t kRememberedTopicsMax = 1'000;
-
-// -1 if the partition has no earlier epoch.
-absl::StatusOr<int64_t> EndOfPreviousEpoch(client::Client& client, const std::string& topic,
-                                           const browse::Record& record) {
-  if (record.leader_epoch <= 0) return -1;
-  kafka::OffsetForLeaderEpochRequest request;
-  request.replica_id = -1;
-  request.topics.push_back({topic, {}});
-  request.topics.back().partitions.push_back({record.partition, -1, record.leader_epoch - 1});
-  const auto check = [](const kafka::OffsetForLeaderEpochResponse& response) {
-    if (response.topics.size() != 1) return client::IncompleteResponse();
-    return client::FirstError(response.topics.front().partitions);
-  };
-  ASSIGN_OR_RETURN(const auto response,
-                   client.Send<kafka::OffsetForLeaderEpochResponse>(
-                       client::Target::Leader(topic, record.partition), request, check));
-  return response.topics.front().partitions.front().end_offset;
-}
+constexpr int64_t kReadAheadBytes = 64 << 10;
 
 }  // namespace
 
@@ -49,7 +31,9 @@ absl::StatusOr<std::optional<browse::Record>> OriginalReader::Find(const browse:
   std::optional<browse::Record> found;
   if (partition >= topic.partitions || offset == INT64_MAX) return found;
   const client::TopicPartition key{topic.name, partition};
+  const int64_t bytes_max = cache_.FollowsLastLookup(key, offset) ? kReadAheadBytes : 1;
   if (const auto* const cached = cache_.Find(key, offset)) return *cached;
+  if (unavailable_.contains(key)) return unavailable_.at(key);
   RETURN_IF_ERROR(CheckLeader(topic, partition));
   ++reads_;
   int64_t next = offset;
@@ -60,11 +44,16 @@ absl::StatusOr<std::optional<browse::Record>> OriginalReader::Find(const browse:
     next = record.offset + 1;
     return true;
   };
-  ASSIGN_OR_RETURN(int64_t end, browse::ReadBatches(client_, topic, partition, offset, keep));
+  const auto fetch = [&] {
+    auto result = browse::ReadBatches(client_, topic, partition, offset, bytes_max, keep);
+    if (kafka::IsRetriable(client::CodeOf(result.status()))) unavailable_[key] = result.status();
+    return result;
+  };
+  ASSIGN_OR_RETURN(int64_t end, fetch());
   if (end == offset) {
     RETURN_IF_ERROR(CheckMajority(client_, {key}));
     // The partition may have regained its majority since the first read.
-    ASSIGN_OR_RETURN(end, browse::ReadBatches(client_, topic, partition, offset, keep));
+    ASSIGN_OR_RETURN(end, fetch());
   }
   cache_.AddGap(key, next, end == offset ? INT64_MAX : end);
   return found;
@@ -87,25 +76,6 @@ absl::StatusOr<browse::Record> OriginalReader::Read(const Failure& failure) {
   if (record && record->marker == browse::Marker::kNone) return *std::move(record);
   return absl::NotFoundError(fmt::format("{}-{} has no record at offset {} any more", failure.topic,
                                          *failure.partition, *failure.offset));
-}
-
-absl::StatusOr<int64_t> OriginalReader::EpochStartMs(const std::string& topic,
-                                                     const browse::Record& record) {
-  const std::pair key(client::TopicPartition{topic, record.partition}, record.leader_epoch);
-  if (epoch_starts_ms_.contains(key)) return epoch_starts_ms_[key];
-  const absl::StatusOr<browse::Topic>& source = TopicNamed(topic);
-  RETURN_IF_ERROR(source.status());
-  ++reads_;
-  ASSIGN_OR_RETURN(const int64_t start, EndOfPreviousEpoch(client_, topic, record));
-  int64_t start_ms = record.timestamp_ms;
-  const auto take_first = [&](const browse::Record& first) {
-    if (first.leader_epoch == record.leader_epoch) start_ms = first.timestamp_ms;
-    return false;
-  };
-  const browse::Range range{record.partition, std::max<int64_t>(start, 0), record.offset};
-  RETURN_IF_ERROR(browse::ReadRange(client_, *source, range, 1, take_first).status());
-  epoch_starts_ms_[key] = start_ms;
-  return start_ms;
 }
 
 }  // namespace garam::dead_letters

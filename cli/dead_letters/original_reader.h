@@ -12,7 +12,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 
 #include "absl/status/statusor.h"
 #include "cli/browse/reader.h"
@@ -31,9 +30,6 @@ class OriginalReader {
   // not exist, but a retriable error if a read-only replica merely lacks it.
   absl::StatusOr<browse::Record> Read(const Failure& failure);
 
-  // The timestamp of the first record that has the leader epoch of `record`, a result of Read.
-  absl::StatusOr<int64_t> EpochStartMs(const std::string& topic, const browse::Record& record);
-
   const std::set<std::string>& topics_read() const { return topics_read_; }
   // The number of lookups that needed a request.
   size_t reads() const { return reads_; }
@@ -49,7 +45,8 @@ class OriginalReader {
   const browse::RecordLimits limits_;
   RecordCache cache_{kCacheBytesMax};
   std::map<std::string, absl::StatusOr<browse::Topic>> topics_;
-  std::map<std::pair<client::TopicPartition, int32_t>, int64_t> epoch_starts_ms_;
+  // Not read again, because each attempt would wait for the client's timeout.
+  std::map<client::TopicPartition, absl::Status> unavailable_;
   std::set<std::string> topics_read_;
   size_t reads_ = 0;
 };

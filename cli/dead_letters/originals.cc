@@ -14,6 +14,7 @@ namespace garam::dead_letters {
 namespace {
 
 constexpr char kNeedsTrustPayload[] = "garam/needs-trust";
+constexpr char kOriginalUnavailablePayload[] = "garam/original-unavailable";
 
 absl::Status UntrustedTopic(const std::string& topic) {
   absl::Status error = absl::FailedPreconditionError(
@@ -24,6 +25,13 @@ absl::Status UntrustedTopic(const std::string& topic) {
       fmt::format("The letter's producer can name any topic. If its records do come from {0}, "
                   "choose to trust that topic (--trust {0}).",
                   topic));
+}
+
+absl::Status OriginalUnavailable(absl::Status error) {
+  error.SetPayload(kOriginalUnavailablePayload, {});
+  return client::WithHint(std::move(error),
+                          "The original must be checked for an aborted transaction. Send the "
+                          "letter when the original's partition is available again.");
 }
 
 bool IsTemporary(const absl::Status& error) { return kafka::IsRetriable(client::CodeOf(error)); }
@@ -49,7 +57,7 @@ absl::Status LacksContents(const Letter& letter, const Finding& finding) {
         "the record at offset {} of {}-{} {} than the letter: the topic may have been truncated or "
         "created again",
         finding.record->offset, letter.failure.topic, finding.record->partition,
-        finding.age == Age::kOlder ? "has another key" : "is newer");
+        finding.age == Age::kNewer ? "is newer" : "has another key");
     hint =
         "`garam dlq show TOPIC LETTER --json` prints that record. If it is the original, pass it "
         "to --record.";
@@ -78,6 +86,10 @@ absl::Status CheckCommitted(const browse::Record& original) {
 
 bool NeedsTrust(const absl::Status& error) {
   return error.GetPayload(kNeedsTrustPayload).has_value();
+}
+
+bool IsOriginalUnavailable(const absl::Status& error) {
+  return error.GetPayload(kOriginalUnavailablePayload).has_value();
 }
 
 absl::StatusOr<bool> Originals::IsTrusted(const Failure& failure) {
@@ -121,7 +133,7 @@ absl::StatusOr<Finding> Originals::Find(const Letter& letter) {
   if (!is_trusted && !copy.key && !copy.value) return Finding{UntrustedTopic(failure.topic)};
   Finding finding{reader_.Read(failure)};
   const absl::Status status = finding.record.status();
-  if (IsTemporary(status)) return status;
+  if (IsTemporary(status)) return OriginalUnavailable(status);
   if (!is_trusted && !(status.ok() && IsCopyOf(letter, *finding.record))) {
     // The letter may hold this record in another serialization, so no target may get it.
     if (status.ok() && !CheckCommitted(*finding.record).ok()) return UntrustedTopic(failure.topic);
@@ -129,12 +141,7 @@ absl::StatusOr<Finding> Originals::Find(const Letter& letter) {
   }
   if (IsOutOfReach(status)) return finding;
   RETURN_IF_ERROR(status);
-  finding.age = AgeOf(finding.record->timestamp_ms, letter);
-  if (finding.age == Age::kUnclear) {
-    // No offset is used twice within a leader epoch.
-    ASSIGN_OR_RETURN(const int64_t start_ms, reader_.EpochStartMs(failure.topic, *finding.record));
-    finding.age = AgeOf(start_ms, letter);
-  }
+  finding.age = AgeOf(*finding.record, letter);
   finding.is_original = CanBeOriginal(letter, *finding.record, finding.age);
   return finding;
 }

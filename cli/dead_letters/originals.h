@@ -33,6 +33,9 @@ struct Consent {
 // Whether `error` says that only a letter's headers name its original topic.
 bool NeedsTrust(const absl::Status& error);
 
+// Whether `error` is temporary, and concerns only the letters whose originals are in one partition.
+bool IsOriginalUnavailable(const absl::Status& error);
+
 // What is at the offset that a letter names.
 struct Finding {
   absl::StatusOr<browse::Record> record{};

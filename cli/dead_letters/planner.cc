@@ -37,6 +37,19 @@ absl::Status CheckCorrection(const Selection& selection) {
   return absl::OkStatus();
 }
 
+Origin OriginFor(const Letter& letter, const Finding& finding) {
+  Origin origin = OriginOf(letter, finding.original());
+  // kAnyStamp would make it a duplicate of a letter about the record that has the offset now.
+  if (IsSentFromOriginal(letter) && finding.record.ok() && !finding.is_original) {
+    origin.original = StampOf(*finding.record);
+  }
+  return origin;
+}
+
+bool InterruptsPlanning(const absl::Status& error) {
+  return kafka::IsRetriable(client::CodeOf(error)) && !IsOriginalUnavailable(error);
+}
+
 }  // namespace
 
 absl::StatusOr<Delivery> Planner::Plan(const Letter& letter) {
@@ -57,9 +70,9 @@ absl::StatusOr<Delivery> Planner::Plan(const Letter& letter) {
   ASSIGN_OR_RETURN(const Finding* const finding, originals_.Examine(letter));
   const browse::Record* const original = finding->original();
   delivery.partition = PartitionFor(letter, delivery.target, delivery.contents.key, original);
-  // An equal record that is newer than the letter may have a letter of its own.
-  delivery.fingerprint = {letter.stamp,
-                          OriginOf(letter, finding->age == Age::kOlder ? original : nullptr)};
+  delivery.fingerprint = {letter.stamp, OriginFor(letter, *finding)};
+  delivery.is_uncertain =
+      original != nullptr && IsSentFromOriginal(letter) && finding->age == Age::kUnclear;
   delivery.is_unchecked = letter.failure.NamesRecord() && original == nullptr;
   if (original != nullptr && original->contents == delivery.contents) {
     delivery.compressed = original->compressed;
@@ -90,8 +103,12 @@ absl::StatusOr<std::vector<PlannedLetter>> Planner::PlanStep(const History& hist
       each.fingerprint = each.delivery->fingerprint;
       partitions.insert({each.delivery->target.name, each.delivery->partition});
       bytes += BytesOf(each.delivery->contents) + each.delivery->compressed.bytes.size();
-    } else if (kafka::IsRetriable(client::CodeOf(each.delivery.status()))) {
+    } else if (InterruptsPlanning(each.delivery.status())) {
       interruption = each.delivery.status();
+    } else if (IsSentFromOriginal(letter) && absl::IsNotFound(each.delivery.status())) {
+      // A duplicate may have been sent before the original was deleted.
+      const absl::StatusOr<const Finding*> finding = originals_.Examine(letter);
+      if (finding.ok()) each.fingerprint.origin = OriginFor(letter, **finding);
     }
     cost += kRequestCost * (targets_.size() + partitions.size() + originals_.reads() - lookups);
     return interruption.ok() && cost < kPlanCostMax && bytes < kPlanBytesMax;

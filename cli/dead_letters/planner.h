@@ -33,7 +33,7 @@ struct Selection {
 
 struct PlannedLetter {
   LetterId id;
-  Fingerprint fingerprint{};      // It has an origin only if there is a delivery.
+  Fingerprint fingerprint{};  // It has an origin if there is a delivery or the original is gone.
   Action action = Action::kSend;  // According to the sends of this letter, not of its duplicates.
   // Only for kSend: the delivery, or the reason why the letter cannot be sent.
   absl::StatusOr<Delivery> delivery{};

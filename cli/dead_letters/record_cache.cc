@@ -17,6 +17,14 @@ const std::optional<browse::Record>* RecordCache::Find(const client::TopicPartit
   return &found->second.record;
 }
 
+bool RecordCache::FollowsLastLookup(const client::TopicPartition& partition, int64_t offset) const {
+  constexpr int64_t kDistanceMax = 16;
+  const auto found = partitions_.find(partition);
+  if (found == partitions_.end()) return false;
+  const int64_t last = found->second.last_lookup;
+  return offset > last && offset - last <= kDistanceMax;
+}
+
 void RecordCache::Add(const client::TopicPartition& partition, const browse::Record& record) {
   const size_t bytes = sizeof(Span) + BytesOf(record.contents) + record.compressed.bytes.size();
   if (bytes > bytes_max_ / 2) return;

@@ -23,6 +23,9 @@ class RecordCache {
   const std::optional<browse::Record>* Find(const client::TopicPartition& partition,
                                             int64_t offset);
 
+  // Whether `offset` is shortly after that of the partition's last Find.
+  bool FollowsLastLookup(const client::TopicPartition& partition, int64_t offset) const;
+
   void Add(const client::TopicPartition& partition, const browse::Record& record);
   // The offsets [from, to) have no records.
   void AddGap(const client::TopicPartition& partition, int64_t from, int64_t to);

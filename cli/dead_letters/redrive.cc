@@ -117,7 +117,7 @@ absl::StatusOr<SendResult> Sender::Run() {
   ASSIGN_OR_RETURN(std::vector<PlannedLetter> planned, planner_.PlanStep(log_.history()));
   for (PlannedLetter& letter : planned) {
     const LetterId id = letter.id;
-    if (letter.action == Action::kSend && !letter.delivery.ok()) {
+    if (!letter.delivery.ok() && ActionFor(MarkOf(letter), again_before_) == Action::kSend) {
       result_.outcomes[id] = {.error = letter.delivery.status()};
     } else {
       pending_[id] = std::move(letter);
@@ -242,10 +242,12 @@ absl::Status Sender::PrepareJoin(const Batch& batch, std::vector<Attempt>& attem
         {{Entry::Kind::kJoin, batch.producer_id, unique.stamp.id}, *std::move(deliveries)});
     return absl::OkStatus();
   }
-  if (kafka::IsRetriable(client::CodeOf(deliveries.status()))) return deliveries.status();
+  const absl::Status& error = deliveries.status();
+  const bool is_temporary = kafka::IsRetriable(client::CodeOf(error));
+  if (is_temporary && !IsOriginalUnavailable(error)) return error;
   ReportBatch(batch, {.state = State::kUnconfirmed,
                       .destination = {batch.claim.target, batch.claim.partition},
-                      .error = CannotFinish(batch, deliveries.status())});
+                      .error = is_temporary ? error : CannotFinish(batch, error)});
   return absl::OkStatus();
 }
 
@@ -262,8 +264,10 @@ absl::Status Sender::Produce(Attempt& attempt) {
   if (offset.ok()) {
     Conclude(attempt, Entry::Kind::kSent, *offset);
     ReportStored(claim, *offset, is_first ? State::kSent : State::kFinished);
-    if (is_first)
+    if (is_first) {
       result_.unchecked += std::ranges::count_if(attempt.deliveries, &Delivery::is_unchecked);
+      result_.uncertain += std::ranges::count_if(attempt.deliveries, &Delivery::is_uncertain);
+    }
     return absl::OkStatus();
   }
   if (IsRejection(offset.status())) Conclude(attempt, Entry::Kind::kRelease);
@@ -350,12 +354,13 @@ absl::Status Redrive::PreviewStep(Preview& preview) {
     } else if (action == Action::kFinish) {
       ++preview.unconfirmed;
       unconfirmed.insert(mark->batch);
-    } else if (!previewed_.Add(letter.fingerprint.origin)) {
+    } else if (letter.delivery.ok() && !previewed_.Add(letter.fingerprint.origin)) {
       ++preview.duplicates;
     } else if (letter.delivery.ok()) {
       ++preview.destinations[{letter.delivery->target.name, letter.delivery->partition}];
       preview.topics_written.insert(letter.delivery->target.name);
       if (letter.delivery->is_unchecked) ++preview.unchecked;
+      if (letter.delivery->is_uncertain) ++preview.uncertain;
     } else if (++preview.failed <= kPreviewFailuresMax) {
       preview.failures[letter.id] = letter.delivery.status();
     }

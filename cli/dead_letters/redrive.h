@@ -30,6 +30,7 @@ struct Preview {
   int64_t already_sent = 0;
   int64_t duplicates = 0;  // Sending would only mark them as sent.
   int64_t unchecked = 0;   // Among the letters in `destinations`. See Delivery::is_unchecked.
+  int64_t uncertain = 0;   // Likewise. See Delivery::is_uncertain.
   int64_t unconfirmed = 0;
   int64_t failed = 0;
   std::map<LetterId, absl::Status> failures;  // The first five.
@@ -57,9 +58,10 @@ std::string_view NameOf(Outcome::State state);
 
 struct SendResult {
   std::map<LetterId, Outcome> outcomes;
-  // An error that the following letters would meet too, such as an unavailable partition.
+  // An error that the following letters would meet too, such as an unavailable target.
   absl::Status interruption;
   int64_t unchecked = 0;  // Among the letters with kSent. See Delivery::is_unchecked.
+  int64_t uncertain = 0;  // Likewise. See Delivery::is_uncertain.
 };
 
 // The steps of one selection. They share what they have read of the history and of the originals.

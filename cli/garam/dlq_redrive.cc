@@ -135,6 +135,14 @@ void NoteUncheckedLetters(Session& session, int64_t count) {
                   count));
 }
 
+void NoteUncertainLetters(Session& session, int64_t count) {
+  if (count == 0) return;
+  session.PrintNote(fmt::format(
+      "Originals that are newer than their letters: {}. Either a producer's clock is ahead, or "
+      "they are other records, because the topic was truncated or created again.",
+      count));
+}
+
 absl::StatusOr<int> PreviewRedrive(Session& session, const LetterArguments& arguments,
                                    dl::Selection selection, const dl::Originals& corrected) {
   dl::Preview preview;
@@ -157,6 +165,7 @@ absl::StatusOr<int> PreviewRedrive(Session& session, const LetterArguments& argu
         fmt::format("Duplicates that would only be marked as sent: {}.", preview.duplicates));
   }
   NoteUncheckedLetters(session, preview.unchecked);
+  NoteUncertainLetters(session, preview.uncertain);
   if (!table.is_empty()) session.PrintNote("Every group of a target topic would get the records.");
   session.invocation().err << fmt::format(
       "{} already sent, {} unconfirmed, {} cannot be sent. Nothing was sent, because of "
@@ -191,12 +200,14 @@ absl::StatusOr<int> SendLetters(Session& session, const LetterArguments& argumen
   LetterErrors errors(session, arguments);
   absl::Status interruption;
   int64_t unchecked = 0;
+  int64_t uncertain = 0;
   dl::Redrive redrive(*arguments.client, arguments.topic, selection);
   while (interruption.ok() && !selection.ranges.empty()) {
     const absl::StatusOr<dl::SendResult> result = redrive.SendStep();
     interruption = result.ok() ? result->interruption : result.status();
     if (!result.ok()) break;
     unchecked += result->unchecked;
+    uncertain += result->uncertain;
     for (const auto& [letter, outcome] : result->outcomes) {
       ++counts[outcome.state];
       const bool is_named = !arguments.letters.empty();
@@ -208,6 +219,7 @@ absl::StatusOr<int> SendLetters(Session& session, const LetterArguments& argumen
     session.invocation().out.flush();
   }
   NoteUncheckedLetters(session, unchecked);
+  NoteUncertainLetters(session, uncertain);
   session.invocation().err << fmt::format("{} sent, {} already sent, {} unconfirmed, {} failed.\n",
                                           counts[State::kSent],
                                           counts[State::kAlreadySent] + counts[State::kFinished],

@@ -33,6 +33,11 @@ def redrive(cluster, topic, *words, code=0):
     return states(dlq_json(cluster, "redrive", f"dlq.{topic}", *words, code=code))
 
 
+def bytes_served(cluster, topic):
+    pages = "".join(cluster.admin(node, "/metrics")[1] for node in cluster.brokers)
+    return sum(map(float, re.findall(rf'bytesout_total\{{topic="{topic}"\}} (\S+)', pages)))
+
+
 def delete_records(api, topic, before):
     api.post(f"/topics/{topic}/delete-records", {"partitions": [{"partition": 0, "before": str(before)}]})
 
@@ -65,7 +70,7 @@ def test_an_aborted_record_that_may_be_the_original_is_not_sent(healthy):
     create_pair(healthy, "unrelated")
     producer = transactional_producer(healthy, "doubt")
     producer.begin_transaction()
-    producer.produce("doubt", "payment", timestamp=TIME + 5000)
+    producer.produce("doubt", "payment", timestamp=TIME + 600_000)
     producer.flush(WAIT_S)
     producer.abort_transaction(WAIT_S)
     for topic in "doubt", "unrelated":
@@ -92,6 +97,27 @@ def test_duplicates_are_sent_once(healthy, api):
     assert len(values(healthy, "twins")) == 4
 
 
+@pytest.mark.parametrize("skew", [5000, 70_000])
+def test_duplicates_do_not_depend_on_the_clock_of_a_producer(healthy, skew):
+    topic = f"skew{skew}"
+    create_pair(healthy, topic)
+    produce(healthy, topic, [{"value": "job", "timestamp": TIME + skew}])
+    produce(healthy, f"dlq.{topic}", [share_letter(topic, 0, value="job", timestamp=TIME + ms) for ms in (0, 30_000)])
+    assert redrive(healthy, topic, "--all") == ["sent", "already_sent"]
+
+
+def test_duplicates_of_headers_only_are_recognized_without_their_original(healthy, api):
+    create_pair(healthy, "bare")
+    produce(healthy, "bare", 2 * [{"value": "job"}])
+    produce(healthy, "dlq.bare", [share_letter("bare", offset) for offset in (0, 0, 0, 1, 1)])
+    assert redrive(healthy, "bare", "0:0") == ["sent"]
+    delete_records(api, "bare", 2)
+    assert api.post("/dead-letters/dlq.bare/preview")["duplicates"] == 2
+    assert redrive(healthy, "bare", "0:1", "--record", '{"value": "job"}') == ["already_sent"]
+    assert redrive(healthy, "bare", "--all", code=1) == 3 * ["already_sent"] + 2 * ["failed"]
+    assert values(healthy, "bare") == [b"job"]
+
+
 def test_concurrent_senders_of_duplicates(healthy):
     create_pair(healthy, "rivals")
     produce(healthy, "rivals", [{"value": "job"}])
@@ -114,15 +140,19 @@ def test_an_offset_of_a_new_topic_names_another_record(healthy, api):
     assert redrive(healthy, "renewed", "0:0") == ["sent"]
     api.delete("/topics/renewed")
     healthy.create_topic("renewed", 1)
-    produce(healthy, "renewed", 2 * [{"value": "job", "timestamp": TIME + 5000}])
+    produce(healthy, "renewed", 2 * [{"value": "job", "timestamp": TIME + 61_000}])
     produce(healthy, "dlq.renewed", [share_letter("renewed", 0)])
     assert redrive(healthy, "renewed", "--all", code=1) == ["already_sent", "failed", "sent"]
+    produce(healthy, "dlq.renewed", [share_letter("renewed", 1)])
+    assert redrive(healthy, "renewed", "0:3") == ["sent"]
+    assert redrive(healthy, "renewed", "0:1", "--record", '{"value": "old"}') == ["sent"]
 
 
 def test_the_clock_of_a_producer_may_be_ahead(healthy):
     create_pair(healthy, "ahead")
-    produce(healthy, "ahead", [{"value": str(skew), "timestamp": TIME + skew} for skew in (0, 30_000, 600_000)])
-    produce(healthy, "dlq.ahead", [share_letter("ahead", offset, timestamp=TIME) for offset in (1, 2)])
+    produce(healthy, "ahead", [{"value": str(skew), "timestamp": TIME + skew} for skew in (5000, 600_000)])
+    produce(healthy, "dlq.ahead", [share_letter("ahead", offset, timestamp=TIME) for offset in (0, 1)])
+    assert "newer than their letters: 1." in dlq(healthy, "redrive", "dlq.ahead", "0:0", "--dry-run").stderr
     assert redrive(healthy, "ahead", "--all", code=1) == ["sent", "failed"]
     (shown,) = dlq_json(healthy, "show", "dlq.ahead", "0:1")
     assert redrive(healthy, "ahead", "0:1", "--record", json.dumps(shown["original"])) == ["sent"]
@@ -134,13 +164,16 @@ def test_originals_are_read_once_in_any_order(healthy):
     shuffled = random.Random(1).sample(range(3000), 3000)
     produce(healthy, "dlq.bulk", [share_letter("bulk", offset) for offset in shuffled])
     assert redrive(healthy, "bulk", "--all") == 3000 * ["sent"]
-
-    def served():
-        pages = "".join(healthy.admin(node, "/metrics")[1] for node in healthy.brokers)
-        return sum(map(float, re.findall(r'bytesout_total\{topic="bulk"\} (\S+)', pages)))
-
-    assert eventually(served) < 2 * 3000 * 300
+    assert eventually(lambda: bytes_served(healthy, "bulk")) < 2 * 3000 * 300
     assert values(healthy, "bulk") == sorted(2 * [b"%0300d" % number for number in range(3000)])
+
+
+def test_sparse_letters_fetch_only_their_batches(healthy):
+    create_pair(healthy, "sparse")
+    produce(healthy, "sparse", 3000 * [{"value": bytes(300)}], {"batch.num.messages": 10})
+    produce(healthy, "dlq.sparse", [share_letter("sparse", offset) for offset in range(5, 3000, 300)])
+    assert redrive(healthy, "sparse", "--all") == 10 * ["sent"]
+    assert eventually(lambda: bytes_served(healthy, "sparse")) < 2 * 10 * 10 * 300
 
 
 def test_a_correction_supplies_what_the_letter_lacks(healthy, api):
@@ -209,13 +242,28 @@ def test_offsets_that_are_used_again_after_an_unclean_election(three):
     three[2].start()
     for topic in "jobs", "dlq.jobs":
         two_replicas.wait_leader(three, topic, 2)
-    later = int(time.time() + 2) * 1000
+    later = int(time.time() + 62) * 1000
     produce(three, "jobs", [{"value": "new", "timestamp": later}])
     produce(three, "dlq.jobs", [share_letter("jobs", 2, timestamp=later)])
     assert dlq_json(three, "show", "dlq.jobs", "0:2")[0]["state"] == "unsent"
     assert redrive(three, "jobs", "0:2", "--to", "out") == ["sent"]
     assert "is newer than the letter" in dlq(three, "redrive", "jobs-dlt", "--all", code=1).stderr
     assert values(three, "out") == [b"lost", b"new"]
+
+
+def test_an_offline_partition_fails_only_the_letters_about_its_records(three):
+    for topic, node in {HISTORY: 1, "out": 1, "dlq.jobs": 1, "jobs": 3}.items():
+        config = {"cleanup.policy": "compact" if topic == HISTORY else "delete"}
+        admin_call(three, "create_topics", [NewTopic(topic, 1, replica_assignment=[[node]], config=config)])
+        three.wait_whole(topic, 1)
+    produce(three, "jobs", [{"value": "job"}])
+    produce(three, "dlq.jobs", [share_letter("jobs", 0, value="job"), {"value": "other"}])
+    three[3].kill()
+    two_replicas.wait_leader(three, "jobs", -1)
+    assert redrive(three, "jobs", "--all", "--to", "out", code=1) == ["failed", "sent"]
+    three[3].start()
+    two_replicas.wait_leader(three, "jobs", 3)
+    assert redrive(three, "jobs", "--all", "--to", "out") == ["sent", "already_sent"]
 
 
 @pytest.mark.parametrize("history_replicas", [[1], [1, 2, 3]])

@@ -195,7 +195,10 @@ TEST(DeadLetterIdentityTest, AnOriginalEqualsTheCopyOrIsOlderThanTheLetter) {
   const browse::Record record{.contents = {"k", "v"}};
   EXPECT_TRUE(CanBeOriginal(ShareLetter({"k", "v"}), record, Age::kNewer));
   EXPECT_TRUE(CanBeOriginal(ShareLetter(), record, Age::kOlder));
-  EXPECT_FALSE(CanBeOriginal(ShareLetter(), record, Age::kUnclear));
+  EXPECT_TRUE(CanBeOriginal(ShareLetter(), record, Age::kUnclear));
+  EXPECT_FALSE(CanBeOriginal(ShareLetter(), record, Age::kNewer));
+  EXPECT_EQ(AgeOf({.timestamp_ms = 5'000}, ShareLetter()), Age::kUnclear);
+  EXPECT_EQ(AgeOf({.timestamp_ms = 5'000, .is_log_append_time = true}, ShareLetter()), Age::kNewer);
   Letter letter = ShareLetter({"k", ""});
   EXPECT_FALSE(CanBeOriginal(letter, record, Age::kOlder));
   letter.failure.is_value_omitted = true;
@@ -206,9 +209,12 @@ TEST(DeadLetterIdentityTest, DuplicatesShareTheOriginalTheGroupAndTheContents) {
   const browse::Record original{.timestamp_ms = 1, .contents = {"k", "v"}};
   const browse::Record successor{.timestamp_ms = 2, .contents = {"k", "v"}};
   const Origin sent = OriginOf(ShareLetter(), &original);
-  EXPECT_TRUE(OriginOf(ShareLetter({"k", "v"}), &original).Duplicates(sent));
-  EXPECT_TRUE(OriginOf(ShareLetter({"k", "v"}), nullptr).Duplicates(sent));
-  EXPECT_FALSE(OriginOf(ShareLetter({"k", "other"}), nullptr).Duplicates(sent));
+  const Origin copied = OriginOf(ShareLetter({"k", "v"}), &original);
+  const browse::Record other{.timestamp_ms = 1, .contents = {"k", "other"}};
+  EXPECT_TRUE(OriginOf(ShareLetter(), nullptr).Duplicates(sent));
+  EXPECT_FALSE(OriginOf(ShareLetter(), &other).Duplicates(sent));
+  EXPECT_TRUE(OriginOf(ShareLetter({"k", "v"}), nullptr).Duplicates(copied));
+  EXPECT_FALSE(OriginOf(ShareLetter({"k", "other"}), nullptr).Duplicates(copied));
   EXPECT_FALSE(OriginOf(ShareLetter({}, "other"), &original).Duplicates(sent));
   EXPECT_FALSE(OriginOf(ShareLetter(), &successor).Duplicates(sent));
   const Origin unnamed = OriginOf(LetterWith({.topic = "orders"}), nullptr);
@@ -224,6 +230,16 @@ TEST(DeadLetterCacheTest, TellsGapsFromUnknownOffsets) {
   EXPECT_FALSE(cache.Find(partition, 4)->has_value());
   EXPECT_TRUE(cache.Find(partition, 5)->has_value());
   EXPECT_EQ(cache.Find(partition, 6), nullptr);
+}
+
+TEST(DeadLetterCacheTest, OnlyANearLookupFollowsTheLastOne) {
+  const client::TopicPartition partition{"orders", 0};
+  RecordCache cache(10'000);
+  EXPECT_FALSE(cache.FollowsLastLookup(partition, 1));
+  EXPECT_EQ(cache.Find(partition, 500), nullptr);
+  EXPECT_TRUE(cache.FollowsLastLookup(partition, 503));
+  EXPECT_FALSE(cache.FollowsLastLookup(partition, 499));
+  EXPECT_FALSE(cache.FollowsLastLookup(partition, 900));
 }
 
 TEST(DeadLetterCacheTest, AFullCacheKeepsTheNextRecordsOfEveryPartition) {
