@@ -34,6 +34,9 @@ void BrokerCore::MakeShares(PeerStreams& streams) {
                 [this](RaftGroupId group) { return partitions_->Find(group); },
                 [this](const std::string& group, const std::shared_ptr<Partition>& partition) {
                   shares_->ResumeDeadLetters(group, partition);
+                },
+                [this](const std::string& group, const std::shared_ptr<Partition>& partition) {
+                  shares_->CheckOwner(group, partition);
                 }},
       .heavy_pools = std::move(heavy_pools),
       .config = config_,

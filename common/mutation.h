@@ -94,6 +94,9 @@ enum class Mutation : uint8_t {
   kShareLockIgnored,           // A fetch acquires records that another member holds.
   kShareStartSkips,            // The start offset passes a released record.
   kShareLetterDropped,         // A record is archived although its dead letter was not stored.
+  kShareCutAtLogEnd,           // A loaded state is cut only at the log end offset.
+  kShareCutAtEpochStart,       // A loaded state loses the progress of its last epoch.
+  kShareLoadSetsEpoch,         // A load marks the state as one of the new leader's log.
   kCount,
 };
 

@@ -6,6 +6,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <limits>
 #include <string>
 #include <vector>
 
@@ -48,11 +49,24 @@ struct DeliveryRange {
   friend bool operator==(const DeliveryRange&, const DeliveryRange&) = default;
 };
 
+// The offset at which a leader epoch begins in a log, or an upper bound of it.
+struct EpochStart {
+  Term epoch;
+  Offset first{std::numeric_limits<int64_t>::max()};
+
+  friend bool operator==(const EpochStart&, const EpochStart&) = default;
+};
+
+inline constexpr size_t kShareEpochsMax = 8;
+
 struct ShareState {
   // All records below it are finished. -1: share.auto.offset.reset has not been applied yet.
   Offset start{-1};
   // Ascending, disjoint and not below `start`. Other offsets have never been delivered.
   std::vector<DeliveryRange> ranges{};
+  // The last leader epochs of the log that these offsets refer to, the newest first. A later leader
+  // compares them with its own log. Empty if they are unknown.
+  std::vector<EpochStart> epochs{};
 
   // The lag is the log end offset minus `start` minus this (KIP-1226).
   int64_t finished_count() const {

@@ -356,9 +356,9 @@ void MetadataGroup::WatchBrokers() {
 }
 
 void MetadataGroup::RaiseLevel() {
-  std::string command = PlanLevel(*planned_, kClusterLevelWanted);
+  std::string command = PlanLevel(*planned_, WantedLevelOf(*planned_));
   if (command.empty() || !Propose(std::move(command)).ok()) return;
-  LogInfo("every broker has been upgraded: the cluster is at level {}", ClusterLevelOf(*planned_));
+  LogInfo("the cluster is now at level {}, which every broker supports", ClusterLevelOf(*planned_));
 }
 
 void MetadataGroup::RaiseInternalTopics() {

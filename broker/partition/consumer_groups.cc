@@ -11,6 +11,7 @@
 #include "broker/events/event_log.h"
 #include "broker/replica/shard.h"
 #include "coordinator/groups/group_topics.h"
+#include "coordinator/metadata/cluster_level.h"
 
 namespace garam {
 namespace {
@@ -166,7 +167,9 @@ GroupCoordinator::Env ConsumerGroups::EnvOf(Shard& shard, const Image& image,
                 return StreamsSettingsOf(GroupConfigs(*image(), node, "streams", group),
                                          settings_.limits.streams);
               },
-          .share_times = times_of("share", settings_.limits.shares)};
+          .share_times = times_of("share", settings_.limits.shares),
+          .may_store_share_updates =
+              [image] { return ClusterLevelOf(*image()) >= kShareUpdatesLevel; }};
 }
 
 }  // namespace garam

@@ -203,7 +203,7 @@ absl::StatusOr<ReadForecast> PartitionReader::Forecast(const ReadSpec& spec) con
   forecast.urgent = diverging.has_value() || PreferredReadReplica(spec) != kNoNode;
   if (forecast.urgent || spec.from >= end) return forecast;
   if (tail_.Covers(spec.from)) {
-    tail_.Read(spec.from, end, spec.bytes_max, spec.first_batch_whole, &forecast.bytes);
+    forecast.bytes = tail_.BytesToRead(spec.from, end, spec.bytes_max, spec.first_batch_whole);
   } else {
     forecast.bytes = static_cast<size_t>(context_.replica.log().EstimateBytes(spec.from, end));
   }

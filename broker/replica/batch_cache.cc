@@ -21,7 +21,8 @@ void BatchCache::EvictExcess() {
 void PartitionTail::Add(Offset base, Offset next, Bytes batch) {
   if (!batches_.empty() && batches_.back().next != base) Clear();
   const auto place = cache_.Add(this, batch.size());
-  batches_.push_back({base, next, place, std::move(batch)});
+  const size_t through = (batches_.empty() ? 0 : batches_.back().bytes_through) + batch.size();
+  batches_.push_back({base, next, place, std::move(batch), through});
   cache_.EvictExcess();
 }
 
@@ -58,6 +59,17 @@ std::vector<Bytes> PartitionTail::Read(Offset from, Offset end, size_t bytes_max
   }
   *bytes += taken;
   return found;
+}
+
+size_t PartitionTail::BytesToRead(Offset from, Offset end, size_t bytes_max,
+                                  bool first_whole) const {
+  const auto first = batches_.begin() + static_cast<std::ptrdiff_t>(PositionOf(from));
+  const size_t before = first->bytes_through - first->bytes.size();
+  if (first_whole) bytes_max = std::max(bytes_max, first->bytes.size());
+  const auto stop = std::partition_point(first, batches_.end(), [&](const Batch& batch) {
+    return batch.next <= end && batch.bytes_through - before <= bytes_max;
+  });
+  return stop == first ? 0 : std::prev(stop)->bytes_through - before;
 }
 
 void PartitionTail::EvictFront() {

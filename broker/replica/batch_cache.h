@@ -66,6 +66,8 @@ class PartitionTail {
   // least one batch when `first_whole`, then up to `bytes_max`. Adds what it took to `*bytes`.
   std::vector<Bytes> Read(Offset from, Offset end, size_t bytes_max, bool first_whole,
                           size_t* bytes) const;
+  // The bytes that Read would take, in logarithmic time.
+  size_t BytesToRead(Offset from, Offset end, size_t bytes_max, bool first_whole) const;
 
  private:
   friend class BatchCache;
@@ -74,6 +76,7 @@ class PartitionTail {
     Offset next;
     BatchCache::Order::iterator place;
     Bytes bytes;
+    size_t bytes_through;  // The size of the run up to its end, with the evicted batches.
   };
 
   void EvictFront();

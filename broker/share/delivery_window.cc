@@ -53,7 +53,8 @@ absl::Status CheckAcknowledgements(std::span<const Acknowledgement> acknowledgem
   return absl::OkStatus();
 }
 
-DeliveryWindow::DeliveryWindow(const ShareState& state) : start_(state.start), end_(state.start) {
+DeliveryWindow::DeliveryWindow(const ShareState& state)
+    : epochs_(state.epochs), start_(state.start), end_(state.start) {
   for (const DeliveryRange& range : state.ranges) {
     GARAM_CHECK(end_ <= range.first && range.state != DeliveryState::kAcquired);
     if (end_ < range.first) Append(range.first - 1, DeliveryState::kAvailable);
@@ -109,7 +110,7 @@ void DeliveryWindow::AdvanceStart() {
 void DeliveryWindow::Normalize() {
   AdvanceStart();
   counts_ = {};
-  finished_ranges_ = 0;
+  range_capacity_ = 0;
   first_available_.reset();
   next_expiration_.reset();
   for (auto it = ranges_.begin(); it != ranges_.end(); ++it) {
@@ -123,7 +124,8 @@ void DeliveryWindow::Normalize() {
       range.last = other.last;
     }
     counts_[static_cast<size_t>(range.state)] += range.last - first + 1;
-    if (IsFinished(range.state)) ++finished_ranges_;
+    const bool may_split = !IsFinished(range.state) && range.state != DeliveryState::kArchiving;
+    range_capacity_ += may_split ? static_cast<size_t>(range.last - first + 1) : 1;
     const bool available = range.state == DeliveryState::kAvailable ||
                            (Mutated(Mutation::kShareLockIgnored) && range.lock);
     if (available && !first_available_) first_available_ = first;
@@ -134,14 +136,8 @@ void DeliveryWindow::Normalize() {
   }
 }
 
-size_t DeliveryWindow::range_capacity() const {
-  return finished_ranges_ +
-         static_cast<size_t>(count(DeliveryState::kAvailable) + count(DeliveryState::kAcquired) +
-                             count(DeliveryState::kArchiving));
-}
-
 ShareState DeliveryWindow::StateToStore() const {
-  ShareState state{start_};
+  ShareState state{.start = start_, .epochs = epochs_};
   for (const auto& entry : ranges_) {
     DeliveryRange range = ToDeliveryRange(entry);
     if (range.state == DeliveryState::kAcquired) {

@@ -44,7 +44,7 @@ class DeliveryWindow {
   int64_t count(DeliveryState state) const { return counts_[static_cast<size_t>(state)]; }
   std::optional<MonoTime> next_expiration() const { return next_expiration_; }
   // The most ranges that the window can have before it gains offsets, however members split them.
-  size_t range_capacity() const;
+  size_t range_capacity() const { return range_capacity_; }
 
   // Increases whenever the result of StateToStore changes.
   uint64_t revision() const { return revision_; }
@@ -122,6 +122,7 @@ class DeliveryWindow {
   absl::Status CheckHeld(const std::string& member, const Acknowledgement& acknowledgement) const;
   void Apply(AcknowledgeType type, const ShareSettings& settings, Range& range);
 
+  std::vector<EpochStart> epochs_;  // See ShareState.
   Offset start_;
   Offset end_;
   Ranges ranges_;  // They cover [start_, end_).
@@ -129,7 +130,7 @@ class DeliveryWindow {
 
   // Normalize derives these from ranges_.
   std::array<int64_t, 5> counts_{};
-  size_t finished_ranges_ = 0;
+  size_t range_capacity_ = 0;
   std::optional<Offset> first_available_;
   std::optional<MonoTime> next_expiration_;
 };

@@ -11,12 +11,14 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "broker/config/share_settings.h"
 #include "broker/partition/partition.h"
+#include "common/executor.h"
 #include "common/share_state.h"
 #include "common/topic_partition.h"
 
@@ -52,6 +54,12 @@ class ShareBackend {
   using LettersDone = absl::AnyInvocable<void(absl::StatusOr<Offset>) &&>;
   virtual void WriteDeadLetters(const std::string& group, std::shared_ptr<Partition> source,
                                 std::vector<DeliveryRange> ranges, LettersDone done) = 0;
+
+  // Calls ShareService::CheckOwner at the leaders of the partitions, which are given by topic ID.
+  // `done` runs once each call has succeeded or failed.
+  using PartitionIds = std::vector<std::pair<TopicId, int32_t>>;
+  virtual void CheckOwners(const std::string& group, const PartitionIds& partitions, size_t shard,
+                           Task done) = 0;
 
   // Asks the leaders of `partitions` for their high watermarks. Returns one result per partition.
   using EndsDone = absl::AnyInvocable<void(std::vector<absl::StatusOr<Offset>>) &&>;

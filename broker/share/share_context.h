@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/share/share_group_memory.h"
 #include "broker/share/share_metrics.h"
 #include "broker/share/share_service.h"
 #include "common/escape.h"
@@ -19,8 +20,12 @@ struct ShareResources {
   explicit ShareResources(ShareService::Env environment) : env(std::move(environment)) {}
 
   bool may_open() const { return bytes() < env.bytes_max; }
-  // Large windows leave a quarter of the memory, so that they cannot lock out other groups.
-  bool windows_may_grow() const { return bytes() < env.bytes_max / 4 * 3; }
+  // One group can fill three quarters of the memory, so it cannot keep the windows of the others
+  // small. All large windows leave an eighth, so that more share partitions can be loaded.
+  bool windows_may_grow(size_t group_bytes) const {
+    const size_t used = bytes();
+    return used < env.bytes_max / 8 * 7 && group_bytes < 3 * (env.bytes_max - used);
+  }
   size_t bytes() const {
     return static_cast<size_t>(metrics.bytes.load(std::memory_order_relaxed));
   }
@@ -30,6 +35,7 @@ struct ShareResources {
   const ShareService::Env env;
   ShareMetrics metrics;
   std::atomic<int64_t> last_id{0};
+  ShareGroupMemory group_memory;
 };
 
 // Threads: the partition's shard.

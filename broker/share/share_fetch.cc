@@ -95,7 +95,8 @@ void ShareFetch::TryPartition(std::unique_ptr<Round> round) {
                   round = std::move(round)](AcquiredRecords records) mutable {
     if (!records.ranges.empty()) {
       AcquireLimits& left = round->limits;
-      left.records_max -= records.count();
+      left.records_max = records.is_last_attempt ? 0 : left.records_max - records.count();
+      left.has_records = true;
       left.bytes_max -= std::min(left.bytes_max, records.bytes());
       left.bytes_min = 1;
       left.first_batch_whole = false;

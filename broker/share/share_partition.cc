@@ -49,6 +49,7 @@ SharePartition::Loaded::Loaded(SharePartition& owner, const ShareStateLoader::Lo
 SharePartition::SharePartition(ShareContext context, std::function<void()> on_closed)
     : context_(std::move(context)),
       on_closed_(std::move(on_closed)),
+      group_bytes_(context_.resources.group_memory.Open(context_.key.group)),
       loader_(context_, [this](const auto& loaded) { OnLoaded(loaded); }),
       used_at_(context_.now()),
       alarm_(context_.executor(), [this] { OnAlarm(); }) {}
@@ -65,7 +66,7 @@ void SharePartition::OnLoaded(const absl::StatusOr<ShareStateLoader::Loaded>& lo
   if (!loaded.ok()) return Close(loaded.status());
   loaded_ = std::make_unique<Loaded>(*this, *loaded);
   // The next leader would apply share.auto.offset.reset again, and could skip records.
-  if (loaded->changed) StoreBeforeDelivering();
+  if (loaded->changed || checks_after_load_) StoreBeforeDelivering();
   OnWindowChanged();
 }
 
@@ -81,6 +82,7 @@ void SharePartition::Close(const absl::Status& reason) {
     loaded_->writer.Stop(reason.ok() ? StateIsFenced() : reason);
   }
   UpdateUsage();
+  context_.resources.group_memory.Close(context_.key.group);
   on_closed_();
   for (AcquireRequest& request : std::exchange(requests_, {})) request.End(reason);
   for (auto& [id, waiter] : std::exchange(waiters_, {})) std::move(waiter.wake)(reason);
@@ -124,9 +126,16 @@ bool SharePartition::IsIdle() const {
          (!loaded_ || loaded_->window.count(DeliveryState::kAcquired) == 0);
 }
 
-// Offsets can be reset only while the group is empty, and only a write shows that they were.
+// Offsets can be reset only while the group is empty. The coordinator's request for a check may
+// have failed, and release 0.2.0 sends none.
 void SharePartition::Attach() {
-  if (closed_ || !loaded_ || !IsIdle()) return;
+  if (loaded_ && IsIdle()) CheckOwner();
+}
+
+// Only a write shows whether the state was reset. A load in progress may have preceded the reset.
+void SharePartition::CheckOwner() {
+  checks_after_load_ = true;
+  if (closed_ || !loaded_) return;
   StoreBeforeDelivering();
   OnWindowChanged();
 }
@@ -193,9 +202,15 @@ void SharePartition::UpdateUsage() {
   ShareMetrics& metrics = context_.resources.metrics;
   add(metrics.partitions, usage.partitions - usage_.partitions);
   add(metrics.bytes, usage.bytes - usage_.bytes);
+  add(group_bytes_, usage.bytes - usage_.bytes);
   add(metrics.locked, usage.locked - usage_.locked);
   add(metrics.waiting_dead_letters, usage.waiting_dead_letters - usage_.waiting_dead_letters);
   usage_ = usage;
+}
+
+bool SharePartition::WindowMayGrow() const {
+  return !closed_ && context_.resources.windows_may_grow(
+                         static_cast<size_t>(group_bytes_.load(std::memory_order_relaxed)));
 }
 
 }  // namespace garam

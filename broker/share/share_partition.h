@@ -12,6 +12,7 @@
 // Ownership: ShareShard, which must not destroy it within `on_closed`.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -67,6 +68,7 @@ class SharePartition {
 
   // See ShareService.
   void Attach();
+  void CheckOwner();
   void Acquire(AcquireRequest request);
   void Acknowledge(const std::string& member, std::span<const Acknowledgement> acknowledgements,
                    ShareStateWriter::Done done);
@@ -112,11 +114,14 @@ class SharePartition {
   void StoreBeforeDelivering();
   bool IsIdle() const;
   void UpdateUsage();
+  bool WindowMayGrow() const;
 
   std::vector<AcquiredRange> AcquireFrom(const ReadResult& read, Offset from,
                                          const AcquireRequest& request);
+  int64_t WindowSizeMax(const ShareSettings& settings) const;
   std::optional<ReadSpec> NextRead() const;
   bool HasBytes(ReadSpec spec, size_t bytes_min) const;
+  size_t BytesToRead(Offset from, AcquireLimits limits) const;
   void ServeRequests();
   void OnRead(Offset from, absl::StatusOr<ReadResult> read);
   void Confirm(AcquireRequest& request);
@@ -126,10 +131,12 @@ class SharePartition {
 
   const ShareContext context_;
   const std::function<void()> on_closed_;
+  std::atomic<int64_t>& group_bytes_;  // Invalid once the share partition has closed.
   std::optional<absl::Status> closed_;
   Partition::WatchId watch_ = 0;
   ShareStateLoader loader_;
   std::unique_ptr<Loaded> loaded_;
+  bool checks_after_load_ = false;
   // The log is read for the first request only, because the next one starts where that one ends.
   std::deque<AcquireRequest> requests_;
   bool reading_ = false;

@@ -24,14 +24,17 @@ void SharePartition::Acquire(AcquireRequest request) {
   ServeRequests();
 }
 
+int64_t SharePartition::WindowSizeMax(const ShareSettings& settings) const {
+  return WindowMayGrow() ? settings.record_locks_max : kSmallWindowOffsets;
+}
+
 // Nothing if no record can be acquired, whatever the log has.
 std::optional<ReadSpec> SharePartition::NextRead() const {
   if (!loaded_ || loaded_->writer.stored_revision() < loaded_->deliver_from_revision) {
     return std::nullopt;
   }
   const std::shared_ptr<const ShareSettings> settings = context_.settings();
-  const std::optional<Offset> from = loaded_->window.NextOffset(
-      context_.resources.windows_may_grow() ? settings->record_locks_max : kSmallWindowOffsets);
+  const std::optional<Offset> from = loaded_->window.NextOffset(WindowSizeMax(*settings));
   if (!from) return std::nullopt;
   ReadSpec spec;
   spec.from = *from;
@@ -47,6 +50,14 @@ bool SharePartition::HasBytes(ReadSpec spec, size_t bytes_min) const {
   return !forecast.ok() || forecast->bytes >= std::max<size_t>(bytes_min, 1);
 }
 
+// The read leaves out the backlog that the window has no space for.
+size_t SharePartition::BytesToRead(Offset from, AcquireLimits limits) const {
+  const DeliveryWindow& window = loaded_->window;
+  const Offset end = std::max(window.end(), window.start() + WindowSizeMax(*context_.settings()));
+  limits.records_max = std::clamp<int64_t>(end - from, 1, limits.records_max);
+  return std::min(limits.bytes_max, read_size_.BytesFor(limits));
+}
+
 // A read may complete before it returns.
 void SharePartition::ServeRequests() {
   if (std::exchange(serving_, true)) return;
@@ -58,7 +69,7 @@ void SharePartition::ServeRequests() {
       requests_.pop_front();
       continue;
     }
-    spec->bytes_max = std::min(limits.bytes_max, read_size_.BytesFor(limits));
+    spec->bytes_max = BytesToRead(spec->from, limits);
     spec->first_batch_whole = limits.first_batch_whole;
     reading_ = true;
     context_.partition->Read(
@@ -87,6 +98,8 @@ void SharePartition::OnRead(Offset from, absl::StatusOr<ReadResult> read) {
   if (acquired.ranges.empty()) {
     Wait(std::move(request));
   } else {
+    acquired.is_last_attempt =
+        acquired.ranges.front().delivery_count >= context_.settings()->delivery_count_limit;
     acquired.batches = BatchesWith(std::move(read->batches), acquired.ranges);
     context_.resources.metrics.acquired.Add(static_cast<uint64_t>(acquired.count()));
     Confirm(request);
@@ -101,7 +114,7 @@ std::vector<AcquiredRange> SharePartition::AcquireFrom(const ReadResult& read, O
   const std::shared_ptr<const ShareSettings> settings = context_.settings();
   AcquireLimits limits = request.limits;
   int64_t size_max = settings->record_locks_max;
-  if (!context_.resources.windows_may_grow()) {
+  if (!WindowMayGrow()) {
     limits.mode = AcquireMode::kRecordLimit;
     size_max = kSmallWindowOffsets;
   }

@@ -79,6 +79,14 @@ void ShareService::Attach(const std::string& group, const SharedPartitions& part
   });
 }
 
+void ShareService::CheckOwner(const std::string& group,
+                              const std::shared_ptr<Partition>& partition) {
+  OnShards(*resources_, {partition}, [this, group](size_t, const auto& checked) {
+    SharePartition* const share = shards_[checked->shard()]->Find(group, *checked);
+    if (share != nullptr) share->CheckOwner();
+  });
+}
+
 std::shared_ptr<PendingShareFetch> ShareService::Fetch(ShareFetchPlan plan, size_t home,
                                                        FetchDone done) {
   auto fetch =

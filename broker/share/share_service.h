@@ -72,6 +72,10 @@ class ShareService {
   // then checks that the group's offsets have not been reset.
   void Attach(const std::string& group, const SharedPartitions& partitions);
 
+  // If the share partition is open, it delivers no record until it has checked that it still owns
+  // the stored state. Otherwise it loads the state again.
+  void CheckOwner(const std::string& group, const std::shared_ptr<Partition>& partition);
+
   // Acquires records for the member. `done` receives one result per partition of the plan. It runs
   // as soon as any partition has records or an error, and never before Fetch has returned.
   // Errors: those of Partition::Read; kNotLeader; kGroupNotFound; kThrottled.
@@ -95,7 +99,8 @@ class ShareService {
   // Releases all records that the member holds in `partitions`. Their deliveries count.
   void Release(const ShareMember& member, const SharedPartitions& partitions);
 
-  // Loads the share partition, so that it writes its waiting dead letters without any consumer.
+  // Loads the share partition, so that it fits its state to the log and writes its waiting dead
+  // letters without any consumer.
   void ResumeDeadLetters(const std::string& group, const std::shared_ptr<Partition>& partition);
 
   // Returns one description per partition, each with at most `ranges_max` ranges.

@@ -3,18 +3,54 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/logging.h"
+#include "common/mutation.h"
 #include "common/status.h"
 
 namespace garam {
+namespace {
 
-ShareState ClampToLogEnd(ShareState state, Offset log_end) {
-  state.start = std::min(state.start, log_end);
-  std::erase_if(state.ranges, [&](const DeliveryRange& range) { return range.first >= log_end; });
-  if (!state.ranges.empty()) {
-    state.ranges.back().last = std::min(state.ranges.back().last, log_end - 1);
-  }
-  return state;
+// Removes the offsets at and above `end`. Returns whether there were any.
+bool CutShareState(Offset end, ShareState& state) {
+  if (state.start <= end && (state.ranges.empty() || state.ranges.back().last < end)) return false;
+  state.start = std::min(state.start, end);
+  std::erase_if(state.ranges, [&](const DeliveryRange& range) { return range.first >= end; });
+  if (!state.ranges.empty()) state.ranges.back().last = std::min(state.ranges.back().last, end - 1);
+  return true;
 }
+
+// The leader's own epoch, and the last ones before it that have records.
+absl::StatusOr<std::vector<EpochStart>> LastEpochsOf(const Partition& partition,
+                                                     Term leader_epoch) {
+  std::vector<EpochStart> epochs;
+  for (Term epoch = leader_epoch; epoch > Term(0) && epochs.size() < kShareEpochsMax;) {
+    ASSIGN_OR_RETURN(const EpochEnd previous, partition.EndOfEpoch(epoch - 1, leader_epoch));
+    if (!epochs.empty() && previous.end_offset >= epochs.back().first) break;
+    epochs.push_back({epoch, previous.end_offset});
+    epoch = previous.epoch;
+  }
+  return epochs;
+}
+
+// The offset up to which the leader's log equals the log that had `epochs`. It is the end of their
+// last common epoch, in the log where that epoch is shorter (KIP-279).
+absl::StatusOr<Offset> FindCommonEnd(const Partition& partition, const FoundOffset& log_end,
+                                     const std::vector<EpochStart>& epochs) {
+  Offset common = log_end.offset;
+  if (Mutated(Mutation::kShareCutAtLogEnd)) return common;
+  for (const EpochStart& other : epochs) {
+    if (other.epoch > log_end.leader_epoch) {
+      return MakeError(Errc::kNotLeader, "the group's offsets are those of a newer leader");
+    }
+    ASSIGN_OR_RETURN(const EpochEnd here, partition.EndOfEpoch(other.epoch, log_end.leader_epoch));
+    common = std::min(common, here.end_offset);
+    if (here.epoch == other.epoch && !Mutated(Mutation::kShareCutAtEpochStart)) break;
+    common = std::min(common, other.first);
+  }
+  return common;
+}
+
+}  // namespace
 
 absl::StatusOr<FoundOffset> FindEndAsLeader(Partition& partition,
                                             std::optional<Term> leader_epoch) {
@@ -59,16 +95,32 @@ void ShareStateLoader::OnLoaded(ShareOwner owner, absl::StatusOr<ShareState> sto
   }
   const absl::StatusOr<FoundOffset> end = FindEndAsLeader(*context_.partition, owner.leader_epoch);
   if (!end.ok()) return OnError(end.status());
-  if (stored->start < Offset(0)) return FindFirstStart(owner, end->offset);
-  ShareState state = ClampToLogEnd(*stored, end->offset);
-  const bool changed = state != *stored;
-  done_(Loaded{owner, std::move(state), changed});
+  absl::StatusOr<ShareState> state = FitToLog(*stored, *end);
+  if (!state.ok()) return OnError(state.status());
+  if (state->start < Offset(0)) return FindFirstStart(owner, end->offset, std::move(state->epochs));
+  const bool changed = *state != *stored;
+  done_(Loaded{owner, *std::move(state), changed});
 }
 
-void ShareStateLoader::FindFirstStart(ShareOwner owner, Offset log_end) {
-  auto on_found = lifetime_.Guard([this, owner, log_end](const absl::StatusOr<FoundOffset>& found) {
+absl::StatusOr<ShareState> ShareStateLoader::FitToLog(ShareState state,
+                                                      const FoundOffset& end) const {
+  ASSIGN_OR_RETURN(const Offset common, FindCommonEnd(*context_.partition, end, state.epochs));
+  ASSIGN_OR_RETURN(state.epochs, LastEpochsOf(*context_.partition, end.leader_epoch));
+  if (CutShareState(common, state)) {
+    LogWarn(
+        "{}: the records from offset {} on count as new, because the log was truncated there or "
+        "the group was reset beyond its end",
+        context_.name(), common.value());
+  }
+  return state;
+}
+
+void ShareStateLoader::FindFirstStart(ShareOwner owner, Offset log_end,
+                                      std::vector<EpochStart> epochs) {
+  auto on_found = lifetime_.Guard([this, owner, log_end, epochs = std::move(epochs)](
+                                      const absl::StatusOr<FoundOffset>& found) {
     if (!found.ok()) return OnError(found.status());
-    done_(Loaded{owner, {found->offset < Offset(0) ? log_end : found->offset}, true});
+    done_(Loaded{owner, {found->offset < Offset(0) ? log_end : found->offset, {}, epochs}, true});
   });
   const ShareOffsetReset reset = context_.settings()->offset_reset;
   switch (reset.kind) {

@@ -1,6 +1,6 @@
 // Loads the state of a share partition from the group's coordinator, applies
-// share.auto.offset.reset if it has no start offset, and fits it to the log. It repeats what fails
-// for a transient reason.
+// share.auto.offset.reset if it has no start offset, and removes the offsets that a truncation of
+// the log has made invalid. It repeats what fails for a transient reason.
 //
 // Threads:   the partition's shard.
 // Ownership: a part of SharePartition. If it is destroyed first, `done` is not called.
@@ -9,6 +9,7 @@
 
 #include <functional>
 #include <optional>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "broker/share/share_context.h"
@@ -16,9 +17,6 @@
 #include "common/lifetime.h"
 
 namespace garam {
-
-// Removes the offsets at and above `log_end`, which an unclean election or a reset can leave.
-ShareState ClampToLogEnd(ShareState state, Offset log_end);
 
 // The high watermark and the leader epoch, if this replica is the leader of a writable partition.
 // kLeaderNotReady if it has been elected and does not know the high watermark yet.
@@ -42,7 +40,8 @@ class ShareStateLoader {
 
  private:
   void OnLoaded(ShareOwner owner, absl::StatusOr<ShareState> stored);
-  void FindFirstStart(ShareOwner owner, Offset log_end);
+  absl::StatusOr<ShareState> FitToLog(ShareState state, const FoundOffset& end) const;
+  void FindFirstStart(ShareOwner owner, Offset log_end, std::vector<EpochStart> epochs);
   void OnError(const absl::Status& status);
   void RetryLater();
 

@@ -7,6 +7,27 @@
 #include "common/status.h"
 
 namespace garam {
+namespace {
+
+// Only the description of a window shows how a record was finished, so a large state omits that.
+ShareState JoinFinishedRanges(ShareState state) {
+  constexpr size_t kExactRangesMax = 16;
+  if (state.ranges.size() <= kExactRangesMax) return state;
+  std::vector<DeliveryRange> joined;
+  for (const DeliveryRange& range : state.ranges) {
+    if (!joined.empty() && joined.back().last + 1 == range.first &&
+        IsFinished(joined.back().state) && IsFinished(range.state)) {
+      joined.back().last = range.last;
+      if (joined.back().state != range.state) joined.back().state = DeliveryState::kArchived;
+    } else {
+      joined.push_back(range);
+    }
+  }
+  state.ranges = std::move(joined);
+  return state;
+}
+
+}  // namespace
 
 ShareStateWriter::ShareStateWriter(const ShareContext& context, ShareOwner owner,
                                    const DeliveryWindow& window, Events events)
@@ -23,7 +44,7 @@ void ShareStateWriter::Flush() {
   if (write_ || retry_.set() || lifetime_.ended() || revision == stored_revision_) return;
   write_ = Write{revision, context_.now(), std::exchange(next_observers_, {})};
   context_.backend().Store(
-      context_.key, owner_, ++sequence_, window_.StateToStore(), context_.shard,
+      context_.key, owner_, ++sequence_, JoinFinishedRanges(window_.StateToStore()), context_.shard,
       lifetime_.Guard([this](const absl::Status& status) { OnStored(status); }));
 }
 

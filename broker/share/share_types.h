@@ -53,6 +53,7 @@ struct AcquireLimits {
   size_t bytes_min = 1;  // A partition with fewer bytes to read is skipped until the deadline.
   size_t bytes_max = 0;
   bool first_batch_whole = true;  // KIP-74: the first batch may exceed `bytes_max`.
+  bool has_records = false;       // The fetch has acquired records of another partition.
 };
 
 struct AcquiredRange {
@@ -67,6 +68,7 @@ struct AcquiredRange {
 struct AcquiredRecords {
   std::vector<AcquiredRange> ranges{};  // Ascending.
   std::vector<Bytes> batches{};         // The whole batches that contain those offsets.
+  bool is_last_attempt = false;         // It is one record, and the fetch takes no other.
 
   int64_t count() const {
     int64_t records = 0;

@@ -69,6 +69,8 @@ class GroupCoordinator final : public HostedCoordinator {
     std::function<StreamsSettings(const std::string& group)> streams_settings{};
     // As `times`, of share groups.
     std::function<ConsumerTimes(const std::string& group)> share_times{};
+    // Whether every broker can read updates of share states. None: only whole states are stored.
+    std::function<bool()> may_store_share_updates{};
   };
 
   explicit GroupCoordinator(Env env);
@@ -131,8 +133,7 @@ class GroupCoordinator final : public HostedCoordinator {
   absl::StatusOr<const StoredShareStates*> ShareStatesOf(const std::string& group) const;
   // Replaces the states by empty ones with these start offsets, and creates the group if necessary.
   // kInvalidGroupId, kGroupNotFound (it has another type), kGroupNotEmpty, kGroupFull.
-  void AlterShareOffsets(const std::string& group, const std::map<TopicIdPartition, Offset>& starts,
-                         StatusDone done);
+  void AlterShareOffsets(const std::string& group, const ShareStarts& starts, StatusDone done);
   // Deletes all states of `topics`. One status per topic: kUnknownTopic if it has no state.
   // kInvalidGroupId, kGroupNotFound and kGroupNotEmpty for the whole request.
   using DeletedDone = absl::AnyInvocable<void(absl::StatusOr<std::vector<absl::Status>>) &&>;

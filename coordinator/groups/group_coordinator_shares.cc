@@ -9,6 +9,16 @@
 #include "coordinator/groups/share/share_group.h"
 
 namespace garam {
+namespace {
+
+const StoredShareState* FindShareState(const GroupStore& store, const SharePartitionKey& key) {
+  const GroupStore::Group* const group = store.Find(key.group);
+  if (group == nullptr) return nullptr;
+  const auto found = group->share_states.find({key.topic_id, key.partition});
+  return found == group->share_states.end() ? nullptr : &found->second;
+}
+
+}  // namespace
 
 std::unique_ptr<ShareGroup> GroupCoordinator::NewShareGroup(const std::string& group,
                                                             const GroupStore::Group* stored) const {
@@ -107,11 +117,14 @@ void GroupCoordinator::StoreShareState(const SharePartitionKey& key, ShareOwner 
   const absl::StatusOr<Group*> found = Find(key.group);
   if (!found.ok()) return std::move(done)(found.status());
   if (*found == nullptr || !(*found)->share) return std::move(done)(ShareOwnerFenced());
+  const bool may_update = env_.may_store_share_updates && env_.may_store_share_updates();
+  const StoredShareState* const committed = may_update ? FindShareState(store_, key) : nullptr;
   std::vector<GroupRecord> records;
-  absl::Status status = (*found)->share->states().Store({key.topic_id, key.partition}, owner,
-                                                        sequence, std::move(state), records);
+  absl::Status status = (*found)->share->states().Store(
+      {key.topic_id, key.partition}, owner, sequence, std::move(state), committed, records);
   if (!status.ok()) return std::move(done)(std::move(status));
-  AppendOf(key.group, **found, std::move(records), std::move(done));
+  if (records.size() <= 1) return AppendOf(key.group, **found, std::move(records), std::move(done));
+  AppendWithShareStates(key.group, **found, {}, std::move(records), std::move(done));
 }
 
 absl::StatusOr<const StoredShareStates*> GroupCoordinator::ShareStatesOf(
@@ -121,8 +134,7 @@ absl::StatusOr<const StoredShareStates*> GroupCoordinator::ShareStatesOf(
   return stored == nullptr ? nullptr : &stored->share_states;
 }
 
-void GroupCoordinator::AlterShareOffsets(const std::string& group,
-                                         const std::map<TopicIdPartition, Offset>& starts,
+void GroupCoordinator::AlterShareOffsets(const std::string& group, const ShareStarts& starts,
                                          StatusDone done) {
   if (in_memory_) return std::move(done)(OffsetsAreReadOnly());
   const auto change = [&](ShareGroup& share, ShareGroupRecords& records) {

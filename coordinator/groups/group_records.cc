@@ -113,6 +113,8 @@ absl::StatusOr<GroupRecordKey> ParseKey(const Bytes& key) {
       return kafka::DecodeRecordKey<kafka::ShareGroupCurrentMemberAssignmentKey>(reader);
     case kShareStateKind:
       return kafka::DecodeRecordKey<kafka::SharePartitionStateKey>(reader);
+    case kShareUpdateKind:
+      return kafka::DecodeRecordKey<kafka::SharePartitionUpdateKey>(reader);
     default:
       return GroupRecordKey();
   }

@@ -44,7 +44,8 @@ using GroupRecordKey = std::variant<
     kafka::StreamsGroupCurrentMemberAssignmentKey, kafka::StreamsGroupTopologyKey,
     kafka::ShareGroupMetadataKey, kafka::ShareGroupMemberMetadataKey,
     kafka::ShareGroupTargetAssignmentMetadataKey, kafka::ShareGroupTargetAssignmentMemberKey,
-    kafka::ShareGroupCurrentMemberAssignmentKey, kafka::SharePartitionStateKey>;
+    kafka::ShareGroupCurrentMemberAssignmentKey, kafka::SharePartitionStateKey,
+    kafka::SharePartitionUpdateKey>;
 
 // kCorruptRecord.
 absl::StatusOr<GroupRecordKey> ParseKey(const Bytes& key);

@@ -30,6 +30,7 @@ size_t TaskBytes(const GroupRecordKey& key, const Bytes& value) {
 
 // The coordinator has a second copy of each share state, which includes uncommitted changes.
 size_t ShareCopyBytes(const GroupRecordKey& key, const Bytes& value) {
+  if (std::holds_alternative<kafka::SharePartitionUpdateKey>(key)) return value.size();
   if (!std::holds_alternative<kafka::SharePartitionStateKey>(key)) return 0;
   return kGroupEntryBytes + value.size();
 }
@@ -62,6 +63,8 @@ absl::Status GroupStore::Apply(const GroupRecord& record, uint64_t place) {
     return ApplyTo<kafka::StreamsGroupMetadataKey>(&Group::streams, *streams, parsed, record.value);
   } else if (const auto* state = std::get_if<kafka::SharePartitionStateKey>(&parsed)) {
     return ApplyShareState(*state, record.value);
+  } else if (const auto* update = std::get_if<kafka::SharePartitionUpdateKey>(&parsed)) {
+    if (record.value) return UpdateShareState(*update, *record.value);
   } else if (const std::string* const share = ShareGroupOf(parsed)) {
     return ApplyTo<kafka::ShareGroupMetadataKey>(&Group::share, *share, parsed, record.value);
   }
@@ -158,6 +161,16 @@ absl::Status GroupStore::ApplyShareState(const kafka::SharePartitionStateKey& ke
     Drop(key.group_id);
   }
   return absl::OkStatus();
+}
+
+// The state is missing if compaction has removed it, because a later record replaces it.
+absl::Status GroupStore::UpdateShareState(const kafka::SharePartitionUpdateKey& key,
+                                          const Bytes& value) {
+  const auto group = groups_.find(key.group_id);
+  if (group == groups_.end()) return absl::OkStatus();
+  const auto state = group->second.share_states.find({key.topic_id, key.partition});
+  if (state == group->second.share_states.end()) return absl::OkStatus();
+  return ApplyShareUpdate(value, state->second);
 }
 
 void GroupStore::ForEachShareState(

@@ -86,6 +86,7 @@ class GroupStore {
                        const GroupRecordKey& key, const std::optional<Bytes>& value);
   absl::Status ApplyShareState(const kafka::SharePartitionStateKey& key,
                                const std::optional<Bytes>& value);
+  absl::Status UpdateShareState(const kafka::SharePartitionUpdateKey& key, const Bytes& value);
   void Drop(const std::string& group);
   void Count(const GroupRecord& record, const GroupRecordKey& key);
 

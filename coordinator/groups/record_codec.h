@@ -41,7 +41,8 @@ enum RecordKind : int16_t {
   kStreamsTargetMemberKind = 21,
   kStreamsAssignmentKind = 22,
   kStreamsTopologyKind = 23,
-  kShareStateKind = 20000,  // Garam only.
+  kShareStateKind = 20000,   // Garam only.
+  kShareUpdateKind = 20001,  // Garam only.
 };
 
 template <class Key>

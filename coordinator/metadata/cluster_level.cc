@@ -13,6 +13,12 @@ uint32_t ClusterLevelOf(const MetadataImage& image) {
                                                : static_cast<uint32_t>(found->second);
 }
 
+uint32_t WantedLevelOf(const MetadataImage& image) {
+  const bool wants_updates = ClusterLevelOf(image) >= kShareGroupsLevel &&
+                             image.feature_levels().contains(std::string(kFormedLevelFeature));
+  return wants_updates ? kShareUpdatesLevel : kClusterLevelWanted;
+}
+
 absl::Status RequireLevel(const MetadataImage& image, uint32_t level, std::string_view what) {
   for (const auto& [node, broker] : image.nodes()) {
     if (broker->format_max >= level) continue;

@@ -14,6 +14,7 @@
 //   6      recovery (coordinator/metadata/recovery.h); restored topics (garam.restore.id)
 //   7      ACLs and SCRAM users
 //   8      share groups (their records in __consumer_offsets, and their settings)
+//   9      updates of share states in __consumer_offsets
 //
 // To add something that the previous release would not understand, or would lose:
 //
@@ -42,7 +43,7 @@
 namespace garam {
 
 // The highest level that this build supports; kMetadataFormatMin is the lowest.
-inline constexpr uint32_t kClusterLevelMax = 8;
+inline constexpr uint32_t kClusterLevelMax = 9;
 
 // An older leader would reject transaction markers, and its consumers would see aborted records.
 inline constexpr uint32_t kTransactionsLevel = 4;
@@ -63,12 +64,22 @@ inline constexpr uint32_t kSecurityLevel = 7;
 // another group.
 inline constexpr uint32_t kShareGroupsLevel = 8;
 
+// An older coordinator would ignore the updates of a share state, and lose their acknowledgements.
+inline constexpr uint32_t kShareUpdatesLevel = 9;
+
 // The controller raises the cluster to this level as soon as every broker supports it. That rules
 // out a rollback, so increase it only for formats that brokers use without a user's request.
 inline constexpr uint32_t kClusterLevelWanted = 1;
 
 // The image stores the level as the level of this feature. Clients can neither see nor set it.
 inline constexpr std::string_view kClusterLevelFeature = "garam.level";
+
+// Another hidden feature: kClusterLevelMax of the release that formed the cluster, from 9 on.
+inline constexpr std::string_view kFormedLevelFeature = "garam.formed.level";
+
+// kClusterLevelWanted, or kShareUpdatesLevel once a cluster that was formed with it has share
+// groups.
+uint32_t WantedLevelOf(const MetadataImage& image);
 
 // The current cluster level.
 uint32_t ClusterLevelOf(const MetadataImage& image);

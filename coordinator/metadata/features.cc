@@ -108,6 +108,7 @@ std::string FirstFeatureLevels() {
   metadata::SetFeatureLevels& set = *command.mutable_set_feature_levels();
   for (const auto& [name, level] :
        {std::pair{kMetadataVersionFeature, kMetadataVersionMax},
+        std::pair{kFormedLevelFeature, static_cast<int16_t>(kClusterLevelMax)},
         std::pair{kShareVersionFeature, kShareVersionMax},
         std::pair{kStreamsVersionFeature, kStreamsVersionMax},
         std::pair{kTransactionVersionFeature, kTransactionVersionMax}}) {
@@ -134,6 +135,11 @@ absl::StatusOr<std::string> PlanFeatureUpdates(const MetadataImage& image,
     const uint32_t needed = ClusterLevelFor(update);
     RETURN_IF_ERROR(RequireLevel(image, needed, absl::StrCat("this ", update.name)));
     cluster_level = std::max(cluster_level, needed);
+    // Only an operator sends an upgrade. Brokers confirm a feature with a downgrade.
+    if (needed == kShareGroupsLevel && update.kind == FeatureUpdateKind::kUpgrade &&
+        RequireLevel(image, kShareUpdatesLevel, "").ok()) {
+      cluster_level = kShareUpdatesLevel;
+    }
     if (update.level == current) continue;
     metadata::FeatureLevel& feature = *set.add_features();
     feature.set_name(update.name);

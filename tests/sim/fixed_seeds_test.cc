@@ -118,6 +118,17 @@ TEST(FixedSeedsTest, ShareGroupsLoseAndRepeatNothing) {
   EXPECT_GT(dead_letters, 200U);
 }
 
+TEST(FixedSeedsTest, ShareGroupsGetEveryRecordOfATruncatedLog) {
+  SetLogLevel(LogLevel::kOff);
+  size_t recoveries = 0;
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    const Outcome outcome = sim::Run(*Options::Draw(seed, "shares-truncated"), false);
+    EXPECT_EQ(outcome.failure, "") << "./dev sim --profile shares-truncated --seed " << seed;
+    recoveries += outcome.recoveries;
+  }
+  EXPECT_GT(recoveries, 0U);
+}
+
 TEST(FixedSeedsTest, EachDiscoveryMethodFormsOneCluster) {
   SetLogLevel(LogLevel::kOff);
   for (const std::string_view profile : {"zookeeper", "bootstrap", "controllers", "emptied"}) {

@@ -112,6 +112,9 @@ const std::vector<Row> kRows = {
     {Mutation::kShareLockIgnored, "share lock ignored", 500, "shares"},
     {Mutation::kShareStartSkips, "share start passes a release", 500, "shares"},
     {Mutation::kShareLetterDropped, "share dead letter dropped", 500, "shares"},
+    {Mutation::kShareCutAtLogEnd, "share state cut at the log end", 500, "shares-truncated"},
+    {Mutation::kShareCutAtEpochStart, "share state cut too far", 500, "shares-truncated"},
+    {Mutation::kShareLoadSetsEpoch, "share load hides a truncation", 500, "shares-truncated"},
 };
 
 // So many seeds from --first on come before a row's own, so that each commit tries new ones.
@@ -138,7 +141,7 @@ bool Fails(const Row& row, bool mutated, Progress& progress) {
   mutation_on = mutated ? row.mutation : Mutation::kNone;
   Options options = *Options::Draw(progress.seed, row.profile);
   // Share consumers would make the other searches slower, and change the runs of their seeds.
-  options.faults[static_cast<size_t>(Fault::kShares)] = row.profile == "shares";
+  options.faults[static_cast<size_t>(Fault::kShares)] = row.profile.starts_with("shares");
   const Outcome outcome = Run(options, false);
   if (outcome.failure.empty()) return false;
   std::snprintf(progress.failure.data(), progress.failure.size(), "%s", outcome.failure.c_str());

@@ -379,6 +379,21 @@ void Shares(Options& options) {
   options.share_step_every = Millis(40);
 }
 
+// A share group that must get every record of a log that recoveries or unclean elections truncate.
+void TruncatedShares(Options& options) {
+  options.seed % 3 == 0 ? Recoveries(options) : UncleanElections(options);
+  for (const Fault fault : {Fault::kCompact, Fault::kTrims})
+    options.faults[static_cast<size_t>(fault)] = false;
+  options.faults[static_cast<size_t>(Fault::kShares)] = true;
+  options.topics = options.partitions = 1;
+  options.length = std::chrono::seconds(15);
+  options.produce_every = Millis(50);
+  options.replicas = std::max(options.replicas, 3);  // As many as __consumer_offsets has.
+  options.shares.offset_reset.kind = ShareOffsetReset::Kind::kEarliest;
+  options.shares.delivery_count_limit = 5;
+  options.shares.dead_letter_topic.clear();
+}
+
 struct Profile {
   std::string_view name;
   void (*bend)(Options&);
@@ -421,6 +436,7 @@ constexpr std::array kProfiles = {
     Profile{"emptied", EmptiedVoters},
     Profile{"thirty-nodes", ThirtyNodes},
     Profile{"shares", Shares},
+    Profile{"shares-truncated", TruncatedShares},
 };
 
 // What came later is drawn later, so that seeds keep what they had.
@@ -565,8 +581,9 @@ absl::StatusOr<Options> Options::Draw(uint64_t seed, std::string_view profile) {
     if (known.name != profile) continue;
     const bool has_shares = options.has(Fault::kShares);
     known.bend(options);
-    // The checks of share groups do not allow for lost records.
-    if (has_shares) options.faults[static_cast<size_t>(Fault::kShares)] = !options.has_recoveries();
+    // With lost records, the checks of share groups need the settings of TruncatedShares.
+    if (has_shares && !options.has_recoveries())
+      options.faults[static_cast<size_t>(Fault::kShares)] = true;
     options.profile = known.name;
     return options;
   }

@@ -19,7 +19,8 @@ constexpr Duration kShareResponseDelay = Micros(10);  // The oracle has seen the
 constexpr int64_t kPoisonEvery = 23;                  // These offsets are always released.
 
 ShareLedger::Moment MomentAt(SimNode& node, const Partition& partition) {
-  return {dynamic_cast<const DataPartition&>(partition).confirmed_term(), node.clock().Mono()};
+  return {dynamic_cast<const DataPartition&>(partition).confirmed_term(), node.clock().Mono(),
+          SourceOf(partition).first_history};
 }
 
 // Consecutive offsets form one acknowledgement, with a single type if they all have the same.
@@ -78,6 +79,8 @@ void ShareClient::Stop() {
 
 void ShareClient::Drain() {
   is_draining_ = true;
+  // A new session makes the leader store a state again that the coordinator has lost.
+  if (env_.options.has_recoveries()) session_at_ = nullptr;
   Start();
 }
 
@@ -161,7 +164,10 @@ AcquireLimits ShareClient::DrawLimits() {
 
 void ShareClient::Fetch() {
   World& world = env_.world;
-  if (assigned_.empty()) return NextAfter(kShareHeartbeatInterval / 6);
+  // All consumers pause together, so that a recovered log can grow before the state is loaded.
+  const bool pauses =
+      env_.options.has_recoveries() && !is_draining_ && world.now_us() / 1'000'000 % 4 == 3;
+  if (assigned_.empty() || pauses) return NextAfter(kShareHeartbeatInterval / 6);
   std::ranges::rotate(assigned_, assigned_.begin() + 1);
   const bool asks_anyone = !is_draining_ && world.Chance(0.1);
   SimNode* node = asks_anyone ? env_.nodes[world.Below(env_.nodes.size())].get()

@@ -57,6 +57,7 @@ void ShareLedger::OnFetchAborted(const Request& fetch, Moment at) {
 }
 
 void ShareLedger::OnAcquired(const Request& fetch, Moment at, const AcquiredRecords& acquired) {
+  if (options_.has_recoveries()) return CheckAcrossHistories({at.history, fetch.number}, acquired);
   if (at.now - fetch.began.now < settings().lock_duration) --unseen_fetches_;
   for (const Bytes& batch : acquired.batches) CheckBatch(batch.view());
   for (const AcquiredRange& range : acquired.ranges) {
@@ -64,6 +65,30 @@ void ShareLedger::OnAcquired(const Request& fetch, Moment at, const AcquiredReco
       CheckDelivery(fetch, offset, range.delivery_count, acquired);
       TakeLock(fetch, at, offset);
     }
+  }
+}
+
+void ShareLedger::CheckAcrossHistories(ShareTruncationLedger::Event fetch,
+                                       const AcquiredRecords& acquired) {
+  for (const Bytes& bytes : acquired.batches) {
+    const RecordBatchView batch(bytes.data());
+    for (const AcquiredRange& range : acquired.ranges) {
+      const Offset last = std::min(range.last, batch.last_offset());
+      for (Offset offset = std::max(range.first, batch.base_offset()); offset <= last; ++offset) {
+        if (truncations_.OnDelivered({offset, batch.leader_epoch()}, fetch) ||
+            may_have_lost_state_())
+          continue;
+        return Fail(offset, "is acquired again, although the finished record was not truncated");
+      }
+    }
+  }
+}
+
+void ShareLedger::CheckAllDelivered(Offset end) {
+  for (Offset offset(0); offset < end; ++offset) {
+    const Term epoch = RecordBatchView(oracle_.BatchWith(group_, offset).data()).leader_epoch();
+    if (truncations_.WasDelivered({offset, epoch})) continue;
+    return Fail(offset, absl::StrCat("of epoch ", epoch.value(), " was never delivered"));
   }
 }
 
@@ -148,6 +173,8 @@ void ShareLedger::OnAcknowledged(const Request& request, Moment at, const Decisi
     }
     if (!status.ok()) continue;
     if ((is_accept || is_reject) && record.finished_at == 0) record.finished_at = number;
+    if (is_accept || is_reject) truncations_.OnFinished(offset, {request.began.history, number});
+    if (is_accept && options_.has_recoveries()) ++accepted_;  // No locks are tracked then.
     // As in Kafka, a late acknowledgement below the start offset succeeds without an effect.
     if (at.now >= request.held_until) continue;
     record.is_accepted |= is_accept;
@@ -163,8 +190,9 @@ void ShareLedger::OnSessionClosed(const std::string& member) {
   gave_up_at_[member] = closed_at_[member] = ++last_number_;
 }
 
-// Nobody resets the group's offsets, so no state may undo the progress of an earlier one.
+// Nobody resets the group's offsets, so only a recovery may undo the progress of an earlier state.
 void ShareLedger::OnStored(const ShareState& state) {
+  if (options_.has_recoveries()) stored_ = state;
   if (state.start < stored_.start) {
     return Fail(state.start, absl::StrCat("is stored as the start after ", stored_.start.value()));
   }
@@ -209,6 +237,11 @@ std::optional<Offset> ShareLedger::WaitingLetter() const {
   return range == stored_.ranges.end() ? std::nullopt : std::optional(range->first);
 }
 
+bool ShareLedger::IsOutdated() const {
+  return stored_.start > Offset(0) && !stored_.epochs.empty() &&
+         oracle_.IsAbandoned(group_, stored_.epochs.front().epoch);
+}
+
 bool ShareLedger::IsDrained(Offset end) const {
   return !WaitingLetter() && std::max(stored_.start, oracle_.log_start(group_)) >= end;
 }
@@ -228,6 +261,7 @@ bool ShareLedger::IsSkipped(Offset offset, const Record& record) {
 }
 
 void ShareLedger::CheckOutcomes(Offset end) {
+  if (options_.has_recoveries()) return CheckAllDelivered(end);
   std::set<Offset> uncompactable;
   for (const auto& [key, offset] : oracle_.LiveKeys(group_)) uncompactable.insert(offset);
   for (Offset offset(0); offset < end; offset = offset + 1) {

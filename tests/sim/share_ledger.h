@@ -1,16 +1,19 @@
 // Records what happened to each offset of one share partition, and checks the invariants of share
 // groups (docs/simulator.md). It sees every request and response at the broker, including those
-// that the consumer has stopped waiting for. A violation fails the run.
+// that the consumer has stopped waiting for. A violation fails the run. With recoveries, only the
+// checks of ShareTruncationLedger apply.
 //
 // Threads:   the world's.
 // Ownership: the constructor's arguments must outlive it.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/config/share_settings.h"
@@ -18,6 +21,7 @@
 #include "common/record_cursor.h"
 #include "tests/sim/options.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/share_truncation_ledger.h"
 #include "tests/sim/world.h"
 
 namespace garam::sim {
@@ -29,8 +33,9 @@ class ShareLedger {
  public:
   // A moment at a broker.
   struct Moment {
-    Term epoch{};    // 0: the broker does not lead the partition.
-    MonoTime now{};  // By the broker's clock, as the locks are.
+    Term epoch{};     // 0: the broker does not lead the partition.
+    MonoTime now{};   // By the broker's clock, as the locks are.
+    int history = 0;  // See HistoryOf.
   };
   struct Request {
     std::string member{};
@@ -45,8 +50,14 @@ class ShareLedger {
     RecordFields record{};
   };
 
-  ShareLedger(World& world, Oracle& oracle, const Options& options, RaftGroupId group)
-      : world_(world), oracle_(oracle), options_(options), group_(group) {}
+  // `may_have_lost_state`: whether the log of the group's coordinator has been recovered.
+  ShareLedger(World& world, Oracle& oracle, const Options& options, RaftGroupId group,
+              std::function<bool()> may_have_lost_state)
+      : world_(world),
+        oracle_(oracle),
+        options_(options),
+        group_(group),
+        may_have_lost_state_(std::move(may_have_lost_state)) {}
 
   Request OnFetch(const std::string& member, Moment at);
   // The fetch has failed or was cancelled.
@@ -66,6 +77,8 @@ class ShareLedger {
 
   // The first offset that waits for its dead letter in the stored state.
   std::optional<Offset> WaitingLetter() const;
+  // Whether the stored offsets refer to a log that a recovery has replaced.
+  bool IsOutdated() const;
   // Whether the group has finished all offsets below `end`.
   bool IsDrained(Offset end) const;
   // Checks that each offset below `end` was finished for a valid reason.
@@ -97,6 +110,8 @@ class ShareLedger {
   void CheckBatch(std::string_view batch);
   void CheckDelivery(const Request& fetch, Offset offset, int16_t count,
                      const AcquiredRecords& acquired);
+  void CheckAcrossHistories(ShareTruncationLedger::Event fetch, const AcquiredRecords& acquired);
+  void CheckAllDelivered(Offset end);
   void TakeLock(const Request& fetch, Moment at, Offset offset);
   bool IsValid(const Lock& lock) { return closed_at_[lock.member] < lock.fetch; }
   bool IsBelowLogStart(Offset offset) const { return offset < oracle_.log_start(group_); }
@@ -108,6 +123,8 @@ class ShareLedger {
   Oracle& oracle_;
   const Options& options_;
   const RaftGroupId group_;
+  const std::function<bool()> may_have_lost_state_;
+  ShareTruncationLedger truncations_;
   std::map<Offset, Record> records_;
   // By member: the number of its last request that gave up any record, and of its last close.
   std::map<std::string, uint64_t> gave_up_at_;

@@ -106,7 +106,13 @@ void ShareWorkload::Drain() {
 }
 
 ShareLedger& ShareWorkload::LedgerOf(RaftGroupId group) {
-  return ledgers_.try_emplace(group, world_, oracle_, options_, group).first->second;
+  const auto may_have_lost_state = [this] { return MayHaveLostState(); };
+  return ledgers_.try_emplace(group, world_, oracle_, options_, group, may_have_lost_state)
+      .first->second;
+}
+
+bool ShareWorkload::MayHaveLostState() {
+  return oracle_.IsAbandoned(GroupOf(coordinator_), Term(1));
 }
 
 RaftGroupId ShareWorkload::GroupOf(const Workload::Target& target) const {
@@ -132,13 +138,23 @@ void ShareWorkload::ForEachNewRecord(const Workload::Target& target,
 
 void ShareWorkload::OnGroupRecord(const RecordFields& record) {
   const absl::StatusOr<GroupRecordKey> parsed = ParseKey(Bytes::Copy(record.key));
-  const auto* const key =
-      parsed.ok() ? std::get_if<kafka::SharePartitionStateKey>(&*parsed) : nullptr;
+  if (!parsed.ok()) return;
+  if (const auto* const update = std::get_if<kafka::SharePartitionUpdateKey>(&*parsed)) {
+    if (!record.value) return;
+    return OnStored(update->partition,
+                    ApplyShareUpdate(Bytes::Copy(*record.value), stored_[update->partition]));
+  }
+  const auto* const key = std::get_if<kafka::SharePartitionStateKey>(&*parsed);
   if (key == nullptr) return;
   if (!record.value) return world_.Fail("the state of a share partition is deleted");
   const absl::StatusOr<StoredShareState> stored = ParseShareState(Bytes::Copy(*record.value));
-  if (!stored.ok()) return world_.Fail("a share state is corrupt: " + stored.status().ToString());
-  LedgerOf(GroupOf({ShareClient::kTopic, key->partition})).OnStored(stored->state);
+  if (stored.ok()) stored_[key->partition] = *stored;
+  OnStored(key->partition, stored.status());
+}
+
+void ShareWorkload::OnStored(int32_t partition, const absl::Status& parsed) {
+  if (!parsed.ok()) return world_.Fail("a share state is corrupt: " + parsed.ToString());
+  LedgerOf(GroupOf({ShareClient::kTopic, partition})).OnStored(stored_[partition].state);
 }
 
 void ShareWorkload::OnLetter(const RecordFields& record) {
@@ -157,6 +173,8 @@ std::string ShareWorkload::Waiting() {
   ForEachNewRecord({options_.shares.dead_letter_topic, 0},
                    [this](const RecordFields& record) { OnLetter(record); });
   for (const auto& [group, ledger] : ledgers_) {
+    if (ledger.IsOutdated())
+      return absl::StrCat("the share state of group ", group.value(), " precedes its recovery");
     if (const std::optional<Offset> offset = ledger.WaitingLetter()) {
       return absl::StrCat("offset ", offset->value(), " of group ", group.value(),
                           " waits for its dead letter");

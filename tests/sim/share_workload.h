@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "coordinator/groups/share/share_group_types.h"
 #include "tests/sim/share_client.h"
 #include "tests/sim/share_ledger.h"
 #include "tests/sim/workload.h"
@@ -49,6 +50,7 @@ class ShareWorkload {
  private:
   void CreateLetterTopic();
   void ConfigureGroup();
+  bool MayHaveLostState();
   ShareLedger& LedgerOf(RaftGroupId group);
   // kMetadataGroup if no broker knows the partition.
   RaftGroupId GroupOf(const Workload::Target& target) const;
@@ -56,6 +58,7 @@ class ShareWorkload {
   void ForEachNewRecord(const Workload::Target& target,
                         absl::FunctionRef<void(const RecordFields&)> visit);
   void OnGroupRecord(const RecordFields& record);
+  void OnStored(int32_t partition, const absl::Status& parsed);
   void OnLetter(const RecordFields& record);
 
   World& world_;
@@ -68,7 +71,8 @@ class ShareWorkload {
   bool has_letter_topic_ = false;
   std::vector<std::unique_ptr<ShareClient>> clients_;
   std::map<RaftGroupId, ShareLedger> ledgers_;
-  std::map<RaftGroupId, Offset> visited_;  // By ForEachNewRecord.
+  std::map<int32_t, StoredShareState> stored_;  // By partition.
+  std::map<RaftGroupId, Offset> visited_;       // By ForEachNewRecord.
   std::map<RaftGroupId, Offset> drain_ends_;
 };
 

@@ -1,7 +1,6 @@
 // AlterShareGroupOffsets: sets the start offsets of a share group that has no members.
 #include "proto/kafka/alter_share_group_offsets.h"
 
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -21,9 +20,9 @@ using kafka::AlterShareGroupOffsetsResponse;
 
 struct ShareOffsetsReset {
   std::string group{};
-  std::map<TopicIdPartition, Offset> starts{};  // The last entry of a partition counts.
-  std::vector<TopicPartition> partitions{};     // The same by name, for the audit log.
-  AlterShareGroupOffsetsResponse response{};    // For the case that the coordinator accepts it.
+  ShareStarts starts{};                       // The last entry of a partition counts.
+  std::vector<TopicPartition> partitions{};   // The same by name, for the audit log.
+  AlterShareGroupOffsetsResponse response{};  // For the case that the coordinator accepts it.
 };
 
 ShareOffsetsReset PlanShareOffsetsReset(Request& request,
@@ -42,7 +41,10 @@ ShareOffsetsReset PlanShareOffsetsReset(Request& request,
       partition.partition_index = index;
       if (topic == nullptr || topic->Find(index) == nullptr) {
         SetErrorAndMessage(partition, access.ok() ? NoSuchTopicPartition() : access);
-      } else if (reset.starts.insert_or_assign({topic->id, index}, Offset(start)).second) {
+        continue;
+      }
+      const ShareStart target{Offset(start), request.broker().StateOf(*topic, index).leader_epoch};
+      if (reset.starts.insert_or_assign({topic->id, index}, target).second) {
         reset.partitions.emplace_back(topic->name, index);
       }
     }

@@ -12,8 +12,10 @@ namespace {
 
 using kafka::ShareFetchResponse;
 
-// Clients repeat a failed fetch at once, so they are delayed if a window cannot be loaded.
-constexpr Duration kShareLoadThrottle = Millis(100);
+// Clients repeat a failed fetch at once, so they are delayed if the error may last.
+constexpr Duration kShareErrorThrottle = Millis(100);
+// Nothing wakes a fetch when a read-only partition has a leader again.
+constexpr int32_t kReadOnlyShareWaitMsMax = 500;
 
 // The Java client fails its application for most error codes. It retries after
 // OFFSET_NOT_AVAILABLE, so transient errors get that code. It also retries after
@@ -64,7 +66,8 @@ void ShareFetchOperation::Start(const kafka::ShareFetchRequest& message,
   }
   SharedPartitions partitions = FindPartitions();
   // A renewal has limits of 0.
-  if (!partitions.empty() && message.max_records > 0 && message.max_bytes != 0 && !IsOverQuota()) {
+  if ((!partitions.empty() || has_read_only_) && message.max_records > 0 &&
+      message.max_bytes != 0 && !IsOverQuota()) {
     StartFetch(message, std::move(partitions));
   }
   FinishPart();
@@ -88,6 +91,11 @@ SharedPartitions ShareFetchOperation::FindPartitions() {
       has_error_ = true;
       continue;
     }
+    // Metadata names this broker as the leader, so the client would repeat a failed fetch at once.
+    if ((*partition)->read_only()) {
+      has_read_only_ = true;
+      continue;
+    }
     if (std::ranges::binary_search(context_.added, key)) added.push_back(*partition);
     found.push_back(*std::move(partition));
     positions_.push_back(i);
@@ -106,7 +114,8 @@ bool ShareFetchOperation::IsOverQuota() {
 void ShareFetchOperation::StartFetch(const kafka::ShareFetchRequest& message,
                                      SharedPartitions partitions) {
   Broker& broker = request_->broker();
-  const auto first = static_cast<std::ptrdiff_t>(context_.turn % partitions.size());
+  const auto first =
+      static_cast<std::ptrdiff_t>(context_.turn % std::max<size_t>(partitions.size(), 1));
   std::ranges::rotate(partitions, partitions.begin() + first);
   std::ranges::rotate(positions_, positions_.begin() + first);
   const auto wanted =
@@ -115,7 +124,8 @@ void ShareFetchOperation::StartFetch(const kafka::ShareFetchRequest& message,
   // A waiting fetch holds no memory. The records are charged once they are read.
   const size_t bytes_max =
       std::max<size_t>(request_->services().memory->answers.ChargePart(wanted).bytes(), 1);
-  const int32_t wait_ms = has_error_ ? 0 : std::max(message.max_wait_ms, 0);
+  int32_t wait_ms = has_error_ ? 0 : std::max(message.max_wait_ms, 0);
+  if (has_read_only_) wait_ms = std::min(wait_ms, kReadOnlyShareWaitMsMax);
   ShareFetchPlan plan{
       .member = member_,
       .partitions = std::move(partitions),
@@ -153,17 +163,19 @@ void ShareFetchOperation::OnAcknowledged(ShareAcknowledgeItems items) {
 
 void ShareFetchOperation::OnFetched(ShareService::FetchResults results) {
   fetch_ = nullptr;
-  bool cannot_load = false;
+  bool error_lasts = false;
   for (size_t i = 0; i < results.size(); ++i) {
     if (results[i].ok()) {
       record_bytes_ += results[i]->bytes();
     } else {
       const Errc errc = ErrcOf(results[i].status());
-      cannot_load = cannot_load || errc == Errc::kThrottled || errc == Errc::kGroupNotFound;
+      error_lasts = error_lasts || errc == Errc::kStorage || errc == Errc::kThrottled ||
+                    errc == Errc::kGroupNotFound;
     }
     results_[positions_[i]] = std::move(results[i]);
   }
-  if (cannot_load && record_bytes_ == 0) request_->Throttle(kShareLoadThrottle);
+  if (error_lasts && record_bytes_ == 0) request_->Throttle(kShareErrorThrottle);
+  if (has_read_only_ && record_bytes_ == 0) request_->SuggestAnotherBroker();
   FinishPart();
 }
 

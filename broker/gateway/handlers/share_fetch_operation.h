@@ -50,6 +50,7 @@ class ShareFetchOperation : public std::enable_shared_from_this<ShareFetchOperat
   std::shared_ptr<PendingShareFetch> fetch_;  // While it is in progress.
   size_t parts_missing_ = 1;                  // Start is one of them.
   size_t record_bytes_ = 0;
+  bool has_read_only_ = false;
   bool has_error_ = false;  // The client should learn of it without waiting for records.
 };
 

@@ -41,6 +41,55 @@ void RespondToShareMember(Request& request, absl::StatusOr<ShareHeartbeatResult>
   RespondToHeartbeat<kafka::ShareGroupHeartbeatResponse>(request, std::move(result));
 }
 
+struct ShareHeartbeatOutcome {
+  ShareHeartbeatResult result;
+  // The assigned partitions whose states are new or reset, and have not been loaded since.
+  ShareBackend::PartitionIds unowned{};
+};
+
+absl::StatusOr<ShareHeartbeatOutcome> WithUnownedPartitions(const GroupCoordinator& groups,
+                                                            const std::string& group,
+                                                            ShareHeartbeatResult result) {
+  ShareHeartbeatOutcome outcome{std::move(result)};
+  if (!outcome.result.assignment) return outcome;
+  ASSIGN_OR_RETURN(const StoredShareStates* const states, groups.ShareStatesOf(group));
+  if (states == nullptr) return outcome;
+  for (const auto& [topic, indexes] : *outcome.result.assignment) {
+    for (const int32_t index : indexes) {
+      const auto stored = states->find({topic, index});
+      if (stored == states->end() || stored->second.revoked)
+        outcome.unowned.emplace_back(topic, index);
+    }
+  }
+  return outcome;
+}
+
+// A leader may still have the window from before a reset or a deletion, and the member may still
+// have its share session. So the leader is told before the member learns its assignment.
+void SendShareHeartbeat(const RequestPtr& request, const std::string& group,
+                        ShareHeartbeat heartbeat) {
+  auto call = [group, heartbeat = std::move(heartbeat)](GroupCoordinator& groups,
+                                                        DoneWith<ShareHeartbeatOutcome> done) {
+    groups.Heartbeat(group, heartbeat,
+                     [&groups, group,
+                      done = std::move(done)](absl::StatusOr<ShareHeartbeatResult> result) mutable {
+                       if (!result.ok()) return std::move(done)(result.status());
+                       std::move(done)(WithUnownedPartitions(groups, group, *std::move(result)));
+                     });
+  };
+  CallCoordinator<ShareHeartbeatOutcome>(
+      *request, group, std::move(call),
+      [request, group](absl::StatusOr<ShareHeartbeatOutcome> outcome) {
+        if (!outcome.ok()) return RespondToShareMember(*request, outcome.status());
+        auto respond = [request, result = std::move(outcome->result)]() mutable {
+          RespondToShareMember(*request, std::move(result));
+        };
+        if (outcome->unowned.empty()) return respond();
+        request->broker().shares().backend().CheckOwners(
+            group, outcome->unowned, request->services().shard, std::move(respond));
+      });
+}
+
 }  // namespace
 
 void HandleShareGroupHeartbeat(RequestPtr request) {
@@ -48,21 +97,12 @@ void HandleShareGroupHeartbeat(RequestPtr request) {
   if (!message.has_value()) return;
   absl::StatusOr<ShareHeartbeat> admitted = AdmitShareHeartbeat(*request, *message);
   if (!admitted.ok()) return RespondToShareMember(*request, admitted.status());
-  EnsureFeatureClusterLevel(
-      request, kShareVersionFeature,
-      [request, group = std::string(message->group_id),
-       heartbeat = *std::move(admitted)](const absl::Status& level) mutable {
-        if (!level.ok()) return RespondToShareMember(*request, level);
-        CallCoordinator<ShareHeartbeatResult>(
-            *request, group,
-            [group, heartbeat = std::move(heartbeat)](GroupCoordinator& groups,
-                                                      DoneWith<ShareHeartbeatResult> done) {
-              groups.Heartbeat(group, heartbeat, std::move(done));
-            },
-            [request](absl::StatusOr<ShareHeartbeatResult> result) {
-              RespondToShareMember(*request, std::move(result));
-            });
-      });
+  EnsureFeatureClusterLevel(request, kShareVersionFeature,
+                            [request, group = std::string(message->group_id),
+                             heartbeat = *std::move(admitted)](const absl::Status& level) mutable {
+                              if (!level.ok()) return RespondToShareMember(*request, level);
+                              SendShareHeartbeat(request, group, std::move(heartbeat));
+                            });
 }
 
 }  // namespace garam

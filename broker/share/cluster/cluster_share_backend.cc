@@ -17,7 +17,7 @@
 namespace garam {
 namespace {
 
-constexpr Duration kLetterSearchInterval = Millis(3000);
+constexpr Duration kStateSearchInterval = Millis(3000);
 // Lets several dead-letter topics of a shard make progress at once, however many shards there are.
 constexpr size_t kShardLetterBytesMin = 4 * LetterAdmission::kInitialBytes;
 
@@ -39,6 +39,13 @@ bool HasWaitingLetters(const ShareState& state) {
   return std::ranges::any_of(state.ranges, [](const DeliveryRange& range) {
     return range.state == DeliveryState::kArchiving;
   });
+}
+
+// Until the leader has cut such a state, the group's lag and its backups would omit new records.
+bool PrecedesRecovery(const ShareState& state, const PartitionImage& partition) {
+  const bool has_progress = state.start > Offset(0) || !state.ranges.empty();
+  return has_progress && partition.recovery &&
+         (state.epochs.empty() || state.epochs.front().epoch < partition.recovery->term);
 }
 
 }  // namespace
@@ -73,7 +80,7 @@ struct ClusterShareBackend::PerShard {
 
 ClusterShareBackend::ClusterShareBackend(Env env)
     : env_(std::move(env)), server_(env_.local), next_search_(executor(0), [this] {
-        SearchWaitingLetters();
+        SearchStates();
         Start();
       }) {
   const auto call_memory = std::make_shared<MemoryBudget>(env_.call_bytes_max);
@@ -85,7 +92,7 @@ ClusterShareBackend::ClusterShareBackend(Env env)
 ClusterShareBackend::~ClusterShareBackend() = default;
 
 void ClusterShareBackend::Start() {
-  next_search_.ArmNoLaterThan(env_.local.clock.Mono() + kLetterSearchInterval);
+  next_search_.ArmNoLaterThan(env_.local.clock.Mono() + kStateSearchInterval);
 }
 
 void ClusterShareBackend::Stop() {
@@ -196,6 +203,21 @@ void ClusterShareBackend::WriteDeadLetters(const std::string& group,
   });
 }
 
+void ClusterShareBackend::CheckOwners(const std::string& group, const PartitionIds& partitions,
+                                      size_t shard, Task done) {
+  PartialResponses parts(
+      [this, shard, done = std::move(done)]() mutable { executor(shard).Post(std::move(done)); });
+  const std::shared_ptr<const MetadataImage> image = env_.image();
+  for (const auto& [topic, index] : partitions) {
+    const std::optional<RaftGroupId> destination = RaftGroupIn(image->FindTopic(topic), index);
+    if (!destination) continue;
+    // NotifyLeaders repeats a failed call.
+    shards_[shard]->caller.Call({*destination, CheckOwnerCall{group}},
+                                parts.Expect([](const ShareCallResult&) {}));
+  }
+  parts.AllRequested();
+}
+
 void ClusterShareBackend::FindEndOffsets(std::vector<TopicPartition> partitions, size_t shard,
                                          EndsDone done) {
   const auto ends = std::make_shared<std::vector<absl::StatusOr<Offset>>>(
@@ -218,29 +240,35 @@ void ClusterShareBackend::FindEndOffsets(std::vector<TopicPartition> partitions,
 }
 
 // A new leader of a partition does not know its share groups, but their coordinators do.
-void ClusterShareBackend::SearchWaitingLetters() {
+void ClusterShareBackend::SearchStates() {
   const std::shared_ptr<const TopicImage> offsets = env_.image()->FindTopic(kOffsetsTopic);
   if (offsets == nullptr) return;
   for (const PartitionImage& image : offsets->partitions) {
     if (env_.leader_of(image.group) != env_.config.node_id) continue;
     const std::shared_ptr<Partition> partition = env_.local.find(image.group);
     if (partition == nullptr) continue;
-    executor(partition->shard()).Post([this, partition] { ResumeWaitingLetters(*partition); });
+    executor(partition->shard()).Post([this, partition] { NotifyLeaders(*partition); });
   }
 }
 
-void ClusterShareBackend::ResumeWaitingLetters(Partition& coordinator) {
+void ClusterShareBackend::NotifyLeaders(Partition& coordinator) {
   const std::shared_ptr<const MetadataImage> image = env_.image();
   ShareCaller& caller = shards_[coordinator.shard()]->caller;
+  const auto ignore = [](const ShareCallResult&) {};  // The next search repeats a failed call.
   coordinator.WithGroups([&](const GroupCoordinator& groups) {
-    groups.store().ForEachShareState([&](const SharePartitionKey& key, const ShareState& state) {
-      if (!HasWaitingLetters(state)) return;
-      const std::optional<RaftGroupId> source =
-          RaftGroupIn(image->FindTopic(key.topic_id), key.partition);
-      // The next search repeats a call that fails.
-      if (source)
-        caller.Call({*source, ResumeLettersCall{key.group}}, [](const ShareCallResult&) {});
-    });
+    for (const auto& [name, group] : groups.store().groups()) {
+      const bool has_members = group.share && !group.share->members.empty();
+      for (const auto& [id, stored] : group.share_states) {
+        const std::shared_ptr<const TopicImage> topic = image->FindTopic(id.first);
+        const PartitionImage* const source = topic == nullptr ? nullptr : topic->Find(id.second);
+        if (source == nullptr) continue;
+        const bool is_outdated = PrecedesRecovery(stored.state, *source);
+        if (is_outdated || (stored.revoked && has_members))
+          caller.Call({source->group, CheckOwnerCall{name}}, ignore);
+        if (is_outdated || HasWaitingLetters(stored.state))
+          caller.Call({source->group, ResumeLettersCall{name}}, ignore);
+      }
+    }
   });
 }
 

@@ -47,7 +47,7 @@ class ClusterShareBackend final : public ShareBackend {
   explicit ClusterShareBackend(Env env);
   ~ClusterShareBackend() override;
 
-  // Starts the periodic search for waiting dead letters. Executor 0.
+  // Starts the periodic search for stored states that their leaders must act on. Executor 0.
   void Start();
   // Fails all pending and future calls. Executor 0.
   void Stop();
@@ -63,6 +63,8 @@ class ClusterShareBackend final : public ShareBackend {
              size_t shard, StoreDone done) override;
   void WriteDeadLetters(const std::string& group, std::shared_ptr<Partition> source,
                         std::vector<DeliveryRange> ranges, LettersDone done) override;
+  void CheckOwners(const std::string& group, const PartitionIds& partitions, size_t shard,
+                   Task done) override;
   void FindEndOffsets(std::vector<TopicPartition> partitions, size_t shard, EndsDone done) override;
 
  private:
@@ -70,8 +72,8 @@ class ClusterShareBackend final : public ShareBackend {
 
   Executor& executor(size_t shard) const { return *env_.local.executors[shard]; }
   void Serve(NodeId from, size_t shard, const ShareMessage& request);
-  void SearchWaitingLetters();
-  void ResumeWaitingLetters(Partition& coordinator);
+  void SearchStates();
+  void NotifyLeaders(Partition& coordinator);
 
   const Env env_;
   const ShareCallServer server_;

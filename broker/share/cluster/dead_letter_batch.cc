@@ -26,6 +26,7 @@ struct DeadLetter {
   Offset offset;
   const DeliveryRange* range = nullptr;
   bool has_record = false;
+  bool value_omitted = false;  // It has the key of its record, and an empty value.
   std::optional<std::string> key{};
   std::optional<std::string> value{};
   Compression source_codec = Compression::kNone;
@@ -94,7 +95,7 @@ void AppendLetter(const LetterRequest& request, const DeadLetter& letter, size_t
   const std::string partition = absl::StrCat(request.partition);
   const std::string offset = absl::StrCat(letter.offset.value());
   const std::string deliveries = absl::StrCat(letter.range->delivery_count);
-  const std::array<HeaderView, 6> headers{{
+  const std::array<HeaderView, 7> headers{{
       {"__dlq.errors.topic", request.topic},
       {"__dlq.errors.partition", partition},
       {"__dlq.errors.offset", offset},
@@ -103,8 +104,11 @@ void AppendLetter(const LetterRequest& request, const DeadLetter& letter, size_t
       {"__dlq.errors.message", letter.range->rejected
                                    ? "Offset rejected by client."
                                    : "Offset delivery count exceeded the threshold."},
+      {"__dlq.errors.value.omitted", "true"},
   }};
-  AppendRecord(out, position, letter.key, letter.value, headers);
+  AppendRecord(
+      out, position, letter.key, letter.value,
+      std::span<const HeaderView>(headers).first(headers.size() - (letter.value_omitted ? 0 : 1)));
 }
 
 // Returns nothing if the destination would reject the batch or one of its records for its size.
@@ -145,6 +149,19 @@ std::optional<std::string> EncodeLetters(const LetterRequest& request,
   return batch;
 }
 
+// Returns false if the letter has nothing more to omit. A compacted topic needs the key, and would
+// delete a letter whose value is null.
+bool OmitRecord(const TopicConfig& destination, DeadLetter& letter) {
+  if (letter.value_omitted || (!letter.key && !letter.value)) return false;
+  if (destination.cleanup_compact) {
+    letter.value.emplace();
+    letter.value_omitted = true;
+  } else {
+    letter.key = letter.value = std::nullopt;
+  }
+  return true;
+}
+
 }  // namespace
 
 absl::StatusOr<LetterBatch> BuildLetterBatch(const LetterRequest& request,
@@ -168,16 +185,14 @@ absl::StatusOr<LetterBatch> BuildLetterBatch(const LetterRequest& request,
       result.bytes = Bytes::Take(*std::move(batch));
       break;
     }
-    DeadLetter& first = letters.front();
     if (letters.size() > 1) {
       letters.resize(letters.size() / 2);
-    } else if (first.key || first.value) {
-      first.key = first.value = std::nullopt;
+    } else if (OmitRecord(destination, letters.front())) {
       result.too_large = 1;
     } else {
-      return MakeError(Errc::kRecordTooLarge,
-                       "the headers of a dead letter are larger than max.message.bytes; raise it "
-                       "on the topic");
+      return MakeError(
+          Errc::kRecordTooLarge,
+          "a dead letter exceeds max.message.bytes even without its value; raise it on the topic");
     }
   }
   result.last = letters.back().offset;

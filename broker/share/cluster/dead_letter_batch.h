@@ -41,12 +41,12 @@ struct LetterBatch {
   Bytes bytes{};
   Offset last;  // The batch has a letter for each offset of the ranges up to this one.
   size_t letters = 0;
-  // The letters that have headers only, although the record was to be copied.
+  // The letters that lack their record, although it was to be copied.
   size_t unreadable = 0;  // The record is deleted or damaged.
   size_t too_large = 0;   // The record does not fit in the destination.
 };
 
-// kRecordTooLarge if not even the headers of the first letter fit in the destination.
+// kRecordTooLarge if the first letter does not fit in the destination even without its record.
 // kInvalidRecord if the destination is compacted and the first letter has no key.
 absl::StatusOr<LetterBatch> BuildLetterBatch(const LetterRequest& request,
                                              const TopicConfig& destination);

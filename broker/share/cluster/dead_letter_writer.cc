@@ -167,7 +167,7 @@ void DeadLetterWriter::Count(const Attempt& attempt, const LetterBatch& batch) {
   if (batch.unreadable + batch.too_large == 0 || env_.clock.Mono() < next_warning_) return;
   next_warning_ = env_.clock.Mono() + kLetterWarningInterval;
   const LetterRequest& request = attempt.request;
-  LogWarn("{}-{}: share group {} wrote {} dead letters up to offset {} without key and value, {}",
+  LogWarn("{}-{}: share group {} wrote {} dead letters up to offset {} without their records, {}",
           request.topic, request.partition, EscapeControls(request.group),
           batch.unreadable + batch.too_large, batch.last.value(),
           batch.too_large > 0

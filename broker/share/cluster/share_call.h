@@ -44,9 +44,15 @@ struct ResumeLettersCall {
 // Returns the high watermark of the destination.
 struct FindEndCall {};
 
+// See ShareService::CheckOwner. Release 0.2.0 responds without a check.
+struct CheckOwnerCall {
+  std::string group{};
+};
+
 struct ShareCall {
   RaftGroupId destination{};
-  std::variant<LoadStateCall, StoreStateCall, AppendLettersCall, ResumeLettersCall, FindEndCall>
+  std::variant<LoadStateCall, StoreStateCall, AppendLettersCall, ResumeLettersCall, FindEndCall,
+               CheckOwnerCall>
       body{};
 };
 

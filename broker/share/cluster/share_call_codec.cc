@@ -29,6 +29,25 @@ void WriteShareState(const ShareState& state, share_calls::State& to) {
                   (range.rejected ? kRejectedBit : 0) | static_cast<uint64_t>(range.state));
     next = static_cast<uint64_t>(range.last.value()) + 1;
   }
+  for (const auto& [epoch, first] : state.epochs) {
+    to.add_epochs(epoch.value());
+    to.add_epochs(first.value());
+  }
+}
+
+absl::StatusOr<std::vector<EpochStart>> ReadShareEpochs(const share_calls::State& from) {
+  if (from.epochs_size() % 2 != 0 || std::cmp_greater(from.epochs_size() / 2, kShareEpochsMax)) {
+    return MalformedShareMessage("list of epochs");
+  }
+  std::vector<EpochStart> epochs;
+  for (int i = 0; i < from.epochs_size(); i += 2) {
+    const int64_t epoch = from.epochs(i);
+    const int64_t first = from.epochs(i + 1);
+    if (epoch < 0 || !std::in_range<int32_t>(epoch) || first < 0)
+      return MalformedShareMessage("epoch");
+    epochs.push_back({Term(static_cast<int32_t>(epoch)), Offset(first)});
+  }
+  return epochs;
 }
 
 absl::StatusOr<ShareState> ReadShareState(const share_calls::State& from) {
@@ -38,6 +57,7 @@ absl::StatusOr<ShareState> ReadShareState(const share_calls::State& from) {
     return MalformedShareMessage("state");
   }
   ShareState state{.start = Offset(from.start())};
+  ASSIGN_OR_RETURN(state.epochs, ReadShareEpochs(from));
   state.ranges.reserve(count);
   Offset next = state.start;
   for (int i = 0; i < from.ranges_size(); i += kNumbersPerRange) {
@@ -97,6 +117,9 @@ struct ShareCallWriter {
     to.mutable_resume_letters()->set_group(call.group);
   }
   void operator()(const FindEndCall& /*call*/) const { to.mutable_find_end(); }
+  void operator()(const CheckOwnerCall& call) const {
+    to.mutable_find_end()->set_check_group(call.group);
+  }
 };
 
 absl::StatusOr<ShareCall> ReadShareCall(share_calls::Call& from) {
@@ -118,7 +141,8 @@ absl::StatusOr<ShareCall> ReadShareCall(share_calls::Call& from) {
     case share_calls::Call::kResumeLetters:
       return ShareCall{destination, ResumeLettersCall{from.resume_letters().group()}};
     case share_calls::Call::kFindEnd:
-      return ShareCall{destination, FindEndCall{}};
+      if (from.find_end().check_group().empty()) return ShareCall{destination, FindEndCall{}};
+      return ShareCall{destination, CheckOwnerCall{from.find_end().check_group()}};
     case share_calls::Call::BODY_NOT_SET:
       break;
   }

@@ -126,6 +126,9 @@ void ShareCallServer::ServeCall(const std::shared_ptr<Partition>& partition, Sha
   } else if (const auto* const resume = std::get_if<ResumeLettersCall>(&call.body)) {
     env_.resume_letters(resume->group, partition);
     std::move(done)(ShareCallValue());
+  } else if (const auto* const check = std::get_if<CheckOwnerCall>(&call.body)) {
+    env_.check_owner(check->group, partition);
+    std::move(done)(ShareCallValue());
   } else if (std::holds_alternative<FindEndCall>(call.body)) {
     ServeFindEnd(*partition, std::move(done));
   } else {

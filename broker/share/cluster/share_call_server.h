@@ -30,6 +30,8 @@ class ShareCallServer {
     std::function<std::shared_ptr<Partition>(RaftGroupId)> find;
     // See ShareService::ResumeDeadLetters.
     std::function<void(const std::string& group, const std::shared_ptr<Partition>&)> resume_letters;
+    // See ShareService::CheckOwner.
+    std::function<void(const std::string& group, const std::shared_ptr<Partition>&)> check_owner;
   };
 
   explicit ShareCallServer(Env env) : env_(std::move(env)) {}

@@ -32,13 +32,16 @@ size_t BytesWithoutLetters(const ShareCall& call) {
     bytes += load->key.group.size();
   } else if (const auto* const resume = std::get_if<ResumeLettersCall>(&call.body)) {
     bytes += resume->group.size();
+  } else if (const auto* const check = std::get_if<CheckOwnerCall>(&call.body)) {
+    bytes += check->group.size();
   }
   return bytes;
 }
 
 bool WaitsForCommit(const ShareCall& call) {
   return !std::holds_alternative<ResumeLettersCall>(call.body) &&
-         !std::holds_alternative<FindEndCall>(call.body);
+         !std::holds_alternative<FindEndCall>(call.body) &&
+         !std::holds_alternative<CheckOwnerCall>(call.body);
 }
 
 absl::Status ShareCallerStopped() {

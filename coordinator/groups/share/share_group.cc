@@ -203,8 +203,7 @@ void ShareGroup::Fence(const std::set<std::string>& ids, Records& records) {
   if (empty()) SetTarget({}, Moment{}, records);
 }
 
-absl::Status ShareGroup::AlterOffsets(const std::map<TopicIdPartition, Offset>& starts,
-                                      ShareGroupRecords& records) {
+absl::Status ShareGroup::AlterOffsets(const ShareStarts& starts, ShareGroupRecords& records) {
   if (!empty()) return GroupHasMembers();
   RETURN_IF_ERROR(states_.Reset(starts, records.states));
   // The group may be new.

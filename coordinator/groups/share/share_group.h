@@ -67,8 +67,7 @@ class ShareGroup final : public AssignedGroupBase<ShareProtocolTraits> {
   absl::StatusOr<ShareHeartbeatResult> Heartbeat(const ShareHeartbeat& request, Moment now,
                                                  ShareGroupRecords& records);
   // kGroupNotEmpty, kGroupFull.
-  absl::Status AlterOffsets(const std::map<TopicIdPartition, Offset>& starts,
-                            ShareGroupRecords& records);
+  absl::Status AlterOffsets(const ShareStarts& starts, ShareGroupRecords& records);
   // One status per topic: kUnknownTopic if it has no state. kGroupNotEmpty.
   absl::StatusOr<std::vector<absl::Status>> DeleteOffsets(const std::vector<TopicId>& topics,
                                                           ShareGroupRecords& records);

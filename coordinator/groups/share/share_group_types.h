@@ -53,7 +53,7 @@ struct ShareMembership {
 
 using TopicIdPartition = std::pair<TopicId, int32_t>;
 
-// The record of one share partition.
+// The records of one share partition: a whole state, and the updates that follow it.
 struct StoredShareState {
   ShareOwner owner{};
   bool revoked = true;   // `owner` may neither store nor load the state.
@@ -61,9 +61,18 @@ struct StoredShareState {
   // The topic's partitions from this index on start at offset 0, not at share.auto.offset.reset.
   int32_t initial_partition_count = 0;
   ShareState state{};
+  int32_t updates = 0;
+  size_t updates_size = 0;  // The size of their records, in units of one stored range.
   friend bool operator==(const StoredShareState&, const StoredShareState&) = default;
 };
 using StoredShareStates = std::map<TopicIdPartition, StoredShareState>;
+
+// The target of a reset.
+struct ShareStart {
+  Offset offset;
+  Term leader_epoch{0};  // The partition's current one. 0 if it is unknown.
+};
+using ShareStarts = std::map<TopicIdPartition, ShareStart>;
 
 // A ShareGroupHeartbeat request. An unset field is unchanged.
 struct ShareHeartbeat {

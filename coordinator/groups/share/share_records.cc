@@ -48,6 +48,29 @@ TopicPartitions SharePartitionsOf(std::vector<Row> rows) {
   return partitions;
 }
 
+Bytes ShareUpdateKey(const std::string& group, const TopicIdPartition& partition, int32_t number) {
+  return EncodeRecordKey(kShareUpdateKind, kafka::SharePartitionUpdateKey{
+                                               group, partition.first, partition.second, number});
+}
+
+template <class Row>
+void AddRangeRow(const DeliveryRange& range, std::vector<Row>& rows) {
+  rows.push_back({range.first.value(), range.last.value(), static_cast<int8_t>(range.state),
+                  range.delivery_count, range.rejected});
+}
+
+template <class Row>
+DeliveryRange RangeOfRow(const Row& row) {
+  return {Offset(row.first_offset), Offset(row.last_offset),
+          static_cast<DeliveryState>(row.delivery_state), row.delivery_count, row.rejected};
+}
+
+// In units of one stored range.
+size_t SizeOfUpdate(const kafka::SharePartitionUpdateValue& update) {
+  constexpr size_t kFixedPart = 3;
+  return kFixedPart + update.added.size() + update.removed.size() / 2;
+}
+
 bool IsStorableDeliveryState(DeliveryState state) {
   return state == DeliveryState::kAvailable || state == DeliveryState::kArchiving ||
          IsFinished(state);
@@ -178,16 +201,75 @@ GroupRecord ShareStateRecord(const std::string& group, const TopicIdPartition& p
   value.initial_partition_count = stored.initial_partition_count;
   value.start_offset = stored.state.start.value();
   value.ranges.reserve(stored.state.ranges.size());
-  for (const DeliveryRange& range : stored.state.ranges) {
-    value.ranges.push_back({range.first.value(), range.last.value(),
-                            static_cast<int8_t>(range.state), range.delivery_count,
-                            range.rejected});
-  }
+  for (const DeliveryRange& range : stored.state.ranges) AddRangeRow(range, value.ranges);
+  for (const auto& [epoch, first] : stored.state.epochs)
+    value.epochs.push_back({epoch.value(), first.value()});
   return {ShareStateKey(group, partition), EncodeOnlyVersion(value)};
 }
 
 GroupRecord ShareStateTombstone(const std::string& group, const TopicIdPartition& partition) {
   return {ShareStateKey(group, partition), std::nullopt};
+}
+
+GroupRecord ShareUpdateTombstone(const std::string& group, const TopicIdPartition& partition,
+                                 int32_t number) {
+  return {ShareUpdateKey(group, partition, number), std::nullopt};
+}
+
+std::optional<GroupRecord> ShareUpdateRecord(const std::string& group,
+                                             const TopicIdPartition& partition,
+                                             const StoredShareState& stored, int64_t sequence,
+                                             const ShareState& next) {
+  if (next.epochs != stored.state.epochs) return std::nullopt;
+  kafka::SharePartitionUpdateValue update;
+  update.owner_leader_epoch = stored.owner.leader_epoch.value();
+  update.owner_attempt = stored.owner.attempt;
+  update.previous_sequence = stored.sequence;
+  update.sequence = sequence;
+  update.start_offset = next.start.value();
+  auto wanted = next.ranges.begin();
+  for (const DeliveryRange& old : stored.state.ranges) {
+    while (wanted != next.ranges.end() && wanted->first < old.first)
+      AddRangeRow(*wanted++, update.added);
+    if (wanted != next.ranges.end() && *wanted == old) {
+      ++wanted;
+    } else if (old.first >= next.start) {
+      update.removed.push_back(old.first.value());
+    }
+  }
+  while (wanted != next.ranges.end()) AddRangeRow(*wanted++, update.added);
+  if (stored.updates_size + SizeOfUpdate(update) > next.ranges.size()) return std::nullopt;
+  return GroupRecord{ShareUpdateKey(group, partition, stored.updates), EncodeOnlyVersion(update)};
+}
+
+absl::Status ApplyShareUpdate(const Bytes& value, StoredShareState& stored) {
+  ASSIGN_OR_RETURN(const auto update, DecodeRecordValue<kafka::SharePartitionUpdateValue>(value));
+  const ShareOwner owner{Term(update.owner_leader_epoch), update.owner_attempt};
+  if (stored.revoked || owner != stored.owner || update.previous_sequence != stored.sequence) {
+    return absl::OkStatus();
+  }
+  ShareState next{.start = Offset(update.start_offset), .epochs = stored.state.epochs};
+  next.ranges.reserve(stored.state.ranges.size() + update.added.size());
+  auto added = update.added.begin();
+  auto removed = update.removed.begin();
+  for (const DeliveryRange& old : stored.state.ranges) {
+    while (added != update.added.end() && added->first_offset < old.first.value()) {
+      next.ranges.push_back(RangeOfRow(*added++));
+    }
+    if (removed != update.removed.end() && *removed == old.first.value()) {
+      ++removed;
+    } else if (old.first >= next.start) {
+      next.ranges.push_back(old);
+    }
+  }
+  while (added != update.added.end()) next.ranges.push_back(RangeOfRow(*added++));
+  const absl::Status valid = CheckShareState(next);
+  if (!valid.ok()) return kafka::CorruptRecord(kafka::SharePartitionUpdateValue::kName, valid);
+  stored.state = std::move(next);
+  stored.sequence = update.sequence;
+  ++stored.updates;
+  stored.updates_size += SizeOfUpdate(update);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<StoredShareState> ParseShareState(const Bytes& value) {
@@ -198,10 +280,9 @@ absl::StatusOr<StoredShareState> ParseShareState(const Bytes& value) {
                           .initial_partition_count = parsed.initial_partition_count,
                           .state = {Offset(parsed.start_offset)}};
   stored.state.ranges.reserve(parsed.ranges.size());
-  for (const auto& range : parsed.ranges) {
-    stored.state.ranges.push_back({Offset(range.first_offset), Offset(range.last_offset),
-                                   static_cast<DeliveryState>(range.delivery_state),
-                                   range.delivery_count, range.rejected});
+  for (const auto& row : parsed.ranges) stored.state.ranges.push_back(RangeOfRow(row));
+  for (const auto& row : parsed.epochs) {
+    stored.state.epochs.push_back({Term(row.leader_epoch), Offset(row.first_offset)});
   }
   const absl::Status valid = CheckShareState(stored.state);
   if (!valid.ok()) return kafka::CorruptRecord(kafka::SharePartitionStateValue::kName, valid);
@@ -209,8 +290,8 @@ absl::StatusOr<StoredShareState> ParseShareState(const Bytes& value) {
 }
 
 absl::Status CheckShareState(const ShareState& state) {
-  if (state.ranges.size() > kShareRangesMax) {
-    return InvalidRequest("the share state has too many ranges");
+  if (state.ranges.size() > kShareRangesMax || state.epochs.size() > kShareEpochsMax) {
+    return InvalidRequest("the share state has too many ranges or epochs");
   }
   if (state.start < Offset(state.ranges.empty() ? -1 : 0)) {
     return InvalidRequest("the share state has no valid start offset");

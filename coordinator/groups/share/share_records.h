@@ -1,5 +1,5 @@
 // The records of share groups in __consumer_offsets. Those of the membership have Kafka's formats.
-// The state of a share partition is one record in a format of Garam's own.
+// The state of a share partition has formats of Garam's own: a whole state, and updates of it.
 //
 // Threads: any; no state.
 #pragma once
@@ -32,6 +32,17 @@ void AddShareTombstones(const std::string& group, const ShareMembership& members
 GroupRecord ShareStateRecord(const std::string& group, const TopicIdPartition& partition,
                              const StoredShareState& stored);
 GroupRecord ShareStateTombstone(const std::string& group, const TopicIdPartition& partition);
+GroupRecord ShareUpdateTombstone(const std::string& group, const TopicIdPartition& partition,
+                                 int32_t number);
+// The update that turns `stored` into `next`. Nothing if the whole state should be written instead:
+// its epochs have changed, or it is smaller than the updates since the last whole state.
+std::optional<GroupRecord> ShareUpdateRecord(const std::string& group,
+                                             const TopicIdPartition& partition,
+                                             const StoredShareState& stored, int64_t sequence,
+                                             const ShareState& next);
+// Ignores an update of another state than `stored`, which a partly compacted log can have.
+// kCorruptRecord, kUnsupportedVersion.
+absl::Status ApplyShareUpdate(const Bytes& value, StoredShareState& stored);
 // kCorruptRecord, kUnsupportedVersion.
 absl::StatusOr<StoredShareState> ParseShareState(const Bytes& value);
 // Checks the invariants of ShareState, and that it may be stored. kInvalidRequest.

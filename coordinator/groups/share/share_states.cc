@@ -72,8 +72,27 @@ StoredShareState SharePartitionStates::Initial(const TopicIdPartition& partition
 
 void SharePartitionStates::Put(const TopicIdPartition& partition, StoredShareState stored,
                                Records& records) {
-  records.push_back(ShareStateRecord(group_, partition, stored));
+  AddWholeState(partition, stored, records);
   states_.insert_or_assign(partition, std::move(stored));
+}
+
+void SharePartitionStates::AddWholeState(const TopicIdPartition& partition,
+                                         StoredShareState& stored, Records& records) const {
+  records.push_back(ShareStateRecord(group_, partition, stored));
+  AddUpdateTombstones(partition, std::exchange(stored.updates, 0), records);
+  stored.updates_size = 0;
+}
+
+void SharePartitionStates::AddTombstonesOf(const StoredShareStates::value_type& state,
+                                           Records& records) const {
+  records.push_back(ShareStateTombstone(group_, state.first));
+  AddUpdateTombstones(state.first, state.second.updates, records);
+}
+
+// They follow the record that replaces the updates, because a failover may lose a later batch.
+void SharePartitionStates::AddUpdateTombstones(const TopicIdPartition& partition, int32_t count,
+                                               Records& records) const {
+  for (int32_t i = 0; i < count; ++i) records.push_back(ShareUpdateTombstone(group_, partition, i));
 }
 
 absl::StatusOr<ShareState> SharePartitionStates::Load(const TopicIdPartition& partition,
@@ -93,6 +112,11 @@ absl::StatusOr<ShareState> SharePartitionStates::Load(const TopicIdPartition& pa
     stored = Initial(partition, topic->partition_count);
   }
   if (owner < stored.owner || (owner == stored.owner && stored.revoked)) return ShareOwnerFenced();
+  // Release 0.2.0 stores no epochs. Its offsets refer to the log of the previous owner.
+  if (stored.state.epochs.empty() && !stored.revoked && stored.state.start >= Offset(0)) {
+    stored.state.epochs.push_back({stored.owner.leader_epoch});
+  }
+  if (Mutated(Mutation::kShareLoadSetsEpoch)) stored.state.epochs.assign(1, {owner.leader_epoch});
   if (owner != stored.owner) stored.sequence = 0;
   stored.owner = owner;
   stored.revoked = false;
@@ -102,7 +126,8 @@ absl::StatusOr<ShareState> SharePartitionStates::Load(const TopicIdPartition& pa
 }
 
 absl::Status SharePartitionStates::Store(const TopicIdPartition& partition, ShareOwner owner,
-                                         int64_t sequence, ShareState state, Records& records) {
+                                         int64_t sequence, ShareState state,
+                                         const StoredShareState* committed, Records& records) {
   RETURN_IF_ERROR(CheckShareState(state));
   const auto found = states_.find(partition);
   if (found == states_.end()) return ShareOwnerFenced();
@@ -114,14 +139,21 @@ absl::Status SharePartitionStates::Store(const TopicIdPartition& partition, Shar
       state.ranges.size() - std::min(state.ranges.size(), stored.state.ranges.size());
   RETURN_IF_ERROR(CheckGroupMemory(memory_, added * kShareStateCopies * sizeof(DeliveryRange),
                                    /*is_new=*/false));
+  // An update must not depend on a record whose append may still fail.
+  if (is_owner && committed != nullptr && *committed == stored) {
+    if (auto update = ShareUpdateRecord(group_, partition, stored, sequence, state)) {
+      RETURN_IF_ERROR(ApplyShareUpdate(*update->value, stored));
+      records.push_back(*std::move(update));
+      return absl::OkStatus();
+    }
+  }
   if (is_owner) stored.sequence = sequence;
   stored.state = std::move(state);
-  records.push_back(ShareStateRecord(group_, partition, stored));
+  AddWholeState(partition, stored, records);
   return absl::OkStatus();
 }
 
-absl::Status SharePartitionStates::Reset(const std::map<TopicIdPartition, Offset>& starts,
-                                         Records& records) {
+absl::Status SharePartitionStates::Reset(const ShareStarts& starts, Records& records) {
   size_t bytes = 0;
   for (const auto& [partition, start] : starts)
     bytes += states_.contains(partition) ? 0 : BytesPerState();
@@ -131,7 +163,8 @@ absl::Status SharePartitionStates::Reset(const std::map<TopicIdPartition, Offset
     // As in Kafka, if a reset creates the first states of a topic, its other partitions start at 0.
     StoredShareState stored = found != states_.end() ? found->second : Initial(partition, 0);
     stored.revoked = true;
-    stored.state = {std::max(start, Offset(-1))};
+    stored.state = {std::max(start.offset, Offset(-1))};
+    if (start.leader_epoch > Term(0)) stored.state.epochs.push_back({start.leader_epoch});
     Put(partition, std::move(stored), records);
   }
   return absl::OkStatus();
@@ -141,7 +174,7 @@ bool SharePartitionStates::Delete(const TopicId& topic, Records& records) {
   const auto begin = states_.lower_bound(BeforePartitionsOf(topic));
   const auto end = states_.upper_bound(AfterPartitionsOf(topic));
   if (begin == end) return false;
-  for (auto at = begin; at != end; ++at) records.push_back(ShareStateTombstone(group_, at->first));
+  for (auto at = begin; at != end; ++at) AddTombstonesOf(*at, records);
   states_.erase(begin, end);
   return true;
 }
@@ -156,9 +189,7 @@ void SharePartitionStates::DeleteIf(absl::FunctionRef<bool(const TopicId&)> is_d
 }
 
 void SharePartitionStates::AddTombstones(Records& records) const {
-  for (const auto& [partition, stored] : states_) {
-    records.push_back(ShareStateTombstone(group_, partition));
-  }
+  for (const auto& state : states_) AddTombstonesOf(state, records);
 }
 
 }  // namespace garam

@@ -38,12 +38,13 @@ class SharePartitionStates {
   // kFencedStateEpoch. If the state has to be created: kUnknownTopicId, kGroupFull.
   absl::StatusOr<ShareState> Load(const TopicIdPartition& partition, ShareOwner owner,
                                   const GroupTopics& topics, Records& records);
+  // The record may be an update of `committed`; if that is null, it has the whole state.
   // Adds no record for a sequence that is not new. kFencedStateEpoch, kInvalidRequest, kGroupFull.
   absl::Status Store(const TopicIdPartition& partition, ShareOwner owner, int64_t sequence,
-                     ShareState state, Records& records);
+                     ShareState state, const StoredShareState* committed, Records& records);
 
   // Replaces the states by empty ones, and revokes their owners. kGroupFull.
-  absl::Status Reset(const std::map<TopicIdPartition, Offset>& starts, Records& records);
+  absl::Status Reset(const ShareStarts& starts, Records& records);
   // Deletes the states of the topic. Returns whether there were any.
   bool Delete(const TopicId& topic, Records& records);
   // Calls `is_deleted` once per topic.
@@ -57,6 +58,11 @@ class SharePartitionStates {
   StoredShareState Initial(const TopicIdPartition& partition, int32_t partition_count) const;
   size_t BytesPerState() const;
   void Put(const TopicIdPartition& partition, StoredShareState stored, Records& records);
+  void AddWholeState(const TopicIdPartition& partition, StoredShareState& stored,
+                     Records& records) const;
+  void AddTombstonesOf(const StoredShareStates::value_type& state, Records& records) const;
+  void AddUpdateTombstones(const TopicIdPartition& partition, int32_t count,
+                           Records& records) const;
 
   const std::string group_;
   const MemoryBudget* const memory_;

@@ -19,6 +19,7 @@
 #include "common/random.h"
 #include "common/record_batch.h"
 #include "common/status.h"
+#include "common/term_rows.h"
 #include "common/testing/fake_executor.h"
 #include "coordinator/groups/group_coordinator.h"
 #include "coordinator/metadata/acl_changes.h"
@@ -186,6 +187,8 @@ class FakePartition final : public Partition {
                                       std::optional<Term> current_leader_epoch) const override {
     if (absl::Status status = CheckEpoch(current_leader_epoch); !status.ok()) return status;
     if (wanted > epoch) return EpochEnd{};
+    if (const auto end = terms.EndOf(wanted, log_start))
+      return EpochEnd{end->term, end->end_offset};
     return EpochEnd{wanted, high_watermark};
   }
 
@@ -219,6 +222,7 @@ class FakePartition final : public Partition {
   absl::Status read_error;
   absl::Status error;
   Term epoch{3};
+  TermRows terms;
   Offset high_watermark;
   Offset log_start;
   MonoTime deletion_deadline;

@@ -22,6 +22,23 @@ TEST(BatchCacheTest, ReadsWholeBatchesFromTheOneThatHoldsTheOffset) {
   EXPECT_EQ(tail.Read(Offset(5), Offset(12), 10, false, &bytes).size(), 0u);
 }
 
+TEST(BatchCacheTest, KnowsTheSizeOfEveryRead) {
+  BatchCache cache(10'000);
+  PartitionTail tail(cache);
+  for (int64_t i = 0; i < 6; ++i)
+    tail.Add(Offset(2 * i), Offset(2 * i + 2), BytesOfSize(static_cast<size_t>(1 + i)));
+  tail.DropBefore(Offset(2));
+  for (Offset end(5); end < Offset(14); ++end) {
+    for (size_t bytes_max = 0; bytes_max < 25; ++bytes_max) {
+      for (const bool whole : {false, true}) {
+        size_t bytes = 0;
+        tail.Read(Offset(5), end, bytes_max, whole, &bytes);
+        EXPECT_EQ(tail.BytesToRead(Offset(5), end, bytes_max, whole), bytes);
+      }
+    }
+  }
+}
+
 TEST(BatchCacheTest, NeverReturnsABatchThatEndsAboveTheLimit) {
   BatchCache cache(1000);
   PartitionTail tail(cache);

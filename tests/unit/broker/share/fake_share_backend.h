@@ -71,6 +71,10 @@ class FakeShareBackend final : public ShareBackend {
         });
   }
 
+  void CheckOwners(const std::string&, const PartitionIds&, size_t shard, Task done) override {
+    executors_(shard).Post(std::move(done));
+  }
+
   void FindEndOffsets(std::vector<TopicPartition> partitions, size_t shard,
                       EndsDone done) override {
     std::vector<absl::StatusOr<Offset>> found;

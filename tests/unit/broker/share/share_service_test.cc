@@ -143,7 +143,8 @@ TEST_F(ShareServiceTest, AcknowledgementsWaitForTheStoreAndShareTheNextOne) {
   Run();
   EXPECT_THAT(last, ::testing::Optional(IsOk()));
   EXPECT_EQ(backend_.stores - before, 2);
-  EXPECT_EQ(stored().state, ShareState{Offset(10)});
+  EXPECT_EQ(stored().state.start, Offset(10));
+  EXPECT_TRUE(stored().state.ranges.empty());
 }
 
 TEST_F(ShareServiceTest, LocksSurviveAnOutageOfTheCoordinator) {
@@ -342,7 +343,8 @@ TEST_F(ShareServiceTest, ALetterIsWrittenAfterTheStoreAndRetriedUntilItSucceeds)
   backend_.letter_error = absl::OkStatus();
   Run(Millis(2000));
   EXPECT_EQ(backend_.letters.size(), 1U);
-  EXPECT_EQ(stored().state, ShareState{Offset(1)});
+  EXPECT_EQ(stored().state.start, Offset(1));
+  EXPECT_TRUE(stored().state.ranges.empty());
 }
 
 TEST_F(ShareServiceTest, ANewLeaderWritesWaitingLettersWithoutAConsumer) {
@@ -353,7 +355,8 @@ TEST_F(ShareServiceTest, ANewLeaderWritesWaitingLettersWithoutAConsumer) {
   service_->ResumeDeadLetters("workers", partitions_[0]);
   Run();
   EXPECT_EQ(backend_.letters, std::vector{rejected});
-  EXPECT_EQ(stored().state, ShareState{Offset(2)});
+  EXPECT_EQ(stored().state.start, Offset(2));
+  EXPECT_TRUE(stored().state.ranges.empty());
 }
 
 TEST_F(ShareServiceTest, LoadingIsRetriedUnlessTheGroupDoesNotExist) {
@@ -395,6 +398,109 @@ TEST_F(ShareServiceTest, LargeWindowsLeaveMemoryForOtherSharePartitions) {
   EXPECT_EQ(Fetch("b", 2).text(), "|0-31/1") << "each acquired record may become a range";
   Ack("a", 0, 999);
   EXPECT_EQ(Fetch("a").text(), "1000-1999/1");
+}
+
+TEST_F(ShareServiceTest, OneGroupCannotKeepTheWindowsOfAnotherSmall) {
+  service_ = MakeService(1'000'000);
+  backend_.states[{"large", TopicId(), 0}].state = {
+      Offset(0), {{Offset(0), Offset(9499), DeliveryState::kAvailable, 1}}};
+  Append(9500);
+  service_->Attach("large", {partitions_[0]});
+  Run();
+  limits_.mode = AcquireMode::kRecordLimit;
+  limits_.records_max = 500;
+  EXPECT_EQ(Fetch("a").text(), "0-499/1");
+}
+
+TEST_F(ShareServiceTest, WaitingLettersReserveMemoryOnlyForTheirRanges) {
+  service_ = MakeService(100'000);
+  backend_.settings.dead_letter_topic = "dlq.jobs";
+  backend_.letter_error = MakeError(Errc::kUnknownTopic, "create dlq.jobs");
+  Append(1500);
+  Append(100);
+  Fetch("a");
+  Ack("a", 0, 1499, AcknowledgeType::kReject);
+  EXPECT_EQ(Fetch("a").text(), "1500-1599/1");
+}
+
+TEST_F(ShareServiceTest, ALargeStateJoinsItsFinishedRanges) {
+  Append(40);
+  Fetch("a");
+  for (int64_t offset = 1; offset < 40; ++offset) {
+    if (offset != 20)
+      Ack("a", offset, offset,
+          offset % 2 == 0 ? AcknowledgeType::kAccept : AcknowledgeType::kReject);
+  }
+  EXPECT_EQ(stored().state.ranges.size(), 2U);
+  EXPECT_EQ(stored().state.finished_count(), 38);
+}
+
+TEST_F(ShareServiceTest, ALastAttemptIsAloneInItsFetch) {
+  backend_.settings.delivery_count_limit = 2;
+  backend_.states[{"workers", TopicId(), 2}].state = {
+      Offset(0), {{Offset(0), Offset(1), DeliveryState::kAvailable, 1}}};
+  for (size_t partition = 0; partition < 3; ++partition) Append(2, partition);
+  service_->Attach("workers", {partitions_[0], partitions_[1], partitions_[2]});
+  Run();
+  EXPECT_EQ(Fetch("a", 3).text(), "0-1/1|0-1/1|");
+  Append(2, 1);
+  EXPECT_EQ(Fetch("a", 3).text(), "||0-0/2");
+}
+
+TEST_F(ShareServiceTest, ACheckShowsAResetToAnOpenSession) {
+  Append(10);
+  Fetch("a");
+  const Fetched& waiting = Fetch("a");
+  stored().revoked = true;
+  stored().state = {Offset(3)};
+  service_->CheckOwner("workers", partitions_[0]);
+  Run();
+  EXPECT_EQ(waiting.text(), "3-9/1");
+}
+
+// The log has the offsets 0 to 9 in epoch 1, 10 to 19 in epoch 3, and 20 to 99 in epoch 9.
+class ShareTruncationTest : public ShareServiceTest {
+ protected:
+  ShareTruncationTest() {
+    partitions_[0]->epoch = Term(9);
+    partitions_[0]->terms.Append(Term(1), LogIndex(1), Offset(0));
+    partitions_[0]->terms.Append(Term(3), LogIndex(2), Offset(10));
+    partitions_[0]->terms.Append(Term(9), LogIndex(3), Offset(20));
+    Append(100);
+  }
+};
+
+TEST_F(ShareTruncationTest, ReusedOffsetsLoseTheirStates) {
+  stored().state = {Offset(5),
+                    {{Offset(6), Offset(50), DeliveryState::kAcknowledged, 1},
+                     {Offset(51), Offset(60), DeliveryState::kArchiving, 1},
+                     {Offset(61), Offset(70), DeliveryState::kAvailable, 4}},
+                    {EpochStart{Term(3), Offset(10)}}};
+  EXPECT_EQ(Fetch("a").text(), "5-5/120-99/1");
+  EXPECT_TRUE(backend_.letters.empty());
+  EXPECT_THAT(stored().state.epochs, ::testing::ElementsAre(EpochStart{Term(9), Offset(20)},
+                                                            EpochStart{Term(3), Offset(10)},
+                                                            EpochStart{Term(1), Offset(0)}));
+}
+
+TEST_F(ShareTruncationTest, RecordsThatTheEarlierLeaderLackedAreNew) {
+  stored().state = {Offset(50),
+                    {},
+                    {EpochStart{Term(4), Offset(30)}, EpochStart{Term(2), Offset(7)},
+                     EpochStart{Term(1), Offset(0)}}};
+  EXPECT_EQ(Fetch("a").text(), "7-99/1");
+}
+
+TEST_F(ShareTruncationTest, AnEpochWithoutRecordsIsNoTruncation) {
+  stored().state = {
+      Offset(20), {}, {EpochStart{Term(5), Offset(20)}, EpochStart{Term(3), Offset(10)}}};
+  EXPECT_EQ(Fetch("a").text(), "20-99/1");
+}
+
+TEST_F(ShareTruncationTest, AnOldLeaderDoesNotCutTheOffsetsOfANewerOne) {
+  stored().state = {Offset(500), {}, {EpochStart{Term(10)}}};
+  EXPECT_EQ(Fetch("a").text(), "NotLeader");
+  EXPECT_EQ(stored().state.start, Offset(500));
 }
 
 }  // namespace

@@ -61,7 +61,7 @@ void ShareLeaders::Store(Leader& leader, const Leader& sent) {
 void ShareLeaders::Reset(const SharePartitionKey& key) {
   const Offset start(++writes_);
   coordinator_.AlterShareOffsets(
-      key.group, {{{key.topic_id, key.partition}, start}},
+      key.group, {{{key.topic_id, key.partition}, ShareStart{start}}},
       [this, key, start,
        id = host_.Begin("AlterShareGroupOffsets", key.group)](const absl::Status& status) {
         host_.Complete(id, status);

@@ -85,7 +85,8 @@ class GroupTest : public ::testing::Test {
           last_rebalance_ =
               fmt::format("{} {}: {} {}, {} members, {} moved", rebalance.protocol, rebalance.group,
                           rebalance.cause, rebalance.member.id, rebalance.members, rebalance.moved);
-        }});
+        },
+        nullptr, nullptr, [this] { return may_store_share_updates_; }});
     for (const Entry& entry : log_) Apply(entry);
     coordinator_->Lead();
   }
@@ -208,6 +209,7 @@ class GroupTest : public ::testing::Test {
   std::vector<std::pair<std::string, Duration>> rebalances_;  // That are over.
   std::string last_rebalance_;
   MemoryBudget* memory_ = nullptr;
+  bool may_store_share_updates_ = true;
   FakeTopics topics_;
   SeededRandom random_{7};
   Moment now_{MonoTime(std::chrono::hours(1)), 1'700'000'000'000};

@@ -144,7 +144,20 @@ TEST_F(FeaturesTest, ShareGroupsAreEnabledOnlyWhenEveryBrokerSupportsThem) {
   Register(NewBroker(1));
   EXPECT_THAT(Update("share.version", 3, kUpgrade), FailsWith(Errc::kInvalidUpdateVersion));
   ASSERT_THAT(Update("share.version", 1, kUpgrade), IsOk());
+  EXPECT_EQ(ClusterLevelOf(*image_), kShareUpdatesLevel);
+}
+
+TEST_F(FeaturesTest, AnUpgradedClusterStoresShareUpdatesOnlyOnRequest) {
+  BrokerImage older = NewBroker(1);
+  older.format_max = kShareGroupsLevel;
+  Register(older);
+  ASSERT_THAT(Update("share.version", 2, kUpgrade), IsOk());
+  Register(NewBroker(1));
+  ASSERT_THAT(Update("share.version", 2, kSafeDowngrade), IsOk());
   EXPECT_EQ(ClusterLevelOf(*image_), kShareGroupsLevel);
+  EXPECT_EQ(WantedLevelOf(*image_), kClusterLevelWanted);
+  ASSERT_THAT(Update("share.version", 2, kUpgrade), IsOk());
+  EXPECT_EQ(ClusterLevelOf(*image_), kShareUpdatesLevel);
 }
 
 }  // namespace

@@ -218,6 +218,17 @@ TEST_F(DeadLetterBatchTest, ACompactedTopicTakesLettersUpToTheFirstWithoutAKey) 
   EXPECT_THAT(BuildLetterBatch(request_, topic_), FailsWith(Errc::kInvalidRecord));
 }
 
+TEST_F(DeadLetterBatchTest, ALargeRecordKeepsItsKeyInACompactedTopicAndIsNoTombstone) {
+  topic_.cleanup_compact = true;
+  topic_.max_message_bytes = 2000;
+  AddSource(0, {{std::string(2000, 'x'), "k"}, {"v", std::string(2000, 'k')}});
+  Wait(0, 1);
+  EXPECT_THAT(Build(), ElementsAre("k="));
+  EXPECT_THAT(std::string(batch_.bytes.view()), HasSubstr(Header("value.omitted", "true")));
+  request_.ranges.front().first = Offset(1);
+  EXPECT_THAT(BuildLetterBatch(request_, topic_), FailsWith(Errc::kRecordTooLarge));
+}
+
 TEST_F(DeadLetterBatchTest, FollowsTheTimestampTypeOfTheTopic) {
   Wait(0, 0);
   Build();

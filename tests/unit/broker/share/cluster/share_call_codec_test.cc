@@ -21,7 +21,8 @@ ShareState StateWithEveryKindOfRange() {
            {Offset(11), Offset(20), DeliveryState::kAcknowledged, 2},
            {Offset(30), Offset(31), DeliveryState::kArchiving, 32'767, true},
            {Offset(32), Offset(32), DeliveryState::kArchiving, 5, false},
-           {kLast, kLast, DeliveryState::kArchived, 0}}};
+           {kLast, kLast, DeliveryState::kArchived, 0}},
+          {EpochStart{Term(7)}, EpochStart{Term(2), Offset(5)}}};
 }
 
 TEST(ShareCallCodecTest, CallsSurviveARoundTrip) {
@@ -31,10 +32,11 @@ TEST(ShareCallCodecTest, CallsSurviveARoundTrip) {
                         {RaftGroupId(2), StoreStateCall{kCodecKey, kCodecOwner, 4, state}},
                         {RaftGroupId(3), AppendLettersCall{Bytes::Copy("batch\xff")}},
                         {RaftGroupId(4), ResumeLettersCall{"\xfe"}},
-                        {RaftGroupId(5), FindEndCall{}}}));
+                        {RaftGroupId(5), FindEndCall{}},
+                        {RaftGroupId(6), CheckOwnerCall{"g"}}}));
   ASSERT_THAT(calls, IsOk());
-  ASSERT_EQ(calls->size(), 5);
-  for (size_t i = 0; i < 5; ++i) {
+  ASSERT_EQ(calls->size(), 6);
+  for (size_t i = 0; i < 6; ++i) {
     EXPECT_EQ((*calls)[i].destination, RaftGroupId(i + 1));
     ASSERT_EQ((*calls)[i].body.index(), i);
   }

@@ -53,10 +53,11 @@ class ShareGroupFixture : public GroupTest {
     ASSERT_THAT(JoinShare("a"), IsOk());
     ASSERT_THAT(ShareBeat("a", kLeaveEpoch), IsOk());
   }
-  Pending<absl::Status> BeginReset(int32_t partition, int64_t start) {
+  Pending<absl::Status> BeginReset(int32_t partition, int64_t start, Term epoch = Term(0)) {
     return Begin<absl::Status>([&](auto done) {
-      coordinator_->AlterShareOffsets("g", {{{topics_.IdOf("t"), partition}, Offset(start)}},
-                                      std::move(done));
+      coordinator_->AlterShareOffsets(
+          "g", {{{topics_.IdOf("t"), partition}, ShareStart{Offset(start), epoch}}},
+          std::move(done));
     });
   }
   absl::StatusOr<std::vector<absl::Status>> DeleteStates() {

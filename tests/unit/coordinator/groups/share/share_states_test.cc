@@ -16,7 +16,7 @@ constexpr ShareOwner kOldOwner{Term(1), 9};
 constexpr ShareOwner kNewOwner{Term(2), 1};
 
 ShareState StateFrom(int64_t start, size_t ranges = 1) {
-  ShareState state{Offset(start)};
+  ShareState state{Offset(start), {}, {EpochStart{Term(1), Offset(0)}}};
   for (Offset at(start); state.ranges.size() < ranges; at = at + 2) {
     state.ranges.push_back({at, at + 1, DeliveryState::kArchiving, 2, /*rejected=*/true});
   }
@@ -226,6 +226,91 @@ TEST_F(ShareStatesTest, WithoutMemoryAStateMayChangeButNotGrow) {
   EXPECT_THAT(Await(BeginStore(kOldOwner, 2, StateFrom(20, 2))), FailsWith(Errc::kGroupFull));
   EXPECT_THAT(Store(kOldOwner, 2, 20), IsOk());
   EXPECT_THAT(Starts(), ElementsAre(20, -1, -1));
+}
+
+TEST_F(ShareStatesTest, AStateWithoutEpochsRefersToTheLogOfItsWriter) {
+  Prepare();
+  ASSERT_THAT(Await(BeginStore(kOldOwner, 2, {Offset(20)})), IsOk());
+  EXPECT_THAT(Load(kNewOwner).value().epochs, ElementsAre(EpochStart{Term(1)}));
+  FailOver();
+  EXPECT_THAT(Load({Term(3), 1}).value().epochs, ElementsAre(EpochStart{Term(1)}));
+}
+
+TEST_F(ShareStatesTest, AResetRefersToTheCurrentLog) {
+  Prepare();
+  BeginReset(0, 50, Term(2));
+  EXPECT_THAT(Load({Term(3), 1}).value().epochs, ElementsAre(EpochStart{Term(2)}));
+}
+
+class ShareUpdatesTest : public ShareStatesTest {
+ protected:
+  ShareUpdatesTest() { Prepare(); }
+
+  Pending<absl::Status> Send(const ShareState& state) {
+    return BeginStore(kOldOwner, ++sequence_, state);
+  }
+  const StoredShareState& Committed() const {
+    return coordinator_->store().Find("g")->share_states.at({topic_, 0});
+  }
+  // Removes replaced records and tombstones.
+  void Compact() {
+    std::map<std::string, size_t> last;
+    for (size_t i = 0; i < log_.size(); ++i) last[std::string(log_[i].record->key.view())] = i;
+    const auto all = std::exchange(log_, {});
+    for (size_t i = 0; i < all.size(); ++i) {
+      const GroupRecord& record = *all[i].record;
+      if (record.value && last[std::string(record.key.view())] == i) log_.push_back(all[i]);
+    }
+  }
+
+  int64_t sequence_ = 1;
+};
+
+TEST_F(ShareUpdatesTest, TheStoredBytesDoNotDependOnTheSizeOfTheState) {
+  for (size_t ranges = 1; ranges <= 500; ++ranges)
+    ASSERT_THAT(Await(Send(StateFrom(10, ranges))), IsOk());
+  size_t bytes = 0;
+  for (const Entry& entry : log_)
+    bytes += entry.record->key.size() + entry.record->value.value_or(Bytes()).size();
+  EXPECT_LT(bytes, 500U * 250);
+}
+
+TEST_F(ShareUpdatesTest, OnlyWholeStatesAreStoredBelowTheClusterLevel) {
+  may_store_share_updates_ = false;
+  ASSERT_THAT(Await(Send(StateFrom(10, 50))), IsOk());
+  ASSERT_THAT(Await(Send(StateFrom(10, 51))), IsOk());
+  EXPECT_EQ(ParseShareState(*log_.back().record->value).value().state, StateFrom(10, 51));
+}
+
+TEST_F(ShareUpdatesTest, NoUpdateDependsOnAnAppendThatMayFail) {
+  ASSERT_THAT(Await(Send(StateFrom(10, 50))), IsOk());
+  Send(StateFrom(10, 51));
+  const auto later = Send(StateFrom(10, 52));
+  waiting_.front().records.clear();
+  TimeOutFirstAppend();
+  ASSERT_THAT(Await(later), IsOk());
+  EXPECT_EQ(Committed().state, StateFrom(10, 52));
+}
+
+TEST_F(ShareUpdatesTest, RandomChangesSurviveCompactionAndFailovers) {
+  ShareState state = StateFrom(10, 60);
+  for (int step = 0; step < 300 || Committed().updates == 0; ++step) {
+    const Offset next = state.ranges.back().last + 1;
+    state.ranges.push_back({next, next + 1, DeliveryState::kAcknowledged, 1});
+    ++state.ranges[random_.Below(60)].delivery_count;
+    DeliveryRange& shortened = state.ranges[random_.Below(60)];
+    shortened.first = shortened.last;
+    state.ranges.erase(state.ranges.begin() + static_cast<std::ptrdiff_t>(random_.Below(4)));
+    state.start = state.ranges.front().first;
+    ASSERT_THAT(Await(Send(state)), IsOk());
+    if (random_.Below(5) == 0) Compact();
+    if (random_.Below(5) == 0) FailOver();
+    ASSERT_EQ(Committed().state, state);
+    ASSERT_LT(step, 310) << "no update is stored";
+  }
+  ASSERT_THAT(DeleteShareGroup(), IsOk());
+  Compact();
+  EXPECT_TRUE(log_.empty());
 }
 
 }  // namespace

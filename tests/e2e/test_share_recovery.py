@@ -1,0 +1,126 @@
+"""Share groups on partitions that are read-only or truncated, and their stored states across restarts."""
+import time
+
+import pytest
+
+import share_wire as share
+from cluster import eventually
+from share_wire import ACCEPT, NONE, WAIT
+from test_read_only import garam
+from test_recover import recover
+from test_upgrade import broker_of, enable_share_groups
+
+pytestmark = pytest.mark.garam_only
+SETTINGS = share.FAST_SETTINGS | {"group.share.record.lock.duration.ms": 60000}
+
+
+def member(cluster):
+    share.set_group_configs(cluster, "workers", {"share.auto.offset.reset": "earliest"})
+    return share.ShareConsumer(cluster, "workers", ["jobs"]).join()
+
+
+def accept(consumer, offsets):
+    for offset in offsets:
+        assert consumer.acknowledge("jobs", [(offset, offset, ACCEPT)]) == NONE
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("loss", ["recovered", "wiped"])
+def test_every_record_at_a_reused_offset_is_delivered(make_cluster, loss):
+    cluster = make_cluster(3, SETTINGS).start()
+    cluster.create_topic("jobs", 3, 1)
+    (partition,) = (index for index in range(3) if cluster.leader("jobs", index).node == 3)
+    share.produce(cluster, "jobs", 20, partition=partition)
+    with member(cluster) as consumer:
+        consumer.receive("jobs", partition)
+        assert consumer.acknowledge("jobs", [(0, 4, ACCEPT), (6, 19, ACCEPT)], partition) == NONE
+        consumer.close()
+    share.alter_offsets(cluster, "reset", {"jobs": {partition: 20}})
+    cluster[3].kill()
+    eventually(lambda: "broker 3 is down" in garam(cluster, "health").out)
+    if loss == "wiped":
+        cluster[3].wipe()
+        cluster[3].start()
+        cluster.wait_ready()
+    recover(cluster, "--yes", "--allow-empty", *(["--lost", "3"] if loss == "recovered" else []))
+    share.produce(cluster, "jobs", 30, partition=partition)
+    groups = ("workers", "reset")
+    eventually(lambda: all(share.offsets(cluster, group)["jobs", partition] == (0, 30) for group in groups),
+               WAIT, "the lag of groups without members", pause=0.2)
+    with member(cluster) as consumer:
+        assert consumer.receive("jobs", partition).ranges == [(0, 29, 1)]
+
+
+@pytest.mark.long
+def test_a_fetch_waits_on_a_read_only_partition(make_cluster):
+    cluster = make_cluster(3, SETTINGS).start()
+    cluster.create_topic("jobs", 1, 3)
+    share.produce(cluster, "jobs", 1)
+    with member(cluster) as consumer:
+        cluster[2].kill()
+        cluster[3].kill()
+        eventually(lambda: "read-only" in garam(cluster, "health").out, WAIT, pause=0.2)
+        eventually(lambda: consumer.fetch("jobs").error == NONE, WAIT, "a fetch without an error", pause=0.2)
+        began = time.monotonic()
+        assert consumer.fetch("jobs", max_wait_ms=300).ranges == []
+        assert time.monotonic() - began >= 0.25
+
+
+@pytest.mark.parametrize("change", ["reset", "deletion"])
+def test_new_offsets_reach_a_member_that_keeps_its_session(make_cluster, change):
+    cluster = make_cluster(1, SETTINGS).start()
+    cluster.create_topic("jobs", 1)
+    share.produce(cluster, "jobs", 5)
+    with member(cluster) as consumer:
+        consumer.receive("jobs")
+        accept(consumer, range(4))
+        assert share.heartbeat(cluster, "workers", consumer.member, -1)["error_code"] == NONE
+        response = (share.alter_offsets(cluster, "workers", {"jobs": {0: 0}}) if change == "reset"
+                    else share.delete_offsets(cluster, "workers", ["jobs"]))
+        assert response["error_code"] == NONE
+        share.produce(cluster, "jobs", 5)
+        consumer.epoch = 0
+        assert consumer.join().receive("jobs").ranges == [(0, 9, 1)]
+
+
+def restart(cluster, program=None):
+    cluster[1].kill()
+    cluster[1].program = program
+    cluster.start()
+
+
+def test_scattered_acknowledgements_cost_little_and_survive_a_crash(make_cluster):
+    cluster = make_cluster(1, SETTINGS).start()
+    cluster.create_topic("jobs", 1)
+    share.produce(cluster, "jobs", 600)
+    with member(cluster) as consumer:
+        eventually(lambda: "at level 9" in cluster[1].log_text(), WAIT, "cluster level 9")
+        consumer.receive("jobs")
+        accept(consumer, range(1, 600, 2))
+        restart(cluster)
+    segments = cluster[1].data.glob("__consumer_offsets-*/*.log")
+    assert 0 < sum(len(segment.read_bytes().rstrip(b"\0")) for segment in segments) < 300 * 600
+    with member(cluster) as consumer:
+        assert list(consumer.receive("jobs").counts) == list(range(0, 600, 2))
+
+
+@pytest.mark.long
+def test_acknowledgements_survive_an_upgrade_and_a_rollback(make_cluster):
+    released = broker_of("72d49aba")
+    cluster = make_cluster(1, SETTINGS)
+    restart(cluster, released)
+    cluster.create_topic("jobs", 1)
+    share.produce(cluster, "jobs", 100)
+    left = list(range(100))
+    for program in (None, released, None, None):
+        with member(cluster) as consumer:
+            assert list(consumer.receive("jobs").counts) == left
+            accept(consumer, left[1::2])
+            left = left[::2]
+            restart(cluster, program)
+    assert enable_share_groups(cluster[1])[0] == NONE
+    assert cluster[1].terminate() == 0
+    cluster[1].program = released
+    cluster[1].start()
+    assert cluster[1].process.wait(WAIT) != 0
+    assert "start a newer garamd" in cluster[1].log_text()
