@@ -52,7 +52,7 @@ garam_library(garam_broker
     partition/partition_writer.cc partition/produce_waiters.cc partition/producer_ids.cc
     partition/producer_keeper.cc partition/producer_state.cc partition/replica_files.cc
     partition/retention.cc partition/topic_traffic.cc partition/transaction_index.cc
-    partition/transactions.cc
+    partition/transactions.cc partition/lost_markers.cc cluster/survivor_watch.cc
     peers/peer_addresses.cc
     replica/commit_points.cc replica/early_messages.cc
     replica/batch_cache.cc replica/batch_writer.cc replica/counted_pool.cc

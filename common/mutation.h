@@ -82,6 +82,9 @@ enum class Mutation : uint8_t {
   kRecoveryKeepsTerm,      // A recovery raises the term by one only.
   kRecoveryFromWorstLog,   // A recovery continues the shortest surviving log.
   kFencedAdmitted,         // A broker that was declared lost may connect again.
+  kRecoveryFromOldImage,   // A broker plans a recovery although another has newer metadata.
+  kUnknownDiskAdmitted,    // A lost disk that no survivor knew of joins the recovered cluster.
+  kLearnerMissesLoss,      // A replica without a configuration misses the loss of its leader.
   // The append journal.
   kJournalNotSynced,           // Appends are durable although the journal was not synced.
   kJournalReusedEarly,         // A file is overwritten before its checkpoint has ended.

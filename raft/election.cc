@@ -307,6 +307,7 @@ void Core::BecomeLeader(MonoTime now) {
   }
   term_start_ = Mutated(Mutation::kNoNoop) ? commit_ : last_index();
   elected_uncleanly_ = IsUnclean() || recovers;
+  outvoted_better_log_ = IsUnclean() && votes_.size() < configuration().VoterNodes().size();
   unclean_until_.reset();
   lacks_records_ = false;
   FitReplicationSet(now);

@@ -168,7 +168,7 @@ bool Core::TooFarBehind(const Append& message, LogIndex hint) {
 }
 
 bool Core::NeedsInstall(LogIndex last, Term last_term) const {
-  if (role_ != Role::kFollower || last <= commit_) return false;
+  if (is_leader() || role_ == Role::kCandidate || last <= commit_) return false;
   return last > last_index() || log_.TermAt(last) != last_term;
 }
 

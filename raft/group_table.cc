@@ -1,5 +1,7 @@
 #include "raft/group_table.h"
 
+#include "common/mutation.h"
+
 namespace garam::raft {
 
 void GroupTable::Add(Core& core, MonoTime now) {
@@ -64,12 +66,16 @@ std::vector<RaftGroupId> GroupTable::TellMembers(NodeId node, Tell tell) {
   for (auto& [group, entry] : groups_) {
     // A core that has no such member today may get one: it must know the node's state anyway.
     Core& core = *entry.core;
+    // A new replica follows its leader before it has a configuration that names the leader.
+    const bool was_leader = core.leader() == node && !Mutated(Mutation::kLearnerMissesLoss);
     tell(core);
     Touch(group, entry);
     const bool follows_third = !core.is_leader() && core.has_live_leader() && core.leader() != node;
     if (follows_third && !core.has_ready()) continue;
     const Configuration& members = core.configuration();
-    if (members.Find(node) || members.Witnesses().contains(node)) touched.push_back(group);
+    if (was_leader || members.Find(node) || members.Witnesses().contains(node)) {
+      touched.push_back(group);
+    }
   }
   return touched;
 }

@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "broker/replica/leaderless_report.h"
 #include "common/logging.h"
 #include "common/status.h"
 #include "coordinator/metadata/cluster_level.h"
@@ -45,7 +44,9 @@ Cluster::Cluster(const BrokerConfig& config, Env env)
       registration_({env_.clock, RegistrationOf(config_, identity().incarnation), formation_,
                      controller_, nodes_, [this] { return image(); }, env_.on_ready, env_.on_fatal,
                      [this] { initial_users_.Offer(); }, [this] { return SecurityIsLoaded(); }}),
-      metadata_(MetadataOptions()) {}
+      metadata_(MetadataOptions()),
+      survivor_watch_({nodes_, leaders_, metadata_, [this] { return replica_view(); },
+                       std::bind_front(&Cluster::OnFenced, this)}) {}
 
 NodeManager::Options Cluster::NodeOptions() {
   return {.executor = env_.executor,
@@ -142,7 +143,7 @@ ControllerClient::Options Cluster::ControllerOptions() {
   return {.executor = env_.executor,
           .clock = env_.clock,
           .self = config_.node_id,
-          .controller = [this] { return controller(); },
+          .controller = [this] { return survivor_watch_.MayBeLeftOut() ? kNoNode : controller(); },
           .applied = [this] { return image()->applied_index(); },
           .handle_here = std::bind_front(&MetadataHost::HandleControllerRequest, &metadata_)};
 }
@@ -199,19 +200,13 @@ void Cluster::OnFenced(const std::string& reason) {
     const absl::StatusOr<std::string> aside = directory.MarkFenced();
     on_fatal(MakeError(
         Errc::kBrokerIdNotRegistered,
-        aside.ok() ? absl::StrCat(reason, ". Start it again: it will move its files to ", *aside,
-                                  " and join as a new broker")
-                   : absl::StrCat(reason, ". Give it an empty data directory to join again (",
-                                  aside.status().message(), ")")));
+        aside.ok()
+            ? absl::StrCat(reason, ". Start it again: it will move its files to ", *aside,
+                           " and join as a new broker")
+            : absl::StrCat(reason,
+                           ". Give it a new data directory to join again, and keep the old one (",
+                           aside.status().message(), ")")));
   });
-}
-
-void Cluster::ReportMetadataReplica() {
-  const Replica* const replica = metadata_.replica();
-  if (replica == nullptr) return;
-  std::optional<LeaderlessReplica> report;
-  if (!replica->core().has_live_leader()) report = LeaderlessReportOf(*replica);
-  leaders_.leaderless().Set(config_.node_id, kMetadataGroup, report);
 }
 
 bool Cluster::HasAppliedMetadataLog() const {
@@ -243,7 +238,7 @@ bool Cluster::SecurityIsLoaded() const {
 void Cluster::RunPeriodicChecks() {
   metadata_.WatchBrokers();
   if (registration_.caught_up_once()) initial_users_.Offer();
-  ReportMetadataReplica();
+  survivor_watch_.Check(env_.shards[0]->control());
   const std::set<NodeId> with_new_disk = metadata_.NodesWithNewDisk();
   if (!with_new_disk.empty()) router_.BroadcastNewDisks(with_new_disk);
   if (registration_.ready()) {
@@ -334,7 +329,9 @@ ReplicaView Cluster::replica_view() const {
               },
           .reports = [this](RaftGroupId group) { return leaders_.leaderless().ReportsOf(group); },
           .has_failed = [this](NodeId node,
-                               RaftGroupId group) { return leaders_.HasFailed(node, group); }};
+                               RaftGroupId group) { return leaders_.HasFailed(node, group); },
+          .running = nodes_.live(),
+          .is_settled = survivor_watch_.is_settled()};
 }
 
 std::set<NodeId> Cluster::WithoutControllers(std::set<NodeId> nodes) const {

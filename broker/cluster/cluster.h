@@ -34,6 +34,7 @@
 #include "broker/cluster/message_router.h"
 #include "broker/cluster/metadata_host.h"
 #include "broker/cluster/node_manager.h"
+#include "broker/cluster/survivor_watch.h"
 #include "broker/config/broker_config.h"
 #include "broker/replica/shard.h"
 #include "common/lifetime.h"
@@ -144,7 +145,6 @@ class Cluster {
   void OnFenced(const std::string& reason);
   bool SecurityIsLoaded() const;
   void RunPeriodicChecks();
-  void ReportMetadataReplica();
   bool HasAppliedMetadataLog() const;
   void LogEmptiedVoters(const std::set<NodeId>& with_new_disk);
   void CallNextPart(std::unique_ptr<RequestParts> parts, MonoTime deadline,
@@ -163,6 +163,7 @@ class Cluster {
   InitialUsers initial_users_;
   BrokerRegistration registration_;
   MetadataHost metadata_;
+  SurvivorWatch survivor_watch_;
 
   bool stopping_ = false;
   bool fenced_ = false;

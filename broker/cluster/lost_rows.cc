@@ -46,7 +46,9 @@ absl::StatusOr<bool> IsAlone(storage::FileSystem& files, storage::KvStore& kv,
             folder.kv_path(),
             " is lost, and it held the term and vote of the cluster's only "
             "metadata voter; restore that directory, or run `garam cluster recover --lost ",
-            self.node.value(), "` against another broker and then empty this data directory"));
+            self.node.value(),
+            "` against another broker and then give this node a new data directory. Keep the old "
+            "one: it may have the only copy of some records"));
   }
   return only_voter;
 }

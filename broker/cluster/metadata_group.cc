@@ -135,8 +135,9 @@ void MetadataGroup::OnStorageFailed(const absl::Status& reason) {
 // follows.
 void MetadataGroup::OnReplaceable() {
   LogError(
-      "the metadata log is corrupt; stop this broker and empty its data directory, and it will "
-      "rejoin as a new broker");
+      "the metadata log is corrupt, or differs from the controller's. With a new data directory, "
+      "this broker rejoins as a new broker. Keep the old one: it may have the only copy of some "
+      "records");
 }
 
 void MetadataGroup::ApplyNext() {
@@ -330,6 +331,8 @@ bool MetadataGroup::LeaversWereTold() const {
 bool MetadataGroup::LetsGo(NodeId node) const {
   if (!open_) return false;  // The log may have members that the snapshot lacks.
   const raft::Core& core = replica_.core();
+  // Without a controller, a running node may have joined after the last entry of this log.
+  if (!core.has_live_leader() && options_.live().contains(node)) return false;
   return core.leader() != node && !core.configuration().Find(node);
 }
 

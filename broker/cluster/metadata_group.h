@@ -117,6 +117,8 @@ class MetadataGroup final : public ReplicaEvents {
 
   // The image, for a member that lacks what the log no longer has. `done` runs on any thread.
   void GiveCopy(CopyDone done) const;
+  // Takes the committed metadata of another node, which need not be the controller.
+  void CopyFrom(NodeId node) { replica_.CopyFrom(node); }
 
  private:
   void ApplyNext();

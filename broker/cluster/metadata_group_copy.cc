@@ -17,9 +17,9 @@ constexpr size_t kInlineSnapshotBytesMax = size_t{32} << 10;
 }  // namespace
 
 void MetadataGroup::GiveCopy(CopyDone done) const {
-  if (!open_ || !replica_.leads()) {
+  if (!open_ || applied_ > replica_.core().commit_index()) {
     return std::move(done)(
-        MakeError(Errc::kNotLeader, "this broker is not the leader of the metadata group"));
+        MakeError(Errc::kNotLeader, "this broker has not loaded its metadata log"));
   }
   storage::Manifest manifest;
   manifest.next = {kMetadataGroup, applied_ + 1, Offset(0), applied_term_};

@@ -68,10 +68,11 @@ void MetadataHost::Open(const FormationProposal& proposal, const raft::Configura
     if (!log->ok()) return options_.on_fatal(log->status());
     if (!stored.ok()) return options_.on_fatal(stored.status());
     if (loaded->image->applied_index() < (**log)->first_index() - 1) {
-      return options_.on_fatal(
-          MakeError(Errc::kStorage,
-                    "entries are missing between the metadata snapshot and the metadata log: empty "
-                    "this broker's data directory, and it will rejoin as a new broker"));
+      return options_.on_fatal(MakeError(
+          Errc::kStorage,
+          "entries are missing between the metadata snapshot and the metadata log. With a "
+          "new data directory, this broker rejoins as a new broker. Keep the old one: it "
+          "may have the only copy of some records"));
     }
     std::vector<std::string> deletions = storage::GivenUpIn(options_.files, options_.data_directory)
                                              .value_or(std::vector<std::string>());

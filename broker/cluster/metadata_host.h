@@ -67,6 +67,8 @@ class MetadataHost {
 
   // Makes the nodes of `image` the peers of this broker, and removes the others.
   void UpdatePeers(const MetadataImage& image);
+  // See MetadataGroup::CopyFrom. The replica must be open.
+  void CopyFrom(NodeId node) const { OpenedGroup()->CopyFrom(node); }
   // See MetadataGroup::WatchBrokers.
   void WatchBrokers() const;
   // See MetadataGroup::Handle.

@@ -128,6 +128,18 @@ void NodeManager::RemovePeer(NodeId node) {
   options_.on_event(node, NodeEvent::kDown);
 }
 
+bool NodeManager::AddCallers() {
+  const size_t before = peers_.size();
+  for (const auto& [node, at] : std::exchange(callers_, {})) {
+    if (peers_.contains(node) || options_.clock.Mono() - at > kStaysListed) continue;
+    std::unique_lock lock(mutex_);
+    const HostPort address = places_[node].told;
+    lock.unlock();
+    if (address.port != 0) SetPeer(node, address, AddressSource::kPeer);
+  }
+  return peers_.size() > before;
+}
+
 std::set<NodeId> NodeManager::peers() const {
   std::set<NodeId> nodes;
   for (const auto& [node, peer] : peers_) nodes.insert(node);
@@ -519,7 +531,10 @@ void NodeManager::LearnAddress(const NodeIdentity& peer) {
 }
 
 void NodeManager::OnHeartbeat(NodeId from, StartId start_id, const Heartbeat& heartbeat) {
-  if (!peers_.contains(from)) return;
+  if (!peers_.contains(from)) {
+    callers_[from] = options_.clock.Mono();
+    return;
+  }
   liveness_.HeartbeatReceived(from, start_id, heartbeat.unheard, options_.clock.Mono());
   SetInDoubt(from, false);
   TakeLivenessNews();

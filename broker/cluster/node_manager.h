@@ -90,6 +90,8 @@ class NodeManager final : public PeerEvents {
   std::set<NodeId> peers() const;
   // Call it once this node belongs to a cluster.
   void SetCluster(std::string cluster_id, uint64_t formation_id);
+  // Makes peers of the other nodes that are sending heartbeats. Returns whether there were any.
+  bool AddCallers();
   const NodeIdentity& self() const { return options_.self; }
 
   // Tells every live peer of changes in what this broker leads; leaves at the end of the turn.
@@ -224,6 +226,7 @@ class NodeManager final : public PeerEvents {
   PeerStreams* streams_ = nullptr;
   raft::Liveness liveness_;
   std::map<NodeId, Peer> peers_;
+  std::map<NodeId, MonoTime> callers_;  // The last heartbeats of nodes that were not peers.
   std::set<NodeId> rejected_by_;
   std::vector<LeaderState> pushes_;
   TimerId beat_timer_ = kNoTimer;

@@ -1,5 +1,6 @@
 #include "broker/partition/partition_writer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -149,15 +150,67 @@ bool PartitionWriter::Propose(PendingBatch& pending) {
     std::move(pending.done)(ProduceResult());
     return true;
   }
+  const TransactionMatch match = Match(batch);
+  if (match == TransactionMatch::kReject) {
+    Reject(pending, MakeError(Errc::kInvalidTxnState,
+                              "the partition may have lost a part of the transaction; abort it"));
+    return true;
+  }
   if (original->has_value()) {
     AcknowledgeDuplicate(pending, **original);
     return true;
   }
-  if (Permits(pending.permit, batch)) return ProposeNew(pending);
+  if (Permits(pending.permit, batch)) {
+    if (match == TransactionMatch::kContinues) return ProposeNew(pending);
+    const int16_t epoch = producers_.state().OpenTransactionOf(batch.producer_id)->epoch;
+    return ProposeAbort({batch.producer_id, epoch}) && ProposeNew(pending);
+  }
   std::move(pending.done)(MakeError(
       Errc::kNotEnoughReplicas,
       "the transaction ended or the leader changed while the request was in progress; try again"));
   return true;
+}
+
+bool PartitionWriter::MayLackMarker(Offset transaction_start) const {
+  const Replica& replica = context_.replica;
+  return MayLackRecordsAfter(transaction_start, replica.log().terms(), replica.core());
+}
+
+TransactionMatch PartitionWriter::Match(const ProducerBatch& batch) const {
+  if (batch.step == TransactionStep::kNone) return TransactionMatch::kContinues;
+  const auto open = producers_.state().OpenTransactionOf(batch.producer_id);
+  if (!open) return TransactionMatch::kContinues;
+  return MatchTransaction(batch, *open, MayLackMarker(open->start));
+}
+
+// Aborts the producer's open transaction. Returns false if the log takes no marker now.
+bool PartitionWriter::ProposeAbort(const ProducerIdentity& producer) {
+  const ProducerState::Open open = *producers_.state().OpenTransactionOf(producer.id);
+  const TransactionMarker marker{producer.id, producer.epoch, std::max(open.coordinator_epoch, 0)};
+  PendingBatch pending{EncodeMarker(marker, context_.shard.clock().WallMs()), Acks::kNone,
+                       MonoTime::max(), [](const absl::StatusOr<ProduceResult>&) {}};
+  if (!ProposeNew(pending) || producers_.state().OpenTransactionOf(producer.id)) return false;
+  LogWarn(
+      "{}: aborting the transaction of producer {} that began at offset {}, because its result "
+      "may have been lost",
+      context_.identity.name(), producer.id, open.start.value());
+  return true;
+}
+
+// The log does not show the next leader that this election was unclean, so the transactions cannot
+// stay open. The higher epoch rejects their remaining records.
+void PartitionWriter::AbortAfterUncleanVote() {
+  const raft::Core& core = context_.replica.core();
+  if (!core.outvoted_better_log() || aborted_in_ == core.term() || !producers_.ready()) return;
+  std::vector<ProducerIdentity> fenced;
+  producers_.state().ForEach([&](const ProducerState::Producer& each) {
+    if (each.transaction_start < Offset(0) || !MayLackMarker(each.transaction_start)) return;
+    fenced.push_back({each.id, static_cast<int16_t>(std::min<int>(each.epoch + 1, INT16_MAX))});
+  });
+  for (const ProducerIdentity& producer : fenced) {
+    if (!ProposeAbort(producer)) return;
+  }
+  aborted_in_ = core.term();
 }
 
 TransactionPermit PartitionWriter::EnterTransaction(const ProducerIdentity& producer,
@@ -286,6 +339,7 @@ void PartitionWriter::BeginSegment(LogIndex base) {
 }
 
 void PartitionWriter::ProposeQueued() {
+  AbortAfterUncleanVote();
   while (!queued_.empty() && Propose(queued_.front())) queued_.pop_front();
 }
 

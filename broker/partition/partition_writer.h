@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "broker/partition/joining_producers.h"
 #include "broker/partition/leadership.h"
+#include "broker/partition/lost_markers.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_context.h"
 #include "broker/partition/produce_waiters.h"
@@ -83,6 +84,10 @@ class PartitionWriter {
   void ProposeOrQueue(PendingBatch pending);
   bool Propose(PendingBatch& pending);
   bool Permits(const TransactionPermit& permit, const ProducerBatch& batch) const;
+  bool MayLackMarker(Offset transaction_start) const;
+  TransactionMatch Match(const ProducerBatch& batch) const;
+  bool ProposeAbort(const ProducerIdentity& producer);
+  void AbortAfterUncleanVote();
   bool ProposeRestored(PendingBatch& pending);
   bool ProposeNew(PendingBatch& pending);
   void Reject(PendingBatch& pending, absl::Status reason);
@@ -104,6 +109,7 @@ class PartitionWriter {
   // The active segment as it will be once the entries up to planned_through_ are appended.
   storage::SegmentInfo planned_;
   LogIndex planned_through_;
+  Term aborted_in_;         // The last term in which AbortAfterUncleanVote has finished.
   Offset retention_start_;  // The last log start offset that retention proposed in this term.
 };
 

@@ -185,6 +185,14 @@ absl::StatusOr<std::optional<ProducerState::Original>> ProducerState::CheckMarke
   return original;
 }
 
+std::optional<ProducerState::Open> ProducerState::OpenTransactionOf(int64_t producer_id) const {
+  const auto found = producers_.find(producer_id);
+  if (found == producers_.end() || !found->second->in_transaction()) return std::nullopt;
+  const History& history = *found->second;
+  return Open{history.transaction_start(), history.epoch(), history.coordinator_epoch(),
+              history.decision_offset()};
+}
+
 Offset ProducerState::TransactionStart(int64_t producer_id, int16_t epoch) const {
   const auto found = producers_.find(producer_id);
   if (found == producers_.end() || found->second->epoch() != epoch) return Offset(-1);

@@ -127,6 +127,15 @@ class ProducerState {
     friend bool operator==(const Producer&, const Producer&) = default;
   };
 
+  // An open transaction.
+  struct Open {
+    Offset start;
+    int16_t epoch = -1;
+    // Of the producer's last marker.
+    int32_t coordinator_epoch = -1;
+    Offset decision_offset{-1};
+  };
+
   explicit ProducerState(ProducerLimits limits = {});
 
   // What is to be done with a batch that a client sends, as Apache Kafka 4.3 decides it:
@@ -153,6 +162,7 @@ class ProducerState {
   bool Has(LogIndex index, const ProducerBatch& batch) const;
 
   bool Knows(int64_t producer_id) const { return producers_.contains(producer_id); }
+  std::optional<Open> OpenTransactionOf(int64_t producer_id) const;
   // The first offset of the producer's open transaction, if it has that epoch; otherwise -1.
   Offset TransactionStart(int64_t producer_id, int16_t epoch) const;
   bool InTransaction(int64_t producer_id, int16_t epoch) const {

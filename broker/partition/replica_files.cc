@@ -8,6 +8,7 @@
 #include "common/logging.h"
 #include "common/status.h"
 #include "storage/hard_state_store.h"
+#include "storage/log_rows.h"
 
 namespace garam {
 namespace {
@@ -35,17 +36,30 @@ absl::Status SetAside(const storage::LogEnv& env, RaftGroupId group, const std::
   return storage::Log::SetAside(env.fs, env.kv, group, folder);
 }
 
+// Keeps the files that may still have records, and makes room for an empty log.
+absl::Status StartEmpty(const storage::LogEnv& env, const ReplicaOpening& opening) {
+  const RaftGroupId group = opening.identity.group;
+  if (absl::IsNotFound(env.fs.List(opening.folder).status())) return RemoveRows(env, group);
+  ASSIGN_OR_RETURN(const std::optional<std::string> unflushed,
+                   storage::HardStateStore(env.kv).LoadUnflushed(group));
+  // The damaged log may be the only copy, and its empty successor must not replace it.
+  if (unflushed == storage::kDamagedLog && env.fs.List(storage::AsideFolder(opening.folder)).ok()) {
+    RETURN_IF_ERROR(storage::LogRows(env.kv, group).RemoveAll());
+    RETURN_IF_ERROR(env.fs.RemoveTree(opening.folder));
+  } else {
+    RETURN_IF_ERROR(storage::Log::SetAside(env.fs, env.kv, group, opening.folder));
+  }
+  return RemoveRows(env, group);
+}
+
 // Prepares the files of the broker's previous replica for a new one. `previous` is its `since`.
 absl::Status Succeed(const storage::LogEnv& env, const ReplicaOpening& opening,
                      std::optional<LogIndex> previous) {
   const RaftGroupId group = opening.identity.group;
   storage::HardStateStore store(env.kv);
   if (LeadsRecovery(opening.image, opening.here)) {
-    if (opening.image.recovery->empty && !absl::IsNotFound(env.fs.List(opening.folder).status())) {
-      RETURN_IF_ERROR(storage::Log::SetAside(env.fs, env.kv, group, opening.folder));
-    }
     // This log defines the partition from now on, so it cannot lack anything.
-    return opening.image.recovery->empty ? RemoveRows(env, group) : store.ClearUnflushed({group});
+    return opening.image.recovery->empty ? StartEmpty(env, opening) : store.ClearUnflushed({group});
   }
   // The log of an earlier replica of this group is removed, but only if a row identifies it as
   // such. A log without a row may be the only copy, so the new replica takes it over.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/partition/lost_markers.h"
 #include "broker/replica/shard.h"
 #include "coordinator/metadata/features.h"
 
@@ -12,6 +13,13 @@ namespace {
 constexpr Duration kMarkersTimeout = Millis(5000);
 
 constexpr Duration kTransactionAppendTimeout = Millis(5000);
+
+LogIndex LastRecoveryOf(const MetadataImage& image, const TopicPartition& name) {
+  const auto& [topic_name, index] = name;
+  const std::shared_ptr<const TopicImage> topic = image.FindTopic(topic_name);
+  const PartitionImage* const partition = topic == nullptr ? nullptr : topic->Find(index);
+  return partition != nullptr && partition->recovery ? partition->recovery->index : LogIndex(0);
+}
 
 }  // namespace
 
@@ -62,7 +70,16 @@ TransactionCoordinator::Env Transactions::EnvOf(const CoordinatorHost::Parts& pa
       .memory = settings_.memory.get(),
       .ended = [&times](TransactionResult result,
                         Duration took) { times.AddTransaction(result, took); },
-      .id_memory = settings_.id_memory.get()};
+      .id_memory = settings_.id_memory.get(),
+      .may_lack_records_after =
+          [&replica = parts.context.replica](Offset offset) {
+            return MayLackRecordsAfter(offset, replica.log().terms(), replica.core());
+          },
+      .metadata_index = [image = services.image] { return image()->applied_index(); },
+      .last_recovery_of =
+          [image = services.image](const TopicPartition& partition) {
+            return LastRecoveryOf(*image(), partition);
+          }};
 }
 
 }  // namespace garam

@@ -73,6 +73,12 @@ void LogCopy::OnManifest(absl::StatusOr<CopyReply> reply) {
     if (!decoded.ok()) return End(decoded.status());
   }
   if (!replica_.core().NeedsInstall(manifest->last_index(), manifest->next.term_before)) {
+    // Without a controller, nothing else tells this replica that those entries are committed.
+    const LogIndex last = manifest->last_index();
+    if (replica_.group() == kMetadataGroup && last <= replica_.core().last_index() &&
+        replica_.TermAt(last) == manifest->next.term_before) {
+      replica_.RestoreCommit(last);
+    }
     return End(absl::OkStatus());
   }
   snapshot_ = std::move(reply->snapshot);

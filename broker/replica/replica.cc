@@ -128,6 +128,8 @@ bool Replica::RestoreCommit(LogIndex commit) {
   return true;
 }
 
+void Replica::CopyFrom(NodeId node) { copy_->Start(node); }
+
 void Replica::Step(NodeId from, raft::Message message) {
   if (closed_ || installing_) return;  // As if it were lost: it is sent again.
   auto* const append = std::get_if<raft::Append>(&message);

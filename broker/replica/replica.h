@@ -136,6 +136,8 @@ class Replica final : public storage::LogObserver {
   absl::Status SeizeLeadership(Term term, std::vector<LogEntry> entries);
   // As raft::Core::RestoreCommit. Returns whether the commit index has risen.
   bool RestoreCommit(LogIndex commit);
+  // Copies the committed entries of another replica, unless a copy is in progress.
+  void CopyFrom(NodeId node);
 
   // A message of this group from `from`; the Ready it makes is carried out by EndTurn.
   void Step(NodeId from, raft::Message message);

@@ -108,19 +108,19 @@ class RecoveryReport {
     return reasons.empty();
   }
 
-  void AddOffsets(const std::vector<OffsetBeyondEnd>& offsets) {
-    Say(offsets.empty() ? "No committed offset is beyond the end of its partition.\n"
-                        : "These groups have committed offsets beyond the end of a partition. Stop "
-                          "their consumers, and run:\n");
-    for (const OffsetBeyondEnd& each : offsets) {
-      Say(fmt::format("  {}  # committed: {}\n", each.ResetCommand(), each.committed));
-      Add("offsets_beyond_end", {{"group", each.group},
-                                 {"topic", each.partition.topic},
-                                 {"partition", each.partition.partition},
-                                 {"committed_offset", each.committed},
-                                 {"end_offset", each.end},
-                                 {"command", each.ResetCommand()}});
-    }
+  void AddOffset(const OffsetBeyondEnd& offset, bool is_reset) {
+    Say(fmt::format("Group {} had offset {} in {}, whose log was truncated to {}. {}\n",
+                    session_.terminal().Escape(offset.group), offset.committed,
+                    offset.partition.ToString(), offset.end,
+                    is_reset ? std::string("It continues from there.")
+                             : "Stop its consumers, and run:\n  " + offset.ResetCommand()));
+    Add("offsets_beyond_end", {{"group", offset.group},
+                               {"topic", offset.partition.topic},
+                               {"partition", offset.partition.partition},
+                               {"committed_offset", offset.committed},
+                               {"end_offset", offset.end},
+                               {"command", offset.ResetCommand()},
+                               {"reset", is_reset}});
   }
 
   void AddTransaction(const OpenTransaction& open, bool committed) {
@@ -154,9 +154,23 @@ class RecoveryReport {
   boost::json::object json_;
 };
 
-// Checks all partitions that have a leader, because an earlier run may have recovered them.
-absl::Status RepairAfterRecovery(Session& session, client::Client& client, const RecoveryPlan& plan,
-                                 RecoveryReport& report) {
+// Returns false if a consumer group would still skip records. Brokers correct share groups.
+bool ResetAfterRecovery(client::Client& client, const std::vector<OffsetBeyondEnd>& offsets,
+                        RecoveryReport& report) {
+  if (offsets.empty()) report.Say("No committed offset is beyond the end of its partition.\n");
+  bool is_complete = true;
+  for (const OffsetBeyondEnd& offset : offsets) {
+    const bool is_reset = !offset.is_share && ResetOffsetToEnd(client, offset).ok();
+    report.AddOffset(offset, is_reset);
+    is_complete = is_complete && (is_reset || offset.is_share);
+  }
+  return is_complete;
+}
+
+// Checks all partitions that have a leader, because an earlier run may have recovered them. Returns
+// false if the operator must reset a group.
+absl::StatusOr<bool> RepairAfterRecovery(Session& session, client::Client& client,
+                                         const RecoveryPlan& plan, RecoveryReport& report) {
   ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(client));
   std::map<client::TopicPartition, int32_t> leader_epochs;
   std::vector<client::TopicPartition> led;
@@ -178,8 +192,9 @@ absl::Status RepairAfterRecovery(Session& session, client::Client& client, const
   // A marker can commit offsets, so they are checked second.
   ASSIGN_OR_RETURN(const std::vector<OffsetBeyondEnd> offsets,
                    FindOffsetsBeyondEnd(client, leader_epochs, ends));
-  report.AddOffsets(offsets);
-  return ended;
+  const bool are_reset = ResetAfterRecovery(client, offsets, report);
+  RETURN_IF_ERROR(ended);
+  return are_reset;
 }
 
 }  // namespace
@@ -199,10 +214,10 @@ absl::StatusOr<int> RecoverCluster(Session& session) {
   request.execute = true;
   ASSIGN_OR_RETURN(const RecoveryPlan result, SendRecovery(session, *client, request));
   const bool is_complete = report.AddExecution(result, request.allow_empty);
-  const absl::Status repaired = RepairAfterRecovery(session, *client, plan, report);
+  const absl::StatusOr<bool> repaired = RepairAfterRecovery(session, *client, plan, report);
   report.Finish();
-  if (!repaired.ok()) return WithHint(repaired, kRecoverAgainHint);
-  return is_complete ? 0 : 1;
+  if (!repaired.ok()) return WithHint(repaired.status(), kRecoverAgainHint);
+  return is_complete && *repaired ? 0 : 1;
 }
 
 }  // namespace garam::cli

@@ -10,6 +10,7 @@
 #include "cli/client/groups.h"
 #include "cli/client/offsets.h"
 #include "common/status.h"
+#include "proto/kafka/offset_for_leader_epoch.h"
 
 namespace garam::cli {
 namespace {
@@ -28,6 +29,25 @@ std::string QuotedForShell(const std::string& word) {
                   : fmt::format("\\x{:02x}", static_cast<unsigned char>(each));
   }
   return quoted + "'";
+}
+
+// Where the records of `epoch` end in the leader's log, or -1 if the leader does not know the
+// epoch.
+absl::StatusOr<int64_t> EndOfLeaderEpoch(client::Client& client,
+                                         const client::TopicPartition& partition, int32_t epoch) {
+  using Response = kafka::OffsetForLeaderEpochResponse;
+  kafka::OffsetForLeaderEpochRequest request;
+  request.topics.emplace_back().topic = partition.topic;
+  request.topics.back().partitions.push_back({partition.partition, -1, epoch});
+  const auto check = [](const Response& reply) {
+    return client::FirstPartitionError(reply.topics, 1);
+  };
+  const client::Target leader = client::Target::Leader(partition.topic, partition.partition);
+  ASSIGN_OR_RETURN(const Response response, client.Send<Response>(leader, request, check));
+  for (const auto& topic : response.topics) {
+    if (!topic.partitions.empty()) return topic.partitions.front().end_offset;
+  }
+  return -1;
 }
 
 }  // namespace
@@ -55,7 +75,9 @@ absl::StatusOr<std::vector<OffsetBeyondEnd>> FindOffsetsBeyondEnd(
       const auto epoch = leader_epochs.find(partition);
       // An offset with the current epoch follows a record that the current leader has written.
       if (epoch == leader_epochs.end() || committed.leader_epoch >= epoch->second) continue;
-      found.push_back({group.id, partition, committed.offset});
+      found.push_back({group.id, partition, committed.offset, /*end=*/0,
+                       committed.leader_epoch.value_or(-1), committed.metadata,
+                       description.is_share});
       partitions.insert(partition);
     }
   }
@@ -71,9 +93,20 @@ absl::StatusOr<std::vector<OffsetBeyondEnd>> FindOffsetsBeyondEnd(
     } else {
       ASSIGN_OR_RETURN(each.end, ends.at(each.partition));
     }
+    // The epoch still shows a truncation after the log has grown past the offset.
+    if (each.leader_epoch < 0 || each.is_share) continue;
+    ASSIGN_OR_RETURN(const int64_t end,
+                     EndOfLeaderEpoch(client, each.partition, each.leader_epoch));
+    if (end >= 0) each.end = std::min(each.end, end);
   }
   std::erase_if(found, [](const OffsetBeyondEnd& each) { return each.committed <= each.end; });
   return found;
+}
+
+absl::Status ResetOffsetToEnd(client::Client& client, const OffsetBeyondEnd& offset) {
+  client::CommittedOffsets offsets;
+  offsets[offset.partition] = {.offset = offset.end, .metadata = offset.metadata};
+  return client::CommitFullOffsets(client, offset.group, offsets);
 }
 
 }  // namespace garam::cli

@@ -1,5 +1,5 @@
-// Finds the committed offsets that a recovery has left beyond the end of a log. A group that keeps
-// such an offset skips the next records, or resets its position.
+// Finds and resets the committed offsets that a recovery has left beyond the end of a log. A group
+// that keeps such an offset skips the next records, or resets its position.
 //
 // Threads and errors are those of Client.
 #pragma once
@@ -19,6 +19,9 @@ struct OffsetBeyondEnd {
   client::TopicPartition partition;
   int64_t committed = 0;
   int64_t end = 0;
+  int32_t leader_epoch = -1;  // Of `committed`.
+  std::string metadata{};
+  bool is_share = false;
 
   // The shell command that moves the group's offset to `end`.
   std::string ResetCommand() const;
@@ -29,5 +32,8 @@ struct OffsetBeyondEnd {
 absl::StatusOr<std::vector<OffsetBeyondEnd>> FindOffsetsBeyondEnd(
     client::Client& client, const std::map<client::TopicPartition, int32_t>& leader_epochs,
     const std::map<client::TopicPartition, int64_t>& recovered_ends);
+
+// Moves a consumer group's offset to `end`. Fails while the group has members.
+absl::Status ResetOffsetToEnd(client::Client& client, const OffsetBeyondEnd& offset);
 
 }  // namespace garam::cli

@@ -99,6 +99,10 @@ std::string PlanConsequences(const RecoveryPlan& plan, bool allow_empty) {
   add(kLossAll, "No survivor",
       allow_empty ? "all records are lost. These partitions start again, empty."
                   : "these partitions stay offline. --allow-empty starts them again, empty.");
+  if (counts[kLossNone] < plan.partitions.size()) {
+    text +=
+        "Unfinished transactions may be aborted, and transactional producers may need a restart.\n";
+  }
   if (!plan.fenced_brokers.empty()) {
     text +=
         "The replication factor drops until brokers are added, and with it the effective "

@@ -292,7 +292,7 @@ upgrade_from_releases() {
 # Only these profiles take a majority down for long.
 majority_loss_simulations() {
   local profile
-  for profile in outage recovery unclean; do simulator --profile "$profile" --seconds 120 || return; done
+  for profile in outage recovery recovery-changes unclean; do simulator --profile "$profile" --seconds 120 || return; done
 }
 
 address_simulator() {

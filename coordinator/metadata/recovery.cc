@@ -18,9 +18,12 @@ namespace garam {
 namespace {
 
 // Compares logs as a Raft election does.
+bool IsBetterLog(const LeaderlessReplica& log, const LeaderlessReplica& other) {
+  return std::tie(log.last_term, log.last_index) > std::tie(other.last_term, other.last_index);
+}
+
 void Consider(NodeId node, const LeaderlessReplica& log, Survivors& survivors) {
-  const bool better = std::tie(log.last_term, log.last_index) >
-                      std::tie(survivors.log.last_term, survivors.log.last_index);
+  const bool better = IsBetterLog(log, survivors.log);
   if (survivors.best != kNoNode && better == Mutated(Mutation::kRecoveryFromWorstLog)) return;
   survivors.best = node;
   survivors.log = log;
@@ -61,6 +64,19 @@ absl::Status CheckOthersSupportRecovery(const MetadataImage& image,
   return absl::OkStatus();
 }
 
+// Old metadata would lack brokers, topics and replicas, and would name the wrong disks as lost.
+absl::Status CheckHasNewestMetadata(const MetadataImage& image, const ReplicaView& view) {
+  if (!view.is_settled) {
+    return MakeError(Errc::kLeaderNotReady, "the running brokers are still connecting");
+  }
+  const NodeId newer = NodeWithNewerMetadata(image.applied_index(), view);
+  if (newer == kNoNode) return absl::OkStatus();
+  return MakeError(
+      Errc::kLeaderNotReady,
+      absl::StrCat("this broker has not copied the newer metadata of node ", newer.value(),
+                   " yet; if this lasts, name only that node in --brokers"));
+}
+
 // A node that reports supports recovery, even if it was upgraded after its last registration.
 absl::Status ChooseSuccessor(const MetadataImage& image, const ReplicaView& view,
                              FenceBrokers& request) {
@@ -77,18 +93,27 @@ absl::Status ChooseSuccessor(const MetadataImage& image, const ReplicaView& view
     request.term = std::max(request.term, report->second.term);
     Consider(node, report->second, survivors);
   }
+  for (const auto& [node, report] : reports) {
+    const bool is_member = view.available.contains(node) && image.FindNode(node) != nullptr;
+    if (is_member || !view.running.contains(node) || !IsBetterLog(report, survivors.log)) continue;
+    return InvalidRequest(absl::StrCat(
+        "node ", node.value(),
+        " has the newest metadata, but this broker does not know its data "
+        "directory: name only that node in --brokers, or stop it to recover without its data"));
+  }
   request.successor = survivors.best;
   return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> PlanOneRecovery(const RecoverPartitions& request, RaftGroupId group,
-                                            const ControllerTurn& turn, bool& waits) {
+                                            const ControllerTurn& turn, absl::Status& waits) {
   const GroupPlace* const place = turn.image->FindGroup(group);
   if (place == nullptr) return MakeError(Errc::kUnknownTopic, "the topic was deleted");
   if (turn.replicas.leader(group).first != kNoNode) return std::string();
   const Survivors survivors = FindSurvivors(*turn.image, place->image(), turn.replicas);
   if (survivors.unreported) {
-    waits = true;
+    waits = MakeError(Errc::kNoController,
+                      NotReported(*survivors.unreported, *place->topic, place->partition));
     return std::string();
   }
   if (survivors.some_down && !request.ignore_down) {
@@ -115,17 +140,39 @@ Survivors FindSurvivors(const MetadataImage& image, const PartitionImage& partit
       if (!view.available.contains(replica.node)) {
         survivors.some_down = true;
       } else if (report == reports.end() || report->second.since != replica.since) {
-        survivors.unreported |= !view.has_failed(replica.node, partition.group);
+        if (!view.has_failed(replica.node, partition.group)) survivors.unreported = replica.node;
       } else {
         survivors.term = std::max(survivors.term, report->second.term);
         // A replica that was added later and has received nothing says nothing about the records.
+        const LogIndex last = report->second.last_index;
         const bool has_log =
-            report->second.last_index > LogIndex(0) || replica.since == LogIndex(0);
+            last > LogIndex(0) || (last != kLogIsLost && replica.since == LogIndex(0));
         if (has_log) Consider(replica.node, report->second, survivors);
       }
     }
   }
   return survivors;
+}
+
+std::string NotReported(NodeId node, const TopicImage& topic, int32_t partition) {
+  return absl::StrCat("broker ", node.value(), " has not reported its replica of ", topic.name, "-",
+                      partition, " yet; if this lasts, restart that broker");
+}
+
+NodeId NodeWithNewerMetadata(LogIndex applied, const ReplicaView& view) {
+  if (Mutated(Mutation::kRecoveryFromOldImage)) return kNoNode;
+  LeaderlessReports reports = view.reports(kMetadataGroup);
+  std::erase_if(reports, [&view](const auto& each) { return !view.running.contains(each.first); });
+  Term last_term(0);
+  for (const auto& [node, report] : reports) last_term = std::max(last_term, report.last_term);
+  NodeId newer = kNoNode;
+  for (const auto& [node, report] : reports) {
+    const LogIndex index(report.high_watermark.value());
+    if (index <= applied || raft::RecoveredBetween(report.last_term, last_term)) continue;
+    newer = node;
+    applied = index;
+  }
+  return newer;
 }
 
 absl::StatusOr<std::string> PlanRecoverPartition(const MetadataImage& image,
@@ -142,6 +189,7 @@ absl::StatusOr<std::string> PlanRecoverPartition(const MetadataImage& image,
   for (const ReplicaImage& replica : partition.replicas) add(replica.node);
   PartitionRecovery recovery{.leader = survivors.best, .empty = survivors.best == kNoNode};
   ASSIGN_OR_RETURN(recovery.term, TermAfterRecovery(survivors.term));
+  if (survivors.is_lossless) recovery.term = survivors.term + raft::kLosslessRecoveryTermStep;
   if (recovery.empty) {
     // An assigned broker if possible, and otherwise the one with the fewest replicas.
     const auto rank = [&](const auto& broker) {
@@ -168,6 +216,8 @@ absl::StatusOr<std::string> PlanRecoverPartition(const MetadataImage& image,
 
 absl::StatusOr<FenceBrokers> PlanFencing(const MetadataImage& image, const std::set<NodeId>& lost,
                                          const ReplicaView& view) {
+  const bool has_controller = view.leader(kMetadataGroup).first != kNoNode;
+  if (!has_controller) RETURN_IF_ERROR(CheckHasNewestMetadata(image, view));
   FenceBrokers request;
   ASSIGN_OR_RETURN(request.brokers, IncarnationsToFence(image, lost, view.available));
   std::set<NodeId> down;
@@ -182,9 +232,8 @@ absl::StatusOr<FenceBrokers> PlanFencing(const MetadataImage& image, const std::
                                        "others as lost (--lost ",
                                        JoinNodes(all), ")"));
   }
-  RETURN_IF_ERROR(view.leader(kMetadataGroup).first == kNoNode
-                      ? ChooseSuccessor(image, view, request)
-                      : CheckOthersSupportRecovery(image, request.brokers));
+  RETURN_IF_ERROR(has_controller ? CheckOthersSupportRecovery(image, request.brokers)
+                                 : ChooseSuccessor(image, view, request));
   return request;
 }
 
@@ -244,12 +293,12 @@ absl::StatusOr<FenceBrokers> FenceBrokers::Read(const controller::Request& proto
 // The caller repeats the request after kNoController. The reports of a partition that was recovered
 // in the meantime are those of its earlier members, so it is not recovered a second time.
 absl::StatusOr<RecoverPartitions::Reply> RecoverPartitions::Plan(ControllerTurn& turn) const {
-  bool waits = false;
+  absl::Status waits;
   ASSIGN_OR_RETURN(Reply reply,
                    ProposeEach(turn, groups, /*validate_only=*/false, [&](RaftGroupId group) {
                      return PlanOneRecovery(*this, group, turn, waits);
                    }));
-  if (waits) return MakeError(Errc::kNoController, "some replicas have not reported their logs");
+  RETURN_IF_ERROR(waits);
   return reply;
 }
 

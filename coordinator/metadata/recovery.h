@@ -21,12 +21,20 @@ struct Survivors {
   NodeId best = kNoNode;    // Has the most up-to-date log. kNoNode if no replica has a log.
   LeaderlessReplica log{};  // The report of `best`.
   Term term{};              // The highest term that is known of the group.
-  bool unreported = false;  // A replica on an available broker has not reported yet.
-  bool some_down = false;   // A replica is on a registered broker that is not available.
+  std::optional<NodeId> unreported{};  // An available broker whose replica has not reported yet.
+  bool some_down = false;              // A replica is on a registered broker that is not available.
+  bool is_lossless = false;            // `best` is the current leader.
 };
 
 Survivors FindSurvivors(const MetadataImage& image, const PartitionImage& partition,
                         const ReplicaView& view);
+
+// Names the replica that a recovery waits for.
+std::string NotReported(NodeId node, const TopicImage& topic, int32_t partition);
+
+// The running node that has applied most of the metadata log, if that is more than `applied`.
+// Otherwise kNoNode. Nodes whose log ends before another node's recovery do not count.
+NodeId NodeWithNewerMetadata(LogIndex applied, const ReplicaView& view);
 
 // The command that restarts the partition from `survivors.best`, or with an empty log if that is
 // kNoNode. It removes the replicas of fenced brokers.
@@ -37,7 +45,7 @@ absl::StatusOr<std::string> PlanRecoverPartition(const MetadataImage& image,
 
 // The request that declares the brokers `lost`; it has no brokers if all are fenced already.
 // kInvalidRequest if one of them responds, or if another node is not available. kLeaderNotReady if
-// the replicas of the metadata group have not all reported yet.
+// the replicas of the metadata group have not all reported yet, or if one has newer metadata.
 absl::StatusOr<FenceBrokers> PlanFencing(const MetadataImage& image, const std::set<NodeId>& lost,
                                          const ReplicaView& view);
 

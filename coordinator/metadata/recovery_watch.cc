@@ -36,6 +36,7 @@ std::string WithoutFenced(const MetadataImage& image, const PartitionImage& part
              NodesOf(remaining) == std::vector{leader}) {
     // The leader has every record, but cannot change the members if its witness is lost too.
     survivors.best = leader;
+    survivors.is_lossless = true;
   } else {
     if (remaining.size() == partition.destination().size()) return "";  // It is being moved.
     const auto wanted = static_cast<uint32_t>(partition.destination().size());

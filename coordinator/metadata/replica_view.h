@@ -12,6 +12,9 @@
 
 namespace garam {
 
+// The `last_index` of a replica whose damaged log was set aside, and which has copied nothing yet.
+inline constexpr LogIndex kLogIsLost(-1);
+
 // The report of a replica that has had no leader for some seconds.
 struct LeaderlessReplica {
   RaftGroupId group{};
@@ -20,7 +23,7 @@ struct LeaderlessReplica {
   Term last_term{};
   LogIndex last_index{};
   Offset end_offset{};
-  Offset high_watermark{};
+  Offset high_watermark{};  // In the metadata group: the index of the last applied entry.
   bool was_leader = false;  // It was the leader of its current term.
   bool serves_reads = false;
   // It has lost its majority, and the topic sets unclean.leader.election.enable.
@@ -45,6 +48,10 @@ struct ReplicaView {
   };
   // Whether the node cannot open or write its replica of the group.
   std::function<bool(NodeId, RaftGroupId)> has_failed = [](NodeId, RaftGroupId) { return false; };
+  // All nodes that respond, including those that this broker's metadata lacks.
+  std::set<NodeId> running{};
+  // Without a controller: whether every running node has had the time to connect and to report.
+  bool is_settled = true;
 };
 
 // "broker 2 is down" or "brokers 2, 3 and 5 are down". `nodes` must not be empty.

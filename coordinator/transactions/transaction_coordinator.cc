@@ -197,7 +197,10 @@ absl::StatusOr<std::vector<absl::Status>> TransactionCoordinator::Verify(
     const std::string& id, const ProducerIdentity& producer,
     const std::vector<TopicPartition>& partitions) const {
   RETURN_IF_ERROR(CheckRequest(id));
-  return VerifyPartitions(Find(id), producer, partitions);
+  const TransactionState* const state = Find(id);
+  if (!MayBeOutdated(state)) return VerifyPartitions(state, producer, partitions);
+  const TransactionState fenced = WithProducerFenced(*state);
+  return VerifyPartitions(&fenced, producer, partitions);
 }
 
 void TransactionCoordinator::Join(TransactionJoin join, int16_t client_version, JoinDone done) {
@@ -217,9 +220,15 @@ void TransactionCoordinator::End(const std::string& id, const ProducerIdentity& 
                                  ProducerDone done) {
   Submit(
       id,
-      [producer, result, client_version](const TransactionState* state,
-                                         const TransactionContext& context) {
-        return PlanEnd(state, producer, result, client_version, context);
+      [this, id, producer, result, client_version](
+          const TransactionState* state, const TransactionContext& context) -> TransactionPlan {
+        TransactionPlan plan = PlanEnd(state, producer, result, client_version, context);
+        const bool commits =
+            plan.ok() && plan->next && plan->next->status == TransactionStatus::kPrepareCommit;
+        if (!commits || !HasRecoveredPartition(id, *state)) return plan;
+        return MakeError(client_version >= kVersionWithNewEpochs ? Errc::kTransactionAbortable
+                                                                 : Errc::kInvalidTxnState,
+                         "a recovered partition may have lost a part of the transaction; abort it");
       },
       std::move(done));
 }
@@ -293,6 +302,34 @@ absl::Status TransactionCoordinator::CheckRequest(const std::string& id) const {
   return leads_ ? absl::OkStatus() : NotTheCoordinator();
 }
 
+// Whether the id may have had later states, which were lost (docs/design/recovery.md#transactions).
+bool TransactionCoordinator::MayBeOutdated(const TransactionState* state) const {
+  return state != nullptr && state->logged_at >= Offset(0) &&
+         env_.may_lack_records_after(state->logged_at);
+}
+
+// Whether a partition of the ongoing transaction has been recovered since the transaction began.
+bool TransactionCoordinator::HasRecoveredPartition(const std::string& id,
+                                                   const TransactionState& state) const {
+  const PendingState* const pending = FindPending(id);
+  if (pending == nullptr || !pending->timeout_at) return false;
+  if (pending->ongoing_since == env_.metadata_index()) return false;
+  return std::ranges::any_of(state.partitions, [&](const TopicPartition& partition) {
+    return env_.last_recovery_of(partition) > pending->ongoing_since;
+  });
+}
+
+TransactionPlan TransactionCoordinator::PlanOf(const Request& request,
+                                               const TransactionState* state) const {
+  const int64_t now_ms = env_.now().wall_ms;
+  if (!MayBeOutdated(state)) {
+    return request.plan(state, {now_ms, env_.version(), request.fresh_producer_id});
+  }
+  const TransactionState fenced = WithProducerFenced(*state);
+  // With version 2, an abort would let the producer continue with a new id.
+  return request.plan(&fenced, {now_ms, /*version=*/0, request.fresh_producer_id});
+}
+
 void TransactionCoordinator::Submit(const std::string& id, Plan plan, ProducerDone done) {
   if (absl::Status status = CheckRequest(id); !status.ok()) {
     return std::move(done)(std::move(status));
@@ -306,8 +343,7 @@ void TransactionCoordinator::Process(Request request) {
   const bool appending = pending != nullptr && pending->appends_in_flight > 0;
   if (appending && pending->outcome_unknown) return Wait(std::move(request));
   const TransactionState* const state = appending ? &*pending->planned : Find(request.id);
-  TransactionPlan plan =
-      request.plan(state, {env_.now().wall_ms, env_.version(), request.fresh_producer_id});
+  TransactionPlan plan = PlanOf(request, state);
   if (plan.ok() && plan->needs_producer_id) return ProcessWithProducerId(std::move(request));
   if (plan.ok() && plan->next) {
     GARAM_CHECK(state == nullptr || !state->ending(), "only Complete may append after a decision");
@@ -404,7 +440,9 @@ void TransactionCoordinator::OnStateCommitted(const std::string& id) {
   if (!ending) pending.markers.reset();
   if (ongoing && !pending.timeout_at) {
     // The wall clock may have jumped, so never allow more than the full timeout.
-    const int64_t left_ms = state->started_ms + state->timeout_ms - now.wall_ms;
+    const int64_t left_ms =
+        MayBeOutdated(state) ? 0 : state->started_ms + state->timeout_ms - now.wall_ms;
+    pending.ongoing_since = env_.metadata_index();
     pending.timeout_at =
         now.mono + Millis(std::clamp<int64_t>(left_ms, 0, std::max(state->timeout_ms, 0)));
   }
@@ -461,7 +499,8 @@ void TransactionCoordinator::Complete(const std::string& id) {
   if (FindPending(id)->outcome_unknown) return retry_later();
   const TransactionState& ending = *Find(id);
   PlannedTransaction plan;
-  plan.next = Completed(ending, env_.now().wall_ms);
+  plan.next =
+      Completed(MayBeOutdated(&ending) ? WithProducerFenced(ending) : ending, env_.now().wall_ms);
   Request request;
   request.id = id;
   request.done =

@@ -71,6 +71,13 @@ class TransactionCoordinator final : public HostedCoordinator {
     // The part of `memory` that the broker's transactional ids may use, not counting the partitions
     // of their transactions; null for all of it.
     MemoryBudget* id_memory = nullptr;
+    // Whether a recovery or an unclean election may have lost records of this log after the offset.
+    std::function<bool(Offset)> may_lack_records_after = [](Offset) { return false; };
+    // Indexes in the metadata log: of the last applied entry, and of a partition's last recovery.
+    std::function<LogIndex()> metadata_index = [] { return LogIndex(0); };
+    std::function<LogIndex(const TopicPartition&)> last_recovery_of = [](const TopicPartition&) {
+      return LogIndex(0);
+    };
   };
   // Transactions that are open, or decided but not yet complete.
   struct Unfinished {
@@ -148,6 +155,7 @@ class TransactionCoordinator final : public HostedCoordinator {
     std::vector<Request> waiting{};
     std::optional<MarkerProgress> markers{};  // Set while the committed state is ending().
     std::optional<MonoTime> timeout_at{};     // Set while the committed state is kOngoing.
+    LogIndex ongoing_since{};                 // Env::metadata_index when `timeout_at` was set.
     std::optional<MonoTime> deadline{};       // The id's entry in deadlines_.
   };
 
@@ -159,6 +167,9 @@ class TransactionCoordinator final : public HostedCoordinator {
   absl::Status CheckNewId(const std::string& id) const;
   absl::Status CheckMemory(size_t bytes, bool leaves_reserve) const;
   void Charge();
+  bool MayBeOutdated(const TransactionState* state) const;
+  bool HasRecoveredPartition(const std::string& id, const TransactionState& state) const;
+  TransactionPlan PlanOf(const Request& request, const TransactionState* state) const;
 
   void Submit(const std::string& id, Plan plan, ProducerDone done);
   void Process(Request request);

@@ -229,6 +229,12 @@ TransactionState Completed(const TransactionState& state, int64_t now_ms) {
   return next;
 }
 
+TransactionState WithProducerFenced(TransactionState state) {
+  state.producer.epoch = kEpochMax;
+  state.previous_producer_id = state.next_producer_id = -1;
+  return state;
+}
+
 absl::StatusOr<std::vector<absl::Status>> VerifyPartitions(
     const TransactionState* state, const ProducerIdentity& producer,
     const std::vector<TopicPartition>& partitions) {

@@ -59,6 +59,8 @@ TransactionPlan PlanEnd(const TransactionState* state, const ProducerIdentity& p
 TransactionPlan PlanFence(const TransactionState& state, const TransactionContext& context);
 // The state that follows `state`, which must be ending(), once all partitions have the marker.
 TransactionState Completed(const TransactionState& state, int64_t now_ms);
+// `state` with an epoch that no client has. The id's next producer gets a new producer id.
+TransactionState WithProducerFenced(TransactionState state);
 
 // Returns one status per partition: kTransactionAbortable if it is not part of the transaction.
 absl::StatusOr<std::vector<absl::Status>> VerifyPartitions(

@@ -167,7 +167,8 @@ def test_a_survivor_that_lacks_a_marker_and_records(make_cluster, generation):
     await_committed(cluster, "behind", [b"x"] if generation == NEW_EPOCHS else [])
     assert sorted(offset["group"] for offset in result["offsets_beyond_end"]) == ["ahead", "workers"]
     for offset in result["offsets_beyond_end"]:
-        assert garam(cluster, *offset["command"].split()[1:]).code == 0
+        assert offset["reset"] == (offset["group"] == "ahead")
+        assert offset["reset"] or garam(cluster, *offset["command"].split()[1:]).code == 0
     again = recover(cluster, "--yes")
     assert again["ended_transactions"] == again["offsets_beyond_end"] == []
 

@@ -89,7 +89,7 @@ TEST(FixedSeedsTest, AMachineWithUnsyncedLogsStaysOnAfterAStop) {
 // The sums show that the schedules reach read-only replicas and recoveries.
 TEST(FixedSeedsTest, AClusterSurvivesTheLossOfAMajority) {
   SetLogLevel(LogLevel::kOff);
-  for (const std::string_view profile : {"outage", "recovery", "unclean"}) {
+  for (const std::string_view profile : {"outage", "recovery", "recovery-changes", "unclean"}) {
     size_t read_only_reads = 0;
     size_t recoveries = 0;
     for (uint64_t seed = 1; seed <= 20; ++seed) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/metadata/placement.h"
 #include "tests/sim/recovery_requests.h"
 
 namespace garam::sim {
@@ -16,6 +17,15 @@ constexpr Duration kOutageMax = Millis(9000);
 constexpr Duration kLagMax = Millis(1500);  // A survivor misses the entries of this time.
 constexpr Duration kWithheldMax = Millis(4000);
 constexpr double kCrashAfterRequestChance = 0.15;
+
+// The node must be ready.
+const raft::Core& MetadataCoreOf(const SimNode& node) {
+  const raft::Core* core = nullptr;
+  node.ForEachReplica([&core](const Replica& replica) {
+    if (replica.group() == kMetadataGroup) core = &replica.core();
+  });
+  return *core;
+}
 
 }  // namespace
 
@@ -29,6 +39,9 @@ void MajorityLoss::BeginSoon() {
     if (!IsHealthy()) return BeginSoon();
     if (env_.options.empties_voters) return EmptyVoters();
     waiting_ = "the nodes have not all returned";
+    if (env_.options.changes_before_loss) {
+      return env_.world.Chance(0.5) ? BeginRecoveryFromOldMetadata() : BeginRecoveryDuringMove();
+    }
     if (env_.options.has(Fault::kRecovery)) return BeginRecovery();
     env_.options.has(Fault::kUnclean) ? BeginUncleanElection() : BeginOutage();
   });
@@ -72,12 +85,94 @@ void MajorityLoss::BeginRecovery() {
   nodes.resize(world.Chance(0.7) ? majority : 1 + world.Below(majority));
   const Duration lag = world.Chance(0.7) ? world.Between(Millis(50), kLagMax) : Duration(0);
   if (lag > Duration(0)) HoldDown(behind);
-  for (const SimNode* node : nodes) lost_[node->id()] = node->core().identity().incarnation;
-  world.After(lag, [this, nodes, &behind] {
-    Lose(nodes);
-    Release(behind, env_.world.Between(Millis(1), Millis(1000)));
-    env_.world.After(env_.world.Between(Millis(100), kOutageMin), [this] { KeepRecovering(); });
+  MarkLost(nodes);
+  world.After(lag, [this, nodes, &behind] { LoseAndRecover(nodes, behind); });
+}
+
+// A node gets a new disk while a survivor is down. That node either survives too, or is lost with
+// all nodes that know of its disk.
+void MajorityLoss::BeginRecoveryFromOldMetadata() {
+  Nodes nodes = Shuffled(AllNodes());
+  SimNode& behind = *nodes.back();
+  nodes.pop_back();
+  SimNode& replaced = *nodes.back();
+  if (env_.world.Chance(0.5)) nodes.pop_back();
+  MarkLost(nodes);
+  HoldDown(behind);
+  replaced.LoseDisk();
+  Release(replaced, Millis(100));
+  // The node must still know after a power loss that it has joined.
+  const auto has_joined = [&replaced] {
+    if (!replaced.running() || !replaced.ready()) return false;
+    const raft::Core& core = MetadataCoreOf(replaced);
+    return core.configuration().MayStand(core.self(), core.incarnation()) &&
+           core.durable_index() >= core.configuration_index();
+  };
+  When(has_joined, [this, nodes, &behind, &replaced] {
+    if (lost_.contains(replaced.id())) MarkLost({&replaced});
+    LoseAndRecover(nodes, behind);
   });
+}
+
+// The nodes are lost when a partition's new replica has just heard from its leader, or soon after.
+void MajorityLoss::BeginRecoveryDuringMove() {
+  World& world = env_.world;
+  const Workload::Target target =
+      env_.workload.targets()[world.Below(env_.workload.targets().size())];
+  const auto topic = env_.nodes.front()->core().image()->FindTopic(target.topic);
+  std::vector<NodeId> replicas = NodesOf(topic->Find(target.partition)->replicas);
+  Nodes nodes = Shuffled(AllNodes());
+  std::ranges::stable_partition(
+      nodes, [&](const SimNode* node) { return std::ranges::count(replicas, node->id()) > 0; });
+  SimNode& added = *nodes.back();
+  // The first replica survives, and the second is replaced.
+  std::ranges::replace(replicas, nodes[1]->id(), added.id());
+  const Nodes lost(nodes.begin() + 1, nodes.end() - (world.Chance(0.5) ? 1 : 2));
+  MarkLost(lost);
+  const MoveSpec move{.topic = target.topic, .partition = target.partition, .replicas = replicas};
+  added.Deliver(0, [&added, move] {
+    added.core().AskController(MoveReplicas{{move}}, added.clock().Mono() + kLagMax, 0,
+                               [](const std::vector<absl::Status>&) {});
+  });
+  const auto follows = [&world, &added, group = topic->Find(target.partition)->group,
+                        until = world.now() + kLagMax] {
+    if (world.now() >= until || !added.running()) return true;
+    bool found = false;
+    added.ForEachReplica([&](const Replica& replica) {
+      found |= replica.group() == group && replica.core().leader() != kNoNode;
+    });
+    return found;
+  };
+  const Duration step = env_.options.link_delay + env_.options.disk_latency;
+  const Duration wait = world.Chance(0.5) ? Duration(0) : world.Between(step, 20 * step);
+  When(follows, [this, wait, lost, &added] {
+    env_.world.After(wait, [this, lost, &added] { LoseAndRecover(lost, added); });
+  });
+}
+
+void MajorityLoss::MarkLost(const Nodes& nodes) {
+  for (const SimNode* node : nodes) lost_[node->id()] = node->core().identity().incarnation;
+  lost_disks_.insert(lost_.begin(), lost_.end());
+}
+
+// `behind` starts again if it is down.
+void MajorityLoss::LoseAndRecover(const Nodes& nodes, SimNode& behind) {
+  Lose(nodes);
+  Release(behind, env_.world.Between(Millis(1), Millis(1000)));
+  env_.world.After(env_.world.Between(Millis(100), kOutageMin), [this] { KeepRecovering(); });
+}
+
+void MajorityLoss::CheckHasNewestMetadata(const SimNode& planner) const {
+  for (const SimNode* node : AllNodes()) {
+    if (lost_.contains(node->id()) || !node->running() || !node->ready()) continue;
+    const raft::Core& core = MetadataCoreOf(*node);
+    // An earlier request may just have made that node the controller.
+    if (core.has_live_leader() || core.commit_index() <= planner.core().image()->applied_index())
+      continue;
+    if (HistoryOf(core.last_term()) != HistoryOf(MetadataCoreOf(planner).last_term())) continue;
+    env_.world.Fail(absl::StrCat("node ", planner.id().value(), " plans a recovery, but node ",
+                                 node->id().value(), " has newer metadata"));
+  }
 }
 
 void MajorityLoss::Lose(const Nodes& nodes) {
@@ -112,12 +207,13 @@ void MajorityLoss::KeepRecovering() {
   }
   if (IsRecovered()) {
     lost_.clear();
+    lost_disks_.clear();
     return EndAfter(Duration(0));
   }
   waiting_ = lost_released_ ? "a partition has no leader, or a lost node has not joined again"
                             : "the survivors have not fenced the lost nodes";
   if (SimNode* const asked = AnyReadyNode()) {
-    RequestRecovery(world, *asked, lost_);
+    RequestRecovery(world, *asked, lost_disks_, [this, asked] { CheckHasNewestMetadata(*asked); });
     if (SimNode* const victim = AnyReadyNode()) MaybeCrashSoon(*victim);
   }
   world.After(world.Between(Millis(200), Millis(1500)), [this] { KeepRecovering(); });
@@ -127,9 +223,11 @@ bool MajorityLoss::SurvivorsHaveFenced() const {
   for (const SimNode* node : AllNodes()) {
     if (lost_.contains(node->id())) continue;
     if (!node->running()) return false;
-    for (const auto& [id, incarnation] : lost_) {
-      if (!node->core().image()->fenced().contains({id, incarnation})) return false;
+    std::set<NodeId> fenced;
+    for (const NodeIncarnation& disk : lost_disks_) {
+      if (node->core().image()->fenced().contains(disk)) fenced.insert(disk.first);
     }
+    if (fenced.size() < lost_.size()) return false;
   }
   return true;
 }
@@ -256,6 +354,12 @@ void MajorityLoss::Restart(SimNode& node, Duration wait) {
 void MajorityLoss::MaybeCrashSoon(SimNode& node) {
   if (!env_.world.Chance(kCrashAfterRequestChance)) return;
   Restart(node, env_.world.Around(4 * (env_.options.link_delay + env_.options.disk_latency)));
+}
+
+void MajorityLoss::When(const std::function<bool()>& holds, const std::function<void()>& then) {
+  if (holds()) return then();
+  env_.world.After(env_.options.link_delay + Micros(100),
+                   [this, holds, then] { When(holds, then); });
 }
 
 void MajorityLoss::EndAfter(Duration time) {

@@ -6,8 +6,10 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -48,6 +50,11 @@ class MajorityLoss {
   bool IsHealthy() const;
   void BeginOutage();
   void BeginRecovery();
+  void BeginRecoveryFromOldMetadata();
+  void BeginRecoveryDuringMove();
+  void MarkLost(const Nodes& nodes);
+  void LoseAndRecover(const Nodes& nodes, SimNode& behind);
+  void CheckHasNewestMetadata(const SimNode& planner) const;
   void Lose(const Nodes& nodes);
   void KeepRecovering();
   bool SurvivorsHaveFenced() const;
@@ -66,10 +73,12 @@ class MajorityLoss {
   void Release(SimNode& node, Duration wait);
   void Restart(SimNode& node, Duration wait);
   void MaybeCrashSoon(SimNode& node);
+  void When(const std::function<bool()>& holds, const std::function<void()>& then);
   void EndAfter(Duration time);
 
   const Env env_;
-  std::map<NodeId, Incarnation> lost_;  // In the current recovery.
+  std::map<NodeId, Incarnation> lost_;    // In the current recovery.
+  std::set<NodeIncarnation> lost_disks_;  // Those, and the disks that they have just replaced.
   bool lost_released_ = false;
   size_t releases_pending_ = 0;
   std::string waiting_;

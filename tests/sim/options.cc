@@ -318,6 +318,13 @@ void Recoveries(Options& options) {
   options.min_isr = 1;  // A recovery lowers a higher value for a while.
 }
 
+void RecoveriesAfterChanges(Options& options) {
+  Recoveries(options);
+  options.nodes = 5;
+  options.replicas = 3;
+  options.changes_before_loss = true;
+}
+
 // The metadata group keeps its majority while two replicas are down.
 void UncleanElections(Options& options) {
   LosingMajority(options, Fault::kUnclean, {Fault::kCompact, Fault::kTrims});
@@ -432,6 +439,7 @@ constexpr std::array kProfiles = {
     Profile{"controllers", DedicatedControllers},
     Profile{"outage", Outages},
     Profile{"recovery", Recoveries},
+    Profile{"recovery-changes", RecoveriesAfterChanges},
     Profile{"unclean", UncleanElections},
     Profile{"emptied", EmptiedVoters},
     Profile{"thirty-nodes", ThirtyNodes},

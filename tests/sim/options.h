@@ -81,7 +81,8 @@ struct Options {
   int replicas = 3;        // Of each partition; an even number has a witness.
   bool unflushed = false;  // Mode P.
   int min_isr = 1;
-  bool unclean_election = false;  // The topics set unclean.leader.election.enable.
+  bool changes_before_loss = false;  // Under kRecovery: a disk is replaced, or a partition moves.
+  bool unclean_election = false;     // The topics set unclean.leader.election.enable.
 
   Duration link_delay = Micros(100);
   Duration disk_latency = Micros(200);

@@ -29,7 +29,8 @@ void RecoverLeaderless(World& world, SimNode& node, RecoverPartitions request) {
                             });
 }
 
-void FenceAndRecover(World& world, SimNode& node, const std::map<NodeId, Incarnation>& lost) {
+void FenceAndRecover(World& world, SimNode& node, const std::set<NodeIncarnation>& lost,
+                     const std::function<void()>& on_plan) {
   const std::shared_ptr<const MetadataImage> image = node.core().image();
   std::set<NodeId> named;
   for (const auto& [id, incarnation] : lost) {
@@ -41,6 +42,7 @@ void FenceAndRecover(World& world, SimNode& node, const std::map<NodeId, Incarna
   world.Trace(
       absl::StrCat("node ", node.id().value(), " plans a recovery: ", fence.status().ToString()));
   if (!fence.ok()) return;
+  if (fence->successor != kNoNode) on_plan();
   node.core().AskController(*std::move(fence), node.clock().Mono() + kOperatorTimeout, 0,
                             [&world, &node](const absl::Status& fenced) {
                               world.Trace("fence: " + fenced.ToString());
@@ -51,8 +53,11 @@ void FenceAndRecover(World& world, SimNode& node, const std::map<NodeId, Incarna
 
 }  // namespace
 
-void RequestRecovery(World& world, SimNode& node, std::map<NodeId, Incarnation> lost) {
-  node.Deliver(0, [&world, &node, lost = std::move(lost)] { FenceAndRecover(world, node, lost); });
+void RequestRecovery(World& world, SimNode& node, std::set<NodeIncarnation> lost,
+                     std::function<void()> on_plan) {
+  node.Deliver(0, [&world, &node, lost = std::move(lost), on_plan = std::move(on_plan)] {
+    FenceAndRecover(world, node, lost, on_plan);
+  });
 }
 
 void RequestUncleanLeaders(World& world, SimNode& node) {

@@ -5,17 +5,19 @@
 // Ownership: the world and the node must outlive the request.
 #pragma once
 
-#include <map>
+#include <functional>
+#include <set>
 
-#include "common/ids.h"
+#include "coordinator/metadata/metadata_image.h"
 #include "tests/sim/node.h"
 #include "tests/sim/world.h"
 
 namespace garam::sim {
 
 // `garam cluster recover`, which allows empty partitions. `lost` has the incarnations that are to
-// be fenced. The node must be running.
-void RequestRecovery(World& world, SimNode& node, std::map<NodeId, Incarnation> lost);
+// be fenced. The node must be running. `on_plan` runs if it makes a plan without a controller.
+void RequestRecovery(World& world, SimNode& node, std::set<NodeIncarnation> lost,
+                     std::function<void()> on_plan);
 
 // An unclean election for every partition that has no leader, as far as the running node knows.
 void RequestUncleanLeaders(World& world, SimNode& node);

@@ -58,6 +58,7 @@ class RecoveryOperation : public std::enable_shared_from_this<RecoveryOperation>
       response_.fenced_brokers.push_back(node.value());
     }
     response_.metadata_survivor = fence_.successor.value();
+    planned_from_ = image;
     absl::Status status;
     image->ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
       for (size_t i = 0; i < topic->partitions.size(); ++i) {
@@ -83,7 +84,7 @@ class RecoveryOperation : public std::enable_shared_from_this<RecoveryOperation>
     if (has_leader) return absl::OkStatus();
     const Survivors survivors = FindSurvivors(image, partition, view);
     if (survivors.unreported) {
-      return MakeError(Errc::kLeaderNotReady, "some replicas have not reported their logs yet");
+      return MakeError(Errc::kLeaderNotReady, NotReported(*survivors.unreported, topic, index));
     }
     planned.survivor = survivors.best.value();
     planned.end_offset = survivors.log.end_offset.value();
@@ -106,6 +107,11 @@ class RecoveryOperation : public std::enable_shared_from_this<RecoveryOperation>
     if (!response_.fenced_brokers.empty()) {
       AuditChange(*request_, fmt::format("fenced the lost brokers {}",
                                          absl::StrJoin(response_.fenced_brokers, ",")));
+    }
+    // The successor has also committed the end of its log, which the plan could not include.
+    if (fence_.successor != kNoNode &&
+        broker_.image()->partition_count() != planned_from_->partition_count()) {
+      return Respond(MakeError(Errc::kLeaderNotReady, "the recovered metadata needs a new plan"));
     }
     if (recover_.groups.empty()) return Respond(absl::OkStatus());
     broker_.AskController(recover_, deadline_, shard_,
@@ -137,10 +143,15 @@ class RecoveryOperation : public std::enable_shared_from_this<RecoveryOperation>
       return left->empty();
     };
     WhenHolds(request_, deadline_, all_have_leaders, [self = shared_from_this(), left] {
-      self->Respond(left->empty()
-                        ? absl::OkStatus()
-                        : MakeError(Errc::kTimedOut, "some partitions have no leader yet"));
+      self->Respond(left->empty() ? absl::OkStatus() : self->NoLeaderYet(left->back()));
     });
+  }
+
+  absl::Status NoLeaderYet(RaftGroupId group) const {
+    const auto at = std::ranges::find(recover_.groups, group) - recover_.groups.begin();
+    const auto& partition = response_.partitions[positions_[static_cast<size_t>(at)]];
+    return MakeError(Errc::kTimedOut, fmt::format("partition {}-{} has no leader yet",
+                                                  partition.topic, partition.partition_index));
   }
 
   void Respond(const absl::Status& status) {
@@ -158,6 +169,7 @@ class RecoveryOperation : public std::enable_shared_from_this<RecoveryOperation>
   const MonoTime deadline_;
   const bool execute_;
   std::set<NodeId> lost_;
+  std::shared_ptr<const MetadataImage> planned_from_;
   FenceBrokers fence_;
   RecoverPartitions recover_;
   std::vector<size_t> positions_;  // In the response, for each of recover_.groups.

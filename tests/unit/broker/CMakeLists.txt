@@ -7,7 +7,7 @@ garam_test(broker_parts_test
   SOURCES replica/batch_cache_test.cc cluster/change_log_test.cc cluster/controller_answers_test.cc replica/counted_pool_test.cc cluster/data_folder_test.cc
           cluster/controller_client_test.cc partition/coordinator_host_test.cc replica/hard_state_writer_test.cc
           replica/early_messages_test.cc
-          partition/joining_producers_test.cc upkeep/leader_balancer_test.cc replica/witnesses_test.cc
+          partition/joining_producers_test.cc partition/lost_markers_test.cc upkeep/leader_balancer_test.cc replica/witnesses_test.cc
           cluster/leader_history_test.cc cluster/leader_table_test.cc partition/leadership_test.cc replica/limited_pool_test.cc partition/log_offsets_test.cc
           cluster/contact_gaps_test.cc
           cluster/lost_rows_test.cc cluster/metadata_snapshot_test.cc cluster/node_manager_test.cc partition/partition_writer_test.cc

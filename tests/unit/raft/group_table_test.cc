@@ -42,6 +42,11 @@ TEST_F(GroupTableTest, Pitfall40SleepingGroupsHaveNoTimer) {
   EXPECT_EQ(table_.NextDeadline(), std::nullopt);
 }
 
+TEST_F(GroupTableTest, AReplicaWithoutAConfigurationNoticesThatItsLeaderIsDown) {
+  table_.Add(Follower(1, 0), now_);
+  EXPECT_THAT(table_.NodeDown(NodeId(2), now_), ElementsAre(RaftGroupId(1)));
+}
+
 TEST_F(GroupTableTest, ANodeThatIsDownWakesTheGroupsItLed) {
   table_.Add(Follower(1, 3), now_);
   table_.Add(Follower(2, 3), now_);

@@ -10,7 +10,9 @@
 #include "proto/kafka/list_groups.h"
 #include "proto/kafka/list_offsets.h"
 #include "proto/kafka/list_transactions.h"
+#include "proto/kafka/offset_commit.h"
 #include "proto/kafka/offset_fetch.h"
+#include "proto/kafka/offset_for_leader_epoch.h"
 #include "tests/unit/cli/garam/garam_test.h"
 
 namespace garam::cli {
@@ -115,6 +117,17 @@ class GaramRecoverTest : public GaramTest {
       topic.partitions.back().committed_leader_epoch = committed_epoch_;
       return FakeNetwork::Reply(request, response);
     }
+    if (request.api == ApiKey::kOffsetCommit) {
+      kafka::OffsetCommitResponse response;
+      response.topics.emplace_back().partitions.emplace_back().error_code = commit_error_;
+      reset_to_ = request.As<kafka::OffsetCommitRequest>().topics[0].partitions[0].committed_offset;
+      return FakeNetwork::Reply(request, response);
+    }
+    if (request.api == ApiKey::kOffsetForLeaderEpoch) {
+      kafka::OffsetForLeaderEpochResponse response;
+      response.topics.emplace_back().partitions.emplace_back().end_offset = 70;
+      return FakeNetwork::Reply(request, response);
+    }
     if (request.api != ApiKey::kListOffsets) return RespondAboutTransactions(request);
     kafka::ListOffsetsResponse response;
     response.topics.emplace_back().name = "orders";
@@ -154,6 +167,8 @@ class GaramRecoverTest : public GaramTest {
 
   RecoveryPlan plan_;
   int unready_ = 0;
+  kafka::ErrorCode commit_error_ = kafka::ErrorCode::kNone;
+  int64_t reset_to_ = -1;
   int64_t committed_ = 70;
   int32_t committed_epoch_ = -1;
   int open_searches_ = 0;  // The number of searches that still find an open transaction.
@@ -191,6 +206,9 @@ TEST_F(GaramRecoverTest, ReportsOffsetsBeyondTheRecoveredEndAlthoughTheLogHasGro
   EXPECT_THAT(out_.str(), HasSubstr("No committed offset is beyond"));
   committed_ = 75;
   EXPECT_EQ(Run("cluster recover --lost 2,3 --yes"), 0);
+  EXPECT_EQ(reset_to_, 70);
+  commit_error_ = kafka::ErrorCode::kUnknownMemberId;
+  EXPECT_EQ(Run("cluster recover --lost 2,3 --yes"), 1);
   EXPECT_THAT(out_.str(), HasSubstr("garam group reset --to 70 billing orders:0"));
   committed_epoch_ = 9;
   EXPECT_EQ(Run("cluster recover --lost 2,3 --yes"), 0);
@@ -202,10 +220,18 @@ TEST_F(GaramRecoverTest, ARepeatedRunStillChecksOffsetsAndTransactions) {
   committed_ = 85;
   open_searches_ = 100;
   EXPECT_EQ(Run("cluster recover --lost 2,3 --yes"), 0) << err_.str();
-  EXPECT_THAT(out_.str(), HasSubstr("garam group reset --to 80 billing orders:0"));
+  EXPECT_EQ(reset_to_, 80);
   EXPECT_THAT(out_.str(), HasSubstr("Aborted the transaction of producer 7 (payer) that began at "
                                     "offset 60 of orders-0."));
   EXPECT_THAT(markers_, ElementsAre(false));
+}
+
+TEST_F(GaramRecoverTest, ALaterRunFindsATruncationByTheLeaderEpoch) {
+  plan_ = {};
+  committed_ = 75;
+  committed_epoch_ = 3;
+  EXPECT_EQ(Run("cluster recover --yes"), 0) << err_.str();
+  EXPECT_EQ(reset_to_, 70);
 }
 
 TEST_F(GaramRecoverTest, CommitsOnlyTheTransactionOfTheLastCommitsEpoch) {

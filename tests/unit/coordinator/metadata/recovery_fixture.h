@@ -34,7 +34,8 @@ class RecoveryFixture : public ClusterFixture {
     return {.available = live_,
             .leader = [this](RaftGroupId group) { return LeaderOf(group); },
             .reports = [this](RaftGroupId group) { return reports_[group]; },
-            .has_failed = [this](NodeId node, RaftGroupId) { return failed_.contains(node); }};
+            .has_failed = [this](NodeId node, RaftGroupId) { return failed_.contains(node); },
+            .running = live_};
   }
   std::pair<NodeId, Term> LeaderOf(RaftGroupId group) const {
     const auto found = leaders_.find(group);

@@ -76,6 +76,8 @@ TEST_F(RecoveryTest, ALiveReplicaMustReportUnlessItHasFailed) {
   Report(group_, 2, 3, 10);
   EXPECT_TRUE(Find().unreported);
   EXPECT_THAT(Recover(), FailsWith(Errc::kNoController));
+  EXPECT_THAT(std::string(Recover().message()),
+              HasSubstr("broker 3 has not reported its replica of t-0"));
   failed_.insert(NodeId(3));
   EXPECT_THAT(Recover(), IsOk());
 }
@@ -182,6 +184,39 @@ TEST_F(RecoveryTest, WithoutAControllerTheBestMetadataLogSucceeds) {
   ASSERT_THAT(request, IsOk());
   EXPECT_EQ(request->successor, NodeId(5));
   EXPECT_EQ(request->term, Term(8));
+}
+
+TEST_F(RecoveryTest, NoPlanIgnoresARunningNodeThatTheMetadataLacks) {
+  Stop({1, 2, 3, 4});
+  Report(kMetadataGroup, 5, 2, 30);
+  live_.insert(NodeId(6));
+  Report(kMetadataGroup, 6, 2, 90).high_watermark = Offset(90);
+  EXPECT_THAT(PlanLoss({1, 2, 3, 4}), FailsWith(Errc::kLeaderNotReady));
+  Report(kMetadataGroup, 6, 2, 90);  // An older release does not say what it has applied.
+  EXPECT_THAT(PlanLoss({1, 2, 3, 4}), FailsWith(Errc::kInvalidRequest));
+  Stop({6});
+  EXPECT_THAT(PlanLoss({1, 2, 3, 4}), IsOk());
+}
+
+TEST_F(RecoveryTest, TheMetadataOfAnAbandonedHistoryIsNotNewer) {
+  Report(kMetadataGroup, 4, 2, 90).high_watermark = Offset(90);
+  EXPECT_EQ(NodeWithNewerMetadata(LogIndex(30), View()), NodeId(4));
+  Report(kMetadataGroup, 5, 2 + raft::kRecoveryTermStep, 30);
+  EXPECT_EQ(NodeWithNewerMetadata(LogIndex(30), View()), kNoNode);
+}
+
+TEST_F(RecoveryTest, ADamagedLastReplicaStartsEmptyOnlyOnRequest) {
+  Fence({1, 2});
+  Report(group_, 3, 0, kLogIsLost.value());
+  EXPECT_THAT(Recover(/*ignore_down=*/true), FailsWith(Errc::kNotEnoughReplicas));
+  EXPECT_THAT(Recover(/*ignore_down=*/false, /*allow_empty=*/true), IsOk());
+}
+
+TEST_F(RecoveryTest, TheTermShowsThatARecoveryFromALeaderLostNothing) {
+  const Survivors leader{.best = NodeId(1), .term = Term(4), .is_lossless = true};
+  ASSERT_THAT(Apply(*PlanRecoverPartition(*image_, partition(), leader, live_)).outcome, IsOk());
+  EXPECT_TRUE(raft::RecoveredBetween(Term(4), partition().recovery->term));
+  EXPECT_FALSE(raft::LossBetween(Term(4), partition().recovery->term));
 }
 
 TEST_F(RecoveryTest, RepeatedFencingSparesABrokerThatHasJoinedAgain) {

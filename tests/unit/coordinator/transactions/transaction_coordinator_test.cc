@@ -26,6 +26,45 @@ TEST_F(TransactionTest, CommitsInAllPartitions) {
   EXPECT_EQ(Status(), TransactionStatus::kCompleteCommit);
 }
 
+TEST_F(TransactionTest, ARecoveredCoordinatorAbortsAnOngoingTransactionOfAnyLaterEpoch) {
+  const ProducerIdentity producer = BeginTransaction();
+  recovered_end_ = Offset(std::ssize(log_));
+  StartCoordinator();
+  EXPECT_THAT(StatusOf(End(producer, kCommit)), FailsWith(Errc::kProducerFenced));
+  Pass(Millis(1));
+  Commit();
+  EXPECT_EQ(markers_.at(0).marker.producer_epoch, INT16_MAX);
+  Finish();
+  EXPECT_EQ(Status(), TransactionStatus::kCompleteAbort);
+  EXPECT_NE(BeginTransaction().id, producer.id);
+}
+
+TEST_F(TransactionTest, ARecoveredCoordinatorTakesNoRequestForARetry) {
+  for (const bool is_complete : {false, true}) {
+    const ProducerIdentity producer = BeginTransaction();
+    End(producer, kAbort);
+    is_complete ? Finish() : Commit();
+    markers_.clear();
+    recovered_end_ = Offset(std::ssize(log_));
+    StartCoordinator();
+    Finish();
+    EXPECT_THAT(StatusOf(End(producer, kAbort)), FailsWith(Errc::kProducerFenced));
+  }
+}
+
+TEST_F(TransactionTest, ATransactionCanOnlyAbortAfterARecoveryOfItsPartition) {
+  const ProducerIdentity producer = BeginTransaction();
+  last_recovery_ = LogIndex(9);
+  EXPECT_THAT(StatusOf(End(producer, kCommit)), FailsWith(Errc::kInvalidTxnState));
+  End(producer, kAbort);
+  Finish();
+  Add(producer, {{"a", 0}});
+  Finish();
+  End(producer, kCommit);
+  Finish();
+  EXPECT_EQ(Status(), TransactionStatus::kCompleteCommit);
+}
+
 TEST_F(TransactionTest, EachTransactionHasItsEpochSinceVersion2) {
   const ProducerIdentity producer = BeginTransaction(2);
   const Produced end = End(producer, kAbort, 2);

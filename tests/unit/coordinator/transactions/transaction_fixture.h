@@ -50,7 +50,9 @@ class TransactionTest : public ::testing::Test {
         },
         [this] { return epoch_; }, [this] { return version_; }, &memory_,
         [this](TransactionResult result, Duration took) { ended_.emplace_back(result, took); },
-        &id_memory_});
+        &id_memory_, [this](Offset offset) { return offset < recovered_end_; },
+        [this] { return last_recovery_; },
+        [this](const TopicPartition&) { return last_recovery_; }});
     for (const KeyedRecord& record : log_) EXPECT_TRUE(coordinator_->Apply(record).ok());
     coordinator_->Lead();
   }
@@ -132,6 +134,8 @@ class TransactionTest : public ::testing::Test {
   MemoryBudget id_memory_{1 << 19};
   int16_t version_ = 2;
   int32_t epoch_ = 0;
+  Offset recovered_end_{0};    // Of the coordinator's log.
+  LogIndex last_recovery_{0};  // Of every other partition.
   int64_t next_id_ = 1000;
   std::vector<KeyedRecord> log_;
   std::deque<std::pair<std::vector<KeyedRecord>, TransactionCoordinator::StatusDone>> appends_;

@@ -1,0 +1,112 @@
+"""Recoveries and unclean elections from a survivor that was down, or whose log is damaged."""
+import pytest
+
+import garam_tools
+import kafka_wire as wire
+import kcat
+from cluster import eventually
+from test_read_only import WAIT, address, await_replicated
+from test_recover import dump, recover, values_of
+from test_transactions import await_committed
+from transactional_producer import NEW_EPOCHS, OLD, Producer
+
+SMALL = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
+
+
+def stop_after_storing(broker, value):
+    """Returns the segment of topic t that has the value."""
+    segment = eventually(lambda: next(broker.data.glob("t-0.*/*.log"), None), what="a log")
+    eventually(lambda: f"payload: {value}" in dump(segment), what="the record is stored")
+    assert broker.terminate() == 0
+    return segment
+
+
+def continue_with_broker_1(cluster, lost=(2, 3)):
+    for node in lost:
+        cluster[node].kill()
+    cluster[1].start()
+    eventually(lambda: cluster.metadata(node=1), WAIT)
+
+
+def add_broker_4_while_1_is_down(cluster):
+    assert cluster[1].terminate() == 0
+    cluster.add(4).start()
+    cluster.wait_ready([2, 3, 4])
+    cluster.create_topic("t", 1, 3, {"min.insync.replicas": "3"})
+    kcat.produce(cluster.bootstrap(), "t", b"new\n")
+
+
+def test_a_running_broker_that_the_survivor_does_not_know_keeps_its_records(three):
+    add_broker_4_while_1_is_down(three)
+    continue_with_broker_1(three)
+    (planned,) = recover(three, "--lost", "2,3")["partitions"]
+    assert (planned["topic"], planned["survivor"]) == ("t", 4)
+    recover(three, "--lost", "2,3", "--yes")
+    assert values_of(three, "t") == ["new"]
+
+
+@pytest.mark.long
+def test_a_lost_broker_that_the_survivor_does_not_know_is_fenced(three):
+    add_broker_4_while_1_is_down(three)
+    continue_with_broker_1(three, lost=(2, 3, 4))
+    recover(three, "--lost", "2,3", "--yes")
+    three[4].start()
+    assert three[4].process.wait(60) != 0 and "recovered without this data directory" in three[4].log_text()
+    three[4].start()
+    three.wait_ready([1, 4])
+    assert list(three[4].data.glob("fenced_*/t-0.*/*.log"))
+
+
+@pytest.mark.long
+def test_a_damaged_last_replica_starts_empty_only_on_request(three):
+    three.create_topic("t", 1, 3)
+    kcat.produce(three.bootstrap(), "t", b"only\n")
+    with open(stop_after_storing(three[1], "only"), "r+b") as file:
+        file.write(b"damage")
+    continue_with_broker_1(three)
+    assert [each["topic"] for each in recover(three, "--lost", "2,3", "--yes", code=1)["offline"]] == ["t"]
+    recover(three, "--yes", "--allow-empty")
+    kcat.produce(address(three), "t", b"new\n")
+    assert values_of(three, "t") == ["new"]
+    (kept,) = three[1].data.glob("t-0.*.damaged/*.log")
+    assert b"only" in kept.read_bytes()
+
+
+def test_a_recovery_does_not_commit_a_transaction_whose_abort_was_lost(make_cluster):
+    cluster = make_cluster(3, SMALL).start()
+    cluster.create_topic("t", 1, 3)
+    producer = Producer(cluster, "t", OLD).began()
+    await_replicated(cluster)
+    stop_after_storing(cluster[1], "x")
+    assert producer.end(False) == wire.NONE
+    continue_with_broker_1(cluster)
+    recover(cluster, "--lost", "2,3", "--yes")
+    assert producer.end(True) != wire.NONE
+    assert producer.init() == producer.began().end(True) == wire.NONE
+    await_committed(cluster, "t", [b"x"])
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("replicas", ["2:1", "2:3:1"], ids=["witness", "no majority"])
+@pytest.mark.parametrize("generation", [NEW_EPOCHS, OLD], ids=["own epoch", "shared epoch"])
+def test_an_unclean_election_does_not_commit_a_transaction_whose_abort_was_lost(make_cluster, generation, replicas):
+    """The coordinator, on broker 5, loses nothing."""
+    cluster = make_cluster(5, SMALL).start()
+    for topic, assignment in (("__transaction_state", "5"), ("t", replicas)):
+        created = garam_tools.call("kafka-topics", address(cluster), "--create", "--topic", topic,
+                                   "--replica-assignment", assignment, "--config", "min.insync.replicas=1",
+                                   "--config", "unclean.leader.election.enable=true")
+        assert created.code == 0, created
+    await_replicated(cluster)
+    producer = Producer(cluster, "t", generation).began()
+    stop_after_storing(cluster[1], "x")
+    assert producer.end(False) == wire.NONE
+    describe = ("kafka-transactions", address(cluster, 5), "describe", "--transactional-id", producer.name)
+    eventually(lambda: "CompleteAbort" in garam_tools.call(*describe).out, pause=0.2)
+    continue_with_broker_1(cluster, lost=[int(node) for node in replicas.split(":")[:-1]])
+    kcat.produce(address(cluster), "t", b"elected\n")
+    if generation == OLD:
+        assert producer.add() == wire.NONE and producer.write() != wire.NONE
+        assert producer.init() == wire.NONE
+    assert producer.began().end(True) == wire.NONE
+    await_committed(cluster, "t", [b"elected", b"x"])
