@@ -46,8 +46,10 @@ absl::StatusOr<std::map<TopicPartition, KnownOffsets>> ReadKnownOffsets(
   return known;
 }
 
-absl::StatusOr<std::map<TopicPartition, KnownOffsets>> ReadCurrentOffsets(
-    client::Client& client, const OffsetResets& resets, const client::CommittedOffsets& committed) {
+absl::StatusOr<std::map<TopicPartition, KnownOffsets>> ReadOffsetsForReset(
+    client::Client& client, const ResetPurpose& purpose, const OffsetResets& resets,
+    const client::CommittedOffsets& committed) {
+  if (purpose.is_dry_run) return ReadKnownOffsets(client, resets, committed);
   std::set<TopicPartition> partitions;
   bool uses_committed = false;
   for (const auto& [partition, reset] : resets) {
@@ -62,18 +64,19 @@ absl::StatusOr<std::map<TopicPartition, KnownOffsets>> ReadCurrentOffsets(
   };
   const auto from_leaders = [&] { return client::ReadFromLeaders(client, partitions, read); };
   // A read-only coordinator rejects the commit, but a retry would reach its successor.
-  RETURN_IF_ERROR(uses_committed ? client::ReadFromCoordinators(client, from_leaders)
+  RETURN_IF_ERROR(uses_committed ? client::ReadFromCoordinator(client, purpose.group, from_leaders)
                                  : from_leaders());
   return known;
 }
 
 absl::StatusOr<std::vector<PartitionReset>> PlanReset(client::Client& client,
+                                                      const ResetPurpose& purpose,
                                                       const OffsetReset& reset,
                                                       const std::set<TopicPartition>& partitions,
                                                       const client::CommittedOffsets& committed) {
   OffsetResets resets;
   for (const TopicPartition& each : partitions) resets[each] = reset;
-  ASSIGN_OR_RETURN(const auto known, ReadCurrentOffsets(client, resets, committed));
+  ASSIGN_OR_RETURN(const auto known, ReadOffsetsForReset(client, purpose, resets, committed));
   std::vector<PartitionReset> plan;
   for (const auto& [partition, now] : known)
     plan.push_back({partition, now, PlanOffset(reset, now)});

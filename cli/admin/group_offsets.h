@@ -25,9 +25,16 @@ using OffsetResets = std::map<client::TopicPartition, OffsetReset>;
 absl::StatusOr<std::map<client::TopicPartition, KnownOffsets>> ReadKnownOffsets(
     client::Client& client, const OffsetResets& resets, const client::CommittedOffsets& committed);
 
-// The same for offsets that will be committed. Fails if they would come from a read-only replica.
-absl::StatusOr<std::map<client::TopicPartition, KnownOffsets>> ReadCurrentOffsets(
-    client::Client& client, const OffsetResets& resets, const client::CommittedOffsets& committed);
+struct ResetPurpose {
+  std::string group;
+  bool is_dry_run = false;
+};
+
+// ReadKnownOffsets for a reset. Except in a dry run, it fails if the offsets would come from a
+// read-only replica.
+absl::StatusOr<std::map<client::TopicPartition, KnownOffsets>> ReadOffsetsForReset(
+    client::Client& client, const ResetPurpose& purpose, const OffsetResets& resets,
+    const client::CommittedOffsets& committed);
 
 struct PartitionReset {
   client::TopicPartition partition;
@@ -37,7 +44,7 @@ struct PartitionReset {
 
 // Plans the same reset for all `partitions`. Changes nothing.
 absl::StatusOr<std::vector<PartitionReset>> PlanReset(
-    client::Client& client, const OffsetReset& reset,
+    client::Client& client, const ResetPurpose& purpose, const OffsetReset& reset,
     const std::set<client::TopicPartition>& partitions, const client::CommittedOffsets& committed);
 
 // A group of any type. A group that does not exist is a consumer group without members or offsets.

@@ -57,13 +57,55 @@ absl::Status AcceptStaleSource(const BackupOptions& options, const Manifest& man
   return absl::OkStatus();
 }
 
+// A stale source may be unable to end its transactions, so the run names them instead of waiting.
+absl::Status WarnOfOpenTransactions(Source& source, std::vector<Topic> topics, Meter& meter) {
+  RETURN_IF_ERROR(source.ReadLogOffsets(client::Isolation::kReadUncommitted, topics));
+  const Positions ends = EndsOf(topics);
+  RETURN_IF_ERROR(source.ReadLogOffsets(client::Isolation::kReadCommitted, topics));
+  for (size_t t = 0; t < topics.size(); ++t) {
+    for (size_t i = 0; i < ends[t].size(); ++i) {
+      const int64_t stable = topics[t].partitions[i].end.offset;
+      if (stable >= ends[t][i].offset) continue;
+      meter.Warn(
+          fmt::format("{}-{} has an open transaction, so offsets {} to {} are not saved; a "
+                      "read_uncommitted consumer can read them",
+                      topics[t].name, i, stable, ends[t][i].offset - 1));
+    }
+  }
+  return absl::OkStatus();
+}
+
+void BeginEntry(const BackupOptions& options, Topic& entry) {
+  const auto is_empty = [](const Partition& partition) { return partition.end.offset == 0; };
+  if (entry.saved_ms == 0 && std::ranges::all_of(entry.partitions, is_empty)) {
+    entry.started_ms = options.now_ms;
+  }
+  if (options.freshness == Freshness::kMayBeStale) entry.is_stale = true;
+}
+
+void FinishEntry(const BackupOptions& options, const Topic& topic, Topic& entry) {
+  entry.saved_ms = options.now_ms;
+  entry.started_ms = 0;
+  entry.is_stale = options.freshness == Freshness::kMayBeStale;
+  entry.share_groups = topic.share_groups;
+  for (size_t i = 0; i < topic.partitions.size(); ++i) {
+    entry.partitions[i].groups = topic.partitions[i].groups;
+    entry.partitions[i].share_starts = topic.partitions[i].share_starts;
+  }
+}
+
 // Reads the partitions' ends, and gives each topic an entry in the manifest that its log continues.
 absl::StatusOr<Merged> PlanEntries(Source& source, std::vector<Topic>& topics, Manifest& manifest) {
   RETURN_IF_ERROR(source.ReadLogOffsets(client::Isolation::kReadCommitted, topics));
+  Positions saved = SavedPositions(manifest, topics);
+  for (size_t t = 0; t < topics.size(); ++t) {
+    for (size_t i = 0; i < saved[t].size(); ++i) {
+      if (source.skipped().contains({topics[t].name, static_cast<int32_t>(i)})) saved[t][i] = {};
+    }
+  }
   std::set<size_t> truncated;
   const auto read = [&]() -> absl::Status {
-    ASSIGN_OR_RETURN(
-        truncated, FindTruncatedTopics(source.client(), topics, SavedPositions(manifest, topics)));
+    ASSIGN_OR_RETURN(truncated, FindTruncatedTopics(source.client(), topics, saved));
     return absl::OkStatus();
   };
   RETURN_IF_ERROR(source.ReadFromLeaders(topics, read));
@@ -71,9 +113,11 @@ absl::StatusOr<Merged> PlanEntries(Source& source, std::vector<Topic>& topics, M
 }
 
 // For a topic that was compacted after the records that the backup has.
-void WarnOfMissedTombstones(const Topic& saved, int64_t unsaved_ms, Meter& meter) {
+void WarnOfMissedTombstones(const Topic& saved, int64_t now_ms, Meter& meter) {
+  // The age of a stale replica is unknown.
+  const int64_t since_ms = saved.is_stale ? 0 : std::max(saved.saved_ms, saved.started_ms);
   const std::optional<int64_t> retention_ms = TombstoneRetentionMs(saved);
-  if (!retention_ms || unsaved_ms <= *retention_ms) return;
+  if (!retention_ms || now_ms - since_ms <= *retention_ms) return;
   meter.Warn(
       fmt::format("topic {} was not saved within its delete.retention.ms={}, so a restore may "
                   "bring deleted keys back; to prevent that, back up to a new directory",
@@ -84,18 +128,18 @@ absl::Status SaveRecords(Source& source, client::Network& network, int64_t now_m
                          std::vector<Topic>& topics, const std::vector<size_t>& indexes,
                          BackupWriter& writer, Meter& meter) {
   Positions positions = SavedPositions(writer.manifest(), topics);
+  const Positions first = positions;
   client::Time next_commit = network.Now() + kCommitInterval;
   return FetchChunksWithAllKeys(
       source, topics, positions, meter, [&](Chunk& chunk) -> absl::Status {
         const Position& reached = positions[chunk.topic][static_cast<size_t>(chunk.partition)];
+        const bool continues = first[chunk.topic][static_cast<size_t>(chunk.partition)].offset > 0;
         chunk.topic = indexes[chunk.topic];
         const Topic& saved = writer.manifest().topics[chunk.topic];
         if (chunk.is_deleted && (chunk.from > 0 || saved.saved_ms > 0)) {
           meter.WarnOfDeleted(saved.name, chunk);
         }
-        if (chunk.is_compacted && chunk.from > 0 && saved.saved_ms > 0) {
-          WarnOfMissedTombstones(saved, now_ms - saved.saved_ms, meter);
-        }
+        if (chunk.is_compacted && continues) WarnOfMissedTombstones(saved, now_ms, meter);
         RETURN_IF_ERROR(writer.Append(chunk, reached.leader_epoch));
         const client::Time begin = network.Now();
         if (begin < next_commit) return absl::OkStatus();
@@ -121,10 +165,13 @@ absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
   auto acls = ReadSourceAcls(client, meter);
   auto users = ReadSourceUsers(client, meter);
   std::optional<client::TopicPartition> blocked;
-  if (!may_be_stale) {
+  if (may_be_stale) {
+    RETURN_IF_ERROR(WarnOfOpenTransactions(source, topics, meter));
+  } else {
     ASSIGN_OR_RETURN(blocked, AwaitTransactions(source, network, topics, options.transaction_wait));
   }
   ASSIGN_OR_RETURN(const Merged merged, PlanEntries(source, topics, manifest));
+  for (const size_t index : merged.indexes) BeginEntry(options, manifest.topics[index]);
   for (const std::string& warning : merged.warnings) meter.Warn(warning);
   WarnOfMissingTopics(manifest, merged, options.matches, meter);
   RETURN_IF_ERROR(UpdateShareGroupConfigs(client, manifest, merged, topics, meter));
@@ -136,13 +183,7 @@ absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
   }
   // The groups' offsets are saved last, so that they never refer to records that are missing.
   for (size_t t = 0; t < topics.size(); ++t) {
-    Topic& saved = manifest.topics[merged.indexes[t]];
-    saved.saved_ms = options.now_ms;
-    saved.share_groups = topics[t].share_groups;
-    for (size_t i = 0; i < topics[t].partitions.size(); ++i) {
-      saved.partitions[i].groups = topics[t].partitions[i].groups;
-      saved.partitions[i].share_starts = topics[t].partitions[i].share_starts;
-    }
+    FinishEntry(options, topics[t], manifest.topics[merged.indexes[t]]);
   }
   Saved result{std::move(topics)};
   if (acls) {
@@ -160,6 +201,7 @@ absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
 absl::StatusOr<Manifest> Verify(const std::string& directory, Meter& meter) {
   ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(directory));
   RETURN_IF_ERROR(CheckFileSizes(directory, manifest));
+  for (const Topic& topic : manifest.topics) meter.WarnIfStale(topic);
   meter.Expect(manifest.topics, BeginningsOf(manifest.topics));
   const auto all = [](const Chunk&) { return true; };
   RETURN_IF_ERROR(ReadChunks(directory, manifest, {.is_wanted = all, .checks_records = true},

@@ -84,6 +84,8 @@ json::object ToJson(const Topic& topic) {
                       {"generation", topic.generation},   {"replicas", topic.replicas},
                       {"configs", ToJson(topic.configs)}, {"inherited", ToJson(topic.inherited)},
                       {"saved_ms", topic.saved_ms},       {"partitions", std::move(partitions)}};
+  if (topic.started_ms > 0) object["started_ms"] = topic.started_ms;
+  if (topic.is_stale) object["stale"] = 1;
   AddOptionalItems(object, "removed_denials", topic.removed_denials);
   json::array share_groups;
   for (const auto& [id, configs] : topic.share_groups) {
@@ -100,6 +102,9 @@ class FieldReader {
   int64_t Number(const json::value& object, const char* name, int64_t min, int64_t max) {
     const int64_t* const number = Find(object, name).if_int64();
     return Require(number != nullptr && *number >= min && *number <= max, name) ? *number : min;
+  }
+  int64_t OptionalNumber(const json::value& object, const char* name, int64_t max) {
+    return Find(object, name).is_null() ? 0 : Number(object, name, 0, max);
   }
   std::string Text(const json::value& object, const char* name) {
     const json::string* const escaped = Find(object, name).if_string();
@@ -182,6 +187,8 @@ Topic ReadTopic(FieldReader& read, const json::value& object) {
   topic.configs = ReadConfigs(read, read.Items(object, "configs"));
   topic.inherited = ReadConfigs(read, read.Items(object, "inherited"));
   topic.saved_ms = read.Number(object, "saved_ms", 0, INT64_MAX);
+  topic.started_ms = read.OptionalNumber(object, "started_ms", INT64_MAX);
+  topic.is_stale = read.OptionalNumber(object, "stale", 1) == 1;
   for (const json::value& partition : read.Items(object, "partitions")) {
     if (read.invalid() == nullptr) topic.partitions.push_back(ReadPartition(read, partition));
   }

@@ -55,6 +55,12 @@ void Meter::Warn(const std::string& text) {
   if (warned_.insert(text).second) output_.warn(text);
 }
 
+void Meter::WarnIfStale(const Topic& saved) {
+  if (!saved.is_stale) return;
+  Warn(fmt::format("topic {} was saved with --allow-stale, so it may lack records and offsets",
+                   saved.name));
+}
+
 void Meter::WarnOfDeleted(const std::string& topic, const Chunk& chunk) {
   Warn(fmt::format("{}-{}: the source deleted offsets {} to {} before they were copied", topic,
                    chunk.partition, chunk.from, chunk.to - 1));

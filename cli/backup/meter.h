@@ -41,6 +41,7 @@ class Meter {
   void Warn(const std::string& text);
   // Warns that the source deleted the offsets of `chunk` before they were copied.
   void WarnOfDeleted(const std::string& topic, const Chunk& chunk);
+  void WarnIfStale(const Topic& saved);
 
  private:
   void Show();

@@ -191,6 +191,11 @@ absl::Status Migration::CheckQuiet(const std::vector<Topic>& copied,
 
 absl::Status Migration::CopyLastRecords(std::vector<Topic>& topics, const CutOverOptions& options) {
   if (!options.is_forced) {
+    if (options.with_groups && source_.may_miss_groups()) {
+      return client::ErrorWithHint(
+          "the cut-over would miss a group whose coordinator is down",
+          "Allow Describe on the source's topic __consumer_offsets, or add --force.");
+    }
     RETURN_IF_ERROR(CheckNoMembers(topics));
     RETURN_IF_ERROR(CopyRecords(topics, Ends::kCurrent));
     return CheckQuiet(topics, options.quiet_period);

@@ -9,6 +9,22 @@
 #include "common/restore.h"
 
 namespace garam::backup {
+namespace {
+
+client::OffsetsAt ListAvailableOffsets(client::Client& client,
+                                       std::vector<client::TopicPartition> partitions, int64_t time,
+                                       client::Isolation isolation,
+                                       std::set<client::TopicPartition>& skipped) {
+  std::erase_if(partitions, [&](const auto& each) { return skipped.contains(each); });
+  client::OffsetsAt offsets = client::ListOffsets(client, partitions, time, isolation);
+  for (const auto& [each, offset] : offsets) {
+    if (kafka::IsRetriable(client::CodeOf(offset.status()))) skipped.insert(each);
+  }
+  for (const client::TopicPartition& each : skipped) offsets[each] = int64_t{0};
+  return offsets;
+}
+
+}  // namespace
 
 absl::Status ErrorAbout(const std::string& subject, const absl::Status& error) {
   absl::Status result(error.code(), fmt::format("{}: {}", subject, std::string(error.message())));
@@ -61,13 +77,16 @@ absl::StatusOr<std::map<std::string, TopicConfigs>> DescribeTopicConfigs(
 }
 
 absl::StatusOr<Positions> ListPositions(client::Client& client, const std::vector<Topic>& topics,
-                                        int64_t time, client::Isolation isolation) {
+                                        int64_t time, client::Isolation isolation,
+                                        std::set<client::TopicPartition>* skipped) {
   std::vector<client::TopicPartition> partitions;
   for (const Topic& topic : topics) {
     for (int32_t i = 0; i < std::ssize(topic.partitions); ++i)
       partitions.push_back({topic.name, i});
   }
-  const client::OffsetsAt offsets = client::ListOffsets(client, partitions, time, isolation);
+  const client::OffsetsAt offsets =
+      skipped == nullptr ? client::ListOffsets(client, partitions, time, isolation)
+                         : ListAvailableOffsets(client, partitions, time, isolation, *skipped);
   Positions positions = BeginningsOf(topics);
   auto partition = partitions.begin();
   for (std::vector<Position>& of_topic : positions) {

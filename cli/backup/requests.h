@@ -5,6 +5,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,9 +32,11 @@ absl::StatusOr<std::map<std::string, TopicConfigs>> DescribeTopicConfigs(
     client::Client& client, const std::vector<Topic>& topics);
 
 // The offset of every partition of `topics` at `time`, as client::ListOffsets defines it.
+// With `skipped`, unavailable partitions are added to it, and all partitions in it get offset 0.
 absl::StatusOr<Positions> ListPositions(
     client::Client& client, const std::vector<Topic>& topics, int64_t time,
-    client::Isolation isolation = client::Isolation::kReadUncommitted);
+    client::Isolation isolation = client::Isolation::kReadUncommitted,
+    std::set<client::TopicPartition>* skipped = nullptr);
 
 // The first partition of `topics` whose offset in `positions` is lower than in `limits`.
 std::optional<client::TopicPartition> FirstBelow(const std::vector<Topic>& topics,

@@ -50,6 +50,7 @@ absl::StatusOr<Selected> SelectTopics(const Manifest& manifest, const RestoreOpt
                       topic.name));
       continue;
     }
+    meter.WarnIfStale(topic);
     selected.indexes[i] = selected.topics.size();
     selected.topics.push_back(topic);
   }

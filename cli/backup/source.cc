@@ -17,23 +17,55 @@ namespace garam::backup {
 namespace {
 
 // Brokers list only the groups that they coordinate, so a partition without a leader hides groups.
-absl::StatusOr<std::vector<client::GroupListing>> ListEveryGroup(client::Client& client) {
+// Returns false if the user may not see the leaders.
+absl::StatusOr<bool> AwaitOffsetsLeaders(client::Client& client) {
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   request.topics->push_back({{}, client::kGroupOffsetsTopic});
   const auto has_leaders = [](const kafka::MetadataResponse& response) {
     for (const auto& topic : response.topics) {
       if (std::ranges::any_of(topic.partitions, [](const auto& p) { return p.leader_id < 0; })) {
-        return client::KafkaError(
-            kafka::ErrorCode::kLeaderNotAvailable,
-            "cannot list all groups: a partition of __consumer_offsets has no leader");
+        return client::KafkaError(kafka::ErrorCode::kLeaderNotAvailable,
+                                  "a partition of __consumer_offsets has no leader");
       }
     }
     return client::ErrorOf(response);
   };
-  RETURN_IF_ERROR(
-      client.Send<kafka::MetadataResponse>(client::Target::Any(), request, has_leaders).status());
-  return client::ListGroups(client);
+  ASSIGN_OR_RETURN(const auto metadata, client.Send<kafka::MetadataResponse>(client::Target::Any(),
+                                                                             request, has_leaders));
+  return client::CodeOf(client::FirstError(metadata.topics)) !=
+         kafka::ErrorCode::kTopicAuthorizationFailed;
+}
+
+// Returns false if the user may not check that `groups` is complete.
+absl::StatusOr<bool> ListAndCheckGroups(client::Client& client,
+                                        std::vector<client::GroupListing>& groups) {
+  const auto list = [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(groups, client::ListGroups(client));
+    return absl::OkStatus();
+  };
+  ASSIGN_OR_RETURN(const bool sees_leaders, AwaitOffsetsLeaders(client));
+  RETURN_IF_ERROR(list());
+  if (sees_leaders) return true;
+  std::vector<std::string> prefixes{"garam-probe-"};
+  // A prefixed ACL that covers a group also covers the ids that begin with the group's.
+  if (!groups.empty()) prefixes.push_back(groups.front().id);
+  for (const std::string& prefix : prefixes) {
+    const absl::Status status = client::ReadWhileCoordinated(client, prefix, list);
+    if (client::CodeOf(status) == kafka::ErrorCode::kGroupAuthorizationFailed) continue;
+    RETURN_IF_ERROR(status);
+    return true;
+  }
+  return false;
+}
+
+// A run with --allow-stale expects offline partitions, so it waits only for an election.
+absl::Status ReadWithShortTimeout(client::Client& client, client::RepeatableRead read) {
+  constexpr std::chrono::milliseconds kTimeout{10'000};
+  const auto usual = client.SetApiTimeout(std::min(kTimeout, client.settings().api_timeout));
+  absl::Status status = read();
+  client.SetApiTimeout(usual);
+  return status;
 }
 
 // Null if `topics`, which are sorted by name, do not include `name`.
@@ -94,20 +126,20 @@ absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListi
   return absl::OkStatus();
 }
 
-absl::Status ReadGroupOffsets(client::Client& client, const std::vector<Topic>& earlier,
-                              std::vector<Topic>& topics) {
+absl::Status ReadGroupOffsets(client::Client& client,
+                              const std::vector<client::GroupListing>& groups,
+                              const std::vector<Topic>& earlier, std::vector<Topic>& topics) {
   std::map<std::string, std::string> unlisted_types;
   for (const std::string& id : GroupsOf(earlier)) unlisted_types[id] = "Consumer";
   for (const Topic& topic : earlier) {
     for (const auto& [id, configs] : topic.share_groups) unlisted_types[id] = "Share";
   }
-  ASSIGN_OR_RETURN(const auto groups, ListEveryGroup(client));
   for (const client::GroupListing& group : groups) {
     RETURN_IF_ERROR(ReadOffsetsOfGroup(client, group, topics));
     unlisted_types.erase(group.id);
   }
-  // A user who may not describe __consumer_offsets cannot see that a coordinator is missing. Other
-  // errors mean that the group is deleted or hidden.
+  // A user with few rights cannot see that a coordinator is missing. Other errors
+  // mean that the group is deleted or hidden.
   for (const auto& [id, type] : unlisted_types) {
     absl::Status status = ReadOffsetsOfGroup(client, {id, type, ""}, topics);
     if (kafka::IsRetriable(client::CodeOf(status))) return status;
@@ -115,15 +147,15 @@ absl::Status ReadGroupOffsets(client::Client& client, const std::vector<Topic>& 
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<std::string>> ListActiveGroups(client::Client& client,
-                                                          const std::vector<Topic>& topics) {
+absl::StatusOr<std::vector<std::string>> ListActiveGroups(
+    client::Client& client, const std::vector<client::GroupListing>& groups,
+    const std::vector<Topic>& topics) {
   const std::set<std::string> with_offsets = GroupsOf(topics);
   const auto reads_topics = [&](const client::GroupMember& member) {
     return std::ranges::any_of(member.assigned, [&](const client::TopicPartition& partition) {
       return FindByName(topics, partition.topic) != nullptr;
     });
   };
-  ASSIGN_OR_RETURN(const auto groups, ListEveryGroup(client));
   std::vector<std::string> active;
   for (const client::GroupListing& listing : groups) {
     if (listing.state == "Empty") continue;
@@ -153,6 +185,39 @@ absl::Status Source::ConfirmMetadata() {
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::vector<client::GroupListing>> Source::ListEveryGroup() {
+  std::vector<client::GroupListing> groups;
+  const absl::StatusOr<bool> is_checked = ListAndCheckGroups(client_, groups);
+  if (!is_checked.ok()) return ErrorAbout("cannot list all groups", is_checked.status());
+  if (!*is_checked) {
+    may_miss_groups_ = true;
+    meter_.Warn(
+        "cannot check that all groups are listed: that needs Describe on __consumer_offsets");
+  }
+  return groups;
+}
+
+absl::Status Source::ReadAvailableGroupOffsets(std::vector<Topic>& topics) {
+  const auto skip_if_unavailable = [this](const char* what,
+                                          const absl::Status& status) -> absl::Status {
+    if (!kafka::IsRetriable(client::CodeOf(status))) return status;
+    meter_.Warn(fmt::format("skipping the offsets of {}: {}", what, std::string(status.message())));
+    return absl::OkStatus();
+  };
+  auto groups = ListEveryGroup();
+  if (!groups.ok()) {
+    const absl::Status cause = groups.status();
+    groups = client::ListGroups(client_);
+    RETURN_IF_ERROR(
+        skip_if_unavailable(groups.ok() ? "groups without a coordinator" : "all groups", cause));
+    if (!groups.ok()) return absl::OkStatus();
+  }
+  for (const client::GroupListing& group : *groups) {
+    RETURN_IF_ERROR(skip_if_unavailable("one group", ReadOffsetsOfGroup(client_, group, topics)));
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::vector<Topic>> Source::ListTopics() {
   RETURN_IF_ERROR(ConfirmMetadata());
   return ListMatchingTopics(client_, matches_);
@@ -179,7 +244,9 @@ absl::StatusOr<std::vector<Topic>> Source::DescribeWithGroups(const std::vector<
   std::vector<Topic> with_groups;
   const auto read = [&]() -> absl::Status {
     ASSIGN_OR_RETURN(with_groups, ListTopics());
-    return ReadGroupOffsets(client_, earlier, with_groups);
+    if (freshness_ == Freshness::kMayBeStale) return ReadAvailableGroupOffsets(with_groups);
+    ASSIGN_OR_RETURN(const auto groups, ListEveryGroup());
+    return ReadGroupOffsets(client_, groups, earlier, with_groups);
   };
   RETURN_IF_ERROR(ReadFromCoordinators(read));
   // The offsets may depend on output in a topic or partition that was created in the meantime.
@@ -198,14 +265,21 @@ absl::StatusOr<std::vector<Topic>> Source::DescribeWithGroups(const std::vector<
 absl::Status Source::ReadLogOffsets(client::Isolation isolation, std::vector<Topic>& topics) {
   Positions starts;
   Positions ends;
+  auto* const skipped = freshness_ == Freshness::kMayBeStale ? &skipped_ : nullptr;
   const auto read = [&]() -> absl::Status {
-    ASSIGN_OR_RETURN(starts, ListPositions(client_, topics, client::kEarliest));
-    ASSIGN_OR_RETURN(ends, ListPositions(client_, topics, client::kLatest, isolation));
+    ASSIGN_OR_RETURN(starts, ListPositions(client_, topics, client::kEarliest,
+                                           client::Isolation::kReadUncommitted, skipped));
+    ASSIGN_OR_RETURN(ends, ListPositions(client_, topics, client::kLatest, isolation, skipped));
     return absl::OkStatus();
   };
   RETURN_IF_ERROR(ReadFromLeaders(topics, read));
   for (size_t topic = 0; topic < topics.size(); ++topic) {
     for (size_t i = 0; i < topics[topic].partitions.size(); ++i) {
+      const client::TopicPartition each{topics[topic].name, static_cast<int32_t>(i)};
+      if (skipped_.contains(each)) {
+        meter_.Warn(fmt::format("skipping partition {}, which is offline", each.ToString()));
+        continue;
+      }
       Partition& partition = topics[topic].partitions[i];
       partition.start_offset = starts[topic][i].offset;
       partition.end.offset = std::max(ends[topic][i].offset, partition.start_offset);
@@ -216,7 +290,7 @@ absl::Status Source::ReadLogOffsets(client::Isolation isolation, std::vector<Top
 
 absl::Status Source::ReadFromLeaders(const std::vector<Topic>& topics,
                                      client::RepeatableRead read) {
-  if (freshness_ == Freshness::kMayBeStale) return read();
+  if (freshness_ == Freshness::kMayBeStale) return ReadWithShortTimeout(client_, read);
   std::set<client::TopicPartition> partitions;
   for (const Topic& topic : topics) {
     for (int32_t i = 0; i < std::ssize(topic.partitions); ++i) partitions.insert({topic.name, i});
@@ -225,7 +299,7 @@ absl::Status Source::ReadFromLeaders(const std::vector<Topic>& topics,
 }
 
 absl::Status Source::ReadFromCoordinators(client::RepeatableRead read) {
-  return freshness_ == Freshness::kMayBeStale ? read()
+  return freshness_ == Freshness::kMayBeStale ? ReadWithShortTimeout(client_, read)
                                               : client::ReadFromCoordinators(client_, read);
 }
 
@@ -233,7 +307,8 @@ absl::StatusOr<std::vector<std::string>> Source::FindActiveGroups(
     const std::vector<Topic>& topics) {
   std::vector<std::string> active;
   const auto read = [&]() -> absl::Status {
-    ASSIGN_OR_RETURN(active, ListActiveGroups(client_, topics));
+    ASSIGN_OR_RETURN(const auto groups, ListEveryGroup());
+    ASSIGN_OR_RETURN(active, ListActiveGroups(client_, groups, topics));
     return absl::OkStatus();
   };
   RETURN_IF_ERROR(ReadFromCoordinators(read));

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "cli/backup/topic.h"
 #include "cli/client/client.h"
 #include "cli/client/current_reads.h"
+#include "cli/client/groups.h"
 #include "cli/client/offsets.h"
 
 namespace garam::backup {
@@ -28,6 +30,10 @@ class Source {
       : client_(client), matches_(std::move(matches)), meter_(meter), freshness_(freshness) {}
 
   client::Client& client() { return client_; }
+  // Whether the user has lacked the rights to check that a list of groups is complete.
+  bool may_miss_groups() const { return may_miss_groups_; }
+  // The offline partitions that ReadLogOffsets leaves unchanged. Empty with kCurrent.
+  const std::set<client::TopicPartition>& skipped() const { return skipped_; }
 
   // The matching topics, sorted by name, without configurations and offsets. Internal topics are
   // left out.
@@ -51,6 +57,8 @@ class Source {
 
  private:
   absl::Status ConfirmMetadata();
+  absl::StatusOr<std::vector<client::GroupListing>> ListEveryGroup();
+  absl::Status ReadAvailableGroupOffsets(std::vector<Topic>& topics);
   absl::Status ReadFromCoordinators(client::RepeatableRead read);
 
   client::Client& client_;
@@ -58,6 +66,8 @@ class Source {
   Meter& meter_;
   const Freshness freshness_;
   bool may_describe_cluster_ = true;
+  bool may_miss_groups_ = false;
+  std::set<client::TopicPartition> skipped_;
 };
 
 }  // namespace garam::backup

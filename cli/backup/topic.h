@@ -60,6 +60,8 @@ struct Topic {
   // The share groups that read the topic, with their own configurations. They include groups that
   // have no start offset yet.
   std::map<std::string, Configs> share_groups{};
+  int64_t started_ms = 0;  // The start of its first backup, until one finishes; 0 if unknown.
+  bool is_stale = false;  // A run with --allow-stale has saved it, and no other has finished since.
 
   friend bool operator==(const Topic&, const Topic&) = default;
 };

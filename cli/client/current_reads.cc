@@ -12,9 +12,12 @@
 #include "common/status.h"
 #include "proto/kafka/describe_quorum.h"
 #include "proto/kafka/describe_read_only_partitions.h"
+#include "proto/kafka/find_coordinator.h"
 
 namespace garam::client {
 namespace {
+
+constexpr int kAttemptsMax = 10;
 
 struct WatchedPartitions {
   std::vector<std::string> topics;
@@ -77,7 +80,6 @@ absl::Status CheckNoneReadOnly(Client& client, const Leaderships& leaders,
 
 // A partition that was read-only only between the two checks has had an election since.
 absl::Status ReadWhileLed(Client& client, const WatchedPartitions& watched, RepeatableRead read) {
-  constexpr int kAttemptsMax = 10;
   ASSIGN_OR_RETURN(Leaderships before, ReadLeaderships(client, watched));
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
     RETURN_IF_ERROR(CheckNoneReadOnly(client, before, watched));
@@ -88,6 +90,43 @@ absl::Status ReadWhileLed(Client& client, const WatchedPartitions& watched, Repe
     before = std::move(after);
   }
   return KafkaError(kafka::ErrorCode::kLeaderNotAvailable, "the partitions' leaders keep changing");
+}
+
+// The coordinators of `count` group ids. The ids end in a number in base 31, so their hashes are
+// consecutive, and they cover an offsets topic of up to `count` partitions.
+absl::StatusOr<std::map<std::string, int32_t>> ProbeCoordinators(Client& client,
+                                                                 const std::string& prefix,
+                                                                 size_t count) {
+  constexpr size_t kBase = 31;
+  const auto digit = [](size_t number) { return static_cast<char>('A' + number % kBase); };
+  std::vector<std::string> ids;
+  ids.reserve(count);
+  for (size_t i = 0; i < count; ++i) {
+    ids.push_back(
+        fmt::format("{}{}{}{}", prefix, digit(i / kBase / kBase), digit(i / kBase), digit(i)));
+  }
+  kafka::FindCoordinatorRequest request;
+  request.coordinator_keys.assign(ids.begin(), ids.end());
+  const auto check = [count](const kafka::FindCoordinatorResponse& each) {
+    return FirstError(each.coordinators, count);
+  };
+  ASSIGN_OR_RETURN(const auto response,
+                   client.Send<kafka::FindCoordinatorResponse>(Target::Any(), request, check));
+  std::map<std::string, int32_t> nodes;
+  for (const auto& each : response.coordinators) nodes.emplace(each.key, each.node_id);
+  return nodes;
+}
+
+// Brokers hash the UTF-16 form of an id, which equals its bytes only for ASCII.
+std::optional<int32_t> OffsetsPartitionOf(const std::string& group, size_t partitions) {
+  if (partitions == 0) return std::nullopt;
+  uint32_t hash = 0;
+  for (const char letter : group) {
+    const auto unit = static_cast<unsigned char>(letter);
+    if (unit >= 0x80) return std::nullopt;
+    hash = 31 * hash + unit;
+  }
+  return static_cast<int32_t>((hash & 0x7fffffffU) % partitions);
 }
 
 // `committed` keeps the high watermark of the first response, so later changes do not prolong the
@@ -127,6 +166,27 @@ absl::Status ReadFromLeaders(Client& client, const std::set<TopicPartition>& par
 absl::Status ReadFromCoordinators(Client& client, RepeatableRead read) {
   const auto includes = [](const TopicPartition& each) { return each.topic == kGroupOffsetsTopic; };
   return ReadWhileLed(client, {{kGroupOffsetsTopic}, includes}, read);
+}
+
+absl::Status ReadFromCoordinator(Client& client, const std::string& group, RepeatableRead read) {
+  const std::vector<std::string> names{kGroupOffsetsTopic};
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(&names));
+  const auto partition = OffsetsPartitionOf(group, metadata.topics.front().partitions.size());
+  if (!partition) return ReadFromCoordinators(client, read);
+  return ReadFromLeaders(client, {TopicPartition{kGroupOffsetsTopic, *partition}}, read);
+}
+
+absl::Status ReadWhileCoordinated(Client& client, const std::string& prefix, RepeatableRead read) {
+  constexpr size_t kProbes = 1000;
+  // A broker logs each id that it denies, so one id goes first.
+  RETURN_IF_ERROR(ProbeCoordinators(client, prefix, 1).status());
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    ASSIGN_OR_RETURN(const auto before, ProbeCoordinators(client, prefix, kProbes));
+    RETURN_IF_ERROR(read());
+    ASSIGN_OR_RETURN(const auto after, ProbeCoordinators(client, prefix, kProbes));
+    if (after == before) return absl::OkStatus();
+  }
+  return KafkaError(kafka::ErrorCode::kCoordinatorNotAvailable, "the coordinators keep changing");
 }
 
 absl::Status AwaitCurrentMetadata(Client& client) {

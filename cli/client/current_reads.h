@@ -7,6 +7,7 @@
 #pragma once
 
 #include <set>
+#include <string>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -25,6 +26,13 @@ absl::Status ReadFromLeaders(Client& client, const std::set<TopicPartition>& par
 
 // The same for the coordinators of all groups.
 absl::Status ReadFromCoordinators(Client& client, RepeatableRead read);
+
+// The same for one group. It watches all coordinators if the group's partition is unknown.
+absl::Status ReadFromCoordinator(Client& client, const std::string& group, RepeatableRead read);
+
+// Calls `read` until all groups have had the same coordinators before and after a call. It needs no
+// right on __consumer_offsets, but Describe on the group ids that begin with `prefix`.
+absl::Status ReadWhileCoordinated(Client& client, const std::string& prefix, RepeatableRead read);
 
 // Waits until Target::Controller() has all metadata that a Garam cluster has committed. Fails if
 // there is no controller. It needs Describe on the cluster, and does nothing for Apache Kafka.

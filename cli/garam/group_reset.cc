@@ -141,7 +141,9 @@ absl::StatusOr<int> ResetGroup(Session& session) {
   RETURN_IF_ERROR(CheckInactive(found.description));
   const client::CommittedOffsets& committed = found.committed;
   ASSIGN_OR_RETURN(const auto partitions, PartitionsToReset(*client, group, topics, committed));
-  ASSIGN_OR_RETURN(const auto plan, PlanReset(*client, reset, partitions, committed));
+  const bool is_dry = session.options().Has("dry-run");
+  ASSIGN_OR_RETURN(const auto plan,
+                   PlanReset(*client, {group, is_dry}, reset, partitions, committed));
   std::map<TopicPartition, int64_t> offsets;
   std::set<std::string_view> notes;
   Table table({"topic", "partition", "from", "to"});
@@ -154,7 +156,6 @@ absl::StatusOr<int> ResetGroup(Session& session) {
     notes.insert(Explain(planned->note));
     table.Add({partition.topic, partition.partition, OrNull(now.committed), planned->offset});
   }
-  const bool is_dry = session.options().Has("dry-run");
   if (!is_dry) RETURN_IF_ERROR(ApplyReset(*client, found.description, offsets));
   session.Print(table);
   for (const std::string_view note : notes) session.invocation().err << note;

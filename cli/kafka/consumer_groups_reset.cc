@@ -98,7 +98,8 @@ absl::Status CheckPartitionsExist(const OffsetResets& resets,
 }
 
 // Computes the group's new offsets.
-absl::StatusOr<Offsets> PlanResets(client::Client& client, const OffsetResets& resets,
+absl::StatusOr<Offsets> PlanResets(client::Client& client, const ResetPurpose& purpose,
+                                   const OffsetResets& resets,
                                    const client::CommittedOffsets& committed,
                                    Invocation& invocation) {
   std::set<std::string> topics;
@@ -106,7 +107,7 @@ absl::StatusOr<Offsets> PlanResets(client::Client& client, const OffsetResets& r
   const auto existing = ReadPartitions(client, std::vector(topics.begin(), topics.end()));
   if (!existing.ok()) return AsExecutionException(existing.status());
   RETURN_IF_ERROR(CheckPartitionsExist(resets, *existing));
-  const auto known = ReadCurrentOffsets(client, resets, committed);
+  const auto known = ReadOffsetsForReset(client, purpose, resets, committed);
   if (!known.ok()) return AsExecutionException(known.status());
   Offsets offsets;
   for (const auto& [partition, reset] : resets) {
@@ -160,8 +161,10 @@ class Resetter {
     const auto committed = client::FetchOffsetsOf(client_, inactive);
     if (!committed.ok()) return AsExecutionException(committed.status());
     ASSIGN_OR_RETURN(const OffsetResets resets, RequestedResets(group, *committed));
-    ASSIGN_OR_RETURN(Offsets offsets, PlanResets(client_, resets, *committed, invocation_));
-    if (!options_.Has("execute")) return offsets;
+    const ResetPurpose purpose{group, !options_.Has("execute")};
+    ASSIGN_OR_RETURN(Offsets offsets,
+                     PlanResets(client_, purpose, resets, *committed, invocation_));
+    if (purpose.is_dry_run) return offsets;
     RETURN_IF_ERROR(
         ExplainFailedReset(ApplyReset(client_, inactive, offsets), steps_.is_share, offsets));
     if (description.ok() && steps_.after_reset) RETURN_IF_ERROR(steps_.after_reset(group));

@@ -193,7 +193,8 @@ class ApplicationReset {
          << ")\n";
     ASSIGN_OR_RETURN(const OffsetResets resets, InputResets(partitions));
     ASSIGN_OR_RETURN(const auto committed, client::FetchOffsets(client_, group_));
-    ASSIGN_OR_RETURN(const auto known, ReadCurrentOffsets(client_, resets, committed));
+    ASSIGN_OR_RETURN(const auto known,
+                     ReadOffsetsForReset(client_, {group_, is_dry_run_}, resets, committed));
     for (const auto& [each, reset] : resets) offsets[each] = PlanInput(each, reset, known.at(each));
     for (const auto& [each, offset] : offsets) {
       out_ << fmt::format("Topic: {} Partition: {} Offset: {}\n", each.topic, each.partition,
@@ -225,7 +226,8 @@ class ApplicationReset {
       out_ << "Following intermediate topics offsets will be reset to end (for consumer group "
            << group_ << ")\n";
     }
-    ASSIGN_OR_RETURN(const auto ends, ReadCurrentOffsets(client_, to_end, {}));
+    ASSIGN_OR_RETURN(const auto ends,
+                     ReadOffsetsForReset(client_, {group_, is_dry_run_}, to_end, {}));
     for (const auto& [each, known] : ends) {
       offsets[each] = known.end;
       out_ << "Topic: " << each.topic << "\n";

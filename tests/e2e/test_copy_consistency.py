@@ -1,5 +1,6 @@
 """Backups and migrations of a source that is read-only, has open transactions, compacts or is truncated."""
 import contextlib
+import re
 import select
 import shutil
 import signal
@@ -14,7 +15,7 @@ import kafka_wire as wire
 from cluster import Cluster, eventually
 from copies import SECONDS, garam
 from test_backup import manifest_of
-from test_read_only import await_replicated, lose_majority
+from test_read_only import await_replicated
 
 SETTINGS = {**copies.SETTINGS, "log.retention.check.interval.ms": 100}
 DAY_MS = 86_400_000
@@ -59,6 +60,11 @@ def cut_over(source, destination, *words, code=0):
                  code=code)
 
 
+def short_timeout(folder):
+    (folder / "short").write_text("default.api.timeout.ms=2000\nrequest.timeout.ms=2000\n")
+    return "--command-config", folder / "short"
+
+
 def begin(cluster, name, topic, **record):
     """Returns a producer whose open transaction has one record."""
     producer = copies.producer_of(cluster, transactional_id=name)
@@ -76,18 +82,24 @@ def test_a_read_only_source_changes_no_backup_and_completes_no_migration(make_cl
     copies.commit(source, "billing", "t", 3)
     garam(source, "backup", tmp_path / "good")
     good = manifest_of(tmp_path / "good")
-    with running(destination, "migrate", "--from", source.bootstrap(), "--cut-over", "--quiet-period", 2) as midway:
+    short = short_timeout(tmp_path)
+    with running(destination, "migrate", "--from", source.bootstrap(), "--from-config", short[1], "--cut-over",
+                 "--quiet-period", 2) as midway:
         eventually(lambda: "t" in destination.metadata().topics and copies.offsets_of(destination, "t") == (0, 5))
         midway.send_signal(signal.SIGSTOP)
-        lose_majority(source)
+        await_replicated(source)
+        for node in {1, 2, 3} - {source.metadata().topics["t"].partitions[0].leader}:
+            source[node].kill()
+        eventually(lambda: "read-only" in garam(source, "topic", "describe", "t"), 30, pause=0.2)
         midway.send_signal(signal.SIGCONT)
         assert midway.wait(SECONDS) == 1
-    assert "read-only" in cut_over(source, destination, "--force", code=1)
+    refusal = re.compile("read-only|no controller")  # The latter if __consumer_offsets is offline.
+    assert refusal.search(cut_over(source, destination, "--from-config", short[1], "--force", code=1))
     assert "garam.restore.id" in copies.own_configs(destination, "t")
-    assert "read-only" in garam(source, "backup", tmp_path / "good", code=1)
+    assert refusal.search(garam(source, "backup", tmp_path / "good", *short, code=1))
     assert "new directory" in garam(source, "backup", tmp_path / "good", "--allow-stale", code=1)
     assert manifest_of(tmp_path / "good") == good
-    output = garam(source, "backup", tmp_path / "rest", "--allow-stale")
+    output = garam(source, "backup", tmp_path / "rest", "--allow-stale", *short)
     assert "may lack" in output and copies.copied_records(output) == 5
 
 
@@ -114,9 +126,7 @@ def test_a_backup_needs_a_controller(make_cluster, tmp_path):
     cluster[1].kill()
     cluster[2].start()
     eventually(lambda: cluster.metadata(node=2), 30)
-    (tmp_path / "short").write_text("default.api.timeout.ms=1000\nrequest.timeout.ms=1000\n")
-    assert "no controller" in garam(cluster, "backup", tmp_path / "backup", "--command-config", tmp_path / "short",
-                                    code=1)
+    assert "no controller" in garam(cluster, "backup", tmp_path / "backup", *short_timeout(tmp_path), code=1)
 
 
 def test_offsets_are_copied_only_with_the_output_behind_an_open_transaction(source, destination, tmp_path):

@@ -71,7 +71,8 @@ Result PreviewGroupReset(const Call& call) {
   const std::vector<client::GroupMember>& members = found.description.members;
   const client::CommittedOffsets& committed = found.committed;
   ASSIGN_OR_RETURN(const auto scope, RequestedResetScope(call, committed));
-  ASSIGN_OR_RETURN(const auto plan, cli::PlanReset(call.client, reset, scope, committed));
+  // This is not a dry run, because the page commits the offsets of its preview.
+  ASSIGN_OR_RETURN(const auto plan, cli::PlanReset(call.client, {group}, reset, scope, committed));
   json::array partitions;
   for (const auto& [partition, known, planned] : plan) {
     partitions.push_back(

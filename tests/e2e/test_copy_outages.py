@@ -1,0 +1,134 @@
+"""Backups, cut-overs and offset resets with offline or read-only partitions, or after an interruption."""
+import time
+
+from confluent_kafka import admin
+
+import copies
+import garam_tools
+from cluster import eventually
+from copies import SECONDS, SETTINGS, garam
+from test_backup import manifest_of
+from test_copy_consistency import begin, cut_over, short_timeout
+from test_read_only import await_replicated
+
+OFFSETS = "__consumer_offsets"
+GROUPS = "cab"  # By their partition of OFFSETS.
+WITH_ACLS = {**SETTINGS, "offsets.topic.replication.factor": 1, "allow.everyone.if.no.acl.found": "true",
+             "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
+
+
+def allow(cluster, user, kind, name, pattern="literal"):
+    """Also hides the resource from the other users."""
+    client = admin.AdminClient({"bootstrap.servers": cluster.bootstrap()})
+    acl = admin.AclBinding(kind, name, pattern, f"User:{user}", "*", "all", "allow")
+    client.create_acls([acl])[acl].result(SECONDS)
+
+
+def fill(cluster, replicas):
+    cluster.create_topic("t", 1, replicas)
+    copies.write(cluster, "t", 5)
+    for group in GROUPS:
+        copies.commit(cluster, group, "t", 3)
+    await_replicated(cluster)
+    return cluster.metadata().topics[OFFSETS].partitions
+
+
+def test_offline_partitions_stop_a_backup_unless_it_may_be_stale(make_cluster, tmp_path):
+    cluster = make_cluster(3, WITH_ACLS).start()
+    kept = {GROUPS[index] for index, partition in enumerate(fill(cluster, 3)) if partition.leader != 3}
+    cluster.create_topic("spread", 3, 1)
+    copies.write(cluster, "spread", 3, partitions=3)
+    allow(cluster, "admin", "topic", OFFSETS)
+    eventually(lambda: all(OFFSETS not in cluster.metadata(node=node).topics for node in (1, 2, 3)))
+    output = garam(cluster, "backup", tmp_path / "good")
+    assert "3 groups" in output and "warning" not in output
+    cluster[3].terminate()
+    eventually(lambda: all(len(cluster.metadata(node=node).brokers) == 2 for node in (1, 2)), 30)
+    backup = ("backup", tmp_path / "rest", *short_timeout(tmp_path))
+    assert "cannot list all groups" in garam(cluster, *backup, "--topic", "t", code=1)
+    output = garam(cluster, *backup, "--allow-stale")
+    assert "groups without a coordinator" in output and "skipping partition spread-" in output
+    assert copies.copied_records(output) == 7
+    assert {group["id"] for group in manifest_of(tmp_path / "rest")["topics"][1]["partitions"][0]["groups"]} == kept
+
+
+def test_a_cut_over_needs_force_if_the_user_cannot_check_the_coordinators(make_cluster, tmp_path):
+    source, destination = make_cluster(1, WITH_ACLS).start(), make_cluster(1, SETTINGS).start()
+    fill(source, 1)
+    for group in GROUPS:
+        allow(source, "ANONYMOUS", "group", group)
+    allow(source, "admin", "group", "*")
+    allow(source, "admin", "topic", OFFSETS)
+    eventually(lambda: "cannot check that all groups" in garam(source, "backup", tmp_path / "backup"))
+    assert "add --force" in cut_over(source, destination, code=1)
+    assert "t" not in destination.metadata().topics
+    assert "3 groups" in cut_over(source, destination, "--force")
+    allow(source, "ANONYMOUS", "group", "a", "prefixed")
+    eventually(lambda: "warning" not in garam(source, "backup", tmp_path / "backup"))
+
+
+def test_a_stale_backup_names_an_open_transaction_and_stays_marked(make_cluster, tmp_path):
+    cluster, directory = make_cluster(1, SETTINGS).start(), tmp_path / "backup"
+    fill(cluster, 1)
+    producer = begin(cluster, "open", "t")
+    copies.write(cluster, "t", 4)
+    assert "t-0 has an open transaction, so offsets 5 to 9" in garam(cluster, "backup", directory, "--allow-stale")
+    assert "t was saved with --allow-stale" in garam(cluster, "backup", directory, "--verify")
+    assert "t was saved with --allow-stale" in garam(cluster, "restore", directory, "--rename", "t=copy")
+    producer.commit_transaction(SECONDS)
+    assert copies.copied_records(garam(cluster, "backup", directory, "--topic", "t")) == 5
+    assert "--allow-stale" not in garam(cluster, "backup", directory, "--verify")
+
+
+def test_a_stale_backup_saves_the_records_if_a_broker_cannot_list_its_groups(make_cluster, tmp_path):
+    cluster = make_cluster(3, {**SETTINGS, "garam.read.only.enable": "false"}).start()
+    fill(cluster, 1)
+    for node in {1, 2, 3} - {cluster.metadata().topics["t"].partitions[0].leader}:
+        cluster[node].kill()
+    eventually(lambda: all(each.leader < 0 for each in cluster.metadata().topics[OFFSETS].partitions), 30)
+    output = garam(cluster, "backup", tmp_path / "backup", "--allow-stale", *short_timeout(tmp_path))
+    assert "skipping the offsets of all groups" in output and copies.copied_records(output) == 5
+
+
+def test_a_reset_ignores_other_coordinators_and_a_dry_run_accepts_read_only_partitions(make_cluster):
+    cluster = make_cluster(3, {**SETTINGS, "offsets.topic.replication.factor": 2}).start()
+    group = next(GROUPS[index] for index, partition in enumerate(fill(cluster, 3)) if 3 not in partition.replicas)
+    cluster.create_topic("pairs", 3, 2)
+    copies.commit(cluster, group, "pairs", 0)
+    cluster[3].kill()
+    eventually(lambda: "read-only" in garam(cluster, "topic", "describe", "pairs"), 30, pause=0.2)
+
+    def reset(topic, *words):
+        return garam_tools.call("kafka-consumer-groups", cluster.bootstrap(), "--group", group, "--topic", topic,
+                                "--reset-offsets", "--export", *words).out
+
+    assert "pairs,0,0" in reset("pairs", "--to-current", "--dry-run")
+    assert "may be out of date" in reset("pairs", "--to-current", "--execute")
+    assert "t,0,4" in reset("t", "--shift-by", "1", "--execute")
+
+
+def test_an_unfinished_first_backup_warns_if_tombstones_can_have_expired(make_cluster, tmp_path):
+    cluster = make_cluster(1, SETTINGS).start()
+    topics = {"short": "1", "long": "86400000"}
+    for topic, retention in topics.items():
+        cluster.create_topic(topic, 1, configs={"cleanup.policy": "compact", "segment.ms": "1000",
+                                                "min.cleanable.dirty.ratio": "0", "delete.retention.ms": retention})
+    producer, begin_ms = copies.producer_of(cluster), int(time.time() * 1000) - 600_000
+
+    def write(second):
+        for topic in topics:
+            producer.produce(topic, "value", "key", 0, timestamp=begin_ms + 1000 * second)
+        copies.flush(producer)
+
+    write(0)
+    cluster.create_topic("blocked", 1)
+    blocker = begin(cluster, "open", "blocked")
+    copies.write(cluster, "blocked", 1)
+    garam(cluster, "backup", tmp_path / "backup", "--transaction-wait", 0, code=1)
+    blocker.abort_transaction(SECONDS)
+    for second in 5, 10, 15:
+        write(second)
+    eventually(lambda: all(copies.read(cluster, topic)[0][1] > 1 for topic in topics), 60, pause=0.2)
+    output = garam(cluster, "backup", tmp_path / "backup")
+    assert "topic short was not saved within" in output and "topic long" not in output
+    assert "warning" not in garam(cluster, "backup", tmp_path / "new")
