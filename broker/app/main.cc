@@ -38,7 +38,14 @@ absl::StatusOr<LoadedConfig> LoadWithDataDirectory(ConfigSources& sources) {
   ASSIGN_OR_RETURN(LoadedConfig loaded, LoadBrokerConfig(sources));
   const auto listed = loaded.config.given.find("log.dirs");
   if (listed == loaded.config.given.end()) return loaded;
-  std::vector<std::string> directories = ConfigList(listed->second);
+  std::vector<std::string> directories;
+  for (const std::string& directory : ConfigList(listed->second)) {
+    const auto is_alias = [&directory](const std::string& earlier) {
+      std::error_code missing;
+      return std::filesystem::equivalent(earlier, directory, missing);
+    };
+    if (std::ranges::none_of(directories, is_alias)) directories.push_back(directory);
+  }
   if (directories.size() < 2) return loaded;
   storage::PosixFileSystem files;
   ASSIGN_OR_RETURN(const std::string found,

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -22,6 +22,10 @@ constexpr char kNextIdentityFile[] = "node.identity.next";
 bool HasEntry(storage::FileSystem& files, const std::string& directory, std::string_view name) {
   const absl::StatusOr<std::vector<std::string>> names = files.List(directory);
   return names.ok() && std::ranges::count(*names, name) > 0;
+}
+
+bool HasMetadataLog(storage::FileSystem& files, const std::string& directory) {
+  return HasEntry(files, directory + "/__cluster_metadata-0.0", "partition.properties");
 }
 
 absl::StatusOr<StoredIdentity> ReadIdentity(storage::FileSystem& files,
@@ -56,8 +60,8 @@ absl::Status CheckNotKafkas(storage::FileSystem& files, const std::string& path)
 absl::StatusOr<std::string> FindDataDirectory(storage::FileSystem& files,
                                               const std::vector<std::string>& directories,
                                               NodeId node) {
-  // One directory may be listed twice, or under two names.
-  std::map<Incarnation, std::string> with_data;
+  std::set<std::string> with_data;
+  std::vector<std::string> refused;  // Data that DataFolder::Open explains and refuses.
   std::vector<std::string> formatted;
   absl::Status unreadable;
   for (const std::string& directory : directories) {
@@ -68,23 +72,24 @@ absl::StatusOr<std::string> FindDataDirectory(storage::FileSystem& files,
                     absl::StrCat("log.dirs: ", directory, " may have this node's data, but ",
                                  "cannot be read: ", stored.status().message()));
       if (directory == directories.front()) return unreadable;
-    } else if (stored.ok() && stored->node != node) {
-      continue;
+    } else if (stored.ok() ? stored->node != node : HasMetadataLog(files, directory)) {
+      refused.push_back(directory);
     } else if (stored.ok() && stored->proposal) {
-      with_data.try_emplace(stored->incarnation, directory);
+      with_data.insert(directory);
     } else if (HasEntry(files, directory, kMetaProperties)) {
       formatted.push_back(directory);
     }
   }
   if (with_data.size() > 1) {
     return MakeError(Errc::kInvalidConfig,
-                     absl::StrCat("log.dirs: both ", with_data.begin()->second, " and ",
-                                  with_data.rbegin()->second, " have data of node ", node.value(),
+                     absl::StrCat("log.dirs: both ", *with_data.begin(), " and ",
+                                  *with_data.rbegin(), " have data of node ", node.value(),
                                   ": list only the one to use; releases up to 0.2.0 used the first "
                                   "in the list"));
   }
-  if (!with_data.empty()) return with_data.begin()->second;
+  if (!with_data.empty()) return *with_data.begin();
   RETURN_IF_ERROR(unreadable);
+  if (!refused.empty()) return refused.front();
   return formatted.empty() ? directories.front() : formatted.front();
 }
 
@@ -144,7 +149,7 @@ absl::Status DataFolder::LoadIdentity(NodeId node, Random& random) {
 
 absl::Status DataFolder::MakeIdentity(NodeId node, Random& random) {
   // As a blank node, it would continue this log with the entries of any cluster.
-  if (HasEntry(files_, path_ + "/__cluster_metadata-0.0", "partition.properties")) {
+  if (HasMetadataLog(files_, path_)) {
     return MakeError(
         Errc::kInvalidConfig,
         absl::StrCat("log.dirs: ", path_, " has the metadata of a cluster, but no ",

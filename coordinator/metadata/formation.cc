@@ -182,11 +182,14 @@ void Formation::OnOffer(FormationProposal proposal, OfferDone done) {
 }
 
 bool Formation::MayJoin(const FormationProposal& proposal) const {
-  return CheckProposal(proposal).ok() &&
-         (self_.cluster_id.empty() || self_.cluster_id == proposal.cluster_id);
+  const std::string& wanted =
+      self_.cluster_id.empty() ? rules_.preferred_cluster_id : self_.cluster_id;
+  return CheckProposal(proposal).ok() && (wanted.empty() || wanted == proposal.cluster_id);
 }
 
 void Formation::OnAnnounced(const FormationProposal& proposal) {
+  // The cluster of the listed nodes comes first: the sender may be left over from an earlier one.
+  if (heard_.size() < listed_.size() - listed_.count(self_.node)) return;
   if (phase_ == Phase::kAsking && MayJoin(proposal)) Take(proposal);
 }
 

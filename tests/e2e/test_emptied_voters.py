@@ -1,5 +1,6 @@
 """Voters return with empty data directories, while other brokers still have the cluster's data."""
 import os
+import shutil
 
 import pytest
 
@@ -133,8 +134,21 @@ def test_the_data_is_found_in_any_directory_of_log_dirs(make_cluster, tmp_path):
     assert "list only the one to use" in refusal(broker, **{"log.dirs": f"{other},{broker.data}"})
 
 
-def test_data_without_its_identity_is_refused(make_cluster):
+def test_a_copy_in_log_dirs_is_refused_but_a_link_is_not(make_cluster, tmp_path):
+    cluster = make_cluster(1).start()
+    broker, copy, link = cluster[1], tmp_path / "copy", tmp_path / "link"
+    broker.kill()
+    link.symlink_to(broker.data)
+    broker.start(**{"log.dirs": f"{link},{broker.data}"})
+    cluster.wait_ready()
+    broker.kill()
+    shutil.copytree(broker.data, copy)
+    assert "list only the one to use" in refusal(broker, **{"log.dirs": f"{copy},{broker.data}"})
+
+
+def test_data_without_its_identity_is_refused(make_cluster, tmp_path):
     broker = make_cluster(1).start()[1]
     assert broker.terminate() == 0
     (broker.data / "node.identity").unlink()
     assert "but no node.identity" in refusal(broker)
+    assert "but no node.identity" in refusal(broker, **{"log.dirs": f"{tmp_path / 'new'},{broker.data}"})

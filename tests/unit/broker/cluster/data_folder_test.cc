@@ -68,10 +68,11 @@ TEST_F(DataFolderTest, TheDirectoryWithThisNodesDataIsFoundAnywhereInTheList) {
     return FindDataDirectory(files_, {"/a", "/b", "/c", "/c", "/data"}, NodeId(1))
         .value_or("refused");
   };
-  use("/b", 2);
   EXPECT_EQ(find(), "/a");
   ASSERT_TRUE(OpenWith("cluster.id=c\n").ok());
   EXPECT_EQ(find(), "/data");
+  use("/b", 2);
+  EXPECT_EQ(find(), "/b");  // Open refuses it.
   ASSERT_TRUE(storage::ReplaceFile(files_, "/b/node.identity", "damaged").ok());
   EXPECT_EQ(find(), "refused");
   use("/c", 1);

@@ -155,11 +155,32 @@ TEST_F(FormationTest, TheOnlyVoterWaitsBrieflyForAnAnnouncement) {
 
 TEST_F(FormationTest, ANodeThatWasFormattedForAnotherClusterIgnoresAnAnnouncement) {
   nodes_[1].formatted_for = "new";
-  BootAll();
+  Boot(1);
+  Settle();
   nodes_[1].machine->OnAnnounced({"old", {{NodeId(1), Incarnation(1)}}});
+  Boot(2);
+  Boot(3);
   Settle();
   ExpectOneCluster({1, 2, 3});
   EXPECT_TRUE(nodes_[1].founder);
+}
+
+TEST_F(FormationTest, AConfiguredClusterIdRulesOutOtherAnnouncedClusters) {
+  rules_.preferred_cluster_id = "new";
+  Boot(1);
+  EXPECT_FALSE(nodes_[1].machine->MayJoin({"old", {{NodeId(1), Incarnation(1)}}}));
+  EXPECT_TRUE(nodes_[1].machine->MayJoin({"new", {{NodeId(1), Incarnation(1)}}}));
+}
+
+TEST_F(FormationTest, TheClusterOfTheListedNodesComesBeforeAnAnnouncedOne) {
+  BootAll();
+  Settle();
+  Wipe(3);
+  Boot(3);
+  nodes_[3].machine->OnAnnounced({"old", {{NodeId(1), Incarnation(1)}}});
+  Settle();
+  ASSERT_TRUE(nodes_[3].adopted.has_value());
+  EXPECT_EQ(nodes_[3].adopted, nodes_[1].adopted);
 }
 
 TEST_F(FormationTest, AllListedVotersFormOneClusterThatNamesThemAll) {
