@@ -188,7 +188,11 @@ PartitionSet::Options BrokerCore::SetOptions() {
            .report =
                [this](RaftGroupId group, const std::optional<LeaderlessReplica>& report) {
                  cluster_.ReportLeaderless(group, report);
-               }}};
+               }},
+          [this] {
+            const Replica* const metadata = cluster_.metadata_replica();
+            return metadata != nullptr && metadata->core().has_live_leader();
+          }};
 }
 
 void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {

@@ -109,7 +109,8 @@ void PartitionSet::ReconcilePartition(const TopicImage& topic, int32_t index,
   ForgetLeft(partition.group, here);
   if (here == nullptr || IsAnother(partition.group, *here)) {
     const bool inherits = here != nullptr && InheritsLog(partition, *here);
-    GiveUp(partition.group, inherits ? Leave::kRecovered : Leave::kMoved);
+    const Leave moved = options_.has_controller() ? Leave::kMoved : Leave::kStranded;
+    GiveUp(partition.group, inherits ? Leave::kRecovered : moved);
   } else if (Redirect(partition)) {
     Configure(partition.group, config);
   } else {
@@ -123,7 +124,8 @@ void PartitionSet::GiveUp(RaftGroupId group, Leave why) {
     std::lock_guard lock(mutex_);
     auto found = entries_.find(group);
     if (found == entries_.end()) return;
-    found->second.why = why;
+    // A recovery may bring a controller before the replica is closed.
+    if (found->second.why != Leave::kStranded || why != Leave::kMoved) found->second.why = why;
     if (std::exchange(found->second.leaving, true) || !found->second.open) return;
   }
   Close(group);
@@ -524,7 +526,7 @@ void PartitionSet::OnClosed(RaftGroupId group, Leave why, const absl::Status& re
     found->second.closing = false;
     // A disk that cannot be written takes no other replica either.
     if (why == Leave::kDamaged && !removed.ok()) return;
-    if (why != Leave::kDamaged && why != Leave::kRecovered) {
+    if (why == Leave::kDeleted || why == Leave::kMoved) {
       reaper_.Reap(storage::GivenUpPath(FolderOf(found->second.identity)),
                    BoundedMillis(found->second.config->file_delete_delay_ms));
     }

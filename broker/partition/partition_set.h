@@ -62,6 +62,8 @@ class PartitionSet {
     // A replica here cannot be opened, or cannot append (any thread); ok: it can again.
     std::function<void(RaftGroupId, const absl::Status&)> on_can_append;
     LeaderlessState::Options leaderless;  // Without `since`.
+    // Executor 0. Without a controller, a replica that was moved away keeps its files.
+    std::function<bool()> has_controller;
   };
 
   explicit PartitionSet(Options options);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "broker/partition/log_settings.h"
 #include "broker/partition/partition_members.h"
 #include "broker/partition/producer_keeper.h"
@@ -50,6 +51,24 @@ absl::Status StartEmpty(const storage::LogEnv& env, const ReplicaOpening& openin
     RETURN_IF_ERROR(storage::Log::SetAside(env.fs, env.kv, group, opening.folder));
   }
   return RemoveRows(env, group);
+}
+
+// Gives the log, and its damaged predecessor if any, names that no later replica uses or deletes.
+absl::Status KeepMoved(const storage::LogEnv& env, const storage::LogIdentity& identity,
+                       const std::string& folder, LogIndex since) {
+  const auto keep = [&](const std::string& from) -> absl::Status {
+    const std::string to = absl::StrCat(from, ".moved_", since.value());
+    const absl::Status renamed = env.fs.Rename(from, to);
+    if (absl::IsNotFound(renamed)) return absl::OkStatus();
+    RETURN_IF_ERROR(renamed);
+    LogWarn(
+        "{}: this replica was moved to other brokers, which may be lost. Its files are in {}: read "
+        "them with kafka-dump-log, or delete them to free the space",
+        storage::PartitionName(identity), to);
+    return absl::OkStatus();
+  };
+  RETURN_IF_ERROR(keep(folder));
+  return keep(storage::AsideFolder(folder));
 }
 
 // Prepares the files of the broker's previous replica for a new one. `previous` is its `since`.
@@ -108,9 +127,13 @@ absl::Status RemoveReplicaFiles(const storage::LogEnv& env, const storage::LogId
                                 const std::string& folder, LogIndex since, LeaveReason why) {
   if (why == LeaveReason::kRecovered) return absl::OkStatus();
   storage::HardStateStore store(env.kv);
+  const bool is_moved = why == LeaveReason::kMoved || why == LeaveReason::kStranded;
   // First: an older image, after a loss of power, must not make a voter of what is left.
-  absl::Status removed =
-      why == LeaveReason::kMoved ? store.SaveSince(identity.group, since + 1) : absl::OkStatus();
+  absl::Status removed = is_moved ? store.SaveSince(identity.group, since + 1) : absl::OkStatus();
+  // GiveUp then finds only the rows, and syncs the new names.
+  if (removed.ok() && why == LeaveReason::kStranded) {
+    removed = KeepMoved(env, identity, folder, since);
+  }
   if (removed.ok() && why == LeaveReason::kDamaged) {
     removed = SetAside(env, identity.group, folder);
   } else if (removed.ok()) {

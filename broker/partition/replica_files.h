@@ -43,6 +43,7 @@ enum class LeaveReason {
   kMoved,      // The group goes on, and this node's promises in it with it.
   kDamaged,    // The same, and another replica takes this one's place here.
   kRecovered,  // Another replica takes this one's place here, and keeps its log.
+  kStranded,   // As kMoved, but the new replicas may be lost, so the files are set aside.
 };
 
 absl::StatusOr<ReplicaFiles> OpenReplicaFiles(const storage::LogEnv& env,

@@ -99,6 +99,9 @@ std::string PlanConsequences(const RecoveryPlan& plan, bool allow_empty) {
   add(kLossAll, "No survivor",
       allow_empty ? "all records are lost. These partitions start again, empty."
                   : "these partitions stay offline. --allow-empty starts them again, empty.");
+  if (counts[kLossAll] > 0) {
+    text += "Brokers may still have some of their records in directories *.damaged or *.moved_*.\n";
+  }
   if (counts[kLossNone] < plan.partitions.size()) {
     text +=
         "Unfinished transactions may be aborted, and transactional producers may need a restart.\n";

@@ -2,6 +2,7 @@
 import pytest
 
 import garam_tools
+import kafka_tools
 import kafka_wire as wire
 import kcat
 from cluster import eventually
@@ -55,6 +56,27 @@ def test_a_lost_broker_that_the_survivor_does_not_know_is_fenced(three):
     three[4].start()
     three.wait_ready([1, 4])
     assert list(three[4].data.glob("fenced_*/t-0.*/*.log"))
+
+
+@pytest.mark.long
+def test_a_replica_that_was_moved_to_lost_brokers_keeps_its_files(three, tmp_path):
+    three.create_topic("t", 1, 3)
+    kcat.produce(three.bootstrap(), "t", b"only\n")
+    segment = stop_after_storing(three[1], "only")
+    plan = tmp_path / "plan.json"
+    plan.write_text(kafka_tools.assignment("t", [[2]]))
+    moved = garam_tools.call("kafka-reassign-partitions", address(three, 2), "--reassignment-json-file", str(plan),
+                             "--execute")
+    assert moved.code == 0, moved
+    three.add(4).start()
+    three.wait_ready([2, 3, 4])
+    eventually(lambda: list(three.metadata(["t"], node=4).topics["t"].partitions[0].replicas) == [2], WAIT, "the move")
+    assert not list(three[3].data.glob("*.moved_*"))
+    continue_with_broker_1(three)
+    eventually(lambda: not segment.exists(), WAIT, "broker 1 learns of the move")
+    recover(three, "--lost", "2,3", "--yes", "--allow-empty")
+    (kept,) = three[1].data.glob("t-0.*.moved_*/*.log")
+    assert "payload: only" in dump(kept) and str(kept.parent) in three[1].log_text()
 
 
 @pytest.mark.long
