@@ -1,10 +1,12 @@
 """Share groups on partitions that are read-only or truncated, and their stored states across restarts."""
+import signal
 import time
 
 import pytest
 
 import share_wire as share
 from cluster import eventually
+from schema_wire import call
 from share_wire import ACCEPT, NONE, WAIT
 from test_read_only import garam
 from test_recover import recover
@@ -64,6 +66,28 @@ def test_a_fetch_waits_on_a_read_only_partition(make_cluster):
         began = time.monotonic()
         assert consumer.fetch("jobs", max_wait_ms=300).ranges == []
         assert time.monotonic() - began >= 0.25
+
+
+@pytest.mark.long
+def test_a_read_only_partition_does_not_end_the_locks_of_another(make_cluster):
+    cluster = make_cluster(5, SETTINGS | {"offsets.topic.replication.factor": 5}).start()
+    with cluster[1].connect() as connection:
+        call(connection, "CreateTopics", 5, timeout_ms=WAIT * 1000, topics=[
+            {"name": name, "num_partitions": -1, "replication_factor": -1,
+             "assignments": [{"partition_index": 0, "broker_ids": nodes}]}
+            for name, nodes in (("jobs", [1]), ("stuck", [1, 4, 5]))])
+    share.produce(cluster, "jobs", 5)
+    share.produce(cluster, "stuck", 1)
+    stuck = (share.topic_id(cluster, "stuck"), 0)
+    with member(cluster) as consumer:
+        consumer.receive("jobs")
+        session = consumer.session("jobs")
+        for node in (4, 5):
+            cluster[node].signal(signal.SIGSTOP)
+        end = time.monotonic() + 15
+        while time.monotonic() < end:
+            assert session.fetch({stuck: []}, max_wait_ms=300)["error_code"] == NONE
+        accept(consumer, range(5))
 
 
 @pytest.mark.parametrize("change", ["reset", "deletion"])

@@ -94,6 +94,10 @@ SharedPartitions ShareFetchOperation::FindPartitions() {
     // Metadata names this broker as the leader, so the client would repeat a failed fetch at once.
     if ((*partition)->read_only()) {
       has_read_only_ = true;
+      // Other brokers may have a leader. The fetch still waits, and the client then looks for it.
+      if (broker.may_be_cut_off()) {
+        results_[i] = MakeError(Errc::kNotLeader, "the partition is read-only on this broker");
+      }
       continue;
     }
     if (std::ranges::binary_search(context_.added, key)) added.push_back(*partition);
@@ -175,7 +179,8 @@ void ShareFetchOperation::OnFetched(ShareService::FetchResults results) {
     results_[positions_[i]] = std::move(results[i]);
   }
   if (error_lasts && record_bytes_ == 0) request_->Throttle(kShareErrorThrottle);
-  if (has_read_only_ && record_bytes_ == 0) request_->SuggestAnotherBroker();
+  // Closing the connection would release the member's records in the writable partitions.
+  if (has_read_only_ && positions_.empty()) request_->SuggestAnotherBroker();
   FinishPart();
 }
 
