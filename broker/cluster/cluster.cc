@@ -211,7 +211,12 @@ void Cluster::OnFenced(const std::string& reason) {
 
 bool Cluster::HasAppliedMetadataLog() const {
   const Replica* const replica = metadata_.replica();
-  return replica != nullptr && image()->applied_index() >= replica->core().last_index();
+  if (replica == nullptr) return false;
+  const raft::Core& core = replica->core();
+  // The other voters may have committed entries that this one lacks.
+  if (core.configuration().IsVoter(core.self()) && core.HasQuorumWithout({core.self()}))
+    return false;
+  return image()->applied_index() >= core.last_index();
 }
 
 void Cluster::LogEmptiedVoters(const std::set<NodeId>& with_new_disk) {

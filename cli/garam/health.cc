@@ -68,7 +68,7 @@ absl::StatusOr<std::vector<std::string>> QuorumProblemsOf(const ClusterView& vie
   if (kafka::IsRetriable(client::CodeOf(response.status()))) {
     problems.emplace_back(
         "no controller responds: start a majority of the metadata voters, or if their data is "
-        "lost, run `garam cluster recover`");
+        "lost, read the brokers' logs and run `garam cluster recover`");
     return problems;
   }
   ASSIGN_OR_RETURN(const auto quorum, std::move(response));
