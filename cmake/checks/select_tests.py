@@ -40,7 +40,7 @@ END_TO_END = {
     "broker/upkeep/": "compaction disks retention",
     "cli/": "command_parity garam",
     "cli/admin/": "balance command_parity console/ garam garam_group security_commands share_group_admin",
-    "cli/backup/": "backup backup_security copy_consistency migrate share_group_admin",
+    "cli/backup/": "backup backup_security copy_consistency copy_outages migrate share_group_admin",
     "cli/browse/": "console/",
     "cli/client/": "garam wrong_port",
     "cli/client/share_": "share_consumer",
