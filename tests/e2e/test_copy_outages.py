@@ -91,19 +91,25 @@ def test_a_stale_backup_saves_the_records_if_a_broker_cannot_list_its_groups(mak
 
 
 def test_a_reset_ignores_other_coordinators_and_a_dry_run_accepts_read_only_partitions(make_cluster):
-    cluster = make_cluster(3, {**SETTINGS, "offsets.topic.replication.factor": 2}).start()
-    group = next(GROUPS[index] for index, partition in enumerate(fill(cluster, 3)) if 3 not in partition.replicas)
-    cluster.create_topic("pairs", 3, 2)
-    copies.commit(cluster, group, "pairs", 0)
-    cluster[3].kill()
-    eventually(lambda: "read-only" in garam(cluster, "topic", "describe", "pairs"), 30, pause=0.2)
+    cluster = make_cluster(5, SETTINGS).start()
+    for topic, replicas in (OFFSETS, "1:2:3,3:4:5,3:4:5"), ("t", "1:2:3"), ("stale", "3:4:5"):
+        assert garam_tools.call("kafka-topics", cluster.bootstrap(), "--create", "--topic", topic,
+                                "--replica-assignment", replicas).code == 0
+    group = GROUPS[0]
+    await_replicated(cluster)
+    copies.write(cluster, "t", 5)
+    copies.commit(cluster, group, "t", 3)
+    copies.commit(cluster, group, "stale", 0)
+    for node in 4, 5:
+        cluster[node].kill()
+    eventually(lambda: "read-only" in garam(cluster, "topic", "describe", "stale"), 30, pause=0.2)
 
     def reset(topic, *words):
         return garam_tools.call("kafka-consumer-groups", cluster.bootstrap(), "--group", group, "--topic", topic,
                                 "--reset-offsets", "--export", *words).out
 
-    assert "pairs,0,0" in reset("pairs", "--to-current", "--dry-run")
-    assert "may be out of date" in reset("pairs", "--to-current", "--execute")
+    assert "stale,0,0" in reset("stale", "--to-current", "--dry-run")
+    assert "may be out of date" in reset("stale", "--to-current", "--execute")
     assert "t,0,4" in reset("t", "--shift-by", "1", "--execute")
 
 
