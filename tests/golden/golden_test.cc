@@ -39,7 +39,7 @@ const GoldenCase& FullCaseOf(const GoldenCase& tagged) {
 
 // Kafka has no classes that could write golden bytes for these messages.
 bool IsGaramOnlyMessage(const MessageOps& ops) {
-  if (ops.name.starts_with("SharePartitionState")) return true;
+  if (ops.name.starts_with("SharePartition")) return true;
   return std::ranges::any_of(kApis, [&](const ApiInfo& api) {
     const std::string name(api.name);
     return IsGaramOnly(api.key) && (ops.name == name + "Request" || ops.name == name + "Response");

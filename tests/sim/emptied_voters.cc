@@ -18,7 +18,7 @@ void MajorityLoss::EmptyVoters() {
   lost_released_ = false;
   for (SimNode* node : AllNodes()) {
     if (node->id().value() <= env_.options.listed() - int{spares_one}) {
-      lost_[node->id()] = node->core().identity().incarnation;
+      MarkLost({node});
       node->SetHeldDown(true);
       node->LoseDisk();
       if (voters_return_early) Release(*node, outage + world.Between(Millis(0), Millis(100)));

@@ -44,7 +44,7 @@ public final class Golden {
   }
 
   private static boolean isGaramOnly(String[] head) {
-    if (head[0].equals("data")) return head[1].startsWith("SharePartitionState");
+    if (head[0].equals("data")) return head[1].startsWith("SharePartition");
     return head[0].equals("api") && Integer.parseInt(head[1]) >= FIRST_GARAM_API_KEY;
   }
 
