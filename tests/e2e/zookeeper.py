@@ -6,6 +6,9 @@ import subprocess
 from cluster import eventually
 from ports import HOST, free_ports
 
+# TLS needs the second file, which the manifest of the first omits.
+CLASS_PATH = "/usr/share/java/zookeeper.jar:/usr/share/java/netty-codec.jar"
+
 
 class ZooKeeper:
     def __init__(self, directory, authority=None):
@@ -23,7 +26,7 @@ class ZooKeeper:
     def start(self):
         command = ["setpriv", "--pdeathsig", "KILL", "java", "-Xmx128m", "-XX:TieredStopAtLevel=1",
                    "-XX:+UseSerialGC", "-Dzookeeper.admin.enableServer=false",
-                   "-cp", "/usr/share/java/zookeeper.jar", "org.apache.zookeeper.server.ZooKeeperServerMain",
+                   "-cp", CLASS_PATH, "org.apache.zookeeper.server.ZooKeeperServerMain",
                    str(self.directory / "zoo.cfg")]
         self.directory.mkdir(exist_ok=True)
         (self.directory / "zoo.cfg").write_text(
