@@ -146,8 +146,29 @@ void MajorityLoss::BeginRecoveryDuringMove() {
   const Duration step = env_.options.link_delay + env_.options.disk_latency;
   const Duration wait = world.Chance(0.5) ? Duration(0) : world.Between(step, 20 * step);
   When(follows, [this, wait, lost, &added] {
-    env_.world.After(wait, [this, lost, &added] { LoseAndRecover(lost, added); });
+    env_.world.After(wait, [this, lost, &added] {
+      if (env_.world.Chance(0.5)) return LoseAndRecover(lost, added);
+      Lose(lost);
+      RecoverAfterReports(added);
+    });
   });
+}
+
+// `garam cluster recover` shows no plan until each replica without a leader has reported its log.
+void MajorityLoss::RecoverAfterReports(const SimNode& node) {
+  waiting_ = "a replica without a leader has not reported its log";
+  const auto has_reported = [this, &node] {
+    if (lost_.contains(node.id()) || !node.running() || !node.ready()) return true;
+    const ReplicaView view = node.core().replica_view();
+    bool reported = true;
+    node.ForEachReplica([&](const Replica& replica) {
+      reported &=
+          replica.core().has_live_leader() || view.reports(replica.group()).contains(node.id());
+    });
+    return reported;
+  };
+  env_.world.After(kOutageMin,
+                   [this, has_reported] { When(has_reported, [this] { KeepRecovering(); }); });
 }
 
 void MajorityLoss::MarkLost(const Nodes& nodes) {

@@ -56,6 +56,7 @@ class MajorityLoss {
   void LoseAndRecover(const Nodes& nodes, SimNode& behind);
   void CheckHasNewestMetadata(const SimNode& planner) const;
   void Lose(const Nodes& nodes);
+  void RecoverAfterReports(const SimNode& node);
   void KeepRecovering();
   bool SurvivorsHaveFenced() const;
   bool IsRecovered() const;

@@ -124,6 +124,7 @@ absl::StatusOr<std::unique_ptr<tls::SocketStream>> StartSession(
 
 }  // namespace
 
+// If the request fails, the session expires by itself.
 ZooKeeperSession::~ZooKeeperSession() { Call(Operation::kCloseSession, "", "").IgnoreError(); }
 
 absl::StatusOr<std::unique_ptr<ZooKeeperSession>> ZooKeeperSession::Open(
