@@ -169,7 +169,8 @@ PartitionSet::Options BrokerCore::SetOptions() {
                   MonoTime deadline, size_t shard, TransactionCoordinator::MarkersDone done) {
              WriteMarkers(marker, std::move(partitions), deadline, shard, std::move(done));
            },
-           [this](size_t shard, auto done) { CatchUpMetadata(*this, shard, std::move(done)); }},
+           [this](size_t shard, auto done) { CatchUpMetadata(*this, shard, std::move(done)); },
+           [this](RaftGroupId group) { return cluster_.leaders().Get(group).term; }},
           [this](const LeaderState& state) { cluster_.Announce(state); },
           [this](RaftGroupId group) { cluster_.Forget(group); },
           [this](RaftGroupId group) {

@@ -16,7 +16,7 @@ bool MayLackRecordsAfter(Offset offset, const TermRows& terms, const raft::Core&
 }
 
 TransactionMatch MatchTransaction(const ProducerBatch& batch, const ProducerState::Open& open,
-                                  bool may_lack_marker) {
+                                  bool may_lack_marker, std::optional<Offset> no_abort_after) {
   using enum TransactionMatch;
   if (batch.step == TransactionStep::kRecords) {
     if (batch.epoch > open.epoch) return kAbortFirst;
@@ -30,7 +30,11 @@ TransactionMatch MatchTransaction(const ProducerBatch& batch, const ProducerStat
   const bool is_outdated =
       batch.decision_offset < open.decision_offset &&
       raft::LossBetween(Term(open.coordinator_epoch), Term(batch.coordinator_epoch));
-  return batch.epoch > open.epoch || may_lack_marker || is_outdated ? kAbortFirst : kContinues;
+  // Every transaction since the producer's last marker in this log was committed.
+  const bool only_commits = no_abort_after && *no_abort_after <= open.decision_offset &&
+                            open.decision_offset < batch.decision_offset;
+  const bool may_lack_abort = may_lack_marker && !only_commits;
+  return batch.epoch > open.epoch || may_lack_abort || is_outdated ? kAbortFirst : kContinues;
 }
 
 }  // namespace garam

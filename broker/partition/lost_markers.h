@@ -4,6 +4,8 @@
 // Threads: any. Pure.
 #pragma once
 
+#include <optional>
+
 #include "broker/partition/producer_state.h"
 #include "common/ids.h"
 #include "common/term_rows.h"
@@ -21,8 +23,10 @@ enum class TransactionMatch {
   kReject,      // Its records would join a transaction that can no longer commit.
 };
 
-// `may_lack_marker` is MayLackRecordsAfter the transaction's first offset.
+// `may_lack_marker` is MayLackRecordsAfter the transaction's first offset. A commit marker may
+// come with its coordinator's TransactionState::no_abort_after.
 TransactionMatch MatchTransaction(const ProducerBatch& batch, const ProducerState::Open& open,
-                                  bool may_lack_marker);
+                                  bool may_lack_marker,
+                                  std::optional<Offset> no_abort_after = std::nullopt);
 
 }  // namespace garam

@@ -53,22 +53,17 @@ absl::Status StartEmpty(const storage::LogEnv& env, const ReplicaOpening& openin
   return RemoveRows(env, group);
 }
 
-// Gives the log, and its damaged predecessor if any, names that no later replica uses or deletes.
+// Gives `from`, if it exists, a name that no later replica uses or deletes.
 absl::Status KeepMoved(const storage::LogEnv& env, const storage::LogIdentity& identity,
-                       const std::string& folder, LogIndex since) {
-  const auto keep = [&](const std::string& from) -> absl::Status {
-    const std::string to = absl::StrCat(from, ".moved_", since.value());
-    const absl::Status renamed = env.fs.Rename(from, to);
-    if (absl::IsNotFound(renamed)) return absl::OkStatus();
-    RETURN_IF_ERROR(renamed);
-    LogWarn(
-        "{}: this replica was moved to other brokers, which may be lost. Its files are in {}: read "
-        "them with kafka-dump-log, or delete them to free the space",
-        storage::PartitionName(identity), to);
-    return absl::OkStatus();
-  };
-  RETURN_IF_ERROR(keep(folder));
-  return keep(storage::AsideFolder(folder));
+                       const std::string& from, LogIndex since) {
+  if (absl::IsNotFound(env.fs.List(from).status())) return absl::OkStatus();
+  const std::string to = absl::StrCat(from, ".moved_", since.value());
+  RETURN_IF_ERROR(env.fs.Rename(from, to));
+  LogWarn(
+      "{}: this replica was moved, but {} may have the only copy of some records: read them with "
+      "kafka-dump-log, or delete the directory to free the space",
+      storage::PartitionName(identity), to);
+  return absl::OkStatus();
 }
 
 // Prepares the files of the broker's previous replica for a new one. `previous` is its `since`.
@@ -84,6 +79,8 @@ absl::Status Succeed(const storage::LogEnv& env, const ReplicaOpening& opening,
   // such. A log without a row may be the only copy, so the new replica takes it over.
   if (!previous || InheritsLog(opening.image, opening.here)) return absl::OkStatus();
   RETURN_IF_ERROR(store.SaveSince(group, *previous + 1));
+  RETURN_IF_ERROR(
+      KeepMoved(env, opening.identity, storage::AsideFolder(opening.folder), *previous));
   return RemoveLog(env, opening.identity, opening.folder);
 }
 
@@ -130,7 +127,10 @@ absl::Status RemoveReplicaFiles(const storage::LogEnv& env, const storage::LogId
   const bool is_moved = why == LeaveReason::kMoved || why == LeaveReason::kStranded;
   // First: an older image, after a loss of power, must not make a voter of what is left.
   absl::Status removed = is_moved ? store.SaveSince(identity.group, since + 1) : absl::OkStatus();
-  // GiveUp then finds only the rows, and syncs the new names.
+  // GiveUp deletes the directories that are not renamed here, and syncs the new names.
+  if (removed.ok() && is_moved) {
+    removed = KeepMoved(env, identity, storage::AsideFolder(folder), since);
+  }
   if (removed.ok() && why == LeaveReason::kStranded) {
     removed = KeepMoved(env, identity, folder, since);
   }

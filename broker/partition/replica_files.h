@@ -50,7 +50,7 @@ absl::StatusOr<ReplicaFiles> OpenReplicaFiles(const storage::LogEnv& env,
                                               const ReplicaOpening& opening,
                                               storage::LogObserver& observer);
 
-// Of a closed replica. The folder is only renamed, for a FileReaper to delete. Logs a failure.
+// The replica must be closed. Renames its directory, for a FileReaper to delete. Logs a failure.
 absl::Status RemoveReplicaFiles(const storage::LogEnv& env, const storage::LogIdentity& identity,
                                 const std::string& folder, LogIndex since, LeaveReason why);
 

@@ -1,10 +1,12 @@
 #include "broker/partition/transactions.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/partition/lost_markers.h"
 #include "broker/replica/shard.h"
 #include "coordinator/metadata/features.h"
+#include "raft/limits.h"
 
 namespace garam {
 namespace {
@@ -14,11 +16,14 @@ constexpr Duration kMarkersTimeout = Millis(5000);
 
 constexpr Duration kTransactionAppendTimeout = Millis(5000);
 
-LogIndex LastRecoveryOf(const MetadataImage& image, const TopicPartition& name) {
+// The metadata shows a recovery before its leader is known.
+Term LastLeaderEpochOf(const Transactions::Services& services, const TopicPartition& name) {
   const auto& [topic_name, index] = name;
-  const std::shared_ptr<const TopicImage> topic = image.FindTopic(topic_name);
+  const std::shared_ptr<const TopicImage> topic = services.image()->FindTopic(topic_name);
   const PartitionImage* const partition = topic == nullptr ? nullptr : topic->Find(index);
-  return partition != nullptr && partition->recovery ? partition->recovery->index : LogIndex(0);
+  if (partition == nullptr) return Term(0);
+  return std::max(services.leader_term(partition->group),
+                  partition->recovery ? partition->recovery->term : Term(0));
 }
 
 }  // namespace
@@ -75,10 +80,10 @@ TransactionCoordinator::Env Transactions::EnvOf(const CoordinatorHost::Parts& pa
           [&replica = parts.context.replica](Offset offset) {
             return MayLackRecordsAfter(offset, replica.log().terms(), replica.core());
           },
-      .metadata_index = [image = services.image] { return image()->applied_index(); },
-      .last_recovery_of =
-          [image = services.image](const TopicPartition& partition) {
-            return LastRecoveryOf(*image(), partition);
+      .leader_epoch_of = std::bind_front(LastLeaderEpochOf, services),
+      .may_have_lost_since =
+          [services](const TopicPartition& partition, Term epoch) {
+            return raft::LossBetween(epoch, LastLeaderEpochOf(services, partition));
           }};
 }
 

@@ -33,6 +33,8 @@ class Transactions {
         write_markers;
     // See CatchUpMetadata.
     std::function<void(size_t shard, CoordinatorHost::StatusDone done)> catch_up;
+    // Returns the term of the group's last known leader, or 0.
+    std::function<Term(RaftGroupId)> leader_term;
   };
 
   Transactions(const CoordinatorHost::Parts& parts, const TransactionSettings& settings,

@@ -108,19 +108,30 @@ class RecoveryReport {
     return reasons.empty();
   }
 
-  void AddOffset(const OffsetBeyondEnd& offset, bool is_reset) {
+  // `reset` is the result of moving a consumer group's offset.
+  void AddOffset(const OffsetBeyondEnd& offset, const absl::Status& reset) {
+    const bool is_reset = reset.ok() && !offset.is_share;
+    std::string next = is_reset ? "It continues from there."
+                                : "Stop its consumers, and run:\n  " + offset.ResetCommand();
+    boost::json::value error;
+    if (!reset.ok()) {
+      const std::string reason = client::CodeOf(reset) == kafka::ErrorCode::kUnknownMemberId
+                                     ? "the group has members"
+                                     : std::string(reset.message());
+      error = reason;
+      next = fmt::format("The reset failed: {}\n{}", session_.terminal().Escape(reason), next);
+    }
     Say(fmt::format("Group {} had offset {} in {}, whose log was truncated to {}. {}\n",
                     session_.terminal().Escape(offset.group), offset.committed,
-                    offset.partition.ToString(), offset.end,
-                    is_reset ? std::string("It continues from there.")
-                             : "Stop its consumers, and run:\n  " + offset.ResetCommand()));
+                    offset.partition.ToString(), offset.end, next));
     Add("offsets_beyond_end", {{"group", offset.group},
                                {"topic", offset.partition.topic},
                                {"partition", offset.partition.partition},
                                {"committed_offset", offset.committed},
                                {"end_offset", offset.end},
                                {"command", offset.ResetCommand()},
-                               {"reset", is_reset}});
+                               {"reset", is_reset},
+                               {"error", error}});
   }
 
   void AddTransaction(const OpenTransaction& open, bool committed) {
@@ -160,9 +171,10 @@ bool ResetAfterRecovery(client::Client& client, const std::vector<OffsetBeyondEn
   if (offsets.empty()) report.Say("No committed offset is beyond the end of its partition.\n");
   bool is_complete = true;
   for (const OffsetBeyondEnd& offset : offsets) {
-    const bool is_reset = !offset.is_share && ResetOffsetToEnd(client, offset).ok();
-    report.AddOffset(offset, is_reset);
-    is_complete = is_complete && (is_reset || offset.is_share);
+    const absl::Status reset =
+        offset.is_share ? absl::OkStatus() : ResetOffsetToEnd(client, offset);
+    report.AddOffset(offset, reset);
+    is_complete = is_complete && reset.ok();
   }
   return is_complete;
 }
@@ -190,10 +202,12 @@ absl::StatusOr<bool> RepairAfterRecovery(Session& session, client::Client& clien
       [&](const OpenTransaction& open, bool committed) { report.AddTransaction(open, committed); });
   if (ended.ok()) report.Say("No transaction is left hanging.\n");
   // A marker can commit offsets, so they are checked second.
+  const absl::Status stable = AwaitPendingOffsets(client, leader_epochs);
   ASSIGN_OR_RETURN(const std::vector<OffsetBeyondEnd> offsets,
                    FindOffsetsBeyondEnd(client, leader_epochs, ends));
   const bool are_reset = ResetAfterRecovery(client, offsets, report);
   RETURN_IF_ERROR(ended);
+  RETURN_IF_ERROR(stable);
   return are_reset;
 }
 

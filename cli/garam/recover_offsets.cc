@@ -10,10 +10,14 @@
 #include "cli/client/groups.h"
 #include "cli/client/offsets.h"
 #include "common/status.h"
+#include "proto/kafka/offset_fetch.h"
 #include "proto/kafka/offset_for_leader_epoch.h"
 
 namespace garam::cli {
 namespace {
+
+// Recoveries and unclean elections raise the leader epoch by more than this (raft/limits.h).
+constexpr int32_t kOrdinaryEpochStepMax = 999;
 
 // The result is printable ASCII, and bash and zsh read it as the bytes of `word`.
 std::string QuotedForShell(const std::string& word) {
@@ -50,7 +54,47 @@ absl::StatusOr<int64_t> EndOfLeaderEpoch(client::Client& client,
   return -1;
 }
 
+absl::Status AwaitStableOffsets(client::Client& client, const std::string& group,
+                                const std::set<client::TopicPartition>& partitions) {
+  using Response = kafka::OffsetFetchResponse;
+  kafka::OffsetFetchRequest request;
+  request.require_stable = true;
+  request.groups.emplace_back().group_id = group;
+  request.groups.back().topics.reset();
+  const auto check = [&](const Response& reply) -> absl::Status {
+    RETURN_IF_ERROR(client::FirstError(reply.groups));
+    for (const auto& topic : reply.groups.front().topics) {
+      for (const auto& each : topic.partitions) {
+        const client::TopicPartition partition{topic.name, each.partition_index};
+        if (each.error_code != kafka::ErrorCode::kUnstableOffsetCommit ||
+            !partitions.contains(partition))
+          continue;
+        return client::KafkaError(
+            each.error_code,
+            fmt::format("the offset of group {} in {} cannot be checked until its transaction ends",
+                        QuotedForShell(group), partition.ToString()));
+      }
+    }
+    return absl::OkStatus();
+  };
+  return client.Send<Response>(client::Target::Group(group), request, check).status();
+}
+
 }  // namespace
+
+absl::Status AwaitPendingOffsets(client::Client& client,
+                                 const std::map<client::TopicPartition, int32_t>& leader_epochs) {
+  std::set<client::TopicPartition> recovered;
+  for (const auto& [partition, epoch] : leader_epochs) {
+    if (epoch > kOrdinaryEpochStepMax) recovered.insert(partition);
+  }
+  if (recovered.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const std::vector<client::GroupListing> groups, client::ListAllGroups(client));
+  for (const client::GroupListing& group : groups) {
+    if (group.type != "Share") RETURN_IF_ERROR(AwaitStableOffsets(client, group.id, recovered));
+  }
+  return absl::OkStatus();
+}
 
 std::string OffsetBeyondEnd::ResetCommand() const {
   const bool looks_like_option = group.starts_with('-') || partition.topic.starts_with('-');
@@ -93,10 +137,13 @@ absl::StatusOr<std::vector<OffsetBeyondEnd>> FindOffsetsBeyondEnd(
     } else {
       ASSIGN_OR_RETURN(each.end, ends.at(each.partition));
     }
-    // The epoch still shows a truncation after the log has grown past the offset.
+    // The epoch still shows a truncation after the log has grown past the offset. A client may
+    // commit an outdated epoch, so the ordinary elections that followed it do not count.
     if (each.leader_epoch < 0 || each.is_share) continue;
-    ASSIGN_OR_RETURN(const int64_t end,
-                     EndOfLeaderEpoch(client, each.partition, each.leader_epoch));
+    if (leader_epochs.at(each.partition) - each.leader_epoch <= kOrdinaryEpochStepMax) continue;
+    ASSIGN_OR_RETURN(
+        const int64_t end,
+        EndOfLeaderEpoch(client, each.partition, each.leader_epoch + kOrdinaryEpochStepMax));
     if (end >= 0) each.end = std::min(each.end, end);
   }
   std::erase_if(found, [](const OffsetBeyondEnd& each) { return each.committed <= each.end; });

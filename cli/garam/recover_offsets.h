@@ -19,13 +19,18 @@ struct OffsetBeyondEnd {
   client::TopicPartition partition;
   int64_t committed = 0;
   int64_t end = 0;
-  int32_t leader_epoch = -1;  // Of `committed`.
+  int32_t leader_epoch = -1;  // The epoch that was committed with the offset.
   std::string metadata{};
   bool is_share = false;
 
   // The shell command that moves the group's offset to `end`.
   std::string ResetCommand() const;
 };
+
+// Waits until no open transaction has an offset for a partition that was recovered. Such an offset
+// cannot be read yet, and may lie beyond the end.
+absl::Status AwaitPendingOffsets(client::Client& client,
+                                 const std::map<client::TopicPartition, int32_t>& leader_epochs);
 
 // `leader_epochs` has the partitions to check. `recovered_ends` has the end offsets from which some
 // of them have just restarted; producers may have extended those logs since.

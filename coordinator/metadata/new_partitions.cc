@@ -12,7 +12,7 @@
 namespace garam {
 namespace {
 
-using Replicas = std::vector<std::vector<NodeId>>;  // Of each partition.
+using Replicas = std::vector<std::vector<NodeId>>;  // One list per partition.
 
 absl::Status CheckCount(const TopicImage& topic, int32_t count) {
   const auto has = static_cast<int32_t>(topic.partitions.size());

@@ -20,7 +20,7 @@ namespace {
 
 constexpr char kMetadataTopic[] = "__cluster_metadata";
 
-using Replicas = std::vector<std::vector<NodeId>>;  // Of each partition.
+using Replicas = std::vector<std::vector<NodeId>>;  // One list per partition.
 
 class TopicPlanner {
  public:

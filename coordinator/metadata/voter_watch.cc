@@ -21,6 +21,19 @@ const BrokerImage* FindSuccessor(const MetadataImage& image, const std::set<Node
   return nullptr;
 }
 
+// A recovery that leaves no dedicated controller makes brokers the voters. Returns the one that
+// gives its vote to the next controller, preferably one that is down.
+const FormationVoter* FindInterimVoter(const MetadataImage& image, const std::set<NodeId>& live) {
+  if (image.fenced().empty() || image.controllers().empty()) return nullptr;
+  const FormationVoter* found = nullptr;
+  for (const FormationVoter& voter : image.voters()) {
+    if (image.FindBroker(voter.node) == nullptr) continue;
+    if (!live.contains(voter.node)) return &voter;
+    found = &voter;
+  }
+  return found;
+}
+
 std::string ReplaceCommand(const FormationVoter& voter, const BrokerImage& successor) {
   metadata::Command command = NewCommand();
   metadata::ReplaceVoter& replace = *command.mutable_replace_voter();
@@ -62,10 +75,12 @@ std::optional<std::string> VoterWatch::Look(const MetadataImage& image,
       longest = &voter;
     }
   }
-  if (longest == nullptr) return std::nullopt;
+  const FormationVoter* const replaced =
+      longest != nullptr ? longest : FindInterimVoter(image, live);
+  if (replaced == nullptr) return std::nullopt;
   const BrokerImage* successor = FindSuccessor(image, live);
   if (successor == nullptr) return std::nullopt;
-  return ReplaceCommand(*longest, *successor);
+  return ReplaceCommand(*replaced, *successor);
 }
 
 }  // namespace garam

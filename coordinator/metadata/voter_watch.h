@@ -1,5 +1,6 @@
 // Which brokers the controller has not seen for long. Another one votes in group 0 in the place of
-// such a voter, which learns like any other broker when it comes back.
+// such a voter, which learns like any other broker when it comes back. After a recovery, dedicated
+// controllers also take over the votes of brokers.
 //
 // Threads: one at a time. Pure: who is alive, and the time, are passed in.
 #pragma once
@@ -34,7 +35,7 @@ class VoterWatch {
 
   const Duration dead_max_;
   std::map<NodeId, MonoTime> away_since_;  // Brokers and voters that are not alive.
-  std::set<NodeId> dead_;                  // Of these.
+  std::set<NodeId> dead_;                  // Those that were away for `dead_max_`.
 };
 
 }  // namespace garam

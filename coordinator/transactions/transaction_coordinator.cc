@@ -27,6 +27,18 @@ TransactionMarker MarkerOf(const TransactionState& state, int32_t coordinator_ep
           .decision_offset = raises_epoch ? Offset(-1) : state.logged_at};
 }
 
+// `before` is the id's last applied state, or null. Compaction may have removed an abort below
+// `contiguous_from`.
+Offset NoAbortAfter(const TransactionState* before, const TransactionState& state,
+                    Offset contiguous_from) {
+  const bool follows = before != nullptr && before->logged_at >= contiguous_from;
+  const bool is_new_epoch =
+      state.previous_producer_id == -1 || (follows && before->producer != state.producer);
+  if (state.status == TransactionStatus::kEmpty && is_new_epoch) return Offset(-1);
+  return follows && state.status != TransactionStatus::kPrepareAbort ? before->no_abort_after
+                                                                     : state.logged_at;
+}
+
 // The maximum number of waiting requests per transactional id.
 constexpr size_t kTransactionWaitersMax = 1000;
 
@@ -71,11 +83,15 @@ auto TransactionCoordinator::WhileLeading(Call call) {
 absl::Status TransactionCoordinator::Apply(const KeyedRecord& record) {
   ASSIGN_OR_RETURN(const std::optional<std::string> id, ParseTransactionKey(record.key));
   if (!id) return absl::OkStatus();
+  if (record.offset != applied_end_) contiguous_from_ = record.offset;
   std::optional<TransactionState> state;
   if (record.value) {
     ASSIGN_OR_RETURN(state, ParseTransactionState(*record.value));
     state->logged_at = record.offset;
+    state->no_abort_after = NoAbortAfter(Find(*id), *state, contiguous_from_);
   }
+  applied_end_ = record.offset + 1;
+  NoteLeaderEpochs(*id, state ? &*state : nullptr);
   if (const auto before = states_.find(*id); before != states_.end()) {
     id_bytes_ -= BytesOfId(*id);
     partition_bytes_ -= BytesOf(before->second.partitions);
@@ -93,6 +109,7 @@ absl::Status TransactionCoordinator::Apply(const KeyedRecord& record) {
 
 void TransactionCoordinator::Clear() {
   states_.clear();
+  leader_epochs_.clear();
   id_bytes_ = partition_bytes_ = 0;
   Charge();
 }
@@ -112,7 +129,10 @@ void TransactionCoordinator::Charge() {
 void TransactionCoordinator::Lead() {
   if (std::exchange(leads_, true)) return;
   ++leadership_;
-  for (const auto& [id, state] : states_) OnStateCommitted(id);
+  for (const auto& [id, state] : states_) {
+    NoteLeaderEpochs(id, &state);  // A starting broker may not have known them yet.
+    OnStateCommitted(id);
+  }
 }
 
 void TransactionCoordinator::Resign() {
@@ -225,10 +245,10 @@ void TransactionCoordinator::End(const std::string& id, const ProducerIdentity& 
         TransactionPlan plan = PlanEnd(state, producer, result, client_version, context);
         const bool commits =
             plan.ok() && plan->next && plan->next->status == TransactionStatus::kPrepareCommit;
-        if (!commits || !HasRecoveredPartition(id, *state)) return plan;
+        if (!commits || !MayHaveLostRecords(id)) return plan;
         return MakeError(client_version >= kVersionWithNewEpochs ? Errc::kTransactionAbortable
                                                                  : Errc::kInvalidTxnState,
-                         "a recovered partition may have lost a part of the transaction; abort it");
+                         "a partition may have lost a part of the transaction; abort it");
       },
       std::move(done));
 }
@@ -308,15 +328,38 @@ bool TransactionCoordinator::MayBeOutdated(const TransactionState* state) const 
          env_.may_lack_records_after(state->logged_at);
 }
 
-// Whether a partition of the ongoing transaction has been recovered since the transaction began.
-bool TransactionCoordinator::HasRecoveredPartition(const std::string& id,
-                                                   const TransactionState& state) const {
-  const PendingState* const pending = FindPending(id);
-  if (pending == nullptr || !pending->timeout_at) return false;
-  if (pending->ongoing_since == env_.metadata_index()) return false;
-  return std::ranges::any_of(state.partitions, [&](const TopicPartition& partition) {
-    return env_.last_recovery_of(partition) > pending->ongoing_since;
-  });
+// `state` is about to replace the id's committed state. Known epochs of the same transaction stay.
+void TransactionCoordinator::NoteLeaderEpochs(const std::string& id,
+                                              const TransactionState* state) {
+  if (state == nullptr || state->status != TransactionStatus::kOngoing) {
+    leader_epochs_.erase(id);
+    return;
+  }
+  std::vector<Term>& epochs = leader_epochs_[id];
+  std::vector<Term> known = std::exchange(epochs, {});
+  const TransactionState& before = known.empty() ? *state : states_.at(id);
+  if (before.started_ms != state->started_ms) known.clear();
+  auto old = before.partitions.begin();
+  auto old_epoch = known.begin();
+  for (const TopicPartition& partition : state->partitions) {
+    Term epoch(0);
+    if (old_epoch != known.end() && *old == partition) {
+      epoch = *old_epoch++;
+      ++old;
+    }
+    epochs.push_back(epoch == Term(0) ? env_.leader_epoch_of(partition) : epoch);
+  }
+}
+
+// Whether a partition of the ongoing transaction may have lost records since it was added.
+bool TransactionCoordinator::MayHaveLostRecords(const std::string& id) const {
+  const auto found = leader_epochs_.find(id);
+  if (found == leader_epochs_.end()) return false;
+  auto epoch = found->second.begin();
+  for (const TopicPartition& partition : states_.at(id).partitions) {
+    if (env_.may_have_lost_since(partition, *epoch++)) return true;
+  }
+  return false;
 }
 
 TransactionPlan TransactionCoordinator::PlanOf(const Request& request,
@@ -442,7 +485,6 @@ void TransactionCoordinator::OnStateCommitted(const std::string& id) {
     // The wall clock may have jumped, so never allow more than the full timeout.
     const int64_t left_ms =
         MayBeOutdated(state) ? 0 : state->started_ms + state->timeout_ms - now.wall_ms;
-    pending.ongoing_since = env_.metadata_index();
     pending.timeout_at =
         now.mono + Millis(std::clamp<int64_t>(left_ms, 0, std::max(state->timeout_ms, 0)));
   }

@@ -73,11 +73,13 @@ class TransactionCoordinator final : public HostedCoordinator {
     MemoryBudget* id_memory = nullptr;
     // Whether a recovery or an unclean election may have lost records of this log after the offset.
     std::function<bool(Offset)> may_lack_records_after = [](Offset) { return false; };
-    // Indexes in the metadata log: of the last applied entry, and of a partition's last recovery.
-    std::function<LogIndex()> metadata_index = [] { return LogIndex(0); };
-    std::function<LogIndex(const TopicPartition&)> last_recovery_of = [](const TopicPartition&) {
-      return LogIndex(0);
+    // The last leader epoch of a partition that this broker knows of; 0 if it knows none.
+    std::function<Term(const TopicPartition&)> leader_epoch_of = [](const TopicPartition&) {
+      return Term(0);
     };
+    // Whether a partition may have lost records since it had the leader epoch.
+    std::function<bool(const TopicPartition&, Term)> may_have_lost_since =
+        [](const TopicPartition&, Term) { return false; };
   };
   // Transactions that are open, or decided but not yet complete.
   struct Unfinished {
@@ -155,7 +157,6 @@ class TransactionCoordinator final : public HostedCoordinator {
     std::vector<Request> waiting{};
     std::optional<MarkerProgress> markers{};  // Set while the committed state is ending().
     std::optional<MonoTime> timeout_at{};     // Set while the committed state is kOngoing.
-    LogIndex ongoing_since{};                 // Env::metadata_index when `timeout_at` was set.
     std::optional<MonoTime> deadline{};       // The id's entry in deadlines_.
   };
 
@@ -168,7 +169,8 @@ class TransactionCoordinator final : public HostedCoordinator {
   absl::Status CheckMemory(size_t bytes, bool leaves_reserve) const;
   void Charge();
   bool MayBeOutdated(const TransactionState* state) const;
-  bool HasRecoveredPartition(const std::string& id, const TransactionState& state) const;
+  void NoteLeaderEpochs(const std::string& id, const TransactionState* state);
+  bool MayHaveLostRecords(const std::string& id) const;
   TransactionPlan PlanOf(const Request& request, const TransactionState* state) const;
 
   void Submit(const std::string& id, Plan plan, ProducerDone done);
@@ -195,6 +197,12 @@ class TransactionCoordinator final : public HostedCoordinator {
 
   const Env env_;
   States states_;
+  // For each ongoing transaction, the leader epochs that its partitions had when they were added,
+  // in the order of TransactionState::partitions. Followers keep them too.
+  std::map<std::string, std::vector<Term>> leader_epochs_;
+  // The records in [contiguous_from_, applied_end_) were all applied: compaction had removed none.
+  Offset contiguous_from_{0};
+  Offset applied_end_{0};
   size_t id_bytes_ = 0;
   size_t partition_bytes_ = 0;
   MemoryBudget::Charge id_charge_;  // Against env_.id_memory.

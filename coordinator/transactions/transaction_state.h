@@ -44,6 +44,8 @@ struct TransactionState {
   int64_t updated_ms = 0;
   int16_t client_version = 0;  // The transaction.version that the client uses.
   Offset logged_at{-1};        // The offset of the id's last applied record.
+  // No abort of this epoch was decided after this offset. Derived from the log, like `logged_at`.
+  Offset no_abort_after{-1};
 
   bool ending() const {
     return status == TransactionStatus::kPrepareCommit ||

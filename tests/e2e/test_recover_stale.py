@@ -6,6 +6,7 @@ import kafka_tools
 import kafka_wire as wire
 import kcat
 from cluster import eventually
+from test_layouts import await_line, with_controllers
 from test_read_only import WAIT, address, await_replicated
 from test_recover import dump, recover, values_of
 from test_transactions import await_committed
@@ -27,6 +28,15 @@ def continue_with_broker_1(cluster, lost=(2, 3)):
         cluster[node].kill()
     cluster[1].start()
     eventually(lambda: cluster.metadata(node=1), WAIT)
+
+
+def assign(cluster, coordinators, replicas):
+    for topic, assignment in (("__transaction_state", coordinators), ("t", replicas)):
+        created = garam_tools.call("kafka-topics", address(cluster), "--create", "--topic", topic,
+                                   "--replica-assignment", assignment, "--config", "min.insync.replicas=1",
+                                   "--config", "unclean.leader.election.enable=true")
+        assert created.code == 0, created
+    await_replicated(cluster)
 
 
 def add_broker_4_while_1_is_down(cluster):
@@ -114,12 +124,7 @@ def test_a_recovery_does_not_commit_a_transaction_whose_abort_was_lost(make_clus
 def test_an_unclean_election_does_not_commit_a_transaction_whose_abort_was_lost(make_cluster, generation, replicas):
     """The coordinator, on broker 5, loses nothing."""
     cluster = make_cluster(5, SMALL).start()
-    for topic, assignment in (("__transaction_state", "5"), ("t", replicas)):
-        created = garam_tools.call("kafka-topics", address(cluster), "--create", "--topic", topic,
-                                   "--replica-assignment", assignment, "--config", "min.insync.replicas=1",
-                                   "--config", "unclean.leader.election.enable=true")
-        assert created.code == 0, created
-    await_replicated(cluster)
+    assign(cluster, "5", replicas)
     producer = Producer(cluster, "t", generation).began()
     stop_after_storing(cluster[1], "x")
     assert producer.end(False) == wire.NONE
@@ -132,3 +137,62 @@ def test_an_unclean_election_does_not_commit_a_transaction_whose_abort_was_lost(
         assert producer.init() == wire.NONE
     assert producer.began().end(True) == wire.NONE
     await_committed(cluster, "t", [b"elected", b"x"])
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("coordinators", ["3", "2:3"], ids=["same coordinator", "new coordinator"])
+def test_a_commit_across_an_unclean_election_is_applied_or_rejected(make_cluster, coordinators):
+    cluster = make_cluster(3, SMALL).start()
+    assign(cluster, coordinators, "2:1")
+    ongoing = [Producer(cluster, "t", each).began() for each in (NEW_EPOCHS, OLD)]
+    decided = [Producer(cluster, "t", each).began() for each in (NEW_EPOCHS, OLD) if coordinators == "3"]
+    stop_after_storing(cluster[1], "x")
+    kcat.produce(address(cluster, 2), "t", b"lost\n")
+    cluster[2].kill()
+    for producer in decided:
+        assert producer.end(True) == wire.NONE
+    continue_with_broker_1(cluster, lost=[])
+    kcat.produce(address(cluster), "t", b"elected\n")
+    for producer in ongoing:
+        assert producer.end(True) != wire.NONE
+        assert producer.end(False) == wire.NONE
+    await_committed(cluster, "t", [b"x"] * len(decided) + [b"elected"])
+
+
+@pytest.mark.long
+def test_a_transaction_continues_after_a_recovery_without_loss(make_cluster):
+    cluster = make_cluster(3, SMALL).start()
+    assign(cluster, "1", "1:3")
+    producer = Producer(cluster, "t", OLD).began()
+    cluster[3].kill()
+    eventually(lambda: 3 not in cluster.metadata(node=1).brokers, WAIT)
+    recover(cluster, "--lost", "3", "--yes")
+    eventually(lambda: list(cluster.metadata(["t"]).topics["t"].partitions[0].replicas) == [1, 2], WAIT)
+    assert producer.write() == producer.end(True) == wire.NONE
+    await_committed(cluster, "t", [b"x", b"x"])
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("count", [1, 3])
+def test_dedicated_controllers_vote_again_after_a_recovery(make_cluster, count):
+    cluster = make_cluster(1 + count, SMALL)
+    controllers = with_controllers(cluster, count, "controller.quorum.voters")
+    for node in cluster.brokers.values():
+        node.start()
+    for node in cluster.brokers.values():
+        await_line(node, "garamd ready")
+    kcat.produce(address(cluster), "t", b"before\n")
+    for node in controllers:
+        node.kill()
+        node.wipe()
+    recover(cluster, "--lost", ",".join(str(node.node) for node in controllers), "--yes")
+    for node in controllers:
+        node.start()
+
+    def has_no_vote():
+        rows = garam_tools.call("kafka-metadata-quorum", address(cluster), "describe", "--replication").out
+        return [row.split()[0] for row in rows.splitlines() if "Observer" in row] == ["1"]
+
+    eventually(has_no_vote, WAIT, pause=0.2)
+    kcat.produce(address(cluster), "new", b"after\n")
+    assert values_of(cluster, "t") == ["before"]

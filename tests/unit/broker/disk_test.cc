@@ -145,6 +145,17 @@ TEST_F(DiskTest, DamageThatNobodyReadsIsFoundAndMadeGood) {
   ExpectAllReadableOn(node);
 }
 
+TEST_F(DiskTest, AMoveKeepsTheFilesOfADamagedLog) {
+  Fill(3);
+  const NodeId node = Follower();
+  Flip(node, 1, 300'000);
+  ASSERT_TRUE(cluster().RunUntil([&] { return HasKeptAside(node); }));
+  ASSERT_TRUE(HasFullIsr());
+  ASSERT_TRUE(cluster().Move("t", {cluster().LeaderOf("t")}));
+  ASSERT_TRUE(cluster().RunUntil([&] { return !HasKeptAside(node); }));
+  EXPECT_THAT(*cluster().files(node).List("/data"), Contains(HasSubstr(".damaged.moved_")));
+}
+
 TEST_F(DiskTest, AReplicaThatWasCopiedAgainMayBeDamagedOnceMore) {
   Fill(3);
   for (int times = 0; times < 3; ++times) {

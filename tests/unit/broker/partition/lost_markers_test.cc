@@ -68,5 +68,14 @@ TEST_F(LostMarkersTest, ASharedEpochCommitsNothingAcrossALoss) {
   EXPECT_EQ(Normally(), Match::kAbortFirst);
 }
 
+TEST_F(LostMarkersTest, ACommitAppliesAcrossALossIfNoAbortFollowedTheLastMarker) {
+  batch_.step = TransactionStep::kCommit;
+  batch_.decision_offset = Offset(60);
+  EXPECT_EQ(MatchTransaction(batch_, open_, true, Offset(50)), Match::kContinues);
+  EXPECT_EQ(MatchTransaction(batch_, open_, true, Offset(51)), Match::kAbortFirst);
+  batch_.decision_offset = Offset(40);
+  EXPECT_EQ(MatchTransaction(batch_, open_, true, Offset(-1)), Match::kAbortFirst);
+}
+
 }  // namespace
 }  // namespace garam

@@ -115,6 +115,9 @@ class GaramRecoverTest : public GaramTest {
       topic.name = "orders";
       topic.partitions.emplace_back().committed_offset = committed_;
       topic.partitions.back().committed_leader_epoch = committed_epoch_;
+      if (is_pending_ && request.As<kafka::OffsetFetchRequest>().require_stable) {
+        topic.partitions.back().error_code = kafka::ErrorCode::kUnstableOffsetCommit;
+      }
       return FakeNetwork::Reply(request, response);
     }
     if (request.api == ApiKey::kOffsetCommit) {
@@ -125,7 +128,9 @@ class GaramRecoverTest : public GaramTest {
     }
     if (request.api == ApiKey::kOffsetForLeaderEpoch) {
       kafka::OffsetForLeaderEpochResponse response;
-      response.topics.emplace_back().partitions.emplace_back().end_offset = 70;
+      const auto asked = request.As<kafka::OffsetForLeaderEpochRequest>();
+      response.topics.emplace_back().partitions.emplace_back().end_offset =
+          asked.topics[0].partitions[0].leader_epoch < 9 ? 30 : 70;
       return FakeNetwork::Reply(request, response);
     }
     if (request.api != ApiKey::kListOffsets) return RespondAboutTransactions(request);
@@ -167,6 +172,7 @@ class GaramRecoverTest : public GaramTest {
 
   RecoveryPlan plan_;
   int unready_ = 0;
+  bool is_pending_ = false;
   kafka::ErrorCode commit_error_ = kafka::ErrorCode::kNone;
   int64_t reset_to_ = -1;
   int64_t committed_ = 70;
@@ -210,6 +216,9 @@ TEST_F(GaramRecoverTest, ReportsOffsetsBeyondTheRecoveredEndAlthoughTheLogHasGro
   commit_error_ = kafka::ErrorCode::kUnknownMemberId;
   EXPECT_EQ(Run("cluster recover --lost 2,3 --yes"), 1);
   EXPECT_THAT(out_.str(), HasSubstr("garam group reset --to 70 billing orders:0"));
+  commit_error_ = kafka::ErrorCode::kGroupAuthorizationFailed;
+  EXPECT_EQ(Run("cluster recover --lost 2,3 --yes"), 1);
+  EXPECT_THAT(out_.str(), HasSubstr("The reset failed: Group authorization failed"));
   committed_epoch_ = 9;
   EXPECT_EQ(Run("cluster recover --lost 2,3 --yes"), 0);
   EXPECT_THAT(out_.str(), HasSubstr("No committed offset is beyond"));
@@ -231,7 +240,18 @@ TEST_F(GaramRecoverTest, ALaterRunFindsATruncationByTheLeaderEpoch) {
   committed_ = 75;
   committed_epoch_ = 3;
   EXPECT_EQ(Run("cluster recover --yes"), 0) << err_.str();
+  EXPECT_EQ(reset_to_, -1) << "only ordinary elections followed the epoch";
+  network_.topics[0].partitions[0].leader_epoch = 100'009;
+  EXPECT_EQ(Run("cluster recover --yes"), 0) << err_.str();
   EXPECT_EQ(reset_to_, 70);
+}
+
+TEST_F(GaramRecoverTest, APendingOffsetOfARecoveredPartitionIsAFailure) {
+  is_pending_ = true;
+  EXPECT_EQ(Run("cluster recover --yes"), 0) << err_.str();
+  network_.topics[0].partitions[0].leader_epoch = 100'009;
+  EXPECT_EQ(Run("cluster recover --yes"), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("group billing in orders-0"));
 }
 
 TEST_F(GaramRecoverTest, CommitsOnlyTheTransactionOfTheLastCommitsEpoch) {

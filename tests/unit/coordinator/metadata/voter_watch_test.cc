@@ -1,6 +1,7 @@
 // A founder that stays away gives its vote in group 0 to somebody else.
 #include "coordinator/metadata/voter_watch.h"
 
+#include "coordinator/metadata/recovery.h"
 #include "tests/unit/coordinator/metadata/cluster_fixture.h"
 
 namespace garam {
@@ -87,6 +88,20 @@ TEST_F(VoterWatchTest, TheOneThatIsDeadForLongestGoesFirst) {
   live_.erase(NodeId(1));
   Pass(Millis(59'000));
   EXPECT_THAT(Voters(), ElementsAre(1, 2, 6, 4, 5));
+}
+
+TEST_F(VoterWatchTest, ADedicatedControllerTakesABrokersVoteOnlyAfterARecovery) {
+  for (int node = 1; node <= 4; ++node) Register(NewBroker(node));
+  BrokerImage controller = NewBroker(9);
+  controller.endpoints.clear();
+  controller.controller_only = true;
+  Register(controller);
+  Pass(Millis(2000));
+  EXPECT_THAT(Voters(), ElementsAre(1, 2, 3));
+  Apply(FenceCommand({{NodeId(9), Incarnation(1)}}));
+  live_.erase(NodeId(2));
+  Pass(Millis(2000));
+  EXPECT_THAT(Voters(), ElementsAre(1, 9, 3));
 }
 
 TEST_F(VoterWatchTest, ASuccessorThatIsGoneByThenChangesNothing) {

@@ -54,7 +54,7 @@ TEST_F(TransactionTest, ARecoveredCoordinatorTakesNoRequestForARetry) {
 
 TEST_F(TransactionTest, ATransactionCanOnlyAbortAfterARecoveryOfItsPartition) {
   const ProducerIdentity producer = BeginTransaction();
-  last_recovery_ = LogIndex(9);
+  last_loss_["a"] = Term(9);
   EXPECT_THAT(StatusOf(End(producer, kCommit)), FailsWith(Errc::kInvalidTxnState));
   End(producer, kAbort);
   Finish();
@@ -63,6 +63,43 @@ TEST_F(TransactionTest, ATransactionCanOnlyAbortAfterARecoveryOfItsPartition) {
   End(producer, kCommit);
   Finish();
   EXPECT_EQ(Status(), TransactionStatus::kCompleteCommit);
+}
+
+TEST_F(TransactionTest, ALossIsRememberedAcrossACoordinatorChangeAndFurtherPartitions) {
+  last_loss_["b"] = Term(1);
+  const ProducerIdentity producer = BeginTransaction(2);
+  coordinator_->Resign();
+  last_loss_["b"] = Term(9);
+  coordinator_->Lead();
+  Add(producer, {{"a", 1}}, 2);
+  Finish();
+  EXPECT_THAT(StatusOf(End(producer, kCommit, 2)), FailsWith(Errc::kTransactionAbortable));
+}
+
+TEST_F(TransactionTest, ALossBeforeAPartitionWasAddedDoesNotPreventTheCommit) {
+  const ProducerIdentity producer = BeginTransaction();
+  last_loss_["ab"] = Term(9);
+  Add(producer, {{"ab", 0}});
+  Finish();
+  End(producer, kCommit);
+  Finish();
+  EXPECT_EQ(Status(), TransactionStatus::kCompleteCommit);
+}
+
+TEST_F(TransactionTest, TheLastAbortIsNotForgottenAfterACompaction) {
+  const auto no_abort_after = [this] { return (*coordinator_->Describe("t"))->no_abort_after; };
+  const ProducerIdentity producer = BeginTransaction();
+  EXPECT_EQ(no_abort_after(), Offset(-1));
+  End(producer, kAbort);
+  Commit();
+  const Offset aborted = log_.back().offset;
+  Finish();
+  Add(producer, {{"a", 0}});
+  Finish();
+  EXPECT_EQ(no_abort_after(), aborted);
+  log_ = {log_.front(), log_.back()};
+  StartCoordinator();
+  EXPECT_GE(no_abort_after(), aborted);
 }
 
 TEST_F(TransactionTest, EachTransactionHasItsEpochSinceVersion2) {

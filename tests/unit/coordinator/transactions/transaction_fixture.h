@@ -51,8 +51,10 @@ class TransactionTest : public ::testing::Test {
         [this] { return epoch_; }, [this] { return version_; }, &memory_,
         [this](TransactionResult result, Duration took) { ended_.emplace_back(result, took); },
         &id_memory_, [this](Offset offset) { return offset < recovered_end_; },
-        [this] { return last_recovery_; },
-        [this](const TopicPartition&) { return last_recovery_; }});
+        [this](const TopicPartition& partition) { return last_loss_[partition.first]; },
+        [this](const TopicPartition& partition, Term epoch) {
+          return epoch < last_loss_[partition.first];
+        }});
     for (const KeyedRecord& record : log_) EXPECT_TRUE(coordinator_->Apply(record).ok());
     coordinator_->Lead();
   }
@@ -134,8 +136,8 @@ class TransactionTest : public ::testing::Test {
   MemoryBudget id_memory_{1 << 19};
   int16_t version_ = 2;
   int32_t epoch_ = 0;
-  Offset recovered_end_{0};    // Of the coordinator's log.
-  LogIndex last_recovery_{0};  // Of every other partition.
+  Offset recovered_end_{0};                // The end of the coordinator's log at its recovery.
+  std::map<std::string, Term> last_loss_;  // The leader epoch that followed a topic's last loss.
   int64_t next_id_ = 1000;
   std::vector<KeyedRecord> log_;
   std::deque<std::pair<std::vector<KeyedRecord>, TransactionCoordinator::StatusDone>> appends_;
