@@ -5,7 +5,7 @@ garam_library(garam_client
        client/listener_probe.cc client/login.cc client/offsets.cc client/quorum.cc client/read_only.cc
        client/security.cc client/settings.cc client/share_groups.cc client/topics.cc client/users.cc
        client/current_reads.cc
-  DEPS garam_common garam_kafka garam_sasl garam_tls fmt::fmt)
+  DEPS garam_common garam_group_partition garam_kafka garam_sasl garam_tls fmt::fmt)
 
 garam_library(garam_share_consumer
   SOURCES
@@ -22,10 +22,10 @@ add_subdirectory(dead_letters)
 garam_library(garam_backup
   SOURCES backup/backup.cc backup/backup_reader.cc backup/backup_writer.cc backup/batches.cc backup/chunk_format.cc
           backup/destination.cc backup/fetcher.cc backup/file.cc backup/meter.cc backup/migration.cc
-          backup/record_sender.cc backup/requests.cc backup/restore.cc backup/source.cc
+          backup/record_sender.cc backup/requests.cc backup/restore.cc backup/source.cc backup/live_keys.cc
   COLD backup/acl_copy.cc backup/acl_plan.cc backup/copy_check.cc backup/cut.cc backup/log_sample.cc
-       backup/manifest.cc backup/plan.cc backup/share_groups.cc
-  DEPS garam_boost_json garam_client)
+       backup/manifest.cc backup/plan.cc backup/share_groups.cc backup/deleted_keys.cc
+  DEPS garam_boost_json garam_browse garam_client absl::flat_hash_map)
 
 # The producer and consumer of the commands, built on librdkafka.
 garam_library(garam_records

@@ -12,6 +12,7 @@
 #include "cli/backup/backup_reader.h"
 #include "cli/backup/backup_writer.h"
 #include "cli/backup/cut.h"
+#include "cli/backup/deleted_keys.h"
 #include "cli/backup/fetcher.h"
 #include "cli/backup/plan.h"
 #include "cli/backup/share_groups.h"
@@ -112,47 +113,92 @@ absl::StatusOr<Merged> PlanEntries(Source& source, std::vector<Topic>& topics, M
   return MergeTopics(topics, truncated, manifest);
 }
 
-// For a topic that was compacted after the records that the backup has.
-void WarnOfMissedTombstones(const Topic& saved, int64_t now_ms, Meter& meter) {
-  // The age of a stale replica is unknown.
-  const int64_t since_ms = saved.is_stale ? 0 : std::max(saved.saved_ms, saved.started_ms);
-  const std::optional<int64_t> retention_ms = TombstoneRetentionMs(saved);
-  if (!retention_ms || now_ms - since_ms <= *retention_ms) return;
-  meter.Warn(
-      fmt::format("topic {} was not saved within its delete.retention.ms={}, so a restore may "
-                  "bring deleted keys back; to prevent that, back up to a new directory",
-                  saved.name, *retention_ms));
+// The manifest keeps the result, so that the run after an interrupted one checks the keys too.
+void NoteCompaction(Topic& entry) {
+  constexpr int64_t kLongAgoMs = 1;
+  if (entry.started_ms == 0) entry.started_ms = std::max(entry.saved_ms, kLongAgoMs);
+  if (entry.is_stale) entry.started_ms = kLongAgoMs;  // The age of a stale replica is unknown.
 }
 
-absl::Status SaveRecords(Source& source, client::Network& network, int64_t now_ms,
+absl::Status SaveRecords(Source& source, client::Network& network, const BackupOptions& options,
                          std::vector<Topic>& topics, const std::vector<size_t>& indexes,
                          BackupWriter& writer, Meter& meter) {
   Positions positions = SavedPositions(writer.manifest(), topics);
-  const Positions first = positions;
   client::Time next_commit = network.Now() + kCommitInterval;
-  return FetchChunksWithAllKeys(
-      source, topics, positions, meter, [&](Chunk& chunk) -> absl::Status {
-        const Position& reached = positions[chunk.topic][static_cast<size_t>(chunk.partition)];
-        const bool continues = first[chunk.topic][static_cast<size_t>(chunk.partition)].offset > 0;
-        chunk.topic = indexes[chunk.topic];
-        const Topic& saved = writer.manifest().topics[chunk.topic];
-        if (chunk.is_deleted && (chunk.from > 0 || saved.saved_ms > 0)) {
-          meter.WarnOfDeleted(saved.name, chunk);
-        }
-        if (chunk.is_compacted && continues) WarnOfMissedTombstones(saved, now_ms, meter);
-        RETURN_IF_ERROR(writer.Append(chunk, reached.leader_epoch));
-        const client::Time begin = network.Now();
-        if (begin < next_commit) return absl::OkStatus();
-        RETURN_IF_ERROR(writer.Commit());
-        next_commit = begin + kCommitInterval + 10 * (network.Now() - begin);
-        return absl::OkStatus();
-      });
+  const auto sink = [&](Chunk& chunk) -> absl::Status {
+    const Position& reached = positions[chunk.topic][static_cast<size_t>(chunk.partition)];
+    chunk.topic = indexes[chunk.topic];
+    Topic& saved = writer.manifest().topics[chunk.topic];
+    if (chunk.is_deleted && (chunk.from > 0 || saved.saved_ms > 0)) {
+      meter.WarnOfDeleted(saved.name, chunk);
+    }
+    if (chunk.is_compacted) NoteCompaction(saved);
+    RETURN_IF_ERROR(writer.Append(chunk, reached.leader_epoch));
+    const client::Time begin = network.Now();
+    if (begin < next_commit) return absl::OkStatus();
+    RETURN_IF_ERROR(writer.Commit());
+    next_commit = begin + kCommitInterval + 10 * (network.Now() - begin);
+    return absl::OkStatus();
+  };
+  if (options.freshness == Freshness::kMayBeStale) {
+    return FetchChunksWithAllKeys(source, topics, positions, meter, sink);
+  }
+  return FetchChunksWithAllOutput(source, network, options.transaction_wait, topics, positions,
+                                  meter, sink);
+}
+
+// The indexes in `topics` of those whose entries keep keys that the source has deleted.
+absl::StatusOr<std::set<size_t>> FindTopicsWithDeletedKeys(
+    Source& source, const std::string& directory, int64_t now_ms, const std::vector<Topic>& topics,
+    const std::vector<size_t>& indexes, const Manifest& manifest, const Meter& meter) {
+  std::set<size_t> found;
+  for (size_t t = 0; t < topics.size(); ++t) {
+    const int64_t since_ms = manifest.topics[indexes[t]].started_ms;
+    const std::optional<int64_t> retention_ms = TombstoneRetentionMs(topics[t]);
+    if (!retention_ms || since_ms == 0 || now_ms - since_ms < *retention_ms) continue;
+    const auto read_copy = [&](LiveKeys& keys) {
+      const auto is_wanted = [&](const Chunk& chunk) {
+        return chunk.topic == indexes[t] && keys.Covers(chunk.partition);
+      };
+      return ReadChunks(directory, manifest, {is_wanted},
+                        [&](const Chunk& chunk) { return keys.AddCopied(chunk); });
+    };
+    ASSIGN_OR_RETURN(const bool keeps, KeepsDeletedKeys(source, topics[t], meter, read_copy));
+    if (keeps) found.insert(t);
+  }
+  return found;
+}
+
+// Saves the topics again whose entries keep deleted keys. The run has begun at the time `begin`.
+absl::Status DropDeletedKeys(Source& source, client::Network& network, const BackupOptions& options,
+                             client::Time begin, std::vector<Topic>& topics, Merged& merged,
+                             BackupWriter& writer, Meter& meter) {
+  const auto find = [&] {
+    const auto elapsed = std::chrono::ceil<std::chrono::milliseconds>(network.Now() - begin);
+    return FindTopicsWithDeletedKeys(source, options.directory, options.now_ms + elapsed.count(),
+                                     topics, merged.indexes, writer.manifest(), meter);
+  };
+  ASSIGN_OR_RETURN(std::set<size_t> found, find());
+  if (found.empty()) return absl::OkStatus();
+  merged = MergeTopics(topics, found, writer.manifest(),
+                       "had tombstones that expired before they were saved");
+  for (const size_t t : found) BeginEntry(options, writer.manifest().topics[merged.indexes[t]]);
+  for (const std::string& warning : merged.warnings) meter.Warn(warning);
+  RETURN_IF_ERROR(SaveRecords(source, network, options, topics, merged.indexes, writer, meter));
+  ASSIGN_OR_RETURN(found, find());
+  if (found.empty()) return absl::OkStatus();
+  return client::ErrorWithHint(
+      fmt::format("the tombstones of topic {} expire faster than they are copied, so a restore "
+                  "would bring deleted keys back",
+                  topics[*found.begin()].name),
+      "Raise --rate or the topic's delete.retention.ms, and run the command again.");
 }
 
 }  // namespace
 
 absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
                              const BackupOptions& options, Meter& meter) {
+  const client::Time begin = network.Now();
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
   ASSIGN_OR_RETURN(const std::unique_ptr<BackupWriter> writer,
                    BackupWriter::Open(options.directory, cluster.cluster_id.value_or("")));
@@ -170,16 +216,19 @@ absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
   } else {
     ASSIGN_OR_RETURN(blocked, AwaitTransactions(source, network, topics, options.transaction_wait));
   }
-  ASSIGN_OR_RETURN(const Merged merged, PlanEntries(source, topics, manifest));
+  ASSIGN_OR_RETURN(Merged merged, PlanEntries(source, topics, manifest));
   for (const size_t index : merged.indexes) BeginEntry(options, manifest.topics[index]);
   for (const std::string& warning : merged.warnings) meter.Warn(warning);
   WarnOfMissingTopics(manifest, merged, options.matches, meter);
   RETURN_IF_ERROR(UpdateShareGroupConfigs(client, manifest, merged, topics, meter));
-  RETURN_IF_ERROR(
-      SaveRecords(source, network, options.now_ms, topics, merged.indexes, *writer, meter));
+  RETURN_IF_ERROR(SaveRecords(source, network, options, topics, merged.indexes, *writer, meter));
   if (blocked) {
     RETURN_IF_ERROR(writer->Commit());
     return TransactionStaysOpen(*blocked);
+  }
+  if (!may_be_stale) {
+    RETURN_IF_ERROR(
+        DropDeletedKeys(source, network, options, begin, topics, merged, *writer, meter));
   }
   // The groups' offsets are saved last, so that they never refer to records that are missing.
   for (size_t t = 0; t < topics.size(); ++t) {

@@ -142,19 +142,6 @@ absl::StatusOr<Chunk> CommittedChunk(std::string_view fetched, std::vector<Abort
   return chunk;
 }
 
-std::optional<int64_t> EndOfUndecided(std::string_view fetched,
-                                      const std::set<int64_t>& undecided) {
-  std::optional<int64_t> end;
-  for (auto batch = FirstBatchOf(fetched); batch.ok(); batch = FirstBatchOf(fetched)) {
-    if (batch->control() || !batch->transactional() || !undecided.contains(batch->producer_id())) {
-      return std::nullopt;
-    }
-    end = batch->next_offset().value();
-    fetched.remove_prefix(batch->size_bytes());
-  }
-  return end;
-}
-
 absl::StatusOr<bool> CutChunk(Chunk& chunk, int64_t from, std::optional<int64_t> until_ms) {
   if (from <= chunk.from && !until_ms) return false;
   Chunk kept{chunk.topic, chunk.partition, std::max(from, chunk.from), chunk.to};

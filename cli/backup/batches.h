@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string_view>
 #include <vector>
 
@@ -27,10 +26,6 @@ using client::AbortedStart;
 // the topic and the partition.
 absl::StatusOr<Chunk> CommittedChunk(std::string_view fetched, std::vector<AbortedStart> aborted,
                                      int64_t end, Position& position);
-
-// The offset after the whole batches of a read_uncommitted fetch, if all of them hold transactional
-// records of the `undecided` producers.
-std::optional<int64_t> EndOfUndecided(std::string_view fetched, const std::set<int64_t>& undecided);
 
 // Removes the offsets below `from`, which must be less than chunk.to. With `until_ms`, also ends
 // the chunk at its first record with a later timestamp. Returns whether it found such a record.

@@ -7,8 +7,10 @@
 #include <set>
 #include <utility>
 
+#include "cli/backup/deleted_keys.h"
 #include "cli/backup/fetcher.h"
 #include "cli/backup/log_sample.h"
+#include "cli/backup/plan.h"
 #include "cli/client/hint.h"
 
 namespace garam::backup {
@@ -93,6 +95,27 @@ absl::Status CheckCopiesMatch(client::Client& source, Destination& destination,
                    FindTruncatedTopics(source, topics, positions));
   if (!truncated.empty()) return SourceWasTruncated(topics[*truncated.begin()].name);
   return CompareLastRecords(source, destination, network, topics, positions);
+}
+
+absl::Status CheckNoDeletedKeys(Source& source, Destination& destination, const Topic& topic,
+                                const Meter& meter) {
+  if (!TombstoneRetentionMs(topic)) return absl::OkStatus();
+  std::vector<Topic> copy{topic};
+  RETURN_IF_ERROR(ReplaceTopicIds(destination.client(), copy));
+  Meter unreported = meter.Unreported();
+  const auto read_copy = [&](LiveKeys& keys) {
+    Positions positions = BeginningsOfCovered(topic, keys);
+    return FetchChunks(destination.client(), copy, positions, unreported,
+                       [&](const Chunk& chunk) { return keys.AddCopied(chunk); });
+  };
+  ASSIGN_OR_RETURN(const bool keeps, KeepsDeletedKeys(source, topic, meter, read_copy));
+  if (!keeps) return absl::OkStatus();
+  return client::ErrorWithHint(
+      fmt::format("the copy of topic {} has keys that the source has deleted, because their "
+                  "tombstones expired before they were copied",
+                  topic.name),
+      "Delete the topic from the destination cluster, and run the command again. Do not pause it "
+      "for longer than the topic's delete.retention.ms.");
 }
 
 }  // namespace garam::backup

@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "cli/backup/destination.h"
+#include "cli/backup/source.h"
 #include "cli/backup/topic.h"
 #include "cli/client/client.h"
 
@@ -18,5 +19,10 @@ namespace garam::backup {
 absl::Status CheckCopiesMatch(client::Client& source, Destination& destination,
                               client::Network& network, const std::vector<Topic>& topics,
                               Positions& positions);
+
+// Fails if the copy of a compacted topic keeps a key that the source has deleted. It reads both
+// logs.
+absl::Status CheckNoDeletedKeys(Source& source, Destination& destination, const Topic& topic,
+                                const Meter& meter);
 
 }  // namespace garam::backup

@@ -7,15 +7,17 @@
 #include <set>
 #include <utility>
 
-#include "cli/backup/batches.h"
 #include "cli/backup/fetcher.h"
 #include "cli/backup/requests.h"
+#include "cli/browse/reader.h"
 #include "cli/client/hint.h"
-#include "proto/kafka/fetch.h"
+#include "cli/client/offsets.h"
 #include "proto/kafka/list_transactions.h"
 
 namespace garam::backup {
 namespace {
+
+constexpr int kPassesMax = 10;
 
 // The offsets of a partition that an open transaction keeps from read_committed fetches.
 struct UnstableRange {
@@ -65,28 +67,20 @@ std::set<int64_t> ListUndecidedProducers(client::Client& client) {
 // current end, because a producer may have committed since `range.to` and begun again.
 bool HoldsOnlyUndecided(client::Client& client, const client::TopicPartition& partition,
                         const UnstableRange& range, const std::set<int64_t>& undecided) {
-  kafka::FetchRequest request;
-  request.topics.push_back({partition.topic, range.topic_id, {}});
-  auto& wanted = request.topics.back().partitions.emplace_back();
-  wanted.partition = partition.partition;
-  wanted.fetch_offset = range.from;
-  wanted.partition_max_bytes = 1 << 20;
-  std::optional<int64_t> end;
-  while (!end || wanted.fetch_offset < *end) {
-    const auto response = client.Send<kafka::FetchResponse>(
-        client::Target::Leader(partition.topic, partition.partition), request);
-    if (!response.ok() || response->responses.empty() ||
-        !client::FirstError(response->responses[0].partitions).ok()) {
-      return false;
-    }
-    const auto& fetched = response->responses[0].partitions[0];
-    if (!fetched.records) return false;
-    if (!end) end = std::max(fetched.high_watermark, range.to);
-    const std::optional<int64_t> next = EndOfUndecided(fetched.records->Joined().view(), undecided);
-    if (!next || *next <= wanted.fetch_offset) return false;
-    wanted.fetch_offset = *next;
-  }
-  return true;
+  const absl::StatusOr<int64_t> end =
+      client::ListOffsets(client, {partition}, client::kLatest).at(partition);
+  if (!end.ok()) return false;
+  const browse::Topic topic{
+      .name = partition.topic, .id = range.topic_id, .limits = {.bytes_max = 0}};
+  const browse::Range rest{partition.partition, range.from, std::max(*end, range.to)};
+  bool are_undecided = true;
+  const auto progress =
+      browse::ReadRange(client, topic, rest, INT64_MAX, [&](const browse::Record& record) {
+        are_undecided = record.transaction == browse::TransactionState::kOpen &&
+                        undecided.contains(record.producer_id);
+        return are_undecided;
+      });
+  return are_undecided && progress.ok() && progress->next == rest.to;
 }
 
 absl::Status CheckEndsHaveNotFallen(const Positions& before, const std::vector<Topic>& topics) {
@@ -95,6 +89,44 @@ absl::Status CheckEndsHaveNotFallen(const Positions& before, const std::vector<T
   return client::ErrorWithHint(
       fmt::format("{}: the log was truncated while it was being copied", fallen->ToString()),
       "Run the command again.");
+}
+
+absl::StatusOr<std::vector<Topic>> WithoutDeletedTopics(client::Client& client,
+                                                        std::vector<Topic> topics) {
+  std::vector<std::string> names;
+  for (const Topic& topic : topics) names.push_back(topic.name);
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(&names));
+  std::set<Uuid> ids;
+  for (const auto& topic : metadata.topics) {
+    if (topic.error_code == kafka::ErrorCode::kUnknownTopicOrPartition) continue;
+    RETURN_IF_ERROR(client::ErrorOf(topic));
+    ids.insert(topic.topic_id);
+  }
+  std::erase_if(topics, [&](const Topic& topic) { return !ids.contains(topic.id); });
+  return topics;
+}
+
+// A topic that has been deleted keeps its ends.
+absl::StatusOr<std::vector<Topic>> WithCurrentEnds(Source& source, std::vector<Topic> topics) {
+  ASSIGN_OR_RETURN(std::vector<Topic> existing, WithoutDeletedTopics(source.client(), topics));
+  const Positions before = EndsOf(existing);
+  RETURN_IF_ERROR(source.ReadLogOffsets(client::Isolation::kReadCommitted, existing));
+  RETURN_IF_ERROR(CheckEndsHaveNotFallen(before, existing));
+  auto next = existing.begin();
+  for (Topic& topic : topics) {
+    if (next != existing.end() && next->name == topic.name) topic = std::move(*next++);
+  }
+  return topics;
+}
+
+// Whether the offsets of `chunk` may have been deleted after the groups' offsets were read.
+bool IsNewlyDeleted(const Chunk& chunk, const Partition& planned) {
+  if (!chunk.is_deleted) return false;
+  return chunk.to > planned.start_offset ||
+         std::ranges::any_of(planned.groups,
+                             [&](const auto& each) { return each.second.offset < chunk.to; }) ||
+         std::ranges::any_of(planned.share_starts,
+                             [&](const auto& each) { return each.second < chunk.to; });
 }
 
 }  // namespace
@@ -136,7 +168,6 @@ absl::Status TransactionStaysOpen(const client::TopicPartition& partition) {
 
 absl::Status FetchChunksWithAllKeys(Source& source, std::vector<Topic>& topics,
                                     Positions& positions, Meter& meter, ChunkSink sink) {
-  constexpr int kPassesMax = 10;
   for (int pass = 1;; ++pass) {
     std::set<std::pair<size_t, size_t>> compacted;
     RETURN_IF_ERROR(FetchChunks(source.client(), topics, positions, meter, [&](Chunk& chunk) {
@@ -145,9 +176,7 @@ absl::Status FetchChunksWithAllKeys(Source& source, std::vector<Topic>& topics,
     }));
     if (compacted.empty()) return absl::OkStatus();
     // Compaction stays below the last stable offset, so the replacing records do too.
-    std::vector<Topic> later = topics;
-    RETURN_IF_ERROR(source.ReadLogOffsets(client::Isolation::kReadCommitted, later));
-    RETURN_IF_ERROR(CheckEndsHaveNotFallen(EndsOf(topics), later));
+    ASSIGN_OR_RETURN(std::vector<Topic> later, WithCurrentEnds(source, topics));
     const auto grown = std::ranges::find_if(compacted, [&](const auto& each) {
       const auto [t, i] = each;
       return later[t].partitions[i].end.offset > positions[t][i].offset;
@@ -160,6 +189,35 @@ absl::Status FetchChunksWithAllKeys(Source& source, std::vector<Topic>& topics,
           "Raise --rate or the topic's min.compaction.lag.ms, and run the command again.");
     }
     topics = std::move(later);
+  }
+}
+
+absl::Status FetchChunksWithAllOutput(Source& source, client::Network& network,
+                                      std::chrono::milliseconds wait, std::vector<Topic>& topics,
+                                      Positions& positions, Meter& meter, ChunkSink sink) {
+  const std::vector<Topic> planned = topics;
+  for (int pass = 1;; ++pass) {
+    const Topic* purged = nullptr;
+    RETURN_IF_ERROR(FetchChunksWithAllKeys(source, topics, positions, meter, [&](Chunk& chunk) {
+      const Topic& topic = planned[chunk.topic];
+      const Partition& partition = topic.partitions[static_cast<size_t>(chunk.partition)];
+      if (IsNewlyDeleted(chunk, partition)) purged = &topic;
+      if (chunk.is_deleted && chunk.to > partition.start_offset)
+        meter.WarnOfDeleted(topic.name, chunk);
+      return sink(chunk);
+    }));
+    if (purged == nullptr) return absl::OkStatus();
+    if (pass == kPassesMax) {
+      return client::ErrorWithHint(
+          fmt::format("the records of topic {} are deleted faster than they are copied",
+                      purged->name),
+          "Raise --rate, or leave the topic out with --topic.");
+    }
+    ASSIGN_OR_RETURN(auto existing, WithoutDeletedTopics(source.client(), topics));
+    ASSIGN_OR_RETURN(const auto blocked,
+                     AwaitTransactions(source, network, std::move(existing), wait));
+    if (blocked) return TransactionStaysOpen(*blocked);
+    ASSIGN_OR_RETURN(topics, WithCurrentEnds(source, topics));
   }
 }
 

@@ -29,4 +29,10 @@ absl::Status TransactionStaysOpen(const client::TopicPartition& partition);
 absl::Status FetchChunksWithAllKeys(Source& source, std::vector<Topic>& topics,
                                     Positions& positions, Meter& meter, ChunkSink sink);
 
+// The same, but if records are deleted before they are copied, it waits for transactions and raises
+// all ends. A job may have deleted that input after writing its output.
+absl::Status FetchChunksWithAllOutput(Source& source, client::Network& network,
+                                      std::chrono::milliseconds wait, std::vector<Topic>& topics,
+                                      Positions& positions, Meter& meter, ChunkSink sink);
+
 }  // namespace garam::backup

@@ -23,7 +23,7 @@ class LogSample {
  private:
   bool FitsInto(const LogSample& other) const;
 
-  std::map<int64_t, uint32_t> checksums_;  // Of the timestamp, key and value, by offset.
+  std::map<int64_t, uint32_t> checksums_;  // By offset. Each covers time, key and value.
   int64_t incomplete_below_ = 0;
 };
 

@@ -23,6 +23,10 @@ Meter::Meter(client::Network& network, int64_t bytes_per_s, Output output)
       output_(std::move(output)),
       due_(network.Now()) {}
 
+Meter Meter::Unreported() const {
+  return {network_, bytes_per_s_, {[](const Progress&) {}, [](const std::string&) {}}};
+}
+
 void Meter::Expect(const std::vector<Topic>& topics, const Positions& positions) {
   progress_.offsets_left = 0;
   for (size_t topic = 0; topic < topics.size(); ++topic) {

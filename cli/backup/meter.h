@@ -33,6 +33,9 @@ class Meter {
   int64_t bytes_per_s() const { return bytes_per_s_; }
   const Progress& progress() const { return progress_; }
 
+  // A meter with the same rate and no output, for reads that copy nothing.
+  Meter Unreported() const;
+
   // Announces that `topics` will be copied from `positions` to their ends.
   void Expect(const std::vector<Topic>& topics, const Positions& positions);
   // Counts a chunk, and pauses for as long as the rate requires.

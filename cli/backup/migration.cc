@@ -25,16 +25,6 @@ constexpr size_t kRefreshedTopics = 50;
 // that the topic is open.
 constexpr int kViolationsMax = 5;
 
-// For a topic that was compacted after the records that an earlier process has copied.
-void WarnOfPause(const Topic& topic, Meter& meter) {
-  const std::optional<int64_t> retention_ms = TombstoneRetentionMs(topic);
-  if (!retention_ms) return;
-  meter.Warn(fmt::format(
-      "if the migration of topic {} has paused for longer than its delete.retention.ms={}, the "
-      "copy may keep deleted keys; in that case, delete the copy and run the command again",
-      topic.name, *retention_ms));
-}
-
 }  // namespace
 
 absl::Status Migration::CheckListed(const std::vector<Topic>& listed) {
@@ -64,7 +54,7 @@ absl::StatusOr<Positions> Migration::FindPositions(std::vector<Topic>& topics) {
   return positions;
 }
 
-absl::Status Migration::CopyRecords(std::vector<Topic>& topics, Ends ends) {
+absl::Status Migration::CopyRecords(std::vector<Topic>& topics, const CutOverOptions& options) {
   ASSIGN_OR_RETURN(Positions positions, FindPositions(topics));
   const Positions first = positions;
   const absl::Status status = destination_.Write(topics, [&](ChunkSink write) {
@@ -73,16 +63,24 @@ absl::Status Migration::CopyRecords(std::vector<Topic>& topics, Ends ends) {
       if (chunk.is_deleted && chunk.from > 0) meter_.WarnOfDeleted(topic.name, chunk);
       if (chunk.is_compacted && copied_[topic.name].empty() &&
           first[chunk.topic][static_cast<size_t>(chunk.partition)].offset > 0) {
-        WarnOfPause(topic, meter_);
+        paused_.insert(topic.name);
       }
       return write(chunk);
     };
-    return ends == Ends::kWithAllKeys
-               ? FetchChunksWithAllKeys(source_, topics, positions, meter_, sink)
-               : FetchChunks(source_.client(), topics, positions, meter_, sink);
+    return options.is_forced ? FetchChunksWithAllOutput(source_, network_, options.transaction_wait,
+                                                        topics, positions, meter_, sink)
+                             : FetchChunks(source_.client(), topics, positions, meter_, sink);
   });
   for (size_t t = 0; t < topics.size(); ++t) copied_[topics[t].name] = std::move(positions[t]);
   return status;
+}
+
+absl::Status Migration::CheckKeys(const std::vector<Topic>& topics) {
+  for (const Topic& topic : topics) {
+    RETURN_IF_ERROR(CheckNoDeletedKeys(source_, destination_, topic, meter_));
+    paused_.erase(topic.name);
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<Topic>> Migration::SelectChanged(std::vector<Topic> listed) {
@@ -134,7 +132,10 @@ absl::StatusOr<bool> Migration::FollowOnce(Pass pass) {
     return copied_.contains(topic.name) && !opened_.contains(topic.name);
   };
   if (!opened_.empty() && std::ranges::none_of(listed, is_followed)) return false;
-  absl::Status status = CopyRecords(topics, Ends::kCurrent);
+  absl::Status status = CopyRecords(topics);
+  for (const Topic& topic : topics) {
+    if (status.ok() && paused_.contains(topic.name)) status = CheckKeys({topic});
+  }
   if (status.ok()) return true;
   // A copy that was opened during this pass differs from the source once producers write to it.
   RETURN_IF_ERROR(destination_.Inspect(topics));
@@ -197,12 +198,15 @@ absl::Status Migration::CopyLastRecords(std::vector<Topic>& topics, const CutOve
           "Allow Describe on the source's topic __consumer_offsets, or add --force.");
     }
     RETURN_IF_ERROR(CheckNoMembers(topics));
-    RETURN_IF_ERROR(CopyRecords(topics, Ends::kCurrent));
+    RETURN_IF_ERROR(CopyRecords(topics));
+    if (options.checks_keys) RETURN_IF_ERROR(CheckKeys(topics));
     return CheckQuiet(topics, options.quiet_period);
   }
   ASSIGN_OR_RETURN(const auto blocked,
                    AwaitTransactions(source_, network_, topics, options.transaction_wait));
-  return blocked ? TransactionStaysOpen(*blocked) : CopyRecords(topics, Ends::kWithAllKeys);
+  if (blocked) return TransactionStaysOpen(*blocked);
+  RETURN_IF_ERROR(CopyRecords(topics, options));
+  return options.checks_keys ? CheckKeys(topics) : absl::OkStatus();
 }
 
 absl::Status Migration::CheckRetained(const std::vector<Topic>& topics) {

@@ -27,6 +27,7 @@ struct CutOverOptions {
   bool is_forced = false;  // Do not check that the producers and consumers have stopped.
   bool with_groups = true;
   std::chrono::milliseconds transaction_wait{};  // For AwaitTransactions, if it is forced.
+  bool checks_keys = true;                       // See CheckNoDeletedKeys.
 };
 
 class Migration {
@@ -48,7 +49,6 @@ class Migration {
 
  private:
   enum class Pass { kAllTopics, kChangedTopics };
-  enum class Ends { kCurrent, kWithAllKeys };
 
   absl::Status CheckListed(const std::vector<Topic>& listed);
   // The topics whose ends differ from their copies', and the next few of the others.
@@ -58,8 +58,9 @@ class Migration {
   std::chrono::milliseconds FollowInterval() const;
   // Prepares the copies and returns their ends. Stores the source's offsets in `topics`.
   absl::StatusOr<Positions> FindPositions(std::vector<Topic>& topics);
-  absl::Status CopyRecords(std::vector<Topic>& topics, Ends ends);
+  absl::Status CopyRecords(std::vector<Topic>& topics, const CutOverOptions& options = {});
   absl::Status CopyLastRecords(std::vector<Topic>& topics, const CutOverOptions& options);
+  absl::Status CheckKeys(const std::vector<Topic>& topics);
   absl::Status CheckRetained(const std::vector<Topic>& topics);
   absl::Status CheckNoMembers(const std::vector<Topic>& topics);
   absl::Status CheckQuiet(const std::vector<Topic>& copied, std::chrono::milliseconds period);
@@ -72,7 +73,9 @@ class Migration {
   // continue, and these positions add the source's leader epochs.
   std::map<std::string, std::vector<Position>> copied_;
   std::set<std::string> opened_;  // The topics of copied_ that a cut-over has opened.
-  size_t next_refreshed_ = 0;     // The index at which SelectChanged continues.
+  // The topics that were compacted while no process followed them, until their keys are checked.
+  std::set<std::string> paused_;
+  size_t next_refreshed_ = 0;  // The index at which SelectChanged continues.
 };
 
 }  // namespace garam::backup

@@ -107,8 +107,8 @@ Positions SavedPositions(const Manifest& manifest, const std::vector<Topic>& top
   return positions;
 }
 
-Merged MergeTopics(const std::vector<Topic>& topics, const std::set<size_t>& truncated,
-                   Manifest& manifest) {
+Merged MergeTopics(const std::vector<Topic>& topics, const std::set<size_t>& restarted,
+                   Manifest& manifest, std::string_view reason) {
   const std::map<std::string, size_t> saved = IndexesByName(manifest.topics);
   Merged merged;
   for (size_t t = 0; t < topics.size(); ++t) {
@@ -118,15 +118,14 @@ Merged MergeTopics(const std::vector<Topic>& topics, const std::set<size_t>& tru
     if (const auto found = saved.find(topic.name); found != saved.end()) {
       Topic& earlier = manifest.topics[found->second];
       const bool is_recreated = earlier.id != topic.id;
-      if (is_recreated || truncated.contains(t)) {
+      if (is_recreated || restarted.contains(t)) {
         int number = 1;
         while (saved.contains(fmt::format("{}@{}", topic.name, number))) ++number;
         earlier.name = fmt::format("{}@{}", topic.name, number);
         generation = is_recreated ? 0 : earlier.generation + 1;
         merged.warnings.push_back(fmt::format(
             "topic {} {}; it is saved from its beginning, and its earlier backup is kept as {}",
-            topic.name, is_recreated ? "was deleted and created again" : "was truncated",
-            earlier.name));
+            topic.name, is_recreated ? "was deleted and created again" : reason, earlier.name));
       } else {
         index = found->second;
       }

@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -41,9 +42,9 @@ struct Merged {
   std::vector<std::string> warnings;
 };
 // Adds the source's `topics` and their new partitions to the manifest. If a topic was created again
-// or is one of the `truncated`, its earlier entry is kept as NAME@NUMBER, and a new entry begins.
-Merged MergeTopics(const std::vector<Topic>& topics, const std::set<size_t>& truncated,
-                   Manifest& manifest);
+// or is one of the `restarted`, its earlier entry is kept as NAME@NUMBER, and a new entry begins.
+Merged MergeTopics(const std::vector<Topic>& topics, const std::set<size_t>& restarted,
+                   Manifest& manifest, std::string_view reason = "was truncated");
 
 // Whether this is the name of an entry that MergeTopics has replaced. Topic names have no '@'.
 bool IsReplaced(const std::string& name);

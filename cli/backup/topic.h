@@ -48,7 +48,7 @@ struct Partition {
 struct Topic {
   std::string name;
   Uuid id{};
-  // The number of times that a backup had to start this topic id again, after a truncation.
+  // The number of times that a backup had to start this topic id again.
   int32_t generation = 0;
   int32_t replicas = 1;
   Configs configs{};    // The topic's own configuration.
@@ -60,7 +60,8 @@ struct Topic {
   // The share groups that read the topic, with their own configurations. They include groups that
   // have no start offset yet.
   std::map<std::string, Configs> share_groups{};
-  int64_t started_ms = 0;  // The start of its first backup, until one finishes; 0 if unknown.
+  // Until a run finishes: the time since which it may have missed tombstones. Otherwise 0.
+  int64_t started_ms = 0;
   bool is_stale = false;  // A run with --allow-stale has saved it, and no other has finished since.
 
   friend bool operator==(const Topic&, const Topic&) = default;

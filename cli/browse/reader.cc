@@ -57,31 +57,36 @@ std::vector<client::AbortedStart> AbortedIn(const FetchedPartition& fetched) {
   return aborted;
 }
 
-enum class Start : uint8_t { kAtOffset, kAtBatch };
+struct FetchedBatches {
+  Bytes bytes{};
+  std::optional<std::vector<client::AbortedStart>> aborted{};  // See Fetched.
+  int64_t log_start_offset = 0;
+};
 
 // Only a read_committed response lists the aborted transactions, and only a read_uncommitted one
 // has the records after the last stable offset.
-absl::StatusOr<Visited> FetchAndVisit(client::Client& client, const Topic& topic, Range range,
-                                      Start start, int64_t bytes_max, Visitor visit) {
-  const int64_t fetch_bytes =
-      start == Start::kAtBatch ? bytes_max : FetchBytesFor(range, bytes_max);
-  ASSIGN_OR_RETURN(FetchedPartition data, FetchPartition(client, topic, range, fetch_bytes,
+absl::StatusOr<FetchedBatches> FetchBatches(client::Client& client, const Topic& topic,
+                                            const Range& range, int64_t bytes_max) {
+  ASSIGN_OR_RETURN(FetchedPartition data, FetchPartition(client, topic, range, bytes_max,
                                                          client::Isolation::kReadCommitted));
-  Fetched fetched{.aborted = AbortedIn(data), .limits = topic.limits};
+  FetchedBatches batches{.aborted = AbortedIn(data)};
   if (range.from >= data.last_stable_offset && range.from < data.high_watermark) {
     ASSIGN_OR_RETURN(data, FetchPartition(client, topic, range, FetchBytesFor(range, bytes_max),
                                           client::Isolation::kReadUncommitted));
-    fetched.aborted.reset();
+    batches.aborted.reset();
   }
-  const Bytes batches = data.records ? data.records->Joined() : Bytes();
-  fetched.batches = batches.view();
-  if (start == Start::kAtBatch) {
-    range.from = std::min(range.from, data.log_start_offset);
-    bytes_max = kWholeBatchesPlainBytesMax;
-    fetched.keeps_compressed = true;
-  }
+  if (data.records) batches.bytes = data.records->Joined();
+  batches.log_start_offset = data.log_start_offset;
+  return batches;
+}
+
+absl::StatusOr<Visited> FetchAndVisit(client::Client& client, const Topic& topic,
+                                      const Range& range, int64_t bytes_max, Visitor visit) {
+  ASSIGN_OR_RETURN(FetchedBatches batches,
+                   FetchBatches(client, topic, range, FetchBytesFor(range, bytes_max)));
+  const Fetched fetched{batches.bytes.view(), std::move(batches.aborted), topic.limits};
   ASSIGN_OR_RETURN(Visited visited, VisitFetched(fetched, range, bytes_max, visit));
-  visited.plain_bytes = std::max(visited.plain_bytes, static_cast<int64_t>(batches.size()));
+  visited.plain_bytes = std::max<int64_t>(visited.plain_bytes, std::ssize(fetched.batches));
   return visited;
 }
 
@@ -115,7 +120,7 @@ absl::StatusOr<Progress> ReadRange(client::Client& client, const Topic& topic, c
   while (progress.next < range.to) {
     const Range rest{range.partition, progress.next, range.to};
     absl::StatusOr<Visited> visited =
-        FetchAndVisit(client, topic, rest, Start::kAtOffset, bytes_max - progress.bytes, visit);
+        FetchAndVisit(client, topic, rest, bytes_max - progress.bytes, visit);
     if (client::CodeOf(visited.status()) == kafka::ErrorCode::kOffsetOutOfRange) {
       visited = SkipDeletedOffsets(client, topic, rest);
     }
@@ -130,15 +135,27 @@ absl::StatusOr<Progress> ReadRange(client::Client& client, const Topic& topic, c
 }
 
 absl::StatusOr<int64_t> ReadBatches(client::Client& client, const Topic& topic, int32_t partition,
-                                    int64_t offset, int64_t bytes_max, Visitor visit) {
-  const Range rest{partition, offset, INT64_MAX};
-  absl::StatusOr<Visited> visited =
-      FetchAndVisit(client, topic, rest, Start::kAtBatch, bytes_max, visit);
-  if (client::CodeOf(visited.status()) == kafka::ErrorCode::kOffsetOutOfRange) {
-    visited = SkipDeletedOffsets(client, topic, rest);
+                                    int64_t offset, int64_t bytes_max,
+                                    absl::FunctionRef<bool(int64_t base_offset)> wants_all,
+                                    Visitor visit) {
+  Range range{partition, offset, INT64_MAX};
+  absl::StatusOr<FetchedBatches> batches = FetchBatches(client, topic, range, bytes_max);
+  if (client::CodeOf(batches.status()) == kafka::ErrorCode::kOffsetOutOfRange) {
+    ASSIGN_OR_RETURN(const Visited skipped, SkipDeletedOffsets(client, topic, range));
+    return skipped.next;
   }
-  RETURN_IF_ERROR(visited.status());
-  return std::max(visited->next, offset);
+  RETURN_IF_ERROR(batches.status());
+  if (batches->bytes.size() < RecordBatchView::kHeaderBytes) return offset;
+  if (wants_all(RecordBatchView(batches->bytes.data()).base_offset().value())) {
+    range.from = std::min(offset, batches->log_start_offset);
+  } else {
+    range.to = offset + 1;
+  }
+  const Fetched fetched{batches->bytes.view(), std::move(batches->aborted), topic.limits,
+                        /*keeps_compressed=*/true};
+  ASSIGN_OR_RETURN(const Visited visited,
+                   VisitFetched(fetched, range, kWholeBatchesPlainBytesMax, visit));
+  return std::max(visited.next, offset);
 }
 
 absl::StatusOr<std::optional<Record>> ReadRecord(client::Client& client, const Topic& topic,

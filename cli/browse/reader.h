@@ -44,10 +44,14 @@ struct Progress {
 absl::StatusOr<Progress> ReadRange(client::Client& client, const Topic& topic, const Range& range,
                                    int64_t bytes_max, Visitor visit);
 
-// Visits the whole batch that holds `offset`, and the next ones that fit into `bytes_max` with it.
-// Returns where to continue, which is `offset` itself if that is at or after the high watermark.
+// Fetches the batch that holds `offset`, and the next ones that fit into `bytes_max` with it.
+// Visits all their records if `wants_all` accepts the first batch, and otherwise only the one at
+// `offset`. Returns where to continue, which is `offset` itself if that is at or after the high
+// watermark.
 absl::StatusOr<int64_t> ReadBatches(client::Client& client, const Topic& topic, int32_t partition,
-                                    int64_t offset, int64_t bytes_max, Visitor visit);
+                                    int64_t offset, int64_t bytes_max,
+                                    absl::FunctionRef<bool(int64_t base_offset)> wants_all,
+                                    Visitor visit);
 
 // Returns nothing if the partition has no record at `offset`.
 absl::StatusOr<std::optional<Record>> ReadRecord(client::Client& client, const Topic& topic,

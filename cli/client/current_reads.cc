@@ -10,8 +10,8 @@
 
 #include "cli/client/read_only.h"
 #include "common/status.h"
+#include "coordinator/groups/group_partition.h"
 #include "proto/kafka/describe_quorum.h"
-#include "proto/kafka/describe_read_only_partitions.h"
 #include "proto/kafka/find_coordinator.h"
 
 namespace garam::client {
@@ -45,35 +45,18 @@ absl::StatusOr<Leaderships> ReadLeaderships(Client& client, const WatchedPartiti
   return leaders;
 }
 
-absl::Status CheckNoneReadOnlyAt(Client& client, const Target& broker,
-                                 const WatchedPartitions& watched) {
-  kafka::DescribeReadOnlyPartitionsRequest request;
-  request.topics.assign(watched.topics.begin(), watched.topics.end());
-  const auto response = client.Send<kafka::DescribeReadOnlyPartitionsResponse>(broker, request);
-  if (CodeOf(response.status()) == kafka::ErrorCode::kUnsupportedVersion) return absl::OkStatus();
-  RETURN_IF_ERROR(response.status());
-  const ReadOnlyState state{.unavailable_brokers = response->unavailable_brokers};
-  for (const auto& topic : response->topics) {
-    for (const int32_t index : topic.partitions) {
-      const TopicPartition each{topic.name, index};
-      if (!watched.includes(each)) continue;
-      return KafkaError(
-          kafka::ErrorCode::kNotEnoughReplicas,
-          fmt::format("{} may be out of date, because it is {}", each.ToString(), state.Text()));
-    }
-  }
-  return absl::OkStatus();
-}
-
 // Asks the leaders themselves, because another broker may not know that they are cut off.
 absl::Status CheckNoneReadOnly(Client& client, const Leaderships& leaders,
                                const WatchedPartitions& watched) {
-  if (leaders.empty()) return CheckNoneReadOnlyAt(client, Target::Any(), watched);
-  std::set<int32_t> asked;
+  std::map<int32_t, Target> brokers;
   for (const auto& [each, leader] : leaders) {
-    if (!asked.insert(leader.node).second) continue;
-    RETURN_IF_ERROR(
-        CheckNoneReadOnlyAt(client, Target::Leader(each.topic, each.partition), watched));
+    brokers.emplace(leader.node, Target::Leader(each.topic, each.partition));
+  }
+  if (brokers.empty()) brokers.emplace(-1, Target::Any());
+  for (const auto& [node, broker] : brokers) {
+    ASSIGN_OR_RETURN(const ReadOnlyState state, DescribeReadOnly(client, watched.topics, broker));
+    const auto found = std::ranges::find_if(state.partitions, watched.includes);
+    if (found != state.partitions.end()) return state.ErrorFor(*found);
   }
   return absl::OkStatus();
 }
@@ -115,18 +98,6 @@ absl::StatusOr<std::map<std::string, int32_t>> ProbeCoordinators(Client& client,
   std::map<std::string, int32_t> nodes;
   for (const auto& each : response.coordinators) nodes.emplace(each.key, each.node_id);
   return nodes;
-}
-
-// Brokers hash the UTF-16 form of an id, which equals its bytes only for ASCII.
-std::optional<int32_t> OffsetsPartitionOf(const std::string& group, size_t partitions) {
-  if (partitions == 0) return std::nullopt;
-  uint32_t hash = 0;
-  for (const char letter : group) {
-    const auto unit = static_cast<unsigned char>(letter);
-    if (unit >= 0x80) return std::nullopt;
-    hash = 31 * hash + unit;
-  }
-  return static_cast<int32_t>((hash & 0x7fffffffU) % partitions);
 }
 
 // `committed` keeps the high watermark of the first response, so later changes do not prolong the
@@ -171,9 +142,11 @@ absl::Status ReadFromCoordinators(Client& client, RepeatableRead read) {
 absl::Status ReadFromCoordinator(Client& client, const std::string& group, RepeatableRead read) {
   const std::vector<std::string> names{kGroupOffsetsTopic};
   ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(&names));
-  const auto partition = OffsetsPartitionOf(group, metadata.topics.front().partitions.size());
-  if (!partition) return ReadFromCoordinators(client, read);
-  return ReadFromLeaders(client, {TopicPartition{kGroupOffsetsTopic, *partition}}, read);
+  const auto count = static_cast<int32_t>(metadata.topics.front().partitions.size());
+  if (count == 0) return ReadFromCoordinators(client, read);
+  // Apache Kafka may choose another partition, but it has no read-only replicas to detect.
+  const TopicPartition partition{kGroupOffsetsTopic, GroupPartition(group, count)};
+  return ReadFromLeaders(client, {partition}, read);
 }
 
 absl::Status ReadWhileCoordinated(Client& client, const std::string& prefix, RepeatableRead read) {

@@ -16,12 +16,18 @@ std::string ReadOnlyState::Text() const {
                      fmt::join(down.begin(), down.end() - 1, ", "), down.back());
 }
 
+absl::Status ReadOnlyState::ErrorFor(const TopicPartition& partition) const {
+  return KafkaError(
+      kafka::ErrorCode::kNotEnoughReplicas,
+      fmt::format("{} may be out of date, because it is {}", partition.ToString(), Text()));
+}
+
 absl::StatusOr<ReadOnlyState> DescribeReadOnly(Client& client,
-                                               const std::vector<std::string>& topics) {
+                                               const std::vector<std::string>& topics,
+                                               const Target& broker) {
   kafka::DescribeReadOnlyPartitionsRequest request;
   request.topics.assign(topics.begin(), topics.end());
-  const auto response =
-      client.Send<kafka::DescribeReadOnlyPartitionsResponse>(Target::Any(), request);
+  const auto response = client.Send<kafka::DescribeReadOnlyPartitionsResponse>(broker, request);
   if (CodeOf(response.status()) == kafka::ErrorCode::kUnsupportedVersion) return ReadOnlyState();
   RETURN_IF_ERROR(response.status());
   ReadOnlyState state{.unavailable_brokers = response->unavailable_brokers};

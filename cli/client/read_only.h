@@ -20,11 +20,14 @@ struct ReadOnlyState {
 
   // For example "read-only: brokers 2 and 3 are down".
   std::string Text() const;
+  // A kNotEnoughReplicas error for one of `partitions`.
+  absl::Status ErrorFor(const TopicPartition& partition) const;
 };
 
 // Searches `topics`, or all topics if it is empty. Apache Kafka and older brokers have no read-only
 // partitions.
 absl::StatusOr<ReadOnlyState> DescribeReadOnly(Client& client,
-                                               const std::vector<std::string>& topics = {});
+                                               const std::vector<std::string>& topics = {},
+                                               const Target& broker = Target::Any());
 
 }  // namespace garam::client

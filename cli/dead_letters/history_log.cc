@@ -11,6 +11,7 @@
 #include "cli/admin/topic_changes.h"
 #include "cli/browse/writer.h"
 #include "cli/client/configs.h"
+#include "cli/client/current_reads.h"
 #include "cli/client/hint.h"
 #include "cli/client/offsets.h"
 #include "cli/dead_letters/letters.h"
@@ -63,8 +64,10 @@ absl::Status HistoryLog::ReadIfAvailable() {
 absl::Status HistoryLog::Read() {
   RETURN_IF_ERROR(LookUp());
   if (!topic_) return absl::OkStatus();
+  // A list of letters also uses the entries of a read-only replica.
   RETURN_IF_ERROR(ReadEntries());
-  return CheckMajority(client_, {client::TopicPartition{topic_->name, 0}});
+  return client::ReadFromLeaders(client_, {client::TopicPartition{topic_->name, 0}},
+                                 [this] { return ReadEntries(); });
 }
 
 absl::Status HistoryLog::ReadEntries() {

@@ -34,12 +34,12 @@ bool IsCopyOf(const Letter& letter, const browse::Record& record) {
 }
 
 Age AgeOf(const browse::Record& record, const Letter& letter) {
-  constexpr int64_t kUsualSkewMs = 1'000;
+  constexpr int64_t kUsualSkewMs = 100;
   constexpr int64_t kSkewMsMax = 60'000;
   const int64_t ahead_ms =
       std::max<int64_t>(record.timestamp_ms, 0) - std::max<int64_t>(letter.record.timestamp_ms, 0);
   if (ahead_ms <= kUsualSkewMs) return Age::kOlder;
-  return ahead_ms <= kSkewMsMax && !record.is_log_append_time ? Age::kUnclear : Age::kNewer;
+  return ahead_ms <= kSkewMsMax ? Age::kUnclear : Age::kNewer;
 }
 
 bool CanBeOriginal(const Letter& letter, const browse::Record& record, Age age) {

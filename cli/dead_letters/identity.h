@@ -24,7 +24,7 @@ bool IsCopyOf(const Letter& letter, const browse::Record& record);
 
 enum class Age : uint8_t {
   kOlder,
-  kUnclear,  // A little newer, which a producer's clock can explain.
+  kUnclear,  // A little newer, which a wrong clock can explain.
   kNewer,
 };
 

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "cli/admin/topic_offsets.h"
+#include "cli/client/current_reads.h"
 #include "cli/client/hint.h"
 #include "cli/client/offsets.h"
 #include "cli/client/read_only.h"
@@ -32,13 +33,24 @@ Letter LetterOf(const browse::Record& record) {
   return {record, std::move(failure), std::move(cause), StampOf(record)};
 }
 
-absl::Status ReadOnlyError(const client::TopicPartition& partition,
-                           const client::ReadOnlyState& state) {
-  return client::WithHint(
-      client::KafkaError(kafka::ErrorCode::kNotEnoughReplicas,
-                         fmt::format("{}-{} may lack its last records, because it is {}",
-                                     partition.topic, partition.partition, state.Text())),
-      "Start the brokers that are down, and try again.");
+// browse::ReadRange, but it fails if a read-only replica ends before `range`.
+absl::StatusOr<browse::Progress> ReadCurrentRange(client::Client& client,
+                                                  const browse::Topic& topic,
+                                                  const browse::Range& range, int64_t bytes_max,
+                                                  browse::Visitor visit) {
+  ASSIGN_OR_RETURN(browse::Progress progress,
+                   browse::ReadRange(client, topic, range, bytes_max, visit));
+  if (!progress.is_at_end) return progress;
+  const auto read_rest = [&]() -> absl::Status {
+    if (!progress.is_at_end) return absl::OkStatus();
+    const browse::Range rest{range.partition, progress.next, range.to};
+    const int64_t bytes = progress.bytes;
+    ASSIGN_OR_RETURN(progress, browse::ReadRange(client, topic, rest, bytes_max - bytes, visit));
+    progress.bytes += bytes;
+    return absl::OkStatus();
+  };
+  RETURN_IF_ERROR(client::ReadFromLeaders(client, {{topic.name, range.partition}}, read_rest));
+  return progress;
 }
 
 }  // namespace
@@ -62,20 +74,6 @@ absl::Status CheckLeader(const browse::Topic& topic, int32_t partition) {
   if (index >= topic.leaders.size() || topic.leaders[index] >= 0) return absl::OkStatus();
   return client::KafkaError(kafka::ErrorCode::kLeaderNotAvailable,
                             fmt::format("{}-{} has no leader.", topic.name, partition));
-}
-
-absl::Status CheckMajority(client::Client& client,
-                           const std::set<client::TopicPartition>& partitions) {
-  std::vector<std::string> topics;
-  for (const client::TopicPartition& each : partitions) {
-    if (topics.empty() || topics.back() != each.topic) topics.push_back(each.topic);
-  }
-  if (topics.empty()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const client::ReadOnlyState state, client::DescribeReadOnly(client, topics));
-  for (const client::TopicPartition& each : partitions) {
-    if (state.partitions.contains(each)) return ReadOnlyError(each, state);
-  }
-  return absl::OkStatus();
 }
 
 std::vector<browse::Range> JoinRanges(std::vector<browse::Range> ranges) {
@@ -140,7 +138,8 @@ absl::StatusOr<Extent> ReadCompleteExtent(client::Client& client, const browse::
   ASSIGN_OR_RETURN(const auto after, client::DescribeReadOnly(client, {topic.name}));
   for (const client::ReadOnlyState* const state : {&before, &after}) {
     for (const client::TopicPartition& each : state->partitions) {
-      extent.unavailable[each.partition] = ReadOnlyError(each, *state);
+      extent.unavailable[each.partition] = client::WithHint(
+          state->ErrorFor(each), "Start the brokers that are down, and try again.");
     }
   }
   if (std::ssize(extent.unavailable) == topic.partitions) return extent.unavailable.begin()->second;
@@ -178,8 +177,7 @@ absl::Status ReadStep(client::Client& client, const browse::Topic& topic,
       return NoLetter(topic, {range.partition, range.from});
     }
     ASSIGN_OR_RETURN(const browse::Progress progress,
-                     browse::ReadRange(client, topic, range, kStepBytesMax - bytes, visit_record));
-    if (progress.is_at_end) RETURN_IF_ERROR(CheckMajority(client, {{topic.name, range.partition}}));
+                     ReadCurrentRange(client, topic, range, kStepBytesMax - bytes, visit_record));
     range.from = progress.next;
     if (range.from >= range.to || progress.is_at_end) ranges.erase(ranges.begin());
     bytes += progress.bytes;
@@ -191,9 +189,15 @@ absl::Status ReadStep(client::Client& client, const browse::Topic& topic,
 absl::StatusOr<Letter> ReadLetter(client::Client& client, const browse::Topic& topic, LetterId id) {
   if (id.partition < 0 || id.partition >= topic.partitions) return NoLetter(topic, id);
   RETURN_IF_ERROR(CheckLeader(topic, id.partition));
-  ASSIGN_OR_RETURN(const auto record, browse::ReadRecord(client, topic, id.partition, id.offset));
-  if (record && IsCommittedData(*record)) return LetterOf(*record);
-  RETURN_IF_ERROR(CheckMajority(client, {{topic.name, id.partition}}));
+  std::optional<browse::Record> record;
+  const auto read = [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(record, browse::ReadRecord(client, topic, id.partition, id.offset));
+    if (record && !IsCommittedData(*record)) record.reset();
+    return absl::OkStatus();
+  };
+  RETURN_IF_ERROR(read());
+  if (!record) RETURN_IF_ERROR(client::ReadFromLeaders(client, {{topic.name, id.partition}}, read));
+  if (record) return LetterOf(*record);
   return NoLetter(topic, id);
 }
 

@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -41,11 +40,6 @@ absl::StatusOr<browse::Topic> FindTopicOnce(client::Client& client, const std::s
 
 // Fails if the partition had no leader when the topic was looked up. A request would wait for one.
 absl::Status CheckLeader(const browse::Topic& topic, int32_t partition);
-
-// Fails with a retriable error if one of `partitions` is read-only. The replica that serves such a
-// partition may lack its last records.
-absl::Status CheckMajority(client::Client& client,
-                           const std::set<client::TopicPartition>& partitions);
 
 // Sorts `ranges`, joins those that touch or overlap, and removes empty ones.
 std::vector<browse::Range> JoinRanges(std::vector<browse::Range> ranges);

@@ -2,16 +2,38 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "cli/client/current_reads.h"
 #include "cli/dead_letters/letters.h"
 #include "common/status.h"
+#include "proto/kafka/offset_for_leader_epoch.h"
 
 namespace garam::dead_letters {
 namespace {
 
 constexpr size_t kRememberedTopicsMax = 1'000;
 constexpr int64_t kReadAheadBytes = 64 << 10;
+constexpr size_t kRememberedBatchesMax = 100'000;
+
+// -1 if the partition has no earlier epoch.
+absl::StatusOr<int64_t> EndOfPreviousEpoch(client::Client& client, const std::string& topic,
+                                           const browse::Record& record) {
+  if (record.leader_epoch <= 0) return -1;
+  kafka::OffsetForLeaderEpochRequest request;
+  request.replica_id = -1;
+  request.topics.push_back({topic, {}});
+  request.topics.back().partitions.push_back({record.partition, -1, record.leader_epoch - 1});
+  const auto check = [](const kafka::OffsetForLeaderEpochResponse& response) {
+    if (response.topics.size() != 1) return client::IncompleteResponse();
+    return client::FirstError(response.topics.front().partitions);
+  };
+  ASSIGN_OR_RETURN(const auto response,
+                   client.Send<kafka::OffsetForLeaderEpochResponse>(
+                       client::Target::Leader(topic, record.partition), request, check));
+  return response.topics.front().partitions.front().end_offset;
+}
 
 }  // namespace
 
@@ -31,7 +53,7 @@ absl::StatusOr<std::optional<browse::Record>> OriginalReader::Find(const browse:
   std::optional<browse::Record> found;
   if (partition >= topic.partitions || offset == INT64_MAX) return found;
   const client::TopicPartition key{topic.name, partition};
-  const int64_t bytes_max = cache_.FollowsLastLookup(key, offset) ? kReadAheadBytes : 1;
+  const bool reads_ahead = cache_.FollowsLastLookup(key, offset);
   if (const auto* const cached = cache_.Find(key, offset)) return *cached;
   if (unavailable_.contains(key)) return unavailable_.at(key);
   RETURN_IF_ERROR(CheckLeader(topic, partition));
@@ -44,17 +66,20 @@ absl::StatusOr<std::optional<browse::Record>> OriginalReader::Find(const browse:
     next = record.offset + 1;
     return true;
   };
-  const auto fetch = [&] {
-    auto result = browse::ReadBatches(client_, topic, partition, offset, bytes_max, keep);
-    if (kafka::IsRetriable(client::CodeOf(result.status()))) unavailable_[key] = result.status();
-    return result;
+  if (fetched_batches_.size() >= kRememberedBatchesMax) fetched_batches_.clear();
+  const auto wants_all = [&](int64_t base_offset) {
+    return reads_ahead || !fetched_batches_.emplace(key, base_offset).second;
   };
-  ASSIGN_OR_RETURN(int64_t end, fetch());
-  if (end == offset) {
-    RETURN_IF_ERROR(CheckMajority(client_, {key}));
-    // The partition may have regained its majority since the first read.
-    ASSIGN_OR_RETURN(end, fetch());
-  }
+  int64_t end = offset;
+  const auto fetch = [&]() -> absl::Status {
+    auto result = browse::ReadBatches(client_, topic, partition, offset,
+                                      reads_ahead ? kReadAheadBytes : 1, wants_all, keep);
+    if (kafka::IsRetriable(client::CodeOf(result.status()))) unavailable_[key] = result.status();
+    end = result.value_or(offset);
+    return result.status();
+  };
+  RETURN_IF_ERROR(fetch());
+  if (end == offset) RETURN_IF_ERROR(client::ReadFromLeaders(client_, {key}, fetch));
   cache_.AddGap(key, next, end == offset ? INT64_MAX : end);
   return found;
 }
@@ -76,6 +101,25 @@ absl::StatusOr<browse::Record> OriginalReader::Read(const Failure& failure) {
   if (record && record->marker == browse::Marker::kNone) return *std::move(record);
   return absl::NotFoundError(fmt::format("{}-{} has no record at offset {} any more", failure.topic,
                                          *failure.partition, *failure.offset));
+}
+
+absl::StatusOr<int64_t> OriginalReader::EpochStartMs(const std::string& topic,
+                                                     const browse::Record& record) {
+  const std::pair key(client::TopicPartition{topic, record.partition}, record.leader_epoch);
+  if (epoch_starts_ms_.contains(key)) return epoch_starts_ms_[key];
+  const absl::StatusOr<browse::Topic>& source = TopicNamed(topic);
+  RETURN_IF_ERROR(source.status());
+  ++reads_;
+  ASSIGN_OR_RETURN(const int64_t start, EndOfPreviousEpoch(client_, topic, record));
+  int64_t start_ms = record.timestamp_ms;
+  const auto take_first = [&](const browse::Record& first) {
+    if (first.leader_epoch == record.leader_epoch) start_ms = first.timestamp_ms;
+    return false;
+  };
+  const browse::Range range{record.partition, std::max<int64_t>(start, 0), record.offset};
+  RETURN_IF_ERROR(browse::ReadRange(client_, *source, range, 1, take_first).status());
+  epoch_starts_ms_[key] = start_ms;
+  return start_ms;
 }
 
 }  // namespace garam::dead_letters

@@ -1,5 +1,5 @@
-// Reads the records at the offsets that letters name. It keeps the batches that it has fetched,
-// because the next letters tend to name their other records.
+// Reads the records at the offsets that letters name. It keeps a batch that two letters have named,
+// because the next letters tend to name its other records.
 //
 // Threads:   one.
 // Ownership: the client must outlive the reader. Use it only for letters that are older than it.
@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "cli/browse/reader.h"
@@ -30,6 +31,9 @@ class OriginalReader {
   // not exist, but a retriable error if a read-only replica merely lacks it.
   absl::StatusOr<browse::Record> Read(const Failure& failure);
 
+  // The timestamp of the first record that is left of the leader epoch of `record`.
+  absl::StatusOr<int64_t> EpochStartMs(const std::string& topic, const browse::Record& record);
+
   const std::set<std::string>& topics_read() const { return topics_read_; }
   // The number of lookups that needed a request.
   size_t reads() const { return reads_; }
@@ -47,6 +51,8 @@ class OriginalReader {
   std::map<std::string, absl::StatusOr<browse::Topic>> topics_;
   // Not read again, because each attempt would wait for the client's timeout.
   std::map<client::TopicPartition, absl::Status> unavailable_;
+  std::set<std::pair<client::TopicPartition, int64_t>> fetched_batches_;  // By base offset.
+  std::map<std::pair<client::TopicPartition, int32_t>, int64_t> epoch_starts_ms_;
   std::set<std::string> topics_read_;
   size_t reads_ = 0;
 };

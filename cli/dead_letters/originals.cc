@@ -52,7 +52,12 @@ absl::Status LacksContents(const Letter& letter, const Finding& finding) {
   std::string_view hint =
       "Correct the letter to give it a key and a value (--key and --value, or --record). With "
       "errors.deadletterqueue.copy.record.enable=true, a share group's letters contain both.";
-  if (finding.record.ok()) {
+  if (!finding.doubt.empty()) {
+    reason = fmt::format("{}: the topic may have been truncated or created again", finding.doubt);
+    hint =
+        "`garam dlq show TOPIC LETTER` prints the record at that offset. If it is the original, "
+        "choose to send unchecked letters (--allow-unchecked).";
+  } else if (finding.record.ok()) {
     reason = fmt::format(
         "the record at offset {} of {}-{} {} than the letter: the topic may have been truncated or "
         "created again",
@@ -126,6 +131,23 @@ absl::StatusOr<bool> Originals::HasShareGroupRead(const Failure& failure) {
   return start_offsets_[failure.group].contains({failure.topic, *failure.partition});
 }
 
+absl::StatusOr<std::string_view> Originals::FindDoubt(const Letter& letter,
+                                                      const Finding& finding) {
+  const Failure& failure = letter.failure;
+  // A group's start offsets are deleted with their topic.
+  ASSIGN_OR_RETURN(const bool has_read, HasShareGroupRead(failure));
+  if (!has_read && share_groups_ && share_groups_->contains(failure.group)) {
+    return "its group has no start offset in the original's partition";
+  }
+  if (finding.age == Age::kOlder) return "";
+  // An offset is used only once within a leader epoch.
+  const absl::StatusOr<int64_t> start_ms = reader_.EpochStartMs(failure.topic, *finding.record);
+  if (IsTemporary(start_ms.status())) return OriginalUnavailable(start_ms.status());
+  RETURN_IF_ERROR(start_ms.status());
+  if (AgeOf({.timestamp_ms = *start_ms}, letter) == Age::kOlder) return "";
+  return "the record at its offset and that record's leader epoch are newer than the letter";
+}
+
 absl::StatusOr<Finding> Originals::Find(const Letter& letter) {
   const Failure& failure = letter.failure;
   ASSIGN_OR_RETURN(const bool is_trusted, IsTrusted(failure));
@@ -134,15 +156,21 @@ absl::StatusOr<Finding> Originals::Find(const Letter& letter) {
   Finding finding{reader_.Read(failure)};
   const absl::Status status = finding.record.status();
   if (IsTemporary(status)) return OriginalUnavailable(status);
+  finding.is_gone = failure.NamesRecord() && absl::IsNotFound(status);
   if (!is_trusted && !(status.ok() && IsCopyOf(letter, *finding.record))) {
     // The letter may hold this record in another serialization, so no target may get it.
     if (status.ok() && !CheckCommitted(*finding.record).ok()) return UntrustedTopic(failure.topic);
-    return Finding{UntrustedTopic(failure.topic)};
+    finding.record = UntrustedTopic(failure.topic);
+    return finding;
   }
   if (IsOutOfReach(status)) return finding;
   RETURN_IF_ERROR(status);
   finding.age = AgeOf(*finding.record, letter);
   finding.is_original = CanBeOriginal(letter, *finding.record, finding.age);
+  if (finding.is_original && IsSentFromOriginal(letter)) {
+    ASSIGN_OR_RETURN(finding.doubt, FindDoubt(letter, finding));
+    finding.is_original = finding.doubt.empty() || consent_.allows_unchecked;
+  }
   return finding;
 }
 
@@ -163,6 +191,25 @@ absl::StatusOr<browse::Record> Originals::Read(const Letter& letter) {
   ASSIGN_OR_RETURN(const Finding* const finding, Examine(letter));
   if (finding->record.ok()) RETURN_IF_ERROR(CheckCommitted(*finding->record));
   return finding->record;
+}
+
+absl::Status Originals::CheckCopy(const Letter& letter) {
+  if (consent_.allows_unchecked || IsSentFromOriginal(letter)) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const Finding* const finding, Examine(letter));
+  const bool is_replaced = finding->record.ok() && !finding->is_original;
+  if (!finding->is_gone && !is_replaced) return absl::OkStatus();
+  const Failure& failure = letter.failure;
+  const client::TopicPartition source{failure.topic, *failure.partition};
+  const absl::StatusOr<bool> may_be_aborted =
+      is_replaced ? transactions_.IsSeenIn(source)
+                  : transactions_.MayHaveCovered(source, *failure.offset);
+  if (IsTemporary(may_be_aborted.status())) return OriginalUnavailable(may_be_aborted.status());
+  if (!may_be_aborted.ok() || !*may_be_aborted) return may_be_aborted.status();
+  return client::WithHint(
+      absl::FailedPreconditionError(
+          "the original is gone, and may have belonged to an aborted transaction"),
+      "If its producer uses no transactions, or its consumer reads with read_committed, choose to "
+      "send unchecked letters (--allow-unchecked).");
 }
 
 absl::Status Originals::CheckTarget(const Letter& letter) {

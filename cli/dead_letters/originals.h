@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -21,13 +22,15 @@
 #include "cli/dead_letters/identity.h"
 #include "cli/dead_letters/letters.h"
 #include "cli/dead_letters/original_reader.h"
+#include "cli/dead_letters/transaction_use.h"
 
 namespace garam::dead_letters {
 
-// The topics that the user has named.
+// What the user has named or allowed.
 struct Consent {
   std::string target{};                // Empty for the original topic of each letter.
   std::vector<std::string> trusted{};  // Original topics that need no evidence.
+  bool allows_unchecked = false;       // An original may be aborted, or another record.
 };
 
 // Whether `error` says that only a letter's headers name its original topic.
@@ -41,6 +44,9 @@ struct Finding {
   absl::StatusOr<browse::Record> record{};
   Age age = Age::kNewer;
   bool is_original = false;
+  bool is_gone = false;  // The offset has no record.
+  // Why a record that fits a letter without a copy may have taken its offset later, or empty.
+  std::string_view doubt{};
 
   const browse::Record* original() const { return is_original ? &*record : nullptr; }
 };
@@ -52,7 +58,8 @@ class Originals {
       : client_(client),
         letter_topic_(letters.name),
         consent_(std::move(consent)),
-        reader_(client, letters.limits) {}
+        reader_(client, letters.limits),
+        transactions_(client) {}
 
   // Reads the record at the offset in the letter's headers. If its topic is not trusted, the record
   // must have the letter's key and value. Fails with kNotFound if there is no such record.
@@ -61,6 +68,9 @@ class Originals {
   // Fails if the original belongs to an aborted or open transaction, or cannot be read at the
   // moment. The result is valid until a call for another letter.
   absl::StatusOr<const Finding*> Examine(const Letter& letter);
+
+  // Fails if the letter has a copy of an original that is gone and may have been aborted.
+  absl::Status CheckCopy(const Letter& letter);
 
   // Fails if `letter` would go to a topic that only its headers name.
   absl::Status CheckTarget(const Letter& letter);
@@ -80,6 +90,7 @@ class Originals {
   absl::StatusOr<bool> IsTrusted(const Failure& failure);
   absl::StatusOr<bool> IsNamedAfter(const std::string& topic);
   absl::StatusOr<bool> HasShareGroupRead(const Failure& failure);
+  absl::StatusOr<std::string_view> FindDoubt(const Letter& letter, const Finding& finding);
   absl::StatusOr<Finding> Find(const Letter& letter);
 
   client::Client& client_;
@@ -89,6 +100,7 @@ class Originals {
   std::optional<std::set<std::string>> share_groups_;  // Those that write to the letters' topic.
   std::map<std::string, client::CommittedOffsets> start_offsets_;  // By share group.
   OriginalReader reader_;
+  TransactionUse transactions_;
   std::optional<std::pair<LetterId, Stamp>> examined_;
   Finding finding_;  // For examined_.
 };

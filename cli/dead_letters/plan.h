@@ -29,9 +29,9 @@ struct Delivery {
   Fingerprint fingerprint{};
   // The letter names an original that cannot be read, so its transaction may have been aborted.
   bool is_unchecked = false;
-  // The contents come from a record that is a little newer than the letter, so it may be another.
+  // The contents come from a record that may not be the original. See Finding::doubt.
   bool is_uncertain = false;
-  browse::CompressedRecord compressed{};  // Of an original that has `contents`.
+  browse::CompressedRecord compressed{};  // Set if the original has `contents`.
 };
 
 enum class Action : uint8_t {

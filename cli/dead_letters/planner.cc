@@ -39,11 +39,17 @@ absl::Status CheckCorrection(const Selection& selection) {
 
 Origin OriginFor(const Letter& letter, const Finding& finding) {
   Origin origin = OriginOf(letter, finding.original());
-  // kAnyStamp would make it a duplicate of a letter about the record that has the offset now.
-  if (IsSentFromOriginal(letter) && finding.record.ok() && !finding.is_original) {
-    origin.original = StampOf(*finding.record);
-  }
+  // kAnyStamp would make it a duplicate of a letter about any record that has had the offset.
+  if (IsSentFromOriginal(letter) && !finding.is_original) origin.original = letter.stamp;
   return origin;
+}
+
+// For a letter without a copy, whose original may have been deleted after a duplicate was sent. A
+// letter that is newer than that send may be about another record.
+Origin OriginIfSent(const Letter& letter, const History& history, int64_t again_before) {
+  const Origin origin = OriginOf(letter, nullptr);
+  const auto mark = DecidingMark(history, letter.id(), {letter.stamp, origin}, again_before);
+  return mark && letter.record.timestamp_ms <= mark->batch->timestamp_ms ? origin : Origin{};
 }
 
 bool InterruptsPlanning(const absl::Status& error) {
@@ -71,8 +77,7 @@ absl::StatusOr<Delivery> Planner::Plan(const Letter& letter) {
   const browse::Record* const original = finding->original();
   delivery.partition = PartitionFor(letter, delivery.target, delivery.contents.key, original);
   delivery.fingerprint = {letter.stamp, OriginFor(letter, *finding)};
-  delivery.is_uncertain =
-      original != nullptr && IsSentFromOriginal(letter) && finding->age == Age::kUnclear;
+  delivery.is_uncertain = original != nullptr && !finding->doubt.empty();
   delivery.is_unchecked = letter.failure.NamesRecord() && original == nullptr;
   if (original != nullptr && original->contents == delivery.contents) {
     delivery.compressed = original->compressed;
@@ -100,15 +105,21 @@ absl::StatusOr<std::vector<PlannedLetter>> Planner::PlanStep(const History& hist
     const size_t lookups = targets_.size() + partitions.size() + originals_.reads();
     each.delivery = Plan(letter);
     if (each.delivery.ok()) {
+      // A refused letter keeps its origin, because a duplicate may have been sent.
       each.fingerprint = each.delivery->fingerprint;
+      if (const absl::Status status = originals_.CheckCopy(letter); !status.ok())
+        each.delivery = status;
+    }
+    if (each.delivery.ok()) {
       partitions.insert({each.delivery->target.name, each.delivery->partition});
       bytes += BytesOf(each.delivery->contents) + each.delivery->compressed.bytes.size();
     } else if (InterruptsPlanning(each.delivery.status())) {
       interruption = each.delivery.status();
     } else if (IsSentFromOriginal(letter) && absl::IsNotFound(each.delivery.status())) {
-      // A duplicate may have been sent before the original was deleted.
       const absl::StatusOr<const Finding*> finding = originals_.Examine(letter);
-      if (finding.ok()) each.fingerprint.origin = OriginFor(letter, **finding);
+      if (finding.ok() && !(*finding)->record.ok()) {
+        each.fingerprint.origin = OriginIfSent(letter, history, selection_.again_before);
+      }
     }
     cost += kRequestCost * (targets_.size() + partitions.size() + originals_.reads() - lookups);
     return interruption.ok() && cost < kPlanCostMax && bytes < kPlanBytesMax;

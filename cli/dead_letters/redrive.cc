@@ -8,6 +8,7 @@
 
 #include "cli/admin/group_offsets.h"
 #include "cli/browse/writer.h"
+#include "cli/client/current_reads.h"
 #include "cli/client/hint.h"
 #include "cli/client/offsets.h"
 #include "common/status.h"
@@ -204,9 +205,11 @@ absl::Status Sender::PrepareClaims(std::vector<Delivery> deliveries,
   if (deliveries.empty()) return absl::OkStatus();
   std::set<client::TopicPartition> partitions;
   for (const Delivery& each : deliveries) partitions.insert({each.target.name, each.partition});
-  RETURN_IF_ERROR(CheckMajority(client_, partitions));
-  const client::OffsetsAt ends =
-      client::ListOffsets(client_, {partitions.begin(), partitions.end()}, client::kLatest);
+  client::OffsetsAt ends;
+  RETURN_IF_ERROR(client::ReadFromLeaders(client_, partitions, [&] {
+    ends = client::ListOffsets(client_, {partitions.begin(), partitions.end()}, client::kLatest);
+    return absl::OkStatus();
+  }));
   for (std::vector<Delivery>& batch : SplitIntoBatches(std::move(deliveries))) {
     ASSIGN_OR_RETURN(const int64_t end, ends.at({batch[0].target.name, batch[0].partition}));
     ASSIGN_OR_RETURN(const browse::Producer producer, browse::NewIdempotentProducer(client_));
@@ -218,8 +221,12 @@ absl::Status Sender::PrepareClaims(std::vector<Delivery> deliveries,
 }
 
 absl::Status Sender::PrepareJoin(const Batch& batch, std::vector<Attempt>& attempts) {
-  RETURN_IF_ERROR(CheckMajority(client_, {{batch.claim.target, batch.claim.partition}}));
-  const Search search = SearchTarget(client_, batch);
+  const client::TopicPartition target{batch.claim.target, batch.claim.partition};
+  Search search;
+  RETURN_IF_ERROR(client::ReadFromLeaders(client_, {target}, [&] {
+    search = SearchTarget(client_, batch);
+    return absl::OkStatus();
+  }));
   if (search.base_offset) {
     conclusions_.push_back(
         {Entry::Kind::kSent, batch.producer_id, batch.producer_id, *search.base_offset});
@@ -246,7 +253,7 @@ absl::Status Sender::PrepareJoin(const Batch& batch, std::vector<Attempt>& attem
   const bool is_temporary = kafka::IsRetriable(client::CodeOf(error));
   if (is_temporary && !IsOriginalUnavailable(error)) return error;
   ReportBatch(batch, {.state = State::kUnconfirmed,
-                      .destination = {batch.claim.target, batch.claim.partition},
+                      .destination = target,
                       .error = is_temporary ? error : CannotFinish(batch, error)});
   return absl::OkStatus();
 }

@@ -304,7 +304,8 @@ absl::StatusOr<int> RunMigrate(Session& session) {
   if (options.Text("from").value_or("").empty()) {
     return ErrorWithHint("--from is missing", "Name a broker of the source: --from HOST:PORT.");
   }
-  for (const char* name : {"force", "quiet-period", "transaction-wait", "no-groups", "acls"}) {
+  for (const char* name :
+       {"force", "quiet-period", "transaction-wait", "no-groups", "no-key-check", "acls"}) {
     if (!options.Has(name) || options.Has("cut-over")) continue;
     return ErrorWithHint(fmt::format("--{} applies only to a cut-over", name), "Add --cut-over.");
   }
@@ -312,7 +313,8 @@ absl::StatusOr<int> RunMigrate(Session& session) {
     return ErrorWithHint("--only-acls does not cut over", "Remove --cut-over, or use --acls.");
   }
   backup::CutOverOptions cut_over{.is_forced = options.Has("force"),
-                                  .with_groups = !options.Has("no-groups")};
+                                  .with_groups = !options.Has("no-groups"),
+                                  .checks_keys = !options.Has("no-key-check")};
   ASSIGN_OR_RETURN(cut_over.quiet_period,
                    ParseSeconds(options, "quiet-period", kDefaultQuietSeconds));
   ASSIGN_OR_RETURN(cut_over.transaction_wait,
@@ -418,6 +420,8 @@ constexpr Option kMigrateOptions[] = {
      .type = Option::Type::kInteger,
      .value = "SECONDS"},
     {.name = "force", .help = "Cut over even if producers or consumers still use the source."},
+    {.name = "no-key-check",
+     .help = "Cut over without reading compacted topics again to find missed deletions."},
     kCopyTransactionWaitOption,
     kCopyNoGroupsOption,
     kCopyAclsOption,

@@ -80,6 +80,8 @@ constexpr Option kDlqRedriveOptions[] = {
      .type = Option::Type::kText,
      .value = "JSON"},
     {.name = "again", .help = "Also send the letters that have been sent before."},
+    {.name = "allow-unchecked",
+     .help = "Also send letters whose originals may have been aborted or replaced."},
     {.name = "dry-run", .help = "Show the topics to read and write, and send nothing."},
 };
 
@@ -99,7 +101,8 @@ absl::StatusOr<LetterArguments> ReadLetterArguments(Session& session) {
   if (session.options().Has("cause") && arguments.cause.empty()) {
     return ErrorWithHint("--cause is empty", "`garam dlq show TOPIC` lists the ids of the causes.");
   }
-  arguments.consent = {session.options().Text("to").value_or(""), session.options().Texts("trust")};
+  arguments.consent = {session.options().Text("to").value_or(""), session.options().Texts("trust"),
+                       session.options().Has("allow-unchecked")};
   ASSIGN_OR_RETURN(arguments.client, session.Connect());
   ASSIGN_OR_RETURN(arguments.topic,
                    dead_letters::FindTopicOnce(*arguments.client, session.words().front()));

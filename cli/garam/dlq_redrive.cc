@@ -137,10 +137,8 @@ void NoteUncheckedLetters(Session& session, int64_t count) {
 
 void NoteUncertainLetters(Session& session, int64_t count) {
   if (count == 0) return;
-  session.PrintNote(fmt::format(
-      "Originals that are newer than their letters: {}. Either a producer's clock is ahead, or "
-      "they are other records, because the topic was truncated or created again.",
-      count));
+  session.PrintNote(
+      fmt::format("Records that may not be the originals of their letters: {}.", count));
 }
 
 absl::StatusOr<int> PreviewRedrive(Session& session, const LetterArguments& arguments,

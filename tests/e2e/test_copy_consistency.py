@@ -16,6 +16,7 @@ from cluster import Cluster, eventually
 from copies import SECONDS, garam
 from test_backup import manifest_of
 from test_read_only import await_replicated
+from test_retention import admin_call
 
 SETTINGS = {**copies.SETTINGS, "log.retention.check.interval.ms": 100}
 DAY_MS = 86_400_000
@@ -186,7 +187,25 @@ def test_a_key_that_is_compacted_during_a_backup_is_saved(source, destination, t
     for second in 15, 20, 25:
         write("later", second)
     await_offsets(0, 1, 3, 4, 6, 7)
-    assert "may bring deleted keys back" in garam(source, *words)
+    assert "warning" not in garam(source, *words)
+
+
+def test_a_backup_has_the_output_for_input_that_is_deleted_meanwhile(source, destination, tmp_path):
+    for topic in "purge-a", "purge-in", "purge-out", "purge-scratch":
+        source.create_topic(topic, 1)
+    for size in 30_000, 100_000:
+        copies.write(source, "purge-a", 1, value_bytes=size)
+    copies.write(source, "purge-in", 3)
+    with running(source, "backup", tmp_path / "backup", "--topic", "purge-.*", "--rate", "100K") as backup:
+        eventually((tmp_path / "backup" / "00000001.data").exists)
+        backup.send_signal(signal.SIGSTOP)
+        copies.write(source, "purge-out", 3)
+        admin_call(source, "delete_records", [confluent_kafka.TopicPartition("purge-in", 0, 3)])
+        admin_call(source, "delete_topics", ["purge-scratch"])
+        backup.send_signal(signal.SIGCONT)
+        assert backup.wait(SECONDS) == 0
+    garam(destination, "restore", tmp_path / "backup")
+    assert len(copies.read(destination, "purge-in") + copies.read(destination, "purge-out")) == 3
 
 
 def test_markers_keep_old_records_as_in_the_source(source, destination, tmp_path):

@@ -113,28 +113,41 @@ def test_a_reset_ignores_other_coordinators_and_a_dry_run_accepts_read_only_part
     assert "t,0,4" in reset("t", "--shift-by", "1", "--execute")
 
 
-def test_an_unfinished_first_backup_warns_if_tombstones_can_have_expired(make_cluster, tmp_path):
-    cluster = make_cluster(1, SETTINGS).start()
-    topics = {"short": "1", "long": "86400000"}
-    for topic, retention in topics.items():
-        cluster.create_topic(topic, 1, configs={"cleanup.policy": "compact", "segment.ms": "1000",
-                                                "min.cleanable.dirty.ratio": "0", "delete.retention.ms": retention})
-    producer, begin_ms = copies.producer_of(cluster), int(time.time() * 1000) - 600_000
+def test_no_copy_keeps_a_key_whose_tombstone_has_expired(make_cluster, tmp_path):
+    source, destination = (make_cluster(1, SETTINGS).start() for _ in range(2))
+    last_values = {"deleted": None, "replaced": "new"}
+    for topic in last_values:
+        source.create_topic(topic, 1, configs={"cleanup.policy": "compact", "segment.ms": "1000",
+                                               "min.cleanable.dirty.ratio": "0", "delete.retention.ms": "1"})
+    producer, begin_ms = copies.producer_of(source), int(time.time() * 1000) - 600_000
 
-    def write(second):
-        for topic in topics:
-            producer.produce(topic, "value", "key", 0, timestamp=begin_ms + 1000 * second)
+    def write(second, key, value=None):
+        for topic, last in last_values.items():
+            producer.produce(topic, value or last, key, 0, timestamp=begin_ms + 1000 * second)
         copies.flush(producer)
 
-    write(0)
-    cluster.create_topic("blocked", 1)
-    blocker = begin(cluster, "open", "blocked")
-    copies.write(cluster, "blocked", 1)
-    garam(cluster, "backup", tmp_path / "backup", "--transaction-wait", 0, code=1)
+    write(0, "key", "old")
+    garam(source, "backup", tmp_path / "finished")
+    source.create_topic("blocked", 1)
+    blocker = begin(source, "open", "blocked")
+    copies.write(source, "blocked", 1)
+    garam(source, "backup", tmp_path / "unfinished", "--transaction-wait", 0, code=1)
+    migrate = ("migrate", "--from", source.bootstrap())
+    finish = (*migrate, "--cut-over", "--quiet-period", 0)
+    garam(destination, *finish, code=1)
+    for second, key, value in (5, "key", "older"), (10, "key", None), (15, "other", "value"):
+        write(second, key, value)
+    eventually(lambda: [copies.read(source, topic)[0][1] for topic in last_values] == [3, 2], 60, pause=0.2)
+    garam(source, "backup", tmp_path / "finished", "--transaction-wait", 0, code=1)
     blocker.abort_transaction(SECONDS)
-    for second in 5, 10, 15:
-        write(second)
-    eventually(lambda: all(copies.read(cluster, topic)[0][1] > 1 for topic in topics), 60, pause=0.2)
-    output = garam(cluster, "backup", tmp_path / "backup")
-    assert "topic short was not saved within" in output and "topic long" not in output
-    assert "warning" not in garam(cluster, "backup", tmp_path / "new")
+
+    for name in "finished", "unfinished":
+        output = garam(source, "backup", tmp_path / name)
+        assert "topic deleted had tombstones that expired" in output and "topic replaced" not in output
+        garam(destination, "restore", tmp_path / name, "--topic", "deleted", "--rename", f"deleted={name}")
+        assert copies.read(destination, name) == copies.read(source, "deleted")
+        assert "warning" not in garam(source, "backup", tmp_path / name)
+    for words in migrate, finish, (*finish, "--force"):
+        assert "topic deleted has keys that the source has deleted" in garam(destination, *words, code=1)
+    garam(destination, *finish, "--topic", "replaced")
+    garam(destination, *finish, "--topic", "deleted", "--no-key-check")

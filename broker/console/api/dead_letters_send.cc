@@ -40,6 +40,7 @@ absl::StatusOr<dl::Selection> LetterSelectionOf(const Input& input, const browse
   ASSIGN_OR_RETURN(selection.cause, input.Or<std::string>("cause", ""));
   ASSIGN_OR_RETURN(selection.consent.target, input.Or<std::string>("target", ""));
   ASSIGN_OR_RETURN(selection.consent.trusted, input.List<std::string>("trust"));
+  ASSIGN_OR_RETURN(selection.consent.allows_unchecked, input.Or("allow_unchecked", false));
   ASSIGN_OR_RETURN(const std::optional<Input> correction, input.Optional<Input>("correction"));
   if (correction) {
     ASSIGN_OR_RETURN(selection.correction, ContentsFromJson(*correction));

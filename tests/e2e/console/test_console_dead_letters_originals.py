@@ -9,6 +9,7 @@ import time
 import pytest
 from confluent_kafka.admin import NewTopic
 
+import test_share_dead_letters as shares
 import test_two_replicas as two_replicas
 import web_console
 from cluster import eventually
@@ -64,6 +65,12 @@ def test_a_letter_is_sent_only_after_its_original_is_committed(healthy, api, end
         assert "an aborted transaction" in dlq(healthy, "redrive", "dlq.abort", *words, code=1).stderr
     assert values(healthy, "abort") + values(healthy, "abort-other") == [b"payment"]
 
+    delete_records(api, "abort", 2)
+    assert redrive(healthy, "abort", "--all", code=1) == 3 * ["failed"]
+    api.delete("/topics/abort")
+    assert states(send(api, "dlq.abort", target="abort-other")) == 3 * ["failed"]
+    assert states(send(api, "dlq.abort", target="abort-other", allow_unchecked=True)) == ["failed", "sent", "sent"]
+
 
 def test_an_aborted_record_that_may_be_the_original_is_not_sent(healthy):
     create_pair(healthy, "doubt")
@@ -93,7 +100,7 @@ def test_duplicates_are_sent_once(healthy, api):
     assert redrive(healthy, "twins", "0:3") == ["already_sent"]
     assert [row["sent_to"] for row in dlq_json(healthy, "show", "dlq.twins", "--letters")[0]] == [
         "twins:0:1", "twins:0:1", "twins:0:2", "twins:0:1"]
-    assert redrive(healthy, "twins", "--all", "--again") == ["sent", "already_sent", "sent", "already_sent"]
+    assert redrive(healthy, "twins", "--all", "--again", "--allow-unchecked") == 2 * ["sent", "already_sent"]
     assert len(values(healthy, "twins")) == 4
 
 
@@ -113,9 +120,11 @@ def test_duplicates_of_headers_only_are_recognized_without_their_original(health
     assert redrive(healthy, "bare", "0:0") == ["sent"]
     delete_records(api, "bare", 2)
     assert api.post("/dead-letters/dlq.bare/preview")["duplicates"] == 2
-    assert redrive(healthy, "bare", "0:1", "--record", '{"value": "job"}') == ["already_sent"]
     assert redrive(healthy, "bare", "--all", code=1) == 3 * ["already_sent"] + 2 * ["failed"]
     assert values(healthy, "bare") == [b"job"]
+    produce(healthy, "dlq.bare", [share_letter("bare", 0)])
+    assert redrive(healthy, "bare", "0:5", code=1) == ["failed"]
+    assert redrive(healthy, "bare", "0:5", "--record", '{"value": "another job"}') == ["sent"]
 
 
 def test_concurrent_senders_of_duplicates(healthy):
@@ -148,23 +157,39 @@ def test_an_offset_of_a_new_topic_names_another_record(healthy, api):
     assert redrive(healthy, "renewed", "0:1", "--record", '{"value": "old"}') == ["sent"]
 
 
+def test_an_old_record_in_a_new_topic_is_not_the_original(healthy, api):
+    queue = shares.Queue(healthy)
+    queue.create_letter_topic()
+    queue.produce([(None, b"job")])
+    queue.deliver([(0, 0, shares.REJECT)])
+    queue.await_letters(1)
+    words = ("redrive", queue.letter_topic, "--all", "--trust", queue.topic)
+    dlq(healthy, *words, "--dry-run")
+    api.delete(f"/topics/{queue.topic}")
+    healthy.create_topic(queue.topic, 1)
+    produce(healthy, queue.topic, [{"value": "another", "timestamp": TIME}])
+    assert "no start offset" in dlq(healthy, *words, code=1).stderr
+
+
 def test_the_clock_of_a_producer_may_be_ahead(healthy):
     create_pair(healthy, "ahead")
     produce(healthy, "ahead", [{"value": str(skew), "timestamp": TIME + skew} for skew in (5000, 600_000)])
     produce(healthy, "dlq.ahead", [share_letter("ahead", offset, timestamp=TIME) for offset in (0, 1)])
-    assert "newer than their letters: 1." in dlq(healthy, "redrive", "dlq.ahead", "0:0", "--dry-run").stderr
-    assert redrive(healthy, "ahead", "--all", code=1) == ["sent", "failed"]
+    assert "--allow-unchecked" in dlq(healthy, "redrive", "dlq.ahead", "0:0", code=1).stderr
+    assert redrive(healthy, "ahead", "--all", "--allow-unchecked", code=1) == ["sent", "failed"]
+    produce(healthy, "dlq.ahead", [share_letter("ahead", 1, "later", timestamp=TIME + 595_000)])
+    assert redrive(healthy, "ahead", "0:2") == ["sent"]  # The leader epoch is older than this letter.
     (shown,) = dlq_json(healthy, "show", "dlq.ahead", "0:1")
     assert redrive(healthy, "ahead", "0:1", "--record", json.dumps(shown["original"])) == ["sent"]
 
 
-def test_originals_are_read_once_in_any_order(healthy):
+def test_originals_are_read_at_most_twice_in_any_order(healthy):
     create_pair(healthy, "bulk")
     produce(healthy, "bulk", [{"value": f"{number:0300}"} for number in range(3000)])
     shuffled = random.Random(1).sample(range(3000), 3000)
     produce(healthy, "dlq.bulk", [share_letter("bulk", offset) for offset in shuffled])
     assert redrive(healthy, "bulk", "--all") == 3000 * ["sent"]
-    assert eventually(lambda: bytes_served(healthy, "bulk")) < 2 * 3000 * 300
+    assert eventually(lambda: bytes_served(healthy, "bulk")) < 2.2 * 3000 * 300
     assert values(healthy, "bulk") == sorted(2 * [b"%0300d" % number for number in range(3000)])
 
 
@@ -184,7 +209,7 @@ def test_a_correction_supplies_what_the_letter_lacks(healthy, api):
         letter["headers"].append(("__dlq.errors.value.omitted", "true"))
     produce(healthy, "dlq.lacking", [share_letter("lacking", 0), *omitted, share_letter("lacking", 2, key="tombstone")])
     delete_records(api, "lacking", 3)
-    ended = dlq(healthy, "redrive", "dlq.lacking", "--all", code=1)
+    ended = dlq(healthy, "redrive", "dlq.lacking", "--all", "--allow-unchecked", code=1)
     assert "2 sent" in ended.stderr and "originals cannot be read: 1." in ended.stderr
     for half in "--key", "--value":
         assert "--key and --value" in dlq(healthy, "redrive", "dlq.lacking", "0:0", half, "x", code=1).stderr
@@ -286,7 +311,7 @@ def test_the_end_of_a_read_only_partition_is_not_trusted(three, history_replicas
     eventually(lambda: warns("dlq.out") and warns("jobs"), WAIT_S, pause=0.2)
 
     def is_refused(topic, *words):
-        return f"{topic}-0 may lack its last records" in dlq(three, "redrive", *words, code=1).stderr
+        return f"{topic}-0 may be out of date" in dlq(three, "redrive", *words, code=1).stderr
 
     assert is_refused("dlq.out", "dlq.out", "--all")
     assert is_refused("dlq.out", "dlq.out", "0:0")

@@ -162,6 +162,7 @@ def test_the_preview_names_aborted_duplicated_and_unchecked_letters(healthy, pag
 
     def open_form(_):
         page.get_by_role("button", name=re.compile("Send all again|모두 다시 보내기")).click()
+        dialog.get_by_label(re.compile("Send unchecked|확인 없이")).check()
         expect(dialog.locator(".destination")).to_be_visible()
 
     browser.screenshots(page, "dead-letters-preview", open_form)

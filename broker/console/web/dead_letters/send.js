@@ -9,7 +9,7 @@ import { correctionOf, correctionOptions, valuesOf } from "./correction.js";
 import { shortList, trustOptions, unavailableNotice } from "./parts.js";
 import { t } from "./texts.js";
 
-/** @typedef {import("./correction.js").Values & Record<"target" | "trust" | "again", string>} Values */
+/** @typedef {import("./correction.js").Values & Record<"target" | "trust" | "again" | "unchecked", string>} Values */
 /**
  * @typedef {object} SendOptions
  * @property {{letters?: string[], cause?: string}} selection Empty for the whole topic.
@@ -137,6 +137,7 @@ class SendForm {
       value: { label: t("value"), type: "textarea", value: initial.value, props: { rows: 4 } },
       headers: { label: t("headers"), type: "textarea", value: initial.headers, hint: t("headersHint"), props: { rows: Math.min(initial.headers.split("\n").length + 1, 5) } },
       again: { label: t("again"), type: "checkbox" },
+      unchecked: { label: t("allowUnchecked"), type: "checkbox" },
     };
   }
 
@@ -157,7 +158,7 @@ class SendForm {
     const { correction } = this.#correction(values);
     return {
       topic: this.#topic, cause: this.#options.selection.cause ?? "", target: values.target.trim(), trust: trustedTopics(values),
-      ...(correction && { correction }),
+      allow_unchecked: values.unchecked !== "", ...(correction && { correction }),
     };
   }
 
@@ -168,7 +169,7 @@ class SendForm {
     try {
       return command("garam", "dlq", "redrive", this.#topic, letters ?? (cause ? ["--cause", cause] : "--all"),
         target !== "" && ["--to", target], trustOptions(trustedTopics(values)),
-        this.#correction(values).words, values.again !== "" && "--again");
+        this.#correction(values).words, values.again !== "" && "--again", values.unchecked !== "" && "--allow-unchecked");
     } catch {
       return ""; // The preview shows what is wrong with the correction.
     }

@@ -107,6 +107,9 @@ export const t = defineTexts({
     "One name=value per line. A line that you do not change keeps its exact bytes. The headers about the failure have been removed.",
     "한 줄에 하나씩 이름=값 형식으로 입력합니다. 수정하지 않은 줄은 원래 바이트 그대로 전송됩니다. 실패 정보를 담은 헤더는 제거했습니다."],
   again: ["Also send letters that have been sent before", "이미 보낸 데드 레터도 다시 보내기"],
+  allowUnchecked: [
+    "Send unchecked letters, whose originals may have been aborted or replaced",
+    "원본이 중단된 트랜잭션에 속하거나 바뀌었을 수 있는 데드 레터도 확인 없이 전송"],
   planning: ["Reading the letters", "데드 레터를 읽는 중"],
   sending: ["Sending", "보내는 중"],
   toSend: ["{count} {count|letter|letters} to {topic}", "{topic} 토픽으로 {count}개"],

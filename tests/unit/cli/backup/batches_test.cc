@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include "cli/backup/live_keys.h"
 #include "cli/backup/log_sample.h"
 #include "common/marker_placeholder.h"
 #include "common/record_cursor.h"
@@ -142,12 +143,36 @@ TEST(CommittedChunkTest, TellsCompactionFromAbortedRecords) {
   EXPECT_TRUE(ChunkOfFetch(RecordsAt(9, {0}).String(), /*end=*/5).is_compacted);
 }
 
-TEST(EndOfUndecidedTest, AcceptsOnlyTheOpenTransactionsOfTheProducers) {
-  const std::string open = InTransaction(7, 0) + InTransaction(8, 1);
-  EXPECT_EQ(EndOfUndecided(open + open.substr(0, 30), {7, 8}), 2);
-  EXPECT_EQ(EndOfUndecided(open, {7}), std::nullopt);
-  EXPECT_EQ(EndOfUndecided(open + MarkerOf(8, 2), {7, 8}), std::nullopt);
-  EXPECT_EQ(EndOfUndecided(open + OfProducer(8, 2, 0), {7, 8}), std::nullopt);
+// Each letter is a key, at the offset of its index.
+Chunk ChunkOfKeys(int32_t partition, const std::string& keys) {
+  BatchBuilder builder;
+  builder.records.clear();
+  for (const char key : keys) builder.records.push_back({"value", std::string(1, key)});
+  return {.partition = partition, .batches = builder.String()};
+}
+
+TEST(LiveKeysTest, FindsEachMissingKeyWithLittleMemory) {
+  const std::string all = "abcdefghijkl";
+  const auto keeps_deleted = [&](const std::string& in_source, int64_t source_start) {
+    LiveKeys keys(3, 2);
+    do {
+      for (int32_t i = 0; i < 3; ++i) {
+        if (keys.Covers(i)) keys.AddCopied(ChunkOfKeys(i, all)).IgnoreError();
+      }
+      keys.RemoveThoseInSource({.partition = 2, .to = source_start, .is_deleted = true})
+          .IgnoreError();
+      for (int32_t i = 0; i < 3; ++i) {
+        if (keys.Covers(i))
+          keys.RemoveThoseInSource(ChunkOfKeys(i, i == 2 ? in_source : all)).IgnoreError();
+      }
+      if (keys.HasDeletedKey()) return true;
+    } while (keys.NextRange());
+    return false;
+  };
+  EXPECT_FALSE(keeps_deleted(all, 0));
+  for (size_t i = 0; i < all.size(); ++i) {
+    EXPECT_EQ(keeps_deleted(std::string(all).erase(i, 1), 2), i >= 2) << i;
+  }
 }
 
 TEST(LogSampleTest, AllowsCompactedRecordsButNoDifferentOrAbortedOnes) {

@@ -198,7 +198,7 @@ TEST(DeadLetterIdentityTest, AnOriginalEqualsTheCopyOrIsOlderThanTheLetter) {
   EXPECT_TRUE(CanBeOriginal(ShareLetter(), record, Age::kUnclear));
   EXPECT_FALSE(CanBeOriginal(ShareLetter(), record, Age::kNewer));
   EXPECT_EQ(AgeOf({.timestamp_ms = 5'000}, ShareLetter()), Age::kUnclear);
-  EXPECT_EQ(AgeOf({.timestamp_ms = 5'000, .is_log_append_time = true}, ShareLetter()), Age::kNewer);
+  EXPECT_EQ(AgeOf({.timestamp_ms = 500}, ShareLetter()), Age::kUnclear);
   Letter letter = ShareLetter({"k", ""});
   EXPECT_FALSE(CanBeOriginal(letter, record, Age::kOlder));
   letter.failure.is_value_omitted = true;

@@ -1,0 +1,65 @@
+#include "cli/dead_letters/transaction_use.h"
+
+#include <string>
+#include <vector>
+
+#include "cli/browse/reader.h"
+#include "cli/client/offsets.h"
+#include "cli/dead_letters/letters.h"
+#include "common/status.h"
+
+namespace garam::dead_letters {
+
+absl::StatusOr<TransactionUse::Sample> TransactionUse::ReadSample(
+    const client::TopicPartition& partition) {
+  constexpr int64_t kSampleBytes = 256 << 10;
+  constexpr int64_t kLastOffsets = 100;
+  Sample sample;
+  const absl::StatusOr<browse::Topic> topic = FindTopicOnce(client_, partition.topic);
+  if (absl::IsNotFound(topic.status())) return sample;
+  RETURN_IF_ERROR(topic.status());
+  if (partition.partition >= topic->partitions) return sample;
+  const client::OffsetsAt ends = client::ListOffsets(client_, {partition}, client::kLatest);
+  ASSIGN_OR_RETURN(sample.end, ends.at(partition));
+  const auto visit = [&](const browse::Record& record) {
+    if (record.transaction != browse::TransactionState::kNone ||
+        record.marker == browse::Marker::kCommit || record.marker == browse::Marker::kAbort) {
+      sample.has_transactions = true;
+    }
+    return !sample.has_transactions;
+  };
+  for (const int64_t from : {int64_t{0}, sample.end - kLastOffsets}) {
+    const browse::Range range{partition.partition, from, sample.end};
+    RETURN_IF_ERROR(browse::ReadRange(client_, *topic, range, kSampleBytes, visit).status());
+  }
+  return sample;
+}
+
+absl::StatusOr<TransactionUse::Sample> TransactionUse::SampleOf(
+    const client::TopicPartition& partition) {
+  constexpr size_t kSamplesMax = 10'000;
+  if (const auto found = samples_.find(partition); found != samples_.end()) return found->second;
+  if (samples_.size() == kSamplesMax) samples_.clear();
+  return samples_.emplace(partition, ReadSample(partition)).first->second;
+}
+
+absl::StatusOr<bool> TransactionUse::IsSeenIn(const client::TopicPartition& partition) {
+  ASSIGN_OR_RETURN(const Sample sample, SampleOf(partition));
+  return sample.has_transactions;
+}
+
+absl::StatusOr<bool> TransactionUse::MayHaveCovered(const client::TopicPartition& partition,
+                                                    int64_t offset) {
+  ASSIGN_OR_RETURN(const Sample sample, SampleOf(partition));
+  if (sample.has_transactions || offset >= sample.end) return sample.has_transactions;
+  if (!cluster_may_have_transactions_.has_value()) {
+    // The first transactional producer creates this topic. An ACL can hide whether it exists.
+    const std::vector<std::string> names{"__transaction_state"};
+    ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client_.Metadata(&names));
+    cluster_may_have_transactions_ =
+        metadata.topics.front().error_code != kafka::ErrorCode::kUnknownTopicOrPartition;
+  }
+  return *cluster_may_have_transactions_;
+}
+
+}  // namespace garam::dead_letters
