@@ -35,6 +35,7 @@ void ClusterAnnouncer::SetRunning(const std::vector<ListedNode>& nodes) {
 
 void ClusterAnnouncer::Start(PeerControl& control) {
   control_ = &control;
+  cluster_ = options_.status().proposal;
   next_tick_.ArmNoLaterThan(options_.clock.Mono() + Formation::kRoundInterval);
 }
 
@@ -53,33 +54,54 @@ void ClusterAnnouncer::Tick() {
     if (target.node == options_.self) may_become_urgent = false;
   }
   for (auto& [key, target] : targets_) {
+    const bool may_form_alone = IsOnlyFounder(target) && target.node != options_.self;
+    may_become_urgent |= may_form_alone;
     if (available.contains(target.node)) {
-      target.is_member = false;
-    } else if (is_urgent) {
-      Announce(target);
-    } else if (now >= target.sent_at + kRelaxedAnnounceInterval) {
-      const bool is_running = target.is_member || running_.contains(target.node);
-      if (is_running || target.node == kNoNode || options_.may_return(target.node))
-        Announce(target);
+      target.is_member = target.has_cluster_id = false;
+      continue;
     }
+    const bool is_expected = target.node == kNoNode || MayInvite(target);
+    const bool has_no_other_way = is_urgent || (may_form_alone && !target.is_member);
+    const bool is_due = now >= target.sent_at + kRelaxedAnnounceInterval;
+    if ((is_expected && has_no_other_way) || (is_due && (is_expected || is_urgent)))
+      Contact(target);
   }
   next_tick_.ArmNoLaterThan(
       now + (may_become_urgent ? Formation::kRoundInterval : kRelaxedAnnounceInterval));
 }
 
-void ClusterAnnouncer::Announce(Target& target) {
+// The configuration of such a node may list no other node that it could ask.
+bool ClusterAnnouncer::IsOnlyFounder(const Target& target) const {
+  if (cluster_.voters.size() != 1) return false;
+  const FormationVoter& founder = cluster_.voters.front();
+  return target.node == founder.node || target.address.ToString() == founder.control_address;
+}
+
+bool ClusterAnnouncer::MayInvite(const Target& target) const {
+  return target.has_cluster_id || running_.contains(target.node) ||
+         options_.may_return(target.node);
+}
+
+// An unknown or unregistered node is only queried, because it may be forming an unrelated cluster.
+void ClusterAnnouncer::Contact(Target& target) {
   if (std::exchange(target.in_flight, true)) return;
   target.sent_at = options_.clock.Mono();
-  const auto on_response = [this, &target](const absl::StatusOr<FormationStatus>& response) {
-    target.in_flight = target.is_member = false;
-    if (!response.ok()) return;
-    if (target.configured != kNoNode && target.configured != response->self.node) return;
-    target.node = response->self.node;
-    target.is_member = IsSameCluster(options_.status().proposal, response->proposal);
-    options_.on_response(*response);
-  };
-  control_->Announce(target.address.host, target.address.port,
-                     {options_.status(), target.configured}, lifetime_.Guard(on_response));
+  const NodeId invited = MayInvite(target) ? target.node : kNoNode;
+  auto on_response =
+      lifetime_.Guard([this, &target, invited](const absl::StatusOr<FormationStatus>& response) {
+        target.in_flight = target.is_member = target.has_cluster_id = false;
+        if (!response.ok()) return;
+        if (target.configured != kNoNode && target.configured != response->self.node) return;
+        target.node = response->self.node;
+        target.is_member = IsSameCluster(cluster_, response->proposal);
+        target.has_cluster_id = response->proposal.cluster_id == cluster_.cluster_id;
+        options_.on_response(*response);
+        if (invited == kNoNode && target.node != kNoNode && MayInvite(target)) Contact(target);
+      });
+  const HostPort& at = target.address;
+  if (invited == kNoNode)
+    return control_->FetchFormationAt(at.host, at.port, std::move(on_response));
+  control_->Announce(at.host, at.port, {options_.status(), invited}, std::move(on_response));
 }
 
 }  // namespace garam

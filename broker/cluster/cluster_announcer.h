@@ -46,17 +46,21 @@ class ClusterAnnouncer {
   struct Target {
     HostPort address{};
     NodeId configured = kNoNode;
-    NodeId node = kNoNode;   // The configured node, or else the last one that responded.
-    bool is_member = false;  // By the last response, while the node is not available.
+    NodeId node = kNoNode;        // The configured node, or else the last one that responded.
+    bool is_member = false;       // By the last response, while the node is not available.
+    bool has_cluster_id = false;  // The last response had the id of this cluster.
     bool in_flight = false;
     MonoTime sent_at{};
   };
 
   void Tick();
-  void Announce(Target& target);
+  bool IsOnlyFounder(const Target& target) const;
+  bool MayInvite(const Target& target) const;
+  void Contact(Target& target);
 
   const Options options_;
   PeerControl* control_ = nullptr;
+  FormationProposal cluster_;
   std::map<std::string, Target> targets_;  // By node id or address. None is ever removed.
   std::set<NodeId> running_;
   Alarm next_tick_;

@@ -23,7 +23,10 @@ void ClusterConflicts::Record(const FormationStatus& own, const FormationStatus&
   Conflict& conflict =
       conflicts_.try_emplace(other.self.node, Conflict{now + kConflictLogDelay}).first->second;
   conflict.expires_at = now + kConflictLifetime;
-  conflict.message = DescribeConflict(own, other);
+  // A fenced node of this cluster normally exits at once, which is no conflict.
+  if (now >= conflict.log_at || !IsSameCluster(own.proposal, other.proposal)) {
+    conflict.message = DescribeConflict(own, other);
+  }
   conflict.is_unrelated = !HaveSameConfiguration(own.proposal, other.proposal);
   if (now < conflict.log_at) return;
   conflict.log_at = MonoTime::max();
@@ -38,7 +41,7 @@ void ClusterConflicts::Forget(NodeId node) {
 std::string ClusterConflicts::Describe(MonoTime now) const {
   std::lock_guard lock(mutex_);
   for (const auto& [node, conflict] : conflicts_) {
-    if (now < conflict.expires_at) return conflict.message;
+    if (now < conflict.expires_at && !conflict.message.empty()) return conflict.message;
   }
   return "";
 }

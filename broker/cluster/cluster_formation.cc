@@ -121,12 +121,7 @@ ClusterUse ClusterFormation::Use() const {
   // After a restart, the image may lack topics whose partitions are on the disk.
   const bool is_complete = options_.self.cluster_id.empty() || options_.metadata_caught_up() ||
                            options_.has_applied_log();
-  const std::shared_ptr<const MetadataImage> image = options_.image();
-  size_t topics = image->topic_count();
-  for (const std::string_view internal : {kOffsetsTopic, kTransactionsTopic}) {
-    if (image->FindTopic(internal) != nullptr) --topics;
-  }
-  if (topics > 0 || image->acls().size() > 0) return ClusterUse::kUsed;
+  if (IsInUse(*options_.image())) return ClusterUse::kUsed;
   return is_complete ? ClusterUse::kUnused : ClusterUse::kUnknown;
 }
 
@@ -150,6 +145,11 @@ void ClusterFormation::Meet(const FormationStatus& other) {
     if (ShouldLeave(own, other) && driver_.MayJoin(other.proposal)) LeaveFor(other);
     return;
   }
+  // After two recoveries that have fenced each other, neither side begins a handshake.
+  if (!other.blank &&
+      options_.image()->fenced().contains({other.self.node, other.self.incarnation})) {
+    return conflicts_.Record(own, other, options_.clock.Mono());
+  }
   conflicts_.Forget(other.self.node);
   // The configuration may name no member, so this is the only way to the controller.
   if (!other.blank && !options_.metadata_caught_up() && !IsFounder(own)) {
@@ -166,7 +166,7 @@ void ClusterFormation::LeaveFor(const FormationStatus& other) {
     if (!marked.ok()) return on_fatal(marked);
     on_fatal(RestartRequest(absl::StrCat(
         "node ", other.self.node.value(),
-        " belongs to a cluster that existed before this node's, which has no topics: this node "
+        " belongs to a cluster that existed before this node's, which is unused: this node "
         "joins that cluster at its next start")));
   });
 }
@@ -219,10 +219,10 @@ void ClusterFormation::OnAdopted(const FormationProposal& proposal, bool founder
 void ClusterFormation::CheckLoneStart(const std::function<void(absl::Status)>& done) {
   const std::vector<VoterAddress>& voters = options_.config.voters;
   if (!voters.empty() && std::ranges::count(voters, options_.self.node, &VoterAddress::node) == 0) {
-    return done(MakeError(
-        Errc::kInconsistentClusterId,
-        "this node has run alone, and controller.quorum.voters now names only other nodes: empty "
-        "its data directory to join their cluster, or add it to the voters to keep its data"));
+    return done(MakeError(Errc::kInconsistentClusterId,
+                          "this node has run alone, and controller.quorum.voters now names only "
+                          "other nodes: to join their cluster, use a new data directory and keep "
+                          "the old one; to continue with its data, add it to the voters"));
   }
   finder_.CheckNamedNodes(driver_.Status().proposal, done);
 }

@@ -76,7 +76,7 @@ constexpr IgnoredSetting kIgnoredKeys[] = {
     {"log.message.timestamp.difference.max.ms",
      "set log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms",
      kLongMaxText},
-    {"metadata.log.dir", "the metadata is stored in the first directory of log.dirs"},
+    {"metadata.log.dir", "the metadata is stored with the partitions, in log.dirs"},
     {"remote.log.storage.system.enable", kNoTiers},
     {"share.coordinator.state.topic.min.isr", kShareStateTopic, "1"},
     {"share.coordinator.state.topic.replication.factor", kShareStateTopic, "1"},

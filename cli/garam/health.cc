@@ -84,6 +84,19 @@ absl::StatusOr<std::vector<std::string>> QuorumProblemsOf(const ClusterView& vie
   return problems;
 }
 
+// Adds the problem that the broker knows without a controller, such as a second cluster. The
+// cluster is already unhealthy, so a failure of this request must not hide the other problems.
+void AddBrokersProblem(client::Client& client, std::vector<std::string>& problems) {
+  constexpr client::milliseconds kResponseWait{1'000};
+  const client::milliseconds previous_timeout = client.SetApiTimeout(kResponseWait);
+  const auto response = client.Send<kafka::DescribeQuorumResponse>(client::Target::Any(),
+                                                                   kafka::DescribeQuorumRequest());
+  client.SetApiTimeout(previous_timeout);
+  if (!response.ok()) return;
+  const std::string problem = response->error_message.value_or("");
+  if (!problem.empty() && std::ranges::count(problems, problem) == 0) problems.push_back(problem);
+}
+
 struct HealthReport {
   ClusterView cluster;
   std::vector<std::string> problems;
@@ -102,6 +115,14 @@ absl::StatusOr<HealthReport> CheckHealth(Session& session) {
     if (report.is_partial) return report;
     ASSIGN_OR_RETURN(report.problems, std::move(found));
   }
+  if (!report.problems.empty()) {
+    AddBrokersProblem(*client, report.problems);
+    return report;
+  }
+  // A voter that has joined since the first request was taken for a dedicated controller.
+  ASSIGN_OR_RETURN(const auto cluster, client->Send<kafka::DescribeClusterResponse>(
+                                           client::Target::Any(), kafka::DescribeClusterRequest()));
+  if (cluster.brokers.size() > report.cluster.brokers.size()) return CheckHealth(session);
   return report;
 }
 

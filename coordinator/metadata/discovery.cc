@@ -57,8 +57,9 @@ bool Roster::HasOtherProcessOf(const NodeIdentity& self) const {
 }
 
 void RosterDiscovery::OnRoster(absl::StatusOr<Roster> roster, MonoTime now) {
+  // After a TLS error, ZooKeeper is known to exist, and it may list other brokers.
+  was_reached_ |= roster.ok() || absl::IsUnauthenticated(roster.status());
   if (roster.ok()) {
-    was_reached_ = true;
     read_at_ = now;
     if (!roster_.ok() || roster_->registered != roster->registered) changed_at_ = now;
     if (!roster->HasOtherProcessOf(options_.self)) {
@@ -115,10 +116,11 @@ std::string ConflictIn(const Roster& roster, const std::string& cluster_id) {
   constexpr char kShared[] = "two clusters share one ZooKeeper path: ";
   for (const NodeIdentity& other : roster.running) {
     if (other.cluster_id.empty() || other.cluster_id == cluster_id) continue;
-    return absl::StrCat(kShared, "broker ", other.node.value(), " belongs to ", other.cluster_id,
-                        ", not to ", cluster_id,
-                        ". To have one cluster, empty the data directories of the other; to keep "
-                        "both, give each its own chroot in zookeeper.connect");
+    return absl::StrCat(
+        kShared, "broker ", other.node.value(), " belongs to ", other.cluster_id, ", not to ",
+        cluster_id,
+        ". To have one cluster, give the brokers of the other new data directories and keep the "
+        "old ones; to keep both, give each its own chroot in zookeeper.connect");
   }
   if (roster.kafka_brokers == 0) return "";
   return absl::StrCat(kShared,
@@ -131,10 +133,10 @@ absl::Status CheckSameCluster(const FormationProposal& own, const FormationStatu
   if (named.blank || IsSameCluster(own, named.proposal)) return absl::OkStatus();
   return MakeError(
       Errc::kInconsistentClusterId,
-      absl::StrCat("this node has run alone, and its configuration now names node ",
-                   named.self.node.value(),
-                   ", which belongs to another cluster: empty the data directories of all nodes "
-                   "but one, or only of this node if the others already form a cluster"));
+      absl::StrCat(
+          "this node has run alone, and its configuration now names node ", named.self.node.value(),
+          ", which belongs to another cluster: give new data directories to all nodes but one, or "
+          "only to this node if the others already form a cluster. Keep the old directories"));
 }
 
 }  // namespace garam

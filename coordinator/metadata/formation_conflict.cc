@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/mutation.h"
+#include "coordinator/metadata/metadata_image.h"
 
 namespace garam {
 namespace {
@@ -23,6 +24,23 @@ bool FounderHasLeft(const FormationStatus& founder, const FormationStatus& membe
   return HaveSameConfiguration(founder.proposal, member.proposal) && !IsFounder(founder) &&
          HasFounderWithId(member.proposal, founder.self.node) &&
          !HasFounderWithId(member.proposal, member.self.node);
+}
+
+bool HasChangedUsers(const MetadataImage& image) {
+  bool changed = false;
+  image.scram_users().ForEach([&changed](const std::string&, const auto& user) {
+    changed |= !user->was_initial || user->credentials.empty();
+  });
+  return changed;
+}
+
+bool HasDynamicConfigs(const MetadataImage& image) {
+  const auto has_own = [&image](const auto& node) {
+    return !image.BrokerConfigs(node.first).empty();
+  };
+  return !image.BrokerConfigs(kNoNode).empty() || std::ranges::any_of(image.nodes(), has_own) ||
+         !image.NamesOf(ConfiguredKind::kGroup).empty() ||
+         !image.NamesOf(ConfiguredKind::kClientMetrics).empty();
 }
 
 }  // namespace
@@ -56,6 +74,15 @@ bool HaveSameConfiguration(const FormationProposal& one, const FormationProposal
          std::ranges::find_first_of(one.voters, other.voters, same_place) != one.voters.end();
 }
 
+bool IsInUse(const MetadataImage& image) {
+  size_t topics = image.topic_count();
+  for (const std::string_view internal : {kOffsetsTopic, kTransactionsTopic}) {
+    if (image.FindTopic(internal) != nullptr) --topics;
+  }
+  return topics > 0 || image.acls().size() > 0 || !image.client_quotas()->empty() ||
+         HasChangedUsers(image) || HasDynamicConfigs(image);
+}
+
 bool ShouldLeave(const FormationStatus& own, const FormationStatus& other) {
   if (own.use != ClusterUse::kUnused || Mutated(Mutation::kSecondClusterKept)) return false;
   return FormedWithout(own, other) ||
@@ -63,6 +90,15 @@ bool ShouldLeave(const FormationStatus& own, const FormationStatus& other) {
 }
 
 std::string DescribeConflict(const FormationStatus& own, const FormationStatus& other) {
+  constexpr char kAdvice[] =
+      "Choose the cluster to keep. Save the records of the other with `garam backup`, stop all its "
+      "nodes, and start them one at a time with new data directories";
+  if (IsSameCluster(own.proposal, other.proposal)) {
+    return absl::StrCat("nodes ", own.self.node.value(), " and ", other.self.node.value(),
+                        " run as two clusters: a recovery has declared node ",
+                        other.self.node.value(), " lost, but it still runs with its old data. ",
+                        kAdvice);
+  }
   const std::string& id = own.proposal.cluster_id;
   const std::string ids = id == other.proposal.cluster_id
                               ? absl::StrCat("both have the id ", id)
@@ -70,9 +106,8 @@ std::string DescribeConflict(const FormationStatus& own, const FormationStatus& 
   return absl::StrCat(
       "nodes ", own.self.node.value(), " and ", other.self.node.value(),
       " belong to two clusters that were formed separately (", ids,
-      "): voters have started with empty data directories, or their addresses are wrong. Choose "
-      "the cluster to keep. Save the records of the other with `garam backup`, stop all its "
-      "nodes, and start them one at a time with new data directories");
+      "): voters have started with empty data directories, or their addresses are wrong. ",
+      kAdvice);
 }
 
 }  // namespace garam

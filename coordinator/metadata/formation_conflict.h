@@ -11,6 +11,8 @@
 
 namespace garam {
 
+class MetadataImage;
+
 // A hash of the founders' incarnations; never 0. Nodes exchange it, so it must not change.
 uint64_t FormationIdOf(const FormationProposal& proposal);
 
@@ -23,10 +25,15 @@ bool IsFounder(const FormationStatus& node);
 // with the same node id and address.
 bool HaveSameConfiguration(const FormationProposal& one, const FormationProposal& other);
 
+// Whether clients have stored topics, ACLs, users, quotas or configs. Internal topics and initial
+// users do not count, because brokers create them.
+bool IsInUse(const MetadataImage& image);
+
 // Whether `own` gives up its cluster for the different one of `other`. Never true both ways.
 bool ShouldLeave(const FormationStatus& own, const FormationStatus& other);
 
-// Tells an operator that the two nodes belong to different clusters, and what to do.
+// Tells an operator that the two nodes belong to different clusters, and what to do. If they have
+// the same proposal, a recovery has fenced `other`.
 std::string DescribeConflict(const FormationStatus& own, const FormationStatus& other);
 
 }  // namespace garam

@@ -120,6 +120,155 @@ def test_a_second_cluster_with_records_is_kept_and_both_are_unhealthy(make_clust
     assert_whole(cluster[2])
 
 
+def cluster_formed_again(make_cluster, settings):
+    """Broker 1 was the only voter, and has formed a second cluster. Broker 2 has the first one, and is down."""
+    cluster = make_cluster(1, settings)
+    cluster.add(2)
+    assert cluster.start()[2].terminate() == 0
+    empty([cluster[1]])
+    cluster[1].start()
+    cluster.wait_ready()
+    return cluster
+
+
+def test_a_second_cluster_with_a_user_is_kept_and_reported_without_a_controller(make_cluster):
+    cluster = cluster_formed_again(make_cluster, FIXED_ID)
+    words = ["--bootstrap-server", address(cluster[1]), "--alter", "--entity-type", "users", "--entity-name", "alice",
+             "--add-config", "SCRAM-SHA-256=[password=secret]"]
+    assert garam_tools.run_words("kafka-configs", words).code == 0
+    cluster[2].start()
+    for broker in cluster.brokers.values():
+        await_line(broker, "Choose the cluster to keep")
+        assert TWO_CLUSTERS in health(broker).out
+
+
+def test_a_second_cluster_with_only_initial_users_is_given_up(make_cluster):
+    cluster = cluster_formed_again(make_cluster, {"garam.initial.users": "SCRAM-SHA-256=[name=admin,password=one]"})
+    cluster[2].start()
+    await_line(cluster[1], "joining cluster")
+
+
+@pytest.mark.extended
+def test_two_recoveries_that_have_fenced_each_other_are_both_unhealthy(make_cluster):
+    cluster = make_cluster(3).start()
+    cluster.create_topic("orders", 1, 3)
+    cluster.kill_all()
+    for survivor, lost in (1, 2), (2, 1):
+        cluster[survivor].start()
+        recover(cluster[survivor], [cluster[lost], cluster[3]])
+        assert cluster[survivor].terminate() == 0
+    cluster[1].start()
+    cluster[2].start()
+    eventually(lambda: all("run as two clusters" in health(broker).out for broker in (cluster[1], cluster[2])))
+
+
+def grown_from_one(make_cluster, settings_of):
+    """Broker 1 lists only itself. Brokers 2 and 3 have joined with settings_of(the list of all three), and vote."""
+    cluster = make_cluster(3)
+    voters = cluster[1].settings[VOTERS].split(",")
+    cluster[1].settings[VOTERS] = voters[0]
+    for node in 2, 3:
+        cluster[node].settings.update({"garam.control.listener": voters[node - 1][2:], **settings_of(voters)})
+    await_line(cluster.start()[1], "metadata voters: 1 2 3")
+    return cluster
+
+
+@pytest.mark.extended
+def test_an_emptied_founder_that_lists_only_itself_forms_no_cluster(make_cluster):
+    cluster = grown_from_one(make_cluster, lambda voters: {VOTERS: ",".join(voters)})
+    for _ in range(4):
+        empty([cluster[1]])
+        cluster[1].start()
+        await_line(cluster[1], "joining cluster")
+        assert "restarting" not in cluster[1].log_text()
+
+
+@pytest.mark.extended
+def test_an_unrelated_cluster_can_use_the_address_of_a_removed_node(make_cluster):
+    cluster = grown_from_one(make_cluster,
+                             lambda voters: {VOTERS: "", "controller.quorum.bootstrap.servers": voters[0][2:]})
+    empty([cluster[1]])
+    words = ["unregister", "--bootstrap-server", address(cluster[2]), "--id", "1"]
+    assert garam_tools.run_words("kafka-cluster", words).code == 0
+    cluster[1].start(**{"node.id": 9, VOTERS: "9" + cluster[1].settings[VOTERS][1:]})
+    await_line(cluster[1], "garamd ready")
+    assert "joining cluster" not in cluster[1].log_text()
+
+
+def founders(node):
+    return [line for line in (node.data / "node.identity").read_text().splitlines() if line.startswith("voter.")]
+
+
+def drain(broker):
+    assert health(broker, "--wait", "60").code == 0
+    assert garam_tools.run_words("cluster", ["drain", str(broker.node), "--brokers", address(broker)]).code == 0
+
+
+def upgrade(node):
+    assert node.terminate() == 0
+    node.program = None
+    node.start()
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("upgraded_first", [False, True], ids=["before-the-upgrade", "after-the-upgrade"])
+@pytest.mark.parametrize("history", ["newer-topic", "older-topic", "newer-broker"])
+def test_the_manual_repairs_a_cluster_that_a_release_formed_twice(make_cluster, history, upgraded_first):
+    """Follows "A cluster that was formed twice" in docs/upgrade.md."""
+    release = os.environ.get("GARAMD_72d49aba") or pytest.skip("GARAMD_72d49aba is not set")
+    cluster = make_cluster(3, FIXED_ID)
+    broker, (controller,) = cluster[1], with_controllers(cluster, 1, VOTERS)
+
+    def start_release(*nodes):
+        for node in nodes:
+            node.program = release
+            node.log.unlink(missing_ok=True)
+            node.start()
+            await_line(node, "garamd ready")
+
+    start_release(controller, broker)
+    if history == "older-topic":
+        write(broker, "before")
+    assert broker.terminate() == 0
+    empty([controller])
+    start_release(controller, broker)
+    nodes = [controller, broker]
+    if history != "older-topic":
+        write(broker, "before")
+    if history == "newer-broker":
+        start_release(cluster[2])
+        nodes.append(cluster[2])
+        drain(broker)
+    newer = [node for node in nodes if founders(node) == founders(controller)]
+    assert broker not in newer
+    if upgraded_first:
+        for node in nodes:
+            upgrade(node)
+        if history == "older-topic":  # The controller's own metadata has no topic.
+            await_line(broker, "run `garam cluster recover --lost 3`")
+        else:
+            eventually(lambda: TWO_CLUSTERS in health(broker).out, 30)
+
+    if history == "newer-broker":
+        if upgraded_first:
+            assert [node.terminate() for node in nodes] == [0, 0, 0]
+            start_release(*nodes)
+        drain(cluster[2])
+    for node in newer:
+        assert node.terminate() == 0
+    recover(broker, newer)
+    if broker.program == release:
+        upgrade(broker)
+        assert health(broker, "--wait", "60").code == 0
+    for node in newer:
+        empty([node])
+        node.program = None
+        node.start()
+        await_line(node, "garamd ready")
+        assert founders(node) == founders(broker)
+    assert_whole(broker)
+
+
 def test_the_data_is_found_in_any_directory_of_log_dirs(make_cluster, tmp_path):
     cluster = make_cluster(1).start()
     broker, other = cluster[1], tmp_path / "other"

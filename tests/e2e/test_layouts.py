@@ -108,9 +108,11 @@ def test_brokers_use_a_zookeeper_with_tls_only_if_they_trust_it(make_cluster, tm
     settings = {"zookeeper.ssl.client.enable": "true", "zookeeper.ssl.keystore.location": authority.issue("broker").pem,
                 "zookeeper.ssl.truststore.location": secure.Authority(tmp_path / "other").certificate}
     cluster = with_zookeeper(make_cluster(2, settings), f"{HOST}:{server.start().secure_port}")
-    cluster[2].start()
-    eventually(lambda: re.search("no connection to .*certificate", cluster[2].log_text()), 40)
-    cluster[2].kill()
+    cluster[1].start()
+    eventually(lambda: re.search("no connection to .*certificate", cluster[1].log_text()), 40)
+    with pytest.raises(AssertionError):  # Without a ZooKeeper, it would start alone after 3 s.
+        eventually(lambda: "starts a cluster alone" in cluster[1].log_text(), 5)
+    cluster[1].kill()
     for broker in cluster.brokers.values():
         broker.settings["zookeeper.ssl.truststore.location"] = authority.certificate
     assert_one_cluster(cluster.start(), [1, 2], "secured")

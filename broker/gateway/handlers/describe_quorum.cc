@@ -63,7 +63,7 @@ DescribeQuorumResponse::ReplicaState StateOf(const QuorumMember& member, int16_t
   return state;
 }
 
-// Of the voters that are registered: where the other brokers find them.
+// Lists the addresses at which other nodes reach the registered voters.
 void ListNodes(const QuorumState& quorum, const MetadataImage& image,
                DescribeQuorumResponse& response) {
   for (const QuorumMember& member : quorum.members) {
@@ -101,6 +101,15 @@ DescribeQuorumResponse AnswerOf(const absl::StatusOr<QuorumState>& quorum,
   return response;
 }
 
+// Kafka's clients ignore a message without an error code; `garam health` reports it.
+void AnswerWithClusterProblem(Request& request, DescribeQuorumResponse response) {
+  const std::string problem = request.broker().cluster_problem();
+  if (response.error_code == kafka::ErrorCode::kNone && !problem.empty()) {
+    response.error_message = problem;
+  }
+  request.Answer(response);
+}
+
 }  // namespace
 
 void HandleDescribeQuorum(RequestPtr request) {
@@ -111,19 +120,15 @@ void HandleDescribeQuorum(RequestPtr request) {
   if (!access.ok()) {
     return request->Answer(AnswerOf(access, *request->broker().image(), request->version()));
   }
-  if (!AsksForMetadata(*message)) return request->Answer(Refusal(*message));
+  // `garam health` names no topic to get the problem without waiting for a controller.
+  if (!AsksForMetadata(*message)) return AnswerWithClusterProblem(*request, Refusal(*message));
   Broker& broker = request->broker();
-  broker.AskController(DescribeQuorum{}, broker.clock().Mono() + kTimeLimit,
-                       request->services().shard,
-                       [request](const absl::StatusOr<QuorumState>& quorum) {
-                         DescribeQuorumResponse response =
-                             AnswerOf(quorum, *request->broker().image(), request->version());
-                         // Kafka's clients ignore a message without an error code; `garam health`
-                         // reports it.
-                         const std::string problem = request->broker().cluster_problem();
-                         if (quorum.ok() && !problem.empty()) response.error_message = problem;
-                         request->Answer(response);
-                       });
+  broker.AskController(
+      DescribeQuorum{}, broker.clock().Mono() + kTimeLimit, request->services().shard,
+      [request](const absl::StatusOr<QuorumState>& quorum) {
+        AnswerWithClusterProblem(*request,
+                                 AnswerOf(quorum, *request->broker().image(), request->version()));
+      });
 }
 
 }  // namespace garam

@@ -28,6 +28,9 @@ namespace {
 // A piece of a segment may wait for a slow disk; nobody waits for it.
 constexpr Duration kCopyTimeout = Millis(30'000);
 
+// A connection to an address stays open this long after a response, for the next poll.
+constexpr Duration kPolledLinger = Millis(500);
+
 constexpr int kRequestBytesMax = 64 << 20;
 
 // gRPC's own lines, which it would print for every refused connection, are for debugging only.
@@ -84,10 +87,22 @@ class ControlPlane::Peers {
     std::lock_guard lock(mutex_);
     return std::exchange(peers_, {});
   }
+  // Returns the peer of a recent call to `address` if it is still connected, or else a new one,
+  // which has no backoff.
+  template <class Make>
+  std::shared_ptr<ControlPeer> At(const std::string& address, Make make) {
+    std::lock_guard lock(polled_mutex_);
+    std::erase_if(polled_, [](const auto& entry) { return entry.second.expired(); });
+    std::shared_ptr<ControlPeer> peer = polled_[address].lock();
+    if (peer == nullptr || !peer->channel()->connected()) polled_[address] = peer = make();
+    return peer;
+  }
 
  private:
   mutable std::mutex mutex_;
   std::map<NodeId, std::shared_ptr<ControlPeer>> peers_;
+  std::mutex polled_mutex_;
+  std::map<std::string, std::weak_ptr<ControlPeer>> polled_;
 };
 
 ControlPlane::ControlPlane(ControlOptions options, Executor& executor, PeerEvents& events)
@@ -276,7 +291,7 @@ void ControlPlane::FetchFormation(
 void ControlPlane::FetchFormationAt(
     std::string host, uint16_t port,
     absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) {
-  FetchFormation(MakePeer({kNoNode, std::move(host), port}), {}, std::move(done));
+  PollAddress({kNoNode, std::move(host), port}, {}, std::move(done));
 }
 
 void ControlPlane::Announce(std::string host, uint16_t port, const Announcement& announcement,
@@ -284,7 +299,20 @@ void ControlPlane::Announce(std::string host, uint16_t port, const Announcement&
   control::FormationRequest request;
   ToProto(announcement.sender, *request.mutable_sender());
   request.set_to(announcement.to.value());
-  FetchFormation(MakePeer({kNoNode, std::move(host), port}), std::move(request), std::move(done));
+  PollAddress({kNoNode, std::move(host), port}, std::move(request), std::move(done));
+}
+
+void ControlPlane::PollAddress(const PeerAddress& address, control::FormationRequest request,
+                               absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done) {
+  const std::shared_ptr<ControlPeer> peer = peers_->At(
+      absl::StrCat(address.host, ":", address.control_port), [&] { return MakePeer(address); });
+  auto keep_open = [&executor = executor_, kept = peer,
+                    done = std::move(done)](absl::StatusOr<FormationStatus> status) mutable {
+    if (status.ok()) executor.PostAt(MonoTime::clock::now() + kPolledLinger, [kept] {});
+    kept.reset();
+    std::move(done)(std::move(status));
+  };
+  FetchFormation(peer, std::move(request), std::move(keep_open));
 }
 
 void ControlPlane::FetchFormation(

@@ -91,6 +91,8 @@ class ControlPlane final : public PeerControl {
   std::shared_ptr<ControlPeer> MakePeer(PeerAddress address) const;
   void FetchFormation(const std::shared_ptr<ControlPeer>& peer, control::FormationRequest request,
                       absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done);
+  void PollAddress(const PeerAddress& address, control::FormationRequest request,
+                   absl::AnyInvocable<void(absl::StatusOr<FormationStatus>) &&> done);
   using ChannelOf = std::shared_ptr<ControlChannel> (ControlPeer::*)() const;
   template <class Request, class Reply, class Begin, class Done>
   void Call(const std::shared_ptr<ControlPeer>& peer, Duration timeout, Request request,

@@ -12,21 +12,44 @@
 #include "common/status.h"
 
 namespace garam {
+namespace {
 
-grpc::ServerUnaryReactor* ControlService::RefuseOtherCluster(
-    grpc::CallbackServerContext& call) const {
+absl::Status CheckCallersCluster(const ControlService::Context& context,
+                                 const grpc::CallbackServerContext& call) {
   const auto found = call.client_metadata().find(kFormationIdKey);
-  if (found == call.client_metadata().end()) return nullptr;  // An older release.
+  if (found == call.client_metadata().end()) return absl::OkStatus();  // An older release.
   uint64_t id = 0;
-  const absl::Status status =
-      absl::SimpleAtoi(absl::string_view(found->second.data(), found->second.size()), &id)
-          ? CheckFormationIds(context_->self().formation_id, id)
-          : MakeError(Errc::kInvalidRequest, "the formation id is not a number");
-  if (status.ok()) return nullptr;
-  grpc::ServerUnaryReactor* const reactor = call.DefaultReactor();
-  reactor->Finish(ToGrpcStatus(status));
+  return absl::SimpleAtoi(absl::string_view(found->second.data(), found->second.size()), &id)
+             ? CheckFormationIds(context.self().formation_id, id)
+             : MakeError(Errc::kInvalidRequest, "the formation id is not a number");
+}
+
+// Calls `handle(answer)` on this thread, unless the caller belongs to another cluster.
+template <class Reply, class Handle>
+grpc::ServerUnaryReactor* ServeMember(const ControlService::Context& context,
+                                      const grpc::CallbackServerContext& call, Reply* reply,
+                                      Handle handle) {
+  auto [answer, reactor] = UnaryAnswer<Reply>::Make(reply);
+  if (const absl::Status status = CheckCallersCluster(context, call); status.ok()) {
+    handle(std::move(answer));
+  } else {
+    answer.Finish(status);
+  }
   return reactor;
 }
+
+// Like ServeMember, but calls `handle(events, answer)` on executor 0.
+template <class Reply, class Handle>
+grpc::ServerUnaryReactor* ServeMemberInCore(const ControlService::Context& context,
+                                            const grpc::CallbackServerContext& call, Reply* reply,
+                                            Handle handle) {
+  return ServeMember(context, call, reply, [&](UnaryAnswer<Reply> answer) {
+    context.executor.Post([&events = context.events, run = std::move(handle),
+                           kept = std::move(answer)]() mutable { run(events, std::move(kept)); });
+  });
+}
+
+}  // namespace
 
 grpc::ServerBidiReactor<control::Envelope, control::Welcome>* ControlService::Pair(
     grpc::CallbackServerContext* /*call*/) {
@@ -57,32 +80,26 @@ grpc::ServerUnaryReactor* ControlService::Handshake(grpc::CallbackServerContext*
 grpc::ServerUnaryReactor* ControlService::FetchFullState(grpc::CallbackServerContext* call,
                                                          const control::FullStateRequest* request,
                                                          control::FullStateReply* reply) {
-  if (auto* const refused = RefuseOtherCluster(*call)) return refused;
-  auto [answer, reactor] = UnaryAnswer<control::FullStateReply>::Make(reply);
   RangeHashes known;
   for (const auto& range : request->known()) known[RaftGroupId(range.first)] = range.second;
-  context_->executor.Post(
-      [context = context_, known = std::move(known), kept = std::move(answer)]() mutable {
-        const FullState state = context->events.OnFullStateAsked(known);
-        kept.Finish(absl::OkStatus(), [&](control::FullStateReply& to) { ToProto(state, to); });
-      });
-  return reactor;
+  auto handle = [known = std::move(known)](PeerEvents& events, auto answer) {
+    const FullState state = events.OnFullStateAsked(known);
+    answer.Finish(absl::OkStatus(), [&](control::FullStateReply& to) { ToProto(state, to); });
+  };
+  return ServeMemberInCore(*context_, *call, reply, std::move(handle));
 }
 
 grpc::ServerUnaryReactor* ControlService::CallController(grpc::CallbackServerContext* call,
                                                          const control::ControllerRequest* request,
                                                          control::ControllerReply* reply) {
-  if (auto* const refused = RefuseOtherCluster(*call)) return refused;
-  auto [answer, reactor] = UnaryAnswer<control::ControllerReply>::Make(reply);
-  context_->executor.Post(
-      [context = context_, bytes = request->request(), kept = std::move(answer)]() mutable {
-        context->events.OnControllerCall(
-            std::move(bytes), [kept = std::move(kept)](absl::StatusOr<std::string> result) mutable {
-              kept.Finish(result.status(),
-                          [&](control::ControllerReply& to) { to.set_reply(*std::move(result)); });
-            });
-      });
-  return reactor;
+  auto handle = [bytes = request->request()](PeerEvents& events, auto answer) mutable {
+    events.OnControllerCall(
+        std::move(bytes), [kept = std::move(answer)](absl::StatusOr<std::string> result) mutable {
+          kept.Finish(result.status(),
+                      [&](control::ControllerReply& to) { to.set_reply(*std::move(result)); });
+        });
+  };
+  return ServeMemberInCore(*context_, *call, reply, std::move(handle));
 }
 
 grpc::ServerUnaryReactor* ControlService::FetchFormation(grpc::CallbackServerContext* /*call*/,
@@ -116,86 +133,72 @@ grpc::ServerUnaryReactor* ControlService::OfferFormation(grpc::CallbackServerCon
 grpc::ServerUnaryReactor* ControlService::CopyLog(grpc::CallbackServerContext* call,
                                                   const control::CopyRequest* request,
                                                   control::CopyReply* reply) {
-  if (auto* const refused = RefuseOtherCluster(*call)) return refused;
-  auto [answer, reactor] = UnaryAnswer<control::CopyReply>::Make(reply);
-  context_->executor.Post(
-      [context = context_, asked = FromProto(*request), kept = std::move(answer)]() mutable {
-        context->events.OnCopyAsked(
-            asked, [kept = std::move(kept)](absl::StatusOr<CopyReply> result) mutable {
-              kept.Finish(result.status(), [&](control::CopyReply& to) {
-                to.set_bytes(std::move(result->bytes));
-                to.set_snapshot(std::move(result->snapshot));
-              });
-            });
+  auto handle = [asked = FromProto(*request)](PeerEvents& events, auto answer) {
+    events.OnCopyAsked(asked, [kept = std::move(answer)](absl::StatusOr<CopyReply> result) mutable {
+      kept.Finish(result.status(), [&](control::CopyReply& to) {
+        to.set_bytes(std::move(result->bytes));
+        to.set_snapshot(std::move(result->snapshot));
       });
-  return reactor;
+    });
+  };
+  return ServeMemberInCore(*context_, *call, reply, std::move(handle));
 }
 
 grpc::ServerUnaryReactor* ControlService::ElectUncleanly(
     grpc::CallbackServerContext* call, const control::UncleanElectionRequest* request,
     control::UncleanElectionReply* reply) {
-  if (auto* const refused = RefuseOtherCluster(*call)) return refused;
-  auto [answer, reactor] = UnaryAnswer<control::UncleanElectionReply>::Make(reply);
   std::vector<RaftGroupId> groups(request->groups().begin(), request->groups().end());
-  context_->executor.Post(
-      [context = context_, groups = std::move(groups), kept = std::move(answer)]() mutable {
-        context->events.OnUncleanElectionsRequested(std::move(groups));
-        kept.Finish(absl::OkStatus());
-      });
-  return reactor;
+  auto handle = [groups = std::move(groups)](PeerEvents& events, auto answer) mutable {
+    events.OnUncleanElectionsRequested(std::move(groups));
+    answer.Finish(absl::OkStatus());
+  };
+  return ServeMemberInCore(*context_, *call, reply, std::move(handle));
 }
 
 grpc::ServerUnaryReactor* ControlService::Survey(grpc::CallbackServerContext* call,
                                                  const control::SurveyRequest* request,
                                                  control::SurveyReply* reply) {
-  if (auto* const refused = RefuseOtherCluster(*call)) return refused;
-  auto [answer, reactor] = UnaryAnswer<control::SurveyReply>::Make(reply);
-  context_->executor.Post(
-      [context = context_, question = FromProto(*request), kept = std::move(answer)]() mutable {
-        context->events.OnMetricsRequest(
-            std::move(question),
-            [kept = std::move(kept)](const absl::StatusOr<MetricsResponse>& result) mutable {
-              kept.Finish(result.status(), [&](control::SurveyReply& to) { ToProto(*result, to); });
-            });
-      });
-  return reactor;
+  auto handle = [question = FromProto(*request)](PeerEvents& events, auto answer) mutable {
+    events.OnMetricsRequest(
+        std::move(question),
+        [kept = std::move(answer)](const absl::StatusOr<MetricsResponse>& result) mutable {
+          kept.Finish(result.status(), [&](control::SurveyReply& to) { ToProto(*result, to); });
+        });
+  };
+  return ServeMemberInCore(*context_, *call, reply, std::move(handle));
 }
 
 grpc::ServerUnaryReactor* ControlService::Transactions(grpc::CallbackServerContext* call,
                                                        const control::TransactionsRequest* request,
                                                        control::TransactionsReply* reply) {
-  if (auto* const refused = RefuseOtherCluster(*call)) return refused;
-  auto [answer, reactor] = UnaryAnswer<control::TransactionsReply>::Make(reply);
-  context_->executor.Post(
-      [context = context_, calls = FromProto(*request), kept = std::move(answer)]() mutable {
-        context->events.OnTransactionsAsked(
-            std::move(calls),
-            [kept = std::move(kept)](const absl::StatusOr<TransactionCallResults>& result) mutable {
-              kept.Finish(result.status(),
-                          [&](control::TransactionsReply& to) { ToProto(*result, to); });
-            });
-      });
-  return reactor;
+  auto handle = [calls = FromProto(*request)](PeerEvents& events, auto answer) mutable {
+    events.OnTransactionsAsked(
+        std::move(calls),
+        [kept = std::move(answer)](const absl::StatusOr<TransactionCallResults>& result) mutable {
+          kept.Finish(result.status(),
+                      [&](control::TransactionsReply& to) { ToProto(*result, to); });
+        });
+  };
+  return ServeMemberInCore(*context_, *call, reply, std::move(handle));
 }
 
 grpc::ServerUnaryReactor* ControlService::Relay(grpc::CallbackServerContext* call,
                                                 const control::RelayRequest* request,
                                                 control::RelayReply* reply) {
-  if (auto* const refused = RefuseOtherCluster(*call)) return refused;
-  auto [answer, reactor] = UnaryAnswer<control::RelayReply>::Make(reply);
-  const std::optional<SecurityProtocol> protocol =
-      SecurityProtocolNamed(request->security_protocol());
-  if (on_relayed_ == nullptr || !protocol.has_value()) {
-    answer.Finish(MakeError(Errc::kInvalidRequest, "this node cannot handle the relayed request"));
-    return reactor;
-  }
-  on_relayed_(
-      {{request->user(), request->address(), *protocol, request->login_method()}, request->frame()},
-      [kept = std::move(answer)](absl::StatusOr<std::string> frame) mutable {
-        kept.Finish(frame.status(),
-                    [&](control::RelayReply& to) { to.set_frame(*std::move(frame)); });
-      });
-  return reactor;
+  return ServeMember(*context_, *call, reply, [&](UnaryAnswer<control::RelayReply> answer) {
+    const std::optional<SecurityProtocol> protocol =
+        SecurityProtocolNamed(request->security_protocol());
+    if (on_relayed_ == nullptr || !protocol.has_value()) {
+      return answer.Finish(
+          MakeError(Errc::kInvalidRequest, "this node cannot handle the relayed request"));
+    }
+    on_relayed_({{request->user(), request->address(), *protocol, request->login_method()},
+                 request->frame()},
+                [kept = std::move(answer)](absl::StatusOr<std::string> frame) mutable {
+                  kept.Finish(frame.status(),
+                              [&](control::RelayReply& to) { to.set_frame(*std::move(frame)); });
+                });
+  });
 }
 
 }  // namespace garam

@@ -76,9 +76,6 @@ class ControlService final : public control::Control::CallbackService {
                                   control::RelayReply* reply) override;
 
  private:
-  // Fails a call from another cluster and returns its reactor. Returns null for any other call.
-  grpc::ServerUnaryReactor* RefuseOtherCluster(grpc::CallbackServerContext& call) const;
-
   const std::shared_ptr<const Context> context_;
   const RelayHandler on_relayed_;
 };

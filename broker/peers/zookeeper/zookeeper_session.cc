@@ -99,9 +99,10 @@ std::string CauseOf(const absl::Status& status) {
 
 // The stores are read for each session, so a renewed certificate needs no restart.
 absl::StatusOr<std::unique_ptr<tls::SocketStream>> StartSession(
-    const HostPort& server, const std::optional<tls::Settings>& tls) {
-  ASSIGN_OR_RETURN(auto stream, tls::ConnectToHost(server.host, server.port,
-                                                   SystemClock().Mono() + kConnectTimeout));
+    std::unique_ptr<tls::SocketStream> stream, const HostPort& server,
+    const ZooKeeperSettings& settings) {
+  RETURN_IF_ERROR(settings.tls.status());
+  const std::optional<tls::Settings>& tls = *settings.tls;
   if (tls) {
     ASSIGN_OR_RETURN(const auto source, tls::ContextSource::Open(tls::Role::kClient, *tls));
     stream->StartTls(source->current(), server.host);
@@ -129,11 +130,15 @@ ZooKeeperSession::~ZooKeeperSession() { Call(Operation::kCloseSession, "", "").I
 
 absl::StatusOr<std::unique_ptr<ZooKeeperSession>> ZooKeeperSession::Open(
     ZooKeeperSettings& settings) {
-  if (!settings.tls.ok()) return absl::UnavailableError(settings.tls.status().message());
+  const bool uses_tls = !settings.tls.ok() || settings.tls->has_value();
   std::string causes;
   bool has_known_host = false;
+  bool is_listening = false;
   for (HostPort& server : settings.servers) {
-    auto stream = StartSession(server, *settings.tls);
+    auto stream =
+        tls::ConnectToHost(server.host, server.port, SystemClock().Mono() + kConnectTimeout);
+    is_listening |= stream.ok();
+    if (stream.ok()) stream = StartSession(*std::move(stream), server, settings);
     if (stream.ok()) {
       std::swap(server, settings.servers.front());
       return std::unique_ptr<ZooKeeperSession>(new ZooKeeperSession(*std::move(stream)));
@@ -142,6 +147,8 @@ absl::StatusOr<std::unique_ptr<ZooKeeperSession>> ZooKeeperSession::Open(
     absl::StrAppend(&causes, causes.empty() ? "" : "; ", "no connection to ", server.ToString(),
                     ": ", CauseOf(stream.status()));
   }
+  // With TLS 1.3, a server rejects this node's certificate only after the handshake.
+  if (uses_tls && is_listening) return absl::UnauthenticatedError(causes);
   return has_known_host ? absl::UnavailableError(causes) : absl::NotFoundError(causes);
 }
 

@@ -2,6 +2,7 @@
 //
 // Threads: one. Every call blocks; Open also blocks while it resolves host names.
 // Errors:  NotFound for a missing znode or an unknown host, AlreadyExists, or else Unavailable.
+//          With TLS, Open returns Unauthenticated if a server listens but no session starts.
 #pragma once
 
 #include <cstdint>

@@ -35,7 +35,13 @@ class GaramClusterTest : public GaramTest {
       }
       return FakeNetwork::Reply(request, response);
     }
-    if (request.api == ApiKey::kDescribeQuorum) return ReplyQuorum(request, voters_);
+    if (request.api == ApiKey::kDescribeQuorum) {
+      if (!request.As<kafka::DescribeQuorumRequest>().topics.empty())
+        return ReplyQuorum(request, voters_);
+      kafka::DescribeQuorumResponse response;
+      response.error_message = brokers_problem_;
+      return client::FakeNetwork::Reply(request, response);
+    }
     if (request.api == ApiKey::kDescribeLogDirs) return ReplyLogDirs(request);
     if (request.api == ApiKey::kAlterPartitionReassignments) {
       const auto sent = request.As<kafka::AlterPartitionReassignmentsRequest>();
@@ -90,6 +96,7 @@ class GaramClusterTest : public GaramTest {
   kafka::ErrorCode log_dirs_error_ = kafka::ErrorCode::kNone;
   int32_t brokers_ = 3;
   int32_t voters_ = 3;
+  std::string brokers_problem_;
   int32_t down_ = 0;
   int polls_ = 3;  // The number of polls that still report a reassignment.
   kafka::ErrorCode election_error_ = kafka::ErrorCode::kNone;
@@ -284,12 +291,31 @@ TEST_F(GaramClusterTest, HealthReportsAMissingController) {
   EXPECT_LE(network_.now, client::Time{} + std::chrono::seconds(3));
 }
 
+TEST_F(GaramClusterTest, HealthReportsASecondClusterBesideOtherProblems) {
+  brokers_problem_ = "two clusters";
+  controller_ = -1;
+  EXPECT_EQ(Run("health"), 1);
+  EXPECT_THAT(out_.str(), HasSubstr("two clusters"));
+  down_ = 2;
+  EXPECT_EQ(Run("health"), 1);
+  EXPECT_EQ(out_.str(), "unhealthy: broker 2 is down\n           two clusters\n");
+}
+
 TEST_F(GaramClusterTest, HealthReportsAVoterThatHasNotJoined) {
   brokers_ = 2;
   EXPECT_EQ(Run("health"), 1);
   EXPECT_EQ(out_.str(), "unhealthy: broker 3 has not joined the cluster yet\n");
   brokers_ = 4;
   EXPECT_EQ(Run("health"), 0) << out_.str();
+}
+
+TEST_F(GaramClusterTest, HealthCountsABrokerThatJoinsDuringTheCheck) {
+  network_.handler = [this](const Request& request) {
+    if (request.api == ApiKey::kDescribeQuorum) brokers_ = 4;
+    return Respond(request);
+  };
+  EXPECT_EQ(Run("health"), 0);
+  EXPECT_THAT(out_.str(), HasSubstr("healthy: 4 brokers"));
 }
 
 TEST_F(GaramClusterTest, HealthWaitsForUnreachableBrokers) {

@@ -111,6 +111,15 @@ TEST_F(RosterDiscoveryTest, ABrokerThatHasReachedZooKeeperNeverStartsWithoutIt) 
   EXPECT_EQ(ReadRosterAt(discovery, std::chrono::hours(1), refused_).proposer, kNoNode);
 }
 
+TEST_F(RosterDiscoveryTest, ABrokerNeverStartsAloneAfterATlsError) {
+  RosterDiscovery discovery = Make();
+  const Discovered found =
+      ReadRosterAt(discovery, seconds(60), absl::UnauthenticatedError("bad certificate"));
+  EXPECT_EQ(found.proposer, kNoNode);
+  EXPECT_THAT(found.waiting_for, HasSubstr("bad certificate"));
+  EXPECT_EQ(ReadRosterAt(discovery, seconds(61), refused_).proposer, kNoNode);
+}
+
 TEST_F(RosterDiscoveryTest, AnotherProcessWithTheSameIdIsAwaitedAndThenAnError) {
   RosterDiscovery discovery = Make();
   const Roster twice{{ListedAs(1)}, {Process(1, 99, "old"), self_}};

@@ -3,6 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "coordinator/metadata/metadata_image.h"
+#include "proto/metadata.pb.h"
+
 namespace garam {
 namespace {
 
@@ -61,6 +64,26 @@ TEST_F(FormationConflictTest, ABrokerFollowsItsFounderOnceThatHasTheMetadata) {
   const FormationStatus broker = Member(3, 300, second_, ClusterUse::kUnused);
   EXPECT_FALSE(ShouldLeave(broker, Member(1, 102, first_, ClusterUse::kUnused)));
   EXPECT_TRUE(ShouldLeave(broker, Member(1, 102, first_, ClusterUse::kUsed)));
+}
+
+bool IsInUseAfter(metadata::Command command) {
+  command.set_format(1);
+  const auto applied = MetadataImage::Empty()->Apply(LogIndex(1), command);
+  return applied.ok() && IsInUse(*applied->image);
+}
+
+TEST(ClusterUseTest, QuotasAndConfigsCount) {
+  EXPECT_FALSE(IsInUse(*MetadataImage::Empty()));
+  metadata::Command command;
+  command.mutable_set_client_quotas()->add_entity()->set_type("user");
+  command.mutable_set_client_quotas()->add_values()->set_key("producer_byte_rate");
+  EXPECT_TRUE(IsInUseAfter(command));
+  command.mutable_set_broker_configs()->set_node(kNoNode.value());
+  command.mutable_set_broker_configs()->add_configs();
+  EXPECT_TRUE(IsInUseAfter(command));
+  command.mutable_set_resource_configs()->set_kind(static_cast<int32_t>(ConfiguredKind::kGroup));
+  command.mutable_set_resource_configs()->add_configs();
+  EXPECT_TRUE(IsInUseAfter(command));
 }
 
 }  // namespace

@@ -86,9 +86,11 @@ struct Node {
 
   FakePeerEvents core;
   std::atomic<uint64_t> formation_id = 0;
+  std::atomic<int> accepted = 0;
   ShardLoop loop{"shard-0"};
   std::optional<ControlPlane> plane;
   SharedPort listener{loop, "control", [this](std::string_view, TcpSocket& socket) {
+                        ++accepted;
                         plane->Adopt(socket.release());
                         return TcpListener::Delay{};
                       }};
@@ -427,6 +429,24 @@ TEST(ControlPlaneTest, FullStateAndFormationTravelWhole) {
       [&](auto done) { one.plane->OfferFormation(NodeId(2), proposal, std::move(done)); });
   EXPECT_TRUE(offer.ok()) << offer;
   EXPECT_TRUE(two.core.WaitUntil([&] { return two.core.offered == proposal; }));
+}
+
+TEST(ControlPlaneTest, AnnouncementsShareAConnectionAndReachARestartedNodeAtOnce) {
+  Node one(Identity(1, 11));
+  std::optional<Node> two(std::in_place, Identity(2, 22));
+  const uint16_t port = two->listener.port();
+  const auto announce = [&] {
+    const auto call = [&](auto done) {
+      one.plane->Announce("127.0.0.1", port, {}, std::move(done));
+    };
+    return Await<absl::StatusOr<FormationStatus>>(call).ok();
+  };
+  for (int i = 0; i < 10; ++i) EXPECT_TRUE(announce());
+  EXPECT_LT(two->accepted, 5);  // A pause of this process can end a connection.
+  two.reset();
+  EXPECT_FALSE(announce());
+  two.emplace(Identity(2, 23), port);
+  EXPECT_TRUE(announce());
 }
 
 TEST(ControlPlaneTest, PiecesOfLogsTravelWhole) {
