@@ -44,6 +44,7 @@ void BrokerCore::MakeShares(PeerStreams& streams) {
       .start_id = cluster_.start_id(),
       .image = [this] { return image(); },
       .leader_of = [this](RaftGroupId group) { return cluster_.StateOf(group).leader; },
+      .epoch_of = [this](RaftGroupId group) { return cluster_.StateOf(group).term; },
       .catch_up = [this](size_t shard,
                          StatusDone done) { CatchUpMetadata(*this, shard, std::move(done)); },
       .create_topic =

@@ -13,7 +13,7 @@ namespace garam {
 namespace {
 
 // The entries of a session in both hash tables.
-constexpr size_t kShareSessionBytes = 400;
+constexpr size_t kShareSessionBytes = 464;
 
 ShareSessions::Keys UnionOfKeys(const ShareSessions::Keys& a, const ShareSessions::Keys& b) {
   ShareSessions::Keys result;
@@ -78,17 +78,26 @@ absl::StatusOr<ShareSessions::Context> ShareSessions::Continue(const ShareMember
     RETURN_IF_ERROR(SetPartitions(member, *session, std::move(partitions), is_local));
   }
   session->epoch = NextEpoch(epoch);
+  const std::optional<Key> first = std::exchange(session->next_first, std::nullopt);
   return Context{.partitions = session->partitions,
                  .added = std::move(added),
                  .failed_before = std::exchange(session->failed, {}),
-                 .turn = session->turn++};
+                 .turn = first ? session->turn : session->turn++,
+                 .first = first};
 }
 
-bool ShareSessions::Finish(const ShareMember& member, const Context& context, Keys failed) {
+bool ShareSessions::Finish(const ShareMember& member, const Context& context, Keys failed,
+                           std::optional<Key> last_attempt) {
   const std::lock_guard lock(mutex_);
   const auto entry = sessions_.find(member);
   if (entry == sessions_.end()) return false;
-  if (entry->second.partitions == context.partitions) entry->second.failed = std::move(failed);
+  Session& session = entry->second;
+  if (session.partitions == context.partitions) session.failed = std::move(failed);
+  if (last_attempt || context.first) {
+    session.draining = last_attempt;
+  } else {
+    session.next_first = session.draining;
+  }
   return true;
 }
 

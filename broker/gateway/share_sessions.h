@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -59,6 +60,8 @@ class ShareSessions {
     // Counts the fetches, to rotate the partitions. The epoch also counts acknowledgements, so a
     // member that alternates between the two would always begin with the same one of two.
     uint64_t turn = 0;
+    // If set, the fetch begins with this partition instead, and `turn` does not count it.
+    std::optional<Key> first{};
   };
 
   struct Ended {
@@ -76,7 +79,11 @@ class ShareSessions {
                                    const Keys& forgotten, IsLocal is_local);
   // Records the partitions that have an error in the response to the fetch of `context`. Returns
   // false if the member no longer has any session.
-  bool Finish(const ShareMember& member, const Context& context, Keys failed);
+  //
+  // `last_attempt` is the partition whose record the response delivers for the last time. Such a
+  // record needs a fetch of its own, so every second fetch begins there until it finds no more.
+  bool Finish(const ShareMember& member, const Context& context, Keys failed,
+              std::optional<Key> last_attempt = std::nullopt);
 
   // For a ShareAcknowledge with a positive epoch.
   absl::Status Advance(const ShareMember& member, int32_t epoch);
@@ -98,6 +105,8 @@ class ShareSessions {
     std::shared_ptr<const Keys> partitions{};  // Shared with the fetches in progress.
     Keys forgotten{};                          // The member may still hold records in them.
     Keys failed{};
+    std::optional<Key> draining{};  // This partition may have more last attempts.
+    std::optional<Key> next_first{};
     size_t bytes = 0;
   };
   struct MemberHash {

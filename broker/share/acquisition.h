@@ -34,7 +34,7 @@ class Acquisition {
  private:
   const int16_t delivery_count_limit_;
   const int64_t range_records_;
-  const bool has_other_records_;  // Of other partitions.
+  const bool has_other_records_;  // The fetch has records of other partitions.
   int64_t records_max_;
   bool exact_;
   std::optional<int16_t> throttled_count_;  // The fetch takes only records with this count.

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <map>
+#include <string>
 #include <utility>
 
+#include "common/batch_bytes.h"
 #include "common/record_batch.h"
+#include "common/record_cursor.h"
 
 namespace garam {
 
@@ -37,6 +40,23 @@ std::vector<Bytes> BatchesWith(std::vector<Bytes> batches, std::span<const Acqui
     return range == ranges.end() || range->first > batch.last_offset();
   });
   return batches;
+}
+
+Bytes BatchWithOnly(Bytes batch, Offset offset) {
+  const RecordBatchView header(batch.data());
+  if (header.codec_bits() != 0 || header.record_count() <= 1) return batch;
+  // A new checksum would hide the damage from the client.
+  if (Crc32c(header.checked_bytes()) != header.crc()) return batch;
+  RecordCursor cursor(batch.view().substr(RecordBatchView::kHeaderBytes));
+  for (RecordFields record; !cursor.at_end() && cursor.Next(record);) {
+    if (header.base_offset() + record.offset_delta != offset) continue;
+    std::string cut(batch.view().substr(0, RecordBatchView::kHeaderBytes));
+    cut += record.bytes;
+    StoreBigEndian<int32_t>(cut.data() + RecordBatchView::kRecordCountAt, 1);
+    SealBatch(cut);
+    return Bytes::Take(std::move(cut));
+  }
+  return batch;
 }
 
 // A read that ends with the last acquired batch lets the log continue there without its index. An

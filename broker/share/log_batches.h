@@ -19,6 +19,10 @@ std::vector<LogBatch> LogBatchesOf(const ReadResult& read);
 // Those of `batches` that contain an offset of `ranges`.
 std::vector<Bytes> BatchesWith(std::vector<Bytes> batches, std::span<const AcquiredRange> ranges);
 
+// Removes all other records from the batch, as compaction would. Returns the whole batch if it is
+// compressed or damaged, or has no record at `offset`.
+Bytes BatchWithOnly(Bytes batch, Offset offset);
+
 // Estimates the bytes to read for a number of records. Clients ask for up to 50 MB, but acquire a
 // few hundred records.
 class ReadSizeEstimate {

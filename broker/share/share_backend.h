@@ -61,8 +61,12 @@ class ShareBackend {
   virtual void CheckOwners(const std::string& group, const PartitionIds& partitions, size_t shard,
                            Task done) = 0;
 
+  struct LogEnd {
+    Offset offset;
+    std::vector<EpochStart> epochs{};  // As in ShareState. Release 0.2.0 reports none.
+  };
   // Asks the leaders of `partitions` for their high watermarks. Returns one result per partition.
-  using EndsDone = absl::AnyInvocable<void(std::vector<absl::StatusOr<Offset>>) &&>;
+  using EndsDone = absl::AnyInvocable<void(std::vector<absl::StatusOr<LogEnd>>) &&>;
   virtual void FindEndOffsets(std::vector<TopicPartition> partitions, size_t shard,
                               EndsDone done) = 0;
 };

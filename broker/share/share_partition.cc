@@ -11,6 +11,8 @@ namespace garam {
 namespace {
 
 constexpr Duration kCloseIdleAfter = Millis(60'000);
+// This applies instead if the coordinator asked for the load, and no member fetches.
+constexpr Duration kCloseUnusedAfter = Millis(5000);
 // Estimates, with the overhead of the allocator.
 constexpr size_t kSharePartitionBytes = 3072;
 constexpr size_t kWindowRangeBytes = 80;
@@ -51,7 +53,7 @@ SharePartition::SharePartition(ShareContext context, std::function<void()> on_cl
       on_closed_(std::move(on_closed)),
       group_bytes_(context_.resources.group_memory.Open(context_.key.group)),
       loader_(context_, [this](const auto& loaded) { OnLoaded(loaded); }),
-      used_at_(context_.now()),
+      used_at_(context_.now() + (kCloseUnusedAfter - kCloseIdleAfter)),
       alarm_(context_.executor(), [this] { OnAlarm(); }) {}
 
 void SharePartition::Start() {

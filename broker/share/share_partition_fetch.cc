@@ -101,6 +101,10 @@ void SharePartition::OnRead(Offset from, absl::StatusOr<ReadResult> read) {
     acquired.is_last_attempt =
         acquired.ranges.front().delivery_count >= context_.settings()->delivery_count_limit;
     acquired.batches = BatchesWith(std::move(read->batches), acquired.ranges);
+    if (acquired.is_last_attempt && acquired.count() == 1) {
+      Bytes& batch = acquired.batches.front();
+      batch = BatchWithOnly(std::move(batch), acquired.ranges.front().first);
+    }
     context_.resources.metrics.acquired.Add(static_cast<uint64_t>(acquired.count()));
     Confirm(request);
     std::move(request.done)(std::move(acquired));

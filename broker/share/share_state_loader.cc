@@ -6,6 +6,7 @@
 #include "common/logging.h"
 #include "common/mutation.h"
 #include "common/status.h"
+#include "raft/limits.h"
 
 namespace garam {
 namespace {
@@ -19,17 +20,21 @@ bool CutShareState(Offset end, ShareState& state) {
   return true;
 }
 
-// The leader's own epoch, and the last ones before it that have records.
-absl::StatusOr<std::vector<EpochStart>> LastEpochsOf(const Partition& partition,
-                                                     Term leader_epoch) {
-  std::vector<EpochStart> epochs;
-  for (Term epoch = leader_epoch; epoch > Term(0) && epochs.size() < kShareEpochsMax;) {
-    ASSIGN_OR_RETURN(const EpochEnd previous, partition.EndOfEpoch(epoch - 1, leader_epoch));
-    if (!epochs.empty() && previous.end_offset >= epochs.back().first) break;
-    epochs.push_back({epoch, previous.end_offset});
+// Returns the first offset that a recovery after the epoch `since` may have given to another
+// record, or the log end offset.
+absl::StatusOr<Offset> FindFirstLoss(const Partition& partition, const FoundOffset& log_end,
+                                     Term since) {
+  ASSIGN_OR_RETURN(const EpochEnd log_start, partition.EndOfEpoch(Term(0), log_end.leader_epoch));
+  Offset loss = log_end.offset;
+  for (Term epoch = log_end.leader_epoch;
+       raft::RecoveredBetween(since, epoch) || raft::LossBetween(since, epoch);) {
+    ASSIGN_OR_RETURN(const EpochEnd previous,
+                     partition.EndOfEpoch(epoch - 1, log_end.leader_epoch));
+    if (previous.end_offset <= log_start.end_offset) return std::min(loss, previous.end_offset);
+    if (raft::LossBetween(previous.epoch, epoch)) loss = std::min(loss, previous.end_offset);
     epoch = previous.epoch;
   }
-  return epochs;
+  return loss;
 }
 
 // The offset up to which the leader's log equals the log that had `epochs`. It is the end of their
@@ -38,10 +43,13 @@ absl::StatusOr<Offset> FindCommonEnd(const Partition& partition, const FoundOffs
                                      const std::vector<EpochStart>& epochs) {
   Offset common = log_end.offset;
   if (Mutated(Mutation::kShareCutAtLogEnd)) return common;
+  if (epochs.empty()) return common;
+  if (std::ranges::max(epochs, {}, &EpochStart::epoch).epoch > log_end.leader_epoch) {
+    return MakeError(Errc::kNotLeader, "the group's offsets are those of a newer leader");
+  }
+  const bool is_unknown = epochs.front().epoch == Term(0);
+  if (is_unknown) return FindFirstLoss(partition, log_end, epochs.back().epoch);
   for (const EpochStart& other : epochs) {
-    if (other.epoch > log_end.leader_epoch) {
-      return MakeError(Errc::kNotLeader, "the group's offsets are those of a newer leader");
-    }
     ASSIGN_OR_RETURN(const EpochEnd here, partition.EndOfEpoch(other.epoch, log_end.leader_epoch));
     common = std::min(common, here.end_offset);
     if (here.epoch == other.epoch && !Mutated(Mutation::kShareCutAtEpochStart)) break;
@@ -63,6 +71,18 @@ absl::StatusOr<FoundOffset> FindEndAsLeader(Partition& partition,
     return MakeError(Errc::kNotLeader, "this broker no longer leads the partition");
   }
   return end;
+}
+
+absl::StatusOr<std::vector<EpochStart>> LastEpochsOf(const Partition& partition,
+                                                     Term leader_epoch) {
+  std::vector<EpochStart> epochs;
+  for (Term epoch = leader_epoch; epoch > Term(0) && epochs.size() < kShareEpochsMax;) {
+    ASSIGN_OR_RETURN(const EpochEnd previous, partition.EndOfEpoch(epoch - 1, leader_epoch));
+    if (!epochs.empty() && previous.end_offset >= epochs.back().first) break;
+    epochs.push_back({epoch, previous.end_offset});
+    epoch = previous.epoch;
+  }
+  return epochs;
 }
 
 ShareStateLoader::ShareStateLoader(const ShareContext& context, Done done)
@@ -108,8 +128,9 @@ absl::StatusOr<ShareState> ShareStateLoader::FitToLog(ShareState state,
   ASSIGN_OR_RETURN(state.epochs, LastEpochsOf(*context_.partition, end.leader_epoch));
   if (CutShareState(common, state)) {
     LogWarn(
-        "{}: the records from offset {} on count as new, because the log was truncated there or "
-        "the group was reset beyond its end",
+        "{}: the records from offset {} on count as new, because the log may have been truncated "
+        "there "
+        "or the group was reset beyond its end",
         context_.name(), common.value());
   }
   return state;

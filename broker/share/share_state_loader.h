@@ -22,6 +22,9 @@ namespace garam {
 // kLeaderNotReady if it has been elected and does not know the high watermark yet.
 absl::StatusOr<FoundOffset> FindEndAsLeader(Partition& partition, std::optional<Term> leader_epoch);
 
+// The leader's own epoch, and the last ones before it that have records.
+absl::StatusOr<std::vector<EpochStart>> LastEpochsOf(const Partition& partition, Term leader_epoch);
+
 class ShareStateLoader {
  public:
   struct Loaded {

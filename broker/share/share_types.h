@@ -67,7 +67,7 @@ struct AcquiredRange {
 
 struct AcquiredRecords {
   std::vector<AcquiredRange> ranges{};  // Ascending.
-  std::vector<Bytes> batches{};         // The whole batches that contain those offsets.
+  std::vector<Bytes> batches{};         // The batches that contain those offsets.
   bool is_last_attempt = false;         // It is one record, and the fetch takes no other.
 
   int64_t count() const {

@@ -1,5 +1,8 @@
 // Which partition of __consumer_offsets coordinates a group, and which of __transaction_state a
-// transactional id. Kafka's rule, which clients know: Java's String.hashCode over the name.
+// transactional id. The hash is Java's String.hashCode of the name, without its sign bit.
+//
+// Kafka takes the absolute value instead, so it usually chooses another partition for a negative
+// hash. The rule must not change, because stored offsets and transactions would not be found.
 #pragma once
 
 #include <cstdint>

@@ -50,7 +50,7 @@ Bytes EncodeRecordKey(RecordKind kind, const Key& key) {
   return EncodeRecordPart(kind, key, 0);
 }
 
-// Of a group, and of a member.
+// These encode the key of a group and the key of a member.
 template <class Key>
 Bytes EncodeGroupKey(RecordKind kind, const std::string& group) {
   Key key;
@@ -65,7 +65,7 @@ Bytes EncodeMemberKey(RecordKind kind, const std::string& group, const std::stri
   return EncodeRecordKey(kind, key);
 }
 
-// Of a value that there is one version of.
+// Encodes a value that has only one version.
 template <class Value>
 Bytes EncodeOnlyVersion(const Value& value) {
   return EncodeRecordPart(0, value, 0);

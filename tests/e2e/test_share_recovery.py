@@ -5,9 +5,10 @@ import time
 import pytest
 
 import share_wire as share
+import test_two_replicas as two_replicas
 from cluster import eventually
 from schema_wire import call
-from share_wire import ACCEPT, NONE, WAIT
+from share_wire import ACCEPT, NONE, RELEASE, WAIT
 from test_read_only import garam
 from test_recover import recover
 from test_upgrade import broker_of, enable_share_groups
@@ -51,6 +52,85 @@ def test_every_record_at_a_reused_offset_is_delivered(make_cluster, loss):
                WAIT, "the lag of groups without members", pause=0.2)
     with member(cluster) as consumer:
         assert consumer.receive("jobs", partition).ranges == [(0, 29, 1)]
+
+
+@pytest.mark.long
+def test_an_idle_group_has_the_right_start_after_an_unclean_election(make_cluster):
+    cluster = make_cluster(3, SETTINGS).start()
+    two_replicas.create(cluster, "jobs", [1, 2], unclean_leader_election_enable="true")
+    share.produce(cluster, "jobs", 10)
+    with member(cluster) as consumer:
+        kept = len(consumer.receive("jobs").counts)
+        accept(consumer, range(kept))
+        cluster[2].kill()
+        two_replicas.produce(cluster, "jobs", "lost")
+        consumer.receive("jobs")
+        accept(consumer, [kept])
+    cluster[1].kill()
+    cluster[2].start()
+    two_replicas.wait_leader(cluster, "jobs", 2)
+    share.produce(cluster, "jobs", 30)
+    assert share.offsets(cluster, "workers")["jobs", 0] == (kept, 30)
+    eventually(lambda: f"from offset {kept} on count as new" in cluster[2].log_text(), WAIT, "the load")
+
+
+@pytest.mark.long
+def test_offsets_without_an_epoch_skip_no_record_after_a_recovery(make_cluster):
+    cluster = make_cluster(3, SETTINGS)
+    for broker in cluster.brokers.values():
+        broker.program = broker_of("72d49aba")
+    cluster.start().create_topic("jobs", 3, 1)
+    (partition,) = (index for index in range(3) if cluster.leader("jobs", index).node == 3)
+    share.produce(cluster, "jobs", 20, partition=partition)
+    with member(cluster) as consumer:
+        consumer.receive("jobs", partition)
+        assert consumer.acknowledge("jobs", [(0, 19, ACCEPT)], partition) == NONE
+    assert share.alter_offsets(cluster, "released", {"jobs": {partition: 20}})["error_code"] == NONE
+    for broker in cluster.brokers.values():
+        broker.kill()
+        broker.program = None
+    for node in (1, 2):
+        cluster[node].start()
+    cluster.wait_ready()
+    assert share.alter_offsets(cluster, "offline", {"jobs": {partition: 20}})["error_code"] == NONE
+    eventually(lambda: "broker 3 is down" in garam(cluster, "health").out)
+    recover(cluster, "--yes", "--allow-empty", "--lost", "3")
+    share.produce(cluster, "jobs", 30, partition=partition)
+    for group in ("workers", "released", "offline"):
+        with share.ShareConsumer(cluster, group, ["jobs"]).join() as consumer:
+            assert consumer.receive("jobs", partition).ranges == [(0, 29, 1)], group
+
+
+@pytest.mark.long
+def test_the_leader_fits_a_reset_of_an_older_release_without_a_member(make_cluster):
+    cluster = make_cluster(1, SETTINGS)
+    restart(cluster, broker_of("72d49aba"))
+    cluster.create_topic("jobs", 1)
+    share.produce(cluster, "jobs", 20)
+    for group, start in (("within", 5), ("beyond", 50)):
+        assert share.alter_offsets(cluster, group, {"jobs": {0: start}})["error_code"] == NONE
+    restart(cluster)
+    eventually(lambda: share.offsets(cluster, "beyond")["jobs", 0] == (20, 0), WAIT, pause=0.2)
+    with share.ShareConsumer(cluster, "within", ["jobs"]).join() as consumer:
+        assert consumer.receive("jobs").ranges == [(5, 19, 1)]
+
+
+def test_last_attempts_get_every_second_fetch_beside_a_busy_partition(make_cluster):
+    cluster = make_cluster(1, SETTINGS | {"group.share.delivery.count.limit": 2, "garam.shards": 1}).start()
+    cluster.create_topic("jobs", 8)
+    share.produce(cluster, "jobs", 10)
+    with member(cluster) as consumer:
+        consumer.receive("jobs")
+        assert consumer.acknowledge("jobs", [(0, 9, RELEASE)]) == NONE
+        keys = [(consumer.ids["jobs"], index) for index in range(8)]
+        delivered = []
+        for _ in range(8 + 2 * 10):
+            share.produce(cluster, "jobs", 1, partition=7)
+            response = consumer.session("jobs").fetch({key: [] for key in keys})
+            last, new = (share.Fetched.of(response, keys[index]).counts for index in (0, 7))
+            assert not last or len(last) + len(new) == 1
+            delivered += last
+        assert delivered == list(range(10))
 
 
 @pytest.mark.long

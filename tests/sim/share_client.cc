@@ -108,7 +108,11 @@ void ShareClient::Heartbeat() {
     if (id != member_.id || sent != epoch_) return;
     if (!answer.ok()) {
       const Errc error = ErrcOf(answer.status());
-      if (error == Errc::kUnknownMemberId || error == Errc::kFencedMemberEpoch) epoch_ = kJoinEpoch;
+      // A recovery of __consumer_offsets can lose the whole group.
+      if (error == Errc::kUnknownMemberId || error == Errc::kFencedMemberEpoch ||
+          error == Errc::kGroupNotFound) {
+        epoch_ = kJoinEpoch;
+      }
       return;
     }
     epoch_ = answer->epoch;

@@ -59,7 +59,7 @@ void ShareLedger::OnFetchAborted(const Request& fetch, Moment at) {
 void ShareLedger::OnAcquired(const Request& fetch, Moment at, const AcquiredRecords& acquired) {
   if (options_.has_recoveries()) return CheckAcrossHistories({at.history, fetch.number}, acquired);
   if (at.now - fetch.began.now < settings().lock_duration) --unseen_fetches_;
-  for (const Bytes& batch : acquired.batches) CheckBatch(batch.view());
+  for (const Bytes& batch : acquired.batches) CheckBatch(batch.view(), acquired);
   for (const AcquiredRange& range : acquired.ranges) {
     for (Offset offset = range.first; offset <= range.last; offset = offset + 1) {
       CheckDelivery(fetch, offset, range.delivery_count, acquired);
@@ -92,14 +92,17 @@ void ShareLedger::CheckAllDelivered(Offset end) {
   }
 }
 
-void ShareLedger::CheckBatch(std::string_view batch) {
+void ShareLedger::CheckBatch(std::string_view batch, const AcquiredRecords& acquired) {
   const Offset base = RecordBatchView(batch.data()).base_offset();
   const std::string_view committed = oracle_.BatchWith(group_, base);
   if (committed.empty()) return Fail(base, "is delivered, but not committed");
   if (batch == committed) return;
-  if (!options_.has(Fault::kCompact)) return Fail(base, "is delivered with other bytes");
+  const std::map<Offset, RecordFields> records = RecordsIn(batch);
+  const bool is_cut = acquired.is_last_attempt && records.size() == 1 &&
+                      records.contains(acquired.ranges.front().first);
+  if (!is_cut && !options_.has(Fault::kCompact)) return Fail(base, "is delivered with other bytes");
   const std::map<Offset, RecordFields> originals = RecordsIn(committed);
-  for (const auto& [offset, record] : RecordsIn(batch)) {
+  for (const auto& [offset, record] : records) {
     const auto original = originals.find(offset);
     if (original != originals.end() && HaveSameContents(record, original->second)) continue;
     Fail(offset, "is delivered with another key or value");

@@ -107,7 +107,7 @@ class ShareLedger {
   };
 
   const ShareSettings& settings() const { return options_.shares; }
-  void CheckBatch(std::string_view batch);
+  void CheckBatch(std::string_view batch, const AcquiredRecords& acquired);
   void CheckDelivery(const Request& fetch, Offset offset, int16_t count,
                      const AcquiredRecords& acquired);
   void CheckAcrossHistories(ShareTruncationLedger::Event fetch, const AcquiredRecords& acquired);

@@ -43,7 +43,9 @@ ShareOffsetsReset PlanShareOffsetsReset(Request& request,
         SetErrorAndMessage(partition, access.ok() ? NoSuchTopicPartition() : access);
         continue;
       }
-      const ShareStart target{Offset(start), request.broker().StateOf(*topic, index).leader_epoch};
+      ShareStart target{Offset(start), request.broker().StateOf(*topic, index).leader_epoch};
+      if (const auto& recovery = topic->Find(index)->recovery)
+        target.recovery_epoch = recovery->term;
       if (reset.starts.insert_or_assign({topic->id, index}, target).second) {
         reset.partitions.emplace_back(topic->name, index);
       }

@@ -31,9 +31,27 @@ struct ShareProgress {
   Offset start{-1};
   int32_t leader_epoch = 0;
   int64_t finished_count = 0;
+  Term log_epoch{0};  // The newest epoch of the log that `start` refers to. 0 if it is unknown.
 };
 using ShareProgresses = std::map<TopicIdPartition, ShareProgress>;
 using WantedSharePartitions = std::optional<std::vector<TopicIdPartition>>;  // Unset: all.
+
+Term LogEpochOf(const StoredShareState& stored) {
+  if (!stored.state.epochs.empty()) return stored.state.epochs.front().epoch;
+  return stored.revoked ? Term(0) : stored.owner.leader_epoch;
+}
+
+// The group cannot have finished records of a later epoch than its state's. The stored state says
+// otherwise between a truncation and the next load.
+ShareProgress WithoutLaterEpochs(ShareProgress progress, const std::vector<EpochStart>& log) {
+  if (progress.log_epoch <= Term(0)) return progress;
+  for (const auto& [epoch, first] : log) {
+    if (epoch <= progress.log_epoch) break;
+    progress.start = std::min(progress.start, first);
+    progress.finished_count = std::min(progress.finished_count, first - progress.start);
+  }
+  return progress;
+}
 
 absl::StatusOr<ShareProgresses> CollectShareProgress(const GroupCoordinator& groups,
                                                      const std::string& group,
@@ -43,7 +61,7 @@ absl::StatusOr<ShareProgresses> CollectShareProgress(const GroupCoordinator& gro
   if (states == nullptr) return found;
   const auto add = [&](const TopicIdPartition& partition, const StoredShareState& stored) {
     found[partition] = {stored.state.start, std::max(0, stored.owner.leader_epoch.value()),
-                        stored.state.finished_count()};
+                        stored.state.finished_count(), LogEpochOf(stored)};
   };
   if (!wanted) {
     for (const auto& [partition, stored] : *states) add(partition, stored);
@@ -85,7 +103,7 @@ class DescribeShareOffsetsOperation
   // A partition that needs its end offset.
   struct Lag {
     PartitionResult* result;
-    int64_t finished_count;
+    ShareProgress stored;
   };
 
   void Describe(const NamedGroup& named, GroupResult& group, PartialResponses& parts) {
@@ -160,7 +178,7 @@ class DescribeShareOffsetsOperation
         partition.start_offset = progress->second.start.value();
         partition.leader_epoch = progress->second.leader_epoch;
         if (partition.start_offset < 0) continue;
-        lags_.push_back({&partition, progress->second.finished_count});
+        lags_.push_back({&partition, progress->second});
         lag_partitions_.emplace_back(topic.topic_name, partition.partition_index);
       }
     }
@@ -172,17 +190,19 @@ class DescribeShareOffsetsOperation
     }
     request_->broker().shares().backend().FindEndOffsets(
         std::move(lag_partitions_), request_->services().shard,
-        [self = shared_from_this()](const std::vector<absl::StatusOr<Offset>>& ends) {
+        [self = shared_from_this()](const std::vector<absl::StatusOr<ShareBackend::LogEnd>>& ends) {
           for (size_t i = 0; i < ends.size(); ++i) SetLag(self->lags_[i], ends[i]);
           self->request_->Answer(self->response_);
         });
   }
 
-  static void SetLag(const Lag& lag, const absl::StatusOr<Offset>& end) {
+  static void SetLag(const Lag& lag, const absl::StatusOr<ShareBackend::LogEnd>& end) {
     if (!end.ok()) return SetErrorAndMessage(*lag.result, end.status());
+    const ShareProgress progress = WithoutLaterEpochs(lag.stored, end->epochs);
+    lag.result->start_offset = progress.start.value();
     // A reset may put the start beyond the end.
-    const int64_t remaining = end->value() - lag.result->start_offset;
-    lag.result->lag = remaining > lag.finished_count ? remaining - lag.finished_count : 0;
+    const int64_t remaining = end->offset - progress.start;
+    lag.result->lag = remaining > progress.finished_count ? remaining - progress.finished_count : 0;
   }
 
   const RequestPtr request_;

@@ -115,11 +115,18 @@ bool ShareFetchOperation::IsOverQuota() {
          request_->Charge(QuotaKind::kFetch, 0) > Duration::zero();
 }
 
+// Returns the index in positions_ of the partition that the fetch tries first.
+std::ptrdiff_t ShareFetchOperation::FirstPartition() const {
+  const auto found = std::ranges::find_if(
+      positions_, [this](size_t i) { return context_.first == (*context_.partitions)[i]; });
+  if (found != positions_.end()) return found - positions_.begin();
+  return static_cast<std::ptrdiff_t>(context_.turn % std::max<size_t>(positions_.size(), 1));
+}
+
 void ShareFetchOperation::StartFetch(const kafka::ShareFetchRequest& message,
                                      SharedPartitions partitions) {
   Broker& broker = request_->broker();
-  const auto first =
-      static_cast<std::ptrdiff_t>(context_.turn % std::max<size_t>(partitions.size(), 1));
+  const std::ptrdiff_t first = FirstPartition();
   std::ranges::rotate(partitions, partitions.begin() + first);
   std::ranges::rotate(positions_, positions_.begin() + first);
   const auto wanted =
@@ -171,6 +178,7 @@ void ShareFetchOperation::OnFetched(ShareService::FetchResults results) {
   for (size_t i = 0; i < results.size(); ++i) {
     if (results[i].ok()) {
       record_bytes_ += results[i]->bytes();
+      if (results[i]->is_last_attempt) last_attempt_ = (*context_.partitions)[positions_[i]];
     } else {
       const Errc errc = ErrcOf(results[i].status());
       error_lasts = error_lasts || errc == Errc::kStorage || errc == Errc::kThrottled ||
@@ -187,8 +195,8 @@ void ShareFetchOperation::OnFetched(ShareService::FetchResults results) {
 void ShareFetchOperation::FinishPart() {
   if (--parts_missing_ > 0 || request_->finished()) return;
   absl::Status status = CheckAccessAgain();
-  const bool has_session =
-      request_->services().share_sessions->Finish(member_, context_, FailedPartitions());
+  const bool has_session = request_->services().share_sessions->Finish(
+      member_, context_, FailedPartitions(), last_attempt_);
   if (!has_session && record_bytes_ > 0) {
     status.Update(MakeError(Errc::kShareSessionNotFound, "the share session has been closed"));
   }

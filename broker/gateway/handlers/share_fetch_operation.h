@@ -29,6 +29,7 @@ class ShareFetchOperation : public std::enable_shared_from_this<ShareFetchOperat
  private:
   SharedPartitions FindPartitions();
   bool IsOverQuota();
+  std::ptrdiff_t FirstPartition() const;
   void StartFetch(const kafka::ShareFetchRequest& message, SharedPartitions partitions);
   void OnAcknowledged(ShareAcknowledgeItems items);
   void OnFetched(ShareService::FetchResults results);
@@ -45,6 +46,7 @@ class ShareFetchOperation : public std::enable_shared_from_this<ShareFetchOperat
   // One for each partition of the session.
   std::vector<absl::StatusOr<AcquiredRecords>> results_;
   std::vector<size_t> positions_;  // The index in results_ of each fetched partition.
+  std::optional<ShareSessions::Key> last_attempt_;  // See ShareSessions::Finish.
   ShareAcknowledgeItems acknowledged_;
   std::optional<MonoTime> acknowledged_at_;
   std::shared_ptr<PendingShareFetch> fetch_;  // While it is in progress.

@@ -18,6 +18,8 @@ namespace garam {
 namespace {
 
 constexpr Duration kStateSearchInterval = Millis(3000);
+// A failover outdates the states of all idle groups at once, and each load takes memory.
+constexpr size_t kIdleLoadsPerSearchMax = 32;
 // Lets several dead-letter topics of a shard make progress at once, however many shards there are.
 constexpr size_t kShardLetterBytesMin = 4 * LetterAdmission::kInitialBytes;
 
@@ -41,11 +43,22 @@ bool HasWaitingLetters(const ShareState& state) {
   });
 }
 
+bool HasShareProgress(const ShareState& state) {
+  return state.start > Offset(0) || !state.ranges.empty();
+}
+
 // Until the leader has cut such a state, the group's lag and its backups would omit new records.
 bool PrecedesRecovery(const ShareState& state, const PartitionImage& partition) {
-  const bool has_progress = state.start > Offset(0) || !state.ranges.empty();
-  return has_progress && partition.recovery &&
+  return HasShareProgress(state) && partition.recovery &&
          (state.epochs.empty() || state.epochs.front().epoch < partition.recovery->term);
+}
+
+// Any election may have been unclean. A reset without an epoch counts as older than every leader.
+bool PrecedesLeader(const StoredShareState& stored, Term leader_epoch) {
+  const std::vector<EpochStart>& epochs = stored.state.epochs;
+  const Term reset_in = epochs.empty() ? Term(0) : epochs.front().epoch;
+  return HasShareProgress(stored.state) &&
+         (stored.revoked ? reset_in : stored.owner.leader_epoch) < leader_epoch;
 }
 
 }  // namespace
@@ -220,7 +233,7 @@ void ClusterShareBackend::CheckOwners(const std::string& group, const PartitionI
 
 void ClusterShareBackend::FindEndOffsets(std::vector<TopicPartition> partitions, size_t shard,
                                          EndsDone done) {
-  const auto ends = std::make_shared<std::vector<absl::StatusOr<Offset>>>(
+  const auto ends = std::make_shared<std::vector<absl::StatusOr<LogEnd>>>(
       partitions.size(), MakeError(Errc::kUnknownTopic, "the partition does not exist"));
   PartialResponses parts([this, shard, ends, done = std::move(done)]() mutable {
     executor(shard).Post(
@@ -233,7 +246,9 @@ void ClusterShareBackend::FindEndOffsets(std::vector<TopicPartition> partitions,
     if (!destination) continue;
     shards_[shard]->caller.Call(
         {*destination, FindEndCall{}}, parts.Expect([ends, i](const ShareCallResult& result) {
-          (*ends)[i] = result.ok() ? absl::StatusOr<Offset>(result->end) : result.status();
+          (*ends)[i] = result.ok()
+                           ? absl::StatusOr<LogEnd>(LogEnd{result->end, result->state.epochs})
+                           : result.status();
         }));
   }
   parts.AllRequested();
@@ -256,13 +271,18 @@ void ClusterShareBackend::NotifyLeaders(Partition& coordinator) {
   ShareCaller& caller = shards_[coordinator.shard()]->caller;
   const auto ignore = [](const ShareCallResult&) {};  // The next search repeats a failed call.
   coordinator.WithGroups([&](const GroupCoordinator& groups) {
+    size_t loads = 0;
     for (const auto& [name, group] : groups.store().groups()) {
       const bool has_members = group.share && !group.share->members.empty();
       for (const auto& [id, stored] : group.share_states) {
         const std::shared_ptr<const TopicImage> topic = image->FindTopic(id.first);
         const PartitionImage* const source = topic == nullptr ? nullptr : topic->Find(id.second);
         if (source == nullptr) continue;
-        const bool is_outdated = PrecedesRecovery(stored.state, *source);
+        const bool needs_epochs = loads < kIdleLoadsPerSearchMax &&
+                                  PrecedesLeader(stored, env_.epoch_of(source->group)) &&
+                                  env_.leader_of(source->group) != kNoNode;
+        if (needs_epochs) ++loads;
+        const bool is_outdated = needs_epochs || PrecedesRecovery(stored.state, *source);
         if (is_outdated || (stored.revoked && has_members))
           caller.Call({source->group, CheckOwnerCall{name}}, ignore);
         if (is_outdated || HasWaitingLetters(stored.state))

@@ -187,6 +187,10 @@ absl::StatusOr<LetterBatch> BuildLetterBatch(const LetterRequest& request,
     }
     if (letters.size() > 1) {
       letters.resize(letters.size() / 2);
+    } else if (destination.cleanup_compact && !request.may_omit_values) {
+      return MakeError(Errc::kRecordTooLarge,
+                       "a dead letter exceeds max.message.bytes of the compacted topic; raise it, "
+                       "or upgrade the feature share.version to allow letters without values");
     } else if (OmitRecord(destination, letters.front())) {
       result.too_large = 1;
     } else {

@@ -35,6 +35,7 @@ struct LetterRequest {
   std::vector<DeliveryRange> ranges{};     // Ascending, and not empty.
   std::optional<SourceRecords> records{};  // Nothing: the letters have headers only.
   int64_t timestamp_ms = 0;
+  bool may_omit_values = false;  // See DeadLetterTopics::MayOmitValues.
 };
 
 struct LetterBatch {

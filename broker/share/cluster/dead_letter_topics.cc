@@ -7,6 +7,7 @@
 #include "broker/share/cluster/dead_letter_checks.h"
 #include "common/logging.h"
 #include "common/status.h"
+#include "coordinator/metadata/cluster_level.h"
 
 namespace garam {
 namespace {
@@ -65,6 +66,10 @@ void DeadLetterTopics::FinishRefresh(const std::string& name, absl::Status creat
   env_.executor.PostAt(env_.clock.Mono() + kLetterTopicRefreshInterval,
                        lifetime_.Guard([this, name] { refreshes_.erase(name); }));
   for (Done& done : std::exchange(refresh.waiters, {})) Find(name, std::move(done));
+}
+
+bool DeadLetterTopics::MayOmitValues() const {
+  return ClusterLevelOf(*env_.image()) >= kShareUpdatesLevel;
 }
 
 }  // namespace garam

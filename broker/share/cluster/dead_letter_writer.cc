@@ -137,6 +137,7 @@ void DeadLetterWriter::ReadRecords(AttemptPtr attempt, Offset log_start) {
 
 void DeadLetterWriter::Build(AttemptPtr attempt) {
   attempt->request.timestamp_ms = env_.clock.WallMs();
+  attempt->request.may_omit_values = env_.topics.MayOmitValues();
   env_.heavy_pool.Submit([this, attempt = std::move(attempt)]() mutable {
     absl::StatusOr<LetterBatch> batch =
         BuildLetterBatch(attempt->request, *attempt->destination.config);

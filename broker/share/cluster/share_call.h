@@ -57,7 +57,7 @@ struct ShareCall {
 };
 
 struct ShareCallValue {
-  ShareState state{};  // For LoadStateCall.
+  ShareState state{};  // For LoadStateCall. For FindEndCall, it has the log's epochs.
   Offset end{-1};      // For FindEndCall.
 
   friend bool operator==(const ShareCallValue&, const ShareCallValue&) = default;

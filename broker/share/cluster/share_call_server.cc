@@ -3,6 +3,7 @@
 #include <atomic>
 
 #include "broker/share/cluster/dead_letter_checks.h"
+#include "broker/share/share_state_loader.h"
 #include "common/status.h"
 #include "coordinator/groups/group_coordinator.h"
 
@@ -73,12 +74,16 @@ void ServeAppendLetters(Partition& partition, Bytes batch, MonoTime deadline, Sh
                     });
 }
 
-void ServeFindEnd(Partition& partition, ShareCallDone done) {
+ShareCallResult FindEndAndEpochs(Partition& partition) {
+  absl::StatusOr<FoundOffset> end;
+  // The search for the latest offset completes before it returns.
   partition.FindSpecial(SpecialOffset::kLatest, Isolation::kReadUncommitted, std::nullopt,
-                        [done = std::move(done)](const absl::StatusOr<FoundOffset>& end) mutable {
-                          if (!end.ok()) return std::move(done)(end.status());
-                          std::move(done)(ShareCallValue{.end = end->offset});
-                        });
+                        [&end](absl::StatusOr<FoundOffset> found) { end = std::move(found); });
+  RETURN_IF_ERROR(end.status());
+  ShareCallValue value{.end = end->offset};
+  if (partition.read_only()) return value;
+  ASSIGN_OR_RETURN(value.state.epochs, LastEpochsOf(partition, end->leader_epoch));
+  return value;
 }
 
 }  // namespace
@@ -130,7 +135,7 @@ void ShareCallServer::ServeCall(const std::shared_ptr<Partition>& partition, Sha
     env_.check_owner(check->group, partition);
     std::move(done)(ShareCallValue());
   } else if (std::holds_alternative<FindEndCall>(call.body)) {
-    ServeFindEnd(*partition, std::move(done));
+    std::move(done)(FindEndAndEpochs(*partition));
   } else {
     ServeAtCoordinator(partition, std::move(call), std::move(done));
   }

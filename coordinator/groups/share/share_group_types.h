@@ -70,7 +70,8 @@ using StoredShareStates = std::map<TopicIdPartition, StoredShareState>;
 // The target of a reset.
 struct ShareStart {
   Offset offset;
-  Term leader_epoch{0};  // The partition's current one. 0 if it is unknown.
+  Term leader_epoch{0};    // The partition's current one. 0 if it is unknown.
+  Term recovery_epoch{0};  // The first epoch after the partition's last recovery, or 0.
 };
 using ShareStarts = std::map<TopicIdPartition, ShareStart>;
 

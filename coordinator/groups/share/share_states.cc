@@ -24,6 +24,11 @@ TopicIdPartition AfterPartitionsOf(const TopicId& topic) {
   return {topic, std::numeric_limits<int32_t>::max()};
 }
 
+// Returns the epochs of a reset that was made in the epoch `earliest` or in any later one.
+std::vector<EpochStart> UnknownEpochSince(Term earliest) {
+  return {EpochStart{Term(0)}, EpochStart{std::max(earliest, Term(0))}};
+}
+
 }  // namespace
 
 absl::Status ShareOwnerFenced() {
@@ -112,9 +117,12 @@ absl::StatusOr<ShareState> SharePartitionStates::Load(const TopicIdPartition& pa
     stored = Initial(partition, topic->partition_count);
   }
   if (owner < stored.owner || (owner == stored.owner && stored.revoked)) return ShareOwnerFenced();
-  // Release 0.2.0 stores no epochs. Its offsets refer to the log of the previous owner.
+  // Release 0.2.0 stores no epochs. Its offsets refer to the log of the previous owner or, after a
+  // reset, to any log since then.
   if (stored.state.epochs.empty() && !stored.revoked && stored.state.start >= Offset(0)) {
     stored.state.epochs.push_back({stored.owner.leader_epoch});
+  } else if (stored.state.epochs.empty() && stored.state.start > Offset(0)) {
+    stored.state.epochs = UnknownEpochSince(stored.owner.leader_epoch);
   }
   if (Mutated(Mutation::kShareLoadSetsEpoch)) stored.state.epochs.assign(1, {owner.leader_epoch});
   if (owner != stored.owner) stored.sequence = 0;
@@ -164,7 +172,11 @@ absl::Status SharePartitionStates::Reset(const ShareStarts& starts, Records& rec
     StoredShareState stored = found != states_.end() ? found->second : Initial(partition, 0);
     stored.revoked = true;
     stored.state = {std::max(start.offset, Offset(-1))};
-    if (start.leader_epoch > Term(0)) stored.state.epochs.push_back({start.leader_epoch});
+    if (start.leader_epoch > Term(0)) {
+      stored.state.epochs.push_back({start.leader_epoch});
+    } else if (start.recovery_epoch > Term(0)) {
+      stored.state.epochs = UnknownEpochSince(start.recovery_epoch);
+    }
     Put(partition, std::move(stored), records);
   }
   return absl::OkStatus();

@@ -49,6 +49,22 @@ class ShareSessionsTest : public ::testing::Test {
   ShareSessions sessions_{{.sessions_max = 3, .bytes_max = 3'000'000}};
 };
 
+TEST_F(ShareSessionsTest, LastAttemptsAlternateWithTheRotation) {
+  const Keys keys = First(8);
+  Result context = Open("a", 0, keys);
+  std::string order;
+  int last_attempts = 3;  // Partition 1 has them, and all other partitions have new records.
+  for (int32_t epoch = 1; epoch <= 10; ++epoch) {
+    const ShareSessions::Key first = context.value().first.value_or(keys.at(context->turn));
+    order += std::to_string(first.partition);
+    const bool is_last = first == keys[1] && last_attempts > 0;
+    if (is_last) --last_attempts;
+    sessions_.Finish(Member("a"), *context, {}, is_last ? std::optional(first) : std::nullopt);
+    context = Continue(epoch);
+  }
+  EXPECT_EQ(order, "0121314156");
+}
+
 TEST_F(ShareSessionsTest, FetchesAndAcknowledgementsShareTheEpoch) {
   EXPECT_THAT(Continue(1).status(), FailsWith(Errc::kShareSessionNotFound));
   ASSERT_THAT(Open("a", 0).status(), IsOk());

@@ -77,10 +77,10 @@ class FakeShareBackend final : public ShareBackend {
 
   void FindEndOffsets(std::vector<TopicPartition> partitions, size_t shard,
                       EndsDone done) override {
-    std::vector<absl::StatusOr<Offset>> found;
+    std::vector<absl::StatusOr<LogEnd>> found;
     for (const TopicPartition& partition : partitions) {
       if (end_offsets.contains(partition)) {
-        found.emplace_back(end_offsets.at(partition));
+        found.emplace_back(LogEnd{end_offsets.at(partition)});
       } else {
         found.emplace_back(MakeError(Errc::kNotLeader, "the partition has no leader"));
       }

@@ -447,6 +447,20 @@ TEST_F(ShareServiceTest, ALastAttemptIsAloneInItsFetch) {
   EXPECT_EQ(Fetch("a", 3).text(), "||0-0/2");
 }
 
+TEST_F(ShareServiceTest, ALastAttemptOmitsTheRestOfItsBatch) {
+  stored().state = {Offset(7), {{Offset(7), Offset(9), DeliveryState::kAvailable, 4}}};
+  Append(10);
+  const Fetched& fetched = Fetch("a");
+  ASSERT_EQ(fetched.text(), "7-7/5");
+  const Bytes& batch = fetched.results->front()->batches.at(0);
+  std::string record;
+  AppendRecord(record, 7, std::nullopt, "job");
+  EXPECT_EQ(batch.view().substr(RecordBatchView::kHeaderBytes), record);
+  const RecordBatchView header(batch.data());
+  EXPECT_EQ(header.record_count(), 1);
+  EXPECT_EQ(header.crc(), Crc32c(header.checked_bytes()));
+}
+
 TEST_F(ShareServiceTest, ACheckShowsAResetToAnOpenSession) {
   Append(10);
   Fetch("a");
@@ -501,6 +515,34 @@ TEST_F(ShareTruncationTest, AnOldLeaderDoesNotCutTheOffsetsOfANewerOne) {
   stored().state = {Offset(500), {}, {EpochStart{Term(10)}}};
   EXPECT_EQ(Fetch("a").text(), "NotLeader");
   EXPECT_EQ(stored().state.start, Offset(500));
+}
+
+class ShareUnknownEpochTest : public ShareServiceTest {
+ protected:
+  // The epochs begin at the offsets 0, 10, 20 and so on. The group was reset to offset 90.
+  std::string FetchAfterReset(int32_t earliest, const std::vector<int32_t>& epochs) {
+    int64_t row = 0;
+    for (const int32_t epoch : epochs) {
+      partitions_[0]->terms.Append(Term(epoch), LogIndex(row + 1), Offset(10 * row));
+      ++row;
+    }
+    partitions_[0]->epoch = Term(epochs.back());
+    Append(100);
+    stored().state = {Offset(90), {}, {EpochStart{Term(0)}, EpochStart{Term(earliest)}}};
+    return Fetch("a").text();
+  }
+};
+
+TEST_F(ShareUnknownEpochTest, TheFirstLaterRecoveryCutsTheState) {
+  EXPECT_EQ(FetchAfterReset(100'001, {1, 100'001, 100'002, 200'002, 300'002}), "30-99/1");
+}
+
+TEST_F(ShareUnknownEpochTest, ALogThatStartedEmptyHasOnlyNewRecords) {
+  EXPECT_EQ(FetchAfterReset(3, {100'000, 100'001}), "0-99/1");
+}
+
+TEST_F(ShareUnknownEpochTest, ElectionsAndLosslessRecoveriesKeepTheState) {
+  EXPECT_EQ(FetchAfterReset(0, {1, 3, 99'003, 198'003}), "90-99/1");
 }
 
 }  // namespace

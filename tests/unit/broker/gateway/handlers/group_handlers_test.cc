@@ -265,9 +265,9 @@ TEST_F(GroupHandlersTest, IdempotentProducersGetIds) {
             ErrorCode::kCoordinatorLoadInProgress);
 }
 
-TEST(GroupPartitionTest, IsWhatJavaComputes) {
+TEST(GroupPartitionTest, IsThatOfEveryRelease) {
   EXPECT_EQ(GroupPartition("g1", 50), 42);
-  EXPECT_EQ(GroupPartition("my-group", 50), 36);  // A negative hash.
+  EXPECT_EQ(GroupPartition("my-group", 50), 36);  // The hash is negative, and Kafka gives 12.
   EXPECT_EQ(GroupPartition("그룹", 50), 19);
   EXPECT_EQ(GroupPartition("😀x", 50), 39);  // Two units of UTF-16.
   EXPECT_EQ(GroupPartition("", 50), 0);

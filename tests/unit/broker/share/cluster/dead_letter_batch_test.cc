@@ -223,6 +223,8 @@ TEST_F(DeadLetterBatchTest, ALargeRecordKeepsItsKeyInACompactedTopicAndIsNoTombs
   topic_.max_message_bytes = 2000;
   AddSource(0, {{std::string(2000, 'x'), "k"}, {"v", std::string(2000, 'k')}});
   Wait(0, 1);
+  EXPECT_THAT(BuildLetterBatch(request_, topic_), FailsWith(Errc::kRecordTooLarge));
+  request_.may_omit_values = true;
   EXPECT_THAT(Build(), ElementsAre("k="));
   EXPECT_THAT(std::string(batch_.bytes.view()), HasSubstr(Header("value.omitted", "true")));
   request_.ranges.front().first = Offset(1);

@@ -53,10 +53,12 @@ TEST_F(ShareBackendClusterTest, EveryBrokerFindsEndOffsets) {
   ASSERT_TRUE(cluster_.Produce("jobs", "value", &acknowledged));
   ASSERT_TRUE(cluster_.RunUntil([&] { return acknowledged.has_value(); }));
   for (const int node : {1, 2, 3}) {
-    const auto ends = Await<std::vector<absl::StatusOr<Offset>>>([&](auto done) {
+    const auto ends = Await<std::vector<absl::StatusOr<ShareBackend::LogEnd>>>([&](auto done) {
       backend(node).FindEndOffsets({{"other", 0}, {"jobs", 0}, {"jobs", 1}}, 0, std::move(done));
     });
-    EXPECT_THAT(ends, ::testing::ElementsAre(FailsWith(Errc::kUnknownTopic), Offset(1),
+    EXPECT_EQ(ends.at(1).value().offset, Offset(1));
+    EXPECT_FALSE(ends.at(1).value().epochs.empty());
+    EXPECT_THAT(ends, ::testing::ElementsAre(FailsWith(Errc::kUnknownTopic), ::testing::_,
                                              FailsWith(Errc::kUnknownTopic)));
   }
 }
@@ -98,10 +100,10 @@ TEST_F(ShareBackendClusterTest, MalformedAndUnexpectedMessagesFromAPeerAreHarmle
        {ShareMessage{false, 0, 1, "\xff"}, ShareMessage{true, 99, 1, "\xff"}}) {
     cluster_.core(NodeId(1)).events().OnShareMessage(NodeId(2), 0, message);
   }
-  const auto ends = Await<std::vector<absl::StatusOr<Offset>>>([&](auto done) {
+  const auto ends = Await<std::vector<absl::StatusOr<ShareBackend::LogEnd>>>([&](auto done) {
     backend(2).FindEndOffsets({{"jobs", 0}}, 0, std::move(done));
   });
-  EXPECT_THAT(ends, ::testing::ElementsAre(Offset(0)));
+  EXPECT_EQ(ends.at(0).value().offset, Offset(0));
 }
 
 }  // namespace

@@ -121,7 +121,8 @@ TEST_F(ShareStatesTest, AResetRevokesTheOwner) {
   EXPECT_THAT(Store(kOldOwner, 2, 20), FailsWith(Errc::kFencedStateEpoch));
   FailOver();
   EXPECT_THAT(Load(kOldOwner), FailsWith(Errc::kFencedStateEpoch));
-  EXPECT_EQ(Load({Term(1), 10}).value(), ShareState{Offset(3)});
+  EXPECT_EQ(Load({Term(1), 10}).value(),
+            (ShareState{Offset(3), {}, {EpochStart{Term(0)}, EpochStart{Term(1)}}}));
 }
 
 TEST_F(ShareStatesTest, OffsetsChangeOnlyWhileTheGroupIsEmpty) {
@@ -240,6 +241,15 @@ TEST_F(ShareStatesTest, AResetRefersToTheCurrentLog) {
   Prepare();
   BeginReset(0, 50, Term(2));
   EXPECT_THAT(Load({Term(3), 1}).value().epochs, ElementsAre(EpochStart{Term(2)}));
+}
+
+TEST_F(ShareStatesTest, AResetWithoutAnEpochIsNotOlderThanTheLastRecovery) {
+  Prepare();
+  coordinator_->AlterShareOffsets("g",
+                                  {{{topic_, 0}, ShareStart{Offset(50), Term(0), Term(100'001)}}},
+                                  [](const absl::Status&) {});
+  EXPECT_THAT(Load({Term(100'002), 1}).value().epochs,
+              ElementsAre(EpochStart{Term(0)}, EpochStart{Term(100'001)}));
 }
 
 class ShareUpdatesTest : public ShareStatesTest {
