@@ -78,6 +78,7 @@ enum class Mutation : uint8_t {
   kSecondClusterKept,  // Emptied voters stay in the unused cluster that they have formed.
   // Loss of a majority.
   kReadOnlyServesTail,     // A read-only replica treats its whole log as committed.
+  kStaleOffsetsServed,     // A read-only replica serves groups although it has missed commits.
   kRecoveredTermRevealed,  // Replicas that a recovery left out learn its term.
   kRecoveryKeepsTerm,      // A recovery raises the term by one only.
   kRecoveryFromWorstLog,   // A recovery continues the shortest surviving log.

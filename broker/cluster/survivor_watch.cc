@@ -18,6 +18,7 @@ namespace {
 constexpr int kChecksOfElection = 2;
 // A node connects and reports within this many checks.
 constexpr int kChecksToReport = 2;
+constexpr int kChecksBetweenQueries = 3;
 constexpr Duration kQuorumCallTimeout = Millis(900);
 
 }  // namespace
@@ -52,6 +53,8 @@ void SurvivorWatch::CheckWithoutController(const Replica& replica) {
   report.high_watermark = Offset(std::min(applied, core.commit_index()).value());
   options_.leaders.leaderless().Set(core.self(), kMetadataGroup, report);
   if (++leaderless_checks_ < kChecksOfElection || !IsRegistered()) return;
+  // The controller of a recovery sends nothing to a node that its metadata lacks.
+  if (leaderless_checks_ % kChecksBetweenQueries == 0) options_.nodes.AskAround();
 
   const ReplicaView view = options_.replicas();
   if (options_.nodes.AddCallers() || !std::ranges::includes(running_, view.running)) {
@@ -77,7 +80,9 @@ bool SurvivorWatch::MayBeLeftOut() const {
   const Replica* const replica = options_.metadata.replica();
   if (replica == nullptr || Mutated(Mutation::kUnknownDiskAdmitted)) return false;
   const Term term = options_.leaders.Get(kMetadataGroup).term;
-  return raft::RecoveredBetween(replica->core().last_term(), term) && IsRegistered();
+  // Only members receive entries. Just after a start, the image may still lack the registration.
+  const bool was_member = replica->core().last_index() > LogIndex(0) || IsRegistered();
+  return was_member && raft::RecoveredBetween(replica->core().last_term(), term);
 }
 
 void SurvivorWatch::OnQuorum(const absl::StatusOr<std::string>& bytes) {

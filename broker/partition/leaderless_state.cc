@@ -4,6 +4,7 @@
 
 #include "broker/replica/leaderless_report.h"
 #include "broker/replica/shard.h"
+#include "common/mutation.h"
 #include "coordinator/metadata/metadata_image.h"
 
 namespace garam {
@@ -56,7 +57,7 @@ bool LeaderlessState::Update() {
                         IsVoter(replica.core());
   // An old part of a topic is still correct, but an old committed offset is not.
   if (report.serves_reads && context_.identity.topic == kOffsetsTopic) {
-    report.serves_reads = !MayBeStale();
+    report.serves_reads = !MayBeStale() || Mutated(Mutation::kStaleOffsetsServed);
   }
   if (!report.serves_reads) missing.clear();
   return Publish(std::move(missing), report);

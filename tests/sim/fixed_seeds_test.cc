@@ -48,6 +48,8 @@ TEST(FixedSeedsTest, PastBugsStayFixed) {
       {50861, "", "producer state was read from a log that had been closed"},
       {74094, "", "a replica that had been silent was read twice at once"},
       {411, "", "a replica that had left a Raft group was reported as its leader forever"},
+      {322, "recovery-changes", "a lost disk registered before it had applied its metadata log"},
+      {1000, "recovery-changes", "a node that had joined the lost brokers never left them"},
       {208, "trims", "a leader waited for a read that was no longer needed"},
       {76, "trims", "an older metadata snapshot replaced a newer one"},
       {268, "trims", "a manifest lacked its members after a restart"},

@@ -226,6 +226,9 @@ void MajorityLoss::KeepRecovering() {
       if (lost_.contains(node->id())) Release(*node, world.Between(Millis(1), Millis(3000)));
     }
   }
+  for (SimNode* node : AllNodes()) {
+    if (FollowsLostNodes(*node)) node->ExpectFencing();
+  }
   if (IsRecovered()) {
     lost_.clear();
     lost_disks_.clear();
@@ -253,14 +256,23 @@ bool MajorityLoss::SurvivorsHaveFenced() const {
   return true;
 }
 
+// A new disk can join a majority of lost nodes that have returned, and must then be fenced too.
+bool MajorityLoss::FollowsLostNodes(const SimNode& node) const {
+  return lost_.contains(node.id()) && node.running() && node.ready() &&
+         env_.oracle.IsAbandoned(kMetadataGroup, MetadataCoreOf(node).term());
+}
+
 bool MajorityLoss::IsRecovered() const {
   for (const SimNode* node : AllNodes()) {
     const auto lost = lost_.find(node->id());
     if (lost == lost_.end()) continue;
     if (!node->ready() || node->core().identity().incarnation == lost->second) return false;
+    if (FollowsLostNodes(*node)) return false;
   }
+  std::vector<Workload::Target> targets = env_.workload.targets();
+  if (env_.options.has(Fault::kShares)) targets.push_back({std::string(kOffsetsTopic), 0});
   return lost_released_ && releases_pending_ == 0 &&
-         std::ranges::all_of(env_.workload.targets(), [this](const Workload::Target& target) {
+         std::ranges::all_of(targets, [this](const Workload::Target& target) {
            return env_.workload.LeaderOf(target) != nullptr;
          });
 }

@@ -59,6 +59,7 @@ class MajorityLoss {
   void RecoverAfterReports(const SimNode& node);
   void KeepRecovering();
   bool SurvivorsHaveFenced() const;
+  bool FollowsLostNodes(const SimNode& node) const;
   bool IsRecovered() const;
   void EmptyVoters();
   void KeepResolvingConflicts();

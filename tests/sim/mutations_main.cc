@@ -98,6 +98,7 @@ const std::vector<Row> kRows = {
     {Mutation::kSecondClusterKept, "a second cluster kept", 500, "emptied"},
     {Mutation::kFirstBatchOvertaken, "a first batch overtaken", 500, "transactions"},
     {Mutation::kReadOnlyServesTail, "a read-only replica serves its tail", 500, "outage"},
+    {Mutation::kStaleOffsetsServed, "a stale replica serves groups", 500, "outage"},
     {Mutation::kRecoveredTermRevealed, "a recovery's term revealed", 500, "unclean"},
     {Mutation::kRecoveryKeepsTerm, "a recovery keeps the term", 500, "unclean"},
     {Mutation::kRecoveryFromWorstLog, "a recovery from the worst log", 500, "recovery"},

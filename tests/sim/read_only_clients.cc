@@ -29,13 +29,30 @@ void ReadOnlyClients::Start() {
     node->ForEachReplica([&](const Replica& replica) {
       if (replica.group() == kMetadataGroup) return;
       const auto& found = dynamic_cast<const DataPartition&>(replica.events());
+      if (found.topic() == kOffsetsTopic) RecordMissedCommits(replica.group());
       if (!found.read_only()) return;
+      CheckHasMissedCommits(*node, replica);
       workload_.OnPartition(*node, {found.topic(), found.index()},
                             [this](SimNode& at, const std::shared_ptr<Partition>& partition) {
                               Visit(at, dynamic_cast<DataPartition&>(*partition));
                             });
     });
   }
+}
+
+void ReadOnlyClients::RecordMissedCommits(RaftGroupId group) {
+  for (const auto& node : nodes_) {
+    if (node->down()) missed_[{node->id(), group}] = oracle_.frontier(group);
+  }
+}
+
+void ReadOnlyClients::CheckHasMissedCommits(const SimNode& node, const Replica& replica) {
+  const auto missed = missed_.find({node.id(), replica.group()});
+  if (missed == missed_.end() || replica.core().commit_index() >= missed->second) return;
+  if (oracle_.recoveries() > 0 || oracle_.may_lose(replica.group())) return;
+  world_.Fail(absl::StrCat("node ", node.id().value(), " serves the offsets of group ",
+                           replica.group().value(), " without entry ", missed->second.value(),
+                           ", which was committed before the node started"));
 }
 
 void ReadOnlyClients::Visit(SimNode& node, DataPartition& partition) {

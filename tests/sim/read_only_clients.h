@@ -1,14 +1,16 @@
 // The clients of read-only replicas, in every run. They check that such a replica serves only
 // committed records, lets a consumer wait beyond its end, rejects writes, and runs groups without
-// storing them.
+// storing them, but only if it has the offsets that were committed while it was down.
 //
 // Threads:   the world's.
 // Ownership: the constructor's arguments must outlive it.
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "tests/sim/node.h"
@@ -33,6 +35,8 @@ class ReadOnlyClients {
   size_t reads() const { return reads_; }
 
  private:
+  void RecordMissedCommits(RaftGroupId group);
+  void CheckHasMissedCommits(const SimNode& node, const Replica& replica);
   void Visit(SimNode& node, DataPartition& partition);
   void Read(DataPartition& partition);
   void Produce(SimNode& node, DataPartition& partition);
@@ -44,6 +48,8 @@ class ReadOnlyClients {
   Oracle& oracle_;
   Workload& workload_;
   const std::vector<std::unique_ptr<SimNode>>& nodes_;
+  // The last committed entry of each offsets partition when each node was last seen down.
+  std::map<std::pair<NodeId, RaftGroupId>, LogIndex> missed_;
   bool stopped_ = false;
   size_t groups_ = 0;
   size_t reads_ = 0;
