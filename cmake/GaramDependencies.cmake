@@ -19,7 +19,8 @@ pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 pkg_check_modules(RDKAFKA REQUIRED IMPORTED_TARGET rdkafka)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 pkg_check_modules(TCMALLOC REQUIRED IMPORTED_TARGET libtcmalloc_minimal)
-pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
+# On Debian 13, RocksDB's CMake files cache ZSTD_LIBRARIES, so this prefix must be another one.
+pkg_check_modules(LIBZSTD REQUIRED IMPORTED_TARGET libzstd)
 # With pkg-config's list of libraries, a static build would link a second copy of OpenSSL.
 find_library(CJOSE_LIBRARY cjose REQUIRED)
 find_library(JANSSON_LIBRARY jansson REQUIRED)

@@ -6,7 +6,7 @@ garam_library(garam_common
   DEPS absl::flat_hash_map absl::status absl::statusor absl::strings absl::hash absl::any_invocable absl::cord absl::function_ref
        fmt::fmt PkgConfig::ISAL Threads::Threads)
 target_link_libraries(garam_common PRIVATE spdlog::spdlog ZLIB::ZLIB PkgConfig::SNAPPY
-                      PkgConfig::LZ4 PkgConfig::ZSTD PkgConfig::PCRE2)
+                      PkgConfig::LZ4 PkgConfig::LIBZSTD PkgConfig::PCRE2)
 
 # Fakes of the interfaces in common/, for all tests and the simulator.
 garam_library(garam_testing
