@@ -118,8 +118,8 @@ LAYERS = {
     "cli/admin": ["common", "cli/client", "proto/kafka"],
     "cli/browse": ["common", "cli/admin", "cli/client", "proto/kafka"],
     "cli/dead_letters": ["common", "cli/admin", "cli/browse", "cli/client", "proto/kafka"],
-    "cli/backup": ["common", "common/sasl", "cli/client", "proto/kafka"],
-    "cli/client": ["common", "common/sasl", "common/tls", "proto/kafka"],
+    "cli/backup": ["common", "common/sasl", "cli/browse", "cli/client", "proto/kafka"],
+    "cli/client": ["common", "common/sasl", "common/tls", "coordinator/groups", "proto/kafka"],
     "cli/experiment": ["common", "common/tls", "cli/client", "cli/records", "proto/kafka"],
     "cli/garam": [
         "common", "cli", "cli/backup", "cli/client", "cli/experiment", "cli/kafka", "cli/records", "proto/kafka",
