@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "common/ids.h"
 
@@ -36,6 +37,9 @@ struct TransactionMarker {
   // The offset of the decision in __transaction_state. It distinguishes transactions that share an
   // epoch. -1 if the epoch is raised, or if an operator aborts whichever transaction is open.
   Offset decision_offset{-1};
+  // The coordinator has decided no abort of this epoch after this offset of its log. It is not
+  // stored, and is absent if the coordinator cannot tell.
+  std::optional<Offset> no_abort_after{};
 
   friend bool operator==(const TransactionMarker&, const TransactionMarker&) = default;
 };

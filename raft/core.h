@@ -208,8 +208,6 @@ class Core {
   // Of a leader: it was elected only because elections may be unclean, and others may have had
   // more.
   bool elected_uncleanly() const { return elected_uncleanly_; }
-  // Whether this leader won an unclean vote without a voter that may have more committed entries.
-  bool outvoted_better_log() const { return is_leader() && outvoted_better_log_; }
   // What is committed here is not in the leader's log: an unclean election has gone over it. This
   // replica has to begin anew.
   bool diverged() const { return diverged_; }
@@ -309,6 +307,7 @@ class Core {
   VoteResult CountWithWitnesses() const;
   bool MayElectUncleanly() const;
   bool IsUnclean() const;
+  void RepeatUncleanElection(MonoTime now);
   void FitReplicationSet(MonoTime now);
   NodeId WhomToExclude(const std::vector<Member>& voters,
                        const std::optional<WitnessSeat>& witness) const;
@@ -367,7 +366,7 @@ class Core {
   Ballot ballot_;
   bool lacks_records_ = false;
   bool elected_uncleanly_ = false;
-  bool outvoted_better_log_ = false;
+  Term repeated_in_;                       // The term of the last RepeatUncleanElection.
   std::optional<MonoTime> unclean_until_;  // See RequestUncleanElection.
 
   // Leading.

@@ -235,6 +235,8 @@ void Core::CountVotes(MonoTime now) {
     case VoteResult::kWon:
       if (role_ == Role::kPreCandidate) {
         StartElection(Round::kVote, now);
+      } else if (term() != repeated_in_ && (IsUnclean() || (last_resort_ && UncleanIsAllowed()))) {
+        RepeatUncleanElection(now);
       } else {
         BecomeLeader(now);
       }
@@ -243,6 +245,20 @@ void Core::CountVotes(MonoTime now) {
       role_ = Role::kFollower;  // Until the timer that is armed asks again.
       return;
   }
+}
+
+// An absent or damaged voter may have had more entries. The winner leads only after a second vote
+// in a much higher term, so that its log and its leader epoch show the loss (see LossBetween).
+void Core::RepeatUncleanElection(MonoTime now) {
+  // Failed attempts must not add up to the step of a recovery.
+  const int64_t raised = std::min({int64_t{term().value()} + kUncleanTermStep,
+                                   int64_t{last_term().value()} + kRecoveryTermStep / 4,
+                                   int64_t{kLastTerm.value()} - 1});
+  if (raised > term().value()) {
+    SetHardState({Term(static_cast<Term::rep>(raised)), kNoNode, Incarnation(0)});
+  }
+  StartElection(last_resort_ ? Round::kLastResort : Round::kVote, now);
+  repeated_in_ = term();  // No vote counts before the hard state is stored.
 }
 
 // A vote of last resort counts those in doubt as well, so it wants everybody that can be asked:
@@ -307,7 +323,6 @@ void Core::BecomeLeader(MonoTime now) {
   }
   term_start_ = Mutated(Mutation::kNoNoop) ? commit_ : last_index();
   elected_uncleanly_ = IsUnclean() || recovers;
-  outvoted_better_log_ = IsUnclean() && votes_.size() < configuration().VoterNodes().size();
   unclean_until_.reset();
   lacks_records_ = false;
   FitReplicationSet(now);

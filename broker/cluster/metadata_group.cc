@@ -353,7 +353,7 @@ void MetadataGroup::WatchBrokers() {
     RaiseInternalTopics();
     return ChooseWitnesses();
   }
-  LogWarn("a metadata voter has been down for too long; replacing it with another node");
+  LogWarn("replacing a metadata voter: it is down for too long, or a controller has returned");
   const absl::Status proposed = Propose(*command);
   if (!proposed.ok()) LogDebug("cannot append to the metadata log: {}", proposed.ToString());
 }

@@ -8,7 +8,6 @@ bool MayLackRecordsAfter(Offset offset, const TermRows& terms, const raft::Core&
   Term later = leader.term();
   for (auto row = terms.rows().rbegin(); row != terms.rows().rend(); ++row) {
     if (raft::LossBetween(row->term, later)) return true;
-    if (leader.outvoted_better_log() && row->term < leader.term()) return true;
     if (row->first_offset <= offset) break;
     later = row->term;
   }

@@ -118,7 +118,8 @@ void PartitionWriter::EndTransaction(const TransactionMarker& marker, MonoTime d
                   [done = std::move(done)](const absl::StatusOr<ProduceResult>& result) mutable {
                     std::move(done)(result.status());
                   },
-                  marker.raises_epoch});
+                  marker.raises_epoch, TransactionPermit(), /*is_restored=*/false,
+                  marker.no_abort_after});
 }
 
 // Preserves the order: while any batch is queued, new batches queue behind it.
@@ -150,7 +151,7 @@ bool PartitionWriter::Propose(PendingBatch& pending) {
     std::move(pending.done)(ProduceResult());
     return true;
   }
-  const TransactionMatch match = Match(batch);
+  const TransactionMatch match = Match(batch, pending.no_abort_after);
   if (match == TransactionMatch::kReject) {
     Reject(pending, MakeError(Errc::kInvalidTxnState,
                               "the partition may have lost a part of the transaction; abort it"));
@@ -176,11 +177,12 @@ bool PartitionWriter::MayLackMarker(Offset transaction_start) const {
   return MayLackRecordsAfter(transaction_start, replica.log().terms(), replica.core());
 }
 
-TransactionMatch PartitionWriter::Match(const ProducerBatch& batch) const {
+TransactionMatch PartitionWriter::Match(const ProducerBatch& batch,
+                                        std::optional<Offset> no_abort_after) const {
   if (batch.step == TransactionStep::kNone) return TransactionMatch::kContinues;
   const auto open = producers_.state().OpenTransactionOf(batch.producer_id);
   if (!open) return TransactionMatch::kContinues;
-  return MatchTransaction(batch, *open, MayLackMarker(open->start));
+  return MatchTransaction(batch, *open, MayLackMarker(open->start), no_abort_after);
 }
 
 // Aborts the producer's open transaction. Returns false if the log takes no marker now.
@@ -195,22 +197,6 @@ bool PartitionWriter::ProposeAbort(const ProducerIdentity& producer) {
       "may have been lost",
       context_.identity.name(), producer.id, open.start.value());
   return true;
-}
-
-// The log does not show the next leader that this election was unclean, so the transactions cannot
-// stay open. The higher epoch rejects their remaining records.
-void PartitionWriter::AbortAfterUncleanVote() {
-  const raft::Core& core = context_.replica.core();
-  if (!core.outvoted_better_log() || aborted_in_ == core.term() || !producers_.ready()) return;
-  std::vector<ProducerIdentity> fenced;
-  producers_.state().ForEach([&](const ProducerState::Producer& each) {
-    if (each.transaction_start < Offset(0) || !MayLackMarker(each.transaction_start)) return;
-    fenced.push_back({each.id, static_cast<int16_t>(std::min<int>(each.epoch + 1, INT16_MAX))});
-  });
-  for (const ProducerIdentity& producer : fenced) {
-    if (!ProposeAbort(producer)) return;
-  }
-  aborted_in_ = core.term();
 }
 
 TransactionPermit PartitionWriter::EnterTransaction(const ProducerIdentity& producer,
@@ -339,7 +325,6 @@ void PartitionWriter::BeginSegment(LogIndex base) {
 }
 
 void PartitionWriter::ProposeQueued() {
-  AbortAfterUncleanVote();
   while (!queued_.empty() && Propose(queued_.front())) queued_.pop_front();
 }
 

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <deque>
+#include <optional>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -70,7 +71,8 @@ class PartitionWriter {
     ProduceDone done;
     bool raises_epoch = false;  // Only for markers.
     TransactionPermit permit{};
-    bool is_restored = false;  // The batch keeps its base offset.
+    bool is_restored = false;                // The batch keeps its base offset.
+    std::optional<Offset> no_abort_after{};  // Only for markers.
   };
   // A request that waits for a quorum to confirm, in `round`, that this replica is still the
   // leader.
@@ -85,9 +87,8 @@ class PartitionWriter {
   bool Propose(PendingBatch& pending);
   bool Permits(const TransactionPermit& permit, const ProducerBatch& batch) const;
   bool MayLackMarker(Offset transaction_start) const;
-  TransactionMatch Match(const ProducerBatch& batch) const;
+  TransactionMatch Match(const ProducerBatch& batch, std::optional<Offset> no_abort_after) const;
   bool ProposeAbort(const ProducerIdentity& producer);
-  void AbortAfterUncleanVote();
   bool ProposeRestored(PendingBatch& pending);
   bool ProposeNew(PendingBatch& pending);
   void Reject(PendingBatch& pending, absl::Status reason);
@@ -109,7 +110,6 @@ class PartitionWriter {
   // The active segment as it will be once the entries up to planned_through_ are appended.
   storage::SegmentInfo planned_;
   LogIndex planned_through_;
-  Term aborted_in_;         // The last term in which AbortAfterUncleanVote has finished.
   Offset retention_start_;  // The last log start offset that retention proposed in this term.
 };
 

@@ -502,7 +502,9 @@ void TransactionCoordinator::SendMarkers(const std::string& id) {
   markers.attempt = ++last_attempt_;
   const TransactionState* const state = Find(id);
   GARAM_CHECK(state != nullptr && state->ending(), "markers need a committed decision");
-  env_.send_markers(MarkerOf(*state, env_.epoch()), markers.remaining,
+  TransactionMarker marker = MarkerOf(*state, env_.epoch());
+  if (!marker.raises_epoch && !MayBeOutdated(state)) marker.no_abort_after = state->no_abort_after;
+  env_.send_markers(marker, markers.remaining,
                     WhileLeading([this, id, attempt = markers.attempt](
                                      const std::vector<absl::Status>& statuses) {
                       OnMarkers(id, attempt, statuses);

@@ -289,6 +289,7 @@ void ToProto(const std::vector<TransactionCall>& from, control::TransactionsRequ
       said.set_commit(marker->result == TransactionResult::kCommit);
       said.set_raises_epoch(marker->raises_epoch);
       said.set_decision_offset(marker->decision_offset.value());
+      if (marker->no_abort_after) said.set_no_abort_after(marker->no_abort_after->value());
     } else if (const auto* join = std::get_if<TransactionJoin>(&call.body)) {
       control::TransactionsRequest::Join& said = *added.mutable_join();
       said.set_transactional_id(join->transactional_id);
@@ -311,13 +312,14 @@ std::vector<TransactionCall> FromProto(const control::TransactionsRequest& from)
     TransactionCall& added = to.emplace_back(TransactionCall{RaftGroupId(call.at())});
     if (call.has_marker()) {
       const control::TransactionsRequest::Marker& said = call.marker();
-      added.body =
-          TransactionMarker{said.producer_id(),
-                            static_cast<int16_t>(said.producer_epoch()),
-                            said.coordinator_epoch(),
-                            said.commit() ? TransactionResult::kCommit : TransactionResult::kAbort,
-                            said.raises_epoch(),
-                            Offset(said.has_decision_offset() ? said.decision_offset() : -1)};
+      added.body = TransactionMarker{
+          said.producer_id(),
+          static_cast<int16_t>(said.producer_epoch()),
+          said.coordinator_epoch(),
+          said.commit() ? TransactionResult::kCommit : TransactionResult::kAbort,
+          said.raises_epoch(),
+          Offset(said.has_decision_offset() ? said.decision_offset() : -1),
+          said.has_no_abort_after() ? std::optional(Offset(said.no_abort_after())) : std::nullopt};
     } else {
       const control::TransactionsRequest::Join& said = call.join();
       TransactionJoin join{said.transactional_id(),

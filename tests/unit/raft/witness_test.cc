@@ -2,6 +2,7 @@
 #include "raft/witness.h"
 
 #include "common/unclean_election.h"
+#include "raft/limits.h"
 #include "tests/unit/raft/core_fixture.h"
 
 namespace garam::raft {
@@ -174,6 +175,7 @@ TEST_F(WithWitnessTest, ACompleteReplicaIsElectedCleanlyEvenIfUncleanIsAllowed) 
   Kill(kA);
   ASSERT_TRUE(core(kB).is_leader());
   EXPECT_FALSE(core(kB).elected_uncleanly());
+  EXPECT_FALSE(LossBetween(Term(1), core(kB).last_term()));
 }
 
 TEST_F(WithWitnessTest, AnUncleanElectionElectsTheSurvivingReplica) {
@@ -186,6 +188,7 @@ TEST_F(WithWitnessTest, AnUncleanElectionElectsTheSurvivingReplica) {
   cluster().RunFor(Millis(1500));
   EXPECT_TRUE(core(kB).is_leader());
   EXPECT_TRUE(core(kB).elected_uncleanly());
+  EXPECT_TRUE(LossBetween(Term(1), core(kB).last_term()));
   EXPECT_FALSE(cluster().oracle().violations().empty()) << "the records that only A had are lost";
   cluster_.reset();
 }

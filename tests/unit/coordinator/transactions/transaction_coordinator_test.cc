@@ -20,7 +20,7 @@ TEST_F(TransactionTest, CommitsInAllPartitions) {
   EXPECT_EQ(**ValueOf(end), producer);
   ASSERT_EQ(markers_.size(), 1U);
   EXPECT_EQ(markers_[0].marker, (TransactionMarker{producer.id, producer.epoch, epoch_, kCommit,
-                                                   false, log_.back().offset}));
+                                                   false, log_.back().offset, Offset(-1)}));
   EXPECT_THAT(markers_[0].partitions, ElementsAre(TopicPartition("a", 0), TopicPartition("b", 1)));
   Finish();
   EXPECT_EQ(Status(), TransactionStatus::kCompleteCommit);
