@@ -118,6 +118,27 @@ absl::Status CheckReferencesAreComplete(std::string_view value, const std::strin
   return absl::OkStatus();
 }
 
+// Kafka ignores an unknown key, so a mistyped allow list allows everything there. The mistake may
+// also be in the provider's name, so only the keys of other providers with a class are accepted.
+absl::Status CheckNoMistypedAllowList(const std::map<std::string, std::string>& settings,
+                                      const std::string& prefix, const std::string& list_key) {
+  const auto has_other_provider = [&](const std::string& key) {
+    for (size_t dot = 0; (dot = key.find('.', dot + 1)) != std::string::npos;) {
+      const std::string owner = key.substr(0, dot + 1);
+      if (owner != prefix && settings.contains(owner + "class")) return true;
+    }
+    return false;
+  };
+  for (const auto& [key, value] : settings) {
+    if (!key.starts_with("config.providers.") || key == prefix + "class" || key == list_key) {
+      continue;
+    }
+    if (has_other_provider(key)) continue;
+    return Unresolved(key, " may be a mistyped allow list: remove it, or set ", list_key);
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 bool IsConfigProviderKey(std::string_view key) {
@@ -199,6 +220,9 @@ absl::StatusOr<std::string> ConfigProviders::Read(const ConfigReference& referen
   const std::optional<std::string> list = Setting(list_key);
   if (origin == Origin::kNetwork && list.value_or("").empty()) {
     return Unresolved("a dynamic value needs ", list_key, " in the broker's configuration");
+  }
+  if (list.value_or("").empty()) {
+    RETURN_IF_ERROR(CheckNoMistypedAllowList(settings_, prefix, list_key));
   }
   if (type == kVariableProvider) return ProvideVariable(reference, list, variables_);
   if (reference.path.empty()) return Unresolved("write it as ${", reference.provider, ":PATH:KEY}");

@@ -21,7 +21,7 @@
 #include "broker/cluster/data_folder.h"
 #include "broker/cluster/restart_request.h"
 #include "broker/config/broker_config.h"
-#include "broker/config/config_option.h"
+#include "common/log_dirs.h"
 #include "common/logging.h"
 #include "common/metrics.h"
 #include "common/sasl/scram_users.h"
@@ -38,14 +38,7 @@ absl::StatusOr<LoadedConfig> LoadWithDataDirectory(ConfigSources& sources) {
   ASSIGN_OR_RETURN(LoadedConfig loaded, LoadBrokerConfig(sources));
   const auto listed = loaded.config.given.find("log.dirs");
   if (listed == loaded.config.given.end()) return loaded;
-  std::vector<std::string> directories;
-  for (const std::string& directory : ConfigList(listed->second)) {
-    const auto is_alias = [&directory](const std::string& earlier) {
-      std::error_code missing;
-      return std::filesystem::equivalent(earlier, directory, missing);
-    };
-    if (std::ranges::none_of(directories, is_alias)) directories.push_back(directory);
-  }
+  std::vector<std::string> directories = DistinctLogDirs(listed->second);
   if (directories.size() < 2) return loaded;
   storage::PosixFileSystem files;
   ASSIGN_OR_RETURN(const std::string found,

@@ -3,11 +3,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "broker/cluster/fenced_files.h"
+#include "common/log_dirs.h"
 #include "common/mutation.h"
 #include "common/properties.h"
 #include "common/status.h"
@@ -60,37 +60,17 @@ absl::Status CheckNotKafkas(storage::FileSystem& files, const std::string& path)
 absl::StatusOr<std::string> FindDataDirectory(storage::FileSystem& files,
                                               const std::vector<std::string>& directories,
                                               NodeId node) {
-  std::set<std::string> with_data;
-  std::vector<std::string> refused;  // Data that DataFolder::Open explains and refuses.
-  std::vector<std::string> formatted;
-  absl::Status unreadable;
-  for (const std::string& directory : directories) {
+  const auto inspect = [&](const std::string& directory) -> absl::StatusOr<LogDirContent> {
     const absl::StatusOr<StoredIdentity> stored = ReadIdentity(files, directory, kNodeIdentityFile);
-    if (!stored.ok() && !absl::IsNotFound(stored.status())) {
-      unreadable =
-          MakeError(Errc::kInvalidConfig,
-                    absl::StrCat("log.dirs: ", directory, " may have this node's data, but ",
-                                 "cannot be read: ", stored.status().message()));
-      if (directory == directories.front()) return unreadable;
-    } else if (stored.ok() ? stored->node != node : HasMetadataLog(files, directory)) {
-      refused.push_back(directory);
-    } else if (stored.ok() && stored->proposal) {
-      with_data.insert(directory);
-    } else if (HasEntry(files, directory, kMetaProperties)) {
-      formatted.push_back(directory);
+    if (!stored.ok() && !absl::IsNotFound(stored.status())) return stored.status();
+    if (stored.ok() ? stored->node != node : HasMetadataLog(files, directory)) {
+      return LogDirContent::kOtherData;
     }
-  }
-  if (with_data.size() > 1) {
-    return MakeError(Errc::kInvalidConfig,
-                     absl::StrCat("log.dirs: both ", *with_data.begin(), " and ",
-                                  *with_data.rbegin(), " have data of node ", node.value(),
-                                  ": list only the one to use; releases up to 0.2.0 used the first "
-                                  "in the list"));
-  }
-  if (!with_data.empty()) return *with_data.begin();
-  RETURN_IF_ERROR(unreadable);
-  if (!refused.empty()) return refused.front();
-  return formatted.empty() ? directories.front() : formatted.front();
+    if (stored.ok() && stored->proposal) return LogDirContent::kOwnData;
+    return HasEntry(files, directory, kMetaProperties) ? LogDirContent::kFormatted
+                                                       : LogDirContent::kNothing;
+  };
+  return ChooseLogDir(directories, inspect);
 }
 
 absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(storage::FileSystem& files,

@@ -10,6 +10,7 @@
 #include "cli/kafka/commands.h"
 #include "cli/kafka/table.h"
 #include "common/clock.h"
+#include "common/voter_change.h"
 #include "proto/kafka/describe_cluster.h"
 
 namespace garam::cli {
@@ -189,8 +190,7 @@ absl::Status RunDescribe(client::Client& client, const Options& options, std::os
 
 // Garam's brokers refuse AddRaftVoter and RemoveRaftVoter.
 absl::Status VoterChangeRefused() {
-  return client::KafkaError(kafka::ErrorCode::kUnsupportedVersion,
-                            "Garam does not add or remove controllers on request.");
+  return client::KafkaError(kafka::ErrorCode::kUnsupportedVersion, kVoterChangeRefusal);
 }
 
 absl::Status Remove(const Options& options, std::ostream& out) {

@@ -17,6 +17,7 @@
 #include "cli/kafka/commands.h"
 #include "cli/whole_file.h"
 #include "common/config_providers.h"
+#include "common/log_dirs.h"
 #include "common/properties.h"
 #include "common/random.h"
 #include "common/sasl/scram_users.h"
@@ -132,20 +133,30 @@ absl::StatusOr<Values> ReadBrokerKeys(const std::string& file) {
   return client::ResolveReferences(std::move(values));
 }
 
-// The directory of log.dirs that garamd uses: the one with data, a formatted one, or the first.
+std::string NodeIdIn(const Values& config) {
+  return client::TextProperty(config, "node.id", client::TextProperty(config, "broker.id", "1"));
+}
+
+absl::StatusOr<LogDirContent> InspectLogDir(const std::string& directory, const std::string& node) {
+  std::error_code unreadable;  // garamd reports it.
+  if (fs::exists(directory + "/" + kIdentity, unreadable)) {
+    ASSIGN_OR_RETURN(const Values identity, Read(directory + "/" + kIdentity));
+    if (NodeIdIn(identity) != node) return LogDirContent::kOtherData;
+    if (identity.contains("cluster.id")) return LogDirContent::kOwnData;
+  }
+  return fs::exists(directory + "/" + kMetaProperties, unreadable) ? LogDirContent::kFormatted
+                                                                   : LogDirContent::kNothing;
+}
+
 absl::StatusOr<std::string> DataDirectoryOf(const Values& config, const std::string& file) {
   for (const char* key : {"log.dirs", "log.dir"}) {
     const auto given = config.find(key);
     if (given == config.end()) continue;
-    std::vector<std::string> directories = absl::StrSplit(given->second, ',');
-    for (std::string& directory : directories) absl::StripAsciiWhitespace(&directory);
-    std::error_code unreadable;  // garamd reports it.
-    for (const char* name : {kIdentity, kMetaProperties}) {
-      for (const std::string& directory : directories) {
-        if (fs::exists(directory + "/" + name, unreadable)) return directory;
-      }
-    }
-    return directories[0];
+    const std::vector<std::string> directories = DistinctLogDirs(given->second);
+    if (directories.empty()) continue;
+    return ChooseLogDir(directories, [&config](const std::string& directory) {
+      return InspectLogDir(directory, NodeIdIn(config));
+    });
   }
   return absl::InvalidArgumentError(
       fmt::format("{} sets no data directory: add log.dirs=DIRECTORY", file));
@@ -235,8 +246,7 @@ absl::Status Write(const std::string& directory, const std::string& cluster, con
                    const std::string& initial_controllers) {
   std::error_code error;
   fs::create_directories(directory, error);
-  const std::string node =
-      client::TextProperty(config, "node.id", client::TextProperty(config, "broker.id", "1"));
+  const std::string node = NodeIdIn(config);
   std::ofstream file(directory + "/" + kMetaProperties);
   file << fmt::format("cluster.id={}\ndirectory.id={}\nnode.id={}\nversion=1\n", cluster, NewId(),
                       node);

@@ -76,7 +76,7 @@ LAYERS = {
         "common", "coordinator/metadata", "coordinator/groups", "coordinator/transactions", "broker/peers",
         "broker/partition",
     ],
-    "broker/share": ["common", "broker/config", "broker/partition"],
+    "broker/share": ["common", "raft", "broker/config", "broker/partition"],
     "broker/share/cluster": [
         "common", "proto", "coordinator/metadata", "coordinator/groups", "broker/config", "broker/peers",
         "broker/partition", "broker/replica", "broker/share",

@@ -3,6 +3,7 @@
 
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/handlers.h"
+#include "common/voter_change.h"
 #include "proto/kafka/add_raft_voter.h"
 #include "proto/kafka/remove_raft_voter.h"
 
@@ -15,8 +16,7 @@ void RefuseVoterChange(Request& request) {
   const absl::Status access = CheckAccess(request, AclOperation::kAlter, AclResource::Cluster());
   Response response;
   response.error_code = access.ok() ? kafka::ErrorCode::kUnsupportedVersion : ToErrorCode(access);
-  response.error_message = access.ok() ? "Garam does not add or remove controllers on request."
-                                       : std::string(access.message());
+  response.error_message = access.ok() ? kVoterChangeRefusal : std::string(access.message());
   request.Answer(response);
 }
 

@@ -118,6 +118,17 @@ TEST_F(ConfigReferencesTest, AllowedPathsApplyToTheRealFile) {
   }
 }
 
+TEST_F(ConfigReferencesTest, AMistypedAllowListAllowsNothing) {
+  const std::string head = "broker.rack=" + File("/open/keys:a") + "\nconfig.providers.";
+  for (const char* key : {"file.param.allowed.path", "file.allowed.paths",
+                          "fil.param.allowed.paths", "file.param.allowlist.pattern"}) {
+    EXPECT_THAT(Refusal(head + key + "=/etc"), HasSubstr("may be a mistyped allow list")) << key;
+  }
+  EXPECT_EQ(Config(head + "vault.param.address=a").rack, "hunter2");
+  AllowOneDirectory();
+  EXPECT_EQ(Config(head + "file.param.other=a").rack, "hunter2");
+}
+
 TEST_F(ConfigReferencesTest, ThePatternMustMatchTheWholeName) {
   const std::string head = "broker.rack=${env:WORD}\nconfig.providers.env.param.allowlist.pattern=";
   EXPECT_EQ(Config(head + "^W.*").rack, "hunter2");

@@ -61,6 +61,20 @@ TEST_F(StorageTest, FormatsOnce) {
   EXPECT_THAT(err_.str(), HasSubstr("Expected another, but read the-id"));
 }
 
+TEST_F(StorageTest, ChoosesTheDirectoryThatTheBrokerUses) {
+  std::filesystem::create_directories(data_);
+  std::ofstream(config_) << "node.id=4\nlog.dirs=" << directory_ << "," << data_ << "\n";
+  std::ofstream(data_ + "/node.identity") << "node.id=4\ncluster.id=own\n";
+  for (const char* first : {"node.id=4\n", "node.id=5\ncluster.id=other\n"}) {
+    std::ofstream(directory_ + "/node.identity") << first;
+    EXPECT_EQ(Run({"info", "-c", config_}), 0);
+    EXPECT_THAT(out_.str(), HasSubstr("cluster.id=own"));
+  }
+  std::ofstream(directory_ + "/node.identity") << "node.id=4\ncluster.id=own\n";
+  EXPECT_EQ(Run({"info", "-c", config_}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("list only the one to use"));
+}
+
 TEST_F(StorageTest, AnIdentityFileWithAClusterIdCountsAsFormatted) {
   std::filesystem::create_directories(data_);
   std::ofstream(data_ + "/node.identity") << "version=1\nnode.id=4\n";
