@@ -4,7 +4,7 @@ garam_library(garam_client
   COLD client/acls.cc client/configs.cc client/events.cc client/group_description.cc client/groups.cc
        client/listener_probe.cc client/login.cc client/offsets.cc client/quorum.cc client/read_only.cc
        client/security.cc client/settings.cc client/share_groups.cc client/topics.cc client/users.cc
-       client/current_reads.cc
+       client/current_reads.cc client/truncation.cc
   DEPS garam_common garam_group_partition garam_kafka garam_sasl garam_tls fmt::fmt)
 
 garam_library(garam_share_consumer

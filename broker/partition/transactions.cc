@@ -83,7 +83,10 @@ TransactionCoordinator::Env Transactions::EnvOf(const CoordinatorHost::Parts& pa
       .leader_epoch_of = std::bind_front(LastLeaderEpochOf, services),
       .may_have_lost_since =
           [services](const TopicPartition& partition, Term epoch) {
-            return raft::LossBetween(epoch, LastLeaderEpochOf(services, partition));
+            const Term current = LastLeaderEpochOf(services, partition);
+            // A starting broker knew of past recoveries, but not of past elections.
+            if (epoch == Term(0) && !raft::RecoveredBetween(epoch, current)) return false;
+            return raft::LossBetween(epoch, current);
           }};
 }
 

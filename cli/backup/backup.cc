@@ -180,6 +180,10 @@ absl::Status DropDeletedKeys(Source& source, client::Network& network, const Bac
   };
   ASSIGN_OR_RETURN(std::set<size_t> found, find());
   if (found.empty()) return absl::OkStatus();
+  // The earlier entries lack only tombstones, and `restore --until` needs to know when they end.
+  for (const size_t t : found) {
+    FinishEntry(options, topics[t], writer.manifest().topics[merged.indexes[t]]);
+  }
   merged = MergeTopics(topics, found, writer.manifest(),
                        "had tombstones that expired before they were saved");
   for (const size_t t : found) BeginEntry(options, writer.manifest().topics[merged.indexes[t]]);

@@ -27,11 +27,27 @@ absl::Status CheckNeverSaved(const Manifest& manifest, const std::string& name) 
       [&](const Topic& topic) { return topic.saved_ms > 0 && SourceNameOf(topic.name) == name; });
   if (earlier == manifest.topics.rend()) return absl::OkStatus();
   return client::ErrorWithHint(
-      fmt::format("topic {} was truncated or created again, and no backup has finished since",
-                  name),
+      fmt::format(
+          "topic {} is being saved again from the beginning, and that backup has not finished",
+          name),
       fmt::format("Finish the backup, add --allow-incomplete, or leave the topic out with --topic. "
                   "`--topic {0} --rename {0}={1}` restores its earlier records.",
                   earlier->name, name));
+}
+
+// An entry that was saved again from the beginning lacks what compaction had removed by then.
+absl::Status CheckReachesBack(const Manifest& manifest, const Topic& topic, int64_t until_ms) {
+  if (IsReplaced(topic.name) || !TombstoneRetentionMs(topic)) return absl::OkStatus();
+  const auto earlier = std::ranges::find_if(manifest.topics, [&](const Topic& each) {
+    return each.id == topic.id && each.generation < topic.generation && each.saved_ms >= until_ms;
+  });
+  if (earlier == manifest.topics.end()) return absl::OkStatus();
+  return client::ErrorWithHint(
+      fmt::format(
+          "topic {} was saved again after the time of --until, so it may lack keys of that time",
+          topic.name),
+      fmt::format("Use `--topic {0} --rename {0}={1}`, or add --allow-incomplete.", earlier->name,
+                  topic.name));
 }
 
 absl::StatusOr<Selected> SelectTopics(const Manifest& manifest, const RestoreOptions& options,
@@ -70,6 +86,12 @@ absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destin
                                            Meter& meter) {
   ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(options.directory));
   ASSIGN_OR_RETURN(const Selected selected, SelectTopics(manifest, options, meter));
+  if (const auto until_ms = destination.options().until_ms;
+      until_ms && !options.allows_incomplete) {
+    for (const auto& index : selected.indexes) {
+      RETURN_IF_ERROR(CheckReachesBack(manifest, manifest.topics[index.first], *until_ms));
+    }
+  }
   const std::vector<Topic>& topics = selected.topics;
   RETURN_IF_ERROR(destination.Inspect(topics));
   if (destination.IsBeingOpened(topics)) {

@@ -11,6 +11,7 @@
 #include "cli/client/groups.h"
 #include "cli/client/hint.h"
 #include "cli/client/share_groups.h"
+#include "cli/client/truncation.h"
 #include "common/restore.h"
 
 namespace garam::backup {
@@ -104,8 +105,36 @@ absl::StatusOr<std::vector<Topic>> ListMatchingTopics(client::Client& client,
   return listed;
 }
 
+using LeaderEpochs = std::map<client::TopicPartition, int32_t>;
+
+absl::StatusOr<LeaderEpochs> ReadLeaderEpochs(client::Client& client,
+                                              const std::vector<Topic>& topics) {
+  LeaderEpochs epochs;
+  if (topics.empty()) return epochs;
+  std::vector<std::string> names;
+  for (const Topic& topic : topics) names.push_back(topic.name);
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(&names));
+  for (const auto& topic : metadata.topics) {
+    for (const auto& each : topic.partitions) {
+      epochs[client::TopicPartition{*topic.name, each.partition_index}] = each.leader_epoch;
+    }
+  }
+  return epochs;
+}
+
+// Lowers an offset to where its log was truncated, as `garam cluster recover` does. Nothing could
+// do that later, because a copy has other leader epochs.
+absl::StatusOr<int64_t> OffsetInCurrentLog(client::Client& client, const LeaderEpochs& epochs,
+                                           const client::TopicPartition& where,
+                                           const client::CommittedOffset& committed) {
+  const auto current = epochs.find(where);
+  if (current == epochs.end()) return committed.offset;
+  return client::LowerToTruncation(client, where, committed.offset,
+                                   committed.leader_epoch.value_or(-1), current->second);
+}
+
 absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListing& group,
-                                std::vector<Topic>& topics) {
+                                const LeaderEpochs& epochs, std::vector<Topic>& topics) {
   const bool is_share = group.type == "Share";
   const absl::StatusOr<client::CommittedOffsets> offsets =
       is_share ? client::ListShareOffsets(client, group.id)
@@ -120,7 +149,8 @@ absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListi
       topic->share_groups.try_emplace(group.id);
       if (committed.offset >= 0) partition.share_starts[group.id] = committed.offset;
     } else {
-      partition.groups[group.id] = {committed.offset, committed.metadata};
+      ASSIGN_OR_RETURN(const int64_t offset, OffsetInCurrentLog(client, epochs, where, committed));
+      partition.groups[group.id] = {offset, committed.metadata};
     }
   }
   return absl::OkStatus();
@@ -129,19 +159,20 @@ absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListi
 absl::Status ReadGroupOffsets(client::Client& client,
                               const std::vector<client::GroupListing>& groups,
                               const std::vector<Topic>& earlier, std::vector<Topic>& topics) {
+  ASSIGN_OR_RETURN(const LeaderEpochs epochs, ReadLeaderEpochs(client, topics));
   std::map<std::string, std::string> unlisted_types;
   for (const std::string& id : GroupsOf(earlier)) unlisted_types[id] = "Consumer";
   for (const Topic& topic : earlier) {
     for (const auto& [id, configs] : topic.share_groups) unlisted_types[id] = "Share";
   }
   for (const client::GroupListing& group : groups) {
-    RETURN_IF_ERROR(ReadOffsetsOfGroup(client, group, topics));
+    RETURN_IF_ERROR(ReadOffsetsOfGroup(client, group, epochs, topics));
     unlisted_types.erase(group.id);
   }
   // A user with few rights cannot see that a coordinator is missing. Other errors
   // mean that the group is deleted or hidden.
   for (const auto& [id, type] : unlisted_types) {
-    absl::Status status = ReadOffsetsOfGroup(client, {id, type, ""}, topics);
+    absl::Status status = ReadOffsetsOfGroup(client, {id, type, ""}, epochs, topics);
     if (kafka::IsRetriable(client::CodeOf(status))) return status;
   }
   return absl::OkStatus();
@@ -213,7 +244,8 @@ absl::Status Source::ReadAvailableGroupOffsets(std::vector<Topic>& topics) {
     if (!groups.ok()) return absl::OkStatus();
   }
   for (const client::GroupListing& group : *groups) {
-    RETURN_IF_ERROR(skip_if_unavailable("one group", ReadOffsetsOfGroup(client_, group, topics)));
+    RETURN_IF_ERROR(skip_if_unavailable("one group",
+                                        ReadOffsetsOfGroup(client_, group, /*epochs=*/{}, topics)));
   }
   return absl::OkStatus();
 }

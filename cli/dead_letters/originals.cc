@@ -30,8 +30,8 @@ absl::Status UntrustedTopic(const std::string& topic) {
 absl::Status OriginalUnavailable(absl::Status error) {
   error.SetPayload(kOriginalUnavailablePayload, {});
   return client::WithHint(std::move(error),
-                          "The original must be checked for an aborted transaction. Send the "
-                          "letter when the original's partition is available again.");
+                          "The original must be checked. Send the letter when the original's "
+                          "partition and the group's coordinator are available again.");
 }
 
 bool IsTemporary(const absl::Status& error) { return kafka::IsRetriable(client::CodeOf(error)); }
@@ -138,6 +138,12 @@ absl::StatusOr<std::string_view> Originals::FindDoubt(const Letter& letter,
   ASSIGN_OR_RETURN(const bool has_read, HasShareGroupRead(failure));
   if (!has_read && share_groups_ && share_groups_->contains(failure.group)) {
     return "its group has no start offset in the original's partition";
+  }
+  // A group whose coordinator is down is not listed, and must not pass as a deleted one.
+  if (share_groups_ && !start_offsets_.contains(failure.group)) {
+    const absl::Status found = client::ListShareOffsets(client_, failure.group).status();
+    if (IsTemporary(found)) return OriginalUnavailable(found);
+    start_offsets_.try_emplace(failure.group);
   }
   if (finding.age == Age::kOlder) return "";
   // An offset is used only once within a leader epoch.

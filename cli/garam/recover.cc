@@ -168,7 +168,6 @@ class RecoveryReport {
 // Returns false if a consumer group would still skip records. Brokers correct share groups.
 bool ResetAfterRecovery(client::Client& client, const std::vector<OffsetBeyondEnd>& offsets,
                         RecoveryReport& report) {
-  if (offsets.empty()) report.Say("No committed offset is beyond the end of its partition.\n");
   bool is_complete = true;
   for (const OffsetBeyondEnd& offset : offsets) {
     const absl::Status reset =
@@ -205,6 +204,9 @@ absl::StatusOr<bool> RepairAfterRecovery(Session& session, client::Client& clien
   const absl::Status stable = AwaitPendingOffsets(client, leader_epochs);
   ASSIGN_OR_RETURN(const std::vector<OffsetBeyondEnd> offsets,
                    FindOffsetsBeyondEnd(client, leader_epochs, ends));
+  if (offsets.empty() && stable.ok()) {
+    report.Say("No committed offset is beyond the end of its partition.\n");
+  }
   const bool are_reset = ResetAfterRecovery(client, offsets, report);
   RETURN_IF_ERROR(ended);
   RETURN_IF_ERROR(stable);

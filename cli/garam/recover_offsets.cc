@@ -9,15 +9,12 @@
 #include "absl/strings/ascii.h"
 #include "cli/client/groups.h"
 #include "cli/client/offsets.h"
+#include "cli/client/truncation.h"
 #include "common/status.h"
 #include "proto/kafka/offset_fetch.h"
-#include "proto/kafka/offset_for_leader_epoch.h"
 
 namespace garam::cli {
 namespace {
-
-// Recoveries and unclean elections raise the leader epoch by more than this (raft/limits.h).
-constexpr int32_t kOrdinaryEpochStepMax = 999;
 
 // The result is printable ASCII, and bash and zsh read it as the bytes of `word`.
 std::string QuotedForShell(const std::string& word) {
@@ -35,47 +32,36 @@ std::string QuotedForShell(const std::string& word) {
   return quoted + "'";
 }
 
-// Where the records of `epoch` end in the leader's log, or -1 if the leader does not know the
-// epoch.
-absl::StatusOr<int64_t> EndOfLeaderEpoch(client::Client& client,
-                                         const client::TopicPartition& partition, int32_t epoch) {
-  using Response = kafka::OffsetForLeaderEpochResponse;
-  kafka::OffsetForLeaderEpochRequest request;
-  request.topics.emplace_back().topic = partition.topic;
-  request.topics.back().partitions.push_back({partition.partition, -1, epoch});
-  const auto check = [](const Response& reply) {
-    return client::FirstPartitionError(reply.topics, 1);
-  };
-  const client::Target leader = client::Target::Leader(partition.topic, partition.partition);
-  ASSIGN_OR_RETURN(const Response response, client.Send<Response>(leader, request, check));
-  for (const auto& topic : response.topics) {
-    if (!topic.partitions.empty()) return topic.partitions.front().end_offset;
-  }
-  return -1;
-}
-
 absl::Status AwaitStableOffsets(client::Client& client, const std::string& group,
                                 const std::set<client::TopicPartition>& partitions) {
   using Response = kafka::OffsetFetchResponse;
   kafka::OffsetFetchRequest request;
   request.require_stable = true;
   request.groups.emplace_back().group_id = group;
-  request.groups.back().topics.reset();
+  // A request for all topics would omit a pending offset that is the first of its partition.
+  auto& named = *request.groups.back().topics;
+  for (const client::TopicPartition& each : partitions) {
+    if (named.empty() || named.back().name != each.topic) named.emplace_back().name = each.topic;
+    named.back().partition_indexes.push_back(each.partition);
+  }
+  // The offsets of a running job may never be stable all at once, so each needs it only once.
+  std::set<client::TopicPartition> awaited;  // Empty before the first response.
   const auto check = [&](const Response& reply) -> absl::Status {
     RETURN_IF_ERROR(client::FirstError(reply.groups));
+    std::set<client::TopicPartition> pending;
     for (const auto& topic : reply.groups.front().topics) {
       for (const auto& each : topic.partitions) {
+        if (each.error_code != kafka::ErrorCode::kUnstableOffsetCommit) continue;
         const client::TopicPartition partition{topic.name, each.partition_index};
-        if (each.error_code != kafka::ErrorCode::kUnstableOffsetCommit ||
-            !partitions.contains(partition))
-          continue;
-        return client::KafkaError(
-            each.error_code,
-            fmt::format("the offset of group {} in {} cannot be checked until its transaction ends",
-                        QuotedForShell(group), partition.ToString()));
+        if ((awaited.empty() ? partitions : awaited).contains(partition)) pending.insert(partition);
       }
     }
-    return absl::OkStatus();
+    if (pending.empty()) return absl::OkStatus();
+    awaited = std::move(pending);
+    return client::KafkaError(
+        kafka::ErrorCode::kUnstableOffsetCommit,
+        fmt::format("the offset of group {} in {} cannot be checked until its transaction ends",
+                    QuotedForShell(group), awaited.begin()->ToString()));
   };
   return client.Send<Response>(client::Target::Group(group), request, check).status();
 }
@@ -86,7 +72,7 @@ absl::Status AwaitPendingOffsets(client::Client& client,
                                  const std::map<client::TopicPartition, int32_t>& leader_epochs) {
   std::set<client::TopicPartition> recovered;
   for (const auto& [partition, epoch] : leader_epochs) {
-    if (epoch > kOrdinaryEpochStepMax) recovered.insert(partition);
+    if (epoch > client::kOrdinaryEpochStepMax) recovered.insert(partition);
   }
   if (recovered.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const std::vector<client::GroupListing> groups, client::ListAllGroups(client));
@@ -137,14 +123,11 @@ absl::StatusOr<std::vector<OffsetBeyondEnd>> FindOffsetsBeyondEnd(
     } else {
       ASSIGN_OR_RETURN(each.end, ends.at(each.partition));
     }
-    // The epoch still shows a truncation after the log has grown past the offset. A client may
-    // commit an outdated epoch, so the ordinary elections that followed it do not count.
-    if (each.leader_epoch < 0 || each.is_share) continue;
-    if (leader_epochs.at(each.partition) - each.leader_epoch <= kOrdinaryEpochStepMax) continue;
-    ASSIGN_OR_RETURN(
-        const int64_t end,
-        EndOfLeaderEpoch(client, each.partition, each.leader_epoch + kOrdinaryEpochStepMax));
-    if (end >= 0) each.end = std::min(each.end, end);
+    // The epoch still shows a truncation after the log has grown past the offset.
+    if (each.is_share) continue;
+    ASSIGN_OR_RETURN(each.end,
+                     client::LowerToTruncation(client, each.partition, each.end, each.leader_epoch,
+                                               leader_epochs.at(each.partition)));
   }
   std::erase_if(found, [](const OffsetBeyondEnd& each) { return each.committed <= each.end; });
   return found;

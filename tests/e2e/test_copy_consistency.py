@@ -266,7 +266,7 @@ def test_copies_do_not_continue_a_log_that_was_replaced_meanwhile(make_cluster, 
     copies.write(source, "recreated", 5)
     assert "from another topic" in cut_over(source, destination, "--topic", "recreated", code=1)
     garam(source, *backup, "--transaction-wait", 0, code=1)
-    assert "no backup has finished since" in garam(destination, "restore", tmp_path / "backup", code=1)
+    assert "that backup has not finished" in garam(destination, "restore", tmp_path / "backup", code=1)
 
 
 def test_a_migration_of_many_topics_notices_every_kind_of_change(make_cluster, destination):

@@ -1,10 +1,13 @@
 """Backups, cut-overs and offset resets with offline or read-only partitions, or after an interruption."""
 import time
 
+import confluent_kafka
+import pytest
 from confluent_kafka import admin
 
 import copies
 import garam_tools
+import test_two_replicas as two_replicas
 from cluster import eventually
 from copies import SECONDS, SETTINGS, garam
 from test_backup import manifest_of
@@ -113,6 +116,29 @@ def test_a_reset_ignores_other_coordinators_and_a_dry_run_accepts_read_only_part
     assert "t,0,4" in reset("t", "--shift-by", "1", "--execute")
 
 
+@pytest.mark.long
+def test_a_copied_offset_skips_no_record_after_an_unclean_election(make_cluster, tmp_path):
+    cluster = make_cluster(3, SETTINGS).start()
+    two_replicas.create(cluster, "jobs", [1, 2], unclean_leader_election_enable="true")
+    two_replicas.produce(cluster, "jobs", "kept")
+    cluster[2].kill()
+    two_replicas.produce(cluster, "jobs", "lost")
+    settings = {"bootstrap.servers": cluster.bootstrap(), "group.id": "readers", "enable.auto.commit": False}
+    with confluent_kafka.Consumer(settings) as consumer:
+        consumer.assign([confluent_kafka.TopicPartition("jobs", 0, 1)])
+        consumer.commit(consumer.poll(SECONDS), asynchronous=False)
+    cluster[1].kill()
+    cluster[2].start()
+    two_replicas.wait_leader(cluster, "jobs", 2)
+    two_replicas.produce(cluster, "jobs", "new")
+    cluster[1].start()
+    garam(cluster, "health", "--wait", int(SECONDS))
+    garam(cluster, "backup", tmp_path / "backup")
+    garam(cluster, "restore", tmp_path / "backup", "--rename", "jobs=copy")
+    with confluent_kafka.Consumer(settings) as consumer:
+        assert consumer.committed([confluent_kafka.TopicPartition("copy", 0)], SECONDS)[0].offset == 1
+
+
 def test_no_copy_keeps_a_key_whose_tombstone_has_expired(make_cluster, tmp_path):
     source, destination = (make_cluster(1, SETTINGS).start() for _ in range(2))
     last_values = {"deleted": None, "replaced": "new"}
@@ -147,6 +173,11 @@ def test_no_copy_keeps_a_key_whose_tombstone_has_expired(make_cluster, tmp_path)
         garam(destination, "restore", tmp_path / name, "--topic", "deleted", "--rename", f"deleted={name}")
         assert copies.read(destination, name) == copies.read(source, "deleted")
         assert "warning" not in garam(source, "backup", tmp_path / name)
+        until = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(begin_ms // 1000 + 2))
+        restore = ("restore", tmp_path / name, "--until", until, "--topic")
+        assert "--topic deleted@1" in garam(destination, *restore, "deleted", "--rename", "deleted=past", code=1)
+        garam(destination, *restore, "deleted@1", "--rename", f"deleted@1={name}-past")
+        assert len(copies.read(destination, f"{name}-past")) == 1
     for words in migrate, finish, (*finish, "--force"):
         assert "topic deleted has keys that the source has deleted" in garam(destination, *words, code=1)
     garam(destination, *finish, "--topic", "replaced")

@@ -160,6 +160,29 @@ def test_a_commit_across_an_unclean_election_is_applied_or_rejected(make_cluster
 
 
 @pytest.mark.long
+def test_an_earlier_unclean_election_fails_no_transaction_at_a_restart(make_cluster):
+    cluster = make_cluster(5, SMALL).start()
+    assign(cluster, "3", "2:1")
+    kcat.produce(address(cluster), "t", b"kept\n")
+    stop_after_storing(cluster[1], "kept")
+    kcat.produce(address(cluster, 2), "t", b"lost\n")
+    cluster[2].kill()
+    continue_with_broker_1(cluster, lost=[])
+    kcat.produce(address(cluster), "t", b"elected\n")
+    producer = Producer(cluster, "t", OLD).began()
+    for node in (1, 3, 4, 5):
+        assert cluster[node].terminate() == 0
+    for node in (3, 4, 5):
+        cluster[node].start()
+    eventually(lambda: garam_tools.call("kafka-transactions", address(cluster, 3), "list").out.count("Ongoing"), WAIT)
+    cluster[1].start()
+    cluster.leader("t")
+    kcat.produce(address(cluster), "t", b"restarted\n")
+    assert producer.end(True) == wire.NONE
+    await_committed(cluster, "t", [b"kept", b"elected", b"x", b"restarted"])
+
+
+@pytest.mark.long
 def test_a_transaction_continues_after_a_recovery_without_loss(make_cluster):
     cluster = make_cluster(3, SMALL).start()
     assign(cluster, "1", "1:3")

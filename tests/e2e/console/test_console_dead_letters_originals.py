@@ -9,6 +9,7 @@ import time
 import pytest
 from confluent_kafka.admin import NewTopic
 
+import garam_tools
 import test_share_dead_letters as shares
 import test_two_replicas as two_replicas
 import web_console
@@ -169,6 +170,19 @@ def test_an_old_record_in_a_new_topic_is_not_the_original(healthy, api):
     healthy.create_topic(queue.topic, 1)
     produce(healthy, queue.topic, [{"value": "another", "timestamp": TIME}])
     assert "no start offset" in dlq(healthy, *words, code=1).stderr
+
+
+@pytest.mark.long
+def test_a_letter_without_a_copy_waits_for_its_coordinator(make_cluster):
+    cluster = make_cluster(3, {"offsets.topic.num.partitions": 1}).start()
+    assert garam_tools.call("kafka-topics", cluster.bootstrap(), "--create", "--topic", "__consumer_offsets",
+                            "--replica-assignment", "3").code == 0
+    create_pair(cluster, "jobs")
+    produce(cluster, "jobs", [{"value": "job", "timestamp": TIME}])
+    produce(cluster, "dlq.jobs", [share_letter("jobs", 0)])
+    dlq(cluster, "redrive", "dlq.jobs", "--all", "--dry-run")
+    cluster[3].kill()
+    assert "coordinator" in dlq(cluster, "redrive", "dlq.jobs", "--all", "--dry-run", code=1).stderr
 
 
 def test_the_clock_of_a_producer_may_be_ahead(healthy):

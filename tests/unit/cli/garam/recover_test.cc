@@ -115,7 +115,9 @@ class GaramRecoverTest : public GaramTest {
       topic.name = "orders";
       topic.partitions.emplace_back().committed_offset = committed_;
       topic.partitions.back().committed_leader_epoch = committed_epoch_;
-      if (is_pending_ && request.As<kafka::OffsetFetchRequest>().require_stable) {
+      // A broker reports a pending first offset only if the request names its partition.
+      const auto asked = request.As<kafka::OffsetFetchRequest>();
+      if (is_pending_ && asked.require_stable && asked.groups[0].topics.has_value()) {
         topic.partitions.back().error_code = kafka::ErrorCode::kUnstableOffsetCommit;
       }
       return FakeNetwork::Reply(request, response);
@@ -252,6 +254,33 @@ TEST_F(GaramRecoverTest, APendingOffsetOfARecoveredPartitionIsAFailure) {
   network_.topics[0].partitions[0].leader_epoch = 100'009;
   EXPECT_EQ(Run("cluster recover --yes"), 1);
   EXPECT_THAT(err_.str(), HasSubstr("group billing in orders-0"));
+}
+
+TEST_F(GaramRecoverTest, OverlappingTransactionsOfARunningJobAreNoFailure) {
+  AddTopic("refunds", {1});
+  for (auto& topic : network_.topics) topic.partitions[0].leader_epoch = 100'009;
+  int fetches = 0;
+  network_.handler = [&](const Request& request) -> FakeNetwork::Result {
+    if (request.api == ApiKey::kDescribeProducers) {
+      kafka::DescribeProducersResponse response;
+      for (const char* name : {"orders", "refunds"}) {
+        response.topics.emplace_back().name = name;
+        response.topics.back().partitions.emplace_back();
+      }
+      return FakeNetwork::Reply(request, response);
+    }
+    if (request.api != ApiKey::kOffsetFetch ||
+        !request.As<kafka::OffsetFetchRequest>().require_stable) {
+      return Respond(request);
+    }
+    kafka::OffsetFetchResponse response;
+    auto& topic = response.groups.emplace_back().topics.emplace_back();
+    topic.name = ++fetches % 2 == 0 ? "orders" : "refunds";
+    topic.partitions.emplace_back().error_code = kafka::ErrorCode::kUnstableOffsetCommit;
+    return FakeNetwork::Reply(request, response);
+  };
+  EXPECT_EQ(Run("cluster recover --yes"), 0) << err_.str();
+  EXPECT_EQ(fetches, 2);
 }
 
 TEST_F(GaramRecoverTest, CommitsOnlyTheTransactionOfTheLastCommitsEpoch) {

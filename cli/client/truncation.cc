@@ -1,0 +1,30 @@
+#include "cli/client/truncation.h"
+
+#include <algorithm>
+
+#include "common/status.h"
+#include "proto/kafka/offset_for_leader_epoch.h"
+
+namespace garam::client {
+
+absl::StatusOr<int64_t> LowerToTruncation(Client& client, const TopicPartition& partition,
+                                          int64_t offset, int32_t epoch, int32_t current_epoch) {
+  if (epoch < 0 || current_epoch - epoch <= kOrdinaryEpochStepMax) return offset;
+  using Response = kafka::OffsetForLeaderEpochResponse;
+  kafka::OffsetForLeaderEpochRequest request;
+  request.replica_id = -1;
+  request.topics.emplace_back().topic = partition.topic;
+  request.topics.back().partitions.push_back(
+      {partition.partition, -1, epoch + kOrdinaryEpochStepMax});
+  const auto check = [](const Response& reply) { return FirstPartitionError(reply.topics, 1); };
+  const Target leader = Target::Leader(partition.topic, partition.partition);
+  ASSIGN_OR_RETURN(const Response response, client.Send<Response>(leader, request, check));
+  for (const auto& topic : response.topics) {
+    for (const auto& each : topic.partitions) {
+      if (each.end_offset >= 0) offset = std::min(offset, each.end_offset);
+    }
+  }
+  return offset;
+}
+
+}  // namespace garam::client
