@@ -125,7 +125,8 @@ def test_a_copied_offset_skips_no_record_after_an_unclean_election(make_cluster,
     two_replicas.produce(cluster, "jobs", "lost")
     settings = {"bootstrap.servers": cluster.bootstrap(), "group.id": "readers", "enable.auto.commit": False}
     with confluent_kafka.Consumer(settings) as consumer:
-        consumer.assign([confluent_kafka.TopicPartition("jobs", 0, 1)])
+        lost = consumer.get_watermark_offsets(confluent_kafka.TopicPartition("jobs", 0), SECONDS)[1] - 1
+        consumer.assign([confluent_kafka.TopicPartition("jobs", 0, lost)])
         consumer.commit(consumer.poll(SECONDS), asynchronous=False)
     cluster[1].kill()
     cluster[2].start()
@@ -136,7 +137,7 @@ def test_a_copied_offset_skips_no_record_after_an_unclean_election(make_cluster,
     garam(cluster, "backup", tmp_path / "backup")
     garam(cluster, "restore", tmp_path / "backup", "--rename", "jobs=copy")
     with confluent_kafka.Consumer(settings) as consumer:
-        assert consumer.committed([confluent_kafka.TopicPartition("copy", 0)], SECONDS)[0].offset == 1
+        assert consumer.committed([confluent_kafka.TopicPartition("copy", 0)], SECONDS)[0].offset == lost
 
 
 def test_no_copy_keeps_a_key_whose_tombstone_has_expired(make_cluster, tmp_path):

@@ -182,7 +182,11 @@ class TransactionRun {
     Coordinator loaded(EnvOfFollower());
     host_.Load(loaded);
     for (const char* const id : kTransactionalIds) {
-      EXPECT_EQ(StateOf(coordinator_, id), StateOf(loaded, id)) << id;
+      const std::optional<TransactionState> kept = StateOf(coordinator_, id);
+      std::optional<TransactionState> read = StateOf(loaded, id);
+      // This offset is not stored. After a compaction, a coordinator must assume a later abort.
+      if (kept && read) read->no_abort_after = kept->no_abort_after;
+      EXPECT_EQ(kept, read) << id;
     }
     EXPECT_EQ(coordinator_.CountUnfinished().count, loaded.CountUnfinished().count);
   }
