@@ -134,7 +134,8 @@ absl::StatusOr<int64_t> OffsetInCurrentLog(client::Client& client, const LeaderE
 }
 
 absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListing& group,
-                                const LeaderEpochs& epochs, std::vector<Topic>& topics) {
+                                const LeaderEpochs& epochs, Meter& meter,
+                                std::vector<Topic>& topics) {
   const bool is_share = group.type == "Share";
   const absl::StatusOr<client::CommittedOffsets> offsets =
       is_share ? client::ListShareOffsets(client, group.id)
@@ -150,6 +151,11 @@ absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListi
       if (committed.offset >= 0) partition.share_starts[group.id] = committed.offset;
     } else {
       ASSIGN_OR_RETURN(const int64_t offset, OffsetInCurrentLog(client, epochs, where, committed));
+      if (offset < committed.offset) {
+        meter.Warn(fmt::format(
+            "group {} gets offset {} in {}, where the log was truncated after its commit", group.id,
+            offset, where.ToString()));
+      }
       partition.groups[group.id] = {offset, committed.metadata};
     }
   }
@@ -158,7 +164,8 @@ absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListi
 
 absl::Status ReadGroupOffsets(client::Client& client,
                               const std::vector<client::GroupListing>& groups,
-                              const std::vector<Topic>& earlier, std::vector<Topic>& topics) {
+                              const std::vector<Topic>& earlier, Meter& meter,
+                              std::vector<Topic>& topics) {
   ASSIGN_OR_RETURN(const LeaderEpochs epochs, ReadLeaderEpochs(client, topics));
   std::map<std::string, std::string> unlisted_types;
   for (const std::string& id : GroupsOf(earlier)) unlisted_types[id] = "Consumer";
@@ -166,13 +173,13 @@ absl::Status ReadGroupOffsets(client::Client& client,
     for (const auto& [id, configs] : topic.share_groups) unlisted_types[id] = "Share";
   }
   for (const client::GroupListing& group : groups) {
-    RETURN_IF_ERROR(ReadOffsetsOfGroup(client, group, epochs, topics));
+    RETURN_IF_ERROR(ReadOffsetsOfGroup(client, group, epochs, meter, topics));
     unlisted_types.erase(group.id);
   }
   // A user with few rights cannot see that a coordinator is missing. Other errors
   // mean that the group is deleted or hidden.
   for (const auto& [id, type] : unlisted_types) {
-    absl::Status status = ReadOffsetsOfGroup(client, {id, type, ""}, epochs, topics);
+    absl::Status status = ReadOffsetsOfGroup(client, {id, type, ""}, epochs, meter, topics);
     if (kafka::IsRetriable(client::CodeOf(status))) return status;
   }
   return absl::OkStatus();
@@ -244,8 +251,8 @@ absl::Status Source::ReadAvailableGroupOffsets(std::vector<Topic>& topics) {
     if (!groups.ok()) return absl::OkStatus();
   }
   for (const client::GroupListing& group : *groups) {
-    RETURN_IF_ERROR(skip_if_unavailable("one group",
-                                        ReadOffsetsOfGroup(client_, group, /*epochs=*/{}, topics)));
+    RETURN_IF_ERROR(skip_if_unavailable(
+        "one group", ReadOffsetsOfGroup(client_, group, /*epochs=*/{}, meter_, topics)));
   }
   return absl::OkStatus();
 }
@@ -278,7 +285,7 @@ absl::StatusOr<std::vector<Topic>> Source::DescribeWithGroups(const std::vector<
     ASSIGN_OR_RETURN(with_groups, ListTopics());
     if (freshness_ == Freshness::kMayBeStale) return ReadAvailableGroupOffsets(with_groups);
     ASSIGN_OR_RETURN(const auto groups, ListEveryGroup());
-    return ReadGroupOffsets(client_, groups, earlier, with_groups);
+    return ReadGroupOffsets(client_, groups, earlier, meter_, with_groups);
   };
   RETURN_IF_ERROR(ReadFromCoordinators(read));
   // The offsets may depend on output in a topic or partition that was created in the meantime.

@@ -9,7 +9,8 @@ namespace garam::client {
 
 absl::StatusOr<int64_t> LowerToTruncation(Client& client, const TopicPartition& partition,
                                           int64_t offset, int32_t epoch, int32_t current_epoch) {
-  if (epoch < 0 || current_epoch - epoch <= kOrdinaryEpochStepMax) return offset;
+  // Clients that leave the epoch unset, such as kafka-go, commit 0. Garam's epochs start at 1.
+  if (epoch <= 0 || current_epoch - epoch <= kOrdinaryEpochStepMax) return offset;
   using Response = kafka::OffsetForLeaderEpochResponse;
   kafka::OffsetForLeaderEpochRequest request;
   request.replica_id = -1;

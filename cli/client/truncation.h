@@ -13,8 +13,8 @@ namespace garam::client {
 // Recoveries and unclean elections raise the leader epoch by more than this (raft/limits.h).
 inline constexpr int32_t kOrdinaryEpochStepMax = 999;
 
-// Lowers `offset` to the first truncation after `epoch`, which is -1 if it is unknown. A client may
-// commit an outdated epoch, so the ordinary elections that followed it do not count.
+// Lowers `offset` to the first truncation after `epoch`, which is -1 or 0 if it is unknown. A
+// client may commit an outdated epoch, so the ordinary elections that followed it do not count.
 absl::StatusOr<int64_t> LowerToTruncation(Client& client, const TopicPartition& partition,
                                           int64_t offset, int32_t epoch, int32_t current_epoch);
 

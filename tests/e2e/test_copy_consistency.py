@@ -140,6 +140,8 @@ def test_offsets_are_copied_only_with_the_output_behind_an_open_transaction(sour
     garam(source, *backup, *at_once)  # The transaction hides no committed record yet.
 
     job, consumer = begin(source, "job", "job-out"), copies.consumer_of(source, "job")
+    # Wait for the group's coordinator: without one, librdkafka's producer can block beyond its timeout.
+    consumer.committed([confluent_kafka.TopicPartition("job-in", 0)], SECONDS)
     job.send_offsets_to_transaction([confluent_kafka.TopicPartition("job-in", 0, 1)],
                                     consumer.consumer_group_metadata(), SECONDS)
     job.commit_transaction(SECONDS)

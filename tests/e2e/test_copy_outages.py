@@ -134,7 +134,7 @@ def test_a_copied_offset_skips_no_record_after_an_unclean_election(make_cluster,
     two_replicas.produce(cluster, "jobs", "new")
     cluster[1].start()
     garam(cluster, "health", "--wait", int(SECONDS))
-    garam(cluster, "backup", tmp_path / "backup")
+    assert "was truncated after its commit" in garam(cluster, "backup", tmp_path / "backup")
     garam(cluster, "restore", tmp_path / "backup", "--rename", "jobs=copy")
     with confluent_kafka.Consumer(settings) as consumer:
         assert consumer.committed([confluent_kafka.TopicPartition("copy", 0)], SECONDS)[0].offset == lost

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "common/byte_codec.h"
 #include "common/status.h"
 #include "common/tls/context.h"
@@ -94,7 +95,10 @@ absl::StatusOr<std::string> Exchange(tls::SocketStream& stream, const std::strin
 }
 
 std::string CauseOf(const absl::Status& status) {
-  return status.message().empty() ? "the connection was closed" : std::string(status.message());
+  if (status.message().empty()) return "the connection was closed";
+  // The TLS module's advice is meant for Kafka clients.
+  return absl::StrReplaceAll(status.message(), {{"security.protocol to PLAINTEXT or SASL_PLAINTEXT",
+                                                 "zookeeper.ssl.client.enable to false"}});
 }
 
 // The stores are read for each session, so a renewed certificate needs no restart.

@@ -6,7 +6,7 @@ import re
 
 @dataclasses.dataclass
 class Problems:
-    reports: list[str]  # Of `garam health`.
+    reports: list[str]  # The output of `garam health`.
     exits: dict[int, str]  # The last log line of each node that has exited.
 
     def __bool__(self) -> bool:

@@ -51,7 +51,7 @@ class Client:
     def __init__(self, nodes: Mapping[int, Node], chance: random.Random) -> None:
         self.nodes, self.chance = nodes, chance
         self.connections: dict[int, wire.Connection] = {}
-        self.views: dict[int, wire.Metadata] = {}  # Of the brokers that respond, in a random order.
+        self.views: dict[int, wire.Metadata] = {}  # One for each responding broker, in a random order.
 
     def refresh(self) -> None:
         """Connects again, and reads each broker's metadata."""

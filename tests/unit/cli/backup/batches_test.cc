@@ -157,13 +157,13 @@ TEST(LiveKeysTest, FindsEachMissingKeyWithLittleMemory) {
     LiveKeys keys(3, 2);
     do {
       for (int32_t i = 0; i < 3; ++i) {
-        if (keys.Covers(i)) keys.AddCopied(ChunkOfKeys(i, all)).IgnoreError();
+        EXPECT_TRUE(!keys.Covers(i) || keys.AddCopied(ChunkOfKeys(i, all)).ok());
       }
-      keys.RemoveThoseInSource({.partition = 2, .to = source_start, .is_deleted = true})
-          .IgnoreError();
+      EXPECT_TRUE(
+          keys.RemoveThoseInSource({.partition = 2, .to = source_start, .is_deleted = true}).ok());
       for (int32_t i = 0; i < 3; ++i) {
-        if (keys.Covers(i))
-          keys.RemoveThoseInSource(ChunkOfKeys(i, i == 2 ? in_source : all)).IgnoreError();
+        EXPECT_TRUE(!keys.Covers(i) ||
+                    keys.RemoveThoseInSource(ChunkOfKeys(i, i == 2 ? in_source : all)).ok());
       }
       if (keys.HasDeletedKey()) return true;
     } while (keys.NextRange());

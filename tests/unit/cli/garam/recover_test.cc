@@ -248,6 +248,15 @@ TEST_F(GaramRecoverTest, ALaterRunFindsATruncationByTheLeaderEpoch) {
   EXPECT_EQ(reset_to_, 70);
 }
 
+TEST_F(GaramRecoverTest, ACommittedEpochOfZeroIsUnknown) {
+  plan_ = {};
+  committed_ = 75;
+  committed_epoch_ = 0;
+  network_.topics[0].partitions[0].leader_epoch = 100'009;
+  EXPECT_EQ(Run("cluster recover --yes"), 0) << err_.str();
+  EXPECT_EQ(reset_to_, -1);
+}
+
 TEST_F(GaramRecoverTest, APendingOffsetOfARecoveredPartitionIsAFailure) {
   is_pending_ = true;
   EXPECT_EQ(Run("cluster recover --yes"), 0) << err_.str();
