@@ -36,6 +36,18 @@ bool WitnessesCanAgree(const raft::Core& core, const raft::Configuration& next,
   return true;
 }
 
+// The configuration without the witness and the excluded voter, if that voter is among `lost`. It
+// needs no joint step, because every quorum of `members` contains a majority of the other voters.
+std::optional<raft::Configuration> WithoutWitness(raft::Configuration members,
+                                                  const std::set<NodeId>& lost) {
+  if (members.joint() || !members.witness) return std::nullopt;
+  const NodeId excluded = members.witness->excluded;
+  if (!lost.contains(excluded)) return std::nullopt;
+  std::erase_if(members.voters, [&](const raft::Member& voter) { return voter.node == excluded; });
+  members.witness.reset();
+  return members;
+}
+
 }  // namespace
 
 Leadership::Leadership(PartitionContext& context, std::vector<NodeId> replicas,
@@ -245,17 +257,21 @@ void Leadership::Reconfigure() {
   if (wanted_.recovering && core.configuration_index() > core.durable_index()) {
     return context_.replica.log().Flush();
   }
-  if (context_.replica.StepDownWithout(LostVoters())) return;
+  const std::set<NodeId> lost = LostVoters();
+  if (context_.replica.StepDownWithout(lost)) return;
   const bool committed = core.configuration_index() <= core.commit_index();
   if (raft::IsAsWanted(core.configuration(), wanted_)) {
     if (!committed) return;
     members_reported_ = true;
     return events_.members(group, LogIndex(static_cast<int64_t>(wanted_.version)));
   }
-  const std::optional<raft::Configuration> next =
+  std::optional<raft::Configuration> next =
       raft::NextConfiguration(core.configuration(), committed, wanted_,
                               [&core](NodeId node) { return core.IsCaughtUp(node); });
-  if (!next || !WitnessesCanAgree(core, *next, wanted_)) return;
+  if (next && !WitnessesCanAgree(core, *next, wanted_)) {
+    next = WithoutWitness(core.configuration(), lost);
+  }
+  if (!next) return;
   LogEntry entry{LogIndex(0), core.term(), EntryKind::kConfiguration, Bytes::Take(next->Encode())};
   // A membership change must follow a committed entry of the leader's own term (pitfall 11).
   if (!core.has_entry_of_term()) entry = {LogIndex(0), core.term(), EntryKind::kNoop, Bytes()};

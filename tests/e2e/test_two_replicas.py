@@ -16,6 +16,7 @@ import kafka_wire as wire
 import ledger
 from cluster import HOST, PATIENCE, Broker, Cluster, eventually, free_ports
 from test_failover import terminate
+from test_layouts import with_controllers
 from test_retention import admin_call, alter
 from writer import Writers
 
@@ -271,3 +272,25 @@ def test_a_replica_moves_to_the_witness_while_another_is_dead(
     three[2].start()  # Broker 2 can now become the witness.
     three.wait_ready()
     assert stored(three, "moved") == ["first", "second", "third"]
+
+
+@pytest.mark.long
+def test_a_replica_and_then_the_witness_lose_their_disks(make_cluster, request):
+    cluster = make_cluster(4)
+    with_controllers(cluster, 1, "controller.quorum.voters")
+    controller = cluster.brokers.pop(4)  # It does not respond to the requests of clients.
+    request.addfinalizer(controller.kill)
+    controller.start()
+    create(cluster.start(), "alone", [1, 2])
+    cluster[2].kill()
+    produce(cluster, "alone", "first")
+    cluster[3].kill()
+    for node in 2, 3:
+        cluster[node].wipe()
+        cluster[node].start()
+        cluster.wait_ready()
+    cluster.wait_whole("alone", 1)
+    await_members(cluster, "alone")
+    cluster[1].kill()
+    produce(cluster, "alone", "second")
+    assert stored(cluster, "alone") == ["first", "second"]
