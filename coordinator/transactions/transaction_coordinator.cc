@@ -246,8 +246,7 @@ void TransactionCoordinator::End(const std::string& id, const ProducerIdentity& 
         const bool commits =
             plan.ok() && plan->next && plan->next->status == TransactionStatus::kPrepareCommit;
         if (!commits || !MayHaveLostRecords(id)) return plan;
-        return MakeError(client_version >= kVersionWithNewEpochs ? Errc::kTransactionAbortable
-                                                                 : Errc::kInvalidTxnState,
+        return MakeError(Errc::kTransactionAbortable,
                          "a partition may have lost a part of the transaction; abort it");
       },
       std::move(done));

@@ -33,6 +33,11 @@ void HandleEndTxn(RequestPtr request) {
         kafka::EndTxnResponse response;
         response.error_code =
             ToTransactionError(next.status(), request->version() >= kFirstEndWithFenced);
+        // Older clients abort and continue after this error. Most others are fatal to them.
+        if (response.error_code == kafka::ErrorCode::kTransactionAbortable &&
+            request->version() < kFirstEndWithNewEpochs) {
+          response.error_code = kafka::ErrorCode::kUnknownProducerId;
+        }
         if (next.ok()) {
           response.producer_id = next->id;
           response.producer_epoch = next->epoch;

@@ -55,7 +55,7 @@ TEST_F(TransactionTest, ARecoveredCoordinatorTakesNoRequestForARetry) {
 TEST_F(TransactionTest, ATransactionCanOnlyAbortAfterARecoveryOfItsPartition) {
   const ProducerIdentity producer = BeginTransaction();
   last_loss_["a"] = Term(9);
-  EXPECT_THAT(StatusOf(End(producer, kCommit)), FailsWith(Errc::kInvalidTxnState));
+  EXPECT_THAT(StatusOf(End(producer, kCommit)), FailsWith(Errc::kTransactionAbortable));
   End(producer, kAbort);
   Finish();
   Add(producer, {{"a", 0}});
