@@ -15,6 +15,9 @@ namespace garam::cli {
 namespace {
 
 constexpr client::milliseconds kHealthPollInterval{250};
+constexpr char kNoControllerProblem[] =
+    "no controller responds: start a majority of the metadata voters, or if their data is lost, "
+    "read the brokers' logs and run `garam cluster recover`";
 
 std::string ReadOnlyAdvice(const std::vector<int32_t>& down) {
   if (down.empty()) return "if the missing replicas are lost, run `garam cluster recover`";
@@ -66,9 +69,7 @@ absl::StatusOr<std::vector<std::string>> QuorumProblemsOf(const ClusterView& vie
   std::vector<std::string> problems;
   auto response = DescribeQuorumPromptly(client);
   if (kafka::IsRetriable(client::CodeOf(response.status()))) {
-    problems.emplace_back(
-        "no controller responds: start a majority of the metadata voters, or if their data is "
-        "lost, read the brokers' logs and run `garam cluster recover`");
+    problems.emplace_back(kNoControllerProblem);
     return problems;
   }
   ASSIGN_OR_RETURN(const auto quorum, std::move(response));
@@ -108,12 +109,17 @@ absl::StatusOr<HealthReport> CheckHealth(Session& session) {
   HealthReport report;
   ASSIGN_OR_RETURN(report.cluster, ReadCluster(*client));
   report.problems = ProblemsOf(report.cluster);
-  // If brokers are down there may be no controller, and the request would be slow to fail.
   if (report.problems.empty()) {
     auto found = QuorumProblemsOf(report.cluster, *client);
     report.is_partial = LacksClusterRight(found.status());
     if (report.is_partial) return report;
     ASSIGN_OR_RETURN(report.problems, std::move(found));
+  } else if (report.cluster.Counts().read_only == 0) {
+    // The request is slow to fail, and the report on read-only partitions already names a step.
+    const absl::Status status = DescribeQuorumPromptly(*client).status();
+    if (kafka::IsRetriable(client::CodeOf(status))) {
+      report.problems.emplace_back(kNoControllerProblem);
+    }
   }
   if (!report.problems.empty()) {
     AddBrokersProblem(*client, report.problems);
