@@ -38,14 +38,15 @@ bool WitnessesCanAgree(const raft::Core& core, const raft::Configuration& next,
 
 // The configuration without the witness and the excluded voter, if that voter is among `lost`. It
 // needs no joint step, because every quorum of `members` contains a majority of the other voters.
-std::optional<raft::Configuration> WithoutWitness(raft::Configuration members,
+std::optional<raft::Configuration> WithoutWitness(const raft::Configuration& members,
                                                   const std::set<NodeId>& lost) {
   if (members.joint() || !members.witness) return std::nullopt;
   const NodeId excluded = members.witness->excluded;
   if (!lost.contains(excluded)) return std::nullopt;
-  std::erase_if(members.voters, [&](const raft::Member& voter) { return voter.node == excluded; });
-  members.witness.reset();
-  return members;
+  raft::Configuration next = members;
+  std::erase_if(next.voters, [&](const raft::Member& voter) { return voter.node == excluded; });
+  next.witness.reset();
+  return next;
 }
 
 }  // namespace
@@ -265,13 +266,13 @@ void Leadership::Reconfigure() {
     members_reported_ = true;
     return events_.members(group, LogIndex(static_cast<int64_t>(wanted_.version)));
   }
-  std::optional<raft::Configuration> next =
-      raft::NextConfiguration(core.configuration(), committed, wanted_,
-                              [&core](NodeId node) { return core.IsCaughtUp(node); });
-  if (next && !WitnessesCanAgree(core, *next, wanted_)) {
-    next = WithoutWitness(core.configuration(), lost);
+  std::optional<raft::Configuration> next;
+  if (committed) next = WithoutWitness(core.configuration(), lost);
+  if (!next) {
+    next = raft::NextConfiguration(core.configuration(), committed, wanted_,
+                                   [&core](NodeId node) { return core.IsCaughtUp(node); });
   }
-  if (!next) return;
+  if (!next || !WitnessesCanAgree(core, *next, wanted_)) return;
   LogEntry entry{LogIndex(0), core.term(), EntryKind::kConfiguration, Bytes::Take(next->Encode())};
   // A membership change must follow a committed entry of the leader's own term (pitfall 11).
   if (!core.has_entry_of_term()) entry = {LogIndex(0), core.term(), EntryKind::kNoop, Bytes()};
