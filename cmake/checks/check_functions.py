@@ -9,9 +9,10 @@ import pathlib
 import re
 import sys
 
+import check_pages
+
 LINES_MAX = 70
 MARKER = re.compile(r"//\s*A table of codes\.")
-SKIPPED = ("build",)
 
 TOKEN = re.compile(
     r"""(?P<raw>R"(?P<tag>[^()\\\s]{0,16})\(.*?\)(?P=tag)")"""
@@ -104,11 +105,8 @@ def check_text(path, text):
 
 def check_tree(root):
     errors = []
-    for source in sorted(path for path in root.rglob("*") if path.suffix in (".h", ".cc")):
-        parts = source.relative_to(root).parts
-        if parts[0] in SKIPPED or any(part.startswith(".") for part in parts):
-            continue
-        errors += check_text("/".join(parts), source.read_text(errors="replace"))
+    for source in check_pages.sources(root, (".h", ".cc")):
+        errors += check_text(source.relative_to(root).as_posix(), source.read_text(errors="replace"))
     return errors
 
 

@@ -17,9 +17,9 @@ import shlex
 import subprocess
 import sys
 
+import check_pages
 import header_chains
 
-SKIPPED = ("build",)
 # Options with a value that a header's own command has otherwise, or not.
 OUTPUT = ("-o", "-MF", "-MT")
 PRECOMPILED = ("-include", "-Xclang")
@@ -99,11 +99,7 @@ def check(chain, root, flags, work):
 def check_tree(build, root, only=None):
     """Returns (number of headers, complaints)."""
     flags = flags_by_folder(build, root)
-    headers = []
-    for header in sorted(root.rglob("*.h")):
-        parts = header.relative_to(root).parts
-        if parts[0] not in SKIPPED and not any(part.startswith(".") for part in parts):
-            headers.append(header)
+    headers = list(check_pages.sources(root, (".h",)))
     work = build / "header_checks"
     work.mkdir(exist_ok=True)
     chains = header_chains.chains_of(root, headers)

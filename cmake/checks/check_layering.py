@@ -12,6 +12,8 @@ import pathlib
 import re
 import sys
 
+import check_pages
+
 # A folder sees itself and what is listed. `proto` holds the generated gRPC messages too,
 # `proto/kafka` the generated Kafka codec. What is in a `testing` folder only tests see.
 LAYERS = {
@@ -137,8 +139,8 @@ LAYERS = {
     "bench/floor": ["common", "bench", "cli/experiment"],
     "bench/stock": ["bench", "cli/experiment"],
 }
-# Free of both tables: tests look into every room, and build output is not ours.
-FREE = ("tests", "build")
+# Neither table applies to these directories.
+FREE = ("tests",)
 
 # (library, its headers, the folders or files that may include them, how many files at most)
 ASIO_ROOMS = ["broker/peers/auth", "common/sasl/http_client",
@@ -150,7 +152,8 @@ ROOMS = [
     ("Asio", re.compile(r"^boost/(asio|beast)(/|\.hpp)"), ASIO_ROOMS, None),
     ("librdkafka", re.compile(r"^librdkafka/"), ["cli/records", "bench/stock"], None),
     ("RE2", re.compile(r"^re2/"), ["cli/browse/text_filter", "coordinator/groups/topic_regex"], 2),
-    ("PCRE2", re.compile(r"^pcre2"), ["cli/topic_filter", "common/config_providers", "common/tls/principal_mapping"], 3),
+    ("PCRE2", re.compile(r"^pcre2"),
+     ["cli/topic_filter", "common/config_providers", "common/tls/principal_mapping"], 3),
     ("tcmalloc", re.compile(r"^gperftools/"), ["broker/app/heap_trim"], 1),
     ("OpenSSL", re.compile(r"^openssl/"), ["common/sasl", "common/tls"], None),
     ("prometheus-cpp", re.compile(r"^prometheus/"), ["common/metrics", "broker/http"], None),
@@ -204,11 +207,9 @@ def check_tree(root):
     """Returns the list of complaints about the tree at root."""
     errors = []
     users = {}  # library -> file -> first include of it
-    for source in sorted(path for path in root.rglob("*") if path.suffix in (".h", ".cc")):
-        parts = source.relative_to(root).parts
-        if parts[0] in FREE or any(part.startswith(".") for part in parts):
-            continue
-        check_file(root, source, errors, users)
+    for source in check_pages.sources(root, (".h", ".cc")):
+        if source.relative_to(root).parts[0] not in FREE:
+            check_file(root, source, errors, users)
     for name, _, _, files_max in ROOMS:
         files = users.get(name, {})
         if files_max is not None and len(files) > files_max:

@@ -10,7 +10,7 @@ import functools
 import pathlib
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 
 KINDS = {".md", ".h", ".cc", ".py", ".sh", ".txt", ".cmake", ".yaml", ".yml", ".proto", ""}
 SKIPPED = {"build"}  # Names that begin with a dot are skipped too.
@@ -71,13 +71,13 @@ def unusual_terms(page: str) -> Iterator[tuple[int, str]]:
                 yield number, f'instead of "{found[0]}", write {term}'
 
 
-def sources(root: pathlib.Path) -> Iterator[pathlib.Path]:
+def sources(root: pathlib.Path, suffixes: Container[str] = KINDS) -> Iterator[pathlib.Path]:
     for path in sorted(root.iterdir()):
         if path.name.startswith(".") or path.name in SKIPPED or path.is_symlink():
             continue
         if path.is_dir():
-            yield from sources(path)
-        elif path.suffix in KINDS:
+            yield from sources(path, suffixes)
+        elif path.suffix in suffixes:
             yield path
 
 
