@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_join.h"
 #include "common/tls/openssl.h"
+#include "common/tls/plaintext_advice.h"
 #include "common/tls/revocation_lists.h"
 #include "common/tls/verification.h"
 
@@ -70,8 +71,8 @@ std::string ExplainAlert(Role role, int alert) {
 std::optional<std::string> ExplainFirstBytes(Role role, std::string_view bytes) {
   if (bytes.front() == SSL3_RT_HANDSHAKE || bytes.front() == SSL3_RT_ALERT) return std::nullopt;
   if (role == Role::kClient) {
-    return "the server did not respond with TLS: use the port of a TLS listener, or set "
-           "security.protocol to PLAINTEXT or SASL_PLAINTEXT";
+    return fmt::format("the server did not respond with TLS: use the port of a TLS listener, or {}",
+                       kPlaintextAdvice);
   }
   // A Kafka request begins with its size, and a client's first one is far below 16 MiB.
   if (bytes.front() == '\0') {
@@ -185,9 +186,10 @@ absl::Status ExplainEarlyClose(Role role, bool has_received, const absl::Status&
   if (has_received) {
     return absl::UnavailableError("the server closed the connection during the TLS handshake");
   }
-  return absl::UnavailableError(
+  return absl::UnavailableError(fmt::format(
       "the server closed the connection without responding to the TLS handshake: if the port is "
-      "a plaintext one, set security.protocol to PLAINTEXT or SASL_PLAINTEXT");
+      "a plaintext one, {}",
+      kPlaintextAdvice));
 }
 
 }  // namespace garam::tls

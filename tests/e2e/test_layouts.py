@@ -119,6 +119,14 @@ def test_brokers_use_a_zookeeper_with_tls_only_if_they_trust_it(make_cluster, tm
 
 
 @pytest.mark.extended
+def test_tls_to_a_plaintext_zookeeper_names_the_setting(make_cluster, zookeeper):
+    cluster = with_zookeeper(make_cluster(1, {"zookeeper.ssl.client.enable": "true"}), zookeeper.address)
+    cluster[1].start()
+    eventually(lambda: "set zookeeper.ssl.client.enable to false" in cluster[1].log_text(), 40)
+    assert "set security.protocol" not in cluster[1].log_text()
+
+
+@pytest.mark.extended
 def test_topic_creation_in_a_new_cluster_waits_for_more_brokers(make_cluster, zookeeper):
     cluster = with_zookeeper(make_cluster(3), f"{zookeeper.address}/later")
     cluster[3].start()

@@ -4,11 +4,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "common/byte_codec.h"
 #include "common/status.h"
 #include "common/tls/context.h"
 #include "common/tls/host_connection.h"
+#include "common/tls/plaintext_advice.h"
 
 namespace garam {
 
@@ -96,9 +97,9 @@ absl::StatusOr<std::string> Exchange(tls::SocketStream& stream, const std::strin
 
 std::string CauseOf(const absl::Status& status) {
   if (status.message().empty()) return "the connection was closed";
-  // The TLS module's advice is meant for Kafka clients.
-  return absl::StrReplaceAll(status.message(), {{"security.protocol to PLAINTEXT or SASL_PLAINTEXT",
-                                                 "zookeeper.ssl.client.enable to false"}});
+  absl::string_view cause = status.message();
+  if (!absl::ConsumeSuffix(&cause, tls::kPlaintextAdvice)) return std::string(cause);
+  return absl::StrCat(cause, "set zookeeper.ssl.client.enable to false");
 }
 
 // The stores are read for each session, so a renewed certificate needs no restart.
