@@ -118,22 +118,36 @@ absl::Status CheckReferencesAreComplete(std::string_view value, const std::strin
   return absl::OkStatus();
 }
 
+bool IsBuiltInProvider(const std::string& type) {
+  return type == kFileProvider || type == kDirectoryProvider || type == kVariableProvider;
+}
+
+const char* AllowListOf(const std::string& type) {
+  return type == kVariableProvider ? "param.allowlist.pattern" : "param.allowed.paths";
+}
+
+// Whether `key` belongs to a provider with a class. A Java class may have any parameter.
+bool IsKnownProviderKey(const std::map<std::string, std::string>& settings,
+                        const std::string& key) {
+  for (size_t dot = 0; (dot = key.find('.', dot + 1)) != std::string::npos;) {
+    const auto found = settings.find(key.substr(0, dot + 1) + "class");
+    if (found == settings.end()) continue;
+    const std::string type(absl::StripAsciiWhitespace(found->second));
+    const std::string name = key.substr(dot + 1);
+    if (!IsBuiltInProvider(type) || name == "class" || name == AllowListOf(type)) return true;
+  }
+  return false;
+}
+
 // Kafka ignores an unknown key, so a mistyped allow list allows everything there. The mistake may
-// also be in the provider's name, so only the keys of other providers with a class are accepted.
+// also be in the prefix or in the provider's name.
 absl::Status CheckNoMistypedAllowList(const std::map<std::string, std::string>& settings,
-                                      const std::string& prefix, const std::string& list_key) {
-  const auto has_other_provider = [&](const std::string& key) {
-    for (size_t dot = 0; (dot = key.find('.', dot + 1)) != std::string::npos;) {
-      const std::string owner = key.substr(0, dot + 1);
-      if (owner != prefix && settings.contains(owner + "class")) return true;
-    }
-    return false;
-  };
+                                      const std::string& list_key) {
   for (const auto& [key, value] : settings) {
-    if (!key.starts_with("config.providers.") || key == prefix + "class" || key == list_key) {
-      continue;
-    }
-    if (has_other_provider(key)) continue;
+    const bool is_unknown = key.starts_with("config.providers.")
+                                ? !IsKnownProviderKey(settings, key)
+                                : key.starts_with("config.provider.");
+    if (!is_unknown) continue;
     return Unresolved(key, " may be a mistyped allow list: remove it, or set ", list_key);
   }
   return absl::OkStatus();
@@ -208,21 +222,20 @@ absl::StatusOr<std::string> ConfigProviders::Read(const ConfigReference& referen
                                                   Origin origin) const {
   const std::string prefix = absl::StrCat("config.providers.", reference.provider, ".");
   const std::string type = Setting(prefix + "class").value_or("");
-  if (type != kFileProvider && type != kDirectoryProvider && type != kVariableProvider) {
+  if (!IsBuiltInProvider(type)) {
     return Unresolved("Garam does not run Java classes: set ", prefix, "class to ", kFileProvider,
                       ", ", kDirectoryProvider, " or ", kVariableProvider);
   }
   if (allowed_classes_ && std::ranges::count(ConfigList(*allowed_classes_), type) == 0) {
     return Unresolved("-D", kAllowedClassesProperty, " does not list ", type);
   }
-  const std::string list_key =
-      prefix + (type == kVariableProvider ? "param.allowlist.pattern" : "param.allowed.paths");
+  const std::string list_key = prefix + AllowListOf(type);
   const std::optional<std::string> list = Setting(list_key);
   if (origin == Origin::kNetwork && list.value_or("").empty()) {
     return Unresolved("a dynamic value needs ", list_key, " in the broker's configuration");
   }
   if (list.value_or("").empty()) {
-    RETURN_IF_ERROR(CheckNoMistypedAllowList(settings_, prefix, list_key));
+    RETURN_IF_ERROR(CheckNoMistypedAllowList(settings_, list_key));
   }
   if (type == kVariableProvider) return ProvideVariable(reference, list, variables_);
   if (reference.path.empty()) return Unresolved("write it as ${", reference.provider, ":PATH:KEY}");

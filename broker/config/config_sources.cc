@@ -264,12 +264,14 @@ absl::Status Merger::ReadFlags() {
 
 absl::Status Merger::TakeWritten() {
   std::map<std::string, const ConfigSetting*> last;
+  // The providers also look for mistyped keys.
+  std::map<std::string, std::string> values = merged_.settings.Given();
   for (const auto& [key, setting] : written_) {
     last[key] = &setting;
+    values[key] = setting.value;
     if (IsConfigProviderKey(key)) merged_.settings.Set(key, setting);
   }
-  const ConfigProviders providers(merged_.settings.Given(), sources_.environment,
-                                  JavaProgram::kBroker);
+  const ConfigProviders providers(std::move(values), sources_.environment, JavaProgram::kBroker);
   for (const auto& [key, setting] : written_) {
     if (IsConfigProviderKey(key)) {
       if (IsMisspeltProviderKey(key)) {

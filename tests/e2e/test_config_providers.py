@@ -33,6 +33,11 @@ def test_brokers_and_commands_resolve_references(make_cluster, tmp_path, monkeyp
     assert run(security, "kafka-console-consumer", file, "--topic", "t", "--max-messages", 1,
                "--command-property", "auto.offset.reset=${env:RESET}").out.endswith("one\n")
     assert "admin" in garam_tools.run_words("whoami", ["--command-config", str(file)]).out
+    for owner in "config.provider.env", "config.providers.dir":
+        mistyped = tmp_path / "mistyped"
+        mistyped.write_text(f"{file.read_text()}{owner}.param.allowlist.pattern=OTHER\n")
+        ended = run(security, "kafka-topics", mistyped, "--list")
+        assert ended.code == 1 and "may be a mistyped allow list" in ended.out + ended.err
     monkeypatch.delenv("ADMIN_PASSWORD")
     ended = run(security, "kafka-topics", file, "--list")
     assert ended.code == 1 and "cannot resolve ${env:ADMIN_PASSWORD}" in ended.out + ended.err

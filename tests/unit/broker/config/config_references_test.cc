@@ -120,10 +120,14 @@ TEST_F(ConfigReferencesTest, AllowedPathsApplyToTheRealFile) {
 
 TEST_F(ConfigReferencesTest, AMistypedAllowListAllowsNothing) {
   const std::string head = "broker.rack=" + File("/open/keys:a") + "\nconfig.providers.";
-  for (const char* key : {"file.param.allowed.path", "file.allowed.paths",
-                          "fil.param.allowed.paths", "file.param.allowlist.pattern"}) {
+  for (const char* key :
+       {"file.param.allowed.path", "file.allowed.paths", "fil.param.allowed.paths",
+        "file.param.allowlist.pattern", "env.param.allowed.paths"}) {
     EXPECT_THAT(Refusal(head + key + "=/etc"), HasSubstr("may be a mistyped allow list")) << key;
   }
+  EXPECT_THAT(Refusal("broker.rack=${env:N}\nconfig.provider.env.param.allowlist.pattern=A"),
+              HasSubstr("may be a mistyped allow list"));
+  EXPECT_EQ(Config(head + "dir.param.allowed.paths=/etc").rack, "hunter2");
   EXPECT_EQ(Config(head + "vault.param.address=a").rack, "hunter2");
   AllowOneDirectory();
   EXPECT_EQ(Config(head + "file.param.other=a").rack, "hunter2");
