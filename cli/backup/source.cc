@@ -76,8 +76,12 @@ auto* FindByName(Topics& topics, const std::string& name) {
   return found != topics.end() && found->name == name ? &*found : nullptr;
 }
 
+using LeaderEpochs = std::map<client::TopicPartition, int32_t>;
+
+// Adds the partitions' leader epochs to `epochs`, unless it is null.
 absl::StatusOr<std::vector<Topic>> ListMatchingTopics(client::Client& client,
-                                                      const TopicMatcher& matches) {
+                                                      const TopicMatcher& matches,
+                                                      LeaderEpochs* epochs) {
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   request.topics.reset();
@@ -98,28 +102,14 @@ absl::StatusOr<std::vector<Topic>> ListMatchingTopics(client::Client& client,
     topic.partitions.resize(each.partitions.size());
     // A partition that is being reassigned has additional replicas.
     size_t replicas = INT16_MAX;
-    for (const auto& p : each.partitions) replicas = std::min(replicas, p.replica_nodes.size());
+    for (const auto& p : each.partitions) {
+      replicas = std::min(replicas, p.replica_nodes.size());
+      if (epochs != nullptr) (*epochs)[{topic.name, p.partition_index}] = p.leader_epoch;
+    }
     topic.replicas = std::max(static_cast<int32_t>(replicas), 1);
   }
   std::ranges::sort(listed, {}, &Topic::name);
   return listed;
-}
-
-using LeaderEpochs = std::map<client::TopicPartition, int32_t>;
-
-absl::StatusOr<LeaderEpochs> ReadLeaderEpochs(client::Client& client,
-                                              const std::vector<Topic>& topics) {
-  LeaderEpochs epochs;
-  if (topics.empty()) return epochs;
-  std::vector<std::string> names;
-  for (const Topic& topic : topics) names.push_back(topic.name);
-  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(&names));
-  for (const auto& topic : metadata.topics) {
-    for (const auto& each : topic.partitions) {
-      epochs[client::TopicPartition{*topic.name, each.partition_index}] = each.leader_epoch;
-    }
-  }
-  return epochs;
 }
 
 // Lowers an offset to where its log was truncated, as `garam cluster recover` does. Nothing could
@@ -164,9 +154,8 @@ absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListi
 
 absl::Status ReadGroupOffsets(client::Client& client,
                               const std::vector<client::GroupListing>& groups,
-                              const std::vector<Topic>& earlier, Meter& meter,
-                              std::vector<Topic>& topics) {
-  ASSIGN_OR_RETURN(const LeaderEpochs epochs, ReadLeaderEpochs(client, topics));
+                              const std::vector<Topic>& earlier, const LeaderEpochs& epochs,
+                              Meter& meter, std::vector<Topic>& topics) {
   std::map<std::string, std::string> unlisted_types;
   for (const std::string& id : GroupsOf(earlier)) unlisted_types[id] = "Consumer";
   for (const Topic& topic : earlier) {
@@ -259,7 +248,7 @@ absl::Status Source::ReadAvailableGroupOffsets(std::vector<Topic>& topics) {
 
 absl::StatusOr<std::vector<Topic>> Source::ListTopics() {
   RETURN_IF_ERROR(ConfirmMetadata());
-  return ListMatchingTopics(client_, matches_);
+  return ListMatchingTopics(client_, matches_, /*epochs=*/nullptr);
 }
 
 absl::Status Source::ReadConfigs(std::vector<Topic>& topics) {
@@ -282,10 +271,12 @@ absl::Status Source::ReadConfigs(std::vector<Topic>& topics) {
 absl::StatusOr<std::vector<Topic>> Source::DescribeWithGroups(const std::vector<Topic>& earlier) {
   std::vector<Topic> with_groups;
   const auto read = [&]() -> absl::Status {
-    ASSIGN_OR_RETURN(with_groups, ListTopics());
+    RETURN_IF_ERROR(ConfirmMetadata());
+    LeaderEpochs epochs;
+    ASSIGN_OR_RETURN(with_groups, ListMatchingTopics(client_, matches_, &epochs));
     if (freshness_ == Freshness::kMayBeStale) return ReadAvailableGroupOffsets(with_groups);
     ASSIGN_OR_RETURN(const auto groups, ListEveryGroup());
-    return ReadGroupOffsets(client_, groups, earlier, meter_, with_groups);
+    return ReadGroupOffsets(client_, groups, earlier, epochs, meter_, with_groups);
   };
   RETURN_IF_ERROR(ReadFromCoordinators(read));
   // The offsets may depend on output in a topic or partition that was created in the meantime.

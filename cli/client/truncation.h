@@ -13,6 +13,9 @@ namespace garam::client {
 // Recoveries and unclean elections raise the leader epoch by more than this (raft/limits.h).
 inline constexpr int32_t kOrdinaryEpochStepMax = 999;
 
+// The first offset of the leader epochs after `epoch`, or -1 if the leader does not know it.
+absl::StatusOr<int64_t> EndOfEpoch(Client& client, const TopicPartition& partition, int32_t epoch);
+
 // Lowers `offset` to the first truncation after `epoch`, which is -1 or 0 if it is unknown. A
 // client may commit an outdated epoch, so the ordinary elections that followed it do not count.
 absl::StatusOr<int64_t> LowerToTruncation(Client& client, const TopicPartition& partition,

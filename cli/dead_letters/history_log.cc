@@ -64,10 +64,11 @@ absl::Status HistoryLog::ReadIfAvailable() {
 absl::Status HistoryLog::Read() {
   RETURN_IF_ERROR(LookUp());
   if (!topic_) return absl::OkStatus();
+  absl::Status status = client::ReadFromLeaders(client_, {client::TopicPartition{topic_->name, 0}},
+                                                [this] { return ReadEntries(); });
   // A list of letters also uses the entries of a read-only replica.
-  RETURN_IF_ERROR(ReadEntries());
-  return client::ReadFromLeaders(client_, {client::TopicPartition{topic_->name, 0}},
-                                 [this] { return ReadEntries(); });
+  if (client::CodeOf(status) == ErrorCode::kNotEnoughReplicas) RETURN_IF_ERROR(ReadEntries());
+  return status;
 }
 
 absl::Status HistoryLog::ReadEntries() {

@@ -10,6 +10,9 @@
 namespace garam::dead_letters {
 namespace {
 
+constexpr int64_t kUsualSkewMs = 100;
+constexpr int64_t kSkewMsMax = 60'000;
+
 Stamp StampOfHash(uint64_t hash) {
   return std::max<Stamp>(static_cast<Stamp>(hash ^ (hash >> 32)), 1);
 }
@@ -34,12 +37,15 @@ bool IsCopyOf(const Letter& letter, const browse::Record& record) {
 }
 
 Age AgeOf(const browse::Record& record, const Letter& letter) {
-  constexpr int64_t kUsualSkewMs = 100;
-  constexpr int64_t kSkewMsMax = 60'000;
   const int64_t ahead_ms =
       std::max<int64_t>(record.timestamp_ms, 0) - std::max<int64_t>(letter.record.timestamp_ms, 0);
   if (ahead_ms <= kUsualSkewMs) return Age::kOlder;
   return ahead_ms <= kSkewMsMax ? Age::kUnclear : Age::kNewer;
+}
+
+bool FollowTruncation(const browse::Record& record, const Letter& letter, int64_t truncation_ms) {
+  return truncation_ms < 0 || (record.timestamp_ms >= truncation_ms - kSkewMsMax &&
+                               AgeOf({.timestamp_ms = truncation_ms}, letter) == Age::kOlder);
 }
 
 bool CanBeOriginal(const Letter& letter, const browse::Record& record, Age age) {

@@ -31,6 +31,9 @@ enum class Age : uint8_t {
 // The age of `record`, compared with `letter`.
 Age AgeOf(const browse::Record& record, const Letter& letter);
 
+// Whether the timestamps fit the order: a truncation, then `record`, then `letter`.
+bool FollowTruncation(const browse::Record& record, const Letter& letter, int64_t truncation_ms);
+
 // Whether `record`, which is at the offset that the letter names, can be the one that failed.
 bool CanBeOriginal(const Letter& letter, const browse::Record& record, Age age);
 

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "cli/client/current_reads.h"
+#include "cli/client/truncation.h"
 #include "cli/dead_letters/letters.h"
 #include "common/status.h"
-#include "proto/kafka/offset_for_leader_epoch.h"
 
 namespace garam::dead_letters {
 namespace {
@@ -16,24 +16,6 @@ namespace {
 constexpr size_t kRememberedTopicsMax = 1'000;
 constexpr int64_t kReadAheadBytes = 64 << 10;
 constexpr size_t kRememberedBatchesMax = 100'000;
-
-// -1 if the partition has no earlier epoch.
-absl::StatusOr<int64_t> EndOfPreviousEpoch(client::Client& client, const std::string& topic,
-                                           const browse::Record& record) {
-  if (record.leader_epoch <= 0) return -1;
-  kafka::OffsetForLeaderEpochRequest request;
-  request.replica_id = -1;
-  request.topics.push_back({topic, {}});
-  request.topics.back().partitions.push_back({record.partition, -1, record.leader_epoch - 1});
-  const auto check = [](const kafka::OffsetForLeaderEpochResponse& response) {
-    if (response.topics.size() != 1) return client::IncompleteResponse();
-    return client::FirstError(response.topics.front().partitions);
-  };
-  ASSIGN_OR_RETURN(const auto response,
-                   client.Send<kafka::OffsetForLeaderEpochResponse>(
-                       client::Target::Leader(topic, record.partition), request, check));
-  return response.topics.front().partitions.front().end_offset;
-}
 
 }  // namespace
 
@@ -110,7 +92,8 @@ absl::StatusOr<int64_t> OriginalReader::EpochStartMs(const std::string& topic,
   const absl::StatusOr<browse::Topic>& source = TopicNamed(topic);
   RETURN_IF_ERROR(source.status());
   ++reads_;
-  ASSIGN_OR_RETURN(const int64_t start, EndOfPreviousEpoch(client_, topic, record));
+  ASSIGN_OR_RETURN(const int64_t start,
+                   client::EndOfEpoch(client_, key.first, record.leader_epoch - 1));
   int64_t start_ms = record.timestamp_ms;
   const auto take_first = [&](const browse::Record& first) {
     if (first.leader_epoch == record.leader_epoch) start_ms = first.timestamp_ms;
@@ -120,6 +103,26 @@ absl::StatusOr<int64_t> OriginalReader::EpochStartMs(const std::string& topic,
   RETURN_IF_ERROR(browse::ReadRange(client_, *source, range, 1, take_first).status());
   epoch_starts_ms_[key] = start_ms;
   return start_ms;
+}
+
+absl::StatusOr<int64_t> OriginalReader::TruncationMs(const std::string& topic,
+                                                     const browse::Record& record) {
+  if (record.leader_epoch <= client::kOrdinaryEpochStepMax) return -1;
+  const std::pair key(client::TopicPartition{topic, record.partition}, record.leader_epoch);
+  if (truncations_ms_.contains(key)) return truncations_ms_[key];
+  const absl::StatusOr<browse::Topic>& source = TopicNamed(topic);
+  RETURN_IF_ERROR(source.status());
+  ++reads_;
+  const int32_t earlier_epoch = record.leader_epoch - client::kOrdinaryEpochStepMax - 1;
+  ASSIGN_OR_RETURN(const int64_t end, client::EndOfEpoch(client_, key.first, earlier_epoch));
+  int64_t latest_ms = -1;
+  for (const int64_t offset : {end - 1, end}) {
+    if (offset < 0 || offset > record.offset) continue;
+    ASSIGN_OR_RETURN(const auto found, Find(*source, record.partition, offset));
+    if (found) latest_ms = std::max(latest_ms, found->timestamp_ms);
+  }
+  truncations_ms_[key] = latest_ms;
+  return latest_ms;
 }
 
 }  // namespace garam::dead_letters

@@ -34,6 +34,10 @@ class OriginalReader {
   // The timestamp of the first record that is left of the leader epoch of `record`.
   absl::StatusOr<int64_t> EpochStartMs(const std::string& topic, const browse::Record& record);
 
+  // The later timestamp of the two records around the last recovery or unclean election before
+  // `record`, or -1 if there are none.
+  absl::StatusOr<int64_t> TruncationMs(const std::string& topic, const browse::Record& record);
+
   const std::set<std::string>& topics_read() const { return topics_read_; }
   // The number of lookups that needed a request.
   size_t reads() const { return reads_; }
@@ -53,6 +57,7 @@ class OriginalReader {
   std::map<client::TopicPartition, absl::Status> unavailable_;
   std::set<std::pair<client::TopicPartition, int64_t>> fetched_batches_;  // By base offset.
   std::map<std::pair<client::TopicPartition, int32_t>, int64_t> epoch_starts_ms_;
+  std::map<std::pair<client::TopicPartition, int32_t>, int64_t> truncations_ms_;
   std::set<std::string> topics_read_;
   size_t reads_ = 0;
 };

@@ -124,6 +124,10 @@ absl::StatusOr<bool> Originals::HasShareGroupRead(const Failure& failure) {
   if (failure.convention != Convention::kShareGroup || !failure.partition) return false;
   if (!share_groups_) share_groups_ = ReadShareLetterTopics(client_)[letter_topic_];
   if (!share_groups_->contains(failure.group)) return false;
+  return HasStartOffset(failure);
+}
+
+absl::StatusOr<bool> Originals::HasStartOffset(const Failure& failure) {
   if (!start_offsets_.contains(failure.group)) {
     ASSIGN_OR_RETURN(auto offsets, client::ListShareOffsets(client_, failure.group));
     start_offsets_[failure.group] = client::WithoutUnstarted(std::move(offsets));
@@ -131,26 +135,35 @@ absl::StatusOr<bool> Originals::HasShareGroupRead(const Failure& failure) {
   return start_offsets_[failure.group].contains({failure.topic, *failure.partition});
 }
 
+// False if the group is deleted, or the user may not describe it.
+absl::StatusOr<bool> Originals::UsesLetterTopic(const std::string& group) {
+  if (!uses_letter_topic_.contains(group)) {
+    const absl::StatusOr<std::string> topic = AwaitLetterTopicOf(client_, group);
+    if (IsTemporary(topic.status())) return topic.status();
+    uses_letter_topic_[group] = topic.ok() && *topic == letter_topic_;
+  }
+  return uses_letter_topic_[group];
+}
+
 absl::StatusOr<std::string_view> Originals::FindDoubt(const Letter& letter,
                                                       const Finding& finding) {
   const Failure& failure = letter.failure;
-  // A group's start offsets are deleted with their topic.
-  ASSIGN_OR_RETURN(const bool has_read, HasShareGroupRead(failure));
-  if (!has_read && share_groups_ && share_groups_->contains(failure.group)) {
-    return "its group has no start offset in the original's partition";
+  ASSIGN_OR_RETURN(const bool uses_letter_topic, UsesLetterTopic(failure.group));
+  if (uses_letter_topic) {
+    // A group's start offsets are deleted with their topic.
+    ASSIGN_OR_RETURN(const bool has_read, HasStartOffset(failure));
+    if (!has_read) return "its group has no start offset in the original's partition";
   }
-  // A group whose coordinator is down is not listed, and must not pass as a deleted one.
-  if (share_groups_ && !start_offsets_.contains(failure.group)) {
-    const absl::Status found = client::ListShareOffsets(client_, failure.group).status();
-    if (IsTemporary(found)) return OriginalUnavailable(found);
-    start_offsets_.try_emplace(failure.group);
+  ASSIGN_OR_RETURN(const int64_t truncation_ms,
+                   reader_.TruncationMs(failure.topic, *finding.record));
+  if (!FollowTruncation(*finding.record, letter, truncation_ms)) {
+    return "it may be older than a recovery or an unclean election that the record at its offset "
+           "follows";
   }
   if (finding.age == Age::kOlder) return "";
   // An offset is used only once within a leader epoch.
-  const absl::StatusOr<int64_t> start_ms = reader_.EpochStartMs(failure.topic, *finding.record);
-  if (IsTemporary(start_ms.status())) return OriginalUnavailable(start_ms.status());
-  RETURN_IF_ERROR(start_ms.status());
-  if (AgeOf({.timestamp_ms = *start_ms}, letter) == Age::kOlder) return "";
+  ASSIGN_OR_RETURN(const int64_t start_ms, reader_.EpochStartMs(failure.topic, *finding.record));
+  if (AgeOf({.timestamp_ms = start_ms}, letter) == Age::kOlder) return "";
   return "the record at its offset and that record's leader epoch are newer than the letter";
 }
 
@@ -174,7 +187,10 @@ absl::StatusOr<Finding> Originals::Find(const Letter& letter) {
   finding.age = AgeOf(*finding.record, letter);
   finding.is_original = CanBeOriginal(letter, *finding.record, finding.age);
   if (finding.is_original && IsSentFromOriginal(letter)) {
-    ASSIGN_OR_RETURN(finding.doubt, FindDoubt(letter, finding));
+    const absl::StatusOr<std::string_view> doubt = FindDoubt(letter, finding);
+    if (IsTemporary(doubt.status())) return OriginalUnavailable(doubt.status());
+    RETURN_IF_ERROR(doubt.status());
+    finding.doubt = *doubt;
     finding.is_original = finding.doubt.empty() || consent_.allows_unchecked;
   }
   return finding;

@@ -26,7 +26,7 @@
 
 namespace garam::dead_letters {
 
-// What the user has named or allowed.
+// The user's choices that replace evidence about a letter's original.
 struct Consent {
   std::string target{};                // Empty for the original topic of each letter.
   std::vector<std::string> trusted{};  // Original topics that need no evidence.
@@ -39,7 +39,7 @@ bool NeedsTrust(const absl::Status& error);
 // Whether `error` is temporary, and concerns only the letters whose originals are in one partition.
 bool IsOriginalUnavailable(const absl::Status& error);
 
-// What is at the offset that a letter names.
+// The record at the offset that a letter names, and whether it is the original.
 struct Finding {
   absl::StatusOr<browse::Record> record{};
   Age age = Age::kNewer;
@@ -78,7 +78,7 @@ class Originals {
   // Fails if `correction` would take a header of an untrusted original to another topic.
   absl::Status CheckCorrection(const Letter& letter, const browse::Contents& correction);
 
-  // What is sent for `letter` unless the user corrects it. Fails with kNotFound if only a
+  // The contents to send unless the user corrects `letter`. Fails with kNotFound if only a
   // correction can supply the contents.
   absl::StatusOr<browse::Contents> ContentsToSend(const Letter& letter);
 
@@ -90,6 +90,8 @@ class Originals {
   absl::StatusOr<bool> IsTrusted(const Failure& failure);
   absl::StatusOr<bool> IsNamedAfter(const std::string& topic);
   absl::StatusOr<bool> HasShareGroupRead(const Failure& failure);
+  absl::StatusOr<bool> HasStartOffset(const Failure& failure);
+  absl::StatusOr<bool> UsesLetterTopic(const std::string& group);
   absl::StatusOr<std::string_view> FindDoubt(const Letter& letter, const Finding& finding);
   absl::StatusOr<Finding> Find(const Letter& letter);
 
@@ -99,6 +101,7 @@ class Originals {
   std::optional<std::vector<std::string>> named_sources_;
   std::optional<std::set<std::string>> share_groups_;  // Those that write to the letters' topic.
   std::map<std::string, client::CommittedOffsets> start_offsets_;  // By share group.
+  std::map<std::string, bool> uses_letter_topic_;                  // By share group.
   OriginalReader reader_;
   TransactionUse transactions_;
   std::optional<std::pair<LetterId, Stamp>> examined_;

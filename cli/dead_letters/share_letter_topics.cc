@@ -6,6 +6,7 @@
 #include "cli/admin/topic_offsets.h"
 #include "cli/client/configs.h"
 #include "cli/dead_letters/coordinated_groups.h"
+#include "common/status.h"
 #include "proto/kafka/share_group_describe.h"
 
 namespace garam::dead_letters {
@@ -27,25 +28,37 @@ kafka::DescribeConfigsRequest LetterTopicsRequest(
   return request;
 }
 
-void AddLetterTopics(client::Client& client, int32_t coordinator,
-                     std::span<const std::string> groups, ShareLetterTopics& topics) {
-  const client::Target target = client::Target::Node(coordinator);
+absl::Status AddLetterTopics(client::Client& client, const client::Target& target,
+                             std::span<const std::string> groups, ShareLetterTopics& topics) {
   kafka::ShareGroupDescribeRequest describe;
   describe.group_ids.assign(groups.begin(), groups.end());
   describe.include_authorized_operations = true;
-  const auto described = client.Send<kafka::ShareGroupDescribeResponse>(target, describe);
-  if (!described.ok()) return;
-  const kafka::DescribeConfigsRequest request = LetterTopicsRequest(*described);
-  if (request.resources.empty()) return;
-  const auto response = client.Send<kafka::DescribeConfigsResponse>(target, request);
-  if (!response.ok()) return;
-  for (const auto& result : response->results) {
+  // In a request to a node, one group's error must not hide the other groups.
+  const auto check = [&](const kafka::ShareGroupDescribeResponse& each) {
+    return target.kind == client::Target::Kind::kGroup ? client::FirstError(each.groups)
+                                                       : absl::OkStatus();
+  };
+  ASSIGN_OR_RETURN(const auto described,
+                   client.Send<kafka::ShareGroupDescribeResponse>(target, describe, check));
+  const kafka::DescribeConfigsRequest request = LetterTopicsRequest(described);
+  if (request.resources.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto response,
+                   client.Send<kafka::DescribeConfigsResponse>(target, request));
+  for (const auto& result : response.results) {
     for (const auto& config : result.configs) {
       if (config.name == kLetterTopicKey && config.value && !config.value->empty()) {
         topics[*config.value].insert(result.resource_name);
       }
     }
   }
+  return client::FirstError(response.results);
+}
+
+absl::StatusOr<std::string> LetterTopicAt(client::Client& client, const client::Target& target,
+                                          const std::string& group) {
+  ShareLetterTopics topics;
+  RETURN_IF_ERROR(AddLetterTopics(client, target, {&group, 1}, topics));
+  return topics.empty() ? std::string() : topics.begin()->first;
 }
 
 }  // namespace
@@ -53,16 +66,20 @@ void AddLetterTopics(client::Client& client, int32_t coordinator,
 ShareLetterTopics ReadShareLetterTopics(client::Client& client) {
   ShareLetterTopics topics;
   ForEachGroupBatch(client, [&](const GroupBatch& batch) {
-    if (batch.are_share_groups) AddLetterTopics(client, batch.coordinator, batch.groups, topics);
+    if (!batch.are_share_groups) return;
+    AddLetterTopics(client, client::Target::Node(batch.coordinator), batch.groups, topics)
+        .IgnoreError();
   });
   return topics;
 }
 
 std::string ReadLetterTopicOf(client::Client& client, int32_t coordinator,
                               const std::string& group) {
-  ShareLetterTopics topics;
-  AddLetterTopics(client, coordinator, {&group, 1}, topics);
-  return topics.empty() ? std::string() : topics.begin()->first;
+  return LetterTopicAt(client, client::Target::Node(coordinator), group).value_or("");
+}
+
+absl::StatusOr<std::string> AwaitLetterTopicOf(client::Client& client, const std::string& group) {
+  return LetterTopicAt(client, client::Target::Group(group), group);
 }
 
 }  // namespace garam::dead_letters

@@ -273,20 +273,23 @@ def test_offsets_that_are_used_again_after_an_unclean_election(three):
         three.create_topic(topic, 1, replicas=3)
     three.create_topic(HISTORY, 1, replicas=3, configs={"cleanup.policy": "compact"})
     three[2].kill()
-    produce(three, "jobs", [{"value": "lost"}])
+    produce(three, "jobs", 2 * [{"value": "lost"}])
     for topic in "dlq.jobs", "jobs-dlt":
         produce(three, topic, [share_letter("jobs", 2)])
+    produce(three, "jobs-dlt", [share_letter("jobs", 3)])
     assert redrive(three, "jobs", "0:2", "--to", "out") == ["sent"]
     three[1].kill()
     three[2].start()
     for topic in "jobs", "dlq.jobs":
         two_replicas.wait_leader(three, topic, 2)
     later = int(time.time() + 62) * 1000
-    produce(three, "jobs", [{"value": "new", "timestamp": later}])
+    produce(three, "jobs", [{"value": "new", "timestamp": later}, {"value": "backdated", "timestamp": TIME}])
     produce(three, "dlq.jobs", [share_letter("jobs", 2, timestamp=later)])
     assert dlq_json(three, "show", "dlq.jobs", "0:2")[0]["state"] == "unsent"
     assert redrive(three, "jobs", "0:2", "--to", "out") == ["sent"]
     assert "is newer than the letter" in dlq(three, "redrive", "jobs-dlt", "--all", code=1).stderr
+    assert "unclean election" in dlq(three, "redrive", "jobs-dlt", "0:1", code=1).stderr
+    dlq(three, "redrive", "jobs-dlt", "0:1", "--allow-unchecked")
     assert values(three, "out") == [b"lost", b"new"]
 
 

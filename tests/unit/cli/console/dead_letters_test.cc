@@ -191,6 +191,15 @@ TEST(DeadLetterPlanTest, ACorrectedKeyMovesALetterOfHeadersOnly) {
             cli::JavaPartitionOfKey("b", 100));
 }
 
+TEST(DeadLetterIdentityTest, NeitherTheRecordNorTheLetterMayPrecedeATruncation) {
+  Letter letter = ShareLetter();
+  letter.record.timestamp_ms = 200'000;
+  EXPECT_TRUE(FollowTruncation({.timestamp_ms = 90'000}, letter, 100'000));
+  EXPECT_TRUE(FollowTruncation({.timestamp_ms = 0}, letter, -1));
+  EXPECT_FALSE(FollowTruncation({.timestamp_ms = 0}, letter, 100'000));
+  EXPECT_FALSE(FollowTruncation({.timestamp_ms = 199'000}, letter, 201'000));
+}
+
 TEST(DeadLetterIdentityTest, AnOriginalEqualsTheCopyOrIsOlderThanTheLetter) {
   const browse::Record record{.contents = {"k", "v"}};
   EXPECT_TRUE(CanBeOriginal(ShareLetter({"k", "v"}), record, Age::kNewer));
