@@ -33,6 +33,24 @@ absl::Status PrepareFolder(const LogEnv& env, const std::string& dir, const LogI
   return CarryOutInstall(env.fs, env.kv, identity.group, dir);
 }
 
+// An earlier damaged log may be the only copy of its records. Later ones become its subdirectories,
+// so that they are renamed and deleted with it.
+absl::Status MoveAside(FileSystem& fs, const std::string& dir) {
+  constexpr int kAsideLogsMax = 16;
+  const std::string aside = AsideFolder(dir);
+  const absl::StatusOr<std::vector<std::string>> kept = fs.List(aside);
+  if (absl::IsNotFound(kept.status())) return fs.Rename(dir, aside);
+  RETURN_IF_ERROR(kept.status());
+  for (int number = 2; number <= kAsideLogsMax; ++number) {
+    if (std::ranges::count(*kept, absl::StrCat(number)) > 0) continue;
+    RETURN_IF_ERROR(fs.Rename(dir, absl::StrCat(aside, "/", number)));
+    return fs.SyncDirectory(aside);
+  }
+  return absl::FailedPreconditionError(
+      absl::StrCat(aside, " already holds ", kAsideLogsMax,
+                   " logs: move or delete that directory, and restart the broker"));
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Log>> Log::Open(const LogEnv& env, const LogIdentity& identity,
@@ -78,8 +96,7 @@ absl::Status Log::SetAside(FileSystem& fs, KvStore& kv, RaftGroupId group, const
   if (has_segments) {
     // Names first: rows without a folder are damage again, and bring nothing new to keep; a folder
     // without rows would be cut where it is damaged.
-    RETURN_IF_ERROR(fs.RemoveTree(AsideFolder(dir)));
-    RETURN_IF_ERROR(fs.Rename(dir, AsideFolder(dir)));
+    RETURN_IF_ERROR(MoveAside(fs, dir));
   } else {
     RETURN_IF_ERROR(fs.RemoveTree(dir));
   }

@@ -81,7 +81,7 @@ class Log {
   static absl::Status GiveUp(FileSystem& fs, KvStore& kv, RaftGroupId group,
                              const std::string& dir);
   // Makes room for a new log in `dir`: deletes the rows, and keeps the folder as AsideFolder(dir)
-  // in the place of what was kept before. A folder without segments is deleted.
+  // or, if that exists, inside it. A folder without segments is deleted.
   static absl::Status SetAside(FileSystem& fs, KvStore& kv, RaftGroupId group,
                                const std::string& dir);
 

@@ -326,17 +326,19 @@ std::set<NodeId> Cluster::listed_brokers() const {
 }
 
 ReplicaView Cluster::replica_view() const {
-  return {.available = available_nodes(),
-          .leader =
-              [this](RaftGroupId group) {
-                const LeaderState state = StateOf(group);
-                return std::pair(state.leader, state.term);
-              },
-          .reports = [this](RaftGroupId group) { return leaders_.leaderless().ReportsOf(group); },
-          .has_failed = [this](NodeId node,
-                               RaftGroupId group) { return leaders_.HasFailed(node, group); },
-          .running = nodes_.live(),
-          .is_settled = survivor_watch_.is_settled()};
+  return {
+      .available = available_nodes(),
+      .leader =
+          [this](RaftGroupId group) {
+            const LeaderState state = StateOf(group);
+            return std::pair(state.leader, state.term);
+          },
+      .reports = [this](RaftGroupId group) { return leaders_.leaderless().ReportsOf(group); },
+      .has_failed = [this](NodeId node,
+                           RaftGroupId group) { return leaders_.HasFailed(node, group); },
+      .running = nodes_.live(),
+      .is_settled = nodes_.KnowsLeadersOfLiveNodes() &&
+                    (StateOf(kMetadataGroup).leader != kNoNode || survivor_watch_.is_settled())};
 }
 
 std::set<NodeId> Cluster::WithoutControllers(std::set<NodeId> nodes) const {

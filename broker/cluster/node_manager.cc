@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -298,10 +299,21 @@ void NodeManager::SetLive(NodeId node, bool live) {
   if (live) {
     live_.insert(node);
     silent_.erase(node);
+    unconfirmed_.insert(node);
     left_at_.erase(node);
   } else if (live_.erase(node) > 0) {
     left_at_[node] = options_.clock.Mono();
   }
+}
+
+bool NodeManager::KnowsLeadersOfLiveNodes() const {
+  std::lock_guard lock(mutex_);
+  return std::ranges::find_first_of(unconfirmed_, live_) == unconfirmed_.end();
+}
+
+void NodeManager::ConfirmLeaders(NodeId node) {
+  std::lock_guard lock(mutex_);
+  unconfirmed_.erase(node);
 }
 
 void NodeManager::Beat() {
@@ -463,6 +475,7 @@ void NodeManager::CompareDigests(NodeId from, const HeartbeatDigests& digests) {
   const bool changing = std::exchange(peer.compared, compared) != compared;
   if (peer.beats_until_prompt_fetch > 0) --peer.beats_until_prompt_fetch;
   if (compared.first == compared.second || Mutated(Mutation::kDigestsIgnored)) {
+    ConfirmLeaders(from);
     peer.digest_mismatches = 0;
     return;
   }
@@ -503,6 +516,7 @@ void NodeManager::TakeFullState(NodeId node, const FullState& state) {
             AddressSource::kMetadata);
   }
   std::vector<RaftGroupId> changed = options_.leaders.Replace(node, state);
+  ConfirmLeaders(node);
   std::vector<LeaderState> orphaned;
   for (RaftGroupId group : changed) {
     LeaderState record = options_.leaders.Get(group);

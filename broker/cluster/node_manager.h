@@ -129,6 +129,9 @@ class NodeManager final : public PeerEvents {
   bool IsThere(NodeId node) const;
   // Whether a live node has stopped being there a moment ago. Any thread.
   bool IsFailingOver() const;
+  // False while the leader table may still name a node as the leader that it was before it
+  // restarted or reconnected. Any thread.
+  bool KnowsLeadersOfLiveNodes() const;
 
   // PeerEvents
   absl::Status Admit(const NodeIdentity& peer) override;  // Any thread.
@@ -212,6 +215,7 @@ class NodeManager final : public PeerEvents {
   void TakeFullState(NodeId node, const FullState& state);
   void FlushPushes();
   void SetLive(NodeId node, bool live);
+  void ConfirmLeaders(NodeId node);
   void SampleContact();
   void CountSilence(NodeId node);
   void SetSilent(NodeId node, bool silent);
@@ -238,6 +242,7 @@ class NodeManager final : public PeerEvents {
   mutable std::mutex mutex_;
   std::set<NodeId> live_;                // Guarded by mutex_.
   std::set<NodeId> silent_;              // Guarded by mutex_.
+  std::set<NodeId> unconfirmed_;         // Guarded by mutex_. See KnowsLeadersOfLiveNodes.
   ContactGaps gaps_;                     // Guarded by mutex_.
   std::map<NodeId, MonoTime> left_at_;   // Guarded by mutex_. Of nodes no longer live.
   std::set<NodeId> in_doubt_;            // Guarded by mutex_.

@@ -9,7 +9,6 @@
 #include "common/logging.h"
 #include "common/status.h"
 #include "storage/hard_state_store.h"
-#include "storage/log_rows.h"
 
 namespace garam {
 namespace {
@@ -41,15 +40,7 @@ absl::Status SetAside(const storage::LogEnv& env, RaftGroupId group, const std::
 absl::Status StartEmpty(const storage::LogEnv& env, const ReplicaOpening& opening) {
   const RaftGroupId group = opening.identity.group;
   if (absl::IsNotFound(env.fs.List(opening.folder).status())) return RemoveRows(env, group);
-  ASSIGN_OR_RETURN(const std::optional<std::string> unflushed,
-                   storage::HardStateStore(env.kv).LoadUnflushed(group));
-  // The damaged log may be the only copy, and its empty successor must not replace it.
-  if (unflushed == storage::kDamagedLog && env.fs.List(storage::AsideFolder(opening.folder)).ok()) {
-    RETURN_IF_ERROR(storage::LogRows(env.kv, group).RemoveAll());
-    RETURN_IF_ERROR(env.fs.RemoveTree(opening.folder));
-  } else {
-    RETURN_IF_ERROR(storage::Log::SetAside(env.fs, env.kv, group, opening.folder));
-  }
+  RETURN_IF_ERROR(storage::Log::SetAside(env.fs, env.kv, group, opening.folder));
   return RemoveRows(env, group);
 }
 
@@ -142,7 +133,7 @@ absl::Status RemoveReplicaFiles(const storage::LogEnv& env, const storage::LogId
   }
   if (removed.ok() && why == LeaveReason::kDeleted) removed = store.Remove(identity.group);
   if (!removed.ok()) {
-    LogWarn("{}: cannot delete the directory {} of the removed replica: {}",
+    LogWarn("{}: cannot delete or rename the directory {} of the closed replica: {}",
             storage::PartitionName(identity), folder, removed.ToString());
   }
   return removed;

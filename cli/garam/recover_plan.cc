@@ -84,6 +84,17 @@ std::string PlannedTopicsText(const RecoveryPlan& plan, const Terminal& terminal
   return "\n" + table.Text(terminal) + OmittedRows(by_name.size(), "topic");
 }
 
+// Brokers end transactions by themselves, so the command cannot list the affected ones.
+std::vector<std::string> TransactionWarnings(const RecoveryPlan& plan) {
+  if (std::ranges::all_of(plan.partitions, &PlannedPartition::has_leader)) return {};
+  return {
+      "Unfinished transactions may be aborted, and transactional producers may need a restart.",
+      "An acknowledged commit may be aborted in a partition that lacks its marker, even below the "
+      "end offset. This mainly affects clients without transaction.version 2.",
+      "Abort open transactions, or restart their producers: a coordinator that restarts may commit "
+      "them without their lost records."};
+}
+
 std::string PlanConsequences(const RecoveryPlan& plan, bool allow_empty) {
   LossCounts counts{};
   for (const PlannedPartition& each : plan.partitions) ++counts[LossOf(each)];
@@ -102,10 +113,7 @@ std::string PlanConsequences(const RecoveryPlan& plan, bool allow_empty) {
   if (counts[kLossAll] > 0) {
     text += "Brokers may still have some of their records in directories *.damaged or *.moved_*.\n";
   }
-  if (counts[kLossNone] < plan.partitions.size()) {
-    text +=
-        "Unfinished transactions may be aborted, and transactional producers may need a restart.\n";
-  }
+  for (const std::string& warning : TransactionWarnings(plan)) text += warning + "\n";
   if (!plan.fenced_brokers.empty()) {
     text +=
         "The replication factor drops until brokers are added, and with it the effective "
@@ -148,6 +156,8 @@ boost::json::object RecoveryPlanJson(const RecoveryPlan& plan) {
   json["metadata_survivor"] = nullptr;
   if (plan.metadata_survivor >= 0) json["metadata_survivor"] = plan.metadata_survivor;
   json["partitions"] = PlannedPartitionTable(all).Json();
+  const std::vector<std::string> warnings = TransactionWarnings(plan);
+  json["warnings"] = boost::json::array(warnings.begin(), warnings.end());
   return json;
 }
 

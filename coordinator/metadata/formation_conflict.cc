@@ -26,6 +26,20 @@ bool FounderHasLeft(const FormationStatus& founder, const FormationStatus& membe
          !HasFounderWithId(member.proposal, member.self.node);
 }
 
+// A restarted founder cannot confirm that its cluster is unused once the other founders have left.
+// A backup of that cluster fails too, because it has no controller.
+std::string AdviceForLastFounder(const FormationStatus& founder, const FormationStatus& member) {
+  if (founder.use != ClusterUse::kUnknown || !IsFounder(founder) || IsFounder(member) ||
+      !HaveSameConfiguration(founder.proposal, member.proposal)) {
+    return "";
+  }
+  return absl::StrCat(". Node ", founder.self.node.value(),
+                      " cannot tell whether clients have used its cluster. If they have not, skip "
+                      "the backup: start node ",
+                      founder.self.node.value(),
+                      " with a new data directory, and keep the old one");
+}
+
 bool HasChangedUsers(const MetadataImage& image) {
   bool changed = false;
   image.scram_users().ForEach([&changed](const std::string&, const auto& user) {
@@ -106,8 +120,8 @@ std::string DescribeConflict(const FormationStatus& own, const FormationStatus& 
   return absl::StrCat(
       "nodes ", own.self.node.value(), " and ", other.self.node.value(),
       " belong to two clusters that were formed separately (", ids,
-      "): voters have started with empty data directories, or their addresses are wrong. ",
-      kAdvice);
+      "): voters have started with empty data directories, or their addresses are wrong. ", kAdvice,
+      AdviceForLastFounder(own, other), AdviceForLastFounder(other, own));
 }
 
 }  // namespace garam

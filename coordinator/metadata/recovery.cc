@@ -66,9 +66,6 @@ absl::Status CheckOthersSupportRecovery(const MetadataImage& image,
 
 // Old metadata would lack brokers, topics and replicas, and would name the wrong disks as lost.
 absl::Status CheckHasNewestMetadata(const MetadataImage& image, const ReplicaView& view) {
-  if (!view.is_settled) {
-    return MakeError(Errc::kLeaderNotReady, "the running brokers are still connecting");
-  }
   const NodeId newer = NodeWithNewerMetadata(image.applied_index(), view);
   if (newer == kNoNode) return absl::OkStatus();
   return MakeError(
@@ -216,6 +213,9 @@ absl::StatusOr<std::string> PlanRecoverPartition(const MetadataImage& image,
 
 absl::StatusOr<FenceBrokers> PlanFencing(const MetadataImage& image, const std::set<NodeId>& lost,
                                          const ReplicaView& view) {
+  if (!view.is_settled) {
+    return MakeError(Errc::kLeaderNotReady, "the running brokers are still connecting");
+  }
   const bool has_controller = view.leader(kMetadataGroup).first != kNoNode;
   if (!has_controller) RETURN_IF_ERROR(CheckHasNewestMetadata(image, view));
   FenceBrokers request;
@@ -223,6 +223,12 @@ absl::StatusOr<FenceBrokers> PlanFencing(const MetadataImage& image, const std::
   std::set<NodeId> down;
   for (const auto& [node, registered] : image.nodes()) {
     if (!view.available.contains(node) && !lost.contains(node)) down.insert(node);
+  }
+  if (!down.empty() && has_controller && std::ranges::includes(view.running, down)) {
+    return MakeError(
+        Errc::kLeaderNotReady,
+        absl::StrCat("broker ", down.begin()->value(),
+                     " has not registered yet; if this lasts, stop it and name it as lost"));
   }
   if (!down.empty()) {
     std::set<NodeId> all = lost;

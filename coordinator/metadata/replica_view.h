@@ -50,7 +50,7 @@ struct ReplicaView {
   std::function<bool(NodeId, RaftGroupId)> has_failed = [](NodeId, RaftGroupId) { return false; };
   // All nodes that respond, including those that this broker's metadata lacks.
   std::set<NodeId> running{};
-  // Without a controller: whether every running node has had the time to connect and to report.
+  // Whether every running node has had the time to connect and to report.
   bool is_settled = true;
 };
 

@@ -6,8 +6,9 @@ import kafka_tools
 import kafka_wire as wire
 import kcat
 from cluster import eventually
+from schema_wire import call
 from test_layouts import await_line, with_controllers
-from test_read_only import WAIT, address, await_replicated
+from test_read_only import WAIT, address, await_replicated, garam
 from test_recover import dump, recover, values_of
 from test_transactions import await_committed
 from transactional_producer import NEW_EPOCHS, OLD, Producer
@@ -112,6 +113,9 @@ def test_a_recovery_does_not_commit_a_transaction_whose_abort_was_lost(make_clus
     stop_after_storing(cluster[1], "x")
     assert producer.end(False) == wire.NONE
     continue_with_broker_1(cluster)
+    warnings = " ".join(recover(cluster, "--lost", "2,3")["warnings"])
+    assert "An acknowledged commit may be aborted" in warnings and "a coordinator that restarts" in warnings
+    assert "An acknowledged commit" in garam(cluster, "cluster", "recover", "--lost", "2,3").out
     recover(cluster, "--lost", "2,3", "--yes")
     assert producer.end(True) != wire.NONE
     assert producer.init() == producer.began().end(True) == wire.NONE
@@ -183,13 +187,30 @@ def test_an_earlier_unclean_election_fails_no_transaction_at_a_restart(make_clus
 
 
 @pytest.mark.long
+def test_no_plan_omits_the_partition_of_a_broker_that_has_just_started_empty(make_cluster):
+    cluster = make_cluster(3, SMALL).start()
+    assign(cluster, "1", "3")
+    kcat.produce(address(cluster), "t", b"lost\n")
+    cluster[3].kill()
+    eventually(lambda: "broker 3 is down" in garam(cluster, "health").out)
+    cluster[3].wipe()
+    with cluster[1].connect() as first, cluster[2].connect() as second:
+        def plan():
+            responses = (call(each, "RecoverCluster", 0) for each in (first, second))
+            return next((each for each in responses if each["error_code"] == wire.NONE), None)
+
+        cluster[3].start()
+        assert [each["topic"] for each in eventually(plan, WAIT, pause=0.001)["partitions"]] == ["t"]
+
+
+@pytest.mark.long
 def test_a_transaction_continues_after_a_recovery_without_loss(make_cluster):
     cluster = make_cluster(3, SMALL).start()
     assign(cluster, "1", "1:3")
     producer = Producer(cluster, "t", OLD).began()
     cluster[3].kill()
     eventually(lambda: 3 not in cluster.metadata(node=1).brokers, WAIT)
-    recover(cluster, "--lost", "3", "--yes")
+    assert recover(cluster, "--lost", "3", "--yes")["warnings"] == []
     eventually(lambda: list(cluster.metadata(["t"]).topics["t"].partitions[0].replicas) == [1, 2], WAIT)
     assert producer.write() == producer.end(True) == wire.NONE
     await_committed(cluster, "t", [b"x", b"x"])

@@ -45,7 +45,6 @@ def test_every_record_at_a_reused_offset_is_delivered(make_cluster, loss):
         cluster[3].wipe()
         cluster[3].start()
         cluster.wait_ready()
-        eventually(lambda: recover(cluster, "--allow-empty")["partitions"], WAIT, "a plan for the emptied replica")
     recover(cluster, "--yes", "--allow-empty", *(["--lost", "3"] if loss == "recovered" else []))
     share.produce(cluster, "jobs", 30, partition=partition)
     groups = ("workers", "reset")

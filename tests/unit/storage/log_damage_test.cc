@@ -235,7 +235,7 @@ TEST_F(LogDamageTest, ADamagedLogIsKeptAsideAndANewOneBegins) {
     const std::vector<std::string> names = *fs_.List(kDir);
     ASSERT_TRUE(IsDamaged(TryOpen()));
     ASSERT_TRUE(Log::SetAside(fs_, kv_, RaftGroupId(7), kDir).ok());
-    EXPECT_EQ(*fs_.List(aside), names);
+    EXPECT_EQ(*fs_.List(times == 0 ? aside : aside + "/2"), names);
     Crash();
     Open();
     EXPECT_EQ(log_->last_index(), LogIndex(0));
@@ -249,6 +249,24 @@ TEST_F(LogDamageTest, ADamagedLogIsKeptAsideAndANewOneBegins) {
   }
   ASSERT_TRUE(Log::Remove(fs_, kv_, RaftGroupId(7), kDir).ok());
   EXPECT_THAT(*fs_.List(kRoot), IsEmpty());
+}
+
+TEST_F(LogDamageTest, NoDamagedLogReplacesAnEarlierOne) {
+  FillThreeSegments();
+  const std::string first = SegmentPaths().front();
+  const std::string content = fs_.Content(first);
+  for (int times = 0; times < 16; ++times) {
+    ASSERT_TRUE(Log::SetAside(fs_, kv_, RaftGroupId(7), kDir).ok());
+    Crash();
+    Open();
+    PlanFromEnd();
+    Append("copied again");
+    Close();
+  }
+  EXPECT_EQ(fs_.Content(AsideFolder(kDir) + first.substr(std::string(kDir).size())), content);
+  EXPECT_TRUE(absl::IsFailedPrecondition(Log::SetAside(fs_, kv_, RaftGroupId(7), kDir)));
+  Open();
+  EXPECT_THAT(Payloads(), ElementsAre("copied again"));
 }
 
 TEST_F(LogDamageTest, RowsThatOutlivedTheirFolderDoNotReplaceWhatWasKept) {

@@ -145,6 +145,16 @@ TEST_F(NodeManagerTest, DigestsThatKeepChangingCauseFewFullExchangesInALargeClus
   EXPECT_EQ(fetches, 0) << "changes with pauses between them are not lost pushes";
 }
 
+TEST_F(NodeManagerTest, TheLeadersOfARestartedPeerAreUnknownUntilItHasReported) {
+  StartWithPeers({NodeId(2)});
+  for (const StartId start : {StartId(22), StartId(23)}) {
+    nodes_.OnHeartbeat(NodeId(2), start, {{.led_count = 1}});
+    EXPECT_FALSE(nodes_.KnowsLeadersOfLiveNodes());
+    executor_.RunFor(Millis(10));
+    EXPECT_TRUE(nodes_.KnowsLeadersOfLiveNodes());
+  }
+}
+
 TEST_F(NodeManagerTest, HeartbeatsSayHowLongThePeerHasNotBeenHeard) {
   StartWithPeers({NodeId(2)});
   executor_.RunFor(Millis(200));

@@ -48,6 +48,15 @@ TEST_F(FormationConflictTest, AClusterThatMayBeInUseIsKept) {
   }
 }
 
+TEST_F(FormationConflictTest, BothSidesNameAFounderThatCannotLeaveByItself) {
+  const auto names_step = testing::HasSubstr("start node 1 with a new data directory");
+  emptied_.use = ClusterUse::kUnknown;
+  EXPECT_THAT(DescribeConflict(emptied_, survivor_), names_step);
+  EXPECT_THAT(DescribeConflict(survivor_, emptied_), names_step);
+  emptied_.use = ClusterUse::kUsed;
+  EXPECT_THAT(DescribeConflict(survivor_, emptied_), testing::Not(names_step));
+}
+
 TEST_F(FormationConflictTest, WithRandomIdsTheFoundersAddressDecides) {
   emptied_.proposal.cluster_id = "random";
   EXPECT_TRUE(ShouldLeave(emptied_, survivor_));

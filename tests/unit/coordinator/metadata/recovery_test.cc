@@ -82,6 +82,17 @@ TEST_F(RecoveryTest, ALiveReplicaMustReportUnlessItHasFailed) {
   EXPECT_THAT(Recover(), IsOk());
 }
 
+TEST_F(RecoveryTest, ThePlanWaitsForAStartingBrokerEvenWithAController) {
+  leaders_[kMetadataGroup] = {NodeId(1), Term(1)};
+  ReplicaView view = View();
+  view.is_settled = false;
+  EXPECT_THAT(PlanFencing(*image_, {}, view).status(), FailsWith(Errc::kLeaderNotReady));
+  view.is_settled = true;
+  view.running = view.available;
+  view.available.erase(NodeId(3));
+  EXPECT_THAT(PlanFencing(*image_, {}, view).status(), FailsWith(Errc::kLeaderNotReady));
+}
+
 TEST_F(RecoveryTest, AReplicaOnAnEmptyDiskIsNoSurvivor) {
   Fence({1, 2, 3});
   Rejoin(1);
