@@ -14,6 +14,8 @@ namespace {
 // A batch can take the window beyond share.partition.max.record.locks, but not beyond this. Only
 // one archived range can follow these offsets.
 constexpr int64_t kWindowOffsetsMax = static_cast<int64_t>(kShareRangesMax) - 1;
+// A fetch can hold unsent records at least this long. It exceeds the time to confirm the leader.
+constexpr Duration kUnsentLockDurationMin = Millis(15'000);
 
 // Calls `visit(first, last, type)` for each run of offsets with one type.
 template <class Visit>
@@ -158,7 +160,9 @@ std::optional<Offset> DeliveryWindow::NextOffset(int64_t size_max) const {
 std::vector<AcquiredRange> DeliveryWindow::Acquire(const Fetch& fetch,
                                                    const ShareSettings& settings, MonoTime now) {
   GARAM_CHECK(fetch.from <= end_ && fetch.limits.records_max > 0);
-  const auto lock = std::make_shared<const Lock>(Lock{fetch.member, now + settings.lock_duration});
+  const auto lock = std::make_shared<const Lock>(
+      Lock{fetch.member, now + std::max<Duration>(settings.lock_duration, kUnsentLockDurationMin),
+           fetch.id});
   Acquisition acquisition(fetch.limits, settings.delivery_count_limit);
   Offset next = fetch.from;
   for (const LogBatch& batch : fetch.batches) {
@@ -215,17 +219,29 @@ bool DeliveryWindow::AcquireInBatch(Offset first, Offset last, int64_t size_max,
   return acquisition.EndBatch();
 }
 
-void DeliveryWindow::UndoAcquire(const std::string& member,
-                                 std::span<const AcquiredRange> acquired) {
-  for (const AcquiredRange& each : acquired) {
-    Update(each.first, each.last, [&](Range& range) {
-      if (!range.HeldBy(member) || range.delivery_count != each.delivery_count) return;
-      range.state = DeliveryState::kAvailable;
-      range.lock = nullptr;
-      --range.delivery_count;
-    });
+void DeliveryWindow::MarkSent(int64_t fetch_id, const ShareSettings& settings, MonoTime now) {
+  std::shared_ptr<const Lock> sent;
+  for (auto& [first, range] : ranges_) {
+    if (!range.AwaitsFetch(fetch_id)) continue;
+    if (!sent) {
+      sent = std::make_shared<const Lock>(Lock{range.lock->member, now + settings.lock_duration});
+    }
+    range.lock = sent;
   }
   Normalize();
+}
+
+void DeliveryWindow::UndoAcquire(int64_t fetch_id) {
+  for (auto& [first, range] : ranges_) {
+    if (range.AwaitsFetch(fetch_id)) UndoDelivery(range);
+  }
+  Normalize();
+}
+
+void DeliveryWindow::UndoDelivery(Range& range) {
+  range.state = DeliveryState::kAvailable;
+  range.lock = nullptr;
+  --range.delivery_count;
 }
 
 absl::Status DeliveryWindow::CheckHeld(const std::string& member,
@@ -262,7 +278,9 @@ absl::Status DeliveryWindow::Acknowledge(const std::string& member,
     ForEachTypeRun(each, [&](Offset first, Offset last, AcknowledgeType type) {
       Update(first, last, [&](Range& range) {
         if (type == AcknowledgeType::kRenew) {
-          range.lock = renewed;
+          if (!range.lock->unsent_fetch) range.lock = renewed;
+        } else if (type == AcknowledgeType::kRelease) {
+          ReleaseRange(settings, range);
         } else {
           Apply(type, settings, range);
         }
@@ -291,9 +309,15 @@ void DeliveryWindow::Apply(AcknowledgeType type, const ShareSettings& settings, 
   }
 }
 
+// The delivery counts only if the records were sent.
+void DeliveryWindow::ReleaseRange(const ShareSettings& settings, Range& range) {
+  if (range.lock->unsent_fetch) return UndoDelivery(range);
+  Apply(AcknowledgeType::kRelease, settings, range);
+}
+
 void DeliveryWindow::Release(const std::string& member, const ShareSettings& settings) {
   for (auto& [first, range] : ranges_) {
-    if (range.HeldBy(member)) Apply(AcknowledgeType::kRelease, settings, range);
+    if (range.HeldBy(member)) ReleaseRange(settings, range);
   }
   Normalize();
 }
@@ -301,9 +325,7 @@ void DeliveryWindow::Release(const std::string& member, const ShareSettings& set
 int64_t DeliveryWindow::ExpireLocks(const ShareSettings& settings, MonoTime now) {
   const int64_t acquired = count(DeliveryState::kAcquired);
   for (auto& [first, range] : ranges_) {
-    if (range.lock && range.lock->expires_at <= now) {
-      Apply(AcknowledgeType::kRelease, settings, range);
-    }
+    if (range.lock && range.lock->expires_at <= now) ReleaseRange(settings, range);
   }
   Normalize();
   return acquired - count(DeliveryState::kAcquired);

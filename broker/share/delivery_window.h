@@ -63,13 +63,16 @@ class DeliveryWindow {
     int64_t size_max;                   // As for NextOffset.
     Offset from;                        // Where the read began.
     std::span<const LogBatch> batches;  // The result of the read.
+    int64_t id = 0;
   };
   // Acquires available records of the batches. On the way, it archives the available offsets that
-  // are in no deliverable batch.
+  // are in no deliverable batch. The deliveries count only after MarkSent.
   std::vector<AcquiredRange> Acquire(const Fetch& fetch, const ShareSettings& settings,
                                      MonoTime now);
+  // Starts the lock duration of the records that a fetch has acquired.
+  void MarkSent(int64_t fetch_id, const ShareSettings& settings, MonoTime now);
   // Undoes an acquisition whose records were not sent to the member.
-  void UndoAcquire(const std::string& member, std::span<const AcquiredRange> acquired);
+  void UndoAcquire(int64_t fetch_id);
 
   // Applies all acknowledgements or none. It ignores offsets below the start offset.
   // kInvalidRequest, kInvalidRecordState.
@@ -95,6 +98,7 @@ class DeliveryWindow {
   struct Lock {
     std::string member;
     MonoTime expires_at;
+    std::optional<int64_t> unsent_fetch{};  // The ID of the fetch, until it sends the records.
   };
   // A range without its first offset, which is the key.
   struct Range {
@@ -105,6 +109,7 @@ class DeliveryWindow {
     std::shared_ptr<const Lock> lock{};  // Set if and only if the state is kAcquired.
 
     bool HeldBy(const std::string& member) const { return lock && lock->member == member; }
+    bool AwaitsFetch(int64_t id) const { return lock && lock->unsent_fetch == id; }
   };
   using Ranges = std::map<Offset, Range>;
 
@@ -120,6 +125,8 @@ class DeliveryWindow {
   bool AcquireInBatch(Offset first, Offset last, int64_t size_max,
                       const std::shared_ptr<const Lock>& lock, Acquisition& acquisition);
   absl::Status CheckHeld(const std::string& member, const Acknowledgement& acknowledgement) const;
+  static void UndoDelivery(Range& range);
+  void ReleaseRange(const ShareSettings& settings, Range& range);
   void Apply(AcknowledgeType type, const ShareSettings& settings, Range& range);
 
   std::vector<EpochStart> epochs_;  // See ShareState.

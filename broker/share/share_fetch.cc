@@ -177,25 +177,28 @@ void ShareFetch::Finish() {
   std::exchange(done_, nullptr)(std::move(results));
 }
 
-// Stops waiting at the partitions without records, and gives back the records that are not sent.
+// Stops waiting at the partitions, and tells them whether their records are sent.
 void ShareFetch::LeavePartitions() {
-  std::vector<std::vector<std::pair<size_t, std::vector<AcquiredRange>>>> by_shard(shards_.size());
+  enum class Records : uint8_t { kNone, kSent, kUnsent };
+  std::vector<std::vector<std::pair<size_t, Records>>> by_shard(shards_.size());
   for (size_t i = 0; i < tried_.size(); ++i) {
-    const bool is_sent = !acquired_[i].ranges.empty() && errors_[i].ok() && done_ != nullptr;
-    if (!tried_[i] || is_sent) continue;
-    by_shard[plan_.partitions[i]->shard()].emplace_back(i, acquired_[i].ranges);
+    if (!tried_[i]) continue;
+    Records records = errors_[i].ok() && done_ != nullptr ? Records::kSent : Records::kUnsent;
+    if (acquired_[i].ranges.empty()) records = Records::kNone;
+    by_shard[plan_.partitions[i]->shard()].emplace_back(i, records);
   }
   for (auto& partitions : by_shard) {
     if (partitions.empty()) continue;
     Executor& executor = ExecutorOf(partitions.front().first);
     executor.Post([self = shared_from_this(), partitions = std::move(partitions)] {
       const ShareMember& member = self->plan_.member;
-      for (const auto& [i, unsent] : partitions) {
+      for (const auto& [i, records] : partitions) {
         SharePartition* const share =
             self->ShardOf(i).Find(member.group, *self->plan_.partitions[i]);
         if (share == nullptr) continue;
-        share->StopWaiting(self->id_);
-        if (!unsent.empty()) share->UndoAcquire(member.id, unsent);
+        if (records != Records::kSent) share->StopWaiting(self->id_);
+        if (records == Records::kSent) share->MarkSent(self->id_);
+        if (records == Records::kUnsent) share->UndoAcquire(self->id_);
       }
     });
   }

@@ -53,13 +53,13 @@ SharePartition::SharePartition(ShareContext context, std::function<void()> on_cl
       on_closed_(std::move(on_closed)),
       group_bytes_(context_.resources.group_memory.Open(context_.key.group)),
       loader_(context_, [this](const auto& loaded) { OnLoaded(loaded); }),
-      used_at_(context_.now() + (kCloseUnusedAfter - kCloseIdleAfter)),
+      closes_at_(context_.now() + kCloseUnusedAfter),
       alarm_(context_.executor(), [this] { OnAlarm(); }) {}
 
 void SharePartition::Start() {
   watch_ = context_.partition->Watch(
       lifetime_.Guard([this](size_t new_bytes) { OnPartitionChanged(new_bytes); }));
-  alarm_.ArmNoLaterThan(used_at_ + kCloseIdleAfter);
+  alarm_.ArmNoLaterThan(closes_at_);
   UpdateUsage();
   loader_.Start();
 }
@@ -117,10 +117,12 @@ void SharePartition::OnAlarm() {
   }
   const bool has_work = loaded_ && (loaded_->window.count(DeliveryState::kArchiving) > 0 ||
                                     loaded_->writer.stored_revision() < loaded_->window.revision());
-  if (has_work || !IsIdle()) used_at_ = now;
-  if (now >= used_at_ + kCloseIdleAfter) return Close(absl::OkStatus());
-  alarm_.ArmNoLaterThan(used_at_ + kCloseIdleAfter);
+  if (has_work || !IsIdle()) PostponeClose();
+  if (now >= closes_at_) return Close(absl::OkStatus());
+  alarm_.ArmNoLaterThan(closes_at_);
 }
+
+void SharePartition::PostponeClose() { closes_at_ = context_.now() + kCloseIdleAfter; }
 
 // Whether no member holds or awaits records.
 bool SharePartition::IsIdle() const {
@@ -154,10 +156,10 @@ void SharePartition::Acknowledge(const std::string& member,
     return std::move(done)(
         MakeError(Errc::kInvalidRecordState, "the record was acquired from another leader"));
   }
-  used_at_ = context_.now();
+  PostponeClose();
   const Offset start = loaded_->window.start();
   absl::Status status =
-      loaded_->window.Acknowledge(member, acknowledgements, *context_.settings(), used_at_);
+      loaded_->window.Acknowledge(member, acknowledgements, *context_.settings(), context_.now());
   if (!status.ok()) return std::move(done)(std::move(status));
   CountAcknowledged(acknowledgements, start, context_.resources.metrics);
   OnWindowChanged();
@@ -170,10 +172,15 @@ void SharePartition::Release(const std::string& member) {
   OnWindowChanged();
 }
 
-void SharePartition::UndoAcquire(const std::string& member,
-                                 std::span<const AcquiredRange> acquired) {
+void SharePartition::MarkSent(int64_t fetch_id) {
   if (!loaded_) return;
-  loaded_->window.UndoAcquire(member, acquired);
+  loaded_->window.MarkSent(fetch_id, *context_.settings(), context_.now());
+  if (const auto at = loaded_->window.next_expiration()) alarm_.ArmNoLaterThan(*at);
+}
+
+void SharePartition::UndoAcquire(int64_t fetch_id) {
+  if (!loaded_) return;
+  loaded_->window.UndoAcquire(fetch_id);
   OnWindowChanged();
 }
 

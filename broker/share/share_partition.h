@@ -78,8 +78,9 @@ class SharePartition {
   // A fetch that has got no records must call this when it ends, even if it was woken. Only one
   // fetch is woken at a time, and the next one must get the records that it leaves.
   void StopWaiting(int64_t fetch_id);
-  // See DeliveryWindow.
-  void UndoAcquire(const std::string& member, std::span<const AcquiredRange> acquired);
+  // A fetch that has got records must call one of these when it ends. See DeliveryWindow.
+  void MarkSent(int64_t fetch_id);
+  void UndoAcquire(int64_t fetch_id);
 
  private:
   // The memory for a window of this many offsets is reserved when the share partition opens.
@@ -112,6 +113,7 @@ class SharePartition {
   void OnWindowChanged();
   void OnAlarm();
   void StoreBeforeDelivering();
+  void PostponeClose();
   bool IsIdle() const;
   void UpdateUsage();
   bool WindowMayGrow() const;
@@ -143,7 +145,7 @@ class SharePartition {
   bool serving_ = false;  // True during ServeRequests.
   ReadSizeEstimate read_size_;
   std::map<int64_t, Waiter> waiters_;
-  MonoTime used_at_;
+  MonoTime closes_at_;  // Each use postpones it.
   Usage usage_;
   Alarm alarm_;  // For the next lock that expires, and for closing when idle.
   Lifetime lifetime_;

@@ -18,7 +18,7 @@ constexpr Duration kConfirmTimeout = Millis(2000);
 
 void SharePartition::Acquire(AcquireRequest request) {
   if (closed_) return request.End(*closed_);
-  used_at_ = context_.now();
+  PostponeClose();
   waiters_.erase(request.fetch_id);
   requests_.push_back(std::move(request));
   ServeRequests();
@@ -122,8 +122,9 @@ std::vector<AcquiredRange> SharePartition::AcquireFrom(const ReadResult& read, O
     limits.mode = AcquireMode::kRecordLimit;
     size_max = kSmallWindowOffsets;
   }
-  return loaded_->window.Acquire({request.member, limits, size_max, from, LogBatchesOf(read)},
-                                 *settings, context_.now());
+  return loaded_->window.Acquire(
+      {request.member, limits, size_max, from, LogBatchesOf(read), request.fetch_id}, *settings,
+      context_.now());
 }
 
 // A leader that has been replaced must not deliver records that were accepted at its successor

@@ -129,8 +129,7 @@ absl::StatusOr<ShareState> ShareStateLoader::FitToLog(ShareState state,
   if (CutShareState(common, state)) {
     LogWarn(
         "{}: the records from offset {} on count as new, because the log may have been truncated "
-        "there "
-        "or the group was reset beyond its end",
+        "there or the group was reset beyond its end",
         context_.name(), common.value());
   }
   return state;

@@ -202,26 +202,43 @@ def test_a_record_that_is_too_large_gets_a_letter_with_headers_only(healthy: Clu
 
 
 @pytest.mark.garam_only
+def test_keyless_letters_get_keys_in_a_compacted_topic(healthy: Cluster) -> None:
+    queue = Queue(healthy, COPY)
+    queue.create_letter_topic({"cleanup.policy": "compact"})
+    queue.produce([(None, b"value"), (None, None)])
+    queue.deliver([(0, 1, REJECT)])
+    keys, values = zip(*contents(queue.await_letters(2)).values(), strict=True)
+    assert all(keys) and keys[0] != keys[1] and values == (b"value", b"")
+
+
+@pytest.mark.garam_only
+def test_a_last_attempt_in_a_compressed_batch_is_acquired_alone(healthy: Cluster) -> None:
+    queue = Queue(healthy, {"share.delivery.count.limit": 2})
+    queue.create_letter_topic()
+    queue.produce([(None, bytes(1000))] * 3, "gzip")
+    queue.deliver([(0, 2, RELEASE)], [(0, 0, RELEASE)])  # Leaving would exhaust any other acquired record.
+    queue.deliver([(1, 1, ACCEPT)], [(2, 2, ACCEPT)])
+    assert list(contents(queue.await_letters(1))) == [0]
+
+
+@pytest.mark.garam_only
 def test_letters_wait_until_an_operator_has_corrected_their_topic(healthy: Cluster) -> None:
-    missing, disabled, compacted, working = (Queue(healthy) for _ in range(4))
+    missing, disabled, working = (Queue(healthy) for _ in range(3))
     disabled.create_letter_topic({"errors.deadletterqueue.group.enable": "false"})
-    compacted.create_letter_topic({"cleanup.policy": "compact"})
     working.create_letter_topic()
     failures = metric(healthy, "garam_share_dead_letter_failures_total")
-    for queue in (missing, disabled, compacted, working):
+    for queue in (missing, disabled, working):
         queue.produce([(None, b"value")])
         queue.deliver([(0, 0, REJECT)])
     assert len(working.await_letters(1)) == 1
     await_log(healthy, f"the dead-letter topic {missing.letter_topic} does not exist")
     await_log(healthy, f"topic {disabled.letter_topic} does not accept dead letters")
-    await_log(healthy, f"cannot write to {compacted.letter_topic}-0: the topic is compacted")
-    assert [queue.start_offset() for queue in (missing, disabled, compacted)] == [0, 0, 0]
-    assert metric(healthy, "garam_share_dead_letter_failures_total") >= failures + 3
+    assert [queue.start_offset() for queue in (missing, disabled)] == [0, 0]
+    assert metric(healthy, "garam_share_dead_letter_failures_total") >= failures + 2
 
     missing.create_letter_topic()
     set_config(healthy, TOPIC_RESOURCE, disabled.letter_topic, "errors.deadletterqueue.group.enable", "true")
-    set_config(healthy, TOPIC_RESOURCE, compacted.letter_topic, "cleanup.policy", "delete")
-    assert [len(queue.await_letters(1)) for queue in (missing, disabled, compacted)] == [1, 1, 1]
+    assert [len(queue.await_letters(1)) for queue in (missing, disabled)] == [1, 1]
 
 
 @pytest.mark.garam_only

@@ -397,9 +397,7 @@ void TruncatedShares(Options& options) {
   options.produce_every = Millis(50);
   options.replicas = std::max(options.replicas, 3);  // As many as __consumer_offsets has.
   options.shares.offset_reset.kind = ShareOffsetReset::Kind::kEarliest;
-  // Locks this short expire while a leader waits 2 s for a majority. Attempts must remain then.
-  options.shares.lock_duration = std::max<Duration>(options.shares.lock_duration, Millis(300));
-  options.shares.delivery_count_limit = 10;
+  options.shares.delivery_count_limit = 5;
   options.shares.dead_letter_topic.clear();
 }
 

@@ -217,13 +217,13 @@ void ShareClient::ServeFetch(SimNode& node, const ShareFetchPlan& plan, uint64_t
   // The process's own timer holds the fetch, because its partitions must end with the process.
   node.core().executor(home()).PostAt(
       node.clock().Mono() + world.Around(2 * env_.options.link_delay),
-      [this, &node, pending = std::move(pending), parts, step, is_done, cancels] {
+      [this, pending = std::move(pending), parts, step, is_done, cancels] {
         if (*is_done) return;
         if (!cancels) return pending->StopWaiting();
         *is_done = true;
         pending->Cancel();
         for (const auto& [partition, request] : parts) {
-          env_.ledger(partition->group()).OnFetchAborted(request, MomentAt(node, *partition));
+          env_.ledger(partition->group()).OnFetchAborted();
         }
         OnResponse(step);
       });
@@ -246,7 +246,7 @@ void ShareClient::OnFetched(SimNode& node, const ShareFetchPlan& plan,
                 [this, step, &ledger = env_.ledger(partition.group()), index = partition.index(),
                  request = parts[i].request, at = MomentAt(node, partition),
                  result = std::move(results[i])] {
-                  if (!result.ok()) return ledger.OnFetchAborted(request, at);
+                  if (!result.ok()) return ledger.OnFetchAborted();
                   ledger.OnAcquired(request, at, *result);
                   if (step == step_) Hold(index, *result);
                 });

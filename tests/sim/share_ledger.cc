@@ -50,12 +50,6 @@ ShareLedger::Request ShareLedger::OnFetch(const std::string& member, Moment at) 
   return {member, at, ++last_number_};
 }
 
-// Its deliveries do not count, unless their locks expired or the session was closed meanwhile.
-void ShareLedger::OnFetchAborted(const Request& fetch, Moment at) {
-  const bool is_quick = at.now - fetch.began.now < settings().lock_duration / 2;
-  if (is_quick && gave_up_at_[fetch.member] < fetch.number) --unseen_fetches_;
-}
-
 void ShareLedger::OnAcquired(const Request& fetch, Moment at, const AcquiredRecords& acquired) {
   if (options_.has_recoveries()) return CheckAcrossHistories({at.history, fetch.number}, acquired);
   if (at.now - fetch.began.now < settings().lock_duration) --unseen_fetches_;

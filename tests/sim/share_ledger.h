@@ -60,8 +60,8 @@ class ShareLedger {
         may_have_lost_state_(std::move(may_have_lost_state)) {}
 
   Request OnFetch(const std::string& member, Moment at);
-  // The fetch has failed or was cancelled.
-  void OnFetchAborted(const Request& fetch, Moment at);
+  // The fetch has failed or was cancelled, so its deliveries must not count.
+  void OnFetchAborted() { --unseen_fetches_; }
   void OnAcquired(const Request& fetch, Moment at, const AcquiredRecords& acquired);
 
   using Decisions = std::map<Offset, AcknowledgeType>;

@@ -1,7 +1,6 @@
 #include "broker/share/cluster/dead_letter_batch.h"
 
 #include <algorithm>
-#include <array>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -26,7 +25,8 @@ struct DeadLetter {
   Offset offset;
   const DeliveryRange* range = nullptr;
   bool has_record = false;
-  bool value_omitted = false;  // It has the key of its record, and an empty value.
+  bool value_omitted = false;  // Its value is empty.
+  bool key_generated = false;
   std::optional<std::string> key{};
   std::optional<std::string> value{};
   Compression source_codec = Compression::kNone;
@@ -95,7 +95,7 @@ void AppendLetter(const LetterRequest& request, const DeadLetter& letter, size_t
   const std::string partition = absl::StrCat(request.partition);
   const std::string offset = absl::StrCat(letter.offset.value());
   const std::string deliveries = absl::StrCat(letter.range->delivery_count);
-  const std::array<HeaderView, 7> headers{{
+  std::vector<HeaderView> headers{
       {"__dlq.errors.topic", request.topic},
       {"__dlq.errors.partition", partition},
       {"__dlq.errors.offset", offset},
@@ -104,11 +104,10 @@ void AppendLetter(const LetterRequest& request, const DeadLetter& letter, size_t
       {"__dlq.errors.message", letter.range->rejected
                                    ? "Offset rejected by client."
                                    : "Offset delivery count exceeded the threshold."},
-      {"__dlq.errors.value.omitted", "true"},
-  }};
-  AppendRecord(
-      out, position, letter.key, letter.value,
-      std::span<const HeaderView>(headers).first(headers.size() - (letter.value_omitted ? 0 : 1)));
+  };
+  if (letter.key_generated) headers.push_back({"__dlq.errors.key.generated", "true"});
+  if (letter.value_omitted) headers.push_back({"__dlq.errors.value.omitted", "true"});
+  AppendRecord(out, position, letter.key, letter.value, std::span<const HeaderView>(headers));
 }
 
 // Returns nothing if the destination would reject the batch or one of its records for its size.
@@ -149,15 +148,43 @@ std::optional<std::string> EncodeLetters(const LetterRequest& request,
   return batch;
 }
 
-// Returns false if the letter has nothing more to omit. A compacted topic needs the key, and would
-// delete a letter whose value is null.
-bool OmitRecord(const TopicConfig& destination, DeadLetter& letter) {
-  if (letter.value_omitted || (!letter.key && !letter.value)) return false;
-  if (destination.cleanup_compact) {
-    letter.value.emplace();
-    letter.value_omitted = true;
-  } else {
+// A compacted topic would delete a letter whose value is null.
+void OmitValue(DeadLetter& letter) {
+  letter.value.emplace();
+  letter.value_omitted = true;
+}
+
+// The key includes the time, because a truncated or recreated topic uses its offsets again.
+void GenerateKey(const LetterRequest& request, DeadLetter& letter) {
+  letter.key = absl::StrCat(request.topic, ":", request.partition, ":", letter.offset.value(), ":",
+                            request.timestamp_ms, ":", request.group);
+  letter.key_generated = true;
+  if (!letter.value) OmitValue(letter);
+}
+
+// A compacted topic needs keys. If none may be generated, the letters end before a keyless one.
+absl::Status EnsureKeys(const LetterRequest& request, std::vector<DeadLetter>& letters) {
+  for (DeadLetter& letter : letters) {
+    if (!letter.key && request.may_use_placeholders) GenerateKey(request, letter);
+  }
+  const auto has_key = [](const DeadLetter& letter) { return letter.key.has_value(); };
+  letters.erase(std::ranges::find_if_not(letters, has_key), letters.end());
+  if (!letters.empty()) return absl::OkStatus();
+  return MakeError(Errc::kInvalidRecord,
+                   "the topic is compacted, and a dead letter has no key; set "
+                   "cleanup.policy=delete on the topic, or upgrade the feature share.version");
+}
+
+// Returns false if the letter has nothing more to omit.
+bool OmitRecord(const LetterRequest& request, const TopicConfig& destination, DeadLetter& letter) {
+  if ((letter.value_omitted && letter.key_generated) || (!letter.key && !letter.value))
+    return false;
+  if (!destination.cleanup_compact) {
     letter.key = letter.value = std::nullopt;
+  } else if (!letter.value_omitted) {
+    OmitValue(letter);
+  } else {
+    GenerateKey(request, letter);
   }
   return true;
 }
@@ -170,28 +197,20 @@ absl::StatusOr<LetterBatch> BuildLetterBatch(const LetterRequest& request,
   std::vector<DeadLetter> letters = ListLetters(request, bytes_max);
   if (letters.empty()) return InvalidRequest("no offset needs a dead letter");
   if (request.records) CopySourceRecords(request, bytes_max, letters);
+  if (destination.cleanup_compact) RETURN_IF_ERROR(EnsureKeys(request, letters));
   LetterBatch result;
   while (true) {
-    if (destination.cleanup_compact) {
-      const auto has_key = [](const DeadLetter& letter) { return letter.key.has_value(); };
-      letters.erase(std::ranges::find_if_not(letters, has_key), letters.end());
-    }
-    if (letters.empty()) {
-      return MakeError(Errc::kInvalidRecord,
-                       "the topic is compacted, and a dead letter has no key; set "
-                       "cleanup.policy=delete on the topic");
-    }
     if (std::optional<std::string> batch = EncodeLetters(request, letters, destination)) {
       result.bytes = Bytes::Take(*std::move(batch));
       break;
     }
     if (letters.size() > 1) {
       letters.resize(letters.size() / 2);
-    } else if (destination.cleanup_compact && !request.may_omit_values) {
+    } else if (destination.cleanup_compact && !request.may_use_placeholders) {
       return MakeError(Errc::kRecordTooLarge,
                        "a dead letter exceeds max.message.bytes of the compacted topic; raise it, "
                        "or upgrade the feature share.version to allow letters without values");
-    } else if (OmitRecord(destination, letters.front())) {
+    } else if (OmitRecord(request, destination, letters.front())) {
       result.too_large = 1;
     } else {
       return MakeError(

@@ -35,7 +35,7 @@ struct LetterRequest {
   std::vector<DeliveryRange> ranges{};     // Ascending, and not empty.
   std::optional<SourceRecords> records{};  // Nothing: the letters have headers only.
   int64_t timestamp_ms = 0;
-  bool may_omit_values = false;  // See DeadLetterTopics::MayOmitValues.
+  bool may_use_placeholders = false;  // See DeadLetterTopics::MayUsePlaceholders.
 };
 
 struct LetterBatch {
@@ -48,7 +48,8 @@ struct LetterBatch {
 };
 
 // kRecordTooLarge if the first letter does not fit in the destination even without its record.
-// kInvalidRecord if the destination is compacted and the first letter has no key.
+// kInvalidRecord if the destination is compacted, the first letter has no key, and placeholders
+// are not allowed.
 absl::StatusOr<LetterBatch> BuildLetterBatch(const LetterRequest& request,
                                              const TopicConfig& destination);
 

@@ -68,7 +68,7 @@ void DeadLetterTopics::FinishRefresh(const std::string& name, absl::Status creat
   for (Done& done : std::exchange(refresh.waiters, {})) Find(name, std::move(done));
 }
 
-bool DeadLetterTopics::MayOmitValues() const {
+bool DeadLetterTopics::MayUsePlaceholders() const {
   return ClusterLevelOf(*env_.image()) >= kShareUpdatesLevel;
 }
 

@@ -52,8 +52,9 @@ class DeadLetterTopics {
   using Done = absl::AnyInvocable<void(absl::StatusOr<DeadLetterTopic>) &&>;
   void Find(const std::string& name, Done done);
 
-  // Release 0.2.0 would redrive a letter without its value as a record with an empty one.
-  bool MayOmitValues() const;
+  // Whether a letter may have a generated key, or an empty value in place of its record's.
+  // Release 0.2.0 would redrive them.
+  bool MayUsePlaceholders() const;
 
  private:
   // A catch-up, and possibly a creation, for one topic.

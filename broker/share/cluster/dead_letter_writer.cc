@@ -137,7 +137,7 @@ void DeadLetterWriter::ReadRecords(AttemptPtr attempt, Offset log_start) {
 
 void DeadLetterWriter::Build(AttemptPtr attempt) {
   attempt->request.timestamp_ms = env_.clock.WallMs();
-  attempt->request.may_omit_values = env_.topics.MayOmitValues();
+  attempt->request.may_use_placeholders = env_.topics.MayUsePlaceholders();
   env_.heavy_pool.Submit([this, attempt = std::move(attempt)]() mutable {
     absl::StatusOr<LetterBatch> batch =
         BuildLetterBatch(attempt->request, *attempt->destination.config);

@@ -72,8 +72,10 @@ class WindowModel {
     const auto stop = first + std::min<int64_t>(log_.end() - first, 1 + Below(6));
     const AcquireLimits limits{static_cast<AcquireMode>(Below(2)), 1 + Below(20), 1 + Below(20)};
     int64_t count = 0;
-    for (const AcquiredRange& range : window_.Acquire(
-             {member, limits, settings_.record_locks_max, *from, {first, stop}}, settings_, now_)) {
+    const std::vector<AcquiredRange> acquired = window_.Acquire(
+        {member, limits, settings_.record_locks_max, *from, {first, stop}}, settings_, now_);
+    window_.MarkSent(0, settings_, now_);
+    for (const AcquiredRange& range : acquired) {
       for (Offset offset = range.first; offset <= range.last; ++offset, ++count) {
         ModelRecord& record = At(offset);
         ASSERT_EQ(record.state, DeliveryState::kAvailable) << offset;

@@ -35,12 +35,19 @@ class DeliveryWindowTest : public ::testing::Test {
 
   std::vector<AcquiredRange> Fetch(const std::string& member, int64_t records_max,
                                    AcquireMode mode = AcquireMode::kBatchOptimized) {
+    std::vector<AcquiredRange> acquired = Acquire(0, member, records_max, mode);
+    window_.MarkSent(0, settings_, now_);
+    return acquired;
+  }
+  std::vector<AcquiredRange> Acquire(int64_t id, const std::string& member, int64_t records_max,
+                                     AcquireMode mode = AcquireMode::kBatchOptimized) {
     const std::optional<Offset> from = window_.NextOffset(settings_.record_locks_max);
     if (!from) return {};
     const auto first = std::ranges::lower_bound(log_, *from, {}, &LogBatch::last);
     const AcquireLimits limits{mode, records_max, range_records_};
-    return window_.Acquire({member, limits, settings_.record_locks_max, *from, {first, log_.end()}},
-                           settings_, now_);
+    return window_.Acquire(
+        {member, limits, settings_.record_locks_max, *from, {first, log_.end()}, id}, settings_,
+        now_);
   }
 
   absl::Status Ack(const std::string& member, int64_t first, int64_t last,
@@ -188,13 +195,20 @@ TEST_F(DeliveryWindowTest, GapsAndUndeliverableBatchesAreArchivedAndTakeNoRoom) 
 
 TEST_F(DeliveryWindowTest, UndoingAnAcquisitionLeavesALaterOneAlone) {
   MakeLog(1, 10);
-  const std::vector<AcquiredRange> first = Fetch("a", 10);
-  window_.UndoAcquire("a", first);
-  EXPECT_EQ(Fetch("a", 10), first) << "the delivery has not counted";
+  const std::vector<AcquiredRange> first = Acquire(1, "a", 10);
+  window_.UndoAcquire(1);
+  EXPECT_EQ(Acquire(2, "a", 10), first) << "the delivery has not counted";
   window_.Release("a", settings_);
-  EXPECT_THAT(Fetch("a", 10), ElementsAre(Acquired(0, 9, 2)));
-  window_.UndoAcquire("a", first);
+  EXPECT_EQ(Acquire(3, "a", 10), first);
+  window_.UndoAcquire(2);
   EXPECT_THAT(Fetch("b", 10), IsEmpty());
+}
+
+TEST_F(DeliveryWindowTest, AFetchThatNeverEndsLosesItsRecordsWithoutADelivery) {
+  MakeLog(1, 10);
+  Acquire(1, "a", 10);
+  window_.ExpireLocks(settings_, now_ + settings_.lock_duration);
+  EXPECT_THAT(Fetch("b", 10), ElementsAre(Acquired(0, 9)));
 }
 
 }  // namespace

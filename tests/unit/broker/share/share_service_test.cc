@@ -251,6 +251,40 @@ TEST_F(ShareConfirmationTest, AWriteThatBeganBeforeTheFetchDoesNotConfirmIt) {
   EXPECT_EQ(fetched.text(), "10-19/1");
 }
 
+TEST_F(ShareConfirmationTest, ASlowConfirmationThatFailsCostsNoAttempt) {
+  backend_.settings.lock_duration = Millis(150);
+  const Fetched& fetched = Fetch("a");
+  Run(Millis(2000));
+  backend_.store_error = MakeError(Errc::kNotCoordinator, "an election");
+  EndWrite();
+  EXPECT_EQ(fetched.text(), "NotLeader");
+  partitions_[0]->still_leads = absl::OkStatus();
+  EXPECT_EQ(Fetch("b").text(), "10-19/1");
+}
+
+TEST_F(ShareConfirmationTest, TheLockDurationBeginsAfterTheConfirmation) {
+  backend_.settings.lock_duration = Millis(150);
+  Fetch("a");
+  Run(Millis(2000));
+  EndWrite();
+  acknowledged_at_.reset();
+  partitions_[0]->still_leads = absl::OkStatus();
+  const Fetched& next = Fetch("b");
+  Run(Millis(140));
+  EXPECT_EQ(next.text(), "waiting");
+  Run(Millis(10));
+  EXPECT_EQ(next.text(), "10-19/2");
+}
+
+TEST_F(ShareConfirmationTest, AClosedSessionCostsOnlySentRecordsAnAttempt) {
+  Fetch("a").pending->Cancel();
+  service_->Release({"workers", "a"}, {partitions_[0]});
+  EndWrite();
+  acknowledged_at_.reset();
+  partitions_[0]->still_leads = absl::OkStatus();
+  EXPECT_EQ(Fetch("b").text(), "5-9/2" + std::string("10-19/1"));
+}
+
 TEST_F(ShareConfirmationTest, AFencedWriteDeliversNothing) {
   partitions_[0]->still_leads = absl::OkStatus();
   const Fetched& fetched = Fetch("a");

@@ -224,11 +224,22 @@ TEST_F(DeadLetterBatchTest, ALargeRecordKeepsItsKeyInACompactedTopicAndIsNoTombs
   AddSource(0, {{std::string(2000, 'x'), "k"}, {"v", std::string(2000, 'k')}});
   Wait(0, 1);
   EXPECT_THAT(BuildLetterBatch(request_, topic_), FailsWith(Errc::kRecordTooLarge));
-  request_.may_omit_values = true;
+  request_.may_use_placeholders = true;
   EXPECT_THAT(Build(), ElementsAre("k="));
   EXPECT_THAT(std::string(batch_.bytes.view()), HasSubstr(Header("value.omitted", "true")));
   request_.ranges.front().first = Offset(1);
+  EXPECT_THAT(Build(), ElementsAre(::testing::EndsWith(request_.group + "=")));
+  topic_.max_message_bytes = 100;
   EXPECT_THAT(BuildLetterBatch(request_, topic_), FailsWith(Errc::kRecordTooLarge));
+}
+
+TEST_F(DeadLetterBatchTest, KeylessLettersGetDistinctKeysInACompactedTopic) {
+  topic_.cleanup_compact = true;
+  request_ = {.group = "g", .topic = "t", .timestamp_ms = 7, .may_use_placeholders = true};
+  AddSource(1, {{"a"}, {"b", "k"}});
+  Wait(0, 2);
+  EXPECT_THAT(Build(), ElementsAre("t:0:0:7:g=", "t:0:1:7:g=a", "k=b"));
+  EXPECT_THAT(std::string(batch_.bytes.view()), HasSubstr(Header("key.generated", "true")));
 }
 
 TEST_F(DeadLetterBatchTest, FollowsTheTimestampTypeOfTheTopic) {
