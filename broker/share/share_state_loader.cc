@@ -60,12 +60,17 @@ absl::StatusOr<Offset> FindCommonEnd(const Partition& partition, const FoundOffs
 
 }  // namespace
 
-absl::StatusOr<FoundOffset> FindEndAsLeader(Partition& partition,
-                                            std::optional<Term> leader_epoch) {
+absl::StatusOr<FoundOffset> FindPartitionEnd(Partition& partition) {
   absl::StatusOr<FoundOffset> end;
   // The search for the latest offset completes before it returns.
   partition.FindSpecial(SpecialOffset::kLatest, Isolation::kReadUncommitted, std::nullopt,
                         [&end](absl::StatusOr<FoundOffset> found) { end = std::move(found); });
+  return end;
+}
+
+absl::StatusOr<FoundOffset> FindEndAsLeader(Partition& partition,
+                                            std::optional<Term> leader_epoch) {
+  absl::StatusOr<FoundOffset> end = FindPartitionEnd(partition);
   // A read-only replica cannot know whether another leader delivers the same records.
   if (partition.read_only() || (end.ok() && leader_epoch && end->leader_epoch != *leader_epoch)) {
     return MakeError(Errc::kNotLeader, "this broker no longer leads the partition");

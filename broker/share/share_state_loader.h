@@ -18,7 +18,10 @@
 
 namespace garam {
 
-// The high watermark and the leader epoch, if this replica is the leader of a writable partition.
+// The high watermark and the leader epoch of a leader or a read-only replica.
+absl::StatusOr<FoundOffset> FindPartitionEnd(Partition& partition);
+
+// The same, if this replica is the leader of a writable partition.
 // kLeaderNotReady if it has been elected and does not know the high watermark yet.
 absl::StatusOr<FoundOffset> FindEndAsLeader(Partition& partition, std::optional<Term> leader_epoch);
 

@@ -75,14 +75,10 @@ void ServeAppendLetters(Partition& partition, Bytes batch, MonoTime deadline, Sh
 }
 
 ShareCallResult FindEndAndEpochs(Partition& partition) {
-  absl::StatusOr<FoundOffset> end;
-  // The search for the latest offset completes before it returns.
-  partition.FindSpecial(SpecialOffset::kLatest, Isolation::kReadUncommitted, std::nullopt,
-                        [&end](absl::StatusOr<FoundOffset> found) { end = std::move(found); });
-  RETURN_IF_ERROR(end.status());
-  ShareCallValue value{.end = end->offset};
+  ASSIGN_OR_RETURN(const FoundOffset end, FindPartitionEnd(partition));
+  ShareCallValue value{.end = end.offset};
   if (partition.read_only()) return value;
-  ASSIGN_OR_RETURN(value.state.epochs, LastEpochsOf(partition, end->leader_epoch));
+  ASSIGN_OR_RETURN(value.state.epochs, LastEpochsOf(partition, end.leader_epoch));
   return value;
 }
 
