@@ -77,6 +77,7 @@ constexpr HeaderSuffix kShareGroupSuffixes[] = {
     {"group", Field::kGroup},
     {"message", Field::kMessage},
     {"delivery.count"},
+    {"key.generated"},
     {"value.omitted", Field::kValueOmitted},
 };
 constexpr HeaderSuffix kSmallRyeSuffixes[] = {

@@ -27,10 +27,23 @@ bool IsCommittedData(const browse::Record& record) {
           record.transaction == browse::TransactionState::kCommitted);
 }
 
+// The broker generates a key for a keyless letter in a compacted topic.
+bool HasGeneratedKey(const Letter& letter) {
+  return letter.failure.convention == Convention::kShareGroup &&
+         std::ranges::any_of(letter.record.contents.headers, [](const browse::Header& header) {
+           return header.name == "__dlq.errors.key.generated";
+         });
+}
+
 Letter LetterOf(const browse::Record& record) {
   Failure failure = FailureOf(record.contents.headers);
   Cause cause = CauseOf(failure);
-  return {record, std::move(failure), std::move(cause), StampOf(record)};
+  Letter letter{record, std::move(failure), std::move(cause), StampOf(record)};
+  if (HasGeneratedKey(letter)) {
+    letter.record.contents.key.reset();
+    if (letter.failure.is_value_omitted) letter.record.contents.value.reset();
+  }
+  return letter;
 }
 
 // browse::ReadRange, but it fails if a read-only replica ends before `range`.
