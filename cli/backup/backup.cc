@@ -24,6 +24,8 @@ namespace {
 // An interrupted backup loses the chunks since its last commit. Commits are this far apart, or
 // further if they would otherwise take more than a tenth of the time.
 constexpr std::chrono::seconds kCommitInterval{1};
+// The value of Topic::started_ms if tombstones may have been missed at any time.
+constexpr int64_t kLongAgoMs = 1;
 
 void WarnOfMissingTopics(const Manifest& manifest, const Merged& merged,
                          const TopicMatcher& matches, Meter& meter) {
@@ -80,6 +82,8 @@ void BeginEntry(const BackupOptions& options, Topic& entry) {
   const auto is_empty = [](const Partition& partition) { return partition.end.offset == 0; };
   if (entry.saved_ms == 0 && std::ranges::all_of(entry.partitions, is_empty)) {
     entry.started_ms = options.now_ms;
+  } else if (entry.started_ms == 0 && !entry.are_keys_checked && TombstoneRetentionMs(entry)) {
+    entry.started_ms = kLongAgoMs;
   }
   if (options.freshness == Freshness::kMayBeStale) entry.is_stale = true;
 }
@@ -88,6 +92,7 @@ void FinishEntry(const BackupOptions& options, const Topic& topic, Topic& entry)
   entry.saved_ms = options.now_ms;
   entry.started_ms = 0;
   entry.is_stale = options.freshness == Freshness::kMayBeStale;
+  entry.are_keys_checked = !entry.is_stale && TombstoneRetentionMs(topic).has_value();
   entry.share_groups = topic.share_groups;
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     entry.partitions[i].groups = topic.partitions[i].groups;
@@ -115,7 +120,6 @@ absl::StatusOr<Merged> PlanEntries(Source& source, std::vector<Topic>& topics, M
 
 // The manifest keeps the result, so that the run after an interrupted one checks the keys too.
 void NoteCompaction(Topic& entry) {
-  constexpr int64_t kLongAgoMs = 1;
   if (entry.started_ms == 0) entry.started_ms = std::max(entry.saved_ms, kLongAgoMs);
   if (entry.is_stale) entry.started_ms = kLongAgoMs;  // The age of a stale replica is unknown.
 }

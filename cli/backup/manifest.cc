@@ -86,6 +86,7 @@ json::object ToJson(const Topic& topic) {
                       {"saved_ms", topic.saved_ms},       {"partitions", std::move(partitions)}};
   if (topic.started_ms > 0) object["started_ms"] = topic.started_ms;
   if (topic.is_stale) object["stale"] = 1;
+  if (topic.are_keys_checked) object["keys_checked"] = 1;
   AddOptionalItems(object, "removed_denials", topic.removed_denials);
   json::array share_groups;
   for (const auto& [id, configs] : topic.share_groups) {
@@ -189,6 +190,7 @@ Topic ReadTopic(FieldReader& read, const json::value& object) {
   topic.saved_ms = read.Number(object, "saved_ms", 0, INT64_MAX);
   topic.started_ms = read.OptionalNumber(object, "started_ms", INT64_MAX);
   topic.is_stale = read.OptionalNumber(object, "stale", 1) == 1;
+  topic.are_keys_checked = read.OptionalNumber(object, "keys_checked", 1) == 1;
   for (const json::value& partition : read.Items(object, "partitions")) {
     if (read.invalid() == nullptr) topic.partitions.push_back(ReadPartition(read, partition));
   }

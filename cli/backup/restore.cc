@@ -93,6 +93,13 @@ absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destin
     }
   }
   const std::vector<Topic>& topics = selected.topics;
+  for (const Topic& topic : topics) {
+    if (!destination.options().until_ms || !TombstoneRetentionMs(topic)) continue;
+    meter.Warn(
+        fmt::format("topic {} is compacted, so a key may be missing, outdated or not deleted if "
+                    "its record at the time of --until was removed before a run saved it",
+                    topic.name));
+  }
   RETURN_IF_ERROR(destination.Inspect(topics));
   if (destination.IsBeingOpened(topics)) {
     RETURN_IF_ERROR(destination.Open(topics));

@@ -63,6 +63,9 @@ struct Topic {
   // Until a run finishes: the time since which it may have missed tombstones. Otherwise 0.
   int64_t started_ms = 0;
   bool is_stale = false;  // A run with --allow-stale has saved it, and no other has finished since.
+  // The topic is compacted, and its last finished run has ruled out missed tombstones. Releases
+  // without that check drop this field when they write the manifest.
+  bool are_keys_checked = false;
 
   friend bool operator==(const Topic&, const Topic&) = default;
 };

@@ -1,4 +1,5 @@
 """Backups, cut-overs and offset resets with offline or read-only partitions, or after an interruption."""
+import json
 import time
 
 import confluent_kafka
@@ -7,6 +8,7 @@ from confluent_kafka import admin
 
 import copies
 import garam_tools
+import kafka_wire as wire
 import test_two_replicas as two_replicas
 from cluster import eventually
 from copies import SECONDS, SETTINGS, garam
@@ -177,9 +179,38 @@ def test_no_copy_keeps_a_key_whose_tombstone_has_expired(make_cluster, tmp_path)
         until = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(begin_ms // 1000 + 2))
         restore = ("restore", tmp_path / name, "--until", until, "--topic")
         assert "--topic deleted@1" in garam(destination, *restore, "deleted", "--rename", "deleted=past", code=1)
-        garam(destination, *restore, "deleted@1", "--rename", f"deleted@1={name}-past")
+        assert "is compacted" in garam(destination, *restore, "deleted@1", "--rename", f"deleted@1={name}-past")
         assert len(copies.read(destination, f"{name}-past")) == 1
     for words in migrate, finish, (*finish, "--force"):
         assert "topic deleted has keys that the source has deleted" in garam(destination, *words, code=1)
     garam(destination, *finish, "--topic", "replaced")
     garam(destination, *finish, "--topic", "deleted", "--no-key-check")
+
+
+def back_up_without_key_check(cluster, directory, topic):
+    """Leaves the directory as release 72d49aba would."""
+    garam(cluster, "topic", "alter", topic, "--set", "delete.retention.ms=3600000")
+    garam(cluster, "backup", directory)
+    head, body = (directory / "manifest.jsonl").read_text().replace(',"keys_checked":1', "").split("\n", 1)
+    head = json.dumps({**json.loads(head), "crc32c": wire.crc32c(body.encode())})
+    (directory / "manifest.jsonl").write_text(f"{head}\n{body}")
+
+
+def test_the_keys_that_a_release_has_saved_are_checked(make_cluster, tmp_path):
+    cluster, directory = make_cluster(1, SETTINGS).start(), tmp_path / "backup"
+    cluster.create_topic("other", 1)
+    cluster.create_topic("keys", 1, configs={"cleanup.policy": "compact", "segment.ms": "1000",
+                                             "min.cleanable.dirty.ratio": "0", "delete.retention.ms": "1"})
+    producer, begin_ms = copies.producer_of(cluster), int(time.time() * 1000) - 600_000
+    for second, key, value in (0, "gone", "old"), (5, "gone", None), (10, "kept", "value"):
+        producer.produce("keys", value, key, 0, timestamp=begin_ms + 1000 * second)
+        copies.flush(producer)
+        if second == 0:
+            garam(cluster, "backup", directory)
+    eventually(lambda: len(copies.read(cluster, "keys")) == 1, 60, pause=0.2)
+    back_up_without_key_check(cluster, directory, "keys")
+    garam(cluster, "backup", directory, "--topic", "other")
+    assert "had tombstones that expired" in garam(cluster, "backup", directory)
+    assert manifest_of(directory)["topics"][-1]["keys_checked"] == 1
+    garam(cluster, "restore", directory, "--topic", "keys", "--rename", "keys=copy")
+    assert copies.read(cluster, "copy") == copies.read(cluster, "keys")

@@ -132,6 +132,7 @@ TEST(BackupManifestTest, KeepsNamesThatAreNotUtf8) {
   Topic topic{"t", Uuid::FromRaw("0123456789abcdef"), 2, 3, {{"a", odd}}, {{"b", ""}}};
   topic.partitions = {{5, {1'000'000'000'000, 7}, 9, {{odd, {6, odd}}}}};
   topic.saved_ms = 17;
+  topic.are_keys_checked = true;
   const Manifest manifest{"cluster", {topic}, {{40, UINT32_MAX}}};
   const std::string bytes = EncodeManifest(manifest);
   EXPECT_THAT(CheckUtf8(bytes), IsOk());
