@@ -4,17 +4,26 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "cli/client/client.h"
 #include "cli/client/offsets.h"
 
 namespace garam::client {
 
-// Recoveries and unclean elections raise the leader epoch by more than this (raft/limits.h).
-inline constexpr int32_t kOrdinaryEpochStepMax = 999;
+// Whether the step between two leader epochs shows an event that may have lost records. Recoveries
+// from a live leader lose none.
+bool MayBeTruncatedBetween(int32_t earlier_epoch, int32_t later_epoch);
 
 // The first offset of the leader epochs after `epoch`, or -1 if the leader does not know it.
 absl::StatusOr<int64_t> EndOfEpoch(Client& client, const TopicPartition& partition, int32_t epoch);
+
+// The offsets to which the log was truncated between the two epochs, the latest first. The log
+// start offset stands for those below it. `later_epoch` is the leader's or that of a record in the
+// log.
+absl::StatusOr<std::vector<int64_t>> FindTruncations(Client& client,
+                                                     const TopicPartition& partition,
+                                                     int32_t earlier_epoch, int32_t later_epoch);
 
 // Lowers `offset` to the first truncation after `epoch`, which is -1 or 0 if it is unknown. A
 // client may commit an outdated epoch, so the ordinary elections that followed it do not count.

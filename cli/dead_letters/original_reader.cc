@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "cli/client/current_reads.h"
 #include "cli/client/truncation.h"
@@ -107,14 +108,15 @@ absl::StatusOr<int64_t> OriginalReader::EpochStartMs(const std::string& topic,
 
 absl::StatusOr<int64_t> OriginalReader::TruncationMs(const std::string& topic,
                                                      const browse::Record& record) {
-  if (record.leader_epoch <= client::kOrdinaryEpochStepMax) return -1;
+  if (!client::MayBeTruncatedBetween(0, record.leader_epoch)) return -1;
   const std::pair key(client::TopicPartition{topic, record.partition}, record.leader_epoch);
   if (truncations_ms_.contains(key)) return truncations_ms_[key];
   const absl::StatusOr<browse::Topic>& source = TopicNamed(topic);
   RETURN_IF_ERROR(source.status());
   ++reads_;
-  const int32_t earlier_epoch = record.leader_epoch - client::kOrdinaryEpochStepMax - 1;
-  ASSIGN_OR_RETURN(const int64_t end, client::EndOfEpoch(client_, key.first, earlier_epoch));
+  ASSIGN_OR_RETURN(const std::vector<int64_t> truncations,
+                   client::FindTruncations(client_, key.first, 0, record.leader_epoch));
+  const int64_t end = truncations.empty() ? -1 : truncations.front();
   int64_t latest_ms = -1;
   for (const int64_t offset : {end - 1, end}) {
     if (offset < 0 || offset > record.offset) continue;

@@ -79,7 +79,8 @@ class RecoveryReport {
   RecoveryReport(Session& session, const RecoveryPlan& plan)
       : session_(session), json_(RecoveryPlanJson(plan)) {
     json_["executed"] = false;
-    for (const char* const list : {"offline", "offsets_beyond_end", "ended_transactions"}) {
+    for (const char* const list :
+         {"offline", "offsets_beyond_end", "ended_transactions", "offsets_past_truncation"}) {
       json_[list] = boost::json::array();
     }
   }
@@ -132,6 +133,20 @@ class RecoveryReport {
                                {"command", offset.ResetCommand()},
                                {"reset", is_reset},
                                {"error", error}});
+  }
+
+  void AddOffsetPastTruncation(const OffsetBeyondEnd& offset) {
+    Say(fmt::format(
+        "Group {} may skip records: its offset {} in {} has no leader epoch, and the log was "
+        "truncated to {}. If it had read further before that, stop its consumers, and run:\n  {}\n",
+        session_.terminal().Escape(offset.group), offset.committed, offset.partition.ToString(),
+        offset.end, offset.ResetCommand()));
+    Add("offsets_past_truncation", {{"group", offset.group},
+                                    {"topic", offset.partition.topic},
+                                    {"partition", offset.partition.partition},
+                                    {"committed_offset", offset.committed},
+                                    {"truncation_offset", offset.end},
+                                    {"command", offset.ResetCommand()}});
   }
 
   void AddTransaction(const OpenTransaction& open, bool committed) {
@@ -202,12 +217,14 @@ absl::StatusOr<bool> RepairAfterRecovery(Session& session, client::Client& clien
   if (ended.ok()) report.Say("No transaction is left hanging.\n");
   // A marker can commit offsets, so they are checked second.
   const absl::Status stable = AwaitPendingOffsets(client, leader_epochs);
-  ASSIGN_OR_RETURN(const std::vector<OffsetBeyondEnd> offsets,
-                   FindOffsetsBeyondEnd(client, leader_epochs, ends));
-  if (offsets.empty() && stable.ok()) {
+  ASSIGN_OR_RETURN(const TruncatedOffsets offsets,
+                   FindTruncatedOffsets(client, leader_epochs, ends));
+  if (offsets.beyond_end.empty() && offsets.past_truncation.empty() && stable.ok()) {
     report.Say("No committed offset is beyond the end of its partition.\n");
   }
-  const bool are_reset = ResetAfterRecovery(client, offsets, report);
+  const bool are_reset = ResetAfterRecovery(client, offsets.beyond_end, report);
+  // These are no failure, because a group that has read every record looks the same.
+  for (const OffsetBeyondEnd& each : offsets.past_truncation) report.AddOffsetPastTruncation(each);
   RETURN_IF_ERROR(ended);
   RETURN_IF_ERROR(stable);
   return are_reset;

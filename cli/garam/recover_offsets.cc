@@ -66,13 +66,34 @@ absl::Status AwaitStableOffsets(client::Client& client, const std::string& group
   return client.Send<Response>(client::Target::Group(group), request, check).status();
 }
 
+absl::StatusOr<std::vector<OffsetBeyondEnd>> FindPastTruncation(
+    client::Client& client, const std::map<client::TopicPartition, int32_t>& leader_epochs,
+    const std::vector<OffsetBeyondEnd>& offsets) {
+  std::vector<OffsetBeyondEnd> found;
+  std::map<client::TopicPartition, std::vector<int64_t>> truncations;
+  for (const OffsetBeyondEnd& each : offsets) {
+    if (each.is_share || each.leader_epoch > 0) continue;
+    if (!truncations.contains(each.partition)) {
+      ASSIGN_OR_RETURN(
+          truncations[each.partition],
+          client::FindTruncations(client, each.partition, 0, leader_epochs.at(each.partition)));
+    }
+    for (const int64_t truncation : truncations[each.partition]) {
+      // An offset beyond the end is reset to that end, which can lie past a truncation too.
+      if (truncation < std::min(each.committed, each.end))
+        found.emplace_back(each).end = truncation;
+    }
+  }
+  return found;
+}
+
 }  // namespace
 
 absl::Status AwaitPendingOffsets(client::Client& client,
                                  const std::map<client::TopicPartition, int32_t>& leader_epochs) {
   std::set<client::TopicPartition> recovered;
   for (const auto& [partition, epoch] : leader_epochs) {
-    if (epoch > client::kOrdinaryEpochStepMax) recovered.insert(partition);
+    if (client::MayBeTruncatedBetween(0, epoch)) recovered.insert(partition);
   }
   if (recovered.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const std::vector<client::GroupListing> groups, client::ListAllGroups(client));
@@ -89,7 +110,7 @@ std::string OffsetBeyondEnd::ResetCommand() const {
                      QuotedForShell(fmt::format("{}:{}", partition.topic, partition.partition)));
 }
 
-absl::StatusOr<std::vector<OffsetBeyondEnd>> FindOffsetsBeyondEnd(
+absl::StatusOr<TruncatedOffsets> FindTruncatedOffsets(
     client::Client& client, const std::map<client::TopicPartition, int32_t>& leader_epochs,
     const std::map<client::TopicPartition, int64_t>& recovered_ends) {
   ASSIGN_OR_RETURN(const std::vector<client::GroupListing> groups, client::ListAllGroups(client));
@@ -111,7 +132,7 @@ absl::StatusOr<std::vector<OffsetBeyondEnd>> FindOffsetsBeyondEnd(
       partitions.insert(partition);
     }
   }
-  if (found.empty()) return found;
+  if (found.empty()) return TruncatedOffsets{};
   // The ends are read last, so that a running group cannot have passed them.
   const client::OffsetsAt ends = client::ListOffsets(
       client, std::vector<client::TopicPartition>(partitions.begin(), partitions.end()),
@@ -129,8 +150,9 @@ absl::StatusOr<std::vector<OffsetBeyondEnd>> FindOffsetsBeyondEnd(
                      client::LowerToTruncation(client, each.partition, each.end, each.leader_epoch,
                                                leader_epochs.at(each.partition)));
   }
+  ASSIGN_OR_RETURN(auto past_truncation, FindPastTruncation(client, leader_epochs, found));
   std::erase_if(found, [](const OffsetBeyondEnd& each) { return each.committed <= each.end; });
-  return found;
+  return TruncatedOffsets{std::move(found), std::move(past_truncation)};
 }
 
 absl::Status ResetOffsetToEnd(client::Client& client, const OffsetBeyondEnd& offset) {

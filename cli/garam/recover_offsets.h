@@ -27,6 +27,13 @@ struct OffsetBeyondEnd {
   std::string ResetCommand() const;
 };
 
+struct TruncatedOffsets {
+  std::vector<OffsetBeyondEnd> beyond_end;
+  // Offsets without a leader epoch, once for each truncation (`end`) below them. Their groups skip
+  // records only if they committed before that truncation, which is unknown.
+  std::vector<OffsetBeyondEnd> past_truncation;
+};
+
 // Waits until no open transaction has an offset for a partition that was recovered. Such an offset
 // cannot be read yet, and may lie beyond the end.
 absl::Status AwaitPendingOffsets(client::Client& client,
@@ -34,7 +41,7 @@ absl::Status AwaitPendingOffsets(client::Client& client,
 
 // `leader_epochs` has the partitions to check. `recovered_ends` has the end offsets from which some
 // of them have just restarted; producers may have extended those logs since.
-absl::StatusOr<std::vector<OffsetBeyondEnd>> FindOffsetsBeyondEnd(
+absl::StatusOr<TruncatedOffsets> FindTruncatedOffsets(
     client::Client& client, const std::map<client::TopicPartition, int32_t>& leader_epochs,
     const std::map<client::TopicPartition, int64_t>& recovered_ends);
 

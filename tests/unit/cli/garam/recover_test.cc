@@ -1,8 +1,10 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 
+#include "cli/client/truncation.h"
 #include "cli/garam/recover_offsets.h"
 #include "cli/garam/recover_plan.h"
 #include "cli/garam/recover_transactions.h"
@@ -13,6 +15,7 @@
 #include "proto/kafka/offset_commit.h"
 #include "proto/kafka/offset_fetch.h"
 #include "proto/kafka/offset_for_leader_epoch.h"
+#include "raft/limits.h"
 #include "tests/unit/cli/garam/garam_test.h"
 
 namespace garam::cli {
@@ -81,6 +84,14 @@ TEST(OffsetBeyondEndTest, TheResetCommandQuotesTheGroup) {
   EXPECT_EQ(offset.ResetCommand(), R"(garam group reset --to 5 -- $'-a\x27b\x3b\x1b' orders:2)");
 }
 
+TEST(EpochStepTest, CommandsAndBrokersAgreeOnALoss) {
+  for (int32_t step = 0; step < 2 * raft::kLosslessRecoveryTermStep; ++step) {
+    ASSERT_EQ(client::MayBeTruncatedBetween(1, 1 + step),
+              raft::LossBetween(Term(1), Term(1 + step)))
+        << step;
+  }
+}
+
 // Partition orders-0 has a leader with epoch 9, and its log ends at offset 80.
 class GaramRecoverTest : public GaramTest {
  protected:
@@ -128,17 +139,26 @@ class GaramRecoverTest : public GaramTest {
       reset_to_ = request.As<kafka::OffsetCommitRequest>().topics[0].partitions[0].committed_offset;
       return FakeNetwork::Reply(request, response);
     }
-    if (request.api == ApiKey::kOffsetForLeaderEpoch) {
-      kafka::OffsetForLeaderEpochResponse response;
-      const auto asked = request.As<kafka::OffsetForLeaderEpochRequest>();
-      response.topics.emplace_back().partitions.emplace_back().end_offset =
-          asked.topics[0].partitions[0].leader_epoch < 9 ? 30 : 70;
-      return FakeNetwork::Reply(request, response);
-    }
+    if (request.api == ApiKey::kOffsetForLeaderEpoch) return RespondAboutEpoch(request);
     if (request.api != ApiKey::kListOffsets) return RespondAboutTransactions(request);
     kafka::ListOffsetsResponse response;
     response.topics.emplace_back().name = "orders";
     response.topics.back().partitions.emplace_back().offset = 80;
+    return FakeNetwork::Reply(request, response);
+  }
+
+  FakeNetwork::Result RespondAboutEpoch(const Request& request) {
+    const int32_t asked =
+        request.As<kafka::OffsetForLeaderEpochRequest>().topics[0].partitions[0].leader_epoch;
+    kafka::OffsetForLeaderEpochResponse response;
+    auto& found = response.topics.emplace_back().partitions.emplace_back();
+    found.leader_epoch = asked;
+    found.end_offset = 10;  // The log start offset.
+    for (const auto& [epoch, end] : epoch_ends_) {
+      if (epoch > asked) break;
+      found.leader_epoch = epoch;
+      found.end_offset = end;
+    }
     return FakeNetwork::Reply(request, response);
   }
 
@@ -173,6 +193,7 @@ class GaramRecoverTest : public GaramTest {
   }
 
   RecoveryPlan plan_;
+  std::map<int32_t, int64_t> epoch_ends_{{3, 30}, {9, 70}};
   int unready_ = 0;
   bool is_pending_ = false;
   kafka::ErrorCode commit_error_ = kafka::ErrorCode::kNone;
@@ -248,6 +269,44 @@ TEST_F(GaramRecoverTest, ALaterRunFindsATruncationByTheLeaderEpoch) {
   EXPECT_EQ(reset_to_, 70);
 }
 
+TEST_F(GaramRecoverTest, OnlyAStepWithALossIsATruncation) {
+  plan_ = {};
+  committed_ = 75;
+  committed_epoch_ = 3;
+  const auto reset_with = [&](const std::map<int32_t, int64_t>& ends, int32_t leader_epoch) {
+    epoch_ends_ = ends;
+    network_.topics[0].partitions[0].leader_epoch = leader_epoch;
+    reset_to_ = -1;
+    EXPECT_EQ(Run("cluster recover --yes"), 0) << err_.str();
+    return reset_to_;
+  };
+  EXPECT_EQ(reset_with({{3, 30}}, 99'003), -1);
+  EXPECT_EQ(reset_with({{3, 30}}, 198'004), -1);
+  EXPECT_EQ(reset_with({{3, 30}, {99'003, 40}}, 198'004), -1);
+  EXPECT_EQ(reset_with({{3, 30}, {700, 40}, {1'400, 50}}, 1'401), -1);
+  EXPECT_EQ(reset_with({{3, 30}, {99'003, 40}}, 101'003), 40);
+  EXPECT_EQ(reset_with({{3, 30}, {2'003, 40}}, 101'003), 30);
+  EXPECT_EQ(reset_with({{2, 30}, {2'003, 40}}, 4'003), 30);
+  EXPECT_EQ(reset_with({{2'003, 40}}, 2'004), 10);
+  EXPECT_EQ(reset_with({{99'003, 40}}, 101'003), 40);
+}
+
+TEST_F(GaramRecoverTest, NamesAnOffsetWithoutAnEpochPastATruncation) {
+  plan_ = {};
+  network_.topics[0].partitions[0].leader_epoch = 2'009;
+  EXPECT_EQ(Run("cluster recover --yes"), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr("No committed offset is beyond"));
+  committed_ = 75;
+  EXPECT_EQ(Run("cluster recover --yes"), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr("garam group reset --to 70 billing orders:0"));
+  EXPECT_THAT(out_.str(), testing::Not(HasSubstr("No committed offset is beyond")));
+  EXPECT_EQ(reset_to_, -1);
+  committed_ = 85;
+  EXPECT_EQ(Run("cluster recover --yes --json"), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr(R"("truncation_offset":70)"));
+  EXPECT_EQ(reset_to_, 80);
+}
+
 TEST_F(GaramRecoverTest, ACommittedEpochOfZeroIsUnknown) {
   plan_ = {};
   committed_ = 75;
@@ -259,6 +318,7 @@ TEST_F(GaramRecoverTest, ACommittedEpochOfZeroIsUnknown) {
 
 TEST_F(GaramRecoverTest, APendingOffsetOfARecoveredPartitionIsAFailure) {
   is_pending_ = true;
+  network_.topics[0].partitions[0].leader_epoch = 99'009;
   EXPECT_EQ(Run("cluster recover --yes"), 0) << err_.str();
   network_.topics[0].partitions[0].leader_epoch = 100'009;
   EXPECT_EQ(Run("cluster recover --yes"), 1);
