@@ -72,6 +72,12 @@ absl::Status LacksContents(const Letter& letter, const Finding& finding) {
       absl::NotFoundError(fmt::format("the letter has {}, and {}", lack, reason)), hint);
 }
 
+// Other contents may be another serialization, but a newer record may also have taken the offset.
+bool MayReplaceOriginal(const Letter& letter, const browse::Record& record) {
+  const Age age = AgeOf(record, letter);
+  return !IsCopyOf(letter, record) && (age != Age::kOlder || !CanBeOriginal(letter, record, age));
+}
+
 absl::Status CheckCommitted(const browse::Record& original) {
   if (original.transaction == browse::TransactionState::kAborted) {
     return client::WithHint(
@@ -176,6 +182,7 @@ absl::StatusOr<Finding> Originals::Find(const Letter& letter) {
   const absl::Status status = finding.record.status();
   if (IsTemporary(status)) return OriginalUnavailable(status);
   finding.is_gone = failure.NamesRecord() && absl::IsNotFound(status);
+  finding.may_be_replaced = status.ok() && MayReplaceOriginal(letter, *finding.record);
   if (!is_trusted && !(status.ok() && IsCopyOf(letter, *finding.record))) {
     // The letter may hold this record in another serialization, so no target may get it.
     if (status.ok() && !CheckCommitted(*finding.record).ok()) return UntrustedTopic(failure.topic);
@@ -218,13 +225,12 @@ absl::StatusOr<browse::Record> Originals::Read(const Letter& letter) {
 absl::Status Originals::CheckCopy(const Letter& letter) {
   if (consent_.allows_unchecked || IsSentFromOriginal(letter)) return absl::OkStatus();
   ASSIGN_OR_RETURN(const Finding* const finding, Examine(letter));
-  const bool is_replaced = finding->record.ok() && !finding->is_original;
-  if (!finding->is_gone && !is_replaced) return absl::OkStatus();
+  if (!finding->is_gone && !finding->may_be_replaced) return absl::OkStatus();
   const Failure& failure = letter.failure;
   const client::TopicPartition source{failure.topic, *failure.partition};
   const absl::StatusOr<bool> may_be_aborted =
-      is_replaced ? transactions_.IsSeenIn(source)
-                  : transactions_.MayHaveCovered(source, *failure.offset);
+      finding->may_be_replaced ? transactions_.IsSeenIn(source)
+                               : transactions_.MayHaveCovered(source, *failure.offset);
   if (IsTemporary(may_be_aborted.status())) return OriginalUnavailable(may_be_aborted.status());
   if (!may_be_aborted.ok() || !*may_be_aborted) return may_be_aborted.status();
   return client::WithHint(

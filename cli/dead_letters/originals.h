@@ -44,7 +44,8 @@ struct Finding {
   absl::StatusOr<browse::Record> record{};
   Age age = Age::kNewer;
   bool is_original = false;
-  bool is_gone = false;  // The offset has no record.
+  bool is_gone = false;          // The offset has no record.
+  bool may_be_replaced = false;  // Another record may have taken the offset of the letter's copy.
   // Why a record that fits a letter without a copy may have taken its offset later, or empty.
   std::string_view doubt{};
 

@@ -1,14 +1,30 @@
 #include "cli/dead_letters/transaction_use.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
 #include "cli/browse/reader.h"
+#include "cli/client/configs.h"
 #include "cli/client/offsets.h"
 #include "cli/dead_letters/letters.h"
 #include "common/status.h"
 
 namespace garam::dead_letters {
+namespace {
+
+// Returns false if the user may not read the topic's configuration.
+absl::StatusOr<bool> IsKnownAsCompacted(client::Client& client, const std::string& topic) {
+  const auto configs = client::DescribeConfigs(client, {.name = topic});
+  if (client::CodeOf(configs.status()) == kafka::ErrorCode::kTopicAuthorizationFailed) return false;
+  RETURN_IF_ERROR(configs.status());
+  return std::ranges::any_of(*configs, [](const client::Config& each) {
+    return each.name == "cleanup.policy" &&
+           each.value.value_or("").find("compact") != std::string::npos;
+  });
+}
+
+}  // namespace
 
 absl::StatusOr<TransactionUse::Sample> TransactionUse::ReadSample(
     const client::TopicPartition& partition) {
@@ -22,8 +38,9 @@ absl::StatusOr<TransactionUse::Sample> TransactionUse::ReadSample(
   const client::OffsetsAt ends = client::ListOffsets(client_, {partition}, client::kLatest);
   ASSIGN_OR_RETURN(sample.end, ends.at(partition));
   const auto visit = [&](const browse::Record& record) {
+    // A restored marker has no producer, so it is Marker::kOther.
     if (record.transaction != browse::TransactionState::kNone ||
-        record.marker == browse::Marker::kCommit || record.marker == browse::Marker::kAbort) {
+        record.marker != browse::Marker::kNone) {
       sample.has_transactions = true;
     }
     return !sample.has_transactions;
@@ -48,6 +65,22 @@ absl::StatusOr<bool> TransactionUse::IsSeenIn(const client::TopicPartition& part
   return sample.has_transactions;
 }
 
+// A migration or a restore leaves a gap for each aborted record.
+absl::StatusOr<bool> TransactionUse::IsUnexplainedGap(const client::TopicPartition& partition,
+                                                      int64_t offset) {
+  Sample& sample = *samples_.at(partition);
+  if (sample.end == INT64_MAX || offset < sample.start || sample.is_compacted.value_or(false))
+    return false;
+  // Retention may have moved the start since the last call.
+  const client::OffsetsAt starts = client::ListOffsets(client_, {partition}, client::kEarliest);
+  ASSIGN_OR_RETURN(sample.start, starts.at(partition));
+  if (offset < sample.start) return false;
+  if (!sample.is_compacted.has_value()) {
+    ASSIGN_OR_RETURN(sample.is_compacted, IsKnownAsCompacted(client_, partition.topic));
+  }
+  return !*sample.is_compacted;
+}
+
 absl::StatusOr<bool> TransactionUse::MayHaveCovered(const client::TopicPartition& partition,
                                                     int64_t offset) {
   ASSIGN_OR_RETURN(const Sample sample, SampleOf(partition));
@@ -59,7 +92,8 @@ absl::StatusOr<bool> TransactionUse::MayHaveCovered(const client::TopicPartition
     cluster_may_have_transactions_ =
         metadata.topics.front().error_code != kafka::ErrorCode::kUnknownTopicOrPartition;
   }
-  return *cluster_may_have_transactions_;
+  if (*cluster_may_have_transactions_) return true;
+  return IsUnexplainedGap(partition, offset);
 }
 
 }  // namespace garam::dead_letters

@@ -22,17 +22,22 @@ class TransactionUse {
   // Whether the first or the last records of the partition show a transaction.
   absl::StatusOr<bool> IsSeenIn(const client::TopicPartition& partition);
 
-  // For an offset without a record. Below the log's end, any transaction of the cluster counts.
+  // For an offset without a record. Below the log's end, any transaction of the cluster counts,
+  // and so does a gap that compaction does not explain.
   absl::StatusOr<bool> MayHaveCovered(const client::TopicPartition& partition, int64_t offset);
 
  private:
   struct Sample {
     bool has_transactions = false;
     int64_t end = INT64_MAX;  // The default is for a partition that does not exist.
+    int64_t start = 0;        // The log start offset is at least this.
+    std::optional<bool> is_compacted{};
   };
 
   absl::StatusOr<Sample> ReadSample(const client::TopicPartition& partition);
   absl::StatusOr<Sample> SampleOf(const client::TopicPartition& partition);
+  // Requires a sample of the partition.
+  absl::StatusOr<bool> IsUnexplainedGap(const client::TopicPartition& partition, int64_t offset);
 
   client::Client& client_;
   std::map<client::TopicPartition, absl::StatusOr<Sample>> samples_;

@@ -9,7 +9,9 @@ import time
 import pytest
 from confluent_kafka.admin import NewTopic
 
+import copies
 import garam_tools
+import test_backup
 import test_share_dead_letters as shares
 import test_two_replicas as two_replicas
 import web_console
@@ -86,6 +88,50 @@ def test_an_aborted_record_that_may_be_the_original_is_not_sent(healthy):
                 [{"value": '"payment"', "timestamp": TIME, "headers": spring_headers("doubt", 0, 0)}])
         assert redrive(healthy, topic, "--all", "--to", "unrelated", code=1) == ["failed"]
     assert values(healthy, "unrelated") == []
+
+
+@pytest.mark.long
+def test_an_aborted_record_is_not_sent_after_a_restore(healthy, make_cluster, tmp_path):
+    for topic in "saved-short", "saved-long", "saved-plain":
+        create_pair(healthy, topic)
+    copies.write_transactions(healthy, "saved-short")
+    copies.write(healthy, "saved-plain", 3)
+    copies.write(healthy, "saved-long", 2000, value_bytes=1000)
+    producer = transactional_producer(healthy, "saved-long")
+    producer.begin_transaction()
+    producer.produce("saved-long", "aborted")
+    producer.flush(WAIT_S)
+    producer.abort_transaction(WAIT_S)
+    eventually(lambda: copies.offsets_of(healthy, "saved-long") == (0, 2002))
+    copies.write(healthy, "saved-long", 200)
+    copies.write_compacted(healthy, "saved-keys")
+    healthy.create_topic("dlq.saved-keys", 1)
+    for topic, offset in ("saved-short", 1), ("saved-long", 2000), ("saved-plain", 1), ("saved-keys", 1):
+        produce(healthy, f"dlq.{topic}", [share_letter(topic, offset, key="b", value="copy")])
+    copies.garam(healthy, "backup", tmp_path / "backup", "--topic", ".*saved-.*")
+    restored = make_cluster(1).start()
+    copies.garam(restored, "restore", tmp_path / "backup")
+    for topic in "saved-short", "saved-plain":
+        test_backup.delete_records(restored, topic, 2)
+    for topic in "saved-short", "saved-long":
+        assert "--allow-unchecked" in dlq(restored, "redrive", f"dlq.{topic}", "--all", code=1).stderr
+    for topic in "saved-plain", "saved-keys":
+        assert redrive(restored, topic, "--all") == ["sent"]
+
+
+def test_a_newer_record_with_other_contents_does_not_prove_a_commit(healthy):
+    create_pair(healthy, "taken")
+    create_pair(healthy, "untrusted")
+    producer = transactional_producer(healthy, "taken")
+    producer.begin_transaction()
+    producer.produce("taken", "new", timestamp=TIME + 5000)
+    producer.commit_transaction(WAIT_S)
+    eventually(lambda: copies.offsets_of(healthy, "taken") == (0, 2))
+    letter = {"value": "aborted", "timestamp": TIME, "headers": spring_headers("taken", 0, 0)}
+    for topic, words in ("taken", ["--all"]), ("untrusted", ["--all", "--to", "untrusted"]):
+        produce(healthy, f"dlq.{topic}", [letter])
+        assert "--allow-unchecked" in dlq(healthy, "redrive", f"dlq.{topic}", *words, code=1).stderr
+        assert redrive(healthy, topic, *words, "--allow-unchecked") == ["sent"]
 
 
 def test_duplicates_are_sent_once(healthy, api):
@@ -213,6 +259,18 @@ def test_sparse_letters_fetch_only_their_batches(healthy):
     produce(healthy, "dlq.sparse", [share_letter("sparse", offset) for offset in range(5, 3000, 300)])
     assert redrive(healthy, "sparse", "--all") == 10 * ["sent"]
     assert eventually(lambda: bytes_served(healthy, "sparse")) < 2 * 10 * 10 * 300
+
+
+def test_a_generated_key_is_not_sent(healthy):
+    create_pair(healthy, "keyless")
+    produce(healthy, "keyless", [{"value": "a"}, {"key": "k", "value": "b"}])
+    letters = [share_letter("keyless", 0, key="0", value="a"), share_letter("keyless", 1, key="1", value="")]
+    for letter in letters:
+        letter["headers"].append(("__dlq.errors.key.generated", "true"))
+    letters[1]["headers"].append(("__dlq.errors.value.omitted", "true"))
+    produce(healthy, "dlq.keyless", letters)
+    assert redrive(healthy, "keyless", "--all") == 2 * ["sent"]
+    assert [(each.key(), each.value()) for each in stored(healthy, "keyless")[2:]] == [(None, b"a"), (b"k", b"b")]
 
 
 def test_a_correction_supplies_what_the_letter_lacks(healthy, api):
