@@ -33,22 +33,19 @@ absl::Status PrepareFolder(const LogEnv& env, const std::string& dir, const LogI
   return CarryOutInstall(env.fs, env.kv, identity.group, dir);
 }
 
-// An earlier damaged log may be the only copy of its records. Later ones become its subdirectories,
-// so that they are renamed and deleted with it.
+// An earlier damaged log may be the only copy of its records. The first log and the latest two are
+// kept. Those two are subdirectories of the first, so that they are renamed and deleted with it.
 absl::Status MoveAside(FileSystem& fs, const std::string& dir) {
-  constexpr int kAsideLogsMax = 16;
   const std::string aside = AsideFolder(dir);
   const absl::StatusOr<std::vector<std::string>> kept = fs.List(aside);
   if (absl::IsNotFound(kept.status())) return fs.Rename(dir, aside);
   RETURN_IF_ERROR(kept.status());
-  for (int number = 2; number <= kAsideLogsMax; ++number) {
-    if (std::ranges::count(*kept, absl::StrCat(number)) > 0) continue;
-    RETURN_IF_ERROR(fs.Rename(dir, absl::StrCat(aside, "/", number)));
-    return fs.SyncDirectory(aside);
+  if (std::ranges::count(*kept, "latest") > 0) {
+    RETURN_IF_ERROR(fs.RemoveTree(aside + "/previous"));
+    RETURN_IF_ERROR(fs.Rename(aside + "/latest", aside + "/previous"));
   }
-  return absl::FailedPreconditionError(
-      absl::StrCat(aside, " already holds ", kAsideLogsMax,
-                   " logs: move or delete that directory, and restart the broker"));
+  RETURN_IF_ERROR(fs.Rename(dir, aside + "/latest"));
+  return fs.SyncDirectory(aside);
 }
 
 }  // namespace

@@ -235,13 +235,13 @@ TEST_F(LogDamageTest, ADamagedLogIsKeptAsideAndANewOneBegins) {
     const std::vector<std::string> names = *fs_.List(kDir);
     ASSERT_TRUE(IsDamaged(TryOpen()));
     ASSERT_TRUE(Log::SetAside(fs_, kv_, RaftGroupId(7), kDir).ok());
-    EXPECT_EQ(*fs_.List(times == 0 ? aside : aside + "/2"), names);
+    EXPECT_EQ(*fs_.List(times == 0 ? aside : aside + "/latest"), names);
     Crash();
     Open();
     EXPECT_EQ(log_->last_index(), LogIndex(0));
     EXPECT_THAT(Payloads(), IsEmpty());
     PlanFromEnd();
-    Append("copied again");
+    Append("copy " + std::to_string(times));
     Close();
     Open();
     EXPECT_THAT(Payloads(), ElementsAre("copied again"));
@@ -251,11 +251,11 @@ TEST_F(LogDamageTest, ADamagedLogIsKeptAsideAndANewOneBegins) {
   EXPECT_THAT(*fs_.List(kRoot), IsEmpty());
 }
 
-TEST_F(LogDamageTest, NoDamagedLogReplacesAnEarlierOne) {
+TEST_F(LogDamageTest, TheFirstDamagedLogAndTheLatestTwoAreKept) {
   FillThreeSegments();
   const std::string first = SegmentPaths().front();
   const std::string content = fs_.Content(first);
-  for (int times = 0; times < 16; ++times) {
+  for (int times = 0; times < 5; ++times) {
     ASSERT_TRUE(Log::SetAside(fs_, kv_, RaftGroupId(7), kDir).ok());
     Crash();
     Open();
@@ -263,10 +263,10 @@ TEST_F(LogDamageTest, NoDamagedLogReplacesAnEarlierOne) {
     Append("copied again");
     Close();
   }
-  EXPECT_EQ(fs_.Content(AsideFolder(kDir) + first.substr(std::string(kDir).size())), content);
-  EXPECT_TRUE(absl::IsFailedPrecondition(Log::SetAside(fs_, kv_, RaftGroupId(7), kDir)));
-  Open();
-  EXPECT_THAT(Payloads(), ElementsAre("copied again"));
+  const std::string name = first.substr(std::string(kDir).size());
+  EXPECT_EQ(fs_.Content(AsideFolder(kDir) + name), content);
+  EXPECT_THAT(fs_.Content(AsideFolder(kDir) + "/previous" + name), ::testing::HasSubstr("copy 2"));
+  EXPECT_THAT(fs_.Content(AsideFolder(kDir) + "/latest" + name), ::testing::HasSubstr("copy 3"));
 }
 
 TEST_F(LogDamageTest, RowsThatOutlivedTheirFolderDoNotReplaceWhatWasKept) {
