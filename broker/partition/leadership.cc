@@ -254,8 +254,9 @@ void Leadership::Reconfigure() {
   if (wanted_.voters.empty() || members_reported_ || !confirmed_ || !leading()) return;
   const raft::Core& core = context_.replica.core();
   const RaftGroupId group = context_.identity.group;
-  // A replica that loses its first configuration after a recovery becomes the only voter again.
-  if (wanted_.recovering && core.configuration_index() > core.durable_index()) {
+  // The only voter would become that again if it lost the configuration that adds others.
+  const bool was_only_voter = wanted_.recovering || core.configuration().outgoing.size() == 1;
+  if (was_only_voter && core.configuration_index() > core.durable_index()) {
     return context_.replica.log().Flush();
   }
   const std::set<NodeId> lost = LostVoters();
