@@ -31,6 +31,7 @@ void SurvivorWatch::Check(PeerControl& control) {
   if (replica->core().has_live_leader()) {
     options_.leaders.leaderless().Set(replica->core().self(), kMetadataGroup, std::nullopt);
     leaderless_checks_ = quiet_checks_ = 0;
+    running_.clear();
     settled_ = false;
   } else {
     CheckWithoutController(*replica);
@@ -60,7 +61,11 @@ void SurvivorWatch::CheckWithoutController(const Replica& replica) {
   if (options_.nodes.AddCallers() || !std::ranges::includes(running_, view.running)) {
     quiet_checks_ = 0;
   }
-  running_ = view.running;
+  // An emptied broker responds but sends no heartbeats, so it comes and goes. It counts only once.
+  for (const auto& [node, theirs] : view.reports(kMetadataGroup)) {
+    if (theirs.last_index > LogIndex(0)) running_.erase(node);
+  }
+  running_.insert(view.running.begin(), view.running.end());
   settled_ = quiet_checks_++ >= kChecksToReport;
   const NodeId newer = NodeWithNewerMetadata(applied, view);
   if (newer == kNoNode) return;
