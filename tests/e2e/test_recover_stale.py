@@ -1,4 +1,5 @@
 """Recoveries and unclean elections from a survivor that was down, or whose log is damaged."""
+import confluent_kafka
 import pytest
 
 import garam_tools
@@ -7,7 +8,7 @@ import kafka_wire as wire
 import kcat
 from cluster import eventually
 from schema_wire import call
-from test_layouts import await_line, with_controllers
+from test_layouts import await_line, health, with_controllers
 from test_read_only import WAIT, address, await_replicated, garam
 from test_recover import dump, recover, values_of
 from test_transactions import await_committed
@@ -240,3 +241,39 @@ def test_dedicated_controllers_vote_again_after_a_recovery(make_cluster, count):
     eventually(has_no_vote, WAIT, pause=0.2)
     kcat.produce(address(cluster), "new", b"after\n")
     assert values_of(cluster, "t") == ["before"]
+
+
+@pytest.mark.long
+def test_librdkafka_continues_after_a_rejected_commit(make_cluster):
+    cluster = make_cluster(5, {**SMALL, "transaction.state.log.replication.factor": 1}).start()
+    assign(cluster, "5", "2:1")
+    producer = confluent_kafka.Producer({"bootstrap.servers": address(cluster, 5), "transactional.id": "a"})
+    producer.init_transactions(WAIT)
+    producer.begin_transaction()
+    producer.produce("t", b"aborted")
+    assert producer.flush(WAIT) == 0
+    stop_after_storing(cluster[1], "aborted")
+    kcat.produce(address(cluster, 2), "t", b"lost\n")
+    continue_with_broker_1(cluster, lost=[2])
+    kcat.produce(address(cluster), "t", b"elected\n")
+    with pytest.raises(confluent_kafka.KafkaException) as raised:
+        producer.commit_transaction(WAIT)
+    assert raised.value.args[0].txn_requires_abort()
+    producer.abort_transaction(WAIT)
+    producer.begin_transaction()
+    producer.produce("t", b"again")
+    producer.commit_transaction(WAIT)
+    await_committed(cluster, "t", [b"elected", b"again"])
+
+
+@pytest.mark.long
+def test_health_names_a_missing_controller_beside_another_problem(make_cluster):
+    cluster = make_cluster(4, SMALL)
+    with_controllers(cluster, 1, "controller.quorum.voters")
+    for node in cluster.brokers.values():
+        node.start()
+    cluster.wait_ready([1, 2, 3])
+    for node in 3, 4:
+        cluster[node].kill()
+    eventually(lambda: "broker 3 is down" in health(cluster[1]).out, WAIT, pause=0.2)
+    assert "no controller responds" in health(cluster[1]).out
