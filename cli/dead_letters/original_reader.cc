@@ -118,10 +118,15 @@ absl::StatusOr<int64_t> OriginalReader::TruncationMs(const std::string& topic,
                    client::FindTruncations(client_, key.first, 0, record.leader_epoch));
   const int64_t end = truncations.empty() ? -1 : truncations.front();
   int64_t latest_ms = -1;
+  // Compaction may have removed the record at `end`, so the next one that is left counts.
+  const auto take = [&](const browse::Record& each) {
+    latest_ms = std::max(latest_ms, each.timestamp_ms);
+    return false;
+  };
   for (const int64_t offset : {end - 1, end}) {
     if (offset < 0 || offset > record.offset) continue;
-    ASSIGN_OR_RETURN(const auto found, Find(*source, record.partition, offset));
-    if (found) latest_ms = std::max(latest_ms, found->timestamp_ms);
+    const browse::Range range{record.partition, offset, record.offset + 1};
+    RETURN_IF_ERROR(browse::ReadRange(client_, *source, range, kReadAheadBytes, take).status());
   }
   truncations_ms_[key] = latest_ms;
   return latest_ms;

@@ -145,8 +145,9 @@ absl::StatusOr<bool> Originals::HasStartOffset(const Failure& failure) {
 absl::StatusOr<bool> Originals::UsesLetterTopic(const std::string& group) {
   if (!uses_letter_topic_.contains(group)) {
     const absl::StatusOr<std::string> topic = AwaitLetterTopicOf(client_, group);
-    if (IsTemporary(topic.status())) return topic.status();
     uses_letter_topic_[group] = topic.ok() && *topic == letter_topic_;
+    // Otherwise each letter of the group would wait for the timeout again.
+    if (IsTemporary(topic.status())) uses_letter_topic_[group] = topic.status();
   }
   return uses_letter_topic_[group];
 }

@@ -102,7 +102,7 @@ class Originals {
   std::optional<std::vector<std::string>> named_sources_;
   std::optional<std::set<std::string>> share_groups_;  // Those that write to the letters' topic.
   std::map<std::string, client::CommittedOffsets> start_offsets_;  // By share group.
-  std::map<std::string, bool> uses_letter_topic_;                  // By share group.
+  std::map<std::string, absl::StatusOr<bool>> uses_letter_topic_;  // By share group.
   OriginalReader reader_;
   TransactionUse transactions_;
   std::optional<std::pair<LetterId, Stamp>> examined_;

@@ -138,7 +138,8 @@ class RecoveryReport {
   void AddOffsetPastTruncation(const OffsetBeyondEnd& offset) {
     Say(fmt::format(
         "Group {} may skip records: its offset {} in {} has no leader epoch, and the log was "
-        "truncated to {}. If it had read further before that, stop its consumers, and run:\n  {}\n",
+        "truncated to {} or below. If it had read further before that, stop its consumers, and "
+        "run:\n  {}\n",
         session_.terminal().Escape(offset.group), offset.committed, offset.partition.ToString(),
         offset.end, offset.ResetCommand()));
     Add("offsets_past_truncation", {{"group", offset.group},

@@ -15,6 +15,8 @@ from test_transactions import await_committed
 from transactional_producer import NEW_EPOCHS, OLD, Producer
 
 SMALL = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
+# By default, the controller adds replicas to an internal topic until it has three.
+AS_ASSIGNED = {**SMALL, "offsets.topic.replication.factor": 1, "transaction.state.log.replication.factor": 1}
 
 
 def stop_after_storing(broker, value):
@@ -128,7 +130,7 @@ def test_a_recovery_does_not_commit_a_transaction_whose_abort_was_lost(make_clus
 @pytest.mark.parametrize("generation", [NEW_EPOCHS, OLD], ids=["own epoch", "shared epoch"])
 def test_an_unclean_election_does_not_commit_a_transaction_whose_abort_was_lost(make_cluster, generation, replicas):
     """The coordinator, on broker 5, loses nothing."""
-    cluster = make_cluster(5, SMALL).start()
+    cluster = make_cluster(5, AS_ASSIGNED).start()
     assign(cluster, "5", replicas)
     producer = Producer(cluster, "t", generation).began()
     stop_after_storing(cluster[1], "x")
@@ -147,7 +149,7 @@ def test_an_unclean_election_does_not_commit_a_transaction_whose_abort_was_lost(
 @pytest.mark.long
 @pytest.mark.parametrize("coordinators", ["3", "2:3"], ids=["same coordinator", "new coordinator"])
 def test_a_commit_across_an_unclean_election_is_applied_or_rejected(make_cluster, coordinators):
-    cluster = make_cluster(3, SMALL).start()
+    cluster = make_cluster(3, AS_ASSIGNED).start()
     assign(cluster, coordinators, "2:1")
     ongoing = [Producer(cluster, "t", each).began() for each in (NEW_EPOCHS, OLD)]
     decided = [Producer(cluster, "t", each).began() for each in (NEW_EPOCHS, OLD) if coordinators == "3"]
@@ -166,7 +168,7 @@ def test_a_commit_across_an_unclean_election_is_applied_or_rejected(make_cluster
 
 @pytest.mark.long
 def test_an_earlier_unclean_election_fails_no_transaction_at_a_restart(make_cluster):
-    cluster = make_cluster(5, SMALL).start()
+    cluster = make_cluster(5, AS_ASSIGNED).start()
     assign(cluster, "3", "2:1")
     kcat.produce(address(cluster), "t", b"kept\n")
     stop_after_storing(cluster[1], "kept")
@@ -206,7 +208,7 @@ def test_no_plan_omits_the_partition_of_a_broker_that_has_just_started_empty(mak
 
 @pytest.mark.long
 def test_a_transaction_continues_after_a_recovery_without_loss(make_cluster):
-    cluster = make_cluster(3, SMALL).start()
+    cluster = make_cluster(3, AS_ASSIGNED).start()
     assign(cluster, "1", "1:3")
     producer = Producer(cluster, "t", OLD).began()
     cluster[3].kill()
@@ -245,7 +247,7 @@ def test_dedicated_controllers_vote_again_after_a_recovery(make_cluster, count):
 
 @pytest.mark.long
 def test_librdkafka_continues_after_a_rejected_commit(make_cluster):
-    cluster = make_cluster(5, {**SMALL, "transaction.state.log.replication.factor": 1}).start()
+    cluster = make_cluster(5, AS_ASSIGNED).start()
     assign(cluster, "5", "2:1")
     producer = confluent_kafka.Producer({"bootstrap.servers": address(cluster, 5), "transactional.id": "a"})
     producer.init_transactions(WAIT)
@@ -277,3 +279,24 @@ def test_health_names_a_missing_controller_beside_another_problem(make_cluster):
         cluster[node].kill()
     eventually(lambda: "broker 3 is down" in health(cluster[1]).out, WAIT, pause=0.2)
     assert "no controller responds" in health(cluster[1]).out
+
+
+@pytest.mark.long
+def test_a_group_without_a_leader_epoch_is_named_after_an_unclean_election(make_cluster):
+    cluster = make_cluster(3, SMALL).start()
+    assign(cluster, "3", "2:1")
+    kcat.produce(address(cluster), "t", b"kept\n")
+    with confluent_kafka.Consumer({"bootstrap.servers": address(cluster), "group.id": "g"}) as consumer:
+        consumer.committed([confluent_kafka.TopicPartition("t", 0)], WAIT)
+        consumer.commit(offsets=[confluent_kafka.TopicPartition("t", 0, 2)], asynchronous=False)
+    stop_after_storing(cluster[1], "kept")
+    kcat.produce(address(cluster, 2), "t", b"lost\n")
+    continue_with_broker_1(cluster, lost=[2])
+    kcat.produce(address(cluster), "t", 3 * b"new\n")
+    cluster[2].start()
+    await_replicated(cluster)
+    for _ in range(2):
+        (named,) = recover(cluster, "--yes")["offsets_past_truncation"]
+        assert (named["group"], named["committed_offset"], named["truncation_offset"]) == ("g", 2, 1)
+    assert garam(cluster, *named["command"].split()[1:]).code == 0
+    assert recover(cluster, "--yes")["offsets_past_truncation"] == []

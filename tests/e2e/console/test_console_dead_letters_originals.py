@@ -225,7 +225,7 @@ def test_a_letter_without_a_copy_waits_for_its_coordinator(make_cluster):
                             "--replica-assignment", "3").code == 0
     create_pair(cluster, "jobs")
     produce(cluster, "jobs", [{"value": "job", "timestamp": TIME}])
-    produce(cluster, "dlq.jobs", [share_letter("jobs", 0)])
+    produce(cluster, "dlq.jobs", 100 * [share_letter("jobs", 0)])  # Too many for one wait each.
     dlq(cluster, "redrive", "dlq.jobs", "--all", "--dry-run")
     cluster[3].kill()
     assert "coordinator" in dlq(cluster, "redrive", "dlq.jobs", "--all", "--dry-run", code=1).stderr
@@ -322,6 +322,28 @@ def test_the_command_sends_records_that_are_too_large_for_the_console(healthy, a
     assert redrive(healthy, "huge", "--all") == ["sent", "sent"]
     assert [(len(each.value()), len(each.headers() or [])) for each in stored(healthy, "huge")] == 2 * [
         (17 << 20, 0), (1, 10_001)]
+
+
+def test_compaction_does_not_hide_an_unclean_election(make_cluster):
+    cluster = make_cluster(3, copies.SETTINGS).start()
+    two_replicas.create(cluster, "jobs", [1, 2], unclean_leader_election_enable="true", segment_ms="1000")
+    cluster.create_topic("jobs-dlt", 1, replicas=3)
+    produce(cluster, "jobs", [{"key": "a", "value": "kept"}])
+    cluster[2].kill()
+    produce(cluster, "jobs", 3 * [{"key": "a", "value": "lost"}])
+    produce(cluster, "jobs-dlt", [share_letter("jobs", 5)])
+    cluster[1].kill()
+    cluster[2].start()
+    two_replicas.wait_leader(cluster, "jobs", 2)
+    cluster[1].start()
+    cluster.wait_ready()
+    now = int(time.time() * 1000)
+    for key, timestamp in ("a", now), ("a", now), ("backdated", now - 3_600_000), ("roll", now + 5000):
+        produce(cluster, "jobs", [{"key": key, "value": "new", "timestamp": timestamp}])
+    copies.garam(cluster, "topic", "alter", "jobs", "--set", "cleanup.policy=compact",
+                 "--set", "min.cleanable.dirty.ratio=0")
+    eventually(lambda: copies.read(cluster, "jobs")[0][1] == 4, 60, "compaction", 0.2)
+    assert "unclean election" in dlq(cluster, "redrive", "jobs-dlt", "--all", code=1).stderr
 
 
 def test_offsets_that_are_used_again_after_an_unclean_election(three):
