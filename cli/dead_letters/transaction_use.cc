@@ -13,6 +13,8 @@
 namespace garam::dead_letters {
 namespace {
 
+constexpr int64_t kTransactionSampleBytes = 256 << 10;
+
 // Returns false if the user may not read the topic's configuration.
 absl::StatusOr<bool> IsKnownAsCompacted(client::Client& client, const std::string& topic) {
   const auto configs = client::DescribeConfigs(client, {.name = topic});
@@ -24,11 +26,23 @@ absl::StatusOr<bool> IsKnownAsCompacted(client::Client& client, const std::strin
   });
 }
 
+absl::StatusOr<bool> LacksRecordAt(client::Client& client, const client::TopicPartition& partition,
+                                   int64_t offset) {
+  ASSIGN_OR_RETURN(const browse::Topic topic, FindTopicOnce(client, partition.topic));
+  bool lacks = true;
+  const auto visit = [&lacks](const browse::Record& record) {
+    lacks = record.marker != browse::Marker::kNone;
+    return false;
+  };
+  const browse::Range range{partition.partition, offset, offset + 1};
+  RETURN_IF_ERROR(browse::ReadRange(client, topic, range, kTransactionSampleBytes, visit).status());
+  return lacks;
+}
+
 }  // namespace
 
 absl::StatusOr<TransactionUse::Sample> TransactionUse::ReadSample(
     const client::TopicPartition& partition) {
-  constexpr int64_t kSampleBytes = 256 << 10;
   constexpr int64_t kLastOffsets = 100;
   Sample sample;
   const absl::StatusOr<browse::Topic> topic = FindTopicOnce(client_, partition.topic);
@@ -47,7 +61,8 @@ absl::StatusOr<TransactionUse::Sample> TransactionUse::ReadSample(
   };
   for (const int64_t from : {int64_t{0}, sample.end - kLastOffsets}) {
     const browse::Range range{partition.partition, from, sample.end};
-    RETURN_IF_ERROR(browse::ReadRange(client_, *topic, range, kSampleBytes, visit).status());
+    RETURN_IF_ERROR(
+        browse::ReadRange(client_, *topic, range, kTransactionSampleBytes, visit).status());
   }
   return sample;
 }
@@ -78,7 +93,9 @@ absl::StatusOr<bool> TransactionUse::IsUnexplainedGap(const client::TopicPartiti
   if (!sample.is_compacted.has_value()) {
     ASSIGN_OR_RETURN(sample.is_compacted, IsKnownAsCompacted(client_, partition.topic));
   }
-  return !*sample.is_compacted;
+  if (*sample.is_compacted) return false;
+  // The offset may have been past the end when the original was looked up.
+  return LacksRecordAt(client_, partition, offset);
 }
 
 absl::StatusOr<bool> TransactionUse::MayHaveCovered(const client::TopicPartition& partition,

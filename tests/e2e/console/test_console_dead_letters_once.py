@@ -48,6 +48,7 @@ def test_concurrent_senders(healthy):
         senders += [pool.submit(dlq_json, healthy, "redrive", "race-dlt", "--all") for _ in range(2)]
     outcomes = [outcome for sender in senders for outcome in sender.result()]
     assert values(healthy, "race") == expected
+    assert [each for each in outcomes if "offset" not in each][:1] == []
     assert len({(each["letter"], each["partition"], int(each["offset"])) for each in outcomes}) == len(expected)
 
 

@@ -241,7 +241,7 @@ TEST_F(LogDamageTest, ADamagedLogIsKeptAsideAndANewOneBegins) {
     EXPECT_EQ(log_->last_index(), LogIndex(0));
     EXPECT_THAT(Payloads(), IsEmpty());
     PlanFromEnd();
-    Append("copy " + std::to_string(times));
+    Append("copied again");
     Close();
     Open();
     EXPECT_THAT(Payloads(), ElementsAre("copied again"));
@@ -260,7 +260,7 @@ TEST_F(LogDamageTest, TheFirstDamagedLogAndTheLatestTwoAreKept) {
     Crash();
     Open();
     PlanFromEnd();
-    Append("copied again");
+    Append("copy " + std::to_string(times));
     Close();
   }
   const std::string name = first.substr(std::string(kDir).size());

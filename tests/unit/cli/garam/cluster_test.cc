@@ -298,7 +298,11 @@ TEST_F(GaramClusterTest, HealthReportsASecondClusterBesideOtherProblems) {
   EXPECT_THAT(out_.str(), HasSubstr("two clusters"));
   down_ = 2;
   EXPECT_EQ(Run("health"), 1);
-  EXPECT_EQ(out_.str(), "unhealthy: broker 2 is down\n           two clusters\n");
+  EXPECT_EQ(out_.str(),
+            "unhealthy: broker 2 is down\n"
+            "           no controller responds: start a majority of the metadata voters, or if "
+            "their data is lost, read the brokers' logs and run `garam cluster recover`\n"
+            "           two clusters\n");
 }
 
 TEST_F(GaramClusterTest, HealthReportsAVoterThatHasNotJoined) {
