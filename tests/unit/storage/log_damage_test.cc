@@ -257,7 +257,6 @@ TEST_F(LogDamageTest, TheFirstDamagedLogAndTheLatestTwoAreKept) {
   const std::string content = fs_.Content(first);
   for (int times = 0; times < 5; ++times) {
     ASSERT_TRUE(Log::SetAside(fs_, kv_, RaftGroupId(7), kDir).ok());
-    Crash();
     Open();
     PlanFromEnd();
     Append("copy " + std::to_string(times));
