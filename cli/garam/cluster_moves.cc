@@ -45,6 +45,48 @@ absl::Status AwaitMoves(Session& session, client::Client& client,
   }
 }
 
+// The replicas that a partition has after its move, or the brokers that it must have left.
+struct MoveResult {
+  std::map<Partition, std::set<int32_t>> replicas{};
+  std::set<int32_t> drained{};
+};
+
+std::vector<Partition> UnmovedPartitions(const ClusterView& view, const MoveResult& expected) {
+  std::vector<Partition> found;
+  for (const Topic& topic : view.topics) {
+    for (const auto& each : topic.partitions) {
+      const Partition partition{*topic.name, each.partition_index};
+      const std::set<int32_t> replicas(each.replica_nodes.begin(), each.replica_nodes.end());
+      bool is_met = std::ranges::find_first_of(replicas, expected.drained) == replicas.end();
+      if (const auto wanted = expected.replicas.find(partition);
+          wanted != expected.replicas.end()) {
+        // The controller adds replicas to internal topics by itself.
+        is_met = topic.is_internal ? std::ranges::includes(replicas, wanted->second)
+                                   : replicas == wanted->second;
+      }
+      if (!is_met) found.push_back(partition);
+    }
+  }
+  return found;
+}
+
+// A move also ends when it is cancelled, or when its partition is recovered.
+absl::Status CheckMoved(Session& session, client::Client& client, const MoveResult& expected) {
+  constexpr int kChecksMax = 10;  // A broker's metadata may be behind the controller's.
+  for (int attempt = 1;; ++attempt) {
+    ASSIGN_OR_RETURN(const ClusterView view, ReadCluster(client));
+    const std::vector<Partition> left = UnmovedPartitions(view, expected);
+    if (left.empty()) return absl::OkStatus();
+    if (attempt == kChecksMax) {
+      return ErrorWithHint(fmt::format("{} did not move, such as {}",
+                                       Counted(left.size(), "partition"), left.front().ToString()),
+                           "A cancellation, a recovery or a new topic has changed the replicas. "
+                           "Run the command again.");
+    }
+    session.invocation().network.Pause(kMovesPollInterval);
+  }
+}
+
 // With `has_sizes`, the JSON has the size of each partition too.
 Table TableOf(const ClusterView& view, const std::vector<Placement>& moves, bool has_sizes) {
   std::map<Partition, boost::json::array> current;
@@ -93,7 +135,8 @@ std::string LoadsText(const ClusterView& view, const ReassignmentPlan& plan,
 // Starts the moves and waits for them, subject to --no-wait. Also waits for `partitions`, which are
 // already moving. `done` is printed at the end.
 absl::StatusOr<int> ExecuteMoves(Session& session, const std::vector<Placement>& moves,
-                                 std::set<Partition> partitions, std::string_view done) {
+                                 std::set<Partition> partitions, const MoveResult& expected,
+                                 std::string_view done) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   for (const Placement& move : moves) partitions.insert({move.topic, move.partition});
   const std::string count = Counted(partitions.size(), "partition");
@@ -105,6 +148,7 @@ absl::StatusOr<int> ExecuteMoves(Session& session, const std::vector<Placement>&
   }
   RETURN_IF_ERROR(AwaitMoves(session, *client, partitions));
   session.EndProgress();
+  RETURN_IF_ERROR(CheckMoved(session, *client, expected));
   session.Print(fmt::format("{} moved. {}", count, done), {{"moved", partitions.size()}});
   return 0;
 }
@@ -162,7 +206,7 @@ absl::StatusOr<int> DrainBroker(Session& session) {
     return 0;
   }
   ASSIGN_OR_RETURN(const int code,
-                   ExecuteMoves(session, plan.moves, plan.leaving,
+                   ExecuteMoves(session, plan.moves, plan.leaving, {.drained = drained},
                                 fmt::format("Broker {} has no replicas left.", name)));
   PrintUnregisterHint(session, view, drained);
   return code;
@@ -188,7 +232,12 @@ absl::StatusOr<int> ReassignTopics(Session& session) {
     session.PrintNote(fmt::format("Broker {} is down, so no replicas move to it.", broker));
   }
   if (!options.Has("dry-run")) {
-    return ExecuteMoves(session, plan.moves, {}, "The topics are spread evenly.");
+    MoveResult expected;
+    for (const Placement& move : plan.moves) {
+      expected.replicas[{move.topic, move.partition}].insert(move.replicas.begin(),
+                                                             move.replicas.end());
+    }
+    return ExecuteMoves(session, plan.moves, {}, expected, "The topics are spread evenly.");
   }
   session.Print(TableOf(view, plan.moves, spread.by_size), kNoMovesText);
   // Standard output has only the moves, because scripts read it.

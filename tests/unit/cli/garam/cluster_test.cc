@@ -1,5 +1,7 @@
 #include <gmock/gmock.h>
 
+#include <algorithm>
+
 #include "proto/kafka/alter_partition_reassignments.h"
 #include "proto/kafka/describe_cluster.h"
 #include "proto/kafka/describe_log_dirs.h"
@@ -47,7 +49,14 @@ class GaramClusterTest : public GaramTest {
       const auto sent = request.As<kafka::AlterPartitionReassignmentsRequest>();
       kafka::AlterPartitionReassignmentsResponse response;
       for (const auto& topic : sent.topics) {
-        for (const auto& partition : topic.partitions) moved_.push_back(*partition.replicas);
+        for (const auto& partition : topic.partitions) {
+          moved_.push_back(*partition.replicas);
+          if (moves_are_cancelled_) continue;
+          auto& shown = *std::ranges::find_if(
+              network_.topics, [&](const auto& each) { return each.name == topic.name; });
+          shown.partitions[static_cast<size_t>(partition.partition_index)].replica_nodes =
+              *partition.replicas;
+        }
         response.responses.emplace_back().partitions.resize(topic.partitions.size());
       }
       return FakeNetwork::Reply(request, response);
@@ -98,6 +107,7 @@ class GaramClusterTest : public GaramTest {
   int32_t voters_ = 3;
   std::string brokers_problem_;
   int32_t down_ = 0;
+  bool moves_are_cancelled_ = false;
   int polls_ = 3;  // The number of polls that still report a reassignment.
   kafka::ErrorCode election_error_ = kafka::ErrorCode::kNone;
   std::vector<std::vector<int32_t>> moved_;
@@ -150,6 +160,16 @@ TEST_F(GaramClusterTest, DrainWaitsForAllMoves) {
             "0 of 1 partitions have moved\n"
             "hint: To remove broker 3 from the cluster, stop it and run `kafka-cluster unregister "
             "--bootstrap-server b1:9092 --id 3`.\n");
+}
+
+TEST_F(GaramClusterTest, ACancelledMoveIsAFailure) {
+  brokers_ = 4;
+  AddTopic("orders", {1});
+  moves_are_cancelled_ = true;
+  for (const char* command : {"cluster drain 3", "cluster reassign --replicas 2 --by-count"}) {
+    EXPECT_EQ(Run(command), 1) << command;
+    EXPECT_THAT(err_.str(), HasSubstr("1 partition did not move, such as orders-0"));
+  }
 }
 
 TEST_F(GaramClusterTest, ADryRunMovesNothing) {
