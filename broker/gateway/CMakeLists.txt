@@ -12,7 +12,7 @@ garam_library(garam_gateway
           connection.cc connection_limits.cc dispatch.cc error_map.cc frame_assembler.cc gateway.cc incoming_memory.cc
           login.cc login_connection.cc pending_logins.cc relayed_requests.cc request.cc request_metrics.cc
           request_start.cc share_sessions.cc ${frequent_handlers}
-  COLD ${handlers}
+  COLD listener_metrics.cc software_counts.cc ${handlers}
   DEPS garam_asio garam_common garam_config garam_metadata garam_fetch garam_groups garam_kafka garam_security
        garam_share garam_transactions
        absl::flat_hash_map absl::flat_hash_set absl::function_ref absl::node_hash_map absl::strings)

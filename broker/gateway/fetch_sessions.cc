@@ -73,6 +73,7 @@ FetchSessions::Context FetchSessions::BeginFull(FetchSessionRequest request, Mon
   session->Update(std::move(request.wishes), {});
   partitions_ += session->size();
   sessions_.push_back(session);
+  ++size_;
   by_id_.emplace(session->id(), std::prev(sessions_.end()));
   return Context{session, false, session->Wishes()};
 }
@@ -153,6 +154,7 @@ bool FetchSessions::MakeRoom(size_t size, MonoTime now) {
       if (now - (*victim)->created_ <= kEvictableAfter || (*victim)->size() >= size) return false;
     }
     Remove((*victim)->id());
+    ++evictions_;
   }
   return true;
 }
@@ -168,6 +170,7 @@ void FetchSessions::Remove(int32_t id) {
   partitions_ -= (*found->second)->size();
   sessions_.erase(found->second);
   by_id_.erase(found);
+  --size_;
 }
 
 int32_t FetchSessions::NewId() {

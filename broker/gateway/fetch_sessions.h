@@ -8,6 +8,7 @@
 // Threads: one shard. No I/O, no clock: time is passed in.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <list>
 #include <memory>
@@ -100,8 +101,10 @@ class FetchSessions {
   // The session id that the answer names; 0: none.
   static int32_t IdOf(const Context& context);
 
-  size_t size() const { return sessions_.size(); }
   size_t partitions() const { return partitions_; }
+  // Any thread may call these two.
+  size_t size() const { return size_; }
+  uint64_t evictions() const { return evictions_; }
 
  private:
   using Sessions = std::list<std::shared_ptr<FetchSession>>;  // The least recently used first.
@@ -122,6 +125,8 @@ class FetchSessions {
   Sessions sessions_;
   absl::flat_hash_map<int32_t, Sessions::iterator> by_id_;
   size_t partitions_ = 0;
+  std::atomic<size_t> size_ = 0;  // Of sessions_.
+  std::atomic<uint64_t> evictions_ = 0;
 };
 
 // One session's memory; touched by FetchSessions only.

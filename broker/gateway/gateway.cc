@@ -25,10 +25,6 @@ namespace {
 
 using enum MetricKind;
 
-const MetricFamily kConnectionsToo{kGauge,
-                                   {"kafka_server_socket_server_metrics_connection_count",
-                                    "connections", "Open client connections, by listener",
-                                    "sum(kafka_server_socket_server_metrics_connection_count)"}};
 const MetricFamily kConnections{kGauge,
                                 {"garam_kafka_connections", "connections",
                                  "Open client connections", "garam_kafka_connections"}};
@@ -43,6 +39,16 @@ const MetricFamily kPendingLogins{
     {"garam_pending_logins", "connections",
      "Client connections that have not completed their TLS handshake or SASL login",
      "garam_pending_logins > 1000"}};
+
+const MetricFamily kOpenFetchSessions{
+    kGauge,
+    {"kafka_server_fetchsessioncache_numincrementalfetchsessions", "sessions",
+     "Incremental fetch sessions", "kafka_server_fetchsessioncache_numincrementalfetchsessions"}};
+const MetricFamily kEvictedFetchSessions{
+    kCounter,
+    {"kafka_server_fetchsessioncache_incrementalfetchsessionevictions_total", "sessions",
+     "Fetch sessions that were evicted for new ones",
+     "rate(kafka_server_fetchsessioncache_incrementalfetchsessionevictions_total[5m])"}};
 
 const MetricFamily kOpenShareSessions{
     kGauge,
@@ -180,7 +186,7 @@ Gateway::Gateway(Broker& broker, Security& security, std::vector<ShardLoop*> loo
   const BrokerConfig& config = broker.config();
   rate_.shape = CreationShape(config, kRateKey);
   for (const Listener& listener : config.listeners) {
-    ListenerLoad& load = loads_[listener.name];
+    ListenerLoad& load = loads_.try_emplace(listener.name, broker.clock().Mono()).first->second;
     load.open_max = ConnectionLimit(config, ListenerKey(listener.name, "max.connections"));
     load.rate.shape = CreationShape(config, ListenerKey(listener.name, kRateKey));
   }
@@ -241,8 +247,14 @@ TcpListener::Deferral Gateway::DeferralOfFloods(const std::string& listener) {
 }
 
 TcpListener::Delay Gateway::Offer(TcpSocket& socket, const std::string& listener) {
-  const TcpListener::Delay delay = DelayNext(socket.native_handle(), loads_.at(listener));
-  if (delay.time == Duration::zero()) Adopt(std::move(socket), listener);
+  ListenerLoad& load = loads_.at(listener);
+  const TcpListener::Delay delay = DelayNext(socket.native_handle(), load);
+  if (delay.time > Duration::zero()) {
+    load.metrics.OnBlocked(broker_.clock().Mono());
+  } else {
+    load.metrics.OnUnblocked(broker_.clock().Mono());
+    Adopt(std::move(socket), listener);
+  }
   return delay;
 }
 
@@ -251,12 +263,22 @@ void Gateway::CollectMetrics(MetricSink& sink) {
   for (const auto& shard : shards_) counts.push_back(&shard->services->counts);
   requests_.Collect(counts, broker_.clock().Mono(), sink);
   sink.Add(kConnections, limits_.total());
-  for (const auto& [listener, load] : loads_) {
-    sink.Add(kConnectionsToo, {{"listener", listener}}, load.open.load(std::memory_order_relaxed));
+  for (auto& [listener, load] : loads_) {
+    SoftwareCounts::Totals software;
+    for (const auto& shard : shards_) shard->services->software.AddTo(software, listener);
+    load.metrics.Collect(listener, std::move(software), broker_.clock().Mono(), sink);
   }
   sink.Add(kConnectionsOpened, opened_.value());
   size_t pending_logins = 0;
-  for (const auto& shard : shards_) pending_logins += shard->pending_logins->size();
+  size_t sessions = 0;
+  uint64_t evictions = 0;
+  for (const auto& shard : shards_) {
+    pending_logins += shard->pending_logins->size();
+    sessions += shard->services->sessions.size();
+    evictions += shard->services->sessions.evictions();
+  }
+  sink.Add(kOpenFetchSessions, sessions);
+  sink.Add(kEvictedFetchSessions, evictions);
   sink.Add(kPendingLogins, pending_logins);
   sink.Add(kOpenShareSessions, shards_[0]->services->share_sessions->size());
 }
@@ -278,6 +300,7 @@ TcpListener::Delay Gateway::DelayNext(int descriptor, ListenerLoad& listener) {
 
 void Gateway::Leave(const std::string& address, const std::string& listener) {
   ListenerLoad& load = loads_.at(listener);
+  load.metrics.OnClosed();
   const bool was_full = load.open.fetch_sub(1, std::memory_order_relaxed) >= load.open_max;
   if (!limits_.Leave(address) && !was_full) return;
   shards_[0]->loop->Post([this] {
@@ -296,6 +319,7 @@ void Gateway::Adopt(TcpSocket socket, const std::string& listener) {
     return;
   }
   opened_.Add();
+  loads_.at(listener).metrics.OnOpened();
   loads_.at(listener).open.fetch_add(1, std::memory_order_relaxed);
   const MonoTime now = broker_.clock().Mono();
   if (const Duration wait = broker_.quotas().Connect(address, now); wait > Duration::zero()) {

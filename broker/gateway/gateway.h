@@ -19,6 +19,7 @@
 #include "broker/broker.h"
 #include "broker/gateway/connection.h"
 #include "broker/gateway/connection_limits.h"
+#include "broker/gateway/listener_metrics.h"
 #include "broker/gateway/pending_logins.h"
 #include "broker/gateway/relayed_requests.h"
 #include "broker/gateway/request_metrics.h"
@@ -75,9 +76,12 @@ class Gateway {
   };
   // The connections of one listener, and its own limits.
   struct ListenerLoad {
+    explicit ListenerLoad(MonoTime start) : metrics(start) {}
+
+    ListenerMetrics metrics;
     std::atomic<int64_t> open = 0;
     int64_t open_max = 0;
-    CreationRate rate;
+    CreationRate rate{};
   };
 
   TcpListener::Deferral DeferralOfFloods(const std::string& listener);

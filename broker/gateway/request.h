@@ -27,7 +27,8 @@ namespace garam {
 
 // What a client has said about itself in ApiVersions.
 struct ClientSoftware {
-  bool is_java = false;  // Apache Kafka's own client.
+  bool is_java = false;             // Apache Kafka's own client.
+  std::shared_ptr<void> counted{};  // From SoftwareCounts::Add.
 };
 
 // The client of a connection, which shares it with its requests. A login sets the principal.

@@ -15,6 +15,7 @@
 #include "broker/gateway/incoming_memory.h"
 #include "broker/gateway/request_counts.h"
 #include "broker/gateway/share_sessions.h"
+#include "broker/gateway/software_counts.h"
 #include "broker/quota/quota_manager.h"
 #include "broker/security/audit_log.h"
 #include "common/memory_budget.h"
@@ -62,6 +63,7 @@ struct ShardServices {
   FetchSessions sessions;
   const std::shared_ptr<ShareSessions> share_sessions;  // The same for all shards.
   RequestCounts counts;
+  SoftwareCounts software;
   const std::unique_ptr<char[]> scratch;  // For one recv at a time.
 };
 

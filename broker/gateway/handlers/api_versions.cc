@@ -88,6 +88,11 @@ void HandleApiVersions(RequestPtr request) {
   }
   if (response.error_code != ErrorCode::kNone) return request->Answer(response);
   request->caller().software->is_java = message->client_software_name == "apache-kafka-java";
+  if (request->version() >= kFirstVersionWithClientName) {
+    request->caller().software->counted =
+        request->services().software.Add(request->caller().listener, message->client_software_name,
+                                         message->client_software_version);
+  }
   ListApis(message->client_software_name, response);
   ListFeatures(*request->broker().image(), request->version(), response);
   request->Answer(response);

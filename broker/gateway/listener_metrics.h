@@ -1,0 +1,47 @@
+// The metrics of one client listener's connections.
+//
+// Threads: any.
+#pragma once
+
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <string_view>
+
+#include "broker/gateway/software_counts.h"
+#include "common/clock.h"
+#include "common/metrics.h"
+#include "common/recent.h"
+
+namespace garam {
+
+class ListenerMetrics {
+ public:
+  explicit ListenerMetrics(MonoTime start) : recent_({start, Totals{}}) {}
+
+  // A connection limit delays the listener's next connection, or no longer does.
+  void OnBlocked(MonoTime now);
+  void OnUnblocked(MonoTime now);
+  void OnOpened();
+  void OnClosed();
+
+  // Open connections that `software` lacks are reported as unknown.
+  void Collect(std::string_view listener, SoftwareCounts::Totals software, MonoTime now,
+               MetricSink& sink);
+
+ private:
+  struct Totals {
+    int64_t opened = 0;
+    int64_t closed = 0;
+  };
+
+  Duration BlockedUntil(MonoTime now) const;
+
+  std::mutex mutex_;  // Guards all other members.
+  Totals totals_;
+  Recent<Totals> recent_;
+  Duration blocked_{};
+  std::optional<MonoTime> blocked_since_;
+};
+
+}  // namespace garam
