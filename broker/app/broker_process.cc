@@ -225,6 +225,7 @@ absl::Status BrokerProcess::ListenToMonitors() {
     sink.Add(kBuildInfo,
              {{"version", GARAM_VERSION}, {"node_id", absl::StrCat(config_.node_id.value())}}, 1);
     sink.Add(kMemoryLimit, DetectMachineFacts().memory_bytes);
+    if (!config_.controller_only) CollectBrokerState(state_, sink);
   });
   metrics_.AddSource([this](MetricSink& sink) { security_->CollectMetrics(sink); });
   core_->AddMetrics(metrics_, cluster_metrics_);
@@ -317,6 +318,7 @@ absl::Status BrokerProcess::Serve() {
     RETURN_IF_ERROR(gateway_->Start());
     metrics_.AddSource([this](MetricSink& sink) { gateway_->CollectMetrics(sink); });
   }
+  state_ = BrokerRunState::kRunning;
   LogReady();
   return absl::OkStatus();
 }
@@ -362,6 +364,7 @@ void BrokerProcess::EndThreads() {
 }
 
 BrokerProcess::Stopped BrokerProcess::Stop() {
+  state_ = BrokerRunState::kTransferringLeaderships;
   const MonoTime handed_over = clock_.Mono() + config_.shutdown_max;
   const MonoTime closed = handed_over + kCloseMax;
   EndsBy(handed_over + kHandOverGrace, "transferring leaderships",

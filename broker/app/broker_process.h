@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "broker/app/broker_state.h"
 #include "broker/app/idle_metrics.h"
 #include "broker/asio/asio_executor.h"
 #include "broker/asio/shared_port.h"
@@ -92,6 +93,7 @@ class BrokerProcess {
   std::atomic<Gateway*> serving_{nullptr};  // The same, for other threads.
   std::unique_ptr<SharedPort> peer_port_;   // Null in a cluster of one.
   std::unique_ptr<IdleMetrics> idle_;       // Unset without garam.http.listener, as http_.
+  std::atomic<BrokerRunState> state_ = BrokerRunState::kStarting;
   Metrics metrics_;
   Metrics cluster_metrics_;
   std::unique_ptr<console::Console> console_;  // Null if the console is off.

@@ -21,6 +21,7 @@
 #include "broker/cluster/data_folder.h"
 #include "broker/cluster/restart_request.h"
 #include "broker/config/broker_config.h"
+#include "broker/http/metric_aliases.h"
 #include "common/log_dirs.h"
 #include "common/logging.h"
 #include "common/metrics.h"
@@ -166,7 +167,7 @@ int main(int argc, char** argv) {
       std::cout << garam::ConfigPage();
       return EXIT_SUCCESS;
     case garam::CommandLine::Action::kShowMetrics:
-      std::cout << garam::MetricsPage();
+      std::cout << garam::MetricsPage() << garam::MetricAliasesSection();
       return EXIT_SUCCESS;
     case garam::CommandLine::Action::kShowVersion:
       std::cout << "garamd " GARAM_VERSION "\n";

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "broker/broker_status.h"
+#include "broker/http/metric_aliases.h"
 #include "common/logging.h"
 #include "common/random.h"
 #include "common/status.h"
@@ -101,6 +102,7 @@ void AddMetricsRoute(HttpServer& server, const char* path, Broker& broker, const
   server.Route(
       path, HttpRule::kDescribeCluster, [&broker, &metrics](const HttpCall&, HttpDone done) {
         metrics.Scrape(broker.heavy_pool(0), [done = std::move(done)](std::string page) mutable {
+          page += MetricAliasesOf(page);
           std::move(done)({.content_type = Metrics::kContentType, .body = std::move(page)});
         });
       });
