@@ -8,7 +8,7 @@ garam_library(garam_config
        config/config_running_options.cc config/config_security.cc config/config_security_options.cc
        config/config_share_options.cc config/config_sources.cc config/config_topic_options.cc config/config_view.cc
        config/dynamic_config.cc config/dynamic_tls.cc config/group_bounds.cc config/peer_security.cc
-       config/share_config.cc config/throttled_replicas.cc config/topic_config_parse.cc
+       config/share_config.cc config/throttled_replicas.cc config/topic_config_parse.cc config/jmx_exporter.cc
        config/config_initial_users.cc config/config_references.cc config/ignored_settings.cc config/variable_escapes.cc
   DEPS garam_common garam_metadata absl::strings garam_sasl garam_tls)
 

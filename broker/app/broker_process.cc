@@ -212,11 +212,31 @@ size_t BrokerProcess::LogDescriptorsMax() const {
 }
 
 absl::Status BrokerProcess::ListenToMonitors() {
+  if (config_.http_listener || config_.exporter_listener) AddMetricSources();
+  if (config_.exporter_listener) ListenOnExporterPort();
   if (!config_.http_listener) return absl::OkStatus();
   http_ = std::make_unique<HttpServer>(*loops_[0], *config_.http_listener,
                                        HttpSecurityOf(*security_, *core_));
   AddAdminRoutes(*http_, *core_, metrics_, cluster_metrics_);
   if (config_.console.mode != ConsoleMode::kOff) MountConsole();
+  return http_->Start();
+}
+
+// Brokers on one host often share their JVM options, so a port in use does not end the start.
+void BrokerProcess::ListenOnExporterPort() {
+  auto server = std::make_unique<HttpServer>(*loops_[0], *config_.exporter_listener,
+                                             HttpSecurityOf(*security_, *core_));
+  AddExporterRoutes(*server, *core_, metrics_, cluster_metrics_);
+  if (const absl::Status status = server->Start("the -javaagent address"); !status.ok()) {
+    LogWarn("{}; starting without metrics on that port", std::string(status.message()));
+    return;
+  }
+  LogInfo("serving metrics on the -javaagent address {}; the JMX exporter's rules do not apply",
+          config_.exporter_listener->ToString());
+  exporter_ = std::move(server);
+}
+
+void BrokerProcess::AddMetricSources() {
   metrics_.AddSource(CollectProcessMetrics);
   metrics_.AddSource(storage::CollectDiskMetrics);
   idle_ = std::make_unique<IdleMetrics>(loops_, pool_);
@@ -229,7 +249,6 @@ absl::Status BrokerProcess::ListenToMonitors() {
   });
   metrics_.AddSource([this](MetricSink& sink) { security_->CollectMetrics(sink); });
   core_->AddMetrics(metrics_, cluster_metrics_);
-  return http_->Start();
 }
 
 void BrokerProcess::MountConsole() {
@@ -312,6 +331,7 @@ TcpListener::Delay BrokerProcess::Route(std::string_view first_bytes, TcpSocket&
 absl::Status BrokerProcess::Serve() {
   security_->LoadDynamicStores();
   if (http_ != nullptr) http_->OnAclsLoaded();
+  if (exporter_ != nullptr) exporter_->OnAclsLoaded();
   if (!config_.controller_only) {
     gateway_ = std::make_unique<Gateway>(*core_, *security_, Shards());
     serving_ = gateway_.get();
@@ -353,6 +373,7 @@ void BrokerProcess::CloseDoors() {
   control_->Stop();
   tunnels_->Stop();
   if (http_ != nullptr) http_->Stop();
+  if (exporter_ != nullptr) exporter_->Stop();
   if (zookeeper_ != nullptr) zookeeper_->Stop();
   security_->Stop();
 }

@@ -64,6 +64,8 @@ class BrokerProcess {
   absl::Status ListenToPeers();
   TcpListener::Delay Route(std::string_view first_bytes, TcpSocket& socket);
   absl::Status ListenToMonitors();
+  void ListenOnExporterPort();
+  void AddMetricSources();
   void MountConsole();
   void HandleRelayed(RelayedRequest request, RelayDone done);
   size_t LogDescriptorsMax() const;
@@ -92,12 +94,13 @@ class BrokerProcess {
   std::unique_ptr<Gateway> gateway_;
   std::atomic<Gateway*> serving_{nullptr};  // The same, for other threads.
   std::unique_ptr<SharedPort> peer_port_;   // Null in a cluster of one.
-  std::unique_ptr<IdleMetrics> idle_;       // Unset without garam.http.listener, as http_.
+  std::unique_ptr<IdleMetrics> idle_;       // Null if no port serves metrics.
   std::atomic<BrokerRunState> state_ = BrokerRunState::kStarting;
   Metrics metrics_;
   Metrics cluster_metrics_;
   std::unique_ptr<console::Console> console_;  // Null if the console is off.
   std::unique_ptr<HttpServer> http_;
+  std::unique_ptr<HttpServer> exporter_;  // Null unless the JMX exporter's port is open.
 };
 
 }  // namespace garam

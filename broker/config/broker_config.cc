@@ -12,6 +12,7 @@
 #include "broker/config/config_security.h"
 #include "broker/config/config_sources.h"
 #include "broker/config/ignored_settings.h"
+#include "broker/config/jmx_exporter.h"
 #include "broker/config/topic_config_parse.h"
 #include "common/status.h"
 
@@ -76,6 +77,8 @@ absl::StatusOr<LoadedConfig> Loader::Load() {
   warnings_ = std::move(merged.warnings);
   CheckGuards();
   RETURN_IF_ERROR(LoadNode());
+  const std::optional<JmxExporter> exporter = FindJmxExporter(sources_.environment);
+  if (exporter) config_.exporter_listener = exporter->address;
   RETURN_IF_ERROR(LoadClusterConfig(settings_, sources_.machine, config_, warnings_));
   if (config_.zookeeper) {
     const auto& tls = config_.zookeeper->tls = ZooKeeperTlsOf(settings_, sources_.environment);
@@ -84,6 +87,9 @@ absl::StatusOr<LoadedConfig> Loader::Load() {
   CheckUnusedProtections();
   RETURN_IF_ERROR(LoadSecurityConfig(sources_, std::move(merged.security_problems), settings_,
                                      config_, warnings_));
+  if (exporter && !AdmitJmxExporter(*exporter, sources_, config_, warnings_)) {
+    config_.exporter_listener.reset();
+  }
   RETURN_IF_ERROR(LoadInitialUsersKey(settings_, config_, warnings_));
   for (std::string& warning :
        WarningsAboutVariables(sources_.environment, settings_, config_.security)) {

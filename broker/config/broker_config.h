@@ -77,10 +77,11 @@ struct BrokerConfig {
   // With neither, this is a cluster of one.
   std::optional<HostPort> control_listener{};
   std::string shared_listener{};
-  HostPort control_address{};               // The address that other nodes are given.
-  uint16_t stream_port = 0;                 // 0: entry streams use the same port.
-  std::optional<HostPort> http_listener{};  // Unset: no metrics and health endpoint.
-  size_t metrics_series_max = 10'000;       // Of one metric.
+  HostPort control_address{};                   // The address that other nodes are given.
+  uint16_t stream_port = 0;                     // 0: entry streams use the same port.
+  std::optional<HostPort> http_listener{};      // Unset: no metrics and health endpoint.
+  std::optional<HostPort> exporter_listener{};  // The JMX exporter's address: only metrics.
+  size_t metrics_series_max = 10'000;           // Of one metric.
 
   // How a new node finds its cluster. At most one of the three is set; with none it starts alone.
   std::vector<VoterAddress> voters{};

@@ -266,7 +266,7 @@ absl::Status ClusterLoader::LoadProtocol(const std::string& listener,
 
 absl::Status ClusterLoader::LoadHttpListener() {
   ASSIGN_OR_RETURN(config_.http_listener, Address("garam.http.listener"));
-  if (!config_.http_listener.has_value()) return absl::OkStatus();
+  if (!config_.http_listener && !config_.exporter_listener) return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto protocols, ProtocolMapOf(settings_));
   return LoadProtocol(kHttpListenerName, protocols, /*for_clients=*/false);
 }

@@ -58,6 +58,7 @@ class SecurityLoader {
   void LoadLimits();
   void WarnOfUnusedKeys(const std::string& name, SecurityProtocol protocol);
   void WarnOfUnusedRevocationLists();
+  void WarnOfAnonymousHttp();
 
   // The listener's own key if it is set, and otherwise the broker's.
   std::string KeyFor(const std::string& listener, std::string_view key) const {
@@ -230,7 +231,8 @@ absl::Status SecurityLoader::LoadSasl(const std::string& name, ListenerSecurityS
 
 absl::Status SecurityLoader::LoadHttp() {
   const std::string name = kHttpListenerName;
-  if (!config_.http_listener.has_value() || IsClientListener(name)) return absl::OkStatus();
+  if ((!config_.http_listener && !config_.exporter_listener) || IsClientListener(name))
+    return absl::OkStatus();
   ListenerSecuritySettings& http = security_.listeners[name];
   RETURN_IF_ERROR(LoadTls(name, http));
   // The handshake must succeed without a certificate, because /health and /ready are open.
@@ -249,17 +251,25 @@ absl::Status SecurityLoader::LoadHttp() {
   } else if (UsesSasl(http.protocol)) {
     http.sasl = security_.listeners[first->name].sasl;
   }
-
-  const AuthorizerSettings& authorizer = security_.authorizer;
-  const bool anonymous_may_drain = !authorizer.enabled || authorizer.allow_if_no_acl ||
-                                   authorizer.super_users.contains(kAnonymousUser);
-  if (IsSecured() && anonymous_may_drain && !UsesSasl(http.protocol) &&
-      !security_.http_needs_certificate && !IsLoopbackHost(config_.http_listener->host)) {
-    Warn("garam.http.listener",
-         "callers need no login to read metrics or drain a broker: add GARAM_HTTP:SASL_SSL to "
-         "listener.security.protocol.map, or listen on localhost");
-  }
+  if (!UsesSasl(http.protocol) && !security_.http_needs_certificate) WarnOfAnonymousHttp();
   return absl::OkStatus();
+}
+
+void SecurityLoader::WarnOfAnonymousHttp() {
+  constexpr char kAdvice[] =
+      ": add GARAM_HTTP:SASL_SSL to listener.security.protocol.map, or listen on localhost";
+  const AuthorizerSettings& authorizer = security_.authorizer;
+  const bool is_allowed = !authorizer.enabled || authorizer.allow_if_no_acl ||
+                          authorizer.super_users.contains(kAnonymousUser);
+  if (!IsSecured() || !is_allowed) return;
+  if (config_.http_listener && !IsLoopbackHost(config_.http_listener->host)) {
+    Warn("garam.http.listener",
+         absl::StrCat("callers need no login to read metrics or drain a broker", kAdvice));
+  }
+  if (config_.exporter_listener && !IsLoopbackHost(config_.exporter_listener->host)) {
+    warnings_.push_back(
+        absl::StrCat("-javaagent: no login protects the metrics on the exporter's port", kAdvice));
+  }
 }
 
 absl::Status SecurityLoader::LoadInitialUsers() {

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "broker/config/config_registry.h"
+#include "broker/config/jmx_exporter.h"
 #include "common/java_options.h"
 
 namespace garam {
@@ -183,7 +184,9 @@ std::vector<std::string> WarningsAboutVariables(const Variables& variables,
     if (!value.empty()) warn(variable, LossIn(kIgnoredVariables, variable, value));
   }
   const JavaOptions options(variables, JavaProgram::kBroker);
+  const std::optional<JmxExporter> exporter = FindJmxExporter(variables);
   for (const JavaOption& option : options.all()) {
+    if (exporter && exporter->option.name == option.name) continue;
     if (option.RequestsRevocationLists() && ChecksRevocationLists(settings, security)) continue;
     warn(absl::StrCat(option.variable, ": ", option.name), LossByIgnoringOption(option));
   }

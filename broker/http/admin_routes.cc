@@ -136,4 +136,11 @@ void AddAdminRoutes(HttpServer& server, Broker& broker, const Metrics& own,
   AddMetricsRoute(server, "/metrics/cluster", broker, cluster);
 }
 
+void AddExporterRoutes(HttpServer& server, Broker& broker, const Metrics& own,
+                       const Metrics& cluster) {
+  AddMetricsRoute(server, "/", broker, own);  // As the exporter did before its version 1.0.
+  AddMetricsRoute(server, "/metrics", broker, own);
+  AddMetricsRoute(server, "/metrics/cluster", broker, cluster);
+}
+
 }  // namespace garam

@@ -23,5 +23,8 @@ HttpSecurity HttpSecurityOf(Security& security, const Broker& broker);
 
 // `broker` and the metrics must outlive the server.
 void AddAdminRoutes(HttpServer& server, Broker& broker, const Metrics& own, const Metrics& cluster);
+// The same for the JMX exporter's port, which serves only the metrics.
+void AddExporterRoutes(HttpServer& server, Broker& broker, const Metrics& own,
+                       const Metrics& cluster);
 
 }  // namespace garam

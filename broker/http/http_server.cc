@@ -132,12 +132,12 @@ void HttpServer::RouteUnder(std::string prefix, HttpRule rule, Handler handler) 
       {.path = std::move(prefix), .is_prefix = true, .rule = rule, .handler = std::move(handler)});
 }
 
-absl::Status HttpServer::Start() {
+absl::Status HttpServer::Start(const char* name) {
   const absl::Status status = listener_.Listen({.host = address_.host, .port = address_.port});
   if (!status.ok()) {
-    return MakeError(Errc::kInvalidConfig,
-                     absl::StrCat("cannot listen on garam.http.listener ", address_.ToString(),
-                                  ": ", status.message()));
+    return MakeError(
+        Errc::kInvalidConfig,
+        absl::StrCat("cannot listen on ", name, " ", address_.ToString(), ": ", status.message()));
   }
   started_ = true;
   listener_.Start();

@@ -72,7 +72,8 @@ class HttpServer {
   void Mount(HttpApplication& application) { application_ = &application; }
   const std::vector<HttpRoute>& routes() const { return routes_; }
 
-  absl::Status Start();
+  // An error calls the address `name`.
+  absl::Status Start(const char* name = "garam.http.listener");
   // Call it, from any thread, once the broker is ready to serve clients. Until then its ACLs may be
   // incomplete, so an authorizer admits only super users.
   void OnAclsLoaded() { guard_->OnAclsLoaded(); }
