@@ -218,7 +218,7 @@ absl::Status BrokerProcess::ListenToMonitors() {
   http_ = std::make_unique<HttpServer>(*loops_[0], *config_.http_listener,
                                        HttpSecurityOf(*security_, *core_));
   AddAdminRoutes(*http_, *core_, metrics_, cluster_metrics_);
-  if (config_.console.mode != ConsoleMode::kOff) MountConsole();
+  MountConsole();
   return http_->Start();
 }
 
@@ -252,6 +252,7 @@ void BrokerProcess::AddMetricSources() {
 }
 
 void BrokerProcess::MountConsole() {
+  if (config_.console.mode == ConsoleMode::kOff) return AddConsoleHint(*http_, config_);
   auto relay = [this](NodeId node, RelayedRequest request, Duration timeout, RelayDone done) {
     if (node == config_.node_id) return HandleRelayed(std::move(request), std::move(done));
     control_->Relay(node, std::move(request), timeout, std::move(done));

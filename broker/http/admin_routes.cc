@@ -143,4 +143,17 @@ void AddExporterRoutes(HttpServer& server, Broker& broker, const Metrics& own,
   AddMetricsRoute(server, "/metrics/cluster", broker, cluster);
 }
 
+void AddConsoleHint(HttpServer& server, const BrokerConfig& config) {
+  const char* const hint =
+      config.controller_only
+          ? "A dedicated controller has no console. Open the HTTP listener of a broker.\n"
+          : "The console is off. To turn it on, set garam.console.mode to metadata, read-only or "
+            "read-write, and restart the broker. In a container, set KAFKA_GARAM_CONSOLE_MODE.\n";
+  for (const char* const path : {"/", "/console", "/console/"}) {
+    server.Route(path, HttpRule::kAnybody, [hint](const HttpCall&, HttpDone done) {
+      std::move(done)({.status = 404, .body = hint});
+    });
+  }
+}
+
 }  // namespace garam

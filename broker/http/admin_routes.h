@@ -27,4 +27,7 @@ void AddAdminRoutes(HttpServer& server, Broker& broker, const Metrics& own, cons
 void AddExporterRoutes(HttpServer& server, Broker& broker, const Metrics& own,
                        const Metrics& cluster);
 
+// For a node without a console: its addresses respond with 404, and say how to get one.
+void AddConsoleHint(HttpServer& server, const BrokerConfig& config);
+
 }  // namespace garam
