@@ -26,6 +26,7 @@
 #include "common/uuid.h"
 #include "coordinator/metadata/controller_messages.h"
 #include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/partition_state.h"
 #include "coordinator/metadata/replica_view.h"
 
 namespace garam {
@@ -33,19 +34,6 @@ namespace garam {
 class EventLog;
 class QuotaManager;
 class ShareService;
-
-struct PartitionState {
-  NodeId leader = kNoNode;  // kNoNode: nobody leads, or its leader is not alive.
-  Term leader_epoch;
-  std::vector<NodeId> replicas;
-  std::vector<NodeId> isr;
-  std::vector<NodeId> offline;
-  // If the partition has lost its majority: the broker that serves its committed records.
-  NodeId read_only_at = kNoNode;
-
-  // The broker that clients are told is the leader.
-  NodeId serving() const { return leader != kNoNode ? leader : read_only_at; }
-};
 
 // Where this broker keeps its logs.
 struct LogFolder {

@@ -7,6 +7,7 @@
 #include "common/status.h"
 #include "coordinator/metadata/controller_messages.h"
 #include "coordinator/metadata/metadata_codec.h"
+#include "coordinator/metadata/partition_state.h"
 #include "proto/controller.pb.h"
 #include "proto/metadata.pb.h"
 
@@ -63,6 +64,16 @@ absl::StatusOr<std::vector<ReplicaImage>> Resolve(const MetadataImage& image,
   return replicas;
 }
 
+// A broker may have replaced its disk during a move. Its old replica would never catch up.
+std::vector<ReplicaImage> OnCurrentDisks(const MetadataImage& image,
+                                         std::vector<ReplicaImage> replicas) {
+  for (ReplicaImage& replica : replicas) {
+    const BrokerImage* const broker = image.FindBroker(replica.node);
+    if (broker != nullptr) replica.incarnation = broker->incarnation;
+  }
+  return replicas;
+}
+
 }  // namespace
 
 // Whoever was a target before stays until its group is known not to have it.
@@ -94,11 +105,11 @@ absl::StatusOr<std::string> PlanMove(const MetadataImage& image, const MoveSpec&
     return ChangeCommand(partition.group, partition.replicas, partition.target, partition.leaving);
   }
   if (!spec.replicas) {
-    if (partition.target.empty()) {
+    if (!IsBeingReassigned(partition)) {
       return MakeError(Errc::kNoReassignment, "No partition reassignment is in progress.");
     }
     // Newcomers may be in the group by now: its leader has to let them go.
-    return Redirect(partition, partition.replicas);
+    return Redirect(partition, OnCurrentDisks(image, partition.replicas));
   }
   ASSIGN_OR_RETURN(const std::vector<ReplicaImage> wanted,
                    Resolve(image, partition, *spec.replicas));

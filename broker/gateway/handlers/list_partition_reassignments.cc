@@ -6,6 +6,7 @@
 
 #include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/handlers.h"
+#include "coordinator/metadata/partition_state.h"
 #include "proto/kafka/list_partition_reassignments.h"
 
 namespace garam {
@@ -15,13 +16,14 @@ using kafka::ListPartitionReassignmentsRequest;
 using kafka::ListPartitionReassignmentsResponse;
 using MovingTopic = ListPartitionReassignmentsResponse::OngoingTopicReassignment;
 
+// A replica that is rebuilt on its own broker is neither added nor removed.
 bool Has(const std::vector<ReplicaImage>& replicas, const ReplicaImage& wanted) {
-  return std::find(replicas.begin(), replicas.end(), wanted) != replicas.end();
+  return std::ranges::count(replicas, wanted.node, &ReplicaImage::node) > 0;
 }
 
 // Kafka shows the replicas of a partition under way as those that will be, then those that go.
 void AddIfMoving(const PartitionImage& image, int32_t index, MovingTopic& to) {
-  if (image.target.empty()) return;
+  if (!IsBeingReassigned(image)) return;
   auto& partition = to.partitions.emplace_back();
   partition.partition_index = index;
   for (const ReplicaImage& replica : image.target) {
@@ -29,8 +31,7 @@ void AddIfMoving(const PartitionImage& image, int32_t index, MovingTopic& to) {
     if (!Has(image.replicas, replica)) partition.adding_replicas.push_back(replica.node.value());
   }
   for (const ReplicaImage& replica : image.replicas) {
-    // A broker that gets a new replica in place of a lost one is listed once, as being added.
-    if (std::ranges::count(image.target, replica.node, &ReplicaImage::node) > 0) continue;
+    if (Has(image.target, replica)) continue;
     partition.replicas.push_back(replica.node.value());
     partition.removing_replicas.push_back(replica.node.value());
   }
