@@ -249,7 +249,8 @@ void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
   background_tasks_ = std::make_unique<BackgroundTasks>(config_, std::move(upkeep));
   metrics_collector_ = std::make_unique<ClusterMetricsCollector>(ClusterMetricsCollector::Env{
       env_.executors, env_.clock, *partitions_, control, config_.node_id,
-      [this] { return image(); }, [this](RaftGroupId group) { return cluster_.StateOf(group); },
+      [this] { return image(); },
+      [this](const TopicImage& topic, int32_t index) { return StateOf(topic, index); },
       [this] { return live_brokers(); }});
   transactions_ = std::make_unique<TransactionCalls>(TransactionCalls::Env{
       *env_.executors[0], env_.clock, config_.node_id, control, [this] { return image(); },

@@ -44,11 +44,12 @@ const MetricFamily kLeaders{kGauge,
 const MetricFamily kLocalUnderReplicated{
     kGauge,
     {"garam_under_replicated_partitions", "partitions",
-     "Partitions led by this broker with replicas out of the ISR",
+     "Partitions with fewer in-sync replicas than their replication factor. Each is counted by its "
+     "leader, or by one other broker if it has none",
      "sum(garam_under_replicated_partitions)"}};
 const MetricFamily kLeaderless{kGauge,
                                {"garam_leaderless_partitions", "partitions",
-                                "Partitions without a leader, counted by their first live replica",
+                                "Partitions without a leader, each counted by one broker",
                                 "sum(garam_leaderless_partitions)"}};
 const MetricFamily kKafkaPartitionCount{
     kGauge,
@@ -73,6 +74,11 @@ const MetricFamily kOfflinePartitions{
     {"kafka_controller_kafkacontroller_offlinepartitionscount", "partitions",
      "Partitions without a leader. Reported only by the controller",
      "sum(kafka_controller_kafkacontroller_offlinepartitionscount) > 0"}};
+const MetricFamily kClusterUnderReplicated{
+    kGauge,
+    {"garam_cluster_under_replicated_partitions", "partitions",
+     "Under-replicated partitions in the cluster. Reported only by the controller",
+     "max(garam_cluster_under_replicated_partitions) > 0"}};
 const MetricFamily kImbalanced{
     kGauge,
     {"kafka_controller_kafkacontroller_preferredreplicaimbalancecount", "partitions",
@@ -106,11 +112,10 @@ struct PartitionCounts {
   int64_t read_only = 0;
   // In the whole cluster.
   int64_t offline = 0;
+  int64_t all_under_replicated = 0;
   int64_t imbalanced = 0;  // Not led by the preferred replica.
 };
 
-// Only a partition's leader counts its state, so that sums over brokers are correct. A partition
-// without a leader is counted by its first live replica.
 PartitionCounts Count(const Broker& broker) {
   PartitionCounts counts;
   const NodeId self = broker.config().node_id;
@@ -121,21 +126,13 @@ PartitionCounts Count(const Broker& broker) {
       const PartitionState state = broker.StateOf(*topic, static_cast<int32_t>(i));
       if (state.leader == kNoNode) ++counts.offline;
       if (state.leader != kNoNode && state.leader != replicas.front().node) ++counts.imbalanced;
-      if (std::none_of(replicas.begin(), replicas.end(),
-                       [&](const ReplicaImage& replica) { return replica.node == self; })) {
-        continue;
-      }
-      ++counts.replicas;
+      const bool is_under_replicated = IsUnderReplicated(topic->partitions[i], state);
+      if (is_under_replicated) ++counts.all_under_replicated;
+      counts.replicas += std::ranges::count(state.replicas, self);
+      if (ReporterOf(state, live) != self) continue;
+      ++(state.leader == self ? counts.leaders : counts.without_leader);
       if (state.read_only_at == self) ++counts.read_only;
-      if (state.leader == kNoNode) {
-        const auto first =
-            std::find_if(replicas.begin(), replicas.end(),
-                         [&](const ReplicaImage& replica) { return live.contains(replica.node); });
-        if (first != replicas.end() && first->node == self) ++counts.without_leader;
-      }
-      if (state.leader != self) continue;
-      ++counts.leaders;
-      if (state.isr.size() < replicas.size()) ++counts.under_replicated;
+      if (is_under_replicated) ++counts.under_replicated;
     }
   });
   return counts;
@@ -181,6 +178,7 @@ void CollectBrokerMetrics(const Broker& broker, MetricSink& sink) {
   // Only the controller reports the rest, so that sums over brokers count the cluster once.
   if (!is_controller) return;
   sink.Add(kOfflinePartitions, counts.offline);
+  sink.Add(kClusterUnderReplicated, counts.all_under_replicated);
   sink.Add(kImbalanced, counts.imbalanced);
   sink.Add(kGlobalTopics, image->topic_count());
   sink.Add(kGlobalPartitions, image->partition_count());

@@ -43,10 +43,11 @@ const MetricFamily kPartitionInSync{
     kGauge,
     {"kafka_topic_partition_in_sync_replica", "replicas", "In-sync replicas of a partition",
      "min by (topic) (kafka_topic_partition_in_sync_replica)"}};
-const MetricFamily kPartitionUnder{kGauge,
-                                   {"kafka_topic_partition_under_replicated_partition", "",
-                                    "1 if a partition has a replica that is not in sync",
-                                    "sum(kafka_topic_partition_under_replicated_partition)"}};
+const MetricFamily kPartitionUnder{
+    kGauge,
+    {"kafka_topic_partition_under_replicated_partition", "",
+     "1 if a partition has fewer in-sync replicas than its replication factor",
+     "sum(kafka_topic_partition_under_replicated_partition)"}};
 const MetricFamily kGroupOffset{
     kGauge,
     {"kafka_consumergroup_current_offset", "offset",
@@ -76,11 +77,12 @@ const MetricFamily kPartial{kGauge,
 
 using LedPartitionMap = absl::flat_hash_map<RaftGroupId, const LedPartition*>;
 
-void WriteBrokers(const ClusterView& view, MetricSink& sink) {
+void WriteBrokers(const ClusterView& view, const std::map<NodeId, MetricsResponse>& responses,
+                  MetricSink& sink) {
   sink.Add(kBrokers, view.live.size());
   size_t missing = 0;
   for (const auto& [node, broker] : view.image->brokers()) {
-    if (!view.responses.contains(node)) ++missing;
+    if (!responses.contains(node)) ++missing;
     if (!view.live.contains(node)) continue;
     const BrokerEndpoint& endpoint = broker->endpoints.front();
     sink.Add(kBrokerInfo,
@@ -100,12 +102,12 @@ void WriteTopic(const ClusterView& view, const TopicImage& topic, const LedParti
     const auto gauge = [&](const MetricFamily& family, auto value) {
       sink.Add(family, {{"topic", topic.name}, {"partition", index}}, value);
     };
-    const LeaderState state = view.state_of(partition.group);
+    const PartitionState state = view.state_of(topic, static_cast<int32_t>(i));
     gauge(kLeader, state.leader.value());
     gauge(kLeaderPreferred, state.leader == partition.replicas.front().node);
-    gauge(kPartitionReplicas, partition.replicas.size());
+    gauge(kPartitionReplicas, state.replicas.size());
     gauge(kPartitionInSync, state.isr.size());
-    gauge(kPartitionUnder, state.isr.size() < partition.replicas.size());
+    gauge(kPartitionUnder, IsUnderReplicated(partition, state));
     const auto reported = led.find(partition.group);
     if (reported == led.end()) continue;
     gauge(kCurrentOffset, reported->second->high_watermark.value());
@@ -115,50 +117,50 @@ void WriteTopic(const ClusterView& view, const TopicImage& topic, const LedParti
 
 void WriteGroup(const ClusterView& view, const GroupReport& group, const LedPartitionMap& led,
                 MetricSink& sink) {
-  struct Sums {
-    int64_t offset = 0;
-    int64_t lag = 0;
-  };
-  std::map<std::string_view, Sums> topics;
-  sink.Add(kGroupMembers, {{"consumergroup", group.name}}, group.members);
-  for (const auto& [partition, offset] : group.committed) {
+  std::map<std::string_view, int64_t> offset_sums;
+  std::map<std::string_view, int64_t> lag_sums;
+  const auto add = [&](RaftGroupId partition, Offset offset) {
     const GroupPlace* const place = view.image->FindGroup(partition);
-    if (place == nullptr) continue;
+    if (place == nullptr) return;
     const std::string index = absl::StrCat(place->partition);
-    const auto gauge = [&](const MetricFamily& family, int64_t value) {
+    const auto gauge = [&](const MetricFamily& family, int64_t value, auto& sums) {
       sink.Add(family,
                {{"consumergroup", group.name}, {"topic", place->topic->name}, {"partition", index}},
                value);
+      sums[place->topic->name] += value;
     };
-    Sums& sums = topics[place->topic->name];
-    gauge(kGroupOffset, offset.value());
-    sums.offset += offset.value();
+    if (offset != kUncommitted) gauge(kGroupOffset, offset.value(), offset_sums);
     const auto reported = led.find(partition);
-    if (reported == led.end()) continue;
+    if (reported == led.end()) return;
+    const Offset from = offset == kUncommitted ? reported->second->start : offset;
     // The leader may have responded before the coordinator did.
-    const int64_t lag = std::max<int64_t>(reported->second->high_watermark - offset, 0);
-    gauge(kGroupLag, lag);
-    sums.lag += lag;
+    gauge(kGroupLag, std::max<int64_t>(reported->second->high_watermark - from, 0), lag_sums);
+  };
+  sink.Add(kGroupMembers, {{"consumergroup", group.name}}, group.members);
+  for (const auto& [partition, offset] : group.committed) add(partition, offset);
+  for (const RaftGroupId partition : group.uncommitted) add(partition, kUncommitted);
+  for (const auto& [topic, sum] : offset_sums) {
+    sink.Add(kGroupOffsetSum, {{"consumergroup", group.name}, {"topic", topic}}, sum);
   }
-  for (const auto& [topic, sums] : topics) {
-    sink.Add(kGroupOffsetSum, {{"consumergroup", group.name}, {"topic", topic}}, sums.offset);
-    sink.Add(kGroupLagSum, {{"consumergroup", group.name}, {"topic", topic}}, sums.lag);
+  for (const auto& [topic, sum] : lag_sums) {
+    sink.Add(kGroupLagSum, {{"consumergroup", group.name}, {"topic", topic}}, sum);
   }
 }
 
 }  // namespace
 
-void WriteCluster(const ClusterView& view, MetricSink& sink) {
+void WriteCluster(const ClusterView& view, const std::map<NodeId, MetricsResponse>& responses,
+                  MetricSink& sink) {
   LedPartitionMap led;
-  for (const auto& [node, response] : view.responses) {
+  for (const auto& [node, response] : responses) {
     for (const LedPartition& partition : response.report.led) led[partition.id] = &partition;
   }
-  WriteBrokers(view, sink);
+  WriteBrokers(view, responses, sink);
   view.image->ForEachTopic(
       [&](const std::shared_ptr<const TopicImage>& topic) { WriteTopic(view, *topic, led, sink); });
   // While a coordinator moves, two brokers may report the same group.
   std::set<std::string_view> written;
-  for (const auto& [node, response] : view.responses) {
+  for (const auto& [node, response] : responses) {
     for (const GroupReport& group : response.report.groups) {
       if (written.insert(group.name).second) WriteGroup(view, group, led, sink);
     }

@@ -15,8 +15,18 @@ constexpr Duration kTimestampCacheTime = std::chrono::seconds(60);
 }  // namespace
 
 void ClusterMetricsCollector::HandleRequest(MetricsRequest request, MetricsDone done) {
-  ReportLocalMetrics(env_.executors, env_.partitions, env_.image(), std::move(request),
+  const std::shared_ptr<const MetadataImage> image = env_.image();
+  const auto is_chosen = [this, image](RaftGroupId partition) {
+    return ServingBroker(*image, partition) == env_.self;
+  };
+  ReportLocalMetrics(env_.executors, env_.partitions, image, is_chosen, std::move(request),
                      std::move(done));
+}
+
+NodeId ClusterMetricsCollector::ServingBroker(const MetadataImage& image,
+                                              RaftGroupId partition) const {
+  const GroupPlace* const place = image.FindGroup(partition);
+  return place == nullptr ? kNoNode : env_.state_of(*place->topic, place->partition).serving();
 }
 
 // Calls `done` when all brokers have responded or the timeout has expired.
@@ -59,6 +69,7 @@ ClusterMetricsCollector::Requests ClusterMetricsCollector::LagRequestsFor(
   const MonoTime now = env_.clock.Mono();
   Requests requests;
   UnreadMap current;
+  const std::shared_ptr<const MetadataImage> image = env_.image();
   const auto add = [&](RaftGroupId partition, Offset offset) {
     const auto [entry, added] = current.try_emplace(std::pair(partition, offset));
     if (!added) return;
@@ -66,13 +77,15 @@ ClusterMetricsCollector::Requests ClusterMetricsCollector::LagRequestsFor(
     if (const auto before = unread_.find(entry->first); before != unread_.end()) {
       cached = before->second;
     }
-    const bool timed =
-        cached.unread.timestamp_ms < 0 || now - cached.looked_up_at > kTimestampCacheTime;
-    const NodeId leader = env_.state_of(partition).leader;
+    const bool timed = cached.unread.timestamp_ms < 0 ||
+                       cached.unread.timestamp_ms == kNoUnreadRecord ||
+                       now - cached.looked_up_at > kTimestampCacheTime;
+    const NodeId leader = ServingBroker(*image, partition);
     if (leader != kNoNode) requests[leader].positions.push_back({partition, offset, timed});
   };
   for (const GroupReport& group : report.groups) {
     for (const auto& [partition, offset] : group.committed) add(partition, offset);
+    for (const RaftGroupId partition : group.uncommitted) add(partition, kUncommitted);
   }
   for (const ShareGroupReport& group : report.share_groups) {
     for (const auto& progress : group.partitions) add(progress.partition, progress.start);
@@ -90,6 +103,7 @@ void ClusterMetricsCollector::UpdateUnread(const Requests& requests, const Respo
       const auto cached = unread_.find({positions[i].partition, positions[i].offset});
       if (cached == unread_.end() || response.unread[i].end < Offset(0)) continue;
       cached->second.unread.end = response.unread[i].end;
+      cached->second.unread.start = response.unread[i].start;
       if (!positions[i].timed) continue;
       cached->second.unread.timestamp_ms = response.unread[i].timestamp_ms;
       cached->second.looked_up_at = now;
@@ -107,11 +121,11 @@ void ClusterMetricsCollector::GatherOwn(Metrics::Gathered done) {
       SendRequests(requests, [this, requests, report = std::move(local->report),
                               done = std::move(done)](const Responses& responses) mutable {
         UpdateUnread(requests, responses);
-        std::move(done)([image = env_.image(), state_of = env_.state_of, report = std::move(report),
+        std::move(done)([view = View(), self = env_.self, report = std::move(report),
                          unread = unread_, now_ms = env_.clock.WallMs()](MetricSink& sink) {
-          WritePartitions(*image, state_of, report.led, sink);
-          WriteGroups(*image, report.groups, unread, now_ms, sink);
-          WriteShareGroups(*image, report.share_groups, unread, now_ms, sink);
+          WritePartitions(view, self, report.led, sink);
+          WriteGroups(*view.image, report, unread, now_ms, sink);
+          WriteShareGroups(*view.image, report.share_groups, unread, now_ms, sink);
           WriteTransactions(report, now_ms, sink);
         });
       });
@@ -121,14 +135,12 @@ void ClusterMetricsCollector::GatherOwn(Metrics::Gathered done) {
 
 void ClusterMetricsCollector::GatherCluster(Metrics::Gathered done) {
   home().Post([this, done = std::move(done)]() mutable {
-    std::set<NodeId> live = env_.live_brokers();
     Requests requests;
-    for (NodeId node : live) requests[node].report = true;
-    SendRequests(requests, [this, live = std::move(live),
-                            done = std::move(done)](Responses responses) mutable {
-      std::move(done)(
-          [view = ClusterView{env_.image(), env_.state_of, std::move(live), std::move(responses)}](
-              MetricSink& sink) { WriteCluster(view, sink); });
+    for (NodeId node : env_.live_brokers()) requests[node].report = true;
+    SendRequests(requests, [this, done = std::move(done)](Responses responses) mutable {
+      std::move(done)([view = View(), responses = std::move(responses)](MetricSink& sink) {
+        WriteCluster(view, responses, sink);
+      });
     });
   });
 }

@@ -3,7 +3,8 @@
 //
 // Lag needs the committed offsets or the start offsets, which a group's coordinator has, and the
 // high watermarks, which the partition leaders have. On each scrape the coordinator sends one
-// request to each leading broker. No requests are sent between scrapes.
+// request to each leading broker. No requests are sent between scrapes. The replica that serves a
+// read-only partition takes the place of its leader or coordinator.
 //
 // Threads:   executor 0. GatherOwn and GatherCluster may be called on any thread.
 // Ownership: the objects that Env refers to outlive it.
@@ -38,7 +39,7 @@ class ClusterMetricsCollector {
     NodeId self;
     // Any thread.
     std::function<std::shared_ptr<const MetadataImage>()> image;
-    std::function<LeaderState(RaftGroupId)> state_of;
+    StateOf state_of;
     std::function<std::set<NodeId>()> live_brokers;
   };
 
@@ -58,6 +59,8 @@ class ClusterMetricsCollector {
   using Responses = std::map<NodeId, MetricsResponse>;
 
   Executor& home() const { return *env_.executors[0]; }
+  ClusterView View() const { return {env_.image(), env_.state_of, env_.live_brokers()}; }
+  NodeId ServingBroker(const MetadataImage& image, RaftGroupId partition) const;
   void SendRequests(const Requests& requests, absl::AnyInvocable<void(Responses) &&> done);
   Requests LagRequestsFor(const BrokerReport& report);
   void UpdateUnread(const Requests& requests, const Responses& responses);

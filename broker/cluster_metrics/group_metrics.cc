@@ -13,14 +13,21 @@ using enum MetricKind;
 const MetricFamily kLagRecords{
     kGauge,
     {"garam_group_lag_records", "records",
-     "Records between a consumer group's committed offset and the partition's high watermark; for "
-     "a share group, the unfinished records between its start offset and the high watermark",
+     "Records between a consumer group's committed offset (before its first commit, the log start) "
+     "and the partition's high watermark; for a share group, the unfinished records between its "
+     "start offset and the high watermark",
      "sum by (group, topic) (garam_group_lag_records)"}};
 const MetricFamily kLagSeconds{kGauge,
                                {"garam_group_lag_seconds", "seconds",
                                 "Age of the first record in a partition that a consumer group has "
                                 "not read or a share group has not finished, or 0 if there is none",
                                 "max by (group) (garam_group_lag_seconds)"}};
+const MetricFamily kOmittedSubscriptions{
+    kGauge,
+    {"garam_group_lag_omitted_subscriptions", "topics",
+     "Subscriptions whose partitions have no lag series before their first commit, because there "
+     "are too many such partitions",
+     "garam_group_lag_omitted_subscriptions > 0"}};
 const MetricFamily kState{kGauge,
                           {"garam_group_state", "", "1 for the current state of a group",
                            "garam_group_state{state=\"PreparingRebalance\"}"}};
@@ -100,9 +107,10 @@ class PartitionSeries {
     constexpr double kMillisPerSecond = 1000;
     const auto cached = unread.find(position);
     if (cached == unread.end()) return;
-    const auto& [end, timestamp_ms] = cached->second.unread;
-    if (end < Offset(0)) return;  // The leader has not reported it yet.
-    const int64_t lag = std::max<int64_t>(end - position.second - finished, 0);
+    const auto& [end, timestamp_ms, start] = cached->second.unread;
+    const Offset from = position.second == kUncommitted ? start : position.second;
+    if (end < Offset(0) || from < Offset(0)) return;  // The leader has not reported it yet.
+    const int64_t lag = std::max<int64_t>(end - from - finished, 0);
     Add(kLagRecords, lag);
     if (lag > 0 && timestamp_ms < 0) return;  // The record has no timestamp.
     const int64_t age_ms = lag > 0 ? std::max<int64_t>(now_ms - timestamp_ms, 0) : 0;
@@ -140,23 +148,27 @@ void WriteCounts(const std::vector<GroupReport>& groups, MetricSink& sink) {
 
 }  // namespace
 
-void WriteGroups(const MetadataImage& image, const std::vector<GroupReport>& groups,
-                 const UnreadMap& unread, int64_t now_ms, MetricSink& sink) {
+void WriteGroups(const MetadataImage& image, const BrokerReport& report, const UnreadMap& unread,
+                 int64_t now_ms, MetricSink& sink) {
   constexpr double kMillisPerSecond = 1000;
-  for (const GroupReport& group : groups) {
+  for (const GroupReport& group : report.groups) {
     WriteMembership(group.name, group.state, group.members, group.generation, sink);
     sink.Add(kCommits, {{"group", group.name}}, group.offset_commits);
     if (group.last_commit_ms >= 0) {
       sink.Add(kLastCommit, {{"group", group.name}},
                static_cast<double>(group.last_commit_ms) / kMillisPerSecond);
     }
-    for (const auto& position : group.committed) {
-      const GroupPlace* const place = image.FindGroup(position.first);
-      if (place == nullptr) continue;
-      PartitionSeries(group.name, *place, sink).AddLag(position, /*finished=*/0, unread, now_ms);
-    }
+    const auto add_lag = [&](RaftGroupId partition, Offset offset) {
+      const GroupPlace* const place = image.FindGroup(partition);
+      if (place == nullptr) return;
+      PartitionSeries(group.name, *place, sink)
+          .AddLag({partition, offset}, /*finished=*/0, unread, now_ms);
+    };
+    for (const auto& [partition, offset] : group.committed) add_lag(partition, offset);
+    for (const RaftGroupId partition : group.uncommitted) add_lag(partition, kUncommitted);
   }
-  WriteCounts(groups, sink);
+  sink.Add(kOmittedSubscriptions, report.omitted_subscriptions);
+  WriteCounts(report.groups, sink);
 }
 
 void WriteShareGroups(const MetadataImage& image, const std::vector<ShareGroupReport>& groups,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "common/run_in_steps.h"
 #include "coordinator/groups/group_coordinator.h"
 #include "coordinator/transactions/transaction_coordinator.h"
@@ -14,16 +15,22 @@ namespace {
 
 using PartitionPtr = std::shared_ptr<DataPartition>;
 
+// Per shard. Unlike a committed offset, a subscription takes no memory for each partition, so the
+// coordinators' memory limit does not bound these.
+constexpr size_t kUncommittedPositionsMax = 100'000;
+
 // One shard's share of a request.
 struct ShardWork {
   std::vector<PartitionPtr> partitions{};                    // To be reported.
   std::vector<std::pair<size_t, PartitionPtr>> positions{};  // With their request indexes.
   BrokerReport report{};
-  size_t pending = 1;  // Unfinished items, plus one until all have started.
+  size_t uncommitted = 0;  // The sum over the report's groups.
+  size_t pending = 1;      // Unfinished items, plus one until all have started.
 };
 
 struct LocalQuery {
   std::shared_ptr<const MetadataImage> image;
+  std::function<bool(RaftGroupId)> is_chosen;
   MetricsRequest request;
   MetricsDone done;
   MetricsResponse response{};
@@ -41,9 +48,30 @@ void AddCommitted(const MetadataImage& image, const GroupStore::Offsets& offsets
     group.last_commit_ms = std::max(group.last_commit_ms, committed.commit_timestamp_ms);
     if (topic == nullptr || topic->name != topic_partition.first)
       topic = image.FindTopic(topic_partition.first);
-    if (topic == nullptr || !committed.IsOf(topic->id)) continue;
+    if (topic == nullptr || !committed.IsOf(topic->id) || committed.offset < Offset(0)) continue;
     const PartitionImage* const partition = topic->Find(topic_partition.second);
     if (partition != nullptr) group.committed.emplace_back(partition->group, committed.offset);
+  }
+}
+
+// Adds the partitions of `topics` for which the group has committed no offset.
+void AddUncommitted(const MetadataImage& image, const std::set<std::string>& topics,
+                    GroupReport& group, ShardWork& work) {
+  if (topics.empty()) return;
+  absl::flat_hash_set<RaftGroupId> committed;
+  for (const auto& [partition, offset] : group.committed) committed.insert(partition);
+  for (const std::string& name : topics) {
+    const std::shared_ptr<const TopicImage> topic = image.FindTopic(name);
+    if (topic == nullptr) continue;
+    if (work.uncommitted >= kUncommittedPositionsMax) {
+      ++work.report.omitted_subscriptions;
+      continue;
+    }
+    for (const PartitionImage& partition : topic->partitions) {
+      if (committed.contains(partition.group)) continue;
+      group.uncommitted.push_back(partition.group);
+      ++work.uncommitted;
+    }
   }
 }
 
@@ -66,7 +94,8 @@ void AddShareStates(const MetadataImage& image, const GroupStore& store,
   });
 }
 
-void AddGroups(const MetadataImage& image, const GroupCoordinator& groups, BrokerReport& report) {
+void AddGroups(const MetadataImage& image, const GroupCoordinator& groups, ShardWork& work) {
+  BrokerReport& report = work.report;
   const absl::StatusOr<std::vector<GroupListing>> listings = groups.List();
   if (!listings.ok()) return;
   const size_t first_share_group = report.share_groups.size();
@@ -84,6 +113,7 @@ void AddGroups(const MetadataImage& image, const GroupCoordinator& groups, Broke
     group.offset_commits = listing.offset_commits;
     const auto offsets = groups.OffsetsOf(listing.group);
     if (offsets.ok() && *offsets != nullptr) AddCommitted(image, **offsets, group);
+    AddUncommitted(image, groups.SubscriptionsOf(listing.group), group, work);
   }
   AddShareStates(image, groups.store(), std::span(report.share_groups).subspan(first_share_group));
 }
@@ -94,9 +124,11 @@ void AddTransactions(const TransactionCoordinator& transactions, BrokerReport& r
   report.oldest_transaction_ms = std::min(report.oldest_transaction_ms, unfinished.oldest_ms);
 }
 
-void AddPartition(const MetadataImage& image, DataPartition& partition, BrokerReport& report) {
+void AddPartition(const LocalQuery& query, DataPartition& partition, ShardWork& work) {
+  BrokerReport& report = work.report;
   report.producers += partition.producers().state().size();
-  if (partition.confirmed_term() == Term(0)) return;
+  const bool serves_reads = partition.read_only() && query.is_chosen(partition.group());
+  if (partition.confirmed_term() == Term(0) && !serves_reads) return;
   const storage::Log& log = partition.replica().log();
   LedPartition& led = report.led.emplace_back(
       LedPartition{partition.group(), log.start_offset(), partition.high_watermark(),
@@ -107,26 +139,29 @@ void AddPartition(const MetadataImage& image, DataPartition& partition, BrokerRe
     const int64_t lag = core.commit_index() - core.MatchOf(node);
     if (lag > 0) led.behind.emplace_back(node, lag);
   }
-  partition.WithGroups([&](GroupCoordinator& groups) { AddGroups(image, groups, report); });
+  partition.WithGroups([&](GroupCoordinator& groups) { AddGroups(*query.image, groups, work); });
   partition.WithTransactions(
       [&](TransactionCoordinator& transactions) { AddTransactions(transactions, report); });
 }
 
 void FindUnread(DataPartition& partition, const MetricsRequest::Position& position,
                 MetricsResponse::Unread& unread, Task done) {
-  if (partition.confirmed_term() == Term(0)) return std::move(done)();
+  if (partition.confirmed_term() == Term(0) && !partition.read_only()) return std::move(done)();
+  unread.start = partition.replica().log().start_offset();
   unread.end = partition.high_watermark();
   if (!position.timed || position.offset >= unread.end) return std::move(done)();
   partition.FindRecord(position.offset, [&unread, done = std::move(done)](
                                             const absl::StatusOr<FoundOffset>& found) mutable {
-    if (found.ok()) unread.timestamp_ms = found->timestamp_ms;
+    if (found.ok()) {
+      unread.timestamp_ms = found->offset < Offset(0) ? kNoUnreadRecord : found->timestamp_ms;
+    }
     std::move(done)();
   });
 }
 
 void StartItem(LocalQuery& query, ShardWork& work, size_t item, Task done) {
   if (item < work.partitions.size()) {
-    AddPartition(*query.image, *work.partitions[item], work.report);
+    AddPartition(query, *work.partitions[item], work);
     return std::move(done)();
   }
   const auto& [index, partition] = work.positions[item - work.partitions.size()];
@@ -146,6 +181,7 @@ void Finish(LocalQuery& query) {
     report.oldest_transaction_ms =
         std::min(report.oldest_transaction_ms, work.report.oldest_transaction_ms);
     report.producers += work.report.producers;
+    report.omitted_subscriptions += work.report.omitted_subscriptions;
   }
   std::move(query.done)(std::move(query.response));
 }
@@ -173,10 +209,11 @@ void StartShard(Executor& executor, Executor& home, std::shared_ptr<LocalQuery> 
 }  // namespace
 
 void ReportLocalMetrics(const std::vector<Executor*>& executors, const PartitionSet& partitions,
-                        std::shared_ptr<const MetadataImage> image, MetricsRequest request,
+                        std::shared_ptr<const MetadataImage> image,
+                        std::function<bool(RaftGroupId)> is_chosen, MetricsRequest request,
                         MetricsDone done) {
   const auto query = std::make_shared<LocalQuery>(
-      LocalQuery{std::move(image), std::move(request), std::move(done)});
+      LocalQuery{std::move(image), std::move(is_chosen), std::move(request), std::move(done)});
   query->shards.resize(executors.size());
   query->missing = executors.size();
   const std::vector<MetricsRequest::Position>& positions = query->request.positions;

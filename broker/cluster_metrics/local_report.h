@@ -7,6 +7,7 @@
 #include <memory>
 #include <vector>
 
+#include <functional>
 #include "broker/partition/partition_set.h"
 #include "broker/peers/metrics_report.h"
 #include "common/executor.h"
@@ -15,8 +16,11 @@
 namespace garam {
 
 // Never fails, but `done` waits for timestamp lookups, which may read from disk.
+// Several replicas of a partition can be read-only. `is_chosen` says, on any shard, whether clients
+// are sent to this one.
 void ReportLocalMetrics(const std::vector<Executor*>& executors, const PartitionSet& partitions,
-                        std::shared_ptr<const MetadataImage> image, MetricsRequest request,
+                        std::shared_ptr<const MetadataImage> image,
+                        std::function<bool(RaftGroupId)> is_chosen, MetricsRequest request,
                         MetricsDone done);
 
 }  // namespace garam

@@ -10,12 +10,13 @@
 #include <utility>
 #include <vector>
 
+#include <memory>
 #include "absl/container/flat_hash_map.h"
 #include "broker/peers/metrics_report.h"
-#include "broker/peers/peers.h"
 #include "common/clock.h"
 #include "common/metrics.h"
 #include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/partition_state.h"
 
 namespace garam {
 
@@ -26,22 +27,26 @@ struct CachedUnread {
 };
 using UnreadMap = absl::flat_hash_map<std::pair<RaftGroupId, Offset>, CachedUnread>;
 
-using StateOf = std::function<LeaderState(RaftGroupId)>;
-
-void WritePartitions(const MetadataImage& image, const StateOf& state_of,
-                     const std::vector<LedPartition>& led, MetricSink& sink);
-void WriteGroups(const MetadataImage& image, const std::vector<GroupReport>& groups,
-                 const UnreadMap& unread, int64_t now_ms, MetricSink& sink);
-void WriteShareGroups(const MetadataImage& image, const std::vector<ShareGroupReport>& groups,
-                      const UnreadMap& unread, int64_t now_ms, MetricSink& sink);
-void WriteTransactions(const BrokerReport& report, int64_t now_ms, MetricSink& sink);
+// Broker::StateOf, from which Metadata responses are made too.
+using StateOf = std::function<PartitionState(const TopicImage&, int32_t partition)>;
 
 struct ClusterView {
   std::shared_ptr<const MetadataImage> image;
   StateOf state_of;
   std::set<NodeId> live;
-  std::map<NodeId, MetricsResponse> responses;  // From the brokers that responded in time.
 };
-void WriteCluster(const ClusterView& view, MetricSink& sink);
+
+// Writes the partitions whose reporter is `self`.
+void WritePartitions(const ClusterView& view, NodeId self, const std::vector<LedPartition>& led,
+                     MetricSink& sink);
+void WriteGroups(const MetadataImage& image, const BrokerReport& report, const UnreadMap& unread,
+                 int64_t now_ms, MetricSink& sink);
+void WriteShareGroups(const MetadataImage& image, const std::vector<ShareGroupReport>& groups,
+                      const UnreadMap& unread, int64_t now_ms, MetricSink& sink);
+void WriteTransactions(const BrokerReport& report, int64_t now_ms, MetricSink& sink);
+
+// `responses` are from the brokers that responded in time.
+void WriteCluster(const ClusterView& view, const std::map<NodeId, MetricsResponse>& responses,
+                  MetricSink& sink);
 
 }  // namespace garam

@@ -12,6 +12,9 @@
 namespace garam {
 namespace {
 
+// The timestamp of a search that matches every record except transaction markers.
+constexpr int64_t kAnyDataRecord = std::numeric_limits<int64_t>::min();
+
 absl::Status LeaderIsNew() {
   return MakeError(Errc::kLeaderNotReady, "the new leader is not ready yet; try again");
 }
@@ -91,11 +94,11 @@ void OffsetSearch::FindByTimestamp(int64_t timestamp_ms, Isolation isolation,
 }
 
 void OffsetSearch::FindRecord(Offset from, Done done) {
-  if (absl::Status status = context_.CheckLeader(std::nullopt); !status.ok()) {
+  if (absl::Status status = context_.CheckReadable(std::nullopt); !status.ok()) {
     return std::move(done)(std::move(status));
   }
-  SearchFrom(std::max(from, context_.replica.log().start_offset()),
-             std::numeric_limits<int64_t>::min(), Isolation::kReadUncommitted, std::move(done));
+  SearchFrom(std::max(from, context_.replica.log().start_offset()), kAnyDataRecord,
+             Isolation::kReadUncommitted, std::move(done));
 }
 
 // A batch's maximum timestamp may belong to a record that is below the log start offset or that
@@ -103,7 +106,10 @@ void OffsetSearch::FindRecord(Offset from, Done done) {
 void OffsetSearch::SearchFrom(Offset from, int64_t timestamp_ms, Isolation isolation, Done done) {
   if (!context_.open) return std::move(done)(NotLeader());
   const Offset end = EndFor(isolation);
-  const auto scan = [timestamp_ms, from](const Bytes& batch) {
+  const auto scan = [timestamp_ms, from](const Bytes& batch) -> Position {
+    if (timestamp_ms == kAnyDataRecord && RecordBatchView(batch.data()).control()) {
+      return std::optional<RecordPosition>();
+    }
     return FirstAtOrAfter(batch, timestamp_ms, from);
   };
   context_.replica.log().FindBatchByTimestamp(

@@ -16,7 +16,12 @@
 
 namespace garam {
 
-// A partition, as reported by its leader.
+// The position of a group that has committed no offset: the log start, wherever that is.
+inline constexpr Offset kUncommitted(-1);
+// The timestamp of the first unread record if only transaction markers are unread. Its age is 0.
+inline constexpr int64_t kNoUnreadRecord = INT64_MAX;
+
+// A partition, as reported by its leader or by the replica that serves it read-only.
 struct LedPartition {
   RaftGroupId id;
   Offset start;
@@ -39,6 +44,8 @@ struct GroupReport {
   int64_t last_commit_ms = -1;  // Wall time; -1 if the group has committed no offset.
   std::vector<std::pair<RaftGroupId, Offset>> committed{};
   uint64_t offset_commits = 0;  // Since this broker became the group's coordinator.
+  // The partitions of its members' topics that `committed` lacks.
+  std::vector<RaftGroupId> uncommitted{};
   friend bool operator==(const GroupReport&, const GroupReport&) = default;
 };
 
@@ -69,6 +76,7 @@ struct BrokerReport {
   size_t unfinished_transactions = 0;
   int64_t oldest_transaction_ms = INT64_MAX;  // Start of the oldest one, in wall time.
   size_t producers = 0;                       // Producer states, summed over all partitions.
+  size_t omitted_subscriptions = 0;           // Left out of the groups' `uncommitted` by a limit.
   friend bool operator==(const BrokerReport&, const BrokerReport&) = default;
 };
 
@@ -90,6 +98,7 @@ struct MetricsResponse {
   struct Unread {
     Offset end{-1};             // The high watermark; -1 if this broker does not know it.
     int64_t timestamp_ms = -1;  // -1 if there is no such record, or it was not requested.
+    Offset start{-1};           // The log start offset; -1 from release 0.2.0 and older.
     friend bool operator==(const Unread&, const Unread&) = default;
   };
 

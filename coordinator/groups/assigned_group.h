@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include <set>
 #include "absl/status/status.h"
 #include "coordinator/groups/group_records.h"
 #include "coordinator/groups/group_types.h"
@@ -51,6 +52,8 @@ class AssignedGroup {
   virtual int32_t epoch() const = 0;
   virtual std::string_view StateName() const = 0;
   virtual bool SubscribesTo(const std::string& topic) const = 0;
+  // All topics for which SubscribesTo is true. They need not exist.
+  virtual std::set<std::string> Subscriptions() const = 0;
 
   // Whether `member` exists and has a member epoch. A classic member has a generation instead.
   virtual bool UsesMemberEpoch(const std::string& member) const = 0;

@@ -179,6 +179,8 @@ class GroupCoordinator final : public HostedCoordinator {
   // A group that is not there is Dead, and so is one of another protocol.
   absl::StatusOr<GroupDescription> Describe(const std::string& group) const;
   absl::StatusOr<std::vector<GroupListing>> List() const;
+  // The topics that the group's members subscribe to. Empty if the group does not run here.
+  std::set<std::string> SubscriptionsOf(const std::string& group) const;
 
   // The topic is gone: so are the offsets committed for it, and its share states.
   void DropTopic(const std::string& topic, const TopicId& id);

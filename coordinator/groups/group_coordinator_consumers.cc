@@ -222,4 +222,11 @@ bool GroupCoordinator::SubscribesTo(const Group& group, const std::string& topic
   return assigned != nullptr ? assigned->SubscribesTo(topic) : group.classic->SubscribesTo(topic);
 }
 
+std::set<std::string> GroupCoordinator::SubscriptionsOf(const std::string& group) const {
+  const auto found = groups_.find(group);
+  if (found == groups_.end()) return {};
+  const AssignedGroup* const assigned = found->second->assigned();
+  return assigned != nullptr ? assigned->Subscriptions() : found->second->classic->Subscriptions();
+}
+
 }  // namespace garam

@@ -239,6 +239,7 @@ void ToProto(const MetricsResponse& from, control::SurveyReply& to) {
     added.set_generation(group.generation);
     added.set_last_commit_ms(group.last_commit_ms);
     added.set_offset_commits(group.offset_commits);
+    for (const RaftGroupId partition : group.uncommitted) added.add_uncommitted(partition.value());
     for (const auto& [partition, offset] : group.committed) {
       control::SurveyReply::Committed& committed = *added.add_committed();
       committed.set_partition(partition.value());
@@ -249,6 +250,7 @@ void ToProto(const MetricsResponse& from, control::SurveyReply& to) {
     control::SurveyReply::Unread& added = *to.add_unread();
     added.set_end(unread.end.value());
     added.set_timestamp_ms(unread.timestamp_ms);
+    added.set_start(unread.start.value());
   }
 }
 
@@ -267,12 +269,14 @@ MetricsResponse FromProto(const control::SurveyReply& from) {
     GroupReport& added = to.report.groups.emplace_back(GroupReport{
         group.name(), group.state(), group.members(), group.generation(), group.last_commit_ms()});
     added.offset_commits = group.offset_commits();
+    for (const uint64_t partition : group.uncommitted()) added.uncommitted.emplace_back(partition);
     for (const auto& committed : group.committed()) {
       added.committed.emplace_back(committed.partition(), committed.offset());
     }
   }
   for (const auto& unread : from.unread()) {
-    to.unread.push_back({Offset(unread.end()), unread.timestamp_ms()});
+    to.unread.push_back({Offset(unread.end()), unread.timestamp_ms(),
+                         Offset(unread.has_start() ? unread.start() : -1)});
   }
   return to;
 }

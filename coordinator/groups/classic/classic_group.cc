@@ -398,6 +398,18 @@ bool ClassicGroup::SubscribesTo(const std::string& topic) const {
   });
 }
 
+std::set<std::string> ClassicGroup::Subscriptions() const {
+  std::set<std::string> names;
+  if (protocol_type_ != kafka::kConsumerProtocolType) return names;
+  for (const auto& [id, member] : members_) {
+    for (const ClassicProtocol& protocol : member.protocols) {
+      const std::vector<std::string> topics = kafka::SubscribedTopics(protocol.metadata);
+      names.insert(topics.begin(), topics.end());
+    }
+  }
+  return names;
+}
+
 void ClassicGroup::Reply(JoinDone done, JoinAnswer answer) {
   env_.replies.push_back([done = std::move(done), answer = std::move(answer)]() mutable {
     std::move(done)(std::move(answer));

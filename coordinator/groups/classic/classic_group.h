@@ -91,6 +91,7 @@ class ClassicGroup {
   GroupDescription Describe() const;
   // Whether a member reads `topic`, as far as the members' metadata can be understood.
   bool SubscribesTo(const std::string& topic) const;
+  std::set<std::string> Subscriptions() const;
 
   RebalanceNotes& notes() { return notes_; }
 

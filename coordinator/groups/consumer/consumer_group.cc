@@ -203,20 +203,10 @@ std::set<std::string> ConsumerGroup::NamesOf(const ConsumerFacts& facts) const {
 
 std::map<std::string, AssignorTopic> ConsumerGroup::TopicsOf(const GroupTopics& topics) const {
   std::map<std::string, AssignorTopic> found;
-  std::set<std::string> missing;
-  const auto add = [&](const std::string& name) {
-    if (found.contains(name) || missing.contains(name)) return;
+  for (const std::string& name : Subscriptions()) {
     if (std::optional<AssignorTopic> topic = topics.Find(name)) {
       found.emplace(name, *std::move(topic));
-    } else {
-      missing.insert(name);
     }
-  };
-  for (const auto& [id, member] : state_.members) {
-    for (const std::string& name : member.facts.topics) add(name);
-  }
-  for (const auto& [expression, resolved] : state_.regexes) {
-    for (const std::string& name : resolved.topics) add(name);
   }
   return found;
 }
@@ -348,6 +338,17 @@ ConsumerGroupDescription ConsumerGroup::Describe() const {
 
 void ConsumerGroup::AddTombstones(Records& records) const {
   AddConsumerTombstones(env_.name, state_, records);
+}
+
+std::set<std::string> ConsumerGroup::Subscriptions() const {
+  std::set<std::string> names;
+  for (const auto& [id, member] : state_.members) {
+    names.insert(member.facts.topics.begin(), member.facts.topics.end());
+  }
+  for (const auto& [expression, resolved] : state_.regexes) {
+    names.insert(resolved.topics.begin(), resolved.topics.end());
+  }
+  return names;
 }
 
 bool ConsumerGroup::SubscribesTo(const std::string& topic) const {

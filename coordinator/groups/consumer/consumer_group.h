@@ -104,6 +104,7 @@ class ConsumerGroup final : public AssignedGroupBase<ConsumerProtocolTraits> {
   // "Empty", "Assigning", "Reconciling" or "Stable".
   std::string_view StateName() const override;
   bool SubscribesTo(const std::string& topic) const override;
+  std::set<std::string> Subscriptions() const override;
   void AddTombstones(Records& records) const override;
 
  private:

@@ -141,6 +141,12 @@ std::vector<AssignorTopic> ShareGroup::SubscribedTopics(const GroupTopics& topic
   return subscribed;
 }
 
+std::set<std::string> ShareGroup::Subscriptions() const {
+  std::set<std::string> names;
+  for (const auto& [name, count] : subscribers_) names.insert(name);
+  return names;
+}
+
 // Begins a new epoch if a subscription or a subscribed topic has changed, and creates the missing
 // states.
 void ShareGroup::RefreshTopics(const GroupTopics& topics, bool subscription_changed,

@@ -83,6 +83,7 @@ class ShareGroup final : public AssignedGroupBase<ShareProtocolTraits> {
   bool SubscribesTo(const std::string& topic) const override {
     return subscribers_.contains(topic);
   }
+  std::set<std::string> Subscriptions() const override;
   void AddTombstones(Records& records) const override;
 
  private:

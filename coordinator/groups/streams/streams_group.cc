@@ -306,6 +306,16 @@ bool StreamsGroup::SubscribesTo(const std::string& topic) const {
                      [&](const auto& subtopology) { return Reads(subtopology, topic); });
 }
 
+std::set<std::string> StreamsGroup::Subscriptions() const {
+  std::set<std::string> names;
+  if (empty()) return names;
+  for (const auto& subtopology : state_.topology->subtopologies) {
+    names.insert(subtopology.source_topics.begin(), subtopology.source_topics.end());
+    for (const auto& topic : subtopology.repartition_source_topics) names.insert(topic.name);
+  }
+  return names;
+}
+
 StreamsGroupDescription StreamsGroup::Describe() const {
   StreamsGroupDescription description;
   description.state = StateName();

@@ -89,6 +89,7 @@ class StreamsGroup final : public AssignedGroupBase<StreamsProtocolTraits> {
   // "Empty", "NotReady", "Assigning", "Reconciling" or "Stable".
   std::string_view StateName() const override;
   bool SubscribesTo(const std::string& topic) const override;
+  std::set<std::string> Subscriptions() const override;
   void AddTombstones(Records& records) const override;
 
  private:

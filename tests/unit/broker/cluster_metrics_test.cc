@@ -184,5 +184,46 @@ TEST_F(ClusterMetricsTest, TheClusterPageOmitsOnlyADeadBroker) {
   EXPECT_EQ(ValueOf(page, "kafka_topic_partition_current_offset{topic=\"a\",partition=\"0\"}"), 3);
 }
 
+TEST_F(ClusterMetricsTest, TheLastBrokerReportsLagAndCountsEveryPartition) {
+  ASSERT_TRUE(cluster_.Move("c", {NodeId(1)}));
+  Commit(1);
+  cluster_.RunUntil([] { return false; }, 5000);
+  cluster_.Kill(NodeId(1));
+  cluster_.Kill(NodeId(2));
+  cluster_.RunUntil([] { return false; }, 6000);
+  const std::string own = Scrape(NodeId(3), Page::kOwn);
+  EXPECT_EQ(ValueOf(own, Lag("records", "a")), 2);
+  EXPECT_GT(ValueOf(own, Lag("seconds", "a")), 60);
+  EXPECT_EQ(ValueOf(own, "garam_read_only_partitions"), 3);
+  for (const char* const series :
+       {"garam_leaderless_partitions", "garam_under_replicated_partitions",
+        "kafka_server_replicamanager_underreplicatedpartitions",
+        "kafka_server_replicamanager_underminisrpartitioncount"}) {
+    EXPECT_EQ(ValueOf(own, series), 4) << series;
+  }
+  const std::string all = Scrape(NodeId(3), Page::kCluster);
+  EXPECT_EQ(ValueOf(all, R"(kafka_topic_partition_in_sync_replica{topic="a",partition="0"})"), 1);
+  EXPECT_EQ(ValueOf(all, R"(kafka_consumergroup_lag_sum{consumergroup="g",topic="a"})"), 2);
+  EXPECT_FALSE(ValueOf(all, R"(kafka_consumergroup_lag_sum{consumergroup="g",topic="c"})"));
+}
+
+TEST_F(ClusterMetricsTest, LagBeforeTheFirstCommitCountsFromTheLogStart) {
+  ASSERT_TRUE(cluster_.DeleteRecords("b", Offset(2)));
+  const NodeId coordinator = cluster_.LeaderOf(kGroupsTopic);
+  bool joined = false;
+  cluster_.PartitionOn(coordinator, kGroupsTopic)->WithGroups([&](GroupCoordinator& groups) {
+    ConsumerHeartbeat join{.member_id = "m", .rebalance_timeout_ms = 1000, .topic_regex = "b"};
+    join.topics = std::vector<std::string>{"a", "missing"};
+    join.owned.emplace();
+    groups.Heartbeat("g", join, [&](const auto& response) { joined = response.ok(); });
+  });
+  ASSERT_TRUE(cluster_.RunUntil([&] { return joined; }));
+  const std::string page = Scrape(coordinator, Page::kOwn);
+  EXPECT_EQ(ValueOf(page, Lag("records", "a")), 3);
+  EXPECT_EQ(ValueOf(page, Lag("records", "b")), 1);
+  EXPECT_NEAR(ValueOf(page, Lag("seconds", "b")).value_or(0), 40, 5);
+  EXPECT_FALSE(ValueOf(page, Lag("records", "c")));
+}
+
 }  // namespace
 }  // namespace garam
