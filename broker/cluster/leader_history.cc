@@ -23,8 +23,15 @@ const MetricFamily kElectionSeconds{
 const MetricFamily kUnavailable{
     kCounter,
     {"garam_partition_unavailable_seconds_total", "seconds",
-     "Time from detecting the loss of a partition's leader until the next leader could commit",
+     "Time from detecting the loss of a partition's leader until the next leader could commit, "
+     "summed over partitions",
      "sum by (topic) (increase(garam_partition_unavailable_seconds_total[5m]))"}};
+const MetricFamily kBriefOutages{
+    kCounter,
+    {"garam_brief_leaderless_seconds_total", "seconds",
+     "Time during which at least one replica on this broker had no leader. It counts only outages "
+     "of less than a second, which scrapes rarely see",
+     "max(increase(garam_brief_leaderless_seconds_total[5m]))"}};
 const MetricFamily kUncleanElections{
     kCounter,
     {"kafka_controller_controllerstats_uncleanleaderelections_total", "changes",
@@ -60,6 +67,7 @@ LeaderHistory::Changes LeaderHistory::Record(const LeaderState& state, const std
   }
   if (state.leader != self_) {
     group = {.leader = state.leader};
+    CountBriefOutage(state.group, now);
     outages_.erase(state.group);
     return {};
   }
@@ -81,6 +89,7 @@ LeaderHistory::Changes LeaderHistory::Record(const LeaderState& state, const std
   if (state.isr_version == 0) return changes;  // The new leader cannot commit yet.
   if (outage != outages_.end()) {
     topics_[topic].unavailable += now - std::min(now, outage->second.counted_until);
+    CountBriefOutage(state.group, now);
     outages_.erase(outage);
   }
   if (isr.empty()) return changes;
@@ -89,6 +98,15 @@ LeaderHistory::Changes LeaderHistory::Record(const LeaderState& state, const std
   isr_shrinks_ += !changes.left_isr.empty();
   isr_expands_ += !changes.joined_isr.empty();
   return changes;
+}
+
+// The group's outage, if it has one, ends now. Time that several outages share counts once.
+void LeaderHistory::CountBriefOutage(RaftGroupId group, MonoTime now) {
+  const auto outage = outages_.find(group);
+  if (outage == outages_.end() || group == kMetadataGroup) return;
+  if (now - outage->second.since >= kLongOutage || now < last_brief_outage_end_) return;
+  brief_outages_ += now - std::max(outage->second.since, last_brief_outage_end_);
+  last_brief_outage_end_ = now;
 }
 
 void LeaderHistory::Forget(RaftGroupId group) {
@@ -123,6 +141,7 @@ void LeaderHistory::CollectMetrics(absl::FunctionRef<bool(const std::string& top
     sink.Add(kUnavailable, {{"topic", name}},
              std::chrono::duration<double>(topic.unavailable).count());
   }
+  sink.Add(kBriefOutages, std::chrono::duration<double>(brief_outages_).count());
   sink.Add(kElectionSeconds, {}, elections_);
   sink.Add(kUncleanElections, unclean_elections_);
   sink.Add(kIsrShrinks, isr_shrinks_);

@@ -66,12 +66,16 @@ class LeaderHistory {
     Duration unavailable{};
   };
 
+  void CountBriefOutage(RaftGroupId group, MonoTime now);
+
   const NodeId self_;
   Histogram elections_;
   std::mutex mutex_;
   absl::flat_hash_map<RaftGroupId, Group> groups_;  // This and the rest: guarded by mutex_.
   absl::flat_hash_map<RaftGroupId, Outage> outages_;
   std::map<std::string, Topic> topics_;
+  Duration brief_outages_{};
+  MonoTime last_brief_outage_end_{};
   uint64_t unclean_elections_ = 0;
   uint64_t isr_shrinks_ = 0;
   uint64_t isr_expands_ = 0;

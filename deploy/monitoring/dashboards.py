@@ -84,7 +84,7 @@ LAG_DASHBOARD = Dashboard("Lag", "Lag of consumer groups and share groups, dead 
     [
         Panel("Records produced per second", "The produce rate of each selected topic.",
               {"{{topic}}": 'sum by (topic) (rate(kafka_server_brokertopicmetrics_messagesin_total{topic=~"$topic", '
-                            'topic!=""}[$__rate_interval]))'}),
+                            'topic!~"|__consumer_offsets|__transaction_state"}[$__rate_interval]))'}),
         Panel("Time since last offset commit", "An active group usually commits every few seconds.",
               {"{{group}}": 'time() - max by (group) (garam_group_last_commit_timestamp_seconds{group=~"$group"})'},
               unit="s"),
@@ -126,9 +126,14 @@ LAG_DASHBOARD = Dashboard("Lag", "Lag of consumer groups and share groups, dead 
     ],
 ], {"group": "garam_group_lag_records", "topic": "garam_group_lag_records"})
 
-# The controller counts all offline partitions. Without a controller, each broker counts those that it knows of.
-LEADERLESS = "sum(kafka_controller_kafkacontroller_offlinepartitionscount) or sum(garam_leaderless_partitions)"
+# The controller's count takes precedence, because a broker that is cut off sees no leaders.
+LEADERLESS = "max(kafka_controller_kafkacontroller_offlinepartitionscount) or sum(garam_leaderless_partitions)"
+UNDER_REPLICATED = "max(garam_cluster_under_replicated_partitions) or sum(garam_under_replicated_partitions)"
 READ_ONLY = "sum(garam_read_only_partitions)"
+# Long outages are sampled, and the brokers time the brief ones (docs/design/reporting.md).
+IN_OUTAGE = f'({LEADERLESS}) > bool 0 or max(up{{job="kafka"}}) == bool 0'
+TIME_WITHOUT_LEADER = (f"5 * sum_over_time(({IN_OUTAGE})[$__range:5s]) + "
+                       "(max(increase(garam_brief_leaderless_seconds_total[$__range])) or vector(0))")
 
 FAILOVER = Dashboard("Failover", "Availability and recovery when a broker fails", [
     [
@@ -137,10 +142,10 @@ FAILOVER = Dashboard("Failover", "Availability and recovery when a broker fails"
              "they are read-only.", LEADERLESS, red_from=1),
         stat("Read-only partitions", "A majority of their replicas is down. Start the brokers under Brokers down. "
              "If their data is lost, run `garam cluster recover`.", READ_ONLY, red_from=1),
-        stat("Under-replicated partitions", "A replica is down or behind. Another failure may take them offline.",
-             "sum(garam_under_replicated_partitions)", red_from=1),
-        stat("Time without a leader", "The total for all partitions in the selected time range.",
-             f"sum({growth('garam_partition_unavailable_seconds_total', '$__range')})", unit="s"),
+        stat("Under-replicated partitions", "A replica is down or behind. This includes offline partitions.",
+             UNDER_REPLICATED, red_from=1),
+        stat("Time without a leader", "The time in the selected range during which at least one partition had no "
+             "leader. Outages of a second or more are measured in steps of 5 s.", TIME_WITHOUT_LEADER, unit="s"),
     ],
     [
         Panel("Leaders by broker", "When a broker fails, the other brokers take over leadership of its partitions.",
@@ -148,7 +153,7 @@ FAILOVER = Dashboard("Failover", "Availability and recovery when a broker fails"
         Panel("Offline and under-replicated partitions", "After a broker fails, partitions are briefly offline, and "
               "under-replicated until the broker has returned and caught up.",
               {"offline": LEADERLESS, "read-only": READ_ONLY,
-               "under-replicated": "sum(garam_under_replicated_partitions)"}),
+               "under-replicated": UNDER_REPLICATED}),
     ],
     [
         Panel("Produce and fetch requests", "A dip shows the interruption that clients see.",
@@ -259,7 +264,10 @@ def display_options(panel: Panel) -> dict[str, Any]:
 
 
 def targets(panel: Panel) -> list[dict[str, Any]]:
-    query_options = {"instant": True, "format": "table"} if panel.kind == "table" else {"range": True}
+    # With a range query, a stat would keep showing its last value after the series had ended.
+    query_options: dict[str, Any] = {"range": True} if panel.kind == "timeseries" else {"instant": True}
+    if panel.kind == "table":
+        query_options["format"] = "table"
     return [{"refId": chr(ord("A") + i), "datasource": SOURCE, "expr": query, "legendFormat": legend, **query_options}
             for i, (legend, query) in enumerate(panel.queries.items())]
 

@@ -140,3 +140,25 @@ tests:
       - {expr: *firing, eval_time: 30s}
       - {expr: *firing, eval_time: 90s, exp_samples: [{labels: '{alertname="RevocationListExpires"}', value: 1}]}
       - {expr: *firing, eval_time: 4m}
+
+  - name: an outage hides the lag of a group, and another group was deleted before
+    interval: 5s
+    input_series:
+      - {series: 'garam_group_lag_seconds{group="hidden", topic="t"}', values: "60+5x11 stale _x47 360 365 0"}
+      - {series: 'garam_share_group_archiving_records{group="hidden", topic="t"}', values: "1x11 stale _x47 1 1 0"}
+      - {series: 'garam_share_group_start_offset{group="hidden", topic="t"}', values: "7x11 stale _x47 7 7 8"}
+      - {series: 'garam_group_lag_seconds{group="deleted", topic="t"}', values: "60+5x7 stale"}
+      - {series: garam_leaderless_partitions, values: "0x11 50x46 0x5"}
+    alert_rule_test:
+      - alertname: GroupFallsBehind
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {group: hidden, topic: t}
+            exp_annotations:
+              summary: "Group hidden is falling behind on t: its lag is unknown during the outage."
+              docs: docs/monitoring.md#groupfallsbehind
+    promql_expr_test:
+      - expr: &hidden 'count(ALERTS{alertstate="firing", group="hidden"})'
+        eval_time: 305s
+        exp_samples: [{labels: '{}', value: 2}]
+      - {expr: *hidden, eval_time: 310s}

@@ -170,7 +170,8 @@ def test_a_broker_is_killed_and_then_a_second_one(situation):
     await_alerts(watcher, {"BrokerAway", "PartitionLacksReplicas"})
     assert watcher.fired_since(began) == watcher.firing()
     cluster[2].kill()
-    await_alerts(watcher, {"BrokerAway", "BrokerNotReady", "PartitionWithoutLeader", "PartitionReadOnly"})
+    await_alerts(watcher, {"BrokerAway", "BrokerNotReady", "PartitionWithoutLeader", "PartitionReadOnly",
+                           "PartitionLacksReplicas"})
     cluster[1].start()
     cluster[2].start()
     cluster.wait_whole(TOPIC)

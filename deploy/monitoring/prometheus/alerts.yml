@@ -19,7 +19,7 @@ groups:
   - name: partitions
     rules:
       - alert: PartitionWithoutLeader
-        expr: (sum(kafka_controller_kafkacontroller_offlinepartitionscount) or sum(garam_leaderless_partitions)) > 0
+        expr: (max(kafka_controller_kafkacontroller_offlinepartitionscount) or sum(garam_leaderless_partitions)) > 0
         for: 5s
         annotations:
           summary: "{{ $value }} partitions have no leader: clients cannot produce to them."
@@ -33,21 +33,25 @@ groups:
           docs: docs/monitoring.md#partitionreadonly
 
       - alert: PartitionLacksReplicas
-        expr: sum(garam_under_replicated_partitions) > 0
+        expr: (max(garam_cluster_under_replicated_partitions) or sum(garam_under_replicated_partitions)) > 0
         for: 10s
         annotations:
-          summary: "{{ $value }} partitions are under-replicated: another failure may take them offline."
+          summary: "{{ $value }} partitions are under-replicated: a replica is down or behind."
           docs: docs/monitoring.md#partitionlacksreplicas
 
   - name: groups
     rules:
+      # After `or`: a firing alert continues, with the value -1, while an outage hides the lag.
       - alert: GroupFallsBehind
         expr: >-
           max by (group, topic) (garam_group_lag_seconds) > 30
           and max by (group, topic) (deriv(garam_group_lag_seconds[1m])) > 0
+          or (-max by (group, topic) (ALERTS{alertname="GroupFallsBehind", alertstate="firing"})
+          unless on (group, topic) (garam_group_lag_seconds and deriv(garam_group_lag_seconds[1m]))
+          and on () (min_over_time(up{job="kafka"}[1m]) == 0 or max_over_time(garam_leaderless_partitions[1m]) > 0))
         for: 15s
         annotations:
-          summary: "Group {{ $labels.group }} is falling behind on {{ $labels.topic }}: its oldest unconsumed record is {{ $value | humanizeDuration }} old."
+          summary: "Group {{ $labels.group }} is falling behind on {{ $labels.topic }}: {{ if lt $value 0.0 }}its lag is unknown during the outage{{ else }}its oldest unconsumed record is {{ $value | humanizeDuration }} old{{ end }}."
           docs: docs/monitoring.md#groupfallsbehind
 
       - alert: GroupKeepsRebalancing
@@ -61,6 +65,9 @@ groups:
         expr: >-
           max by (group, topic) (garam_share_group_archiving_records > 0
           and changes(garam_share_group_start_offset[20s]) == 0)
+          or (max by (group, topic) (ALERTS{alertname="DeadLettersWait", alertstate="firing"})
+          unless on (group, topic) garam_share_group_archiving_records
+          and on () (min_over_time(up{job="kafka"}[1m]) == 0 or max_over_time(garam_leaderless_partitions[1m]) > 0))
         for: 30s
         annotations:
           summary: "Share group {{ $labels.group }} cannot store the dead letters of {{ $labels.topic }}: its page in the console and the log of the partition's leader give the cause."

@@ -115,5 +115,15 @@ TEST_F(LeaderHistoryTest, ALongOutageIsCountedWhileItLastsAndOnlyOnce) {
   EXPECT_THAT(Scrape(), HasSubstr("garam_partition_unavailable_seconds_total{topic=\"t\"} 3.5\n"));
 }
 
+TEST_F(LeaderHistoryTest, ConcurrentBriefOutagesCountOnceAndLongOnesDoNotCount) {
+  for (const auto& [at_ms, leader] :
+       {std::pair(0, kOther), {1000, kNoNode}, {1250, kOther}, {2000, kNoNode}, {9000, kOther}}) {
+    for (const RaftGroupId group : {kGroup, RaftGroupId(8)}) {
+      history_.Record({group, Term(1), leader, 0, {}, false}, "t", {}, MonoTime(Millis(at_ms)));
+    }
+  }
+  EXPECT_THAT(Scrape(), HasSubstr("garam_brief_leaderless_seconds_total 0.25\n"));
+}
+
 }  // namespace
 }  // namespace garam
