@@ -4,9 +4,11 @@
 
 #include <algorithm>
 
+#include "cli/admin/topic_offsets.h"
 #include "cli/client/hint.h"
 #include "common/arguments.h"
 #include "common/status.h"
+#include "proto/kafka/list_partition_reassignments.h"
 
 namespace garam::cli {
 namespace {
@@ -19,6 +21,10 @@ absl::StatusOr<bool> IsTopicHidden(client::Client& client, const std::string& na
 }
 
 }  // namespace
+
+bool IsShownAsInternal(const Topic& topic) {
+  return topic.is_internal || topic.name == kDeadLetterHistoryTopic;
+}
 
 bool LacksClusterRight(const absl::Status& status) {
   return client::CodeOf(status) == kafka::ErrorCode::kClusterAuthorizationFailed;
@@ -101,6 +107,53 @@ absl::StatusOr<std::vector<Topic>> FindTopicsWithLeaders(client::Client& client,
   }
 }
 
+absl::StatusOr<Moving> ReadMoving(client::Client& client, const client::Target& target) {
+  constexpr int32_t kTimeoutMs = 10'000;
+  kafka::ListPartitionReassignmentsRequest request;
+  request.timeout_ms = kTimeoutMs;
+  request.topics.reset();
+  ASSIGN_OR_RETURN(const auto response,
+                   client.Send<kafka::ListPartitionReassignmentsResponse>(target, request));
+  Moving moving;
+  for (const auto& topic : response.topics) {
+    for (const auto& partition : topic.partitions) {
+      moving[{topic.name, partition.partition_index}] = {partition.adding_replicas,
+                                                         partition.removing_replicas};
+    }
+  }
+  return moving;
+}
+
+absl::StatusOr<Moving> ReadMovingForCounts(client::Client& client, std::span<const Topic> topics,
+                                           const client::Target& target) {
+  const auto is_whole = [](const Topic& topic) {
+    return CountPartitions(topic).under_replicated == 0;
+  };
+  if (std::ranges::all_of(topics, is_whole)) return Moving();
+  // A denied request would appear in the audit log, and could fire an alert.
+  kafka::DescribeClusterRequest request;
+  request.include_cluster_authorized_operations = true;
+  const auto cluster = client.Send<kafka::DescribeClusterResponse>(client::Target::Any(), request);
+  if (client::CodeOf(cluster.status()) == kafka::ErrorCode::kUnsupportedVersion) return Moving();
+  RETURN_IF_ERROR(cluster.status());
+  if (!IncludesOperation(cluster->cluster_authorized_operations, AclOperation::kDescribe)) {
+    return Moving();
+  }
+  return ReadMoving(client, target);
+}
+
+size_t ReplicationFactorOf(const Topic& topic, const PartitionMetadata& partition,
+                           const Moving& moving) {
+  const auto move = moving.find({*topic.name, partition.partition_index});
+  return static_cast<size_t>(std::ranges::count_if(partition.replica_nodes, [&](int32_t broker) {
+    return move == moving.end() || std::ranges::count(move->second.adding, broker) == 0;
+  }));
+}
+
+size_t ReplicationFactorOf(const Topic& topic, const Moving& moving) {
+  return topic.partitions.empty() ? 0 : ReplicationFactorOf(topic, topic.partitions[0], moving);
+}
+
 PartitionCounts& PartitionCounts::operator+=(const PartitionCounts& other) {
   partitions += other.partitions;
   leaderless += other.leaderless;
@@ -109,7 +162,8 @@ PartitionCounts& PartitionCounts::operator+=(const PartitionCounts& other) {
   return *this;
 }
 
-PartitionCounts CountPartitions(const Topic& topic, const client::ReadOnlyState& read_only) {
+PartitionCounts CountPartitions(const Topic& topic, const client::ReadOnlyState& read_only,
+                                const Moving& moving) {
   PartitionCounts counts{.partitions = topic.partitions.size()};
   for (const auto& partition : topic.partitions) {
     if (partition.leader_id < 0) {
@@ -117,7 +171,8 @@ PartitionCounts CountPartitions(const Topic& topic, const client::ReadOnlyState&
     } else if (read_only.partitions.contains({*topic.name, partition.partition_index})) {
       ++counts.leaderless;
       ++counts.read_only;
-    } else if (partition.isr_nodes.size() < partition.replica_nodes.size()) {
+    }
+    if (partition.isr_nodes.size() < ReplicationFactorOf(topic, partition, moving)) {
       ++counts.under_replicated;
     }
   }
@@ -134,7 +189,7 @@ std::vector<int32_t> ClusterView::BrokerIds(bool are_up) const {
 
 PartitionCounts ClusterView::Counts() const {
   PartitionCounts all;
-  for (const Topic& topic : topics) all += CountPartitions(topic, read_only);
+  for (const Topic& topic : topics) all += CountPartitions(topic, read_only, moving);
   return all;
 }
 
@@ -151,6 +206,7 @@ absl::StatusOr<ClusterView> ReadCluster(client::Client& client) {
   view.brokers = std::move(cluster.brokers);
   ASSIGN_OR_RETURN(view.topics, ReadTopics(client));
   ASSIGN_OR_RETURN(view.read_only, client::DescribeReadOnly(client));
+  ASSIGN_OR_RETURN(view.moving, ReadMovingForCounts(client, view.topics));
   return view;
 }
 

@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include <map>
+#include <span>
 #include "absl/status/statusor.h"
 #include "cli/client/client.h"
 #include "cli/client/read_only.h"
@@ -19,6 +21,13 @@
 namespace garam::cli {
 
 using Topic = kafka::MetadataResponse::MetadataResponseTopic;
+using PartitionMetadata = kafka::MetadataResponse::MetadataResponsePartition;
+
+inline constexpr std::string_view kDeadLetterHistoryTopic = "__garam_dead_letters";
+
+// Whether lists hide the topic. Brokers treat the history of dead letters as an ordinary topic,
+// because clients write it and backups must include it.
+bool IsShownAsInternal(const Topic& topic);
 
 inline constexpr std::string_view kPartialViewNote =
     "Your user may not describe the cluster. The result leaves out the metadata quorum, "
@@ -53,17 +62,40 @@ absl::StatusOr<std::vector<Topic>> FindTopicsWithLeaders(client::Client& client,
                                                          const std::vector<std::string>& names,
                                                          std::optional<int64_t> partition);
 
+struct MoveInProgress {
+  std::vector<int32_t> adding{};
+  std::vector<int32_t> removing{};
+};
+using Moving = std::map<client::TopicPartition, MoveInProgress>;
+
+// Apache Kafka responds only on its controller, and Garam on every broker.
+absl::StatusOr<Moving> ReadMoving(client::Client& client,
+                                  const client::Target& target = client::Target::Controller());
+
+// The reassignments that CountPartitions needs for `topics`. It sends no request while all replicas
+// are in sync. Empty if the user may not describe the cluster.
+absl::StatusOr<Moving> ReadMovingForCounts(client::Client& client, std::span<const Topic> topics,
+                                           const client::Target& target = client::Target::Any());
+
+// The number of replicas, without those that a reassignment is adding. The second form describes
+// the topic's first partition.
+size_t ReplicationFactorOf(const Topic& topic, const PartitionMetadata& partition,
+                           const Moving& moving);
+size_t ReplicationFactorOf(const Topic& topic, const Moving& moving);
+
 struct PartitionCounts {
   size_t partitions = 0;
   size_t leaderless = 0;
   size_t read_only = 0;         // The leaderless partitions that serve reads.
-  size_t under_replicated = 0;  // Partitions that have a leader and an out-of-sync replica.
+  size_t under_replicated = 0;  // With or without a leader.
 
   PartitionCounts& operator+=(const PartitionCounts& other);
 };
 
-// Without `read_only`, a read-only partition counts as under-replicated.
-PartitionCounts CountPartitions(const Topic& topic, const client::ReadOnlyState& read_only = {});
+// Without `read_only`, a read-only partition counts as having a leader. Without `moving`, a replica
+// that is being added counts as missing.
+PartitionCounts CountPartitions(const Topic& topic, const client::ReadOnlyState& read_only = {},
+                                const Moving& moving = {});
 
 struct ClusterView {
   std::string id;
@@ -72,6 +104,7 @@ struct ClusterView {
   std::vector<kafka::DescribeClusterResponse::DescribeClusterBroker> brokers;
   std::vector<Topic> topics;  // Sorted by name.
   client::ReadOnlyState read_only;
+  Moving moving;  // From ReadMovingForCounts.
 
   std::vector<int32_t> BrokerIds(bool are_up) const;
   PartitionCounts Counts() const;

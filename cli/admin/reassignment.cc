@@ -10,7 +10,6 @@
 #include "common/status.h"
 #include "proto/kafka/alter_partition_reassignments.h"
 #include "proto/kafka/elect_leaders.h"
-#include "proto/kafka/list_partition_reassignments.h"
 
 namespace garam::cli {
 namespace {
@@ -26,22 +25,6 @@ MoveGoal GoalOf(const ClusterView& view) {
 }
 
 }  // namespace
-
-absl::StatusOr<Moving> ReadMoving(client::Client& client, const client::Target& target) {
-  kafka::ListPartitionReassignmentsRequest request;
-  request.timeout_ms = kReassignmentTimeoutMs;
-  request.topics.reset();
-  ASSIGN_OR_RETURN(const auto response,
-                   client.Send<kafka::ListPartitionReassignmentsResponse>(target, request));
-  Moving moving;
-  for (const auto& topic : response.topics) {
-    for (const auto& partition : topic.partitions) {
-      moving[{topic.name, partition.partition_index}] = {partition.adding_replicas,
-                                                         partition.removing_replicas};
-    }
-  }
-  return moving;
-}
 
 std::vector<Placement> PlacementsOf(const std::vector<Topic>& topics, const Moving& moving) {
   std::vector<Placement> placements;

@@ -19,16 +19,6 @@
 
 namespace garam::cli {
 
-struct MoveInProgress {
-  std::vector<int32_t> adding{};
-  std::vector<int32_t> removing{};
-};
-using Moving = std::map<client::TopicPartition, MoveInProgress>;
-
-// Apache Kafka responds only on its controller, and Garam on every broker.
-absl::StatusOr<Moving> ReadMoving(client::Client& client,
-                                  const client::Target& target = client::Target::Controller());
-
 // The placements after the reassignments in progress have finished.
 std::vector<Placement> PlacementsOf(const std::vector<Topic>& topics, const Moving& moving);
 

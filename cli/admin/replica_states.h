@@ -12,8 +12,6 @@
 
 namespace garam::cli {
 
-using PartitionMetadata = kafka::MetadataResponse::MetadataResponsePartition;
-
 // kWaiting: the replica's broker is up, but the partition has no leader.
 enum class ReplicaState : uint8_t { kLeader, kInSync, kCatchingUp, kWaiting, kReadOnly, kDown };
 inline constexpr size_t kReplicaStates = static_cast<size_t>(ReplicaState::kDown) + 1;

@@ -24,7 +24,7 @@ using Candidates = std::map<std::string, const cli::Topic*>;
 Candidates CandidatesFrom(const std::vector<cli::Topic>& topics, const std::string& cursor) {
   Candidates candidates;
   for (const cli::Topic& topic : topics) {
-    if (topic.is_internal || *topic.name == kHistoryTopic) continue;
+    if (cli::IsShownAsInternal(topic)) continue;
     std::string key = (MatchName(*topic.name) ? "named/" : "other/") + *topic.name;
     if (key >= cursor) candidates.emplace(std::move(key), &topic);
   }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "cli/admin/cluster_view.h"
 #include "cli/browse/reader.h"
 #include "cli/client/client.h"
 #include "cli/dead_letters/history.h"
@@ -22,7 +23,7 @@
 namespace garam::dead_letters {
 
 // A compacted topic. Only its partition 0 is used.
-inline constexpr std::string_view kHistoryTopic = "__garam_dead_letters";
+inline constexpr std::string_view kHistoryTopic = cli::kDeadLetterHistoryTopic;
 
 class HistoryLog {
  public:

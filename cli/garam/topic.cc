@@ -27,12 +27,13 @@ absl::StatusOr<int> ListTopics(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(*client));
   ASSIGN_OR_RETURN(const client::ReadOnlyState read_only, client::DescribeReadOnly(*client));
+  ASSIGN_OR_RETURN(const Moving moving,
+                   ReadMovingForCounts(*client, topics, client::Target::Controller()));
   Table table({"topic", "partitions", "replicas", "leaderless", "under_replicated", "read_only"});
   for (const Topic& topic : topics) {
-    if (topic.is_internal && !session.options().Has("internal")) continue;
-    const PartitionCounts counts = CountPartitions(topic, read_only);
-    const size_t replicas =
-        topic.partitions.empty() ? 0 : topic.partitions.front().replica_nodes.size();
+    if (IsShownAsInternal(topic) && !session.options().Has("internal")) continue;
+    const PartitionCounts counts = CountPartitions(topic, read_only, moving);
+    const size_t replicas = ReplicationFactorOf(topic, moving);
     table.Add(
         {*topic.name,
          counts.partitions,

@@ -30,7 +30,7 @@ struct OverviewFilter {
   bool only_problems = false;
 
   bool Matches(const cli::Topic& topic, const cli::PartitionCounts& counts) const {
-    if (topic.is_internal && !has_internal) return false;
+    if (cli::IsShownAsInternal(topic) && !has_internal) return false;
     if (only_problems && counts.leaderless + counts.under_replicated == 0) return false;
     return absl::AsciiStrToLower(*topic.name).find(text) != std::string::npos;
   }
@@ -73,7 +73,7 @@ boost::json::object OverviewTopicJson(const cli::Topic& topic, const cli::Cluste
                                          {"has_leader_skew", share.has_leader_skew}});
   }
   boost::json::object json{{"name", *topic.name},
-                           {"is_internal", topic.is_internal},
+                           {"is_internal", cli::IsShownAsInternal(topic)},
                            {"partition_count", topic.partitions.size()},
                            {"shares", std::move(shares)}};
   if (!has_tiles) return json;
@@ -106,7 +106,7 @@ boost::json::array OverviewTopicsJson(const std::vector<const cli::Topic*>& topi
 boost::json::array OverviewBrokersJson(const cli::ClusterView& view, const OverviewFilter& filter) {
   std::map<int32_t, BrokerTotals> totals;
   for (const cli::Topic& topic : view.topics) {
-    if (topic.is_internal && !filter.has_internal) continue;
+    if (cli::IsShownAsInternal(topic) && !filter.has_internal) continue;
     for (const auto& [broker, share] : cli::SharesOf(topic, view.read_only)) {
       BrokerTotals& total = totals[broker];
       total.leaders += share.leaders();
@@ -148,10 +148,10 @@ Result GetCluster(const Call& call) {
   size_t internal_topics = 0;
   size_t internal_partitions = 0;
   for (const cli::Topic& topic : view.topics) {
-    const cli::PartitionCounts counts = cli::CountPartitions(topic, view.read_only);
+    const cli::PartitionCounts counts = cli::CountPartitions(topic, view.read_only, view.moving);
     all += counts;
-    internal_topics += topic.is_internal ? 1 : 0;
-    internal_partitions += topic.is_internal ? counts.partitions : 0;
+    internal_topics += cli::IsShownAsInternal(topic) ? 1 : 0;
+    internal_partitions += cli::IsShownAsInternal(topic) ? counts.partitions : 0;
     if (filter.Matches(topic, counts)) matching.push_back(&topic);
   }
   boost::json::object counts{{"topics", view.topics.size()},

@@ -47,12 +47,12 @@ std::optional<int64_t> BytesOfTopic(const cli::Topic& topic, const cli::Partitio
 }
 
 json::object TopicSummaryJson(const cli::Topic& topic, const client::ReadOnlyState& read_only,
-                              const cli::PartitionSizes& sizes) {
-  const cli::PartitionCounts counts = cli::CountPartitions(topic, read_only);
+                              const cli::Moving& moving, const cli::PartitionSizes& sizes) {
+  const cli::PartitionCounts counts = cli::CountPartitions(topic, read_only, moving);
   return {{"name", *topic.name},
-          {"is_internal", topic.is_internal},
+          {"is_internal", cli::IsShownAsInternal(topic)},
           {"partitions", counts.partitions},
-          {"replicas", topic.partitions.empty() ? 0 : topic.partitions[0].replica_nodes.size()},
+          {"replicas", cli::ReplicationFactorOf(topic, moving)},
           {"offline", counts.leaderless - counts.read_only},
           {"read_only", counts.read_only},
           {"under_replicated", counts.under_replicated},
@@ -68,8 +68,10 @@ Result GetTopics(const Call& call) {
   ASSIGN_OR_RETURN(const cli::PartitionSizes sizes, RequestedSizes(call));
   ASSIGN_OR_RETURN(const std::vector<cli::Topic> topics, cli::ReadTopics(call.client));
   ASSIGN_OR_RETURN(const client::ReadOnlyState read_only, client::DescribeReadOnly(call.client));
+  ASSIGN_OR_RETURN(const cli::Moving moving, cli::ReadMovingForCounts(call.client, topics));
   json::array list;
-  for (const cli::Topic& topic : topics) list.push_back(TopicSummaryJson(topic, read_only, sizes));
+  for (const cli::Topic& topic : topics)
+    list.push_back(TopicSummaryJson(topic, read_only, moving, sizes));
   json::object result;
   result["topics"] = std::move(list);
   return result;
@@ -113,6 +115,7 @@ Result GetTopic(const Call& call) {
   RETURN_IF_ERROR(client::ErrorOf(topic));
   ASSIGN_OR_RETURN(const auto page, RequestedPage(call.input, topic.partitions));
   ASSIGN_OR_RETURN(const auto read_only, client::DescribeReadOnly(call.client, {name}));
+  ASSIGN_OR_RETURN(const auto moving, cli::ReadMovingForCounts(call.client, std::span(&topic, 1)));
   const cli::PartitionSizes sizes = AvailablePartitionSizes(call.client, &topic);
   std::set<client::TopicPartition> shown;
   for (const auto& partition : page) shown.insert({name, partition.partition_index});
@@ -139,7 +142,7 @@ Result GetTopic(const Call& call) {
         {"bytes", ExactOrNull(size == sizes.end() ? std::nullopt : std::optional(size->second))},
         {"error", ErrorOrNull(ends.at(key).status())}});
   }
-  result["topic"] = TopicSummaryJson(topic, read_only, sizes);
+  result["topic"] = TopicSummaryJson(topic, read_only, moving, sizes);
   result["partitions"] = std::move(partitions);
   return result;
 }

@@ -23,7 +23,7 @@ const DISK_POLL_MS = 10_000;
 // event makes the page request it at once.
 const PARTITIONS_PER_POLL = 500;
 const DISK_POLL_MS_PER_PARTITION = 6;
-const INTERNAL_TOPICS = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
+const INTERNAL_TOPICS = ["__consumer_offsets", "__transaction_state", "__share_group_state", "__garam_dead_letters"];
 
 /** @typedef {import("../lib/page.js").Page} Page */
 

@@ -17,7 +17,7 @@ const POLL_MS_PER_PARTITION = 3;
 /** @param {Api.TopicSummary} topic */
 export function healthBadges({ offline, read_only, under_replicated }) {
   return [
-    offline > 0 && badge(t("offlineCount", { count: offline }), "danger"),
+    offline + read_only > 0 && badge(t("offlineCount", { count: offline + read_only }), "danger"),
     read_only > 0 && badge(t("readOnlyCount", { count: read_only }), "danger"),
     under_replicated > 0 && badge(t("underReplicatedCount", { count: under_replicated }), "warn"),
     offline + read_only + under_replicated === 0 && badge(t("healthy"), "ok"),

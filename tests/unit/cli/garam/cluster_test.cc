@@ -28,6 +28,7 @@ class GaramClusterTest : public GaramTest {
       kafka::DescribeClusterResponse response;
       response.cluster_id = "the-id";
       response.controller_id = 3;
+      response.cluster_authorized_operations = operations_;
       for (int32_t id = 1; id <= brokers_; ++id) {
         auto& broker = response.brokers.emplace_back();
         broker.broker_id = id;
@@ -66,7 +67,7 @@ class GaramClusterTest : public GaramTest {
       if (!moved_.empty() && polls_ > 0) {
         --polls_;
         response.topics.emplace_back().name = "orders";
-        response.topics.back().partitions.emplace_back();
+        response.topics.back().partitions.emplace_back().adding_replicas = {4};
       }
       return FakeNetwork::Reply(request, response);
     }
@@ -108,6 +109,7 @@ class GaramClusterTest : public GaramTest {
   std::string brokers_problem_;
   int32_t down_ = 0;
   bool moves_are_cancelled_ = false;
+  int32_t operations_ = 0;
   int polls_ = 3;  // The number of polls that still report a reassignment.
   kafka::ErrorCode election_error_ = kafka::ErrorCode::kNone;
   std::vector<std::vector<int32_t>> moved_;
@@ -296,12 +298,13 @@ TEST_F(GaramClusterTest, ReadOnlyPartitionsAreReportedWithoutWaitingForAControll
   EXPECT_EQ(out_.str(),
             "unhealthy: read-only: brokers 2 and 3 are down\n"
             "           2 partitions without a majority, available only for reads: start the "
-            "missing brokers, or if their data is lost, run `garam cluster recover --lost 2,3`\n");
+            "missing brokers, or if their data is lost, run `garam cluster recover --lost 2,3`\n"
+            "           1 under-replicated partition\n");
   EXPECT_EQ(network_.now, client::Time{});
   EXPECT_EQ(Run("topic list"), 0);
   EXPECT_EQ(out_.str(),
             "TOPIC   PARTITIONS  REPLICAS  LEADERLESS  UNDER-REPLICATED  READ-ONLY\n"
-            "orders           2         3           2                 0          2\n");
+            "orders           2         3           2                 1          2\n");
 }
 
 TEST_F(GaramClusterTest, HealthReportsAMissingController) {
@@ -348,6 +351,24 @@ TEST_F(GaramClusterTest, HealthWaitsForUnreachableBrokers) {
   EXPECT_THAT(err_.str(), HasSubstr("error: cannot connect to a broker at b1:9092"));
   EXPECT_GE(network_.now, client::Time{} + std::chrono::seconds(4));
   EXPECT_LE(network_.now, client::Time{} + std::chrono::seconds(5));
+}
+
+TEST_F(GaramClusterTest, AReplicaThatIsBeingAddedIsNotMissing) {
+  AddTopic("orders", {1});
+  network_.topics[0].partitions[0].isr_nodes = {1, 2, 3};
+  network_.topics[0].partitions[0].replica_nodes = moved_.emplace_back(std::vector{1, 2, 3, 4});
+  EXPECT_EQ(Run("health"), 1) << "a user who may not list reassignments cannot tell";
+  operations_ = -1;
+  EXPECT_EQ(Run("health"), 0) << out_.str();
+  EXPECT_EQ(Run("topic list --json"), 0);
+  EXPECT_THAT(out_.str(), HasSubstr(R"("replicas":3,"leaderless":0,"under_replicated":0)"));
+}
+
+TEST_F(GaramClusterTest, TheHistoryOfDeadLettersIsListedAsInternal) {
+  AddTopic("__garam_dead_letters", {1});
+  network_.topics[0].is_internal = false;
+  EXPECT_EQ(Run("topic list --json"), 0);
+  EXPECT_EQ(out_.str(), "[]\n");
 }
 
 }  // namespace
