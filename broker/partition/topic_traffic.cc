@@ -1,6 +1,7 @@
 #include "broker/partition/topic_traffic.h"
 
 #include <array>
+#include "coordinator/metadata/metadata_image.h"
 
 namespace garam {
 namespace {
@@ -73,14 +74,16 @@ BrokerTraffic TopicTrafficRegistry::Total() const {
   };
   std::lock_guard lock(mutex_);
   add(removed_topics_);
-  for (const auto& [name, traffic] : topics_) add(*traffic);
+  for (const auto& [name, traffic] : topics_) {
+    if (!IsInternalTopic(name)) add(*traffic);
+  }
   return total;
 }
 
 void TopicTrafficRegistry::CollectMetrics(MetricSink& sink) {
   std::lock_guard lock(mutex_);
   std::erase_if(topics_, [this](const auto& topic) {
-    if (topic.second.use_count() > 1) return false;
+    if (topic.second.use_count() > 1 || IsInternalTopic(topic.first)) return false;
     removed_topics_.Add(*topic.second);
     return true;
   });

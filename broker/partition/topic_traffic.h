@@ -33,6 +33,7 @@ class TopicTrafficRegistry {
   // Reports each topic and the broker's total. A topic that has no partition left on this broker
   // counts only in the total.
   void CollectMetrics(MetricSink& sink);
+  // Without the internal topics, which coordinators write.
   BrokerTraffic Total() const;
 
  private:

@@ -2,12 +2,21 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include "common/status.h"
 
 namespace garam::cli {
 namespace {
 
-using TopicsPartition = kafka::MetadataResponse::MetadataResponsePartition;
+absl::Status NoLeaderError(const PartitionMetadata& partition) {
+  const std::vector<int32_t>& down = partition.offline_replicas;
+  if (down.empty()) return client::KafkaError(kafka::ErrorCode::kLeaderNotAvailable);
+  return client::KafkaError(kafka::ErrorCode::kLeaderNotAvailable,
+                            fmt::format("The partition has no leader, and {} {} {} down.",
+                                        down.size() == 1 ? "broker" : "brokers",
+                                        fmt::join(down, ", "), down.size() == 1 ? "is" : "are"));
+}
 
 absl::Status CheckHasLeader(const TopicsByName& topics, const client::TopicPartition& wanted) {
   const auto topic = topics.find(wanted.topic);
@@ -15,10 +24,9 @@ absl::Status CheckHasLeader(const TopicsByName& topics, const client::TopicParti
     RETURN_IF_ERROR(client::ErrorOf(topic->second));
     const auto& partitions = topic->second.partitions;
     const auto found = std::ranges::lower_bound(partitions, wanted.partition, {},
-                                                &TopicsPartition::partition_index);
+                                                &PartitionMetadata::partition_index);
     if (found != partitions.end() && found->partition_index == wanted.partition) {
-      return found->leader_id >= 0 ? absl::OkStatus()
-                                   : client::KafkaError(kafka::ErrorCode::kLeaderNotAvailable);
+      return found->leader_id >= 0 ? absl::OkStatus() : NoLeaderError(*found);
     }
   }
   return client::KafkaError(kafka::ErrorCode::kUnknownTopicOrPartition);
@@ -36,7 +44,7 @@ absl::StatusOr<TopicsByName> ReadTopicsByName(client::Client& client,
                    client.Send<kafka::MetadataResponse>(client::Target::Any(), request));
   TopicsByName topics;
   for (Topic& topic : metadata.topics) {
-    std::ranges::sort(topic.partitions, {}, &TopicsPartition::partition_index);
+    std::ranges::sort(topic.partitions, {}, &PartitionMetadata::partition_index);
     std::string name = topic.name.value_or("");
     topics.emplace(std::move(name), std::move(topic));
   }

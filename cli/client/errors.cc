@@ -29,9 +29,7 @@ constexpr ErrorInfo kErrorInfos[] = {
      "The requested offset is not within the range of offsets maintained by the server."},
     {ErrorCode::kCorruptMessage, "CorruptRecordException", ""},
     {ErrorCode::kUnknownTopicOrPartition, "", "This server does not host this topic-partition."},
-    {ErrorCode::kLeaderNotAvailable, "",
-     "There is no leader for this topic-partition as we are in the middle of a leadership "
-     "election."},
+    {ErrorCode::kLeaderNotAvailable, "", "The partition has no leader."},
     {ErrorCode::kRequestTimedOut, "TimeoutException", "The request timed out."},
     {ErrorCode::kBrokerNotAvailable, "", "The broker is not available."},
     {ErrorCode::kMessageTooLarge, "RecordTooLargeException", ""},
