@@ -17,6 +17,6 @@ add_custom_command(
   VERBATIM)
 
 garam_library(garam_console
-  COLD console.cc files.cc relay_network.cc router.cc site_policy.cc
-  DEPS garam_console_api garam_http)
+  COLD command_listeners.cc console.cc files.cc relay_network.cc router.cc site_policy.cc
+  DEPS garam_config garam_console_api garam_http)
 target_sources(garam_console PRIVATE ${embedded_source})

@@ -11,6 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "broker/console/api/errors.h"
+#include "broker/console/command_listeners.h"
 #include "broker/console/files.h"
 #include "common/escape.h"
 
@@ -114,22 +115,19 @@ void Console::Handle(HttpMessage message, HttpAdmission admission, HttpDone done
   Dispatch(std::move(message), std::move(admission), std::move(respond));
 }
 
-// Commands are typed where the browser runs. In a compose file, the listener for that host is at
-// localhost, or else is usually the last one.
 boost::json::object Console::Session(const HttpAdmission& admission) const {
   const BrokerConfig& config = broker_.config();
-  const auto local = std::ranges::find_if(config.advertised_listeners, [](const Listener& each) {
-    return each.address.host == "localhost" || each.address.host == "127.0.0.1";
-  });
-  const Listener& listener =
-      local == config.advertised_listeners.end() ? config.advertised_listeners.back() : *local;
-  return {{"user", admission.user},
-          {"mode", kConsoleModeNames[static_cast<int>(config.console.mode)]},
-          {"broker", config.node_id.value()},
-          {"version", version_},
-          {"bootstrap", listener.address.ToString()},
-          {"is_secured",
-           config.security.listeners.at(listener.name).protocol != SecurityProtocol::kPlaintext}};
+  const auto [listener, outside] = ChooseCommandListeners(config);
+  boost::json::object session{
+      {"user", admission.user},
+      {"mode", kConsoleModeNames[static_cast<int>(config.console.mode)]},
+      {"broker", config.node_id.value()},
+      {"version", version_},
+      {"bootstrap", listener->address.ToString()},
+      {"is_secured",
+       config.security.listeners.at(listener->name).protocol != SecurityProtocol::kPlaintext}};
+  if (outside != nullptr) session["host_bootstrap"] = outside->address.ToString();
+  return session;
 }
 
 void Console::Dispatch(HttpMessage message, HttpAdmission admission, HttpDone done) {

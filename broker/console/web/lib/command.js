@@ -51,5 +51,6 @@ export function commandBox(text) {
   const parts = text.split(/(?<= )(--[\w-]{1,32})/).map((part, index) => (index % 2 ? h("span", { class: "nowrap" }, part) : part));
   return h("div", { class: "command" },
     h("div", { class: "command-title" }, t("command"), copyButton(text)),
-    h("pre", { tabindex: 0 }, h("code", null, parts)));
+    h("pre", { tabindex: 0 }, h("code", null, parts)),
+    session.host_bootstrap && h("p", { class: "hint" }, t("hostAddress", { address: session.host_bootstrap })));
 }

@@ -65,6 +65,7 @@ export const t = defineTexts({
   copy: ["Copy", "복사"],
   copied: ["Copied", "복사했습니다"],
   copyFailed: ["The browser does not allow copying.", "브라우저가 복사를 허용하지 않습니다."],
+  hostAddress: ["Outside the broker's container, use the address {address}.", "브로커 컨테이너 밖에서는 {address} 주소를 사용하세요."],
   command: ["Equivalent command", "같은 작업을 하는 명령어"],
   typeToConfirm: ["Type {text} to confirm", "확인을 위해 다음을 입력하세요: {text}"],
   filter: ["Filter", "필터"],
