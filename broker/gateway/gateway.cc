@@ -249,12 +249,8 @@ TcpListener::Deferral Gateway::DeferralOfFloods(const std::string& listener) {
 TcpListener::Delay Gateway::Offer(TcpSocket& socket, const std::string& listener) {
   ListenerLoad& load = loads_.at(listener);
   const TcpListener::Delay delay = DelayNext(socket.native_handle(), load);
-  if (delay.time > Duration::zero()) {
-    load.metrics.OnBlocked(broker_.clock().Mono());
-  } else {
-    load.metrics.OnUnblocked(broker_.clock().Mono());
-    Adopt(std::move(socket), listener);
-  }
+  load.metrics.OnOffered(broker_.clock().Mono(), delay.time);
+  if (delay.time == Duration::zero()) Adopt(std::move(socket), listener);
   return delay;
 }
 

@@ -35,18 +35,14 @@ const MetricFamily kAcceptorBlocked{
 }  // namespace
 
 Duration ListenerMetrics::BlockedUntil(MonoTime now) const {
-  return blocked_ + (now - std::min(blocked_since_.value_or(now), now));
+  return blocked_ + std::clamp<Duration>(now - offered_at_, Duration::zero(), delay_);
 }
 
-void ListenerMetrics::OnBlocked(MonoTime now) {
-  std::lock_guard lock(mutex_);
-  if (!blocked_since_) blocked_since_ = now;
-}
-
-void ListenerMetrics::OnUnblocked(MonoTime now) {
+void ListenerMetrics::OnOffered(MonoTime now, Duration delay) {
   std::lock_guard lock(mutex_);
   blocked_ = BlockedUntil(now);
-  blocked_since_.reset();
+  offered_at_ = now;
+  delay_ = delay;
 }
 
 void ListenerMetrics::OnOpened() {

@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <mutex>
-#include <optional>
 #include <string_view>
 
 #include "broker/gateway/software_counts.h"
@@ -19,9 +18,8 @@ class ListenerMetrics {
  public:
   explicit ListenerMetrics(MonoTime start) : recent_({start, Totals{}}) {}
 
-  // A connection limit delays the listener's next connection, or no longer does.
-  void OnBlocked(MonoTime now);
-  void OnUnblocked(MonoTime now);
+  // The connection limits delay a new connection by `delay`, which may be zero.
+  void OnOffered(MonoTime now, Duration delay);
   void OnOpened();
   void OnClosed();
 
@@ -40,8 +38,9 @@ class ListenerMetrics {
   std::mutex mutex_;  // Guards all other members.
   Totals totals_;
   Recent<Totals> recent_;
-  Duration blocked_{};
-  std::optional<MonoTime> blocked_since_;
+  Duration blocked_{};  // Until the last offer.
+  MonoTime offered_at_;
+  Duration delay_{};
 };
 
 }  // namespace garam

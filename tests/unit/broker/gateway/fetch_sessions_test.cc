@@ -173,6 +173,7 @@ TEST_F(FetchSessionsTest, AnIdleSessionMakesWay) {
   EXPECT_NE(NewSession(1), 0);
   EXPECT_EQ(ErrcOf(Begin(idle, 1).status()), Errc::kFetchSessionNotFound);
   EXPECT_TRUE(Begin(busy, 2).ok());
+  EXPECT_EQ(sessions_.evictions(), 1U);
 }
 
 TEST_F(FetchSessionsTest, ASmallOldSessionMakesWayForALargerOne) {
