@@ -18,6 +18,7 @@ END_TO_END = {
     "broker/asio/": "bad_input small_requests two_shards",
     "broker/cluster/": "addresses failover membership metadata upgrade layouts read_only recover emptied_voters",
     "broker/config/": "config_providers security_images configs released_settings start layouts",
+    "broker/config/jmx_": "jmx_exporter",
     "broker/console/": "console/",
     "broker/gateway/": "bad_input clients compression epochs refusals small_requests",
     "broker/gateway/access.cc": "authorization",
@@ -28,7 +29,7 @@ END_TO_END = {
     "broker/gateway/login": "logins secure_clients",
     "broker/security/": "logins private_files revocation",
     "broker/share/": "share_delivery share_misuse share_recovery",
-    "broker/http/": "console/ http_security metrics",
+    "broker/http/": "console/ http_security jmx_exporter metrics",
     "broker/partition/": "compaction hanging_transactions idempotence log_start nearby_reads read_only transactions "
                          "upgrade",
     "broker/peers/": "addresses failover layouts peer_ports peer_security slow_dns",

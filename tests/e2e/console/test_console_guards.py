@@ -105,6 +105,7 @@ def test_an_http_listener_alone_serves_no_console(make_cluster):
     api = Api(cluster.start()[1])
     assert api.raw("GET", "/health")[0] == 200
     assert {api.raw("GET", path)[0] for path in ("/", "/console/", "/console/ping")} == {404}
+    assert "garam.console.mode" in str(api.raw("GET", "/console/"))
     assert {each.send(api)[0] for each in operations()} == {404, 405}
 
 

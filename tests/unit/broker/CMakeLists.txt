@@ -23,7 +23,7 @@ garam_test(broker_config_test
   SOURCES app/command_line_test.cc config/config_cluster_keys_test.cc config/config_listeners_test.cc config/config_load_test.cc config/config_registry_test.cc
           config/config_image_security_test.cc config/config_references_test.cc config/config_security_test.cc config/config_variables_test.cc
           config/config_sources_test.cc config/config_topic_test.cc config/config_view_test.cc config/peer_security_test.cc config/released_settings_test.cc
-          ${CMAKE_SOURCE_DIR}/broker/app/command_line.cc config/share_config_test.cc
+          ${CMAKE_SOURCE_DIR}/broker/app/command_line.cc config/share_config_test.cc config/jmx_exporter_test.cc
   DEPS garam_config)
 target_compile_definitions(broker_config_test PRIVATE GARAM_RELEASED_SETTINGS_DIR="tests/released_settings")
 
