@@ -20,6 +20,7 @@ set_property(TARGET garamd garam APPEND PROPERTY LINK_OPTIONS LINKER:--disable-n
 install(DIRECTORY ${bin}/ DESTINATION bin FILES_MATCHING PATTERN "kafka-*")
 install(FILES deploy/debian/server.properties DESTINATION /etc/garam)
 install(FILES deploy/debian/garamd.service DESTINATION lib/systemd/system)
+install(DIRECTORY deploy/monitoring/grafana deploy/monitoring/prometheus DESTINATION share/garam/monitoring)
 install(FILES LICENSE DESTINATION share/doc/garam RENAME copyright)
 # The licences of the linked libraries require their notices to be distributed.
 foreach(package libabsl-dev libbz2-dev libc-ares-dev libfmt-dev libgflags-dev libgrpc-dev liblz4-dev

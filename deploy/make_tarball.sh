@@ -13,6 +13,7 @@ dpkg-deb --extract "$package" "$work"
 mkdir "$tree" "$tree/config" "$tree/lib"
 mv "$work/usr/bin" "$tree"
 mv "$work/usr/lib/garam" "$tree/lib"
+mv "$work/usr/share/garam/monitoring" "$tree"
 mv "$work/usr/share/doc/garam" "$tree/licenses"
 sed 's|^log.dirs=.*|# Relative to the directory in which the broker starts.\nlog.dirs=data|' \
   "$work/etc/garam/server.properties" >"$tree/config/server.properties"

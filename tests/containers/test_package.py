@@ -1,5 +1,6 @@
 """The Debian package, in a fresh system with its own systemd."""
 import pathlib
+import subprocess
 import typing
 
 import pytest
@@ -89,6 +90,16 @@ def test_the_tarball_runs_without_other_packages(bare_engine: Engine, package: p
     printed = bare_engine.docker("run", "--rm", "--user", "nobody", "--volume", f"{tarball}:/{tarball.name}", BASE,
                                  "bash", "-e", "-c", commands)
     assert printed.split() == ["pears", "libc.so.6", "libm.so.6"]
+
+
+def test_the_package_and_the_tarball_have_the_dashboards_and_alerts(
+        package: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    (tarball,) = package.parent.glob("garam-*.tar.gz")
+    subprocess.run(["dpkg-deb", "--extract", package, tmp_path], check=True)
+    subprocess.run(["tar", "--extract", "--strip-components=1", "--file", tarball, "--directory", tmp_path], check=True)
+    for copy in tmp_path / "usr/share/garam/monitoring", tmp_path / "monitoring":
+        for name in "grafana", "prometheus":
+            subprocess.run(["diff", "--recursive", ROOT / "deploy/monitoring" / name, copy / name], check=True)
 
 
 def test_the_service_starts_after_a_typo_is_corrected(
