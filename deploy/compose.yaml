@@ -125,6 +125,7 @@ services:
     healthcheck: {disable: true}
     user: root  # For Docker's socket, through which it stops and starts the brokers.
     volumes: ["/var/run/docker.sock:/var/run/docker.sock", "..:/report"]
+    working_dir: /report  # For the relative paths of --json, --html and --beside.
     entrypoint:
       - garam
       - experiment

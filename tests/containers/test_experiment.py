@@ -1,4 +1,5 @@
 """The failover experiment on a machine that has only Docker, as docs/failover.md describes it."""
+import json
 import pathlib
 
 from compose import Compose
@@ -19,6 +20,8 @@ def test_against_the_compose_cluster(engine: Engine, tmp_path: pathlib.Path) -> 
     volumes = [f"{engine.run_directory}/socket:/var/run/docker.sock", f"{tmp_path}:/report"]
     compose = Compose(engine, tmp_path, {"experiment": {"volumes": volumes}}, extend_deploy_file=True)
     for signal in ("KILL", "STOP"):
-        assert INTACT in compose("run", "--rm", "-T", "experiment", "--rounds", 2, "--signal", signal)
+        assert INTACT in compose("run", "--rm", "-T", "experiment", "--rounds", 2, "--signal", signal,
+                                 "--json", f"{signal}.json")
+        assert len(json.loads((tmp_path / f"{signal}.json").read_text())["rounds"]) == 2
         assert f"SIG{signal}" in (tmp_path / "failover.html").read_text()
     compose.await_healthy("kafka1")
