@@ -70,8 +70,11 @@ absl::StatusOr<std::string> ReadSecurityFile(const std::string& directory, std::
 
 absl::StatusOr<tls::KeyMaterial> IssueFromDirectory(const std::string& directory,
                                                     const std::string& common_name,
-                                                    const std::vector<std::string>& hosts,
-                                                    int64_t days) {
+                                                    std::vector<std::string> hosts, int64_t days) {
+  // The commands connect to 127.0.0.1 by default.
+  if (std::ranges::count(hosts, "localhost") > 0 && std::ranges::count(hosts, "127.0.0.1") == 0) {
+    hosts.emplace_back("127.0.0.1");
+  }
   ASSIGN_OR_RETURN(const std::string key, ReadSecurityFile(directory, kAuthorityKeyFile));
   ASSIGN_OR_RETURN(const std::string certificate, ReadSecurityFile(directory, kAuthorityFile));
   const absl::StatusOr<tls::Authority> authority = tls::Authority::FromPem(key, certificate);
