@@ -75,6 +75,8 @@ END_TO_END = {
     "docs/metrics.md": "metrics",
     "docs/recovery.md": "recover",
     "docs/migration.md": "migrate",
+    "docs/security.md": "tutorials",
+    "docs/tutorial.md": "tutorials",
     "proto/": "clients upgrade",
     "raft/": "failover reassign two_replicas",
     "storage/": "disks durability_trace journal retention upgrade",

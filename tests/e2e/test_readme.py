@@ -1,8 +1,10 @@
 """Runs the README's first commands in a fresh directory, and checks that the Korean README has the same ones."""
+import contextlib
 import os
 import pathlib
 import re
 import shutil
+import typing
 
 import garam_tools
 from namespaces import private_network
@@ -21,17 +23,23 @@ def tour(name: str) -> str:
     return "\n".join(typed)
 
 
-def play_page(name: str, tmp_path: pathlib.Path) -> None:
-    """Types the commands of a page whose cluster comes from ./dev cluster."""
+@contextlib.contextmanager
+def source_shell(tmp_path: pathlib.Path) -> typing.Iterator[Shell]:
+    """A shell with its own network, in a directory in which ./dev cluster works."""
     shutil.copy(ROOT / "dev", tmp_path)
     shutil.copytree(ROOT / "deploy", tmp_path / "deploy")
     (tmp_path / "build").symlink_to(pathlib.Path(garam_tools.program()).parents[2])
     shell = Shell(private_network(), tmp_path, dict(os.environ))
     try:
-        shell.play(commands_of(tour(name)))
+        yield shell
     finally:
         shell.play(commands_of("$ ./dev cluster --stop\n…"))
         shell.close()
+
+
+def play_page(name: str, tmp_path: pathlib.Path) -> None:
+    with source_shell(tmp_path) as shell:
+        shell.play(commands_of(tour(name)))
 
 
 def test_the_first_minutes(tmp_path: pathlib.Path) -> None:
