@@ -37,9 +37,13 @@ def main_tutorial(directory):
     return "\n".join(session)
 
 
+def on_running_cluster(page):
+    return tour(page).replace("./dev cluster --detach    # unless it is running", "true")
+
+
 @pytest.mark.extended
 def test_the_tutorials_work_in_a_row(tmp_path):
     with source_shell(tmp_path) as shell:
-        for session in (tour("README.md"), main_tutorial(tmp_path), tour("docs/share-groups.md"),
-                        tour("docs/recovery.md"), tour("docs/security.md")):
+        for session in (tour("README.md"), main_tutorial(tmp_path), on_running_cluster("docs/share-groups.md"),
+                        on_running_cluster("docs/recovery.md"), tour("docs/security.md")):
             shell.play(commands_of(session))

@@ -109,6 +109,11 @@ TEST_F(GaramSecurityTest, InvalidOptionsCreateNothing) {
   EXPECT_FALSE(std::filesystem::exists(directory_));
 }
 
+TEST_F(GaramSecurityTest, LocalhostCoversTheDefaultAddressOfTheCommands) {
+  ASSERT_EQ(Security("init", "--hosts a,localhost"), 0) << err_.str();
+  EXPECT_THAT(BrokerNames(), ElementsAre("a", "localhost", "127.0.0.1"));
+}
+
 TEST_F(GaramSecurityTest, RenewKeepsTheNamesTheModeAndTheOtherFiles) {
   ASSERT_EQ(Security("init", "--hosts a,b"), 0) << err_.str();
   std::filesystem::permissions(Path("broker.pem"), std::filesystem::perms(0640));
