@@ -31,7 +31,7 @@ class OffsetSearch {
                    std::optional<Term> current_leader_epoch, Done done);
   void FindByTimestamp(int64_t timestamp_ms, Isolation isolation,
                        std::optional<Term> current_leader_epoch, Done done);
-  // Finds the first record at or above `from`.
+  // Finds the first record at or above `from` that is not a transaction marker.
   void FindRecord(Offset from, Done done);
 
  private:

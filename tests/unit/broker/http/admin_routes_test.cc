@@ -107,6 +107,7 @@ class AdminRoutesTest : public ClusterFixture {
   static PartitionState State(NodeId leader, std::vector<NodeId> isr) {
     PartitionState state;
     state.leader = leader;
+    state.replicas = {NodeId(1), NodeId(2), NodeId(3)};
     state.isr = std::move(isr);
     return state;
   }

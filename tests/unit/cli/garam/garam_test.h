@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_split.h"
 #include "cli/garam/run.h"
+#include "proto/kafka/describe_cluster.h"
 #include "proto/kafka/describe_quorum.h"
 #include "tests/unit/cli/client/fake_network.h"
 
@@ -19,7 +20,10 @@ class GaramTest : public testing::Test {
   using Request = client::FakeNetwork::Request;
 
   GaramTest() {
-    network_.handler = [this](const Request& request) { return ReplyQuorum(request); };
+    network_.handler = [this](const Request& request) -> client::FakeNetwork::Result {
+      if (request.api != kafka::ApiKey::kDescribeCluster) return ReplyQuorum(request);
+      return client::FakeNetwork::Reply(request, kafka::DescribeClusterResponse());
+    };
   }
 
   // Brokers 1 to `voters` form the metadata quorum. Without a controller, the request times out.

@@ -1,6 +1,7 @@
 // Where replicas are to be: Kafka's checks and messages, and what a move leaves behind.
 #include "coordinator/metadata/reassignment.h"
 
+#include "coordinator/metadata/partition_state.h"
 #include "tests/unit/coordinator/metadata/cluster_fixture.h"
 
 namespace garam {
@@ -32,6 +33,17 @@ class ReassignmentTest : public ClusterFixture {
     std::vector<int> nodes;
     for (const ReplicaImage& replica : replicas) nodes.push_back(replica.node.value());
     return nodes;
+  }
+  void ReplaceDisk(int node) {
+    BrokerImage broker = BrokerOf(node);
+    broker.incarnation = Incarnation(7);
+    live_.erase(broker.node);
+    Register(broker);
+  }
+  bool IsUnderReplicatedWith(size_t in_sync) const {
+    PartitionState state;
+    state.isr.resize(in_sync);
+    return IsUnderReplicated(partition(), state);
   }
   bool Has(int node) const {
     return partition().Find(NodeId(node), image_->FindBroker(NodeId(node))->incarnation) != nullptr;
@@ -116,6 +128,31 @@ TEST_F(ReassignmentTest, WhatCannotBeIsRefusedAsKafkaDoes) {
     EXPECT_THAT(PlanMove(*image_, bad).status(), HasErrc(Errc::kInvalidReplicaAssignment));
   }
   EXPECT_THAT(std::string(PlanMove(*image_, To({1, 9})).status().message()), HasSubstr("broker 9"));
+}
+
+TEST_F(ReassignmentTest, ARepairIsNotAReassignment) {
+  ReplaceDisk(3);
+  ASSERT_THAT(Nodes(partition().target), ElementsAre(1, 2, 3));
+  EXPECT_FALSE(IsBeingReassigned(partition()));
+  EXPECT_TRUE(IsUnderReplicatedWith(2));
+  EXPECT_THAT(PlanMove(*image_, Undo()).status(), HasErrc(Errc::kNoReassignment));
+}
+
+TEST_F(ReassignmentTest, AnAddedReplicaIsMissingOnlyIfItRestoresTheReplicationFactor) {
+  Move(To({1, 2, 3, 4}));
+  EXPECT_TRUE(IsBeingReassigned(partition()));
+  EXPECT_FALSE(IsUnderReplicatedWith(3));
+  Apply(Redirect(partition(), partition().target, /*replicas_wanted=*/4));
+  EXPECT_FALSE(IsBeingReassigned(partition()));
+  EXPECT_TRUE(IsUnderReplicatedWith(3));
+}
+
+TEST_F(ReassignmentTest, CancellingAMoveKeepsARepair) {
+  Move(To({2, 3, 4}));
+  ReplaceDisk(3);
+  const ReplicaImage rebuilt = partition().target[1];
+  Move(Undo());
+  EXPECT_EQ(partition().target[2], rebuilt);
 }
 
 }  // namespace

@@ -483,7 +483,8 @@ TEST(ControlPlaneTest, ASurveyIsAnsweredWhole) {
   // Names of groups may be any bytes.
   answer.report.groups.push_back(
       {"g\xff", "Stable", 2, 4, 1'700'000'000'000, {{RaftGroupId(5), Offset(7)}}, 8});
-  answer.unread = {{Offset(9), 1'600'000'000'000}, {}};
+  answer.unread = {{Offset(9), 1'600'000'000'000, Offset(0)}, {}};
+  answer.report.groups.emplace_back().uncommitted = {RaftGroupId(4)};
   two.core.Set([&] { two.core.metrics_response = answer; });
   one.plane->SetPeer(two.address());
   const auto reply = Await<absl::StatusOr<MetricsResponse>>(
