@@ -18,6 +18,10 @@ namespace {
 // A newcomer that lacks so little of what is committed votes from now on: it will have it soon.
 constexpr int64_t kCaughtUpEntries = 64;
 
+// Messages that wait for a term or a vote to be stored. The disk may hang, and Raft tolerates the
+// loss of the oldest.
+constexpr size_t kHeldMessagesMax = 32;
+
 // Whether `voters` and `witnesses` make a quorum together with the members that `counts` accepts.
 bool IsQuorum(const Configuration& members, std::set<NodeId> voters, WitnessVotes witnesses,
               absl::FunctionRef<bool(NodeId)> counts) {
@@ -238,6 +242,7 @@ void Core::Send(NodeId to, Message message) {
   const bool early = (Mutated(Mutation::kVoteReplyEarly) && std::get_if<VoteReply>(&message)) ||
                      (Mutated(Mutation::kVoteRequestEarly) && std::get_if<VoteRequest>(&message));
   if (durable_version_ < hard_state_version_ && !early) {
+    if (held_.size() == kHeldMessagesMax) held_.pop_front();
     held_.push_back({hard_state_version_, {to, std::move(message)}});
   } else {
     messages_.push_back({to, std::move(message)});

@@ -62,6 +62,9 @@ class Core {
   void NodeUp(NodeId node, MonoTime now);
   void NodeSuspect(NodeId node, MonoTime now);
   void NodeDown(NodeId node, MonoTime now);
+  // `node`, which may be this one, should not lead while another voter can. This changes only when
+  // elections begin, never who may win one (docs/design/degraded-brokers.md).
+  void NodeDegraded(NodeId node, Degradation degradation, MonoTime now);
   // The process of `node`, which may be this one, runs since `at`. Who is never said to have
   // started has always been there.
   void NodeStarted(NodeId node, MonoTime at) { started_[node] = at; }
@@ -197,6 +200,10 @@ class Core {
   // The match of `node` at the stage that counts; of itself too. 0 when unknown.
   LogIndex MatchOf(NodeId node) const;
   NodeState StateOf(NodeId node) const;
+  Degradation DegradationOf(NodeId node) const;
+  bool IsDegraded(NodeId node) const { return degraded_.contains(node); }
+  bool IsHung(NodeId node) const { return DegradationOf(node) == Degradation::kHungDisk; }
+  bool has_degraded_nodes() const { return !degraded_.empty(); }
   // Of a leader: whether `node` may become a voter. It must know of its place as well: whoever has
   // no configuration cannot vote.
   bool IsCaughtUp(NodeId node) const;
@@ -269,9 +276,17 @@ class Core {
   int64_t Rank(MonoTime now) const;
   Duration AgeOf(NodeId node, MonoTime now) const;
   bool HasJustCome(NodeId node, MonoTime now) const;
-  std::tuple<bool, bool, uint64_t> Turn(NodeId node, MonoTime now) const;
+  using TurnOrder = std::tuple<Degradation, bool, bool, uint64_t>;
+  TurnOrder Turn(NodeId node, MonoTime now) const;
   NodeId BestSuccessor(MonoTime now) const;
   Duration RandomUpTo(Duration bound);
+
+  // degraded.cc
+  void ScheduleResignation(MonoTime at);
+  void TryToResign(MonoTime now);
+  NodeId HealthySuccessor(MonoTime now) const;
+  bool CanElectWithoutHungNodes() const;
+  Duration CandidacyDelay() const;
 
   // leading.cc
   void StepAppendReply(NodeId from, const AppendReply& reply, MonoTime now);
@@ -331,6 +346,7 @@ class Core {
   void Acknowledge(bool always);
   void MaybeEndDoubt();
   void HeardLeader(MonoTime now);
+  void WatchLeader(MonoTime now);
 
   CoreOptions options_;
   Random& random_;
@@ -347,6 +363,7 @@ class Core {
   NodeId leader_ = kNoNode;
   std::map<NodeId, NodeState> nodes_;  // Only those not kUp.
   std::map<NodeId, MonoTime> started_;
+  std::map<NodeId, Degradation> degraded_;  // Only those not kNone.
 
   // Elections.
   std::optional<MonoTime> election_at_;
@@ -387,6 +404,7 @@ class Core {
   NodeId transferee_ = kNoNode;
   bool timeout_now_sent_ = false;
   std::optional<MonoTime> transfer_until_;
+  std::optional<MonoTime> resign_at_;  // When a degraded leader next looks for a successor.
 
   // Following.
   LogIndex verified_;  // Up to here our log agrees with the leader of this term.

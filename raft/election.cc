@@ -63,7 +63,7 @@ void Core::ExpireUncleanRequest(MonoTime now) {
 
 bool Core::LeaderSticks(NodeId candidate) const {
   if (is_leader()) return QuorumAmong(NodeState::kUp);
-  return leader_ != kNoNode && leader_ != candidate && StateOf(leader_) == NodeState::kUp;
+  return has_live_leader() && leader_ != candidate && !IsHung(leader_);
 }
 
 bool Core::LogIsUpToDate(const VoteRequest& request) const {
@@ -378,11 +378,11 @@ void Core::StepDown(MonoTime now) {
 // by Turn, so that the groups of a broker that goes spread over the others.
 NodeId Core::BestSuccessor(MonoTime now) const {
   NodeId best = kNoNode;
-  std::tuple<int64_t, std::tuple<bool, bool, uint64_t>> best_is;
+  std::tuple<int64_t, TurnOrder> best_is;
   for (const auto& [node, peer] : progress_) {
     const std::optional<Member> member = configuration().Find(node);
     if (!member || !configuration().MayStand(node, member->incarnation)) continue;
-    if (StateOf(node) != NodeState::kUp) continue;
+    if (StateOf(node) != NodeState::kUp || IsHung(node)) continue;
     const int64_t lacks = commit_.value() - std::min(MatchOf(node), commit_).value();
     const std::tuple is(lacks, Turn(node, now));
     if (best == kNoNode || is < best_is) {
@@ -403,7 +403,7 @@ void Core::NodeUp(NodeId node, MonoTime now) {
     tell_again_at_.reset();  // It may be a witness, and not have heard.
     TellWitnesses(now);
   } else if (role_ == Role::kFollower && leader_ == node) {
-    election_at_.reset();
+    WatchLeader(now);
     pause_credited_ = false;
   }
 }
@@ -450,7 +450,7 @@ void Core::ArmElection(Duration base, Duration jitter, MonoTime now) {
   election_at_.reset();
   if (!MayStand()) return;
   election_staggered_ = false;
-  election_at_ = now + (base + RandomUpTo(jitter)) * (1 << late_rounds_);
+  election_at_ = now + CandidacyDelay() + (base + RandomUpTo(jitter)) * (1 << late_rounds_);
 }
 
 void Core::ArmStaggered(MonoTime now) {
@@ -477,9 +477,10 @@ bool Core::HasJustCome(NodeId node, MonoTime now) const {
 }
 
 // The order in which a group's voters take their turns, another one for each group.
-std::tuple<bool, bool, uint64_t> Core::Turn(NodeId node, MonoTime now) const {
+Core::TurnOrder Core::Turn(NodeId node, MonoTime now) const {
   const auto bits = static_cast<uint64_t>(static_cast<uint32_t>(node.value()));
-  return {HasJustCome(node, now), node != options_.preferred, Mix64(Mix64(group().value()) ^ bits)};
+  return {DegradationOf(node), HasJustCome(node, now), node != options_.preferred,
+          Mix64(Mix64(group().value()) ^ bits)};
 }
 
 // The place of this node among the voters that are not down: each group has an order of its own, so
@@ -508,6 +509,8 @@ bool Core::AwaitsVoterThatIsUp() const {
 
 void Core::TickElection(MonoTime now) {
   if (!election_at_ || now < *election_at_) return;
+  // A hung leader that cannot be replaced still serves reads.
+  if (has_live_leader() && IsHung(leader_) && !CanElectWithoutHungNodes()) return WatchLeader(now);
   const Timing& timing = options_.timing;
   const bool alone = configuration().VoterNodes().size() == 1;
   // Late by that much, it was we who slept: what the leader said meanwhile may still be unread.

@@ -5,6 +5,7 @@
 #include "common/check.h"
 #include "common/mutation.h"
 #include "raft/core.h"
+#include "raft/degraded_mutations.h"
 #include "raft/limits.h"
 
 namespace garam::raft {
@@ -68,10 +69,19 @@ void Core::HeardLeader(MonoTime now) {
   pause_credited_ = false;
   lacks_records_ = false;
   unclean_until_.reset();
-  if (StateOf(leader_) == NodeState::kUp) {
-    election_at_.reset();
+  WatchLeader(now);
+}
+
+// Runs the election timer only while there is a reason to replace the leader.
+void Core::WatchLeader(MonoTime now) {
+  const Timing& timing = options_.timing;
+  if (StateOf(leader_) != NodeState::kUp) {
+    ArmElection(timing.election, timing.election_jitter, now);
+  } else if (has_degraded_nodes() && IsHung(leader_) && !Mutated(kHungLeaderFollowed)) {
+    // The leader's own transfer comes first, unless the disk also blocks its event loop.
+    ArmElection(2 * timing.election, timing.election_jitter, now);
   } else {
-    ArmElection(options_.timing.election, options_.timing.election_jitter, now);
+    election_at_.reset();
   }
 }
 

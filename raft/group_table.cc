@@ -7,6 +7,7 @@ namespace garam::raft {
 void GroupTable::Add(Core& core, MonoTime now) {
   groups_[core.group()].core = &core;
   for (const auto& [node, at] : started_) core.NodeStarted(node, at);
+  for (const auto& [node, degradation] : degraded_) core.NodeDegraded(node, degradation, now);
   for (const auto& [node, state] : nodes_) {
     if (state == NodeState::kDown) {
       core.NodeDown(node, now);
@@ -93,6 +94,13 @@ std::vector<RaftGroupId> GroupTable::NodeSuspect(NodeId node, MonoTime now) {
 std::vector<RaftGroupId> GroupTable::NodeDown(NodeId node, MonoTime now) {
   nodes_[node] = NodeState::kDown;
   return TellMembers(node, [&](Core& core) { core.NodeDown(node, now); });
+}
+
+std::vector<RaftGroupId> GroupTable::NodeDegraded(NodeId node, Degradation degradation,
+                                                  MonoTime now) {
+  degraded_.erase(node);
+  if (degradation != Degradation::kNone) degraded_.emplace(node, degradation);
+  return TellMembers(node, [&](Core& core) { core.NodeDegraded(node, degradation, now); });
 }
 
 std::vector<RaftGroupId> GroupTable::NodeRestarted(NodeId node, MonoTime now) {

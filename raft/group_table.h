@@ -42,6 +42,7 @@ class GroupTable {
   std::vector<RaftGroupId> NodeUp(NodeId node, MonoTime now);
   std::vector<RaftGroupId> NodeSuspect(NodeId node, MonoTime now);
   std::vector<RaftGroupId> NodeDown(NodeId node, MonoTime now);
+  std::vector<RaftGroupId> NodeDegraded(NodeId node, Degradation degradation, MonoTime now);
   // The node's process is another: its old one is down, and its answers count no longer.
   std::vector<RaftGroupId> NodeRestarted(NodeId node, MonoTime now);
   std::vector<RaftGroupId> PeerReset(NodeId node, MonoTime now);
@@ -49,6 +50,7 @@ class GroupTable {
   void NodeStarted(NodeId node, MonoTime at);
 
   NodeState StateOf(NodeId node) const;
+  bool IsDegraded(NodeId node) const { return degraded_.contains(node); }
 
  private:
   struct Entry {
@@ -64,6 +66,7 @@ class GroupTable {
   absl::btree_set<std::pair<MonoTime, RaftGroupId>> deadlines_;
   std::map<NodeId, NodeState> nodes_;  // Only those not kUp.
   std::map<NodeId, MonoTime> started_;
+  std::map<NodeId, Degradation> degraded_;  // Only those not kNone.
 };
 
 }  // namespace garam::raft

@@ -116,7 +116,15 @@ void IsrTracker::SetCounts(NodeId node, bool counts, MonoTime now) {
   if (changed && found != replicas_.end()) Reconsider(node, found->second, now);
 }
 
+bool IsrTracker::SetDegraded(std::vector<NodeId> nodes, MonoTime now) {
+  if (nodes == degraded_) return false;
+  degraded_ = std::move(nodes);
+  for (auto& [node, replica] : replicas_) Reconsider(node, replica, now);
+  return true;
+}
+
 bool IsrTracker::CanAppend(NodeId node) const {
+  if (std::ranges::find(degraded_, node) != degraded_.end()) return false;
   const auto found = cannot_append_.find(node);
   return found == cannot_append_.end() || !found->second;
 }

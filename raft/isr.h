@@ -50,6 +50,10 @@ class IsrTracker {
   void OnMatch(NodeId node, LogIndex match, MonoTime now);
   void SetReachable(NodeId node, bool reachable, MonoTime now);
   void SetCanAppend(NodeId node, bool can_append, MonoTime now);
+  // The replicas that count as unable to append because of their disks. Returns whether they
+  // changed.
+  bool SetDegraded(std::vector<NodeId> nodes, MonoTime now);
+  bool has_degraded() const { return !degraded_.empty(); }
   // Whether nothing is committed without it (Core::InReplicationSet): others cannot be elected.
   void SetCounts(NodeId node, bool counts, MonoTime now);
   void Tick(MonoTime now);
@@ -98,6 +102,7 @@ class IsrTracker {
   std::map<NodeId, MonoTime> unreachable_since_;
   std::map<NodeId, bool> cannot_append_;
   std::set<NodeId> not_counted_;
+  std::vector<NodeId> degraded_;
   LogIndex last_;
   LogIndex commit_;
   LogIndex inherited_;  // The end of the log before this leadership's no-op.

@@ -74,8 +74,12 @@ void Core::RebuildProgress(MonoTime now) {
     peer.session = Mutated(Mutation::kOldConversation) ? 1 : ++last_session_;
     peer.next = last_index() + 1;
     peer.last_ack = now;
+    // A hung node cannot store this term, so it responds to no probe. It can still apply committed
+    // metadata from memory, and its clients need that.
+    if (group() == kMetadataGroup && IsHung(node)) peer.state = PeerState::kReplicate;
     progress_.emplace(node, std::move(peer));
   }
+  ScheduleResignation(now);
 }
 
 void Core::SendToAll(MonoTime now) {
@@ -381,6 +385,7 @@ std::optional<MonoTime> Core::LeaderDeadline() const {
   std::optional<MonoTime> deadline = quorum_lost_at_;
   auto consider = [&deadline](MonoTime at) { deadline = deadline ? std::min(*deadline, at) : at; };
   if (transfer_until_) consider(*transfer_until_);
+  if (resign_at_) consider(*resign_at_);
   if (tell_again_at_) consider(*tell_again_at_);
   for (const auto& [node, peer] : progress_) {
     if (NeedsCommitNotice(node, peer)) consider(commit_moved_at_ + options_.timing.commit_notice);
@@ -404,6 +409,7 @@ void Core::TickLeader(MonoTime now) {
     transferee_ = kNoNode;
     transfer_until_.reset();
   }
+  if (resign_at_ && now >= *resign_at_) TryToResign(now);
   if (tell_again_at_ && now >= *tell_again_at_) {
     tell_again_at_.reset();
     TellWitnesses(now);

@@ -130,7 +130,7 @@ NodeId Core::WhomToExclude(const std::vector<Member>& voters,
   for (const Member& voter : voters) {
     if (voter.node == before && !Returns(voter)) return before;
   }
-  if (StateOf(witness->node) != NodeState::kUp) return kNoNode;
+  if (StateOf(witness->node) != NodeState::kUp || IsHung(witness->node)) return kNoNode;
   const auto missing = std::find_if(voters.begin(), voters.end(), [&](const Member& voter) {
     return voter.node != before && !Stays(voter);
   });

@@ -28,6 +28,12 @@ enum class Standing { kFull, kVoteOnly, kNone };
 // What the liveness of node pairs says of a node. Nobody heard of yet counts as kUp.
 enum class NodeState { kUp, kSuspect, kDown };
 
+// What is wrong with a running node, from the least to the most severe. Heartbeats carry the
+// numbers.
+enum class Degradation : uint8_t { kNone = 0, kNetwork = 1, kSlowDisk = 2, kHungDisk = 3 };
+
+constexpr bool IsOfDisk(Degradation degradation) { return degradation >= Degradation::kSlowDisk; }
+
 // All of it is configurable; the defaults suit a local network.
 struct Timing {
   Duration heartbeat = Millis(100);
@@ -37,6 +43,8 @@ struct Timing {
   // not reached it; twice as many the next time, up to the largest.
   uint32_t unheard_max = 10;
   uint32_t unheard_backoff_max = 80;
+  // The peer is suspected after this many, which leaves time for the first new stream.
+  uint32_t unheard_suspect = 15;
   // A node that is down is asked again so often.
   Duration reprobe = Millis(500);
   // The normal election timeout is `election` + a random part of `election_jitter`.

@@ -1,0 +1,78 @@
+// The parts of Core that move leadership away from degraded nodes
+// (docs/design/degraded-brokers.md).
+#include <set>
+
+#include "raft/core.h"
+#include "raft/degraded_mutations.h"
+
+namespace garam::raft {
+namespace {
+
+// A transfer rejects proposals for up to one election timeout. A leader that can still commit
+// begins at most one in this many timeouts.
+constexpr int kTimeoutsPerResignation = 5;
+
+}  // namespace
+
+void Core::NodeDegraded(NodeId node, Degradation degradation, MonoTime now) {
+  if (degradation == Degradation::kNone) {
+    degraded_.erase(node);
+  } else {
+    degraded_[node] = degradation;
+  }
+  if (is_leader()) {
+    ScheduleResignation(now);
+    FitReplicationSet(now);
+  } else if (role_ == Role::kFollower && leader_ == node && has_live_leader()) {
+    WatchLeader(now);
+  }
+}
+
+Degradation Core::DegradationOf(NodeId node) const {
+  const auto found = degraded_.find(node);
+  return found == degraded_.end() ? Degradation::kNone : found->second;
+}
+
+void Core::ScheduleResignation(MonoTime at) {
+  resign_at_.reset();
+  if (IsDegraded(self()) && !progress_.empty() && !Mutated(kDegradedLeaderStays)) resign_at_ = at;
+}
+
+// A transfer writes nothing on the leader, and the successor needs no vote from it.
+void Core::TryToResign(MonoTime now) {
+  const NodeId successor = transferring() ? kNoNode : HealthySuccessor(now);
+  const bool began = successor != kNoNode && Transfer(successor, now).ok();
+  const int timeouts = began && !IsHung(self()) ? kTimeoutsPerResignation : 1;
+  ScheduleResignation(now + timeouts * options_.timing.election);
+}
+
+// kNoNode unless a voter that is not degraded has all committed entries and can win an election.
+NodeId Core::HealthySuccessor(MonoTime now) const {
+  if (!CanElectWithoutHungNodes()) return kNoNode;
+  NodeId best = kNoNode;
+  for (const auto& [node, peer] : progress_) {
+    if (IsDegraded(node) || StateOf(node) != NodeState::kUp) continue;
+    if (!configuration().MayStand(node, peer.member) || !InReplicationSet(node)) continue;
+    if (peer.state != PeerState::kReplicate || MatchOf(node) < commit_) continue;
+    if (best == kNoNode || Turn(node, now) < Turn(best, now)) best = node;
+  }
+  return best;
+}
+
+// A node whose disk hangs cannot store a vote.
+bool Core::CanElectWithoutHungNodes() const {
+  std::set<NodeId> missing;
+  for (const auto& [node, state] : nodes_) missing.insert(node);
+  for (const auto& [node, degradation] : degraded_) {
+    if (degradation == Degradation::kHungDisk) missing.insert(node);
+  }
+  return HasQuorumWithout(missing);
+}
+
+// A degraded replica becomes a candidate after the others, because it may have the only complete
+// log.
+Duration Core::CandidacyDelay() const {
+  return IsDegraded(self()) ? options_.timing.election : Duration::zero();
+}
+
+}  // namespace garam::raft

@@ -1,0 +1,104 @@
+// Tests of leadership on degraded nodes.
+#include "tests/unit/raft/core_fixture.h"
+
+namespace garam::raft {
+namespace {
+
+class DegradedTest : public CoreTest {
+ protected:
+  void Announce(NodeId node, Degradation degradation,
+                const std::vector<NodeId>& to = {kA, kB, kC}) {
+    for (const NodeId told : to) {
+      cluster().Do(told, [&](Core& core) { core.NodeDegraded(node, degradation, now()); });
+    }
+  }
+  void Hang(NodeId node) {
+    cluster().HoldDisk(node, true);
+    Announce(node, Degradation::kHungDisk);
+  }
+  bool Commits() {
+    const NodeId leader = cluster().Leader();
+    if (leader == kNoNode) return false;
+    const absl::StatusOr<LogIndex> index = cluster().Propose(leader, "x");
+    cluster().RunFor(Millis(50));
+    return index.ok() && core(leader).commit_index() >= *index;
+  }
+};
+
+TEST_F(DegradedTest, ALeaderResignsWithoutItsDisk) {
+  MakeLed();
+  cluster().HoldDisk(kA, true);
+  ASSERT_TRUE(Commits());
+  Announce(kA, Degradation::kHungDisk);
+  cluster().RunFor(Millis(10));
+  EXPECT_FALSE(core(kA).is_leader());
+  EXPECT_TRUE(Commits());
+}
+
+TEST_F(DegradedTest, FollowersReplaceAHungLeaderThatDoesNotResign) {
+  MakeLed();
+  cluster().Isolate(kA);
+  Announce(kA, Degradation::kHungDisk, {kB, kC});
+  cluster().RunFor(Millis(1100));
+  EXPECT_NE(cluster().Leader(), kA);
+  EXPECT_TRUE(Commits());
+}
+
+TEST_F(DegradedTest, AHungLeaderStaysUntilTheOthersAreAMajority) {
+  MakeLed();
+  cluster().Isolate(kC);
+  cluster().AnnounceSuspect(kC);
+  Hang(kA);
+  cluster().ClearSent();
+  cluster().RunFor(Millis(5000));
+  EXPECT_THAT(cluster().sent(), ::testing::IsEmpty());
+  cluster().Rejoin(kC);
+  cluster().AnnounceUp(kC);
+  cluster().RunFor(Millis(1000));
+  EXPECT_NE(cluster().Leader(), kA);
+  EXPECT_TRUE(Commits());
+}
+
+TEST_F(DegradedTest, TheSuccessorIsNotDegradedItself) {
+  for (const NodeId other : {kB, kC}) {
+    MakeLed();
+    Announce(other, Degradation::kNetwork);
+    Announce(kA, Degradation::kNetwork);
+    const Term before = core(kA).term();
+    cluster().RunFor(Millis(5000));
+    EXPECT_EQ(cluster().Leader(), other == kB ? kC : kB);
+    EXPECT_EQ(core(kA).term(), before + 1);
+  }
+}
+
+TEST_F(DegradedTest, ASlowReplicaWithTheOnlyCompleteLogIsElectedAndThenResigns) {
+  MakeLed();
+  Announce(kB, Degradation::kSlowDisk);
+  cluster().Isolate(kC);
+  ASSERT_TRUE(Commits());
+  cluster().Crash(kA, Cluster::Loss::kProcess);
+  cluster().Rejoin(kC);
+  cluster().AnnounceDown(kA);
+  cluster().RunFor(Millis(3000));
+  EXPECT_EQ(cluster().Leader(), kC);
+  EXPECT_TRUE(Commits());
+}
+
+TEST_F(DegradedTest, AGroupSleepsAgainWhenItsLeaderRecovers) {
+  MakeLed();
+  Announce(kA, Degradation::kHungDisk);
+  Announce(kA, Degradation::kNone);
+  for (const NodeId node : {kA, kB, kC}) EXPECT_FALSE(core(node).NextDeadline().has_value());
+}
+
+TEST_F(DegradedTest, TheRepliesThatWaitForAHungDiskAreBounded) {
+  MakeLed();
+  Hang(kA);
+  cluster().RunFor(std::chrono::minutes(5));
+  cluster().ClearSent();
+  cluster().FinishHardState(kA);
+  EXPECT_LE(Sent<AppendReply>(kA, cluster().Leader()).size(), 40U);
+}
+
+}  // namespace
+}  // namespace garam::raft
