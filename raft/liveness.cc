@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "raft/degraded_mutations.h"
+
 namespace garam::raft {
 
 using Kind = LivenessEvent::Kind;
@@ -23,6 +25,10 @@ void Liveness::HeartbeatReceived(NodeId node, StartId start_id, uint32_t unheard
   if (peer.start_id == start_id) {
     if (peer.beat_at) peer.timeout.RecordGap(now - *peer.beat_at, now);
     peer.beat_at = now;
+    peer.lost = std::min(peer.lost, unheard);
+    peer.one_way = peer.lost >= timing_.unheard_suspect &&
+                   peer.lost * timing_.heartbeat >= timing_.suspect_after &&
+                   !Mutated(kOneWayPeerIsUp);
   }
   Heard(node, peer, start_id, now);
   if (peer.start_id != start_id) return;
@@ -37,8 +43,10 @@ uint32_t Liveness::Beat(NodeId node) {
   if (found == peers_.end()) return 0;
   Peer& peer = found->second;
   ++peer.unheard;
+  if (peer.sent == 0) ++peer.lost;
   // Of a peer that we do not hear nothing is known: its silence is judged by the clock.
-  if (peer.state == NodeState::kUp && std::min(peer.missed, peer.unheard) >= peer.unheard_max) {
+  const bool is_heard = peer.state == NodeState::kUp || peer.one_way;
+  if (is_heard && std::min(peer.missed, peer.unheard) >= peer.unheard_max) {
     peer.missed = peer.unheard = 0;
     peer.unheard_max = std::min(2 * peer.unheard_max, timing_.unheard_backoff_max);
     redials_.push_back(node);
@@ -76,15 +84,17 @@ void Liveness::Heard(NodeId node, Peer& peer, StartId start_id, MonoTime now) {
   if (peer.start_id != start_id) {
     peer.known_since = now;
     peer.beat_at.reset();
+    peer.lost = 0;
+    peer.one_way = false;
   }
   peer.start_id = start_id;
   peer.silence_at = now + peer.timeout.silence_max();
   peer.pause_credited = false;
   peer.probing = false;
   peer.probe_at.reset();
-  if (peer.state == NodeState::kUp) return;
-  peer.state = NodeState::kUp;
-  events_.push_back({node, Kind::kUp, start_id});
+  const NodeState state = peer.one_way ? NodeState::kSuspect : NodeState::kUp;
+  if (std::exchange(peer.state, state) == state) return;
+  events_.push_back({node, peer.one_way ? Kind::kSuspect : Kind::kUp, start_id});
 }
 
 void Liveness::StreamOpened(NodeId node, uint64_t stream, MonoTime /*now*/) {
@@ -120,6 +130,7 @@ void Liveness::ProbeFailed(NodeId node, MonoTime now) {
   peer.probe_at.reset();
   if (!peer.streams.empty()) return;
   peer.probe_at = now + timing_.reprobe;
+  peer.one_way = false;
   peer.silence_at.reset();
   if (peer.state == NodeState::kDown) return;
   peer.state = NodeState::kDown;
@@ -139,6 +150,7 @@ void Liveness::Tick(MonoTime now) {
         peer.silence_at = now + timing_.suspect_after;
       } else {
         peer.silence_at.reset();
+        peer.one_way = false;
         peer.state = NodeState::kSuspect;
         events_.push_back({node, Kind::kSuspect, StartId(0)});
         if (peer.streams.empty() && !peer.probing) Probe(node, peer, now);
@@ -174,6 +186,11 @@ std::optional<MonoTime> Liveness::NextDeadline() const {
 NodeState Liveness::StateOf(NodeId node) const {
   auto found = peers_.find(node);
   return found == peers_.end() ? NodeState::kDown : found->second.state;
+}
+
+bool Liveness::IsOneWay(NodeId node) const {
+  const auto found = peers_.find(node);
+  return found != peers_.end() && found->second.one_way;
 }
 
 std::optional<StartId> Liveness::StartIdOf(NodeId node) const {

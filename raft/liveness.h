@@ -14,6 +14,7 @@
 // say how many of them their sender has sent without receiving one, and when the peer misses those
 // of `unheard_max` beats in a row, our stream to it is to be dialled anew. Both sides count
 // heartbeats, and the smaller count decides. So a paused process causes no redial.
+// A peer that goes on missing them is suspect although it is heard: it could not lead this node.
 //
 // Threads: its owner's. Time: passed in, never going back.
 #pragma once
@@ -80,6 +81,8 @@ class Liveness {
   // kDown for a node that was never added.
   NodeState StateOf(NodeId node) const;
   std::optional<StartId> StartIdOf(NodeId node) const;
+  // Whether the node is suspect because it does not receive this node's heartbeats.
+  bool IsOneWay(NodeId node) const;
 
  private:
   struct Peer {
@@ -100,6 +103,8 @@ class Liveness {
     uint32_t missed = 0;       // How many it says that it has sent since the last one from us.
     uint32_t unheard = 0;      // Heartbeats to it since it was known to receive them.
     uint32_t unheard_max = 0;  // With both at that, our stream is dialled anew.
+    uint32_t lost = 0;  // As `unheard`, but only while the peer is heard, and across redials.
+    bool one_way = false;
   };
 
   void Heard(NodeId node, Peer& peer, StartId start_id, MonoTime now);

@@ -366,7 +366,10 @@ void NodeManager::Tell(const raft::LivenessEvent& event) {
       FetchFull(event.node);
       break;
     case raft::LivenessEvent::Kind::kSuspect:
-      LogWarn("node {} has stopped sending heartbeats", event.node.value());
+      LogWarn("node {} {}", event.node.value(),
+              liveness_.IsOneWay(event.node)
+                  ? "is unreachable from this node, although its own heartbeats arrive"
+                  : "has stopped sending heartbeats");
       CountSilence(event.node);
       SetSilent(event.node, true);
       SetLive(event.node, false);

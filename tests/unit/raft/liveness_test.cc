@@ -284,6 +284,27 @@ TEST_F(LivenessTest, APeerThatWasStoppedHasMissedNothing) {
   EXPECT_THAT(liveness_.TakeRedials(), IsEmpty());
 }
 
+TEST_F(LivenessTest, APeerThatKeepsMissingOurHeartbeatsIsSuspectUntilItReceivesOne) {
+  MakeUp();
+  BeatUnheard(14);
+  EXPECT_THAT(Events(), IsEmpty());
+  BeatUnheard(50);
+  liveness_.HandshakeReceived(kPeer, kFirst, now_);
+  EXPECT_THAT(Events(), ElementsAre(Kind::kSuspect));
+  liveness_.HeartbeatReceived(kPeer, kFirst, 0, now_);
+  EXPECT_THAT(Events(), ElementsAre(Kind::kUp));
+}
+
+TEST_F(LivenessTest, TheFirstHeartbeatAfterACutInBothDirectionsEndsTheSuspicion) {
+  MakeUp();
+  for (int i = 0; i < 50; ++i) {
+    Pass(Millis(100));
+    liveness_.Beat(kPeer);
+  }
+  liveness_.HeartbeatReceived(kPeer, kFirst, 50, now_);
+  EXPECT_THAT(Events(), ElementsAre(Kind::kSuspect, Kind::kUp));
+}
+
 TEST_F(LivenessTest, ASilentPeerIsNotDialledAnew) {
   MakeUp();
   BeatUnheard(8);
