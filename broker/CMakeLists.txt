@@ -53,6 +53,7 @@ garam_library(garam_broker
     partition/producer_keeper.cc partition/producer_state.cc partition/replica_files.cc
     partition/retention.cc partition/topic_traffic.cc partition/transaction_index.cc
     partition/transactions.cc partition/lost_markers.cc cluster/survivor_watch.cc
+    cluster/degradation_detector.cc cluster/degradation_watch.cc
     peers/peer_addresses.cc
     replica/commit_points.cc replica/early_messages.cc
     replica/batch_cache.cc replica/batch_writer.cc replica/counted_pool.cc

@@ -69,6 +69,9 @@ class Broker {
   // Describes, in one line, a cluster problem that the state of brokers and partitions does not
   // show. Empty if there is none. Any thread.
   virtual std::string cluster_problem() const = 0;
+  // Why clients should prefer other brokers, such as a hung disk. Empty if they need not. Any
+  // thread.
+  virtual std::string degradation() const { return ""; }
   // Leader, epoch, ISR and offline replicas as known here. Any thread.
   virtual PartitionState StateOf(const TopicImage& topic, int32_t partition) const = 0;
 

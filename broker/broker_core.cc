@@ -140,7 +140,8 @@ Cluster::Env BrokerCore::ClusterEnv() {
       env_.on_ready,
       env_.on_fatal,
       env_.discovery_service,
-      &event_log_};
+      &event_log_,
+      env_.disk_probe};
 }
 
 PartitionSet::Options BrokerCore::SetOptions() {
@@ -232,7 +233,8 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
                  },
                  env_.folder.path(),
                  {config_.journal_logs_min, config_.journal_file_bytes},
-                 &event_log_}));
+                 &event_log_,
+                 &compute_pool_}));
     shards_.back()->SetProducerExpiration(config_.producer_expiration);
   }
 }
@@ -449,11 +451,17 @@ void BrokerCore::CallController(ControllerRequest request, MonoTime deadline, si
       });
 }
 
+// A hung disk may block even this question.
+absl::StatusOr<storage::FileSystem::Space> BrokerCore::DiskSpace() const {
+  if (cluster_.degradation().DiskHangs()) return env_.disk_probe->space();
+  return env_.files.SpaceOf(env_.folder.path());
+}
+
 void BrokerCore::DescribeFolder(size_t shard,
                                 absl::AnyInvocable<void(absl::StatusOr<LogFolder>) &&> done) {
-  pool_.Submit([this, shard, done = std::move(done)]() mutable {
+  compute_pool_.Submit([this, shard, done = std::move(done)]() mutable {
     absl::StatusOr<LogFolder> folder = LogFolder{.path = env_.folder.path()};
-    absl::StatusOr<storage::FileSystem::Space> space = env_.files.SpaceOf(folder->path);
+    absl::StatusOr<storage::FileSystem::Space> space = DiskSpace();
     if (space.ok()) {
       folder->total_bytes = space->total_bytes;
       folder->usable_bytes = space->usable_bytes;
@@ -545,11 +553,12 @@ void BrokerCore::AddMetrics(Metrics& own, Metrics& cluster) {
     for (const auto& shard : shards_) append_times.Merge(shard->append_times());
     sink.Add(kAppendSeconds, {}, append_times);
     cluster_.CollectMetrics(sink);
+    cluster_.degradation().CollectMetrics(sink);
     partitions_->CollectMetrics(sink);
     background_tasks_->CollectMetrics(sink);
     shares_->CollectMetrics(sink);
     share_backend_->CollectMetrics(sink);
-    const absl::StatusOr<storage::FileSystem::Space> space = env_.files.SpaceOf(env_.folder.path());
+    const absl::StatusOr<storage::FileSystem::Space> space = DiskSpace();
     if (!space.ok()) return;
     sink.Add(kDiskFree, {{"path", env_.folder.path()}}, space->usable_bytes);
     sink.Add(kDiskTotal, {{"path", env_.folder.path()}}, space->total_bytes);

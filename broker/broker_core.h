@@ -60,7 +60,10 @@ class BrokerCore final : public Broker {
     // How many descriptors the files of all logs may have now; any thread.
     std::function<size_t()> log_descriptors_max = [] { return std::numeric_limits<size_t>::max(); };
     DiscoveryService* discovery_service =
-        nullptr;  // Set if and only if BrokerConfig::zookeeper is.
+        nullptr;                               // Set if and only if BrokerConfig::zookeeper is.
+    storage::DiskProbe* disk_probe = nullptr;  // Null: degraded nodes are not detected.
+    // For jobs that use no disk, because a hung disk blocks all threads of `pool`. Null: `pool`.
+    BlockingPool* compute_pool = nullptr;
   };
 
   BrokerCore(BrokerConfig config, Env env);
@@ -110,6 +113,7 @@ class BrokerCore final : public Broker {
   std::set<NodeId> listed_brokers() const override { return cluster_.listed_brokers(); }
   NodeId controller() const override { return cluster_.controller(); }
   std::string cluster_problem() const override { return cluster_.Problem(); }
+  std::string degradation() const override { return cluster_.degradation().WhyNotReady(); }
   PartitionState StateOf(const TopicImage& topic, int32_t partition) const override;
   bool may_be_cut_off() const override { return cluster_.may_be_cut_off(); }
   ReplicaView replica_view() const override { return cluster_.replica_view(); }
@@ -149,6 +153,7 @@ class BrokerCore final : public Broker {
   void AnswerTransactions(std::vector<TransactionCall> calls, TransactionsDone done);
   EachDone BackOn(size_t shard, EachDone done);
   void FetchProducerIds(uint32_t count, ProducerIds::Done done);
+  absl::StatusOr<storage::FileSystem::Space> DiskSpace() const;
   void FinishHandOver();
   void FinishStop(Task done);
   void AwaitQuiet(Task done);
@@ -161,6 +166,8 @@ class BrokerCore final : public Broker {
   EventLog event_log_;
   storage::DescriptorCache files_;  // Over env_.files.
   CountedPool pool_;
+  CountedPool::Branch compute_pool_{pool_,
+                                    env_.compute_pool != nullptr ? *env_.compute_pool : env_.pool};
   ReplicationThrottle throttle_;
   std::vector<std::unique_ptr<Shard>> shards_;
   Cluster cluster_;

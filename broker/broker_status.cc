@@ -148,6 +148,9 @@ absl::Status BrokerIsReady(const Broker& broker) {
   if (image->FindNode(broker.config().node_id) == nullptr) {
     return MakeError(Errc::kBrokerIdNotRegistered, "not registered yet");
   }
+  if (const std::string degradation = broker.degradation(); !degradation.empty()) {
+    return absl::UnavailableError(degradation);
+  }
   if (broker.controller() == kNoNode) {
     return MakeError(Errc::kNoController, "the cluster has no controller at this moment");
   }

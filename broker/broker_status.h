@@ -9,7 +9,7 @@
 
 namespace garam {
 
-// OK if the broker is registered in a cluster that has a controller.
+// OK if the broker is registered in a cluster that has a controller, and is not degraded.
 absl::Status BrokerIsReady(const Broker& broker);
 
 // Adds the metrics for this broker's view of the cluster and for its own partitions.

@@ -1,5 +1,5 @@
 garam_library(garam_storage
-  SOURCES append_journal.cc descriptor_cache.cc
+  SOURCES append_journal.cc descriptor_cache.cc disk_probe.cc
           file_reaper.cc file_system.cc frame.cc frame_scanner.cc hard_state_store.cc journal_check.cc
           log.cc log_compaction.cc log_identity.cc log_install.cc log_jobs.cc log_reader.cc log_reads.cc
           log_recovery.cc log_rows.cc manifest.cc posix_file_system.cc rocks_kv_store.cc segment.cc

@@ -43,6 +43,7 @@ const MetricFamily kMemoryLimit{
 
 // How many syncs run side by side; threads are started when first needed.
 constexpr size_t kPoolThreads = 8;
+constexpr size_t kPoolThreadsPerShard = 2;
 
 // Where it cannot be read, every start counts as another run of the machine: that costs a handshake
 // and risks nothing.
@@ -99,7 +100,8 @@ std::function<void(Task)> OnItsOwnThread(const std::function<void()>& step) {
 BrokerProcess::BrokerProcess(BrokerConfig config, ProcessEvents& events)
     : config_(std::move(config)),
       events_(events),
-      pool_("garam-io", kPoolThreads + config_.shards * Shard::kHeavyJobsMax, kCleanerThreadsMax),
+      pool_("garam-io", kPoolThreads + config_.shards * kPoolThreadsPerShard, kCleanerThreadsMax),
+      compute_pool_("garam-cpu", config_.shards * Shard::kHeavyJobsMax),
       metrics_(config_.metrics_series_max),
       cluster_metrics_(config_.metrics_series_max) {}
 
@@ -128,6 +130,9 @@ absl::Status BrokerProcess::Start() {
                       [this] { events_.Ready(); },
                       [this](absl::Status reason) { events_.Fatal(reason); },
                       [this] { return LogDescriptorsMax(); }};
+  disk_probe_ = std::make_unique<storage::DiskProbe>(files_, probe_pool_, clock_, folder_->path());
+  env.disk_probe = disk_probe_.get();
+  env.compute_pool = &compute_pool_;
   if (config_.zookeeper) {
     zookeeper_ = std::make_unique<ZooKeeperDiscovery>(*config_.zookeeper, *loops_[0]);
     env.discovery_service = zookeeper_.get();
@@ -383,6 +388,8 @@ void BrokerProcess::EndThreads() {
   if (tunnel_loop_ != nullptr) tunnel_loop_->Stop();
   for (auto loop = loops_.rbegin(); loop != loops_.rend(); ++loop) (*loop)->Stop();
   pool_.Stop();
+  compute_pool_.Stop();
+  probe_pool_.Stop();
 }
 
 BrokerProcess::Stopped BrokerProcess::Stop() {

@@ -80,7 +80,10 @@ class BrokerProcess {
   storage::PosixFileSystem files_;
   std::unique_ptr<DataFolder> folder_;
   std::unique_ptr<storage::KvStore> kv_;
+  std::unique_ptr<storage::DiskProbe> disk_probe_;
   ThreadPool pool_;
+  ThreadPool compute_pool_;
+  ThreadPool probe_pool_{"garam-probe", 1};
   std::unique_ptr<Security> security_;
   std::shared_ptr<PeerCredentials> peer_credentials_;
   std::vector<std::unique_ptr<ShardLoop>> loops_;

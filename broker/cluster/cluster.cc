@@ -33,6 +33,8 @@ Cluster::Cluster(const BrokerConfig& config, Env env)
       env_(std::move(env)),
       start_id_(env_.random.Next() | 1),
       router_({env_.shards, env_.shard_of, [this] { return image(); }}),
+      degradation_({config_, env_.clock, env_.data_directory.path(), env_.disk_probe,
+                    env_.event_log, std::bind_front(&Cluster::OnDegraded, this)}),
       nodes_(NodeOptions()),
       leader_tracker_({env_.executor, env_.clock, config_.node_id, leaders_, nodes_,
                        [this] { return image(); }, env_.event_log}),
@@ -91,7 +93,9 @@ NodeManager::Options Cluster::NodeOptions() {
           .on_fenced = std::bind_front(&Cluster::OnFenced, this),
           .on_announced = std::bind_front(&ClusterFormation::OnAnnounced, &formation_),
           .is_misconfigured = [this] { return formation_.IsMisconfigured(); },
-          .event_log = env_.event_log};
+          .event_log = env_.event_log,
+          .condition = [this] { return degradation_.Beat(nodes_.peers()); },
+          .on_heartbeat = std::bind_front(&DegradationWatch::OnHeartbeat, &degradation_)};
 }
 
 ClusterFormation::Options Cluster::FormationOptions() {
@@ -191,6 +195,11 @@ void Cluster::OnNotLeading(NodeId node, const std::vector<LeaderState>& states) 
       router_.ReportLeaderLost(node, state.group, state.term);
     }
   }
+}
+
+void Cluster::OnDegraded(NodeId node, raft::Degradation degradation) {
+  if (degradation != raft::Degradation::kNone) env_.on_down(node);
+  router_.BroadcastDegradation(node, degradation);
 }
 
 // The open files belong to the history that the cluster has abandoned, so the process must end.
@@ -355,6 +364,7 @@ std::string Cluster::Problem() const {
     if (live.contains(node)) continue;
     problems.push_back(absl::StrCat("controller ", node.value(), " is down"));
   }
+  for (std::string& problem : degradation_.Problems()) problems.push_back(std::move(problem));
   return absl::StrJoin(problems, "; ");
 }
 

@@ -7,6 +7,7 @@
 //   InitialUsers        has the controller create the SCRAM users of this broker's configuration
 //   ControllerClient    sends requests to the current controller
 //   NodeManager         exchanges handshakes and heartbeats with the other nodes
+//   DegradationWatch    finds the nodes whose disk or network makes them unfit to lead
 //   MessageRouter       passes their Raft messages and liveness events to the shards
 //   LeaderTracker       announces, counts and logs changes of partition leaders and ISRs
 //
@@ -28,6 +29,7 @@
 #include "broker/cluster/cluster_formation.h"
 #include "broker/cluster/controller_client.h"
 #include "broker/cluster/data_folder.h"
+#include "broker/cluster/degradation_watch.h"
 #include "broker/cluster/initial_users.h"
 #include "broker/cluster/leader_table.h"
 #include "broker/cluster/leader_tracker.h"
@@ -62,7 +64,7 @@ class Cluster {
     // Reports the metadata that this broker stored last. on_applied reports each later change.
     std::function<void(std::shared_ptr<const MetadataImage>)> on_opened;
     std::function<void(const MetadataImage::Applied&)> on_applied;
-    std::function<void(NodeId)> on_down;
+    std::function<void(NodeId)> on_down;  // Also for a node that has become degraded.
     // The node has sent the list of its replicas that cannot append; see leaders().FailedOf.
     std::function<void(NodeId)> on_failed_list;
     // A peer requests a part of a partition's log.
@@ -78,6 +80,7 @@ class Cluster {
     std::function<void(absl::Status)> on_fatal;
     DiscoveryService* discovery_service = nullptr;
     EventLog* event_log = nullptr;
+    storage::DiskProbe* disk_probe = nullptr;
   };
 
   Cluster(const BrokerConfig& config, Env env);
@@ -120,6 +123,7 @@ class Cluster {
   ReplicaView replica_view() const;
   std::set<NodeId> available_nodes() const { return metadata_.AvailableNodes(); }
   std::string Problem() const;  // See Broker::cluster_problem.
+  const DegradationWatch& degradation() const { return degradation_; }
   NodeId controller() const { return StateOf(kMetadataGroup).leader; }
   LeaderTable& leaders() { return leaders_; }
   const LeaderTable& leaders() const { return leaders_; }
@@ -142,6 +146,7 @@ class Cluster {
 
   void OnApplied(const MetadataImage::Applied& applied);
   void OnNotLeading(NodeId node, const std::vector<LeaderState>& states);
+  void OnDegraded(NodeId node, raft::Degradation degradation);
   void OnFenced(const std::string& reason);
   bool SecurityIsLoaded() const;
   void RunPeriodicChecks();
@@ -156,6 +161,7 @@ class Cluster {
   const StartId start_id_;
   LeaderTable leaders_;
   MessageRouter router_;
+  DegradationWatch degradation_;
   NodeManager nodes_;
   LeaderTracker leader_tracker_;
   ClusterFormation formation_;

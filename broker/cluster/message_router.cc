@@ -64,6 +64,13 @@ void MessageRouter::BroadcastNodeStart(NodeId node, MonoTime started_at) const {
   }
 }
 
+void MessageRouter::BroadcastDegradation(NodeId node, raft::Degradation degradation) const {
+  for (const auto& shard : options_.shards) {
+    shard->executor().Post(
+        [shard = shard.get(), node, degradation] { shard->NodeDegraded(node, degradation); });
+  }
+}
+
 void MessageRouter::BroadcastNewDisks(const std::set<NodeId>& nodes) const {
   for (const auto& shard : options_.shards) {
     shard->executor().Post([shard = shard.get(), nodes] {

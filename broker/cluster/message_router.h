@@ -35,6 +35,7 @@ class MessageRouter {
   // These post to every shard.
   void BroadcastNodeEvent(NodeId node, NodeEvent event) const;
   void BroadcastNodeStart(NodeId node, MonoTime started_at) const;
+  void BroadcastDegradation(NodeId node, raft::Degradation degradation) const;
   void BroadcastNewDisks(const std::set<NodeId>& nodes) const;
 
   // These post to the shard of each group.

@@ -262,7 +262,7 @@ bool MetadataGroup::LiveMembersKnow(LogIndex index, absl::FunctionRef<bool(NodeI
   const raft::Configuration& members = core.configuration();
   for (const std::vector<raft::Member>* some : {&members.voters, &members.learners}) {
     for (const raft::Member& member : *some) {
-      if (asked(member.node) && live.contains(member.node) &&
+      if (asked(member.node) && live.contains(member.node) && !core.IsHung(member.node) &&
           core.KnownCommit(member.node) < index) {
         return false;
       }

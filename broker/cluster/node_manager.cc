@@ -319,10 +319,12 @@ void NodeManager::ConfirmLeaders(NodeId node) {
 void NodeManager::Beat() {
   if (stopped_) return;
   SampleContact();
-  const HeartbeatDigests digests = options_.leaders.DigestsOf(options_.self.node);
-  const Duration uptime = options_.clock.Mono() - started_at_;
+  Heartbeat heartbeat{.digests = options_.leaders.DigestsOf(options_.self.node),
+                      .uptime = options_.clock.Mono() - started_at_,
+                      .condition = options_.condition()};
   for (const auto& [node, peer] : peers_) {
-    control_->SendHeartbeat(node, {digests, liveness_.Beat(node), uptime});
+    heartbeat.unheard = liveness_.Beat(node);
+    control_->SendHeartbeat(node, heartbeat);
     // It reached us first, or is another process by now: its stream port is to be asked for.
     const bool lacks_port = !peer.port_known && liveness_.StateOf(node) == raft::NodeState::kUp;
     // Only handshakes move on to the next address. Liveness asks for none while any stream is open,
@@ -556,6 +558,7 @@ void NodeManager::OnHeartbeat(NodeId from, StartId start_id, const Heartbeat& he
   SetInDoubt(from, false);
   TakeLivenessNews();
   LearnStart(from, start_id, heartbeat.uptime);
+  if (liveness_.StartIdOf(from) == start_id) options_.on_heartbeat(from, heartbeat);
   CompareDigests(from, heartbeat.digests);
 }
 

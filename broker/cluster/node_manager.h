@@ -73,6 +73,10 @@ class NodeManager final : public PeerEvents {
     // Whether a rejection by a node of another cluster counts for `on_rejected`.
     std::function<bool()> is_misconfigured = [] { return true; };
     EventLog* event_log = nullptr;
+    // Called once for each round of heartbeats, which carry the result.
+    std::function<std::optional<NodeCondition>()> condition = [] { return std::nullopt; };
+    std::function<void(NodeId from, const Heartbeat&)> on_heartbeat = [](NodeId, const Heartbeat&) {
+    };
   };
 
   explicit NodeManager(Options options);

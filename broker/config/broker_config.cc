@@ -400,6 +400,7 @@ absl::Status Loader::LoadTimings() {
   config_.heartbeat = MillisOf("garam.heartbeat.ms");
   config_.suspect = MillisOf("garam.suspect.ms");
   config_.election = MillisOf("garam.election.ms");
+  config_.degraded_after = MillisOf("garam.degraded.ms");
   config_.shutdown_max = MillisOf("garam.shutdown.max.ms");
   if (config_.suspect < 2 * config_.heartbeat) {
     return settings_.Error("garam.suspect.ms", "must be at least twice garam.heartbeat.ms");

@@ -307,6 +307,10 @@ constexpr std::array kBrokerOptions = {
                  "The time without contact with the leader after which a follower starts an "
                  "election, plus a random delay of up to half that time",
                  20, 600000},
+    ConfigOption{"garam.degraded.ms", kInt, "2000",
+                 "How long a node's disk may hang, or its network may partly fail, before it gives "
+                 "up its leaderships; 0: never, for any node of the cluster",
+                 0, 600000},
     ConfigOption{"garam.voter.dead.max.ms", kLong, "300000",
                  "How long a metadata voter may be down before another broker, if one is "
                  "available, replaces it",

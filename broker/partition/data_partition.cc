@@ -194,7 +194,12 @@ void DataPartition::OnProgress() {
   if (!context_.open) return;
   UpdateLeaderless();
   leadership_.WarnIfLackingRecords();
-  if (!leadership_.leading()) return;
+  if (!leadership_.leading()) {
+    const raft::Core& core = context_.replica.core();
+    if (core.has_degraded_nodes() && core.IsHung(core.self()))
+      context_.disk_waiters.FailAll(NotLeader());
+    return;
+  }
   if (leadership_.OnProgress()) {
     producers_.OnLeaderConfirmed();
     reader_.Wake(0);
@@ -295,17 +300,20 @@ void DataPartition::Read(ReadSpec spec,
 }
 
 void DataPartition::FindRecord(Offset from, OffsetSearch::Done done) {
+  done = context_.disk_waiters.Track(std::move(done));
   search_.FindRecord(from, Holding(std::move(done)));
 }
 
 void DataPartition::FindSpecial(SpecialOffset which, Isolation isolation,
                                 std::optional<Term> current_leader_epoch, OffsetSearch::Done done) {
+  done = context_.disk_waiters.Track(std::move(done));
   search_.FindSpecial(which, isolation, current_leader_epoch, Holding(std::move(done)));
 }
 
 void DataPartition::FindByTimestamp(int64_t timestamp_ms, Isolation isolation,
                                     std::optional<Term> current_leader_epoch,
                                     OffsetSearch::Done done) {
+  done = context_.disk_waiters.Track(std::move(done));
   search_.FindByTimestamp(timestamp_ms, isolation, current_leader_epoch, Holding(std::move(done)));
 }
 

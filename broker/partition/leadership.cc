@@ -9,6 +9,7 @@
 #include "broker/replica/shard.h"
 #include "common/logging.h"
 #include "common/mutation.h"
+#include "raft/degraded_mutations.h"
 
 namespace garam {
 namespace {
@@ -125,6 +126,22 @@ void Leadership::SyncReplicationSet() {
   if (core.has_ready()) context_.replica.MarkDirty();
 }
 
+// Followers with degraded disks leave the ISR, unless that would make it reject writes.
+std::vector<NodeId> Leadership::DegradedFollowersToRemove() const {
+  const raft::Core& core = context_.replica.core();
+  std::vector<NodeId> degraded;
+  size_t remaining = 0;
+  for (const NodeId node : replicas_) {
+    if (node != core.self() && raft::IsOfDisk(core.DegradationOf(node))) {
+      degraded.push_back(node);
+    } else if (isr_.Contains(node) || isr_.Awaits(node)) {
+      ++remaining;
+    }
+  }
+  if (remaining < MinIsr() || Mutated(raft::kDegradedStaysInIsr)) degraded.clear();
+  return degraded;
+}
+
 bool Leadership::HasLostReplica(NodeId node) const {
   const raft::Configuration& members = context_.replica.core().configuration();
   return std::any_of(wanted_.voters.begin(), wanted_.voters.end(), [&](const raft::Member& voter) {
@@ -182,6 +199,7 @@ void Leadership::WarnIfLackingRecords() {
 void Leadership::End() {
   confirmed_ = false;
   preferred_awaited_ = false;
+  isr_.SetDegraded({}, context_.shard.now());
   isr_alarm_.Cancel();
   events_.ended();
 }
@@ -207,6 +225,9 @@ bool Leadership::OnProgress() {
   isr_.OnLeaderEnd(core.last_index(), now);
   for (NodeId node : replicas_) isr_.OnMatch(node, core.MatchOf(node), now);
   isr_.OnCommit(core.commit_index(), now);
+  if (core.has_degraded_nodes() || isr_.has_degraded()) {
+    if (isr_.SetDegraded(DegradedFollowersToRemove(), now)) SyncReplicationSet();
+  }
   if (confirmed_) AnnounceState();
   if (preferred_awaited_) LetPreferredLead();
   ArmIsr();
@@ -246,7 +267,7 @@ bool Leadership::SetWanted(raft::WantedMembers wanted, NodeId preferred) {
 void Leadership::LetPreferredLead() {
   if (!context_.open || !confirmed_) return;
   preferred_awaited_ = isr_.Awaits(preferred_);
-  if (!isr_.Contains(preferred_)) return;
+  if (!isr_.Contains(preferred_) || context_.replica.core().IsDegraded(preferred_)) return;
   if (preferred_ != context_.shard.self()) context_.replica.HandOver(preferred_);
 }
 

@@ -83,8 +83,8 @@ class Leadership {
   bool SetWanted(raft::WantedMembers wanted, NodeId preferred);
   // The number of replicas that the metadata assigns. The Raft group can have fewer voters.
   void SetReplicationFactor(size_t replicas) { replication_factor_ = replicas; }
-  // Transfers leadership to the preferred replica if it is in the ISR. If a new leader still awaits
-  // that replica's response, the transfer happens when it joins the ISR.
+  // Transfers leadership to the preferred replica if it is in the ISR and not degraded. If a new
+  // leader still awaits that replica's response, the transfer happens when it joins the ISR.
   void LetPreferredLead();
   // A node that cannot append here leaves the ISR at once.
   void SetCanAppend(NodeId node, bool can_append);
@@ -101,6 +101,7 @@ class Leadership {
   void ArmIsr();
   void TickIsr();
   void SyncReplicationSet();
+  std::vector<NodeId> DegradedFollowersToRemove() const;
   bool AwaitsSuccessor();
   void AnnounceState();
 

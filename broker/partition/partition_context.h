@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "broker/config/topic_config.h"
+#include "broker/partition/disk_waiters.h"
 #include "broker/partition/log_offsets.h"
 #include "broker/partition/topic_traffic.h"
 #include "broker/replica/replica.h"
@@ -56,6 +57,7 @@ struct PartitionContext {
   std::shared_ptr<const TopicConfig> config;
   Replica replica;
   LogOffsets offsets;
+  DiskWaiters disk_waiters;
   bool open = false;         // The replica has its log, and the partition is not being stopped.
   std::set<NodeId> missing;  // The brokers whose absence makes this replica read-only.
 };

@@ -42,10 +42,12 @@ absl::StatusOr<std::optional<DivergingEpoch>> PartitionReader::FindDivergingEpoc
 }
 
 // Whether this follower may serve the client. A follower without a leader may be partitioned off,
-// and one whose log has failed falls behind. Their consumers must return to the leader.
+// and one that is degraded or whose log has failed falls behind. Their consumers must return to the
+// leader.
 bool PartitionReader::CanServeAsFollower(const ReadSpec& spec) const {
   return spec.nearby != nullptr && spec.nearby->contains(context_.shard.self()) &&
-         context_.replica.core().leader() != kNoNode && !context_.replica.failed();
+         context_.replica.core().leader() != kNoNode && !context_.replica.failed() &&
+         !context_.shard.is_degraded();
 }
 
 // Returns an error unless this replica serves the read. The result is the diverging epoch if the
@@ -85,7 +87,7 @@ NodeId PartitionReader::PreferredReadReplica(const ReadSpec& spec) const {
   const raft::Core& core = context_.replica.core();
   NodeId best = kNoNode;
   for (const NodeId node : *spec.nearby) {
-    if (!leadership_.isr().Contains(node)) continue;
+    if (!leadership_.isr().Contains(node) || core.IsDegraded(node)) continue;
     if (best == kNoNode || core.MatchOf(node) > core.MatchOf(best)) best = node;
   }
   if (best == kNoNode || EndOfMember(core.MatchOf(best)) < spec.from) return kNoNode;
@@ -166,23 +168,23 @@ void PartitionReader::Read(const ReadSpec& spec,
     std::move(done)(std::move(result));
     return;
   }
-  log.Read(spec.from, end, spec.bytes_max,
-           [this, spec, forgotten_below, result = std::move(result), done = std::move(done),
-            traffic](absl::StatusOr<std::vector<Bytes>> batches) mutable {
-             if (!batches.ok()) {
-               std::move(done)(ToClientError(batches.status()));
-               return;
-             }
-             result.batches = *std::move(batches);
-             for (const Bytes& batch : result.batches) result.bytes += batch.size();
-             if (!spec.first_batch_whole && result.bytes > spec.bytes_max) {
-               result.batches.clear();
-               result.bytes = 0;
-             }
-             AddAbortedTransactions(spec, forgotten_below, result);
-             traffic->bytes_out.Add(result.bytes);
-             std::move(done)(std::move(result));
-           });
+  auto on_read = [this, spec, forgotten_below, result = std::move(result), done = std::move(done),
+                  traffic](absl::StatusOr<std::vector<Bytes>> batches) mutable {
+    if (!batches.ok()) {
+      std::move(done)(ToClientError(batches.status()));
+      return;
+    }
+    result.batches = *std::move(batches);
+    for (const Bytes& batch : result.batches) result.bytes += batch.size();
+    if (!spec.first_batch_whole && result.bytes > spec.bytes_max) {
+      result.batches.clear();
+      result.bytes = 0;
+    }
+    AddAbortedTransactions(spec, forgotten_below, result);
+    traffic->bytes_out.Add(result.bytes);
+    std::move(done)(std::move(result));
+  };
+  log.Read(spec.from, end, spec.bytes_max, context_.disk_waiters.Track(std::move(on_read)));
 }
 
 void PartitionReader::ReadCommitted(

@@ -421,7 +421,8 @@ void PartitionSet::OnOpened(std::shared_ptr<DataPartition> partition, const Open
       std::make_unique<raft::Core>(core_options, *std::move(state), shard.random(), shard.now());
   bool alone = core->configuration().voters.size() == 1;
   // Nobody can have led a group that has just been made; a group of one has nobody to wait for.
-  if (core_options.preferred == options_.self && ((blank && !core->in_doubt()) || alone)) {
+  if (core_options.preferred == options_.self &&
+      ((blank && !core->in_doubt() && !shard.is_degraded()) || alone)) {
     core->Campaign(shard.now());
   }
   partition->Attach(std::move(core), std::move(log), noted, found->committed);

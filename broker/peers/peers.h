@@ -17,6 +17,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "broker/peers/metrics_report.h"
+#include "broker/peers/node_condition.h"
 #include "broker/peers/transactions.h"
 #include "common/clock.h"
 #include "common/ids.h"
@@ -83,6 +84,8 @@ struct Heartbeat {
   uint32_t unheard = 0;
   // For how long the sender's process has run; 0: it does not say.
   Duration uptime{};
+  // Absent from releases before 0.3.0, and with garam.degraded.ms=0.
+  std::optional<NodeCondition> condition{};
 
   friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
 };

@@ -14,6 +14,17 @@ namespace garam {
 
 class CountedPool final : public BlockingPool {
  public:
+  // Passes jobs to another pool, and has `counter` count them with its own.
+  class Branch final : public BlockingPool {
+   public:
+    Branch(CountedPool& counter, BlockingPool& pool) : counter_(counter), pool_(pool) {}
+    void Submit(Task job) override { pool_.Submit(counter_.Counted(std::move(job))); }
+
+   private:
+    CountedPool& counter_;
+    BlockingPool& pool_;
+  };
+
   explicit CountedPool(BlockingPool& pool) : pool_(pool) {}
 
   void Submit(Task job) override { pool_.Submit(Counted(std::move(job))); }

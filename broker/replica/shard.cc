@@ -281,6 +281,15 @@ void Shard::NodeDown(NodeId node) {
   EndTurn();
 }
 
+void Shard::NodeDegraded(NodeId node, raft::Degradation degradation) {
+  MarkDirty(table_.NodeDegraded(node, degradation, now()));
+  // Followers also have reads that wait for the disk.
+  if (node == self()) {
+    for (auto& [group, replica] : replicas_) replica->MarkDirty();
+  }
+  EndTurn();
+}
+
 void Shard::NodeRestarted(NodeId node) {
   MarkDirty(table_.NodeRestarted(node, now()));
   EndTurn();

@@ -76,6 +76,7 @@ struct ShardEnv {
   std::string data_directory{};
   storage::JournalOptions journal{};
   EventLog* event_log = nullptr;
+  BlockingPool* compute_pool = nullptr;  // For heavy jobs. Null: they use `pool`.
 };
 
 class Shard {
@@ -92,7 +93,7 @@ class Shard {
   NodeId self() const { return env_.self; }
   Executor& executor() { return env_.executor; }
   BlockingPool& pool() { return env_.pool; }
-  // For what keeps a processor busy.
+  // For what keeps a processor busy. Its jobs must not use the disk.
   BlockingPool& heavy_pool() { return heavy_pool_; }
   const Clock& clock() const { return env_.clock; }
   EventLog* event_log() const { return env_.event_log; }  // May be null.
@@ -146,6 +147,7 @@ class Shard {
   void NodeUp(NodeId node);
   void NodeSuspect(NodeId node);
   void NodeDown(NodeId node);
+  void NodeDegraded(NodeId node, raft::Degradation degradation);
   // Another process answers under this id.
   void NodeRestarted(NodeId node);
   void PeerReset(NodeId node);
@@ -176,6 +178,7 @@ class Shard {
   Histogram& append_times() { return append_times_; }
   void CountElection() { elections_.fetch_add(1, std::memory_order_relaxed); }
   bool IsUp(NodeId node) const { return table_.StateOf(node) == raft::NodeState::kUp; }
+  bool is_degraded() const { return table_.IsDegraded(self()); }
   // Null when the group is not on this shard.
   Replica* Find(RaftGroupId group) const;
   const absl::btree_map<RaftGroupId, Replica*>& replicas() const { return replicas_; }
@@ -196,7 +199,8 @@ class Shard {
   void TellNode(NodeId node, bool reachable);
 
   ShardEnv env_;
-  LimitedPool heavy_pool_{env_.pool, kHeavyJobsMax};
+  LimitedPool heavy_pool_{env_.compute_pool != nullptr ? *env_.compute_pool : env_.pool,
+                          kHeavyJobsMax};
   SeededRandom random_;
   storage::AppendJournal journal_{{env_.files, env_.kv, env_.pool, env_.executor, env_.clock},
                                   env_.data_directory,

@@ -184,7 +184,8 @@ std::span<const Action> HealthActions() {
        .run = Health,
        .details =
            "A cluster is healthy when every broker has joined and is up, every partition has a\n"
-           "leader, and all replicas are in sync."},
+           "leader, and all replicas are in sync. No broker may have a hung or far slower disk,\n"
+           "or reach only a part of the cluster."},
   };
   return kActions;
 }

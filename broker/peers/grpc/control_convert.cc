@@ -73,7 +73,37 @@ absl::StatusOr<Delivery> FromProto(const control::Envelope& from) {
   return to;
 }
 
+namespace {
+
+void ConditionToProto(const NodeCondition& from, control::NodeCondition& to) {
+  to.set_disk_latency_ms(
+      static_cast<uint32_t>(std::min<int64_t>(from.disk_latency / Millis(1), UINT32_MAX)));
+  for (const NodeId node : from.reached) to.add_reached(node.value());
+  to.set_controller_only(from.controller_only);
+  to.set_degradation(static_cast<uint32_t>(from.degradation));
+  to.set_resigns(from.resigns);
+  to.set_detail(from.detail);
+}
+
+std::optional<NodeCondition> ConditionIn(const control::Heartbeat& heartbeat) {
+  constexpr size_t kDetailBytesMax = 512;
+  if (!heartbeat.has_condition()) return std::nullopt;
+  const control::NodeCondition& from = heartbeat.condition();
+  NodeCondition to{.disk_latency = Millis(from.disk_latency_ms()),
+                   .controller_only = from.controller_only()};
+  for (const int32_t node : from.reached()) to.reached.emplace_back(node);
+  if (from.degradation() > static_cast<uint32_t>(raft::Degradation::kHungDisk)) return to;
+  to.degradation = static_cast<raft::Degradation>(from.degradation());
+  to.resigns = from.resigns();
+  to.detail = from.detail().substr(0, kDetailBytesMax);
+  return to;
+}
+
+}  // namespace
+
 void ToProto(const Heartbeat& from, control::Heartbeat& to) {
+  to.Clear();  // It may hold an earlier heartbeat that was not sent.
+  if (from.condition) ConditionToProto(*from.condition, *to.mutable_condition());
   to.set_led_count(from.digests.led_count);
   to.set_led_hash(from.digests.led_hash);
   to.set_failed_count(from.digests.failed_count);
@@ -87,7 +117,8 @@ Heartbeat FromProto(const control::Heartbeat& from) {
   return {{from.led_count(), from.led_hash(), from.failed_count(), from.failed_hash(),
            from.leaderless_hash()},
           from.unheard(),
-          BoundedMillis(static_cast<int64_t>(from.uptime_ms()))};
+          BoundedMillis(static_cast<int64_t>(from.uptime_ms())),
+          ConditionIn(from)};
 }
 
 void ToProto(const LeaderState& from, control::LeaderState& to) {

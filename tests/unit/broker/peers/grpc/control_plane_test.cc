@@ -364,11 +364,14 @@ TEST(ControlPlaneTest, AStreamThatIsStuckOneWayIsReplacedByDiallingAnew) {
   one.plane->SendHeartbeat(NodeId(2), {{}, 6});  // Never seen again.
   one.plane->Redial(NodeId(2));
   ASSERT_TRUE(one.StreamIs(NodeId(2), {true, false, true}));
-  one.plane->SendHeartbeat(NodeId(2), {{}, 7});
+  const NodeCondition condition{Millis(2500), {NodeId(2)}, true, raft::Degradation::kHungDisk,
+                                true,         "/data"};
+  one.plane->SendHeartbeat(NodeId(2), {.unheard = 7, .condition = condition});
   EXPECT_TRUE(two.core.WaitUntil([&] { return two.core.heartbeats[NodeId(1)] > 0; }));
   two.core.Look<void>([&] {
     EXPECT_EQ(two.core.heartbeats[NodeId(1)], 1);
     EXPECT_EQ(two.core.last_heartbeat.unheard, 7U);
+    EXPECT_EQ(two.core.last_heartbeat.condition, condition);
   });
 }
 

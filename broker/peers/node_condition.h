@@ -1,0 +1,26 @@
+// What a node's heartbeats say about its disk and its connections
+// (docs/design/degraded-brokers.md).
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/clock.h"
+#include "common/ids.h"
+#include "raft/types.h"
+
+namespace garam {
+
+struct NodeCondition {
+  Duration disk_latency{};        // The longest of the recent probes, including one in progress.
+  std::vector<NodeId> reached{};  // The peers with lasting contact in both directions, ascending.
+  bool controller_only = false;
+  raft::Degradation degradation = raft::Degradation::kNone;
+  bool resigns = false;  // Other nodes are in a better condition, and should lead instead.
+  std::string
+      detail{};  // Of a degraded node: its data directory, or the nodes that it cannot reach.
+
+  friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
+};
+
+}  // namespace garam
