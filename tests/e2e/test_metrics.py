@@ -135,3 +135,24 @@ def test_a_new_leader_counts_the_gap(scraped):
     assert series(scrape(scraped, alive, "/metrics/cluster"))["garam_cluster_scrape_partial"] == 1
     scraped[dead].start()
     scraped.wait_ready()
+
+
+def test_an_unread_transaction_marker_has_no_age(make_cluster):
+    cluster = make_cluster(1, {"garam.http.listener": f"{clusters.HOST}:{free_ports(1)[0]}",
+                               "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}).start()
+    cluster.create_topic(TOPIC, 1)
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap(), "transactional.id": "writer"})
+    producer.init_transactions(30)
+    consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap(), "group.id": "reader"})
+    consumer.commit(offsets=[confluent_kafka.TopicPartition(TOPIC, 0, 1)], asynchronous=False)
+    consumer.close()
+
+    def lag(unit):
+        return series(scrape(cluster, 1))[f'garam_group_lag_{unit}{{group="reader",topic="{TOPIC}",partition="0"}}']
+
+    for records, seconds in (1, 0), (3, 600):
+        producer.begin_transaction()
+        producer.produce(TOPIC, b"record", timestamp=int(time.time() - 600) * 1000)
+        producer.commit_transaction(30)
+        eventually(lambda records=records: lag("records") == records, what="the marker is written")
+        assert lag("seconds") == pytest.approx(seconds, rel=0.2)

@@ -42,6 +42,9 @@ def test_the_pages_outlive_the_coordinator_and_the_majority(three, page):
     page.goto(page_url(last, "#/topics"))
     expect(page.get_by_role("row", name="single")).to_contain_text("2 offline")
     expect(page.get_by_role("row", name="orders")).to_contain_text("3 read-only")
+    expect(page.get_by_role("row", name="orders")).to_contain_text("3 offline")
+    errors = {each["error"]["message"] for each in Api(last).get("/topics/single")["partitions"] if each["error"]}
+    assert errors == {f"The partition has no leader, and broker {each.node} is down." for each in (first, second)}
     page.get_by_role("link", name="single").click()
     expect(page.get_by_text("No leader", exact=True)).to_have_count(2)
     browser.screenshots(page, "topic-down")
