@@ -39,7 +39,7 @@ garam_library(garam_broker
     cluster/leader_tracker.cc cluster/message_router.cc cluster/metadata_host.cc cluster/node_finder.cc
     cluster/controller_answers.cc cluster/controller_client.cc cluster/data_folder.cc
     cluster/formation_driver.cc cluster/leader_history.cc cluster/leader_table.cc cluster/lost_rows.cc
-    cluster/metadata_group.cc cluster/metadata_snapshot.cc cluster/node_manager.cc
+    cluster/metadata_group.cc cluster/metadata_snapshot.cc cluster/node_manager.cc cluster/peer_pings.cc
     cluster/snapshot_keeper.cc cluster/fenced_files.cc cluster/leaderless_table.cc
     cluster/metadata_group_recovery.cc cluster/metadata_group_copy.cc cluster/metadata_group_security.cc
     cluster/initial_users.cc cluster/security_mark.cc

@@ -61,6 +61,9 @@ class Broker {
   // Whether another broker has lost its connections so recently that its partitions are probably
   // still electing their leaders. Any thread.
   virtual bool is_failing_over() const { return false; }
+  // Runs `done` on `shard` after a round trip to the other nodes, or after at most 100 ms. By then
+  // is_failing_over normally reflects a crash that preceded this call. Call it on `shard`.
+  virtual void PingPeers(size_t /*shard*/, Task done) { std::move(done)(); }
   // The live brokers, and those that have only just gone: what Metadata lists for clients that read
   // and write (broker/cluster/node_manager.h has the reason). Any thread.
   virtual std::set<NodeId> listed_brokers() const = 0;

@@ -367,6 +367,14 @@ void BrokerCore::RequestUncleanElections(std::vector<RaftGroupId> groups) {
   });
 }
 
+void BrokerCore::PingPeers(size_t shard, Task done) {
+  Task respond = [&home = executor(shard), done = std::move(done)]() mutable {
+    home.Post(std::move(done));
+  };
+  executor(0).Post(
+      [this, respond = std::move(respond)]() mutable { cluster_.PingPeers(std::move(respond)); });
+}
+
 PartitionState BrokerCore::StateOf(const TopicImage& topic, int32_t partition) const {
   const PartitionImage& image = *topic.Find(partition);
   const LeaderState known = cluster_.StateOf(image.group);

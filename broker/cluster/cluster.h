@@ -116,6 +116,7 @@ class Cluster {
   std::set<NodeId> live_brokers() const { return WithoutControllers(nodes_.serving()); }
   std::set<NodeId> listed_brokers() const;
   bool is_failing_over() const { return nodes_.IsFailingOver(); }
+  void PingPeers(Task done) { nodes_.PingPeers(std::move(done)); }  // Executor 0.
   bool may_be_cut_off() const { return !nodes_.silent().empty(); }
   std::set<NodeId> OutOfContactSince(MonoTime since) const {
     return nodes_.OutOfContactSince(since);

@@ -73,7 +73,24 @@ void NodeManager::Stop() {
   stopped_ = true;
   options_.executor.Cancel(std::exchange(beat_timer_, kNoTimer));
   options_.executor.Cancel(std::exchange(liveness_timer_, kNoTimer));
+  pings_.Stop();
   lifetime_.End();
+}
+
+PeerPings::Options NodeManager::PingOptions() {
+  const auto present = [this] {
+    std::set<NodeId> nodes = peers();
+    std::erase_if(nodes, [this](NodeId node) { return !IsThere(node); });
+    return nodes;
+  };
+  // Every release serves this call from memory, on the pair's connection.
+  const auto ping = [this](NodeId node, Task responded) {
+    control_->FetchFormation(node, [responded = std::move(responded)](
+                                       const absl::StatusOr<FormationStatus>& status) mutable {
+      if (status.ok()) std::move(responded)();
+    });
+  };
+  return {options_.executor, options_.clock, present, ping};
 }
 
 void NodeManager::SetPeer(NodeId node, const HostPort& address, AddressSource source) {

@@ -17,6 +17,7 @@
 
 #include "broker/cluster/contact_gaps.h"
 #include "broker/cluster/leader_table.h"
+#include "broker/cluster/peer_pings.h"
 #include "broker/peers/peer_addresses.h"
 #include "broker/peers/peers.h"
 #include "common/clock.h"
@@ -136,6 +137,8 @@ class NodeManager final : public PeerEvents {
   // False while the leader table may still name a node as the leader that it was before it
   // restarted or reconnected. Any thread.
   bool KnowsLeadersOfLiveNodes() const;
+  // See PeerPings::Await. It covers the peers for which IsThere is true.
+  void PingPeers(Task done) { pings_.Await(std::move(done)); }
 
   // PeerEvents
   absl::Status Admit(const NodeIdentity& peer) override;  // Any thread.
@@ -202,6 +205,7 @@ class NodeManager final : public PeerEvents {
     HostPort registered{};
   };
 
+  PeerPings::Options PingOptions();
   void Dial(NodeId node, Peer& peer);
   void Beat();
   void LearnStart(NodeId node, StartId start_id, Duration uptime);
@@ -241,6 +245,7 @@ class NodeManager final : public PeerEvents {
   TimerId liveness_timer_ = kNoTimer;
   bool push_scheduled_ = false;
   bool stopped_ = false;
+  PeerPings pings_{PingOptions()};
   Lifetime lifetime_;
 
   mutable std::mutex mutex_;

@@ -28,6 +28,7 @@ namespace garam {
 // What a client has said about itself in ApiVersions.
 struct ClientSoftware {
   bool is_java = false;             // Apache Kafka's own client.
+  bool is_librdkafka = false;       // Or one of its bindings.
   std::shared_ptr<void> counted{};  // From SoftwareCounts::Add.
 };
 

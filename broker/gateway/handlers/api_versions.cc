@@ -27,6 +27,12 @@ bool ValidSoftware(std::string_view text) {
                      [](char c) { return Alphanumeric(c) || c == '-' || c == '.'; });
 }
 
+// Bindings use their own names, such as confluent-kafka-python and node-rdkafka.
+bool IsLibrdkafka(std::string_view software) {
+  return software.starts_with("confluent-kafka-") ||
+         software.find("rdkafka") != std::string_view::npos;
+}
+
 // Only Garam's commands are told of the Garam-only APIs.
 void ListApis(std::string_view client_software, ApiVersionsResponse& response) {
   for (const ApiRow& row : HandledApis()) {
@@ -88,6 +94,7 @@ void HandleApiVersions(RequestPtr request) {
   }
   if (response.error_code != ErrorCode::kNone) return request->Answer(response);
   request->caller().software->is_java = message->client_software_name == "apache-kafka-java";
+  request->caller().software->is_librdkafka = IsLibrdkafka(message->client_software_name);
   if (request->version() >= kFirstVersionWithClientName) {
     request->caller().software->counted =
         request->services().software.Add(request->caller().listener, message->client_software_name,

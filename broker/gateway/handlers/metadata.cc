@@ -49,7 +49,7 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     std::vector<TopicSpec> specs = TopicsToCreate();
     // A consumer's last question can wait behind its fetch. It must not bring back a topic that was
     // deleted since.
-    if (specs.empty() || request_->ClientIsGone()) return AnswerAfterFailover();
+    if (specs.empty() || request_->ClientIsGone()) return AnswerAfterPing();
     Broker& broker = request_->broker();
     std::vector<std::string> names;
     for (const TopicSpec& spec : specs) names.push_back(spec.name);
@@ -100,10 +100,19 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     return specs;
   }
 
+  // librdkafka may notice a leader's crash before this broker does. If the response still names
+  // that leader, it does not ask again for up to a second.
+  void AnswerAfterPing() {
+    if (WantsAll() || message_.topics->empty()) return Answer();
+    if (!request_->caller().software->is_librdkafka) return AnswerAfterFailover();
+    request_->broker().PingPeers(request_->services().shard,
+                                 [self = shared_from_this()] { self->AnswerAfterFailover(); });
+  }
+
   // A client that is told "no leader" asks again after 100 ms or more, which is much longer than
   // the election takes.
   void AnswerAfterFailover() {
-    if (!request_->broker().is_failing_over() || WantsAll()) return Answer();
+    if (!request_->broker().is_failing_over()) return Answer();
     std::set<std::string> names;
     const std::shared_ptr<const MetadataImage> image = request_->broker().image();
     for (const auto& asked : *message_.topics) {

@@ -307,6 +307,12 @@ class FakeBroker final : public Broker {
   const EventLog* event_log() const override { return events; }
   const EventLog* events = nullptr;
   bool failing_over = false;
+  void PingPeers(size_t /*shard*/, Task done) override {
+    if (!holds_ping) return std::move(done)();
+    held_ping = std::move(done);
+  }
+  bool holds_ping = false;
+  Task held_ping;
   bool cut_off = false;
   ReplicaView replicas;
   void RequestUncleanElections(std::vector<RaftGroupId> groups) override {

@@ -300,6 +300,23 @@ TEST_F(ClusterHandlersTest, MetadataWaitsForANewLeaderOnlyDuringAFailover) {
   EXPECT_EQ(Answer<kafka::MetadataResponse>(4).topics[0].partitions[0].leader_id, 2);
 }
 
+TEST_F(ClusterHandlersTest, LibrdkafkaIsNotSentToALeaderWhoseCrashItNoticedFirst) {
+  broker_.holds_ping = true;
+  EXPECT_EQ(Metadata(About({"t"}), 4).topics[0].partitions[1].leader_id, 2);
+  kafka::ApiVersionsRequest hello;
+  hello.client_software_name = "confluent-kafka-python";
+  hello.client_software_version = "2";
+  Ask<kafka::ApiVersionsResponse>(hello, 3);
+  Send(About({"t"}), 4);
+  ASSERT_FALSE(sink_->finished);
+  broker_.failing_over = true;
+  broker_.states[{"t", 1}].leader = kNoNode;
+  std::exchange(broker_.held_ping, nullptr)();
+  broker_.states[{"t", 1}].leader = NodeId(1);
+  home_.RunFor(Millis(5));
+  EXPECT_EQ(Answer<kafka::MetadataResponse>(4).topics[0].partitions[1].leader_id, 1);
+}
+
 TEST_F(ClusterHandlersTest, MetadataReportsNoLeaderOnceTheFailoverIsOver) {
   Create({"moving", 1, 3, {}, {}});
   UseImage();
