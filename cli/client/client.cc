@@ -75,6 +75,31 @@ absl::Status AsKafkaError(const absl::Status& status) {
   return KafkaError(ErrorCode::kUnsupportedVersion, std::string(status.message()));
 }
 
+// Limits only the wait for a broker's first response, because a login on a slow network may take
+// much longer than that.
+class FirstResponseLimit final : public Connection {
+ public:
+  FirstResponseLimit(std::unique_ptr<Connection> connection, Network& network, milliseconds limit)
+      : connection_(std::move(connection)), network_(network), limit_(limit) {}
+
+  absl::Status StartTls(std::shared_ptr<const tls::Context> context, Time deadline) override {
+    return connection_->StartTls(std::move(context), Limited(deadline));
+  }
+  absl::StatusOr<Bytes> Call(const std::vector<Bytes>& frame, Time deadline) override {
+    return connection_->Call(frame, Limited(deadline));
+  }
+
+ private:
+  Time Limited(Time deadline) {
+    return std::exchange(is_first_, false) ? std::min(deadline, network_.Now() + limit_) : deadline;
+  }
+
+  const std::unique_ptr<Connection> connection_;
+  Network& network_;
+  const milliseconds limit_;
+  bool is_first_ = true;
+};
+
 }  // namespace
 
 absl::Status IncompleteResponse() {
@@ -242,7 +267,7 @@ absl::StatusOr<Client::Link*> Client::LinkTo(const Target& target, Time deadline
   if (target.kind == Target::Kind::kAny) return AnyLink(deadline);
   ASSIGN_OR_RETURN(const Broker broker, BrokerOf(target, deadline));
   return LinkToEndpoint({broker.host, static_cast<uint16_t>(broker.port)}, broker.node_id,
-                        deadline);
+                        settings_.connection_timeout, deadline);
 }
 
 absl::StatusOr<Client::Broker> Client::BrokerOf(const Target& target) {
@@ -269,23 +294,35 @@ absl::StatusOr<int32_t> Client::NodeOf(const Target& target, Time deadline) {
   return nodes_[target] = node;
 }
 
+// A paused broker accepts connections but never responds. So each address gets a short time, which
+// doubles with each pass over the addresses.
 absl::StatusOr<Client::Link*> Client::AnyLink(Time deadline) {
   if (!links_.empty()) return &links_.begin()->second;
+  std::vector<Endpoint>& addresses = settings_.bootstrap;
+  if (addresses.empty()) return KafkaError(ErrorCode::kNetworkException);
+  const milliseconds silence_max = settings_.connection_timeout;
   absl::Status error;
-  for (const Endpoint& endpoint : settings_.bootstrap) {
-    const absl::StatusOr<Link*> link = LinkToEndpoint(endpoint, kBootstrapNode, deadline);
-    if (link.ok() || IsAuthenticationError(link.status())) return link;
-    // A broker that is starting is waited for, even if another address is not a broker.
-    if (error.ok() || !kafka::IsRetriable(CodeOf(error))) error = link.status();
+  for (auto silence = addresses.size() > 1 ? kBootstrapSilence : silence_max;; silence *= 2) {
+    bool has_timed_out = false;
+    for (size_t tried = 0; tried < addresses.size(); ++tried) {
+      const auto link = LinkToEndpoint(addresses.front(), kBootstrapNode, silence, deadline);
+      if (link.ok() || IsAuthenticationError(link.status())) return link;
+      std::ranges::rotate(addresses, addresses.begin() + 1);
+      has_timed_out |= CodeOf(link.status()) == ErrorCode::kRequestTimedOut;
+      // A broker that is starting is waited for, even if another address is not a broker.
+      if (error.ok() || !kafka::IsRetriable(CodeOf(error))) error = link.status();
+      if (network_.Now() >= deadline) return error;
+    }
+    if (!has_timed_out || silence >= silence_max) return error;
   }
-  return error.ok() ? KafkaError(ErrorCode::kNetworkException) : error;
 }
 
 absl::StatusOr<Client::Link*> Client::LinkToEndpoint(const Endpoint& endpoint, int32_t node,
-                                                     Time deadline) {
+                                                     milliseconds silence, Time deadline) {
   if (const auto known = links_.find(endpoint); known != links_.end()) return &known->second;
   deadline = std::min(deadline, network_.Now() + settings_.connection_timeout);
-  absl::StatusOr<std::unique_ptr<Connection>> connection = network_.Connect(endpoint, deadline);
+  absl::StatusOr<std::unique_ptr<Connection>> connection =
+      network_.Connect(endpoint, std::min(deadline, network_.Now() + silence));
   if (!connection.ok()) {
     if (!std::exchange(warned_[endpoint], true)) {
       warn_(fmt::format(
@@ -294,9 +331,10 @@ absl::StatusOr<Client::Link*> Client::LinkToEndpoint(const Endpoint& endpoint, i
     }
     return connection.status();
   }
+  auto limited = std::make_unique<FirstResponseLimit>(*std::move(connection), network_, silence);
   Link link;
-  ASSIGN_OR_RETURN(link.connection, Secure(*std::move(connection), network_, endpoint,
-                                           settings_.security, deadline));
+  ASSIGN_OR_RETURN(link.connection,
+                   Secure(std::move(limited), network_, endpoint, settings_.security, deadline));
   kafka::ApiVersionsRequest request;
   request.client_software_name = "garam";
   request.client_software_version = "1";

@@ -30,7 +30,11 @@ namespace garam::client {
 
 using std::chrono::milliseconds;
 
+// How long one of several bootstrap addresses may be silent before the next one is tried.
+inline constexpr milliseconds kBootstrapSilence{500};
+
 struct ClientSettings {
+  // A Client rotates its copy, so that the address that responded last is first.
   std::vector<Endpoint> bootstrap;
   std::string client_id = "adminclient-1";
   milliseconds request_timeout{30'000};
@@ -173,7 +177,9 @@ class Client {
   // These open a connection if there is none yet.
   absl::StatusOr<Link*> LinkTo(const Target& target, Time deadline);
   absl::StatusOr<Link*> AnyLink(Time deadline);
-  absl::StatusOr<Link*> LinkToEndpoint(const Endpoint& endpoint, int32_t node, Time deadline);
+  // The TCP handshake and the broker's first response may each take `silence`.
+  absl::StatusOr<Link*> LinkToEndpoint(const Endpoint& endpoint, int32_t node, milliseconds silence,
+                                       Time deadline);
 
   // These make a single attempt to look up the broker.
   absl::StatusOr<Broker> BrokerOf(const Target& target, Time deadline);

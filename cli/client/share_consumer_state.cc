@@ -80,9 +80,10 @@ void ShareConsumerState::NotifyAll() {
   for (auto& [broker, leader] : leaders) leader.changed.notify_one();
 }
 
-std::unique_ptr<Client> ShareConsumerState::ClientOf(const Endpoint& broker, milliseconds timeout) {
+std::unique_ptr<Client> ShareConsumerState::ClientOf(std::vector<Endpoint> brokers,
+                                                     milliseconds timeout) {
   ClientSettings one = settings.client;
-  one.bootstrap = {broker};
+  one.bootstrap = std::move(brokers);
   // Client gives up when its next pause would reach the API timeout.
   one.request_timeout = one.api_timeout = one.retry_backoff = timeout;
   return std::make_unique<Client>(std::move(one), network, [this](std::string_view text) {

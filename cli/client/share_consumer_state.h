@@ -50,7 +50,7 @@ struct ShareConsumerState : std::enable_shared_from_this<ShareConsumerState> {
   bool is_ending() const { return is_closing || !failure.ok(); }
 
   // A client that makes one attempt for each request. Use it without `mutex`.
-  std::unique_ptr<Client> ClientOf(const Endpoint& broker, milliseconds timeout);
+  std::unique_ptr<Client> ClientOf(std::vector<Endpoint> brokers, milliseconds timeout);
 
   const ShareConsumerSettings settings;
   const std::vector<std::string> topics;

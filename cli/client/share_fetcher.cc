@@ -102,7 +102,7 @@ class ShareFetcher {
     const ShareConsumerSettings& settings = state_.settings;
     if (client_ == nullptr) {
       client_ =
-          state_.ClientOf(state_.routes.brokers().at(call_.broker),
+          state_.ClientOf({state_.routes.brokers().at(call_.broker)},
                           settings.client.request_timeout + milliseconds(settings.fetch_wait_ms));
     }
     call_.session = session_.number();

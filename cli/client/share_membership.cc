@@ -22,7 +22,7 @@ constexpr int32_t kLeavingMemberEpoch = -1;
 class RotatingClient {
  public:
   explicit RotatingClient(ShareConsumerState& state) : state_(state) {
-    Use(state.settings.client.bootstrap.front());
+    Use(state.settings.client.bootstrap);
   }
 
   Client& get() { return *client_; }
@@ -32,13 +32,16 @@ class RotatingClient {
     const std::vector<Endpoint>& bootstrap = state_.settings.client.bootstrap;
     std::set<Endpoint> all(bootstrap.begin(), bootstrap.end());
     for (const auto& [id, endpoint] : state_.routes.brokers()) all.insert(endpoint);
-    const auto next = all.upper_bound(client_->settings().bootstrap.front());
-    if (all.size() > 1) Use(next == all.end() ? *all.begin() : *next);
+    if (all.size() == 1) return;
+    std::vector<Endpoint> order;
+    std::ranges::rotate_copy(all, all.upper_bound(client_->settings().bootstrap.front()),
+                             std::back_inserter(order));
+    Use(std::move(order));
   }
 
  private:
-  void Use(const Endpoint& broker) {
-    client_ = state_.ClientOf(broker,
+  void Use(std::vector<Endpoint> brokers) {
+    client_ = state_.ClientOf(std::move(brokers),
                               std::min(state_.settings.client.request_timeout, kControlTimeoutMax));
   }
 

@@ -73,6 +73,12 @@ absl::StatusOr<client::Properties> Session::ClientProperties() const {
 
 absl::Status Session::CheckReachable(const client::ClientSettings& settings) {
   client::Network& network = invocation_.network;
+  const auto accepts_soon = [&network](const client::Endpoint& endpoint) {
+    return network.Connect(endpoint, network.Now() + client::kBootstrapSilence).ok();
+  };
+  if (settings.bootstrap.size() > 1 && std::ranges::any_of(settings.bootstrap, accepts_soon)) {
+    return absl::OkStatus();
+  }
   std::vector<std::string> failures;
   for (const client::Endpoint& endpoint : settings.bootstrap) {
     const auto connection = network.Connect(endpoint, network.Now() + kConnectTimeout);

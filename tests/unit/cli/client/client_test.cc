@@ -74,6 +74,24 @@ TEST_F(ClientTest, UsesAnotherBrokerIfTheConnectionBreaksDuringALookup) {
   EXPECT_THAT(hosts_, ElementsAre("b1", "b3"));
 }
 
+TEST_F(ClientTest, SoonSkipsAPausedBootstrapBroker) {
+  network_.delays["b1"] = std::chrono::hours(1);
+  EXPECT_TRUE(Create(Target::Any()).ok());
+  EXPECT_EQ(network_.now, Time{} + kBootstrapSilence);
+  EXPECT_EQ(client_->settings().bootstrap.front().host, "b2");
+}
+
+TEST_F(ClientTest, SoonSkipsABootstrapAddressThatDropsPackets) {
+  network_.silent = {"b1"};
+  EXPECT_TRUE(Create(Target::Any()).ok());
+  EXPECT_EQ(network_.now, Time{} + kBootstrapSilence);
+}
+
+TEST_F(ClientTest, OneAttemptReachesASlowBootstrapBroker) {
+  network_.delays = {{"b1", std::chrono::hours(1)}, {"b2", std::chrono::seconds(3)}};
+  EXPECT_TRUE(client_->BrokerOf(Target::Controller()).ok());
+}
+
 TEST_F(ClientTest, RetriesRetriableErrors) {
   errors_ = {ErrorCode::kNotController, ErrorCode::kNotController};
   EXPECT_TRUE(Create().ok());

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -79,6 +80,7 @@ class FakeNetwork final : public Network {
   std::function<Result(const Request&)> handler;
   std::set<std::string> down;
   std::set<std::string> silent;
+  std::map<std::string, std::chrono::milliseconds> delays;  // Of each response, by host.
   std::vector<std::string> connected;
   int metadata_requests = 0;
   std::vector<kafka::MetadataResponse::MetadataResponseTopic> topics;
@@ -99,7 +101,11 @@ class FakeNetwork final : public Network {
       is_encrypted_ = true;
       return network_.has_tls ? absl::OkStatus() : Closed();
     }
-    absl::StatusOr<Bytes> Call(const std::vector<Bytes>& pieces, Time) override {
+    absl::StatusOr<Bytes> Call(const std::vector<Bytes>& pieces, Time deadline) override {
+      if (const auto delay = network_.delays.find(to_.host); delay != network_.delays.end()) {
+        network_.now = std::min(deadline, network_.now + delay->second);
+        if (network_.now == deadline) return KafkaError(kafka::ErrorCode::kRequestTimedOut);
+      }
       std::string frame;
       for (const Bytes& piece : pieces) frame.append(piece.view());
       const bool is_tls_record = frame.starts_with("\x16\x03");
