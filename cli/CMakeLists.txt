@@ -42,7 +42,7 @@ garam_library(garam_experiment
           experiment/librdkafka_producer.cc experiment/poller.cc experiment/probe.cc experiment/requests.cc
           experiment/traffic.cc
   COLD experiment/brokers.cc experiment/child.cc experiment/cluster.cc experiment/host_addresses.cc
-       experiment/majority_loss.cc
+       experiment/majority_loss.cc experiment/peer_proxy.cc experiment/socket_owner.cc experiment/sync_gate.cc
   DEPS garam_client garam_records)
 
 # Code shared by `garam` and the kafka-* commands.

@@ -1,4 +1,4 @@
-// Fault injection: kills brokers and restarts them.
+// Fault injection: kills brokers and restarts them, or makes their disks or networks fail.
 //
 // Threads: one. No call waits for a broker.
 #pragma once
@@ -12,8 +12,17 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/experiment/child.h"
+#include "cli/experiment/peer_proxy.h"
+#include "cli/experiment/sync_gate.h"
 
 namespace garam::experiment {
+
+// What Brokers::Kill does to a broker, until Brokers::Restart.
+enum class Fault {
+  kSignal,
+  kDisk,     // Its syncs hang.
+  kNetwork,  // It is cut off from the other brokers, but not from clients. One broker at a time.
+};
 
 class Brokers {
  public:
@@ -40,6 +49,7 @@ class LocalBrokers final : public Brokers {
     std::string command;
     int count = 3;
     std::vector<std::string> lines{};  // Added to every broker's properties.
+    Fault fault = Fault::kSignal;
   };
   // Does not wait until the brokers are ready.
   static absl::StatusOr<std::unique_ptr<LocalBrokers>> Start(const Settings& settings);
@@ -57,16 +67,19 @@ class LocalBrokers final : public Brokers {
   absl::Status Check() override;
 
  private:
-  LocalBrokers(std::string command, std::string directory)
-      : command_(std::move(command)), directory_(std::move(directory)) {}
+  LocalBrokers(const Settings& settings, std::string directory)
+      : command_(settings.command), fault_(settings.fault), directory_(std::move(directory)) {}
 
   absl::Status Configure(const Settings& settings);
   absl::Status StartOne(int32_t broker);
 
   const std::string command_;
+  const Fault fault_;
   const std::string directory_;
   bool keeps_directory_ = false;
   std::vector<int> ports_;
+  std::map<int32_t, std::unique_ptr<SyncGate>> disks_;  // With Fault::kDisk.
+  std::unique_ptr<PeerProxy> proxy_;                    // With Fault::kNetwork.
   std::map<int32_t, std::unique_ptr<ChildProcess>> children_;
   std::vector<int32_t> down_;  // In the order of the kills.
   int signal_ = 0;
@@ -101,5 +114,8 @@ class ExternalBrokers final : public Brokers {
   std::map<int32_t, Command> commands_;  // The latest one for each broker.
   int32_t latest_ = -1;                  // The broker of the latest command.
 };
+
+// Ports that are free on all addresses.
+std::vector<int> FreePorts(size_t count);
 
 }  // namespace garam::experiment

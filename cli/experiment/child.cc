@@ -37,7 +37,8 @@ void Exec(char* const* argv, int output) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<ChildProcess>> ChildProcess::Start(
-    const std::vector<std::string>& argv, const std::string& output) {
+    const std::vector<std::string>& argv, const std::string& output,
+    const std::function<void()>& before_exec) {
   std::vector<char*> pointers;
   for (const std::string& argument : argv) pointers.push_back(const_cast<char*>(argument.c_str()));
   pointers.push_back(nullptr);
@@ -47,6 +48,7 @@ absl::StatusOr<std::unique_ptr<ChildProcess>> ChildProcess::Start(
   }
   const pid_t pid = fork();
   if (pid == 0) {
+    if (before_exec) before_exec();
     Exec(pointers.data(), to);
     _exit(127);
   }

@@ -17,12 +17,20 @@ namespace {
 
 constexpr int64_t kSurvivorReadNs = 30'000 * kNsPerMs;
 
+// The progress messages for the beginning and the end of a fault, which "broker N" follows.
+std::pair<std::string_view, std::string_view> FaultSteps(Fault fault) {
+  if (fault == Fault::kDisk) return {"hanging the disk of", "releasing the disk of"};
+  if (fault == Fault::kNetwork) return {"cutting off", "reconnecting"};
+  return {"killing", "restarting"};
+}
+
 class Failover {
  public:
   Failover(const FailoverPlan& plan, Brokers& brokers, Traffic& traffic, const FailoverHooks& hooks)
       : plan_(plan), brokers_(brokers), traffic_(traffic), hooks_(hooks) {}
 
   FailoverResult Run() {
+    result_.fault = plan_.fault;
     result_.brokers_down = plan_.brokers_down;
     result_.sees_rejections = traffic_.sees_rejections();
     result_.began_ns = NowNs();
@@ -32,7 +40,8 @@ class Failover {
       if (result_.status.ok()) result_.rounds.push_back(std::move(round));
     }
     result_.done_ns = NowNs();
-    if (plan_.brokers_down > 1 && !down_.empty()) RestoreCluster();
+    const bool may_block_clients = plan_.brokers_down > 1 || plan_.fault != Fault::kSignal;
+    if (may_block_clients && !down_.empty()) RestoreCluster();
     ShowProgress("verifying all records");
     const absl::StatusOr<RecordCounts> counts = traffic_.Verify(NowNs() + plan_.timeout_ns);
     result_.is_verified = counts.ok();
@@ -105,8 +114,9 @@ class Failover {
     for (const auto& partition : traffic_.partitions()) {
       round.partitions.push_back({.was_led = partition.now().leader == round.broker, .gaps = {}});
     }
-    ShowProgress(fmt::format("killing broker {}, which leads {} of {} partitions", round.broker,
-                             round.led(), round.partitions.size()));
+    ShowProgress(fmt::format("{} broker {}, which leads {} of {} partitions",
+                             FaultSteps(plan_.fault).first, round.broker, round.led(),
+                             round.partitions.size()));
     traffic_.Cut();
     ASSIGN_OR_RETURN(round.killed_ns, Kill(round.broker));
     RETURN_IF_ERROR(Await("the other brokers have not taken over", [&]() -> absl::StatusOr<bool> {
@@ -185,12 +195,14 @@ class Failover {
     return absl::OkStatus();
   }
 
-  // Restarts the brokers after an aborted round, because the records cannot be verified without a
-  // majority. The result already has the error that aborted the round.
+  // Restarts the brokers after an aborted round, so that the records can be verified. The
+  // result already has the error that aborted the round.
   void RestoreCluster() {
     const int64_t deadline_ns = NowNs() + plan_.timeout_ns;
     const int32_t first = down_.front();
-    traffic_.RunUntil(deadline_ns, [&] { return brokers_.HasStopped().value_or(true); });
+    if (plan_.fault == Fault::kSignal) {
+      traffic_.RunUntil(deadline_ns, [&] { return brokers_.HasStopped().value_or(true); });
+    }
     while (!down_.empty()) Restart().status().IgnoreError();
     const int64_t restarted_ns = NowNs();
     traffic_.RunUntil(deadline_ns, [&] {
@@ -215,7 +227,7 @@ class Failover {
   // Restarts the broker that was killed last, and returns the time.
   absl::StatusOr<int64_t> Restart() {
     const int64_t began_ns = NowNs();
-    ShowProgress(fmt::format("restarting broker {}", down_.back()));
+    ShowProgress(fmt::format("{} broker {}", FaultSteps(plan_.fault).second, down_.back()));
     down_.pop_back();
     RETURN_IF_ERROR(brokers_.Restart());
     return began_ns;
@@ -248,16 +260,10 @@ class Failover {
     }
   }
 
-  // True if every partition acknowledges writes again. That takes two acknowledgements after the
-  // kill, because the first may be for a request that was in flight.
   bool HaveAllResumed(const Round& round) const {
-    return std::all_of(traffic_.partitions().begin(), traffic_.partitions().end(),
-                       [&](const Traffic::Partition& partition) {
-                         const auto& acknowledged = partition.ledger.acknowledged();
-                         return acknowledged.size() > 1 &&
-                                acknowledged[acknowledged.size() - 2].at_ns > round.killed_ns &&
-                                partition.now().leader != round.broker;
-                       });
+    return std::ranges::all_of(traffic_.partitions(), [&](const Traffic::Partition& partition) {
+      return HasResumed(partition, round.broker, plan_.fault, round.killed_ns);
+    });
   }
 
   void RecordElections(Round& round) const {
@@ -323,6 +329,21 @@ int32_t ChooseLeader(const std::vector<int32_t>& leaders, const std::vector<Roun
   return std::max_element(ranks.begin(), ranks.end(),
                           [](const auto& a, const auto& b) { return a.second < b.second; })
       ->first;
+}
+
+bool HasResumed(const Traffic::Partition& partition, int32_t broker, Fault fault,
+                int64_t failed_ns) {
+  const Traffic::Change& state = partition.now();
+  if (state.leader == broker) return false;
+  int64_t since_ns = failed_ns;
+  // A broker that is still running may acknowledge writes until the fault is detected.
+  if (fault != Fault::kSignal) {
+    if (state.leader < 0 || std::ranges::count(state.isr, broker) > 0) return false;
+    since_ns = std::max(since_ns, state.at_ns);
+  }
+  // The first acknowledgement may be for a request that was in flight.
+  const auto& acknowledged = partition.ledger.acknowledged();
+  return acknowledged.size() > 1 && acknowledged[acknowledged.size() - 2].at_ns > since_ns;
 }
 
 FailoverResult RunFailover(const FailoverPlan& plan, Brokers& brokers, Traffic& traffic,

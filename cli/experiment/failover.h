@@ -23,7 +23,8 @@ namespace garam::experiment {
 enum class Role { kLeader, kRandom, kController, kCoordinator };
 
 struct FailoverPlan {
-  Role role = Role::kLeader;  // Selects the broker to kill.
+  Role role = Role::kLeader;     // Selects the broker to kill.
+  Fault fault = Fault::kSignal;  // As the Brokers were set up.
   int signal = 9;
   int rounds = 5;
   // 1 or 2. With 2, the cluster must have three brokers, each with a replica of every partition.
@@ -62,6 +63,7 @@ struct Round {
 };
 
 struct FailoverResult {
+  Fault fault = Fault::kSignal;
   int brokers_down = 1;
   bool sees_rejections = true;  // See Traffic.
   int64_t began_ns = 0;
@@ -88,6 +90,10 @@ struct FailoverHooks {
 // Returns the broker that leads the most partitions. A tie goes to the broker that was killed least
 // often in the rounds `before`.
 int32_t ChooseLeader(const std::vector<int32_t>& leaders, const std::vector<Round>& before);
+
+// True if the partition has acknowledged writes without `broker` since that failed at `failed_ns`.
+bool HasResumed(const Traffic::Partition& partition, int32_t broker, Fault fault,
+                int64_t failed_ns);
 
 FailoverResult RunFailover(const FailoverPlan& plan, Brokers& brokers, Traffic& traffic,
                            const FailoverHooks& hooks);

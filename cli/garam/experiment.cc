@@ -26,6 +26,7 @@ namespace {
 
 using experiment::Endpoint;
 using experiment::ExternalBrokers;
+using experiment::Fault;
 using experiment::LocalBrokers;
 using experiment::Role;
 using Type = Option::Type;
@@ -37,6 +38,8 @@ constexpr std::pair<std::string_view, Role> kRoles[] = {{"leader", Role::kLeader
                                                         {"random", Role::kRandom},
                                                         {"controller", Role::kController},
                                                         {"coordinator", Role::kCoordinator}};
+constexpr std::pair<std::string_view, Fault> kFaults[] = {
+    {"signal", Fault::kSignal}, {"disk", Fault::kDisk}, {"network", Fault::kNetwork}};
 constexpr std::pair<std::string_view, int> kSignals[] = {
     {"KILL", SIGKILL}, {"TERM", SIGTERM}, {"STOP", SIGSTOP}};
 constexpr std::pair<std::string_view, bool> kClients[] = {{"direct", false}, {"librdkafka", true}};
@@ -99,13 +102,15 @@ std::string LocalBrokerCommand() {
       BrokerProgram());
 }
 
-absl::StatusOr<TestedCluster> StartLocalCluster(Session& session, const std::atomic<int>& stopped) {
+absl::StatusOr<TestedCluster> StartLocalCluster(Session& session, Fault fault,
+                                                const std::atomic<int>& stopped) {
   session.ShowProgress("starting three brokers");
   const Options& options = session.options();
   const std::string command = options.Text("broker-command").value_or(LocalBrokerCommand());
   ASSIGN_OR_RETURN(auto local, LocalBrokers::Start({.command = command,
                                                     .count = kLocalBrokerCount,
-                                                    .lines = options.Texts("set")}));
+                                                    .lines = options.Texts("set"),
+                                                    .fault = fault}));
   TestedCluster cluster;
   cluster.local = local.get();
   cluster.brokers = std::move(local);
@@ -116,12 +121,13 @@ absl::StatusOr<TestedCluster> StartLocalCluster(Session& session, const std::ato
   return WithHint(status, fmt::format("The brokers' logs are in {}.", cluster.local->directory()));
 }
 
-absl::StatusOr<TestedCluster> SetUpCluster(Session& session, const std::atomic<int>& stopped) {
+absl::StatusOr<TestedCluster> SetUpCluster(Session& session, Fault fault,
+                                           const std::atomic<int>& stopped) {
   const Options& options = session.options();
   const std::string brokers =
       options.Text("bootstrap").value_or(options.Text("brokers").value_or(""));
   const std::optional<std::string> kill = options.Text("kill-command");
-  if (brokers.empty() && !kill) return StartLocalCluster(session, stopped);
+  if (brokers.empty() && !kill) return StartLocalCluster(session, fault, stopped);
   if (brokers.empty() || !kill) {
     return ErrorWithHint(brokers.empty() ? "--kill-command needs --bootstrap"
                                          : "an existing cluster needs --kill-command",
@@ -237,7 +243,10 @@ void PrintFailoverResult(Session& session, const experiment::FailoverResult& res
         << "\nLED: partitions that the broker led. ELECTED: time until the leader elections "
            "ended.\n"
            "WRITES, READS, COMMITS: the longest write, read and offset commit stall.\n"
-           "IN-SYNC: time from the restart until all replicas were in sync.\n\n";
+           "IN-SYNC: time from the "
+        << (result.fault == Fault::kSignal ? "restart" : "end of the fault")
+        << " until all replicas were in sync.\n\n";
+    if (result.brokers_down == 1) out << WriteStallsText(result) << "\n";
   }
   if (result.brokers_down > 1) {
     if (!result.rounds.empty()) {
@@ -258,9 +267,27 @@ void PrintFailoverResult(Session& session, const experiment::FailoverResult& res
       << "\n";
 }
 
+absl::StatusOr<Fault> ReadFault(const Options& options) {
+  ASSIGN_OR_RETURN(const Fault fault, Chosen(options, "fault", kFaults));
+  if (fault == Fault::kSignal) return fault;
+  const auto conflict = [&](std::string_view other) {
+    return ErrorWithHint(
+        fmt::format("--fault {} cannot be used with --{}", *options.Text("fault"), other),
+        "This fault sends no signal, and affects one of the brokers that the experiment starts "
+        "itself.");
+  };
+  for (const std::string_view other :
+       {"bootstrap", "brokers", "kill-command", "start-command", "signal"}) {
+    if (options.Has(other)) return conflict(other);
+  }
+  if (options.Number("brokers-down") == 2) return conflict("brokers-down 2");
+  return fault;
+}
+
 absl::StatusOr<ExperimentConfig> ReadExperiment(const Options& options) {
   ExperimentConfig config;
   ASSIGN_OR_RETURN(config.plan.role, Chosen(options, "kill", kRoles));
+  ASSIGN_OR_RETURN(config.plan.fault, ReadFault(options));
   ASSIGN_OR_RETURN(config.plan.signal, Chosen(options, "signal", kSignals));
   ASSIGN_OR_RETURN(config.traffic.acks, Chosen(options, "acks", kAcks));
   ASSIGN_OR_RETURN(config.uses_librdkafka, Chosen(options, "client", kClients));
@@ -301,6 +328,7 @@ ExperimentSetup SetupOf(const Options& options, const ExperimentConfig& config,
   return {.cluster = options.Text("name").value_or(name),
           .date = UtcNow(),
           .topic = config.traffic.topic,
+          .fault = options.Text("fault").value_or("signal"),
           .signal = "SIG" + options.Text("signal").value_or("KILL"),
           .acks = options.Text("acks").value_or("all"),
           .client = options.Text("client").value_or("direct"),
@@ -316,7 +344,7 @@ absl::StatusOr<int> Failover(Session& session) {
   RETURN_IF_ERROR(CheckWritable(options));
   std::atomic<int> stopped = 0;
   const StopSignal signal([&](int code) { stopped = code; });
-  ASSIGN_OR_RETURN(const TestedCluster cluster, SetUpCluster(session, stopped));
+  ASSIGN_OR_RETURN(const TestedCluster cluster, SetUpCluster(session, config.plan.fault, stopped));
   if (stopped != 0) return stopped.load();
   ASSIGN_OR_RETURN(const auto traffic, MakeTraffic(cluster, config));
   if (config.uses_librdkafka) {
@@ -353,6 +381,11 @@ constexpr Option kFailoverOptions[] = {
      .type = Type::kText,
      .value = "leader|random|controller|coordinator",
      .letter = 'k'},
+    {.name = "fault",
+     .help = "What happens to the broker: it gets a signal (default), its disk hangs, or the "
+             "network between it and the other brokers is cut.",
+     .type = Type::kText,
+     .value = "signal|disk|network"},
     {.name = "signal",
      .help = "KILL simulates a crash (default), TERM a controlled shutdown, and STOP a hang.",
      .type = Type::kText,
@@ -443,6 +476,7 @@ std::span<const Action> ExperimentActions() {
            "garam experiment failover\n"
            "garam experiment failover --rounds 20 --html failover.html\n"
            "garam experiment failover --kill controller --signal STOP\n"
+           "garam experiment failover --fault disk --html disk.html\n"
            "garam experiment failover --brokers-down 2 --rounds 1\n"
            "garam experiment failover --bootstrap localhost:9092 --kill-command 'docker kill "
            "kafka{node}' --start-command 'docker start kafka{node}'",

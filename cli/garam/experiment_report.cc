@@ -140,8 +140,10 @@ json::value WorstRound(const FailoverResult& result) {
   const int64_t zero = worst->killed_ns;
   const GapTracker::Window longest = gap_of(*worst);
   // Cover the whole stall, which may have occurred as late as the broker's restart.
+  // With a hung disk, the elections may come after it.
   const int64_t span =
-      std::max<int64_t>(80 * kNsPerMs, longest.longest_from_ns - zero + 2 * longest.longest_ns);
+      std::max({80 * kNsPerMs, longest.longest_from_ns - zero + 2 * longest.longest_ns,
+                (worst->elected_ns() - zero) / 4 * 5});
   const int64_t from = zero - span / 4;
   const int64_t to = zero + span;
   json::array partitions;
@@ -179,7 +181,9 @@ json::object ReportOf(const FailoverResult& result, const ExperimentSetup& setup
       {"cluster", setup.cluster},
       {"date", setup.date},
       {"topic", setup.topic},
-      {"signal", setup.signal},
+      {"fault", setup.fault},
+      {"signal",
+       result.fault == experiment::Fault::kSignal ? json::value(setup.signal) : json::value()},
       {"acks", setup.acks},
       {"client", setup.client},
       {"rate", setup.records_per_s},
@@ -222,6 +226,17 @@ Table RoundsTable(const FailoverResult& result) {
     table.Add(std::move(row));
   }
   return table;
+}
+
+std::string WriteStallsText(const FailoverResult& result) {
+  std::vector<int64_t> stalls_ms;
+  for (const Round& round : result.rounds) {
+    stalls_ms.push_back(InMs(round.LongestGap(&Ledger::Gaps::acknowledged).longest_ns));
+  }
+  std::ranges::sort(stalls_ms);
+  return fmt::format("Write stall in {}: median {} ms, worst {} ms",
+                     Counted(stalls_ms.size(), "round"), stalls_ms[(stalls_ms.size() - 1) / 2],
+                     stalls_ms.back());
 }
 
 std::string RecordCountsText(const experiment::RecordCounts& counts) {

@@ -18,6 +18,7 @@ struct ExperimentSetup {
   std::string cluster;  // "Garam 0.3.0"
   std::string date;     // ISO 8601.
   std::string topic;
+  std::string fault;   // "signal", "disk" or "network".
   std::string signal;  // "SIGKILL"
   std::string acks;
   std::string client;  // The producer: "direct" or "librdkafka".
@@ -32,6 +33,8 @@ boost::json::object ReportOf(const experiment::FailoverResult& result,
 
 // A row for each round.
 Table RoundsTable(const experiment::FailoverResult& result);
+// The median and the worst write stall, in one line. There must be a round.
+std::string WriteStallsText(const experiment::FailoverResult& result);
 // The numbers of acknowledged, lost, duplicated and reordered records, in one line.
 std::string RecordCountsText(const experiment::RecordCounts& counts);
 

@@ -26,14 +26,14 @@ def experiment(directory, *words: object) -> tuple[subprocess.CompletedProcess, 
     return ended, json.loads(path.read_text())
 
 
-def check(report: dict, rounds: int) -> None:
+def check(report: dict, rounds: int, gap_max_ms: int = GAP_MAX_MS) -> None:
     records = report["records"]
     assert records["acknowledged"] > 300
     assert (records["lost"], records["duplicated"], records["reordered"]) == (0, 0, 0)
     assert len(report["rounds"]) == rounds and report["trouble"] is None
     for each in report["rounds"]:
-        assert 0 < each["write_gap_ms"] < GAP_MAX_MS * cluster.PATIENCE
-        assert 0 < each["read_gap_ms"] < GAP_MAX_MS * cluster.PATIENCE
+        assert 0 < each["write_gap_ms"] < gap_max_ms * cluster.PATIENCE
+        assert 0 < each["read_gap_ms"] < gap_max_ms * cluster.PATIENCE
 
 
 def test_a_cluster_that_the_experiment_starts(tmp_path):
@@ -66,6 +66,16 @@ def test_an_application_with_librdkafka(tmp_path):
     _, report = experiment(tmp_path, "--client", "librdkafka", "--signal", "TERM", "--broker-command",
                            f"exec {cluster.program()} --config {{config}}")
     check(report, 1)
+
+
+@pytest.mark.parametrize("client", ["direct", pytest.param("librdkafka", marks=pytest.mark.extended)])
+@pytest.mark.parametrize("fault", ["disk", "network"])
+def test_a_broker_that_fails_but_keeps_running(tmp_path, fault, client):
+    _, report = experiment(tmp_path, "--fault", fault, "--client", client, "--broker-command",
+                           f"exec {cluster.program()} --config {{config}}")
+    check(report, 1, gap_max_ms=5000)
+    assert (report["fault"], report["signal"]) == (fault, None)
+    assert report["rounds"][0]["elected_ms"] > 0
 
 
 def two_down(directory, *words: object) -> tuple[subprocess.CompletedProcess, dict]:
@@ -135,6 +145,9 @@ def test_an_aborted_round_restarts_the_brokers(healthy, tmp_path):
 
 
 @pytest.mark.parametrize("words, message", [
+    (("--fault", "disk", "--kill-command", "true"), "--fault disk cannot be used with --kill-command"),
+    (("--fault", "disk", "--signal", "STOP"), "--fault disk cannot be used with --signal"),
+    (("--fault", "network", "--brokers-down", 2), "--fault network cannot be used with --brokers-down 2"),
     (("--brokers-down", 0), "--brokers-down cannot be 0"),
     (("--brokers-down", 3), "--brokers-down cannot be 3"),
     (("--brokers-down", 2, "--kill-command", "true"), "--brokers-down 2 needs --start-command")])

@@ -56,6 +56,21 @@ TEST(LocalBrokersTest, KeepsTwoBrokersDownAndRestartsThemOneByOne) {
   }
 }
 
+TEST(LocalBrokersTest, HoldsTheSyncsOfABrokerUntilTheFaultEnds) {
+  auto brokers =
+      LocalBrokers::Start({.command = "while sync {config}; do [ -e {config}.end ] && exit 3; done",
+                           .count = 1,
+                           .fault = Fault::kDisk});
+  ASSERT_TRUE(brokers.ok()) << brokers.status();
+  ASSERT_TRUE((*brokers)->Kill(1, SIGKILL).ok());
+  while (!*(*brokers)->HasStopped()) ASSERT_TRUE((*brokers)->Check().ok());
+  std::ofstream((*brokers)->directory() + "/broker-1.properties.end").close();
+  EXPECT_TRUE((*brokers)->Check().ok());
+  ASSERT_TRUE((*brokers)->Restart().ok());
+  while ((*brokers)->Check().ok()) AwaitChild();
+  EXPECT_THAT(std::string((*brokers)->Check().message()), testing::HasSubstr("with code 3"));
+}
+
 TEST(ExternalBrokersTest, RestartsTheLastKilledBrokerFirst) {
   const std::string path = testing::TempDir() + "/restart_order_test.txt";
   std::remove(path.c_str());

@@ -55,5 +55,20 @@ TEST(FailoverTest, ReadsCanFailARunOnlyWithTwoBrokersDown) {
   EXPECT_TRUE(result.HasLostRecords());
 }
 
+TEST(HasResumedTest, WritesBeforeAHungDiskIsDetectedDoNotCount) {
+  Traffic::Partition partition{Ledger(0), {{0, 2, 5, {1, 2, 3}}}};
+  const auto acknowledge_twice = [&](int64_t ns) {
+    for (const int64_t at : {ns, ns + 1})
+      partition.ledger.OnAcknowledged({.offset = at, .first = at}, at);
+  };
+  acknowledge_twice(20);
+  EXPECT_TRUE(HasResumed(partition, 1, Fault::kSignal, 10));
+  EXPECT_FALSE(HasResumed(partition, 1, Fault::kDisk, 10));
+  partition.changes.push_back({30, 2, 5, {2, 3}});
+  EXPECT_FALSE(HasResumed(partition, 1, Fault::kDisk, 10));
+  acknowledge_twice(40);
+  EXPECT_TRUE(HasResumed(partition, 1, Fault::kDisk, 10));
+}
+
 }  // namespace
 }  // namespace garam::experiment

@@ -95,6 +95,15 @@ TEST(ExperimentReportTest, MeasuresTimesFromTheSignal) {
   EXPECT_EQ(report.at("records").at("lost"), report.at("records").at("acknowledged"));
 }
 
+TEST(ExperimentReportTest, SummarizesTheWriteStalls) {
+  FailoverResult result = OneRound();
+  for (const int64_t ms : {900, 110}) {
+    result.rounds.push_back(result.rounds[0]);
+    result.rounds.back().partitions[0].gaps.acknowledged.longest_ns = ms * kNsPerMs;
+  }
+  EXPECT_EQ(WriteStallsText(result), "Write stall in 3 rounds: median 110 ms, worst 900 ms");
+}
+
 TEST(ExperimentReportTest, ReportsARunWithoutACompletedRound) {
   FailoverResult result;
   result.status = absl::CancelledError("stopped");
