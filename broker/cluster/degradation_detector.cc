@@ -104,6 +104,8 @@ bool DegradationDetector::MostPeersAreFarFaster(Duration own) const {
   for (const auto& [node, peer] : peers_) {
     if (!peer.condition || (peer.condition->controller_only && !options_.controller_only)) continue;
     ++compared;
+    // A peer that has just started or resumed has not measured its disk yet.
+    if (peer.heard_at - peer.heard_since < silence_max()) continue;
     if (peer.condition->disk_latency * kFarSlowerFactor <= own) ++faster;
   }
   return 2 * faster > compared || Mutated(raft::kDisksNotCompared);

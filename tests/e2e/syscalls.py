@@ -4,9 +4,12 @@ Times are seconds of the wall clock, which all processes of a machine share. str
 the start and at the end of each call while it takes the time, so that what one thread does because
 another's call has ended always shows the later time, between processes too.
 """
+import contextlib
 import dataclasses
 import re
 import subprocess
+
+import pytest
 
 from cluster import eventually
 
@@ -126,3 +129,16 @@ class Trace:
     def calls(self):
         """What was seen, after `stop`."""
         return parse(self.file.read_text(encoding="ascii", errors="replace"))
+
+
+@contextlib.contextmanager
+def delayed_syncs(broker, seconds=3600):
+    """Makes the disk of a running broker slow, or by default hang. Skips the test where tracing is not allowed."""
+    try:
+        trace = Trace(broker.process.pid, broker.log.with_suffix(".syncs"), sync_delay=seconds, calls=SYNCS)
+    except NotPermitted as error:
+        pytest.skip(f"tracing is not allowed here: {error}")
+    try:
+        yield
+    finally:
+        trace.stop()

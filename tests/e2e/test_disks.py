@@ -186,7 +186,8 @@ def test_a_sync_that_fails_is_final_and_the_isr_goes_on_without_it(three, trace)
     assert sum(len(wire.records(one)) for one in found) == RECORDS + 2
 
 
-def test_a_disk_that_stalls_changes_no_leader_and_holds_nobody_up(three, trace):
+def test_a_disk_that_stalls_briefly_changes_no_leader_and_holds_nobody_up(make_cluster, broker_settings, trace):
+    three = make_cluster(3, {**broker_settings, "garam.degraded.ms": 60_000}).start()
     fill(three)
     eventually(lambda: three.leaders(TOPIC)[led_by(three, VICTIM)] == VICTIM, 30, "all lead")
 

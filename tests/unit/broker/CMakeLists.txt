@@ -9,7 +9,7 @@ garam_test(broker_parts_test
           replica/early_messages_test.cc
           partition/joining_producers_test.cc partition/lost_markers_test.cc upkeep/leader_balancer_test.cc replica/witnesses_test.cc
           cluster/leader_history_test.cc cluster/leader_table_test.cc partition/leadership_test.cc replica/limited_pool_test.cc partition/log_offsets_test.cc
-          cluster/contact_gaps_test.cc cluster/peer_pings_test.cc
+          cluster/contact_gaps_test.cc cluster/degradation_detector_test.cc partition/disk_waiters_test.cc cluster/peer_pings_test.cc
           cluster/lost_rows_test.cc cluster/metadata_snapshot_test.cc cluster/node_manager_test.cc partition/partition_writer_test.cc
           peers/peer_addresses_test.cc replica/replication_memory_test.cc
           partition/produce_waiters_test.cc partition/producer_state_model_test.cc partition/producer_state_test.cc

@@ -1,0 +1,86 @@
+"""Brokers whose disks hang or are slow, while their processes and the network work."""
+import contextlib
+
+import pytest
+
+import garam_tools
+import kafka_wire as wire
+from cluster import HOST, eventually, free_ports
+from syscalls import delayed_syncs
+
+TOPIC = "t"
+PARTITIONS = 18  # More than a broker has threads for its disk.
+
+
+@pytest.fixture
+def cluster(make_cluster):
+    made = make_cluster(3, {"garam.degraded.ms": 1000, "garam.leader.settle.ms": 100, "garam.journal.min.logs": 1000})
+    for broker, port in zip(made.brokers.values(), free_ports(3)):
+        broker.settings["garam.http.listener"] = f"{HOST}:{port}"
+    made.start().create_topic(TOPIC, PARTITIONS, 3, {"min.insync.replicas": "2"})
+    return made
+
+
+def partitions(cluster):
+    return cluster.metadata([TOPIC]).topics[TOPIC].partitions
+
+
+def write_to_all(cluster):
+    def write(partition):
+        with cluster.connect_leader(TOPIC, partition) as connection:
+            return connection.produce(TOPIC, partition, wire.batch([b"x"])).error == wire.NONE
+
+    for partition in range(PARTITIONS):
+        eventually(lambda partition=partition: write(partition), 5, "a write")
+
+
+def has_left(cluster, node):
+    return all(node not in partition.isr for partition in partitions(cluster))
+
+
+def metric(cluster, node, name):
+    lines = cluster.admin(node, "/metrics")[1].splitlines()
+    return max(float(line.split()[-1]) for line in lines if line.startswith(name))
+
+
+def test_a_broker_whose_disk_hangs_resigns_says_why_and_returns(cluster):
+    victim = cluster[cluster.metadata().controller]
+    with delayed_syncs(victim):
+        write_to_all(cluster)
+        eventually(lambda: has_left(cluster, victim.node), 5, "it has left every ISR")
+        eventually(lambda: cluster.metadata().controller != victim.node, 5, "another controller")
+        write_to_all(cluster)
+        problem = f"broker {victim.node}: its disk hangs ({victim.data})"
+        assert problem in victim.log_text()
+        health = garam_tools.run_words("garam", ["health", "--brokers", f"{HOST}:{victim.port}"])
+        assert health.returncode == 1 and problem in health.stdout
+        status, reason = cluster.admin(victim.node, "/ready")
+        assert status == 503 and "its disk hangs" in reason
+        assert metric(cluster, victim.node, "garam_disk_degraded") == 1
+        created = garam_tools.run_words("garam", ["topic", "create", "new", "--brokers", f"{HOST}:{victim.port}"])
+        assert created.returncode == 0, created
+        eventually(lambda: cluster.metadata(["new"], victim.node).topics["new"].partitions, 5, "current metadata")
+    cluster.wait_whole(TOPIC, PARTITIONS)
+    eventually(lambda: victim.node in cluster.leaders(TOPIC), 20, "it leads again")
+    assert cluster.admin(victim.node, "/ready")[0] == 200
+
+
+@pytest.mark.extended
+def test_a_slow_replica_returns_to_an_isr_that_needs_it(cluster):
+    with delayed_syncs(cluster[3], 0.25):
+        eventually(lambda: has_left(cluster, 3), 10, "it has left every ISR")
+        assert "its disk is far slower" in cluster[3].log_text()
+        cluster[2].kill()
+        write_to_all(cluster)
+
+
+@pytest.mark.extended
+def test_leaders_stay_when_all_disks_hang(cluster):
+    eventually(lambda: all(each.leader == each.replicas[0] for each in partitions(cluster)), 20, "preferred leaders")
+    with contextlib.ExitStack() as stack:
+        before = [partition.epoch for partition in partitions(cluster)]
+        for broker in cluster.running():
+            stack.enter_context(delayed_syncs(broker))
+        eventually(lambda: metric(cluster, 3, "garam_disk_degraded") == 1, 10, "the disk is reported", pause=0.2)
+    write_to_all(cluster)
+    assert [partition.epoch for partition in partitions(cluster)] == before
