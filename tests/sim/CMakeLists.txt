@@ -4,7 +4,7 @@ garam_library(garam_sim
           transaction_gateway.cc transaction_ledger.cc transaction_model.cc transaction_workload.cc transactional_client.cc
           emptied_voters.cc isr_check.cc fake_zookeeper.cc stale_metadata.cc workload.cc world.cc
           majority_loss.cc oracle_histories.cc read_only_clients.cc recovery_requests.cc
-          share_client.cc share_ledger.cc share_workload.cc
+          share_client.cc share_ledger.cc share_workload.cc degraded_broker.cc
   DEPS garam_broker garam_storage_fakes)
 # The simulator spends a tenth of its time in malloc. Sanitizers have their own allocators.
 if(NOT (GARAM_ASAN OR GARAM_TSAN OR GARAM_FUZZ))

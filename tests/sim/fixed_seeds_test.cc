@@ -131,6 +131,14 @@ TEST(FixedSeedsTest, ShareGroupsGetEveryRecordOfATruncatedLog) {
   EXPECT_GT(recoveries, 0U);
 }
 
+TEST(FixedSeedsTest, EveryPartitionCommitsBesideADegradedBroker) {
+  SetLogLevel(LogLevel::kOff);
+  for (uint64_t seed = 1; seed <= 30; ++seed) {
+    EXPECT_EQ(sim::Run(*Options::Draw(seed, "degraded"), false).failure, "")
+        << "./dev sim --profile degraded --seed " << seed;
+  }
+}
+
 TEST(FixedSeedsTest, EachDiscoveryMethodFormsOneCluster) {
   SetLogLevel(LogLevel::kOff);
   for (const std::string_view profile : {"zookeeper", "bootstrap", "controllers", "emptied"}) {

@@ -21,6 +21,7 @@
 #include "common/arguments.h"
 #include "common/logging.h"
 #include "common/mutation.h"
+#include "raft/degraded_mutations.h"
 #include "tests/sim/options.h"
 #include "tests/sim/simulation.h"
 
@@ -120,6 +121,11 @@ const std::vector<Row> kRows = {
     {Mutation::kShareCutAtLogEnd, "share state cut at the log end", 500, "shares-truncated"},
     {Mutation::kShareCutAtEpochStart, "share state cut too far", 500, "shares-truncated"},
     {Mutation::kShareLoadSetsEpoch, "share load hides a truncation", 500, "shares-truncated"},
+    {raft::kDegradedLeaderStays, "degraded: the leader stays", 100, "degraded"},
+    {raft::kHungLeaderFollowed, "degraded: a hung leader followed", 200, "degraded"},
+    {raft::kOneWayPeerIsUp, "degraded: a one-way peer is up", 100, "degraded"},
+    {raft::kDisksNotCompared, "degraded: disks not compared", 100, "degraded"},
+    {raft::kDegradedStaysInIsr, "degraded: a replica stays in sync", 100, "degraded"},
 };
 
 // So many seeds from --first on come before a row's own, so that each commit tries new ones.

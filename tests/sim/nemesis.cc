@@ -104,6 +104,7 @@ void Nemesis::Do(Fault fault) {
     case Fault::kOutage:
     case Fault::kRecovery:
     case Fault::kUnclean:
+    case Fault::kDegraded:
       return;
   }
 }

@@ -49,6 +49,7 @@ bool Network::Send(NodeId from, NodeId to, size_t channel, Task deliver) {
   if (!connection.open) return false;
   // Into a buffer that nobody will read.
   if (connection.broken || connection.stuck == from) return true;
+  if (channel == kControlChannel && blocked_.contains({from, to})) return true;
   if (!Reachable(from, to)) {
     connection.broken = true;
     CloseSoon(PairOf(from, to), channel, world_.Between(Millis(500), std::chrono::seconds(8)));
@@ -82,7 +83,7 @@ void Network::Call(NodeId from, NodeId to, Duration timeout,
     return world_.After(Delay() + Delay(), [tell] { tell(true); });
   }
   world_.After(timeout, [tell] { tell(false); });
-  if (!Reachable(from, to) || !callee.running()) return;
+  if (!Reachable(from, to) || !callee.running() || blocked_.contains({from, to})) return;
   Back back = [this, from, to, own_life](Task answer) {
     Answer(to, from, own_life, std::move(answer));
   };
@@ -156,6 +157,7 @@ void Network::Stick(NodeId from, NodeId to) {
 }
 
 void Network::Redial(NodeId from, NodeId to) {
+  if (blocked_.contains({from, to})) return;
   const Pair pair = PairOf(from, to);
   if (At(pair, kControlChannel).open) Close(pair, kControlChannel);
 }

@@ -66,6 +66,10 @@ class Network final : public Links {
   // What `from` says on the pair's control connection does not arrive any more, though the
   // connection looks open and the other way works: until it ends, or `from` dials anew.
   void Stick(NodeId from, NodeId to);
+  // As a firewall that rejects the control connections of `from` to `to`: its messages and calls
+  // are lost, however often it dials. The other direction and the entries still flow.
+  void Block(NodeId from, NodeId to) { blocked_.insert({from, to}); }
+  void UnblockAll() { blocked_.clear(); }
   void SetDelay(Duration delay) { delay_ = delay; }
   // So often messages between replicas arrive twice: whoever sends asks, and sends once more.
   void SetDuplicates(double probability) { duplicates_ = probability; }
@@ -102,6 +106,7 @@ class Network final : public Links {
   std::map<NodeId, Endpoint*> endpoints_;
   std::map<std::pair<Pair, size_t>, Connection> connections_;
   std::map<Pair, MonoTime> cut_;  // By (from, to): since when.
+  std::set<Pair> blocked_;        // By (from, to).
 };
 
 }  // namespace garam::sim

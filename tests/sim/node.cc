@@ -9,6 +9,7 @@
 #include "broker/cluster/restart_request.h"
 #include "broker/config/config_registry.h"
 #include "broker/peers/same_cluster.h"
+#include "common/check.h"
 #include "common/status.h"
 #include "storage/append_journal.h"
 #include "tests/sim/consumer_members.h"
@@ -38,10 +39,15 @@ void ConfigureShares(const Options& options, BrokerConfig& config) {
 }  // namespace
 
 struct SimNode::Life {
-  Life(World& world) : pool(world) {}
+  Life(World& world, const Clock& clock)
+      : pool(world), probe(probe_files, pool.probes(), clock, "/data") {
+    GARAM_CHECK(probe_files.MakeDirectory("/data").ok());
+  }
 
   std::vector<std::shared_ptr<SimExecutor>> executors;
   SimPool pool;
+  storage::FakeFileSystem probe_files;  // Separate, so that injected errors hit the logs.
+  storage::DiskProbe probe;
   std::unique_ptr<DataFolder> folder;
   std::unique_ptr<Planes> planes;
   std::unique_ptr<DiscoveryService> discovery_service;
@@ -162,7 +168,7 @@ void SimNode::Start() {
     ended_at_ = env_.world.now();
     return;
   }
-  life_ = std::make_unique<Life>(env_.world);
+  life_ = std::make_unique<Life>(env_.world, clock_);
   life_->pool.SetLatency(env_.options.disk_latency);
   life_->folder = *std::move(folder);
   if (!life_->folder->identity().proposal) joined_in_life_ = life_number_;
@@ -191,6 +197,7 @@ void SimNode::Start() {
       absl::StrCat("boot-", boots_),
       [this] { life_->ready = true; },
       [this, number = life_number_](absl::Status reason) { OnFatal(reason, number); }};
+  core_env.disk_probe = &life_->probe;
   // Not in every run: the syncs of a small cache would hide syncs that the logs omit.
   if (env_.options.seed % 4 == 3) core_env.log_descriptors_max = [] { return size_t{2}; };
   if (env_.options.discovery == Discovery::kZooKeeper) {
@@ -367,6 +374,10 @@ void SimNode::End(bool silent) {
 
 void SimNode::PauseUntil(MonoTime until) {
   for (auto& executor : life_->executors) executor->PauseUntil(until);
+}
+
+void SimNode::PauseShardUntil(size_t shard, MonoTime until) {
+  life_->executors[shard]->PauseUntil(until);
 }
 
 // The real transports authenticate each connection, and reject another cluster or a fenced

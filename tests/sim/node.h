@@ -64,6 +64,7 @@ class SimNode final : public Endpoint {
   // The cluster may fence the current data directory. The process then exits, and starts again.
   void ExpectFencing() { may_be_fenced_ = true; }
   void PauseUntil(MonoTime until);
+  void PauseShardUntil(size_t shard, MonoTime until);
   // While set, the other nodes' entries and acknowledgements for group 0 do not reach this one.
   void SetMetadataWithheld(bool withheld) { metadata_withheld_ = withheld; }
 

@@ -9,11 +9,11 @@ namespace garam::sim {
 namespace {
 
 constexpr std::array<std::string_view, kFaults> kNames = {
-    "kill",         "power-loss", "cut",    "reset",  "pause",     "slow-disk",
-    "disk-error",   "disk-full",  "clock",  "topics", "moves",     "wipe",
-    "stop",         "trims",      "stick",  "rot",    "depose",    "reorder",
-    "duplicate",    "join",       "retry",  "groups", "retention", "compact",
-    "transactions", "stale",      "shares", "outage", "recovery",  "unclean"};
+    "kill",      "power-loss", "cut",     "reset",        "pause",     "slow-disk", "disk-error",
+    "disk-full", "clock",      "topics",  "moves",        "wipe",      "stop",      "trims",
+    "stick",     "rot",        "depose",  "reorder",      "duplicate", "join",      "retry",
+    "groups",    "retention",  "compact", "transactions", "stale",     "shares",    "outage",
+    "recovery",  "unclean",    "degraded"};
 
 template <size_t kCount>
 int64_t Pick(Random& random, const std::array<int64_t, kCount>& choices) {
@@ -401,6 +401,27 @@ void TruncatedShares(Options& options) {
   options.shares.dead_letter_topic.clear();
 }
 
+// One broker of three is degraded, and nothing else fails.
+void OneDegraded(Options& options) {
+  Only(options, {Fault::kDegraded});
+  options.checks_progress = true;
+  options.nodes = 3;
+  options.topics = 1;
+  options.partitions = 3;
+  options.replicas = options.replicas == 3 ? 3 : 2;
+  options.min_isr = std::min(options.min_isr, options.replicas - 1);
+  options.produce_every = Millis(100);
+  options.value_bytes_max = std::min(options.value_bytes_max, 200);
+  options.leader_settle = Millis(500);
+  options.length = std::chrono::seconds(25);
+}
+
+// Degraded brokers among whatever else the seed has.
+void DegradedAmongAll(Options& options) {
+  options.faults[static_cast<size_t>(Fault::kDegraded)] = true;
+  options.fault_every = std::max<Duration>(options.fault_every, Millis(1000));
+}
+
 struct Profile {
   std::string_view name;
   void (*bend)(Options&);
@@ -445,6 +466,8 @@ constexpr std::array kProfiles = {
     Profile{"thirty-nodes", ThirtyNodes},
     Profile{"shares", Shares},
     Profile{"shares-truncated", TruncatedShares},
+    Profile{"degraded", OneDegraded},
+    Profile{"degraded-mixed", DegradedAmongAll},
 };
 
 // What came later is drawn later, so that seeds keep what they had.

@@ -50,8 +50,9 @@ enum class Fault {
   kOutage,    // Most nodes are down for some seconds.
   kRecovery,  // Nodes are lost for good, and an operator recovers the cluster.
   kUnclean,   // One partition loses its majority, and gets a leader by an unclean election.
+  kDegraded,  // The episodes of DegradedBroker.
 };
-inline constexpr size_t kFaults = 30;
+inline constexpr size_t kFaults = 31;
 inline constexpr size_t kEvents =
     static_cast<size_t>(Fault::kReorder);  // The others are no events.
 
@@ -82,6 +83,7 @@ struct Options {
   bool unflushed = false;  // Mode P.
   int min_isr = 1;
   bool changes_before_loss = false;  // Under kRecovery: a disk is replaced, or a partition moves.
+  bool checks_progress = false;      // Under kDegraded, which must then be the only fault.
   bool unclean_election = false;     // The topics set unclean.leader.election.enable.
 
   Duration link_delay = Micros(100);
@@ -118,7 +120,9 @@ struct Options {
 
   bool has(Fault fault) const { return faults[static_cast<size_t>(fault)]; }
   bool has_recoveries() const { return has(Fault::kRecovery) || has(Fault::kUnclean); }
-  bool has_pauses() const { return has(Fault::kPause) || has(Fault::kDepose); }
+  bool has_pauses() const {
+    return has(Fault::kPause) || has(Fault::kDepose) || has(Fault::kDegraded);
+  }
   // Such a topic has the broker's defaults, and its letters may not fit in small segments.
   bool creates_letter_topic_on_demand() const {
     return letter_topic == LetterTopic::kOnDemand && segment_bytes == 0;

@@ -95,8 +95,15 @@ void SimPool::Submit(Task job) {
   const uint64_t number = ++last_job_;
   jobs_.emplace(number, std::move(job));
   const MonoTime done =
-      std::max(world_.now(), stalled_until_) + Micros(20) + world_.Around(latency_);
+      std::max(world_.now(), stalled_until_) + delay_ + Micros(20) + world_.Around(latency_);
   world_.At(done, lifetime_.Guard([this, number] { RunJob(number); }));
+}
+
+void SimPool::Probes::Submit(Task job) {
+  const MonoTime done =
+      std::max(disk.world_.now(), disk.stalled_until_) + disk.delay_ + disk.latency_;
+  disk.world_.At(done,
+                 disk.lifetime_.Guard([job = std::move(job)]() mutable { std::move(job)(); }));
 }
 
 void SimPool::RunJob(uint64_t number) {

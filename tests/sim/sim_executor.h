@@ -84,15 +84,27 @@ class SimPool final : public BlockingPool {
   // Every job takes so long, exponentially; a stall holds all of them up.
   void SetLatency(Duration mean) { latency_ = mean; }
   void StallUntil(MonoTime until) { stalled_until_ = std::max(stalled_until_, until); }
+  // Adds a fixed time to every later job.
+  void SetDelay(Duration delay) { delay_ = delay; }
+  // The same disk, for the broker's probes. They draw no random numbers, so they change no run.
+  BlockingPool& probes() { return probes_; }
   // What is under way, oldest first; the process is dying.
   std::deque<Task> TakeJobs();
 
  private:
+  struct Probes final : BlockingPool {
+    explicit Probes(SimPool& owner) : disk(owner) {}
+    void Submit(Task job) override;
+    SimPool& disk;
+  };
+
   void RunJob(uint64_t number);
 
   World& world_;
   Duration latency_ = Micros(200);
   MonoTime stalled_until_{};
+  Duration delay_{};
+  Probes probes_{*this};
   uint64_t last_job_ = 0;
   std::map<uint64_t, Task> jobs_;
   Lifetime lifetime_;

@@ -13,6 +13,7 @@
 #include "broker/partition/partition_members.h"
 #include "raft/witness.h"
 #include "storage/hard_state_store.h"
+#include "tests/sim/degraded_broker.h"
 #include "tests/sim/group_workload.h"
 #include "tests/sim/isr_check.h"
 #include "tests/sim/majority_loss.h"
@@ -69,6 +70,7 @@ class Simulation {
     workload_.Start();
     read_only_clients_.Start();
     majority_loss_.Start();
+    degraded_broker_.Start();
     if (options_.has(Fault::kGroups)) client_groups_.Start();
     if (options_.has(Fault::kTransactions)) transactions_.Start();
     if (options_.has(Fault::kStale) && options_.has(Fault::kTransactions)) stale_metadata_.Start();
@@ -375,6 +377,7 @@ class Simulation {
     transactions_.Stop();
     shares_.Stop();
     stale_metadata_.Stop();
+    degraded_broker_.Stop();
     meeting_place_.Heal();
     nemesis_.StopAndHeal();
     EndMajorityLoss();
@@ -608,6 +611,7 @@ class Simulation {
   Nemesis nemesis_;
   ReadOnlyClients read_only_clients_{world_, oracle_, workload_, nodes_};
   MajorityLoss majority_loss_{{world_, options_, network_, oracle_, workload_, nemesis_, nodes_}};
+  DegradedBroker degraded_broker_{{world_, options_, network_, workload_, nodes_}};
   IsrCheck isr_check_{world_, options_.has_pauses()};
   // By node and shard: of which life.
   std::map<std::pair<NodeId, size_t>, std::pair<uint64_t, std::vector<RaftGroupId>>> groups_;

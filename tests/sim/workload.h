@@ -69,6 +69,8 @@ class Workload {
   uint64_t NextValue() { return ++last_value_; }
   // The partition on the node that leads it by the node's own word, confirmed; null while none.
   std::shared_ptr<DataPartition> LeaderOf(const Target& target, SimNode** leader = nullptr) const;
+  // One attempt. `done` gets whether it was acknowledged, and is not called if the request is lost.
+  void SendProduce(SimNode& node, const Target& target, Acks acks, std::function<void(bool)> done);
   // One produce with acks=all, tried until it is acknowledged; `done` then.
   void ProduceOnce(const Target& target, std::function<void()> done);
   // Reads the partition from its start to its end; `done` then.
@@ -99,7 +101,6 @@ class Workload {
   void KeepReading(size_t target);
   void AddIdempotentClient(const Target& target);
   void CheckNow(SimNode& node, const std::weak_ptr<Partition>& partition);
-  void SendProduce(SimNode& node, const Target& target, Acks acks, std::function<void(bool)> done);
 
   World& world_;
   const Options& options_;
