@@ -5,6 +5,9 @@ garam_program(nemesis_clients
 
 # Preloaded into brokers: one without a sanitizer, which wants to come first itself.
 if(NOT GARAM_ASAN AND NOT GARAM_TSAN AND NOT GARAM_FUZZ)
-  add_library(stepped_clock MODULE stepped_clock.cc)
-  target_compile_options(stepped_clock PRIVATE -O2 -fvisibility-inlines-hidden)
+  foreach(library delayed_sync stepped_clock)
+    add_library(${library} MODULE ${library}.cc)
+    target_include_directories(${library} PRIVATE ${CMAKE_SOURCE_DIR})
+    target_compile_options(${library} PRIVATE -O2 -fvisibility-inlines-hidden)
+  endforeach()
 endif()

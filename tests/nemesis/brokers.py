@@ -1,9 +1,9 @@
 """The cluster that the faults meet: as in the end-to-end tests, but each broker on its own network."""
-from clocks import WallClock
 from cluster import HOST, Broker, Cluster, free_ports
 from disks import Disk
 from names import Names, name
 from network import Network, address
+from preloaded import Preloaded
 from share_groups import BROKER_SETTINGS
 
 CLIENT_PORT, CONTROL_PORT = 29092, 29093  # In namespaces where nobody else is.
@@ -19,7 +19,7 @@ class NemesisCluster(Cluster):
         nodes = range(1, count + 1)
         self.network = Network(nodes) if means.links else None
         self.names = Names(folder, nodes) if means.links else None
-        self.disks, self.clocks = {}, {}
+        self.disks, self.preloaded = {}, {}
         places = self._places(nodes)
         self.founders = tuple(nodes)[:-1]
         voters = ",".join(f"{n}@{name(n) if self.names else places[n][0]}:{places[n][2]}" for n in self.founders)
@@ -41,9 +41,9 @@ class NemesisCluster(Cluster):
             broker.host = host
             if self.network:
                 broker.enter += self.network.enter_command(node)
-            if means.clocks:
-                self.clocks[node] = WallClock(folder / f"clock-{node}")
-                broker.enter += self.clocks[node].command()
+            if means.preloaded:
+                self.preloaded[node] = Preloaded(folder / f"preloaded-{node}")
+                broker.enter += self.preloaded[node].command()
 
     def _places(self, nodes):
         """{node: (host, client port, control port)}."""

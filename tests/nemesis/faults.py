@@ -83,7 +83,10 @@ class Nemesis:
         elif fault.kind == "dns":
             self._resolve(fault.nodes, not begins)
         elif fault.kind == "clock":
-            self.cluster.clocks[fault.nodes[0]].set_step(fault.step_ms if begins else 0)
+            self.cluster.preloaded[fault.nodes[0]].clock_step_ms.set(fault.step_ms if begins else 0)
+        elif fault.delay_ms:
+            for node in fault.nodes:
+                self.cluster.preloaded[node].sync_delay_ms.set(fault.delay_ms if begins else 0)
         elif fault.kind in ("pause", "pause-all", "pause-majority"):
             for node in fault.nodes:
                 self.cluster[node].signal(signal.SIGSTOP if begins else signal.SIGCONT)

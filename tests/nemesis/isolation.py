@@ -8,7 +8,7 @@ import subprocess
 import sys
 import typing
 
-import clocks
+import preloaded
 
 INSIDE = "GARAM_NEMESIS_INSIDE"
 WAYS = (["unshare", "--net", "--mount"],
@@ -30,7 +30,7 @@ class Means(typing.NamedTuple):
     links: bool
     slow: bool
     disks: bool
-    clocks: bool
+    preloaded: bool
 
 
 def _allows(way, script):
@@ -45,8 +45,8 @@ def _allows(way, script):
 
 def _best_way():
     """(unshare's command, what it allows, why not more)."""
-    no_clocks = clocks.why_not()
-    reasons = [f"clocks: {no_clocks}"] if no_clocks else []
+    no_libraries = preloaded.why_not()
+    reasons = [f"preloaded: {no_libraries}"] if no_libraries else []
     for way in WAYS:
         allowed = []
         for name, script in (("links", LINKS), ("slow", SLOW), ("disks", DISKS)):
@@ -55,8 +55,8 @@ def _best_way():
             if not works:
                 reasons.append(f"{name}: {reason}")
         if allowed[0]:
-            return way, Means(*allowed, not no_clocks), reasons
-    return None, Means(False, False, False, not no_clocks), reasons
+            return way, Means(*allowed, not no_libraries), reasons
+    return None, Means(False, False, False, not no_libraries), reasons
 
 
 def enter():

@@ -19,6 +19,9 @@ KINDS = {  # Weight, then the shortest and the longest seconds that it lasts.
     "flap": (2, 0.5, 4.0),
     "slow": (2, 1.0, 8.0),
     "full-disk": (2, 0.5, 4.0),
+    "hung-disk": (4, 1.5, 12.0),
+    "slow-disk": (2, 3.0, 12.0),
+    "slow-disks": (1, 3.0, 8.0),
     "lose-disk": (2, 0.0, 3.0),
     "move": (6, 0.0, 6.0),
     "clock": (2, 0.1, 6.0),
@@ -28,10 +31,11 @@ KINDS = {  # Weight, then the shortest and the longest seconds that it lasts.
     "pause-majority": (1, 6.0, 8.0),
 }
 OF_LINKS = {"cut", "part", "isolate", "flap"}
-OF_ALL = {"kill-all", "pause-all"}
+SYNC_DELAYS_MS = {"hung-disk": (3_600_000,), "slow-disk": (150, 400, 1000), "slow-disks": (150, 400)}
+OF_ALL = {"kill-all", "pause-all", "slow-disks"}
 OF_MAJORITY = {"kill-majority", "pause-majority"}
 OF_PROCESSES = {"kill", "crash-loop", "stop", "pause", "full-disk", "lose-disk",
-                "clock", "dns"} | OF_ALL
+                "clock", "dns", "hung-disk", "slow-disk"} | OF_ALL
 ALONE = {"lose-disk"}  # In a round of their own.
 REPLICAS_MAX = 3
 REPEATED = {"crash-loop": (0.02, 0.8), "flap": (0.02, 0.5)}  # Seconds that each part of it lasts.
@@ -55,6 +59,7 @@ class Planned(typing.NamedTuple):
     partition: str = ""   # What moves, and
     replicas: tuple = ()  # where to; none: a move of it is called off.
     step_ms: int = 0      # How far the wall clock jumps, and back in the end.
+    delay_ms: int = 0     # Of each sync.
 
     def text(self):
         if self.partition:
@@ -62,14 +67,16 @@ class Planned(typing.NamedTuple):
         where = " ".join(f"{a}>{b}" for a, b in self.links) or " ".join(map(str, self.nodes))
         rate = f" to {self.kbit} kbit/s" if self.kbit else ""
         step = f" by {self.step_ms / 1000:+g} s" if self.step_ms else ""
-        return f"{self.kind} {where}{rate}{step} for {self.end - self.start:.2f} s"
+        delay = f" by {self.delay_ms} ms" if self.kind.startswith("slow-disk") else ""
+        return f"{self.kind} {where}{rate}{step}{delay} for {self.end - self.start:.2f} s"
 
 
 def kinds_allowed(means):
     """The kinds that the machine allows."""
     return [kind for kind in KINDS
             if (kind not in OF_LINKS | {"dns"} or means.links) and (kind != "slow" or means.slow)
-            and (kind != "full-disk" or means.disks) and (kind != "clock" or means.clocks)]
+            and (kind != "full-disk" or means.disks)
+            and (kind not in {"clock", *SYNC_DELAYS_MS} or means.preloaded)]
 
 
 def _links(rng, kind, nodes):
@@ -105,7 +112,8 @@ def _draw_one(rng, kinds, nodes, partitions, begin):
     if kind in OF_PROCESSES:
         hit = tuple(nodes) if kind in OF_ALL else (rng.choice(nodes),)
         step_ms = rng.choice(STEPS_MS) if kind == "clock" else 0
-        return Planned(start, end, kind, hit, step_ms=step_ms)
+        delay_ms = rng.choice(SYNC_DELAYS_MS[kind]) if kind in SYNC_DELAYS_MS else 0
+        return Planned(start, end, kind, hit, step_ms=step_ms, delay_ms=delay_ms)
     kbit = rng.choice(RATES_KBIT) if kind == "slow" else 0
     return Planned(start, end, kind, (), _links(rng, kind, nodes), kbit)
 

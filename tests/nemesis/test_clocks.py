@@ -2,8 +2,8 @@
 import datetime
 import subprocess
 
-from clocks import WallClock
 from cluster import program
+from preloaded import Preloaded
 
 
 def told_time(clock):
@@ -16,9 +16,9 @@ def told_time(clock):
 
 
 def test_a_step_is_seen_and_taken_back(tmp_path):
-    clock = WallClock(tmp_path / "clock")
+    clock = Preloaded(tmp_path)
     for step_ms in (3_600_000, -3_600_000, 0):
-        clock.set_step(step_ms)
+        clock.clock_step_ms.set(step_ms)
         step = datetime.timedelta(milliseconds=step_ms)
         before = datetime.datetime.now(datetime.timezone.utc)
         told = told_time(clock)
