@@ -105,6 +105,16 @@ tests:
       - {expr: *firing, eval_time: 25s}
       - {expr: *firing, eval_time: 90s, exp_samples: [{labels: '{alertname="DiskSlow"}', value: 1}]}
 
+  - name: a disk hangs, and later a link fails
+    interval: 5s
+    input_series:
+      - {series: 'garam_disk_degraded{instance="kafka1:9644", path="/data", cause="hung"}', values: "0 1+0x3 0+0x6"}
+      - {series: 'garam_network_degraded{instance="kafka1:9644"}', values: "0+0x5 1+0x5"}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10s}
+      - {expr: *firing, eval_time: 20s, exp_samples: [{labels: '{alertname="DiskDegraded"}', value: 1}]}
+      - {expr: *firing, eval_time: 45s, exp_samples: [{labels: '{alertname="NetworkDegraded"}', value: 1}]}
+
   - name: one listener has a failed login every ten seconds, another only two
     interval: 10s
     input_series:

@@ -81,6 +81,15 @@ groups:
           summary: "A transaction that {{ $labels.instance }} coordinates has been open for {{ $value | humanizeDuration }}: read_committed consumers cannot read past it."
           docs: docs/monitoring.md#transactionstaysopen
 
+  - name: network
+    rules:
+      - alert: NetworkDegraded
+        expr: garam_network_degraded == 1
+        for: 10s
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach some running nodes: its log names them."
+          docs: docs/monitoring.md#networkdegraded
+
   - name: disks
     rules:
       - alert: DiskNearlyFull
@@ -89,6 +98,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk free: a broker with a full disk rejects writes."
           docs: docs/monitoring.md#disknearlyfull
+
+      - alert: DiskDegraded
+        expr: garam_disk_degraded == 1
+        for: 10s
+        annotations:
+          summary: "The disk of {{ $labels.path }} on {{ $labels.instance }} is {{ $labels.cause }}."
+          docs: docs/monitoring.md#diskdegraded
 
       - alert: DiskSlow
         expr: >-

@@ -25,6 +25,14 @@ function byTime(a, b) {
 }
 
 /**
+ * How a running broker says that it is degraded, or no longer is. Undefined for other events.
+ * @param {Event} event
+ */
+export function degradationOf({ cause }) {
+  return /** @type {const} */ (["hung_disk", "slow_disk", "network", "recovered"]).find((each) => each === cause);
+}
+
+/**
  * One story for each time that a broker went down or came up, the newest first.
  * @param {Event[]} events
  */
@@ -37,7 +45,8 @@ function brokerStories(events) {
     const { kind, reporter, broker = reporter } = event;
     const type = kind === "started" || kind === "broker_up" ? "up" : "down";
     /** @param {Story | undefined} story */
-    const continues = (story) => story?.type === type && event.time_ms - story.first.time_ms < SAME_CHANGE_MS;
+    const continues = (story) => story?.type === type && degradationOf(story.first) === degradationOf(event) &&
+      event.time_ms - story.first.time_ms < SAME_CHANGE_MS;
     const [story, own] = [latest.get(broker), latest.get(reporter)];
     // A broker that has just started connects to the others, which is no news about them.
     const isNewcomer = own?.first.kind === "started" && continues(own);

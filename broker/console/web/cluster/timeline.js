@@ -4,7 +4,7 @@ import { formatClock, formatDuration, formatTime } from "../lib/format.js";
 import { icon } from "../lib/icons.js";
 import { link } from "../lib/page.js";
 import { emptyState } from "../lib/widgets.js";
-import { isFirstElection, stepsOf } from "./stories.js";
+import { degradationOf, isFirstElection, stepsOf } from "./stories.js";
 import { t } from "./texts.js";
 
 const STORIES_MAX = 40;
@@ -21,6 +21,10 @@ const MARKS = {
   leaders: ["info", "arrow"], replicas: ["neutral", "topics"], rebalance: ["info", "groups"],
 };
 
+const DEGRADATION_TITLES = /** @type {const} */ ({
+  hung_disk: "storyHungDisk", slow_disk: "storySlowDisk", network: "storyNetwork", recovered: "storyRecovered",
+});
+
 /** @param {Api.ClusterEvent[]} events */
 function countPartitions(events) {
   return events.reduce((sum, event) => sum + (event.partition_count ?? 0), 0);
@@ -35,6 +39,8 @@ function endOf(events) {
 function titleOf({ type, subject, first, events }) {
   const id = String(subject);
   if (type === "rebalance") return h("a", { href: link("groups", { group: id }) }, t("storyRebalance", { group: id }));
+  const degradation = degradationOf(first);
+  if (degradation) return t(DEGRADATION_TITLES[degradation], { id });
   if (type === "up") return t(events.some(({ kind }) => kind === "started") ? "storyStarted" : "storyBack", { id });
   if (type !== "down") return t(type === "created" ? "storyCreated" : type === "leaders" ? "storyLeaders" : "storyReplicas");
   if (first.kind === "stopping") return t("storyStopped", { id });
@@ -47,6 +53,7 @@ function sentenceOf(step) {
   const reporters = [...new Set(step.map((event) => event.reporter))].sort((a, b) => a - b);
   const observers = { count: reporters.length, ids: reporters.join(", ") };
   const values = { id: String(reporter), from: String(broker), count: countPartitions(step) };
+  if (degradationOf(step[0])) return t(kind === "broker_up" ? "reportedRecovery" : "reportedDegradation");
   switch (kind) {
     case "started": case "stopping": return t(kind);
     case "broker_down": return t(cause === "silent" ? cause : "disconnected", observers);
