@@ -4,6 +4,7 @@ import time
 
 import pytest
 
+import garam_tools
 import kcat
 import ledger
 from cluster import PATIENCE, eventually
@@ -155,3 +156,14 @@ def test_the_log_explains_changes_of_leaders_isrs_and_the_majority(three):
     first.start()
     await_line(second, "a majority of the metadata voters is reachable again")
     eventually(lambda: any("caught up and joined the ISR: orders-0" in broker.log_text() for broker in three.running()))
+
+
+def test_a_command_skips_a_paused_bootstrap_broker(three):
+    bootstrap = three.bootstrap()
+    three[1].signal(signal.SIGSTOP)
+    try:
+        began = time.monotonic()
+        ended = garam_tools.run_words("kafka-topics", ["--bootstrap-server", bootstrap, "--list"])
+        assert ended.returncode == 0 and time.monotonic() - began < 9
+    finally:
+        three[1].signal(signal.SIGCONT)
