@@ -14,7 +14,7 @@ PARTITIONS = 18  # More than a broker has threads for its disk.
 
 @pytest.fixture
 def cluster(make_cluster):
-    made = make_cluster(3, {"garam.degraded.ms": 1000, "garam.leader.settle.ms": 100, "garam.journal.min.logs": 1000})
+    made = make_cluster(3, {"garam.degraded.ms": 1000, "garam.leader.settle.ms": 100, "garam.journal.min.logs": 0})
     for broker, port in zip(made.brokers.values(), free_ports(3)):
         broker.settings["garam.http.listener"] = f"{HOST}:{port}"
     made.start().create_topic(TOPIC, PARTITIONS, 3, {"min.insync.replicas": "2"})
@@ -52,13 +52,13 @@ def test_a_broker_whose_disk_hangs_resigns_says_why_and_returns(cluster):
         write_to_all(cluster)
         problem = f"broker {victim.node}: its disk hangs ({victim.data})"
         assert problem in victim.log_text()
-        health = garam_tools.run_words("garam", ["health", "--brokers", f"{HOST}:{victim.port}"])
-        assert health.returncode == 1 and problem in health.stdout
+        health = garam_tools.run_words("health", ["--brokers", f"{HOST}:{victim.port}"])
+        assert health.code == 1 and problem in health.out
         status, reason = cluster.admin(victim.node, "/ready")
         assert status == 503 and "its disk hangs" in reason
         assert metric(cluster, victim.node, "garam_disk_degraded") == 1
-        created = garam_tools.run_words("garam", ["topic", "create", "new", "--brokers", f"{HOST}:{victim.port}"])
-        assert created.returncode == 0, created
+        created = garam_tools.run_words("topic", ["create", "new", "--brokers", f"{HOST}:{victim.port}"])
+        assert created.code == 0, created
         eventually(lambda: cluster.metadata(["new"], victim.node).topics["new"].partitions, 5, "current metadata")
     cluster.wait_whole(TOPIC, PARTITIONS)
     eventually(lambda: victim.node in cluster.leaders(TOPIC), 20, "it leads again")

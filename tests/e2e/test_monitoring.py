@@ -264,16 +264,10 @@ def test_a_disk_is_nearly_full(situation):
     await_no_alerts(watcher)
 
 
-def test_a_disk_is_slow(situation, tmp_path):
+def test_a_disk_is_slow(situation):
     cluster, watcher = situation
-    try:
-        slow = syscalls.Trace(cluster[SMALL].process.pid, tmp_path / "calls", sync_delay=1.0, calls=syscalls.SYNCS)
-    except syscalls.NotPermitted as error:
-        pytest.skip(f"tracing is not allowed here: {error}")
-    try:
-        await_alerts(watcher, {"DiskSlow"})
-    finally:
-        slow.stop()
+    with syscalls.delayed_syncs(cluster[SMALL], 1.0):
+        await_alerts(watcher, {"DiskSlow", "DiskDegraded", "PartitionLacksReplicas"})
     await_no_alerts(watcher)
 
 

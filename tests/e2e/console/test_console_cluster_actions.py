@@ -119,7 +119,10 @@ def test_configuration_and_stories(healthy, page):
             (200, 1, "broker_down", "disconnected", 3), (201, 2, "broker_down", "disconnected", 3),
             (5000, 3, "started", "", None), (5010, 3, "broker_up", "connected", 1),
             (5011, 1, "broker_up", "restarted", 3), (5100, 1, "joined_isr", "", 3),
-            (9000, 3, "leader_elected", "transfer", 1), (200_000, 1, "left_isr", "behind", 3)]
+            (9000, 3, "leader_elected", "transfer", 1), (200_000, 1, "left_isr", "behind", 3),
+            # The disk of broker 2 hangs, and then its process ends.
+            (300_000, 2, "broker_down", "hung_disk", 2), (300_010, 1, "leader_elected", "transfer", 2),
+            (305_000, 1, "broker_down", "disconnected", 2)]
     events = [{"key": str(time), "time_ms": time, "reporter": reporter, "kind": kind, "cause": cause}
               | ({"broker": broker} if broker else {}) for time, reporter, kind, cause, broker in rows]
     stories = page.evaluate("""async (events) => {
@@ -127,5 +130,6 @@ def test_configuration_and_stories(healthy, page):
         const times = (step) => step.map((event) => event.time_ms);
         return storiesOf(events).map((story) => [story.type, story.subject, stepsOf(story).map(times)]);
     }""", events)
-    assert stories == [["replicas", "", [[200_000]]], ["up", 3, [[5000], [5011], [5100], [9000]]],
+    assert stories == [["down", 2, [[305_000]]], ["down", 2, [[300_000], [300_010]]],
+                       ["replicas", "", [[200_000]]], ["up", 3, [[5000], [5011], [5100], [9000]]],
                        ["down", 3, [[0], [200, 201]]], ["up", 1, [[-4000]]]]
