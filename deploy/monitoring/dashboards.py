@@ -182,6 +182,8 @@ FAILOVER = Dashboard("Failover", "Availability and recovery when a broker fails"
               {"{{instance}}": "garam_broker_controller"}, stacked=True),
         Panel("Brokers down", "The brokers that Prometheus cannot scrape.",
               {"": 'count by (instance) (up{job="kafka"} == 0)'}, kind="table"),
+        Panel("Degraded disks", "Disks that hang or are far slower than the others. Their brokers give up leadership.",
+              {"": "max by (instance, path, cause) (garam_disk_degraded > 0)"}, kind="table"),
         Panel("Firing alerts", "docs/monitoring.md explains each alert and how to respond.",
               {"": 'sum by (alertname, instance, group, topic) (ALERTS{alertstate="firing"})'}, kind="table"),
     ],

@@ -12,6 +12,7 @@ import pytest
 import garam_tools
 import kafka_tools
 import prometheus
+import syscalls
 from cluster import HOST, eventually, free_ports, lasting
 
 pytestmark = [pytest.mark.extended, pytest.mark.garam_only]
@@ -257,6 +258,17 @@ def lose_two_brokers_and_recover(sources):
     sources.expect("recovered", replication_factors=dict.fromkeys(topics, 3))
 
 
+def hang_a_disk(sources):
+    broker = sources.cluster[2]
+    factors = dict.fromkeys(TOPICS.keys() - {"single"}, 3)
+    with syscalls.delayed_syncs(broker, seconds=3600):
+        sources.expect("hung disk", {"DiskDegraded", "PartitionLacksReplicas"}, under_replicated=8, replication_factors=factors)
+        assert sources.values(*prometheus.panels()["Failover", "Degraded disks"], "path") == {str(broker.data): 1}
+        assert str(broker.data) in str(sources.garam("health")["problems"])
+        assert "hung_disk" in str(sources.console("/cluster/events"))
+    sources.expect("working disk", replication_factors=factors)
+
+
 def test_every_source_reports_the_known_state(sources, tmp_path):
     sources.expect("healthy")
     kill_two_brokers_and_restart_them(sources)
@@ -264,3 +276,4 @@ def test_every_source_reports_the_known_state(sources, tmp_path):
     replace_a_disk(sources)
     reassign(sources, tmp_path / "plan.json")
     lose_two_brokers_and_recover(sources)
+    hang_a_disk(sources)  # Last, because it skips the test where tracing is not allowed.
