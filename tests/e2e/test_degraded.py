@@ -15,7 +15,7 @@ PARTITIONS = 18  # More than a broker has threads for its disk.
 @pytest.fixture
 def cluster(make_cluster):
     made = make_cluster(3, {"garam.degraded.ms": 1000, "garam.leader.settle.ms": 100, "garam.journal.min.logs": 0})
-    for broker, port in zip(made.brokers.values(), free_ports(3)):
+    for broker, port in zip(made.brokers.values(), free_ports(3), strict=True):
         broker.settings["garam.http.listener"] = f"{HOST}:{port}"
     made.start().create_topic(TOPIC, PARTITIONS, 3, {"min.insync.replicas": "2"})
     return made
