@@ -294,26 +294,31 @@ absl::StatusOr<int32_t> Client::NodeOf(const Target& target, Time deadline) {
   return nodes_[target] = node;
 }
 
-// A paused broker accepts connections but never responds. So each address gets a short time, which
-// doubles with each pass over the addresses.
+// A paused broker accepts connections but never responds. So the first address gets a short time.
+// After a timeout, the next gets twice the time spent, because the network or DNS may be slow.
 absl::StatusOr<Client::Link*> Client::AnyLink(Time deadline) {
   if (!links_.empty()) return &links_.begin()->second;
   std::vector<Endpoint>& addresses = settings_.bootstrap;
   if (addresses.empty()) return KafkaError(ErrorCode::kNetworkException);
   const milliseconds silence_max = settings_.connection_timeout;
+  milliseconds silence = addresses.size() > 1 ? kBootstrapSilence : silence_max;
   absl::Status error;
-  for (auto silence = addresses.size() > 1 ? kBootstrapSilence : silence_max;; silence *= 2) {
-    bool has_timed_out = false;
+  while (true) {
+    bool was_cut_short = false;
     for (size_t tried = 0; tried < addresses.size(); ++tried) {
+      const Time begin = network_.Now();
       const auto link = LinkToEndpoint(addresses.front(), kBootstrapNode, silence, deadline);
       if (link.ok() || IsAuthenticationError(link.status())) return link;
       std::ranges::rotate(addresses, addresses.begin() + 1);
-      has_timed_out |= CodeOf(link.status()) == ErrorCode::kRequestTimedOut;
+      if (CodeOf(link.status()) == ErrorCode::kRequestTimedOut && silence < silence_max) {
+        was_cut_short = true;
+        silence = 2 * std::max(silence, std::chrono::ceil<milliseconds>(network_.Now() - begin));
+      }
       // A broker that is starting is waited for, even if another address is not a broker.
       if (error.ok() || !kafka::IsRetriable(CodeOf(error))) error = link.status();
       if (network_.Now() >= deadline) return error;
     }
-    if (!has_timed_out || silence >= silence_max) return error;
+    if (!was_cut_short) return error;
   }
 }
 

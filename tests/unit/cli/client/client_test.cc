@@ -92,6 +92,18 @@ TEST_F(ClientTest, OneAttemptReachesASlowBootstrapBroker) {
   EXPECT_TRUE(client_->BrokerOf(Target::Controller()).ok());
 }
 
+TEST_F(ClientTest, ManySlowBootstrapBrokersDoNotUseUpTheTimeout) {
+  ClientSettings settings;
+  settings.request_timeout = std::chrono::seconds(5);
+  for (int node = 1; node <= 10; ++node) {
+    settings.bootstrap.push_back({"b" + std::to_string(node), 9092});
+    network_.delays[settings.bootstrap.back().host] = milliseconds(600);
+  }
+  Client slow(settings, network_, [](std::string_view) {});
+  EXPECT_TRUE(slow.Cluster().ok());
+  EXPECT_THAT(network_.connected, ElementsAre("b1:9092", "b2:9092"));
+}
+
 TEST_F(ClientTest, RetriesRetriableErrors) {
   errors_ = {ErrorCode::kNotController, ErrorCode::kNotController};
   EXPECT_TRUE(Create().ok());
