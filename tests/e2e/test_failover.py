@@ -164,6 +164,6 @@ def test_a_command_skips_a_paused_bootstrap_broker(three):
     try:
         began = time.monotonic()
         ended = garam_tools.run_words("kafka-topics", ["--bootstrap-server", bootstrap, "--list"])
-        assert ended.returncode == 0 and time.monotonic() - began < 9
+        assert ended.code == 0 and time.monotonic() - began < 9
     finally:
         three[1].signal(signal.SIGCONT)
