@@ -24,6 +24,9 @@ bool ListsAsReached(const std::optional<NodeCondition>& condition, NodeId node) 
 
 void DegradationDetector::OnHeartbeat(NodeId from, const Heartbeat& heartbeat, MonoTime now) {
   Peer& peer = peers_.try_emplace(from, Peer{.heard_since = now}).first->second;
+  // The contacts of a restarted node are new, however briefly it was away.
+  if (heartbeat.uptime < peer.uptime) peer = Peer{.heard_since = now};
+  peer.uptime = heartbeat.uptime;
   peer.heard_at = now;
   peer.condition = heartbeat.condition;
   if (heartbeat.unheard >= silence_max() / options_.heartbeat) {
@@ -48,7 +51,10 @@ void DegradationDetector::EndProbe(Duration took) {
 
 const NodeCondition& DegradationDetector::Tick(const std::set<NodeId>& members, MonoTime now) {
   const Duration elapsed = now - std::exchange(now_, now);
-  if (probe_age_) *probe_age_ += std::min(elapsed, options_.limit / kProbesPerLimit);
+  // A longer time between ticks was a pause of this process, not a fault of its disk or links.
+  const Duration tick_max = options_.limit / kProbesPerLimit;
+  if (probe_age_) *probe_age_ += std::min(elapsed, tick_max);
+  if (elapsed > tick_max) cut_since_.clear();
   std::erase_if(peers_,
                 [this](const auto& peer) { return now_ - peer.second.heard_at > silence_max(); });
 

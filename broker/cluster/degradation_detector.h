@@ -45,6 +45,7 @@ class DegradationDetector {
   struct Peer {
     MonoTime heard_since;
     MonoTime heard_at{};
+    Duration uptime{};
     std::optional<MonoTime> contact_since{};  // Unset while it misses this node's heartbeats.
     std::optional<NodeCondition> condition{};
   };

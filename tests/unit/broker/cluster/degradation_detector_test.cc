@@ -14,6 +14,7 @@ class DegradationDetectorTest : public ::testing::Test {
     Duration disk = Millis(1);
     bool paused = false;
     bool is_old_release = false;
+    MonoTime started_at{};
     std::optional<MonoTime> probe_began{};
     std::map<int, uint32_t> unheard{};
     NodeCondition condition{};
@@ -40,7 +41,8 @@ class DegradationDetectorTest : public ::testing::Test {
     ever_resigned_ |= node.condition.resigns;
     if (node.detector.BeginProbe(now_)) node.probe_began = now_;
     for (const NodeId member : members) {
-      Heartbeat heartbeat{.unheard = node.unheard[member.value()]++};
+      Heartbeat heartbeat{.unheard = node.unheard[member.value()]++,
+                          .uptime = now_ - node.started_at};
       if (!node.is_old_release) heartbeat.condition = node.condition;
       if (blocked_.contains({id, member.value()})) continue;
       nodes_[member.value()].unheard[id] = 0;
@@ -176,6 +178,26 @@ TEST_F(DegradationDetectorTest, AReturningNodeMayConnectToItsPeersSecondsApart) 
   blocked_.clear();
   Pass(10'000);
   EXPECT_FALSE(ever_resigned_);
+}
+
+TEST_F(DegradationDetectorTest, AQuicklyRestartedNodeMayConnectToItsPeersSecondsApart) {
+  Start(3);
+  nodes_[0].started_at = now_;
+  Cut(0, 2);
+  Pass(4000);
+  blocked_.clear();
+  Pass(10'000);
+  EXPECT_FALSE(ever_resigned_);
+}
+
+TEST_F(DegradationDetectorTest, RepeatedPausesAreNotABrokenLink) {
+  Start(3);
+  for (int i = 0; i < 3; ++i) {
+    nodes_[0].paused = true;
+    Pass(1500);
+    nodes_[0].paused = false;
+    EXPECT_EQ(Pass(100), "---");
+  }
 }
 
 }  // namespace
