@@ -23,8 +23,8 @@ constexpr Duration kElectionWaitMax = Millis(1000);
 constexpr Duration kOwnPauseMax = Millis(200);
 
 // While a witness counts in place of an excluded replica, it must acknowledge each new
-// configuration. If it is down or has lost its state, the Raft group keeps working with the current
-// configuration but would stall with a new one.
+// configuration. If it is down, hangs or has lost its state, the Raft group keeps working with the
+// current configuration but would stall with a new one.
 bool WitnessesCanAgree(const raft::Core& core, const raft::Configuration& next,
                        const raft::WantedMembers& wanted) {
   if (!next.has_excluded()) return true;
@@ -33,6 +33,7 @@ bool WitnessesCanAgree(const raft::Core& core, const raft::Configuration& next,
     const bool is_wiped = wanted.witness && wanted.witness->node == seat->node &&
                           wanted.witness->incarnation != seat->incarnation;
     if (is_wiped || core.StateOf(seat->node) != raft::NodeState::kUp) return false;
+    if (core.IsHung(seat->node)) return false;
   }
   return true;
 }
@@ -138,7 +139,14 @@ std::vector<NodeId> Leadership::DegradedFollowersToRemove() const {
       ++remaining;
     }
   }
-  if (remaining < MinIsr() || Mutated(raft::kDegradedStaysInIsr)) degraded.clear();
+  if (Mutated(raft::kDegradedStaysInIsr)) return {};
+  if (remaining < MinIsr()) {
+    // A hung follower cannot store a new term, so it never responds to a new leader. With two
+    // replicas, that leader commits nothing until the witness takes the follower's place.
+    std::erase_if(degraded, [&core](NodeId node) {
+      return !core.IsHung(node) || core.MatchOf(node) > LogIndex(0);
+    });
+  }
   return degraded;
 }
 

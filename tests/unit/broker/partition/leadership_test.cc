@@ -47,5 +47,26 @@ TEST_F(LeadershipTest, ALeaderThatCannotAppendLeavesTheIsr) {
   EXPECT_THAT(announced_.back().isr, IsEmpty());
 }
 
+TEST_F(LeadershipTest, BelowTheMinimumIsrANewLeaderWaitsForASlowFollowerButNotForAHungOne) {
+  const NodeId slow(2);
+  const NodeId hung(3);
+  const auto config = std::make_shared<TopicConfig>();
+  config->min_insync_replicas = 3;
+  context_.config = config;
+  leadership_.SetReplicationFactor(3);
+  Open({{slow, Incarnation(12), raft::MemberRole::kVoter},
+        {hung, Incarnation(13), raft::MemberRole::kVoter}});
+  shard_.NodeDegraded(slow, raft::Degradation::kSlowDisk);
+  shard_.NodeDegraded(hung, raft::Degradation::kHungDisk);
+  context_.replica.core().Campaign(clock_.Mono());
+  for (const bool pre : {true, false}) {
+    context_.replica.Step(slow, raft::VoteReply{Term(1), pre, true});
+    Settle(home_, pool_);
+  }
+  ASSERT_TRUE(leadership_.leading());
+  EXPECT_TRUE(leadership_.isr().CanAppend(slow));
+  EXPECT_FALSE(leadership_.isr().CanAppend(hung));
+}
+
 }  // namespace
 }  // namespace garam
