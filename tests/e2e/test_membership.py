@@ -47,17 +47,13 @@ def test_a_lost_partition_lists_its_broker_once(three):
     three[2].start()
     three.wait_ready()
 
-    def moves():
-        return garam_tools.call("kafka-reassign-partitions", three.bootstrap(), "--list").out
-
-    eventually(lambda: "lost-" in moves(), what="broker 2 gets a new replica")
-    assert f"lost-{partition}: replicas: 2. adding: 2.\n" in moves()
-
     def shown():
         found = three.metadata(["lost"], node=1).topics["lost"].partitions[partition]
         return found.leader, list(found.replicas), list(found.isr)
 
     eventually(lambda: shown() == (-1, [2], []), what="no leader, one replica and none in sync")
+    listed = garam_tools.call("kafka-reassign-partitions", three.bootstrap(), "--list").out
+    assert "No partition reassignments" in listed, "a repair is not a reassignment"
 
 
 @pytest.mark.usefixtures("either_commands")
