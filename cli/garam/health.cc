@@ -34,6 +34,16 @@ bool HasOfflineOffsets(const ClusterView& view) {
   });
 }
 
+// An internal topic that was created before all brokers had joined gets its other replicas by a
+// reassignment. Until then, one failure can stop groups and transactions.
+bool AreInternalTopicsGrowing(const ClusterView& view) {
+  return std::ranges::any_of(view.moving, [](const auto& each) {
+    const std::string& topic = each.first.topic;
+    return (topic == "__consumer_offsets" || topic == "__transaction_state") &&
+           each.second.adding.size() > each.second.removing.size();
+  });
+}
+
 std::vector<std::string> ProblemsOf(const ClusterView& view) {
   std::vector<std::string> problems;
   const std::vector<int32_t> down = view.BrokerIds(false);
@@ -59,6 +69,9 @@ std::vector<std::string> ProblemsOf(const ClusterView& view) {
   }
   if (counts.under_replicated > 0) {
     problems.push_back(Counted(counts.under_replicated, "under-replicated partition"));
+  }
+  if (AreInternalTopicsGrowing(view)) {
+    problems.emplace_back("the internal topics do not have all their replicas yet");
   }
   return problems;
 }

@@ -66,7 +66,7 @@ class GaramClusterTest : public GaramTest {
       kafka::ListPartitionReassignmentsResponse response;
       if (!moved_.empty() && polls_ > 0) {
         --polls_;
-        response.topics.emplace_back().name = "orders";
+        response.topics.emplace_back().name = moving_topic_;
         response.topics.back().partitions.emplace_back().adding_replicas = {4};
       }
       return FakeNetwork::Reply(request, response);
@@ -110,6 +110,7 @@ class GaramClusterTest : public GaramTest {
   int32_t down_ = 0;
   bool moves_are_cancelled_ = false;
   int32_t operations_ = 0;
+  std::string moving_topic_ = "orders";
   int polls_ = 3;  // The number of polls that still report a reassignment.
   kafka::ErrorCode election_error_ = kafka::ErrorCode::kNone;
   std::vector<std::vector<int32_t>> moved_;
@@ -362,6 +363,15 @@ TEST_F(GaramClusterTest, AReplicaThatIsBeingAddedIsNotMissing) {
   EXPECT_EQ(Run("health"), 0) << out_.str();
   EXPECT_EQ(Run("topic list --json"), 0);
   EXPECT_THAT(out_.str(), HasSubstr(R"("replicas":3,"leaderless":0,"under_replicated":0)"));
+}
+
+TEST_F(GaramClusterTest, HealthFailsWhileAnInternalTopicGainsReplicas) {
+  moving_topic_ = "__consumer_offsets";
+  AddTopic(moving_topic_, {2});
+  network_.topics[0].partitions[0].replica_nodes = moved_.emplace_back(std::vector{2, 4});
+  operations_ = -1;
+  EXPECT_EQ(Run("health"), 1);
+  EXPECT_EQ(out_.str(), "unhealthy: the internal topics do not have all their replicas yet\n");
 }
 
 TEST_F(GaramClusterTest, TheHistoryOfDeadLettersIsListedAsInternal) {
