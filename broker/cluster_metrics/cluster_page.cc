@@ -115,30 +115,47 @@ void WriteTopic(const ClusterView& view, const TopicImage& topic, const LedParti
   }
 }
 
+// The lag of a group in a partition for which it has committed no offset.
+struct UncommittedLag {
+  std::string_view group;
+  const GroupPlace* place;
+  int64_t records;
+};
+
+void WriteGroupSeries(const MetricFamily& family, std::string_view group, const GroupPlace& place,
+                      int64_t value, MetricSink& sink) {
+  const std::string index = absl::StrCat(place.partition);
+  sink.Add(family, {{"consumergroup", group}, {"topic", place.topic->name}, {"partition", index}},
+           value);
+}
+
+// The sums include the series that it adds to `uncommitted` instead of writing them.
 void WriteGroup(const ClusterView& view, const GroupReport& group, const LedPartitionMap& led,
-                MetricSink& sink) {
+                std::vector<UncommittedLag>& uncommitted, MetricSink& sink) {
   std::map<std::string_view, int64_t> offset_sums;
   std::map<std::string_view, int64_t> lag_sums;
-  const auto add = [&](RaftGroupId partition, Offset offset) {
-    const GroupPlace* const place = view.image->FindGroup(partition);
-    if (place == nullptr) return;
-    const std::string index = absl::StrCat(place->partition);
-    const auto gauge = [&](const MetricFamily& family, int64_t value, auto& sums) {
-      sink.Add(family,
-               {{"consumergroup", group.name}, {"topic", place->topic->name}, {"partition", index}},
-               value);
-      sums[place->topic->name] += value;
-    };
-    if (offset != kUncommitted) gauge(kGroupOffset, offset.value(), offset_sums);
-    const auto reported = led.find(partition);
-    if (reported == led.end()) return;
-    const Offset from = offset == kUncommitted ? reported->second->start : offset;
-    // The leader may have responded before the coordinator did.
-    gauge(kGroupLag, std::max<int64_t>(reported->second->high_watermark - from, 0), lag_sums);
-  };
   sink.Add(kGroupMembers, {{"consumergroup", group.name}}, group.members);
-  for (const auto& [partition, offset] : group.committed) add(partition, offset);
-  for (const RaftGroupId partition : group.uncommitted) add(partition, kUncommitted);
+  for (const auto& [partition, offset] : group.committed) {
+    const GroupPlace* const place = view.image->FindGroup(partition);
+    if (place == nullptr) continue;
+    WriteGroupSeries(kGroupOffset, group.name, *place, offset.value(), sink);
+    offset_sums[place->topic->name] += offset.value();
+    const auto reported = led.find(partition);
+    if (reported == led.end()) continue;
+    // The leader may have responded before the coordinator did.
+    const int64_t lag = std::max<int64_t>(reported->second->high_watermark - offset, 0);
+    WriteGroupSeries(kGroupLag, group.name, *place, lag, sink);
+    lag_sums[place->topic->name] += lag;
+  }
+  for (const RaftGroupId partition : group.uncommitted) {
+    const GroupPlace* const place = view.image->FindGroup(partition);
+    const auto reported = led.find(partition);
+    if (place == nullptr || reported == led.end()) continue;
+    const int64_t lag =
+        std::max<int64_t>(reported->second->high_watermark - reported->second->start, 0);
+    uncommitted.push_back({group.name, place, lag});
+    lag_sums[place->topic->name] += lag;
+  }
   for (const auto& [topic, sum] : offset_sums) {
     sink.Add(kGroupOffsetSum, {{"consumergroup", group.name}, {"topic", topic}}, sum);
   }
@@ -160,10 +177,15 @@ void WriteCluster(const ClusterView& view, const std::map<NodeId, MetricsRespons
       [&](const std::shared_ptr<const TopicImage>& topic) { WriteTopic(view, *topic, led, sink); });
   // While a coordinator moves, two brokers may report the same group.
   std::set<std::string_view> written;
+  std::vector<UncommittedLag> uncommitted;
   for (const auto& [node, response] : responses) {
     for (const GroupReport& group : response.report.groups) {
-      if (written.insert(group.name).second) WriteGroup(view, group, led, sink);
+      if (written.insert(group.name).second) WriteGroup(view, group, led, uncommitted, sink);
     }
+  }
+  // Last, so that the limit on series drops these first.
+  for (const UncommittedLag& lag : uncommitted) {
+    WriteGroupSeries(kGroupLag, lag.group, *lag.place, lag.records, sink);
   }
 }
 

@@ -126,6 +126,7 @@ void ClusterMetricsCollector::GatherOwn(Metrics::Gathered done) {
           WritePartitions(view, self, report.led, sink);
           WriteGroups(*view.image, report, unread, now_ms, sink);
           WriteShareGroups(*view.image, report.share_groups, unread, now_ms, sink);
+          WriteUncommittedLag(*view.image, report, unread, now_ms, sink);
           WriteTransactions(report, now_ms, sink);
         });
       });

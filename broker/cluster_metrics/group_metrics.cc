@@ -158,17 +158,26 @@ void WriteGroups(const MetadataImage& image, const BrokerReport& report, const U
       sink.Add(kLastCommit, {{"group", group.name}},
                static_cast<double>(group.last_commit_ms) / kMillisPerSecond);
     }
-    const auto add_lag = [&](RaftGroupId partition, Offset offset) {
+    for (const auto& position : group.committed) {
+      const GroupPlace* const place = image.FindGroup(position.first);
+      if (place == nullptr) continue;
+      PartitionSeries(group.name, *place, sink).AddLag(position, /*finished=*/0, unread, now_ms);
+    }
+  }
+  WriteCounts(report.groups, sink);
+}
+
+void WriteUncommittedLag(const MetadataImage& image, const BrokerReport& report,
+                         const UnreadMap& unread, int64_t now_ms, MetricSink& sink) {
+  for (const GroupReport& group : report.groups) {
+    for (const RaftGroupId partition : group.uncommitted) {
       const GroupPlace* const place = image.FindGroup(partition);
-      if (place == nullptr) return;
+      if (place == nullptr) continue;
       PartitionSeries(group.name, *place, sink)
-          .AddLag({partition, offset}, /*finished=*/0, unread, now_ms);
-    };
-    for (const auto& [partition, offset] : group.committed) add_lag(partition, offset);
-    for (const RaftGroupId partition : group.uncommitted) add_lag(partition, kUncommitted);
+          .AddLag({partition, kUncommitted}, /*finished=*/0, unread, now_ms);
+    }
   }
   sink.Add(kOmittedSubscriptions, report.omitted_subscriptions);
-  WriteCounts(report.groups, sink);
 }
 
 void WriteShareGroups(const MetadataImage& image, const std::vector<ShareGroupReport>& groups,

@@ -4,10 +4,10 @@
 // Ownership: the executors and the partitions outlive any request in progress.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <vector>
 
-#include <functional>
 #include "broker/partition/partition_set.h"
 #include "broker/peers/metrics_report.h"
 #include "common/executor.h"

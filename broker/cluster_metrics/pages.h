@@ -6,11 +6,11 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <utility>
 #include <vector>
 
-#include <memory>
 #include "absl/container/flat_hash_map.h"
 #include "broker/peers/metrics_report.h"
 #include "common/clock.h"
@@ -43,6 +43,9 @@ void WriteGroups(const MetadataImage& image, const BrokerReport& report, const U
                  int64_t now_ms, MetricSink& sink);
 void WriteShareGroups(const MetadataImage& image, const std::vector<ShareGroupReport>& groups,
                       const UnreadMap& unread, int64_t now_ms, MetricSink& sink);
+// Call it after the two above, so that the limit on series drops these first.
+void WriteUncommittedLag(const MetadataImage& image, const BrokerReport& report,
+                         const UnreadMap& unread, int64_t now_ms, MetricSink& sink);
 void WriteTransactions(const BrokerReport& report, int64_t now_ms, MetricSink& sink);
 
 // `responses` are from the brokers that responded in time.

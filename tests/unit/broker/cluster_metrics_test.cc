@@ -223,6 +223,10 @@ TEST_F(ClusterMetricsTest, LagBeforeTheFirstCommitCountsFromTheLogStart) {
   EXPECT_EQ(ValueOf(page, Lag("records", "b")), 1);
   EXPECT_NEAR(ValueOf(page, Lag("seconds", "b")).value_or(0), 40, 5);
   EXPECT_FALSE(ValueOf(page, Lag("records", "c")));
+  const std::string all = Scrape(coordinator, Page::kCluster);
+  EXPECT_EQ(ValueOf(all, R"(kafka_consumergroup_lag{consumergroup="g",topic="b",partition="0"})"),
+            1);
+  EXPECT_EQ(ValueOf(all, R"(kafka_consumergroup_lag_sum{consumergroup="g",topic="a"})"), 3);
 }
 
 }  // namespace
