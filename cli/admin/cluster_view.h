@@ -5,13 +5,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include <map>
-#include <span>
 #include "absl/status/statusor.h"
 #include "cli/client/client.h"
 #include "cli/client/read_only.h"

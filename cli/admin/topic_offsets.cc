@@ -1,9 +1,10 @@
 #include "cli/admin/topic_offsets.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+#include <algorithm>
+
 #include "common/status.h"
 
 namespace garam::cli {

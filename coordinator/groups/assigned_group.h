@@ -9,13 +9,13 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include <set>
 #include "absl/status/status.h"
 #include "coordinator/groups/group_records.h"
 #include "coordinator/groups/group_types.h"
