@@ -34,14 +34,11 @@ bool HasOfflineOffsets(const ClusterView& view) {
   });
 }
 
-// An internal topic that was created before all brokers had joined gets its other replicas by a
-// reassignment. Until then, one failure can stop groups and transactions.
-bool AreInternalTopicsGrowing(const ClusterView& view) {
-  return std::ranges::any_of(view.moving, [](const auto& each) {
-    const std::string& topic = each.first.topic;
-    return (topic == "__consumer_offsets" || topic == "__transaction_state") &&
-           each.second.adding.size() > each.second.removing.size();
-  });
+// These partitions are not under-replicated, but scripts wait for health before they stop a broker.
+// Brokers up to 0.2.0 also list the repair of a lost replica in this way.
+size_t CountGainingReplicas(const ClusterView& view) {
+  return static_cast<size_t>(std::ranges::count_if(
+      view.moving, [](const auto& each) { return !each.second.adding.empty(); }));
 }
 
 std::vector<std::string> ProblemsOf(const ClusterView& view) {
@@ -70,8 +67,9 @@ std::vector<std::string> ProblemsOf(const ClusterView& view) {
   if (counts.under_replicated > 0) {
     problems.push_back(Counted(counts.under_replicated, "under-replicated partition"));
   }
-  if (AreInternalTopicsGrowing(view)) {
-    problems.emplace_back("the internal topics do not have all their replicas yet");
+  if (const size_t gaining = CountGainingReplicas(view); gaining > 0) {
+    problems.push_back(
+        fmt::format("replicas are being added to {}", Counted(gaining, "partition")));
   }
   return problems;
 }

@@ -38,7 +38,8 @@ class Sources:
         self.cluster, self.watcher, self.consumer = cluster, watcher, consumer
 
     def expect(self, name, alerts=(), **changes):
-        known = HEALTHY | changes | {"alerts": {"GroupFallsBehind", *alerts}, "healthy": not alerts}
+        known = HEALTHY | changes | {"alerts": {"GroupFallsBehind", *alerts}}
+        known["healthy"] = not alerts and not known["reassigning"]
         known["unreadable"] = known["offline"] - known["read_only"]
         found = lasting(lambda: self.first_difference(known), 20, pause=0.5)
         assert not found, f"{name}: {found}"

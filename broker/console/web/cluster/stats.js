@@ -7,7 +7,7 @@ import { t } from "./texts.js";
 /** @param {Api.Cluster} cluster */
 export function healthBadge({ counts, brokers }) {
   if (counts.leaderless) return badge(t("unavailable"), "danger");
-  const isDegraded = counts.under_replicated > 0 || brokers.some(({ is_up }) => !is_up);
+  const isDegraded = counts.under_replicated > 0 || (counts.moving ?? 0) > 0 || brokers.some(({ is_up }) => !is_up);
   return isDegraded ? badge(t("degraded"), "warn") : badge(t("healthy"), "ok");
 }
 

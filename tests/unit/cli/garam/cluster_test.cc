@@ -354,13 +354,14 @@ TEST_F(GaramClusterTest, HealthWaitsForUnreachableBrokers) {
   EXPECT_LE(network_.now, client::Time{} + std::chrono::seconds(5));
 }
 
-TEST_F(GaramClusterTest, AReplicaThatIsBeingAddedIsNotMissing) {
+TEST_F(GaramClusterTest, AReplicaThatIsBeingAddedFailsHealthButIsNotMissing) {
   AddTopic("orders", {1});
   network_.topics[0].partitions[0].isr_nodes = {1, 2, 3};
   network_.topics[0].partitions[0].replica_nodes = moved_.emplace_back(std::vector{1, 2, 3, 4});
   EXPECT_EQ(Run("health"), 1) << "a user who may not list reassignments cannot tell";
   operations_ = -1;
-  EXPECT_EQ(Run("health"), 0) << out_.str();
+  EXPECT_EQ(Run("health"), 1);
+  EXPECT_THAT(out_.str(), HasSubstr("unhealthy: replicas are being added to 1 partition\n"));
   EXPECT_EQ(Run("topic list --json"), 0);
   EXPECT_THAT(out_.str(), HasSubstr(R"("replicas":3,"leaderless":0,"under_replicated":0)"));
 }
@@ -371,7 +372,7 @@ TEST_F(GaramClusterTest, HealthFailsWhileAnInternalTopicGainsReplicas) {
   network_.topics[0].partitions[0].replica_nodes = moved_.emplace_back(std::vector{2, 4});
   operations_ = -1;
   EXPECT_EQ(Run("health"), 1);
-  EXPECT_EQ(out_.str(), "unhealthy: the internal topics do not have all their replicas yet\n");
+  EXPECT_EQ(out_.str(), "unhealthy: replicas are being added to 1 partition\n");
 }
 
 TEST_F(GaramClusterTest, TheHistoryOfDeadLettersIsListedAsInternal) {
