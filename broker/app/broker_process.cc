@@ -229,6 +229,10 @@ absl::Status BrokerProcess::ListenToMonitors() {
 
 // Brokers on one host often share their JVM options, so a port in use does not end the start.
 void BrokerProcess::ListenOnExporterPort() {
+  if (const absl::Status& status = security_->http_status(); !status.ok()) {
+    WarnAlways("-javaagent: the exporter's port stays closed: {}", std::string(status.message()));
+    return;
+  }
   auto server = std::make_unique<HttpServer>(*loops_[0], *config_.exporter_listener,
                                              HttpSecurityOf(*security_, *core_));
   AddExporterRoutes(*server, *core_, metrics_, cluster_metrics_);

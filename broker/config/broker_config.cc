@@ -31,7 +31,7 @@ class Loader {
  public:
   explicit Loader(const ConfigSources& sources) : sources_(sources) {}
 
-  absl::StatusOr<LoadedConfig> Load();
+  absl::StatusOr<LoadedConfig> Load(const std::optional<JmxExporter>& exporter);
 
  private:
   void CheckGuards();
@@ -70,14 +70,13 @@ class Loader {
   std::vector<std::string> warnings_;
 };
 
-absl::StatusOr<LoadedConfig> Loader::Load() {
+absl::StatusOr<LoadedConfig> Loader::Load(const std::optional<JmxExporter>& exporter) {
   ASSIGN_OR_RETURN(MergedConfig merged, MergeConfig(sources_));
   settings_ = std::move(merged.settings);
   notes_ = std::move(merged.notes);
   warnings_ = std::move(merged.warnings);
   CheckGuards();
   RETURN_IF_ERROR(LoadNode());
-  const std::optional<JmxExporter> exporter = FindJmxExporter(sources_.environment);
   if (exporter) config_.exporter_listener = exporter->address;
   RETURN_IF_ERROR(LoadClusterConfig(settings_, sources_.machine, config_, warnings_));
   if (config_.zookeeper) {
@@ -464,7 +463,14 @@ void AppendHelp(const ConfigOption& option, std::string_view name, std::string& 
 }  // namespace
 
 absl::StatusOr<LoadedConfig> LoadBrokerConfig(const ConfigSources& sources) {
-  return Loader(sources).Load();
+  const std::optional<JmxExporter> exporter = FindJmxExporter(sources.environment);
+  absl::StatusOr<LoadedConfig> loaded = Loader(sources).Load(exporter);
+  if (loaded.ok() || !exporter) return loaded;
+  // An error in settings that only the exporter's port uses must not end the start.
+  ASSIGN_OR_RETURN(LoadedConfig without_port, Loader(sources).Load(std::nullopt));
+  without_port.warnings.push_back(
+      absl::StrCat("-javaagent: the exporter's port stays closed: ", loaded.status().message()));
+  return without_port;
 }
 
 std::string BrokerConfigHelp() {

@@ -69,11 +69,15 @@ Security::~Security() { Stop(); }
 absl::StatusOr<std::unique_ptr<Security>> Security::Open(const BrokerConfig& config,
                                                          const Clock& clock, ImageFn image) {
   std::unique_ptr<Security> security(new Security(config, clock, std::move(image)));
-  std::vector<std::string> names = {kHttpListenerName};
-  for (const Listener& listener : config.listeners) names.push_back(listener.name);
-  for (const std::string& name : names) {
-    if (const absl::Status opened = security->OpenListener(name); !opened.ok()) {
-      return InListener(name, opened);
+  if (const absl::Status opened = security->OpenListener(kHttpListenerName); !opened.ok()) {
+    security->http_status_ = InListener(kHttpListenerName, opened);
+    if (config.http_listener) return security->http_status_;
+    security->listeners_[kHttpListenerName] = {.name = kHttpListenerName};
+    security->contexts_.clear();
+  }
+  for (const Listener& listener : config.listeners) {
+    if (const absl::Status opened = security->OpenListener(listener.name); !opened.ok()) {
+      return InListener(listener.name, opened);
     }
   }
   const bool is_secured = std::ranges::any_of(security->listeners_, [](const auto& entry) {

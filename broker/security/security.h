@@ -60,6 +60,9 @@ class Security {
 
   // `name` is a Kafka listener, or kHttpListenerName.
   const ListenerSecurity& listener(const std::string& name) const;
+  // Without garam.http.listener, Open tolerates an error in the HTTP listener's files. No port may
+  // use that listener then.
+  const absl::Status& http_status() const { return http_status_; }
   // For the TLS handshakes and SASL steps of the clients at `address`.
   BlockingPool& pool(std::string_view address) { return fair_pool_.For(address); }
   AuditLog& audit() { return audit_; }
@@ -92,6 +95,7 @@ class Security {
   const ImageFn image_;
   AuditLog audit_;
   std::map<std::string, ListenerSecurity> listeners_;
+  absl::Status http_status_;
   std::mutex reload_mutex_;  // Guards the elements of `contexts_`, except `name` and `source`.
   std::vector<WatchedContext> contexts_;
   std::vector<std::string> ignored_keys_;  // These were reported last.

@@ -87,3 +87,16 @@ def test_a_port_in_use_is_a_warning(make_cluster):
         cluster.start()
     assert f"cannot listen on the -javaagent address {HOST}:{port}" in cluster[1].log_text()
     assert cluster[1].terminate() == 0
+
+
+def test_a_missing_key_store_only_closes_the_port(make_cluster, tmp_path):
+    cluster = make_cluster(1)
+    secure.configure(cluster, "SASL_PLAINTEXT")
+    cluster[1].settings["listener.security.protocol.map"] += ",GARAM_HTTP:SSL"
+    cluster[1].settings["listener.name.garam_http.ssl.keystore.type"] = "PEM"
+    cluster[1].settings["listener.name.garam_http.ssl.keystore.location"] = str(tmp_path / "missing.pem")
+    port = add_exporter(cluster[1])
+    cluster.start()
+    assert "the exporter's port stays closed" in cluster[1].log_text()
+    with socket.socket() as probe:
+        assert probe.connect_ex((HOST, port)) != 0
