@@ -22,6 +22,11 @@ const MetricFamily kLagSeconds{kGauge,
                                 "Age of the first record in a partition that a consumer group has "
                                 "not read or a share group has not finished, or 0 if there is none",
                                 "max by (group) (garam_group_lag_seconds)"}};
+const MetricFamily kLagUncommitted{kGauge,
+                                   {"garam_group_lag_uncommitted", "",
+                                    "1 for a partition whose lag counts from the log start, "
+                                    "because the group has committed no offset in it",
+                                    "garam_group_lag_records unless garam_group_lag_uncommitted"}};
 const MetricFamily kOmittedSubscriptions{
     kGauge,
     {"garam_group_lag_omitted_subscriptions", "topics",
@@ -111,6 +116,8 @@ class PartitionSeries {
     const Offset from = position.second == kUncommitted ? start : position.second;
     if (end < Offset(0) || from < Offset(0)) return;  // The leader has not reported it yet.
     const int64_t lag = std::max<int64_t>(end - from - finished, 0);
+    // First, so that the limit on series does not leave a lag without this mark.
+    if (position.second == kUncommitted && lag > 0) Add(kLagUncommitted, int64_t{1});
     Add(kLagRecords, lag);
     if (lag > 0 && timestamp_ms < 0) return;  // The record has no timestamp.
     const int64_t age_ms = lag > 0 ? std::max<int64_t>(now_ms - timestamp_ms, 0) : 0;

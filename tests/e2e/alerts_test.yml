@@ -173,3 +173,17 @@ tests:
         eval_time: 305s
         exp_samples: [{labels: '{}', value: 2}]
       - {expr: *hidden, eval_time: 310s}
+
+  - name: a group has not committed in an idle topic and in a growing one
+    interval: 5s
+    input_series:
+      - {series: 'garam_group_lag_seconds{group="g", topic="idle", partition="0"}', values: "600+5x12"}
+      - {series: 'garam_group_lag_records{group="g", topic="idle", partition="0"}', values: "9x12"}
+      - {series: 'garam_group_lag_uncommitted{group="g", topic="idle", partition="0"}', values: "1x12"}
+      - {series: 'garam_group_lag_seconds{group="g", topic="growing", partition="0"}', values: "600+5x12"}
+      - {series: 'garam_group_lag_records{group="g", topic="growing", partition="0"}', values: "9+1x12"}
+      - {series: 'garam_group_lag_uncommitted{group="g", topic="growing", partition="0"}', values: "1x12"}
+    promql_expr_test:
+      - expr: *groups
+        eval_time: 1m
+        exp_samples: [{labels: '{alertname="GroupFallsBehind", group="g", topic="growing"}', value: 1}]

@@ -272,6 +272,7 @@ def hang_a_disk(sources):
 
 def test_every_source_reports_the_known_state(sources, tmp_path):
     sources.expect("healthy")
+    assert sources.values("max by (group) (garam_group_lag_uncommitted)", "group") == {"uncommitted": 1}
     kill_two_brokers_and_restart_them(sources)
     pause_a_broker(sources)
     replace_a_disk(sources)

@@ -43,10 +43,13 @@ groups:
   - name: groups
     rules:
       # After `or`: a firing alert continues, with the value -1, while an outage hides the lag.
+      # A partition without a commit counts only while it grows: the group may have skipped its old records.
       - alert: GroupFallsBehind
         expr: >-
-          max by (group, topic) (garam_group_lag_seconds) > 30
-          and max by (group, topic) (deriv(garam_group_lag_seconds[1m])) > 0
+          max by (group, topic) (garam_group_lag_seconds
+          unless (garam_group_lag_uncommitted unless delta(garam_group_lag_records[1m]) > 0)) > 30
+          and max by (group, topic) (deriv(garam_group_lag_seconds[1m])
+          unless (garam_group_lag_uncommitted unless delta(garam_group_lag_records[1m]) > 0)) > 0
           or (-max by (group, topic) (ALERTS{alertname="GroupFallsBehind", alertstate="firing"})
           unless on (group, topic) (garam_group_lag_seconds and deriv(garam_group_lag_seconds[1m]))
           and on () (min_over_time(up{job="kafka"}[1m]) == 0 or max_over_time(garam_leaderless_partitions[1m]) > 0))
