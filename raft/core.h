@@ -92,6 +92,8 @@ class Core {
   // kNone also steps down.
   void SetStanding(Standing standing, MonoTime now);
   void SetStage(Stage stage, MonoTime now);
+  // min.insync.replicas. It only decides whether a degraded leader is replaced.
+  void SetMinIsr(size_t min_isr) { min_isr_ = min_isr; }
   void SetUncleanElection(bool unclean) { options_.unclean_election = unclean; }
   // An operator's request: the next election may be unclean. Ends as soon as a leader is known, and
   // after kUncleanRequestDuration. Ignored while a leader is known.
@@ -286,6 +288,7 @@ class Core {
   void TryToResign(MonoTime now);
   NodeId HealthySuccessor(MonoTime now) const;
   bool CanElectWithoutHungNodes() const;
+  bool WritesNeedHungVoter() const;
   Duration CandidacyDelay() const;
 
   // leading.cc
@@ -364,6 +367,7 @@ class Core {
   std::map<NodeId, NodeState> nodes_;  // Only those not kUp.
   std::map<NodeId, MonoTime> started_;
   std::map<NodeId, Degradation> degraded_;  // Only those not kNone.
+  size_t min_isr_ = 1;
 
   // Elections.
   std::optional<MonoTime> election_at_;

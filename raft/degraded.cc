@@ -1,5 +1,6 @@
 // The parts of Core that move leadership away from degraded nodes
 // (docs/design/degraded-brokers.md).
+#include <algorithm>
 #include <set>
 
 #include "raft/core.h"
@@ -48,7 +49,7 @@ void Core::TryToResign(MonoTime now) {
 
 // kNoNode unless a voter that is not degraded has all committed entries and can win an election.
 NodeId Core::HealthySuccessor(MonoTime now) const {
-  if (!CanElectWithoutHungNodes()) return kNoNode;
+  if (!CanElectWithoutHungNodes() || WritesNeedHungVoter()) return kNoNode;
   NodeId best = kNoNode;
   for (const auto& [node, peer] : progress_) {
     if (IsDegraded(node) || StateOf(node) != NodeState::kUp) continue;
@@ -67,6 +68,21 @@ bool Core::CanElectWithoutHungNodes() const {
     if (degradation == Degradation::kHungDisk) missing.insert(node);
   }
   return HasQuorumWithout(missing);
+}
+
+// Where writes are acknowledged before fsync, a hung voter still counts for min.insync.replicas. An
+// election would end that, because the voter cannot store the new term.
+bool Core::WritesNeedHungVoter() const {
+  if (options_.stage != Stage::kWritten) return false;
+  size_t up = 0;
+  size_t hung = 0;
+  for (const Member& voter : configuration().voters) {
+    if (StateOf(voter.node) != NodeState::kUp) continue;
+    ++up;
+    if (IsHung(voter.node)) ++hung;
+  }
+  const size_t needed = std::min(min_isr_, configuration().voters.size());
+  return up >= needed && up - hung < needed;
 }
 
 // A degraded replica becomes a candidate after the others, because it may have the only complete

@@ -63,7 +63,7 @@ void Core::ExpireUncleanRequest(MonoTime now) {
 
 bool Core::LeaderSticks(NodeId candidate) const {
   if (is_leader()) return QuorumAmong(NodeState::kUp);
-  return has_live_leader() && leader_ != candidate && !IsHung(leader_);
+  return has_live_leader() && leader_ != candidate && (!IsHung(leader_) || WritesNeedHungVoter());
 }
 
 bool Core::LogIsUpToDate(const VoteRequest& request) const {
@@ -511,7 +511,10 @@ bool Core::AwaitsVoterThatIsUp() const {
 void Core::TickElection(MonoTime now) {
   if (!election_at_ || now < *election_at_) return;
   // A hung leader that cannot be replaced still serves reads.
-  if (has_live_leader() && IsHung(leader_) && !CanElectWithoutHungNodes()) return WatchLeader(now);
+  if (has_live_leader() && IsHung(leader_) &&
+      (!CanElectWithoutHungNodes() || WritesNeedHungVoter())) {
+    return WatchLeader(now);
+  }
   const Timing& timing = options_.timing;
   const bool alone = configuration().VoterNodes().size() == 1;
   // Late by that much, it was we who slept: what the leader said meanwhile may still be unread.

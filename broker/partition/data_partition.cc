@@ -62,6 +62,7 @@ void DataPartition::Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<sto
   core->SetPace([this](NodeId learner, size_t bytes, MonoTime now) {
     return FillAgainAt(context_.shard.self(), learner, bytes, now);
   });
+  core->SetMinIsr(static_cast<size_t>(context_.config->min_insync_replicas));
   context_.replica.Attach(std::move(core), std::move(log), noted);
   checkpoint_.Open(committed);
   // A log that is compacted to its end is committed from the start, and no event reports that.
@@ -111,6 +112,7 @@ void DataPartition::SetConfig(std::shared_ptr<const TopicConfig> config) {
   }
   if (!context_.open) return;
   const TopicConfig& now = *context_.config;
+  context_.replica.core().SetMinIsr(static_cast<size_t>(now.min_insync_replicas));
   context_.replica.SetOptions(LogOptionsOf(now), StageOf(now), now.unclean_leader_election);
   OnProgress();  // Fewer in-sync replicas may be enough now.
 }

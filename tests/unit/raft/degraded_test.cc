@@ -100,5 +100,26 @@ TEST_F(DegradedTest, TheRepliesThatWaitForAHungDiskAreBounded) {
   EXPECT_LE(Sent<AppendReply>(kA, cluster().Leader()).size(), 40U);
 }
 
+TEST_F(DegradedTest, AHungLeaderStaysWhileWritesBeforeFsyncNeedIt) {
+  const auto set_min_isr = [this](size_t min_isr) {
+    for (const NodeId node : {kA, kB, kC}) {
+      cluster().Do(node, [min_isr](Core& each) { each.SetMinIsr(min_isr); });
+    }
+  };
+  for (const Stage stage : {Stage::kWritten, Stage::kDurable}) {
+    ClusterOptions options;
+    options.stage = stage;
+    MakeLed(options);
+    set_min_isr(3);
+    Announce(kA, Degradation::kHungDisk);
+    cluster().RunFor(Millis(5000));
+    EXPECT_EQ(cluster().Leader() == kA, stage == Stage::kWritten);
+    set_min_isr(2);
+    cluster().RunFor(Millis(2000));
+    EXPECT_NE(cluster().Leader(), kA);
+    EXPECT_TRUE(Commits());
+  }
+}
+
 }  // namespace
 }  // namespace garam::raft
