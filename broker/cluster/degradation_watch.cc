@@ -135,7 +135,7 @@ std::vector<std::string> DegradationWatch::Problems() const {
 
 std::string DegradationWatch::WhyNotReady() const {
   const NodeCondition condition = own();
-  if (!condition.resigns && condition.degradation != raft::Degradation::kHungDisk) return "";
+  if (!condition.FailsReadiness()) return "";
   return fmt::format("degraded: {}", NameOfDegradation(condition.degradation).text);
 }
 

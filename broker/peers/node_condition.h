@@ -20,6 +20,11 @@ struct NodeCondition {
   std::string
       detail{};  // Of a degraded node: its data directory, or the nodes that it cannot reach.
 
+  // A broken link does not count: both its ends resign, and they still serve clients.
+  bool FailsReadiness() const {
+    return degradation == raft::Degradation::kHungDisk || (resigns && raft::IsOfDisk(degradation));
+  }
+
   friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
 };
 

@@ -110,7 +110,7 @@ tests:
     input_series:
       - {series: 'garam_disk_degraded{instance="kafka1:9644", path="/data", cause="hung"}', values: "0 1+0x3 0+0x6"}
       - {series: 'garam_network_degraded{instance="kafka1:9644"}', values: "0+0x5 1+0x5"}
-      - {series: 'garam_broker_ready{instance="kafka1:9644"}', values: "1 0+0x3 1 0+0x5"}
+      - {series: 'garam_broker_ready{instance="kafka1:9644"}', values: "1 0+0x3 1+0x6"}
     promql_expr_test:
       - {expr: *firing, eval_time: 10s}
       - {expr: *firing, eval_time: 20s, exp_samples: [{labels: '{alertname="DiskDegraded"}', value: 1}]}

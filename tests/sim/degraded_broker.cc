@@ -140,7 +140,9 @@ void DegradedBroker::CheckResigned() {
   const NodeId controller = third.core().controller();
   require(controller != victim && controller != kNoNode,
           "is degraded, and no other is the controller");
-  require(kind_ == Kind::kReceivesNothing || !victim_->core().degradation().empty(),
+  require(victim_->core().degradation().empty() == (kind_ > Kind::kSlowDisk),
+          "has the wrong readiness for its fault");
+  require(kind_ == Kind::kReceivesNothing || !victim_->core().cluster_problem().empty(),
           "does not report its degradation");
   for (const Workload::Target& target : env_.workload.targets()) {
     const PartitionState state = StateKnownTo(third, target);

@@ -9,9 +9,9 @@ groups:
           summary: "{{ $labels.instance }} cannot be scraped: the broker is down, hung or unreachable."
           docs: docs/monitoring.md#brokeraway
 
-      # A degraded broker is not ready either, but has its own alert.
+      # A broker with a degraded disk is not ready either, but has its own alert.
       - alert: BrokerNotReady
-        expr: garam_broker_ready == 0 unless on (instance) (garam_disk_degraded == 1 or garam_network_degraded == 1)
+        expr: garam_broker_ready == 0 unless on (instance) garam_disk_degraded == 1
         for: 10s
         annotations:
           summary: "{{ $labels.instance }} is running but not ready: it cannot reach the controller or a majority of the metadata voters."

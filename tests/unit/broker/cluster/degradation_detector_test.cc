@@ -200,5 +200,15 @@ TEST_F(DegradationDetectorTest, RepeatedPausesAreNotABrokenLink) {
   }
 }
 
+TEST_F(DegradationDetectorTest, AHungDiskFailsReadinessButABrokenLinkDoesNot) {
+  Start(3);
+  Cut(0, 1);
+  ASSERT_EQ(Pass(2300), "NN-");
+  for (const Node& node : nodes_) EXPECT_FALSE(node.condition.FailsReadiness());
+  nodes_[0].disk = Millis(60'000);
+  Pass(3000);
+  EXPECT_TRUE(nodes_[0].condition.FailsReadiness());
+}
+
 }  // namespace
 }  // namespace garam
