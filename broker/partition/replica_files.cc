@@ -1,6 +1,8 @@
 #include "broker/partition/replica_files.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "broker/partition/log_settings.h"
@@ -36,14 +38,6 @@ absl::Status SetAside(const storage::LogEnv& env, RaftGroupId group, const std::
   return storage::Log::SetAside(env.fs, env.kv, group, folder);
 }
 
-// Keeps the files that may still have records, and makes room for an empty log.
-absl::Status StartEmpty(const storage::LogEnv& env, const ReplicaOpening& opening) {
-  const RaftGroupId group = opening.identity.group;
-  if (absl::IsNotFound(env.fs.List(opening.folder).status())) return RemoveRows(env, group);
-  RETURN_IF_ERROR(storage::Log::SetAside(env.fs, env.kv, group, opening.folder));
-  return RemoveRows(env, group);
-}
-
 // Gives `from`, if it exists, a name that no later replica uses or deletes.
 absl::Status KeepMoved(const storage::LogEnv& env, const storage::LogIdentity& identity,
                        const std::string& from, LogIndex since) {
@@ -51,10 +45,26 @@ absl::Status KeepMoved(const storage::LogEnv& env, const storage::LogIdentity& i
   const std::string to = absl::StrCat(from, ".moved_", since.value());
   RETURN_IF_ERROR(env.fs.Rename(from, to));
   LogWarn(
-      "{}: this replica was moved, but {} may have the only copy of some records: read them with "
+      "{}: this replica was moved or replaced, but {} may have the only copy of some records: read "
+      "them with "
       "kafka-dump-log, or delete the directory to free the space",
       storage::PartitionName(identity), to);
   return absl::OkStatus();
+}
+
+// Makes room for an empty log. The old files may be the only copy, so they must not stay in the
+// aside directory, where later damaged logs replace earlier ones.
+absl::Status StartEmpty(const storage::LogEnv& env, const ReplicaOpening& opening) {
+  // The new replica needs the names with its own `since` if it is moved.
+  const LogIndex before(opening.here.since.value() - 1);
+  RETURN_IF_ERROR(KeepMoved(env, opening.identity, storage::AsideFolder(opening.folder), before));
+  const absl::StatusOr<std::vector<std::string>> names = env.fs.List(opening.folder);
+  if (!names.ok() && !absl::IsNotFound(names.status())) return names.status();
+  const auto is_segment = [](const std::string& name) { return name.ends_with(".log"); };
+  if (names.ok() && std::ranges::any_of(*names, is_segment)) {
+    RETURN_IF_ERROR(KeepMoved(env, opening.identity, opening.folder, before));
+  }
+  return RemoveLog(env, opening.identity, opening.folder);
 }
 
 // Prepares the files of the broker's previous replica for a new one. `previous` is its `since`.

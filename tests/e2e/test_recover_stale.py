@@ -104,7 +104,8 @@ def test_a_damaged_last_replica_starts_empty_only_on_request(three):
     recover(three, "--yes", "--allow-empty")
     kcat.produce(address(three), "t", b"new\n")
     assert values_of(three, "t") == ["new"]
-    (kept,) = three[1].data.glob("t-0.*.damaged/*.log")
+    assert not list(three[1].data.glob("t-0.*.damaged")), "later damage would replace the logs in it"
+    (kept,) = three[1].data.glob("t-0.*.damaged.moved_*/*.log")
     assert b"only" in kept.read_bytes()
 
 
