@@ -85,6 +85,11 @@ absl::Status Log::GiveUp(FileSystem& fs, KvStore& kv, RaftGroupId group, const s
 
 std::string AsideFolder(const std::string& dir) { return dir + ".damaged"; }
 
+std::string NextAsideFolder(FileSystem& fs, const std::string& dir) {
+  const std::string aside = AsideFolder(dir);
+  return absl::IsNotFound(fs.List(aside).status()) ? aside : aside + "/latest";
+}
+
 absl::Status Log::SetAside(FileSystem& fs, KvStore& kv, RaftGroupId group, const std::string& dir) {
   ASSIGN_OR_RETURN(std::vector<std::string> names, fs.List(dir));
   const bool has_segments = std::any_of(names.begin(), names.end(), [](const std::string& name) {

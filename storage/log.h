@@ -341,5 +341,7 @@ class Log {
 
 // Where SetAside keeps the files of a damaged log.
 std::string AsideFolder(const std::string& dir);
+// Where the next SetAside puts them: that directory, or one inside it.
+std::string NextAsideFolder(FileSystem& fs, const std::string& dir);
 
 }  // namespace garam::storage

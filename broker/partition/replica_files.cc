@@ -107,7 +107,7 @@ absl::StatusOr<ReplicaFiles> OpenReplicaFiles(const storage::LogEnv& env,
   if (storage::IsDamaged(log.status()) && opening.image.replicas.size() > 1) {
     LogError("{}: {}; moving the files to {} and copying the log again from the leader",
              storage::PartitionName(opening.identity), std::string(log.status().message()),
-             storage::AsideFolder(opening.folder));
+             storage::NextAsideFolder(env.fs, opening.folder));
     RETURN_IF_ERROR(SetAside(env, group, opening.folder));
     log = storage::Log::Open(env, opening.identity, opening.folder, options, observer);
   }

@@ -433,5 +433,19 @@ TEST_F(DiskTest, ADiskThatStallsElectsNobodyAndLosesNothing) {
   ASSERT_TRUE(HasFullIsr());
 }
 
+TEST_F(DiskTest, TheErrorNamesTheDirectoryOfEachDamagedLog) {
+  Fill(3);
+  const NodeId node = Follower();
+  for (const char* expected : {".damaged and copying", ".damaged/latest and copying"}) {
+    cluster().Kill(node);
+    ASSERT_TRUE(Produce());
+    Flip(node, 1, 20);
+    ::testing::internal::CaptureStderr();
+    cluster().Start(node);
+    EXPECT_TRUE(IsSure(node) && HasFullIsr());
+    EXPECT_THAT(::testing::internal::GetCapturedStderr(), HasSubstr(expected));
+  }
+}
+
 }  // namespace
 }  // namespace garam
