@@ -102,15 +102,23 @@ absl::Status ChooseSuccessor(const MetadataImage& image, const ReplicaView& view
   return absl::OkStatus();
 }
 
+// An emptied broker registers right after the fence. Until it sends heartbeats, it counts as
+// running only at times.
+bool MayBeJoining(const MetadataImage& image, const ReplicaView& view, NodeId node) {
+  return view.running.contains(node) ||
+         std::ranges::count(image.fenced(), node, &NodeIncarnation::first) > 0;
+}
+
 absl::StatusOr<std::string> PlanOneRecovery(const RecoverPartitions& request, RaftGroupId group,
                                             const ControllerTurn& turn, absl::Status& waits) {
   const GroupPlace* const place = turn.image->FindGroup(group);
   if (place == nullptr) return MakeError(Errc::kUnknownTopic, "the topic was deleted");
   if (turn.replicas.leader(group).first != kNoNode) return std::string();
   const Survivors survivors = FindSurvivors(*turn.image, place->image(), turn.replicas);
-  if (survivors.unreported) {
-    waits = MakeError(Errc::kNoController,
-                      NotReported(*survivors.unreported, *place->topic, place->partition));
+  std::optional<NodeId> awaited = survivors.unreported;
+  if (!awaited && !request.ignore_down) awaited = survivors.joining;
+  if (awaited) {
+    waits = MakeError(Errc::kNoController, NotReported(*awaited, *place->topic, place->partition));
     return std::string();
   }
   if (survivors.some_down && !request.ignore_down) {
@@ -136,6 +144,7 @@ Survivors FindSurvivors(const MetadataImage& image, const PartitionImage& partit
       const auto report = reports.find(replica.node);
       if (!view.available.contains(replica.node)) {
         survivors.some_down = true;
+        if (MayBeJoining(image, view, replica.node)) survivors.joining = replica.node;
       } else if (report == reports.end() || report->second.since != replica.since) {
         if (!view.has_failed(replica.node, partition.group)) survivors.unreported = replica.node;
       } else {

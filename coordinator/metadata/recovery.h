@@ -23,6 +23,7 @@ struct Survivors {
   Term term{};              // The highest term that is known of the group.
   std::optional<NodeId> unreported{};  // An available broker whose replica has not reported yet.
   bool some_down = false;              // A replica is on a registered broker that is not available.
+  std::optional<NodeId> joining{};     // Such a broker that responds, or replaces a fenced one.
   bool is_lossless = false;            // `best` is the current leader.
 };
 

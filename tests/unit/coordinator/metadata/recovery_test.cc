@@ -290,5 +290,17 @@ TEST_F(RecoveryTest, MessagesListTheBrokersThatAreDown) {
   EXPECT_EQ(BrokersAreDown({NodeId(2), NodeId(3), NodeId(5)}), "brokers 2, 3 and 5 are down");
 }
 
+TEST_F(RecoveryTest, ARecoveryWaitsForAnEmptiedBrokerThatHasJustRegistered) {
+  Fence({1, 2});
+  Report(group_, 3, 4, 50);
+  Rejoin(1);
+  Stop({1});
+  EXPECT_THAT(Recover(), FailsWith(Errc::kNoController));
+  live_.insert(NodeId(1));
+  Report(group_, 1, 0, 0).since = image_->applied_index();
+  ASSERT_THAT(Recover(), IsOk());
+  EXPECT_EQ(partition().recovery->leader, NodeId(3));
+}
+
 }  // namespace
 }  // namespace garam
