@@ -68,5 +68,32 @@ TEST_F(LeadershipTest, BelowTheMinimumIsrANewLeaderWaitsForASlowFollowerButNotFo
   EXPECT_FALSE(leadership_.isr().CanAppend(hung));
 }
 
+TEST_F(LeadershipTest, AnOnlyVoterSyncsTheConfigurationThatAddsOthers) {
+  const auto config = std::make_shared<TopicConfig>();
+  config->flush_messages = config->flush_ms = 1'000'000;
+  context_.config = config;
+  core_options_.stage = raft::Stage::kWritten;
+  Lead();
+  const raft::Core& core = context_.replica.core();
+  raft::WantedMembers wanted = Wanted(5);
+  wanted.voters.push_back({NodeId(2), Incarnation(12), raft::MemberRole::kVoter});
+  leadership_.SetWanted(wanted, kSelf);
+  context_.replica.MarkDirty();
+  Settle(home_, pool_);
+  ASSERT_EQ(core.configuration().learners.size(), 1U);
+
+  // The step that follows when the learner has caught up.
+  raft::Configuration joint;
+  joint.version = wanted.version;
+  joint.voters = wanted.voters;
+  joint.outgoing = core.configuration().voters;
+  const LogEntry entry{LogIndex(0), core.term(), EntryKind::kConfiguration,
+                       Bytes::Take(joint.Encode())};
+  const absl::StatusOr<LogIndex> index = context_.replica.Propose(core.term(), {entry});
+  ASSERT_TRUE(index.ok()) << index.status();
+  Settle(home_, pool_);
+  EXPECT_GE(core.durable_index(), *index);
+}
+
 }  // namespace
 }  // namespace garam
