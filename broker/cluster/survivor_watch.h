@@ -47,8 +47,10 @@ class SurvivorWatch {
 
   const Options options_;
   int leaderless_checks_ = 0;
-  int quiet_checks_ = 0;      // Those since a node last joined `running_`.
-  std::set<NodeId> running_;  // At the last check.
+  int quiet_checks_ = 0;  // Those since a node last joined `running_`.
+  // The nodes that ran at the last check, and those without a reported metadata log that have run
+  // since the controller was lost.
+  std::set<NodeId> running_;
   std::atomic<bool> settled_ = false;
   bool was_missing_ = false;  // The controller's last response lacked this node.
   Lifetime lifetime_;

@@ -138,6 +138,20 @@ TEST_F(MajorityLossTest, ARestartedSurvivorServesOnlyWhatWasCommitted) {
   EXPECT_EQ(ReadAt(leader, 0)->high_watermark, Offset(3));
 }
 
+TEST_F(MajorityLossTest, AnEmptiedBrokerThatComesAndGoesDoesNotPostponeARecovery) {
+  StartWithRecords(3);
+  LoseDisk(kTwo);
+  LoseDisk(kThree);
+  // The survivor checks once a second, so every other check finds the broker.
+  for (int round = 0; round < 8; ++round) {
+    cluster_.Start(kTwo);
+    Pass(1000);
+    cluster_.Kill(kTwo);
+    Pass(1000);
+  }
+  EXPECT_TRUE(cluster_.core(kOne).replica_view().is_settled);
+}
+
 TEST_F(MajorityLossTest, BrokersWithEmptyDisksAreNoMajority) {
   StartWithRecords(3);
   LoseDisk(kTwo);
