@@ -101,6 +101,11 @@ enum class Mutation : uint8_t {
   kShareCutAtLogEnd,           // A loaded state is cut only at the log end offset.
   kShareCutAtEpochStart,       // A loaded state loses the progress of its last epoch.
   kShareLoadSetsEpoch,         // A load marks the state as one of the new leader's log.
+  kDegradedLeaderStays,        // A degraded leader does not resign.
+  kHungLeaderFollowed,         // Followers do not replace a hung leader.
+  kOneWayPeerIsUp,             // A peer that does not hear this node is not suspected.
+  kDisksNotCompared,           // A disk is degraded although the others are as slow.
+  kDegradedStaysInIsr,         // A follower with a degraded disk stays in the ISR.
   kCount,
 };
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "common/mutation.h"
 #include "raft/core.h"
-#include "raft/degraded_mutations.h"
 
 namespace garam::raft {
 namespace {
@@ -36,7 +36,8 @@ Degradation Core::DegradationOf(NodeId node) const {
 
 void Core::ScheduleResignation(MonoTime at) {
   resign_at_.reset();
-  if (IsDegraded(self()) && !progress_.empty() && !Mutated(kDegradedLeaderStays)) resign_at_ = at;
+  if (IsDegraded(self()) && !progress_.empty() && !Mutated(Mutation::kDegradedLeaderStays))
+    resign_at_ = at;
 }
 
 // A transfer writes nothing on the leader, and the successor needs no vote from it.

@@ -5,7 +5,6 @@
 #include "common/check.h"
 #include "common/mutation.h"
 #include "raft/core.h"
-#include "raft/degraded_mutations.h"
 #include "raft/limits.h"
 
 namespace garam::raft {
@@ -77,7 +76,7 @@ void Core::WatchLeader(MonoTime now) {
   const Timing& timing = options_.timing;
   if (StateOf(leader_) != NodeState::kUp) {
     ArmElection(timing.election, timing.election_jitter, now);
-  } else if (has_degraded_nodes() && IsHung(leader_) && !Mutated(kHungLeaderFollowed)) {
+  } else if (has_degraded_nodes() && IsHung(leader_) && !Mutated(Mutation::kHungLeaderFollowed)) {
     // The leader's own transfer comes first, unless the disk also blocks its event loop.
     ArmElection(2 * timing.election, timing.election_jitter, now);
   } else {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "raft/degraded_mutations.h"
+#include "common/mutation.h"
 
 namespace garam::raft {
 
@@ -28,7 +28,7 @@ void Liveness::HeartbeatReceived(NodeId node, StartId start_id, uint32_t unheard
     peer.lost = std::min(peer.lost, unheard);
     peer.one_way = peer.lost >= timing_.unheard_suspect &&
                    peer.lost * timing_.heartbeat >= timing_.suspect_after &&
-                   !Mutated(kOneWayPeerIsUp);
+                   !Mutated(Mutation::kOneWayPeerIsUp);
   }
   Heard(node, peer, start_id, now);
   if (peer.start_id != start_id) return;

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "common/mutation.h"
 #include "coordinator/metadata/replica_view.h"
-#include "raft/degraded_mutations.h"
 
 namespace garam {
 namespace {
@@ -114,7 +114,7 @@ bool DegradationDetector::MostPeersAreFarFaster(Duration own) const {
     if (peer.heard_at - peer.heard_since < silence_max()) continue;
     if (peer.condition->disk_latency * kFarSlowerFactor <= own) ++faster;
   }
-  return 2 * faster > compared || Mutated(raft::kDisksNotCompared);
+  return 2 * faster > compared || Mutated(Mutation::kDisksNotCompared);
 }
 
 // Of the two ends of a broken link, the one with more broken links is degraded. In a tie, both are.

@@ -9,7 +9,6 @@
 #include "broker/replica/shard.h"
 #include "common/logging.h"
 #include "common/mutation.h"
-#include "raft/degraded_mutations.h"
 
 namespace garam {
 namespace {
@@ -139,7 +138,7 @@ std::vector<NodeId> Leadership::DegradedFollowersToRemove() const {
       ++remaining;
     }
   }
-  if (Mutated(raft::kDegradedStaysInIsr)) return {};
+  if (Mutated(Mutation::kDegradedStaysInIsr)) return {};
   if (remaining < MinIsr()) {
     // A hung follower cannot store a new term, so it never responds to a new leader. With two
     // replicas, that leader commits nothing until the witness takes the follower's place.

@@ -21,7 +21,6 @@
 #include "common/arguments.h"
 #include "common/logging.h"
 #include "common/mutation.h"
-#include "raft/degraded_mutations.h"
 #include "tests/sim/options.h"
 #include "tests/sim/simulation.h"
 
@@ -121,11 +120,11 @@ const std::vector<Row> kRows = {
     {Mutation::kShareCutAtLogEnd, "share state cut at the log end", 500, "shares-truncated"},
     {Mutation::kShareCutAtEpochStart, "share state cut too far", 500, "shares-truncated"},
     {Mutation::kShareLoadSetsEpoch, "share load hides a truncation", 500, "shares-truncated"},
-    {raft::kDegradedLeaderStays, "degraded: the leader stays", 100, "degraded"},
-    {raft::kHungLeaderFollowed, "degraded: a hung leader followed", 200, "degraded"},
-    {raft::kOneWayPeerIsUp, "degraded: a one-way peer is up", 100, "degraded"},
-    {raft::kDisksNotCompared, "degraded: disks not compared", 100, "degraded"},
-    {raft::kDegradedStaysInIsr, "degraded: a replica stays in sync", 100, "degraded"},
+    {Mutation::kDegradedLeaderStays, "degraded: the leader stays", 100, "degraded"},
+    {Mutation::kHungLeaderFollowed, "degraded: a hung leader followed", 200, "degraded"},
+    {Mutation::kOneWayPeerIsUp, "degraded: a one-way peer is up", 100, "degraded"},
+    {Mutation::kDisksNotCompared, "degraded: disks not compared", 100, "degraded"},
+    {Mutation::kDegradedStaysInIsr, "degraded: a replica stays in sync", 100, "degraded"},
 };
 
 // So many seeds from --first on come before a row's own, so that each commit tries new ones.
