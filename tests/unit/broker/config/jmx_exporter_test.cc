@@ -86,7 +86,7 @@ TEST_F(JmxExporterTest, IncompleteHttpSettingsOnlyCloseThePort) {
   const std::string map = "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,GARAM_HTTP:SSL";
   EXPECT_EQ(AddressFor("a.jar=7071:a.yml", map), "closed");
   EXPECT_THAT(Warnings(), Contains(HasSubstr("port stays closed")));
-  sources_.environment.insert({"KAFKA_GARAM_HTTP_LISTENER", ":9644"});
+  sources_.environment.emplace_back("KAFKA_GARAM_HTTP_LISTENER", ":9644");
   EXPECT_FALSE(Load().ok());
 }
 
