@@ -68,31 +68,31 @@ TEST_F(LeadershipTest, BelowTheMinimumIsrANewLeaderWaitsForASlowFollowerButNotFo
   EXPECT_FALSE(leadership_.isr().CanAppend(hung));
 }
 
-TEST_F(LeadershipTest, AnOnlyVoterSyncsTheConfigurationThatAddsOthers) {
+TEST_F(LeadershipTest, AnOnlyVoterLeavesAJointConfigurationOnlyOnceItIsSynced) {
   const auto config = std::make_shared<TopicConfig>();
   config->flush_messages = config->flush_ms = 1'000'000;
   context_.config = config;
   core_options_.stage = raft::Stage::kWritten;
   Lead();
   const raft::Core& core = context_.replica.core();
-  raft::WantedMembers wanted = Wanted(5);
-  wanted.voters.push_back({NodeId(2), Incarnation(12), raft::MemberRole::kVoter});
-  leadership_.SetWanted(wanted, kSelf);
+  // This joint configuration names no other voter, so it commits without a response.
+  raft::Configuration joint;
+  joint.version = 5;
+  joint.voters = joint.outgoing = core.configuration().voters;
+  leadership_.SetWanted(Wanted(4), kSelf);
   context_.replica.MarkDirty();
   Settle(home_, pool_);
-  ASSERT_EQ(core.configuration().learners.size(), 1U);
-
-  // The step that follows when the learner has caught up.
-  raft::Configuration joint;
-  joint.version = wanted.version;
-  joint.voters = wanted.voters;
-  joint.outgoing = core.configuration().voters;
   const LogEntry entry{LogIndex(0), core.term(), EntryKind::kConfiguration,
                        Bytes::Take(joint.Encode())};
   const absl::StatusOr<LogIndex> index = context_.replica.Propose(core.term(), {entry});
   ASSERT_TRUE(index.ok()) << index.status();
+  leadership_.SetWanted(Wanted(5), kSelf);
+  home_.RunReady();  // The sync waits on the pool.
+  ASSERT_GE(core.commit_index(), *index);
+  ASSERT_LT(core.durable_index(), *index);
+  EXPECT_TRUE(core.configuration().joint());
   Settle(home_, pool_);
-  EXPECT_GE(core.durable_index(), *index);
+  EXPECT_FALSE(core.configuration().joint());
 }
 
 }  // namespace
