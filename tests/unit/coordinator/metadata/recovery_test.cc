@@ -294,10 +294,18 @@ TEST_F(RecoveryTest, ARecoveryWaitsForAnEmptiedBrokerThatHasJustRegistered) {
   Fence({1, 2});
   Report(group_, 3, 4, 50);
   Rejoin(1);
+  std::vector<ReplicaImage> target = partition().replicas;
+  target.front().incarnation = image_->FindBroker(NodeId(1))->incarnation;
+  metadata::Command repair = NewCommand();
+  metadata::ChangeReplicas& change = *repair.mutable_change_replicas();
+  change.set_group(group_.value());
+  *change.mutable_replicas() = ToProto(partition().replicas);
+  *change.mutable_target() = ToProto(target);
+  ASSERT_THAT(Apply(repair.SerializeAsString()).outcome, IsOk());
   Stop({1});
   EXPECT_THAT(Recover(), FailsWith(Errc::kNoController));
   live_.insert(NodeId(1));
-  Report(group_, 1, 0, 0).since = image_->applied_index();
+  Report(group_, 1, 0, 0).since = partition().target.front().since;
   ASSERT_THAT(Recover(), IsOk());
   EXPECT_EQ(partition().recovery->leader, NodeId(3));
 }
