@@ -261,13 +261,12 @@ def lose_two_brokers_and_recover(sources):
 
 def hang_a_disk(sources):
     broker = sources.cluster[2]
-    factors = dict.fromkeys(TOPICS.keys() - {"single"}, 3)
     with syscalls.delayed_syncs(broker, seconds=3600):
-        sources.expect("hung disk", {"DiskDegraded", "PartitionLacksReplicas"}, under_replicated=8, replication_factors=factors)
+        sources.expect("hung disk", {"DiskDegraded", "PartitionLacksReplicas"}, under_replicated=7)
         assert sources.values(*prometheus.panels()["Failover", "Degraded disks"], "path") == {str(broker.data): 1}
         assert str(broker.data) in str(sources.garam("health")["problems"])
         assert "hung_disk" in str(sources.console("/cluster/events"))
-    sources.expect("working disk", replication_factors=factors)
+    sources.expect("working disk")
 
 
 def test_every_source_reports_the_known_state(sources, tmp_path):
@@ -278,4 +277,9 @@ def test_every_source_reports_the_known_state(sources, tmp_path):
     replace_a_disk(sources)
     reassign(sources, tmp_path / "plan.json")
     lose_two_brokers_and_recover(sources)
-    hang_a_disk(sources)  # Last, because it skips the test where tracing is not allowed.
+
+
+def test_every_source_reports_a_hung_disk(sources):
+    """Separate, because it is skipped where tracing is not allowed."""
+    sources.expect("healthy")
+    hang_a_disk(sources)
