@@ -12,8 +12,8 @@ namespace garam {
 enum class EventKind : int8_t {
   kStarted = 0,
   kStopping = 1,
-  kBrokerDown = 2,         // Causes: "disconnected", "silent".
-  kBrokerUp = 3,           // Causes: "connected", "restarted".
+  kBrokerDown = 2,         // Causes: "disconnected", "silent", "hung_disk", "slow_disk", "network".
+  kBrokerUp = 3,           // Causes: "connected", "restarted", "recovered".
   kControllerElected = 4,  // Causes: "start", "timeout", "transfer", "unclean".
   kLeaderElected = 5,      // The same causes.
   kLeftIsr = 6,            // Causes: "unreachable", "behind", "reassigned".

@@ -107,4 +107,15 @@ std::optional<Configuration> NextConfiguration(const Configuration& current, boo
   return next;
 }
 
+std::optional<Configuration> WithoutWitness(const Configuration& members,
+                                            const std::set<NodeId>& lost) {
+  if (members.joint() || !members.witness) return std::nullopt;
+  const NodeId excluded = members.witness->excluded;
+  if (!lost.contains(excluded)) return std::nullopt;
+  Configuration next = members;
+  std::erase_if(next.voters, [&](const Member& voter) { return voter.node == excluded; });
+  next.witness.reset();
+  return next;
+}
+
 }  // namespace garam::raft

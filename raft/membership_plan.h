@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "common/ids.h"
@@ -38,6 +39,11 @@ struct WantedMembers {
 std::optional<Configuration> NextConfiguration(const Configuration& current, bool committed,
                                                const WantedMembers& wanted,
                                                const std::function<bool(NodeId)>& caught_up);
+
+// The configuration without the witness and the excluded voter, if that voter is among `lost`. It
+// needs no joint step, because every quorum of `members` contains a majority of the other voters.
+std::optional<Configuration> WithoutWitness(const Configuration& members,
+                                            const std::set<NodeId>& lost);
 
 // Whether the members are those that are wanted, whatever wish they were made for.
 bool HasMembers(const Configuration& current, const WantedMembers& wanted);

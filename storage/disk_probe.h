@@ -4,7 +4,7 @@
 // Ownership: the arguments outlive it, and it outlives its job. The pool must run no other jobs,
 //            because their time would count as the disk's.
 // Errors:    a failed probe is logged, and counts with its duration. The logs handle their own
-// errors.
+//            errors.
 #pragma once
 
 #include <memory>

@@ -80,8 +80,8 @@ class Log {
   // The same, but the folder stays as GivenUpPath(dir), for a FileReaper.
   static absl::Status GiveUp(FileSystem& fs, KvStore& kv, RaftGroupId group,
                              const std::string& dir);
-  // Makes room for a new log in `dir`: deletes the rows, and keeps the folder as AsideFolder(dir)
-  // or, if that exists, inside it. A folder without segments is deleted.
+  // Makes room for a new log in `dir`: deletes the rows, and keeps `dir` as AsideFolder(dir)
+  // or, if that exists, inside it. A directory without segments is deleted.
   static absl::Status SetAside(FileSystem& fs, KvStore& kv, RaftGroupId group,
                                const std::string& dir);
 

@@ -37,19 +37,6 @@ bool WitnessesCanAgree(const raft::Core& core, const raft::Configuration& next,
   return true;
 }
 
-// The configuration without the witness and the excluded voter, if that voter is among `lost`. It
-// needs no joint step, because every quorum of `members` contains a majority of the other voters.
-std::optional<raft::Configuration> WithoutWitness(const raft::Configuration& members,
-                                                  const std::set<NodeId>& lost) {
-  if (members.joint() || !members.witness) return std::nullopt;
-  const NodeId excluded = members.witness->excluded;
-  if (!lost.contains(excluded)) return std::nullopt;
-  raft::Configuration next = members;
-  std::erase_if(next.voters, [&](const raft::Member& voter) { return voter.node == excluded; });
-  next.witness.reset();
-  return next;
-}
-
 }  // namespace
 
 Leadership::Leadership(PartitionContext& context, std::vector<NodeId> replicas,
@@ -296,7 +283,7 @@ void Leadership::Reconfigure() {
     return events_.members(group, LogIndex(static_cast<int64_t>(wanted_.version)));
   }
   std::optional<raft::Configuration> next;
-  if (committed) next = WithoutWitness(core.configuration(), lost);
+  if (committed) next = raft::WithoutWitness(core.configuration(), lost);
   if (!next) {
     next = raft::NextConfiguration(core.configuration(), committed, wanted_,
                                    [&core](NodeId node) { return core.IsCaughtUp(node); });
