@@ -191,8 +191,12 @@ void ControlPeer::Dial(std::shared_ptr<Attempt> attempt) {
       !attempt->uses_spare && name_timed_out_ && last_ip_address_.empty() && open_;
   if (attempt->uses_stream) {
     attempt->channel = channel_;
+  } else if (attempt->uses_spare) {
+    attempt->channel = spare;
   } else {
-    attempt->channel = attempt->uses_spare ? spare : NewChannel(attempt->host);
+    // With a dial for each attempt, an overloaded peer would finish none of them.
+    const auto late = late_dials_.find(attempt->host);
+    attempt->channel = late != late_dials_.end() ? late->second : NewChannel(attempt->host);
   }
   attempt->host = attempt->channel->host();
   attempt->channel->WithStub(attempt->deadline - MonoTime::clock::now(),
@@ -228,13 +232,16 @@ void ControlPeer::Ask(const std::shared_ptr<Attempt>& attempt, ControlChannel::S
 
 void ControlPeer::KeepAsSpare(const std::shared_ptr<ControlChannel>& channel) {
   if (context_.tunnels == nullptr || !(channel->dialling() || channel->connected())) return;
+  if (!late_dials_.try_emplace(channel->host(), channel).second) return;
   channel->WithStub(kForever,
                     [self = shared_from_this(), channel](const ControlChannel::StubResult& stub) {
+                      self->late_dials_.erase(channel->host());
                       if (stub.ok() && !self->closed_) self->spare_ = channel;
                     });
 }
 
 void ControlPeer::Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& status) {
+  if (spare_ == attempt->channel) spare_ = nullptr;  // This attempt has waited for it and used it.
   HandshakeResult result;
   if (status.ok()) {
     result.peer = FromProto(attempt->welcome.self());

@@ -1,6 +1,6 @@
 // One peer as gRPC sees it: its channel, our stream to it, and handshakes.
 //
-// The stream opens by itself and, when it ends, opens again after a back-off. A handshake always
+// The stream opens by itself and, when it ends, opens again after a back-off. A handshake
 // dials anew, so that its outcome is of now and not of a cached failure; one that succeeds lends
 // its connection to the pair when the pair has none, or has one to a process that is no more.
 //
@@ -8,13 +8,14 @@
 // handshake has timed out, the next one tries the IP address at which the peer responded last.
 //
 // A secured connection may take longer to make than a handshake waits. The next handshake then uses
-// it. The outcome is still current, because the peer responds to a new call.
+// it, or waits for it. The outcome is still current, because the peer responds to a new call.
 //
 // Threads:   Send* and the calls from any; the rest on executor 0. Completions run there.
 // Ownership: shared with its calls; `events` and the executor outlive those.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -94,6 +95,8 @@ class ControlPeer final : public std::enable_shared_from_this<ControlPeer> {
   std::string last_reason_;
   std::string last_ip_address_;  // The last successful handshake used this address.
   bool name_timed_out_ = false;  // The last handshake used the name, and timed out.
+  // By host: the dial that continues after its handshake has timed out.
+  std::map<std::string, std::shared_ptr<ControlChannel>> late_dials_;
 
   mutable std::mutex mutex_;  // Guards the two below, which executor 0 alone changes.
   std::shared_ptr<ControlChannel> channel_;

@@ -13,6 +13,7 @@
 #include <mutex>
 #include <optional>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "broker/asio/asio_executor.h"
@@ -49,7 +50,8 @@ Result Await(Call call) {
 
 // A broker as far as the control plane goes.
 struct Node {
-  explicit Node(NodeIdentity identity, uint16_t port = 0) : core(std::move(identity)) {
+  explicit Node(NodeIdentity identity, uint16_t port = 0, TunnelDialer* tunnels = nullptr)
+      : core(std::move(identity)) {
     loop.Start();
     ControlOptions options;
     options.backoff_max = kTestDeadline / 4;  // What a connection is given, too.
@@ -59,6 +61,7 @@ struct Node {
       return self;
     };
     options.stream_port = [] { return uint16_t{4711}; };
+    options.tunnels = tunnels;
     plane.emplace(options, loop, core);
     plane->Start();
     EXPECT_TRUE(listener.Listen({.host = "127.0.0.1", .port = port}).ok());
@@ -618,6 +621,39 @@ TEST(ControlPlaneTest, AHandshakeByNameReportsTheIpAddress) {
   Node two(Identity(2, 22));
   one.plane->SetPeer({NodeId(2), "localhost", two.listener.port()});
   EXPECT_EQ(one.Handshake(NodeId(2)).ip_address, "127.0.0.1");
+}
+
+// A secured peer that finishes no dial until its process ends. Used only on the node's loop.
+struct OverloadedPeer final : TunnelDialer {
+  void Dial(NodeId /*node*/, std::string /*host*/, uint16_t /*port*/, DoneFn done) override {
+    if (has_ended) return std::move(done)(absl::UnavailableError("Connection refused"));
+    pending.push_back(std::move(done));
+  }
+  // Returns the number of dials that were in progress.
+  size_t End() {
+    has_ended = true;
+    for (DoneFn& done : pending) std::move(done)(absl::UnavailableError("Connection reset"));
+    return std::exchange(pending, {}).size();
+  }
+
+  bool has_ended = false;
+  std::vector<DoneFn> pending;
+};
+
+TEST(ControlPlaneTest, HandshakesShareASlowDialAndStillNoticeADeadProcess) {
+  OverloadedPeer two;
+  Node one(Identity(1, 11), 0, &two);
+  one.plane->SetPeer({NodeId(2), "127.0.0.1", 1});
+  for (int i = 0; i < 10; ++i) {
+    EXPECT_EQ(one.Handshake(NodeId(2), Millis(1)).outcome, HandshakeOutcome::kTimedOut);
+  }
+  auto waiting = Ask<HandshakeResult>(
+      [&](auto done) { one.plane->Handshake(NodeId(2), kTestDeadline, std::move(done)); });
+  const auto dials = Await<size_t>([&](auto done) {
+    one.loop.Post([&two, done = std::move(done)]() mutable { done(two.End()); });
+  });
+  EXPECT_EQ(dials, 2U) << "one for the stream, and one for all handshakes";
+  EXPECT_EQ(waiting.get().outcome, HandshakeOutcome::kRefused);
 }
 
 TEST(ControlPlaneTest, ANodeThatIsNoPeerIsAskedByItsAddress) {
