@@ -41,6 +41,10 @@ absl::StatusOr<LogEpoch> FindLogEpoch(Client& client, const TopicPartition& part
 
 }  // namespace
 
+bool OnlyOrdinaryElectionsBetween(int32_t earlier_epoch, int32_t later_epoch) {
+  return int64_t{later_epoch} - earlier_epoch <= kOrdinaryEpochStepMax;
+}
+
 bool MayBeTruncatedBetween(int32_t earlier_epoch, int32_t later_epoch) {
   const int64_t step = int64_t{later_epoch} - earlier_epoch;
   if (step < kLosslessEpochStep) return step > kOrdinaryEpochStepMax;
@@ -58,16 +62,16 @@ absl::StatusOr<std::vector<int64_t>> FindTruncations(Client& client,
                                                      const TopicPartition& partition,
                                                      int32_t earlier_epoch, int32_t later_epoch) {
   std::vector<int64_t> offsets;
-  if (!MayBeTruncatedBetween(earlier_epoch, later_epoch)) return offsets;
+  if (OnlyOrdinaryElectionsBetween(earlier_epoch, later_epoch)) return offsets;
   ASSIGN_OR_RETURN(const LogEpoch first,
                    FindLogEpoch(client, partition, earlier_epoch + kOrdinaryEpochStepMax));
   if (!first.has_end()) return offsets;
-  for (int32_t epoch = later_epoch; MayBeTruncatedBetween(earlier_epoch, epoch);) {
+  for (int32_t epoch = later_epoch; !OnlyOrdinaryElectionsBetween(earlier_epoch, epoch);) {
     ASSIGN_OR_RETURN(const LogEpoch previous, FindLogEpoch(client, partition, epoch - 1));
     const bool is_before_log = previous.end <= first.end && previous.epoch != first.epoch;
     if (is_before_log || !previous.has_end()) {
-      // The remaining steps are unknown, so the lowest possible offset counts.
-      offsets.push_back(first.end);
+      // Only the sum of the remaining steps is known, so the lowest possible offset counts.
+      if (MayBeTruncatedBetween(earlier_epoch, epoch)) offsets.push_back(first.end);
       break;
     }
     if (MayBeTruncatedBetween(std::max(previous.epoch, earlier_epoch), epoch))

@@ -11,8 +11,12 @@
 
 namespace garam::client {
 
-// Whether the step between two leader epochs shows an event that may have lost records. Recoveries
-// from a live leader lose none.
+// Whether the two leader epochs are too close for a recovery or an unclean election between them.
+bool OnlyOrdinaryElectionsBetween(int32_t earlier_epoch, int32_t later_epoch);
+
+// Whether the step between two adjacent epochs of a log shows an event that may have lost records.
+// Recoveries from a live leader lose none. For a longer span, false proves nothing, because steps
+// with a loss can add up to one without: use FindTruncations.
 bool MayBeTruncatedBetween(int32_t earlier_epoch, int32_t later_epoch);
 
 // The first offset of the leader epochs after `epoch`, or -1 if the leader does not know it.

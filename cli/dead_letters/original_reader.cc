@@ -108,7 +108,7 @@ absl::StatusOr<int64_t> OriginalReader::EpochStartMs(const std::string& topic,
 
 absl::StatusOr<int64_t> OriginalReader::TruncationMs(const std::string& topic,
                                                      const browse::Record& record) {
-  if (!client::MayBeTruncatedBetween(0, record.leader_epoch)) return -1;
+  if (client::OnlyOrdinaryElectionsBetween(0, record.leader_epoch)) return -1;
   const std::pair key(client::TopicPartition{topic, record.partition}, record.leader_epoch);
   if (truncations_ms_.contains(key)) return truncations_ms_[key];
   const absl::StatusOr<browse::Topic>& source = TopicNamed(topic);

@@ -93,7 +93,12 @@ absl::Status AwaitPendingOffsets(client::Client& client,
                                  const std::map<client::TopicPartition, int32_t>& leader_epochs) {
   std::set<client::TopicPartition> recovered;
   for (const auto& [partition, epoch] : leader_epochs) {
-    if (client::MayBeTruncatedBetween(0, epoch)) recovered.insert(partition);
+    if (!client::MayBeTruncatedBetween(0, epoch)) {
+      ASSIGN_OR_RETURN(const std::vector<int64_t> truncations,
+                       client::FindTruncations(client, partition, 0, epoch));
+      if (truncations.empty()) continue;
+    }
+    recovered.insert(partition);
   }
   if (recovered.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const std::vector<client::GroupListing> groups, client::ListAllGroups(client));

@@ -289,6 +289,10 @@ TEST_F(GaramRecoverTest, OnlyAStepWithALossIsATruncation) {
   EXPECT_EQ(reset_with({{2, 30}, {2'003, 40}}, 4'003), 30);
   EXPECT_EQ(reset_with({{2'003, 40}}, 2'004), 10);
   EXPECT_EQ(reset_with({{99'003, 40}}, 101'003), 40);
+  EXPECT_EQ(reset_with({{99'003, 40}}, 99'004), -1);
+  // A recovery and 49 unclean elections add up to two lossless steps.
+  EXPECT_EQ(reset_with({{3, 30}, {100'003, 40}}, 198'003), 30);
+  EXPECT_EQ(reset_with({{3, 30}, {100'003, 40}, {198'003, 50}}, 200'003), 30);
 }
 
 TEST_F(GaramRecoverTest, NamesAnOffsetWithoutAnEpochPastATruncation) {
@@ -321,6 +325,14 @@ TEST_F(GaramRecoverTest, APendingOffsetOfARecoveredPartitionIsAFailure) {
   network_.topics[0].partitions[0].leader_epoch = 99'009;
   EXPECT_EQ(Run("cluster recover --yes"), 0) << err_.str();
   network_.topics[0].partitions[0].leader_epoch = 100'009;
+  EXPECT_EQ(Run("cluster recover --yes"), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("group billing in orders-0"));
+}
+
+TEST_F(GaramRecoverTest, APendingOffsetIsAFailureIfLossesAddUpToLosslessSteps) {
+  is_pending_ = true;
+  epoch_ends_[100'009] = 75;
+  network_.topics[0].partitions[0].leader_epoch = 198'009;
   EXPECT_EQ(Run("cluster recover --yes"), 1);
   EXPECT_THAT(err_.str(), HasSubstr("group billing in orders-0"));
 }
