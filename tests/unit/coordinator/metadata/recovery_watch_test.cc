@@ -110,6 +110,17 @@ TEST_F(RecoveryWatchTest, AReassignmentToAnotherSizeEndsTheRestoration) {
   EXPECT_EQ(RestoreReplicas(), 0U);
 }
 
+TEST_F(RecoveryWatchTest, AReassignmentThatDropsTheNewReplicasEndsTheRestoration) {
+  Fence({1, 2});
+  Report(group_, 3, 2, 10);
+  ASSERT_EQ(RemoveFenced(), 1U);
+  Arrive();
+  ASSERT_EQ(RestoreReplicas(), 1U);
+  Apply(PlanMove(*image_, {.topic = "t", .partition = 0, .replicas = Ids({3})}));
+  Arrive();
+  EXPECT_EQ(RestoreReplicas(), 0U);
+}
+
 TEST_F(RecoveryWatchTest, AnUncleanElectionNeedsAReportAndNoLeader) {
   Stop({1, 2});
   EXPECT_EQ(ElectUncleanly(), 0U);
