@@ -12,6 +12,12 @@
 #include "common/status.h"
 
 namespace garam {
+namespace {
+
+// A dial may hang in a lookup or at an old address, although a new one would reach the peer.
+constexpr Duration kLateDialSharedFor = Millis(1000);
+
+}  // namespace
 
 struct ControlPeer::Attempt {
   MonoTime deadline;
@@ -196,7 +202,9 @@ void ControlPeer::Dial(std::shared_ptr<Attempt> attempt) {
   } else {
     // With a dial for each attempt, an overloaded peer would finish none of them.
     const auto late = late_dials_.find(attempt->host);
-    attempt->channel = late != late_dials_.end() ? late->second : NewChannel(attempt->host);
+    const bool shares =
+        late != late_dials_.end() && MonoTime::clock::now() < late->second.shared_until;
+    attempt->channel = shares ? late->second.channel : NewChannel(attempt->host);
   }
   attempt->host = attempt->channel->host();
   attempt->channel->WithStub(attempt->deadline - MonoTime::clock::now(),
@@ -232,12 +240,15 @@ void ControlPeer::Ask(const std::shared_ptr<Attempt>& attempt, ControlChannel::S
 
 void ControlPeer::KeepAsSpare(const std::shared_ptr<ControlChannel>& channel) {
   if (context_.tunnels == nullptr || !(channel->dialling() || channel->connected())) return;
-  if (!late_dials_.try_emplace(channel->host(), channel).second) return;
-  channel->WithStub(kForever,
-                    [self = shared_from_this(), channel](const ControlChannel::StubResult& stub) {
-                      self->late_dials_.erase(channel->host());
-                      if (stub.ok() && !self->closed_) self->spare_ = channel;
-                    });
+  LateDial& late = late_dials_[channel->host()];
+  if (late.channel == channel) return;
+  late = {channel, MonoTime::clock::now() + kLateDialSharedFor};
+  channel->WithStub(
+      kForever, [self = shared_from_this(), channel](const ControlChannel::StubResult& stub) {
+        std::erase_if(self->late_dials_,
+                      [&](const auto& each) { return each.second.channel == channel; });
+        if (stub.ok() && !self->closed_) self->spare_ = channel;
+      });
 }
 
 void ControlPeer::Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& status) {

@@ -66,6 +66,10 @@ class ControlPeer final : public std::enable_shared_from_this<ControlPeer> {
 
  private:
   struct Attempt;  // One handshake under way.
+  struct LateDial {
+    std::shared_ptr<ControlChannel> channel;
+    MonoTime shared_until;
+  };
 
   void OpenStream();
   void StartStream(uint64_t number, std::shared_ptr<Stub> stub);
@@ -95,8 +99,8 @@ class ControlPeer final : public std::enable_shared_from_this<ControlPeer> {
   std::string last_reason_;
   std::string last_ip_address_;  // The last successful handshake used this address.
   bool name_timed_out_ = false;  // The last handshake used the name, and timed out.
-  // By host: the dial that continues after its handshake has timed out.
-  std::map<std::string, std::shared_ptr<ControlChannel>> late_dials_;
+  // By host: the last dial that continues after its handshake has timed out.
+  std::map<std::string, LateDial> late_dials_;
 
   mutable std::mutex mutex_;  // Guards the two below, which executor 0 alone changes.
   std::shared_ptr<ControlChannel> channel_;

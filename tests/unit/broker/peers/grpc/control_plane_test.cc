@@ -644,15 +644,21 @@ TEST(ControlPlaneTest, HandshakesShareASlowDialAndStillNoticeADeadProcess) {
   OverloadedPeer two;
   Node one(Identity(1, 11), 0, &two);
   one.plane->SetPeer({NodeId(2), "127.0.0.1", 1});
+  const MonoTime begun = MonoTime::clock::now();
   for (int i = 0; i < 10; ++i) {
     EXPECT_EQ(one.Handshake(NodeId(2), Millis(1)).outcome, HandshakeOutcome::kTimedOut);
+  }
+  for (const Millis timeout : {Millis(1000), Millis(1)}) {
+    EXPECT_EQ(one.Handshake(NodeId(2), timeout).outcome, HandshakeOutcome::kTimedOut);
   }
   auto waiting = Ask<HandshakeResult>(
       [&](auto done) { one.plane->Handshake(NodeId(2), kTestDeadline, std::move(done)); });
   const auto dials = Await<size_t>([&](auto done) {
     one.loop.Post([&two, done = std::move(done)]() mutable { done(two.End()); });
   });
-  EXPECT_EQ(dials, 2U) << "one for the stream, and one for all handshakes";
+  // One for the stream, one for the first handshake, and one more for each second.
+  EXPECT_GE(dials, 3U);
+  EXPECT_LE(dials, 2 + static_cast<size_t>((MonoTime::clock::now() - begun) / Millis(1000)));
   EXPECT_EQ(waiting.get().outcome, HandshakeOutcome::kRefused);
 }
 
