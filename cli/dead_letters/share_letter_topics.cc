@@ -67,7 +67,7 @@ ShareLetterTopics ReadShareLetterTopics(client::Client& client) {
   ShareLetterTopics topics;
   ForEachGroupBatch(client, [&](const GroupBatch& batch) {
     if (!batch.are_share_groups) return;
-    // The result only labels a listing, which must work while a coordinator is down.
+    // A group that is left out only lacks its label in a listing, and is not trusted in a redrive.
     AddLetterTopics(client, client::Target::Node(batch.coordinator), batch.groups, topics)
         .IgnoreError();
   });
