@@ -146,13 +146,13 @@ void Core::SendEntries(NodeId node, Progress& peer, std::vector<LogEntry> entrie
 
 void Core::KeepPace(NodeId node, Progress& peer, size_t bytes, MonoTime now) {
   peer.held_until.reset();
-  if (!pace_ || configuration().IsVoter(node)) return;
+  if (!pace_ || configuration().MayStand(node, peer.member)) return;
   if (const MonoTime until = pace_(node, bytes, now); until > now) peer.held_until = until;
 }
 
 // A commit may wait for a voter, so nothing holds back what one lacks.
 bool Core::IsHeldBack(NodeId node, const Progress& peer) const {
-  return peer.held_until.has_value() && !configuration().IsVoter(node);
+  return peer.held_until.has_value() && !configuration().MayStand(node, peer.member);
 }
 
 void Core::SendEmpty(NodeId node, Progress& peer, MonoTime now) {
