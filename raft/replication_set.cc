@@ -156,6 +156,10 @@ void Core::FitReplicationSet(MonoTime now) {
   AppendToLog({last_index() + 1, term(), EntryKind::kConfiguration, encoded});
   CountUncommitted(encoded.size());
   ForgetTold();
+  // A leader that receives nothing suspects its peers one after the other. If it informed the
+  // witness in between, the healthy replica could not replace it.
+  if (StateOf(incoming) == NodeState::kSuspect || StateOf(outgoing) == NodeState::kSuspect)
+    tell_again_at_ = now + 2 * options_.timing.heartbeat;
   CheckQuorum(now);  // An unreachable witness counted only for the previous set.
   SendToAll(now);
 }
@@ -203,7 +207,7 @@ void Core::TellWitnesses(MonoTime now) {
     if (seat && seat->excluded != kNoNode) update.excluded.push_back(seat->excluded);
   }
   for (const auto& [witness, incarnation] : members.Witnesses()) {
-    if (told_.contains(witness)) continue;
+    if (told_.contains(witness) || StateOf(witness) == NodeState::kSuspect) continue;
     update.to = incarnation;
     Send(witness, update);
     if (Mutated(Mutation::kWitnessCountsEarly)) told_.insert(witness);

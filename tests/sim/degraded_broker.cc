@@ -104,7 +104,8 @@ void DegradedBroker::KeepProducing() {
 void DegradedBroker::Produce(SimNode& asked, const Workload::Target& target, Acks acks) {
   const MonoTime now = env_.world.now();
   MonoTime& last = acknowledged_at_.try_emplace({asked.id(), target, acks}, now).first->second;
-  if (!CanKnowLeaders(asked)) last = now;
+  // If all disks are slow, the workload can exceed their capacity.
+  if (!CanKnowLeaders(asked) || (victim_ != nullptr && kind_ == Kind::kAllSlow)) last = now;
   if (now - last > kProducerStallMax) {
     return env_.world.Fail(absl::StrCat(target.topic, "-", target.partition,
                                         ": a producer that asks node ", asked.id().value(),

@@ -121,5 +121,22 @@ TEST_F(DegradedTest, AHungLeaderStaysWhileWritesBeforeFsyncNeedIt) {
   }
 }
 
+TEST_F(DegradedTest, OneOfTwoReplicasReplacesALeaderThatReceivesNothing) {
+  ClusterOptions options;
+  options.nodes = 2;
+  options.witness = true;
+  MakeLed(options);
+  cluster().filter = [](const Envelope& envelope) { return envelope.to != kA; };
+  for (const NodeId silent : {kB, cluster().witness()}) {
+    cluster().Do(kA, [&](Core& a) { a.NodeSuspect(silent, now()); });
+    cluster().RunFor(Millis(100));
+  }
+  cluster().RunFor(Millis(1000));
+  cluster().AnnounceSuspect(kA);
+  cluster().RunFor(Millis(2000));
+  EXPECT_EQ(cluster().Leader(), kB);
+  EXPECT_TRUE(Commits());
+}
+
 }  // namespace
 }  // namespace garam::raft
