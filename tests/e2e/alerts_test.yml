@@ -187,3 +187,16 @@ tests:
       - expr: *groups
         eval_time: 1m
         exp_samples: [{labels: '{alertname="GroupFallsBehind", group="g", topic="growing"}', value: 1}]
+
+  - name: an outage stops the growth of a partition without a commit, until the group commits
+    interval: 5s
+    input_series:
+      - {series: 'garam_group_lag_seconds{group="g", topic="t", partition="0"}', values: "600+5x48 0"}
+      - {series: 'garam_group_lag_records{group="g", topic="t", partition="0"}', values: "9+1x12 21x35 0"}
+      - {series: 'garam_group_lag_uncommitted{group="g", topic="t", partition="0"}', values: "1x48 stale"}
+      - {series: 'kafka_cluster_partition_underminisr{topic="t", partition="0"}', values: "0x12 1x33 0x2"}
+    promql_expr_test:
+      - expr: *groups
+        eval_time: 4m
+        exp_samples: [{labels: '{alertname="GroupFallsBehind", group="g", topic="t"}', value: 1}]
+      - {expr: *groups, eval_time: 245s}

@@ -42,14 +42,18 @@ groups:
 
   - name: groups
     rules:
-      # After `or`: a firing alert continues, with the value -1, while an outage hides the lag.
       # A partition without a commit counts only while it grows: the group may have skipped its old records.
+      # After the first `or`: a firing alert continues while an outage keeps such a partition from growing.
+      # After the second: it continues, with the value -1, while an outage hides the lag.
       - alert: GroupFallsBehind
         expr: >-
           max by (group, topic) (garam_group_lag_seconds
           unless (garam_group_lag_uncommitted unless delta(garam_group_lag_records[1m]) > 0)) > 30
           and max by (group, topic) (deriv(garam_group_lag_seconds[1m])
           unless (garam_group_lag_uncommitted unless delta(garam_group_lag_records[1m]) > 0)) > 0
+          or (max by (group, topic) (garam_group_lag_seconds and garam_group_lag_uncommitted) > 30
+          and on (group, topic) ALERTS{alertname="GroupFallsBehind", alertstate="firing"}
+          and on (topic) max_over_time(kafka_cluster_partition_underminisr[1m]) > 0)
           or (-max by (group, topic) (ALERTS{alertname="GroupFallsBehind", alertstate="firing"})
           unless on (group, topic) (garam_group_lag_seconds and deriv(garam_group_lag_seconds[1m]))
           and on () (min_over_time(up{job="kafka"}[1m]) == 0 or max_over_time(garam_leaderless_partitions[1m]) > 0))
