@@ -12,6 +12,7 @@
 #include "cli/admin/cluster_view.h"
 #include "cli/admin/reassignment.h"
 #include "cli/admin/replica_states.h"
+#include "proto/kafka/describe_quorum.h"
 
 namespace garam::console {
 namespace {
@@ -131,6 +132,15 @@ boost::json::array OverviewBrokersJson(const cli::ClusterView& view, const Overv
   return brokers;
 }
 
+// What the broker reports to `garam health`, such as a hung disk. Empty if there is no problem.
+// A request that names no topic does not wait for the controller.
+absl::StatusOr<std::string> ReadOverviewProblem(client::Client& client) {
+  const kafka::DescribeQuorumRequest request{};
+  ASSIGN_OR_RETURN(const auto response,
+                   client.Send<kafka::DescribeQuorumResponse>(client::Target::Any(), request));
+  return response.error_message.value_or("");
+}
+
 }  // namespace
 
 Result GetCluster(const Call& call) {
@@ -161,10 +171,15 @@ Result GetCluster(const Call& call) {
                              {"leaderless", all.leaderless},
                              {"read_only", all.read_only},
                              {"under_replicated", all.under_replicated}};
-  if (moving.ok()) counts["moving"] = moving->size();
+  std::string problem;
+  if (moving.ok()) {  // The user may describe the cluster.
+    counts["moving"] = moving->size();
+    ASSIGN_OR_RETURN(problem, ReadOverviewProblem(call.client));
+  }
   return boost::json::object{
       {"id", view.id},
       {"controller", view.controller},
+      {"problem", problem},
       {"counts", std::move(counts)},
       {"brokers", OverviewBrokersJson(view, filter)},
       {"matching_topics", matching.size()},

@@ -10,6 +10,7 @@ from playwright.sync_api import expect
 
 import browser
 import secure
+import syscalls
 import web_console
 from cluster import eventually
 from web_console import Api, page_url
@@ -87,6 +88,18 @@ def test_a_failover_and_the_return(orders, page):
     page.get_by_label("Filter topics").fill("OFFSETS")
     expect(page.locator("[data-topic]")).to_have_text([re.compile("__consumer_offsets")])
     assert page.url.endswith("?internal=true&topic=OFFSETS")
+
+
+def test_a_hung_disk_is_shown_although_no_partition_is_under_replicated(three, page):
+    three.create_topic("single", 3, 1)
+    page.goto(page_url(three[1]))
+    expect(page.get_by_text("Healthy", exact=True)).to_be_visible()
+    with syscalls.delayed_syncs(three[2]):
+        expect(story(page, "The disk of broker 2 stopped responding")).to_be_visible()
+        expect(page.get_by_text("Degraded", exact=True)).to_be_visible()
+        expect(page.locator(".notice.warn")).to_contain_text(f"broker 2: its disk hangs ({three[2].data})")
+    expect(story(page, "Broker 2 recovered")).to_be_visible()
+    expect(page.get_by_text("Healthy", exact=True)).to_be_visible()
 
 
 def test_one_broker_is_left(three, page):

@@ -154,6 +154,7 @@ class Overview {
     update(this.#stats, stats(board));
     update(this.#notices,
       counts.read_only > 0 && notice("danger", t("majorityLost")),
+      cluster.problem && notice("warn", cluster.problem),
       total > 0 && notice("info", h("p", { class: "moves" }, progress), progressBar(1 - (counts.moving ?? 0) / total, progress)));
     update(this.#board, replicaBoard(board),
       matching_topics > topics.length && h("p", { class: "hint note" }, t("moreTopics", { shown: topics.length, count: matching_topics })),

@@ -5,10 +5,10 @@ import { badge, sparkline, stat } from "../lib/widgets.js";
 import { t } from "./texts.js";
 
 /** @param {Api.Cluster} cluster */
-export function healthBadge({ counts, brokers }) {
+export function healthBadge({ counts, brokers, problem }) {
   if (counts.leaderless) return badge(t("unavailable"), "danger");
   const isDegraded = counts.under_replicated > 0 || (counts.moving ?? 0) > 0 || brokers.some(({ is_up }) => !is_up);
-  return isDegraded ? badge(t("degraded"), "warn") : badge(t("healthy"), "ok");
+  return isDegraded || problem ? badge(t("degraded"), "warn") : badge(t("healthy"), "ok");
 }
 
 /** @param {Api.ClusterCounts} counts */
