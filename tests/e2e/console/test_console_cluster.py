@@ -102,6 +102,14 @@ def test_a_hung_disk_is_shown_although_no_partition_is_under_replicated(three, p
     expect(page.get_by_text("Healthy", exact=True)).to_be_visible()
 
 
+def test_the_size_of_an_offline_topic_is_unknown(three, page):
+    three.create_topic("single", 1, 1)
+    leader = three.leaders("single")[0]
+    three[leader].kill()
+    page.goto(page_url(three[leader % 3 + 1], "#/topics?topic=single"))
+    expect(page.locator(".stat", has_text="Size")).to_contain_text("The partitions are offline")
+
+
 def test_one_broker_is_left(three, page):
     three.create_topic("orders", 3, 3)
     page.goto(page_url(three[2]))

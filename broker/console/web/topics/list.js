@@ -28,7 +28,8 @@ export function healthBadges({ offline, read_only, under_replicated }) {
 export function sizeStat(topics) {
   const isKnown = !topics.length || topics.some(({ bytes }) => bytes !== null);
   const sum = topics.reduce((all, { bytes }) => all + Number(bytes), 0);
-  return stat(t("size"), isKnown ? formatBytes(sum) : "–", { detail: t(isKnown ? "sizeDetail" : "sizeUnknown") });
+  const reason = topics.every(({ offline, partitions }) => offline === partitions) ? "sizeOffline" : "sizeUnknown";
+  return stat(t("size"), isKnown ? formatBytes(sum) : "–", { detail: t(isKnown ? "sizeDetail" : reason) });
 }
 
 /**

@@ -10,6 +10,7 @@ export const t = defineTexts({
   replicationFactor: ["Replication factor", "복제 계수"],
   size: ["Size", "크기"],
   sizeDetail: ["Of one replica", "레플리카 하나 기준"],
+  sizeOffline: ["The partitions are offline", "파티션이 오프라인 상태입니다"],
   sizeUnknown: ["Sizes need Describe on the cluster", "크기를 보려면 클러스터 Describe 권한이 필요합니다"],
   health: ["Health", "상태"],
   unhealthy: ["Unhealthy topics", "문제가 있는 토픽"],
