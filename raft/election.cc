@@ -477,10 +477,9 @@ bool Core::HasJustCome(NodeId node, MonoTime now) const {
 }
 
 // The order in which a group's voters take their turns, another one for each group.
-// The preferred replica is first even after a restart, or one broker would collect all leaderships.
 Core::TurnOrder Core::Turn(NodeId node, MonoTime now) const {
   const auto bits = static_cast<uint64_t>(static_cast<uint32_t>(node.value()));
-  return {DegradationOf(node), node != options_.preferred, HasJustCome(node, now),
+  return {DegradationOf(node), HasJustCome(node, now), node != options_.preferred,
           Mix64(Mix64(group().value()) ^ bits)};
 }
 
