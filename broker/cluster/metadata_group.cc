@@ -36,6 +36,28 @@ bool IsSeen(const ControllerRequest& request) {
          !std::holds_alternative<AllocateProducerIds>(request);
 }
 
+// Whether the controller chooses the brokers of all partitions that the request creates.
+bool PlacesPartitions(const ControllerRequest& request) {
+  if (const auto* create = std::get_if<CreateTopics>(&request)) {
+    return std::ranges::all_of(create->topics,
+                               [](const TopicSpec& spec) { return spec.assignments.empty(); });
+  }
+  const auto* more = std::get_if<CreatePartitions>(&request);
+  return more != nullptr && std::ranges::none_of(more->topics, [](const MorePartitionsSpec& spec) {
+           return spec.assignments.has_value();
+         });
+}
+
+// Removes the degraded brokers from `live`, unless no broker would remain. A new partition with one
+// or two replicas needs all of them for its first election.
+void AvoidDegradedBrokers(const raft::Core& core, const MetadataImage& image,
+                          std::set<NodeId>& live) {
+  const auto is_unfit = [&](NodeId node) {
+    return core.IsDegraded(node) || image.FindBroker(node) == nullptr;
+  };
+  if (!std::ranges::all_of(live, is_unfit)) std::erase_if(live, is_unfit);
+}
+
 size_t ApplyCostOf(const MetadataImage& before, const MetadataImage::Applied& applied) {
   const auto [fewer, more] = std::minmax({before.acls().size(), applied.image->acls().size()});
   size_t cost = 1 + (more - fewer) / kAclsPerApplyCost;
@@ -437,6 +459,7 @@ absl::StatusOr<ControllerReply> MetadataGroup::Plan(const ControllerRequest& req
                       options_.incarnation,
                       [this] { return TellQuorum(); }};
   turn.replicas = options_.replicas();
+  if (PlacesPartitions(request)) AvoidDegradedBrokers(replica_.core(), *planned_, turn.live);
   absl::StatusOr<ControllerReply> reply = PlanRequest(request, turn);
   if (planned_->nodes().size() > nodes_before) joining_until_ = shard_.now() + kNextBrokerWait;
   for (const std::string& warning : turn.warnings) LogWarn("{}", warning);

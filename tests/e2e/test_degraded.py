@@ -60,6 +60,8 @@ def test_a_broker_whose_disk_hangs_resigns_says_why_and_returns(cluster):
         created = garam_tools.run_words("topic", ["create", "new", "--brokers", f"{HOST}:{victim.port}"])
         assert created.code == 0, created
         eventually(lambda: cluster.metadata(["new"], victim.node).topics["new"].partitions, 5, "current metadata")
+        cluster.create_topic("two", 3, 2)
+        assert all(victim.node not in replicas for replicas in cluster.replicas("two"))
     cluster.wait_whole(TOPIC, PARTITIONS)
     eventually(lambda: victim.node in cluster.leaders(TOPIC), 20, "it leads again")
     assert cluster.admin(victim.node, "/ready")[0] == 200
