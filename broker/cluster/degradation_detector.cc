@@ -20,6 +20,20 @@ bool ListsAsReached(const std::optional<NodeCondition>& condition, NodeId node) 
   return condition && std::ranges::count(condition->reached, node) > 0;
 }
 
+// The shortest of the last kProbesKept probes, or zero if there are too few. Two or three suffice
+// if together they took `limit`, or else the slowest disks would be detected last.
+Duration ShortestRecentProbe(const std::deque<Duration>& probes, Duration limit) {
+  Duration shortest = Duration::max();
+  Duration total = Duration::zero();
+  for (size_t count = 1; count <= probes.size(); ++count) {
+    const Duration took = probes[probes.size() - count];
+    shortest = std::min(shortest, took);
+    total += took;
+    if (count == kProbesKept || (count > 1 && total >= limit)) return shortest;
+  }
+  return Duration::zero();
+}
+
 }  // namespace
 
 void DegradationDetector::OnHeartbeat(NodeId from, const Heartbeat& heartbeat, MonoTime now) {
@@ -97,8 +111,7 @@ DegradationDetector::Symptom DegradationDetector::DiskSymptom() const {
       return {kHungDisk, resigns, options_.directory};
     }
   }
-  if (probes_.size() < kProbesKept) return {};
-  const Duration fastest = std::ranges::min(probes_);
+  const Duration fastest = ShortestRecentProbe(probes_, options_.limit);
   if (fastest < options_.limit / kSlowProbePart || !MostPeersAreFarFaster(fastest)) return {};
   return {kSlowDisk, true, options_.directory};
 }

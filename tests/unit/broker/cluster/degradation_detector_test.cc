@@ -93,6 +93,12 @@ TEST_F(DegradationDetectorTest, ADiskIsSlowOnlyIfThatLastsAndMatters) {
   EXPECT_EQ(Pass(2500), "S--");
 }
 
+TEST_F(DegradationDetectorTest, ADiskThatAlmostHangsIsSlowAfterTwoProbes) {
+  Start(3);
+  nodes_[0].disk = Millis(1900);
+  EXPECT_EQ(Pass(4300), "S--");
+}
+
 TEST_F(DegradationDetectorTest, NobodyResignsWhenAllDisksAreSlowOrHang) {
   Start(3);
   for (Node& node : nodes_) node.disk = Millis(600);
