@@ -23,6 +23,7 @@
 #include "broker/config/broker_config.h"
 #include "broker/http/metric_aliases.h"
 #include "common/log_dirs.h"
+#include "common/log_thread.h"
 #include "common/logging.h"
 #include "common/metrics.h"
 #include "common/sasl/scram_users.h"
@@ -119,6 +120,7 @@ void Restart(const CommandLine& command_line, char** argv, const absl::Status& r
 int Run(const CommandLine& command_line, char** argv) {
   // First: the first process of a container loses a signal that nobody waits for yet.
   ProcessEvents events;
+  StartLogThread();
   absl::StatusOr<LoadedConfig> loaded = Load(command_line);
   if (!loaded.ok()) return Fail(loaded.status());
   // No log level hides the warnings of the start, which name the protections that are not in force.

@@ -1,5 +1,6 @@
 """Brokers whose disks hang or are slow, while their processes and the network work."""
 import contextlib
+import os
 
 import pytest
 
@@ -65,6 +66,18 @@ def test_a_broker_whose_disk_hangs_resigns_says_why_and_returns(cluster):
     cluster.wait_whole(TOPIC, PARTITIONS)
     eventually(lambda: victim.node in cluster.leaders(TOPIC), 20, "it leads again")
     assert cluster.admin(victim.node, "/ready")[0] == 200
+
+
+def test_a_broker_serves_while_its_log_blocks(make_cluster, tmp_path):
+    path = tmp_path / "stderr"
+    os.mkfifo(path)
+    with open(os.open(path, os.O_RDWR | os.O_NONBLOCK), "r+b", buffering=0) as pipe:
+        while pipe.write(bytes(4096)):
+            pass
+        single = make_cluster(1)
+        single[1].runner = ["sh", "-c", 'exec "$@" 2>"$0"', str(path)]
+        single.start().create_topic(TOPIC, 1)
+        eventually(lambda: b"is the controller" in (pipe.read() or b""), 5, "the lines that have waited")
 
 
 @pytest.mark.extended
