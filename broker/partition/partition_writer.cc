@@ -36,6 +36,14 @@ PartitionWriter::PartitionWriter(PartitionContext& context, const Leadership& le
       producers_(producers),
       deadline_(context.shard.executor(), [this] { Expire(); }) {}
 
+// Whether nothing can commit without this replica's disk, which hangs. Writes must not wait for it,
+// because they would delay the responses for all other partitions on their connections.
+bool PartitionWriter::NeedsHungDisk() const {
+  const raft::Core& core = context_.replica.core();
+  return core.has_degraded_nodes() && core.IsHung(core.self()) &&
+         core.stage() == raft::Stage::kDurable && !core.HasQuorumWithout({core.self()});
+}
+
 absl::Status PartitionWriter::CheckProduce(size_t batch_bytes, Acks acks) const {
   RETURN_IF_ERROR(context_.CheckLeader(std::nullopt));
   if (static_cast<int64_t>(batch_bytes) > context_.config->segment_bytes) {
@@ -44,6 +52,11 @@ absl::Status PartitionWriter::CheckProduce(size_t batch_bytes, Acks acks) const 
   if (acks == Acks::kAll && leadership_.confirmed() && !leadership_.HasMinIsr()) {
     return MakeError(Errc::kNotEnoughReplicas,
                      "fewer in-sync replicas than min.insync.replicas; start the missing brokers");
+  }
+  // One write at a time is accepted, because the disk may only be very slow.
+  const raft::Core& core = context_.replica.core();
+  if (acks != Acks::kNone && NeedsHungDisk() && core.durable_index() < core.last_index()) {
+    return MakeError(Errc::kStorage, "the leader's disk hangs, and no other replica can lead");
   }
   return absl::OkStatus();
 }
@@ -339,6 +352,10 @@ void PartitionWriter::AddWaiter(Acks acks, ProduceWaiters::Waiter waiter) {
 
 void PartitionWriter::OnProgress() {
   CompleteWaiters();
+  const bool needed_hung_disk = std::exchange(needs_hung_disk_, NeedsHungDisk());
+  if (needs_hung_disk_ && !needed_hung_disk) {
+    Fail(MakeError(Errc::kTimedOut, "the leader's disk hangs; the record may still be committed"));
+  }
   ProposeQueued();
 }
 

@@ -82,6 +82,7 @@ class PartitionWriter {
     absl::AnyInvocable<void(absl::Status) &&> done;
   };
 
+  bool NeedsHungDisk() const;
   absl::Status CheckProduce(size_t batch_bytes, Acks acks) const;
   void ProposeOrQueue(PendingBatch pending);
   bool Propose(PendingBatch& pending);
@@ -110,7 +111,8 @@ class PartitionWriter {
   // The active segment as it will be once the entries up to planned_through_ are appended.
   storage::SegmentInfo planned_;
   LogIndex planned_through_;
-  Offset retention_start_;  // The last log start offset that retention proposed in this term.
+  Offset retention_start_;        // The last log start offset that retention proposed in this term.
+  bool needs_hung_disk_ = false;  // At the last OnProgress.
 };
 
 }  // namespace garam

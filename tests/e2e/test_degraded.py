@@ -80,6 +80,20 @@ def test_a_broker_serves_while_its_log_blocks(make_cluster, tmp_path):
         eventually(lambda: b"is the controller" in (pipe.read() or b""), 5, "the lines that have waited")
 
 
+def test_writes_to_an_only_replica_do_not_wait_for_its_hung_disk(cluster):
+    request_timed_out, storage_error = 7, 56
+    cluster.create_topic("one", 1, 1)
+    victim = cluster.leader("one")
+    with victim.connect() as connection:
+        def write():
+            return connection.produce("one", 0, wire.batch([b"x"]), timeout=600).error
+
+        assert write() == wire.NONE
+        with delayed_syncs(victim):
+            assert [write(), write()] == [request_timed_out, storage_error]
+        eventually(lambda: write() == wire.NONE, 5, "a write")
+
+
 @pytest.mark.extended
 def test_a_slow_replica_returns_to_an_isr_that_needs_it(cluster):
     with delayed_syncs(cluster[3], 0.25):
