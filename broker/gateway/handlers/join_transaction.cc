@@ -1,5 +1,6 @@
 #include "broker/gateway/handlers/join_transaction.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -9,6 +10,10 @@
 
 namespace garam {
 namespace {
+
+// A broker that is cut off from the coordinator soon loses its leaderships. The client learns that
+// only when it retries.
+constexpr Duration kCoordinatorJoinWaitMax = Millis(2000);
 
 absl::Status ToProducerError(const absl::Status& status, JoinMode mode, Errc retry_error) {
   const Errc errc = ErrcOf(status);
@@ -33,6 +38,7 @@ struct JoiningTransaction {
 void JoinTransactionOnce(const RequestPtr& request, TransactionJoin join, JoinMode mode,
                          Errc retry_error, std::vector<JoiningPartition> partitions,
                          MonoTime deadline, JoinedDone done) {
+  deadline = std::min(deadline, request->broker().clock().Mono() + kCoordinatorJoinWaitMax);
   auto joining = std::make_shared<JoiningTransaction>();
   joining->permits.resize(partitions.size());
   const ProducerIdentity producer = join.producer;
@@ -63,7 +69,8 @@ void JoinTransactionOnce(const RequestPtr& request, TransactionJoin join, JoinMo
           std::move(respond)(partition.EnterTransaction(producer, sequence));
         },
         parts.Expect([joining, i, mode](TransactionPermit permit) {
-          if (!permit.open()) joining->missing.push_back(i);
+          // Only a leader gives a ticket. Without one, the write fails even if it is verified.
+          if (!permit.open() && permit.ticket != 0) joining->missing.push_back(i);
           permit.starts_at_zero = mode == JoinMode::kAdd;
           joining->permits[i] = permit;
         }));

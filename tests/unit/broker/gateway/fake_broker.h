@@ -70,6 +70,7 @@ class FakePartition final : public Partition {
   TransactionPermit EnterTransaction(const ProducerIdentity& producer,
                                      int32_t base_sequence) override {
     entered_sequences.push_back(base_sequence);
+    if (!error.ok() && ErrcOf(error) == Errc::kNotLeader) return {};
     if (HasOpenTransaction(producer.id, producer.epoch)) return {.open_from = log_start};
     return {.ticket = entered_sequences.size()};
   }
@@ -355,8 +356,9 @@ class FakeBroker final : public Broker {
   void NewProducerId(size_t, absl::AnyInvocable<void(absl::StatusOr<int64_t>) &&> done) override {
     std::move(done)(new_producer_id);
   }
-  void JoinTransaction(TransactionJoin join, MonoTime, size_t, EachDone done) override {
+  void JoinTransaction(TransactionJoin join, MonoTime deadline, size_t, EachDone done) override {
     joins.push_back(join);
+    join_deadline = deadline;
     std::move(done)(std::vector<absl::Status>(join.partitions.size(), join_error));
   }
   std::shared_ptr<FakePartition> AddPartition(std::string topic, int32_t index, size_t shard = 0) {
@@ -397,6 +399,7 @@ class FakeBroker final : public Broker {
   absl::StatusOr<int64_t> new_producer_id = 4000;
   std::map<std::pair<std::string, int32_t>, PartitionState> states;
   std::vector<TransactionJoin> joins;  // Asked for.
+  MonoTime join_deadline{};
   absl::Status join_error;
   absl::Status create_error;
   std::function<void()> on_create;

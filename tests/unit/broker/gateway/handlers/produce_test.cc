@@ -112,6 +112,21 @@ TEST_F(ProduceTest, ABatchComesWithThePermitOfItsOwnRequest) {
                           TransactionPermit{.ticket = 3, .starts_at_zero = true}));
 }
 
+TEST_F(ProduceTest, ABrokerThatIsCutOffFromTheCoordinatorDoesNotHoldTheProducer) {
+  const auto partition = broker_.AddPartition("t", 0);
+  broker_.AddPartition(std::string(kTransactionsTopic), 0);
+  InTransaction(1);
+  broker_.join_error = MakeError(Errc::kTimedOut, "");
+  ProduceRequest message = To("t", 0, builder_.Build());
+  message.transactional_id = "orders";
+  message.timeout_ms = 30'000;
+  EXPECT_EQ(Code(message, 9), ErrorCode::kNotEnoughReplicas);
+  EXPECT_LE(broker_.join_deadline, broker_.clock().Mono() + Millis(2000));
+  partition->error = MakeError(Errc::kNotLeader, "moved");
+  EXPECT_EQ(Code(message, 9), ErrorCode::kNotLeaderOrFollower);
+  EXPECT_THAT(broker_.joins, SizeIs(1));
+}
+
 TEST_F(ProduceTest, WhatDoesNotBelongToItsTransactionIsNotWritten) {
   const auto partition = broker_.AddPartition("t", 0);
   broker_.AddPartition(std::string(kTransactionsTopic), 0);
