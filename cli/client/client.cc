@@ -75,6 +75,14 @@ absl::Status AsKafkaError(const absl::Status& status) {
   return KafkaError(ErrorCode::kUnsupportedVersion, std::string(status.message()));
 }
 
+// The other brokers list a paused broker for up to 1.2 s. A command that asked them sooner would
+// send requests to that broker until its timeout. Only a short timeout justifies that risk.
+milliseconds FirstBootstrapSilence(Time now, Time deadline) {
+  constexpr milliseconds kUntilSuspected{1'500};
+  const milliseconds quarter = std::chrono::ceil<milliseconds>(deadline - now) / 4;
+  return std::clamp(quarter, kBootstrapSilence, kUntilSuspected);
+}
+
 // Limits only the wait for a broker's first response, because a login on a slow network may take
 // much longer than that.
 class FirstResponseLimit final : public Connection {
@@ -301,7 +309,8 @@ absl::StatusOr<Client::Link*> Client::AnyLink(Time deadline) {
   std::vector<Endpoint>& addresses = settings_.bootstrap;
   if (addresses.empty()) return KafkaError(ErrorCode::kNetworkException);
   const milliseconds silence_max = settings_.connection_timeout;
-  milliseconds silence = addresses.size() > 1 ? kBootstrapSilence : silence_max;
+  milliseconds silence =
+      addresses.size() > 1 ? FirstBootstrapSilence(network_.Now(), deadline) : silence_max;
   absl::Status error;
   while (true) {
     bool was_cut_short = false;

@@ -158,12 +158,15 @@ def test_the_log_explains_changes_of_leaders_isrs_and_the_majority(three):
     eventually(lambda: any("caught up and joined the ISR: orders-0" in broker.log_text() for broker in three.running()))
 
 
-def test_a_command_skips_a_paused_bootstrap_broker(three):
+@pytest.mark.garam_only
+def test_a_command_skips_a_paused_bootstrap_broker(make_cluster):
+    # The timeout grows this far on a busy machine. The command asks every broker that is still listed.
+    three = make_cluster(3, {"garam.suspect.ms": 1000}).start()
     bootstrap = three.bootstrap()
     three[1].signal(signal.SIGSTOP)
     try:
         began = time.monotonic()
-        ended = garam_tools.run_words("kafka-topics", ["--bootstrap-server", bootstrap, "--list"])
+        ended = garam_tools.run_words("kafka-log-dirs", ["--bootstrap-server", bootstrap, "--describe"])
         assert ended.code == 0 and time.monotonic() - began < 9
     finally:
         three[1].signal(signal.SIGCONT)

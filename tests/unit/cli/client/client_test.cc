@@ -77,14 +77,21 @@ TEST_F(ClientTest, UsesAnotherBrokerIfTheConnectionBreaksDuringALookup) {
 TEST_F(ClientTest, SoonSkipsAPausedBootstrapBroker) {
   network_.delays["b1"] = std::chrono::hours(1);
   EXPECT_TRUE(Create(Target::Any()).ok());
-  EXPECT_EQ(network_.now, Time{} + kBootstrapSilence);
+  EXPECT_EQ(network_.now, Time{} + milliseconds(1'500));
   EXPECT_EQ(client_->settings().bootstrap.front().host, "b2");
+}
+
+TEST_F(ClientTest, SkipsAPausedBootstrapBrokerWithinAShortTimeout) {
+  network_.delays["b1"] = std::chrono::hours(1);
+  client_->SetApiTimeout(std::chrono::seconds(1));
+  EXPECT_TRUE(Create(Target::Any()).ok());
+  EXPECT_EQ(network_.now, Time{} + kBootstrapSilence);
 }
 
 TEST_F(ClientTest, SoonSkipsABootstrapAddressThatDropsPackets) {
   network_.silent = {"b1"};
   EXPECT_TRUE(Create(Target::Any()).ok());
-  EXPECT_EQ(network_.now, Time{} + kBootstrapSilence);
+  EXPECT_EQ(network_.now, Time{} + milliseconds(1'500));
 }
 
 TEST_F(ClientTest, OneAttemptReachesASlowBootstrapBroker) {
@@ -97,7 +104,7 @@ TEST_F(ClientTest, ManySlowBootstrapBrokersDoNotUseUpTheTimeout) {
   settings.request_timeout = std::chrono::seconds(5);
   for (int node = 1; node <= 10; ++node) {
     settings.bootstrap.push_back({"b" + std::to_string(node), 9092});
-    network_.delays[settings.bootstrap.back().host] = milliseconds(600);
+    network_.delays[settings.bootstrap.back().host] = milliseconds(1'300);
   }
   Client slow(settings, network_, [](std::string_view) {});
   EXPECT_TRUE(slow.Cluster().ok());
