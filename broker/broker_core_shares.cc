@@ -44,6 +44,12 @@ void BrokerCore::MakeShares(PeerStreams& streams) {
       .start_id = cluster_.start_id(),
       .image = [this] { return image(); },
       .leader_of = [this](RaftGroupId group) { return cluster_.StateOf(group).leader; },
+      .serving_broker_of =
+          [this](RaftGroupId group) {
+            const std::shared_ptr<const MetadataImage> current = image();
+            const GroupPlace* const place = current->FindGroup(group);
+            return place == nullptr ? kNoNode : StateOf(*place->topic, place->partition).serving();
+          },
       .epoch_of = [this](RaftGroupId group) { return cluster_.StateOf(group).term; },
       .catch_up = [this](size_t shard,
                          StatusDone done) { CatchUpMetadata(*this, shard, std::move(done)); },

@@ -58,7 +58,8 @@ std::vector<std::string> ProblemsOf(const ClusterView& view) {
   if (counts.leaderless > counts.read_only) {
     problems.push_back(Counted(counts.leaderless - counts.read_only, "partition") +
                        " without a leader, unavailable for reads and writes");
-    if (down.empty()) problems.back() += ": if this persists, run `garam cluster recover`";
+    if (down.empty())
+      problems.back() += ": if this persists and no cause follows, run `garam cluster recover`";
   }
   if (counts.read_only > 0 && HasOfflineOffsets(view)) {
     problems.emplace_back(

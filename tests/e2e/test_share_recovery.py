@@ -133,6 +133,19 @@ def test_last_attempts_get_every_second_fetch_beside_a_busy_partition(make_clust
         assert delivered == list(range(10))
 
 
+@pytest.mark.extended
+def test_the_lag_of_a_read_only_partition_is_reported(make_cluster):
+    cluster = make_cluster(3, SETTINGS).start()
+    cluster.create_topic("jobs", 1, 3)
+    share.produce(cluster, "jobs", 17)
+    assert share.alter_offsets(cluster, "workers", {"jobs": {0: 4}})["error_code"] == NONE
+    assert garam(cluster, "health", "--wait", "30").code == 0
+    for node, problem in ((2, "broker 2 is down"), (3, "read-only")):
+        cluster[node].kill()
+        eventually(lambda problem=problem: problem in garam(cluster, "health").out, WAIT, pause=0.2)
+    eventually(lambda: "13" in garam(cluster, "group", "lag").out.split(), WAIT, "the lag", pause=0.2)
+
+
 @pytest.mark.long
 def test_a_fetch_waits_on_a_read_only_partition(make_cluster):
     cluster = make_cluster(3, SETTINGS).start()

@@ -69,6 +69,7 @@ struct ClusterShareBackend::PerShard {
       : env(backend.env_),
         caller({backend.executor(shard), env.local.clock, env.config.node_id, shard,
                 env.start_id.value(), env.streams, std::move(call_memory), env.leader_of,
+                env.serving_broker_of,
                 [&backend, shard](std::vector<ShareCall> calls, ShareCallsDone done) {
                   backend.server_.Serve(std::move(calls), shard, std::move(done));
                 }}),

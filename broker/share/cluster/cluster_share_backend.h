@@ -36,7 +36,8 @@ class ClusterShareBackend final : public ShareBackend {
     std::function<std::shared_ptr<const MetadataImage>()> image;
     // Returns kNoNode if the partition has no leader, or if its leader is unreachable.
     std::function<NodeId(RaftGroupId)> leader_of;
-    std::function<Term(RaftGroupId)> epoch_of;  // Returns the last known leader epoch.
+    std::function<NodeId(RaftGroupId)> serving_broker_of;  // Also a read-only replica.
+    std::function<Term(RaftGroupId)> epoch_of;             // Returns the last known leader epoch.
     // As CatchUpMetadata.
     std::function<void(size_t shard, StatusDone)> catch_up;
     // Asks the controller, and completes on the executor of `shard`.

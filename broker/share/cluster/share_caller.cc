@@ -62,7 +62,11 @@ ShareCaller::ShareCaller(Env env)
 
 void ShareCaller::Call(ShareCall call, ShareCallDone done) {
   if (lifetime_.ended()) return FailLater(std::move(done), ShareCallerStopped());
-  const absl::StatusOr<NodeId> leader = LeaderOf(call.destination);
+  absl::StatusOr<NodeId> leader = LeaderOf(call.destination);
+  if (!leader.ok() && std::holds_alternative<FindEndCall>(call.body)) {
+    if (const NodeId node = env_.serving_broker_of(call.destination); node != kNoNode)
+      leader = node;
+  }
   if (!leader.ok()) return FailLater(std::move(done), leader.status());
   MemoryBudget::Charge charge;
   if (!env_.memory->TryCharge(BytesWithoutLetters(call), charge)) {

@@ -46,6 +46,7 @@ class ShareCaller {
     std::shared_ptr<MemoryBudget> memory;
     // Returns kNoNode if the partition has no leader, or if its leader is unreachable.
     std::function<NodeId(RaftGroupId)> leader_of;
+    std::function<NodeId(RaftGroupId)> serving_broker_of;  // Also a read-only replica.
     // Serves calls to this broker. Its completion may run on any thread.
     std::function<void(std::vector<ShareCall>, ShareCallsDone)> serve;
   };

@@ -52,6 +52,7 @@ class ShareCallerTest : public ::testing::Test, public NoPeers {
   std::vector<ShareCallResult> results_;
   ShareCaller caller_{{executor_, clock_, NodeId(1), 0, 100, *this, memory_,
                        [this](RaftGroupId group) { return leaders_[group.value()]; },
+                       [this](RaftGroupId group) { return leaders_[group.value()]; },
                        [](const std::vector<ShareCall>& calls, ShareCallsDone done) {
                          std::move(done)(
                              std::vector<ShareCallResult>(calls.size(), ShareCallValue()));
