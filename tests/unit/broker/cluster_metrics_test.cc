@@ -194,12 +194,13 @@ TEST_F(ClusterMetricsTest, TheLastBrokerReportsLagAndCountsEveryPartition) {
   const std::string own = Scrape(NodeId(3), Page::kOwn);
   EXPECT_EQ(ValueOf(own, Lag("records", "a")), 2);
   EXPECT_GT(ValueOf(own, Lag("seconds", "a")), 60);
-  EXPECT_EQ(ValueOf(own, "garam_read_only_partitions"), 3);
+  constexpr int kReadOnly = 52;  // Topics a and b, and the 50 partitions of the offsets.
+  EXPECT_EQ(ValueOf(own, "garam_read_only_partitions"), kReadOnly);
   for (const char* const series :
        {"garam_leaderless_partitions", "garam_under_replicated_partitions",
         "kafka_server_replicamanager_underreplicatedpartitions",
         "kafka_server_replicamanager_underminisrpartitioncount"}) {
-    EXPECT_EQ(ValueOf(own, series), 4) << series;
+    EXPECT_EQ(ValueOf(own, series), kReadOnly + 1) << series;
   }
   const std::string all = Scrape(NodeId(3), Page::kCluster);
   EXPECT_EQ(ValueOf(all, R"(kafka_topic_partition_in_sync_replica{topic="a",partition="0"})"), 1);

@@ -48,7 +48,8 @@ TEST_F(DegradedTest, AHungLeaderStaysUntilTheOthersAreAMajority) {
   MakeLed();
   cluster().Isolate(kC);
   cluster().AnnounceSuspect(kC);
-  Hang(kA);
+  cluster().HoldDisk(kA, true);
+  Announce(kA, Degradation::kHungDisk, {kA, kB});
   cluster().ClearSent();
   cluster().RunFor(Millis(5000));
   EXPECT_THAT(cluster().sent(), ::testing::IsEmpty());
