@@ -139,13 +139,15 @@ API_VERSIONS = struct.pack(">ihhih", 10, 18, 0, 1, -1)
 
 
 @pytest.mark.usefixtures("either_commands")
-def test_an_address_that_connects_too_often_is_held_back(healthy):
-    ip = ("--entity-type", "ips", "--entity-name", "127.0.0.7")
+def test_an_address_that_connects_too_often_is_held_back(healthy, request):
+    # The broker remembers the connections of the run with the other commands.
+    source = "127.0.0.7" if request.node.callspec.id == "garam" else "127.0.0.8"
+    ip = ("--entity-type", "ips", "--entity-name", source)
     quota(healthy, *ip, "--alter", "--add-config", "connection_creation_rate=1")
     host, port = healthy.bootstrap().split(",")[0].split(":")
 
     def connect():
-        return socket.create_connection((host, int(port)), 20, source_address=("127.0.0.7", 0))
+        return socket.create_connection((host, int(port)), 20, source_address=(source, 0))
 
     assert 10 <= answered([connect() for _ in range(20)]) < 20
     quota(healthy, *ip, "--alter", "--delete-config", "connection_creation_rate")

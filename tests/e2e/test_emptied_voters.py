@@ -225,6 +225,7 @@ def test_the_manual_repairs_a_cluster_that_a_release_formed_twice(make_cluster, 
             node.log.unlink(missing_ok=True)
             node.start()
             await_line(node, "garamd ready")
+        eventually(lambda: f"node {nodes[-1].node} is up" in controller.log_text(), what="the controller hears it")
 
     start_release(controller, broker)
     if history == "older-topic":
