@@ -36,26 +36,37 @@ bool IsSeen(const ControllerRequest& request) {
          !std::holds_alternative<AllocateProducerIds>(request);
 }
 
-// Whether the controller chooses the brokers of all partitions that the request creates.
-bool PlacesPartitions(const ControllerRequest& request) {
+// The highest replication factor of the partitions that the request creates. Zero if it creates
+// none, or has a manual assignment.
+int32_t ReplicasToPlace(const ControllerRequest& request, const ControllerTurn& turn) {
+  int32_t highest = 0;
   if (const auto* create = std::get_if<CreateTopics>(&request)) {
-    return std::ranges::all_of(create->topics,
-                               [](const TopicSpec& spec) { return spec.assignments.empty(); });
+    for (const TopicSpec& spec : create->topics) {
+      if (!spec.assignments.empty()) return 0;
+      highest = std::max(highest, ReplicasWanted(*turn.image, turn.defaults, spec));
+    }
+  } else if (const auto* more = std::get_if<CreatePartitions>(&request)) {
+    for (const MorePartitionsSpec& spec : more->topics) {
+      if (spec.assignments.has_value()) return 0;
+      const std::shared_ptr<const TopicImage> topic = turn.image->FindTopic(spec.topic);
+      if (topic == nullptr) continue;
+      highest = std::max(highest, static_cast<int32_t>(topic->partitions.front().replicas.size()));
+    }
   }
-  const auto* more = std::get_if<CreatePartitions>(&request);
-  return more != nullptr && std::ranges::none_of(more->topics, [](const MorePartitionsSpec& spec) {
-           return spec.assignments.has_value();
-         });
+  return highest;
 }
 
-// Removes the degraded brokers from `live`, unless no broker would remain. A new partition with one
-// or two replicas needs all of them for its first election.
-void AvoidDegradedBrokers(const raft::Core& core, const MetadataImage& image,
-                          std::set<NodeId>& live) {
-  const auto is_unfit = [&](NodeId node) {
-    return core.IsDegraded(node) || image.FindBroker(node) == nullptr;
-  };
-  if (!std::ranges::all_of(live, is_unfit)) std::erase_if(live, is_unfit);
+// A new partition with one or two replicas needs all of them for its first election. For those,
+// removes degraded brokers from `turn.live` while enough brokers remain. Other partitions keep
+// their spread over racks and leaders, because a placement outlasts the fault.
+void AvoidDegradedBrokers(const raft::Core& core, int32_t replicas, ControllerTurn& turn) {
+  if (replicas != 1 && replicas != 2) return;
+  std::erase_if(turn.live, [&](NodeId node) { return turn.image->FindBroker(node) == nullptr; });
+  for (const auto& [node, broker] : turn.image->brokers()) {
+    if (core.IsDegraded(node) && std::cmp_greater(turn.live.size(), replicas)) {
+      turn.live.erase(node);
+    }
+  }
 }
 
 size_t ApplyCostOf(const MetadataImage& before, const MetadataImage::Applied& applied) {
@@ -459,7 +470,7 @@ absl::StatusOr<ControllerReply> MetadataGroup::Plan(const ControllerRequest& req
                       options_.incarnation,
                       [this] { return TellQuorum(); }};
   turn.replicas = options_.replicas();
-  if (PlacesPartitions(request)) AvoidDegradedBrokers(replica_.core(), *planned_, turn.live);
+  AvoidDegradedBrokers(replica_.core(), ReplicasToPlace(request, turn), turn);
   absl::StatusOr<ControllerReply> reply = PlanRequest(request, turn);
   if (planned_->nodes().size() > nodes_before) joining_until_ = shard_.now() + kNextBrokerWait;
   for (const std::string& warning : turn.warnings) LogWarn("{}", warning);

@@ -39,6 +39,13 @@ def has_left(cluster, node):
     return all(node not in partition.isr for partition in partitions(cluster))
 
 
+def place(cluster, topic, replicas):
+    """Creates a topic and returns its replicas, without waiting for full ISRs."""
+    with cluster[1].connect() as connection:
+        assert connection.create_topic(topic, 3, replicas, None)[0] == wire.NONE
+    return eventually(lambda: cluster.replicas(topic), 5, "the new topic")
+
+
 def metric(cluster, node, name):
     lines = cluster.admin(node, "/metrics")[1].splitlines()
     return max(float(line.split()[-1]) for line in lines if line.startswith(name))
@@ -63,6 +70,7 @@ def test_a_broker_whose_disk_hangs_resigns_says_why_and_returns(cluster):
         eventually(lambda: cluster.metadata(["new"], victim.node).topics["new"].partitions, 5, "current metadata")
         cluster.create_topic("two", 3, 2)
         assert all(victim.node not in replicas for replicas in cluster.replicas("two"))
+        assert {replicas[0] for replicas in place(cluster, "three", 3)} == {1, 2, 3}
     cluster.wait_whole(TOPIC, PARTITIONS)
     eventually(lambda: victim.node in cluster.leaders(TOPIC), 20, "it leads again")
     assert cluster.admin(victim.node, "/ready")[0] == 200
@@ -101,6 +109,7 @@ def test_a_slow_replica_returns_to_an_isr_that_needs_it(cluster):
         assert "its disk is far slower" in cluster[3].log_text()
         cluster[2].kill()
         write_to_all(cluster)
+        assert all(set(replicas) == {1, 3} for replicas in place(cluster, "two", 2))
 
 
 @pytest.mark.extended
