@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <map>
 #include <set>
 
 #include "cli/client/group_description.h"
@@ -97,21 +98,35 @@ std::vector<TopicPartition> PartitionsOf(
   return partitions;
 }
 
+// Sends `request` to each broker, including those that appear meanwhile. A broker that waits for a
+// coordinator responds as soon as one of those leads, and omits its groups.
+absl::StatusOr<std::map<int32_t, kafka::ListGroupsResponse>> ListOnEachBroker(
+    Client& client, const kafka::ListGroupsRequest& request) {
+  const std::vector<std::string> no_topics;
+  std::map<int32_t, kafka::ListGroupsResponse> responses;
+  while (true) {
+    const size_t count_before = responses.size();
+    ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Metadata(&no_topics));
+    for (const auto& broker : cluster.brokers) {
+      if (responses.contains(broker.node_id)) continue;
+      ASSIGN_OR_RETURN(responses[broker.node_id], client.Send<kafka::ListGroupsResponse>(
+                                                      Target::Node(broker.node_id), request));
+    }
+    if (responses.size() == count_before) return responses;
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<GroupListing>> ListAllGroups(Client& client,
                                                         const std::vector<std::string>& types,
                                                         const std::vector<std::string>& states) {
-  // The cached brokers would lack one that has started since, and thus its groups.
-  const std::vector<std::string> no_topics;
-  ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Metadata(&no_topics));
   kafka::ListGroupsRequest request;
   request.types_filter.assign(types.begin(), types.end());
   request.states_filter.assign(states.begin(), states.end());
+  ASSIGN_OR_RETURN(const auto responses, ListOnEachBroker(client, request));
   std::vector<GroupListing> listings;
-  for (const auto& broker : cluster.brokers) {
-    ASSIGN_OR_RETURN(const auto response,
-                     client.Send<kafka::ListGroupsResponse>(Target::Node(broker.node_id), request));
+  for (const auto& [node, response] : responses) {
     for (const auto& group : response.groups) {
       // Brokers return the type in lower case.
       std::string type = group.group_type;

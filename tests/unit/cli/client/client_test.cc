@@ -3,10 +3,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cli/client/groups.h"
 #include "cli/client/offsets.h"
 #include "proto/kafka/create_topics.h"
 #include "proto/kafka/describe_groups.h"
 #include "proto/kafka/find_coordinator.h"
+#include "proto/kafka/list_groups.h"
 #include "proto/kafka/list_offsets.h"
 #include "tests/unit/cli/client/fake_network.h"
 
@@ -109,6 +111,18 @@ TEST_F(ClientTest, ManySlowBootstrapBrokersDoNotUseUpTheTimeout) {
   Client slow(settings, network_, [](std::string_view) {});
   EXPECT_TRUE(slow.Cluster().ok());
   EXPECT_THAT(network_.connected, ElementsAre("b1:9092", "b2:9092"));
+}
+
+TEST_F(ClientTest, ListsTheGroupsOfABrokerThatAppearsDuringTheListing) {
+  network_.handler = [this](const Request& request) {
+    if (request.to.host == "b1") network_.AddBroker();
+    kafka::ListGroupsResponse response;
+    response.groups.emplace_back().group_id = request.to.host;
+    return FakeNetwork::Reply(request, response);
+  };
+  const auto groups = ListAllGroups(*client_);
+  ASSERT_TRUE(groups.ok());
+  EXPECT_THAT(*groups, testing::SizeIs(4));
 }
 
 TEST_F(ClientTest, RetriesRetriableErrors) {

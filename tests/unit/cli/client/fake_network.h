@@ -60,6 +60,7 @@ class FakeNetwork final : public Network {
 
   // Brokers 1 to `count` at b1:9092 and so on, the last of which is the controller.
   explicit FakeNetwork(int count) : count_(count) {}
+  void AddBroker() { ++count_; }
 
   bool CanResolve(const std::string& host) override { return host != "nowhere"; }
 
@@ -201,7 +202,7 @@ class FakeNetwork final : public Network {
     }
   }
 
-  const int count_;
+  int count_;
 };
 
 }  // namespace garam::client
