@@ -6,7 +6,9 @@
 #include <cctype>
 #include <set>
 
+#include "cli/client/current_reads.h"
 #include "cli/client/secure_connection.h"
+#include "proto/kafka/describe_read_only_partitions.h"
 #include "proto/kafka/find_coordinator.h"
 
 namespace garam::client {
@@ -317,7 +319,8 @@ absl::StatusOr<Client::Link*> Client::AnyLink(Time deadline) {
     for (size_t tried = 0; tried < addresses.size(); ++tried) {
       const Time begin = network_.Now();
       const auto link = LinkToEndpoint(addresses.front(), kBootstrapNode, silence, deadline);
-      if (link.ok() || IsAuthenticationError(link.status())) return link;
+      if (link.ok()) return AvoidCutOffBroker(silence, deadline);
+      if (IsAuthenticationError(link.status())) return link;
       std::ranges::rotate(addresses, addresses.begin() + 1);
       if (CodeOf(link.status()) == ErrorCode::kRequestTimedOut && silence < silence_max) {
         was_cut_short = true;
@@ -368,6 +371,35 @@ absl::StatusOr<Response> Client::SendOnce(Link& link, const Request& request, Ti
   };
   RETURN_IF_ERROR(CallOnce(link, Request::kApiKey, encode, decode, deadline));
   return response;
+}
+
+// A broker that is cut off has stale metadata, and lists only itself. If the first bootstrap broker
+// misses several brokers, this prefers one that misses fewer.
+absl::StatusOr<Client::Link*> Client::AvoidCutOffBroker(milliseconds silence, Time deadline) {
+  std::vector<Endpoint>& addresses = settings_.bootstrap;
+  const auto count_missing = [&](const Endpoint& address, Time until) -> absl::StatusOr<size_t> {
+    ASSIGN_OR_RETURN(Link* const link, LinkToEndpoint(address, kBootstrapNode, silence, until));
+    kafka::DescribeReadOnlyPartitionsRequest request;
+    request.topics.emplace_back(kGroupOffsetsTopic);  // An empty list would mean all topics.
+    ASSIGN_OR_RETURN(const auto response,
+                     SendOnce<kafka::DescribeReadOnlyPartitionsResponse>(*link, request, until));
+    return response.unavailable_brokers.size();
+  };
+  const size_t missing =
+      addresses.size() > 1 ? count_missing(addresses[0], deadline).value_or(0) : 0;
+  // The others may really be paused, so they share a short time.
+  const Time now = network_.Now();
+  const Time end = std::min<Time>(now + kBootstrapSilence, now + (deadline - now) / 4);
+  for (size_t i = 1; missing > 1 && i < addresses.size() && network_.Now() < end; ++i) {
+    warned_[addresses[i]] = true;  // It is probably down, and the command does not need it.
+    if (count_missing(addresses[i], end).value_or(missing) >= missing) continue;
+    std::swap(addresses[0], addresses[i]);
+    break;
+  }
+  auto chosen = links_.extract(addresses[0]);
+  links_.clear();
+  if (chosen.empty()) return KafkaError(ErrorCode::kNetworkException);
+  return &links_.insert(std::move(chosen)).position->second;
 }
 
 absl::Status Client::RefreshCluster(Time deadline) {

@@ -177,6 +177,7 @@ class Client {
   // These open a connection if there is none yet.
   absl::StatusOr<Link*> LinkTo(const Target& target, Time deadline);
   absl::StatusOr<Link*> AnyLink(Time deadline);
+  absl::StatusOr<Link*> AvoidCutOffBroker(milliseconds silence, Time deadline);
   // The TCP handshake and the broker's first response may each take `silence`.
   absl::StatusOr<Link*> LinkToEndpoint(const Endpoint& endpoint, int32_t node, milliseconds silence,
                                        Time deadline);

@@ -125,6 +125,22 @@ TEST_F(ClientTest, ListsTheGroupsOfABrokerThatAppearsDuringTheListing) {
   EXPECT_THAT(*groups, testing::SizeIs(4));
 }
 
+TEST_F(ClientTest, SkipsABootstrapBrokerThatIsCutOff) {
+  network_.unreachable["b1"] = {2, 3};
+  network_.unreachable["b2"] = {1};
+  EXPECT_TRUE(Create(Target::Any()).ok());
+  EXPECT_THAT(hosts_, ElementsAre("b2"));
+}
+
+TEST_F(ClientTest, StaysWithTheOnlyBrokerThatResponds) {
+  network_.unreachable["b1"] = {2, 3};
+  network_.silent = {"b2"};
+  EXPECT_TRUE(Create(Target::Any()).ok());
+  EXPECT_THAT(hosts_, ElementsAre("b1"));
+  EXPECT_EQ(network_.now, Time{} + kBootstrapSilence);
+  EXPECT_TRUE(warnings_.empty());
+}
+
 TEST_F(ClientTest, RetriesRetriableErrors) {
   errors_ = {ErrorCode::kNotController, ErrorCode::kNotController};
   EXPECT_TRUE(Create().ok());

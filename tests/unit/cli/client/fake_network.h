@@ -86,6 +86,7 @@ class FakeNetwork final : public Network {
   int metadata_requests = 0;
   std::vector<kafka::MetadataResponse::MetadataResponseTopic> topics;
   kafka::DescribeReadOnlyPartitionsResponse read_only;
+  std::map<std::string, std::vector<int32_t>> unreachable;  // The brokers that a host misses.
   Time now{};
   // The security of every listener. Only PLAIN logins can succeed.
   bool has_tls = false;
@@ -186,7 +187,13 @@ class FakeNetwork final : public Network {
       AddTopics(request.As<kafka::MetadataRequest>(), response);
       return Reply(request, response);
     }
-    if (request.api == kafka::ApiKey::kDescribeReadOnlyPartitions) return Reply(request, read_only);
+    if (request.api == kafka::ApiKey::kDescribeReadOnlyPartitions) {
+      kafka::DescribeReadOnlyPartitionsResponse response = read_only;
+      for (const int32_t node : unreachable[request.to.host]) {
+        response.unavailable_brokers.push_back(node);
+      }
+      return Reply(request, response);
+    }
     return handler(request);
   }
 
