@@ -526,8 +526,9 @@ void BrokerCore::JoinTransaction(TransactionJoin join, MonoTime deadline, size_t
 // An idempotent producer needs an id before it can learn that a partition is read-only. Without a
 // controller it gets a random one, far above those that a controller assigns.
 void BrokerCore::FetchProducerIds(uint32_t count, ProducerIds::Done done) {
-  if (controller() == kNoNode &&
-      cluster_.leaders().leaderless().ReadOnlyCount(config_.node_id) > 0) {
+  const bool is_isolated = may_be_cut_off() && live_brokers().size() <= 1;
+  const bool is_read_only = cluster_.leaders().leaderless().ReadOnlyCount(config_.node_id) > 0;
+  if (controller() == kNoNode && (is_isolated || is_read_only)) {
     constexpr uint64_t kRandomIds = uint64_t{1} << 61;
     return std::move(done)(static_cast<int64_t>(2 * kRandomIds + env_.random.Below(kRandomIds)));
   }

@@ -234,8 +234,22 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
         if (request_->version() == 0) LeaveOutOffline(partitions[next_partition_]);
       }
     }
+    if (HoldsUpProducer()) request_->SuggestAnotherBroker();
     request_->Answer(response_);
     return false;
+  }
+
+  // Whether this broker is alone and knows no leader for something that a producer requests.
+  // The producer would keep asking on the same connection.
+  bool HoldsUpProducer() const {
+    if (WantsAll() || !message_.allow_auto_topic_creation) return false;
+    const auto lacks_leader = [](const auto& topic) {
+      return topic.partitions.empty() ||
+             std::ranges::any_of(topic.partitions,
+                                 [](const auto& each) { return each.leader_id < 0; });
+    };
+    return std::ranges::any_of(response_.topics, lacks_leader) &&
+           request_->broker().live_brokers().size() <= 1;
   }
 
   // Why a topic is not there.

@@ -42,6 +42,23 @@ TEST_P(GatewayTest, ABrokerThatMayBeCutOffClosesAnOldConnectionAfterARejectedWri
   EXPECT_EQ(client->ReadCorrelation(), -1);
 }
 
+TEST_P(GatewayTest, AnIsolatedBrokerClosesAnOldConnectionAfterMetadataWithoutALeader) {
+  broker_->cut_off = true;
+  Open();
+  auto client = Connect();
+  ASSERT_TRUE(client->Write(VersionsBytes(1)));
+  EXPECT_EQ(client->ReadCorrelation(), 1);
+  clock_.Skip(Millis(1000));
+  kafka::MetadataRequest request;
+  request.topics->push_back({{}, "cannot be created"});
+  request.allow_auto_topic_creation = true;
+  const std::vector<Bytes> frame = *kafka::EncodeRequest(request, 9, 2, "test");
+  for (const Bytes& piece : frame) ASSERT_TRUE(client->Write(std::string(piece.view())));
+  EXPECT_EQ(client->ReadCorrelation(), 2);
+  client->Write(VersionsBytes(3));
+  EXPECT_EQ(client->ReadCorrelation(), -1);
+}
+
 TEST_P(GatewayTest, AConnectionStaysOpenIfTheOtherBrokersAreKnownToBeDown) {
   partition_->is_read_only = true;
   partition_->error = MakeError(Errc::kNotEnoughReplicas, "the partition is read-only");
