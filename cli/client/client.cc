@@ -319,8 +319,9 @@ absl::StatusOr<Client::Link*> Client::AnyLink(Time deadline) {
     for (size_t tried = 0; tried < addresses.size(); ++tried) {
       const Time begin = network_.Now();
       const auto link = LinkToEndpoint(addresses.front(), kBootstrapNode, silence, deadline);
-      if (link.ok()) return AvoidCutOffBroker(silence, deadline);
-      if (IsAuthenticationError(link.status())) return link;
+      const bool has_time = network_.Now() + silence < deadline;
+      if (link.ok() && has_time) return AvoidCutOffBroker(silence, deadline);
+      if (link.ok() || IsAuthenticationError(link.status())) return link;
       std::ranges::rotate(addresses, addresses.begin() + 1);
       if (CodeOf(link.status()) == ErrorCode::kRequestTimedOut && silence < silence_max) {
         was_cut_short = true;
