@@ -73,12 +73,14 @@ const MetricFamily kOfflinePartitions{
     kGauge,
     {"kafka_controller_kafkacontroller_offlinepartitionscount", "partitions",
      "Partitions without a leader. Reported only by the controller",
-     "sum(kafka_controller_kafkacontroller_offlinepartitionscount) > 0"}};
+     "(max(kafka_controller_kafkacontroller_offlinepartitionscount) or "
+     "sum(garam_leaderless_partitions)) > 0"}};
 const MetricFamily kClusterUnderReplicated{
     kGauge,
     {"garam_cluster_under_replicated_partitions", "partitions",
      "Under-replicated partitions in the cluster. Reported only by the controller",
-     "max(garam_cluster_under_replicated_partitions) > 0"}};
+     "(max(garam_cluster_under_replicated_partitions) or "
+     "sum(garam_under_replicated_partitions)) > 0"}};
 const MetricFamily kImbalanced{
     kGauge,
     {"kafka_controller_kafkacontroller_preferredreplicaimbalancecount", "partitions",
