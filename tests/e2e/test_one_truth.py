@@ -50,7 +50,8 @@ class Sources:
                        self.from_cluster_metrics, self.from_console_cluster, self.from_console_lists,
                        self.from_garam_status, self.from_garam_lists, self.from_kafka_commands):
             try:
-                wrong = {fact: f"{value}, not {known[fact]}" for fact, value in source().items() if value != known[fact]}
+                wrong = {fact: f"{value}, not {known[fact]}"
+                         for fact, value in source().items() if value != known[fact]}
             except Unavailable as error:
                 wrong = repr(error)
             if wrong:
@@ -91,7 +92,8 @@ class Sources:
         return {"brokers_up": self.value("max(garam_cluster_live_brokers)"),
                 "offline": self.value("sum(garam_leaderless_partitions)"),
                 "under_replicated": self.value("sum(garam_under_replicated_partitions)"),
-                "lag": self.values("sum by (group) (garam_group_lag_records and garam_group_lag_seconds > 600)", "group")}
+                "lag": self.values("sum by (group) (garam_group_lag_records and garam_group_lag_seconds > 600)",
+                                   "group")}
 
     def from_kafka_metrics(self):
         return {"under_replicated": self.value("sum(kafka_server_replicamanager_underreplicatedpartitions)"),
