@@ -386,8 +386,11 @@ absl::StatusOr<Client::Link*> Client::AvoidCutOffBroker(milliseconds silence, Ti
                      SendOnce<kafka::DescribeReadOnlyPartitionsResponse>(*link, request, until));
     return response.unavailable_brokers.size();
   };
-  const size_t missing =
-      addresses.size() > 1 ? count_missing(addresses[0], deadline).value_or(0) : 0;
+  const absl::StatusOr<size_t> counted =
+      addresses.size() > 1 ? count_missing(addresses[0], deadline) : 0;
+  // A SASL listener rejects a client without a login only at this second request.
+  if (IsAuthenticationError(counted.status())) return counted.status();
+  const size_t missing = counted.value_or(0);
   // The others may really be paused, so they share a short time.
   const Time now = network_.Now();
   const Time end = std::min<Time>(now + kBootstrapSilence, now + (deadline - now) / 4);
