@@ -58,6 +58,8 @@ bool DegradationDetector::BeginProbe(MonoTime now) {
 }
 
 void DegradationDetector::EndProbe(Duration took) {
+  // The probe's own time includes pauses of this process.
+  took = std::min(took, probe_age_.value_or(Duration::zero()) + tick_max());
   probe_age_.reset();
   if (probes_.size() == kProbesKept) probes_.pop_front();
   probes_.push_back(took);
@@ -65,10 +67,8 @@ void DegradationDetector::EndProbe(Duration took) {
 
 const NodeCondition& DegradationDetector::Tick(const std::set<NodeId>& members, MonoTime now) {
   const Duration elapsed = now - std::exchange(now_, now);
-  // A longer time between ticks was a pause of this process, not a fault of its disk or links.
-  const Duration tick_max = options_.limit / kProbesPerLimit;
-  if (probe_age_) *probe_age_ += std::min(elapsed, tick_max);
-  if (elapsed > tick_max) cut_since_.clear();
+  if (probe_age_) *probe_age_ += std::min(elapsed, tick_max());
+  if (elapsed > tick_max()) cut_since_.clear();
   std::erase_if(peers_,
                 [this](const auto& peer) { return now_ - peer.second.heard_at > silence_max(); });
 

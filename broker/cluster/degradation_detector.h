@@ -56,6 +56,8 @@ class DegradationDetector {
   };
 
   Duration silence_max() const { return options_.limit / 2; }
+  // A longer time between ticks was a pause of this process, not a fault of its disk or links.
+  Duration tick_max() const { return options_.limit / 4; }
   // A node that has just started connects to its peers at different times.
   bool HasLasted(MonoTime since) const { return now_ - since >= options_.limit * 5 / 2; }
   Symptom DiskSymptom() const;
