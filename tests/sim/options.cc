@@ -144,8 +144,11 @@ void Expiry(Options& options) {
 // Logs lose what producers have sent, while leaders change and disks are slow.
 void Forgetting(Options& options) {
   Retries(options);
-  options.faults[static_cast<size_t>(Fault::kTrims)] = true;
-  options.faults[static_cast<size_t>(Fault::kSlowDisk)] = true;
+  Only(options, {Fault::kRetry, Fault::kKill, Fault::kPowerLoss, Fault::kTrims});
+  // A crash should often fall between the writes of a log start and of a producer snapshot.
+  options.disk_latency = Millis(25);
+  options.topics = 1;
+  options.partitions = 1;
   options.segment_bytes = 1024;
   options.value_bytes_max = 200;
 }
