@@ -196,12 +196,8 @@ void DataPartition::OnProgress() {
   if (!context_.open) return;
   UpdateLeaderless();
   leadership_.WarnIfLackingRecords();
-  if (!leadership_.leading()) {
-    const raft::Core& core = context_.replica.core();
-    if (core.has_degraded_nodes() && core.IsHung(core.self()))
-      context_.disk_waiters.FailAll(NotLeader());
-    return;
-  }
+  if (context_.DiskHangs()) context_.disk_waiters.FailAll(context_.HungDiskError());
+  if (!leadership_.leading()) return;
   if (leadership_.OnProgress()) {
     producers_.OnLeaderConfirmed();
     reader_.Wake(0);

@@ -105,6 +105,7 @@ void OffsetSearch::FindRecord(Offset from, Done done) {
 // compaction has removed. The search then continues after that batch.
 void OffsetSearch::SearchFrom(Offset from, int64_t timestamp_ms, Isolation isolation, Done done) {
   if (!context_.open) return std::move(done)(NotLeader());
+  if (context_.DiskHangs()) return std::move(done)(context_.HungDiskError());
   const Offset end = EndFor(isolation);
   const auto scan = [timestamp_ms, from](const Bytes& batch) -> Position {
     if (timestamp_ms == kAnyDataRecord && RecordBatchView(batch.data()).control()) {

@@ -45,6 +45,11 @@ absl::Status PartitionContext::CheckReadable(std::optional<Term> current_leader_
   return read_only() ? CheckEpoch(std::nullopt) : CheckLeader(current_leader_epoch);
 }
 
+absl::Status PartitionContext::HungDiskError() const {
+  if (!replica.leads()) return NotLeader();
+  return MakeError(Errc::kStorage, "the leader's disk hangs, and no other replica can lead");
+}
+
 absl::Status NotLeader() {
   return MakeError(Errc::kNotLeader, "this broker does not lead the partition; refresh metadata");
 }

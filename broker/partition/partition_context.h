@@ -49,6 +49,13 @@ struct PartitionContext {
   absl::Status CheckLeader(std::optional<Term> current_leader_epoch) const;
   // Like CheckLeader, but a read-only replica passes, whatever the epoch.
   absl::Status CheckReadable(std::optional<Term> current_leader_epoch) const;
+  // Whether this broker's disk hangs. Requests must not wait for it, because they would delay the
+  // responses for all other partitions on their connections.
+  bool DiskHangs() const {
+    return replica.core().has_degraded_nodes() && replica.core().IsHung(shard.self());
+  }
+  // The error for a read that needs the hung disk: kStorage on a leader, and otherwise kNotLeader.
+  absl::Status HungDiskError() const;
   // Whether this replica serves its committed records although the partition has no leader.
   bool read_only() const { return !missing.empty(); }
 

@@ -154,11 +154,10 @@ void PartitionReader::Read(const ReadSpec& spec,
               "{}: read of [{}, {}), log start offset {}, high watermark {}",
               context_.identity.name(), spec.from.value(), end.value(), log.start_offset().value(),
               high_watermark.value());
-  const Offset forgotten_below = producers_.transactions().forgotten_below();
   if (tail_.Covers(spec.from)) {
     result.batches =
         tail_.Read(spec.from, end, spec.bytes_max, spec.first_batch_whole, &result.bytes);
-    AddAbortedTransactions(spec, forgotten_below, result);
+    AddAbortedTransactions(spec, producers_.transactions().forgotten_below(), result);
     traffic->bytes_out.Add(result.bytes);
     std::move(done)(std::move(result));
     return;
@@ -168,6 +167,23 @@ void PartitionReader::Read(const ReadSpec& spec,
     std::move(done)(std::move(result));
     return;
   }
+  ReadFromLog(spec, end, std::move(result), std::move(done));
+}
+
+void PartitionReader::ReadFromLog(const ReadSpec& spec, Offset end, ReadResult result,
+                                  absl::AnyInvocable<void(absl::StatusOr<ReadResult>) &&> done) {
+  if (context_.DiskHangs()) {
+    // Some consumers repeat a failed fetch without a backoff.
+    constexpr Duration kErrorDelay = Millis(100);
+    context_.shard.executor().PostAt(
+        context_.shard.now() + kErrorDelay,
+        [done = std::move(done), error = context_.HungDiskError()]() mutable {
+          std::move(done)(std::move(error));
+        });
+    return;
+  }
+  const std::shared_ptr<TopicTraffic>& traffic = context_.identity.traffic;
+  const Offset forgotten_below = producers_.transactions().forgotten_below();
   auto on_read = [this, spec, forgotten_below, result = std::move(result), done = std::move(done),
                   traffic](absl::StatusOr<std::vector<Bytes>> batches) mutable {
     if (!batches.ok()) {
@@ -184,7 +200,8 @@ void PartitionReader::Read(const ReadSpec& spec,
     traffic->bytes_out.Add(result.bytes);
     std::move(done)(std::move(result));
   };
-  log.Read(spec.from, end, spec.bytes_max, context_.disk_waiters.Track(std::move(on_read)));
+  context_.replica.log().Read(spec.from, end, spec.bytes_max,
+                              context_.disk_waiters.Track(std::move(on_read)));
 }
 
 void PartitionReader::ReadCommitted(

@@ -51,6 +51,8 @@ class PartitionReader {
   void Clear() { tail_.Clear(); }
 
  private:
+  void ReadFromLog(const ReadSpec& spec, Offset end, ReadResult result,
+                   absl::AnyInvocable<void(absl::StatusOr<ReadResult>) &&> done);
   absl::StatusOr<std::optional<DivergingEpoch>> CheckRead(const ReadSpec& spec) const;
   absl::StatusOr<std::optional<DivergingEpoch>> FindDivergingEpoch(const ReadSpec& spec) const;
   bool CanServeAsFollower(const ReadSpec& spec) const;

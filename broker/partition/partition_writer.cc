@@ -36,12 +36,11 @@ PartitionWriter::PartitionWriter(PartitionContext& context, const Leadership& le
       producers_(producers),
       deadline_(context.shard.executor(), [this] { Expire(); }) {}
 
-// Whether nothing can commit without this replica's disk, which hangs. Writes must not wait for it,
-// because they would delay the responses for all other partitions on their connections.
+// Whether nothing can commit without this replica's disk, which hangs.
 bool PartitionWriter::NeedsHungDisk() const {
   const raft::Core& core = context_.replica.core();
-  return core.has_degraded_nodes() && core.IsHung(core.self()) &&
-         core.stage() == raft::Stage::kDurable && !core.HasQuorumWithout({core.self()});
+  return context_.DiskHangs() && core.stage() == raft::Stage::kDurable &&
+         !core.HasQuorumWithout({core.self()});
 }
 
 absl::Status PartitionWriter::CheckProduce(size_t batch_bytes, Acks acks) const {
@@ -56,7 +55,7 @@ absl::Status PartitionWriter::CheckProduce(size_t batch_bytes, Acks acks) const 
   // One write at a time is accepted, because the disk may only be very slow.
   const raft::Core& core = context_.replica.core();
   if (acks != Acks::kNone && NeedsHungDisk() && core.durable_index() < core.last_index()) {
-    return MakeError(Errc::kStorage, "the leader's disk hangs, and no other replica can lead");
+    return context_.HungDiskError();
   }
   return absl::OkStatus();
 }
