@@ -205,6 +205,7 @@ class Core {
   Degradation DegradationOf(NodeId node) const;
   bool IsDegraded(NodeId node) const { return degraded_.contains(node); }
   bool IsHung(NodeId node) const { return DegradationOf(node) == Degradation::kHungDisk; }
+  bool is_hard_state_durable() const { return durable_version_ >= hard_state_version_; }
   bool has_degraded_nodes() const { return !degraded_.empty(); }
   // Of a leader: whether `node` may become a voter. It must know of its place as well: whoever has
   // no configuration cannot vote.
@@ -287,7 +288,7 @@ class Core {
   void ScheduleResignation(MonoTime at);
   void TryToResign(MonoTime now);
   NodeId HealthySuccessor(MonoTime now) const;
-  bool CanElectWithoutHungNodes() const;
+  std::set<NodeId> NodesUnableToVote() const;
   bool WritesNeedHungVoter() const;
   Duration CandidacyDelay() const;
 

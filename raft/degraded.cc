@@ -50,7 +50,10 @@ void Core::TryToResign(MonoTime now) {
 
 // kNoNode unless a voter that is not degraded has all committed entries and can win an election.
 NodeId Core::HealthySuccessor(MonoTime now) const {
-  if (!CanElectWithoutHungNodes() || WritesNeedHungVoter()) return kNoNode;
+  std::set<NodeId> missing = NodesUnableToVote();
+  // A successor gains nothing if each of its commits waits for this disk.
+  if (IsOfDisk(DegradationOf(self()))) missing.insert(self());
+  if (!HasQuorumWithout(missing) || WritesNeedHungVoter()) return kNoNode;
   NodeId best = kNoNode;
   for (const auto& [node, peer] : progress_) {
     if (IsDegraded(node) || StateOf(node) != NodeState::kUp) continue;
@@ -62,13 +65,13 @@ NodeId Core::HealthySuccessor(MonoTime now) const {
 }
 
 // A node whose disk hangs cannot store a vote.
-bool Core::CanElectWithoutHungNodes() const {
+std::set<NodeId> Core::NodesUnableToVote() const {
   std::set<NodeId> missing;
   for (const auto& [node, state] : nodes_) missing.insert(node);
   for (const auto& [node, degradation] : degraded_) {
     if (degradation == Degradation::kHungDisk) missing.insert(node);
   }
-  return HasQuorumWithout(missing);
+  return missing;
 }
 
 // Where writes are acknowledged before fsync, a hung voter still counts for min.insync.replicas. An

@@ -511,7 +511,7 @@ void Core::TickElection(MonoTime now) {
   if (!election_at_ || now < *election_at_) return;
   // A hung leader that cannot be replaced still serves reads.
   if (has_live_leader() && IsHung(leader_) &&
-      (!CanElectWithoutHungNodes() || WritesNeedHungVoter())) {
+      (!HasQuorumWithout(NodesUnableToVote()) || WritesNeedHungVoter())) {
     return WatchLeader(now);
   }
   const Timing& timing = options_.timing;

@@ -37,6 +37,12 @@ bool WitnessesCanAgree(const raft::Core& core, const raft::Configuration& next,
   return true;
 }
 
+// A joint configuration commits nothing without a majority of its new voters, and cannot be undone.
+bool NeedsHungVoter(const raft::Core& core, const raft::Configuration& next) {
+  const auto is_hung = [&core](const raft::Member& voter) { return core.IsHung(voter.node); };
+  return next.joint() && 2 * std::ranges::count_if(next.voters, is_hung) >= std::ssize(next.voters);
+}
+
 }  // namespace
 
 Leadership::Leadership(PartitionContext& context, std::vector<NodeId> replicas,
@@ -113,13 +119,16 @@ void Leadership::SyncReplicationSet() {
   if (core.has_ready()) context_.replica.MarkDirty();
 }
 
-// Followers with degraded disks leave the ISR, unless that would make it reject writes.
+// Followers with degraded disks leave the ISR, unless that would make it reject writes. The only
+// follower of a leader leaves only if it hangs, because it could no longer replace that leader.
 std::vector<NodeId> Leadership::DegradedFollowersToRemove() const {
   const raft::Core& core = context_.replica.core();
   std::vector<NodeId> degraded;
   size_t remaining = 0;
   for (const NodeId node : replicas_) {
-    if (node != core.self() && raft::IsOfDisk(core.DegradationOf(node))) {
+    const bool is_unfit =
+        replicas_.size() > 2 ? raft::IsOfDisk(core.DegradationOf(node)) : core.IsHung(node);
+    if (node != core.self() && is_unfit) {
       degraded.push_back(node);
     } else if (isr_.Contains(node) || isr_.Awaits(node)) {
       ++remaining;
@@ -288,7 +297,7 @@ void Leadership::Reconfigure() {
     next = raft::NextConfiguration(core.configuration(), committed, wanted_,
                                    [&core](NodeId node) { return core.IsCaughtUp(node); });
   }
-  if (!next || !WitnessesCanAgree(core, *next, wanted_)) return;
+  if (!next || !WitnessesCanAgree(core, *next, wanted_) || NeedsHungVoter(core, *next)) return;
   LogEntry entry{LogIndex(0), core.term(), EntryKind::kConfiguration, Bytes::Take(next->Encode())};
   // A membership change must follow a committed entry of the leader's own term (pitfall 11).
   if (!core.has_entry_of_term()) entry = {LogIndex(0), core.term(), EntryKind::kNoop, Bytes()};

@@ -72,7 +72,7 @@ TEST_F(DegradedTest, TheSuccessorIsNotDegradedItself) {
   }
 }
 
-TEST_F(DegradedTest, ASlowReplicaWithTheOnlyCompleteLogIsElectedAndThenResigns) {
+TEST_F(DegradedTest, ASlowReplicaWithTheOnlyCompleteLogLeadsUntilTheOthersAreAMajority) {
   MakeLed();
   Announce(kB, Degradation::kSlowDisk);
   cluster().Isolate(kC);
@@ -81,7 +81,12 @@ TEST_F(DegradedTest, ASlowReplicaWithTheOnlyCompleteLogIsElectedAndThenResigns) 
   cluster().Rejoin(kC);
   cluster().AnnounceDown(kA);
   cluster().RunFor(Millis(3000));
-  EXPECT_EQ(cluster().Leader(), kC);
+  EXPECT_EQ(cluster().Leader(), kB);
+  EXPECT_TRUE(Commits());
+  cluster().Restart(kA);
+  cluster().AnnounceUp(kA);
+  cluster().RunFor(Millis(3000));
+  EXPECT_NE(cluster().Leader(), kB);
   EXPECT_TRUE(Commits());
 }
 
