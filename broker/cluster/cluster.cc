@@ -346,6 +346,7 @@ ReplicaView Cluster::replica_view() const {
       .has_failed = [this](NodeId node,
                            RaftGroupId group) { return leaders_.HasFailed(node, group); },
       .running = nodes_.live(),
+      .hung = degradation_.HungNodes(),
       .is_settled = nodes_.KnowsLeadersOfLiveNodes() &&
                     (StateOf(kMetadataGroup).leader != kNoNode || survivor_watch_.is_settled())};
 }

@@ -133,6 +133,15 @@ std::vector<std::string> DegradationWatch::Problems() const {
   return problems;
 }
 
+std::set<NodeId> DegradationWatch::HungNodes() const {
+  std::set<NodeId> hung;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [node, condition] : degraded_) {
+    if (condition.degradation == raft::Degradation::kHungDisk) hung.insert(node);
+  }
+  return hung;
+}
+
 std::string DegradationWatch::WhyNotReady() const {
   const NodeCondition condition = own();
   if (!condition.FailsReadiness()) return "";

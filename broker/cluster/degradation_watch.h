@@ -44,6 +44,7 @@ class DegradationWatch {
 
   // One line for each degraded node.
   std::vector<std::string> Problems() const;
+  std::set<NodeId> HungNodes() const;
   // Why clients should prefer other brokers; empty if they need not. It contains no path.
   std::string WhyNotReady() const;
   bool DiskHangs() const { return own().degradation == raft::Degradation::kHungDisk; }

@@ -142,8 +142,16 @@ void MetadataGroup::OnRole() {
     recovery_watch_.Reset();
     GiveUpAnswers();
   }
-  options_.on_leader(replica_.core().term(), replica_.core().leader());
+  AnnounceLeader();
   options_.on_members();
+}
+
+// An only voter leads before its term is stored. If it lost that term in a crash, the nodes that
+// had learned of it would ignore the leaders of lower terms.
+void MetadataGroup::AnnounceLeader() {
+  const raft::Core& core = replica_.core();
+  is_announcement_due_ = core.is_leader() && !core.is_hard_state_durable();
+  if (!is_announcement_due_) options_.on_leader(core.term(), core.leader());
 }
 
 void MetadataGroup::OnCommitted(LogIndex commit) {
@@ -153,6 +161,7 @@ void MetadataGroup::OnCommitted(LogIndex commit) {
 }
 
 void MetadataGroup::OnProgress() {
+  if (is_announcement_due_) AnnounceLeader();
   MaybeStoreMark();
   Reconfigure();
   if (answers_.deadline()) GiveAnswers();

@@ -139,6 +139,7 @@ class MetadataGroup final : public ReplicaEvents {
   // metadata_group_recovery.cc
   absl::Status SeizeControl(const FenceBrokers& request);
   void ContinueRecovery();
+  void AnnounceLeader();
   // metadata_group_security.cc
   void MaybeStoreMark();
 
@@ -173,7 +174,8 @@ class MetadataGroup final : public ReplicaEvents {
   WitnessWatch witness_watch_;
   RecoveryWatch recovery_watch_;
   QuorumWatch quorum_watch_;
-  LogIndex said_;     // The configuration that was told last.
+  LogIndex said_;                     // The configuration that was told last.
+  bool is_announcement_due_ = false;  // This node leads, and on_leader has not been called yet.
   LogIndex members_;  // The committed configuration that on_members was last called for.
   bool open_ = false;
 

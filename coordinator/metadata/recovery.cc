@@ -79,6 +79,8 @@ absl::Status ChooseSuccessor(const MetadataImage& image, const ReplicaView& view
                              FenceBrokers& request) {
   const LeaderlessReports reports = view.reports(kMetadataGroup);
   Survivors survivors;
+  // The successor of an interrupted recovery may be lost by now.
+  request.term = view.leader(kMetadataGroup).second;
   for (const auto& [node, registered] : image.nodes()) {
     if (!view.available.contains(node)) continue;
     const auto report = reports.find(node);
@@ -224,6 +226,12 @@ absl::StatusOr<FenceBrokers> PlanFencing(const MetadataImage& image, const std::
                                          const ReplicaView& view) {
   if (!view.is_settled) {
     return MakeError(Errc::kLeaderNotReady, "the running brokers are still connecting");
+  }
+  // Such a node can neither take over nor keep its metadata current, and may have the best log.
+  if (!view.hung.empty()) {
+    return MakeError(Errc::kLeaderNotReady,
+                     absl::StrCat("the disk of node ", view.hung.begin()->value(),
+                                  " hangs: repair it, or stop that node and name it as lost"));
   }
   const bool has_controller = view.leader(kMetadataGroup).first != kNoNode;
   if (!has_controller) RETURN_IF_ERROR(CheckHasNewestMetadata(image, view));

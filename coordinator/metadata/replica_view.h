@@ -50,6 +50,8 @@ struct ReplicaView {
   std::function<bool(NodeId, RaftGroupId)> has_failed = [](NodeId, RaftGroupId) { return false; };
   // All nodes that respond, including those that this broker's metadata lacks.
   std::set<NodeId> running{};
+  // The running nodes whose disks hang.
+  std::set<NodeId> hung{};
   // Whether every running node has had the time to connect and to report.
   bool is_settled = true;
 };

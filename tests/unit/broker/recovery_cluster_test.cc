@@ -199,6 +199,20 @@ TEST_F(MajorityLossTest, ARecoveredClusterRestoresItsReplicasAsBrokersJoin) {
   EXPECT_THAT(cluster_.ReadAll("t"), SizeIs(5));
 }
 
+TEST_F(MajorityLossTest, ASuccessorIsNotTheControllerUntilItsTermIsStored) {
+  StartWithRecords(3);
+  LoseDisk(kTwo);
+  LoseDisk(kThree);
+  Pass(5000);
+  BrokerCore& core = cluster_.core(kOne);
+  cluster_.StallDisk(kOne, cluster_.clock().Mono() + Millis(1000));
+  core.AskController(*PlanFencing(*core.image(), {kTwo, kThree}, core.replica_view()),
+                     MonoTime::max(), 0, [](const absl::Status&) {});
+  Pass(900);
+  EXPECT_EQ(core.controller(), kNoNode);
+  EXPECT_TRUE(cluster_.RunUntil([&] { return core.controller() == kOne; }));
+}
+
 class InterruptedRecoveryTest : public MajorityLossTest,
                                 public ::testing::WithParamInterface<int> {};
 

@@ -310,5 +310,23 @@ TEST_F(RecoveryTest, ARecoveryWaitsForAnEmptiedBrokerThatHasJustRegistered) {
   EXPECT_EQ(partition().recovery->leader, NodeId(3));
 }
 
+TEST_F(RecoveryTest, ThePlanWaitsForAHungDisk) {
+  leaders_[kMetadataGroup] = {NodeId(1), Term(1)};
+  Stop({3});
+  ReplicaView view = View();
+  view.hung = {NodeId(2)};
+  EXPECT_THAT(std::string(PlanFencing(*image_, {NodeId(3)}, view).status().message()),
+              HasSubstr("the disk of node 2 hangs"));
+}
+
+TEST_F(RecoveryTest, TheTermOfALostSuccessorIsNotUsedAgain) {
+  Stop({1, 3});
+  Report(kMetadataGroup, 2, 2, 10);
+  leaders_[kMetadataGroup] = {kNoNode, Term(2 + raft::kRecoveryTermStep)};
+  const absl::StatusOr<FenceBrokers> plan = PlanLoss({1, 3});
+  ASSERT_THAT(plan, IsOk());
+  EXPECT_EQ(plan->term, Term(2 + raft::kRecoveryTermStep));
+}
+
 }  // namespace
 }  // namespace garam
