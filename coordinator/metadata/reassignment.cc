@@ -122,8 +122,7 @@ absl::StatusOr<std::string> PlanMove(const MetadataImage& image, const MoveSpec&
   }
   // An operator who chooses another replication factor ends the restoration of the earlier one.
   const bool overrides =
-      partition.replicas_wanted > 0 &&
-      (wanted.size() != partition.replicas.size() || wanted.size() < partition.target.size());
+      partition.replicas_wanted > 0 && wanted.size() != partition.destination().size();
   return Redirect(partition, wanted, overrides ? std::optional<uint32_t>(0) : std::nullopt);
 }
 

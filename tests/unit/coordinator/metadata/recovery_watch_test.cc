@@ -121,6 +121,19 @@ TEST_F(RecoveryWatchTest, AReassignmentThatDropsTheNewReplicasEndsTheRestoration
   EXPECT_EQ(RestoreReplicas(), 0U);
 }
 
+TEST_F(RecoveryWatchTest, AReassignmentOfTheSameSizeContinuesTheRestoration) {
+  Fence({1, 2});
+  Report(group_, 3, 2, 10);
+  ASSERT_EQ(RemoveFenced(), 1U);
+  Arrive();
+  ASSERT_EQ(RestoreReplicas(), 1U);
+  std::vector<NodeId> reversed = NodesOf(partition().target);
+  std::ranges::reverse(reversed);
+  ASSERT_EQ(reversed.size(), 2U);
+  Apply(PlanMove(*image_, {.topic = "t", .partition = 0, .replicas = reversed}));
+  EXPECT_EQ(partition().replicas_wanted, 3U);
+}
+
 TEST_F(RecoveryWatchTest, AnUncleanElectionNeedsAReportAndNoLeader) {
   Stop({1, 2});
   EXPECT_EQ(ElectUncleanly(), 0U);
