@@ -122,7 +122,8 @@ Client::Client(ClientSettings settings, Network& network, Warn warn)
 
 Client::~Client() = default;
 
-absl::StatusOr<kafka::MetadataResponse> Client::Metadata(const std::vector<std::string>* topics) {
+absl::StatusOr<kafka::MetadataResponse> Client::Metadata(const std::vector<std::string>* topics,
+                                                         const Target& target) {
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   if (topics == nullptr) {
@@ -131,7 +132,7 @@ absl::StatusOr<kafka::MetadataResponse> Client::Metadata(const std::vector<std::
     for (const std::string& topic : *topics) request.topics->push_back({{}, topic});
   }
   const size_t requested = topics == nullptr ? 0 : std::set(topics->begin(), topics->end()).size();
-  return Send<kafka::MetadataResponse>(Target::Any(), request, [requested](const auto& response) {
+  return Send<kafka::MetadataResponse>(target, request, [requested](const auto& response) {
     RETURN_IF_ERROR(ErrorOf(response));
     const auto has_name = [](const auto& topic) { return topic.name.has_value(); };
     const bool is_complete =
@@ -375,28 +376,31 @@ absl::StatusOr<Response> Client::SendOnce(Link& link, const Request& request, Ti
 }
 
 // A broker that is cut off has stale metadata, and lists only itself. If the first bootstrap broker
-// misses several brokers, this prefers one that misses fewer.
+// misses several brokers, this prefers one that misses fewer. That one must miss the first broker,
+// or else it may belong to another cluster.
 absl::StatusOr<Client::Link*> Client::AvoidCutOffBroker(milliseconds silence, Time deadline) {
+  using Brokers = std::set<int32_t>;
   std::vector<Endpoint>& addresses = settings_.bootstrap;
-  const auto count_missing = [&](const Endpoint& address, Time until) -> absl::StatusOr<size_t> {
+  const auto missed_by = [&](const Endpoint& address, Time until) -> absl::StatusOr<Brokers> {
     ASSIGN_OR_RETURN(Link* const link, LinkToEndpoint(address, kBootstrapNode, silence, until));
     kafka::DescribeReadOnlyPartitionsRequest request;
     request.topics.emplace_back(kGroupOffsetsTopic);  // An empty list would mean all topics.
     ASSIGN_OR_RETURN(const auto response,
                      SendOnce<kafka::DescribeReadOnlyPartitionsResponse>(*link, request, until));
-    return response.unavailable_brokers.size();
+    return Brokers(response.unavailable_brokers.begin(), response.unavailable_brokers.end());
   };
-  const absl::StatusOr<size_t> counted =
-      addresses.size() > 1 ? count_missing(addresses[0], deadline) : 0;
+  const absl::StatusOr<Brokers> response =
+      addresses.size() > 1 ? missed_by(addresses[0], deadline) : Brokers();
   // A SASL listener rejects a client without a login only at this second request.
-  if (IsAuthenticationError(counted.status())) return counted.status();
-  const size_t missing = counted.value_or(0);
+  if (IsAuthenticationError(response.status())) return response.status();
+  const Brokers missed = response.value_or(Brokers());
   // The others may really be paused, so they share a short time.
   const Time now = network_.Now();
   const Time end = std::min<Time>(now + kBootstrapSilence, now + (deadline - now) / 4);
-  for (size_t i = 1; missing > 1 && i < addresses.size() && network_.Now() < end; ++i) {
+  for (size_t i = 1; missed.size() > 1 && i < addresses.size() && network_.Now() < end; ++i) {
     warned_[addresses[i]] = true;  // It is probably down, and the command does not need it.
-    if (count_missing(addresses[i], end).value_or(missing) >= missing) continue;
+    const Brokers other = missed_by(addresses[i], end).value_or(missed);
+    if (other.size() >= missed.size() || std::ranges::includes(missed, other)) continue;
     std::swap(addresses[0], addresses[i]);
     break;
   }

@@ -149,7 +149,8 @@ class Client {
 
   // The metadata of `topics`, or of all topics if it is null. It never creates a topic. A topic's
   // error is in its entry, and every entry has a name.
-  absl::StatusOr<kafka::MetadataResponse> Metadata(const std::vector<std::string>* topics);
+  absl::StatusOr<kafka::MetadataResponse> Metadata(const std::vector<std::string>* topics,
+                                                   const Target& target = Target::Any());
   // The metadata without topics. It is cached until a request is retried.
   absl::StatusOr<kafka::MetadataResponse> Cluster();
   // Looks up the broker for `target`, without retries. The result is cached like Cluster().

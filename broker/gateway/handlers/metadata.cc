@@ -248,8 +248,9 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
              std::ranges::any_of(topic.partitions,
                                  [](const auto& each) { return each.leader_id < 0; });
     };
-    return std::ranges::any_of(response_.topics, lacks_leader) &&
-           request_->broker().live_brokers().size() <= 1;
+    const Broker& broker = request_->broker();
+    return std::ranges::any_of(response_.topics, lacks_leader) && broker.controller() == kNoNode &&
+           broker.live_brokers().size() <= 1;
   }
 
   // Why a topic is not there.

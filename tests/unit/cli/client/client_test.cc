@@ -132,6 +132,12 @@ TEST_F(ClientTest, SkipsABootstrapBrokerThatIsCutOff) {
   EXPECT_THAT(hosts_, ElementsAre("b2"));
 }
 
+TEST_F(ClientTest, DoesNotChangeToABrokerOfAnotherCluster) {
+  network_.unreachable["b1"] = {2, 3};
+  EXPECT_TRUE(Create(Target::Any()).ok());
+  EXPECT_THAT(hosts_, ElementsAre("b1"));
+}
+
 TEST_F(ClientTest, StaysWithTheOnlyBrokerThatResponds) {
   network_.unreachable["b1"] = {2, 3};
   network_.silent = {"b2"};
