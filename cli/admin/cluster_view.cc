@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cli/admin/topic_offsets.h"
+#include "cli/client/current_reads.h"
 #include "cli/client/hint.h"
 #include "common/arguments.h"
 #include "common/status.h"
@@ -35,8 +36,9 @@ absl::StatusOr<bool> MayDescribeAnyTopic(client::Client& client) {
   return !is_hidden;
 }
 
-absl::StatusOr<std::vector<Topic>> ReadTopics(client::Client& client) {
-  ASSIGN_OR_RETURN(kafka::MetadataResponse metadata, client.Metadata(nullptr));
+absl::StatusOr<std::vector<Topic>> ReadTopics(client::Client& client,
+                                              const client::Target& target) {
+  ASSIGN_OR_RETURN(kafka::MetadataResponse metadata, client.Metadata(nullptr, target));
   std::sort(metadata.topics.begin(), metadata.topics.end(),
             [](const Topic& a, const Topic& b) { return a.name < b.name; });
   return std::move(metadata.topics);
@@ -193,21 +195,25 @@ PartitionCounts ClusterView::Counts() const {
   return all;
 }
 
-absl::StatusOr<ClusterView> ReadCluster(client::Client& client) {
+absl::StatusOr<ClusterView> ReadCluster(client::Client& client, const client::Target& target) {
   kafka::DescribeClusterRequest request;
   request.include_fenced_brokers = true;
-  ASSIGN_OR_RETURN(auto cluster,
-                   client.Send<kafka::DescribeClusterResponse>(client::Target::Any(), request));
+  ASSIGN_OR_RETURN(auto cluster, client.Send<kafka::DescribeClusterResponse>(target, request));
   std::sort(cluster.brokers.begin(), cluster.brokers.end(),
             [](const auto& a, const auto& b) { return a.broker_id < b.broker_id; });
   ClusterView view;
   view.id = cluster.cluster_id;
   view.controller = cluster.controller_id;
   view.brokers = std::move(cluster.brokers);
-  ASSIGN_OR_RETURN(view.topics, ReadTopics(client));
+  ASSIGN_OR_RETURN(view.topics, ReadTopics(client, target));
   ASSIGN_OR_RETURN(view.read_only, client::DescribeReadOnly(client));
-  ASSIGN_OR_RETURN(view.moving, ReadMovingForCounts(client, view.topics));
+  ASSIGN_OR_RETURN(view.moving, ReadMovingForCounts(client, view.topics, target));
   return view;
+}
+
+absl::StatusOr<ClusterView> ReadCurrentCluster(client::Client& client) {
+  RETURN_IF_ERROR(client::AwaitCurrentMetadata(client));
+  return ReadCluster(client, client::Target::Controller());
 }
 
 }  // namespace garam::cli

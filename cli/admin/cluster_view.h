@@ -40,7 +40,8 @@ bool LacksClusterRight(const absl::Status& status);
 absl::StatusOr<bool> MayDescribeAnyTopic(client::Client& client);
 
 // All topics that the user may describe, sorted by name.
-absl::StatusOr<std::vector<Topic>> ReadTopics(client::Client& client);
+absl::StatusOr<std::vector<Topic>> ReadTopics(client::Client& client,
+                                              const client::Target& target = client::Target::Any());
 // `topics` must be sorted by name. If `name` is not found, the error suggests a similar name, or
 // says that the ACLs hide the topic.
 absl::StatusOr<Topic> FindTopic(client::Client& client, const std::vector<Topic>& topics,
@@ -110,6 +111,10 @@ struct ClusterView {
   PartitionCounts Counts() const;
 };
 
-absl::StatusOr<ClusterView> ReadCluster(client::Client& client);
+// The brokers, topics and moves are those that `target` knows.
+absl::StatusOr<ClusterView> ReadCluster(client::Client& client,
+                                        const client::Target& target = client::Target::Any());
+// For decisions that an outdated view would make wrong. It fails if there is no controller.
+absl::StatusOr<ClusterView> ReadCurrentCluster(client::Client& client);
 
 }  // namespace garam::cli

@@ -70,6 +70,8 @@ absl::StatusOr<ReassignmentPlan> PlanSpread(client::Client& client, const Cluste
   ReassignmentPlan plan{.placements = PlacementsOf(view.topics, moving)};
   for (Placement& placement : plan.placements) {
     placement.may_move = options.topics.empty() || options.topics.contains(placement.topic);
+    const client::TopicPartition partition{placement.topic, placement.partition};
+    if (placement.may_move && moving.contains(partition)) plan.in_progress.insert(partition);
   }
   if (options.by_size) RETURN_IF_ERROR(AddSizes(client, view, plan.placements));
   ASSIGN_OR_RETURN(plan.moves, PlanMoves(plan.placements, goal));
@@ -97,7 +99,7 @@ absl::StatusOr<ReassignmentPlan> PlanDrain(client::Client& client, const Cluster
   for (Placement& placement : plan.placements) placement.may_move = has_drained(placement.replicas);
   ASSIGN_OR_RETURN(plan.moves, PlanMoves(plan.placements, goal));
   for (const auto& [partition, move] : moving) {
-    if (has_drained(move.removing)) plan.leaving.insert(partition);
+    if (has_drained(move.removing)) plan.in_progress.insert(partition);
   }
   return plan;
 }

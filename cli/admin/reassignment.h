@@ -29,8 +29,8 @@ struct ReassignmentPlan {
   std::vector<Placement> placements{};  // Of all partitions, before the moves.
   std::vector<Placement> moves{};
   std::vector<int32_t> down_brokers{};  // They were wanted, but get no new replicas.
-  // The partitions that are already moving off a drained broker.
-  std::set<client::TopicPartition> leaving{};
+  // The earlier moves that the result needs: those off a drained broker, or of the chosen topics.
+  std::set<client::TopicPartition> in_progress{};
 };
 
 struct SpreadOptions {

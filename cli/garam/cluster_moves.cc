@@ -51,6 +51,18 @@ struct MoveResult {
   std::set<int32_t> drained{};
 };
 
+MoveResult ResultOfSpread(const ReassignmentPlan& plan) {
+  MoveResult result;
+  const auto expect = [&result](const Placement& each) {
+    result.replicas[{each.topic, each.partition}] = {each.replicas.begin(), each.replicas.end()};
+  };
+  for (const Placement& placement : plan.placements) {
+    if (plan.in_progress.contains({placement.topic, placement.partition})) expect(placement);
+  }
+  for (const Placement& move : plan.moves) expect(move);
+  return result;
+}
+
 std::vector<Partition> UnmovedPartitions(const ClusterView& view, const MoveResult& expected) {
   std::vector<Partition> found;
   for (const Topic& topic : view.topics) {
@@ -74,7 +86,7 @@ std::vector<Partition> UnmovedPartitions(const ClusterView& view, const MoveResu
 absl::Status CheckMoved(Session& session, client::Client& client, const MoveResult& expected) {
   constexpr int kChecksMax = 10;  // A broker's metadata may be behind the controller's.
   for (int attempt = 1;; ++attempt) {
-    ASSIGN_OR_RETURN(const ClusterView view, ReadCluster(client));
+    ASSIGN_OR_RETURN(const ClusterView view, ReadCurrentCluster(client));
     const std::vector<Partition> left = UnmovedPartitions(view, expected);
     if (left.empty()) return absl::OkStatus();
     if (attempt == kChecksMax) {
@@ -197,7 +209,7 @@ absl::StatusOr<std::optional<size_t>> CountMoving(client::Client& client) {
 
 absl::StatusOr<int> DrainBroker(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const ClusterView view, ReadCluster(*client));
+  ASSIGN_OR_RETURN(const ClusterView view, ReadCurrentCluster(*client));
   const std::string& name = session.words()[0];
   ASSIGN_OR_RETURN(const std::set<int32_t> drained, ParseBrokerList(name, view));
   ASSIGN_OR_RETURN(const ReassignmentPlan plan, PlanDrain(*client, view, drained));
@@ -206,7 +218,7 @@ absl::StatusOr<int> DrainBroker(Session& session) {
     return 0;
   }
   ASSIGN_OR_RETURN(const int code,
-                   ExecuteMoves(session, plan.moves, plan.leaving, {.drained = drained},
+                   ExecuteMoves(session, plan.moves, plan.in_progress, {.drained = drained},
                                 fmt::format("Broker {} has no replicas left.", name)));
   PrintUnregisterHint(session, view, drained);
   return code;
@@ -216,7 +228,7 @@ absl::StatusOr<int> ReassignTopics(Session& session) {
   const Options& options = session.options();
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   RETURN_IF_ERROR(FindTopics(*client, session.words()).status());
-  ASSIGN_OR_RETURN(const ClusterView view, ReadCluster(*client));
+  ASSIGN_OR_RETURN(const ClusterView view, ReadCurrentCluster(*client));
   SpreadOptions spread{.topics = {session.words().begin(), session.words().end()},
                        .by_size = !options.Has("by-count")};
   if (const auto replicas = options.Number("replicas")) {
@@ -232,12 +244,8 @@ absl::StatusOr<int> ReassignTopics(Session& session) {
     session.PrintNote(fmt::format("Broker {} is down, so no replicas move to it.", broker));
   }
   if (!options.Has("dry-run")) {
-    MoveResult expected;
-    for (const Placement& move : plan.moves) {
-      expected.replicas[{move.topic, move.partition}].insert(move.replicas.begin(),
-                                                             move.replicas.end());
-    }
-    return ExecuteMoves(session, plan.moves, {}, expected, "The topics are spread evenly.");
+    return ExecuteMoves(session, plan.moves, plan.in_progress, ResultOfSpread(plan),
+                        "The topics are spread evenly.");
   }
   session.Print(TableOf(view, plan.moves, spread.by_size), kNoMovesText);
   // Standard output has only the moves, because scripts read it.

@@ -27,8 +27,7 @@ absl::StatusOr<int> ListTopics(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(*client));
   ASSIGN_OR_RETURN(const client::ReadOnlyState read_only, client::DescribeReadOnly(*client));
-  ASSIGN_OR_RETURN(const Moving moving,
-                   ReadMovingForCounts(*client, topics, client::Target::Controller()));
+  ASSIGN_OR_RETURN(const Moving moving, ReadMovingForCounts(*client, topics));
   Table table({"topic", "partitions", "replicas", "leaderless", "under_replicated", "read_only"});
   for (const Topic& topic : topics) {
     if (IsShownAsInternal(topic) && !session.options().Has("internal")) continue;

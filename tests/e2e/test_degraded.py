@@ -1,10 +1,12 @@
 """Brokers whose disks hang or are slow, while their processes and the network work."""
 import contextlib
+import json
 import os
 
 import pytest
 
 import garam_tools
+import kafka_tools
 import kafka_wire as wire
 from cluster import HOST, eventually, free_ports
 from syscalls import delayed_syncs
@@ -88,10 +90,16 @@ def test_a_broker_serves_while_its_log_blocks(make_cluster, tmp_path):
         eventually(lambda: b"is the controller" in (pipe.read() or b""), 5, "the lines that have waited")
 
 
-def test_writes_to_an_only_replica_do_not_wait_for_its_hung_disk(cluster):
+def test_requests_for_an_only_replica_do_not_wait_for_its_hung_disk(cluster):
     request_timed_out, storage_error = 7, 56
     cluster.create_topic("one", 1, 1)
     victim = cluster.leader("one")
+    with victim.connect() as connection:
+        assert connection.produce("one", 0, wire.batch([b"old"])).error == wire.NONE
+    victim.kill()  # The first record is then only on the disk.
+    victim.start()
+    cluster.wait_whole("one")
+    cluster.wait_whole(TOPIC, PARTITIONS)
     with victim.connect() as connection:
         def write():
             return connection.produce("one", 0, wire.batch([b"x"]), timeout=600).error
@@ -99,16 +107,49 @@ def test_writes_to_an_only_replica_do_not_wait_for_its_hung_disk(cluster):
         assert write() == wire.NONE
         with delayed_syncs(victim):
             assert [write(), write()] == [request_timed_out, storage_error]
+            assert connection.fetch("one", 0, 0).error == storage_error
         eventually(lambda: write() == wire.NONE, 5, "a write")
+        assert connection.fetch("one", 0, 0).error == wire.NONE
+
+
+def test_a_move_waits_for_a_hung_replica_that_it_would_need(cluster, tmp_path):
+    plan = tmp_path / "plan.json"
+    plan.write_text(kafka_tools.assignment(TOPIC, [[2, 1]]))
+    with delayed_syncs(cluster[1]):
+        eventually(lambda: has_left(cluster, 1), 5, "it has left every ISR")
+        code, out, err = garam_tools.call("kafka-reassign-partitions", f"{HOST}:{cluster[2].port}", "--execute",
+                                          "--reassignment-json-file", plan)
+        assert code == 0, out + err
+        write_to_all(cluster)
+    eventually(lambda: cluster.replicas(TOPIC)[0] == [2, 1], 20, "the move ends")
+
+
+def test_a_drain_does_not_plan_from_the_old_metadata_of_a_hung_broker(cluster):
+    healthy = f"{HOST}:{cluster[2].port}"
+    with cluster[2].connect() as connection:
+        assert connection.delete_topic(TOPIC) == wire.NONE
+    with delayed_syncs(cluster[1]):
+        eventually(lambda: metric(cluster, 1, "garam_disk_degraded") == 1, 5, "the disk is reported")
+        # The broker applies nothing after a change that it must store.
+        assert garam_tools.call("kafka-configs", healthy, "--alter", "--entity-type", "users", "--entity-name", "a",
+                                "--add-config", "SCRAM-SHA-256=[password=secret]")[0] == 0
+        assert garam_tools.call("kafka-topics", healthy, "--create", "--topic", "new", "--replica-assignment", 3)[0] == 0
+        plan = garam_tools.run_words("cluster", ["drain", "3", "--dry-run", "--json",
+                                                 "--brokers", f"{HOST}:{cluster[1].port}"])
+        assert [move["topic"] for move in json.loads(plan.out)] == ["new"]
 
 
 @pytest.mark.extended
 def test_a_slow_replica_returns_to_an_isr_that_needs_it(cluster):
+    cluster.create_topic("pairs", 3, 2)
     with delayed_syncs(cluster[3], 0.25):
         eventually(lambda: has_left(cluster, 3), 10, "it has left every ISR")
         assert "its disk is far slower" in cluster[3].log_text()
         cluster[2].kill()
         write_to_all(cluster)
+        # The slow broker has stayed in the ISRs of two replicas, so it can replace their leader.
+        eventually(lambda: all(each.leader in (1, 3) for each in cluster.metadata(["pairs"]).topics["pairs"].partitions),
+                   10, "new leaders")
         assert all(set(replicas) == {1, 3} for replicas in place(cluster, "two", 2))
 
 

@@ -161,7 +161,7 @@ Result PreviewSpread(const Call& call) {
   ASSIGN_OR_RETURN(const bool by_count, call.input.Or("by_count", false));
   cli::SpreadOptions options{.replicas = static_cast<size_t>(replicas.value_or(0)),
                              .by_size = !by_count};
-  ASSIGN_OR_RETURN(const cli::ClusterView view, cli::ReadCluster(call.client));
+  ASSIGN_OR_RETURN(const cli::ClusterView view, cli::ReadCurrentCluster(call.client));
   ASSIGN_OR_RETURN(options.topics, ChosenTopics(call, view));
   ASSIGN_OR_RETURN(options.brokers, ChosenBrokers(call, view));
   ASSIGN_OR_RETURN(const cli::ReassignmentPlan plan, cli::PlanSpread(call.client, view, options));
@@ -169,7 +169,7 @@ Result PreviewSpread(const Call& call) {
 }
 
 Result PreviewDrain(const Call& call) {
-  ASSIGN_OR_RETURN(const cli::ClusterView view, cli::ReadCluster(call.client));
+  ASSIGN_OR_RETURN(const cli::ClusterView view, cli::ReadCurrentCluster(call.client));
   ASSIGN_OR_RETURN(const std::set<int32_t> drained, ChosenBrokers(call, view));
   if (drained.empty()) return call.input.Invalid("broker", "a broker id");
   ASSIGN_OR_RETURN(cli::ReassignmentPlan plan, cli::PlanDrain(call.client, view, drained));

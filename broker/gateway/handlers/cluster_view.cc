@@ -1,5 +1,7 @@
 #include "broker/gateway/handlers/cluster_view.h"
 
+#include <algorithm>
+
 namespace garam {
 
 std::vector<BrokerRow> BrokerRows(const Broker& broker, const MetadataImage& image,
@@ -19,9 +21,12 @@ int32_t ControllerId(const Broker& broker) {
   const NodeId controller = broker.controller();
   const std::set<NodeId> live = broker.live_brokers();
   if (live.contains(controller)) return controller.value();
-  // Clients cannot reach a dedicated controller. Any broker forwards their requests.
-  const bool is_dedicated = broker.image()->controllers().contains(controller) && !live.empty();
-  return (is_dedicated ? *live.begin() : broker.config().node_id).value();
+  if (!broker.image()->controllers().contains(controller)) return broker.config().node_id.value();
+  // Clients cannot reach a dedicated controller. Any broker forwards their requests, but one with a
+  // hung disk may have old metadata.
+  const std::set<NodeId> hung = broker.replica_view().hung;
+  const auto found = std::ranges::find_if(live, [&](NodeId node) { return !hung.contains(node); });
+  return (found == live.end() ? broker.config().node_id : *found).value();
 }
 
 std::vector<int32_t> Numbers(const std::vector<NodeId>& nodes) {

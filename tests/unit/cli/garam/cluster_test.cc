@@ -175,6 +175,17 @@ TEST_F(GaramClusterTest, ACancelledMoveIsAFailure) {
   }
 }
 
+TEST_F(GaramClusterTest, ARepeatedReassignmentWaitsForTheMovesInProgress) {
+  brokers_ = 4;
+  AddTopic("orders", {1});
+  ASSERT_EQ(Run("cluster reassign --to 2,3,4 --by-count --no-wait"), 0);
+  ASSERT_EQ(moved_.size(), 1U);
+  EXPECT_EQ(Run("cluster reassign --to 2,3,4 --by-count"), 0);
+  EXPECT_EQ(moved_.size(), 1U);
+  EXPECT_EQ(polls_, 0);
+  EXPECT_THAT(out_.str(), HasSubstr("1 partition moved"));
+}
+
 TEST_F(GaramClusterTest, ADryRunMovesNothing) {
   brokers_ = 4;
   AddTopic("orders", {1});
