@@ -134,6 +134,7 @@ void WriteGroup(const ClusterView& view, const GroupReport& group, const LedPart
                 std::vector<UncommittedLag>& uncommitted, MetricSink& sink) {
   std::map<std::string_view, int64_t> offset_sums;
   std::map<std::string_view, int64_t> lag_sums;
+  std::set<std::string_view> incomplete;  // A partial sum would make the lag fall in an outage.
   sink.Add(kGroupMembers, {{"consumergroup", group.name}}, group.members);
   for (const auto& [partition, offset] : group.committed) {
     const GroupPlace* const place = view.image->FindGroup(partition);
@@ -141,7 +142,10 @@ void WriteGroup(const ClusterView& view, const GroupReport& group, const LedPart
     WriteGroupSeries(kGroupOffset, group.name, *place, offset.value(), sink);
     offset_sums[place->topic->name] += offset.value();
     const auto reported = led.find(partition);
-    if (reported == led.end()) continue;
+    if (reported == led.end()) {
+      incomplete.insert(place->topic->name);
+      continue;
+    }
     // The leader may have responded before the coordinator did.
     const int64_t lag = std::max<int64_t>(reported->second->high_watermark - offset, 0);
     WriteGroupSeries(kGroupLag, group.name, *place, lag, sink);
@@ -149,8 +153,12 @@ void WriteGroup(const ClusterView& view, const GroupReport& group, const LedPart
   }
   for (const RaftGroupId partition : group.uncommitted) {
     const GroupPlace* const place = view.image->FindGroup(partition);
+    if (place == nullptr) continue;
     const auto reported = led.find(partition);
-    if (place == nullptr || reported == led.end()) continue;
+    if (reported == led.end()) {
+      incomplete.insert(place->topic->name);
+      continue;
+    }
     const int64_t lag =
         std::max<int64_t>(reported->second->high_watermark - reported->second->start, 0);
     uncommitted.push_back({group.name, place, lag});
@@ -160,6 +168,7 @@ void WriteGroup(const ClusterView& view, const GroupReport& group, const LedPart
     sink.Add(kGroupOffsetSum, {{"consumergroup", group.name}, {"topic", topic}}, sum);
   }
   for (const auto& [topic, sum] : lag_sums) {
+    if (incomplete.contains(topic)) continue;
     sink.Add(kGroupLagSum, {{"consumergroup", group.name}, {"topic", topic}}, sum);
   }
 }

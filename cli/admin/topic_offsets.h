@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/admin/cluster_view.h"
+#include "cli/client/groups.h"
 #include "cli/client/offsets.h"
 #include "common/acl.h"
 
@@ -34,5 +35,9 @@ client::OffsetsAt ListAvailableOffsets(
     client::Client& client, const TopicsByName& topics,
     const std::set<client::TopicPartition>& partitions, int64_t time,
     client::Isolation isolation = client::Isolation::kReadUncommitted);
+
+// Like client::ReadProgress, with the offsets of ListAvailableOffsets.
+absl::StatusOr<std::vector<client::GroupProgress>> ReadAvailableProgress(
+    client::Client& client, const client::GroupDescription& group);
 
 }  // namespace garam::cli

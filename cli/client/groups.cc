@@ -260,6 +260,14 @@ std::optional<int64_t> GroupProgress::Unread() const {
 
 absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
                                                         const GroupDescription& group) {
+  return ReadProgress(client, group, [&](const std::set<TopicPartition>& partitions, int64_t time) {
+    return ListOffsets(client, {partitions.begin(), partitions.end()}, time);
+  });
+}
+
+absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
+                                                        const GroupDescription& group,
+                                                        OffsetLookup look_up) {
   ASSIGN_OR_RETURN(const CommittedOffsets committed, FetchOffsetsOf(client, group));
   std::vector<const GroupMember*> members;
   for (const GroupMember& member : group.members) members.push_back(&member);
@@ -281,11 +289,9 @@ absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
   for (const auto& [partition, offset] : committed) {
     if (partitions.insert(partition).second) progress.push_back({partition, nullptr, offset});
   }
-  const OffsetsAt ends =
-      ListOffsets(client, std::vector(partitions.begin(), partitions.end()), kLatest);
+  const OffsetsAt ends = look_up(partitions, kLatest);
   std::erase_if(partitions, [&](const auto& each) { return committed.contains(each); });
-  const OffsetsAt begins =
-      ListOffsets(client, std::vector(partitions.begin(), partitions.end()), kEarliest);
+  const OffsetsAt begins = look_up(partitions, kEarliest);
   for (GroupProgress& one : progress) {
     one.member_count = member_counts[one.partition];
     one.end = ends.at(one.partition);

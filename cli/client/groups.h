@@ -6,9 +6,11 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "cli/client/client.h"
 #include "cli/client/offsets.h"
@@ -110,6 +112,11 @@ struct GroupProgress {
 // A share group's partitions are listed once each. `group` must outlive the result.
 absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
                                                         const GroupDescription& group);
+// The same, with another function in place of ListOffsets.
+using OffsetLookup = absl::FunctionRef<OffsetsAt(const std::set<TopicPartition>&, int64_t time)>;
+absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
+                                                        const GroupDescription& group,
+                                                        OffsetLookup look_up);
 
 // How a member identifies itself to its coordinator.
 struct MemberIdentity {

@@ -200,3 +200,19 @@ tests:
         eval_time: 4m
         exp_samples: [{labels: '{alertname="GroupFallsBehind", group="g", topic="t"}', value: 1}]
       - {expr: *groups, eval_time: 245s}
+
+  - name: the lagging partition goes offline, and the new coordinator reports only the other one
+    interval: 5s
+    input_series:
+      - {series: 'garam_group_lag_seconds{instance="1", group="g", topic="t", partition="0"}', values: "100+5x24 stale"}
+      - {series: 'garam_group_lag_seconds{instance="1", group="g", topic="t", partition="1"}', values: "0x24 stale"}
+      - {series: 'garam_group_lag_seconds{instance="2", group="g", topic="t", partition="0"}', values: "_x60 0x4"}
+      - {series: 'garam_group_lag_seconds{instance="2", group="g", topic="t", partition="1"}', values: "_x25 0x40"}
+      - {series: 'kafka_cluster_partition_underminisr{topic="t", partition="0"}', values: "0x24 1x34 0x4"}
+      - {series: 'kafka_cluster_partition_underminisr{topic="t", partition="1"}', values: "0x65"}
+      - {series: garam_leaderless_partitions, values: "0x24 1x34 0x4"}
+    promql_expr_test:
+      - expr: &behind 'count(ALERTS{alertname="GroupFallsBehind", alertstate="firing"})'
+        eval_time: 4m
+        exp_samples: [{labels: '{}', value: 1}]
+      - {expr: *behind, eval_time: 315s}

@@ -156,3 +156,19 @@ def test_an_unread_transaction_marker_has_no_age(make_cluster):
         producer.commit_transaction(30)
         eventually(lambda records=records: lag("records") == records, what="the marker is written")
         assert lag("seconds") == pytest.approx(seconds, rel=0.2)
+
+
+def test_an_offline_partition_makes_the_lag_of_its_topic_unknown(make_cluster):
+    cluster = make_cluster(3, {"offsets.topic.num.partitions": 1})
+    cluster[1].settings["garam.http.listener"] = f"{clusters.HOST}:{free_ports(1)[0]}"
+    cluster.start().create_topic(TOPIC, 3, 1)
+    consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap(), "group.id": "reader"})
+    consumer.commit(offsets=[confluent_kafka.TopicPartition(TOPIC, each, 0) for each in range(3)], asynchronous=False)
+    consumer.close()
+
+    def lags():
+        return [name for name in series(scrape(cluster, 1, "/metrics/cluster")) if "consumergroup_lag" in name]
+
+    eventually(lambda: len(lags()) == 4, what="three partitions and their sum")
+    cluster[2].kill()
+    eventually(lambda: len(lags()) == 2 and "lag_sum" not in str(lags()), what="two partitions, and no sum")

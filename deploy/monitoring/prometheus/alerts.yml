@@ -45,6 +45,7 @@ groups:
       # A partition without a commit counts only while it grows: the group may have skipped its old records.
       # After the first `or`: a firing alert continues while an outage keeps such a partition from growing.
       # After the second: it continues, with the value -1, while an outage hides the lag.
+      # After the third: the same, if the outage hides the lag of only some partitions.
       - alert: GroupFallsBehind
         expr: >-
           max by (group, topic) (garam_group_lag_seconds
@@ -57,6 +58,10 @@ groups:
           or (-max by (group, topic) (ALERTS{alertname="GroupFallsBehind", alertstate="firing"})
           unless on (group, topic) (garam_group_lag_seconds and deriv(garam_group_lag_seconds[1m]))
           and on () (min_over_time(up{job="kafka"}[1m]) == 0 or max_over_time(garam_leaderless_partitions[1m]) > 0))
+          or (-max by (group, topic) (ALERTS{alertname="GroupFallsBehind", alertstate="firing"})
+          and count by (group, topic) (max by (group, topic, partition) (garam_group_lag_seconds and deriv(garam_group_lag_seconds[1m])))
+          < on (topic) group_left () count by (topic) (max by (topic, partition) (kafka_cluster_partition_underminisr))
+          and on (topic) max_over_time(kafka_cluster_partition_underminisr[1m]) > 0)
         for: 15s
         annotations:
           summary: "Group {{ $labels.group }} is falling behind on {{ $labels.topic }}: {{ if lt $value 0.0 }}its lag is unknown during the outage{{ else }}its oldest unconsumed record is {{ $value | humanizeDuration }} old{{ end }}."

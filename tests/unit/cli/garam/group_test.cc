@@ -134,6 +134,15 @@ TEST_F(GaramGroupTest, WaitsForAMemberThatHasNoPartitionsYet) {
   EXPECT_THAT(out_.str(), HasSubstr(R"([{"group":"g","topic":"orders","partitions":1,"lag":0,)"));
 }
 
+TEST_F(GaramGroupTest, DoesNotWaitForAnOfflinePartition) {
+  polls_ = 1;
+  network_.topics[0].partitions[0].leader_id = -1;
+  const client::Time before = network_.now;
+  Run("group lag g --json");
+  EXPECT_THAT(out_.str(), HasSubstr(R"("topic":"orders","partitions":1,"lag":null,)"));
+  EXPECT_TRUE(network_.now == before);
+}
+
 TEST_F(GaramGroupTest, ContinuesAfterAGroupFails) {
   polls_ = 1;
   network_.handler = [this](const Request& request) {
