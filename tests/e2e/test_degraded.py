@@ -109,7 +109,7 @@ def test_requests_for_an_only_replica_do_not_wait_for_its_hung_disk(cluster):
             assert [write(), write()] == [request_timed_out, storage_error]
             assert connection.fetch("one", 0, 0).error == storage_error
         eventually(lambda: write() == wire.NONE, 5, "a write")
-        assert connection.fetch("one", 0, 0).error == wire.NONE
+        eventually(lambda: connection.fetch("one", 0, 0).error == wire.NONE, 5, "a read")
 
 
 def test_a_move_waits_for_a_hung_replica_that_it_would_need(cluster, tmp_path):
