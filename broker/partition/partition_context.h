@@ -52,7 +52,7 @@ struct PartitionContext {
   // Whether this broker's disk hangs. Requests must not wait for it, because they would delay the
   // responses for all other partitions on their connections.
   bool DiskHangs() const {
-    return replica.core().has_degraded_nodes() && replica.core().IsHung(shard.self());
+    return replica.core().has_degraded_nodes() && replica.core().IsHung(replica.core().self());
   }
   // The error for a read that needs the hung disk: kStorage on a leader, and otherwise kNotLeader.
   absl::Status HungDiskError() const;

@@ -139,7 +139,7 @@ TEST_F(GaramGroupTest, DoesNotWaitForAnOfflinePartition) {
   network_.topics[0].partitions[0].leader_id = -1;
   const client::Time before = network_.now;
   Run("group lag g --json");
-  EXPECT_THAT(out_.str(), HasSubstr(R"("topic":"orders","partitions":1,"lag":null,)"));
+  EXPECT_THAT(out_.str(), HasSubstr(R"("topic":"orders","partitions":1,"lag":null})"));
   EXPECT_TRUE(network_.now == before);
 }
 

@@ -321,7 +321,7 @@ TEST_F(RecoveryTest, ThePlanWaitsForAHungDisk) {
 
 TEST_F(RecoveryTest, TheTermOfALostSuccessorIsNotUsedAgain) {
   Stop({1, 3});
-  Report(kMetadataGroup, 2, 2, 10);
+  for (const NodeId node : live_) Report(kMetadataGroup, node.value(), 2, 10);
   leaders_[kMetadataGroup] = {kNoNode, Term(2 + raft::kRecoveryTermStep)};
   const absl::StatusOr<FenceBrokers> plan = PlanLoss({1, 3});
   ASSERT_THAT(plan, IsOk());

@@ -126,6 +126,7 @@ TEST_F(RecoveryWatchTest, AReassignmentOfTheSameSizeContinuesTheRestoration) {
   Report(group_, 3, 2, 10);
   ASSERT_EQ(RemoveFenced(), 1U);
   Arrive();
+  Stop({5});
   ASSERT_EQ(RestoreReplicas(), 1U);
   std::vector<NodeId> reversed = NodesOf(partition().target);
   std::ranges::reverse(reversed);
