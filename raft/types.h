@@ -30,7 +30,13 @@ enum class NodeState { kUp, kSuspect, kDown };
 
 // What is wrong with a running node, from the least to the most severe. Heartbeats carry the
 // numbers.
-enum class Degradation : uint8_t { kNone = 0, kNetwork = 1, kSlowDisk = 2, kHungDisk = 3 };
+enum class Degradation : uint8_t {
+  kNone = 0,
+  kNetwork = 1,
+  kSlowDisk = 2,
+  kVerySlowDisk = 3,
+  kHungDisk = 4
+};
 
 constexpr bool IsOfDisk(Degradation degradation) { return degradation >= Degradation::kSlowDisk; }
 

@@ -12,6 +12,8 @@ constexpr int kProbesPerLimit = 4;
 constexpr size_t kProbesKept = 4;
 // A disk whose probes take less than this part of the limit is never slow.
 constexpr int kSlowProbePart = 20;
+// From this part on, clients that wait for the disk several times in a row would stall.
+constexpr int kVerySlowProbePart = 8;
 constexpr int kFarSlowerFactor = 8;
 // After this many limits a disk is reported as hung, even if no peer's disk is better.
 constexpr int kLimitsUntilHungAlone = 5;
@@ -113,7 +115,8 @@ DegradationDetector::Symptom DegradationDetector::DiskSymptom() const {
   }
   const Duration fastest = ShortestRecentProbe(probes_, options_.limit);
   if (fastest < options_.limit / kSlowProbePart || !MostPeersAreFarFaster(fastest)) return {};
-  return {kSlowDisk, true, options_.directory};
+  const bool is_very_slow = fastest >= options_.limit / kVerySlowProbePart;
+  return {is_very_slow ? kVerySlowDisk : kSlowDisk, true, options_.directory};
 }
 
 // The disks of dedicated controllers are nearly idle, so brokers are not compared with them.

@@ -36,9 +36,10 @@ struct DegradationName {
 };
 
 DegradationName NameOfDegradation(raft::Degradation degradation) {
-  constexpr std::array<DegradationName, 4> kNames{{
+  constexpr std::array<DegradationName, 5> kNames{{
       {"recovered", "it is no longer degraded"},
       {"network", "it cannot reach some running nodes"},
+      {"slow_disk", "its disk is far slower than the others"},
       {"slow_disk", "its disk is far slower than the others"},
       {"hung_disk", "its disk hangs"},
   }};
@@ -103,6 +104,9 @@ void DegradationWatch::ReportChange(NodeId node, const NodeCondition& before,
   if (before.degradation == now.degradation && before.resigns == now.resigns) return;
   if (DegradationForRaft(before) != DegradationForRaft(now))
     options_.on_change(node, DegradationForRaft(now));
+  const bool has_same_cause =
+      NameOfDegradation(before.degradation).cause == NameOfDegradation(now.degradation).cause;
+  if (has_same_cause && before.resigns == now.resigns) return;
   const bool has_recovered = now.degradation == raft::Degradation::kNone;
   if (has_recovered) {
     LogInfo("node {} no longer reports that {}", node.value(),
@@ -113,9 +117,7 @@ void DegradationWatch::ReportChange(NodeId node, const NodeCondition& before,
                         : "it keeps its leaderships, because the other nodes are no better or do "
                           "not report their condition");
   }
-  if (node != options_.config.node_id || options_.event_log == nullptr ||
-      before.degradation == now.degradation)
-    return;
+  if (node != options_.config.node_id || options_.event_log == nullptr || has_same_cause) return;
   options_.event_log->Add({has_recovered ? EventKind::kBrokerUp : EventKind::kBrokerDown,
                            NameOfDegradation(now.degradation).cause, node.value()});
 }
@@ -155,7 +157,7 @@ void DegradationWatch::CollectMetrics(MetricSink& sink) const {
   sink.Add(kDiskDegraded, {{"path", path}, {"cause", "hung"}},
            condition.degradation == raft::Degradation::kHungDisk);
   sink.Add(kDiskDegraded, {{"path", path}, {"cause", "slow"}},
-           condition.degradation == raft::Degradation::kSlowDisk);
+           NameOfDegradation(condition.degradation).cause == "slow_disk");
   sink.Add(kDiskProbeSeconds, {{"path", path}},
            std::chrono::duration<double>(condition.disk_latency).count());
   sink.Add(kNetworkDegraded, condition.degradation == raft::Degradation::kNetwork);

@@ -119,16 +119,16 @@ void Leadership::SyncReplicationSet() {
   if (core.has_ready()) context_.replica.MarkDirty();
 }
 
-// Followers with degraded disks leave the ISR, unless that would make it reject writes. The only
-// follower of a leader leaves only if it hangs, because it could no longer replace that leader.
+// Followers with degraded disks leave the ISR, unless that would make it reject writes. A leader's
+// only follower stays until its disk is very slow, because it could no longer replace that leader.
 std::vector<NodeId> Leadership::DegradedFollowersToRemove() const {
   const raft::Core& core = context_.replica.core();
+  const raft::Degradation limit =
+      replicas_.size() > 2 ? raft::Degradation::kSlowDisk : raft::Degradation::kVerySlowDisk;
   std::vector<NodeId> degraded;
   size_t remaining = 0;
   for (const NodeId node : replicas_) {
-    const bool is_unfit =
-        replicas_.size() > 2 ? raft::IsOfDisk(core.DegradationOf(node)) : core.IsHung(node);
-    if (node != core.self() && is_unfit) {
+    if (node != core.self() && core.DegradationOf(node) >= limit) {
       degraded.push_back(node);
     } else if (isr_.Contains(node) || isr_.Awaits(node)) {
       ++remaining;

@@ -16,8 +16,9 @@ PARTITIONS = 18  # More than a broker has threads for its disk.
 
 
 @pytest.fixture
-def cluster(make_cluster):
-    made = make_cluster(3, {"garam.degraded.ms": 1000, "garam.leader.settle.ms": 100, "garam.journal.min.logs": 0})
+def cluster(make_cluster, request):
+    made = make_cluster(3, {"garam.degraded.ms": getattr(request, "param", 1000), "garam.leader.settle.ms": 100,
+                            "garam.journal.min.logs": 0})
     for broker, port in zip(made.brokers.values(), free_ports(3), strict=True):
         broker.settings["garam.http.listener"] = f"{HOST}:{port}"
     made.start().create_topic(TOPIC, PARTITIONS, 3, {"min.insync.replicas": "2"})
@@ -140,9 +141,18 @@ def test_a_drain_does_not_plan_from_the_old_metadata_of_a_hung_broker(cluster):
 
 
 @pytest.mark.extended
+def test_a_very_slow_follower_of_two_replicas_leaves_the_isr(cluster):
+    cluster.create_topic("pairs", 3, 2)
+    with delayed_syncs(cluster[3], 0.4):
+        eventually(lambda: all(3 not in each.isr for each in cluster.metadata(["pairs"]).topics["pairs"].partitions),
+                   10, "it has left the ISRs")
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("cluster", [2400], indirect=True)  # A disk is slow from 120 ms, and very slow from 300 ms.
 def test_a_slow_replica_returns_to_an_isr_that_needs_it(cluster):
     cluster.create_topic("pairs", 3, 2)
-    with delayed_syncs(cluster[3], 0.25):
+    with delayed_syncs(cluster[3], 0.15):
         eventually(lambda: has_left(cluster, 3), 10, "it has left every ISR")
         assert "its disk is far slower" in cluster[3].log_text()
         cluster[2].kill()

@@ -49,7 +49,8 @@ class DegradationDetectorTest : public ::testing::Test {
       nodes_[member.value()].detector.OnHeartbeat(NodeId(id), heartbeat, now_);
     }
   }
-  // One letter for each node: N(etwork), S(low) or H(ung), in lower case unless it resigns.
+  // One letter for each node: N(etwork), S(low), V(ery slow) or H(ung), in lower case unless it
+  // resigns.
   std::string Pass(int ms) {
     for (; ms > 0; ms -= 100) {
       now_ += Millis(100);
@@ -59,8 +60,8 @@ class DegradationDetectorTest : public ::testing::Test {
     }
     std::string states;
     for (const Node& node : nodes_) {
-      states +=
-          (node.condition.resigns ? "?NSH" : "-nsh")[static_cast<int>(node.condition.degradation)];
+      states += (node.condition.resigns ? "?NSVH"
+                                        : "-nsvh")[static_cast<int>(node.condition.degradation)];
     }
     return states;
   }
@@ -91,12 +92,14 @@ TEST_F(DegradationDetectorTest, ADiskIsSlowOnlyIfThatLastsAndMatters) {
   EXPECT_FALSE(ever_resigned_);
   nodes_[0].disk = Millis(200);
   EXPECT_EQ(Pass(2500), "S--");
+  nodes_[0].disk = Millis(300);
+  EXPECT_EQ(Pass(2500), "V--");
 }
 
 TEST_F(DegradationDetectorTest, ADiskThatAlmostHangsIsSlowAfterTwoProbes) {
   Start(3);
   nodes_[0].disk = Millis(1900);
-  EXPECT_EQ(Pass(4300), "S--");
+  EXPECT_EQ(Pass(4300), "V--");
 }
 
 TEST_F(DegradationDetectorTest, NobodyResignsWhenAllDisksAreSlowOrHang) {
