@@ -70,6 +70,7 @@ void OffsetSearch::FindSpecial(SpecialOffset which, Isolation isolation,
 }
 
 void OffsetSearch::FindMaxTimestamp(Offset end, Done done) {
+  if (context_.DiskHangs()) return std::move(done)(context_.HungDiskError());
   // A search reads the local log, which may not have written all committed records yet.
   if (context_.replica.log().written_offset() < end) return std::move(done)(StillWriting());
   context_.replica.log().FindMaxTimestampBatch(

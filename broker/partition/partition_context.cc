@@ -47,7 +47,7 @@ absl::Status PartitionContext::CheckReadable(std::optional<Term> current_leader_
 
 absl::Status PartitionContext::HungDiskError() const {
   if (!replica.leads()) return NotLeader();
-  return MakeError(Errc::kStorage, "the leader's disk hangs, and no other replica can lead");
+  return MakeError(Errc::kStorage, "the leader's disk hangs");
 }
 
 absl::Status NotLeader() {

@@ -216,3 +216,15 @@ tests:
         eval_time: 4m
         exp_samples: [{labels: '{}', value: 1}]
       - {expr: *behind, eval_time: 315s}
+
+  - name: a hung disk hides the time lag of a partition that keeps its leader
+    interval: 5s
+    input_series:
+      - {series: 'garam_group_lag_seconds{group="g", topic="one", partition="0"}', values: "100+5x24 stale"}
+      - {series: 'garam_group_lag_seconds{group="g", topic="two", partition="0"}', values: "100+5x24 stale"}
+      - {series: 'garam_group_lag_seconds{group="g", topic="two", partition="1"}', values: "0x50"}
+      - {series: 'kafka_cluster_partition_underminisr{topic="two", partition="0"}', values: "0x50"}
+      - {series: 'kafka_cluster_partition_underminisr{topic="two", partition="1"}', values: "0x50"}
+      - {series: 'garam_disk_degraded{cause="hung"}', values: "0x24 1x26"}
+    promql_expr_test:
+      - {expr: *behind, eval_time: 4m, exp_samples: [{labels: '{}', value: 2}]}

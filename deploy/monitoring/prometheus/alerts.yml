@@ -57,11 +57,13 @@ groups:
           and on (topic) max_over_time(kafka_cluster_partition_underminisr[1m]) > 0)
           or (-max by (group, topic) (ALERTS{alertname="GroupFallsBehind", alertstate="firing"})
           unless on (group, topic) (garam_group_lag_seconds and deriv(garam_group_lag_seconds[1m]))
-          and on () (min_over_time(up{job="kafka"}[1m]) == 0 or max_over_time(garam_leaderless_partitions[1m]) > 0))
+          and on () (min_over_time(up{job="kafka"}[1m]) == 0 or max_over_time(garam_leaderless_partitions[1m]) > 0
+          or max_over_time(garam_disk_degraded{cause="hung"}[1m]) > 0))
           or (-max by (group, topic) (ALERTS{alertname="GroupFallsBehind", alertstate="firing"})
           and count by (group, topic) (max by (group, topic, partition) (garam_group_lag_seconds and deriv(garam_group_lag_seconds[1m])))
           < on (topic) group_left () count by (topic) (max by (topic, partition) (kafka_cluster_partition_underminisr))
-          and on (topic) max_over_time(kafka_cluster_partition_underminisr[1m]) > 0)
+          and on (topic) (max_over_time(kafka_cluster_partition_underminisr[1m]) > 0
+          or (kafka_cluster_partition_underminisr and on () max_over_time(garam_disk_degraded{cause="hung"}[1m]) > 0)))
         for: 15s
         annotations:
           summary: "Group {{ $labels.group }} is falling behind on {{ $labels.topic }}: {{ if lt $value 0.0 }}its lag is unknown during the outage{{ else }}its oldest unconsumed record is {{ $value | humanizeDuration }} old{{ end }}."
