@@ -296,7 +296,12 @@ absl::StatusOr<Client::Broker> Client::BrokerOf(const Target& target, Time deadl
 
 absl::StatusOr<int32_t> Client::NodeOf(const Target& target, Time deadline) {
   if (target.kind == Target::Kind::kNode) return target.number;
-  if (target.kind == Target::Kind::kController) return cluster_->controller_id;
+  if (target.kind == Target::Kind::kController) {
+    const bool has_proxy =
+        controller_proxy_ &&
+        std::ranges::count(cluster_->brokers, *controller_proxy_, &Broker::node_id) > 0;
+    return has_proxy ? *controller_proxy_ : cluster_->controller_id;
+  }
   const auto known = nodes_.find(target);
   if (known != nodes_.end()) return known->second;
   ASSIGN_OR_RETURN(const int32_t node, target.kind == Target::Kind::kLeader

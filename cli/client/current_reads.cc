@@ -100,25 +100,34 @@ absl::StatusOr<std::map<std::string, int32_t>> ProbeCoordinators(Client& client,
   return nodes;
 }
 
-// `committed` keeps the high watermark of the first response, so later changes do not prolong the
-// wait.
-absl::Status CheckCaughtUp(const kafka::DescribeQuorumResponse& response, int32_t broker,
-                           std::optional<int64_t>& committed) {
-  RETURN_IF_ERROR(ErrorOf(response));
-  if (response.topics.empty()) return IncompleteResponse();
-  RETURN_IF_ERROR(FirstError(response.topics[0].partitions));
-  const auto& quorum = response.topics[0].partitions[0];
-  if (!committed) committed = quorum.high_watermark;
-  // A broker that has lost its disk can be listed twice.
+using QuorumPartition = kafka::DescribeQuorumResponse::PartitionData;
+
+// The end of the broker's metadata log. A broker that has lost its disk can be listed twice.
+std::optional<int64_t> MetadataEndOf(const QuorumPartition& quorum, int32_t broker) {
   std::optional<int64_t> end;
   for (const auto* members : {&quorum.current_voters, &quorum.observers}) {
     for (const auto& member : *members) {
       if (member.replica_id == broker) end = std::max(end.value_or(0), member.log_end_offset);
     }
   }
-  if (!end || *end >= *committed) return absl::OkStatus();
-  return KafkaError(kafka::ErrorCode::kLeaderNotAvailable,
-                    fmt::format("broker {} has not caught up with the controller", broker));
+  return end;
+}
+
+// The broker that is named in place of a dedicated controller may be unable to catch up, as with a
+// full disk. Another one that has the metadata up to `committed` then takes its place.
+absl::Status ChooseCurrentBroker(Client& client, const QuorumPartition& quorum, int64_t committed) {
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
+  if (MetadataEndOf(quorum, cluster.controller_id).value_or(committed) >= committed) {
+    return absl::OkStatus();
+  }
+  for (const Client::Broker& broker : cluster.brokers) {
+    if (MetadataEndOf(quorum, broker.node_id).value_or(-1) < committed) continue;
+    client.SetControllerProxy(broker.node_id);
+    return absl::OkStatus();
+  }
+  return KafkaError(
+      kafka::ErrorCode::kLeaderNotAvailable,
+      fmt::format("broker {} has not caught up with the controller", cluster.controller_id));
 }
 
 }  // namespace
@@ -170,9 +179,15 @@ absl::Status AwaitCurrentMetadata(Client& client) {
   request.topics.push_back({"__cluster_metadata", {{0}}});
   std::optional<int64_t> committed;
   const auto check = [&](const kafka::DescribeQuorumResponse& response) -> absl::Status {
-    ASSIGN_OR_RETURN(const Client::Broker broker, client.BrokerOf(Target::Controller()));
-    return CheckCaughtUp(response, broker.node_id, committed);
+    RETURN_IF_ERROR(ErrorOf(response));
+    if (response.topics.empty()) return IncompleteResponse();
+    RETURN_IF_ERROR(FirstError(response.topics[0].partitions));
+    const QuorumPartition& quorum = response.topics[0].partitions[0];
+    // Later changes do not prolong the wait.
+    if (!committed) committed = quorum.high_watermark;
+    return ChooseCurrentBroker(client, quorum, *committed);
   };
+  client.SetControllerProxy(std::nullopt);
   return client.Send<kafka::DescribeQuorumResponse>(Target::Controller(), request, check).status();
 }
 

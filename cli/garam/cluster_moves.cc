@@ -227,8 +227,10 @@ absl::StatusOr<int> DrainBroker(Session& session) {
 absl::StatusOr<int> ReassignTopics(Session& session) {
   const Options& options = session.options();
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  RETURN_IF_ERROR(FindTopics(*client, session.words()).status());
   ASSIGN_OR_RETURN(const ClusterView view, ReadCurrentCluster(*client));
+  for (const std::string& name : session.words()) {
+    RETURN_IF_ERROR(FindTopic(*client, view.topics, name).status());
+  }
   SpreadOptions spread{.topics = {session.words().begin(), session.words().end()},
                        .by_size = !options.Has("by-count")};
   if (const auto replicas = options.Number("replicas")) {

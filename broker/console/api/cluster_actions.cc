@@ -183,9 +183,9 @@ Result StartReassignments(const Call& call) {
   if (items.empty() || items.size() > kPlannedMovesMax) {
     return call.input.Invalid("moves", fmt::format("a list of 1 to {} moves", kPlannedMovesMax));
   }
-  ASSIGN_OR_RETURN(const std::vector<cli::Topic> topics, cli::ReadTopics(call.client));
-  ASSIGN_OR_RETURN(const cli::Moving moving, cli::ReadMoving(call.client, client::Target::Any()));
-  const std::vector<cli::Placement> placements = cli::PlacementsOf(topics, moving);
+  ASSIGN_OR_RETURN(const cli::ClusterView view, cli::ReadCurrentCluster(call.client));
+  ASSIGN_OR_RETURN(const cli::Moving moving, cli::ReadMoving(call.client));
+  const std::vector<cli::Placement> placements = cli::PlacementsOf(view.topics, moving);
   const PlacementIndex current = IndexPlacements(placements);
   std::vector<cli::Placement> moves;
   for (const Input& item : items) {

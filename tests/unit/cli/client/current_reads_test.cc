@@ -72,5 +72,18 @@ TEST_F(CurrentReadsTest, WaitsForTheMetadataThatWasCommittedAtTheStart) {
   EXPECT_EQ(reads_, 3);
 }
 
+TEST_F(CurrentReadsTest, ReplacesABrokerThatDoesNotCatchUpWithADedicatedController) {
+  network_.handler = [&](const FakeNetwork::Request& request) {
+    kafka::DescribeQuorumResponse response;
+    auto& quorum = response.topics.emplace_back().partitions.emplace_back();
+    quorum.high_watermark = 9;
+    quorum.observers = {{.replica_id = 1, .log_end_offset = 9},
+                        {.replica_id = 2, .log_end_offset = 5}};
+    return FakeNetwork::Reply(request, response);
+  };
+  EXPECT_TRUE(AwaitCurrentMetadata(client_).ok());
+  EXPECT_EQ(client_.BrokerOf(Target::Controller())->node_id, 1);
+}
+
 }  // namespace
 }  // namespace garam::client
