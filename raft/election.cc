@@ -501,6 +501,12 @@ Duration Core::RandomUpTo(Duration bound) {
 
 bool Core::AwaitsVoterThatIsUp() const {
   if (role_ != Role::kPreCandidate && role_ != Role::kCandidate) return false;
+  const auto awaits_witness = [this](NodeId witness) {
+    return StateOf(witness) == NodeState::kUp && !ballot_.votes.yes.contains(witness) &&
+           !ballot_.votes.no.contains(witness);
+  };
+  if (!ballot_.asked_with.empty() && std::ranges::any_of(WitnessNodes(), awaits_witness))
+    return true;
   return std::ranges::any_of(configuration().VoterNodes(), [this](NodeId voter) {
     return voter != self() && StateOf(voter) == NodeState::kUp && !votes_.contains(voter) &&
            !refusals_.contains(voter) && !doubtful_.contains(voter);
@@ -523,8 +529,8 @@ void Core::TickElection(MonoTime now) {
     return ArmElection(timing.election, timing.election_jitter, now);
   }
   pause_credited_ = false;
-  // A voter that is up but has not responded may be busy with thousands of other elections. If the
-  // timeout stayed shorter than its queue, each retry would lengthen the queue and none would win.
+  // A voter or witness that is up but has not responded may have a slow disk, or thousands of other
+  // elections. If the timeout stayed shorter than its delay, no round would win.
   if (AwaitsVoterThatIsUp()) late_rounds_ = std::min(late_rounds_ + 1, kLateRoundsMax);
   StartElection(Round::kPreVote, now);
 }

@@ -144,5 +144,21 @@ TEST_F(DegradedTest, OneOfTwoReplicasReplacesALeaderThatReceivesNothing) {
   EXPECT_TRUE(Commits());
 }
 
+TEST_F(DegradedTest, AnElectionWaitsForASlowWitness) {
+  ClusterOptions options;
+  options.nodes = 2;
+  options.witness = true;
+  MakeLed(options);
+  cluster().message_delay = [this](const Envelope& envelope) {
+    const auto* reply = std::get_if<WitnessVoteReply>(&envelope.message);
+    return envelope.from == cluster().witness() && reply != nullptr && !reply->pre ? Millis(700)
+                                                                                   : Millis(1);
+  };
+  cluster().Crash(kA, Cluster::Loss::kProcess);
+  cluster().AnnounceDown(kA);
+  cluster().RunFor(Millis(3000));
+  EXPECT_EQ(cluster().Leader(), kB);
+}
+
 }  // namespace
 }  // namespace garam::raft
