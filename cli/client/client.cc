@@ -275,7 +275,7 @@ absl::Status Client::CallOnce(Link& link, kafka::ApiKey api, Encode encode, Deco
 }
 
 absl::StatusOr<Client::Link*> Client::LinkTo(const Target& target, Time deadline) {
-  if (target.kind == Target::Kind::kAny) return AnyLink(deadline);
+  if (target.kind == Target::Kind::kAny && !pinned_) return AnyLink(deadline);
   ASSIGN_OR_RETURN(const Broker broker, BrokerOf(target, deadline));
   return LinkToEndpoint({broker.host, static_cast<uint16_t>(broker.port)}, broker.node_id,
                         settings_.connection_timeout, deadline);
@@ -296,11 +296,10 @@ absl::StatusOr<Client::Broker> Client::BrokerOf(const Target& target, Time deadl
 
 absl::StatusOr<int32_t> Client::NodeOf(const Target& target, Time deadline) {
   if (target.kind == Target::Kind::kNode) return target.number;
-  if (target.kind == Target::Kind::kController) {
-    const bool has_proxy =
-        controller_proxy_ &&
-        std::ranges::count(cluster_->brokers, *controller_proxy_, &Broker::node_id) > 0;
-    return has_proxy ? *controller_proxy_ : cluster_->controller_id;
+  if (target.kind == Target::Kind::kController || target.kind == Target::Kind::kAny) {
+    const bool is_listed =
+        pinned_ && std::ranges::count(cluster_->brokers, *pinned_, &Broker::node_id) > 0;
+    return is_listed ? *pinned_ : cluster_->controller_id;
   }
   const auto known = nodes_.find(target);
   if (known != nodes_.end()) return known->second;
@@ -426,7 +425,7 @@ absl::Status Client::RefreshCluster(Time deadline) {
 }
 
 absl::StatusOr<int32_t> Client::LeaderOf(const Target& target, Time deadline) {
-  ASSIGN_OR_RETURN(Link* const link, AnyLink(deadline));
+  ASSIGN_OR_RETURN(Link* const link, LinkTo(Target::Any(), deadline));
   kafka::MetadataRequest request;
   request.topics->push_back({{}, target.name});
   request.allow_auto_topic_creation = false;
@@ -444,7 +443,7 @@ absl::StatusOr<int32_t> Client::LeaderOf(const Target& target, Time deadline) {
 }
 
 absl::StatusOr<int32_t> Client::CoordinatorOf(const Target& target, Time deadline) {
-  ASSIGN_OR_RETURN(Link* const link, AnyLink(deadline));
+  ASSIGN_OR_RETURN(Link* const link, LinkTo(Target::Any(), deadline));
   kafka::FindCoordinatorRequest request;
   request.key_type = target.kind == Target::Kind::kTransaction ? 1 : 0;
   request.coordinator_keys.push_back(target.name);

@@ -151,9 +151,9 @@ class Client {
   // error is in its entry, and every entry has a name.
   absl::StatusOr<kafka::MetadataResponse> Metadata(const std::vector<std::string>* topics,
                                                    const Target& target = Target::Any());
-  // Makes Target::Controller() mean this broker while it is listed, or again the one that the
-  // metadata names. Any broker forwards requests to the controller.
-  void SetControllerProxy(std::optional<int32_t> node) { controller_proxy_ = node; }
+  // Sends the requests for Target::Any() and Target::Controller() to this broker, for as long as it
+  // is listed. Any broker of Garam forwards requests to the controller.
+  void PinBroker(std::optional<int32_t> node) { pinned_ = node; }
   // The metadata without topics. It is cached until a request is retried.
   absl::StatusOr<kafka::MetadataResponse> Cluster();
   // Looks up the broker for `target`, without retries. The result is cached like Cluster().
@@ -201,7 +201,7 @@ class Client {
   bool retries_quota_violations_ = true;
   std::map<Endpoint, Link> links_;
   std::map<Endpoint, bool> warned_;
-  std::optional<int32_t> controller_proxy_;
+  std::optional<int32_t> pinned_;
   std::unique_ptr<kafka::MetadataResponse> cluster_;
   std::map<Target, int32_t> nodes_;  // Leaders and coordinators; cleared with cluster_.
 };

@@ -118,11 +118,12 @@ std::optional<int64_t> MetadataEndOf(const QuorumPartition& quorum, int32_t brok
 absl::Status ChooseCurrentBroker(Client& client, const QuorumPartition& quorum, int64_t committed) {
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
   if (MetadataEndOf(quorum, cluster.controller_id).value_or(committed) >= committed) {
+    client.PinBroker(cluster.controller_id);
     return absl::OkStatus();
   }
   for (const Client::Broker& broker : cluster.brokers) {
     if (MetadataEndOf(quorum, broker.node_id).value_or(-1) < committed) continue;
-    client.SetControllerProxy(broker.node_id);
+    client.PinBroker(broker.node_id);
     return absl::OkStatus();
   }
   return KafkaError(
@@ -187,7 +188,7 @@ absl::Status AwaitCurrentMetadata(Client& client) {
     if (!committed) committed = quorum.high_watermark;
     return ChooseCurrentBroker(client, quorum, *committed);
   };
-  client.SetControllerProxy(std::nullopt);
+  client.PinBroker(std::nullopt);
   return client.Send<kafka::DescribeQuorumResponse>(Target::Controller(), request, check).status();
 }
 

@@ -34,8 +34,9 @@ absl::Status ReadFromCoordinator(Client& client, const std::string& group, Repea
 // right on __consumer_offsets, but Describe on the group ids that begin with `prefix`.
 absl::Status ReadWhileCoordinated(Client& client, const std::string& prefix, RepeatableRead read);
 
-// Waits until Target::Controller() has all metadata that a Garam cluster has committed. Fails if
-// there is no controller. It needs Describe on the cluster, and does nothing for Apache Kafka.
+// Waits until a broker has all metadata that a Garam cluster has committed, and pins it in the
+// client. Fails if there is no controller. It needs Describe on the cluster, and does nothing for
+// Apache Kafka.
 absl::Status AwaitCurrentMetadata(Client& client);
 
 }  // namespace garam::client

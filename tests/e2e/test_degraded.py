@@ -125,7 +125,7 @@ def test_a_move_waits_for_a_hung_replica_that_it_would_need(cluster, tmp_path):
     eventually(lambda: cluster.replicas(TOPIC)[0] == [2, 1], 20, "the move ends")
 
 
-def test_a_drain_does_not_plan_from_the_old_metadata_of_a_hung_broker(cluster):
+def test_a_drain_and_a_backup_do_not_use_the_old_metadata_of_a_hung_broker(cluster, tmp_path):
     healthy = f"{HOST}:{cluster[2].port}"
     with cluster[2].connect() as connection:
         assert connection.delete_topic(TOPIC) == wire.NONE
@@ -138,6 +138,8 @@ def test_a_drain_does_not_plan_from_the_old_metadata_of_a_hung_broker(cluster):
         plan = garam_tools.run_words("cluster", ["drain", "3", "--dry-run", "--json",
                                                  "--brokers", f"{HOST}:{cluster[1].port}"])
         assert [move["topic"] for move in json.loads(plan.out)] == ["new"]
+        saved = garam_tools.run_words("backup", [str(tmp_path / "backup"), "--brokers", healthy])
+        assert saved.code == 0 and "1 user" in saved.out + saved.err, saved
 
 
 @pytest.mark.extended

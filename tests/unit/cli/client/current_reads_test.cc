@@ -77,8 +77,10 @@ TEST_F(CurrentReadsTest, ReplacesABrokerThatDoesNotCatchUpWithADedicatedControll
     kafka::DescribeQuorumResponse response;
     auto& quorum = response.topics.emplace_back().partitions.emplace_back();
     quorum.high_watermark = 9;
-    quorum.observers = {{.replica_id = 1, .log_end_offset = 9},
-                        {.replica_id = 2, .log_end_offset = 5}};
+    for (const auto& [node, end] : {std::pair(1, 9), std::pair(2, 5)}) {
+      quorum.observers.emplace_back().replica_id = node;
+      quorum.observers.back().log_end_offset = end;
+    }
     return FakeNetwork::Reply(request, response);
   };
   EXPECT_TRUE(AwaitCurrentMetadata(client_).ok());
