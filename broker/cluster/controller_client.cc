@@ -40,6 +40,7 @@ void ControllerClient::Call(const ControllerRequest& request, MonoTime deadline,
   pending.request = EncodeControllerRequest(request);
   pending.deadline = deadline;
   if (const auto* fence = std::get_if<FenceBrokers>(&request)) pending.successor = fence->successor;
+  pending.needs_image = !std::holds_alternative<AllocateProducerIds>(request);
   pending.done = std::move(done);
   Try(id);
 }
@@ -91,6 +92,7 @@ void ControllerClient::OnAnswer(uint64_t id, absl::StatusOr<std::string> bytes) 
   }
   Pending& pending = found->second;
   if (pending.tried) TakeAsDone(*reply);
+  if (!pending.needs_image) return Finish(id, std::move(reply->result));
   pending.answered = true;
   pending.index = reply->index;
   pending.result = std::move(reply->result);

@@ -55,6 +55,8 @@ class ControllerClient {
     NodeId successor = kNoNode;  // Gets the request while there is no controller.
     TimerId timer = kNoTimer;
     bool tried = false;  // A controller that cannot say so any more may have done it.
+    // False if the reply has all that the caller needs. A hung disk can stop the local image.
+    bool needs_image = true;
     bool answered = false;
     LogIndex index;  // Once answered: what the image must have.
     ControllerResult result;

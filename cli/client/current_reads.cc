@@ -173,6 +173,7 @@ absl::Status ReadWhileCoordinated(Client& client, const std::string& prefix, Rep
 }
 
 absl::Status AwaitCurrentMetadata(Client& client) {
+  client.PinBroker(std::nullopt);
   ASSIGN_OR_RETURN(const auto versions, client.ApiVersions(Target::Any()));
   const auto is_garam_only = [](const auto& api) { return kafka::IsGaramOnly(api.api_key); };
   if (std::ranges::none_of(versions.api_keys, is_garam_only)) return absl::OkStatus();
@@ -188,7 +189,6 @@ absl::Status AwaitCurrentMetadata(Client& client) {
     if (!committed) committed = quorum.high_watermark;
     return ChooseCurrentBroker(client, quorum, *committed);
   };
-  client.PinBroker(std::nullopt);
   return client.Send<kafka::DescribeQuorumResponse>(Target::Controller(), request, check).status();
 }
 

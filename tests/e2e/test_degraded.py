@@ -49,6 +49,14 @@ def place(cluster, topic, replicas):
     return eventually(lambda: cluster.replicas(topic), 5, "the new topic")
 
 
+def is_closed_after_metadata(connection, topic):
+    try:
+        connection.metadata([topic])
+    except wire.ConnectionLost:
+        return True
+    return False
+
+
 def metric(cluster, node, name):
     lines = cluster.admin(node, "/metrics")[1].splitlines()
     return max(float(line.split()[-1]) for line in lines if line.startswith(name))
@@ -125,7 +133,7 @@ def test_a_move_waits_for_a_hung_replica_that_it_would_need(cluster, tmp_path):
     eventually(lambda: cluster.replicas(TOPIC)[0] == [2, 1], 20, "the move ends")
 
 
-def test_a_drain_and_a_backup_do_not_use_the_old_metadata_of_a_hung_broker(cluster, tmp_path):
+def test_clients_and_commands_do_not_depend_on_the_old_metadata_of_a_hung_broker(cluster, tmp_path):
     healthy = f"{HOST}:{cluster[2].port}"
     with cluster[2].connect() as connection:
         assert connection.delete_topic(TOPIC) == wire.NONE
@@ -134,7 +142,11 @@ def test_a_drain_and_a_backup_do_not_use_the_old_metadata_of_a_hung_broker(clust
         # The broker applies nothing after a change that it must store.
         assert garam_tools.call("kafka-configs", healthy, "--alter", "--entity-type", "users", "--entity-name", "a",
                                 "--add-config", "SCRAM-SHA-256=[password=secret]")[0] == 0
-        assert garam_tools.call("kafka-topics", healthy, "--create", "--topic", "new", "--replica-assignment", 3)[0] == 0
+        assert garam_tools.call("kafka-topics", healthy, "--create", "--topic", "new",
+                                "--replica-assignment", 3)[0] == 0
+        with cluster[1].connect() as connection:
+            assert connection.init_producer_id()[0] == wire.NONE
+            eventually(lambda: is_closed_after_metadata(connection, "new"), 5, "the client is sent away")
         plan = garam_tools.run_words("cluster", ["drain", "3", "--dry-run", "--json",
                                                  "--brokers", f"{HOST}:{cluster[1].port}"])
         assert [move["topic"] for move in json.loads(plan.out)] == ["new"]

@@ -235,8 +235,17 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
       }
     }
     if (HoldsUpProducer()) request_->SuggestAnotherBroker();
+    if (MayMissNewTopic()) request_->RequireAnotherBroker();
     request_->Answer(response_);
     return false;
+  }
+
+  // Whether a requested topic is missing while a hung disk may have stopped this broker's metadata.
+  bool MayMissNewTopic() const {
+    const auto is_missing = [](const auto& topic) { return topic.partitions.empty(); };
+    const Broker& broker = request_->broker();
+    return std::ranges::any_of(response_.topics, is_missing) &&
+           broker.replica_view().hung.contains(broker.config().node_id);
   }
 
   // Whether this broker is alone and knows no leader for something that a producer requests.

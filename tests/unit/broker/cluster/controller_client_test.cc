@@ -69,5 +69,18 @@ TEST_F(ControllerClientTest, ACallEndsWhenTheAwaitedEntryIsNotACommand) {
   client.Stop();
 }
 
+TEST_F(ControllerClientTest, ProducerIdsDoNotWaitForTheLocalImage) {
+  const ControllerReply reply{AllocateProducerIds::kNumber, LogIndex(5), ProducerIdBlock{}};
+  ControllerClient client(
+      {executor_, clock_, NodeId(1), [] { return NodeId(1); }, [] { return LogIndex(4); },
+       [&reply](const std::string&, auto done) { std::move(done)(EncodeControllerReply(reply)); }});
+  bool succeeded = false;
+  client.Call(AllocateProducerIds{1}, clock_.Mono() + Millis(1000),
+              [&](const absl::StatusOr<ControllerResult>& result) { succeeded = result.ok(); });
+  executor_.RunFor(Millis(100));
+  EXPECT_TRUE(succeeded);
+  client.Stop();
+}
+
 }  // namespace
 }  // namespace garam
