@@ -75,7 +75,12 @@ class Failover {
 
   absl::Status Pause(int64_t duration_ns) {
     const int64_t end = NowNs() + duration_ns;
-    return Await("", [end] { return NowNs() >= end; });
+    // A pause may be longer than the timeout of one wait.
+    while (NowNs() < end) {
+      const int64_t until = std::min(end, NowNs() + plan_.timeout_ns / 2);
+      RETURN_IF_ERROR(Await("the pause has not ended", [until] { return NowNs() >= until; }));
+    }
+    return absl::OkStatus();
   }
 
   absl::StatusOr<int32_t> ChooseBroker() {
