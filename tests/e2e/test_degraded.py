@@ -49,9 +49,9 @@ def place(cluster, topic, replicas):
     return eventually(lambda: cluster.replicas(topic), 5, "the new topic")
 
 
-def is_closed_after_metadata(connection, topic):
+def is_closed_after(call):
     try:
-        connection.metadata([topic])
+        call()
     except wire.ConnectionLost:
         return True
     return False
@@ -146,12 +146,14 @@ def test_clients_and_commands_do_not_depend_on_the_old_metadata_of_a_hung_broker
                                 "--replica-assignment", 3)[0] == 0
         with cluster[1].connect() as connection:
             assert connection.init_producer_id()[0] == wire.NONE
-            eventually(lambda: is_closed_after_metadata(connection, "new"), 5, "the client is sent away")
+            eventually(lambda: is_closed_after(lambda: connection.metadata(["new"])), 5, "a closed connection")
         plan = garam_tools.run_words("cluster", ["drain", "3", "--dry-run", "--json",
                                                  "--brokers", f"{HOST}:{cluster[1].port}"])
         assert [move["topic"] for move in json.loads(plan.out)] == ["new"]
         saved = garam_tools.run_words("backup", [str(tmp_path / "backup"), "--brokers", healthy])
         assert saved.code == 0 and "1 user" in saved.out + saved.err, saved
+        with cluster[1].connect() as connection:
+            eventually(lambda: is_closed_after(lambda: connection.find_coordinator("t", 1)), 5, "a closed connection")
 
 
 @pytest.mark.extended

@@ -54,7 +54,7 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     std::vector<std::string> names;
     for (const TopicSpec& spec : specs) names.push_back(spec.name);
     broker.AskController(
-        CreateTopics{std::move(specs)}, broker.clock().Mono() + kCreationWait,
+        CreateTopics{std::move(specs)}, broker.clock().Mono() + CreationWait(broker, kCreationWait),
         request_->services().shard,
         [self = shared_from_this(),
          names = std::move(names)](std::vector<absl::StatusOr<CreatedTopic>> results) {
@@ -243,9 +243,7 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
   // Whether a requested topic is missing while a hung disk may have stopped this broker's metadata.
   bool MayMissNewTopic() const {
     const auto is_missing = [](const auto& topic) { return topic.partitions.empty(); };
-    const Broker& broker = request_->broker();
-    return std::ranges::any_of(response_.topics, is_missing) &&
-           broker.replica_view().hung.contains(broker.config().node_id);
+    return std::ranges::any_of(response_.topics, is_missing) && HasHungDisk(request_->broker());
   }
 
   // Whether this broker is alone and knows no leader for something that a producer requests.
