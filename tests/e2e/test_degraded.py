@@ -25,8 +25,8 @@ def cluster(make_cluster, request):
     return made
 
 
-def partitions(cluster):
-    return cluster.metadata([TOPIC]).topics[TOPIC].partitions
+def partitions(cluster, topic=TOPIC):
+    return cluster.metadata([topic]).topics[topic].partitions
 
 
 def write_to_all(cluster):
@@ -160,8 +160,7 @@ def test_clients_and_commands_do_not_depend_on_the_old_metadata_of_a_hung_broker
 def test_a_very_slow_follower_of_two_replicas_leaves_the_isr(cluster):
     cluster.create_topic("pairs", 3, 2)
     with delayed_syncs(cluster[3], 0.4):
-        eventually(lambda: all(3 not in each.isr for each in cluster.metadata(["pairs"]).topics["pairs"].partitions),
-                   10, "it has left the ISRs")
+        eventually(lambda: all(3 not in each.isr for each in partitions(cluster, "pairs")), 10, "it has left the ISRs")
 
 
 @pytest.mark.extended
@@ -174,8 +173,7 @@ def test_a_slow_replica_returns_to_an_isr_that_needs_it(cluster):
         cluster[2].kill()
         write_to_all(cluster)
         # The slow broker has stayed in the ISRs of two replicas, so it can replace their leader.
-        eventually(lambda: all(each.leader in (1, 3) for each in cluster.metadata(["pairs"]).topics["pairs"].partitions),
-                   10, "new leaders")
+        eventually(lambda: all(each.leader in (1, 3) for each in partitions(cluster, "pairs")), 10, "new leaders")
         assert all(set(replicas) == {1, 3} for replicas in place(cluster, "two", 2))
 
 
