@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/record_batch.h"
 #include "common/status.h"
@@ -410,7 +411,9 @@ void Workload::ReadFrom(const Target& target, Offset from, std::function<void()>
         const bool unwritten = from >= data->replica().log().written_offset();
         partition->Read(spec, [this, target, from, done, take, again, unwritten,
                                source = SourceOf(*partition)](absl::StatusOr<ReadResult> result) {
-          if (ErrcOf(result.status()) == Errc::kNotLeader || !take()) return;
+          // A broker counts as hung for some seconds after its disk has recovered.
+          const bool is_hung = absl::StrContains(result.status().message(), "disk hangs");
+          if (ErrcOf(result.status()) == Errc::kNotLeader || is_hung || !take()) return;
           // The log has begun later meanwhile.
           const bool moved = options_.has(Fault::kRetention);
           if (moved && ErrcOf(result.status()) == Errc::kOffsetOutOfRange) {
