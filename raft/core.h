@@ -290,6 +290,7 @@ class Core {
   NodeId HealthySuccessor(MonoTime now) const;
   std::set<NodeId> NodesUnableToVote() const;
   bool WritesNeedHungVoter() const;
+  bool SkipProbeIfHung(NodeId node, Progress& peer) const;
   Duration CandidacyDelay() const;
 
   // leading.cc

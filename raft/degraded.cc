@@ -24,9 +24,24 @@ void Core::NodeDegraded(NodeId node, Degradation degradation, MonoTime now) {
   if (is_leader()) {
     ScheduleResignation(now);
     FitReplicationSet(now);
+    const auto found = progress_.find(node);
+    if (found != progress_.end() && SkipProbeIfHung(node, found->second)) {
+      MaybeSend(node, found->second, now);
+    }
   } else if (role_ == Role::kFollower && leader_ == node && has_live_leader()) {
     WatchLeader(now);
   }
+}
+
+// A hung node cannot store a new term, so it may respond to no probe. It can still apply committed
+// metadata from memory, and its clients need that. It is sent all entries that are in memory here.
+bool Core::SkipProbeIfHung(NodeId node, Progress& peer) const {
+  if (group() != kMetadataGroup || !IsHung(node) || peer.state != PeerState::kProbe) return false;
+  peer.state = PeerState::kReplicate;
+  peer.rejected = peer.awaiting = false;
+  peer.ClearInflight();
+  peer.next = std::max({peer.written + 1, tail().first(), first_index()});
+  return true;
 }
 
 Degradation Core::DegradationOf(NodeId node) const {

@@ -74,9 +74,7 @@ void Core::RebuildProgress(MonoTime now) {
     peer.session = Mutated(Mutation::kOldConversation) ? 1 : ++last_session_;
     peer.next = last_index() + 1;
     peer.last_ack = now;
-    // A hung node cannot store this term, so it responds to no probe. It can still apply committed
-    // metadata from memory, and its clients need that.
-    if (group() == kMetadataGroup && IsHung(node)) peer.state = PeerState::kReplicate;
+    SkipProbeIfHung(node, peer);
     progress_.emplace(node, std::move(peer));
   }
   ScheduleResignation(now);
@@ -288,6 +286,7 @@ void Core::PeerReset(NodeId node, MonoTime now) {
   fresh.next = last_index() + 1;
   fresh.rejected = true;  // It probably has most of it: ask before sending anything.
   fresh.last_ack = found->second.last_ack;
+  SkipProbeIfHung(node, fresh);
   found->second = std::move(fresh);
   MaybeSend(node, found->second, now);
 }

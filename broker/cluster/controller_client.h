@@ -1,5 +1,5 @@
 // Sends controller requests to whoever leads group 0, and answers when this broker's own image has
-// the result: a client that creates a topic here finds it here.
+// the result: a client that creates a topic here finds it here. Producer IDs need no such wait.
 //
 // Threads:   executor 0.
 // Ownership: what Options refers to outlives it.
@@ -55,7 +55,7 @@ class ControllerClient {
     NodeId successor = kNoNode;  // Gets the request while there is no controller.
     TimerId timer = kNoTimer;
     bool tried = false;  // A controller that cannot say so any more may have done it.
-    // False if the reply has all that the caller needs. A hung disk can stop the local image.
+    // False if the reply has all that the caller needs.
     bool needs_image = true;
     bool answered = false;
     LogIndex index;  // Once answered: what the image must have.

@@ -163,6 +163,7 @@ void MetadataGroup::OnCommitted(LogIndex commit) {
 void MetadataGroup::OnProgress() {
   if (is_announcement_due_) AnnounceLeader();
   MaybeStoreMark();
+  if (next_mark_ && !AwaitsMark() && apply_timer_ == kNoTimer) ApplyAt(shard_.now());
   Reconfigure();
   if (answers_.deadline()) GiveAnswers();
 }
@@ -184,7 +185,7 @@ void MetadataGroup::OnReplaceable() {
 
 void MetadataGroup::ApplyNext() {
   LogIndex commit = replica_.core().commit_index();
-  if (applying_ || next_mark_ || apply_timer_ != kNoTimer || !open_ || applied_ >= commit) {
+  if (applying_ || AwaitsMark() || apply_timer_ != kNoTimer || !open_ || applied_ >= commit) {
     MaybeTakeControl();
     Reconfigure();
     return;
@@ -245,11 +246,12 @@ std::optional<size_t> MetadataGroup::ApplyOne(const LogEntry& entry, const LogEn
   } else {
     applied.image = before->At(entry.index);
   }
-  if (applied.security_changed && mark_ < SecurityMark{entry.term, entry.index}) {
+  if (applied.security_changed &&
+      next_mark_.value_or(mark_) < SecurityMark{entry.term, entry.index}) {
     next_mark_ = SecurityMark{last_read.term, last_read.index};
     MaybeStoreMark();
-    return std::nullopt;
   }
+  if (AwaitsMark()) return std::nullopt;
   Publish(applied.image, entry.index, entry.term);
   if (entry.kind == EntryKind::kCommand) {
     options_.on_applied(applied);

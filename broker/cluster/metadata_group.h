@@ -142,6 +142,7 @@ class MetadataGroup final : public ReplicaEvents {
   void AnnounceLeader();
   // metadata_group_security.cc
   void MaybeStoreMark();
+  bool AwaitsMark() const;
 
   void RaiseLevel();
   void RaiseInternalTopics();
@@ -156,7 +157,7 @@ class MetadataGroup final : public ReplicaEvents {
   LogIndex applied_;
   Term applied_term_;
   SecurityMark mark_;
-  std::optional<SecurityMark> next_mark_;  // Applying waits until it is stored.
+  std::optional<SecurityMark> next_mark_;  // Not yet stored.
   bool storing_mark_ = false;
   bool applying_ = false;
   TimerId apply_timer_ = kNoTimer;  // Applying goes on when it is due, and not before.

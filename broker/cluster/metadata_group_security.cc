@@ -1,7 +1,6 @@
 // MetadataGroup stores a SecurityMark before it applies a change of the ACLs or the SCRAM users.
-#include <utility>
-
 #include "broker/cluster/metadata_group.h"
+#include "broker/replica/shard.h"
 #include "common/logging.h"
 
 namespace garam {
@@ -12,16 +11,24 @@ void MetadataGroup::MaybeStoreMark() {
   if (!next_mark_ || storing_mark_ || !open_) return;
   if (replica_.core().durable_index() < next_mark_->index && !replica_.held()) return;
   storing_mark_ = true;
-  options_.keep_security_mark(*next_mark_, [this](const absl::Status& kept) {
+  options_.keep_security_mark(*next_mark_, [this, mark = *next_mark_](const absl::Status& kept) {
     // A full disk must not keep a revoked right in force.
     if (!kept.ok()) {
       LogWarn("cannot record a change of the ACLs or users before applying it: {}",
               kept.ToString());
     }
     storing_mark_ = false;
-    mark_ = *std::exchange(next_mark_, std::nullopt);
+    mark_ = mark;
+    if (next_mark_ == mark) next_mark_.reset();
+    MaybeStoreMark();
     if (open_) ApplyNext();
   });
+}
+
+// A hung disk must not keep a revoked right in force, nor hide later changes from clients. The mark
+// is then stored when the disk works again.
+bool MetadataGroup::AwaitsMark() const {
+  return next_mark_ && !replica_.core().IsHung(shard_.self());
 }
 
 bool MetadataGroup::HasNewestKnownSecurity() const {

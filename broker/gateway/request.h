@@ -172,8 +172,6 @@ class Request : public std::enable_shared_from_this<Request> {
   // brokers may have a leader, the connection is closed after the response. The client then
   // refreshes its metadata, normally from another broker.
   void SuggestAnotherBroker() { closes_connection_ = broker().may_be_cut_off(); }
-  // Does the same even if this broker reaches all others.
-  void RequireAnotherBroker() { closes_connection_ = true; }
 
   // `cancel` runs if the connection closes before the request is finished.
   void OnCancel(std::function<void()> cancel) { cancel_ = std::move(cancel); }

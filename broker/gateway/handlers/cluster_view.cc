@@ -29,14 +29,6 @@ int32_t ControllerId(const Broker& broker) {
   return (found == live.end() ? broker.config().node_id : *found).value();
 }
 
-bool HasHungDisk(const Broker& broker) {
-  return broker.replica_view().hung.contains(broker.config().node_id);
-}
-
-Duration CreationWait(const Broker& broker, Duration usual) {
-  return HasHungDisk(broker) ? Millis(200) : usual;
-}
-
 std::vector<int32_t> Numbers(const std::vector<NodeId>& nodes) {
   std::vector<int32_t> numbers;
   numbers.reserve(nodes.size());

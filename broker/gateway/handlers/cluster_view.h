@@ -29,11 +29,6 @@ std::vector<BrokerRow> BrokerRows(const Broker& broker, const MetadataImage& ima
 // none is known to be alive. Any broker passes it on, and waits for a controller.
 int32_t ControllerId(const Broker& broker);
 
-// Whether this broker's disk hangs, which can stop its metadata.
-bool HasHungDisk(const Broker& broker);
-// How long a request waits for a topic that it creates: `usual`, or less if it may never arrive.
-Duration CreationWait(const Broker& broker, Duration usual);
-
 std::vector<int32_t> Numbers(const std::vector<NodeId>& nodes);
 
 // What clients are told of a partition, in the answer of whatever API.

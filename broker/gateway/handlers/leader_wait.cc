@@ -4,8 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include "broker/gateway/handlers/cluster_view.h"
-
 namespace garam {
 namespace {
 
@@ -77,12 +75,8 @@ void WhenInternalTopicStands(RequestPtr request, std::string_view topic, Task th
   spec.name = topic;
   const size_t shard = request->services().shard;
   broker.AskController(
-      CreateTopics{{spec}}, broker.clock().Mono() + CreationWait(broker, kCreateTimeout), shard,
+      CreateTopics{{spec}}, broker.clock().Mono() + kCreateTimeout, shard,
       [request = std::move(request), name = spec.name, then = std::move(then)](auto) mutable {
-        if (request->broker().image()->FindTopic(name) == nullptr &&
-            HasHungDisk(request->broker())) {
-          request->RequireAnotherBroker();
-        }
         WhenLeadersStand(std::move(request), {std::move(name)}, std::move(then));
       });
 }

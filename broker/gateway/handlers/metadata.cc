@@ -54,7 +54,7 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     std::vector<std::string> names;
     for (const TopicSpec& spec : specs) names.push_back(spec.name);
     broker.AskController(
-        CreateTopics{std::move(specs)}, broker.clock().Mono() + CreationWait(broker, kCreationWait),
+        CreateTopics{std::move(specs)}, broker.clock().Mono() + kCreationWait,
         request_->services().shard,
         [self = shared_from_this(),
          names = std::move(names)](std::vector<absl::StatusOr<CreatedTopic>> results) {
@@ -235,15 +235,8 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
       }
     }
     if (HoldsUpProducer()) request_->SuggestAnotherBroker();
-    if (MayMissNewTopic()) request_->RequireAnotherBroker();
     request_->Answer(response_);
     return false;
-  }
-
-  // Whether a requested topic is missing while a hung disk may have stopped this broker's metadata.
-  bool MayMissNewTopic() const {
-    const auto is_missing = [](const auto& topic) { return topic.partitions.empty(); };
-    return std::ranges::any_of(response_.topics, is_missing) && HasHungDisk(request_->broker());
   }
 
   // Whether this broker is alone and knows no leader for something that a producer requests.

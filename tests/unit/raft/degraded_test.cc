@@ -35,6 +35,20 @@ TEST_F(DegradedTest, ALeaderResignsWithoutItsDisk) {
   EXPECT_TRUE(Commits());
 }
 
+TEST_F(DegradedTest, AHungNodeGetsTheMetadataOfALeaderThatWasElectedBeforeItsReport) {
+  MakeLed({.adjust = [](CoreOptions& options) { options.group = kMetadataGroup; },
+           .configuration = {}});
+  cluster().HoldDisk(kC, true);
+  cluster().Isolate(kC);
+  ASSERT_TRUE(Commits());
+  cluster().Elect(kB);
+  cluster().Rejoin(kC);
+  ASSERT_TRUE(Commits());
+  Announce(kC, Degradation::kHungDisk);
+  ASSERT_TRUE(Commits());
+  EXPECT_EQ(core(kC).commit_index(), core(kB).commit_index());
+}
+
 TEST_F(DegradedTest, FollowersReplaceAHungLeaderThatDoesNotResign) {
   MakeLed();
   cluster().Isolate(kA);
