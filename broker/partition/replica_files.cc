@@ -53,11 +53,13 @@ absl::Status KeepMoved(const storage::LogEnv& env, const storage::LogIdentity& i
 }
 
 // Makes room for an empty log. The old files may be the only copy, so they must not stay in the
-// aside directory, where later damaged logs replace earlier ones.
+// aside directory, where later damaged logs replace earlier ones. A follower keeps its own log
+// until it has compared it with the leader's.
 absl::Status StartEmpty(const storage::LogEnv& env, const ReplicaOpening& opening) {
   // The new replica needs the names with its own `since` if it is moved.
   const LogIndex before(opening.here.since.value() - 1);
   RETURN_IF_ERROR(KeepMoved(env, opening.identity, storage::AsideFolder(opening.folder), before));
+  if (!LeadsRecovery(opening.image, opening.here)) return absl::OkStatus();
   const absl::StatusOr<std::vector<std::string>> names = env.fs.List(opening.folder);
   if (!names.ok() && !absl::IsNotFound(names.status())) return names.status();
   const auto is_segment = [](const std::string& name) { return name.ends_with(".log"); };
@@ -72,10 +74,11 @@ absl::Status Succeed(const storage::LogEnv& env, const ReplicaOpening& opening,
                      std::optional<LogIndex> previous) {
   const RaftGroupId group = opening.identity.group;
   storage::HardStateStore store(env.kv);
-  if (LeadsRecovery(opening.image, opening.here)) {
-    // This log defines the partition from now on, so it cannot lack anything.
-    return opening.image.recovery->empty ? StartEmpty(env, opening) : store.ClearUnflushed({group});
+  if (InheritsLog(opening.image, opening.here) && opening.image.recovery->empty) {
+    return StartEmpty(env, opening);
   }
+  // This log defines the partition from now on, so it cannot lack anything.
+  if (LeadsRecovery(opening.image, opening.here)) return store.ClearUnflushed({group});
   // The log of an earlier replica of this group is removed, but only if a row identifies it as
   // such. A log without a row may be the only copy, so the new replica takes it over.
   if (!previous || InheritsLog(opening.image, opening.here)) return absl::OkStatus();

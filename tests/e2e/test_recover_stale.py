@@ -109,6 +109,20 @@ def test_a_damaged_last_replica_starts_empty_only_on_request(three):
     assert b"only" in kept.read_bytes()
 
 
+@pytest.mark.long
+def test_an_empty_start_keeps_the_damaged_log_of_each_replica(three):
+    three.create_topic("t", 1, 3)
+    kcat.produce(three.bootstrap(), "t", b"only\n")
+    for node in (1, 2):
+        with open(stop_after_storing(three[node], "only"), "r+b") as file:
+            file.write(b"damage")
+    continue_with_broker_1(three, lost=(3,))
+    three[2].start()
+    recover(three, "--lost", "3", "--yes", "--allow-empty")
+    for node in (1, 2):
+        eventually(lambda node=node: list(three[node].data.glob("t-0.*.damaged.moved_*/*.log")), WAIT, "the old log")
+
+
 def test_a_recovery_does_not_commit_a_transaction_whose_abort_was_lost(make_cluster):
     cluster = make_cluster(3, SMALL).start()
     cluster.create_topic("t", 1, 3)
