@@ -380,8 +380,8 @@ absl::StatusOr<Response> Client::SendOnce(Link& link, const Request& request, Ti
 }
 
 // A broker that is cut off has stale metadata, and lists only itself. If the first bootstrap broker
-// misses several brokers, this prefers one that misses fewer. That one must miss the first broker,
-// or else it may belong to another cluster.
+// misses several brokers, this prefers one of the same cluster that misses fewer. Clusters can
+// share an ID, so that one must also miss a broker that the first one does not.
 absl::StatusOr<Client::Link*> Client::AvoidCutOffBroker(milliseconds silence, Time deadline) {
   using Brokers = std::set<int32_t>;
   std::vector<Endpoint>& addresses = settings_.bootstrap;
@@ -392,6 +392,13 @@ absl::StatusOr<Client::Link*> Client::AvoidCutOffBroker(milliseconds silence, Ti
     ASSIGN_OR_RETURN(const auto response,
                      SendOnce<kafka::DescribeReadOnlyPartitionsResponse>(*link, request, until));
     return Brokers(response.unavailable_brokers.begin(), response.unavailable_brokers.end());
+  };
+  const auto cluster_id_of = [&](const Endpoint& address,
+                                 Time until) -> absl::StatusOr<std::string> {
+    ASSIGN_OR_RETURN(Link* const link, LinkToEndpoint(address, kBootstrapNode, silence, until));
+    ASSIGN_OR_RETURN(const auto response,
+                     SendOnce<kafka::MetadataResponse>(*link, kafka::MetadataRequest(), until));
+    return std::string(response.cluster_id.value_or(""));
   };
   const absl::StatusOr<Brokers> response =
       addresses.size() > 1 ? missed_by(addresses[0], deadline) : Brokers();
@@ -405,6 +412,8 @@ absl::StatusOr<Client::Link*> Client::AvoidCutOffBroker(milliseconds silence, Ti
     warned_[addresses[i]] = true;  // It is probably down, and the command does not need it.
     const Brokers other = missed_by(addresses[i], end).value_or(missed);
     if (other.size() >= missed.size() || std::ranges::includes(missed, other)) continue;
+    const absl::StatusOr<std::string> id = cluster_id_of(addresses[i], end);
+    if (!id.ok() || id != cluster_id_of(addresses[0], end)) continue;
     std::swap(addresses[0], addresses[i]);
     break;
   }

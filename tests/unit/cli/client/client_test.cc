@@ -138,6 +138,13 @@ TEST_F(ClientTest, DoesNotChangeToABrokerOfAnotherCluster) {
   EXPECT_THAT(hosts_, ElementsAre("b1"));
 }
 
+TEST_F(ClientTest, DoesNotChangeToAnotherClusterThatAlsoMissesABroker) {
+  network_.unreachable = {{"b1", {2, 3}}, {"b2", {1}}};
+  network_.cluster_ids = {{"b1", "ours"}, {"b2", "theirs"}};
+  EXPECT_TRUE(Create(Target::Any()).ok());
+  EXPECT_THAT(hosts_, ElementsAre("b1"));
+}
+
 TEST_F(ClientTest, StaysWithTheOnlyBrokerThatResponds) {
   network_.unreachable["b1"] = {2, 3};
   network_.silent = {"b2"};

@@ -87,6 +87,7 @@ class FakeNetwork final : public Network {
   std::vector<kafka::MetadataResponse::MetadataResponseTopic> topics;
   kafka::DescribeReadOnlyPartitionsResponse read_only;
   std::map<std::string, std::vector<int32_t>> unreachable;  // The brokers that a host misses.
+  std::map<std::string, std::string> cluster_ids;           // By host.
   Time now{};
   // The security of every listener. Only PLAIN logins can succeed.
   bool has_tls = false;
@@ -178,6 +179,7 @@ class FakeNetwork final : public Network {
       ++metadata_requests;
       kafka::MetadataResponse response;
       response.controller_id = count_;
+      if (cluster_ids.contains(request.to.host)) response.cluster_id = cluster_ids[request.to.host];
       for (int node = 1; node <= count_; ++node) {
         auto& broker = response.brokers.emplace_back();
         broker.node_id = node;
