@@ -175,7 +175,9 @@ size_t DegradationDetector::CountLackingContact(NodeId node) const {
 std::map<NodeId, NodeCondition> DegradationDetector::DegradedNodes() const {
   std::map<NodeId, NodeCondition> degraded;
   const auto add = [&degraded](NodeId node, const NodeCondition& condition) {
-    if (condition.degradation != raft::Degradation::kNone) degraded.emplace(node, condition);
+    if (condition.degradation != raft::Degradation::kNone || !condition.full_directory.empty()) {
+      degraded.emplace(node, condition);
+    }
   };
   add(options_.self, condition_);
   for (const auto& [node, peer] : peers_) {

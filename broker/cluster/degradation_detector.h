@@ -34,11 +34,12 @@ class DegradationDetector {
   // Whether a disk probe is due. If so, it counts as started.
   bool BeginProbe(MonoTime now);
   void EndProbe(Duration took);
+  void SetDiskFull(bool is_full) { condition_.full_directory = is_full ? options_.directory : ""; }
   // Decides again. Call it once in each heartbeat interval. `members` are the other nodes of the
   // cluster.
   const NodeCondition& Tick(const std::set<NodeId>& members, MonoTime now);
 
-  // This node, if it is degraded, and the peers that have recently said so of themselves.
+  // This node, if it is degraded or its disk is full, and the peers that have recently said so.
   std::map<NodeId, NodeCondition> DegradedNodes() const;
 
  private:

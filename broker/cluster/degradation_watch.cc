@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <string_view>
 #include <utility>
 
@@ -36,20 +35,28 @@ struct DegradationName {
 };
 
 DegradationName NameOfDegradation(raft::Degradation degradation) {
-  constexpr std::array<DegradationName, 5> kNames{{
-      {"recovered", "it is no longer degraded"},
-      {"network", "it cannot reach some running nodes"},
-      {"slow_disk", "its disk is far slower than the others"},
-      {"slow_disk", "its disk is far slower than the others"},
-      {"hung_disk", "its disk hangs"},
-  }};
-  return kNames.at(static_cast<size_t>(degradation));
+  using enum raft::Degradation;
+  if (degradation == kNone) return {"recovered", "it is no longer degraded"};
+  if (degradation == kNetwork) return {"network", "it cannot reach some running nodes"};
+  if (degradation == kHungDisk) return {"hung_disk", "its disk hangs"};
+  return {"slow_disk", "its disk is far slower than the others"};
+}
+
+std::string DescribeProblem(NodeId node, const NodeCondition& condition, std::string_view text,
+                            std::string_view detail) {
+  return fmt::format("{} {}: {} ({})", condition.controller_only ? "controller" : "broker",
+                     node.value(), text, EscapeControls(detail));
 }
 
 std::string DescribeCondition(NodeId node, const NodeCondition& condition) {
-  return fmt::format("{} {}: {} ({})", condition.controller_only ? "controller" : "broker",
-                     node.value(), NameOfDegradation(condition.degradation).text,
-                     EscapeControls(condition.detail));
+  return DescribeProblem(node, condition, NameOfDegradation(condition.degradation).text,
+                         condition.detail);
+}
+
+// Some file systems report no size. Others reject writes while a few blocks are still free.
+bool IsDiskFull(const storage::FileSystem::Space& space) {
+  constexpr int64_t kUsableBytesMin = int64_t{1} << 20;
+  return space.total_bytes > 0 && std::cmp_less(space.usable_bytes, kUsableBytesMin);
 }
 
 raft::Degradation DegradationForRaft(const NodeCondition& condition) {
@@ -72,6 +79,7 @@ std::optional<NodeCondition> DegradationWatch::Beat(const std::set<NodeId>& peer
   if (!enabled()) return std::nullopt;
   const MonoTime now = options_.clock.Mono();
   if (const std::optional<Duration> took = options_.probe->TakeResult()) detector_.EndProbe(*took);
+  detector_.SetDiskFull(IsDiskFull(options_.probe->space()));
   const NodeCondition& condition = detector_.Tick(peers, now);
   if (detector_.BeginProbe(now)) options_.probe->Start();
   Publish();
@@ -130,8 +138,15 @@ NodeCondition DegradationWatch::own() const {
 std::vector<std::string> DegradationWatch::Problems() const {
   std::vector<std::string> problems;
   const std::lock_guard lock(mutex_);
-  for (const auto& [node, condition] : degraded_)
-    problems.push_back(DescribeCondition(node, condition));
+  for (const auto& [node, condition] : degraded_) {
+    if (condition.degradation != raft::Degradation::kNone) {
+      problems.push_back(DescribeCondition(node, condition));
+    }
+    if (!condition.full_directory.empty()) {
+      problems.push_back(
+          DescribeProblem(node, condition, "its disk is full", condition.full_directory));
+    }
+  }
   return problems;
 }
 
@@ -154,10 +169,10 @@ void DegradationWatch::CollectMetrics(MetricSink& sink) const {
   if (!enabled()) return;
   const NodeCondition condition = own();
   const std::string& path = options_.directory;
-  sink.Add(kDiskDegraded, {{"path", path}, {"cause", "hung"}},
-           condition.degradation == raft::Degradation::kHungDisk);
+  const bool hangs = condition.degradation == raft::Degradation::kHungDisk;
+  sink.Add(kDiskDegraded, {{"path", path}, {"cause", "hung"}}, hangs);
   sink.Add(kDiskDegraded, {{"path", path}, {"cause", "slow"}},
-           NameOfDegradation(condition.degradation).cause == "slow_disk");
+           raft::IsOfDisk(condition.degradation) && !hangs);
   sink.Add(kDiskProbeSeconds, {{"path", path}},
            std::chrono::duration<double>(condition.disk_latency).count());
   sink.Add(kNetworkDegraded, condition.degradation == raft::Degradation::kNetwork);

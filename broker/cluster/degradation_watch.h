@@ -42,7 +42,7 @@ class DegradationWatch {
 
   // --- Any thread ---
 
-  // One line for each degraded node.
+  // One line for each degraded node, and for each full disk.
   std::vector<std::string> Problems() const;
   std::set<NodeId> HungNodes() const;
   // Why clients should prefer other brokers; empty if they need not. It contains no path.

@@ -19,6 +19,8 @@ struct NodeCondition {
   bool resigns = false;  // Other nodes are in a better condition, and should lead instead.
   std::string
       detail{};  // Of a degraded node: its data directory, or the nodes that it cannot reach.
+  // The data directory, if its disk is full. It is only reported: replicas handle failed writes.
+  std::string full_directory{};
 
   // A broken link does not count: both its ends resign, and they still serve clients.
   bool FailsReadiness() const {

@@ -1,6 +1,7 @@
 #include "cli/garam/cluster_moves.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/json/array.hpp>
@@ -11,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "cli/admin/cluster_view.h"
 #include "cli/admin/reassignment.h"
+#include "cli/garam/controller.h"
 #include "cli/garam/hints.h"
 #include "common/escape.h"
 #include "common/numbers.h"
@@ -23,12 +25,28 @@ using client::milliseconds;
 using Partition = client::TopicPartition;
 
 constexpr milliseconds kMovesPollInterval{500};
+constexpr int kPollsPerObstacleCheck = 10;
 constexpr std::string_view kNoMovesText = "No partitions need to move.";
+
+// The faults that a move may be waiting for, or an empty string.
+std::string DescribeObstacles(client::Client& client) {
+  std::vector<std::string> found;
+  if (const absl::StatusOr<ClusterView> view = ReadCluster(client); view.ok()) {
+    for (const int32_t broker : view->BrokerIds(false)) {
+      found.push_back(fmt::format("broker {} is down", broker));
+    }
+  }
+  if (std::string problem = ReadClusterProblem(client); !problem.empty()) {
+    found.push_back(std::move(problem));
+  }
+  return fmt::format("{}", fmt::join(found, "; "));
+}
 
 // Waits until none of `partitions` is being reassigned.
 absl::Status AwaitMoves(Session& session, client::Client& client,
                         const std::set<Partition>& partitions) {
-  while (true) {
+  std::string reported;
+  for (int polls = 1;; ++polls) {
     const absl::StatusOr<Moving> moving = ReadMoving(client);
     if (!moving.ok()) {
       return WithHint(
@@ -38,6 +56,13 @@ absl::Status AwaitMoves(Session& session, client::Client& client,
     const auto left = std::count_if(partitions.begin(), partitions.end(),
                                     [&](const Partition& each) { return moving->contains(each); });
     if (left == 0) return absl::OkStatus();
+    const std::string obstacles =
+        polls % kPollsPerObstacleCheck == 0 ? DescribeObstacles(client) : "";
+    if (!obstacles.empty() && obstacles != reported) {
+      reported = obstacles;
+      session.EndProgress();
+      session.PrintNote(fmt::format("The moves may be waiting for a fault: {}.", obstacles));
+    }
     session.ShowProgress(fmt::format("{} of {} partitions have moved",
                                      partitions.size() - static_cast<size_t>(left),
                                      partitions.size()));

@@ -12,6 +12,15 @@ absl::StatusOr<kafka::DescribeQuorumResponse> DescribeQuorumPromptly(client::Cli
   return quorum;
 }
 
+std::string ReadClusterProblem(client::Client& client) {
+  constexpr client::milliseconds kResponseWait{1'000};
+  const client::milliseconds previous_timeout = client.SetApiTimeout(kResponseWait);
+  const auto response = client.Send<kafka::DescribeQuorumResponse>(client::Target::Any(),
+                                                                   kafka::DescribeQuorumRequest());
+  client.SetApiTimeout(previous_timeout);
+  return response.ok() ? std::string(response->error_message.value_or("")) : "";
+}
+
 std::optional<int32_t> ConfirmController(Session& session, client::Client& client, int32_t named) {
   const auto quorum = DescribeQuorumPromptly(client);
   if (quorum.ok()) return quorum->topics[0].partitions[0].leader_id;

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "cli/client/client.h"
 #include "cli/client/quorum.h"
@@ -15,6 +16,10 @@ namespace garam::cli {
 
 // Like DescribeMetadataQuorum, but fails with a retriable error if no controller responds in 3 s.
 absl::StatusOr<kafka::DescribeQuorumResponse> DescribeQuorumPromptly(client::Client& client);
+
+// What a broker can report without a controller, such as a hung disk or a second cluster. Returns
+// an empty string if there is nothing, or if no broker responds within a second.
+std::string ReadClusterProblem(client::Client& client);
 
 // Returns the controller if it responds within 3 s. Otherwise warns that the command's output may
 // be out of date. `named` is the controller in the broker's metadata; it is returned if the request

@@ -97,19 +97,6 @@ absl::StatusOr<std::vector<std::string>> QuorumProblemsOf(const ClusterView& vie
   return problems;
 }
 
-// Adds the problem that the broker knows without a controller, such as a second cluster. The
-// cluster is already unhealthy, so a failure of this request must not hide the other problems.
-void AddBrokersProblem(client::Client& client, std::vector<std::string>& problems) {
-  constexpr client::milliseconds kResponseWait{1'000};
-  const client::milliseconds previous_timeout = client.SetApiTimeout(kResponseWait);
-  const auto response = client.Send<kafka::DescribeQuorumResponse>(client::Target::Any(),
-                                                                   kafka::DescribeQuorumRequest());
-  client.SetApiTimeout(previous_timeout);
-  if (!response.ok()) return;
-  const std::string problem = response->error_message.value_or("");
-  if (!problem.empty() && std::ranges::count(problems, problem) == 0) problems.push_back(problem);
-}
-
 struct HealthReport {
   ClusterView cluster;
   std::vector<std::string> problems;
@@ -134,7 +121,10 @@ absl::StatusOr<HealthReport> CheckHealth(Session& session) {
     }
   }
   if (!report.problems.empty()) {
-    AddBrokersProblem(*client, report.problems);
+    const std::string problem = ReadClusterProblem(*client);
+    if (!problem.empty() && std::ranges::count(report.problems, problem) == 0) {
+      report.problems.push_back(problem);
+    }
     return report;
   }
   // A voter that has joined since the first request was taken for a dedicated controller.
@@ -196,8 +186,8 @@ std::span<const Action> HealthActions() {
        .run = Health,
        .details =
            "A cluster is healthy when every broker has joined and is up, every partition has a\n"
-           "leader, and all replicas are in sync. No broker may have a hung or far slower disk,\n"
-           "or reach only a part of the cluster."},
+           "leader, and all replicas are in sync. No broker may have a full, hung or far slower\n"
+           "disk, or reach only a part of the cluster."},
   };
   return kActions;
 }

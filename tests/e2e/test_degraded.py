@@ -9,6 +9,7 @@ import garam_tools
 import kafka_tools
 import kafka_wire as wire
 from cluster import HOST, eventually, free_ports
+from small_disks import give_small_disk, little_space
 from syscalls import delayed_syncs
 
 TOPIC = "t"
@@ -47,14 +48,6 @@ def place(cluster, topic, replicas):
     with cluster[1].connect() as connection:
         assert connection.create_topic(topic, 3, replicas, None)[0] == wire.NONE
     return eventually(lambda: cluster.replicas(topic), 5, "the new topic")
-
-
-def is_closed_after(call):
-    try:
-        call()
-    except wire.ConnectionLost:
-        return True
-    return False
 
 
 def metric(cluster, node, name):
@@ -133,27 +126,40 @@ def test_a_move_waits_for_a_hung_replica_that_it_would_need(cluster, tmp_path):
     eventually(lambda: cluster.replicas(TOPIC)[0] == [2, 1], 20, "the move ends")
 
 
-def test_clients_and_commands_do_not_depend_on_the_old_metadata_of_a_hung_broker(cluster, tmp_path):
-    healthy = f"{HOST}:{cluster[2].port}"
+def test_a_hung_broker_applies_changes_of_users_and_what_follows_them(cluster, tmp_path):
+    healthy, hung = f"{HOST}:{cluster[2].port}", f"{HOST}:{cluster[1].port}"
     with cluster[2].connect() as connection:
         assert connection.delete_topic(TOPIC) == wire.NONE
     with delayed_syncs(cluster[1]):
         eventually(lambda: metric(cluster, 1, "garam_disk_degraded") == 1, 5, "the disk is reported")
-        # The broker applies nothing after a change that it must store.
-        assert garam_tools.call("kafka-configs", healthy, "--alter", "--entity-type", "users", "--entity-name", "a",
-                                "--add-config", "SCRAM-SHA-256=[password=secret]")[0] == 0
+        for user in ("a", "b"):
+            assert garam_tools.call("kafka-configs", healthy, "--alter", "--entity-type", "users", "--entity-name",
+                                    user, "--add-config", "SCRAM-SHA-256=[password=secret]")[0] == 0
         assert garam_tools.call("kafka-topics", healthy, "--create", "--topic", "new",
                                 "--replica-assignment", 3)[0] == 0
         with cluster[1].connect() as connection:
             assert connection.init_producer_id()[0] == wire.NONE
-            eventually(lambda: is_closed_after(lambda: connection.metadata(["new"])), 5, "a closed connection")
-        plan = garam_tools.run_words("cluster", ["drain", "3", "--dry-run", "--json",
-                                                 "--brokers", f"{HOST}:{cluster[1].port}"])
-        assert [move["topic"] for move in json.loads(plan.out)] == ["new"]
-        saved = garam_tools.run_words("backup", [str(tmp_path / "backup"), "--brokers", healthy])
-        assert saved.code == 0 and "1 user" in saved.out + saved.err, saved
-        with cluster[1].connect() as connection:
-            eventually(lambda: is_closed_after(lambda: connection.find_coordinator("t", 1)), 5, "a closed connection")
+            eventually(lambda: connection.metadata(["new"]).topics["new"].partitions, 5, "the new topic")
+            eventually(lambda: connection.find_coordinator("t", 1)[0] == wire.NONE, 5, "the first coordinator")
+        plan = garam_tools.run_words("cluster", ["drain", "3", "--dry-run", "--json", "--brokers", hung])
+        assert "new" in [move["topic"] for move in json.loads(plan.out)]
+        saved = garam_tools.run_words("backup", [str(tmp_path / "backup"), "--brokers", hung])
+        assert saved.code == 0 and "2 users" in saved.out + saved.err, saved
+
+
+def test_health_names_the_full_disk_of_an_idle_broker(make_cluster):
+    cluster = make_cluster(3)
+    give_small_disk(cluster[3])
+    cluster.start()
+
+    def health():
+        return garam_tools.run_words("health", ["--brokers", f"{HOST}:{cluster[1].port}"])
+
+    eventually(lambda: health().code == 0, 20, "a healthy cluster")
+    with little_space(cluster[3], percent=0):
+        eventually(lambda: f"broker 3: its disk is full ({cluster[3].data})" in health().out, 5, "the report")
+        assert health().code == 1
+    eventually(lambda: health().code == 0, 20, "a healthy cluster")
 
 
 @pytest.mark.extended

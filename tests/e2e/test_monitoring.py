@@ -1,7 +1,5 @@
 """deploy/monitoring on a real cluster: every panel shows data in the situation that it is for, and each
 alert fires only in its situation."""
-import contextlib
-import os
 import pathlib
 import socket
 import ssl
@@ -18,8 +16,8 @@ import prometheus
 import secure
 import share_wire as share
 import syscalls
-from cluster import HOST, Cluster, eventually, free_ports, program
-from namespaces import unshare
+from cluster import HOST, Cluster, eventually, free_ports
+from small_disks import give_small_disk, little_space
 
 pytestmark = pytest.mark.extended
 
@@ -54,18 +52,6 @@ class Traffic(threading.Thread):
         self.join()
 
 
-def give_small_disk(broker):
-    """Makes the broker run on a private 256 MiB tmpfs, which is empty at each start."""
-    script = broker.data.parent / "on-small-disk"
-    private = " ".join(unshare("--mount"))
-    script.write_text(f"""#!/bin/sh
-mkdir -p {broker.data}
-exec {private} sh -c 'mount -t tmpfs -o size=256m tmpfs {broker.data} && exec "$0" "$@"' {program()} "$@"
-""")
-    script.chmod(0o755)
-    broker.program = script
-
-
 def add_secured_listener(cluster):
     """Only the anonymous clients of the other listeners have any rights. Returns the secure.Security."""
     security = secure.Security(cluster, "SASL_SSL")
@@ -79,20 +65,6 @@ def add_secured_listener(cluster):
 
 def secured_port(cluster):
     return int(cluster[SECURED].settings["listeners"].rsplit(":", 1)[1])
-
-
-@contextlib.contextmanager
-def little_space(broker):
-    """Fills the small disk until 5% is free."""
-    directory = pathlib.Path(f"/proc/{broker.process.pid}/root{broker.data}")
-    space = os.statvfs(directory)
-    filler = directory / "filler"
-    with open(filler, "wb") as file:
-        os.posix_fallocate(file.fileno(), 0, (space.f_bavail - space.f_blocks // 20) * space.f_frsize)
-    try:
-        yield
-    finally:
-        filler.unlink()
 
 
 @pytest.fixture(scope="module")

@@ -158,6 +158,11 @@ class RecoveryOperation : public std::enable_shared_from_this<RecoveryOperation>
     response_.error_code = ToErrorCode(status);
     if (!status.ok()) {
       response_.error_message = std::string(status.message());
+      // A full or hung disk may be the reason for a timeout.
+      const std::string problem = broker_.cluster_problem();
+      if (!problem.empty() && ErrcOf(status) == Errc::kTimedOut) {
+        *response_.error_message += "; " + problem;
+      }
       response_.partitions.clear();
     }
     request_->Answer(response_);

@@ -83,6 +83,7 @@ void ConditionToProto(const NodeCondition& from, control::NodeCondition& to) {
   to.set_degradation(static_cast<uint32_t>(from.degradation));
   to.set_resigns(from.resigns);
   to.set_detail(from.detail);
+  to.set_full_directory(from.full_directory);
 }
 
 std::optional<NodeCondition> ConditionIn(const control::Heartbeat& heartbeat) {
@@ -92,6 +93,7 @@ std::optional<NodeCondition> ConditionIn(const control::Heartbeat& heartbeat) {
   NodeCondition to{.disk_latency = Millis(from.disk_latency_ms()),
                    .controller_only = from.controller_only()};
   for (const int32_t node : from.reached()) to.reached.emplace_back(node);
+  to.full_directory = from.full_directory().substr(0, kDetailBytesMax);
   if (from.degradation() > static_cast<uint32_t>(raft::Degradation::kHungDisk)) return to;
   to.degradation = static_cast<raft::Degradation>(from.degradation());
   to.resigns = from.resigns();

@@ -152,6 +152,16 @@ TEST_F(GaramClusterTest, BrokersShowLeaderAndReplicaCounts) {
             "     3  b3:9092  -     up     yes             0         3\n");
 }
 
+TEST_F(GaramClusterTest, DrainNamesAFaultThatItMayBeWaitingForOnce) {
+  brokers_ = 4;
+  polls_ = 50;
+  brokers_problem_ = "broker 4: its disk is full (/data)";
+  AddTopic("orders", {1});
+  EXPECT_EQ(Run("cluster drain 3"), 0) << err_.str();
+  EXPECT_THAT(err_.str(), HasSubstr("waiting for a fault: " + brokers_problem_));
+  EXPECT_EQ(err_.str().find("note:"), err_.str().rfind("note:"));
+}
+
 TEST_F(GaramClusterTest, DrainWaitsForAllMoves) {
   brokers_ = 4;
   AddTopic("orders", {1});
