@@ -11,7 +11,7 @@ import unittest
 BENCH = pathlib.Path(__file__).resolve().parents[3] / "bench"
 sys.path.insert(0, str(BENCH))
 from driver import ports, scenarios  # noqa: E402
-from harness import page, plan, rows, sizes, summary, text  # noqa: E402
+from harness import page, plan, published, rows, sizes, summary, text  # noqa: E402
 from harness.scenarios import connections  # noqa: E402
 
 RTT = "rtt librdkafka P"
@@ -174,6 +174,24 @@ class PlanTest(unittest.TestCase):
     def test_only_complete_responses_count(self) -> None:
         two = b"\0\0\0\1a\0\0\0\2bc"
         self.assertEqual([connections.count_frames(two[:end]) for end in (3, 4, 5, 10, 11)], [0, 0, 1, 1, 2])
+
+
+class PublishedTest(unittest.TestCase):
+    def test_the_tables_and_plots_in_the_repository_show_the_data_file(self) -> None:
+        data, readme = ((BENCH / name).read_text("utf-8") for name in ("results/scenarios.csv", "README.md"))
+        for name, content in published.files_of(data, readme).items():
+            self.assertEqual((BENCH / name).read_text("utf-8"), content, "run bench/publish")
+
+    def test_the_data_file_has_medians_and_ranges_as_plain_numbers(self) -> None:
+        data = published.data_of(results_of(run("kafka", 0, {RTT: {"p50_us": 1200}}),
+                                            run("garam", 0, {RTT: {"p50_us": 200}}),
+                                            run("garam", 1, {RTT: {"p50_us": 300}})))
+        self.assertEqual(data.splitlines()[1:],
+                         [f'S1 round trip,"{RTT_TITLE}",µs,1200,,,250,200,300,6,,,,,,≥ 4x Kafka,yes'])
+
+    def test_a_run_that_lacks_a_shown_row_is_rejected(self) -> None:
+        data = published.data_of(results_of(run("garam", 0, {"rtt 100 B F": {"p50_us": 200}})))
+        self.assertRaisesRegex(ValueError, "S1: 100 B, F, p50", published.files_of, data, "")
 
 
 class PortsTest(unittest.TestCase):
