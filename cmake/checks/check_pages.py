@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Fails on a broken link to the manual, and on a word in a page that Kafka's documentation would not use.
+"""Fails on a broken link to the manual, a page that the index omits, and a word that Kafka's manual would not use.
 
 The links are those between pages and every `docs/...` in pages, sources and scripts. The file or directory
 must exist, and so must the heading after a `#`. The words are listed in TERMS; code in a page is exempt.
+The index, docs/README.md, must link to every page below docs/. A link to a directory does not list its pages.
 
-Prints file:line for each finding.
+Prints the file, and the line if there is one, for each finding.
 """
 import functools
 import pathlib
@@ -14,6 +15,7 @@ from collections.abc import Container, Iterator
 
 KINDS = {".md", ".h", ".cc", ".py", ".sh", ".txt", ".cmake", ".yaml", ".yml", ".proto", ""}
 SKIPPED = {"build"}  # Names that begin with a dot are skipped too.
+INDEX = "docs/README.md"
 
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 CITE = re.compile(r"(?<![\w./-])(docs/[\w./-]*[\w/](?:#[\w-]+)?)")
@@ -81,6 +83,14 @@ def sources(root: pathlib.Path, suffixes: Container[str] = KINDS) -> Iterator[pa
             yield path
 
 
+def unlisted_pages(root: pathlib.Path) -> list[pathlib.Path]:
+    """Returns the pages in the index's directory and below it that the index does not link to."""
+    index = root / INDEX
+    links = LINK.findall(index.read_text()) if index.exists() else []
+    listed = {index.resolve(), *((index.parent / link.partition("#")[0]).resolve() for link in links)}
+    return [page for page in sources(index.parent, {".md"}) if page.resolve() not in listed]
+
+
 def check_tree(root: pathlib.Path) -> list[str]:
     """Returns the list of complaints about the tree at root."""
     errors = []
@@ -92,7 +102,7 @@ def check_tree(root: pathlib.Path) -> list[str]:
             for cite, page, heading in cited(root, source, line):
                 if not exists(page, heading):
                     errors.append(f"{source.relative_to(root)}:{number}: there is no {cite}")
-    return errors
+    return errors + [f"{page.relative_to(root)}: {INDEX} does not list this page" for page in unlisted_pages(root)]
 
 
 def main() -> int:

@@ -79,6 +79,7 @@ class Pages(Tree):
     def setUp(self):
         super().setUp()
         self.write(self.PAGE, "# Disks\n\n## Full disks, `kv/`\n\n```sh\n# A comment\n```\n")
+        self.write(check_pages.INDEX, "[Disks](disks.md)\n")
 
     def complaints(self, path, text):
         self.write(path, text)
@@ -87,7 +88,7 @@ class Pages(Tree):
     def test_finds_pages_headings_and_folders(self):
         self.assertEqual([], self.complaints("a.h", f"// See {self.PAGE}#full-disks-kv and {self.PAGE}.\n"))
         text = "[a](disks.md#disks) [b](#groups) [c](https://kafka.apache.org/x.md) [d](../docs/)\n# Groups\n"
-        self.assertEqual([], self.complaints(f"{self.DOCS}/groups.md", text))
+        self.assertEqual([], self.complaints(check_pages.INDEX, text))
 
     def test_refuses_a_cite_of_no_page_or_heading(self):
         missing = self.PAGE.replace("disks", "groups")
@@ -97,7 +98,14 @@ class Pages(Tree):
                              self.complaints("a.h", f"// {self.PAGE}{name}.\n"))
 
     def test_refuses_a_link_to_no_page_or_heading(self):
-        self.assertEqual(3, len(self.complaints(f"{self.DOCS}/a.md", "[a](b.md)\n[b](disks.md#b) [c](#c)\n")))
+        self.assertEqual(3, len(self.complaints(check_pages.INDEX, "[a](b.md)\n[b](disks.md#b) [c](#c)\n")))
+
+    def test_refuses_a_page_that_the_index_omits(self):
+        page = f"{self.DOCS}/design/raft.md"
+        omitted = [f"{page}: {check_pages.INDEX} does not list this page"]
+        self.assertEqual(omitted, self.complaints(page, "# Raft\n"))
+        self.assertEqual(omitted, self.complaints(check_pages.INDEX, "[Disks](disks.md) [Design](design/)\n"))
+        self.assertEqual([], self.complaints(check_pages.INDEX, "[Disks](disks.md) [Raft](design/raft.md#raft)\n"))
 
     def test_refuses_an_unusual_term_in_prose_only(self):
         text = "```sh\nls folder\n```\nCall `Answer()` for the dashboard package.\nThe Folder has it.\n"
