@@ -140,11 +140,12 @@ def test_a_hung_broker_applies_changes_of_users_and_what_follows_them(cluster, t
         with cluster[1].connect() as connection:
             assert connection.init_producer_id()[0] == wire.NONE
             eventually(lambda: connection.metadata(["new"]).topics["new"].partitions, 5, "the new topic")
-            eventually(lambda: connection.find_coordinator("t", 1)[0] == wire.NONE, 5, "the first coordinator")
         plan = garam_tools.run_words("cluster", ["drain", "3", "--dry-run", "--json", "--brokers", hung])
-        assert "new" in [move["topic"] for move in json.loads(plan.out)]
+        assert [move["topic"] for move in json.loads(plan.out)] == ["new"]
         saved = garam_tools.run_words("backup", [str(tmp_path / "backup"), "--brokers", hung])
         assert saved.code == 0 and "2 users" in saved.out + saved.err, saved
+        with cluster[1].connect() as connection:
+            eventually(lambda: connection.find_coordinator("t", 1)[0] == wire.NONE, 5, "the first coordinator")
 
 
 def test_health_names_the_full_disk_of_an_idle_broker(make_cluster):
