@@ -241,7 +241,7 @@ void Core::Send(NodeId to, Message message) {
   // Notes 3.5: no message of a term leaves before the term is durable, requests included.
   const bool early = (Mutated(Mutation::kVoteReplyEarly) && std::get_if<VoteReply>(&message)) ||
                      (Mutated(Mutation::kVoteRequestEarly) && std::get_if<VoteRequest>(&message));
-  if (!is_hard_state_durable() && !early) {
+  if (!is_hard_state_durable() && !early && !ReportsGapOfHungNode(message)) {
     if (held_.size() == kHeldMessagesMax) held_.pop_front();
     held_.push_back({hard_state_version_, {to, std::move(message)}});
   } else {

@@ -290,7 +290,8 @@ class Core {
   NodeId HealthySuccessor(MonoTime now) const;
   std::set<NodeId> NodesUnableToVote() const;
   bool WritesNeedHungVoter() const;
-  bool SkipProbeIfHung(NodeId node, Progress& peer) const;
+  bool SkipProbeIfHung(NodeId node, Progress& peer);
+  bool ReportsGapOfHungNode(const Message& message) const;
   Duration CandidacyDelay() const;
 
   // leading.cc

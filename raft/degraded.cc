@@ -33,15 +33,22 @@ void Core::NodeDegraded(NodeId node, Degradation degradation, MonoTime now) {
   }
 }
 
-// A hung node cannot store a new term, so it may respond to no probe. It can still apply committed
-// metadata from memory, and its clients need that. It is sent all entries that are in memory here.
-bool Core::SkipProbeIfHung(NodeId node, Progress& peer) const {
+// A hung node cannot store a new term, so it may acknowledge no probe. It can still apply committed
+// metadata from memory, and its clients need that.
+bool Core::SkipProbeIfHung(NodeId node, Progress& peer) {
   if (group() != kMetadataGroup || !IsHung(node) || peer.state != PeerState::kProbe) return false;
   peer.state = PeerState::kReplicate;
   peer.rejected = peer.awaiting = false;
   peer.ClearInflight();
-  peer.next = std::max({peer.written + 1, tail().first(), first_index()});
+  peer.session = ++last_session_;  // Rejections of earlier appends would repeat the entries.
   return true;
+}
+
+// Such a rejection need not wait for the term to be stored: it acknowledges no entry and no round.
+bool Core::ReportsGapOfHungNode(const Message& message) const {
+  const auto* reply = std::get_if<AppendReply>(&message);
+  return reply != nullptr && reply->rejected && reply->round == 0 && group() == kMetadataGroup &&
+         IsHung(self());
 }
 
 Degradation Core::DegradationOf(NodeId node) const {

@@ -156,7 +156,7 @@ void Core::Reject(NodeId to, const Append& message) {
   reply.hint_index = std::max(commit_, log_.LastAtOrBelow(message.prev_index, message.prev_term));
   reply.hint_term = log_.terms().TermAt(reply.hint_index);
   reply.from = options_.incarnation;
-  reply.round = heard_round_;
+  if (!IsHung(self())) reply.round = heard_round_;
   if (TooFarBehind(message, reply.hint_index)) {
     // A copy would hide whether the recovery has discarded entries that are committed here. The
     // metadata group's copy is a snapshot, which replaces everything.

@@ -215,6 +215,7 @@ void Core::HandleReject(NodeId from, Progress& peer, const AppendReply& reply, M
   peer.awaiting = false;
   peer.reading.reset();
   peer.retry_at.reset();
+  SkipProbeIfHung(from, peer);
   MaybeSend(from, peer, now);
 }
 

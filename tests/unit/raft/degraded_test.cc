@@ -35,15 +35,18 @@ TEST_F(DegradedTest, ALeaderResignsWithoutItsDisk) {
   EXPECT_TRUE(Commits());
 }
 
-TEST_F(DegradedTest, AHungNodeGetsTheMetadataOfALeaderThatWasElectedBeforeItsReport) {
+TEST_F(DegradedTest, AHungNodeCatchesUpWithAControllerWhoseTermItCannotStore) {
   MakeLed({.adjust = [](CoreOptions& options) { options.group = kMetadataGroup; },
            .configuration = {}});
   cluster().HoldDisk(kC, true);
   cluster().Isolate(kC);
   ASSERT_TRUE(Commits());
-  cluster().Elect(kB);
+  cluster().Do(kA, [&](Core& a) { EXPECT_TRUE(a.Transfer(kB, now()).ok()); });
+  cluster().RunFor(Millis(50));
+  ASSERT_EQ(cluster().Leader(), kB);
   cluster().Rejoin(kC);
   ASSERT_TRUE(Commits());
+  cluster().Do(kB, [](Core& b) { b.TrimTail(0); });
   Announce(kC, Degradation::kHungDisk);
   ASSERT_TRUE(Commits());
   EXPECT_EQ(core(kC).commit_index(), core(kB).commit_index());
