@@ -158,7 +158,7 @@ tests:
       - {series: 'garam_group_lag_seconds{group="hidden", topic="t"}', values: "60+5x11 stale _x47 360 365 0"}
       - {series: 'garam_share_group_archiving_records{group="hidden", topic="t"}', values: "1x11 stale _x47 1 1 0"}
       - {series: 'garam_share_group_start_offset{group="hidden", topic="t"}', values: "7x11 stale _x47 7 7 8"}
-      - {series: 'garam_group_lag_seconds{group="deleted", topic="t"}', values: "60+5x7 stale"}
+      - {series: 'garam_group_lag_seconds{group="deleted", topic="t"}', values: "60+5x4 stale"}
       - {series: garam_leaderless_partitions, values: "0x11 50x46 0x5"}
     alert_rule_test:
       - alertname: GroupFallsBehind
@@ -173,6 +173,31 @@ tests:
         eval_time: 305s
         exp_samples: [{labels: '{}', value: 2}]
       - {expr: *hidden, eval_time: 310s}
+
+  - name: the series of two alerts move to another broker without an outage, and later the group is deleted
+    interval: 5s
+    input_series:
+      - {series: 'garam_group_lag_seconds{instance="1", group="hidden", topic="t"}', values: "60+5x11 stale"}
+      - {series: 'garam_group_lag_seconds{instance="2", group="hidden", topic="t"}', values: "_x14 130+5x9 stale"}
+      - {series: 'garam_share_group_archiving_records{instance="1", group="hidden", topic="t"}', values: "1x11 stale"}
+      - {series: 'garam_share_group_start_offset{instance="1", group="hidden", topic="t"}', values: "7x11 stale"}
+      - {series: 'garam_share_group_archiving_records{instance="2", group="hidden", topic="t"}', values: "_x14 1x9 stale"}
+      - {series: 'garam_share_group_start_offset{instance="2", group="hidden", topic="t"}', values: "_x14 7x9 stale"}
+    promql_expr_test:
+      - {expr: *hidden, eval_time: 65s, exp_samples: [{labels: '{}', value: 2}]}
+      - {expr: *hidden, eval_time: 80s, exp_samples: [{labels: '{}', value: 2}]}
+      - {expr: *hidden, eval_time: 150s}
+
+  - name: hung disks stop the growth of a partition without a commit
+    interval: 5s
+    input_series:
+      - {series: 'garam_group_lag_seconds{group="hidden", topic="t", partition="0"}', values: "600+5x48"}
+      - {series: 'garam_group_lag_records{group="hidden", topic="t", partition="0"}', values: "9+1x12 21x35"}
+      - {series: 'garam_group_lag_uncommitted{group="hidden", topic="t", partition="0"}', values: "1x48"}
+      - {series: 'kafka_cluster_partition_underminisr{topic="t", partition="0"}', values: "0x48"}
+      - {series: 'garam_disk_degraded{cause="hung"}', values: "0x12 1x35"}
+    promql_expr_test:
+      - {expr: *hidden, eval_time: 4m, exp_samples: [{labels: '{}', value: 1}]}
 
   - name: a group has not committed in an idle topic and in a growing one
     interval: 5s

@@ -46,6 +46,7 @@ groups:
       # After the first `or`: a firing alert continues while an outage keeps such a partition from growing.
       # After the second: it continues, with the value -1, while an outage hides the lag.
       # After the third: the same, if the outage hides the lag of only some partitions.
+      # After the last: the same, for 30 s, while the series move to another coordinator.
       - alert: GroupFallsBehind
         expr: >-
           max by (group, topic) (garam_group_lag_seconds
@@ -54,7 +55,8 @@ groups:
           unless (garam_group_lag_uncommitted unless delta(garam_group_lag_records[1m]) > 0)) > 0
           or (max by (group, topic) (garam_group_lag_seconds and garam_group_lag_uncommitted) > 30
           and on (group, topic) ALERTS{alertname="GroupFallsBehind", alertstate="firing"}
-          and on (topic) max_over_time(kafka_cluster_partition_underminisr[1m]) > 0)
+          and on (topic) (max_over_time(kafka_cluster_partition_underminisr[1m]) > 0
+          or (kafka_cluster_partition_underminisr and on () max_over_time(garam_disk_degraded{cause="hung"}[1m]) > 0)))
           or (-max by (group, topic) (ALERTS{alertname="GroupFallsBehind", alertstate="firing"})
           unless on (group, topic) (garam_group_lag_seconds and deriv(garam_group_lag_seconds[1m]))
           and on () (min_over_time(up{job="kafka"}[1m]) == 0 or max_over_time(garam_leaderless_partitions[1m]) > 0
@@ -64,6 +66,9 @@ groups:
           < on (topic) group_left () count by (topic) (max by (topic, partition) (kafka_cluster_partition_underminisr))
           and on (topic) (max_over_time(kafka_cluster_partition_underminisr[1m]) > 0
           or (kafka_cluster_partition_underminisr and on () max_over_time(garam_disk_degraded{cause="hung"}[1m]) > 0)))
+          or (-max by (group, topic) (ALERTS{alertname="GroupFallsBehind", alertstate="firing"})
+          unless on (group, topic) (garam_group_lag_seconds and deriv(garam_group_lag_seconds[1m]))
+          and on (group, topic) count_over_time(garam_group_lag_seconds[30s]))
         for: 15s
         annotations:
           summary: "Group {{ $labels.group }} is falling behind on {{ $labels.topic }}: {{ if lt $value 0.0 }}its lag is unknown during the outage{{ else }}its oldest unconsumed record is {{ $value | humanizeDuration }} old{{ end }}."
@@ -76,6 +81,7 @@ groups:
           docs: docs/monitoring.md#groupkeepsrebalancing
 
       # A group that rejects records all the time always has a few waiting, but its start offset advances.
+      # A firing alert continues while an outage hides the series, and while they move to another leader.
       - alert: DeadLettersWait
         expr: >-
           max by (group, topic) (garam_share_group_archiving_records > 0
@@ -83,6 +89,9 @@ groups:
           or (max by (group, topic) (ALERTS{alertname="DeadLettersWait", alertstate="firing"})
           unless on (group, topic) garam_share_group_archiving_records
           and on () (min_over_time(up{job="kafka"}[1m]) == 0 or max_over_time(garam_leaderless_partitions[1m]) > 0))
+          or (max by (group, topic) (ALERTS{alertname="DeadLettersWait", alertstate="firing"})
+          unless on (group, topic) garam_share_group_archiving_records
+          and on (group, topic) count_over_time(garam_share_group_archiving_records[30s]))
         for: 30s
         annotations:
           summary: "Share group {{ $labels.group }} cannot store the dead letters of {{ $labels.topic }}: its page in the console and the log of the partition's leader give the cause."
