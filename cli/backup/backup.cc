@@ -101,7 +101,8 @@ void FinishEntry(const BackupOptions& options, const Topic& topic, Topic& entry)
 }
 
 // Reads the partitions' ends, and gives each topic an entry in the manifest that its log continues.
-absl::StatusOr<Merged> PlanEntries(Source& source, std::vector<Topic>& topics, Manifest& manifest) {
+absl::StatusOr<Merged> PlanEntries(Source& source, std::vector<Topic>& topics, Manifest& manifest,
+                                   const Meter& meter) {
   RETURN_IF_ERROR(source.ReadLogOffsets(client::Isolation::kReadCommitted, topics));
   Positions saved = SavedPositions(manifest, topics);
   for (size_t t = 0; t < topics.size(); ++t) {
@@ -112,6 +113,8 @@ absl::StatusOr<Merged> PlanEntries(Source& source, std::vector<Topic>& topics, M
   std::set<size_t> truncated;
   const auto read = [&]() -> absl::Status {
     ASSIGN_OR_RETURN(truncated, FindTruncatedTopics(source.client(), topics, saved));
+    ASSIGN_OR_RETURN(auto refilled, FindRefilledTopics(source.client(), topics, saved, meter));
+    truncated.merge(refilled);
     return absl::OkStatus();
   };
   RETURN_IF_ERROR(source.ReadFromLeaders(topics, read));
@@ -224,7 +227,7 @@ absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
   } else {
     ASSIGN_OR_RETURN(blocked, AwaitTransactions(source, network, topics, options.transaction_wait));
   }
-  ASSIGN_OR_RETURN(Merged merged, PlanEntries(source, topics, manifest));
+  ASSIGN_OR_RETURN(Merged merged, PlanEntries(source, topics, manifest, meter));
   for (const size_t index : merged.indexes) BeginEntry(options, manifest.topics[index]);
   for (const std::string& warning : merged.warnings) meter.Warn(warning);
   WarnOfMissingTopics(manifest, merged, options.matches, meter);

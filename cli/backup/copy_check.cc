@@ -12,6 +12,7 @@
 #include "cli/backup/log_sample.h"
 #include "cli/backup/plan.h"
 #include "cli/client/hint.h"
+#include "cli/client/offsets.h"
 
 namespace garam::backup {
 namespace {
@@ -86,6 +87,35 @@ absl::Status CompareLastRecords(client::Client& source, Destination& destination
   return absl::OkStatus();
 }
 
+// An empty copy has no records to compare. If the source has records below its end that the copy's
+// retention would have kept, the source's log has been truncated below an earlier start offset.
+absl::Status CheckEmptyCopies(client::Client& source, Destination& destination,
+                              const std::vector<Topic>& topics, const Positions& positions) {
+  Positions copy_starts;
+  for (size_t t = 0; t < topics.size(); ++t) {
+    for (size_t i = 0; i < topics[t].partitions.size(); ++i) {
+      const Position& end = positions[t][i];
+      if (end.leader_epoch >= 0 || end.offset <= topics[t].partitions[i].start_offset) continue;
+      if (copy_starts.empty()) {
+        ASSIGN_OR_RETURN(copy_starts,
+                         ListPositions(destination.client(), topics, client::kEarliest));
+      }
+      if (copy_starts[t][i].offset < end.offset) continue;
+      const client::TopicPartition each{topics[t].name, static_cast<int32_t>(i)};
+      const absl::StatusOr<int64_t> kept =
+          client::ListOffsets(source, {each}, destination.RetainedSinceMs(topics[t])).at(each);
+      if (!kept.ok()) return ErrorAbout(each.ToString(), kept.status());
+      if (*kept < 0 || *kept >= end.offset) continue;
+      return client::ErrorWithHint(
+          fmt::format("{}: the copy begins at offset {}, but the source has unexpired records from "
+                      "offset {}, as after a truncation",
+                      each.ToString(), end.offset, *kept),
+          "Delete the topic from the destination cluster, and run the command again.");
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status CheckCopiesMatch(client::Client& source, Destination& destination,
@@ -94,6 +124,7 @@ absl::Status CheckCopiesMatch(client::Client& source, Destination& destination,
   ASSIGN_OR_RETURN(const std::set<size_t> truncated,
                    FindTruncatedTopics(source, topics, positions));
   if (!truncated.empty()) return SourceWasTruncated(topics[*truncated.begin()].name);
+  RETURN_IF_ERROR(CheckEmptyCopies(source, destination, topics, positions));
   return CompareLastRecords(source, destination, network, topics, positions);
 }
 

@@ -84,9 +84,14 @@ std::string Destination::OwnId(const Topic& topic) const {
   return id.substr(0, id.find(kOpeningMark)) == RestoreIdOf(topic, options_.until_ms) ? id : "";
 }
 
-std::string Destination::OpeningId(const Topic& topic) const {
-  return fmt::format("{}{}{:08x}", RestoreIdOf(topic, options_.until_ms), kOpeningMark,
-                     Crc32c(options_.selection));
+std::string Destination::OpeningId(const Topic& topic, std::string_view source_state) const {
+  return fmt::format("{}{}{:08x}{}{}", RestoreIdOf(topic, options_.until_ms), kOpeningMark,
+                     Crc32c(options_.selection),
+                     source_state.empty() ? "" : ",source=", source_state);
+}
+
+bool Destination::HasOpeningMark(const Topic& topic) const {
+  return OwnId(topic).starts_with(OpeningId(topic));
 }
 
 bool Destination::IsOpen(const Topic& topic) const {
@@ -95,7 +100,13 @@ bool Destination::IsOpen(const Topic& topic) const {
 }
 
 bool Destination::IsBeingOpened(const std::vector<Topic>& topics) const {
-  return std::ranges::any_of(topics, [&](const Topic& t) { return OwnId(t) == OpeningId(t); });
+  return std::ranges::any_of(topics, [&](const Topic& t) { return HasOpeningMark(t); });
+}
+
+bool Destination::IsBeingOpened(const std::vector<Topic>& topics,
+                                std::string_view source_state) const {
+  return std::ranges::any_of(
+      topics, [&](const Topic& t) { return OwnId(t) == OpeningId(t, source_state); });
 }
 
 absl::Status Destination::CheckOwned(const Topic& topic) const {
@@ -222,17 +233,22 @@ bool Destination::Compacts(const Topic& topic) const {
   return ConfigOf(topic, "cleanup.policy").find("compact") != std::string::npos;
 }
 
-void Destination::WarnOfOldRecords(const Topic& topic, const Chunk& chunk) {
+int64_t Destination::RetainedSinceMs(const Topic& topic) const {
   int64_t retention_ms = -1;
   const bool deletes = ConfigOf(topic, "cleanup.policy").find("delete") != std::string::npos &&
                        ParseNumber(ConfigOf(topic, "retention.ms"), retention_ms) &&
                        retention_ms >= 0;
-  if (!deletes || !HasBatchBefore(chunk, options_.now_ms - retention_ms)) return;
+  return deletes ? std::max<int64_t>(options_.now_ms - retention_ms, 0) : 0;
+}
+
+void Destination::WarnOfOldRecords(const Topic& topic, const Chunk& chunk) {
+  const int64_t since_ms = RetainedSinceMs(topic);
+  if (since_ms == 0 || !HasBatchBefore(chunk, since_ms)) return;
   meter_.Warn(fmt::format(
       "topic {} has records that are older than its retention.ms={}, so the destination may delete "
       "them at any time; to keep them, delete the copy and run the command with --config "
       "retention.ms=-1",
-      topic.name, retention_ms));
+      topic.name, ConfigOf(topic, "retention.ms")));
 }
 
 absl::Status Destination::Write(const std::vector<Topic>& topics,
@@ -300,21 +316,22 @@ absl::Status Destination::SetId(const Topic& topic, std::optional<std::string> i
   return AlterTopic(client_, topic, {{kRestoreIdConfig, std::move(id)}});
 }
 
-absl::Status Destination::Open(const std::vector<Topic>& topics) {
+absl::Status Destination::Open(const std::vector<Topic>& topics, std::string_view source_state) {
   std::vector<const Topic*> closed;
   for (const Topic& topic : topics) {
     if (!OwnId(topic).empty()) closed.push_back(&topic);
   }
   if (closed.empty()) return absl::OkStatus();
   // One topic carries a mark that everything has been copied. It is opened last.
-  std::ranges::stable_partition(closed, [&](const Topic* t) { return OwnId(*t) != OpeningId(*t); });
+  std::ranges::stable_partition(closed, [&](const Topic* t) { return !HasOpeningMark(*t); });
   const Topic& last = *closed.back();
-  if (OwnId(last) != OpeningId(last)) RETURN_IF_ERROR(SetId(last, OpeningId(last)));
+  const std::string marked_id = OpeningId(last, source_state);
+  if (OwnId(last) != marked_id) RETURN_IF_ERROR(SetId(last, marked_id));
   RestoreParts probes;
   for (const Topic* topic : closed) {
     RETURN_IF_ERROR(SetId(*topic, std::nullopt));
     for (int32_t i = 0; i < std::ssize(topic->partitions); ++i) {
-      probes[{topic->name, i}] = {topic == &last ? OpeningId(last) : OwnId(*topic)};
+      probes[{topic->name, i}] = {topic == &last ? marked_id : OwnId(*topic)};
     }
   }
   AwaitOpen(std::move(probes));

@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <vector>
 
@@ -49,12 +50,16 @@ class Destination {
   bool IsOpen(const Topic& topic) const;
   // Whether an earlier run has copied everything and has begun to open the topics.
   bool IsBeingOpened(const std::vector<Topic>& topics) const;
+  // Whether that run has also passed this `source_state` to Open.
+  bool IsBeingOpened(const std::vector<Topic>& topics, std::string_view source_state) const;
 
   // Creates the topics, or updates their partitions and configuration, and returns their log ends.
   // Fails before it changes anything if one of them exists and was not created for these records.
   absl::StatusOr<Positions> Prepare(const std::vector<Topic>& topics);
   // Whether the cluster compacts a prepared topic.
   bool Compacts(const Topic& topic) const;
+  // The time from which the retention of a prepared topic keeps all records.
+  int64_t RetainedSinceMs(const Topic& topic) const;
 
   // Writes the chunks that `read` passes to its sink, and then advances the log start offsets.
   // Warns of records that are older than their topic's retention time.
@@ -67,12 +72,13 @@ class Destination {
 
   // Opens the topics that are still closed, and waits until their leaders accept producers.
   // Then fails if one of `topics` has no copy.
-  absl::Status Open(const std::vector<Topic>& topics);
+  absl::Status Open(const std::vector<Topic>& topics, std::string_view source_state = "");
 
  private:
   // The topic's garam.restore.id if it is being restored from `topic`; otherwise empty.
   std::string OwnId(const Topic& topic) const;
-  std::string OpeningId(const Topic& topic) const;
+  std::string OpeningId(const Topic& topic, std::string_view source_state = "") const;
+  bool HasOpeningMark(const Topic& topic) const;
   std::string ConfigOf(const Topic& topic, const std::string& key) const;
   void WarnOfOldRecords(const Topic& topic, const Chunk& chunk);
   absl::Status CheckSupported();

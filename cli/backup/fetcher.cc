@@ -247,6 +247,30 @@ absl::StatusOr<std::set<size_t>> FindTruncatedTopics(client::Client& client,
   return truncated;
 }
 
+absl::StatusOr<std::set<size_t>> FindRefilledTopics(client::Client& client,
+                                                    std::vector<Topic> topics, Positions positions,
+                                                    const Meter& meter) {
+  for (size_t t = 0; t < topics.size(); ++t) {
+    for (size_t i = 0; i < topics[t].partitions.size(); ++i) {
+      Partition& partition = topics[t].partitions[i];
+      Position& position = positions[t][i];
+      const bool is_probed = position.leader_epoch < 0 &&
+                             position.offset > partition.start_offset &&
+                             position.offset <= partition.end.offset;
+      partition.end.offset = is_probed ? position.offset : partition.start_offset;
+      position = {is_probed ? position.offset - 1 : partition.start_offset, -1};
+    }
+  }
+  std::set<size_t> refilled;
+  Meter unreported = meter.Unreported();
+  RETURN_IF_ERROR(FetchChunks(client, topics, positions, unreported, [&](const Chunk& chunk) {
+    const Position& reached = positions[chunk.topic][static_cast<size_t>(chunk.partition)];
+    if (reached.leader_epoch >= 0) refilled.insert(chunk.topic);
+    return absl::OkStatus();
+  }));
+  return refilled;
+}
+
 absl::Status FetchChunks(client::Client& client, const std::vector<Topic>& topics,
                          Positions& positions, Meter& meter, ChunkSink sink) {
   meter.Expect(topics, positions);

@@ -114,14 +114,7 @@ absl::StatusOr<bool> Migration::FollowOnce(Pass pass) {
   const auto is_opened = [&](const Topic& topic) {
     return copied_.contains(topic.name) && destination_.IsOpen(topic);
   };
-  const bool is_being_opened = destination_.IsBeingOpened(topics);
-  if (!has_all && (is_being_opened || std::ranges::any_of(topics, is_opened))) {
-    return FollowOnce(Pass::kAllTopics);
-  }
-  if (is_being_opened) {
-    RETURN_IF_ERROR(destination_.Open(topics));
-    return false;
-  }
+  if (!has_all && std::ranges::any_of(topics, is_opened)) return FollowOnce(Pass::kAllTopics);
   // A cut-over can cover some of the topics only.
   if (has_all) opened_.clear();
   for (const Topic& topic : topics) {
@@ -217,20 +210,41 @@ absl::Status Migration::CheckRetained(const std::vector<Topic>& topics) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<bool> Migration::ResumesOpening(std::vector<Topic>& topics,
+                                               const CutOverOptions& options) {
+  const auto open =
+      std::ranges::find_if(topics, [&](const Topic& t) { return destination_.IsOpen(t); });
+  if (open == topics.end() || !destination_.IsBeingOpened(topics)) return false;
+  RETURN_IF_ERROR(source_.ReadLogOffsets(client::Isolation::kReadUncommitted, topics));
+  if (!options.with_groups) RemoveGroups(topics);
+  if (destination_.IsBeingOpened(topics, StateChecksum(topics))) return true;
+  const std::string problem = fmt::format(
+      "the source's records or offsets have changed since an interrupted cut-over opened some "
+      "topics, such as {}",
+      open->name);
+  if (!options.is_forced) {
+    return client::ErrorWithHint(
+        problem,
+        "If no producer has written to the open topics, delete them from the destination cluster, "
+        "and cut over again. --force opens the other topics, but copies nothing.");
+  }
+  meter_.Warn(problem + "; the changes are not copied");
+  return true;
+}
+
 absl::StatusOr<std::vector<Topic>> Migration::CutOver(const CutOverOptions& options) {
   ASSIGN_OR_RETURN(std::vector<Topic> topics, source_.DescribeWithGroups());
   RETURN_IF_ERROR(CheckListed(topics));
   RETURN_IF_ERROR(destination_.Inspect(topics));
-  if (!destination_.IsBeingOpened(topics)) {
+  ASSIGN_OR_RETURN(const bool resumes, ResumesOpening(topics, options));
+  if (!resumes) {
     RETURN_IF_ERROR(CopyLastRecords(topics, options));
     if (!options.with_groups) RemoveGroups(topics);
     RETURN_IF_ERROR(CheckRetained(topics));
     RETURN_IF_ERROR(ReadShareGroupConfigs(source_.client(), topics, meter_));
     RETURN_IF_ERROR(destination_.CommitGroups(topics, EndsOf(topics)));
-  } else if (!options.with_groups) {
-    RemoveGroups(topics);
   }
-  RETURN_IF_ERROR(destination_.Open(topics));
+  RETURN_IF_ERROR(destination_.Open(topics, StateChecksum(topics)));
   return topics;
 }
 

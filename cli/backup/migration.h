@@ -60,6 +60,9 @@ class Migration {
   absl::StatusOr<Positions> FindPositions(std::vector<Topic>& topics);
   absl::Status CopyRecords(std::vector<Topic>& topics, const CutOverOptions& options = {});
   absl::Status CopyLastRecords(std::vector<Topic>& topics, const CutOverOptions& options);
+  // Whether an interrupted cut-over has opened some of the topics, so that only the others are
+  // left.
+  absl::StatusOr<bool> ResumesOpening(std::vector<Topic>& topics, const CutOverOptions& options);
   absl::Status CheckKeys(const std::vector<Topic>& topics);
   absl::Status CheckRetained(const std::vector<Topic>& topics);
   absl::Status CheckNoMembers(const std::vector<Topic>& topics);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cli/client/hint.h"
+#include "common/crc32c.h"
 #include "common/numbers.h"
 #include "common/restore.h"
 
@@ -224,6 +225,21 @@ absl::Status CheckUnchanged(const std::vector<Topic>& copied, const std::vector<
     }
   }
   return absl::OkStatus();
+}
+
+std::string StateChecksum(const std::vector<Topic>& topics) {
+  std::string state;
+  const auto add = [&state](const std::string& name, int64_t offset) {
+    state += fmt::format("{}={}\n", name, offset);
+  };
+  for (const Topic& topic : topics) {
+    for (const Partition& partition : topic.partitions) {
+      add(RestoreIdOf(topic, std::nullopt), partition.end.offset);
+      for (const auto& [group, committed] : partition.groups) add(group, committed.offset);
+      for (const auto& [group, start] : partition.share_starts) add(group, start);
+    }
+  }
+  return fmt::format("{:08x}", Crc32c(state));
 }
 
 absl::StatusOr<std::vector<std::string>> DescribeExpired(const std::vector<Topic>& topics,

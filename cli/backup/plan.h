@@ -72,6 +72,9 @@ absl::Status RenameTopics(const std::map<std::string, std::string>& renames,
 // Fails unless the source's topics, log ends and group offsets are still as they were `copied`.
 absl::Status CheckUnchanged(const std::vector<Topic>& copied, const std::vector<Topic>& now);
 
+// A checksum of what CheckUnchanged compares.
+std::string StateChecksum(const std::vector<Topic>& topics);
+
 // Describes the partitions whose copies begin later than the source's logs. Fails if a group has
 // yet to read the missing offsets.
 absl::StatusOr<std::vector<std::string>> DescribeExpired(const std::vector<Topic>& topics,

@@ -243,6 +243,51 @@ def test_a_cut_over_fails_if_the_copy_has_lost_records_that_a_group_needs(source
     assert "has deleted offsets 0 to 2" in cut_over(source, destination, *words)
 
 
+def test_copies_of_an_empty_log_notice_that_its_offsets_are_used_again(make_cluster, destination, tmp_path):
+    source = make_cluster(1, SETTINGS).start()
+    source.create_topic("refilled", 1)
+    source[1].terminate()
+    shutil.copytree(source[1].data, tmp_path / "older")
+    source.start().wait_whole("refilled")
+    copies.write(source, "refilled", 3)
+    admin_call(source, "delete_records", [confluent_kafka.TopicPartition("refilled", 0, 3)])
+    with following(source, destination):
+        garam(source, "backup", tmp_path / "backup")
+    source[1].terminate()
+    shutil.rmtree(source[1].data)
+    shutil.move(tmp_path / "older", source[1].data)
+    source.start().wait_whole("refilled")
+    copies.write(source, "refilled", 5)
+    assert "as after a truncation" in cut_over(source, destination, code=1)
+    assert copies.copied_records(garam(source, "backup", tmp_path / "backup")) == 5
+    assert copies.copied_records(garam(source, "backup", tmp_path / "backup")) == 0
+
+
+@pytest.mark.parametrize("is_changed", [False, True])
+def test_a_repeated_cut_over_checks_that_the_source_has_not_changed(make_cluster, is_changed):
+    source, destination = make_cluster(1, SETTINGS).start(), make_cluster(1, SETTINGS).start()
+    for topic in "a", "b":
+        source.create_topic(topic, 1)
+        copies.write(source, topic, 3)
+    with following(source, destination):
+        ids = {topic: copies.own_configs(destination, topic)["garam.restore.id"] for topic in "ab"}
+
+    # This is what a cut-over leaves if it is interrupted after opening the first topic.
+    state = "".join(f"{restore_id}=3\n" for restore_id in ids.values())
+    selection, checksum = wire.crc32c(b"\n\n"), wire.crc32c(state.encode())
+    garam(destination, "config", "set", "--topic", "b",
+          f"garam.restore.id={ids['b']},opening={selection:08x},source={checksum:08x}")
+    garam(destination, "config", "unset", "--topic", "a", "garam.restore.id")
+    if is_changed:
+        copies.write(source, "b", 2)
+        assert "have changed since an interrupted cut-over" in cut_over(source, destination, code=1)
+        garam(destination, "topic", "delete", "a")
+    assert copies.copied_records(cut_over(source, destination)) == (5 if is_changed else 0)
+    for topic in "a", "b":
+        copies.assert_same(source, destination, topic)
+        copies.write(destination, topic, 1)
+
+
 def test_copies_do_not_continue_a_log_that_was_replaced_meanwhile(make_cluster, destination, tmp_path):
     source = make_cluster(1, SETTINGS).start()
     for topic in "truncated", "recreated":
