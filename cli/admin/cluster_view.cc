@@ -119,8 +119,8 @@ absl::StatusOr<Moving> ReadMoving(client::Client& client, const client::Target& 
   Moving moving;
   for (const auto& topic : response.topics) {
     for (const auto& partition : topic.partitions) {
-      moving[{topic.name, partition.partition_index}] = {partition.adding_replicas,
-                                                         partition.removing_replicas};
+      moving[{topic.name, partition.partition_index}] = {
+          partition.adding_replicas, partition.removing_replicas, partition.replicas};
     }
   }
   return moving;

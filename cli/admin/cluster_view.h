@@ -66,6 +66,7 @@ absl::StatusOr<std::vector<Topic>> FindTopicsWithLeaders(client::Client& client,
 struct MoveInProgress {
   std::vector<int32_t> adding{};
   std::vector<int32_t> removing{};
+  std::vector<int32_t> replicas{};  // Includes both of the above.
 };
 using Moving = std::map<client::TopicPartition, MoveInProgress>;
 

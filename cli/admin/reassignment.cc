@@ -24,6 +24,15 @@ MoveGoal GoalOf(const ClusterView& view) {
   return goal;
 }
 
+// Apache Kafka supports the check since 4.1.
+absl::StatusOr<bool> CanKeepFactors(client::Client& client) {
+  ASSIGN_OR_RETURN(const auto versions, client.ApiVersions(client::Target::Controller()));
+  return std::ranges::any_of(versions.api_keys, [](const auto& api) {
+    return api.api_key == static_cast<int16_t>(kafka::ApiKey::kAlterPartitionReassignments) &&
+           api.max_version >= 1;
+  });
+}
+
 }  // namespace
 
 std::vector<Placement> PlacementsOf(const std::vector<Topic>& topics, const Moving& moving) {
@@ -34,6 +43,7 @@ std::vector<Placement> PlacementsOf(const std::vector<Topic>& topics, const Movi
       placement = {*topic.name, partition.partition_index, partition.replica_nodes};
       const auto move = moving.find({placement.topic, placement.partition});
       if (move == moving.end()) continue;
+      placement.replicas = move->second.replicas;  // The move may be newer than `topics`.
       std::erase_if(placement.replicas, [&](int32_t each) {
         return std::ranges::count(move->second.removing, each) > 0;
       });
@@ -126,8 +136,11 @@ PlanLoads LoadsOf(const ReassignmentPlan& plan) {
   return loads;
 }
 
-absl::Status StartMoves(client::Client& client, const std::vector<Placement>& moves) {
+absl::Status StartMoves(client::Client& client, const std::vector<Placement>& moves,
+                        bool keeps_factors) {
   kafka::AlterPartitionReassignmentsRequest request;
+  ASSIGN_OR_RETURN(const bool can_check, CanKeepFactors(client));
+  request.allow_replication_factor_change = !keeps_factors || !can_check;
   request.timeout_ms = kReassignmentTimeoutMs;
   for (const Placement& move : moves) {
     if (request.topics.empty() || request.topics.back().name != move.topic) {

@@ -64,7 +64,10 @@ struct PlanLoads {
 PlanLoads LoadsOf(const ReassignmentPlan& plan);
 
 // Returns when the controller has accepted the moves. The moves of a topic must be adjacent.
-absl::Status StartMoves(client::Client& client, const std::vector<Placement>& moves);
+// With `keeps_factors`, it rejects a move with INVALID_REPLICATION_FACTOR if the plan had another
+// number of replicas than the partition has by then. The other moves start.
+absl::Status StartMoves(client::Client& client, const std::vector<Placement>& moves,
+                        bool keeps_factors);
 
 struct ElectionOutcome {
   size_t elected = 0;

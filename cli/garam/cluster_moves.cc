@@ -35,6 +35,11 @@ std::string DescribeObstacles(client::Client& client) {
     for (const int32_t broker : view->BrokerIds(false)) {
       found.push_back(fmt::format("broker {} is down", broker));
     }
+    if (const size_t count = view->Counts().leaderless; count > 0) {
+      found.push_back(Counted(count, "partition") +
+                      " without a leader cannot move: start the brokers that are down, or if their "
+                      "data is lost, run `garam cluster recover`");
+    }
   }
   if (std::string problem = ReadClusterProblem(client); !problem.empty()) {
     found.push_back(std::move(problem));
@@ -74,10 +79,11 @@ absl::Status AwaitMoves(Session& session, client::Client& client,
 struct MoveResult {
   std::map<Partition, std::set<int32_t>> replicas{};
   std::set<int32_t> drained{};
+  bool keeps_factors = true;
 };
 
-MoveResult ResultOfSpread(const ReassignmentPlan& plan) {
-  MoveResult result;
+MoveResult ResultOfSpread(const ReassignmentPlan& plan, const SpreadOptions& options) {
+  MoveResult result{.keeps_factors = options.replicas == 0};
   const auto expect = [&result](const Placement& each) {
     result.replicas[{each.topic, each.partition}] = {each.replicas.begin(), each.replicas.end()};
   };
@@ -97,9 +103,10 @@ std::vector<Partition> UnmovedPartitions(const ClusterView& view, const MoveResu
       bool is_met = std::ranges::find_first_of(replicas, expected.drained) == replicas.end();
       if (const auto wanted = expected.replicas.find(partition);
           wanted != expected.replicas.end()) {
-        // The controller adds replicas to internal topics by itself.
-        is_met = topic.is_internal ? std::ranges::includes(replicas, wanted->second)
-                                   : replicas == wanted->second;
+        // The controller adds replicas by itself: to internal topics, and after a recovery.
+        is_met = topic.is_internal || expected.keeps_factors
+                     ? std::ranges::includes(replicas, wanted->second)
+                     : replicas == wanted->second;
       }
       if (!is_met) found.push_back(partition);
     }
@@ -177,7 +184,7 @@ absl::StatusOr<int> ExecuteMoves(Session& session, const std::vector<Placement>&
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   for (const Placement& move : moves) partitions.insert({move.topic, move.partition});
   const std::string count = Counted(partitions.size(), "partition");
-  if (!moves.empty()) RETURN_IF_ERROR(StartMoves(*client, moves));
+  if (!moves.empty()) RETURN_IF_ERROR(StartMoves(*client, moves, expected.keeps_factors));
   if (session.options().Has("no-wait")) {
     session.Print(fmt::format("{} to move; `garam cluster status` shows the progress.", count),
                   {{"moving", partitions.size()}});
@@ -223,16 +230,7 @@ void PrintUnregisterHint(Session& session, const ClusterView& view,
   }
 }
 
-}  // namespace
-
-absl::StatusOr<std::optional<size_t>> CountMoving(client::Client& client) {
-  const absl::StatusOr<Moving> moving = ReadMoving(client);
-  if (LacksClusterRight(moving.status())) return std::optional<size_t>();
-  RETURN_IF_ERROR(moving.status());
-  return std::optional<size_t>(moving->size());
-}
-
-absl::StatusOr<int> DrainBroker(Session& session) {
+absl::StatusOr<int> DrainOnce(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const ClusterView view, ReadCurrentCluster(*client));
   const std::string& name = session.words()[0];
@@ -249,7 +247,7 @@ absl::StatusOr<int> DrainBroker(Session& session) {
   return code;
 }
 
-absl::StatusOr<int> ReassignTopics(Session& session) {
+absl::StatusOr<int> ReassignOnce(Session& session) {
   const Options& options = session.options();
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   ASSIGN_OR_RETURN(const ClusterView view, ReadCurrentCluster(*client));
@@ -271,7 +269,7 @@ absl::StatusOr<int> ReassignTopics(Session& session) {
     session.PrintNote(fmt::format("Broker {} is down, so no replicas move to it.", broker));
   }
   if (!options.Has("dry-run")) {
-    return ExecuteMoves(session, plan.moves, plan.in_progress, ResultOfSpread(plan),
+    return ExecuteMoves(session, plan.moves, plan.in_progress, ResultOfSpread(plan, spread),
                         "The topics are spread evenly.");
   }
   session.Print(TableOf(view, plan.moves, spread.by_size), kNoMovesText);
@@ -280,6 +278,38 @@ absl::StatusOr<int> ReassignTopics(Session& session) {
     session.invocation().err << LoadsText(view, plan, session.environment().err);
   }
   return 0;
+}
+
+// Plans again if a replication factor has changed between the plan and the start of its moves.
+absl::StatusOr<int> WithCurrentPlan(Session& session, absl::StatusOr<int> (*attempt)(Session&)) {
+  constexpr int kPlansMax = 10;
+  for (int plans = 1;; ++plans) {
+    absl::StatusOr<int> result = attempt(session);
+    if (client::CodeOf(result.status()) != kafka::ErrorCode::kInvalidReplicationFactor) {
+      return result;
+    }
+    if (plans == kPlansMax) {
+      return WithHint(
+          result.status(),
+          "Other moves keep changing the replicas. Run the command again when they have ended.");
+    }
+    session.invocation().network.Pause(kMovesPollInterval);
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<std::optional<size_t>> CountMoving(client::Client& client) {
+  const absl::StatusOr<Moving> moving = ReadMoving(client);
+  if (LacksClusterRight(moving.status())) return std::optional<size_t>();
+  RETURN_IF_ERROR(moving.status());
+  return std::optional<size_t>(moving->size());
+}
+
+absl::StatusOr<int> DrainBroker(Session& session) { return WithCurrentPlan(session, DrainOnce); }
+
+absl::StatusOr<int> ReassignTopics(Session& session) {
+  return WithCurrentPlan(session, ReassignOnce);
 }
 
 }  // namespace garam::cli

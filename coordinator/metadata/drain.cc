@@ -49,7 +49,8 @@ absl::StatusOr<std::vector<MoveSpec>> PlanDrain(const MetadataImage& image,
       }
       moves.push_back({.topic = topic->name,
                        .partition = static_cast<int32_t>(i),
-                       .replicas = placement.Replace(nodes, node)});
+                       .replicas = placement.Replace(nodes, node),
+                       .keeps_factor = true});
     }
   });
   if (!refused.ok()) return refused;

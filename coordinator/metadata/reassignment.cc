@@ -90,6 +90,17 @@ std::string Redirect(const PartitionImage& partition, const std::vector<ReplicaI
   return ChangeCommand(partition.group, partition.replicas, wanted, leaving, replicas_wanted);
 }
 
+absl::Status CheckFactorKept(const MetadataImage& image, const MoveSpec& spec) {
+  const std::shared_ptr<const TopicImage> topic = image.FindTopic(spec.topic);
+  const PartitionImage* partition = topic == nullptr ? nullptr : topic->Find(spec.partition);
+  if (!spec.keeps_factor || !spec.replicas || partition == nullptr) return absl::OkStatus();
+  const size_t factor = partition->destination().size();
+  if (spec.replicas->size() == factor) return absl::OkStatus();
+  return MakeError(Errc::kInvalidReplicationFactor,
+                   absl::StrCat("The replication factor is changed from ", factor, " to ",
+                                spec.replicas->size()));
+}
+
 absl::StatusOr<std::string> PlanMove(const MetadataImage& image, const MoveSpec& spec) {
   const std::shared_ptr<const TopicImage> topic = image.FindTopic(spec.topic);
   const PartitionImage* found = topic == nullptr ? nullptr : topic->Find(spec.partition);
@@ -111,6 +122,7 @@ absl::StatusOr<std::string> PlanMove(const MetadataImage& image, const MoveSpec&
     // Newcomers may be in the group by now: its leader has to let them go.
     return Redirect(partition, OnCurrentDisks(image, partition.replicas));
   }
+  RETURN_IF_ERROR(CheckFactorKept(image, spec));
   ASSIGN_OR_RETURN(const std::vector<ReplicaImage> wanted,
                    Resolve(image, partition, *spec.replicas));
   if (partition.target.empty()) {
@@ -147,6 +159,7 @@ void MoveReplicas::Write(controller::Request& to) const {
     move.set_partition(spec.partition);
     move.set_cancel(!spec.replicas.has_value());
     move.set_leadership_only(spec.leadership_only);
+    move.set_keeps_factor(spec.keeps_factor);
     if (!spec.replicas.has_value()) continue;
     for (NodeId node : *spec.replicas) move.add_replicas(node.value());
   }
@@ -159,6 +172,7 @@ absl::StatusOr<MoveReplicas> MoveReplicas::Read(const controller::Request& proto
     spec.topic = move.topic();
     spec.partition = move.partition();
     spec.leadership_only = move.leadership_only();
+    spec.keeps_factor = move.keeps_factor();
     if (move.cancel()) continue;
     spec.replicas.emplace();
     for (int32_t node : move.replicas()) spec.replicas->push_back(NodeId(node));

@@ -22,11 +22,16 @@ struct MoveSpec {
   int32_t partition = 0;
   std::optional<std::vector<NodeId>> replicas{};
   bool leadership_only = false;
+  bool keeps_factor = false;  // The move fails if it would change the replication factor.
   friend bool operator==(const MoveSpec&, const MoveSpec&) = default;
 };
 
+// kInvalidReplicationFactor if `spec` would change a replication factor that it must keep
+// (KIP-860). A move in progress counts as finished.
+absl::Status CheckFactorKept(const MetadataImage& image, const MoveSpec& spec);
+
 // The command for group 0's log; empty when all is so already. kUnknownTopic,
-// kInvalidReplicaAssignment, kNoReassignment.
+// kInvalidReplicaAssignment, kInvalidReplicationFactor, kNoReassignment.
 absl::StatusOr<std::string> PlanMove(const MetadataImage& image, const MoveSpec& spec);
 
 // The leader of `group` says that what `wish` wanted is so. The command that ends the move; empty

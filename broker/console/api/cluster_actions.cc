@@ -192,7 +192,10 @@ Result StartReassignments(const Call& call) {
     ASSIGN_OR_RETURN(moves.emplace_back(), ParseRequestedMove(item, current));
   }
   std::ranges::sort(moves, {}, &cli::Placement::topic);
-  RETURN_IF_ERROR(cli::StartMoves(call.client, moves));
+  const bool keeps_factors = std::ranges::all_of(moves, [&](const cli::Placement& move) {
+    return current.at({move.topic, move.partition})->replicas.size() == move.replicas.size();
+  });
+  RETURN_IF_ERROR(cli::StartMoves(call.client, moves, keeps_factors));
   return boost::json::object{{"started", moves.size()}};
 }
 

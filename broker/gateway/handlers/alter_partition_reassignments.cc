@@ -36,20 +36,6 @@ MoveSpec ToSpec(std::string_view topic,
   return spec;
 }
 
-// KIP-860: some only want their partitions elsewhere, not more or fewer of them.
-absl::Status CheckFactor(const MetadataImage& image, const MoveSpec& spec, bool may_change) {
-  const std::shared_ptr<const TopicImage> topic = image.FindTopic(spec.topic);
-  const PartitionImage* partition = topic == nullptr ? nullptr : topic->Find(spec.partition);
-  if (may_change || !spec.replicas || partition == nullptr ||
-      spec.replicas->size() == partition->replicas.size()) {
-    return absl::OkStatus();
-  }
-  return MakeError(Errc::kInvalidReplicationFactor, "The replication factor is changed from " +
-                                                        std::to_string(partition->replicas.size()) +
-                                                        " to " +
-                                                        std::to_string(spec.replicas->size()));
-}
-
 }  // namespace
 
 void HandleAlterPartitionReassignments(RequestPtr request) {
@@ -72,9 +58,9 @@ void HandleAlterPartitionReassignments(RequestPtr request) {
       PartitionAnswer& answer = answers.partitions.emplace_back();
       answer.partition_index = partition.partition_index;
       MoveSpec spec = ToSpec(topic.name, partition);
-      const absl::Status allowed =
-          !access.ok() ? access
-                       : CheckFactor(*image, spec, message->allow_replication_factor_change);
+      spec.keeps_factor = !message->allow_replication_factor_change;
+      // The controller checks the factor again, unless it runs a release before 0.3.0.
+      const absl::Status allowed = access.ok() ? CheckFactorKept(*image, spec) : access;
       SetError(answer, allowed);
       if (!allowed.ok()) continue;
       moves.push_back(std::move(spec));

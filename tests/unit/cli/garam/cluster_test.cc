@@ -49,6 +49,12 @@ class GaramClusterTest : public GaramTest {
     if (request.api == ApiKey::kAlterPartitionReassignments) {
       const auto sent = request.As<kafka::AlterPartitionReassignmentsRequest>();
       kafka::AlterPartitionReassignmentsResponse response;
+      if (!sent.allow_replication_factor_change && std::exchange(factor_has_changed_, false)) {
+        network_.topics[0].partitions[0].replica_nodes = {1, 3};
+        response.responses.emplace_back().partitions.emplace_back().error_code =
+            kafka::ErrorCode::kInvalidReplicationFactor;
+        return FakeNetwork::Reply(request, response);
+      }
       for (const auto& topic : sent.topics) {
         for (const auto& partition : topic.partitions) {
           moved_.push_back(*partition.replicas);
@@ -68,6 +74,8 @@ class GaramClusterTest : public GaramTest {
         --polls_;
         response.topics.emplace_back().name = moving_topic_;
         response.topics.back().partitions.emplace_back().adding_replicas = {4};
+        response.topics.back().partitions.back().replicas =
+            network_.topics[0].partitions[0].replica_nodes;
       }
       return FakeNetwork::Reply(request, response);
     }
@@ -108,6 +116,7 @@ class GaramClusterTest : public GaramTest {
   int32_t voters_ = 3;
   std::string brokers_problem_;
   int32_t down_ = 0;
+  bool factor_has_changed_ = false;  // After the next plan.
   bool moves_are_cancelled_ = false;
   int32_t operations_ = 0;
   std::string moving_topic_ = "orders";
@@ -160,6 +169,14 @@ TEST_F(GaramClusterTest, DrainNamesAFaultThatItMayBeWaitingForOnce) {
   EXPECT_EQ(Run("cluster drain 3"), 0) << err_.str();
   EXPECT_THAT(err_.str(), HasSubstr("waiting for a fault: " + brokers_problem_));
   EXPECT_EQ(err_.str().find("note:"), err_.str().rfind("note:"));
+}
+
+TEST_F(GaramClusterTest, DrainPlansAgainIfAReplicationFactorHasChanged) {
+  brokers_ = 4;
+  factor_has_changed_ = true;
+  AddTopic("orders", {1});
+  EXPECT_EQ(Run("cluster drain 3"), 0) << err_.str();
+  EXPECT_THAT(moved_, ElementsAre(testing::SizeIs(2)));
 }
 
 TEST_F(GaramClusterTest, DrainWaitsForAllMoves) {

@@ -62,6 +62,15 @@ TEST_F(ReassignmentTest, AMoveSetsTheTargetAndItsEndTheReplicas) {
   EXPECT_FALSE(Has(1));
 }
 
+TEST_F(ReassignmentTest, AMoveThatKeepsTheFactorIsComparedWithTheMoveInProgress) {
+  Move(To({1, 2, 3, 4}));
+  MoveSpec outdated = To({1, 2, 5});
+  outdated.keeps_factor = true;
+  EXPECT_EQ(ErrcOf(PlanMove(*image_, outdated).status()), Errc::kInvalidReplicationFactor);
+  outdated.replicas->push_back(NodeId(4));
+  EXPECT_TRUE(PlanMove(*image_, outdated).ok());
+}
+
 TEST_F(ReassignmentTest, WhoComesBackIsNotWhoLeft) {
   EXPECT_EQ(partition().replicas[0].since, LogIndex(0));
   Move(To({2, 3, 4}));
