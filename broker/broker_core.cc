@@ -183,6 +183,7 @@ PartitionSet::Options BrokerCore::SetOptions() {
           },
           [this](RaftGroupId group, const absl::Status& status) {
             cluster_.leaders().SetFailed(config_.node_id, group, !status.ok());
+            cluster_.leaders().SetLacksSpace(group, storage::IsDiskFull(status));
           },
           {.serves_reads = config_.read_only_enable,
            .available = [this] { return cluster_.available_nodes(); },

@@ -1,5 +1,6 @@
 #include "storage/file_system.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <system_error>
@@ -8,6 +9,12 @@
 #include "common/status.h"
 
 namespace garam::storage {
+
+int64_t KeptFreeBytes(int64_t total_bytes) {
+  constexpr int64_t kKeptFreeBytesMax = 64 << 20;
+  constexpr int64_t kKeptFreePart = 16;
+  return std::min(kKeptFreeBytesMax, total_bytes / kKeptFreePart);
+}
 
 bool IsDiskFull(const absl::Status& status) {
   return status.code() == absl::StatusCode::kResourceExhausted && ErrcOf(status) == Errc::kStorage;

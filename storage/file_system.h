@@ -98,6 +98,10 @@ class FileSystem {
   virtual absl::StatusOr<Space> SpaceOf(const std::string& path) = 0;
 };
 
+// What logs leave free. The rows of the key-value store need space as well, and a broker that
+// cannot store a term can do nothing any more.
+int64_t KeptFreeBytes(int64_t total_bytes);
+
 // Whether the only thing wrong is that the disk is full.
 bool IsDiskFull(const absl::Status& status);
 // Whether it fails for want of something that comes back: space, descriptors or memory. Nothing is

@@ -52,15 +52,6 @@ class Descriptor {
   int fd_;
 };
 
-// What logs leave free. The rows of the key-value store need space as well, and a broker that
-// cannot store a term can do nothing any more.
-constexpr int64_t kKeptFreeBytesMax = 64 << 20;
-constexpr int64_t kKeptFreePart = 16;
-
-int64_t KeptFreeBytes(int64_t total_bytes) {
-  return std::min(kKeptFreeBytesMax, total_bytes / kKeptFreePart);
-}
-
 FileSystem::Space SpaceIn(const struct statvfs& about) {
   const auto block = static_cast<int64_t>(about.f_frsize);
   return {.total_bytes = static_cast<int64_t>(about.f_blocks) * block,

@@ -34,7 +34,8 @@ Cluster::Cluster(const BrokerConfig& config, Env env)
       start_id_(env_.random.Next() | 1),
       router_({env_.shards, env_.shard_of, [this] { return image(); }}),
       degradation_({config_, env_.clock, env_.data_directory.path(), env_.disk_probe,
-                    env_.event_log, std::bind_front(&Cluster::OnDegraded, this)}),
+                    env_.event_log, std::bind_front(&Cluster::OnDegraded, this),
+                    [this] { return leaders_.lacks_space(); }}),
       nodes_(NodeOptions()),
       leader_tracker_({env_.executor, env_.clock, config_.node_id, leaders_, nodes_,
                        [this] { return image(); }, env_.event_log}),
@@ -347,6 +348,7 @@ ReplicaView Cluster::replica_view() const {
                            RaftGroupId group) { return leaders_.HasFailed(node, group); },
       .running = nodes_.live(),
       .hung = degradation_.HungNodes(),
+      .full = degradation_.FullNodes(),
       .is_settled = nodes_.KnowsLeadersOfLiveNodes() &&
                     (StateOf(kMetadataGroup).leader != kNoNode || survivor_watch_.is_settled())};
 }
@@ -366,6 +368,10 @@ std::string Cluster::Problem() const {
     problems.push_back(absl::StrCat("controller ", node.value(), " is down"));
   }
   for (std::string& problem : degradation_.Problems()) problems.push_back(std::move(problem));
+  if (const size_t count = CountRestorable(*current, available_nodes()); count > 0) {
+    problems.push_back(
+        absl::StrCat("partitions whose lost replicas are about to be restored: ", count));
+  }
   return absl::StrJoin(problems, "; ");
 }
 

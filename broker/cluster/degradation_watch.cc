@@ -53,12 +53,6 @@ std::string DescribeCondition(NodeId node, const NodeCondition& condition) {
                          condition.detail);
 }
 
-// Some file systems report no size. Others reject writes while a few blocks are still free.
-bool IsDiskFull(const storage::FileSystem::Space& space) {
-  constexpr int64_t kUsableBytesMin = int64_t{1} << 20;
-  return space.total_bytes > 0 && std::cmp_less(space.usable_bytes, kUsableBytesMin);
-}
-
 raft::Degradation DegradationForRaft(const NodeCondition& condition) {
   return condition.resigns ? condition.degradation : raft::Degradation::kNone;
 }
@@ -79,7 +73,9 @@ std::optional<NodeCondition> DegradationWatch::Beat(const std::set<NodeId>& peer
   if (!enabled()) return std::nullopt;
   const MonoTime now = options_.clock.Mono();
   if (const std::optional<Duration> took = options_.probe->TakeResult()) detector_.EndProbe(*took);
-  detector_.SetDiskFull(IsDiskFull(options_.probe->space()));
+  const storage::FileSystem::Space space = options_.probe->space();
+  detector_.SetDiskFull(space.usable_bytes < storage::KeptFreeBytes(space.total_bytes) ||
+                        options_.lacks_space());
   const NodeCondition& condition = detector_.Tick(peers, now);
   if (detector_.BeginProbe(now)) options_.probe->Start();
   Publish();
@@ -157,6 +153,15 @@ std::set<NodeId> DegradationWatch::HungNodes() const {
     if (condition.degradation == raft::Degradation::kHungDisk) hung.insert(node);
   }
   return hung;
+}
+
+std::set<NodeId> DegradationWatch::FullNodes() const {
+  std::set<NodeId> full;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [node, condition] : degraded_) {
+    if (!condition.full_directory.empty()) full.insert(node);
+  }
+  return full;
 }
 
 std::string DegradationWatch::WhyNotReady() const {

@@ -32,6 +32,7 @@ class DegradationWatch {
     EventLog* event_log;        // May be null.
     // A node, which may be this one, gives up its leaderships. kNone: it may lead again.
     std::function<void(NodeId, raft::Degradation)> on_change;
+    std::function<bool()> lacks_space;  // Whether a local replica waits for disk space.
   };
 
   explicit DegradationWatch(Options options);
@@ -45,6 +46,7 @@ class DegradationWatch {
   // One line for each degraded node, and for each full disk.
   std::vector<std::string> Problems() const;
   std::set<NodeId> HungNodes() const;
+  std::set<NodeId> FullNodes() const;
   // Why clients should prefer other brokers; empty if they need not. It contains no path.
   std::string WhyNotReady() const;
   bool DiskHangs() const { return own().degradation == raft::Degradation::kHungDisk; }

@@ -89,6 +89,17 @@ void LeaderTable::SetFailed(NodeId node, RaftGroupId group, bool failed) {
   if (!failed && about.failed.erase(group) > 0) about.failed_digest.RemoveFailed(group);
 }
 
+void LeaderTable::SetLacksSpace(RaftGroupId group, bool lacks_space) {
+  const std::lock_guard lock(mutex_);
+  lacking_space_.erase(group);
+  if (lacks_space) lacking_space_.insert(group);
+}
+
+bool LeaderTable::lacks_space() const {
+  const std::lock_guard lock(mutex_);
+  return !lacking_space_.empty();
+}
+
 std::set<RaftGroupId> LeaderTable::FailedOf(NodeId node) const {
   std::lock_guard lock(mutex_);
   auto found = nodes_.find(node);

@@ -44,6 +44,9 @@ class LeaderTable {
   void SetFailed(NodeId node, RaftGroupId group, bool failed);
   std::set<RaftGroupId> FailedOf(NodeId node) const;
   bool HasFailed(NodeId node, RaftGroupId group) const;
+  // Of this broker's own replicas: whether one has failed because the disk is full.
+  void SetLacksSpace(RaftGroupId group, bool lacks_space);
+  bool lacks_space() const;
 
   void Forget(RaftGroupId group);
 
@@ -88,6 +91,7 @@ class LeaderTable {
   mutable std::mutex mutex_;
   absl::btree_map<RaftGroupId, Record> records_;  // Guarded by mutex_.
   std::map<NodeId, NodeRecord> nodes_;            // Guarded by mutex_.
+  std::set<RaftGroupId> lacking_space_;           // Guarded by mutex_.
 };
 
 }  // namespace garam

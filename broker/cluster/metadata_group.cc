@@ -57,15 +57,14 @@ int32_t ReplicasToPlace(const ControllerRequest& request, const ControllerTurn& 
 }
 
 // A new partition with one or two replicas needs all of them for its first election. For those,
-// removes degraded brokers from `turn.live` while enough brokers remain. Other partitions keep
-// their spread over racks and leaders, because a placement outlasts the fault.
+// removes degraded and full brokers from `turn.live` while enough brokers remain. Other partitions
+// keep their spread over racks and leaders, because a placement outlasts the fault.
 void AvoidDegradedBrokers(const raft::Core& core, int32_t replicas, ControllerTurn& turn) {
   if (replicas != 1 && replicas != 2) return;
   std::erase_if(turn.live, [&](NodeId node) { return turn.image->FindBroker(node) == nullptr; });
   for (const auto& [node, broker] : turn.image->brokers()) {
-    if (core.IsDegraded(node) && std::cmp_greater(turn.live.size(), replicas)) {
-      turn.live.erase(node);
-    }
+    const bool is_unfit = core.IsDegraded(node) || turn.replicas.full.contains(node);
+    if (is_unfit && std::cmp_greater(turn.live.size(), replicas)) turn.live.erase(node);
   }
 }
 

@@ -59,7 +59,7 @@ class PartitionSet {
     std::function<void(RaftGroupId)> on_left;
     // As DataPartition::Events says, on the partition's shard.
     std::function<void(RaftGroupId, LogIndex wish)> on_members;
-    // A replica here cannot be opened, or cannot append (any thread); ok: it can again.
+    // A replica here cannot be opened, or cannot append (any thread); ok: it can again, or is gone.
     std::function<void(RaftGroupId, const absl::Status&)> on_can_append;
     LeaderlessState::Options leaderless;  // Without `since`.
     // Executor 0. Without a controller, a replica that was moved away keeps its files.

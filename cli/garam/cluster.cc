@@ -193,8 +193,8 @@ std::span<const Action> ClusterActions() {
            "Without --yes, the command only shows its plan. It needs no controller. Start every\n"
            "broker that still has its data first: records that only lost brokers have are lost.\n"
            "Without --lost, it recovers partitions that have no leader although all brokers run.\n"
-           "With --yes, it also ends hanging transactions and lists the groups to reset. If it is\n"
-           "interrupted, run it again."},
+           "With --yes, it also ends hanging transactions and resets the groups whose offsets are\n"
+           "beyond the end. If it is interrupted, run it again."},
   };
   return kActions;
 }

@@ -111,7 +111,9 @@ std::string PlanConsequences(const RecoveryPlan& plan, bool allow_empty) {
       allow_empty ? "all records are lost. These partitions start again, empty."
                   : "these partitions stay offline. --allow-empty starts them again, empty.");
   if (counts[kLossAll] > 0) {
-    text += "Brokers may still have some of their records in directories *.damaged or *.moved_*.\n";
+    text +=
+        "Brokers may still have some of their records in directories *.damaged or *.moved_*.\n"
+        "If a broker has logged that it cannot open one, remove the cause and restart it first.\n";
   }
   for (const std::string& warning : TransactionWarnings(plan)) text += warning + "\n";
   if (!plan.fenced_brokers.empty()) {

@@ -46,7 +46,25 @@ std::string WithoutFenced(const MetadataImage& image, const PartitionImage& part
   return PlanRecoverPartition(image, partition, survivors, view.available).value_or("");
 }
 
+// The replication factor to which the partition can be restored now, or zero if it must wait.
+size_t RestorableFactor(const MetadataImage& image, const PartitionImage& partition,
+                        const std::set<NodeId>& available) {
+  if (!partition.target.empty() || HasFenced(image, partition)) return 0;
+  const std::vector<NodeId> nodes = NodesOf(partition.replicas);
+  const size_t size =
+      std::min<size_t>(partition.replicas_wanted, nodes.size() + TakersOf(image, available, nodes));
+  return size > nodes.size() ? size : 0;
+}
+
 }  // namespace
+
+size_t CountRestorable(const MetadataImage& image, const std::set<NodeId>& available) {
+  size_t count = 0;
+  image.short_of_replicas().ForEach([&](RaftGroupId group, std::monostate) {
+    if (RestorableFactor(image, image.FindGroup(group)->image(), available) > 0) ++count;
+  });
+  return count;
+}
 
 std::vector<std::string> RecoveryWatch::RemoveFenced(const MetadataImage& image,
                                                      const ReplicaView& view) {
@@ -102,16 +120,13 @@ std::vector<std::string> RecoveryWatch::RestoreReplicas(const MetadataImage& ima
     if (commands.size() == kCommandsMax) return;
     const GroupPlace& place = *image.FindGroup(group);
     const PartitionImage& partition = place.image();
-    if (!partition.target.empty() || HasFenced(image, partition)) return;
-    const std::vector<NodeId> nodes = NodesOf(partition.replicas);
-    const size_t size = std::min<size_t>(partition.replicas_wanted,
-                                         nodes.size() + TakersOf(image, available, nodes));
-    if (size <= nodes.size()) return;
+    const size_t size = RestorableFactor(image, partition, available);
+    if (size == 0) return;
     if (std::exchange(entered, place.topic.get()) != place.topic.get()) {
       placement.EnterTopic(*place.topic);
     }
     std::vector<ReplicaImage> target;
-    for (const NodeId node : placement.Grow(nodes, size)) {
+    for (const NodeId node : placement.Grow(NodesOf(partition.replicas), size)) {
       const auto kept = std::ranges::find(partition.replicas, node, &ReplicaImage::node);
       target.push_back(kept != partition.replicas.end()
                            ? *kept

@@ -17,6 +17,9 @@
 
 namespace garam {
 
+// The partitions to which RecoveryWatch::RestoreReplicas is about to add replicas.
+size_t CountRestorable(const MetadataImage& image, const std::set<NodeId>& available);
+
 class RecoveryWatch {
  public:
   // Each function returns at most this many commands, which bounds its time on the event loop.

@@ -52,6 +52,8 @@ struct ReplicaView {
   std::set<NodeId> running{};
   // The running nodes whose disks hang.
   std::set<NodeId> hung{};
+  // The running nodes whose disks are full.
+  std::set<NodeId> full{};
   // Whether every running node has had the time to connect and to report.
   bool is_settled = true;
 };

@@ -148,7 +148,7 @@ def test_a_hung_broker_applies_changes_of_users_and_what_follows_them(cluster, t
             eventually(lambda: connection.find_coordinator("t", 1)[0] == wire.NONE, 5, "the first coordinator")
 
 
-def test_health_names_the_full_disk_of_an_idle_broker(make_cluster):
+def test_a_full_disk_is_named_by_health_and_gets_no_new_partitions(make_cluster):
     cluster = make_cluster(3)
     give_small_disk(cluster[3])
     cluster.start()
@@ -157,9 +157,24 @@ def test_health_names_the_full_disk_of_an_idle_broker(make_cluster):
         return garam_tools.run_words("health", ["--brokers", f"{HOST}:{cluster[1].port}"])
 
     eventually(lambda: health().code == 0, 20, "a healthy cluster")
-    with little_space(cluster[3], percent=0):
-        eventually(lambda: f"broker 3: its disk is full ({cluster[3].data})" in health().out, 5, "the report")
+    assert garam_tools.call("kafka-topics", cluster.bootstrap(), "--create", "--topic", "only",
+                            "--replica-assignment", 3)[0] == 0
+    report = f"broker 3: its disk is full ({cluster[3].data})"
+    with little_space(cluster[3]):
+        eventually(lambda: report in health().out, 5, "the report of an idle broker")
         assert health().code == 1
+        assert all(3 not in replicas for replicas in place(cluster, "pairs", 2))
+    eventually(lambda: health().code == 0, 20, "a healthy cluster")
+    with little_space(cluster[3], percent=10):
+        def is_rejected():
+            with cluster[3].connect() as connection:
+                return connection.produce("only", 0, wire.batch([b"x" * 500_000])).error != wire.NONE
+
+        eventually(is_rejected, 20, "a rejected write")
+        eventually(lambda: report in health().out, 5, "the report of a broker that has filled its disk")
+        with cluster[1].connect() as connection:
+            assert connection.delete_topic("only") == wire.NONE
+        eventually(lambda: "only" not in cluster.metadata(node=3).topics, 5, "the deletion")
     eventually(lambda: health().code == 0, 20, "a healthy cluster")
 
 

@@ -87,8 +87,11 @@ TEST_F(RecoveryWatchTest, ReplicasAreAddedAsBrokersBecomeAvailable) {
   ASSERT_EQ(RemoveFenced(), 1U);
   Arrive();
   EXPECT_EQ(RestoreReplicas(), 0U);
+  EXPECT_EQ(CountRestorable(*image_, live_), 0U);
   live_.insert(NodeId(4));
+  EXPECT_EQ(CountRestorable(*image_, live_), 1U);
   EXPECT_EQ(RestoreReplicas(), 1U);
+  EXPECT_EQ(CountRestorable(*image_, live_), 0U);
   Arrive();
   EXPECT_EQ(NodesOf(partition().replicas), Ids({3, 4}));
   EXPECT_EQ(partition().replicas_wanted, 3U);
