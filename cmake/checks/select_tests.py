@@ -77,6 +77,7 @@ END_TO_END = {
     "docs/recovery.md": "recover",
     "docs/migration.md": "migrate",
     "docs/security.md": "tutorials",
+    "docs/share-groups.md": "readme tutorials",
     "docs/tutorial.md": "tutorials",
     "proto/": "clients upgrade",
     "raft/": "failover reassign two_replicas",

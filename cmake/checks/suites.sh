@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The commands check, test, extended and soak of ./dev, which sources this file. docs/checks.md describes them.
+# The commands check, test, extended and soak of ./dev, which sources this file. CONTRIBUTING.md describes them.
 
 # shellcheck source=cmake/checks/stages.sh
 source cmake/checks/stages.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Counts the instructions and system calls of fixed workloads, and compares them with recorded.json.
 
-The environment variable GARAMD names the broker's program. See docs/checks.md#costs.
+The environment variable GARAMD names the broker's program. See CONTRIBUTING.md#costs.
 """
 import argparse
 import json
