@@ -425,6 +425,7 @@ void Core::TickLeader(MonoTime now) {
     if (!peer.retry_at || now < *peer.retry_at || !Outstanding(node, peer)) continue;
     peer.retry_at = now + timing.append_retry;
     peer.awaiting = false;
+    if (SkipProbeIfHung(node, peer)) MaybeSend(node, peer, now);
     if (peer.state == PeerState::kProbe) {
       peer.rejected = true;
       MaybeSend(node, peer, now);

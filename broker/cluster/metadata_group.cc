@@ -162,7 +162,7 @@ void MetadataGroup::OnCommitted(LogIndex commit) {
 void MetadataGroup::OnProgress() {
   if (is_announcement_due_) AnnounceLeader();
   MaybeStoreMark();
-  if (next_mark_ && !AwaitsMark() && apply_timer_ == kNoTimer) ApplyAt(shard_.now());
+  ApplyIfDiskHangs();
   Reconfigure();
   if (answers_.deadline()) GiveAnswers();
 }
@@ -380,6 +380,7 @@ bool MetadataGroup::LetsGo(NodeId node) const {
 }
 
 void MetadataGroup::WatchBrokers() {
+  ApplyIfDiskHangs();
   if (open_ && replica_.core().has_live_leader()) led_at_ = shard_.now();
   if (planned_ == nullptr) return voter_watch_.Reset();
   LookAtMembers();

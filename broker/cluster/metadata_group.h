@@ -143,6 +143,7 @@ class MetadataGroup final : public ReplicaEvents {
   // metadata_group_security.cc
   void MaybeStoreMark();
   bool AwaitsMark() const;
+  void ApplyIfDiskHangs();
 
   void RaiseLevel();
   void RaiseInternalTopics();

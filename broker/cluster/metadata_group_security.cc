@@ -28,7 +28,11 @@ void MetadataGroup::MaybeStoreMark() {
 // A hung disk must not keep a revoked right in force, nor hide later changes from clients. The mark
 // is then stored when the disk works again.
 bool MetadataGroup::AwaitsMark() const {
-  return next_mark_ && !replica_.core().IsHung(shard_.self());
+  return next_mark_ && !options_.replicas().hung.contains(shard_.self());
+}
+
+void MetadataGroup::ApplyIfDiskHangs() {
+  if (open_ && next_mark_ && apply_timer_ == kNoTimer && !AwaitsMark()) ApplyAt(shard_.now());
 }
 
 bool MetadataGroup::HasNewestKnownSecurity() const {

@@ -539,7 +539,7 @@ void PartitionSet::OnClosed(RaftGroupId group, Leave why, const absl::Status& re
     entries_.erase(found);
     if (why == Leave::kDeleted) lives_.erase(group);
   }
-  if (why == Leave::kDeleted || why == Leave::kMoved)
+  if (why != Leave::kDamaged && why != Leave::kRecovered)
     options_.on_can_append(group, absl::OkStatus());
   if (why == Leave::kDeleted) {
     options_.on_deleted(group);

@@ -434,7 +434,11 @@ void Oracle::OnSend(NodeId node, const GroupMessage& message, storage::KvStore& 
   } else {
     term = std::visit([](const auto& body) { return body.term; }, message.message);
   }
-  if (!promises) return;
+  // A hung node reports a gap in its metadata log at once. That acknowledges no entry and no round.
+  const auto* reply = std::get_if<raft::AppendReply>(&message.message);
+  const bool is_gap =
+      message.group == kMetadataGroup && reply != nullptr && reply->rejected && reply->round == 0;
+  if (!promises || is_gap) return;
   View& view = views_[{node, message.group}];
   view.term_promised = std::max(view.term_promised, term);
   Term& stored = stored_[{node, message.group}];

@@ -334,12 +334,15 @@ void Cluster::Check(NodeId id, const Outgoing& outgoing) {
   if ((request && request->pre) || (vote && vote->pre && vote->granted)) term = Term(0);
   auto* for_witness = std::get_if<WitnessVoteRequest>(&outgoing.message);
   if (for_witness && for_witness->pre) term = Term(0);
+  auto* reply = std::get_if<AppendReply>(&outgoing.message);
+  // A hung node's rejection of metadata acknowledges no entry and no round.
+  if (reply && reply->rejected && reply->round == 0 && node.core->group() == kMetadataGroup)
+    term = Term(0);
   oracle_.Expect(term <= node.hard_state.term, "a message of a term that is not durable left");
   if (vote && vote->granted && !vote->pre) {
     oracle_.Expect(node.hard_state.term > vote->term || node.hard_state.voted_for == outgoing.to,
                    "a vote that is not durable left");
   }
-  auto* reply = std::get_if<AppendReply>(&outgoing.message);
   if (reply && !reply->rejected && reply->term == node.core->term()) {
     oracle_.Expect(reply->durable.value() <= static_cast<int64_t>(image.durable.size()),
                    "acknowledged as durable beyond the durable end");

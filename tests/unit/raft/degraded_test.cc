@@ -50,6 +50,11 @@ TEST_F(DegradedTest, AHungNodeCatchesUpWithAControllerWhoseTermItCannotStore) {
   Announce(kC, Degradation::kHungDisk);
   ASSERT_TRUE(Commits());
   EXPECT_EQ(core(kC).commit_index(), core(kB).commit_index());
+
+  cluster().Do(kB, [&](Core& b) { b.SendFailed(kC, now()); });
+  ASSERT_TRUE(Commits());
+  cluster().RunFor(Millis(2000));
+  EXPECT_EQ(core(kC).commit_index(), core(kB).commit_index());
 }
 
 TEST_F(DegradedTest, FollowersReplaceAHungLeaderThatDoesNotResign) {
