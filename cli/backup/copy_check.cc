@@ -108,9 +108,10 @@ absl::Status CheckEmptyCopies(client::Client& source, Destination& destination,
       if (*kept < 0 || *kept >= end.offset) continue;
       return client::ErrorWithHint(
           fmt::format("{}: the copy begins at offset {}, but the source has unexpired records from "
-                      "offset {}, as after a truncation",
+                      "offset {}. The source was truncated, or the copy had a shorter retention",
                       each.ToString(), end.offset, *kept),
-          "Delete the topic from the destination cluster, and run the command again.");
+          "Delete the topic from the destination cluster, and run the command again. If the topic "
+          "has a retention.bytes of 0, add --config retention.bytes=-1.");
     }
   }
   return absl::OkStatus();

@@ -100,7 +100,8 @@ bool Destination::IsOpen(const Topic& topic) const {
 }
 
 bool Destination::IsBeingOpened(const std::vector<Topic>& topics) const {
-  return std::ranges::any_of(topics, [&](const Topic& t) { return HasOpeningMark(t); });
+  return std::ranges::any_of(topics, [&](const Topic& t) { return HasOpeningMark(t); }) &&
+         std::ranges::any_of(topics, [&](const Topic& t) { return IsOpen(t); });
 }
 
 bool Destination::IsBeingOpened(const std::vector<Topic>& topics,
@@ -238,7 +239,8 @@ int64_t Destination::RetainedSinceMs(const Topic& topic) const {
   const bool deletes = ConfigOf(topic, "cleanup.policy").find("delete") != std::string::npos &&
                        ParseNumber(ConfigOf(topic, "retention.ms"), retention_ms) &&
                        retention_ms >= 0;
-  return deletes ? std::max<int64_t>(options_.now_ms - retention_ms, 0) : 0;
+  const auto elapsed = std::chrono::floor<client::milliseconds>(network_.Now() - created_at_);
+  return deletes ? std::max<int64_t>(options_.now_ms + elapsed.count() - retention_ms, 0) : 0;
 }
 
 void Destination::WarnOfOldRecords(const Topic& topic, const Chunk& chunk) {

@@ -33,7 +33,7 @@ struct DestinationOptions {
   // The options that select and name the topics, in any form. Only a run with the same text takes
   // over the opening of the topics.
   std::string selection{};
-  int64_t now_ms = 0;  // The wall time.
+  int64_t now_ms = 0;  // The wall time when the Destination is created.
 };
 
 class Destination {
@@ -48,7 +48,7 @@ class Destination {
   absl::Status Inspect(const std::vector<Topic>& topics);
   // Whether the topic exists and accepts producers.
   bool IsOpen(const Topic& topic) const;
-  // Whether an earlier run has copied everything and has begun to open the topics.
+  // Whether an earlier run has copied everything and has opened only some of the topics.
   bool IsBeingOpened(const std::vector<Topic>& topics) const;
   // Whether that run has also passed this `source_state` to Open.
   bool IsBeingOpened(const std::vector<Topic>& topics, std::string_view source_state) const;
@@ -94,6 +94,7 @@ class Destination {
   client::Network& network_;
   Meter& meter_;
   const DestinationOptions options_;
+  const client::Time created_at_ = network_.Now();
   RecordSender sender_;
   std::map<std::string, TopicConfigs> existing_;
   // The configurations that the cluster has rejected: topic, key and value.

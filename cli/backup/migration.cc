@@ -115,6 +115,10 @@ absl::StatusOr<bool> Migration::FollowOnce(Pass pass) {
     return copied_.contains(topic.name) && destination_.IsOpen(topic);
   };
   if (!has_all && std::ranges::any_of(topics, is_opened)) return FollowOnce(Pass::kAllTopics);
+  if (copied_.empty() && destination_.IsBeingOpened(topics)) {
+    return client::ErrorWithHint("a cut-over has opened only some of the topics",
+                                 "If it was interrupted, run it again with --cut-over.");
+  }
   // A cut-over can cover some of the topics only.
   if (has_all) opened_.clear();
   for (const Topic& topic : topics) {
@@ -212,16 +216,13 @@ absl::Status Migration::CheckRetained(const std::vector<Topic>& topics) {
 
 absl::StatusOr<bool> Migration::ResumesOpening(std::vector<Topic>& topics,
                                                const CutOverOptions& options) {
-  const auto open =
-      std::ranges::find_if(topics, [&](const Topic& t) { return destination_.IsOpen(t); });
-  if (open == topics.end() || !destination_.IsBeingOpened(topics)) return false;
+  if (!destination_.IsBeingOpened(topics)) return false;
   RETURN_IF_ERROR(source_.ReadLogOffsets(client::Isolation::kReadUncommitted, topics));
   if (!options.with_groups) RemoveGroups(topics);
   if (destination_.IsBeingOpened(topics, StateChecksum(topics))) return true;
-  const std::string problem = fmt::format(
+  const std::string problem =
       "the source's records or offsets have changed since an interrupted cut-over opened some "
-      "topics, such as {}",
-      open->name);
+      "topics";
   if (!options.is_forced) {
     return client::ErrorWithHint(
         problem,

@@ -80,6 +80,19 @@ absl::StatusOr<Selected> SelectTopics(const Manifest& manifest, const RestoreOpt
   return selected;
 }
 
+// An interrupted run of release 0.2.0 has left no state to compare.
+absl::Status CheckSameBackup(const Destination& destination, const std::vector<Topic>& topics,
+                             const std::string& state) {
+  if (destination.IsBeingOpened(topics, state) || destination.IsBeingOpened(topics, "")) {
+    return absl::OkStatus();
+  }
+  return client::ErrorWithHint(
+      "the backup's records or offsets have changed since an interrupted restore opened some "
+      "topics",
+      "If no producer has written to the open topics, delete them, and run the command again. "
+      "Otherwise restore the closed topics with --topic.");
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destination& destination,
@@ -101,8 +114,10 @@ absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destin
                     topic.name));
   }
   RETURN_IF_ERROR(destination.Inspect(topics));
+  const std::string state = StateChecksum(topics);
   if (destination.IsBeingOpened(topics)) {
-    RETURN_IF_ERROR(destination.Open(topics));
+    RETURN_IF_ERROR(CheckSameBackup(destination, topics, state));
+    RETURN_IF_ERROR(destination.Open(topics, state));
     return topics;
   }
   ASSIGN_OR_RETURN(Positions positions, destination.Prepare(topics));
@@ -127,7 +142,7 @@ absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destin
     });
   }));
   RETURN_IF_ERROR(destination.CommitGroups(topics, positions));
-  RETURN_IF_ERROR(destination.Open(topics));
+  RETURN_IF_ERROR(destination.Open(topics, state));
   return topics;
 }
 

@@ -258,7 +258,7 @@ def test_copies_of_an_empty_log_notice_that_its_offsets_are_used_again(make_clus
     shutil.move(tmp_path / "older", source[1].data)
     source.start().wait_whole("refilled")
     copies.write(source, "refilled", 5)
-    assert "as after a truncation" in cut_over(source, destination, code=1)
+    assert "The source was truncated" in cut_over(source, destination, code=1)
     assert copies.copied_records(garam(source, "backup", tmp_path / "backup")) == 5
     assert copies.copied_records(garam(source, "backup", tmp_path / "backup")) == 0
 
@@ -278,6 +278,7 @@ def test_a_repeated_cut_over_checks_that_the_source_has_not_changed(make_cluster
     garam(destination, "config", "set", "--topic", "b",
           f"garam.restore.id={ids['b']},opening={selection:08x},source={checksum:08x}")
     garam(destination, "config", "unset", "--topic", "a", "garam.restore.id")
+    assert "run it again with --cut-over" in garam(destination, "migrate", "--from", source.bootstrap(), code=1)
     if is_changed:
         copies.write(source, "b", 2)
         assert "have changed since an interrupted cut-over" in cut_over(source, destination, code=1)
