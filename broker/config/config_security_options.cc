@@ -65,8 +65,7 @@ constexpr std::array kSecurityOptions = {
     ConfigOption{"ssl.cipher.suites", kList, "",
                  "The accepted cipher suites, by their IANA names; default: those of OpenSSL"},
     ConfigOption{kHostNameCheckKey, kString, "https",
-                 "If empty, this broker does not check the host name in another broker's "
-                 "certificate"},
+                 "It has no effect between nodes, which never check each other's host names"},
     ConfigOption{"ssl.allow.dn.changes", kBoolean, "false",
                  "Whether a key store that is replaced at run time may have another subject"},
     ConfigOption{"ssl.allow.san.changes", kBoolean, "false",
