@@ -289,9 +289,7 @@ absl::StatusOr<int> WithCurrentPlan(Session& session, absl::StatusOr<int> (*atte
       return result;
     }
     if (plans == kPlansMax) {
-      return WithHint(
-          result.status(),
-          "Other moves keep changing the replicas. Run the command again when they have ended.");
+      return WithHint(result.status(), "Run the command again when `garam health` succeeds.");
     }
     session.invocation().network.Pause(kMovesPollInterval);
   }

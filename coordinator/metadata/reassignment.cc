@@ -74,6 +74,31 @@ std::vector<ReplicaImage> OnCurrentDisks(const MetadataImage& image,
   return replicas;
 }
 
+// Null unless `spec` moves an existing partition and must keep its replication factor.
+const PartitionImage* PartitionThatKeepsFactor(const MetadataImage& image, const MoveSpec& spec) {
+  const std::shared_ptr<const TopicImage> topic = image.FindTopic(spec.topic);
+  return spec.keeps_factor && spec.replicas && topic != nullptr ? topic->Find(spec.partition)
+                                                                : nullptr;
+}
+
+// The restoration could put the next replica on a broker that this move has just emptied. A broker
+// that is down gets none, and the restoration may be waiting for it.
+absl::Status CheckNotBeingRestored(const MetadataImage& image, const MoveSpec& spec,
+                                   const std::set<NodeId>& live) {
+  const PartitionImage* const partition = PartitionThatKeepsFactor(image, spec);
+  if (partition == nullptr) return absl::OkStatus();
+  const auto leaves = [&](const ReplicaImage& replica) {
+    return live.contains(replica.node) && std::ranges::count(*spec.replicas, replica.node) == 0;
+  };
+  if (partition->replicas_wanted <= partition->destination().size() ||
+      std::ranges::none_of(partition->destination(), leaves)) {
+    return absl::OkStatus();
+  }
+  return MakeError(Errc::kInvalidReplicationFactor,
+                   absl::StrCat("The replication factor is being restored to ",
+                                partition->replicas_wanted, " after a recovery"));
+}
+
 }  // namespace
 
 // Whoever was a target before stays until its group is known not to have it.
@@ -91,9 +116,8 @@ std::string Redirect(const PartitionImage& partition, const std::vector<ReplicaI
 }
 
 absl::Status CheckFactorKept(const MetadataImage& image, const MoveSpec& spec) {
-  const std::shared_ptr<const TopicImage> topic = image.FindTopic(spec.topic);
-  const PartitionImage* partition = topic == nullptr ? nullptr : topic->Find(spec.partition);
-  if (!spec.keeps_factor || !spec.replicas || partition == nullptr) return absl::OkStatus();
+  const PartitionImage* const partition = PartitionThatKeepsFactor(image, spec);
+  if (partition == nullptr) return absl::OkStatus();
   const size_t factor = partition->destination().size();
   if (spec.replicas->size() == factor) return absl::OkStatus();
   return MakeError(Errc::kInvalidReplicationFactor,
@@ -148,7 +172,10 @@ std::string PlanMembersReached(const MetadataImage& image, RaftGroupId group, Lo
 
 absl::StatusOr<MoveReplicas::Reply> MoveReplicas::Plan(ControllerTurn& turn) const {
   return ProposeEach(turn, moves, /*validate_only=*/false,
-                     [&turn](const MoveSpec& move) { return PlanMove(*turn.image, move); });
+                     [&turn](const MoveSpec& move) -> absl::StatusOr<std::string> {
+                       RETURN_IF_ERROR(CheckNotBeingRestored(*turn.image, move, turn.live));
+                       return PlanMove(*turn.image, move);
+                     });
 }
 
 void MoveReplicas::Write(controller::Request& to) const {

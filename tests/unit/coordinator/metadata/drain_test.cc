@@ -93,7 +93,8 @@ TEST_F(DrainTest, TheOthersKeepTheirPlacesWhereItDidNotLead) {
   CreateOn("t", {On({1, 4, 2})});
   const auto moves = Drain(4);
   ASSERT_TRUE(moves.ok()) << moves.status();
-  EXPECT_THAT(*moves, ElementsAre(MoveSpec{.topic = "t", .replicas = On({1, 3, 2})}));
+  EXPECT_THAT(*moves,
+              ElementsAre(MoveSpec{.topic = "t", .replicas = On({1, 3, 2}), .keeps_factor = true}));
 }
 
 TEST_F(DrainTest, NothingGoesToBrokersThatAreNotAlive) {

@@ -102,6 +102,24 @@ TEST_F(RecoveryWatchTest, ReplicasAreAddedAsBrokersBecomeAvailable) {
   EXPECT_EQ(partition().replicas_wanted, 0U);
 }
 
+TEST_F(RecoveryWatchTest, ARunningBrokerIsNotDrainedWhileTheRestorationCouldRefillIt) {
+  Fence({1, 2});
+  Report(group_, 3, 2, 10);
+  ASSERT_EQ(RemoveFenced(), 1U);
+  Arrive();
+  const auto drain = [this] {
+    const ControllerDefaults defaults;
+    ControllerTurn turn{
+        image_, live_, defaults, random_, [](const std::string&) { return absl::OkStatus(); },
+        {},     {}};
+    const MoveSpec move{.topic = "t", .replicas = Ids({4}), .keeps_factor = true};
+    return MoveReplicas{{move}}.Plan(turn)->front();
+  };
+  EXPECT_EQ(ErrcOf(drain()), Errc::kInvalidReplicationFactor);
+  Stop({3});
+  EXPECT_THAT(drain(), IsOk());
+}
+
 TEST_F(RecoveryWatchTest, AReassignmentToAnotherSizeEndsTheRestoration) {
   Fence({1, 2});
   Report(group_, 3, 2, 10);
