@@ -99,6 +99,14 @@ bool Destination::IsOpen(const Topic& topic) const {
   return found != existing_.end() && RestoreIdIn(found->second.own).empty();
 }
 
+std::string Destination::ListOpen(const std::vector<Topic>& topics) const {
+  std::string names;
+  for (const Topic& topic : topics) {
+    if (IsOpen(topic)) names += (names.empty() ? "" : ", ") + topic.name;
+  }
+  return names;
+}
+
 bool Destination::IsBeingOpened(const std::vector<Topic>& topics) const {
   return std::ranges::any_of(topics, [&](const Topic& t) { return HasOpeningMark(t); }) &&
          std::ranges::any_of(topics, [&](const Topic& t) { return IsOpen(t); });

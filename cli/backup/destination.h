@@ -48,6 +48,8 @@ class Destination {
   absl::Status Inspect(const std::vector<Topic>& topics);
   // Whether the topic exists and accepts producers.
   bool IsOpen(const Topic& topic) const;
+  // The names of those of `topics` that are open, separated by commas.
+  std::string ListOpen(const std::vector<Topic>& topics) const;
   // Whether an earlier run has copied everything and has opened only some of the topics.
   bool IsBeingOpened(const std::vector<Topic>& topics) const;
   // Whether that run has also passed this `source_state` to Open.

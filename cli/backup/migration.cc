@@ -221,8 +221,9 @@ absl::StatusOr<bool> Migration::ResumesOpening(std::vector<Topic>& topics,
   if (!options.with_groups) RemoveGroups(topics);
   if (destination_.IsBeingOpened(topics, StateChecksum(topics))) return true;
   const std::string problem =
-      "the source's records or offsets have changed since an interrupted cut-over opened some "
-      "topics";
+      "the source's records or offsets have changed since an interrupted cut-over opened these "
+      "topics: " +
+      destination_.ListOpen(topics);
   if (!options.is_forced) {
     return client::ErrorWithHint(
         problem,

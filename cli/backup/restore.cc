@@ -87,10 +87,12 @@ absl::Status CheckSameBackup(const Destination& destination, const std::vector<T
     return absl::OkStatus();
   }
   return client::ErrorWithHint(
-      "the backup's records or offsets have changed since an interrupted restore opened some "
-      "topics",
+      "the backup's records or offsets have changed since an interrupted restore opened these "
+      "topics: " +
+          destination.ListOpen(topics),
       "If no producer has written to the open topics, delete them, and run the command again. "
-      "Otherwise restore the closed topics with --topic.");
+      "Otherwise restore the closed topics with --topic; the open ones then lack the newer "
+      "records.");
 }
 
 }  // namespace

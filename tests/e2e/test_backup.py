@@ -216,7 +216,7 @@ def test_a_restore_that_was_killed_between_opening_two_topics_opens_the_rest(sou
     no_selection = wire.crc32c(b"\n\n")
     marked = f"{copies.own_configs(healthy, 'open-b')['garam.restore.id']},opening={no_selection:08x}"
     garam(healthy, "config", "set", "--topic", "open-b", f"garam.restore.id={marked},source=00000000")
-    assert "have changed since an interrupted restore" in garam(healthy, "restore", directory, code=1)
+    assert "an interrupted restore opened these topics: open-a" in garam(healthy, "restore", directory, code=1)
     garam(healthy, "config", "set", "--topic", "open-b", f"garam.restore.id={marked}")
     assert copies.copied_records(garam(healthy, "restore", directory)) == 0
     copies.write(healthy, "open-b", 1)
