@@ -3,7 +3,7 @@ import os
 import subprocess
 
 SIZE_MIB_MIN = 256
-SIZE_MIB_A_MINUTE = 20  # What the writers write; nothing is deleted.
+SIZE_MIB_A_MINUTE = 40  # The writers write up to 25 MiB, and nothing is deleted.
 FILLER = "filler"
 STEP = 1 << 20
 
