@@ -1,9 +1,8 @@
 # The load generator. Everything but main() is in a library, which the unit tests link.
 garam_library(garam_bench_lib
-  SOURCES acl_load.cc batch_encoder.cc fetch_load.cc histogram.cc produce_load.cc report.cc
-          stall_watch.cc tail_reader.cc topic_wait.cc
+  SOURCES load/
   DEPS garam_experiment garam_boost_json absl::strings absl::str_format)
-garam_program(garam-bench SOURCES main.cc DEPS garam_bench_lib)
+garam_program(garam-bench SOURCES load/main.cc DEPS garam_bench_lib)
 
 # The least that a replicated append costs.
 garam_program(floor-bench SOURCES floor/loopback.cc floor/main.cc floor/replica.cc DEPS garam_bench_lib)

@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "common/batch_bytes.h"
 #include "common/endian.h"
-#include "common/record_batch.h"
+#include "common/records/batch_bytes.h"
+#include "common/records/record_batch.h"
 #include "storage/compaction/compaction_run.h"
-#include "storage/posix_file_system.h"
+#include "storage/files/posix_file_system.h"
 
 namespace garam::storage {
 namespace {

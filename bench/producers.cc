@@ -10,7 +10,7 @@
 #include <cstdlib>
 #include <vector>
 
-#include "broker/partition/producer_state.h"
+#include "broker/partition/producers/producer_state.h"
 
 namespace garam {
 namespace {

@@ -18,16 +18,16 @@
 #include "absl/status/statusor.h"
 #include "broker/config/broker_config.h"
 #include "broker/partition/partition.h"
-#include "common/broker_event.h"
 #include "common/clock.h"
 #include "common/executor.h"
 #include "common/ids.h"
-#include "common/transaction_join.h"
+#include "common/types/broker_event.h"
+#include "common/types/transaction_join.h"
 #include "common/uuid.h"
-#include "coordinator/metadata/controller_messages.h"
-#include "coordinator/metadata/metadata_image.h"
-#include "coordinator/metadata/partition_state.h"
-#include "coordinator/metadata/replica_view.h"
+#include "coordinator/metadata/controller/controller_messages.h"
+#include "coordinator/metadata/controller/replica_view.h"
+#include "coordinator/metadata/image/metadata_image.h"
+#include "coordinator/metadata/image/partition_state.h"
 
 namespace garam {
 
@@ -65,7 +65,7 @@ class Broker {
   // is_failing_over normally reflects a crash that preceded this call. Call it on `shard`.
   virtual void PingPeers(size_t /*shard*/, Task done) { std::move(done)(); }
   // The live brokers, and those that have only just gone: what Metadata lists for clients that read
-  // and write (broker/cluster/node_manager.h has the reason). Any thread.
+  // and write (broker/cluster/nodes/node_manager.h has the reason). Any thread.
   virtual std::set<NodeId> listed_brokers() const = 0;
   // The leader of group 0; kNoNode while there is none. Any thread.
   virtual NodeId controller() const = 0;
@@ -98,9 +98,10 @@ class Broker {
   virtual void DescribeFolder(size_t shard,
                               absl::AnyInvocable<void(absl::StatusOr<LogFolder>) &&> done) = 0;
 
-  // Has the controller do what `request` says (coordinator/metadata/controller_messages.h),
-  // wherever it is. `done` runs on executor `shard` with the answer, after this broker's image has
-  // the result; at the deadline: kTimedOut. Any thread.
+  // Has the controller do what `request` says
+  // (coordinator/metadata/controller/controller_messages.h), wherever it is. `done` runs on
+  // executor `shard` with the answer, after this broker's image has the result; at the deadline:
+  // kTimedOut. Any thread.
   template <class Request>
   void AskController(Request request, MonoTime deadline, size_t shard,
                      absl::AnyInvocable<void(AnswerTo<Request>) &&> done) {

@@ -11,8 +11,8 @@
 #include "broker/share/share_service.h"
 #include "broker/transactions/transaction_server.h"
 #include "common/status.h"
-#include "coordinator/metadata/cluster_level.h"
-#include "coordinator/metadata/internal_topics.h"
+#include "coordinator/metadata/controller/internal_topics.h"
+#include "coordinator/metadata/image/cluster_level.h"
 
 namespace garam {
 namespace {

@@ -6,7 +6,7 @@
 #include "broker/metadata_catch_up.h"
 #include "broker/share/cluster/cluster_share_backend.h"
 #include "broker/share/share_service.h"
-#include "coordinator/metadata/cluster_level.h"
+#include "coordinator/metadata/image/cluster_level.h"
 
 namespace garam {
 namespace {

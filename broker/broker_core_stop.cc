@@ -4,7 +4,7 @@
 #include "broker/broker_core.h"
 #include "broker/share/cluster/cluster_share_backend.h"
 #include "broker/share/share_service.h"
-#include "storage/append_journal.h"
+#include "storage/log/append_journal.h"
 
 namespace garam {
 namespace {

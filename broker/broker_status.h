@@ -5,7 +5,7 @@
 
 #include "absl/status/status.h"
 #include "broker/broker.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 
 namespace garam {
 

@@ -9,7 +9,7 @@
 
 #include "broker/replica/replica.h"
 #include "common/clock.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 #include "common/recent.h"
 
 namespace garam {

@@ -72,11 +72,60 @@ function(garam_cold_unit library)
   target_sources(${library} PRIVATE $<TARGET_OBJECTS:${name}>)
 endfunction()
 
-# garam_library(name [SOURCES…] [COLD…] [DEPS…]): one module as a static library. COLD lists the sources that do
-# not run for each record or batch; the preset `release` does not optimize them. A file in both lists is optimized.
+# garam_sources(variable ENTRIES… [EXCEPT ENTRIES…]): the files that the entries stand for. An entry is a file, a
+# pattern with `*`, or a directory with a final slash, which includes its subdirectories. Patterns and
+# directories omit main.cc.
+function(garam_sources variable)
+  cmake_parse_arguments(ARG "" "" "EXCEPT" ${ARGN})
+  set(all "")
+  foreach(entry ${ARG_UNPARSED_ARGUMENTS})
+    if(entry MATCHES "/$")
+      file(GLOB_RECURSE files RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS ${entry}*.cc)
+    elseif(entry MATCHES "\\*")
+      file(GLOB files RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS ${entry})
+    else()
+      list(APPEND all ${entry})
+      continue()
+    endif()
+    list(FILTER files EXCLUDE REGEX "(^|/)main\\.cc$")
+    if(NOT files)
+      message(FATAL_ERROR "${entry} matches no source")
+    endif()
+    list(APPEND all ${files})
+  endforeach()
+  if(ARG_EXCEPT)
+    garam_sources(omitted ${ARG_EXCEPT})
+    list(REMOVE_ITEM all ${omitted})
+  endif()
+  list(REMOVE_DUPLICATES all)
+  set(${variable} ${all} PARENT_SCOPE)
+endfunction()
+
+# Fails if another library has a source in the directory of one of the files. Generated files are exempt.
+function(garam_claim_directories library)
+  foreach(file ${ARGN})
+    cmake_path(ABSOLUTE_PATH file NORMALIZE)
+    cmake_path(GET file PARENT_PATH directory)
+    cmake_path(IS_PREFIX CMAKE_BINARY_DIR ${file} is_generated)
+    get_property(owner GLOBAL PROPERTY GARAM_OWNER_${directory})
+    if(owner AND NOT owner STREQUAL library AND NOT is_generated)
+      message(FATAL_ERROR "${library} cannot have ${file}: its directory belongs to ${owner}")
+    endif()
+    set_property(GLOBAL PROPERTY GARAM_OWNER_${directory} ${library})
+  endforeach()
+endfunction()
+
+# garam_library(name [SOURCES…] [COLD…] [EXCEPT…] [DEPS…]): one module as a static library. The lists have the
+# entries of garam_sources. COLD selects the sources that do not run for each record or batch; the preset `release`
+# does not optimize them. A file that SOURCES lists by its name is optimized even if COLD matches it.
 function(garam_library name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;COLD;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "SOURCES;COLD;EXCEPT;DEPS" ${ARGN})
+  garam_sources(ARG_COLD ${ARG_COLD} EXCEPT ${ARG_EXCEPT})
   list(REMOVE_ITEM ARG_COLD ${ARG_SOURCES})
+  garam_sources(ARG_SOURCES ${ARG_SOURCES} EXCEPT ${ARG_COLD} ${ARG_EXCEPT})
+  if(NOT GARAM_IN_TESTS)
+    garam_claim_directories(${name} ${ARG_SOURCES} ${ARG_COLD})
+  endif()
   add_library(${name} STATIC)
   target_link_libraries(${name} PUBLIC ${ARG_DEPS})
   set_property(TARGET ${name} PROPERTY GARAM_SOURCES ${ARG_SOURCES} ${ARG_COLD})
@@ -95,6 +144,7 @@ endfunction()
 # garam_program(name [SOURCES…] DEPS…)
 function(garam_program name)
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
+  garam_sources(ARG_SOURCES ${ARG_SOURCES})
   add_executable(${name})
   set_property(TARGET ${name} PROPERTY GARAM_PROGRAM ON)
   target_link_libraries(${name} PRIVATE ${ARG_DEPS})
@@ -126,11 +176,12 @@ add_custom_target(tools_tests)
 # The multi-threaded tests, which run under TSan: `ctest -L threads`.
 add_custom_target(threads_tests)
 
-# garam_test(name [THREADS] [TOOLS] [SLOW] SOURCES… DEPS…): one gtest program, registered with ctest under its
-# own name, and built by unit_tests instead of the default target. THREADS: the program starts threads.
+# garam_test(name [THREADS] [TOOLS] [SLOW] SOURCES… [EXCEPT…] DEPS…): one gtest program, registered with ctest
+# under its own name, and built by unit_tests instead of the default target. THREADS: the program starts threads.
 # TOOLS: tools_tests builds it instead of unit_tests. SLOW: ctest starts it before the others.
 function(garam_test name)
-  cmake_parse_arguments(ARG "THREADS;TOOLS;SLOW" "" "SOURCES;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "THREADS;TOOLS;SLOW" "" "SOURCES;EXCEPT;DEPS" ${ARGN})
+  garam_sources(ARG_SOURCES ${ARG_SOURCES} EXCEPT ${ARG_EXCEPT})
   garam_program(${name} SOURCES ${ARG_SOURCES} DEPS ${ARG_DEPS} GTest::gmock GTest::gtest_main)
   set_property(TARGET ${name} PROPERTY EXCLUDE_FROM_ALL ON)
   # Tests name their data relative to this directory, so that their objects are equal in every clone.
@@ -142,7 +193,7 @@ function(garam_test name)
   if(ARG_THREADS)
     list(APPEND labels threads)
   endif()
-  # cmake/checks/select_tests.py reads the names of the tests from these files.
+  # tools/checks/select_tests.py reads the names of the tests from these files.
   list(TRANSFORM ARG_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ REGEX "^[^/]")
   set_tests_properties(${name} PROPERTIES
     TIMEOUT ${GARAM_TEST_TIMEOUT_S} LABELS "${labels}" REQUIRED_FILES "${ARG_SOURCES}")

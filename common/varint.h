@@ -1,4 +1,4 @@
-// Reads the variable-length integers in records (common/batch_bytes.h writes them).
+// Reads the variable-length integers in records (common/records/batch_bytes.h writes them).
 //
 // Each function advances `at` past the number, and returns false if it is truncated or too long.
 // Threads: any; no state.

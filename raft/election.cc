@@ -8,7 +8,7 @@
 #include "common/check.h"
 #include "common/mutation.h"
 #include "common/status.h"
-#include "common/unclean_election.h"
+#include "common/types/unclean_election.h"
 #include "raft/core.h"
 #include "raft/digest.h"
 #include "raft/limits.h"

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "common/ids.h"
-#include "common/log_entry.h"
-#include "common/term_rows.h"
+#include "common/types/log_entry.h"
+#include "common/types/term_rows.h"
 #include "raft/log_tail.h"
 
 namespace garam::raft {

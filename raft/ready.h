@@ -9,9 +9,9 @@
 #include <optional>
 #include <vector>
 
-#include "common/hard_state.h"
 #include "common/ids.h"
-#include "common/log_entry.h"
+#include "common/types/hard_state.h"
+#include "common/types/log_entry.h"
 #include "raft/messages.h"
 #include "raft/types.h"
 

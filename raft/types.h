@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "common/clock.h"
-#include "common/hard_state.h"
 #include "common/ids.h"
-#include "common/log_entry.h"
-#include "common/term_rows.h"
+#include "common/types/hard_state.h"
+#include "common/types/log_entry.h"
+#include "common/types/term_rows.h"
 #include "raft/configuration.h"
 
 namespace garam::raft {

@@ -16,8 +16,8 @@
 
 #include <optional>
 
-#include "common/hard_state.h"
 #include "common/ids.h"
+#include "common/types/hard_state.h"
 #include "raft/messages.h"
 
 namespace garam::raft {

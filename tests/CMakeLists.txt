@@ -2,6 +2,7 @@
 if(GARAM_ASAN)
   add_compile_options(-fno-sanitize=undefined)
 endif()
+set(GARAM_IN_TESTS ON)
 add_subdirectory(sim)
 add_subdirectory(nemesis)
 # Hostile bytes are for sanitizers to judge.
@@ -14,12 +15,10 @@ if(NOT GARAM_TSAN AND NOT GARAM_FUZZ)
 endif()
 garam_precompiled(garam_test_headers HEADERS <gmock/gmock.h> <gtest/gtest.h> DEPS GTest::gmock)
 add_compile_definitions(GTEST_HAS_PTHREAD=1)  # As that header has it, for libraries without GoogleTest.
-foreach(module common proto/kafka storage raft coordinator broker cli bench)
-  add_subdirectory(unit/${module} EXCLUDE_FROM_ALL)
-endforeach()
+add_subdirectory(unit EXCLUDE_FROM_ALL)
 add_subdirectory(golden EXCLUDE_FROM_ALL)
 
 # The checks of the tree itself; ./dev check runs them first, by hand.
-add_test(NAME layering COMMAND python3 ${CMAKE_SOURCE_DIR}/cmake/checks/check_layering.py)
-add_test(NAME function_length COMMAND python3 ${CMAKE_SOURCE_DIR}/cmake/checks/check_functions.py)
-add_test(NAME checks_selftest COMMAND python3 ${CMAKE_SOURCE_DIR}/cmake/checks/selftest.py)
+add_test(NAME layering COMMAND python3 ${CMAKE_SOURCE_DIR}/tools/checks/check_layering.py)
+add_test(NAME function_length COMMAND python3 ${CMAKE_SOURCE_DIR}/tools/checks/check_functions.py)
+add_test(NAME checks_selftest COMMAND python3 ${CMAKE_SOURCE_DIR}/tools/checks/selftest.py)

@@ -12,9 +12,9 @@
 
 #include "bench/floor/loopback.h"
 #include "bench/floor/replica.h"
-#include "bench/report.h"
-#include "cli/experiment/poller.h"
-#include "common/arguments.h"
+#include "bench/load/report.h"
+#include "client/async/poller.h"
+#include "common/text/arguments.h"
 
 namespace garam::floor {
 namespace {

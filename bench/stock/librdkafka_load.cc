@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
-#include "bench/report.h"
-#include "cli/experiment/poller.h"
+#include "bench/load/report.h"
+#include "client/async/poller.h"
 
 namespace garam::experiment {
 namespace {

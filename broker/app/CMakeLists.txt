@@ -1,6 +1,5 @@
 garam_library(garam_app
-  COLD broker_process.cc command_line.cc config_page.cc heap_trim.cc idle_metrics.cc machine_facts.cc main.cc
-       broker_state.cc process_events.cc
+  COLD *.cc main.cc
   DEPS garam_broker garam_console garam_gateway garam_control garam_http garam_replication garam_zookeeper
        absl::synchronization)
 garam_program(garamd DEPS garam_app)

@@ -18,14 +18,14 @@
 #include "broker/app/heap_trim.h"
 #include "broker/app/machine_facts.h"
 #include "broker/app/process_events.h"
-#include "broker/cluster/lost_rows.h"
+#include "broker/cluster/directory/lost_rows.h"
 #include "broker/http/admin_routes.h"
 #include "broker/peers/wire/stream_codec.h"
 #include "broker/replica/shard.h"
 #include "common/logging.h"
 #include "common/status.h"
-#include "storage/append_journal.h"
-#include "storage/rocks_kv_store.h"
+#include "storage/kv/rocks_kv_store.h"
+#include "storage/log/append_journal.h"
 
 namespace garam {
 namespace {

@@ -15,7 +15,7 @@
 #include "broker/asio/asio_executor.h"
 #include "broker/asio/shared_port.h"
 #include "broker/broker_core.h"
-#include "broker/cluster/data_folder.h"
+#include "broker/cluster/directory/data_folder.h"
 #include "broker/config/broker_config.h"
 #include "broker/console/console.h"
 #include "broker/gateway/gateway.h"
@@ -27,11 +27,11 @@
 #include "broker/peers/zookeeper/zookeeper_discovery.h"
 #include "broker/security/security.h"
 #include "common/clock.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 #include "common/random.h"
 #include "common/thread_pool.h"
-#include "storage/kv_store.h"
-#include "storage/posix_file_system.h"
+#include "storage/files/posix_file_system.h"
+#include "storage/kv/kv_store.h"
 
 namespace garam {
 

@@ -3,7 +3,7 @@
 // Threads: any.
 #pragma once
 
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 
 namespace garam {
 

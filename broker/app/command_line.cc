@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "common/arguments.h"
+#include "common/text/arguments.h"
 
 namespace garam {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "broker/asio/asio_executor.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 #include "common/recent.h"
 #include "common/thread_pool.h"
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "common/control_group.h"
-#include "common/text_file.h"
+#include "common/text/text_file.h"
 
 namespace garam {
 namespace {

@@ -1,6 +1,5 @@
 # Asio is compiled once, here. All its users need the same definitions.
 garam_library(garam_asio
-  SOURCES asio_executor.cc asio_impl.cc listen.cc shared_port.cc task_group.cc tcp_listener.cc tcp_stream.cc
-          tls_stream.cc
+  SOURCES *.cc
   DEPS garam_common garam_tls absl::flat_hash_map absl::statusor Boost::headers Threads::Threads)
 target_compile_definitions(garam_asio PUBLIC BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)

@@ -23,9 +23,9 @@
 #include "broker/asio/tcp_stream.h"
 #include "common/executor.h"
 #include "common/lifetime.h"
-#include "common/tls/certificate.h"
-#include "common/tls/context.h"
-#include "common/tls/session.h"
+#include "security/tls/certificate.h"
+#include "security/tls/context.h"
+#include "security/tls/session.h"
 
 namespace garam {
 

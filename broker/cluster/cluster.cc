@@ -9,8 +9,8 @@
 #include "absl/strings/str_join.h"
 #include "common/logging.h"
 #include "common/status.h"
-#include "coordinator/metadata/cluster_level.h"
-#include "coordinator/metadata/recovery.h"
+#include "coordinator/metadata/controller/recovery.h"
+#include "coordinator/metadata/image/cluster_level.h"
 
 namespace garam {
 namespace {

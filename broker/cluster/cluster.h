@@ -25,24 +25,24 @@
 #include <string>
 #include <vector>
 
-#include "broker/cluster/broker_registration.h"
-#include "broker/cluster/cluster_formation.h"
-#include "broker/cluster/controller_client.h"
-#include "broker/cluster/data_folder.h"
-#include "broker/cluster/degradation_watch.h"
-#include "broker/cluster/initial_users.h"
-#include "broker/cluster/leader_table.h"
+#include "broker/cluster/directory/data_folder.h"
+#include "broker/cluster/formation/broker_registration.h"
+#include "broker/cluster/formation/cluster_formation.h"
+#include "broker/cluster/formation/initial_users.h"
 #include "broker/cluster/leader_tracker.h"
-#include "broker/cluster/message_router.h"
-#include "broker/cluster/metadata_host.h"
-#include "broker/cluster/node_manager.h"
+#include "broker/cluster/metadata/controller_client.h"
+#include "broker/cluster/metadata/metadata_host.h"
+#include "broker/cluster/nodes/degradation_watch.h"
+#include "broker/cluster/nodes/leader_table.h"
+#include "broker/cluster/nodes/message_router.h"
+#include "broker/cluster/nodes/node_manager.h"
 #include "broker/cluster/survivor_watch.h"
 #include "broker/config/broker_config.h"
 #include "broker/replica/shard.h"
 #include "common/lifetime.h"
-#include "coordinator/metadata/request_parts.h"
-#include "storage/file_system.h"
-#include "storage/kv_store.h"
+#include "coordinator/metadata/controller/request_parts.h"
+#include "storage/files/file_system.h"
+#include "storage/kv/kv_store.h"
 
 namespace garam {
 

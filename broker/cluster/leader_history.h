@@ -18,7 +18,7 @@
 #include "broker/peers/peers.h"
 #include "common/clock.h"
 #include "common/ids.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 
 namespace garam {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "broker/cluster/metadata_group.h"
+#include "broker/cluster/metadata/metadata_group.h"
 #include "broker/events/event_log.h"
 #include "common/logging.h"
 

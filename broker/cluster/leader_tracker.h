@@ -14,11 +14,11 @@
 
 #include "broker/cluster/change_log.h"
 #include "broker/cluster/leader_history.h"
-#include "broker/cluster/leader_table.h"
-#include "broker/cluster/node_manager.h"
+#include "broker/cluster/nodes/leader_table.h"
+#include "broker/cluster/nodes/node_manager.h"
 #include "common/alarm.h"
-#include "common/metrics.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "common/metrics/metrics.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "broker/replica/leaderless_report.h"
 #include "common/mutation.h"
-#include "coordinator/metadata/recovery.h"
+#include "coordinator/metadata/controller/recovery.h"
 #include "raft/limits.h"
 
 namespace garam {

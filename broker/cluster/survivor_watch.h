@@ -12,11 +12,11 @@
 #include <set>
 #include <string>
 
-#include "broker/cluster/leader_table.h"
-#include "broker/cluster/metadata_host.h"
-#include "broker/cluster/node_manager.h"
+#include "broker/cluster/metadata/metadata_host.h"
+#include "broker/cluster/nodes/leader_table.h"
+#include "broker/cluster/nodes/node_manager.h"
 #include "common/lifetime.h"
-#include "coordinator/metadata/replica_view.h"
+#include "coordinator/metadata/controller/replica_view.h"
 
 namespace garam {
 

@@ -19,13 +19,13 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "broker/cluster_metrics/pages.h"
-#include "broker/partition/partition_set.h"
+#include "broker/partition/lifecycle/partition_set.h"
 #include "broker/peers/metrics_report.h"
 #include "broker/peers/peers.h"
 #include "common/clock.h"
 #include "common/executor.h"
-#include "common/metrics.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "common/metrics/metrics.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 

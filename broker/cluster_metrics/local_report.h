@@ -8,10 +8,10 @@
 #include <memory>
 #include <vector>
 
-#include "broker/partition/partition_set.h"
+#include "broker/partition/lifecycle/partition_set.h"
 #include "broker/peers/metrics_report.h"
 #include "common/executor.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 

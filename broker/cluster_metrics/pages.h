@@ -14,9 +14,9 @@
 #include "absl/container/flat_hash_map.h"
 #include "broker/peers/metrics_report.h"
 #include "common/clock.h"
-#include "common/metrics.h"
-#include "coordinator/metadata/metadata_image.h"
-#include "coordinator/metadata/partition_state.h"
+#include "common/metrics/metrics.h"
+#include "coordinator/metadata/image/metadata_image.h"
+#include "coordinator/metadata/image/partition_state.h"
 
 namespace garam {
 

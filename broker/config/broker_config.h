@@ -16,15 +16,15 @@
 
 #include "absl/status/statusor.h"
 #include "broker/config/cleaner_settings.h"
-#include "broker/config/console_settings.h"
 #include "broker/config/group_settings.h"
 #include "broker/config/security_settings.h"
 #include "broker/config/transaction_settings.h"
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/logging.h"
-#include "common/text_file.h"
-#include "coordinator/metadata/discovery.h"
+#include "common/text/text_file.h"
+#include "common/types/console_settings.h"
+#include "coordinator/metadata/formation/discovery.h"
 
 namespace garam {
 

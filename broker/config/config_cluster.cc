@@ -10,9 +10,9 @@
 #include "absl/strings/str_split.h"
 #include "broker/config/config_listeners.h"
 #include "broker/config/config_option.h"
-#include "common/java_options.h"
 #include "common/status.h"
-#include "coordinator/metadata/formation_types.h"
+#include "common/text/java_options.h"
+#include "coordinator/metadata/image/formation_types.h"
 
 namespace garam {
 namespace {

@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "broker/config/broker_config.h"
 #include "broker/config/config_sources.h"
-#include "common/variables.h"
+#include "common/text/variables.h"
 
 namespace garam {
 

@@ -5,7 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "common/sasl/url.h"
+#include "security/sasl/url.h"
 
 namespace garam {
 namespace {

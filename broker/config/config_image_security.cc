@@ -11,10 +11,10 @@
 #include "absl/strings/str_split.h"
 #include "broker/config/config_references.h"
 #include "broker/config/config_registry.h"
-#include "common/java_options.h"
-#include "common/sasl/scram_users.h"
 #include "common/status.h"
-#include "common/text_file.h"
+#include "common/text/java_options.h"
+#include "common/text/text_file.h"
+#include "security/sasl/scram_users.h"
 
 namespace garam {
 namespace {

@@ -13,9 +13,9 @@
 #include "absl/status/statusor.h"
 #include "broker/config/broker_config.h"
 #include "broker/config/config_sources.h"
-#include "common/sasl/jaas.h"
-#include "common/sasl/mechanism.h"
-#include "common/security_protocol.h"
+#include "security/sasl/jaas.h"
+#include "security/sasl/mechanism.h"
+#include "security/security_protocol.h"
 
 namespace garam {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "common/sasl/scram_users.h"
+#include "security/sasl/scram_users.h"
 
 namespace garam {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "common/properties.h"
+#include "common/text/properties.h"
 
 namespace garam {
 

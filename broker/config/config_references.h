@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "broker/config/broker_config.h"
-#include "common/config_providers.h"
+#include "common/text/config_providers.h"
 
 namespace garam {
 

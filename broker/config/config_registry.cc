@@ -6,7 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "broker/config/config_listener_keys.h"
-#include "common/edit_distance.h"
+#include "common/text/edit_distance.h"
 
 namespace garam {
 namespace {

@@ -16,10 +16,10 @@
 #include "broker/config/config_listeners.h"
 #include "broker/config/config_registry.h"
 #include "broker/config/peer_security.h"
-#include "common/acl.h"
-#include "common/sasl/scram_users.h"
 #include "common/status.h"
-#include "common/text_file.h"
+#include "common/text/text_file.h"
+#include "security/acl.h"
+#include "security/sasl/scram_users.h"
 
 namespace garam {
 namespace {

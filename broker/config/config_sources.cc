@@ -16,9 +16,9 @@
 #include "broker/config/config_registry.h"
 #include "broker/config/ignored_settings.h"
 #include "broker/config/variable_escapes.h"
-#include "common/properties.h"
 #include "common/status.h"
-#include "common/text_file.h"
+#include "common/text/properties.h"
+#include "common/text/text_file.h"
 
 namespace garam {
 namespace {

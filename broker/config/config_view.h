@@ -11,8 +11,8 @@
 
 #include "broker/config/broker_config.h"
 #include "broker/config/config_option.h"
-#include "coordinator/metadata/controller.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/controller/controller.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 

@@ -15,8 +15,8 @@
 #include "broker/config/broker_config.h"
 #include "broker/config/topic_config_parse.h"
 #include "common/ids.h"
-#include "coordinator/metadata/controller.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/controller/controller.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 

@@ -11,8 +11,8 @@
 
 #include "absl/status/statusor.h"
 #include "broker/config/broker_config.h"
-#include "common/tls/settings.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/image/metadata_image.h"
+#include "security/tls/settings.h"
 
 namespace garam {
 

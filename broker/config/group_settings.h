@@ -5,8 +5,8 @@
 
 #include "broker/config/share_settings.h"
 #include "common/memory_budget.h"
-#include "coordinator/groups/group_types.h"
-#include "coordinator/metadata/internal_topic_settings.h"
+#include "coordinator/groups/base/group_types.h"
+#include "coordinator/metadata/controller/internal_topic_settings.h"
 
 namespace garam {
 

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "broker/config/config_registry.h"
 #include "broker/config/jmx_exporter.h"
-#include "common/java_options.h"
+#include "common/text/java_options.h"
 
 namespace garam {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "broker/config/broker_config.h"
-#include "common/java_options.h"
+#include "common/text/java_options.h"
 
 namespace garam {
 

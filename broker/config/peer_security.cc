@@ -11,9 +11,9 @@
 #include "broker/config/config_listeners.h"
 #include "broker/config/config_registry.h"
 #include "broker/config/config_sources.h"
-#include "common/sasl/server_settings.h"
-#include "common/security_protocol.h"
 #include "common/status.h"
+#include "security/sasl/server_settings.h"
+#include "security/security_protocol.h"
 
 namespace garam {
 namespace {

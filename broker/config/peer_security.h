@@ -16,10 +16,10 @@
 #include "absl/status/status.h"
 #include "broker/config/config_option.h"
 #include "common/ids.h"
-#include "common/sasl/listener_jaas.h"
-#include "common/sasl/mechanism.h"
-#include "common/tls/principal_mapping.h"
-#include "common/tls/settings.h"
+#include "security/sasl/listener_jaas.h"
+#include "security/sasl/mechanism.h"
+#include "security/tls/principal_mapping.h"
+#include "security/tls/settings.h"
 
 namespace garam {
 

@@ -9,12 +9,12 @@
 
 #include "broker/config/peer_security.h"
 #include "common/clock.h"
-#include "common/sasl/mechanism.h"
-#include "common/sasl/server_settings.h"
-#include "common/security_protocol.h"
-#include "common/tls/principal_mapping.h"
-#include "common/tls/settings.h"
-#include "coordinator/metadata/authorizer.h"
+#include "coordinator/metadata/image/authorizer.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/server_settings.h"
+#include "security/security_protocol.h"
+#include "security/tls/principal_mapping.h"
+#include "security/tls/settings.h"
 
 namespace garam {
 

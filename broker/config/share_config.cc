@@ -8,9 +8,9 @@
 #include "broker/config/dynamic_config.h"
 #include "broker/config/group_bounds.h"
 #include "common/status.h"
-#include "common/times.h"
-#include "coordinator/metadata/controller.h"
-#include "coordinator/metadata/features.h"
+#include "common/text/times.h"
+#include "coordinator/metadata/controller/controller.h"
+#include "coordinator/metadata/controller/features.h"
 
 namespace garam {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "broker/config/broker_config.h"
 #include "broker/config/share_settings.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 

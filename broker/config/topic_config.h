@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "common/record_batch.h"
+#include "common/records/record_batch.h"
 
 #include "broker/config/throttled_replicas.h"
 

@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "broker/config/topic_config.h"
-#include "coordinator/metadata/controller.h"
+#include "coordinator/metadata/controller/controller.h"
 
 namespace garam {
 

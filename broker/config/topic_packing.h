@@ -4,7 +4,7 @@
 #pragma once
 
 #include "broker/config/topic_config.h"
-#include "common/compression.h"
+#include "common/records/compression.h"
 
 namespace garam {
 

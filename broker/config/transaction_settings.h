@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "common/memory_budget.h"
-#include "common/transaction.h"
-#include "coordinator/metadata/internal_topic_settings.h"
+#include "common/types/transaction.h"
+#include "coordinator/metadata/controller/internal_topic_settings.h"
 #include "coordinator/transactions/transaction_limits.h"
 
 namespace garam {

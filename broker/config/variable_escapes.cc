@@ -7,9 +7,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "common/properties.h"
-#include "common/sasl/jaas.h"
-#include "common/tls/principal_mapping.h"
+#include "common/text/properties.h"
+#include "security/sasl/jaas.h"
+#include "security/tls/principal_mapping.h"
 
 namespace garam {
 namespace {

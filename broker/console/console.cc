@@ -10,10 +10,10 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "broker/console/api/errors.h"
 #include "broker/console/command_listeners.h"
 #include "broker/console/files.h"
 #include "common/escape.h"
+#include "console/api/errors.h"
 
 namespace garam::console {
 namespace {

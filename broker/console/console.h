@@ -13,10 +13,10 @@
 
 #include "broker/broker.h"
 #include "broker/console/relay_network.h"
-#include "broker/console/router.h"
 #include "broker/console/site_policy.h"
 #include "broker/http/http_application.h"
 #include "common/thread_pool.h"
+#include "console/api/router.h"
 
 namespace garam::console {
 

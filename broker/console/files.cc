@@ -6,7 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "common/check.h"
-#include "common/compression.h"
+#include "common/records/compression.h"
 
 namespace garam::console {
 

@@ -6,7 +6,7 @@
 #include <future>
 #include <thread>
 
-#include "cli/client/errors.h"
+#include "client/core/errors.h"
 
 namespace garam::console {
 namespace {

@@ -2,7 +2,7 @@
 // of a registered broker, in the name of one caller (docs/design/console.md).
 //
 // Threads: one, which blocks until the response arrives.
-// Errors:  those of cli/client/network.h, and kCancelled once this broker is stopping.
+// Errors:  those of client/core/network.h, and kCancelled once this broker is stopping.
 #pragma once
 
 #include <atomic>
@@ -12,7 +12,7 @@
 
 #include "broker/broker.h"
 #include "broker/peers/relayed_request.h"
-#include "cli/client/network.h"
+#include "client/core/network.h"
 
 namespace garam::console {
 

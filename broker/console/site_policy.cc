@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "broker/http/origin_check.h"
-#include "cli/client/hint.h"
+#include "client/core/hint.h"
 #include "common/check.h"
-#include "common/sasl/url.h"
+#include "security/sasl/url.h"
 
 namespace garam::console {
 namespace {

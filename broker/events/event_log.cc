@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "common/utf8_prefix.h"
+#include "common/text/utf8_prefix.h"
 
 namespace garam {
 namespace {

@@ -18,8 +18,8 @@
 #include <string_view>
 #include <vector>
 
-#include "common/broker_event.h"
 #include "common/clock.h"
+#include "common/types/broker_event.h"
 
 namespace garam {
 

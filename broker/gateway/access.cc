@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_join.h"
 #include "common/status.h"
-#include "coordinator/metadata/authorizer.h"
+#include "coordinator/metadata/image/authorizer.h"
 #include "proto/kafka/api_key.h"
 
 namespace garam {

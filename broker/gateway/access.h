@@ -15,9 +15,9 @@
 
 #include "absl/status/status.h"
 #include "broker/gateway/request.h"
-#include "common/acl.h"
-#include "common/topic_partition.h"
+#include "common/types/topic_partition.h"
 #include "common/uuid.h"
+#include "security/acl.h"
 
 namespace garam {
 

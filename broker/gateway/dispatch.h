@@ -7,8 +7,8 @@
 #include <span>
 
 #include "broker/gateway/request.h"
-#include "common/acl.h"
 #include "proto/kafka/api_key.h"
+#include "security/acl.h"
 
 namespace garam {
 

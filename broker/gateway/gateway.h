@@ -26,7 +26,7 @@
 #include "broker/gateway/shard_services.h"
 #include "broker/quota/token_bucket.h"
 #include "broker/security/security.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 
 namespace garam {
 

@@ -20,8 +20,8 @@
 #include "broker/gateway/shard_services.h"
 #include "broker/quota/quota_manager.h"
 #include "common/clock.h"
-#include "common/security_protocol.h"
 #include "proto/kafka/frame.h"
+#include "security/security_protocol.h"
 
 namespace garam {
 

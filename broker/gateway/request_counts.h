@@ -9,7 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 #include "proto/kafka/api_key.h"
 #include "proto/kafka/error_code.h"
 

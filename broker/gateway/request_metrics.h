@@ -13,7 +13,7 @@
 
 #include "broker/gateway/request_counts.h"
 #include "common/clock.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 #include "common/recent.h"
 
 namespace garam {

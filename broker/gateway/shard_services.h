@@ -11,12 +11,12 @@
 #include <utility>
 
 #include "broker/broker.h"
-#include "broker/gateway/fetch_sessions.h"
 #include "broker/gateway/incoming_memory.h"
 #include "broker/gateway/request_counts.h"
 #include "broker/gateway/share_sessions.h"
 #include "broker/gateway/software_counts.h"
 #include "broker/quota/quota_manager.h"
+#include "broker/records/fetch_sessions.h"
 #include "broker/security/audit_log.h"
 #include "common/memory_budget.h"
 #include "common/random.h"

@@ -5,7 +5,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-subobject-linkage -Wno-mismatched-new-delete)
 endif()
 garam_library(garam_http
-  COLD admin_routes.cc http_connection.cc http_credentials.cc http_guard.cc http_server.cc metric_aliases.cc
-       origin_check.cc
-  DEPS garam_asio garam_boost_json garam_common garam_config garam_metadata garam_fetch garam_metrics
+  COLD *.cc
+  DEPS garam_asio garam_boost_json garam_common garam_config garam_broker garam_metrics
        garam_sasl garam_security garam_tls absl::cleanup absl::strings)

@@ -12,7 +12,7 @@
 #include "common/logging.h"
 #include "common/random.h"
 #include "common/status.h"
-#include "coordinator/metadata/drain.h"
+#include "coordinator/metadata/controller/drain.h"
 
 namespace garam {
 namespace {

@@ -14,7 +14,7 @@
 
 #include "broker/broker.h"
 #include "broker/http/http_server.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 
 namespace garam {
 

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "broker/http/http_response.h"
-#include "common/security_protocol.h"
+#include "security/security_protocol.h"
 
 namespace garam {
 

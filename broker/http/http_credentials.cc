@@ -8,7 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "common/sasl/client.h"
+#include "security/sasl/client.h"
 
 namespace garam {
 namespace {

@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "common/sasl/mechanism.h"
-#include "common/sasl/server.h"
+#include "security/sasl/mechanism.h"
+#include "security/sasl/server.h"
 
 namespace garam {
 

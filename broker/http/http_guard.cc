@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/escape.h"
-#include "common/sasl/scram_keys.h"
-#include "coordinator/metadata/authorizer.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/image/authorizer.h"
+#include "coordinator/metadata/image/metadata_image.h"
+#include "security/sasl/scram_keys.h"
 
 namespace garam {
 namespace {

@@ -18,9 +18,9 @@
 #include "broker/http/http_credentials.h"
 #include "broker/http/http_response.h"
 #include "broker/http/http_security.h"
-#include "common/acl.h"
 #include "common/clock.h"
 #include "common/executor.h"
+#include "security/acl.h"
 
 namespace garam {
 

@@ -5,7 +5,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 
 namespace garam {
 namespace {

@@ -5,7 +5,7 @@
 #include "broker/replica/leaderless_report.h"
 #include "broker/replica/shard.h"
 #include "common/mutation.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 namespace {

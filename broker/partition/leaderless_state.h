@@ -13,7 +13,7 @@
 #include "broker/partition/leadership.h"
 #include "broker/partition/partition_context.h"
 #include "common/alarm.h"
-#include "coordinator/metadata/replica_view.h"
+#include "coordinator/metadata/controller/replica_view.h"
 
 namespace garam {
 

@@ -4,7 +4,7 @@
 
 #include "common/check.h"
 #include "common/mutation.h"
-#include "common/record_batch.h"
+#include "common/records/record_batch.h"
 
 namespace garam {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/ids.h"
-#include "common/log_entry.h"
+#include "common/types/log_entry.h"
 
 namespace garam {
 

@@ -6,7 +6,7 @@
 
 #include "broker/partition/partition_reader.h"
 #include "broker/replica/shard.h"
-#include "common/record_batch.h"
+#include "common/records/record_batch.h"
 #include "common/status.h"
 
 namespace garam {

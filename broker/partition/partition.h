@@ -21,8 +21,8 @@
 #include "common/bytes.h"
 #include "common/clock.h"
 #include "common/ids.h"
-#include "common/transaction.h"
-#include "common/transaction_permit.h"
+#include "common/types/transaction.h"
+#include "common/types/transaction_permit.h"
 #include "common/uuid.h"
 
 namespace garam {
@@ -162,8 +162,8 @@ class Partition {
   // The same for a batch of a transaction, with the permit that EnterTransaction gave its request.
   virtual void ProduceInTransaction(const TransactionPermit& permit, Bytes batch, Acks acks,
                                     MonoTime deadline, ProduceDone done) = 0;
-  // Appends a batch that CheckRestoredBatch (common/restore.h) has accepted at its own base offset,
-  // as Produce does with Acks::kAll. If the log already has the batch's offsets, nothing is
+  // Appends a batch that CheckRestoredBatch (common/records/restore.h) has accepted at its own base
+  // offset, as Produce does with Acks::kAll. If the log already has the batch's offsets, nothing is
   // appended. kPolicyViolation unless the topic is being restored; kOffsetOutOfRange if the batch
   // does not continue the log.
   virtual void Restore(Bytes batch, MonoTime deadline, ProduceDone done) = 0;

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "common/status.h"
-#include "coordinator/metadata/replica_view.h"
+#include "coordinator/metadata/controller/replica_view.h"
 
 namespace garam {
 

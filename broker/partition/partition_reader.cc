@@ -6,7 +6,7 @@
 
 #include "broker/replica/shard.h"
 #include "common/check.h"
-#include "common/record_batch.h"
+#include "common/records/record_batch.h"
 #include "common/status.h"
 
 namespace garam {

@@ -7,13 +7,13 @@
 #include "broker/partition/retention.h"
 #include "broker/replica/shard.h"
 #include "common/check.h"
-#include "common/expire_producers.h"
-#include "common/log_start.h"
 #include "common/logging.h"
 #include "common/mutation.h"
-#include "common/restore.h"
+#include "common/records/restore.h"
+#include "common/records/transaction_marker.h"
 #include "common/status.h"
-#include "common/transaction_marker.h"
+#include "common/types/expire_producers.h"
+#include "common/types/log_start.h"
 
 namespace garam {
 namespace {

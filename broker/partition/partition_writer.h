@@ -13,16 +13,16 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "broker/partition/joining_producers.h"
 #include "broker/partition/leadership.h"
-#include "broker/partition/lost_markers.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_context.h"
 #include "broker/partition/produce_waiters.h"
 #include "broker/partition/producer_keeper.h"
+#include "broker/partition/producers/joining_producers.h"
+#include "broker/partition/producers/lost_markers.h"
 #include "common/alarm.h"
-#include "common/record_batch.h"
-#include "storage/segment_info.h"
+#include "common/records/record_batch.h"
+#include "storage/log/segment_info.h"
 
 namespace garam {
 

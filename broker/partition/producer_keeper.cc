@@ -7,11 +7,11 @@
 #include "broker/replica/shard.h"
 #include "common/byte_codec.h"
 #include "common/endian.h"
-#include "common/expire_producers.h"
 #include "common/logging.h"
 #include "common/mutation.h"
-#include "common/record_batch.h"
+#include "common/records/record_batch.h"
 #include "common/status.h"
+#include "common/types/expire_producers.h"
 
 namespace garam {
 namespace {

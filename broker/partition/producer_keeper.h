@@ -24,15 +24,15 @@
 #include <utility>
 #include <vector>
 
-#include "broker/partition/first_sequences.h"
 #include "broker/partition/partition.h"
-#include "broker/partition/producer_state.h"
-#include "broker/partition/transaction_index.h"
+#include "broker/partition/producers/first_sequences.h"
+#include "broker/partition/producers/producer_state.h"
+#include "broker/partition/producers/transaction_index.h"
 #include "common/alarm.h"
 #include "common/executor.h"
 #include "common/lifetime.h"
-#include "common/log_entry.h"
-#include "storage/kv_store.h"
+#include "common/types/log_entry.h"
+#include "storage/kv/kv_store.h"
 
 namespace garam {
 

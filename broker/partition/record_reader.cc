@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "common/record_stream.h"
+#include "common/records/record_stream.h"
 #include "common/status.h"
 
 namespace garam {

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "common/bytes.h"
 #include "common/ids.h"
-#include "common/record_cursor.h"
+#include "common/records/record_cursor.h"
 
 namespace garam {
 

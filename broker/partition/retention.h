@@ -11,7 +11,7 @@
 
 #include "broker/config/topic_config.h"
 #include "common/ids.h"
-#include "storage/segment_info.h"
+#include "storage/log/segment_info.h"
 
 namespace garam {
 

@@ -1,7 +1,7 @@
 #include "broker/partition/topic_traffic.h"
 
 #include <array>
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 namespace {

@@ -10,8 +10,8 @@
 #include <mutex>
 #include <string>
 
-#include "common/broker_event.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
+#include "common/types/broker_event.h"
 
 namespace garam {
 

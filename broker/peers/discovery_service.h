@@ -4,7 +4,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "coordinator/metadata/discovery.h"
+#include "coordinator/metadata/formation/discovery.h"
 
 namespace garam {
 

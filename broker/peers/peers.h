@@ -22,8 +22,8 @@
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/uuid.h"
-#include "coordinator/metadata/formation_types.h"
-#include "coordinator/metadata/replica_view.h"
+#include "coordinator/metadata/controller/replica_view.h"
+#include "coordinator/metadata/image/formation_types.h"
 #include "raft/messages.h"
 
 namespace garam {
@@ -123,7 +123,7 @@ struct CopyRequest {
 };
 
 struct CopyReply {
-  std::string bytes;     // The piece, or the manifest (storage/manifest.h).
+  std::string bytes;     // The piece, or the manifest (storage/format/manifest.h).
   std::string snapshot;  // Beside a manifest: as ReplicaEvents::SnapshotForCopy has it.
 };
 

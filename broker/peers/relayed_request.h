@@ -11,7 +11,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "common/bytes.h"
-#include "common/security_protocol.h"
+#include "security/security_protocol.h"
 
 namespace garam {
 

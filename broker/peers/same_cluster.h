@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
-#include "coordinator/metadata/formation_types.h"
+#include "coordinator/metadata/image/formation_types.h"
 
 namespace garam {
 

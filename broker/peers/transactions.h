@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/ids.h"
-#include "common/transaction.h"
-#include "common/transaction_join.h"
+#include "common/types/transaction.h"
+#include "common/types/transaction_join.h"
 
 namespace garam {
 

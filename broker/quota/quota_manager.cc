@@ -6,7 +6,7 @@
 
 #include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
-#include "coordinator/metadata/client_quotas.h"
+#include "coordinator/metadata/controller/client_quotas.h"
 
 namespace garam {
 namespace {

@@ -25,7 +25,7 @@
 #include "broker/quota/rate_window.h"
 #include "broker/quota/token_bucket.h"
 #include "common/clock.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 

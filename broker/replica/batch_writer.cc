@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "common/batch_bytes.h"
+#include "common/records/batch_bytes.h"
 
 namespace garam {
 

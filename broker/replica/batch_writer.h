@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "common/bytes.h"
-#include "common/keyed_record.h"
-#include "common/transaction.h"
+#include "common/types/keyed_record.h"
+#include "common/types/transaction.h"
 
 namespace garam {
 

@@ -3,7 +3,7 @@
 #include "common/byte_codec.h"
 #include "common/logging.h"
 #include "common/status.h"
-#include "storage/log_rows.h"
+#include "storage/log/log_rows.h"
 
 namespace garam {
 namespace {

@@ -16,7 +16,7 @@
 #include "common/executor.h"
 #include "common/ids.h"
 #include "common/lifetime.h"
-#include "storage/kv_store.h"
+#include "storage/kv/kv_store.h"
 
 namespace garam {
 

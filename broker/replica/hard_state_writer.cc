@@ -4,7 +4,7 @@
 #include <string>
 
 #include "common/logging.h"
-#include "storage/file_system.h"
+#include "storage/files/file_system.h"
 
 namespace garam {
 namespace {

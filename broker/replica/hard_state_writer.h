@@ -18,9 +18,9 @@
 #include "absl/status/status.h"
 #include "common/clock.h"
 #include "common/executor.h"
-#include "common/hard_state.h"
 #include "common/ids.h"
 #include "common/lifetime.h"
+#include "common/types/hard_state.h"
 
 namespace garam {
 

@@ -4,11 +4,11 @@
 #pragma once
 
 #include "absl/status/statusor.h"
-#include "common/hard_state.h"
 #include "common/ids.h"
+#include "common/types/hard_state.h"
 #include "raft/configuration.h"
 #include "raft/types.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace garam {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "broker/replica/replica.h"
-#include "coordinator/metadata/replica_view.h"
+#include "coordinator/metadata/controller/replica_view.h"
 
 namespace garam {
 

@@ -15,7 +15,7 @@
 #include "absl/status/status.h"
 #include "broker/peers/peers.h"
 #include "common/executor.h"
-#include "storage/segment_install.h"
+#include "storage/log/segment_install.h"
 
 namespace garam {
 

@@ -10,7 +10,7 @@
 #include "common/check.h"
 #include "common/logging.h"
 #include "common/mutation.h"
-#include "common/record_batch.h"
+#include "common/records/record_batch.h"
 #include "common/status.h"
 
 namespace garam {

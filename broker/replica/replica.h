@@ -23,9 +23,9 @@
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/lifetime.h"
-#include "common/log_entry.h"
+#include "common/types/log_entry.h"
 #include "raft/core.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace garam {
 

@@ -16,7 +16,7 @@
 #include "broker/replica/copy_pacer.h"
 #include "common/clock.h"
 #include "common/ids.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 

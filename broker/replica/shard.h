@@ -36,14 +36,14 @@
 #include "common/clock.h"
 #include "common/executor.h"
 #include "common/lifetime.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 #include "common/random.h"
-#include "common/transaction.h"
+#include "common/types/transaction.h"
 #include "raft/group_table.h"
-#include "storage/append_journal.h"
-#include "storage/file_system.h"
-#include "storage/hard_state_store.h"
-#include "storage/kv_store.h"
+#include "storage/files/file_system.h"
+#include "storage/kv/kv_store.h"
+#include "storage/log/append_journal.h"
+#include "storage/log/hard_state_store.h"
 
 namespace garam {
 

@@ -23,7 +23,7 @@
 #include "common/lifetime.h"
 #include "raft/ready.h"
 #include "raft/witness.h"
-#include "storage/hard_state_store.h"
+#include "storage/log/hard_state_store.h"
 
 namespace garam {
 

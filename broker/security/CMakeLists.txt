@@ -1,3 +1,3 @@
 garam_library(garam_security
-  SOURCES audit_log.cc exposed_data.cc fair_pool.cc security.cc
+  SOURCES *.cc
   DEPS garam_common garam_config garam_metadata garam_metrics garam_sasl garam_tls absl::synchronization absl::time)

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "common/escape.h"
-#include "common/utf8_prefix.h"
+#include "common/text/utf8_prefix.h"
 
 namespace garam {
 namespace {

@@ -15,10 +15,10 @@
 
 #include "absl/functional/function_ref.h"
 #include "broker/quota/token_bucket.h"
-#include "common/acl.h"
 #include "common/clock.h"
 #include "common/logging.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
+#include "security/acl.h"
 
 namespace garam {
 

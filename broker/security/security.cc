@@ -11,7 +11,7 @@
 #include "common/check.h"
 #include "common/logging.h"
 #include "common/status.h"
-#include "common/tls/revocation_file.h"
+#include "security/tls/revocation_file.h"
 
 namespace garam {
 namespace {

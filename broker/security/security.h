@@ -22,11 +22,11 @@
 #include "broker/security/audit_log.h"
 #include "broker/security/fair_pool.h"
 #include "common/executor.h"
-#include "common/metrics.h"
-#include "common/sasl/server.h"
+#include "common/metrics/metrics.h"
 #include "common/thread_pool.h"
-#include "common/tls/context.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/image/metadata_image.h"
+#include "security/sasl/server.h"
+#include "security/tls/context.h"
 
 namespace garam {
 

@@ -19,7 +19,7 @@
 #include "broker/share/acquisition.h"
 #include "broker/share/share_types.h"
 #include "common/clock.h"
-#include "common/share_state.h"
+#include "common/types/share_state.h"
 
 namespace garam {
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <utility>
 
-#include "common/batch_bytes.h"
-#include "common/record_batch.h"
-#include "common/record_cursor.h"
+#include "common/records/batch_bytes.h"
+#include "common/records/record_batch.h"
+#include "common/records/record_cursor.h"
 
 namespace garam {
 

@@ -19,8 +19,8 @@
 #include "broker/config/share_settings.h"
 #include "broker/partition/partition.h"
 #include "common/executor.h"
-#include "common/share_state.h"
-#include "common/topic_partition.h"
+#include "common/types/share_state.h"
+#include "common/types/topic_partition.h"
 
 namespace garam {
 

@@ -7,7 +7,7 @@
 #include <atomic>
 #include <cstdint>
 
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 
 namespace garam {
 

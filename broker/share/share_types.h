@@ -13,7 +13,7 @@
 #include "absl/status/status.h"
 #include "common/bytes.h"
 #include "common/clock.h"
-#include "common/share_state.h"
+#include "common/types/share_state.h"
 
 namespace garam {
 

@@ -5,9 +5,9 @@
 #include <string>
 
 #include "common/mutation.h"
-#include "common/partial_responses.h"
 #include "common/status.h"
-#include "coordinator/groups/group_partition.h"
+#include "common/types/group_partition.h"
+#include "common/types/partial_responses.h"
 
 namespace garam {
 namespace {

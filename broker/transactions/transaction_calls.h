@@ -31,7 +31,7 @@
 #include "common/clock.h"
 #include "common/executor.h"
 #include "common/lifetime.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 

@@ -7,7 +7,7 @@
 
 #include <vector>
 
-#include "broker/partition/partition_set.h"
+#include "broker/partition/lifecycle/partition_set.h"
 #include "broker/peers/transactions.h"
 #include "common/clock.h"
 #include "common/executor.h"

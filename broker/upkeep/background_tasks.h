@@ -12,16 +12,16 @@
 #include <set>
 #include <vector>
 
-#include "broker/cluster/leader_table.h"
+#include "broker/cluster/nodes/leader_table.h"
 #include "broker/config/broker_config.h"
 #include "broker/upkeep/cleaner.h"
 #include "broker/upkeep/leader_balancer.h"
 #include "broker/upkeep/retention_sweep.h"
 #include "broker/upkeep/scrubber.h"
 #include "broker/upkeep/sweep.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 #include "common/random.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 

@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "broker/upkeep/scrub_schedule.h"
 #include "broker/upkeep/sweep.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace garam {
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
-#include "broker/partition/partition_set.h"
+#include "broker/partition/lifecycle/partition_set.h"
 #include "common/alarm.h"
 #include "common/clock.h"
 #include "common/executor.h"

@@ -15,7 +15,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "common/status.h"
-#include "common/text_file.h"
+#include "common/text/text_file.h"
 
 namespace garam::experiment {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cli/experiment/leader_router.h"
+#include "client/async/leader_router.h"
 
 namespace garam::experiment {
 namespace {

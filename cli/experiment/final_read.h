@@ -8,7 +8,7 @@
 #include <string>
 
 #include "cli/experiment/history.h"
-#include "cli/experiment/requests.h"
+#include "client/async/requests.h"
 
 namespace garam::experiment {
 

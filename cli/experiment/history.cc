@@ -3,9 +3,9 @@
 #include <string>
 
 #include "common/crc32c.h"
-#include "common/numbers.h"
-#include "common/record_batch.h"
-#include "common/record_cursor.h"
+#include "common/records/record_batch.h"
+#include "common/records/record_cursor.h"
+#include "common/text/numbers.h"
 
 namespace garam::experiment {
 

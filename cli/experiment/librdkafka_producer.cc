@@ -3,8 +3,8 @@
 #include <limits>
 #include <utility>
 
-#include "cli/experiment/batch.h"
-#include "cli/experiment/poller.h"
+#include "client/async/batch.h"
+#include "client/async/poller.h"
 #include "common/status.h"
 
 namespace garam::experiment {

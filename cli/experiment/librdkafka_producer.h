@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/client/settings.h"
 #include "cli/experiment/ledger.h"
-#include "cli/records/producer.h"
+#include "client/core/settings.h"
+#include "client/rdkafka/producer.h"
 
 namespace garam::experiment {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <span>
 
-#include "cli/experiment/poller.h"
+#include "client/async/poller.h"
 
 namespace garam::experiment {
 namespace {

@@ -10,9 +10,9 @@
 #include <string>
 #include <string_view>
 
-#include "cli/experiment/connection.h"
-#include "cli/experiment/poller.h"
-#include "cli/experiment/requests.h"
+#include "client/async/connection.h"
+#include "client/async/poller.h"
+#include "client/async/requests.h"
 
 namespace garam::experiment {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cli/experiment/owned_fd.h"
-#include "common/numbers.h"
+#include "common/text/numbers.h"
 
 namespace garam::experiment {
 namespace {

@@ -14,11 +14,11 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "cli/experiment/batch.h"
-#include "cli/experiment/leader_router.h"
 #include "cli/experiment/ledger.h"
 #include "cli/experiment/librdkafka_producer.h"
 #include "cli/experiment/probe.h"
+#include "client/async/batch.h"
+#include "client/async/leader_router.h"
 
 namespace garam::experiment {
 

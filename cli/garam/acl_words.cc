@@ -8,9 +8,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
-#include "cli/admin/acl_operations.h"
 #include "cli/garam/hints.h"
 #include "cli/garam/terminal.h"
+#include "client/admin/acl_operations.h"
 #include "common/escape.h"
 #include "common/status.h"
 

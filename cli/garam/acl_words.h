@@ -12,7 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/garam/table.h"
-#include "common/acl.h"
+#include "security/acl.h"
 
 namespace garam::cli {
 

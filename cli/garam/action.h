@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "cli/options.h"
+#include "cli/shared/options.h"
 
 namespace garam::cli {
 

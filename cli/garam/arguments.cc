@@ -9,7 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "cli/garam/hints.h"
 #include "cli/kafka/command_table.h"
-#include "common/numbers.h"
+#include "common/text/numbers.h"
 
 namespace garam::cli {
 namespace {

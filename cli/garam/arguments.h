@@ -1,5 +1,5 @@
 // Parses the arguments of Garam's own commands, such as `topic create orders -p 3 -b b:9092`, with
-// the parser of common/arguments.h and the tables of cli/garam/action.h.
+// the parser of common/text/arguments.h and the tables of cli/garam/action.h.
 //
 // Threads: any.
 // Errors:  each has a hint (cli/garam/hints.h).
@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/garam/action.h"
-#include "common/arguments.h"
+#include "common/text/arguments.h"
 
 namespace garam::cli {
 

@@ -3,13 +3,13 @@
 #include <ostream>
 
 #include "absl/strings/str_replace.h"
-#include "cli/admin/cluster_view.h"
-#include "cli/client/groups.h"
-#include "cli/client/users.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/completion_words.h"
 #include "cli/garam/hints.h"
 #include "cli/garam/session.h"
+#include "client/admin/cluster_view.h"
+#include "client/requests/groups.h"
+#include "client/requests/users.h"
 #include "common/escape.h"
 #include "common/status.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cli/client/errors.h"
+#include "client/core/errors.h"
 
 namespace garam::cli {
 namespace {

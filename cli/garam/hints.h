@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "cli/client/hint.h"
+#include "client/core/hint.h"
 
 namespace garam::cli {
 

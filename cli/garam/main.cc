@@ -5,9 +5,9 @@
 #include <iostream>
 #include <optional>
 
-#include "cli/escaped_output.h"
 #include "cli/garam/run.h"
 #include "cli/kafka/command_table.h"
+#include "cli/shared/escaped_output.h"
 
 namespace garam::cli {
 namespace {

@@ -1,8 +1,8 @@
 // The entry point of Garam's own commands.
 #pragma once
 
-#include "cli/command.h"
 #include "cli/garam/session.h"
+#include "cli/shared/command.h"
 
 namespace garam::cli {
 

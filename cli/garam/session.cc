@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "cli/garam/hints.h"
-#include "cli/json.h"
+#include "cli/shared/json.h"
 #include "common/status.h"
 
 namespace garam::cli {

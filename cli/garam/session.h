@@ -11,11 +11,11 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "cli/client/client.h"
-#include "cli/client/settings.h"
-#include "cli/command.h"
 #include "cli/garam/table.h"
 #include "cli/garam/terminal.h"
+#include "cli/shared/command.h"
+#include "client/core/client.h"
+#include "client/core/settings.h"
 
 namespace garam::cli {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/client/configs.h"
+#include "client/requests/configs.h"
 
 namespace garam::cli {
 

@@ -4,7 +4,7 @@
 #include <span>
 #include <string_view>
 
-#include "cli/command.h"
+#include "cli/shared/command.h"
 
 namespace garam::cli {
 

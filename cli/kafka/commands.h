@@ -1,7 +1,7 @@
 // The entry points of the kafka-* commands. Each returns the exit code.
 #pragma once
 
-#include "cli/command.h"
+#include "cli/shared/command.h"
 
 namespace garam::cli {
 

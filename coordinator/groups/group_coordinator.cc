@@ -6,11 +6,11 @@
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
 #include "common/status.h"
-#include "common/utf8_prefix.h"
+#include "common/text/utf8_prefix.h"
 #include "common/uuid.h"
+#include "coordinator/groups/base/group_errors.h"
+#include "coordinator/groups/base/group_memory.h"
 #include "coordinator/groups/consumer/consumer_records.h"
-#include "coordinator/groups/group_errors.h"
-#include "coordinator/groups/group_memory.h"
 #include "coordinator/groups/share/share_group.h"
 
 namespace garam {

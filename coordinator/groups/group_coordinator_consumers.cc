@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
 #include "common/uuid.h"
+#include "coordinator/groups/base/group_errors.h"
 #include "coordinator/groups/consumer/consumer_records.h"
 #include "coordinator/groups/group_coordinator.h"
-#include "coordinator/groups/group_errors.h"
 #include "coordinator/groups/share/share_group.h"
 #include "proto/kafka/consumer_protocol.h"
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "common/status.h"
+#include "coordinator/groups/base/group_errors.h"
 #include "coordinator/groups/group_coordinator.h"
-#include "coordinator/groups/group_errors.h"
 #include "proto/kafka/consumer_protocol.h"
 
 namespace garam {

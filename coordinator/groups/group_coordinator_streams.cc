@@ -2,8 +2,8 @@
 #include <utility>
 
 #include "common/status.h"
+#include "coordinator/groups/base/group_errors.h"
 #include "coordinator/groups/group_coordinator.h"
-#include "coordinator/groups/group_errors.h"
 
 namespace garam {
 

@@ -7,8 +7,8 @@
 #include "absl/hash/hash.h"
 #include "common/check.h"
 #include "common/status.h"
+#include "coordinator/groups/base/group_memory.h"
 #include "coordinator/groups/consumer/consumer_records.h"
-#include "coordinator/groups/group_memory.h"
 #include "coordinator/groups/share/share_records.h"
 #include "coordinator/groups/streams/streams_records.h"
 

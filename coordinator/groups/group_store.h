@@ -16,10 +16,10 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "common/transaction.h"
+#include "common/types/transaction.h"
+#include "coordinator/groups/base/group_records.h"
+#include "coordinator/groups/base/group_types.h"
 #include "coordinator/groups/consumer/consumer_types.h"
-#include "coordinator/groups/group_records.h"
-#include "coordinator/groups/group_types.h"
 #include "coordinator/groups/share/share_group_types.h"
 #include "coordinator/groups/streams/streams_types.h"
 

@@ -32,10 +32,10 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "common/hosted_coordinator.h"
 #include "common/lifetime.h"
 #include "common/memory_budget.h"
-#include "common/transaction_join.h"
+#include "common/types/hosted_coordinator.h"
+#include "common/types/transaction_join.h"
 #include "coordinator/transactions/transaction_limits.h"
 #include "coordinator/transactions/transaction_rules.h"
 

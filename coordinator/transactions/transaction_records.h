@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "common/keyed_record.h"
+#include "common/types/keyed_record.h"
 #include "coordinator/transactions/transaction_state.h"
 
 namespace garam {

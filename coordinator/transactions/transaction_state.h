@@ -8,8 +8,8 @@
 #include <set>
 #include <string_view>
 
-#include "common/topic_partition.h"
-#include "common/transaction.h"
+#include "common/types/topic_partition.h"
+#include "common/types/transaction.h"
 
 namespace garam {
 

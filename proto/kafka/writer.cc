@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
-#include "common/utf8_prefix.h"
+#include "common/text/utf8_prefix.h"
 
 namespace garam::kafka {
 namespace {

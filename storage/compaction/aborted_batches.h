@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "common/record_batch.h"
-#include "common/transaction.h"
+#include "common/records/record_batch.h"
+#include "common/types/transaction.h"
 
 namespace garam::storage {
 

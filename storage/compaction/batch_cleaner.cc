@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "common/batch_bytes.h"
-#include "common/compression.h"
 #include "common/endian.h"
-#include "common/record_batch.h"
-#include "common/record_cursor.h"
+#include "common/records/batch_bytes.h"
+#include "common/records/compression.h"
+#include "common/records/record_batch.h"
+#include "common/records/record_cursor.h"
 #include "common/saturated.h"
 #include "common/status.h"
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "common/ids.h"
-#include "storage/log_rows.h"
-#include "storage/log_types.h"
+#include "storage/log/log_rows.h"
+#include "storage/log/log_types.h"
 
 namespace garam::storage {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/mutation.h"
-#include "common/record_batch.h"
+#include "common/records/record_batch.h"
 #include "common/status.h"
 #include "storage/compaction/cleaning_choice.h"
 

@@ -19,8 +19,8 @@
 #include "absl/status/statusor.h"
 #include "storage/compaction/offset_map.h"
 #include "storage/compaction/segment_cleaner.h"
-#include "storage/log_rows.h"
-#include "storage/log_types.h"
+#include "storage/log/log_rows.h"
+#include "storage/log/log_types.h"
 
 namespace garam::storage {
 

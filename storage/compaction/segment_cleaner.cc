@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_format.h"
 #include "common/check.h"
-#include "common/record_batch.h"
+#include "common/records/record_batch.h"
 #include "common/status.h"
 
 namespace garam::storage {

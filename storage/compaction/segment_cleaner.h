@@ -23,7 +23,7 @@
 #include "absl/status/statusor.h"
 #include "storage/compaction/batch_cleaner.h"
 #include "storage/compaction/segment_source.h"
-#include "storage/log_types.h"
+#include "storage/log/log_types.h"
 
 namespace garam::storage {
 

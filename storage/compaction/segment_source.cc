@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
-#include "storage/segment_check.h"
+#include "storage/log/segment_check.h"
 
 namespace garam::storage {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "storage/frame_scanner.h"
-#include "storage/log_types.h"
+#include "storage/log/frame_scanner.h"
+#include "storage/log/log_types.h"
 
 namespace garam::storage {
 

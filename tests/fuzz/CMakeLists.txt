@@ -64,7 +64,7 @@ garam_corpus(
   FOR batch_validation_fuzzer
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/make_batch_corpus.py
   DEPENDS make_batch_corpus.py)
-garam_fuzzer(batch_validation_fuzzer SOURCES batch_validation_fuzzer.cc DEPS garam_fetch)
+garam_fuzzer(batch_validation_fuzzer SOURCES batch_validation_fuzzer.cc DEPS garam_broker)
 
 garam_corpus(
   FOR peer_handshake_fuzzer
@@ -78,7 +78,7 @@ garam_corpus(FOR backup_fuzzer COMMAND make_backup_corpus DEPENDS make_backup_co
 garam_fuzzer(backup_fuzzer SOURCES backup_fuzzer.cc DEPS garam_backup)
 
 # Key stores and principal mapping rules.
-set(stores ${CMAKE_SOURCE_DIR}/tests/unit/common/tls/stores)
+set(stores ${CMAKE_SOURCE_DIR}/tests/unit/security/tls/stores)
 file(GLOB store_files CONFIGURE_DEPENDS ${stores}/*)
 garam_program(make_tls_corpus SOURCES make_tls_corpus.cc DEPS garam_tls)
 garam_corpus(
@@ -110,7 +110,7 @@ garam_corpus(
 garam_fuzzer(metadata_fuzzer SOURCES metadata_fuzzer.cc DEPS garam_metadata)
 garam_fuzzer(controller_fuzzer SOURCES controller_fuzzer.cc DEPS garam_metadata)
 garam_fuzzer(state_fuzzer
-  SOURCES state_fuzzer.cc ${CMAKE_SOURCE_DIR}/broker/cluster/metadata_snapshot.cc
+  SOURCES state_fuzzer.cc ${CMAKE_SOURCE_DIR}/broker/cluster/metadata/metadata_snapshot.cc
   DEPS garam_metadata garam_raft garam_storage_fakes)
 
 # The doors: of each the source that takes bytes apart, without the server around it.

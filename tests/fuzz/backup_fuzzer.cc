@@ -7,10 +7,10 @@
 #include <cstdint>
 #include <string>
 
-#include "cli/backup/batches.h"
-#include "cli/backup/chunk_format.h"
-#include "cli/backup/manifest.h"
-#include "common/restore.h"
+#include "client/backup/batches.h"
+#include "client/backup/chunk_format.h"
+#include "client/backup/manifest.h"
+#include "common/records/restore.h"
 #include "common/status.h"
 #include "tests/fuzz/require.h"
 

@@ -8,12 +8,12 @@
 #include <cstdint>
 #include <string>
 
-#include "broker/gateway/batch_validation.h"
 #include "broker/partition/record_reader.h"
+#include "broker/records/batch_validation.h"
 #include "common/bytes.h"
 #include "common/crc32c.h"
 #include "common/endian.h"
-#include "common/record_batch.h"
+#include "common/records/record_batch.h"
 #include "tests/fuzz/allocation_limit.h"
 #include "tests/fuzz/require.h"
 

@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
-#include "common/sasl/jaas.h"
-#include "common/sasl/scram_users.h"
-#include "common/sasl/url.h"
+#include "security/sasl/jaas.h"
+#include "security/sasl/scram_users.h"
+#include "security/sasl/url.h"
 #include "tests/fuzz/allocation_limit.h"
 #include "tests/fuzz/require.h"
 

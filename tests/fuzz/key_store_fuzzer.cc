@@ -4,8 +4,8 @@
 #include <string>
 
 #include "common/status.h"
-#include "common/tls/authority.h"
-#include "common/tls/key_material.h"
+#include "security/tls/authority.h"
+#include "security/tls/key_material.h"
 #include "tests/fuzz/allocation_limit.h"
 #include "tests/fuzz/require.h"
 

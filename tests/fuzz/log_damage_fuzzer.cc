@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/crc32c.h"
 #include "common/endian.h"
-#include "common/record_batch.h"
+#include "common/records/record_batch.h"
 #include "tests/fuzz/allocation_limit.h"
 #include "tests/fuzz/log_script.h"
 #include "tests/fuzz/pieces.h"

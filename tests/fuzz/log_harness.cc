@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/crc32c.h"
 #include "common/logging.h"
-#include "common/record_batch.h"
+#include "common/records/record_batch.h"
 
 namespace garam::fuzz {
 namespace {

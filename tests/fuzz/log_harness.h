@@ -10,10 +10,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/testing/fake_executor.h"
-#include "storage/fake_file_system.h"
-#include "storage/fake_kv_store.h"
-#include "storage/log.h"
-#include "storage/log_rows.h"
+#include "storage/log/log.h"
+#include "storage/log/log_rows.h"
+#include "storage/testing/fake_file_system.h"
+#include "storage/testing/fake_kv_store.h"
 
 namespace garam::fuzz {
 

@@ -5,7 +5,7 @@
 #include <map>
 #include <string_view>
 
-#include "common/log_entry.h"
+#include "common/types/log_entry.h"
 #include "tests/fuzz/log_harness.h"
 
 namespace garam::fuzz {

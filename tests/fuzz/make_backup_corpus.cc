@@ -3,8 +3,8 @@
 #include <fstream>
 #include <string>
 
-#include "cli/backup/chunk_format.h"
-#include "cli/backup/manifest.h"
+#include "client/backup/chunk_format.h"
+#include "client/backup/manifest.h"
 #include "tests/unit/broker/batch_builder.h"
 
 int main(int count, char** arguments) {

@@ -12,19 +12,19 @@
 #include "common/endian.h"
 #include "common/random.h"
 #include "common/status.h"
-#include "coordinator/metadata/acl_changes.h"
-#include "coordinator/metadata/cluster_level.h"
-#include "coordinator/metadata/controller_messages.h"
-#include "coordinator/metadata/node_identity_file.h"
-#include "coordinator/metadata/recovery.h"
-#include "coordinator/metadata/voter_watch.h"
-#include "coordinator/metadata/witnesses.h"
+#include "coordinator/metadata/controller/acl_changes.h"
+#include "coordinator/metadata/controller/controller_messages.h"
+#include "coordinator/metadata/controller/recovery.h"
+#include "coordinator/metadata/controller/voter_watch.h"
+#include "coordinator/metadata/controller/witnesses.h"
+#include "coordinator/metadata/formation/node_identity_file.h"
+#include "coordinator/metadata/image/cluster_level.h"
 #include "raft/configuration.h"
-#include "storage/fake_file_system.h"
-#include "storage/fake_kv_store.h"
-#include "storage/hard_state_store.h"
-#include "storage/log_identity.h"
-#include "storage/manifest.h"
+#include "storage/format/manifest.h"
+#include "storage/log/hard_state_store.h"
+#include "storage/log/log_identity.h"
+#include "storage/testing/fake_file_system.h"
+#include "storage/testing/fake_kv_store.h"
 #include "tests/fuzz/pieces.h"
 #include "tests/unit/coordinator/metadata/security_samples.h"
 
@@ -283,7 +283,7 @@ void WriteState(const path& folder, const Cluster& cluster) {
   WriteIdentities(folder);
   WriteRows(folder);
   WriteManifest(folder);
-  // One byte of format, the term, the image: broker/cluster/metadata_snapshot.cc.
+  // One byte of format, the term, the image: broker/cluster/metadata/metadata_snapshot.cc.
   WriteInput(folder, "metadata-row", std::string("\4\2\0\0\0\5", 6) + cluster.moving());
 }
 

@@ -4,7 +4,7 @@
 #include <fstream>
 #include <string>
 
-#include "common/tls/authority.h"
+#include "security/tls/authority.h"
 
 namespace {
 

@@ -7,8 +7,8 @@
 #include <memory>
 #include <string>
 
-#include "coordinator/metadata/cluster_level.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/image/cluster_level.h"
+#include "coordinator/metadata/image/metadata_image.h"
 #include "proto/metadata.pb.h"
 #include "tests/fuzz/allocation_limit.h"
 #include "tests/fuzz/pieces.h"

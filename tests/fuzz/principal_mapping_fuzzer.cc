@@ -5,7 +5,7 @@
 #include <string>
 
 #include "common/status.h"
-#include "common/tls/principal_mapping.h"
+#include "security/tls/principal_mapping.h"
 #include "tests/fuzz/require.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -8,11 +8,11 @@
 #include <string_view>
 #include <vector>
 
-#include "common/sasl/client.h"
-#include "common/sasl/scram_client.h"
-#include "common/sasl/scram_keys.h"
-#include "common/sasl/server.h"
-#include "common/sasl/server_exchanges.h"
+#include "security/sasl/client.h"
+#include "security/sasl/scram_client.h"
+#include "security/sasl/scram_keys.h"
+#include "security/sasl/server.h"
+#include "security/sasl/server_exchanges.h"
 #include "tests/fuzz/allocation_limit.h"
 #include "tests/fuzz/pieces.h"
 #include "tests/fuzz/require.h"

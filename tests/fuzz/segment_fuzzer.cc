@@ -9,8 +9,8 @@
 
 #include "common/crc32c.h"
 #include "common/endian.h"
-#include "common/record_batch.h"
-#include "storage/frame.h"
+#include "common/records/record_batch.h"
+#include "storage/format/frame.h"
 #include "tests/fuzz/allocation_limit.h"
 #include "tests/fuzz/log_harness.h"
 #include "tests/fuzz/pieces.h"

@@ -8,17 +8,17 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "broker/cluster/metadata_snapshot.h"
+#include "broker/cluster/metadata/metadata_snapshot.h"
 #include "common/byte_codec.h"
 #include "common/crc32c.h"
-#include "coordinator/metadata/node_identity_file.h"
+#include "coordinator/metadata/formation/node_identity_file.h"
 #include "proto/metadata.pb.h"
 #include "raft/configuration.h"
-#include "storage/fake_file_system.h"
-#include "storage/fake_kv_store.h"
-#include "storage/hard_state_store.h"
-#include "storage/log_identity.h"
-#include "storage/manifest.h"
+#include "storage/format/manifest.h"
+#include "storage/log/hard_state_store.h"
+#include "storage/log/log_identity.h"
+#include "storage/testing/fake_file_system.h"
+#include "storage/testing/fake_kv_store.h"
 #include "tests/fuzz/allocation_limit.h"
 #include "tests/fuzz/pieces.h"
 #include "tests/fuzz/require.h"
@@ -29,7 +29,8 @@ namespace {
 // The metadata's row is the hungriest; see metadata_fuzzer.cc.
 constexpr size_t kFactor = 512;
 constexpr size_t kFixedBytes = 64 << 10;
-constexpr size_t kRowHeadBytes = 5;  // Before the image: broker/cluster/metadata_snapshot.cc.
+constexpr size_t kRowHeadBytes =
+    5;  // Before the image: broker/cluster/metadata/metadata_snapshot.cc.
 
 void FeedConfiguration(std::string_view bytes) {
   const auto configuration = raft::Configuration::Decode(bytes);

@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
-#include "common/sasl/jwt.h"
-#include "common/sasl/key_set.h"
-#include "common/sasl/text.h"
+#include "security/sasl/jwt.h"
+#include "security/sasl/key_set.h"
+#include "security/sasl/text.h"
 #include "tests/fuzz/allocation_limit.h"
 #include "tests/fuzz/pieces.h"
 #include "tests/fuzz/require.h"

@@ -5,8 +5,8 @@
 #include <random>
 #include <utility>
 
-#include "cli/experiment/batch.h"
-#include "cli/experiment/leader_router.h"
+#include "client/async/batch.h"
+#include "client/async/leader_router.h"
 #include "proto/kafka/error_code.h"
 
 namespace garam::experiment {

@@ -13,8 +13,8 @@
 #include <thread>
 #include <vector>
 
-#include "cli/experiment/requests.h"
-#include "common/batch_bytes.h"
+#include "client/async/requests.h"
+#include "common/records/batch_bytes.h"
 #include "tests/nemesis/journal.h"
 
 namespace garam::experiment {

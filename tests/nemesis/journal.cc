@@ -7,7 +7,7 @@
 #include <sstream>
 #include <utility>
 
-#include "cli/experiment/poller.h"
+#include "client/async/poller.h"
 #include "common/status.h"
 
 namespace garam::experiment {

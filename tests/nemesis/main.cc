@@ -24,14 +24,14 @@
 #include <iterator>
 #include <sstream>
 
-#include "cli/client/settings.h"
 #include "cli/experiment/checker.h"
-#include "cli/experiment/cluster.h"
 #include "cli/experiment/final_read.h"
 #include "cli/experiment/gap_tracker.h"
-#include "cli/experiment/poller.h"
-#include "cli/kafka/reassignment.h"
-#include "common/numbers.h"
+#include "cli/kafka/cluster/reassignment.h"
+#include "client/async/cluster.h"
+#include "client/async/poller.h"
+#include "client/core/settings.h"
+#include "common/text/numbers.h"
 #include "proto/kafka/error_code.h"
 #include "tests/nemesis/clients.h"
 #include "tests/nemesis/share_members.h"

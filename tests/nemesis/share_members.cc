@@ -6,7 +6,7 @@
 #include <mutex>
 #include <utility>
 
-#include "cli/client/share_consumer.h"
+#include "client/share/share_consumer.h"
 #include "common/check.h"
 #include "common/random.h"
 

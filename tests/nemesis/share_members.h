@@ -13,7 +13,7 @@
 #include <thread>
 #include <vector>
 
-#include "cli/client/share_consumer_settings.h"
+#include "client/share/share_consumer_settings.h"
 #include "tests/nemesis/journal.h"
 
 namespace garam::experiment {

@@ -1,10 +1,6 @@
 # Whole clusters in virtual time; ./dev sim runs them.
 garam_library(garam_sim
-  SOURCES committed_reader.cc consumer_members.cc group_clients.cc group_workload.cc idempotent_client.cc nemesis.cc network.cc node.cc options.cc oracle.cc oracle_deletions.cc planes.cc sim_executor.cc simulation.cc
-          transaction_gateway.cc transaction_ledger.cc transaction_model.cc transaction_workload.cc transactional_client.cc
-          emptied_voters.cc isr_check.cc fake_zookeeper.cc stale_metadata.cc workload.cc world.cc
-          majority_loss.cc oracle_histories.cc read_only_clients.cc recovery_requests.cc
-          share_client.cc share_ledger.cc share_workload.cc degraded_broker.cc
+  SOURCES options.cc simulation.cc checks/ faults/ groups/ records/ shares/ transactions/ world/
   DEPS garam_broker garam_storage_fakes)
 # The simulator spends a tenth of its time in malloc. Sanitizers have their own allocators.
 if(NOT (GARAM_ASAN OR GARAM_TSAN OR GARAM_FUZZ))
@@ -14,15 +10,15 @@ garam_program(sim SOURCES main.cc shrink.cc DEPS garam_sim ${allocator})
 
 # The simulator with libraries whose deliberate bugs can be enabled, to check that it detects each.
 garam_mutated(garam_raft DEPS garam_common)
-garam_mutated(garam_storage DEPS garam_common absl::flat_hash_map absl::str_format)
+garam_mutated(garam_storage DEPS garam_common garam_storage_format absl::flat_hash_map absl::str_format)
 target_link_libraries(garam_storage_mutated PRIVATE RocksDB::rocksdb-shared)
 garam_mutated(garam_compaction DEPS garam_storage_mutated garam_common absl::str_format)
 garam_mutated(garam_transactions DEPS garam_common garam_kafka absl::any_invocable)
-garam_mutated(garam_metadata DEPS garam_common garam_proto absl::function_ref absl::hash)
+garam_mutated(garam_metadata DEPS garam_acl garam_common garam_proto absl::function_ref absl::hash)
 garam_mutated(garam_share DEPS garam_common garam_metrics)
 # The mutated metadata library comes first, because other libraries depend on the ordinary one.
 garam_mutated(garam_broker
-  DEPS garam_metadata_mutated garam_compaction_mutated garam_config garam_fetch garam_groups garam_raft_mutated
+  DEPS garam_metadata_mutated garam_compaction_mutated garam_config garam_groups garam_raft_mutated
        garam_share_mutated garam_storage_mutated garam_transactions_mutated garam_common
        absl::btree absl::flat_hash_map absl::function_ref)
 # Only one source of garam_groups has a deliberate bug, so the others are not compiled again.

@@ -20,8 +20,8 @@
 #include <thread>
 #include <vector>
 
-#include "common/arguments.h"
 #include "common/logging.h"
+#include "common/text/arguments.h"
 #include "tests/sim/options.h"
 #include "tests/sim/shrink.h"
 #include "tests/sim/simulation.h"

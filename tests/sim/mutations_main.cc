@@ -18,9 +18,9 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
-#include "common/arguments.h"
 #include "common/logging.h"
 #include "common/mutation.h"
+#include "common/text/arguments.h"
 #include "tests/sim/options.h"
 #include "tests/sim/simulation.h"
 

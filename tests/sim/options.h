@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "broker/config/share_settings.h"
 #include "common/clock.h"
-#include "storage/append_journal.h"
+#include "storage/log/append_journal.h"
 
 namespace garam::sim {
 

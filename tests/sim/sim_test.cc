@@ -7,8 +7,8 @@
 
 #include "common/logging.h"
 #include "common/testing/seeds.h"
-#include "tests/sim/sim_executor.h"
-#include "tests/sim/world.h"
+#include "tests/sim/world/sim_executor.h"
+#include "tests/sim/world/world.h"
 
 namespace garam::sim {
 namespace {

@@ -16,10 +16,10 @@
 #include "broker/gateway/access.h"
 #include "broker/gateway/handlers/partition_calls.h"
 #include "broker/gateway/request.h"
-#include "common/partial_responses.h"
 #include "common/status.h"
+#include "common/types/group_partition.h"
+#include "common/types/partial_responses.h"
 #include "coordinator/groups/group_coordinator.h"
-#include "coordinator/groups/group_partition.h"
 #include "coordinator/transactions/transaction_coordinator.h"
 
 namespace garam {

@@ -4,7 +4,7 @@
 
 #include "broker/gateway/access.h"
 #include "common/status.h"
-#include "coordinator/metadata/controller.h"
+#include "coordinator/metadata/controller/controller.h"
 
 namespace garam {
 

@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "broker/peers/auth/peer_handshake.h"
-#include "common/sasl/listener_jaas.h"
-#include "common/sasl/scram_keys.h"
 #include "common/status.h"
+#include "security/sasl/listener_jaas.h"
+#include "security/sasl/scram_keys.h"
 
 namespace garam {
 namespace {

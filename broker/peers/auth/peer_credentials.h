@@ -17,7 +17,7 @@
 #include "broker/peers/auth/peer_handshake.h"
 #include "broker/peers/auth/peer_policy.h"
 #include "broker/peers/auth/peer_tokens.h"
-#include "common/tls/context.h"
+#include "security/tls/context.h"
 
 namespace garam {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/sasl/scram_keys.h"
 #include "common/status.h"
+#include "security/sasl/scram_keys.h"
 
 namespace garam {
 namespace {

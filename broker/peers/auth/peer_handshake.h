@@ -29,7 +29,7 @@
 #include "absl/status/statusor.h"
 #include "broker/peers/auth/peer_policy.h"
 #include "common/ids.h"
-#include "common/tls/certificate.h"
+#include "security/tls/certificate.h"
 
 namespace garam {
 

@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "broker/asio/tls_stream.h"
 #include "broker/peers/auth/peer_socket.h"
-#include "common/sasl/scram_keys.h"
 #include "common/status.h"
+#include "security/sasl/scram_keys.h"
 
 namespace garam {
 

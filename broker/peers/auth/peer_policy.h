@@ -13,8 +13,8 @@
 
 #include "absl/status/statusor.h"
 #include "broker/config/peer_security.h"
-#include "common/tls/certificate.h"
-#include "common/tls/principal_mapping.h"
+#include "security/tls/certificate.h"
+#include "security/tls/principal_mapping.h"
 
 namespace garam {
 

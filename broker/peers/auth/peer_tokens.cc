@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "broker/peers/auth/peer_handshake.h"
-#include "common/sasl/scram_keys.h"
+#include "security/sasl/scram_keys.h"
 
 namespace garam {
 

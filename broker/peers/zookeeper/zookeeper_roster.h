@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "broker/peers/zookeeper/zookeeper_session.h"
-#include "coordinator/metadata/discovery.h"
+#include "coordinator/metadata/formation/discovery.h"
 
 namespace garam {
 

@@ -7,9 +7,9 @@
 #include "absl/strings/strip.h"
 #include "common/byte_codec.h"
 #include "common/status.h"
-#include "common/tls/context.h"
-#include "common/tls/host_connection.h"
-#include "common/tls/plaintext_advice.h"
+#include "security/tls/context.h"
+#include "security/tls/host_connection.h"
+#include "security/tls/plaintext_advice.h"
 
 namespace garam {
 

@@ -14,7 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "broker/config/broker_config.h"
-#include "common/tls/socket_stream.h"
+#include "security/tls/socket_stream.h"
 
 namespace garam {
 

@@ -9,10 +9,10 @@
 #include "broker/share/cluster/share_call_codec.h"
 #include "common/escape.h"
 #include "common/logging.h"
-#include "common/partial_responses.h"
 #include "common/status.h"
+#include "common/types/group_partition.h"
+#include "common/types/partial_responses.h"
 #include "coordinator/groups/group_coordinator.h"
-#include "coordinator/groups/group_partition.h"
 
 namespace garam {
 namespace {

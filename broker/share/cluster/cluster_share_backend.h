@@ -18,8 +18,8 @@
 #include "broker/share/cluster/share_call_server.h"
 #include "broker/share/share_backend.h"
 #include "common/alarm.h"
-#include "coordinator/metadata/controller.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/controller/controller.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 

@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "broker/config/topic_packing.h"
 #include "broker/share/cluster/dead_letter_checks.h"
-#include "common/batch_bytes.h"
-#include "common/compression.h"
-#include "common/record_cursor.h"
+#include "common/records/batch_bytes.h"
+#include "common/records/compression.h"
+#include "common/records/record_cursor.h"
 #include "common/status.h"
 
 namespace garam {

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "broker/config/topic_config.h"
 #include "common/bytes.h"
-#include "common/share_state.h"
+#include "common/types/share_state.h"
 
 namespace garam {
 

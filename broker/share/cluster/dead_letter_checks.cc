@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/crc32c.h"
-#include "common/record_batch.h"
+#include "common/records/record_batch.h"
 #include "common/status.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 namespace {

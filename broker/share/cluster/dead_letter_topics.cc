@@ -7,7 +7,7 @@
 #include "broker/share/cluster/dead_letter_checks.h"
 #include "common/logging.h"
 #include "common/status.h"
-#include "coordinator/metadata/cluster_level.h"
+#include "coordinator/metadata/image/cluster_level.h"
 
 namespace garam {
 namespace {

@@ -23,8 +23,8 @@
 #include "common/clock.h"
 #include "common/executor.h"
 #include "common/lifetime.h"
-#include "coordinator/metadata/controller.h"
-#include "coordinator/metadata/metadata_image.h"
+#include "coordinator/metadata/controller/controller.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 

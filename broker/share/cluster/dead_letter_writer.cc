@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/escape.h"
 #include "common/logging.h"
-#include "common/record_batch.h"
+#include "common/records/record_batch.h"
 #include "common/status.h"
 
 namespace garam {

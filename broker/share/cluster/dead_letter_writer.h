@@ -17,7 +17,7 @@
 #include "broker/share/cluster/letter_admission.h"
 #include "broker/share/cluster/share_caller.h"
 #include "broker/share/share_backend.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 
 namespace garam {
 

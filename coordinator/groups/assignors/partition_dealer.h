@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/groups/group_view.h"
+#include "coordinator/groups/base/group_view.h"
 
 namespace garam {
 

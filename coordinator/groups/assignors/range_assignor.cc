@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "common/status.h"
-#include "coordinator/groups/assignors/assignor.h"
-#include "coordinator/groups/group_view.h"
+#include "coordinator/groups/base/assignor.h"
+#include "coordinator/groups/base/group_view.h"
 
 namespace garam {
 namespace {

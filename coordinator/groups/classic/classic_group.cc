@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
-#include "coordinator/groups/group_errors.h"
-#include "coordinator/groups/group_memory.h"
+#include "coordinator/groups/base/group_errors.h"
+#include "coordinator/groups/base/group_memory.h"
 #include "proto/kafka/consumer_protocol.h"
 
 namespace garam {

@@ -22,8 +22,8 @@
 #include "common/executor.h"
 #include "common/lifetime.h"
 #include "common/memory_budget.h"
-#include "coordinator/groups/group_types.h"
-#include "coordinator/groups/rebalance.h"
+#include "coordinator/groups/base/group_types.h"
+#include "coordinator/groups/base/rebalance.h"
 #include "proto/kafka/group_records.h"
 
 namespace garam {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "common/status.h"
+#include "coordinator/groups/base/group_errors.h"
+#include "coordinator/groups/base/group_memory.h"
 #include "coordinator/groups/classic/classic_group.h"
-#include "coordinator/groups/group_errors.h"
-#include "coordinator/groups/group_memory.h"
 
 namespace garam {
 namespace {

@@ -6,7 +6,7 @@
 #include "common/status.h"
 #include "coordinator/groups/consumer/consumer_records.h"
 #include "coordinator/groups/consumer/member_reconciler.h"
-#include "coordinator/groups/topic_regex.h"
+#include "coordinator/groups/regex/topic_regex.h"
 
 namespace garam {
 namespace {

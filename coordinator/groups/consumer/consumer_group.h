@@ -30,13 +30,13 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "coordinator/groups/assigned_group_base.h"
+#include "coordinator/groups/base/assigned_group_base.h"
+#include "coordinator/groups/base/group_records.h"
+#include "coordinator/groups/base/group_topics.h"
+#include "coordinator/groups/base/group_types.h"
 #include "coordinator/groups/classic/classic_group.h"
 #include "coordinator/groups/consumer/consumer_records.h"
 #include "coordinator/groups/consumer/consumer_types.h"
-#include "coordinator/groups/group_records.h"
-#include "coordinator/groups/group_topics.h"
-#include "coordinator/groups/group_types.h"
 #include "proto/kafka/consumer_protocol.h"
 
 namespace garam {

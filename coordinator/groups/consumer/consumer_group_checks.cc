@@ -4,9 +4,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/status.h"
+#include "coordinator/groups/base/group_memory.h"
 #include "coordinator/groups/consumer/consumer_group.h"
-#include "coordinator/groups/group_memory.h"
-#include "coordinator/groups/topic_regex.h"
+#include "coordinator/groups/regex/topic_regex.h"
 
 namespace garam {
 namespace {

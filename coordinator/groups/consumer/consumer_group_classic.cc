@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "common/status.h"
+#include "coordinator/groups/base/group_errors.h"
 #include "coordinator/groups/consumer/consumer_group.h"
 #include "coordinator/groups/consumer/member_reconciler.h"
-#include "coordinator/groups/group_errors.h"
 
 namespace garam {
 namespace {

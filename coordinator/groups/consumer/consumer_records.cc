@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "coordinator/groups/record_codec.h"
+#include "coordinator/groups/base/record_codec.h"
 
 namespace garam {
 namespace {

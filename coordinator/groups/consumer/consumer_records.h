@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "coordinator/groups/base/group_records.h"
 #include "coordinator/groups/consumer/consumer_types.h"
-#include "coordinator/groups/group_records.h"
 
 namespace garam {
 

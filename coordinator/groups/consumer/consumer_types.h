@@ -13,8 +13,8 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "common/uuid.h"
-#include "coordinator/groups/assignors/assignor.h"
-#include "coordinator/groups/group_types.h"
+#include "coordinator/groups/base/assignor.h"
+#include "coordinator/groups/base/group_types.h"
 
 namespace garam {
 

@@ -7,8 +7,8 @@
 #include "absl/container/flat_hash_map.h"
 #include "common/check.h"
 #include "common/status.h"
-#include "coordinator/groups/group_errors.h"
-#include "coordinator/groups/group_memory.h"
+#include "coordinator/groups/base/group_errors.h"
+#include "coordinator/groups/base/group_memory.h"
 #include "coordinator/groups/share/simple_assignor.h"
 
 namespace garam {

@@ -20,8 +20,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "coordinator/groups/assigned_group_base.h"
-#include "coordinator/groups/group_topics.h"
+#include "coordinator/groups/base/assigned_group_base.h"
+#include "coordinator/groups/base/group_topics.h"
 #include "coordinator/groups/share/share_group_types.h"
 #include "coordinator/groups/share/share_records.h"
 #include "coordinator/groups/share/share_states.h"

@@ -10,11 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include "common/share_state.h"
+#include "common/types/share_state.h"
 #include "common/uuid.h"
-#include "coordinator/groups/assignors/assignor.h"
+#include "coordinator/groups/base/assignor.h"
+#include "coordinator/groups/base/group_types.h"
 #include "coordinator/groups/consumer/consumer_types.h"
-#include "coordinator/groups/group_types.h"
 
 namespace garam {
 

@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "common/status.h"
-#include "coordinator/groups/record_codec.h"
+#include "coordinator/groups/base/record_codec.h"
 
 namespace garam {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "coordinator/groups/group_records.h"
+#include "coordinator/groups/base/group_records.h"
 #include "coordinator/groups/share/share_group_types.h"
 
 namespace garam {

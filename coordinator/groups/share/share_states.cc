@@ -7,7 +7,7 @@
 
 #include "common/mutation.h"
 #include "common/status.h"
-#include "coordinator/groups/group_memory.h"
+#include "coordinator/groups/base/group_memory.h"
 #include "coordinator/groups/share/share_records.h"
 
 namespace garam {

@@ -17,8 +17,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/memory_budget.h"
-#include "coordinator/groups/group_records.h"
-#include "coordinator/groups/group_topics.h"
+#include "coordinator/groups/base/group_records.h"
+#include "coordinator/groups/base/group_topics.h"
 #include "coordinator/groups/share/share_group_types.h"
 
 namespace garam {

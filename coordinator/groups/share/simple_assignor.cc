@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/status.h"
-#include "coordinator/groups/group_view.h"
+#include "coordinator/groups/base/group_view.h"
 
 namespace garam {
 namespace {

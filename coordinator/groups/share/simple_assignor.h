@@ -16,7 +16,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "coordinator/groups/assignors/assignor.h"
+#include "coordinator/groups/base/assignor.h"
 
 namespace garam {
 

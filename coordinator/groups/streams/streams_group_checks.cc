@@ -3,7 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
-#include "coordinator/groups/group_memory.h"
+#include "coordinator/groups/base/group_memory.h"
 #include "coordinator/groups/streams/streams_group.h"
 #include "coordinator/groups/streams/streams_records.h"
 #include "coordinator/groups/streams/task_reconciler.h"

@@ -3,7 +3,7 @@
 #include <utility>
 #include <variant>
 
-#include "coordinator/groups/record_codec.h"
+#include "coordinator/groups/base/record_codec.h"
 #include "coordinator/groups/streams/task_ids.h"
 
 namespace garam {

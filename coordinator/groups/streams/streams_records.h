@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "coordinator/groups/group_records.h"
+#include "coordinator/groups/base/group_records.h"
 #include "coordinator/groups/streams/streams_types.h"
 
 namespace garam {

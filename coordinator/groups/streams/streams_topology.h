@@ -12,7 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "coordinator/groups/group_topics.h"
+#include "coordinator/groups/base/group_topics.h"
 #include "coordinator/groups/streams/streams_types.h"
 
 namespace garam {

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/groups/group_types.h"
+#include "coordinator/groups/base/group_types.h"
 #include "proto/kafka/streams_group_records.h"
 
 namespace garam {

@@ -17,7 +17,7 @@ import secure
 from cluster import PATIENCE, eventually, program
 from ports import HOST, free_ports
 
-SOURCE = pathlib.Path(__file__).resolve().parents[3] / "broker/console"
+SOURCE = pathlib.Path(__file__).resolve().parents[3] / "console"
 
 
 def enable(cluster, mode="read-write"):

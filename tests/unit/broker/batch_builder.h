@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "common/bytes.h"
-#include "common/compression.h"
 #include "common/crc32c.h"
 #include "common/endian.h"
-#include "common/record_batch.h"
+#include "common/records/compression.h"
+#include "common/records/record_batch.h"
 #include "common/saturated.h"
 
 namespace garam {

@@ -6,9 +6,9 @@
 #include <functional>
 #include <map>
 
-#include "broker/partition/data_partition.h"
+#include "broker/partition/lifecycle/data_partition.h"
 #include "common/status.h"
-#include "storage/frame.h"
+#include "storage/format/frame.h"
 #include "tests/unit/broker/test_cluster.h"
 #include "tests/unit/storage/compaction/keyed_batch.h"
 

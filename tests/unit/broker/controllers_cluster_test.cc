@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/testing/status_matchers.h"
-#include "coordinator/metadata/cluster_level.h"
+#include "coordinator/metadata/image/cluster_level.h"
 #include "tests/unit/broker/test_cluster.h"
 
 namespace garam {

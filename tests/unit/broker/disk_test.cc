@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "common/status.h"
-#include "storage/log_rows.h"
+#include "storage/log/log_rows.h"
 #include "tests/unit/broker/test_cluster.h"
 
 namespace garam {

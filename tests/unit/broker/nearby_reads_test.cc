@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-#include "common/record_batch.h"
+#include "common/records/record_batch.h"
 #include "common/status.h"
 #include "tests/unit/broker/test_cluster.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "broker/partition/data_partition.h"
+#include "broker/partition/lifecycle/data_partition.h"
 #include "common/testing/status_matchers.h"
 #include "tests/unit/broker/batch_builder.h"
 #include "tests/unit/broker/test_cluster.h"

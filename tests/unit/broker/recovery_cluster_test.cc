@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/testing/status_matchers.h"
-#include "coordinator/metadata/recovery.h"
+#include "coordinator/metadata/controller/recovery.h"
 #include "tests/unit/broker/batch_builder.h"
 #include "tests/unit/broker/test_cluster.h"
 

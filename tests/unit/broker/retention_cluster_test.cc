@@ -4,7 +4,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "storage/file_reaper.h"
+#include "storage/files/file_reaper.h"
 #include "tests/unit/broker/test_cluster.h"
 
 namespace garam {

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/testing/status_matchers.h"
-#include "coordinator/metadata/recovery.h"
+#include "coordinator/metadata/controller/recovery.h"
 #include "tests/unit/broker/test_cluster.h"
 #include "tests/unit/coordinator/metadata/security_samples.h"
 

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "broker/cluster/lost_rows.h"
-#include "common/record_batch.h"
+#include "broker/cluster/directory/lost_rows.h"
+#include "common/records/record_batch.h"
 #include "common/status.h"
-#include "coordinator/metadata/placement.h"
-#include "storage/file_reaper.h"
+#include "coordinator/metadata/controller/placement.h"
+#include "storage/files/file_reaper.h"
 #include "tests/unit/broker/batch_builder.h"
 
 namespace garam {

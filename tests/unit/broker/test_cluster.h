@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "broker/broker_core.h"
-#include "broker/cluster/data_folder.h"
+#include "broker/cluster/directory/data_folder.h"
 #include "common/random.h"
 #include "common/status.h"
 #include "common/testing/fake_executor.h"
-#include "storage/fake_file_system.h"
-#include "storage/fake_kv_store.h"
-#include "tests/sim/planes.h"
+#include "storage/testing/fake_file_system.h"
+#include "storage/testing/fake_kv_store.h"
+#include "tests/sim/world/planes.h"
 
 namespace garam {
 

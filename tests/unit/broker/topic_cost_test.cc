@@ -10,9 +10,9 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
-#include "broker/cluster/metadata_snapshot.h"
+#include "broker/cluster/metadata/metadata_snapshot.h"
 #include "common/testing/status_matchers.h"
-#include "coordinator/metadata/authorizer.h"
+#include "coordinator/metadata/image/authorizer.h"
 #include "tests/unit/broker/test_cluster.h"
 #include "tests/unit/coordinator/metadata/security_samples.h"
 

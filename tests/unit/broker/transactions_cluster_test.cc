@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "broker/partition/data_partition.h"
+#include "broker/partition/lifecycle/data_partition.h"
 #include "common/status.h"
 #include "tests/unit/broker/batch_builder.h"
 #include "tests/unit/broker/test_cluster.h"

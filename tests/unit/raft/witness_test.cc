@@ -1,7 +1,7 @@
 // Groups with a witness: raft/witness.h and raft/replication_set.cc.
 #include "raft/witness.h"
 
-#include "common/unclean_election.h"
+#include "common/types/unclean_election.h"
 #include "raft/limits.h"
 #include "tests/unit/raft/core_fixture.h"
 

@@ -10,7 +10,7 @@
 #include <thread>
 
 #include "broker/asio/listen.h"
-#include "common/tls/authority.h"
+#include "security/tls/authority.h"
 
 namespace garam {
 namespace {

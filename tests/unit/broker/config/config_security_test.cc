@@ -2,9 +2,9 @@
 #include "absl/strings/str_join.h"
 #include "broker/config/config_view.h"
 #include "broker/config/dynamic_tls.h"
-#include "common/sasl/scram_users.h"
 #include "common/testing/status_matchers.h"
 #include "proto/metadata.pb.h"
+#include "security/sasl/scram_users.h"
 #include "tests/unit/broker/config/config_fixture.h"
 
 namespace garam {

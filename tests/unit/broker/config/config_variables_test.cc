@@ -1,7 +1,7 @@
 // Settings as compose files for Kafka's images have them.
 #include "broker/config/ignored_settings.h"
 #include "broker/config/variable_escapes.h"
-#include "common/java_options.h"
+#include "common/text/java_options.h"
 #include "tests/unit/broker/config/config_fixture.h"
 
 namespace garam {

@@ -4,8 +4,8 @@
 #include "broker/config/dynamic_config.h"
 #include "broker/config/topic_config_parse.h"
 #include "common/testing/status_matchers.h"
-#include "coordinator/metadata/config_change.h"
-#include "coordinator/metadata/features.h"
+#include "coordinator/metadata/controller/config_change.h"
+#include "coordinator/metadata/controller/features.h"
 #include "tests/unit/broker/config/config_fixture.h"
 
 namespace garam {

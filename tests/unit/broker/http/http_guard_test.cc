@@ -5,7 +5,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "common/tls/authority.h"
+#include "security/tls/authority.h"
 #include "tests/unit/broker/http/http_test_security.h"
 
 namespace garam {

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "broker/http/http_security.h"
-#include "common/sasl/scram_users.h"
 #include "common/testing/fake_executor.h"
-#include "coordinator/metadata/acl_changes.h"
-#include "coordinator/metadata/scram_users.h"
+#include "coordinator/metadata/controller/acl_changes.h"
+#include "coordinator/metadata/controller/scram_users.h"
+#include "security/sasl/scram_users.h"
 #include "tests/unit/coordinator/metadata/cluster_fixture.h"
 
 namespace garam {

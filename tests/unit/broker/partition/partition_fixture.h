@@ -11,14 +11,14 @@
 #include <vector>
 
 #include "broker/partition/leadership.h"
-#include "broker/partition/log_settings.h"
+#include "broker/partition/lifecycle/log_settings.h"
 #include "broker/partition/partition_context.h"
 #include "broker/replica/initial_state.h"
 #include "broker/replica/shard.h"
 #include "common/status.h"
 #include "common/testing/fake_executor.h"
-#include "storage/fake_file_system.h"
-#include "storage/fake_kv_store.h"
+#include "storage/testing/fake_file_system.h"
+#include "storage/testing/fake_kv_store.h"
 #include "tests/unit/broker/peers/no_peers.h"
 
 namespace garam {

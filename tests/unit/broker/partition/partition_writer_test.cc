@@ -1,6 +1,6 @@
 #include "broker/partition/partition_writer.h"
 
-#include "common/restore.h"
+#include "common/records/restore.h"
 #include "tests/unit/broker/batch_builder.h"
 #include "tests/unit/broker/partition/partition_fixture.h"
 

@@ -9,7 +9,7 @@
 
 #include "common/testing/fake_executor.h"
 #include "common/testing/status_matchers.h"
-#include "storage/fake_kv_store.h"
+#include "storage/testing/fake_kv_store.h"
 
 namespace garam {
 namespace {

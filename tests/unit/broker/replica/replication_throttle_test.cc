@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "coordinator/metadata/config_change.h"
+#include "coordinator/metadata/controller/config_change.h"
 #include "proto/metadata.pb.h"
 #include "tests/unit/coordinator/metadata/cluster_fixture.h"
 

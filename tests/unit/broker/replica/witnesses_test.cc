@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "common/testing/fake_executor.h"
-#include "storage/fake_kv_store.h"
+#include "storage/testing/fake_kv_store.h"
 
 namespace garam {
 namespace {

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/batch_bytes.h"
+#include "common/records/batch_bytes.h"
 #include "common/testing/status_matchers.h"
 #include "tests/unit/broker/gateway/fake_broker.h"
 #include "tests/unit/broker/share/fake_share_backend.h"

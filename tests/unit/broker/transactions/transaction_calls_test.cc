@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "common/testing/fake_executor.h"
-#include "coordinator/groups/group_partition.h"
+#include "common/types/group_partition.h"
 #include "tests/unit/broker/peers/no_peers.h"
 #include "tests/unit/coordinator/metadata/cluster_fixture.h"
 

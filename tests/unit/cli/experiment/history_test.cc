@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "cli/experiment/batch.h"
+#include "client/async/batch.h"
 
 namespace garam::experiment {
 namespace {

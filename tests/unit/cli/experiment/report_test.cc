@@ -4,8 +4,8 @@
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "cli/garam/experiment_majority.h"
-#include "cli/garam/experiment_report.h"
+#include "cli/garam/experiment/experiment_majority.h"
+#include "cli/garam/experiment/experiment_report.h"
 
 namespace garam::cli {
 namespace {

@@ -11,7 +11,7 @@
 #include "cli/garam/run.h"
 #include "proto/kafka/describe_cluster.h"
 #include "proto/kafka/describe_quorum.h"
-#include "tests/unit/cli/client/fake_network.h"
+#include "tests/unit/client/core/fake_network.h"
 
 namespace garam::cli {
 

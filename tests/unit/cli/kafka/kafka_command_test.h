@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_split.h"
 #include "cli/kafka/command_table.h"
-#include "tests/unit/cli/client/fake_network.h"
+#include "tests/unit/client/core/fake_network.h"
 
 namespace garam::cli {
 

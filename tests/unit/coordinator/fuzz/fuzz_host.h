@@ -1,6 +1,7 @@
-// Hosts a coordinator as broker/partition/coordinator_host.h does, on a log whose behaviour a seed
-// decides: appends commit late, time out and commit anyway, or are lost in a leader change; the log
-// is compacted and applied again. Also counts how often each request completes.
+// Hosts a coordinator as broker/partition/coordinators/coordinator_host.h does, on a log whose
+// behaviour a seed decides: appends commit late, time out and commit anyway, or are lost in a
+// leader change; the log is compacted and applied again. Also counts how often each request
+// completes.
 //
 // Threads:   the test's thread.
 // Ownership: must outlive the coordinator's last call.
@@ -19,8 +20,8 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "common/executor.h"
-#include "common/hosted_coordinator.h"
 #include "common/random.h"
+#include "common/types/hosted_coordinator.h"
 
 namespace garam {
 

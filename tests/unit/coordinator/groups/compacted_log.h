@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "coordinator/groups/group_records.h"
+#include "coordinator/groups/base/group_records.h"
 
 namespace garam {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/random.h"
-#include "coordinator/groups/group_topics.h"
+#include "coordinator/groups/base/group_topics.h"
 
 namespace garam {
 

@@ -16,10 +16,10 @@
 #include "common/random.h"
 #include "common/status.h"
 #include "common/testing/status_matchers.h"
-#include "coordinator/metadata/cluster_level.h"
-#include "coordinator/metadata/controller.h"
-#include "coordinator/metadata/metadata_image.h"
-#include "coordinator/metadata/reassignment.h"
+#include "coordinator/metadata/controller/controller.h"
+#include "coordinator/metadata/controller/reassignment.h"
+#include "coordinator/metadata/image/cluster_level.h"
+#include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
 

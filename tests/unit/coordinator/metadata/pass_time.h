@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "common/clock.h"
-#include "common/hosted_coordinator.h"
+#include "common/types/hosted_coordinator.h"
 
 namespace garam {
 

@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <string>
 
-#include "common/acl.h"
-#include "common/sasl/mechanism.h"
+#include "security/acl.h"
+#include "security/sasl/mechanism.h"
 
 namespace garam {
 

@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/records/transaction_marker.h"
 #include "common/status.h"
-#include "common/transaction_marker.h"
 #include "tests/unit/storage/compaction/keyed_batch.h"
 
 namespace garam::storage {

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "common/bytes.h"
-#include "common/compression.h"
 #include "common/crc32c.h"
-#include "common/record_batch.h"
-#include "common/record_cursor.h"
+#include "common/records/compression.h"
+#include "common/records/record_batch.h"
+#include "common/records/record_cursor.h"
 #include "tests/unit/broker/batch_builder.h"
 
 namespace garam::storage {

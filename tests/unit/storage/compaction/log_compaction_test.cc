@@ -6,13 +6,13 @@
 #include <map>
 #include <set>
 
-#include "common/log_start.h"
 #include "common/testing/seeds.h"
+#include "common/types/log_start.h"
 #include "storage/compaction/cleaning_choice.h"
 #include "storage/compaction/compaction_run.h"
-#include "storage/file_reaper.h"
+#include "storage/files/file_reaper.h"
 #include "tests/unit/storage/compaction/keyed_batch.h"
-#include "tests/unit/storage/log_fixture.h"
+#include "tests/unit/storage/log/log_fixture.h"
 
 namespace garam::storage {
 namespace {

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "common/testing/status_matchers.h"
-#include "tests/unit/common/tls/fixtures.h"
+#include "tests/unit/security/tls/fixtures.h"
 
 namespace garam {
 namespace {

@@ -16,7 +16,7 @@
 #include "broker/peers/grpc/control_plane.h"
 #include "broker/peers/streams/replication_plane.h"
 #include "common/testing/status_matchers.h"
-#include "common/tls/authority.h"
+#include "security/tls/authority.h"
 #include "tests/unit/broker/peers/fake_peer_events.h"
 
 namespace garam {

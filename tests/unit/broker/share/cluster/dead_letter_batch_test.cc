@@ -5,9 +5,9 @@
 
 #include <functional>
 
-#include "broker/gateway/batch_validation.h"
+#include "broker/records/batch_validation.h"
 #include "broker/share/cluster/dead_letter_checks.h"
-#include "common/record_cursor.h"
+#include "common/records/record_cursor.h"
 #include "common/testing/status_matchers.h"
 #include "tests/unit/broker/batch_builder.h"
 

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/share/share_service.h"
-#include "common/batch_bytes.h"
+#include "common/records/batch_bytes.h"
 #include "common/testing/status_matchers.h"
 #include "tests/unit/broker/gateway/fake_broker.h"
 #include "tests/unit/broker/test_cluster.h"

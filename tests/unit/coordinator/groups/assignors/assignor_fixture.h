@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "common/random.h"
-#include "coordinator/groups/assignors/assignor.h"
+#include "coordinator/groups/base/assignor.h"
 
 namespace garam {
 

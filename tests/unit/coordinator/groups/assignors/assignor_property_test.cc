@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "common/status.h"
-#include "coordinator/groups/assignors/assignor.h"
+#include "coordinator/groups/base/assignor.h"
 #include "tests/unit/coordinator/groups/assignors/assignor_fixture.h"
 
 namespace garam {

@@ -1,4 +1,4 @@
-#include "coordinator/groups/assignors/assignor.h"
+#include "coordinator/groups/base/assignor.h"
 #include "tests/unit/coordinator/groups/assignors/assignor_fixture.h"
 
 namespace garam {

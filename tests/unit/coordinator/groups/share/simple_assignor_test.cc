@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "common/testing/status_matchers.h"
-#include "coordinator/groups/rebalance.h"
+#include "coordinator/groups/base/rebalance.h"
 #include "coordinator/groups/share/share_group_types.h"
 #include "tests/unit/coordinator/groups/fake_topics.h"
 

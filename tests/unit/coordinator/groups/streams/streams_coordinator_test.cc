@@ -1,6 +1,6 @@
 // Streams groups in the coordinator: when it responds, and how a group changes its type.
 #include "common/testing/status_matchers.h"
-#include "coordinator/groups/group_memory.h"
+#include "coordinator/groups/base/group_memory.h"
 #include "tests/unit/coordinator/groups/group_fixture.h"
 #include "tests/unit/coordinator/groups/streams/streams_fixture.h"
 

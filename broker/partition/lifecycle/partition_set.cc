@@ -1,0 +1,609 @@
+#include "broker/partition/lifecycle/partition_set.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/config/topic_config_parse.h"
+#include "broker/partition/lifecycle/log_settings.h"
+#include "broker/partition/lifecycle/partition_members.h"
+#include "broker/replica/initial_state.h"
+#include "common/endian.h"
+#include "common/logging.h"
+#include "common/mutation.h"
+#include "common/status.h"
+#include "coordinator/metadata/controller/placement.h"
+#include "storage/files/file_system.h"
+#include "storage/log/hard_state_store.h"
+#include "storage/log/log_identity.h"
+
+namespace garam {
+
+PartitionSet::PartitionSet(Options options)
+    : options_(std::move(options)),
+      reaper_(options_.shards[0]->log_env().fs, options_.shards[0]->pool(),
+              options_.shards[0]->executor(), options_.shards[0]->clock()),
+      opens_(options_.shards[0]->executor(), options_.shards[0]->clock(), kAtOnceMax),
+      closes_(options_.shards[0]->executor(), options_.shards[0]->clock(), kAtOnceMax),
+      last_batches_(options_.shards.size()) {}
+
+PartitionSet::~PartitionSet() {
+  for (auto& [group, entry] : entries_) {
+    if (entry.partition != nullptr) entry.partition->Abandon();
+  }
+}
+
+size_t PartitionSet::ShardOf(const TopicId& topic, int32_t partition, size_t shards) {
+  uint64_t hash = LoadBigEndian<uint64_t>(topic.raw().data() + sizeof(uint64_t));
+  return static_cast<size_t>((hash + static_cast<uint64_t>(partition)) % shards);
+}
+
+std::string PartitionSet::FolderOf(const storage::LogIdentity& identity) const {
+  return options_.data_dir + "/" + storage::LogFolderName(identity);
+}
+
+void PartitionSet::Start(std::shared_ptr<const MetadataImage> image) {
+  if (stopped_) return;
+  image_ = std::move(image);
+  topic_defaults_ = options_.topic_defaults(*image_);
+  ReconcileAll();
+  started_ = true;
+  FindLeftBehind();
+}
+
+void PartitionSet::Follow(const MetadataImage::Applied& applied) {
+  if (stopped_) return;
+  const std::shared_ptr<const MetadataImage> before = std::exchange(image_, applied.image);
+  bool new_defaults = false;
+  if (applied.broker_configs_changed) {
+    const auto defaults = std::exchange(topic_defaults_, options_.topic_defaults(*image_));
+    new_defaults = defaults != topic_defaults_;
+  }
+  for (const TopicId& id : applied.changed_topics) {
+    ReconcileTopic(before->FindTopic(id).get(), image_->FindTopic(id).get());
+  }
+  if (new_defaults) ReconcileAll();
+}
+
+void PartitionSet::Reconcile(RaftGroupId group) {
+  const GroupPlace* place = image_->FindGroup(group);
+  if (stopped_ || place == nullptr) return;
+  ReconcilePartition(*place->topic, place->partition, ConfigOf(*place->topic));
+}
+
+void PartitionSet::ReconcileAll() {
+  // Most topics have the same settings, and parsing them costs more than all the rest.
+  std::map<ConfigMap, std::shared_ptr<const TopicConfig>> parsed;
+  image_->ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
+    std::shared_ptr<const TopicConfig>& config = parsed[topic->configs];
+    if (config == nullptr) config = ConfigOf(*topic);
+    for (size_t i = 0; i < topic->partitions.size(); ++i) {
+      ReconcilePartition(*topic, static_cast<int32_t>(i), config);
+    }
+  });
+}
+
+void PartitionSet::ReconcileTopic(const TopicImage* before, const TopicImage* topic) {
+  if (topic == nullptr) {
+    if (before == nullptr) return;
+    for (const PartitionImage& partition : before->partitions) {
+      ForgetLeft(partition.group, nullptr);
+      GiveUp(partition.group, Leave::kDeleted);
+    }
+    return;
+  }
+  const std::shared_ptr<const TopicConfig> config = ConfigOf(*topic);
+  const bool same_configs = before != nullptr && before->configs == topic->configs;
+  for (size_t i = 0; i < topic->partitions.size(); ++i) {
+    const auto index = static_cast<int32_t>(i);
+    const PartitionImage* known = same_configs ? before->Find(index) : nullptr;
+    if (known == nullptr || *known != topic->partitions[i]) {
+      ReconcilePartition(*topic, index, config);
+    }
+  }
+}
+
+void PartitionSet::ReconcilePartition(const TopicImage& topic, int32_t index,
+                                      const std::shared_ptr<const TopicConfig>& config) {
+  const PartitionImage& partition = *topic.Find(index);
+  const ReplicaImage* here = partition.Find(options_.self, options_.incarnation);
+  ForgetLeft(partition.group, here);
+  if (here == nullptr || IsAnother(partition.group, *here)) {
+    const bool inherits = here != nullptr && InheritsLog(partition, *here);
+    const Leave moved = options_.has_controller() ? Leave::kMoved : Leave::kStranded;
+    GiveUp(partition.group, inherits ? Leave::kRecovered : moved);
+  } else if (Redirect(partition)) {
+    Configure(partition.group, config);
+  } else {
+    AddPartition(topic, index, *here, config);
+  }
+}
+
+// A replica that is not open yet is closed once it is.
+void PartitionSet::GiveUp(RaftGroupId group, Leave why) {
+  {
+    std::lock_guard lock(mutex_);
+    auto found = entries_.find(group);
+    if (found == entries_.end()) return;
+    // A recovery may bring a controller before the replica is closed.
+    if (found->second.why != Leave::kStranded || why != Leave::kMoved) found->second.why = why;
+    if (std::exchange(found->second.leaving, true) || !found->second.open) return;
+  }
+  Close(group);
+}
+
+// What an older image took for a replica of this broker, another than a newer one may have here.
+void PartitionSet::ForgetLeft(RaftGroupId group, const ReplicaImage* here) {
+  std::lock_guard lock(mutex_);
+  auto found = entries_.find(group);
+  if (found == entries_.end() || !found->second.left) return;
+  if (here == nullptr || here->since != found->second.since) entries_.erase(found);
+}
+
+bool PartitionSet::IsAnother(RaftGroupId group, const ReplicaImage& here) const {
+  std::lock_guard lock(mutex_);
+  auto found = entries_.find(group);
+  return found != entries_.end() && found->second.since != here.since;
+}
+
+bool PartitionSet::Redirect(const PartitionImage& image) {
+  std::lock_guard lock(mutex_);
+  auto found = entries_.find(image.group);
+  if (found == entries_.end()) return false;
+  Entry& entry = found->second;
+  raft::WantedMembers wanted = WantedBy(image);
+  if (entry.wanted == wanted && entry.replication_factor == image.replicas.size()) return true;
+  entry.wanted = wanted;
+  entry.replication_factor = image.replicas.size();
+  entry.preferred = image.replicas.front().node;
+  if (entry.partition != nullptr) Tell(entry);
+  return true;
+}
+
+void PartitionSet::Tell(const Entry& entry) {
+  options_.shards[entry.partition->shard()]->executor().Post(
+      [partition = entry.partition, wanted = entry.wanted, preferred = entry.preferred,
+       replicas = entry.replication_factor] {
+        partition->SetReplicationFactor(replicas);
+        partition->SetWanted(wanted, preferred);
+      });
+}
+
+std::shared_ptr<const TopicConfig> PartitionSet::ConfigOf(const TopicImage& topic) const {
+  return std::make_shared<const TopicConfig>(StoredTopicConfig(topic.configs, topic_defaults_));
+}
+
+// One that is being opened takes the newest config once it is open.
+void PartitionSet::Configure(RaftGroupId group, const std::shared_ptr<const TopicConfig>& config) {
+  std::lock_guard lock(mutex_);
+  Entry& entry = entries_.at(group);
+  if (*config == *entry.config) return;
+  entry.config = config;
+  if (entry.open) TellConfig(entry);
+}
+
+void PartitionSet::TellConfig(const Entry& entry) {
+  options_.shards[entry.partition->shard()]->executor().Post(
+      [partition = entry.partition, config = entry.config] { partition->SetConfig(config); });
+}
+
+void PartitionSet::AddPartition(const TopicImage& topic, int32_t index, const ReplicaImage& here,
+                                const std::shared_ptr<const TopicConfig>& config) {
+  const PartitionImage& image = *topic.Find(index);
+  Opening opening;
+  opening.identity = {image.group, topic.name, index, topic.id};
+  opening.folder = FolderOf(opening.identity);
+  opening.config = config;
+  opening.image = image;
+  opening.here = here;
+  {
+    std::lock_guard lock(mutex_);
+    Entry& entry = entries_[image.group];
+    entry.identity = opening.identity;
+    entry.config = config;
+    entry.since = here.since;
+    entry.wanted = WantedBy(image);
+    entry.replication_factor = image.replicas.size();
+    entry.preferred = image.replicas.front().node;
+    opening.life = lives_[image.group];
+  }
+  QueueOpen(std::move(opening));
+}
+
+// The longer the queue is, the more logs share a pool job and an iteration of the event loop.
+void PartitionSet::QueueOpen(Opening opening) {
+  const storage::LogIdentity& log = opening.identity;
+  const size_t shard = ShardOf(log.topic_id, log.partition, options_.shards.size());
+  const std::shared_ptr<std::vector<Opening>> waiting = last_batches_[shard].lock();
+  // A new only replica creates its files right after it is opened, which takes several syncs.
+  const size_t batch_max = started_ && opening.image.replicas.size() == 1 ? 1 : kOpensPerBatchMax;
+  if (waiting != nullptr && waiting->size() < std::min(opens_.waiting(), batch_max)) {
+    return waiting->push_back(std::move(opening));
+  }
+  auto batch = std::make_shared<std::vector<Opening>>();
+  batch->push_back(std::move(opening));
+  last_batches_[shard] = batch;
+  opens_.Add([this, shard, batch = std::move(batch)] {
+    if (last_batches_[shard].lock() == batch) last_batches_[shard].reset();
+    OpenBatch(*options_.shards[shard], std::move(*batch));
+  });
+}
+
+// Made at the first attempt to open it.
+std::shared_ptr<DataPartition> PartitionSet::PartitionFor(const Opening& opening) {
+  const storage::LogIdentity& log = opening.identity;
+  std::lock_guard lock(mutex_);
+  Entry& entry = entries_.at(log.group);
+  if (entry.partition != nullptr) return entry.partition;
+  entry.partition = std::make_shared<DataPartition>(
+      *options_.shards[ShardOf(log.topic_id, log.partition, options_.shards.size())],
+      PartitionIdentity{log.topic_id, log.topic, log.partition, log.group, traffic_.Of(log.topic)},
+      opening.config, NodesOf(opening.image.replicas), options_.replica_lag_max,
+      EventsOf(opening.here.since));
+  if (log.topic == kOffsetsTopic) {
+    entry.partition->CoordinateGroups(options_.groups, options_.outside.image,
+                                      options_.outside.catch_up, times_);
+  }
+  if (log.topic == kTransactionsTopic) {
+    entry.partition->CoordinateTransactions(options_.transactions, options_.outside, times_);
+  }
+  Tell(entry);
+  return entry.partition;
+}
+
+void PartitionSet::OpenBatch(Shard& shard, std::vector<Opening> openings) {
+  std::vector<Attempt> attempts;
+  attempts.reserve(openings.size());
+  for (Opening& opening : openings) {
+    std::shared_ptr<DataPartition> partition = PartitionFor(opening);
+    attempts.push_back({std::move(opening), std::move(partition), std::nullopt});
+  }
+  busy_ += attempts.size();
+  shard.pool().Submit([this, &shard, attempts = std::move(attempts)]() mutable {
+    for (Attempt& attempt : attempts) {
+      if (stopped_) break;
+      attempt.found =
+          OpenReplicaFiles(shard.log_env(), attempt.opening, attempt.partition->observer());
+    }
+    shard.executor().Post(
+        [this, attempts = std::move(attempts), finished = shard.clock().Mono()]() mutable {
+          OnBatchOpened(std::move(attempts), finished);
+        });
+  });
+}
+
+// On the partitions' shard.
+void PartitionSet::OnBatchOpened(std::vector<Attempt> attempts, MonoTime finished) {
+  bool all_new = true;
+  std::vector<RaftGroupId> groups;
+  std::vector<Opening> again;
+  for (auto& [opening, partition, result] : attempts) {
+    groups.push_back(opening.identity.group);
+    if (!result) continue;
+    absl::StatusOr<Found>& found = *result;
+    all_new &= found.ok() && found->log != nullptr && found->log->last_index() == LogIndex(0);
+    if (storage::IsPassing(found.status()) && !Mutated(Mutation::kUnopenedForgotten)) {
+      again.push_back(opening);
+    }
+    OnOpened(partition, opening, std::move(found));
+  }
+  options_.shards[0]->executor().Post(
+      [this, groups = std::move(groups), again = std::move(again), all_new, finished] {
+        for (const Opening& opening : again) OpenLater(opening);
+        // Logs that have entries open without a pause, because clients are waiting for them.
+        all_new ? opens_.DoneAndPause(finished) : opens_.Done();
+        for (const RaftGroupId group : groups) OnTried(group);
+      });
+}
+
+// A full disk may have space again, and descriptors come back. Whoever is to leave meanwhile is
+// opened as well, and closed then with all that it leaves behind.
+void PartitionSet::OpenLater(Opening opening) {
+  if (stopped_) return;
+  unopened_.push_back(std::move(opening));
+  if (reopen_timer_ != kNoTimer) return;
+  reopen_timer_ = options_.shards[0]->executor().PostAt(
+      options_.shards[0]->now() + storage::kPassingErrorRetry, [this] {
+        reopen_timer_ = kNoTimer;
+        for (Opening& again : std::exchange(unopened_, {})) QueueOpen(std::move(again));
+      });
+}
+
+DataPartition::Events PartitionSet::EventsOf(LogIndex since) {
+  LeaderlessState::Options leaderless = options_.leaderless;
+  leaderless.since = since;
+  return {options_.announce, options_.on_members, options_.on_can_append,
+          [this](RaftGroupId group) {
+            options_.shards[0]->executor().Post([this, group] { Replace(group); });
+          },
+          std::move(leaderless)};
+}
+
+void PartitionSet::FinishDeletions(std::vector<std::string> paths) {
+  for (std::string& path : paths) reaper_.Reap(std::move(path), Duration(0));
+}
+
+// An earlier process may have ended after it stored an image without a topic, and before it had
+// removed the topic's logs.
+void PartitionSet::FindLeftBehind() {
+  ++busy_;
+  Shard& shard = *options_.shards[0];
+  shard.pool().Submit([this, &shard, image = image_] {
+    absl::StatusOr<std::vector<storage::LogIdentity>> logs =
+        storage::FindLogs(shard.log_env().fs, options_.data_dir,
+                          [&image](RaftGroupId group) { return image->IsDeleted(group); });
+    shard.executor().Post([this, logs = std::move(logs)] {
+      --busy_;
+      if (stopped_) return MaybeStopped();
+      if (!logs.ok())
+        return LogWarn("cannot search for leftover logs of deleted topics: {}",
+                       logs.status().ToString());
+      for (const storage::LogIdentity& log : *logs) RemoveLeftBehind(log);
+    });
+  });
+}
+
+void PartitionSet::RemoveLeftBehind(const storage::LogIdentity& identity) {
+  ++busy_;
+  closes_.Add([this, &shard = *options_.shards[0], identity] {
+    shard.pool().Submit([this, &shard, identity] {
+      const bool removed =
+          !stopped_ && RemoveReplicaFiles(shard.log_env(), identity, FolderOf(identity),
+                                          LogIndex(0), Leave::kDeleted)
+                           .ok();
+      shard.executor().Post([this, identity, removed, finished = shard.clock().Mono()] {
+        if (removed) reaper_.Reap(storage::GivenUpPath(FolderOf(identity)), Duration(0));
+        --busy_;
+        closes_.DoneAndPause(finished);
+        MaybeStopped();
+      });
+    });
+  });
+}
+
+raft::CoreOptions PartitionSet::CoreOptionsOf(const Shard& shard, const Opening& opening,
+                                              const Found& found) const {
+  raft::CoreOptions options;
+  options.group = opening.identity.group;
+  options.self = options_.self;
+  options.incarnation = MemberIdOf(opening.here);
+  options.preferred = opening.image.replicas.front().node;
+  options.stage = StageOf(*opening.config);
+  options.in_doubt = found.unflushed_boot && found.unflushed_boot != shard.boot_id();
+  options.damaged = found.unflushed_boot == storage::kDamagedLog;
+  options.life = opening.life;
+  options.unclean_election = opening.config->unclean_leader_election;
+  // A coordinator responds from its state, so no entry of an earlier leader may appear later.
+  options.may_omit_noop = !IsInternalTopic(opening.identity.topic);
+  options.timing = options_.timing;
+  options.append_bytes_max = options_.append_bytes_max;
+  options.inflight_bytes_max = options_.inflight_bytes_max;
+  if (options.in_doubt && !options.damaged) {
+    LogWarn(
+        "{}: the machine restarted before the log was flushed, so its end may be lost; this "
+        "replica does not vote until it has caught up with the leader",
+        storage::PartitionName(opening.identity));
+  }
+  return options;
+}
+
+void PartitionSet::CannotOpen(const storage::LogIdentity& identity,
+                              const absl::Status& status) const {
+  LogError("{}: the partition cannot be opened: {}", storage::PartitionName(identity),
+           status.ToString());
+  options_.on_can_append(identity.group, status);
+}
+
+// On the partition's shard.
+void PartitionSet::OnOpened(std::shared_ptr<DataPartition> partition, const Opening& opening,
+                            absl::StatusOr<Found> found) {
+  const RaftGroupId group = partition->group();
+  Shard& shard = *options_.shards[partition->shard()];
+  if (!found.ok()) CannotOpen(opening.identity, found.status());
+  if (!found.ok() || found->left) {
+    std::lock_guard lock(mutex_);
+    entries_.at(group).left = !storage::IsPassing(found.status());
+    return;
+  }
+  const raft::CoreOptions core_options = CoreOptionsOf(shard, opening, *found);
+  const bool noted = found->unflushed_boot && !core_options.in_doubt;
+  std::unique_ptr<storage::Log> log = std::move(found->log);
+  bool blank = log->last_index() == LogIndex(0) && found->hard_state == HardState();
+  absl::StatusOr<raft::InitialState> state =
+      InitialStateOf(*log, found->hard_state,
+                     FoundersFor(opening.image, opening.here, core_options.damaged), LogIndex(0));
+  if (!state.ok()) return CannotOpen(opening.identity, state.status());
+  if (LeadsRecovery(opening.image, opening.here)) {
+    if (!core_options.damaged) StartRecovery(opening.image, opening.here, *state);
+  } else if (log->last_index() > LogIndex(0)) {
+    TakeOwnPlace(opening.image, opening.here, options_.self, *state);
+  }
+  auto core =
+      std::make_unique<raft::Core>(core_options, *std::move(state), shard.random(), shard.now());
+  bool alone = core->configuration().voters.size() == 1;
+  // Nobody can have led a group that has just been made; a group of one has nobody to wait for.
+  if (core_options.preferred == options_.self &&
+      ((blank && !core->in_doubt() && !shard.is_degraded()) || alone)) {
+    core->Campaign(shard.now());
+  }
+  partition->Attach(std::move(core), std::move(log), noted, found->committed);
+  // The leader's log may differ from an inherited one below its sealed end or log start offset,
+  // where no truncation is possible. A replica that knows its commit index is then rebuilt.
+  if (InheritsLog(opening.image, opening.here)) partition->RestoreCommit();
+  options_.on_can_append(group, absl::OkStatus());
+  std::lock_guard lock(mutex_);
+  Entry& entry = entries_.at(group);
+  entry.open = true;
+  if (entry.config != opening.config) TellConfig(entry);
+}
+
+void PartitionSet::OnTried(RaftGroupId group) {
+  --busy_;
+  std::shared_ptr<DataPartition> opened;
+  bool leaving = false;
+  bool left = false;
+  {
+    std::lock_guard lock(mutex_);
+    auto entry = entries_.find(group);
+    left = entry != entries_.end() && entry->second.left;
+    leaving = entry != entries_.end() && entry->second.leaving;
+    if (entry != entries_.end() && entry->second.open) opened = entry->second.partition;
+  }
+  if (opened != nullptr && stopped_) {
+    StopOne(opened);
+  } else if (opened != nullptr && leaving) {
+    Close(group);
+  } else if (left && leaving && !stopped_) {
+    // The image has moved on while the replica was being opened.
+    ForgetLeft(group, nullptr);
+    options_.on_left(group);
+  }
+  MaybeStopped();
+}
+
+void PartitionSet::Replace(RaftGroupId group) {
+  {
+    std::lock_guard lock(mutex_);
+    auto found = entries_.find(group);
+    if (found == entries_.end() || std::exchange(found->second.leaving, true)) return;
+    found->second.why = Leave::kDamaged;
+    ++lives_[group];
+  }
+  options_.on_can_append(group, MakeError(Errc::kStorage, "the log is damaged"));
+  Close(group);
+}
+
+void PartitionSet::Close(RaftGroupId group) {
+  if (stopped_) return;
+  {
+    std::lock_guard lock(mutex_);
+    auto found = entries_.find(group);
+    if (found == entries_.end() || std::exchange(found->second.closing, true)) return;
+  }
+  ++busy_;
+  closes_.Add([this, group] { StartClose(group); });
+}
+
+// Only the end of this removes the entry of a replica that has been open.
+void PartitionSet::StartClose(RaftGroupId group) {
+  std::shared_ptr<DataPartition> partition;
+  storage::LogIdentity identity;
+  LogIndex since;
+  Leave why;
+  {
+    std::lock_guard lock(mutex_);
+    const Entry& entry = entries_.at(group);
+    partition = entry.partition;
+    identity = entry.identity;
+    since = entry.since;
+    why = entry.why;
+  }
+  Shard& shard = *options_.shards[partition->shard()];
+  shard.executor().Post([this, &shard, partition, identity, since, why] {
+    absl::Status reason =
+        why == Leave::kDeleted
+            ? MakeError(Errc::kUnknownTopic, "the topic was deleted")
+            : MakeError(Errc::kNotLeader, "the replica was removed from this broker");
+    partition->Stop(reason, [this, &shard, identity, since, why] {
+      shard.pool().Submit([this, &shard, identity, since, why] {
+        const absl::Status removed =
+            RemoveReplicaFiles(shard.log_env(), identity, FolderOf(identity), since, why);
+        options_.shards[0]->executor().Post(
+            [this, group = identity.group, why, removed, finished = shard.clock().Mono()] {
+              closes_.DoneAndPause(finished);
+              OnClosed(group, why, removed);
+            });
+      });
+    });
+  });
+}
+
+void PartitionSet::OnClosed(RaftGroupId group, Leave why, const absl::Status& removed) {
+  --busy_;
+  if (stopped_) return MaybeStopped();
+  {
+    std::lock_guard lock(mutex_);
+    auto found = entries_.find(group);
+    if (found == entries_.end()) return;
+    found->second.closing = false;
+    // A disk that cannot be written takes no other replica either.
+    if (why == Leave::kDamaged && !removed.ok()) return;
+    if (why == Leave::kDeleted || why == Leave::kMoved) {
+      reaper_.Reap(storage::GivenUpPath(FolderOf(found->second.identity)),
+                   BoundedMillis(found->second.config->file_delete_delay_ms));
+    }
+    if (found->second.why != why) {
+      // There is another reason by now, and more to be removed.
+      options_.shards[0]->executor().Post([this, group] { Close(group); });
+      return;
+    }
+    entries_.erase(found);
+    if (why == Leave::kDeleted) lives_.erase(group);
+  }
+  if (why != Leave::kDamaged && why != Leave::kRecovered)
+    options_.on_can_append(group, absl::OkStatus());
+  if (why == Leave::kDeleted) {
+    options_.on_deleted(group);
+  } else {
+    options_.on_left(group);
+  }
+}
+
+// Those that were being opened or closed before are waited for like the others.
+void PartitionSet::MaybeStopped() {
+  if (busy_ == 0 && on_stopped_) std::exchange(on_stopped_, nullptr)();
+}
+
+void PartitionSet::StopOne(std::shared_ptr<DataPartition> partition) {
+  ++busy_;
+  Executor& home = options_.shards[0]->executor();
+  options_.shards[partition->shard()]->executor().Post([this, partition, &home] {
+    partition->Stop(MakeError(Errc::kShuttingDown, "the broker is stopping"), [this, &home] {
+      home.Post([this] {
+        --busy_;
+        MaybeStopped();
+      });
+    });
+  });
+}
+
+void PartitionSet::Stop(Task closed) {
+  stopped_ = true;
+  on_stopped_ = std::move(closed);
+  options_.shards[0]->executor().Cancel(std::exchange(reopen_timer_, kNoTimer));
+  opens_.DropWaiting();
+  closes_.RemoveLimit();
+  ++busy_;
+  reaper_.Stop([this] {
+    --busy_;
+    MaybeStopped();
+  });
+  for (std::shared_ptr<DataPartition>& partition : All()) StopOne(std::move(partition));
+  options_.shards[0]->executor().Post([this] { MaybeStopped(); });
+}
+
+std::shared_ptr<DataPartition> PartitionSet::Find(RaftGroupId group) const {
+  std::lock_guard lock(mutex_);
+  auto found = entries_.find(group);
+  if (found == entries_.end() || !found->second.open || found->second.leaving) return nullptr;
+  return found->second.partition;
+}
+
+std::shared_ptr<DataPartition> PartitionSet::FindFrom(RaftGroupId group) const {
+  std::lock_guard lock(mutex_);
+  for (auto at = entries_.lower_bound(group); at != entries_.end(); ++at) {
+    if (at->second.open && !at->second.leaving) return at->second.partition;
+  }
+  return nullptr;
+}
+
+std::vector<std::shared_ptr<DataPartition>> PartitionSet::All() const {
+  std::lock_guard lock(mutex_);
+  std::vector<std::shared_ptr<DataPartition>> all;
+  all.reserve(entries_.size());
+  for (const auto& [group, entry] : entries_) {
+    if (entry.open && !entry.leaving) all.push_back(entry.partition);
+  }
+  return all;
+}
+
+}  // namespace garam

@@ -1,0 +1,188 @@
+// The partitions that live on this broker, kept equal to what the metadata says (level-triggered
+// and idempotent): opens the logs of new ones, closes and deletes what is gone.
+//
+// A change costs work in proportion to the topics that it touches. Only a few logs are opened or
+// removed at a time: each may take several syncs, on the pool that also writes all other logs.
+//
+// Threads:   Start, Follow, Stop and the other changes on executor 0; Find, FindFrom and All from
+//            any.
+// Ownership: the shards and what Options refers to outlive it.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "absl/status/statusor.h"
+#include "broker/partition/lifecycle/bounded_starts.h"
+#include "broker/partition/lifecycle/data_partition.h"
+#include "broker/partition/lifecycle/replica_files.h"
+#include "broker/replica/shard.h"
+#include "common/ids.h"
+#include "coordinator/metadata/image/metadata_image.h"
+#include "raft/types.h"
+#include "storage/files/file_reaper.h"
+
+namespace garam {
+
+class PartitionSet {
+ public:
+  // Logs that are being opened at once, and logs that are being removed at once.
+  static constexpr size_t kAtOnceMax = 4;
+  // Logs that one pool job opens, one after the other.
+  static constexpr size_t kOpensPerBatchMax = 64;
+
+  struct Options {
+    std::vector<Shard*> shards;
+    std::string data_dir;
+    NodeId self;
+    Incarnation incarnation;
+    raft::Timing timing;
+    size_t append_bytes_max = 0;    // As in raft::CoreOptions.
+    size_t inflight_bytes_max = 0;  // The same.
+    Duration replica_lag_max;
+    // Of the topics' settings on this broker, as an image has them.
+    std::function<std::map<std::string, std::string>(const MetadataImage&)> topic_defaults;
+    GroupSettings groups;
+    TransactionSettings transactions;
+    Transactions::Services outside;
+    // As DataPartition::Events says, on the partition's shard.
+    std::function<void(const LeaderState&)> announce;
+    std::function<void(RaftGroupId)> on_deleted;
+    // A group that goes on without this broker is gone from here; it may be wanted here again.
+    std::function<void(RaftGroupId)> on_left;
+    // As DataPartition::Events says, on the partition's shard.
+    std::function<void(RaftGroupId, LogIndex wish)> on_members;
+    // A replica here cannot be opened, or cannot append (any thread); ok: it can again, or is gone.
+    std::function<void(RaftGroupId, const absl::Status&)> on_can_append;
+    LeaderlessState::Options leaderless;  // Without `since`.
+    // Executor 0. Without a controller, a replica that was moved away keeps its files.
+    std::function<bool()> has_controller;
+  };
+
+  explicit PartitionSet(Options options);
+  ~PartitionSet();
+  PartitionSet(const PartitionSet&) = delete;
+  PartitionSet& operator=(const PartitionSet&) = delete;
+
+  // Opens what `image` has on this broker, and removes the logs of topics that it has deleted.
+  void Start(std::shared_ptr<const MetadataImage> image);
+  // Follows each later change, in order.
+  void Follow(const MetadataImage::Applied& applied);
+  // Opens, updates or closes the group's replica, as the newest image says.
+  void Reconcile(RaftGroupId group);
+  // What an earlier process gave up and did not come to delete.
+  void FinishDeletions(std::vector<std::string> paths);
+  // Closes every partition; `closed` runs on executor 0 when all is quiet.
+  void Stop(Task closed);
+
+  // Null while the partition is not here or not open yet.
+  std::shared_ptr<DataPartition> Find(RaftGroupId group) const;
+  // The open partition with the lowest group id that is not below `group`; null when there is none.
+  std::shared_ptr<DataPartition> FindFrom(RaftGroupId group) const;
+  std::vector<std::shared_ptr<DataPartition>> All() const;
+
+  // Any thread.
+  void CollectMetrics(MetricSink& sink) {
+    traffic_.CollectMetrics(sink);
+    times_.CollectMetrics(sink);
+  }
+  BrokerTraffic traffic() const { return traffic_.Total(); }
+
+  // The shard of a partition: in memory only, so it may change from start to start.
+  static size_t ShardOf(const TopicId& topic, int32_t partition, size_t shards);
+
+ private:
+  using Found = ReplicaFiles;
+  using Leave = LeaveReason;
+  using Opening = ReplicaOpening;
+  struct Attempt {
+    Opening opening;
+    std::shared_ptr<DataPartition> partition;
+    std::optional<absl::StatusOr<Found>> found;  // Unset if the broker began to stop first.
+  };
+  struct Entry {
+    std::shared_ptr<DataPartition> partition;  // Null until its opening starts.
+    storage::LogIdentity identity;
+    std::shared_ptr<const TopicConfig> config;  // As reconciled last.
+    LogIndex since;                             // Which of this node's replicas of the group it is.
+    raft::WantedMembers wanted;                 // As the partition was told.
+    NodeId preferred = kNoNode;                 // The same.
+    size_t replication_factor = 0;              // The same.
+    bool open = false;
+    bool leaving = false;
+    bool closing = false;  // Its close waits or is under way.
+    bool left = false;     // It has left after that image, or cannot be opened. Nothing is open.
+    Leave why = Leave::kDeleted;
+  };
+
+  void ReconcileAll();
+  // Either may be null: the topic is new, or deleted.
+  void ReconcileTopic(const TopicImage* before, const TopicImage* topic);
+  void ReconcilePartition(const TopicImage& topic, int32_t index,
+                          const std::shared_ptr<const TopicConfig>& config);
+  void GiveUp(RaftGroupId group, Leave why);
+  void AddPartition(const TopicImage& topic, int32_t index, const ReplicaImage& here,
+                    const std::shared_ptr<const TopicConfig>& config);
+  std::shared_ptr<const TopicConfig> ConfigOf(const TopicImage& topic) const;
+  void Configure(RaftGroupId group, const std::shared_ptr<const TopicConfig>& config);
+  void TellConfig(const Entry& entry);
+  // `here`: the replica that the newest image has on this broker, or null.
+  void ForgetLeft(RaftGroupId group, const ReplicaImage* here);
+  // Whether what is open of the group is a replica that has left since.
+  bool IsAnother(RaftGroupId group, const ReplicaImage& here) const;
+  // Tells a partition that is here where it is to go; false when it is not here.
+  bool Redirect(const PartitionImage& image);
+  void Tell(const Entry& entry);
+  DataPartition::Events EventsOf(LogIndex since);
+  void QueueOpen(Opening opening);
+  std::shared_ptr<DataPartition> PartitionFor(const Opening& opening);
+  void OpenBatch(Shard& shard, std::vector<Opening> openings);
+  void OnBatchOpened(std::vector<Attempt> attempts, MonoTime finished);
+  void OpenLater(Opening opening);
+  void OnOpened(std::shared_ptr<DataPartition> partition, const Opening& opening,
+                absl::StatusOr<Found> found);
+  void CannotOpen(const storage::LogIdentity& identity, const absl::Status& status) const;
+  raft::CoreOptions CoreOptionsOf(const Shard& shard, const Opening& opening,
+                                  const Found& found) const;
+  void FindLeftBehind();
+  void RemoveLeftBehind(const storage::LogIdentity& identity);
+  void Replace(RaftGroupId group);
+  void Close(RaftGroupId group);
+  void StartClose(RaftGroupId group);
+  // An opening has ended, one way or the other.
+  void OnTried(RaftGroupId group);
+  void StopOne(std::shared_ptr<DataPartition> partition);
+  void MaybeStopped();
+  void OnClosed(RaftGroupId group, Leave why, const absl::Status& removed);
+
+  std::string FolderOf(const storage::LogIdentity& identity) const;
+
+  Options options_;
+  TopicTrafficRegistry traffic_;
+  CoordinatorTimes times_;
+  storage::FileReaper reaper_;  // Of folders. Executor 0.
+  std::atomic<bool> stopped_{false};
+  size_t busy_ = 0;  // Replicas that are being opened, closed or stopped. Executor 0, as the next.
+  Task on_stopped_;
+  bool started_ = false;  // The replicas of the first image are queued. Executor 0.
+  // Those that met an error that passes. Executor 0, as the timer.
+  std::vector<Opening> unopened_;
+  TimerId reopen_timer_ = kNoTimer;
+  BoundedStarts opens_;  // Executor 0, as the next four.
+  BoundedStarts closes_;
+  std::vector<std::weak_ptr<std::vector<Opening>>> last_batches_;  // By shard; not started yet.
+  std::shared_ptr<const MetadataImage> image_ = MetadataImage::Empty();  // The newest.
+  std::map<std::string, std::string> topic_defaults_;                    // By that image.
+  mutable std::mutex mutex_;
+  absl::btree_map<RaftGroupId, Entry> entries_;  // Guarded by mutex_.
+  std::map<RaftGroupId, uint32_t> lives_;        // See Opening::life. Guarded by mutex_.
+};
+
+}  // namespace garam

@@ -1,0 +1,241 @@
+// garam dlq show.
+#include <fmt/format.h>
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+
+#include "cli/garam/hints.h"
+#include "cli/garam/records/dlq.h"
+#include "cli/garam/records/record_json.h"
+#include "cli/shared/json.h"
+#include "client/core/read_only.h"
+#include "client/dead_letters/causes.h"
+#include "client/dead_letters/consumption.h"
+#include "client/dead_letters/history_log.h"
+#include "common/status.h"
+#include "common/text/utf8_prefix.h"
+
+namespace garam::cli {
+namespace {
+
+namespace dl = dead_letters;
+namespace json = boost::json;
+
+constexpr int64_t kListedLettersDefault = 1'000;
+constexpr size_t kListedMessageBytesMax = 200;
+
+json::value LetterTextOrNull(std::string_view text) {
+  return text.empty() ? json::value() : json::value(text);
+}
+
+// Visits the topic's letters until `visit` returns false.
+absl::Status VisitAllLetters(Session& session, const LetterArguments& arguments,
+                             dl::LetterVisitor visit) {
+  ASSIGN_OR_RETURN(dl::Extent extent, dl::ReadExtent(*arguments.client, arguments.topic));
+  ASSIGN_OR_RETURN(std::vector<browse::Range> ranges, AllLetters(arguments, std::move(extent)));
+  ASSIGN_OR_RETURN(const client::ReadOnlyState state,
+                   client::DescribeReadOnly(*arguments.client, {arguments.topic.name}));
+  if (!state.partitions.empty()) {
+    session.PrintNote(fmt::format("The last letters may be missing ({}).", state.Text()));
+  }
+  bool wants_more = true;
+  while (wants_more && !ranges.empty()) {
+    RETURN_IF_ERROR(dl::ReadStep(*arguments.client, arguments.topic, ranges, [&](const auto& each) {
+      wants_more = visit(each);
+      return wants_more;
+    }));
+    if (wants_more && !ranges.empty()) {
+      session.ShowProgress(fmt::format("{} offsets are left to read.", dl::OffsetsIn(ranges)));
+    }
+  }
+  session.EndProgress();
+  return absl::OkStatus();
+}
+
+absl::Status PrintCauses(Session& session, const LetterArguments& arguments,
+                         const dl::History& history) {
+  dl::CauseCounter counter;
+  RETURN_IF_ERROR(VisitAllLetters(session, arguments, [&](const dl::Letter& letter) {
+    counter.Add(letter, history);
+    return true;
+  }));
+  Table table({"cause", "letters", "sent", "exception", "message"});
+  for (const dl::CauseCount& count : counter.Counts()) {
+    table.Add({count.cause.id, count.letters, count.sent, LetterTextOrNull(count.cause.exception),
+               LetterTextOrNull(count.cause.message)});
+  }
+  session.Print(table, "The topic has no letters.");
+  if (counter.others() > 0) {
+    session.PrintNote(fmt::format("{} more letters have other causes.", counter.others()));
+  }
+  return absl::OkStatus();
+}
+
+// The last send of a letter.
+struct LetterState {
+  std::string_view name = "unsent";
+  json::value sent_to;
+  json::array consumed_by;
+};
+
+LetterState StateOfLetter(const std::optional<dl::Mark>& mark, const dl::GroupPositions& positions,
+                          const std::string& original_group) {
+  LetterState state;
+  if (!mark) return state;
+  const dl::Claim& claim = mark->batch->claim;
+  state.name = mark->Offset() ? "sent" : "unconfirmed";
+  state.sent_to = fmt::format("{}:{}{}", claim.target, claim.partition,
+                              mark->Offset() ? fmt::format(":{}", *mark->Offset()) : "");
+  for (const dl::Consumption& each : positions.Of(*mark, original_group)) {
+    if (each.is_consumed) state.consumed_by.emplace_back(each.group);
+  }
+  return state;
+}
+
+absl::Status PrintLetterList(Session& session, const LetterArguments& arguments,
+                             const dl::History& history) {
+  struct Row {
+    dl::LetterId id;
+    dl::Stamp stamp;
+    std::string cause, group, message;
+  };
+  const int64_t count_max = session.options().Number("max").value_or(kListedLettersDefault);
+  const bool wants_unsent = session.options().Has("unsent");
+  std::vector<Row> rows;
+  std::vector<dl::Mark> marks;
+  bool has_more = false;
+  RETURN_IF_ERROR(VisitAllLetters(session, arguments, [&](const dl::Letter& letter) {
+    if (!arguments.cause.empty() && letter.cause.id != arguments.cause) return true;
+    if (wants_unsent && history.IsSent(letter.id(), letter.stamp)) return true;
+    has_more = std::ssize(rows) >= count_max;
+    if (has_more) return false;
+    rows.push_back({letter.id(), letter.stamp, letter.cause.id, letter.failure.group,
+                    std::string(Utf8Prefix(letter.failure.message, kListedMessageBytesMax))});
+    if (const auto mark = history.MarkOf(letter.id(), letter.stamp)) marks.push_back(*mark);
+    return true;
+  }));
+  const auto positions = dl::GroupPositions::Read(*arguments.client, marks);
+  Table table({"letter", "cause", "state", "sent_to", "consumed_by", "message"});
+  for (const Row& row : rows) {
+    const LetterState state =
+        StateOfLetter(history.MarkOf(row.id, row.stamp), positions, row.group);
+    table.Add({row.id.ToString(), row.cause, state.name, state.sent_to, state.consumed_by,
+               LetterTextOrNull(row.message)});
+  }
+  session.Print(table, "There are no such letters.");
+  if (has_more) session.PrintNote("There are more letters; raise --max to list them.");
+  return absl::OkStatus();
+}
+
+json::object StoredRecordJson(const std::string& topic, const browse::Record& stored) {
+  records::Record record;
+  record.topic = topic;
+  record.partition = stored.partition;
+  record.offset = stored.offset;
+  record.timestamp_ms = stored.timestamp_ms;
+  record.key = stored.contents.key;
+  record.value = stored.contents.value;
+  for (const browse::Header& each : stored.contents.headers) {
+    record.headers.push_back({each.name, each.value});
+  }
+  return ToJson(record);
+}
+
+// Leaves out a field whose text is empty.
+void AppendLetterField(const Terminal& terminal, std::string_view name, std::string_view text,
+                       std::string& lines) {
+  if (text.empty()) return;
+  lines += fmt::format("{}{}\n", terminal.Paint(fmt::format("{:<13}", name), Colour::kFaint),
+                       terminal.Escape(text));
+}
+
+void AppendLetterContents(const Terminal& terminal, const browse::Contents& contents,
+                          dl::Convention convention, std::string& lines) {
+  AppendLetterField(terminal, "  key", contents.key.value_or("null"), lines);
+  AppendLetterField(terminal, "  value", contents.value.value_or("null"), lines);
+  for (const browse::Header& each : dl::WithoutHeadersOf(convention, contents.headers)) {
+    AppendLetterField(terminal, "  header", each.name + "=" + each.value.value_or("null"), lines);
+  }
+}
+
+std::string LetterText(const Terminal& terminal, const dl::Letter& letter, const LetterState& state,
+                       const absl::StatusOr<browse::Record>& original) {
+  const dl::Failure& failure = letter.failure;
+  std::string lines;
+  const auto append = [&](std::string_view name, std::string_view text) {
+    AppendLetterField(terminal, name, text, lines);
+  };
+  append("letter", letter.id().ToString());
+  AppendLetterContents(terminal, letter.record.contents, failure.convention, lines);
+  append("original", original.ok() ? fmt::format("{}:{}:{}", failure.topic, original->partition,
+                                                 original->offset)
+                                   : std::string(original.status().message()));
+  if (original.ok()) {
+    AppendLetterContents(terminal, original->contents, dl::Convention::kNone, lines);
+  }
+  append("state", state.name);
+  if (!state.sent_to.is_null()) append("sent to", TextOf(state.sent_to));
+  if (!state.consumed_by.empty()) append("consumed by", TextOf(state.consumed_by));
+  append("group", failure.group);
+  append("exception", failure.exception);
+  append("message", failure.message);
+  if (!failure.stack_trace.empty()) lines += "\n" + terminal.Escape(failure.stack_trace, "\n\t");
+  return lines;
+}
+
+absl::Status PrintLetter(Session& session, const LetterArguments& arguments,
+                         const dl::History& history, dl::LetterId id) {
+  client::Client& client = *arguments.client;
+  ASSIGN_OR_RETURN(const dl::Letter letter, dl::ReadLetter(client, arguments.topic, id));
+  const dl::Failure& failure = letter.failure;
+  const absl::StatusOr<browse::Record> original =
+      dl::Originals(client, arguments.topic, arguments.consent).Read(letter);
+  if (dl::NeedsTrust(original.status())) {
+    session.PrintNote("The original is not shown. " + HintFor(original.status()));
+  }
+  const std::optional<dl::Mark> mark = history.MarkOf(id, letter.stamp);
+  const auto positions = mark ? dl::GroupPositions::Read(client, {*mark}) : dl::GroupPositions();
+  const LetterState state = StateOfLetter(mark, positions, failure.group);
+  session.PrintParagraph(
+      LetterText(session.terminal(), letter, state, original),
+      {{"letter", id.ToString()},
+       {"record", StoredRecordJson(arguments.topic.name, letter.record)},
+       {"original", original.ok() ? StoredRecordJson(failure.topic, *original) : json::value()},
+       {"convention", NameOf(failure.convention)},
+       {"cause", letter.cause.id},
+       {"group", LetterTextOrNull(failure.group)},
+       {"exception", LetterTextOrNull(failure.exception)},
+       {"message", LetterTextOrNull(failure.message)},
+       {"stack_trace", LetterTextOrNull(failure.stack_trace)},
+       {"state", state.name},
+       {"sent_to", state.sent_to},
+       {"consumed_by", state.consumed_by}});
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<int> ShowDeadLetters(Session& session) {
+  ASSIGN_OR_RETURN(const LetterArguments arguments, ReadLetterArguments(session));
+  dl::HistoryLog log(*arguments.client, arguments.topic);
+  if (const absl::Status status = log.ReadIfAvailable(); !status.ok()) {
+    session.PrintNote(fmt::format("Letters that have been sent may appear as unsent: {}",
+                                  std::string(status.message())));
+  }
+  const Options& options = session.options();
+  int code = 0;
+  for (const dl::LetterId id : arguments.letters) {
+    const absl::Status status = PrintLetter(session, arguments, log.history(), id);
+    if (status.ok()) continue;
+    session.PrintError(status);
+    code = 1;
+  }
+  if (!arguments.letters.empty()) return code;
+  const bool wants_letters =
+      options.Has("letters") || options.Has("cause") || options.Has("unsent") || options.Has("max");
+  RETURN_IF_ERROR(wants_letters ? PrintLetterList(session, arguments, log.history())
+                                : PrintCauses(session, arguments, log.history()));
+  return 0;
+}
+
+}  // namespace garam::cli

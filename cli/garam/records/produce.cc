@@ -1,0 +1,298 @@
+// garam produce.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <istream>
+#include <memory>
+#include <mutex>
+#include <sstream>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "cli/garam/commands.h"
+#include "cli/garam/hints.h"
+#include "cli/garam/records/record_json.h"
+#include "cli/garam/session.h"
+#include "cli/shared/flush_on_signal.h"
+#include "cli/shared/record_lines.h"
+#include "client/admin/cluster_view.h"
+#include "client/core/errors.h"
+#include "client/rdkafka/producer.h"
+#include "common/records/codec_names.h"
+#include "common/status.h"
+#include "common/text/text_file.h"
+
+namespace garam::cli {
+namespace {
+
+using Type = Option::Type;
+
+// The key, headers and partition that the options give to every record.
+class RecordDefaults {
+ public:
+  static absl::StatusOr<RecordDefaults> Read(const Options& options) {
+    RecordDefaults defaults;
+    defaults.key_ = options.Text("key");
+    defaults.partition_ = static_cast<int32_t>(options.Number("partition").value_or(-1));
+    for (const std::string& pair : options.Texts("header")) {
+      const size_t end = pair.find('=');
+      if (end == std::string::npos) {
+        return ErrorWithHint(fmt::format("invalid header '{}'", pair), "Use --header NAME=VALUE.");
+      }
+      defaults.headers_.emplace_back(pair.substr(0, end), pair.substr(end + 1));
+    }
+    return defaults;
+  }
+
+  // A record's own key takes precedence over --key.
+  void AddTo(records::Record& record) const {
+    if (!record.key && key_) record.key = key_;
+    record.partition = partition_;
+    for (const auto& [name, value] : headers_) record.headers.push_back({name, value});
+  }
+
+ private:
+  std::optional<std::string> key_;
+  std::vector<std::pair<std::string, std::string>> headers_;
+  int32_t partition_ = -1;
+};
+
+// Counts and reports the delivery results. Threads: any.
+class DeliveryReport {
+ public:
+  DeliveryReport(Session& session, std::string topic)
+      : session_(session), topic_(std::move(topic)) {}
+
+  void Add(const records::Delivery& delivery) {
+    const std::lock_guard lock(mutex_);
+    if (!delivery.status.ok()) {
+      if (++lost_ == 1) error_ = delivery.status;
+      return;
+    }
+    ++written_;
+    last_ = delivery;
+    if (session_.wants_json()) {
+      session_.Print(
+          "", {{"topic", topic_}, {"partition", delivery.partition}, {"offset", delivery.offset}});
+      session_.invocation().out.flush();
+    }
+  }
+
+  // Prints the summary on the first call. `waiting` is the number of records that will never be
+  // delivered. Returns the first delivery error, if any.
+  absl::Status PrintSummary(size_t waiting) {
+    const std::lock_guard lock(mutex_);
+    if (std::exchange(is_printed_, true)) return error_;
+    lost_ += waiting;
+    Invocation& invocation = session_.invocation();
+    if (!session_.wants_json() && (written_ > 0 || lost_ == 0)) {
+      invocation.out << fmt::format("Wrote {} to {}{}.\n", Counted(written_, "record"), topic_,
+                                    written_ == 1 ? fmt::format(", partition {}, offset {}",
+                                                                last_.partition, last_.offset)
+                                                  : "")
+                     << std::flush;
+    }
+    if (lost_ > 0) invocation.err << Counted(lost_, "record") << " not written.\n";
+    return error_;
+  }
+
+ private:
+  Session& session_;
+  const std::string topic_;
+  std::mutex mutex_;
+  size_t written_ = 0;
+  size_t lost_ = 0;
+  records::Delivery last_;
+  absl::Status error_;  // The first delivery error.
+  bool is_printed_ = false;
+};
+
+using Send = std::function<void(records::Record record)>;
+
+absl::Status SendJsonLines(LineSplitter& lines, const std::string& source, const Send& send) {
+  int64_t number = 0;
+  for (std::string line; lines.Next(line);) {
+    ++number;
+    if (absl::StripAsciiWhitespace(line).empty()) continue;
+    const absl::StatusOr<ParsedRecord> parsed = ParsedRecord::Parse(line);
+    if (!parsed.ok()) {
+      return ErrorWithHint(
+          fmt::format("{} line {}: {}", source, number, std::string(parsed.status().message())),
+          HintFor(parsed.status()));
+    }
+    send(parsed->Get());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SendLines(const Options& options, std::istream& in, const Send& send) {
+  const std::string source = options.Text("file").value_or("standard input");
+  LineSplitter lines(in);
+  if (const absl::Status status = lines.ReadByteOrderMark(); !status.ok()) {
+    return WithHint(ErrorAt(source + " ", status),
+                    "The input begins with the byte-order mark of UTF-16. Write binary values with "
+                    "--from-json.");
+  }
+  if (options.Has("from-json")) return SendJsonLines(lines, source, send);
+  client::Properties properties;
+  std::string separator = options.Text("key-separator").value_or("");
+  if (separator == "\\t") separator = "\t";
+  if (!separator.empty()) properties = {{"parse.key", "true"}, {"key.separator", separator}};
+  ASSIGN_OR_RETURN(LineParser parser, LineParser::Make(properties));
+  for (std::string line; lines.Next(line);) {
+    const absl::StatusOr<records::Record> record = parser.Parse(line);
+    if (!record.ok()) {
+      return WithHint(record.status(),
+                      fmt::format("Each line must be KEY{}VALUE. Correct this line, and "
+                                  "resend the input from this line on.",
+                                  separator));
+    }
+    send(*record);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SendAll(Session& session, const std::string& file_text, const Send& send) {
+  const Options& options = session.options();
+  const std::vector<std::string>& words = session.words();
+  if (options.Has("delete")) {
+    send({});
+  } else if (options.Has("file")) {
+    std::istringstream in(file_text);
+    return SendLines(options, in, send);
+  } else if (words.size() == 1) {
+    if (isatty(STDIN_FILENO) != 0) {
+      session.invocation().err << "Enter one record per line; press Ctrl-D to finish.\n";
+    }
+    return SendLines(options, session.invocation().in, send);
+  }
+  for (size_t i = 1; i < words.size(); ++i) {
+    records::Record record;
+    record.value = words[i];
+    send(std::move(record));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckProduceOptions(const Options& options) {
+  const bool has_values = options.words().size() > 1;
+  if (options.Has("delete") && !options.Has("key")) {
+    return ErrorWithHint("--delete needs a key", "Use --key KEY --delete.");
+  }
+  if (has_values + options.Has("delete") + options.Has("file") > 1) {
+    return ErrorWithHint("more than one source of values",
+                         "Use only one of VALUE arguments, --file, --delete and standard input.");
+  }
+  if ((has_values || options.Has("delete")) &&
+      (options.Has("key-separator") || options.Has("from-json"))) {
+    return ErrorWithHint("--key-separator and --from-json apply only to --file and standard input",
+                         "Use --key to set the key of a VALUE argument.");
+  }
+  const std::string compression = options.Text("compression").value_or("none");
+  if (!CodecNamed(compression)) {
+    return ErrorWithHint(fmt::format("unknown compression type '{}'", compression),
+                         "Use gzip, snappy, lz4 or zstd.");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<int> Produce(Session& session) {
+  const Options& options = session.options();
+  RETURN_IF_ERROR(CheckProduceOptions(options));
+  ASSIGN_OR_RETURN(const RecordDefaults defaults, RecordDefaults::Read(options));
+  std::string text;
+  if (const auto file = options.Text("file")) {
+    ASSIGN_OR_RETURN(text, ReadTextFile(*file));
+  }
+  const std::string topic = session.words()[0];
+  ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
+  ASSIGN_OR_RETURN(const std::vector<Topic> topics,
+                   FindTopicsWithLeaders(*client, session.invocation().network, {topic},
+                                         options.Number("partition")));
+  RETURN_IF_ERROR(CheckPartition(topics[0], options.Number("partition")));
+  const std::string missing = PartitionsWithoutLeader(topics, options.Number("partition"));
+  if (!missing.empty()) {
+    session.invocation().err << "No leader for " << missing
+                             << ": records will be sent once a leader is elected.\n";
+  }
+  ASSIGN_OR_RETURN(client::Properties properties, session.ClientProperties());
+  properties.emplace("client.id", "garam");
+  if (const auto type = options.Text("compression")) properties["compression.type"] = *type;
+
+  std::signal(SIGPIPE, SIG_IGN);  // Keep producing even if standard output is closed.
+  DeliveryReport report(session, topic);
+  std::unique_ptr<records::Producer> producer;
+  // The process exits right after this callback, so the error has no recipient.
+  FlushOnSignal signal([&](size_t lost) { report.PrintSummary(lost).IgnoreError(); });
+  records::Producer::Events events;
+  events.warn = [&](std::string_view line) { session.ShowWarning(line); };
+  events.delivered = [&](const records::Delivery& delivery) { report.Add(delivery); };
+  ASSIGN_OR_RETURN(
+      producer, records::Producer::Make(properties, topic, session.invocation().network, events));
+  signal.Watch(*producer);
+  const absl::Status status = SendAll(session, text, [&](records::Record record) {
+    defaults.AddTo(record);
+    signal.Send(record);
+  });
+  const absl::Status lost = report.PrintSummary(producer->Flush());
+  RETURN_IF_ERROR(status);
+  RETURN_IF_ERROR(lost);
+  return 0;
+}
+
+constexpr Option kProduceOptions[] = {
+    {.name = "key",
+     .help = "The record key. Records with the same key go to one partition, in order.",
+     .type = Type::kText,
+     .value = "KEY",
+     .letter = 'k'},
+    {.name = "header",
+     .help = "A record header; repeatable.",
+     .type = Type::kText,
+     .value = "NAME=VALUE",
+     .is_repeatable = true,
+     .letter = 'H'},
+    {.name = "partition",
+     .help = "Write to this partition, regardless of the key.",
+     .type = Type::kInteger,
+     .value = "PARTITION",
+     .letter = 'p'},
+    {.name = "file",
+     .help = "Write one record per line of this text file (UTF-8 or UTF-16).",
+     .type = Type::kText,
+     .value = "FILE",
+     .letter = 'f'},
+    {.name = "key-separator",
+     .help = "Split each line into key and value at this text; \\t means a tab.",
+     .type = Type::kText,
+     .value = "TEXT"},
+    {.name = "from-json",
+     .help = "Parse each line as a record in the format of `garam consume --json`."},
+    {.name = "delete",
+     .help = "Write a tombstone (a null value), so that compaction deletes the key."},
+    {.name = "compression",
+     .help = "The compression type: gzip, snappy, lz4 or zstd.",
+     .type = Type::kText,
+     .value = "TYPE"},
+};
+
+}  // namespace
+
+std::span<const Action> ProduceActions() {
+  static constexpr Action kActions[] = {
+      {.name = "",
+       .words = "TOPIC [VALUE...]",
+       .summary = "Write one record for each VALUE, or for each line of standard input.",
+       .examples = "garam produce orders 'two pears' 'a melon'\n"
+                   "garam produce orders --key anna --header source=shop 'two pears'\n"
+                   "garam produce orders --file orders.txt --key-separator :\n"
+                   "garam consume orders-dlq --end --json | garam produce orders --from-json",
+       .options = kProduceOptions,
+       .run = Produce},
+  };
+  return kActions;
+}
+
+}  // namespace garam::cli

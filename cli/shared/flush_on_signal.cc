@@ -1,0 +1,29 @@
+#include "cli/shared/flush_on_signal.h"
+
+#include <unistd.h>
+
+#include <cstdlib>
+#include <utility>
+
+namespace garam::cli {
+namespace {
+
+// Shorter than the grace period that container runtimes allow before SIGKILL.
+constexpr std::chrono::seconds kFinalFlushTimeout{5};
+
+}  // namespace
+
+FlushOnSignal::FlushOnSignal(std::function<void(size_t lost)> end)
+    : signal_([this, end = std::move(end)](int exit_code) {
+        is_ending_ = true;
+        records::Producer* const producer = producer_;
+        end(producer == nullptr ? 0 : producer->Flush(kFinalFlushTimeout));
+        std::_Exit(exit_code);
+      }) {}
+
+void FlushOnSignal::Send(const records::Record& record) {
+  while (is_ending_) pause();
+  producer_.load()->Send(record);
+}
+
+}  // namespace garam::cli

@@ -1,0 +1,34 @@
+// Handles Ctrl-C in a command that produces: flushes the producer for up to 5 s, and then exits
+// the process, even if the main thread is blocked.
+//
+// Threads: one.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+
+#include "cli/shared/stop_signal.h"
+#include "client/rdkafka/producer.h"
+
+namespace garam::cli {
+
+class FlushOnSignal {
+ public:
+  // Construct it before any thread starts, like StopSignal. `end` is called with the number of
+  // undelivered records just before the process exits.
+  explicit FlushOnSignal(std::function<void(size_t lost)> end);
+
+  // The producer must outlive this object.
+  void Watch(records::Producer& producer) { producer_ = &producer; }
+
+  // Sends through the watched producer. After a signal, blocks until the process exits.
+  void Send(const records::Record& record);
+
+ private:
+  std::atomic<records::Producer*> producer_ = nullptr;
+  std::atomic<bool> is_ending_ = false;
+  const StopSignal signal_;
+};
+
+}  // namespace garam::cli

@@ -1,0 +1,53 @@
+// Prints a consumer's records until a limit is reached.
+//
+// Threads: one.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <ostream>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "client/rdkafka/consumer.h"
+
+namespace garam::cli {
+
+class RecordPrinter {
+ public:
+  struct Limits {
+    int64_t records = -1;  // -1 for no limit.
+    std::optional<std::chrono::milliseconds> idle_timeout{};
+    // Returns true to stop: after a signal, or at the end of a topic.
+    std::function<bool()> is_over;
+    // The descriptor behind `out`. It is polled to detect a closed pipe while no records arrive.
+    int out_descriptor = -1;
+
+    // The error of Run, if any, for a consumer that has had no record `since` that time.
+    absl::Status CheckIdle(std::chrono::steady_clock::time_point since) const;
+  };
+  // Adds a record's text to `out`.
+  using Write = std::function<absl::Status(const records::Record& record, std::string& out)>;
+
+  RecordPrinter(records::Consumer& consumer, std::ostream& out, Limits limits)
+      : consumer_(consumer), out_(out), limits_(std::move(limits)) {}
+
+  // Flushes the output whenever no further record is available. Returns an error of the consumer or
+  // of `write`, kDeadlineExceeded after the idle timeout, or kCancelled if `out` has been closed.
+  absl::Status Run(const Write& write);
+  int64_t count() const { return count_; }
+
+ private:
+  bool Print();
+  // Returns null when `is_over` is true.
+  absl::StatusOr<const records::Record*> Next();
+
+  records::Consumer& consumer_;
+  std::ostream& out_;
+  const Limits limits_;
+  int64_t count_ = 0;
+  std::string text_;
+};
+
+}  // namespace garam::cli

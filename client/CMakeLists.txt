@@ -1,0 +1,38 @@
+# The console links the first four libraries into the broker, so they must not use librdkafka.
+
+# The synchronous Kafka client.
+garam_library(garam_client
+  SOURCES core/client.cc core/errors.cc core/secure_connection.cc core/tcp_network.cc
+  COLD core/ requests/
+  DEPS garam_acl garam_common garam_kafka garam_sasl garam_tls fmt::fmt)
+
+# Describes a cluster, and plans changes to it.
+garam_library(garam_admin SOURCES admin/key_partition.cc COLD admin/ DEPS garam_client)
+target_link_libraries(garam_admin PRIVATE ZLIB::ZLIB)
+
+# Reads, searches and writes single records.
+garam_library(garam_browse SOURCES browse/ DEPS garam_admin garam_boost_json garam_client)
+target_link_libraries(garam_browse PRIVATE PkgConfig::RE2)
+
+# Finds dead letters and sends them again.
+garam_library(garam_dead_letters SOURCES dead_letters/ DEPS garam_browse)
+
+# Backup, restore and migration.
+garam_library(garam_backup
+  SOURCES backup/
+  COLD backup/acl_*.cc backup/copy_check.cc backup/cut.cc backup/deleted_keys.cc backup/log_sample.cc
+       backup/manifest.cc backup/plan.cc backup/share_groups.cc
+  DEPS garam_boost_json garam_browse garam_client absl::flat_hash_map)
+
+# The producer and consumer of the commands, built on librdkafka.
+garam_library(garam_rdkafka
+  SOURCES rdkafka/
+  COLD rdkafka/security.cc rdkafka/settings.cc rdkafka/warning_text.cc
+  DEPS garam_admin garam_client)
+target_link_libraries(garam_rdkafka PRIVATE PkgConfig::RDKAFKA)
+
+# The clients for work that librdkafka cannot do: share groups, load from one thread, and reporting each request.
+garam_library(garam_special_clients
+  SOURCES async/ share/ verifiable/
+  COLD async/cluster.cc async/host_addresses.cc verifiable/verifiable_assignors.cc verifiable/verifiable_membership.cc
+  DEPS garam_client)

@@ -1,0 +1,280 @@
+#include "client/backup/fetcher.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "client/backup/batches.h"
+#include "client/backup/requests.h"
+#include "client/core/hint.h"
+#include "client/requests/offsets.h"
+#include "proto/kafka/fetch.h"
+
+namespace garam::backup {
+namespace {
+
+using client::TopicPartition;
+using kafka::ErrorCode;
+using FetchedPartition = kafka::FetchResponse::PartitionData;
+
+constexpr size_t kPartitionsPerRound = 512;
+constexpr int32_t kPartitionFetchBytes = 2 << 20;
+constexpr int32_t kResponseFetchBytes = 8 << 20;
+
+// A partition that is being read.
+struct Cursor {
+  size_t topic_index;
+  const Topic* topic;
+  const Partition* partition;
+  Position* position;
+};
+using Cursors = std::map<TopicPartition, Cursor>;
+
+Cursors CursorsOf(const std::vector<Topic>& topics, Positions& positions) {
+  Cursors cursors;
+  for (size_t t = 0; t < topics.size(); ++t) {
+    for (size_t i = 0; i < topics[t].partitions.size(); ++i) {
+      const Partition& partition = topics[t].partitions[i];
+      Position& position = positions[t][i];
+      // The broker need not remember the leader epochs of deleted records.
+      if (position.offset <= partition.start_offset) position.leader_epoch = -1;
+      cursors[{topics[t].name, static_cast<int32_t>(i)}] = {t, &topics[t], &partition, &position};
+    }
+  }
+  return cursors;
+}
+
+std::vector<TopicPartition> NextRound(const Cursors& cursors) {
+  std::vector<TopicPartition> round;
+  for (auto it = cursors.begin(); it != cursors.end() && round.size() < kPartitionsPerRound; ++it) {
+    round.push_back(it->first);
+  }
+  return round;
+}
+
+// Sends one request for partitions with the same leader. Passes those without an error to `take`.
+absl::StatusOr<client::Client::Outcomes> FetchFromLeader(
+    client::Client& client, const client::Target& leader, const Cursors& cursors,
+    const std::vector<TopicPartition>& partitions, int32_t bytes_max,
+    absl::FunctionRef<absl::Status(const TopicPartition&, const FetchedPartition&)> take) {
+  kafka::FetchRequest request;
+  request.max_bytes = bytes_max;
+  request.isolation_level = static_cast<int8_t>(client::Isolation::kReadCommitted);
+  std::map<Uuid, std::string> names;
+  for (const TopicPartition& each : partitions) {
+    const Cursor& cursor = cursors.at(each);
+    if (request.topics.empty() || request.topics.back().topic != each.topic) {
+      request.topics.push_back({each.topic, cursor.topic->id, {}});
+      names[cursor.topic->id] = each.topic;
+    }
+    auto& wanted = request.topics.back().partitions.emplace_back();
+    wanted.partition = each.partition;
+    wanted.fetch_offset = cursor.position->offset;
+    wanted.last_fetched_epoch = std::max(cursor.position->leader_epoch, -1);
+    wanted.partition_max_bytes = std::min(bytes_max, kPartitionFetchBytes);
+  }
+  ASSIGN_OR_RETURN(const auto response, client.Send<kafka::FetchResponse>(leader, request));
+  client::Client::Outcomes outcomes;
+  for (const auto& topic : response.responses) {
+    for (const FetchedPartition& fetched : topic.partitions) {
+      const TopicPartition each{topic.topic.empty() ? names[topic.topic_id] : topic.topic,
+                                fetched.partition_index};
+      if (!std::ranges::binary_search(partitions, each) || outcomes.contains(each)) continue;
+      const bool diverges = fetched.diverging_epoch.end_offset >= 0;
+      const absl::Status status =
+          client::KafkaError(diverges ? ErrorCode::kOffsetOutOfRange : fetched.error_code);
+      outcomes[each] = status.ok() ? take(each, fetched) : status;
+    }
+  }
+  return outcomes;
+}
+
+// Explains OFFSET_OUT_OF_RANGE. Returns the log start offset if it has reached the position, and
+// nothing if the log was truncated.
+absl::StatusOr<std::optional<int64_t>> StartIfDeleted(client::Client& client,
+                                                      const TopicPartition& partition,
+                                                      const Position& position) {
+  const absl::StatusOr<int64_t> start =
+      client::ListOffsets(client, {partition}, client::kEarliest).at(partition);
+  if (!start.ok()) return ErrorAbout(partition.ToString(), start.status());
+  const bool is_deleted =
+      *start > position.offset || (*start == position.offset && position.leader_epoch >= 0);
+  return is_deleted ? std::optional(*start) : std::nullopt;
+}
+
+class ChunkFetcher {
+ public:
+  ChunkFetcher(client::Client& client, Cursors cursors, Meter& meter, ChunkSink sink)
+      : client_(client), cursors_(std::move(cursors)), meter_(meter), sink_(sink) {}
+
+  absl::Status Run() {
+    for (const auto& [each, cursor] : cursors_) {
+      if (cursor.position->offset < cursor.partition->start_offset) {
+        RETURN_IF_ERROR(SkipDeleted(each, cursor.partition->start_offset));
+      }
+    }
+    std::erase_if(cursors_, [](const auto& entry) { return IsDone(entry.second); });
+    while (!cursors_.empty()) RETURN_IF_ERROR(FetchRound());
+    return absl::OkStatus();
+  }
+
+ private:
+  static bool IsDone(const Cursor& cursor) {
+    return cursor.position->offset >= cursor.partition->end.offset;
+  }
+
+  absl::Status FetchRound() {
+    const int64_t chunks_before = chunks_;
+    const client::Client::Outcomes outcomes = client_.AskLeaders(
+        NextRound(cursors_),
+        [this](const auto& leader, const auto& led) { return Ask(leader, led); });
+    RETURN_IF_ERROR(sink_status_);
+    for (const auto& [each, status] : outcomes) {
+      const ErrorCode code = client::CodeOf(status);
+      if (code == ErrorCode::kOffsetOutOfRange) {
+        RETURN_IF_ERROR(HandleOutOfRange(each));
+      } else if (!status.ok() && !(kafka::IsRetriable(code) && chunks_ > chunks_before)) {
+        // The client's time limit includes the sink's time, so it counts only without progress.
+        return ErrorAbout(each.ToString(), status);
+      }
+      if (IsDone(cursors_.at(each))) cursors_.erase(each);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<client::Client::Outcomes> Ask(const client::Target& leader,
+                                               const std::vector<TopicPartition>& led) {
+    if (!sink_status_.ok()) return absl::CancelledError();
+    // With a rate limit, a response holds at most the bytes of a quarter of a second.
+    const int64_t rate = meter_.bytes_per_s();
+    const auto bytes_max = static_cast<int32_t>(
+        rate == 0 ? kResponseFetchBytes : std::clamp<int64_t>(rate / 4, 1, kResponseFetchBytes));
+    const int64_t chunks_before = chunks_;
+    ASSIGN_OR_RETURN(
+        client::Client::Outcomes outcomes,
+        FetchFromLeader(client_, leader, cursors_, led, bytes_max,
+                        [this](const auto& each, const auto& data) { return Take(each, data); }));
+    if (chunks_ > chunks_before) return outcomes;
+    // A new leader does not serve all committed records at once.
+    for (auto& [each, status] : outcomes) {
+      if (!status.ok()) continue;
+      status = client::KafkaError(ErrorCode::kOffsetNotAvailable,
+                                  fmt::format("the leader returns no records at offset {}",
+                                              cursors_.at(each).position->offset));
+    }
+    return outcomes;
+  }
+
+  absl::Status Take(const TopicPartition& each, const FetchedPartition& fetched) {
+    RETURN_IF_ERROR(sink_status_);
+    if (!fetched.records) return absl::OkStatus();
+    std::vector<AbortedStart> aborted;
+    if (fetched.aborted_transactions) {
+      for (const auto& one : *fetched.aborted_transactions) {
+        aborted.push_back({one.producer_id, one.first_offset});
+      }
+    }
+    const Cursor& cursor = cursors_.at(each);
+    ASSIGN_OR_RETURN(Chunk chunk,
+                     CommittedChunk(fetched.records->Joined().view(), std::move(aborted),
+                                    cursor.partition->end.offset, *cursor.position));
+    return Deliver(each, chunk);
+  }
+
+  absl::Status HandleOutOfRange(const TopicPartition& each) {
+    const Position& position = *cursors_.at(each).position;
+    ASSIGN_OR_RETURN(const std::optional<int64_t> start, StartIfDeleted(client_, each, position));
+    if (start) return SkipDeleted(each, *start);
+    return client::ErrorWithHint(
+        fmt::format("{}: the log was truncated before offset {} while it was being copied",
+                    each.ToString(), position.offset),
+        "Run the command again.");
+  }
+
+  absl::Status SkipDeleted(const TopicPartition& each, int64_t start_offset) {
+    const Cursor& cursor = cursors_.at(each);
+    Chunk chunk{.from = cursor.position->offset,
+                .to = std::min(start_offset, cursor.partition->end.offset),
+                .is_deleted = true};
+    *cursor.position = {chunk.to, -1};
+    return Deliver(each, chunk);
+  }
+
+  absl::Status Deliver(const TopicPartition& each, Chunk& chunk) {
+    if (chunk.to == chunk.from) return absl::OkStatus();
+    chunk.topic = cursors_.at(each).topic_index;
+    chunk.partition = each.partition;
+    ++chunks_;
+    meter_.Add(chunk);
+    sink_status_ = sink_(chunk);
+    return sink_status_;
+  }
+
+  client::Client& client_;
+  Cursors cursors_;  // The partitions that have not reached their ends.
+  Meter& meter_;
+  const ChunkSink sink_;
+  absl::Status sink_status_;  // The sink's error ends the copy, even if its code is retriable.
+  int64_t chunks_ = 0;
+};
+
+}  // namespace
+
+absl::StatusOr<std::set<size_t>> FindTruncatedTopics(client::Client& client,
+                                                     const std::vector<Topic>& topics,
+                                                     Positions positions) {
+  Cursors cursors = CursorsOf(topics, positions);
+  std::erase_if(cursors, [](const auto& entry) {
+    return entry.second.position->offset <= entry.second.partition->start_offset;
+  });
+  const auto ask = [&](const client::Target& leader, const std::vector<TopicPartition>& led) {
+    return FetchFromLeader(client, leader, cursors, led, /*bytes_max=*/1,
+                           [](const auto&, const auto&) { return absl::OkStatus(); });
+  };
+  std::set<size_t> truncated;
+  while (!cursors.empty()) {
+    for (const auto& [each, status] : client.AskLeaders(NextRound(cursors), ask)) {
+      const Cursor cursor = cursors.extract(each).mapped();
+      if (status.ok()) continue;
+      if (client::CodeOf(status) != ErrorCode::kOffsetOutOfRange) {
+        return ErrorAbout(each.ToString(), status);
+      }
+      ASSIGN_OR_RETURN(const auto start, StartIfDeleted(client, each, *cursor.position));
+      if (!start) truncated.insert(cursor.topic_index);
+    }
+  }
+  return truncated;
+}
+
+absl::StatusOr<std::set<size_t>> FindRefilledTopics(client::Client& client,
+                                                    std::vector<Topic> topics, Positions positions,
+                                                    const Meter& meter) {
+  for (size_t t = 0; t < topics.size(); ++t) {
+    for (size_t i = 0; i < topics[t].partitions.size(); ++i) {
+      Partition& partition = topics[t].partitions[i];
+      Position& position = positions[t][i];
+      const bool is_probed = position.leader_epoch < 0 &&
+                             position.offset > partition.start_offset &&
+                             position.offset <= partition.end.offset;
+      partition.end.offset = is_probed ? position.offset : partition.start_offset;
+      position = {is_probed ? position.offset - 1 : partition.start_offset, -1};
+    }
+  }
+  std::set<size_t> refilled;
+  Meter unreported = meter.Unreported();
+  RETURN_IF_ERROR(FetchChunks(client, topics, positions, unreported, [&](const Chunk& chunk) {
+    const Position& reached = positions[chunk.topic][static_cast<size_t>(chunk.partition)];
+    if (reached.leader_epoch >= 0) refilled.insert(chunk.topic);
+    return absl::OkStatus();
+  }));
+  return refilled;
+}
+
+absl::Status FetchChunks(client::Client& client, const std::vector<Topic>& topics,
+                         Positions& positions, Meter& meter, ChunkSink sink) {
+  meter.Expect(topics, positions);
+  return ChunkFetcher(client, CursorsOf(topics, positions), meter, sink).Run();
+}
+
+}  // namespace garam::backup

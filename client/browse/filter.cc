@@ -1,0 +1,29 @@
+#include "client/browse/filter.h"
+
+#include <algorithm>
+
+#include "client/browse/binary_headers.h"
+
+namespace garam::browse {
+
+Match Filter::MatchRecord(const Record& record, const Parts& parts) {
+  if (record.is_too_large) return Match::kUnknown;
+  Match match = Match::kNo;
+  size_t examined_bytes = 0;
+  const auto examine = [&](std::string_view bytes) {
+    if (match != Match::kYes) match = std::max(match, MatchBytes(bytes, examined_bytes));
+    examined_bytes += bytes.size();
+  };
+  const Contents& contents = record.contents;
+  if (parts.key && contents.key) examine(*contents.key);
+  if (parts.value && contents.value) examine(*contents.value);
+  if (!parts.headers) return match;
+  for (const Header& header : contents.headers) {
+    examine(header.name);
+    if (header.value) examine(*header.value);
+    if (const auto number = BinaryNumberOf(header)) examine(std::to_string(*number));
+  }
+  return match;
+}
+
+}  // namespace garam::browse

@@ -1,0 +1,68 @@
+// Finds out why a producer's records are not acknowledged. librdkafka retries NOT_ENOUGH_REPLICAS
+// silently, reports only the final timeout, and does not read the broker's error message.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <thread>
+
+#include "absl/status/statusor.h"
+#include "client/core/client.h"
+
+namespace garam::records {
+
+struct Rejections {
+  // The partitions that reject writes, each with NOT_ENOUGH_REPLICAS and its cause.
+  std::map<int32_t, absl::Status> errors{};
+  bool has_leaderless = false;  // Records may also be waiting for an election.
+};
+
+// min.insync.replicas applies only if `needs_all_acks`.
+// Threads and errors are those of Client.
+absl::StatusOr<Rejections> FindRejections(client::Client& client, const std::string& topic,
+                                          bool needs_all_acks);
+
+// Calls FindRejections while a producer's records are waiting.
+//
+// Threads: any. The functions in Options run on the watch's own thread, so that a slow broker does
+//          not delay delivery reports.
+class RejectionWatch {
+ public:
+  struct Options {
+    std::function<bool()> has_records;
+    std::function<absl::StatusOr<Rejections>()> find;
+    std::function<void(std::string_view)> warn;
+  };
+
+  explicit RejectionWatch(Options options);
+  ~RejectionWatch();
+
+  void OnAcknowledged() { has_progress_.store(true, std::memory_order_relaxed); }
+
+  // The error of the partition, or of any partition if it is negative. OK if there is none.
+  absl::Status ErrorOf(int32_t partition) const;
+  // Whether no record has been acknowledged for some seconds, and rejections are the known cause.
+  bool is_persistent() const;
+
+ private:
+  void Run();
+  void Check();
+
+  const Options options_;
+  std::atomic<bool> has_progress_ = false;
+  int waiting_checks_ = 0;  // Consecutive checks that found records. Used only by thread_.
+  mutable std::mutex mutex_;
+  std::condition_variable stop_;
+  bool is_stopped_ = false;  // Guarded by mutex_, like the next two.
+  Rejections found_;
+  int rejected_checks_ = 0;  // Consecutive checks that found rejections and no progress.
+  std::thread thread_;
+};
+
+}  // namespace garam::records

@@ -1,0 +1,116 @@
+#include "client/rdkafka/subscription.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "proto/kafka/metadata.h"
+
+namespace garam::records {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::steady_clock;
+
+// How often to look for new topics: with topics to read, and without any.
+constexpr milliseconds kTopicRefreshInterval{5000};
+constexpr milliseconds kIdleTopicRefreshInterval{500};
+// Long enough for all brokers to learn of a new topic.
+constexpr milliseconds kTopicPropagationDelay{200};
+constexpr milliseconds kListTopicsTimeout{1000};
+constexpr std::string_view kInternalTopics[] = {"__consumer_offsets", "__share_group_state",
+                                                "__transaction_state"};
+
+}  // namespace
+
+absl::Status Subscription::Subscribe(const std::vector<std::string>& topics) {
+  const PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(topics.size())));
+  for (const std::string& topic : topics) {
+    rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), RD_KAFKA_PARTITION_UA);
+  }
+  return StatusOf(rd_kafka_subscribe(&handle_, list.get()));
+}
+
+bool Subscription::OnMissing(const std::string& topic) {
+  if (matches_) return false;
+  missing_.insert(topic);
+  // librdkafka reports the same error for a topic that has only expired from its cache.
+  const std::vector<std::string> names = {topic};
+  const absl::StatusOr<kafka::MetadataResponse> metadata = client_.Metadata(&names);
+  return metadata.ok() &&
+         metadata->topics[0].error_code == kafka::ErrorCode::kUnknownTopicOrPartition;
+}
+
+absl::Status Subscription::Refresh() {
+  if ((!matches_ && missing_.empty()) || steady_clock::now() < next_refresh_) {
+    return absl::OkStatus();
+  }
+  if (matches_) return RefreshMatching();
+  const absl::Status status = RefreshMissing();
+  next_refresh_ = steady_clock::now() + kIdleTopicRefreshInterval;
+  return status;
+}
+
+std::optional<std::vector<std::string>> Subscription::ListTopics() {
+  const rd_kafka_metadata_t* metadata = nullptr;
+  if (rd_kafka_metadata(&handle_, 1, nullptr, &metadata, kListTopicsTimeout.count()) !=
+      RD_KAFKA_RESP_ERR_NO_ERROR) {
+    return std::nullopt;
+  }
+  std::vector<std::string> topics;
+  for (int i = 0; i < metadata->topic_cnt; ++i) topics.emplace_back(metadata->topics[i].topic);
+  rd_kafka_metadata_destroy(metadata);
+  std::ranges::sort(topics);
+  return topics;
+}
+
+absl::Status Subscription::RefreshMatching() {
+  next_refresh_ =
+      steady_clock::now() + (matched_.empty() ? kIdleTopicRefreshInterval : kTopicRefreshInterval);
+  std::vector<std::string> topics = ListTopics().value_or(std::vector<std::string>());
+  std::erase_if(topics, [&](const std::string& topic) {
+    const bool is_internal = std::ranges::count(kInternalTopics, topic) > 0;
+    return (is_internal && settings_.excludes_internal_topics) || !matches_(topic);
+  });
+  if (topics == matched_ || topics.empty()) return absl::OkStatus();
+  // The group's coordinator may not know a new topic yet: librdkafka would take it for one
+  // without partitions, and not ask again for minutes.
+  if (topics != std::exchange(candidates_, topics)) {
+    next_refresh_ = steady_clock::now() + kTopicPropagationDelay;
+    return absl::OkStatus();
+  }
+  matched_ = topics;
+  return Subscribe(topics);
+}
+
+absl::Status Subscription::RefreshMissing() {
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = settings_.creates_topics;
+  for (const std::string& topic : missing_) request.topics->push_back({{}, topic});
+  // librdkafka assigns the partitions that the group's coordinator knows.
+  const auto response =
+      client_.Send<kafka::MetadataResponse>(client::Target::Group(settings_.group), request);
+  if (!response.ok()) return absl::OkStatus();
+  std::vector<std::string> found;
+  for (const auto& topic : response->topics) {
+    const absl::Status status = client::ErrorOf(topic);
+    if (status.ok()) {
+      found.push_back(topic.name.value_or(""));
+    } else if (topic.error_code == kafka::ErrorCode::kInvalidTopicException) {
+      return client::KafkaError(topic.error_code,
+                                fmt::format("Invalid topics: [{}]", topic.name.value_or("")));
+    } else if (!kafka::IsRetriable(topic.error_code)) {
+      owner_.OnError({}, fmt::format("Topic {} cannot be created: {}", topic.name.value_or(""),
+                                     std::string(status.message())));
+    }
+  }
+  if (found.empty()) return absl::OkStatus();
+  const auto known = ListTopics();
+  for (const std::string& topic : found) {
+    if (known && std::ranges::binary_search(*known, topic)) missing_.erase(topic);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace garam::records

@@ -1,0 +1,34 @@
+#include "client/requests/topics.h"
+
+#include "proto/kafka/delete_topics.h"
+
+namespace garam::client {
+
+absl::Status DeleteTopics(Client& client, const std::vector<std::string>& topics) {
+  constexpr int32_t kTimeoutMs = 30'000;
+  if (topics.empty()) return absl::OkStatus();
+  kafka::DeleteTopicsRequest request;
+  request.timeout_ms = kTimeoutMs;
+  for (const std::string& topic : topics) request.topics.push_back({topic, {}});
+  return client
+      .Send<kafka::DeleteTopicsResponse>(
+          Target::Controller(), request,
+          [&](const auto& response) { return FirstError(response.responses, topics.size()); })
+      .status();
+}
+
+absl::StatusOr<kafka::MetadataResponse> LookUpTopic(Client& client, const std::string& topic,
+                                                    bool may_create) {
+  kafka::MetadataRequest request;
+  request.topics->emplace_back().name = topic;
+  request.allow_auto_topic_creation = may_create;
+  return client.Send<kafka::MetadataResponse>(
+      Target::Any(), request, [](const kafka::MetadataResponse& response) {
+        RETURN_IF_ERROR(FirstError(response.topics));
+        const bool is_complete =
+            response.topics.size() == 1 && !response.topics.front().partitions.empty();
+        return is_complete ? absl::OkStatus() : IncompleteResponse();
+      });
+}
+
+}  // namespace garam::client

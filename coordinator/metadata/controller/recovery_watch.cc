@@ -1,0 +1,140 @@
+#include "coordinator/metadata/controller/recovery_watch.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "coordinator/metadata/controller/placement.h"
+#include "coordinator/metadata/controller/reassignment.h"
+#include "coordinator/metadata/controller/recovery.h"
+
+namespace garam {
+namespace {
+
+// Partitions that RemoveFenced examines in one call.
+constexpr size_t kExaminedMax = 1000;
+
+bool IsFenced(const MetadataImage& image, const ReplicaImage& replica) {
+  return image.fenced().contains({replica.node, replica.incarnation});
+}
+
+bool HasFenced(const MetadataImage& image, const PartitionImage& partition) {
+  const auto is_fenced = [&image](const ReplicaImage& replica) { return IsFenced(image, replica); };
+  return std::ranges::any_of(partition.replicas, is_fenced) ||
+         std::ranges::any_of(partition.target, is_fenced);
+}
+
+// The next command for a partition that has a fenced replica, or an empty one if it must wait.
+std::string WithoutFenced(const MetadataImage& image, const PartitionImage& partition,
+                          const ReplicaView& view) {
+  const NodeId leader = view.leader(partition.group).first;
+  Survivors survivors = FindSurvivors(image, partition, view);
+  std::vector<ReplicaImage> remaining = partition.destination();
+  std::erase_if(remaining, [&image](const auto& replica) { return IsFenced(image, replica); });
+  if (leader == kNoNode) {
+    if (survivors.unreported || survivors.some_down || survivors.best == kNoNode) return "";
+  } else if (partition.replicas.size() == 2 && partition.target.empty() &&
+             NodesOf(remaining) == std::vector{leader}) {
+    // The leader has every record, but cannot change the members if its witness is lost too.
+    survivors.best = leader;
+    survivors.is_lossless = true;
+  } else {
+    if (remaining.size() == partition.destination().size()) return "";  // It is being moved.
+    const auto wanted = static_cast<uint32_t>(partition.destination().size());
+    return Redirect(partition, remaining.empty() ? partition.replicas : remaining,
+                    std::max(partition.replicas_wanted, wanted));
+  }
+  return PlanRecoverPartition(image, partition, survivors, view.available).value_or("");
+}
+
+// The replication factor to which the partition can be restored now, or zero if it must wait.
+size_t RestorableFactor(const MetadataImage& image, const PartitionImage& partition,
+                        const std::set<NodeId>& available) {
+  if (!partition.target.empty() || HasFenced(image, partition)) return 0;
+  const std::vector<NodeId> nodes = NodesOf(partition.replicas);
+  const size_t size =
+      std::min<size_t>(partition.replicas_wanted, nodes.size() + TakersOf(image, available, nodes));
+  return size > nodes.size() ? size : 0;
+}
+
+}  // namespace
+
+size_t CountRestorable(const MetadataImage& image, const std::set<NodeId>& available) {
+  size_t count = 0;
+  image.short_of_replicas().ForEach([&](RaftGroupId group, std::monostate) {
+    if (RestorableFactor(image, image.FindGroup(group)->image(), available) > 0) ++count;
+  });
+  return count;
+}
+
+std::vector<std::string> RecoveryWatch::RemoveFenced(const MetadataImage& image,
+                                                     const ReplicaView& view) {
+  if (std::exchange(fenced_count_, image.fenced().size()) != image.fenced().size()) {
+    with_fenced_.clear();
+    image.ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
+      for (const PartitionImage& partition : topic->partitions) {
+        if (HasFenced(image, partition)) with_fenced_.push_back(partition.group);
+      }
+    });
+  }
+  std::vector<std::string> commands;
+  for (size_t left = std::min(with_fenced_.size(), kExaminedMax);
+       left > 0 && commands.size() < kCommandsMax; --left) {
+    const GroupPlace* const place = image.FindGroup(with_fenced_.front());
+    with_fenced_.pop_front();
+    if (place == nullptr || !HasFenced(image, place->image())) continue;
+    with_fenced_.push_back(place->image().group);
+    std::string command = WithoutFenced(image, place->image(), view);
+    if (!command.empty()) commands.push_back(std::move(command));
+  }
+  return commands;
+}
+
+std::vector<std::string> RecoveryWatch::ElectUncleanly(const MetadataImage& image,
+                                                       const std::vector<RaftGroupId>& groups,
+                                                       const ReplicaView& view) {
+  std::vector<std::string> commands;
+  for (const RaftGroupId group : groups) {
+    if (commands.size() == kCommandsMax) break;
+    const GroupPlace* const place = image.FindGroup(group);
+    if (place == nullptr || view.leader(group).first != kNoNode) continue;
+    const Survivors survivors = FindSurvivors(image, place->image(), view);
+    if (survivors.unreported || survivors.best == kNoNode) continue;
+    absl::StatusOr<std::string> command =
+        PlanRecoverPartition(image, place->image(), survivors, view.available);
+    if (command.ok()) commands.push_back(*std::move(command));
+  }
+  return commands;
+}
+
+std::vector<std::string> RecoveryWatch::RestoreReplicas(const MetadataImage& image,
+                                                        const std::set<NodeId>& available,
+                                                        Random& random) {
+  std::vector<std::string> commands;
+  const std::pair input(image.applied_index(), available);
+  if (image.short_of_replicas().size() == 0 || std::exchange(restored_for_, input) == input) {
+    return commands;
+  }
+  Placement placement(image, available, random);
+  const TopicImage* entered = nullptr;
+  image.short_of_replicas().ForEach([&](RaftGroupId group, std::monostate) {
+    if (commands.size() == kCommandsMax) return;
+    const GroupPlace& place = *image.FindGroup(group);
+    const PartitionImage& partition = place.image();
+    const size_t size = RestorableFactor(image, partition, available);
+    if (size == 0) return;
+    if (std::exchange(entered, place.topic.get()) != place.topic.get()) {
+      placement.EnterTopic(*place.topic);
+    }
+    std::vector<ReplicaImage> target;
+    for (const NodeId node : placement.Grow(NodesOf(partition.replicas), size)) {
+      const auto kept = std::ranges::find(partition.replicas, node, &ReplicaImage::node);
+      target.push_back(kept != partition.replicas.end()
+                           ? *kept
+                           : ReplicaImage{node, image.FindBroker(node)->incarnation});
+    }
+    commands.push_back(Redirect(partition, target));
+  });
+  return commands;
+}
+
+}  // namespace garam

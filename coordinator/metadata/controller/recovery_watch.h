@@ -1,0 +1,49 @@
+// The part of a recovery that the controller carries out by itself (docs/design/recovery.md). It
+// derives its work from the metadata, so a new controller continues where the last one stopped.
+//
+// Threads: one at a time. Pure, apart from the functions of the ReplicaView.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/random.h"
+#include "coordinator/metadata/controller/replica_view.h"
+#include "coordinator/metadata/image/metadata_image.h"
+
+namespace garam {
+
+// The partitions to which RecoveryWatch::RestoreReplicas is about to add replicas.
+size_t CountRestorable(const MetadataImage& image, const std::set<NodeId>& available);
+
+class RecoveryWatch {
+ public:
+  // Each function returns at most this many commands, which bounds its time on the event loop.
+  static constexpr size_t kCommandsMax = 100;
+
+  // Removes the replicas of fenced brokers. A partition that has a leader moves to its remaining
+  // replicas; any other restarts from its best one.
+  std::vector<std::string> RemoveFenced(const MetadataImage& image, const ReplicaView& view);
+  // Restarts those of `groups` that have no leader from their best live replica.
+  static std::vector<std::string> ElectUncleanly(const MetadataImage& image,
+                                                 const std::vector<RaftGroupId>& groups,
+                                                 const ReplicaView& view);
+  // Adds replicas on available brokers to the partitions that lost some.
+  std::vector<std::string> RestoreReplicas(const MetadataImage& image,
+                                           const std::set<NodeId>& available, Random& random);
+
+  // Call it when this broker is not the controller.
+  void Reset() { *this = RecoveryWatch(); }
+
+ private:
+  size_t fenced_count_ = 0;              // When `with_fenced_` was filled.
+  std::deque<RaftGroupId> with_fenced_;  // The partitions that may still have a fenced replica.
+  // The applied index and the available brokers when RestoreReplicas last ran.
+  std::pair<LogIndex, std::set<NodeId>> restored_for_;
+};
+
+}  // namespace garam
