@@ -11,6 +11,7 @@
 #include "common/text/times.h"
 #include "coordinator/metadata/controller/controller.h"
 #include "coordinator/metadata/controller/features.h"
+#include "coordinator/metadata/image/topic_name.h"
 
 namespace garam {
 namespace {

@@ -126,4 +126,13 @@ std::string TextProperty(const Properties& properties, std::string_view key,
   return std::string(absl::StripAsciiWhitespace(found->second));
 }
 
+absl::StatusOr<int32_t> CountProperty(const Properties& properties, std::string_view key,
+                                      int32_t otherwise) {
+  const std::string text = TextProperty(properties, key, std::to_string(otherwise));
+  int32_t count = 0;
+  if (ParseNumber(text, count) && count >= 0) return count;
+  return absl::InvalidArgumentError(fmt::format(
+      "Invalid value {} for configuration {}: Not a number from 0 to {}", text, key, INT32_MAX));
+}
+
 }  // namespace garam::client

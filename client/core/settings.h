@@ -1,6 +1,7 @@
 // Reads client properties, which have the names of Kafka's clients.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -28,5 +29,9 @@ absl::StatusOr<ClientSettings> SettingsOf(const Properties& properties, Network&
 // The value of `key` without the white space around it, or `otherwise` if it is not set.
 std::string TextProperty(const Properties& properties, std::string_view key,
                          std::string_view otherwise = "");
+
+// Reads a non-negative integer property. Returns `otherwise` if it is not set.
+absl::StatusOr<int32_t> CountProperty(const Properties& properties, std::string_view key,
+                                      int32_t otherwise);
 
 }  // namespace garam::client

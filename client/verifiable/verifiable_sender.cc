@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <random>
 
-#include "cli/kafka/perf/verifiable.h"
 #include "client/admin/key_partition.h"
 #include "client/core/secure_connection.h"
 #include "client/requests/topics.h"
@@ -35,9 +34,10 @@ absl::StatusOr<VerifiableSender::Settings> VerifiableSender::ReadSettings(
   Settings settings;
   ASSIGN_OR_RETURN(settings.client, client::SettingsOf(properties, network));
   settings.client.api_timeout = kSenderLookUpTimeout;
-  ASSIGN_OR_RETURN(settings.retries, CountProperty(properties, "retries", 0));
-  ASSIGN_OR_RETURN(settings.block_ms, CountProperty(properties, "max.block.ms", 60'000));
-  ASSIGN_OR_RETURN(settings.delivery_ms, CountProperty(properties, "delivery.timeout.ms", 120'000));
+  ASSIGN_OR_RETURN(settings.retries, client::CountProperty(properties, "retries", 0));
+  ASSIGN_OR_RETURN(settings.block_ms, client::CountProperty(properties, "max.block.ms", 60'000));
+  ASSIGN_OR_RETURN(settings.delivery_ms,
+                   client::CountProperty(properties, "delivery.timeout.ms", 120'000));
   const std::string acks = client::TextProperty(properties, "acks", "all");
   if (acks == "0" || acks == "1") {
     settings.acks = acks == "1" ? 1 : 0;

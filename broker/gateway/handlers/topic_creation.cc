@@ -5,6 +5,7 @@
 #include "broker/gateway/access.h"
 #include "common/status.h"
 #include "coordinator/metadata/controller/controller.h"
+#include "coordinator/metadata/image/topic_name.h"
 
 namespace garam {
 

@@ -9,7 +9,6 @@
 #include "cli/shared/old_options.h"
 #include "cli/shared/stop_signal.h"
 #include "common/clock.h"
-#include "common/text/numbers.h"
 
 namespace garam::cli {
 
@@ -38,15 +37,6 @@ absl::StatusOr<client::Properties> VerifiableProperties(const Options& options,
   }
   PrintDeprecatedOption(old_option, "command-config", out);
   return FileProperties(options, old_option);
-}
-
-absl::StatusOr<int32_t> CountProperty(const client::Properties& properties, std::string_view key,
-                                      int32_t otherwise) {
-  const std::string text = client::TextProperty(properties, key, std::to_string(otherwise));
-  int32_t count = 0;
-  if (ParseNumber(text, count) && count >= 0) return count;
-  return absl::InvalidArgumentError(fmt::format(
-      "Invalid value {} for configuration {}: Not a number from 0 to {}", text, key, INT32_MAX));
 }
 
 int RunVerifiable(Invocation& invocation, const SubcommandSyntax& syntax, VerifiableFunction run) {

@@ -27,10 +27,6 @@ absl::StatusOr<client::Properties> VerifiableProperties(const Options& options,
                                                         std::string_view old_option,
                                                         std::ostream& out);
 
-// Reads a non-negative integer property. Returns `otherwise` if it is not set.
-absl::StatusOr<int32_t> CountProperty(const client::Properties& properties, std::string_view key,
-                                      int32_t otherwise);
-
 // Calls `run` with the conventions of Kafka's tools: print the help if there are no arguments, and
 // exit with 128 plus the signal number after a signal. `run` must return soon after `signal_code`
 // becomes nonzero.

@@ -101,7 +101,7 @@ absl::StatusOr<GroupMembership::Settings> MembershipSettingsOf(const Options& op
   settings.may_create_topic =
       client::TextProperty(file, "allow.auto.create.topics", "true") != "false";
   ASSIGN_OR_RETURN(settings.rebalance_timeout_ms,
-                   CountProperty(file, "max.poll.interval.ms", 300'000));
+                   client::CountProperty(file, "max.poll.interval.ms", 300'000));
   if (settings.uses_consumer_protocol) {
     if (!options.Has("session-timeout")) return settings;
     return UsageError("session.timeout.ms cannot be set when group.protocol=CONSUMER");
@@ -110,8 +110,9 @@ absl::StatusOr<GroupMembership::Settings> MembershipSettingsOf(const Options& op
       settings.assignors,
       AssignorsOfClasses(options.Text("assignment-strategy").value_or("RangeAssignor")));
   ASSIGN_OR_RETURN(settings.heartbeat_interval_ms,
-                   CountProperty(file, "heartbeat.interval.ms", 3000));
-  ASSIGN_OR_RETURN(const int32_t session_ms, CountProperty(file, "session.timeout.ms", 45'000));
+                   client::CountProperty(file, "heartbeat.interval.ms", 3000));
+  ASSIGN_OR_RETURN(const int32_t session_ms,
+                   client::CountProperty(file, "session.timeout.ms", 45'000));
   settings.session_timeout_ms =
       static_cast<int32_t>(options.Number("session-timeout").value_or(session_ms));
   return settings;
@@ -130,9 +131,10 @@ absl::StatusOr<VerifiableConsumerSettings> VerifiableConsumerSettingsOf(Invocati
         "argument --reset-policy: invalid choice: '{}' (choose from {{earliest,latest,none}})",
         policy));
   }
-  ASSIGN_OR_RETURN(settings.poll_records_max, CountProperty(all, "max.poll.records", 500));
+  ASSIGN_OR_RETURN(settings.poll_records_max, client::CountProperty(all, "max.poll.records", 500));
   settings.poll_records_max = std::max(1, settings.poll_records_max);
-  ASSIGN_OR_RETURN(const int32_t commit_ms, CountProperty(all, "auto.commit.interval.ms", 5000));
+  ASSIGN_OR_RETURN(const int32_t commit_ms,
+                   client::CountProperty(all, "auto.commit.interval.ms", 5000));
   if (options.Has("enable-autocommit")) settings.auto_commit_interval.emplace(commit_ms);
   for (const char* key :
        {"group.instance.id", "group.protocol", "group.remote.assignor", "heartbeat.interval.ms",

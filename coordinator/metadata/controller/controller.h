@@ -186,8 +186,4 @@ absl::StatusOr<std::string> PlanProducerIds(uint32_t count);
 // The first command of a cluster.
 std::string FormClusterCommand(const FormationProposal& proposal);
 
-// The rules of a topic's name: 1 to 249 characters of [a-zA-Z0-9._-], neither "." nor "..".
-// kInvalidTopicName.
-absl::Status CheckTopicName(std::string_view name);
-
 }  // namespace garam

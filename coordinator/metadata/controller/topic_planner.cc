@@ -12,6 +12,7 @@
 #include "coordinator/metadata/image/cluster_level.h"
 #include "coordinator/metadata/image/config_level.h"
 #include "coordinator/metadata/image/metadata_codec.h"
+#include "coordinator/metadata/image/topic_name.h"
 #include "proto/controller.pb.h"
 #include "proto/metadata.pb.h"
 

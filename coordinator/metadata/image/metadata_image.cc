@@ -8,9 +8,9 @@
 #include "absl/strings/str_replace.h"
 #include "common/check.h"
 #include "common/status.h"
-#include "coordinator/metadata/controller/controller.h"
 #include "coordinator/metadata/image/cluster_level.h"
 #include "coordinator/metadata/image/metadata_codec.h"
+#include "coordinator/metadata/image/topic_name.h"
 #include "proto/metadata.pb.h"
 
 namespace garam {

@@ -25,10 +25,10 @@
 #include "absl/status/statusor.h"
 #include "common/ids.h"
 #include "common/uuid.h"
-#include "coordinator/metadata/controller/scram_users.h"
 #include "coordinator/metadata/image/acl_set.h"
 #include "coordinator/metadata/image/formation_types.h"
 #include "coordinator/metadata/image/persistent_map.h"
+#include "coordinator/metadata/image/scram_user_image.h"
 #include "security/sasl/mechanism.h"
 
 namespace garam::metadata {

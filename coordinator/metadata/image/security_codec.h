@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "coordinator/metadata/controller/scram_users.h"
+#include "coordinator/metadata/image/scram_user_image.h"
 #include "proto/metadata.pb.h"
 #include "security/acl.h"
 

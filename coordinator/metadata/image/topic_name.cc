@@ -4,7 +4,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
-#include "coordinator/metadata/controller/controller.h"
+#include "coordinator/metadata/image/topic_name.h"
 
 namespace garam {
 namespace {

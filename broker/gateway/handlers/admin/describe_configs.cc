@@ -12,6 +12,7 @@
 #include "broker/gateway/handlers/admin/logger_configs.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/large_response.h"
+#include "coordinator/metadata/image/topic_name.h"
 #include "proto/kafka/describe_configs.h"
 
 namespace garam {

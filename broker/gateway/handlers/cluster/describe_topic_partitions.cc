@@ -9,6 +9,7 @@
 #include "broker/gateway/handlers/cluster_view.h"
 #include "broker/gateway/handlers/handlers.h"
 #include "coordinator/metadata/controller/controller.h"
+#include "coordinator/metadata/image/topic_name.h"
 #include "proto/kafka/describe_topic_partitions.h"
 
 namespace garam {

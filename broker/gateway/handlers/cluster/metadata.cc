@@ -13,6 +13,7 @@
 #include "broker/gateway/handlers/leader_wait.h"
 #include "broker/gateway/handlers/topic_creation.h"
 #include "coordinator/metadata/controller/controller.h"
+#include "coordinator/metadata/image/topic_name.h"
 #include "proto/kafka/metadata.h"
 
 namespace garam {

@@ -18,6 +18,7 @@
 #include "coordinator/groups/streams/task_ids.h"
 #include "coordinator/metadata/controller/controller.h"
 #include "coordinator/metadata/controller/features.h"
+#include "coordinator/metadata/image/topic_name.h"
 
 namespace garam {
 namespace {

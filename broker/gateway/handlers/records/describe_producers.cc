@@ -8,6 +8,7 @@
 #include "broker/gateway/handlers/handlers.h"
 #include "broker/gateway/handlers/partition_calls.h"
 #include "common/types/partial_responses.h"
+#include "coordinator/metadata/image/topic_name.h"
 #include "proto/kafka/describe_producers.h"
 
 namespace garam {
