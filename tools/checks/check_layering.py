@@ -1,171 +1,33 @@
 #!/usr/bin/env python3
-"""Fails if a file includes what its folder may not see.
+"""Checks the includes of the C++ source against layers.py. Tests may include anything.
 
-Three rules, each a table below:
-  LAYERS   folder -> folders of the project whose headers it may include;
-  ROOMS    library -> folders that may include its headers;
-  folders  every folder with C++ in it stands in LAYERS (tests/ may include anything).
-
-Prints file:line for each forbidden include. Run by ctest as `layering`.
+- Every source belongs to a module of LAYERS, and includes only what the module's row allows.
+- Only the users in LIBRARIES include a large library.
+- Neither the rows of LAYERS nor the includes between any directories form a cycle.
+- The drawings in docs/architecture.md show LAYERS. With --drawings, this script prints them.
 """
+import collections
+import graphlib
 import pathlib
+import posixpath
 import re
 import sys
 
 import check_pages
+from layers import LAYERS, LIBRARIES
 
-# A folder sees itself and what is listed. `proto` holds the generated gRPC messages too,
-# `proto/kafka` the generated Kafka codec. What is in a `testing` folder only tests see.
-LAYERS = {
-    "common": [],
-    "common/tls": ["common"],
-    "common/sasl": ["common", "common/tls"],
-    "common/testing": ["common"],
-    "proto": ["common"],
-    "proto/kafka": ["common"],
-    "storage": ["common"],
-    "storage/compaction": ["common", "storage"],
-    "storage/testing": ["common", "common/testing", "storage"],
-    "raft": ["common"],
-    "coordinator/metadata": ["common", "common/sasl", "raft", "proto", "proto/kafka"],
-    "coordinator/groups": [
-        "common", "proto/kafka", "coordinator/groups/assignors", "coordinator/groups/classic",
-        "coordinator/groups/consumer", "coordinator/groups/share", "coordinator/groups/streams",
-    ],
-    "coordinator/groups/assignors": ["common", "coordinator/groups"],
-    "coordinator/groups/classic": ["common", "proto/kafka", "coordinator/groups"],
-    "coordinator/groups/consumer": [
-        "common", "proto/kafka", "coordinator/groups", "coordinator/groups/assignors", "coordinator/groups/classic",
-    ],
-    "coordinator/groups/share": [
-        "common", "proto/kafka", "coordinator/groups", "coordinator/groups/assignors", "coordinator/groups/consumer",
-    ],
-    "coordinator/groups/streams": ["common", "proto/kafka", "coordinator/groups"],
-    "coordinator/transactions": ["common", "proto/kafka"],
-    "broker/asio": ["common", "common/tls"],
-    "broker/config": [
-        "common", "coordinator/metadata", "coordinator/groups", "coordinator/transactions", "common/sasl",
-        "common/tls",
-    ],
-    "broker/security": [
-        "common", "common/sasl", "common/tls", "coordinator/metadata", "broker/config", "broker/quota",
-    ],
-    "broker/events": ["common"],
-    "broker/quota": ["common", "coordinator/metadata"],
-    "broker/peers": ["common", "raft", "coordinator/metadata", "broker/config"],
-    "broker/peers/wire": ["common", "raft", "broker/peers"],
-    "broker/peers/auth": ["common", "common/sasl", "common/tls", "broker/asio", "broker/config", "broker/peers"],
-    "broker/peers/grpc": ["common", "proto", "broker/peers", "broker/peers/wire"],
-    "broker/peers/streams": ["broker/peers/auth", "common", "raft", "broker/asio", "broker/peers", "broker/peers/wire"],
-    "broker/peers/zookeeper": ["common", "common/tls", "coordinator/metadata", "broker/config", "broker/peers"],
-    "broker/replica": ["common", "raft", "storage", "coordinator/metadata", "broker/config", "broker/peers"],
-    "broker/partition": [
-        "common", "raft", "storage", "storage/compaction", "coordinator/metadata", "coordinator/groups",
-        "coordinator/transactions", "broker/config", "broker/events", "broker/peers", "broker/replica",
-    ],
-    "broker/cluster": [
-        "common", "raft", "storage", "coordinator/metadata", "broker/config", "broker/peers", "broker/replica",
-        "broker/events", "common/sasl",
-    ],
-    "broker/upkeep": [
-        "common", "storage", "coordinator/metadata", "broker/config", "broker/partition", "broker/cluster",
-    ],
-    "broker/cluster_metrics": [
-        "common", "raft", "storage", "coordinator/metadata", "coordinator/groups", "coordinator/transactions",
-        "broker/peers", "broker/partition",
-    ],
-    "broker/transactions": [
-        "common", "coordinator/metadata", "coordinator/groups", "coordinator/transactions", "broker/peers",
-        "broker/partition",
-    ],
-    "broker/share": ["common", "raft", "broker/config", "broker/partition"],
-    "broker/share/cluster": [
-        "common", "proto", "coordinator/metadata", "coordinator/groups", "broker/config", "broker/peers",
-        "broker/partition", "broker/replica", "broker/share",
-    ],
-    "broker": [
-        "common", "storage", "coordinator/metadata", "broker/config", "broker/quota", "broker/replica",
-        "broker/partition", "broker/cluster", "broker/cluster_metrics", "broker/transactions", "broker/upkeep",
-        "broker/events", "broker/share", "broker/share/cluster",
-    ],
-    "broker/gateway": [
-        "common", "broker", "broker/asio", "broker/config", "broker/partition", "broker/quota",
-        "broker/gateway/handlers", "broker/peers", "broker/security", "coordinator/metadata", "proto/kafka",
-        "broker/share",
-    ],
-    "broker/gateway/handlers": [
-        "common", "coordinator/metadata", "coordinator/groups", "coordinator/groups/streams",
-        "coordinator/transactions", "broker", "broker/config", "broker/partition",
-        "broker/events", "broker/quota", "broker/gateway", "proto/kafka",
-        "common/sasl", "broker/share", "coordinator/groups/consumer", "coordinator/groups/share",
-    ],
-    "broker/http": [
-        "common", "coordinator/metadata", "broker", "broker/asio", "broker/config", "common/sasl", "broker/security",
-    ],
-    "broker/console": [
-        "common", "coordinator/metadata", "broker", "broker/config", "broker/console/api", "broker/http",
-        "broker/peers", "cli/client", "common/sasl", "proto/kafka",
-    ],
-    "broker/console/api": [
-        "common", "common/sasl", "broker/config", "cli/admin", "cli/browse", "cli/client", "cli/dead_letters",
-        "proto/kafka",
-    ],
-    "broker/app": [
-        "broker/console", "broker/peers", "broker/peers/auth",
-        "common", "storage", "broker", "broker/asio", "broker/config", "broker/replica", "broker/cluster",
-        "broker/peers/grpc", "broker/peers/streams", "broker/peers/wire", "broker/peers/zookeeper", "broker/gateway",
-        "broker/http", "broker/security", "common/sasl",
-    ],
-    "cli": ["common", "cli/client", "cli/records", "proto/kafka"],
-    "cli/admin": ["common", "cli/client", "proto/kafka"],
-    "cli/browse": ["common", "cli/admin", "cli/client", "proto/kafka"],
-    "cli/dead_letters": ["common", "cli/admin", "cli/browse", "cli/client", "proto/kafka"],
-    "cli/backup": ["common", "common/sasl", "cli/browse", "cli/client", "proto/kafka"],
-    "cli/client": ["common", "common/sasl", "common/tls", "coordinator/groups", "proto/kafka"],
-    "cli/experiment": ["common", "common/tls", "cli/client", "cli/records", "proto/kafka"],
-    "cli/garam": [
-        "common", "cli", "cli/backup", "cli/client", "cli/experiment", "cli/kafka", "cli/records", "proto/kafka",
-        "cli/admin", "cli/browse", "cli/dead_letters", "common/sasl", "common/tls",
-    ],
-    "cli/kafka": [
-        "common", "cli", "cli/admin", "cli/client", "cli/records", "coordinator/groups", "proto/kafka", "storage",
-        "common/sasl",
-    ],
-    "cli/records": ["common", "common/sasl", "common/tls", "cli/admin", "cli/client", "proto/kafka"],
-    "bench": [
-        "common", "storage", "storage/compaction", "raft", "broker/partition", "proto",
-        "proto/kafka", "cli/client", "cli/experiment",
-    ],
-    "bench/floor": ["common", "bench", "cli/experiment"],
-    "bench/stock": ["bench", "cli/experiment"],
-}
-# Neither table applies to these directories.
-FREE = ("tests",)
-
-# (library, its headers, the folders or files that may include them, how many files at most)
-ASIO_ROOMS = ["broker/peers/auth", "common/sasl/http_client",
-              "broker/asio", "broker/gateway", "broker/peers/streams", "broker/http", "broker/app"]
-ROOMS = [
-    ("gRPC", re.compile(r"^grpc(pp|\+\+)?/|\.grpc\.pb\.h$"), ["broker/peers/grpc"], None),
-    ("RocksDB", re.compile(r"^rocksdb/"), ["storage"], 1),
-    ("cjose", re.compile(r"^cjose/"), ["common/sasl/key_set"], 1),
-    ("Asio", re.compile(r"^boost/(asio|beast)(/|\.hpp)"), ASIO_ROOMS, None),
-    ("librdkafka", re.compile(r"^librdkafka/"), ["cli/records", "bench/stock"], None),
-    ("RE2", re.compile(r"^re2/"), ["cli/browse/text_filter", "coordinator/groups/topic_regex"], 2),
-    ("PCRE2", re.compile(r"^pcre2"),
-     ["cli/topic_filter", "common/config_providers", "common/tls/principal_mapping"], 3),
-    ("tcmalloc", re.compile(r"^gperftools/"), ["broker/app/heap_trim"], 1),
-    ("OpenSSL", re.compile(r"^openssl/"), ["common/sasl", "common/tls"], None),
-    ("prometheus-cpp", re.compile(r"^prometheus/"), ["common/metrics", "broker/http"], None),
-]
-
+ARCHITECTURE = "docs/architecture.md"
 INCLUDE = re.compile(r'^\s*#\s*include\s*(?:"([^"]+)"|<([^>]+)>)')
 
 
-def folder_of(path):
-    """The folder of LAYERS that holds an included path, or None."""
-    matches = [folder for folder in LAYERS if path.startswith(folder + "/")]
-    return max(matches, key=len, default=None)
+def module_of(path):
+    """The module that has the file or directory, or None."""
+    return max((module for module in LAYERS if f"{path}/".startswith(f"{module}/")), key=len, default=None)
+
+
+def may_include(module, target):
+    allowed = {module, "common", *LAYERS[module].split()}
+    return module_of(target) in allowed or posixpath.dirname(target) in allowed - LAYERS.keys()
 
 
 def includes(source):
@@ -176,50 +38,102 @@ def includes(source):
             yield number, match.group(1) or match.group(2), match.group(1) is not None
 
 
-def in_room(path, rooms):
-    """A room is a folder, or the beginning of a file's name: common/metrics is metrics.h and .cc."""
-    return any(path.startswith((room + "/", room + ".", room + "_")) for room in rooms)
+def is_among(path, users):
+    """A user is a directory, or the beginning of a file's name: `a/b` stands for a/b.h and a/b_c.cc too."""
+    return any(path.startswith((user + "/", user + ".", user + "_")) for user in users)
 
 
-def check_file(root, source, errors, users):
+def check_file(root, source, errors, users, edges):
     path = source.relative_to(root).as_posix()
-    home = source.parent.relative_to(root).as_posix()
-    if home not in LAYERS:
-        errors.append(f"{path}:1: the directory {home} is not in the LAYERS table of check_layering.py")
+    home = module_of(path)
+    if home is None:
+        errors.append(f"{path}:1: the directory {posixpath.dirname(path)} is not in the LAYERS table of layers.py")
         return
     for number, target, quoted in includes(source):
         where = f"{path}:{number}"
-        library = next((room for room in ROOMS if room[1].search(target)), None)
-        if library and not in_room(path, library[2]):
+        library = next((row for row in LIBRARIES if row[1].search(target)), None)
+        if library and not is_among(path, library[2]):
             errors.append(f"{where}: {library[0]} may be included only in {', '.join(library[2])}: {target}")
         elif library:
-            users.setdefault(library[0], {}).setdefault(path, where)
-        folder = folder_of(target)
-        if folder is None:
-            # Libraries' headers may be quoted; ours are named from the root, in a folder we know.
+            users[library[0]].setdefault(path, where)
+        if module_of(target) is None:
+            # The headers of libraries may be quoted too. Garam's are named from the root.
             if quoted and ("/" not in target or (root / target).exists()):
                 errors.append(f'{where}: "{target}" is not in a directory of the LAYERS table')
-        elif folder != home and folder not in LAYERS[home]:
+        elif not may_include(home, target):
             errors.append(f"{where}: {home} may not include {target}")
+        elif posixpath.dirname(path) != posixpath.dirname(target):
+            edges[posixpath.dirname(path)].setdefault(posixpath.dirname(target), where)
+
+
+def find_cycle(graph):
+    """A list of nodes in which each depends on the next, and the last equals the first. Empty if there is none."""
+    try:
+        graphlib.TopologicalSorter(graph).prepare()
+    except graphlib.CycleError as error:
+        return error.args[1][::-1]
+    return []
 
 
 def check_tree(root):
-    """Returns the list of complaints about the tree at root."""
+    """Returns the findings about the sources at root."""
     errors = []
-    users = {}  # library -> file -> first include of it
+    users = collections.defaultdict(dict)  # library -> file -> first include of it
+    edges = collections.defaultdict(dict)  # directory -> included directory -> first include of it
     for source in check_pages.sources(root, (".h", ".cc")):
-        if source.relative_to(root).parts[0] not in FREE:
-            check_file(root, source, errors, users)
-    for name, _, _, files_max in ROOMS:
-        files = users.get(name, {})
-        if files_max is not None and len(files) > files_max:
-            errors += [f"{where}: at most {files_max} file may include {name}" for where in files.values()]
-    return errors
+        if source.relative_to(root).parts[0] != "tests":
+            check_file(root, source, errors, users, edges)
+    for name, _, _, files_max in LIBRARIES:
+        if files_max is not None and len(users[name]) > files_max:
+            errors += [f"{where}: at most {files_max} file may include {name}" for where in users[name].values()]
+    cycle = find_cycle(edges)
+    return errors + [f"{edges[a][b]}: {a} includes {b}, which depends on {a}" for a, b in zip(cycle, cycle[1:])]
+
+
+def dependencies(name_of):
+    """LAYERS as a graph of `name_of(module)`, without the modules for which that is None."""
+    graph = collections.defaultdict(set)
+    for module, row in LAYERS.items():
+        if name_of(module) and not module.endswith("/testing"):
+            names = {name_of(module_of(entry)) for entry in ["common", *row.split()]}
+            graph[name_of(module)] |= names - {name_of(module), None}
+    return graph
+
+
+def drawing(graph):
+    """A Mermaid flowchart, without the arrows that a longer path implies."""
+    below = {}
+    for name in graphlib.TopologicalSorter(graph).static_order():
+        below[name] = graph[name].union(*(below[other] for other in graph[name]))
+    lines = []
+    for name in sorted(graph, key=lambda name: (-len(below[name]), name)):
+        direct = graph[name].difference(*(below[other] for other in graph[name]))
+        lines += [f"  {name} --> {' & '.join(sorted(direct))}\n"] if direct else []
+    return f"```mermaid\nflowchart TD\n{''.join(lines)}```\n"
+
+
+def drawings():
+    """The top-level directories, and the modules of the broker."""
+    return [drawing(dependencies(lambda module: module.split("/")[0])),
+            drawing(dependencies(lambda module: module if module.split("/")[0] == "broker" else None))]
+
+
+def check_table(root):
+    """Returns the findings about LAYERS and its drawings."""
+    for graph in (dependencies(str), dependencies(lambda module: module.split("/")[0])):
+        if cycle := find_cycle(graph):
+            return [f"layers.py: LAYERS has a cycle: {' -> '.join(cycle)}"]
+    page = (root / ARCHITECTURE).read_text()
+    return [f"{ARCHITECTURE}: a drawing differs from LAYERS, and must be:\n{text}"
+            for text in drawings() if text not in page]
 
 
 def main():
-    default = pathlib.Path(__file__).resolve().parent.parent.parent
-    errors = check_tree(pathlib.Path(sys.argv[1]).resolve() if len(sys.argv) > 1 else default)
+    if sys.argv[1:] == ["--drawings"]:
+        print(*drawings(), sep="\n", end="")
+        return 0
+    root = pathlib.Path(__file__).resolve().parents[2]
+    errors = check_table(root) + check_tree(root)
     for error in errors:
         print(error)
     return 1 if errors else 0

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Fails on a broken link to the manual, a page that the index omits, and a word that Kafka's manual would not use.
 
-The links are those between pages and every `docs/...` in pages, sources and scripts. The file or directory
-must exist, and so must the heading after a `#`. The words are listed in TERMS; code in a page is exempt.
+The links are those between pages, every `docs/...` in pages, sources and scripts, and the source paths that a page
+quotes as code. The file or directory must exist, and so must the heading after a `#`.
+The words are listed in TERMS; code in a page is exempt.
 The index, docs/README.md, must link to every page below docs/. A link to a directory does not list its pages.
 
 Prints the file, and the line if there is one, for each finding.
@@ -19,6 +20,9 @@ INDEX = "docs/README.md"
 
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 CITE = re.compile(r"(?<![\w./-])(docs/[\w./-]*[\w/](?:#[\w-]+)?)")
+SOURCE_PATH = re.compile(
+    r"`((?:bench|broker|cli|client|cmake|common|console|coordinator|deploy|proto|raft|security|storage|tests|tools)"
+    r"/[\w./-]*)`")
 HEADING = re.compile(r"^#+ +(.+?) *$", re.MULTILINE)
 CODE_BLOCK = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 INLINE_CODE = re.compile(r"`[^`]*`")
@@ -58,6 +62,9 @@ def cited(root: pathlib.Path, source: pathlib.Path, line: str) -> Iterator[tuple
     for cite in CITE.findall(line):
         path, _, heading = cite.partition("#")
         yield cite, root / path, heading
+    # The changelog also names the files of earlier releases.
+    for path in SOURCE_PATH.findall(line) if source.suffix == ".md" and source.name != "CHANGELOG.md" else []:
+        yield path, root / path, ""
     for link in LINK.findall(line) if source.suffix == ".md" else []:
         path, _, heading = link.partition("#")
         if ":" not in link:

@@ -4,6 +4,7 @@ import json
 import pathlib
 import tempfile
 import unittest
+import unittest.mock
 
 import check_functions
 import check_headers
@@ -32,18 +33,40 @@ class Layering(Tree):
         return check_layering.check_tree(self.root)
 
     def test_passes_an_allowed_include(self):
-        self.assertEqual([], self.complaints("storage/log.h", '#include "common/ids.h"\n'))
+        self.assertEqual([], self.complaints("storage/log/log.h", '#include "common/ids.h"\n'))
 
     def test_refuses_an_include_outside_the_table(self):
-        errors = self.complaints("raft/core.cc", '\n#include "storage/log.h"\n')
-        self.assertEqual(["raft/core.cc:2: raft may not include storage/log.h"], errors)
+        errors = self.complaints("raft/core.cc", '\n#include "storage/log/log.h"\n')
+        self.assertEqual(["raft/core.cc:2: raft may not include storage/log/log.h"], errors)
 
     def test_reads_angle_brackets_too(self):
-        self.assertEqual(1, len(self.complaints("raft/core.cc", "#include <storage/log.h>\n")))
+        self.assertEqual(1, len(self.complaints("raft/core.cc", "#include <storage/log/log.h>\n")))
 
     def test_refuses_a_folder_that_is_not_in_the_table(self):
         self.assertEqual(1, len(self.complaints("misc/a.cc", "int a;\n")))
-        self.assertEqual(2, len(self.complaints("broker/extra/a.cc", "int a;\n")))
+
+    def test_a_subdirectory_has_the_rules_of_its_module(self):
+        self.assertEqual([], self.complaints("raft/extra/a.cc", '#include "raft/core.h"\n'))
+        self.assertEqual(1, len(self.complaints("raft/extra/b.cc", '#include "storage/log/log.h"\n')))
+
+    def test_a_row_can_allow_one_directory_of_a_module(self):
+        self.assertEqual([], self.complaints("cli/kafka/a.cc", '#include "storage/format/frame.h"\n'))
+        self.assertEqual(1, len(self.complaints("cli/kafka/b.cc", '#include "storage/log/log.h"\n')))
+
+    def test_refuses_a_cycle_between_the_directories_of_a_module(self):
+        self.assertEqual([], self.complaints("raft/a/a.cc", '#include "raft/b/b.h"\n'))
+        self.assertEqual([], self.complaints("raft/b/b.h", '#include "raft/c/c.h"\n'))
+        errors = self.complaints("raft/c/c.cc", '#include "raft/a/a.h"\n')
+        self.assertEqual(3, len(errors))
+        self.assertIn("raft/c/c.cc:1: raft/c includes raft/a, which depends on raft/c", errors)
+
+    def test_refuses_a_cycle_in_the_table_and_an_outdated_drawing(self):
+        self.write(check_layering.ARCHITECTURE, "".join(check_layering.drawings()))
+        self.assertEqual([], check_layering.check_table(self.root))
+        with unittest.mock.patch.dict(check_layering.LAYERS, {"raft": "broker/replica"}):
+            self.assertIn("has a cycle", check_layering.check_table(self.root)[0])
+        with unittest.mock.patch.dict(check_layering.LAYERS, {"raft": "storage"}):
+            self.assertIn("a drawing differs", check_layering.check_table(self.root)[0])
 
     def test_refuses_a_quoted_include_of_no_folder(self):
         self.assertEqual(1, len(self.complaints("raft/core.cc", '#include "core.h"\n')))
@@ -52,18 +75,18 @@ class Layering(Tree):
         self.assertEqual([], self.complaints("broker/peers/grpc/a.cc", "#include <grpcpp/grpcpp.h>\n"))
         self.assertEqual(1, len(self.complaints("broker/a.cc", "#include <grpcpp/grpcpp.h>\n")))
         text = '#include "proto/control.grpc.pb.h"\n'
-        self.assertEqual(2, len(self.complaints("coordinator/b.cc", text)))
+        self.assertEqual(2, len(self.complaints("coordinator/metadata/b.cc", text)))
 
     def test_keeps_rocksdb_in_one_file_of_storage(self):
-        self.assertEqual([], self.complaints("storage/kv.cc", "#include <rocksdb/db.h>\n"))
-        self.assertEqual(2, len(self.complaints("storage/b.cc", "#include <rocksdb/db.h>\n")))
+        self.assertEqual([], self.complaints("storage/kv/a.cc", "#include <rocksdb/db.h>\n"))
+        self.assertEqual(2, len(self.complaints("storage/kv/b.cc", "#include <rocksdb/db.h>\n")))
 
     def test_keeps_asio_at_the_doors(self):
         self.assertEqual([], self.complaints("broker/gateway/a.cc", "#include <boost/asio.hpp>\n"))
         self.assertEqual(1, len(self.complaints("broker/a.cc", "#include <boost/asio/ip/tcp.hpp>\n")))
 
     def test_keeps_prometheus_in_the_metrics_files_and_http(self):
-        self.assertEqual([], self.complaints("common/metrics.cc", "#include <prometheus/gauge.h>\n"))
+        self.assertEqual([], self.complaints("common/metrics/metrics.cc", "#include <prometheus/gauge.h>\n"))
         self.assertEqual(1, len(self.complaints("raft/core.cc", "#include <prometheus/gauge.h>\n")))
 
     def test_leaves_tests_and_build_output_free(self):
@@ -96,6 +119,11 @@ class Pages(Tree):
         for name in ("#empty-disks", "#a-comment"):
             self.assertEqual([f"a.h:1: there is no {self.PAGE}{name}"],
                              self.complaints("a.h", f"// {self.PAGE}{name}.\n"))
+
+    def test_refuses_a_source_path_in_a_page_that_does_not_exist(self):
+        self.write("raft/core.h", "")
+        self.assertEqual([], self.complaints("README.md", "`raft/`, `raft/core.h`, `raft/*.h`, `raft/<name>.h`, `a/b`\n"))
+        self.assertEqual(["README.md:1: there is no raft/log.h"], self.complaints("README.md", "`raft/log.h`\n"))
 
     def test_refuses_a_link_to_no_page_or_heading(self):
         self.assertEqual(3, len(self.complaints(check_pages.INDEX, "[a](b.md)\n[b](disks.md#b) [c](#c)\n")))
