@@ -9,9 +9,9 @@ spaces and the order of lines are ignored. In a case:
   ! …    is run without an address
   _      stands for an empty argument list
   > FILE TEXT   appends a line to a file that later cases refer to as %FILE
+  … => TEXT     must differ from Kafka's output, with the same exit code; TEXT says what garam's command does
 
 Lines that begin with # are comments. Usage texts must list the same options, but may describe them differently.
-A case in the table of docs/commands.md must differ from Kafka's output, with the same exit code.
 """
 import functools
 import json
@@ -29,7 +29,6 @@ from cluster import eventually, lasting
 from streams_member import StreamsMember, Subtopology
 
 CASES = pathlib.Path(__file__).parent / "parity"
-MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "commands.md"
 WAIT = 20
 # These are shell scripts in Kafka, so they are not compared. test_garam.py and test_script_commands.py test them.
 SCRIPTS = {"kafka-run-class", "kafka-server-start", "kafka-server-stop"}
@@ -101,12 +100,6 @@ def cause(text: str) -> str:
 
 def squeezed(text: str) -> str:
     return "".join(re.sub(r"([a-z]+\.)+[\w$]+(Exception|Error): ", "", normalized(text)).split())
-
-
-@functools.cache
-def listed() -> frozenset[str]:
-    """The command lines that docs/commands.md gives a reason for."""
-    return frozenset(re.findall(r"^\| `(kafka-[^`]+)`", MANUAL.read_text(), re.MULTILINE))
 
 
 def run_both(command: str, bootstrap: str, case: str, directory: pathlib.Path) -> list[str]:
@@ -214,7 +207,8 @@ def test_garams_commands_behave_like_kafkas(healthy, filled, tmp_path, command):
     if command in PREPARATIONS:
         PREPARATIONS[command](healthy)
     differences = []
-    for case in filter(None, map(str.strip, (CASES / f"{command}.txt").read_text().splitlines())):
+    for line in filter(None, map(str.strip, (CASES / f"{command}.txt").read_text().splitlines())):
+        case, _, intended_difference = line.partition(" => ")
         if case.startswith("#"):
             continue
         if case.startswith(">"):
@@ -224,8 +218,8 @@ def test_garams_commands_behave_like_kafkas(healthy, filled, tmp_path, command):
             continue
         compare = functools.partial(run_both, command, healthy.bootstrap(), case, tmp_path)
         found = lasting(compare, WAIT if case.startswith("~") else 0)
-        if f"{command} {case.lstrip('!~ ')}" in listed():
-            found = [] if found and "exit code" not in found[0] else ["does not differ as docs/commands.md says"]
+        if intended_difference:
+            found = [] if found and "exit code" not in found[0] else [f"expected a difference: {intended_difference}"]
         if found:
             differences.append("\n".join([f"$ {command} {case}", *found]))
     assert not differences, "\n\n".join(differences)
@@ -233,12 +227,6 @@ def test_garams_commands_behave_like_kafkas(healthy, filled, tmp_path, command):
 
 def test_every_command_has_cases():
     assert garam_tools.names() - SCRIPTS == {path.stem for path in CASES.glob("*.txt")}
-
-
-def test_listed_differences_are_cases():
-    cases = {f"{path.stem} {line.lstrip('!~ ')}" for path in CASES.glob("*.txt")
-             for line in path.read_text().splitlines()}
-    assert listed() and listed() <= cases
 
 
 def test_the_comparison_detects_differences():
