@@ -24,6 +24,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC 12 reports these falsely inside inlined library code at -O2.
   add_compile_options(-Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow)
 else()
+  add_compile_options(-Wthread-safety)
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")  # For ccache.
   # Later versions of Clang give some of Abseil's templates other names than Debian's libraries have.
   add_compile_options(-fclang-abi-compat=17)

@@ -73,7 +73,7 @@ void IdleMetrics::Collect(MetricSink& sink) {
   const std::optional<Duration> loops = LoopTime(&sink);
   const Duration pool = pool_.busy_time();
   const MonoTime now = MonoTime::clock::now();
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (loops) sink.Add(kLoopsIdle, IdleShare(loop_time_, *loops, now, schedstat_paths_.size()));
   sink.Add(kPoolIdle, IdleShare(pool_time_, pool, now, pool_.threads_max()));
 }

@@ -5,13 +5,13 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "broker/asio/asio_executor.h"
 #include "common/metrics/metrics.h"
+#include "common/mutex.h"
 #include "common/recent.h"
 #include "common/thread_pool.h"
 
@@ -31,9 +31,9 @@ class IdleMetrics {
 
   const std::vector<std::string> schedstat_paths_;  // One per loop.
   ThreadPool& pool_;
-  std::mutex mutex_;
-  Recent<Duration> loop_time_;  // Guarded by mutex_.
-  Recent<Duration> pool_time_;  // Guarded by mutex_.
+  Mutex mutex_;
+  Recent<Duration> loop_time_ ABSL_GUARDED_BY(mutex_);
+  Recent<Duration> pool_time_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

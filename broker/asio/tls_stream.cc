@@ -4,8 +4,9 @@
 #include <unistd.h>
 
 #include <array>
-#include <mutex>
 #include <utility>
+
+#include "common/mutex.h"
 
 namespace garam {
 namespace {
@@ -39,12 +40,12 @@ class TlsStream::SharedSession {
 
   // On the pool. `report` runs under the lock, so the stream and its loop still exist.
   void Step(StepFn report) {
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     if (abandoned_) return;
     stepping_ = true;
-    lock.unlock();
+    lock.Unlock();
     absl::StatusOr<TlsWait> result = session_->Handshake();
-    lock.lock();
+    lock.Lock();
     stepping_ = false;
     if (!abandoned_) return std::move(report)(std::move(result));
     session_.reset();
@@ -53,7 +54,7 @@ class TlsStream::SharedSession {
 
   // On the loop. A running step takes the descriptor, whose number must not be reused under it.
   void Abandon(TcpSocket& socket) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     abandoned_ = true;
     boost::system::error_code ignored;
     if (stepping_) {
@@ -65,10 +66,10 @@ class TlsStream::SharedSession {
 
  private:
   std::optional<tls::Session> session_;
-  std::mutex mutex_;  // Guards the members below.
-  bool stepping_ = false;
-  bool abandoned_ = false;
-  int adopted_socket_ = -1;
+  Mutex mutex_;
+  bool stepping_ ABSL_GUARDED_BY(mutex_) = false;
+  bool abandoned_ ABSL_GUARDED_BY(mutex_) = false;
+  int adopted_socket_ ABSL_GUARDED_BY(mutex_) = -1;
 };
 
 TlsStream::TlsStream(TcpSocket socket, std::shared_ptr<const tls::Context> context,

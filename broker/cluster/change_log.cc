@@ -9,7 +9,7 @@
 namespace garam {
 
 bool ChangeLog::Add(std::string change, std::string partition) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   const bool first = entries_.empty();
   auto entry = std::ranges::find(entries_, change, &Entry::change);
   if (entry == entries_.end()) entry = entries_.insert(entry, Entry{std::move(change)});
@@ -22,7 +22,7 @@ bool ChangeLog::Add(std::string change, std::string partition) {
 }
 
 std::vector<std::string> ChangeLog::TakeLines() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::vector<std::string> lines;
   for (const Entry& entry : std::exchange(entries_, {})) {
     lines.push_back(absl::StrCat(entry.change, ": ", absl::StrJoin(entry.partitions, ", ")));

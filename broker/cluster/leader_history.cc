@@ -59,7 +59,7 @@ std::vector<NodeId> NodesMissingIn(const std::vector<NodeId>& nodes, std::vector
 
 LeaderHistory::Changes LeaderHistory::Record(const LeaderState& state, const std::string& topic,
                                              const std::vector<NodeId>& isr, MonoTime now) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   Group& group = groups_[state.group];
   if (state.leader == kNoNode) {
     if (group.leader != kNoNode) outages_.try_emplace(state.group, Outage{topic, now, now});
@@ -110,14 +110,14 @@ void LeaderHistory::CountBriefOutage(RaftGroupId group, MonoTime now) {
 }
 
 void LeaderHistory::Forget(RaftGroupId group) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   groups_.erase(group);
   outages_.erase(group);
 }
 
 std::vector<RaftGroupId> LeaderHistory::CountOutages(
     MonoTime now, absl::FunctionRef<bool(RaftGroupId)> counts_here) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::vector<RaftGroupId> first_counted;
   for (auto& [group, outage] : outages_) {
     if (now - outage.since < kLongOutage) continue;
@@ -132,7 +132,7 @@ std::vector<RaftGroupId> LeaderHistory::CountOutages(
 
 void LeaderHistory::CollectMetrics(absl::FunctionRef<bool(const std::string& topic)> exists,
                                    MetricSink& sink) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::erase_if(topics_, [&](const auto& topic) { return !exists(topic.first); });
   for (const auto& [name, topic] : topics_) {
     for (const auto& [reason, changes] : topic.changes) {

@@ -6,7 +6,6 @@
 
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,6 +18,7 @@
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/metrics/metrics.h"
+#include "common/mutex.h"
 
 namespace garam {
 
@@ -66,19 +66,19 @@ class LeaderHistory {
     Duration unavailable{};
   };
 
-  void CountBriefOutage(RaftGroupId group, MonoTime now);
+  void CountBriefOutage(RaftGroupId group, MonoTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const NodeId self_;
   Histogram elections_;
-  std::mutex mutex_;
-  absl::flat_hash_map<RaftGroupId, Group> groups_;  // This and the rest: guarded by mutex_.
-  absl::flat_hash_map<RaftGroupId, Outage> outages_;
-  std::map<std::string, Topic> topics_;
-  Duration brief_outages_{};
-  MonoTime last_brief_outage_end_{};
-  uint64_t unclean_elections_ = 0;
-  uint64_t isr_shrinks_ = 0;
-  uint64_t isr_expands_ = 0;
+  Mutex mutex_;
+  absl::flat_hash_map<RaftGroupId, Group> groups_ ABSL_GUARDED_BY(mutex_);
+  absl::flat_hash_map<RaftGroupId, Outage> outages_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, Topic> topics_ ABSL_GUARDED_BY(mutex_);
+  Duration brief_outages_ ABSL_GUARDED_BY(mutex_){};
+  MonoTime last_brief_outage_end_ ABSL_GUARDED_BY(mutex_){};
+  uint64_t unclean_elections_ ABSL_GUARDED_BY(mutex_) = 0;
+  uint64_t isr_shrinks_ ABSL_GUARDED_BY(mutex_) = 0;
+  uint64_t isr_expands_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace garam

@@ -171,14 +171,14 @@ Result Console::Run(const RouteMatch& match, const HttpMessage& message,
 }
 
 bool Console::Enter(const std::string& caller) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (pending_.size() >= kPendingMax || pending_.count(caller) >= kPendingOfCallerMax) return false;
   pending_.insert(caller);
   return true;
 }
 
 void Console::Leave(const std::string& caller) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   pending_.erase(pending_.find(caller));
 }
 

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <atomic>
-#include <mutex>
 #include <set>
 #include <string>
 #include <vector>
@@ -15,6 +14,7 @@
 #include "broker/console/relay_network.h"
 #include "broker/console/site_policy.h"
 #include "broker/http/http_application.h"
+#include "common/mutex.h"
 #include "common/thread_pool.h"
 #include "console/api/router.h"
 
@@ -45,8 +45,9 @@ class Console final : public HttpApplication {
   const SitePolicy policy_;
   const std::vector<Route> routes_ = AllRoutes();
   std::atomic<bool> stopping_ = false;
-  std::mutex mutex_;
-  std::multiset<std::string> pending_;  // The caller of each queued or running request.
+  Mutex mutex_;
+  // The caller of each queued or running request.
+  std::multiset<std::string> pending_ ABSL_GUARDED_BY(mutex_);
   ThreadPool workers_;
   ThreadPool scanner_;
 };

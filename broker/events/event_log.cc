@@ -39,7 +39,7 @@ BrokerEvent& EventLog::Append(const Change& change, int64_t now_ms) {
 }
 
 void EventLog::Add(const Change& change) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   Append(change, clock_.WallMs());
 }
 
@@ -61,7 +61,7 @@ BrokerEvent& EventLog::EventToExtend(const Change& change, std::string_view topi
 }
 
 void EventLog::AddForPartition(const Change& change, std::string_view topic, int32_t partition) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const int64_t now_ms = clock_.WallMs();
   BrokerEvent& event = EventToExtend(change, topic, now_ms);
   event.sequence = ++sequence_;
@@ -80,7 +80,7 @@ void EventLog::AddRebalance(std::string_view group, BrokerEvent event) {
   event.group = CutEventText(group);
   event.member_id = CutEventText(event.member_id);
   event.client_id = CutEventText(event.client_id);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   event.id = event.sequence = ++sequence_;
   event.time_ms = event.last_time_ms = clock_.WallMs();
   rebalances_.push_back({key, std::move(event)});
@@ -105,7 +105,7 @@ EventLog::Page EventLog::Read(EventCursor after) const {
   const int64_t known = SequenceOf(after);
   Page page;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     page.next = {started_ms_, sequence_};
     if (known >= sequence_) return page;
     for (const std::deque<BrokerEvent>& events : by_kind_) {
@@ -122,7 +122,7 @@ EventLog::Page EventLog::Read(EventCursor after) const {
 
 EventLog::Page EventLog::ReadRebalances(std::string_view group, EventCursor after) const {
   const std::string key = EventGroupKey(group);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   Page page{.next = {started_ms_, sequence_}};
   const auto found = groups_.find(key);
   if (found == groups_.end()) return page;

@@ -13,12 +13,12 @@
 #include <deque>
 #include <list>
 #include <map>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "common/clock.h"
+#include "common/mutex.h"
 #include "common/types/broker_event.h"
 
 namespace garam {
@@ -68,18 +68,21 @@ class EventLog {
   };
   using Rebalances = std::list<Rebalance>;
 
-  BrokerEvent& Append(const Change& change, int64_t now_ms);
-  BrokerEvent& EventToExtend(const Change& change, std::string_view topic, int64_t now_ms);
-  void DropOldestRebalance(const std::string& key);
+  BrokerEvent& Append(const Change& change, int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  BrokerEvent& EventToExtend(const Change& change, std::string_view topic, int64_t now_ms)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void DropOldestRebalance(const std::string& key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   int64_t SequenceOf(EventCursor cursor) const;
 
   const Clock& clock_;
   const int64_t started_ms_;
-  mutable std::mutex mutex_;
-  int64_t sequence_ = 0;  // This and the rest: guarded by mutex_.
-  std::array<std::deque<BrokerEvent>, static_cast<size_t>(EventKind::kRebalance)> by_kind_;
-  Rebalances rebalances_;
-  std::map<std::string, std::vector<Rebalances::iterator>> groups_;  // The oldest first.
+  mutable Mutex mutex_;
+  int64_t sequence_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::array<std::deque<BrokerEvent>, static_cast<size_t>(EventKind::kRebalance)> by_kind_
+      ABSL_GUARDED_BY(mutex_);
+  Rebalances rebalances_ ABSL_GUARDED_BY(mutex_);
+  // The oldest first.
+  std::map<std::string, std::vector<Rebalances::iterator>> groups_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

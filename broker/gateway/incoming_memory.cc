@@ -14,7 +14,7 @@ void IncomingMemory::Share::Join(Share more) {
 }
 
 bool IncomingMemory::Grow(size_t bytes, Share& share) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   const bool fits = waiters_.empty() && FitsLocked(bytes);
   if (!fits && !share.over_limit_) {
     if (has_share_over_limit_ || !waiters_.empty()) return false;
@@ -27,7 +27,7 @@ bool IncomingMemory::Grow(size_t bytes, Share& share) {
 }
 
 void IncomingMemory::GrowAnyway(size_t bytes, Share& share) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   used_ += bytes;
   share.memory_ = this;
   share.bytes_ += bytes;
@@ -35,20 +35,20 @@ void IncomingMemory::GrowAnyway(size_t bytes, Share& share) {
 
 void IncomingMemory::WhenGranted(size_t bytes, Executor& executor, Granted granted) {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     waiters_.push_back(Waiter{bytes, &executor, std::move(granted)});
   }
   WakeWaiters();
 }
 
 size_t IncomingMemory::used() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return used_;
 }
 
 void IncomingMemory::Release(size_t bytes, bool over_limit) {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     GARAM_CHECK(used_ >= bytes, "{} bytes released, {} in use", bytes, used_);
     used_ -= bytes;
     if (over_limit) has_share_over_limit_ = false;
@@ -60,7 +60,7 @@ void IncomingMemory::Release(size_t bytes, bool over_limit) {
 void IncomingMemory::WakeWaiters() {
   std::vector<std::pair<Waiter, Share>> ready;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     while (!waiters_.empty()) {
       const size_t bytes = waiters_.front().bytes;
       const bool over_limit = !FitsLocked(bytes);

@@ -10,11 +10,11 @@
 
 #include <cstddef>
 #include <deque>
-#include <mutex>
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
 #include "common/executor.h"
+#include "common/mutex.h"
 
 namespace garam {
 
@@ -77,16 +77,17 @@ class IncomingMemory {
     Granted granted;
   };
 
-  bool FitsLocked(size_t bytes) const { return used_ < bytes_max_ && bytes <= bytes_max_ - used_; }
+  bool FitsLocked(size_t bytes) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return used_ < bytes_max_ && bytes <= bytes_max_ - used_;
+  }
   void Release(size_t bytes, bool over_limit);
   void WakeWaiters();
 
   const size_t bytes_max_;
-  std::mutex mutex_;
-  // All of the following guarded by mutex_.
-  size_t used_ = 0;
-  bool has_share_over_limit_ = false;
-  std::deque<Waiter> waiters_;
+  Mutex mutex_;
+  size_t used_ ABSL_GUARDED_BY(mutex_) = 0;
+  bool has_share_over_limit_ ABSL_GUARDED_BY(mutex_) = false;
+  std::deque<Waiter> waiters_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

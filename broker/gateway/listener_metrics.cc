@@ -39,29 +39,29 @@ Duration ListenerMetrics::BlockedUntil(MonoTime now) const {
 }
 
 void ListenerMetrics::OnOffered(MonoTime now, Duration delay) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   blocked_ = BlockedUntil(now);
   offered_at_ = now;
   delay_ = delay;
 }
 
 void ListenerMetrics::OnOpened() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   ++totals_.opened;
 }
 
 void ListenerMetrics::OnClosed() {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   ++totals_.closed;
 }
 
 void ListenerMetrics::Collect(std::string_view listener, SoftwareCounts::Totals software,
                               MonoTime now, MetricSink& sink) {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   const Totals totals = totals_;
   const Recent<Totals>::Point before = recent_.Before({now, totals});
   const std::chrono::nanoseconds blocked = BlockedUntil(now);
-  lock.unlock();
+  lock.Unlock();
 
   const double seconds = std::max(std::chrono::duration<double>(now - before.at).count(), 1.0);
   const auto add = [&](const MetricFamily& family, auto value) {

@@ -4,12 +4,12 @@
 #pragma once
 
 #include <cstdint>
-#include <mutex>
 #include <string_view>
 
 #include "broker/gateway/software_counts.h"
 #include "common/clock.h"
 #include "common/metrics/metrics.h"
+#include "common/mutex.h"
 #include "common/recent.h"
 
 namespace garam {
@@ -33,14 +33,14 @@ class ListenerMetrics {
     int64_t closed = 0;
   };
 
-  Duration BlockedUntil(MonoTime now) const;
+  Duration BlockedUntil(MonoTime now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  std::mutex mutex_;  // Guards all other members.
-  Totals totals_;
-  Recent<Totals> recent_;
-  Duration blocked_{};  // Until the last offer.
-  MonoTime offered_at_;
-  Duration delay_{};
+  Mutex mutex_;
+  Totals totals_ ABSL_GUARDED_BY(mutex_);
+  Recent<Totals> recent_ ABSL_GUARDED_BY(mutex_);
+  Duration blocked_ ABSL_GUARDED_BY(mutex_){};  // Until the last offer.
+  MonoTime offered_at_ ABSL_GUARDED_BY(mutex_);
+  Duration delay_ ABSL_GUARDED_BY(mutex_){};
 };
 
 }  // namespace garam

@@ -231,7 +231,7 @@ RequestMetrics::Buckets RequestMetrics::RecentCounts(size_t series, const Histog
                                                      MonoTime now) {
   Buckets counts;
   for (size_t i = 0; i < counts.size(); ++i) counts[i] = times.count_in(i);
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   Recent<Buckets>& recent =
       recent_.try_emplace(series, Recent<Buckets>::Point{start_, Buckets{}}).first->second;
   const Buckets& before = recent.Before({now, counts}).total;

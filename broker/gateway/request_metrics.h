@@ -7,13 +7,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <string_view>
 #include <vector>
 
 #include "broker/gateway/request_counts.h"
 #include "common/clock.h"
 #include "common/metrics/metrics.h"
+#include "common/mutex.h"
 #include "common/recent.h"
 
 namespace garam {
@@ -39,8 +39,8 @@ class RequestMetrics {
   Buckets RecentCounts(size_t series, const Histogram& times, MonoTime now);
 
   const MonoTime start_;
-  std::mutex mutex_;
-  std::map<size_t, Recent<Buckets>> recent_;  // Guarded by mutex_.
+  Mutex mutex_;
+  std::map<size_t, Recent<Buckets>> recent_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

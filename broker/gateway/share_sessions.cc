@@ -45,7 +45,7 @@ int32_t ShareSessions::NextEpoch(int32_t epoch) {
 absl::StatusOr<ShareSessions::Context> ShareSessions::Open(const ShareMember& member,
                                                            ConnectionId connection, Keys partitions,
                                                            IsLocal is_local) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto [entry, is_new] = sessions_.try_emplace(member);
   Session& session = entry->second;
   const absl::Status status =
@@ -70,7 +70,7 @@ absl::StatusOr<ShareSessions::Context> ShareSessions::Continue(const ShareMember
                                                                int32_t epoch, const Keys& wanted,
                                                                const Keys& forgotten,
                                                                IsLocal is_local) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   ASSIGN_OR_RETURN(Session * session, FindAt(member, epoch));
   Keys added = KeysWithout(KeysWithout(wanted, *session->partitions), forgotten);
   if (!added.empty() || !forgotten.empty()) {
@@ -88,7 +88,7 @@ absl::StatusOr<ShareSessions::Context> ShareSessions::Continue(const ShareMember
 
 bool ShareSessions::Finish(const ShareMember& member, const Context& context, Keys failed,
                            std::optional<Key> last_attempt) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto entry = sessions_.find(member);
   if (entry == sessions_.end()) return false;
   Session& session = entry->second;
@@ -102,14 +102,14 @@ bool ShareSessions::Finish(const ShareMember& member, const Context& context, Ke
 }
 
 absl::Status ShareSessions::Advance(const ShareMember& member, int32_t epoch) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   ASSIGN_OR_RETURN(Session * session, FindAt(member, epoch));
   session->epoch = NextEpoch(epoch);
   return absl::OkStatus();
 }
 
 absl::StatusOr<ShareSessions::Ended> ShareSessions::Close(const ShareMember& member) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto entry = sessions_.find(member);
   if (entry == sessions_.end()) return NoShareSession();
   Unlink(*entry);
@@ -117,7 +117,7 @@ absl::StatusOr<ShareSessions::Ended> ShareSessions::Close(const ShareMember& mem
 }
 
 std::vector<ShareSessions::Ended> ShareSessions::CloseAllOf(ConnectionId connection) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   std::vector<Ended> ended;
   const auto members = by_connection_.extract(connection);
   if (members.empty()) return ended;
@@ -128,12 +128,12 @@ std::vector<ShareSessions::Ended> ShareSessions::CloseAllOf(ConnectionId connect
 }
 
 size_t ShareSessions::size() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return sessions_.size();
 }
 
 size_t ShareSessions::bytes() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return bytes_;
 }
 

@@ -13,7 +13,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <vector>
 
@@ -23,6 +22,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "broker/share/share_types.h"
+#include "common/mutex.h"
 #include "common/uuid.h"
 
 namespace garam {
@@ -119,18 +119,19 @@ class ShareSessions {
   };
   using Table = absl::node_hash_map<ShareMember, Session, MemberHash, SameMember>;
 
-  absl::StatusOr<Session*> FindAt(const ShareMember& member, int32_t epoch);
+  absl::StatusOr<Session*> FindAt(const ShareMember& member, int32_t epoch)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status SetPartitions(const ShareMember& member, Session& session, Keys partitions,
-                             IsLocal is_local);
-  void Unlink(const Table::value_type& entry);
-  Ended Remove(Table::iterator entry);
+                             IsLocal is_local) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Unlink(const Table::value_type& entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  Ended Remove(Table::iterator entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const Limits limits_;
-  mutable std::mutex mutex_;
-  // Guarded by mutex_.
-  Table sessions_;
-  absl::flat_hash_map<ConnectionId, absl::flat_hash_set<const ShareMember*>> by_connection_;
-  size_t bytes_ = 0;
+  mutable Mutex mutex_;
+  Table sessions_ ABSL_GUARDED_BY(mutex_);
+  absl::flat_hash_map<ConnectionId, absl::flat_hash_set<const ShareMember*>> by_connection_
+      ABSL_GUARDED_BY(mutex_);
+  size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace garam

@@ -5,7 +5,7 @@ namespace garam {
 std::shared_ptr<void> SoftwareCounts::Add(const std::string& listener, std::string_view name,
                                           std::string_view version) {
   const Kind kind(name.substr(0, kTextBytesMax), version.substr(0, kTextBytesMax));
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   auto& kinds = listeners_[listener];
   if (const auto known = kinds.find(kind); known != kinds.end()) {
     if (std::shared_ptr<void> token = known->second.lock()) return token;
@@ -18,7 +18,7 @@ std::shared_ptr<void> SoftwareCounts::Add(const std::string& listener, std::stri
 }
 
 void SoftwareCounts::AddTo(Totals& totals, const std::string& listener) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   for (const auto& [kind, token] : listeners_[listener]) {
     if (const int64_t count = token.use_count(); count > 0) totals[kind] += count;
   }

@@ -7,10 +7,11 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
+
+#include "common/mutex.h"
 
 namespace garam {
 
@@ -30,8 +31,8 @@ class SoftwareCounts {
   void AddTo(Totals& totals, const std::string& listener);
 
  private:
-  std::mutex mutex_;
-  std::map<std::string, std::map<Kind, std::weak_ptr<void>>> listeners_;  // Guarded by mutex_.
+  Mutex mutex_;
+  std::map<std::string, std::map<Kind, std::weak_ptr<void>>> listeners_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

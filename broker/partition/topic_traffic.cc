@@ -59,7 +59,7 @@ void TopicTraffic::Add(const TopicTraffic& other) {
 }
 
 std::shared_ptr<TopicTraffic> TopicTrafficRegistry::Of(const std::string& topic) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::shared_ptr<TopicTraffic>& traffic = topics_[topic];
   if (traffic == nullptr) traffic = std::make_shared<TopicTraffic>();
   return traffic;
@@ -72,7 +72,7 @@ BrokerTraffic TopicTrafficRegistry::Total() const {
     total.bytes_in += static_cast<int64_t>(traffic.bytes_in.value());
     total.bytes_out += static_cast<int64_t>(traffic.bytes_out.value());
   };
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   add(removed_topics_);
   for (const auto& [name, traffic] : topics_) {
     if (!IsInternalTopic(name)) add(*traffic);
@@ -81,8 +81,8 @@ BrokerTraffic TopicTrafficRegistry::Total() const {
 }
 
 void TopicTrafficRegistry::CollectMetrics(MetricSink& sink) {
-  std::lock_guard lock(mutex_);
-  std::erase_if(topics_, [this](const auto& topic) {
+  MutexLock lock(mutex_);
+  std::erase_if(topics_, [this](const auto& topic) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     if (topic.second.use_count() > 1 || IsInternalTopic(topic.first)) return false;
     removed_topics_.Add(*topic.second);
     return true;

@@ -7,10 +7,10 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "common/metrics/metrics.h"
+#include "common/mutex.h"
 #include "common/types/broker_event.h"
 
 namespace garam {
@@ -37,9 +37,9 @@ class TopicTrafficRegistry {
   BrokerTraffic Total() const;
 
  private:
-  mutable std::mutex mutex_;
-  std::map<std::string, std::shared_ptr<TopicTraffic>> topics_;  // Guarded by mutex_.
-  TopicTraffic removed_topics_;                                  // Guarded by mutex_.
+  mutable Mutex mutex_;
+  std::map<std::string, std::shared_ptr<TopicTraffic>> topics_ ABSL_GUARDED_BY(mutex_);
+  TopicTraffic removed_topics_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

@@ -6,7 +6,7 @@ namespace garam {
 
 void LimitedPool::Submit(Task job) {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (running_ == jobs_max_) {
       waiting_.push_back(std::move(job));
       return;
@@ -27,7 +27,7 @@ void LimitedPool::Forward(Task job) {
 void LimitedPool::OnDone() {
   Task next;
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (waiting_.empty()) {
       --running_;
       return;

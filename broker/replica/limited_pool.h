@@ -7,9 +7,9 @@
 
 #include <cstddef>
 #include <deque>
-#include <mutex>
 
 #include "common/executor.h"
+#include "common/mutex.h"
 
 namespace garam {
 
@@ -25,9 +25,9 @@ class LimitedPool final : public BlockingPool {
 
   BlockingPool& pool_;
   const size_t jobs_max_;
-  std::mutex mutex_;  // Guards everything below.
-  size_t running_ = 0;
-  std::deque<Task> waiting_;
+  Mutex mutex_;
+  size_t running_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::deque<Task> waiting_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

@@ -20,7 +20,7 @@ std::optional<int64_t> RateOf(const MetadataImage& image, NodeId node, const std
 }  // namespace
 
 void ReplicationThrottle::ApplyConfig(const MetadataImage& image) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::map<std::pair<NodeId, Side>, Limit> limits;
   for (const auto& [node, broker] : image.brokers()) {
     for (const auto& [side, key] :
@@ -37,7 +37,7 @@ void ReplicationThrottle::ApplyConfig(const MetadataImage& image) {
 }
 
 MonoTime ReplicationThrottle::Count(NodeId node, Side side, size_t bytes, MonoTime now) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   const auto found = limits_.find({node, side});
   if (found == limits_.end()) return now;
   found->second.pacer.Reserve(bytes, now);

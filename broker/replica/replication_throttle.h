@@ -10,12 +10,12 @@
 
 #include <cstddef>
 #include <map>
-#include <mutex>
 #include <utility>
 
 #include "broker/replica/copy_pacer.h"
 #include "common/clock.h"
 #include "common/ids.h"
+#include "common/mutex.h"
 #include "coordinator/metadata/image/metadata_image.h"
 
 namespace garam {
@@ -36,9 +36,9 @@ class ReplicationThrottle {
     CopyPacer pacer;
   };
 
-  std::mutex mutex_;
-  // Guarded by mutex_. Brokers without a limit have no entry.
-  std::map<std::pair<NodeId, Side>, Limit> limits_;
+  Mutex mutex_;
+  // Brokers without a limit have no entry.
+  std::map<std::pair<NodeId, Side>, Limit> limits_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

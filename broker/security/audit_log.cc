@@ -84,7 +84,7 @@ void AuditLog::Changed(const Origin& origin, std::string_view change) {
 void AuditLog::Write(Lines& lines, LogLevel level, absl::FunctionRef<std::string()> describe) {
   uint64_t suppressed = 0;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const MonoTime now = clock_.Mono();
     if (lines.bucket.Tokens(lines.rate, now) < 1) {
       ++lines.suppressed;
@@ -100,12 +100,12 @@ void AuditLog::Write(Lines& lines, LogLevel level, absl::FunctionRef<std::string
 }
 
 void AuditLog::AddListener(std::string_view listener) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   logins_.try_emplace(std::string(listener));
 }
 
 void AuditLog::CountLogin(std::string_view listener, uint64_t Logins::*result) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   ++(logins_[std::string(listener)].*result);
 }
 
@@ -116,7 +116,7 @@ void AuditLog::CollectMetrics(MetricSink& sink) const {
     sink.Add(kAccessDenialsTotal, {{"resource_type", NameOf(type)}},
              denials_[static_cast<size_t>(type)].value());
   }
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [listener, logins] : logins_) {
     sink.Add(kLoginsTotal, {{"listener", listener}, {"result", "success"}}, logins.succeeded);
     sink.Add(kLoginsTotal, {{"listener", listener}, {"result", "failure"}}, logins.failed);

@@ -9,7 +9,6 @@
 #include <array>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <string>
 #include <string_view>
 
@@ -18,6 +17,7 @@
 #include "common/clock.h"
 #include "common/logging.h"
 #include "common/metrics/metrics.h"
+#include "common/mutex.h"
 #include "security/acl.h"
 
 namespace garam {
@@ -65,8 +65,9 @@ class AuditLog {
 
   const Clock& clock_;
   std::array<Counter, kResourceTypes> denials_;
-  mutable std::mutex mutex_;  // Guards the members below.
-  std::map<std::string, Logins, std::less<>> logins_;
+  mutable Mutex mutex_;
+  std::map<std::string, Logins, std::less<>> logins_ ABSL_GUARDED_BY(mutex_);
+  // Only Write uses these, with mutex_ held.
   Lines login_lines_{{.per_second = 10, .most = 100}};
   Lines failure_lines_{{.per_second = 2, .most = 100}};
   Lines denial_lines_{{.per_second = 2, .most = 100}};

@@ -29,7 +29,7 @@ BlockingPool& FairPool::For(std::string_view address) {
 // The underlying pool gets one call of RunNext for each job.
 void FairPool::Add(Queue& queue, Task job) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (queue.jobs.empty()) turns_.push_back(&queue);
     queue.jobs.push_back(std::move(job));
   }
@@ -37,12 +37,12 @@ void FairPool::Add(Queue& queue, Task job) {
 }
 
 void FairPool::RunNext() {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   const bool newest_first = turns_.size() > kInOrderMax;
   Queue* const queue = TakeNext(turns_);
   Task job = TakeNext(queue->jobs);
   if (!queue->jobs.empty()) turns_.insert(newest_first ? turns_.begin() : turns_.end(), queue);
-  lock.unlock();
+  lock.Unlock();
   std::move(job)();
 }
 

@@ -14,10 +14,10 @@
 #include <cstddef>
 #include <deque>
 #include <list>
-#include <mutex>
 #include <string_view>
 
 #include "common/executor.h"
+#include "common/mutex.h"
 
 namespace garam {
 
@@ -46,9 +46,9 @@ class FairPool {
   void RunNext();
 
   BlockingPool& threads_;
-  std::mutex mutex_;  // Guards the queues' jobs and `turns_`.
+  Mutex mutex_;  // Guards the queues' jobs too.
   std::array<Queue, kQueueCount> queues_;
-  std::deque<Queue*> turns_;  // The queues that have jobs.
+  std::deque<Queue*> turns_ ABSL_GUARDED_BY(mutex_);  // The queues that have jobs.
 };
 
 }  // namespace garam

@@ -158,7 +158,7 @@ void Security::Stop() {
 }
 
 void Security::LoadDynamicStores() {
-  const std::lock_guard lock(reload_mutex_);
+  const MutexLock lock(reload_mutex_);
   for (WatchedContext& watched : contexts_) {
     if (!watched.settings) continue;
     const absl::StatusOr<tls::Settings> wanted =
@@ -184,7 +184,7 @@ void Security::LoadDynamicStores() {
 void Security::RunReloads() {
   do {
     for (WatchedContext& watched : contexts_) {
-      const std::lock_guard lock(reload_mutex_);
+      const MutexLock lock(reload_mutex_);
       ReloadRevocations(watched);
       ReloadContext(watched);
     }

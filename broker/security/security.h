@@ -9,7 +9,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,6 +22,7 @@
 #include "broker/security/fair_pool.h"
 #include "common/executor.h"
 #include "common/metrics/metrics.h"
+#include "common/mutex.h"
 #include "common/thread_pool.h"
 #include "coordinator/metadata/image/metadata_image.h"
 #include "security/sasl/server.h"
@@ -96,7 +96,7 @@ class Security {
   AuditLog audit_;
   std::map<std::string, ListenerSecurity> listeners_;
   absl::Status http_status_;
-  std::mutex reload_mutex_;  // Guards the elements of `contexts_`, except `name` and `source`.
+  Mutex reload_mutex_;  // Guards the elements of `contexts_`, except `name` and `source`.
   std::vector<WatchedContext> contexts_;
   std::vector<std::string> ignored_keys_;  // These were reported last.
   Counter reload_failures_;

@@ -7,8 +7,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <string>
+
+#include "common/mutex.h"
 
 namespace garam {
 
@@ -16,13 +17,13 @@ class ShareGroupMemory {
  public:
   // Call it for each share partition. The group's counter is valid until the matching Close.
   std::atomic<int64_t>& Open(const std::string& group) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     Group& entry = groups_[group];
     ++entry.partitions;
     return entry.bytes;
   }
   void Close(const std::string& group) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (--groups_.at(group).partitions == 0) groups_.erase(group);
   }
 
@@ -32,8 +33,8 @@ class ShareGroupMemory {
     std::atomic<int64_t> bytes{0};
   };
 
-  std::mutex mutex_;
-  std::map<std::string, Group> groups_;
+  Mutex mutex_;
+  std::map<std::string, Group> groups_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

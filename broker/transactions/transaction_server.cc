@@ -1,9 +1,9 @@
 #include "broker/transactions/transaction_server.h"
 
 #include <memory>
-#include <mutex>
 #include <utility>
 
+#include "common/mutex.h"
 #include "common/status.h"
 #include "coordinator/transactions/transaction_coordinator.h"
 
@@ -31,11 +31,11 @@ class ServedCalls : public std::enable_shared_from_this<ServedCalls> {
 
   // Called once per call, on any thread.
   void SetResult(size_t call, TransactionCallResult result) {
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     if (results_.empty()) return;
     results_[call] = std::move(result);
     const size_t unfinished = --unfinished_;
-    lock.unlock();
+    lock.Unlock();
     if (unfinished == 0) {
       home_.Post([self = shared_from_this()] { self->Respond(); });
     } else if (unfinished == calls_.size() - 1) {
@@ -53,9 +53,9 @@ class ServedCalls : public std::enable_shared_from_this<ServedCalls> {
   void Respond() {
     if (done_ == nullptr) return;
     home_.Cancel(timer_);
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     TransactionCallResults results = std::exchange(results_, {});
-    lock.unlock();
+    lock.Unlock();
     for (TransactionCallResult& result : results) {
       if (result.empty())
         result = {MakeError(Errc::kTimedOut, "the request is still in progress; try again")};
@@ -68,9 +68,10 @@ class ServedCalls : public std::enable_shared_from_this<ServedCalls> {
   const std::vector<TransactionCall> calls_;
   TransactionsDone done_;  // On home_ only, as is timer_.
   TimerId timer_ = kNoTimer;
-  std::mutex mutex_;                // Guards everything below.
-  TransactionCallResults results_;  // Empty once the response has been sent.
-  size_t unfinished_;
+  Mutex mutex_;
+  // Empty once the response has been sent.
+  TransactionCallResults results_ ABSL_GUARDED_BY(mutex_);
+  size_t unfinished_ ABSL_GUARDED_BY(mutex_);
 };
 
 // On the partition's shard.

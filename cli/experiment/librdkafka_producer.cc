@@ -17,7 +17,7 @@ absl::StatusOr<std::unique_ptr<LibrdkafkaProducer>> LibrdkafkaProducer::Start(
   client::Properties all = properties;
   all["linger.ms"] = "0";
   const auto delivered = [to = producer.get()](const records::Delivery& delivery) {
-    const std::lock_guard lock(to->mutex_);
+    const MutexLock lock(to->mutex_);
     to->deliveries_.push_back({delivery.partition, delivery.offset, delivery.status.ok(), NowNs()});
   };
   ASSIGN_OR_RETURN(producer->producer_, records::Producer::Make(all, topic, client::TcpNetwork(),
@@ -29,7 +29,7 @@ absl::StatusOr<std::unique_ptr<LibrdkafkaProducer>> LibrdkafkaProducer::Start(
 int64_t LibrdkafkaProducer::Poll(int64_t now_ns) {
   std::vector<Delivery> deliveries;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     deliveries.swap(deliveries_);
   }
   for (const Delivery& delivery : deliveries) {

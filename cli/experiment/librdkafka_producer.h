@@ -6,7 +6,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
@@ -14,6 +13,7 @@
 #include "cli/experiment/ledger.h"
 #include "client/core/settings.h"
 #include "client/rdkafka/producer.h"
+#include "common/mutex.h"
 
 namespace garam::experiment {
 
@@ -55,8 +55,8 @@ class LibrdkafkaProducer {
   bool is_stopped_ = false;
   int64_t sent_ = 0;
   int64_t delivered_ = 0;
-  std::mutex mutex_;
-  std::vector<Delivery> deliveries_;  // Since the last Poll.
+  Mutex mutex_;
+  std::vector<Delivery> deliveries_ ABSL_GUARDED_BY(mutex_);  // Since the last Poll.
   std::unique_ptr<records::Producer> producer_;
 };
 

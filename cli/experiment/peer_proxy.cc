@@ -65,7 +65,7 @@ absl::StatusOr<std::unique_ptr<PeerProxy>> PeerProxy::Start(const std::map<int, 
 PeerProxy::~PeerProxy() {
   if (!thread_.joinable()) return;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     is_stopping_ = true;
   }
   eventfd_write(wakeup_.get(), 1);
@@ -73,14 +73,14 @@ PeerProxy::~PeerProxy() {
 }
 
 void PeerProxy::Cut(int32_t broker, pid_t group) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   cut_broker_ = broker;
   cut_group_ = group;
   MarkCutLinks(0);
 }
 
 void PeerProxy::Restore() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   cut_broker_ = -1;
   for (Link& link : links_) link.is_cut = false;
   eventfd_write(wakeup_.get(), 1);
@@ -97,12 +97,12 @@ void PeerProxy::MarkCutLinks(size_t first) {
 }
 
 void PeerProxy::Serve() {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   while (!is_stopping_) {
     std::vector<pollfd> events = WantedEvents();
-    lock.unlock();
+    lock.Unlock();
     poll(events.data(), events.size(), -1);
-    lock.lock();
+    lock.Lock();
     auto event = events.begin();
     for (Link& link : links_) {
       link.is_closed = !Advance(link, event[0].revents, event[1].revents);

@@ -13,13 +13,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "cli/experiment/owned_fd.h"
+#include "common/mutex.h"
 
 namespace garam::experiment {
 
@@ -60,21 +60,21 @@ class PeerProxy {
   PeerProxy() = default;
 
   void Serve();
-  // These need the mutex.
-  std::vector<pollfd> WantedEvents() const;
-  void Accept(const Port& port);
-  void MarkCutLinks(size_t first);
+  std::vector<pollfd> WantedEvents() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Accept(const Port& port) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void MarkCutLinks(size_t first) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // These return false if the link must be closed.
   static bool Advance(Link& link, int front_events, int back_events);
   static bool Forward(End& from, int events, End& to);
 
   std::vector<Port> ports_;
   OwnedFd wakeup_;
-  std::mutex mutex_;
-  std::vector<Link> links_;  // Only the proxy's thread adds and removes links.
-  int32_t cut_broker_ = -1;
-  pid_t cut_group_ = 0;
-  bool is_stopping_ = false;
+  Mutex mutex_;
+  // Only the proxy's thread adds and removes links.
+  std::vector<Link> links_ ABSL_GUARDED_BY(mutex_);
+  int32_t cut_broker_ ABSL_GUARDED_BY(mutex_) = -1;
+  pid_t cut_group_ ABSL_GUARDED_BY(mutex_) = 0;
+  bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::thread thread_;
 };
 

@@ -31,19 +31,19 @@ std::optional<in_addr> HostAddresses::Find(const std::string& host) {
   if (in_addr literal{}; inet_pton(AF_INET, host.c_str(), &literal) == 1) return literal;
   if (const std::optional<in_addr> last = FindAndRefresh(host)) return last;
   const std::optional<in_addr> address = lookup_(host);
-  const std::lock_guard lock(known_->mutex);
+  const MutexLock lock(known_->mutex);
   if (address) known_->hosts[host].address = *address;
   return address;
 }
 
 std::optional<in_addr> HostAddresses::FindAndRefresh(const std::string& host) {
-  const std::lock_guard lock(known_->mutex);
+  const MutexLock lock(known_->mutex);
   const auto found = known_->hosts.find(host);
   if (found == known_->hosts.end()) return std::nullopt;
   if (!std::exchange(found->second.is_refreshing, true)) {
     std::thread([known = known_, lookup = lookup_, host] {
       const std::optional<in_addr> address = lookup(host);
-      const std::lock_guard refreshed(known->mutex);
+      const MutexLock refreshed(known->mutex);
       Host& entry = known->hosts[host];
       entry = {.address = address.value_or(entry.address)};
     }).detach();

@@ -12,9 +12,10 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
+
+#include "common/mutex.h"
 
 namespace garam::experiment {
 
@@ -35,8 +36,8 @@ class HostAddresses {
     bool is_refreshing = false;
   };
   struct Known {
-    std::mutex mutex;
-    std::map<std::string, Host> hosts;
+    Mutex mutex;
+    std::map<std::string, Host> hosts ABSL_GUARDED_BY(mutex);
   };
 
   std::optional<in_addr> FindAndRefresh(const std::string& host);

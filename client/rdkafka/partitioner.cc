@@ -34,7 +34,7 @@ absl::StatusOr<Partitioner::Settings> Partitioner::Read(const client::Properties
 
 int32_t Partitioner::Choose(size_t bytes, int32_t count,
                             absl::FunctionRef<bool(int32_t)> has_leader) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const bool stays = settings_.kind == Kind::kSticky && current_ >= 0 && current_ < count &&
                      current_bytes_ < settings_.batch_bytes && has_leader(current_);
   if (!stays) {

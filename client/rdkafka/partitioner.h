@@ -7,13 +7,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <random>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "client/core/settings.h"
 #include "client/rdkafka/settings.h"
+#include "common/mutex.h"
 
 namespace garam::records {
 
@@ -40,10 +40,10 @@ class Partitioner {
 
  private:
   const Settings settings_;
-  std::mutex mutex_;
-  std::minstd_rand random_;
-  int32_t current_ = -1;
-  size_t current_bytes_ = 0;
+  Mutex mutex_;
+  std::minstd_rand random_ ABSL_GUARDED_BY(mutex_);
+  int32_t current_ ABSL_GUARDED_BY(mutex_) = -1;
+  size_t current_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace garam::records

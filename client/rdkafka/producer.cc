@@ -14,6 +14,7 @@
 #include "client/rdkafka/partitioner.h"
 #include "client/rdkafka/rejections.h"
 #include "client/requests/configs.h"
+#include "common/mutex.h"
 #include "common/status.h"
 #include "common/text/numbers.h"
 
@@ -137,7 +138,7 @@ class NativeProducer final : public Producer, private HandleOwner {
     if (record.key) delivery.key_bytes = record.key->size();
     if (record.value) delivery.value_bytes = record.value->size();
     if (headers != nullptr) rd_kafka_headers_destroy(headers);
-    const std::lock_guard lock(events_mutex_);
+    const MutexLock lock(events_mutex_);
     delivered_(delivery);
   }
 
@@ -265,12 +266,12 @@ class NativeProducer final : public Producer, private HandleOwner {
     delivery.partition = message.partition;
     delivery.offset = message.offset;
     delivery.latency = std::chrono::microseconds(rd_kafka_message_latency(&message));
-    const std::lock_guard lock(events_mutex_);
+    const MutexLock lock(events_mutex_);
     delivered_(delivery);
   }
 
   void Warn(std::string_view line) override {
-    const std::lock_guard lock(events_mutex_);
+    const MutexLock lock(events_mutex_);
     warn_(line);
   }
 
@@ -286,7 +287,7 @@ class NativeProducer final : public Producer, private HandleOwner {
 
   const std::function<void(std::string_view)> warn_;
   const std::function<void(const Delivery&)> delivered_;
-  std::mutex events_mutex_;
+  Mutex events_mutex_;
   Partitioner partitioner_;
   std::once_flag login_failure_once_;
   absl::Status login_failure_;  // Constant once has_failed_login_ is set.

@@ -77,7 +77,7 @@ RejectionWatch::RejectionWatch(Options options)
 
 RejectionWatch::~RejectionWatch() {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     is_stopped_ = true;
   }
   stop_.notify_one();
@@ -85,42 +85,43 @@ RejectionWatch::~RejectionWatch() {
 }
 
 absl::Status RejectionWatch::ErrorOf(int32_t partition) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto error = partition < 0 ? found_.errors.begin() : found_.errors.find(partition);
   return error == found_.errors.end() ? absl::OkStatus() : error->second;
 }
 
 bool RejectionWatch::is_persistent() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return rejected_checks_ >= kPersistentRejectionChecks && !has_progress_;
 }
 
 void RejectionWatch::Run() {
-  std::unique_lock lock(mutex_);
-  while (!stop_.wait_for(lock, kRejectionCheckInterval, [this] { return is_stopped_; })) {
-    lock.unlock();
+  MutexLock lock(mutex_);
+  while (!stop_.wait_for(lock.native(), kRejectionCheckInterval,
+                         [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return is_stopped_; })) {
+    lock.Unlock();
     Check();
-    lock.lock();
+    lock.Lock();
   }
 }
 
 void RejectionWatch::Check() {
   waiting_checks_ = options_.has_records() ? waiting_checks_ + 1 : 0;
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   const bool is_stalled = !has_progress_.exchange(false) && waiting_checks_ > 0;
   if (!is_stalled) rejected_checks_ = 0;
   if (waiting_checks_ == 0) found_ = {};
   if (waiting_checks_ == 0 || (!is_stalled && waiting_checks_ % kChecksPerBusySearch != 0)) return;
-  lock.unlock();
+  lock.Unlock();
   // librdkafka itself warns about brokers that do not respond.
   Rejections rejections = options_.find().value_or(Rejections());
   const std::string warning = FirstRejection(rejections);
-  lock.lock();
+  lock.Lock();
   const bool is_rejected = is_stalled && !warning.empty() && !rejections.has_leaderless;
   rejected_checks_ = is_rejected ? rejected_checks_ + 1 : 0;
   const bool is_new = !warning.empty() && warning != FirstRejection(found_);
   found_ = std::move(rejections);
-  lock.unlock();
+  lock.Unlock();
   if (is_new) options_.warn(warning + ". Retrying.");
 }
 

@@ -7,13 +7,13 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <thread>
 
 #include "absl/status/statusor.h"
 #include "client/core/client.h"
+#include "common/mutex.h"
 
 namespace garam::records {
 
@@ -57,11 +57,12 @@ class RejectionWatch {
   const Options options_;
   std::atomic<bool> has_progress_ = false;
   int waiting_checks_ = 0;  // Consecutive checks that found records. Used only by thread_.
-  mutable std::mutex mutex_;
+  mutable Mutex mutex_;
   std::condition_variable stop_;
-  bool is_stopped_ = false;  // Guarded by mutex_, like the next two.
-  Rejections found_;
-  int rejected_checks_ = 0;  // Consecutive checks that found rejections and no progress.
+  bool is_stopped_ ABSL_GUARDED_BY(mutex_) = false;
+  Rejections found_ ABSL_GUARDED_BY(mutex_);
+  // Consecutive checks that found rejections and no progress.
+  int rejected_checks_ ABSL_GUARDED_BY(mutex_) = 0;
   std::thread thread_;
 };
 

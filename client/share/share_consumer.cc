@@ -10,7 +10,7 @@ ShareConsumer::ShareConsumer(ShareConsumerSettings settings, std::vector<std::st
                              Network& network, Events events)
     : state_(std::make_shared<ShareConsumerState>(std::move(settings), std::move(topics), network)),
       events_(std::move(events)) {
-  const std::lock_guard lock(state_->mutex);
+  const MutexLock lock(state_->mutex);
   state_->Start(RunShareMetadata);
   state_->Start(RunShareHeartbeats);
 }
@@ -21,17 +21,18 @@ absl::StatusOr<ShareDelivery*> ShareConsumer::Poll(milliseconds timeout) {
   SubmitCurrent();
   ShareConsumerState& state = *state_;
   const Time deadline = Time::clock::now() + timeout;
-  const auto has_outcome = [&state] {
+  const auto has_outcome = [&state]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex) {
     return !state.deliveries.empty() || !state.failure.ok() || state.is_woken;
   };
   for (bool is_over = false; !is_over; RunCallbacks()) {
-    std::unique_lock lock(state.mutex);
-    const bool is_in_time = state.application_changed.wait_until(lock, deadline, [&] {
-      return has_outcome() || !state.results.empty() || !state.warnings.empty();
-    });
+    MutexLock lock(state.mutex);
+    const bool is_in_time = state.application_changed.wait_until(
+        lock.native(), deadline, [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex) {
+          return has_outcome() || !state.results.empty() || !state.warnings.empty();
+        });
     is_over = !is_in_time || has_outcome();
   }
-  const std::lock_guard lock(state.mutex);
+  const MutexLock lock(state.mutex);
   RETURN_IF_ERROR(state.failure);
   if (std::exchange(state.is_woken, false) || state.deliveries.empty()) return nullptr;
   current_ = std::move(state.deliveries.front());
@@ -40,22 +41,24 @@ absl::StatusOr<ShareDelivery*> ShareConsumer::Poll(milliseconds timeout) {
 }
 
 void ShareConsumer::Wake() {
-  const std::lock_guard lock(state_->mutex);
+  const MutexLock lock(state_->mutex);
   state_->is_woken = true;
   state_->application_changed.notify_all();
 }
 
 bool ShareConsumer::Close(milliseconds timeout) {
   if (closed_in_time_) return *closed_in_time_;
-  std::unique_lock lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   // In one step with the acknowledgements, so that they do not start another fetch.
   state_->is_closing = true;
   if (current_) state_->Submit(*current_);
   state_->NotifyAll();
   closed_in_time_ = state_->application_changed.wait_for(
-      lock, timeout, [this] { return state_->threads_running == 0; });
+      lock.native(), timeout, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_->mutex) {
+        return state_->threads_running == 0;
+      });
   std::vector<std::thread> threads = std::move(state_->threads);
-  lock.unlock();
+  lock.Unlock();
   current_.reset();
   for (std::thread& thread : threads) *closed_in_time_ ? thread.join() : thread.detach();
   RunCallbacks();
@@ -63,15 +66,15 @@ bool ShareConsumer::Close(milliseconds timeout) {
 }
 
 std::optional<Time> ShareConsumer::first_assigned() const {
-  const std::lock_guard lock(state_->mutex);
+  const MutexLock lock(state_->mutex);
   return state_->first_assigned;
 }
 
 void ShareConsumer::SubmitCurrent() {
   if (!current_) return;
-  std::unique_lock lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   ShareLeader& leader = state_->Submit(*current_);
-  lock.unlock();  // The leader's thread would otherwise wake up only to wait for the mutex.
+  lock.Unlock();  // The leader's thread would otherwise wake up only to wait for the mutex.
   leader.changed.notify_one();
   current_.reset();
 }
@@ -80,7 +83,7 @@ void ShareConsumer::RunCallbacks() {
   std::vector<AcknowledgeResult> results;
   std::vector<std::string> warnings;
   {
-    const std::lock_guard lock(state_->mutex);
+    const MutexLock lock(state_->mutex);
     results.swap(state_->results);
     warnings.swap(state_->warnings);
   }

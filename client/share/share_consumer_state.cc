@@ -27,7 +27,7 @@ void ShareConsumerState::Start(std::function<void(ShareConsumerState&)> run) {
   ++threads_running;
   threads.emplace_back([self = shared_from_this(), run = std::move(run)] {
     run(*self);
-    const std::lock_guard lock(self->mutex);
+    const MutexLock lock(self->mutex);
     --self->threads_running;
     self->application_changed.notify_all();
   });
@@ -87,7 +87,7 @@ std::unique_ptr<Client> ShareConsumerState::ClientOf(std::vector<Endpoint> broke
   // Client gives up when its next pause would reach the API timeout.
   one.request_timeout = one.api_timeout = one.retry_backoff = timeout;
   return std::make_unique<Client>(std::move(one), network, [this](std::string_view text) {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     if (!is_closing) Warn(text);
   });
 }

@@ -1,6 +1,6 @@
 // The state that the threads of a ShareConsumer share. Only its implementation includes this file.
 //
-// Threads: any. `mutex` guards all members that are not const, and the methods need it.
+// Threads: any.
 #pragma once
 
 #include <condition_variable>
@@ -8,7 +8,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -18,6 +17,7 @@
 #include "client/share/share_consumer.h"
 #include "client/share/share_routes.h"
 #include "client/share/share_session.h"
+#include "common/mutex.h"
 
 namespace garam::client {
 
@@ -34,20 +34,22 @@ struct ShareConsumerState : std::enable_shared_from_this<ShareConsumerState> {
   ShareConsumerState(ShareConsumerSettings given, std::vector<std::string> subscribed,
                      Network& used);
 
-  void Start(std::function<void(ShareConsumerState&)> run);
+  void Start(std::function<void(ShareConsumerState&)> run) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
   // Applies `routes` to `leaders`, and starts the threads of new leaders.
-  void Reroute();
-  void RequestMetadata();
+  void Reroute() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
+  void RequestMetadata() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
   // Passes the acknowledgements of a finished delivery to the thread of its leader.
   // The caller must notify the returned leader.
-  ShareLeader& Submit(ShareDelivery& delivery);
+  ShareLeader& Submit(ShareDelivery& delivery) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
   // Reports each text once.
-  void Warn(std::string_view text);
+  void Warn(std::string_view text) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
   // Makes Poll return `status`.
-  void Fail(const absl::Status& status);
+  void Fail(const absl::Status& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
   // Wakes all threads.
-  void NotifyAll();
-  bool is_ending() const { return is_closing || !failure.ok(); }
+  void NotifyAll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
+  bool is_ending() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
+    return is_closing || !failure.ok();
+  }
 
   // A client that makes one attempt for each request. Use it without `mutex`.
   std::unique_ptr<Client> ClientOf(std::vector<Endpoint> brokers, milliseconds timeout);
@@ -57,23 +59,23 @@ struct ShareConsumerState : std::enable_shared_from_this<ShareConsumerState> {
   const std::string member;
   Network& network;
 
-  std::mutex mutex;
-  bool is_closing = false;
-  absl::Status failure;
-  std::vector<std::thread> threads;
-  size_t threads_running = 0;
+  mutable Mutex mutex;
+  bool is_closing ABSL_GUARDED_BY(mutex) = false;
+  absl::Status failure ABSL_GUARDED_BY(mutex);
+  std::vector<std::thread> threads ABSL_GUARDED_BY(mutex);
+  size_t threads_running ABSL_GUARDED_BY(mutex) = 0;
 
-  ShareRoutes routes;
-  std::map<int32_t, ShareLeader> leaders;
-  bool needs_metadata = true;
-  std::optional<Time> first_assigned;
+  ShareRoutes routes ABSL_GUARDED_BY(mutex);
+  std::map<int32_t, ShareLeader> leaders ABSL_GUARDED_BY(mutex);
+  bool needs_metadata ABSL_GUARDED_BY(mutex) = true;
+  std::optional<Time> first_assigned ABSL_GUARDED_BY(mutex);
   std::condition_variable control_changed;  // For the heartbeat and metadata threads.
 
-  std::deque<ShareDelivery> deliveries;
-  std::vector<AcknowledgeResult> results;
-  std::vector<std::string> warnings;
-  std::set<std::string, std::less<>> warned;
-  bool is_woken = false;
+  std::deque<ShareDelivery> deliveries ABSL_GUARDED_BY(mutex);
+  std::vector<AcknowledgeResult> results ABSL_GUARDED_BY(mutex);
+  std::vector<std::string> warnings ABSL_GUARDED_BY(mutex);
+  std::set<std::string, std::less<>> warned ABSL_GUARDED_BY(mutex);
+  bool is_woken ABSL_GUARDED_BY(mutex) = false;
   std::condition_variable application_changed;
 };
 

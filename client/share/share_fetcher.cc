@@ -27,20 +27,27 @@ absl::Status AcknowledgeErrorOf(const kafka::ShareAcknowledgeResponse::Partition
   return ErrorOf(partition);
 }
 
+ShareLeader& LeaderOf(ShareConsumerState& state, int32_t broker) {
+  const MutexLock lock(state.mutex);
+  return state.leaders.at(broker);
+}
+
 // It holds the mutex, except while it waits.
 class ShareFetcher {
  public:
   ShareFetcher(ShareConsumerState& state, int32_t broker)
       : state_(state),
-        lock_(state.mutex),
-        leader_(state.leaders.at(broker)),
+        leader_(LeaderOf(state, broker)),
         session_(state.settings, state.member),
         backoff_(state.settings.client.retry_backoff),
         call_{.broker = broker} {}
 
   void Run() {
+    MutexLock lock(state_.mutex);
     while (true) {
-      leader_.changed.wait(lock_, [this] { return state_.is_closing || HasWork(); });
+      leader_.changed.wait(lock.native(), [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
+        return state_.is_closing || HasWork();
+      });
       if (state_.is_closing) break;
       needs_pause_ = false;
       SendNext();
@@ -51,7 +58,7 @@ class ShareFetcher {
       }
       state_.RequestMetadata();
       // Acknowledgements and other partitions do not wait for the one that has failed.
-      if (leader_.deliveries == 0) leader_.changed.wait_for(lock_, backoff_.Next());
+      if (leader_.deliveries == 0) leader_.changed.wait_for(lock.native(), backoff_.Next());
     }
     if (session_.is_open()) CloseSession();
   }
@@ -59,19 +66,19 @@ class ShareFetcher {
  private:
   // No request is sent while the application has records of this broker, so the session that
   // acquired them is still open when their acknowledgements arrive.
-  bool HasWork() const {
+  bool HasWork() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
     return state_.failure.ok() && leader_.deliveries == 0 &&
            (!leader_.partitions.empty() || session_.is_open());
   }
 
   // The application would otherwise wake up only to wait for the mutex.
-  void NotifyApplication() {
-    lock_.unlock();
+  void NotifyApplication() ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
+    state_.mutex.Unlock();
     state_.application_changed.notify_all();
-    lock_.lock();
+    state_.mutex.Lock();
   }
 
-  void SendNext() {
+  void SendNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
     if (leader_.partitions.empty()) return CloseSession();
     ShareAcknowledgements acknowledgements = std::exchange(leader_.acknowledgements, {});
     // A fetch would acquire more records of a partition that is no longer assigned.
@@ -91,14 +98,15 @@ class ShareFetcher {
     }
   }
 
-  void CloseSession() {
+  void CloseSession() ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
     ShareAcknowledgements acknowledgements = std::exchange(leader_.acknowledgements, {});
     Send<kafka::ShareAcknowledgeResponse>(session_.Close(acknowledgements), acknowledgements);
   }
 
   // Sends `request` once, and reports the results of its `acknowledgements`.
   template <class Response, class Request>
-  std::optional<Response> Send(const Request& request, ShareAcknowledgements& acknowledgements) {
+  std::optional<Response> Send(const Request& request, ShareAcknowledgements& acknowledgements)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
     const ShareConsumerSettings& settings = state_.settings;
     if (client_ == nullptr) {
       client_ =
@@ -107,10 +115,10 @@ class ShareFetcher {
     }
     call_.session = session_.number();
     leader_.waiting_since = call_.sent = state_.network.Now();
-    lock_.unlock();
+    state_.mutex.Unlock();
     absl::StatusOr<Response> response = client_->Send<Response>(Target::Any(), request);
     call_.ended = state_.network.Now();
-    lock_.lock();
+    state_.mutex.Lock();
     leader_.waiting_since.reset();
     if (!response.ok()) {
       OnSessionError(response.status(), acknowledgements);
@@ -129,7 +137,8 @@ class ShareFetcher {
     return *std::move(response);
   }
 
-  void OnSessionError(absl::Status status, ShareAcknowledgements& acknowledgements) {
+  void OnSessionError(absl::Status status, ShareAcknowledgements& acknowledgements)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
     if (CodeOf(status) == ErrorCode::kRequestTimedOut) {
       // Client reports a lost connection in this way too.
       status = KafkaError(ErrorCode::kNetworkException,
@@ -142,7 +151,7 @@ class ShareFetcher {
     OnFetchError(status);
   }
 
-  void OnFetchError(const absl::Status& status) {
+  void OnFetchError(const absl::Status& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
     needs_pause_ = true;
     const ErrorCode code = CodeOf(status);
     if (IsFatalForShareFetch(status)) {
@@ -155,7 +164,8 @@ class ShareFetcher {
 
   // A response has endpoints only for the leaders that it refers the client to.
   template <class Hint, class Node>
-  void FollowHint(const SharePartitionId& id, const Hint& hint, const std::vector<Node>& nodes) {
+  void FollowHint(const SharePartitionId& id, const Hint& hint, const std::vector<Node>& nodes)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
     const auto node = std::ranges::find(nodes, hint.leader_id, &Node::node_id);
     if (node == nodes.end() || hint.leader_epoch <= 0) return;
     state_.routes.LearnBroker(node->node_id, node->host, node->port);
@@ -164,14 +174,15 @@ class ShareFetcher {
   }
 
   void Report(const SharePartitionId& id, std::vector<AcknowledgedRange> ranges,
-              absl::Status status) {
+              absl::Status status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
     state_.results.push_back({.partition = {state_.routes.NameOf(id.topic_id), id.partition},
                               .ranges = std::move(ranges),
                               .call = call_,
                               .status = std::move(status)});
   }
 
-  void Deliver(const TopicId& topic_id, kafka::ShareFetchResponse::PartitionData& partition) {
+  void Deliver(const TopicId& topic_id, kafka::ShareFetchResponse::PartitionData& partition)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
     const std::string topic = state_.routes.NameOf(topic_id);
     if (partition.error_code == ErrorCode::kTopicAuthorizationFailed) {
       return OnFetchError(TopicAuthorizationError(topic));
@@ -190,7 +201,6 @@ class ShareFetcher {
   }
 
   ShareConsumerState& state_;
-  std::unique_lock<std::mutex> lock_;
   ShareLeader& leader_;
   ShareSession session_;
   ShareBackoff backoff_;

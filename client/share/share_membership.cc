@@ -27,11 +27,11 @@ class RotatingClient {
 
   Client& get() { return *client_; }
 
-  // Changes to the next broker. It needs the mutex.
-  void Rotate() {
+  // Changes to the next broker.
+  void Rotate(const ShareConsumerState& state) ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex) {
     const std::vector<Endpoint>& bootstrap = state_.settings.client.bootstrap;
     std::set<Endpoint> all(bootstrap.begin(), bootstrap.end());
-    for (const auto& [id, endpoint] : state_.routes.brokers()) all.insert(endpoint);
+    for (const auto& [id, endpoint] : state.routes.brokers()) all.insert(endpoint);
     if (all.size() == 1) return;
     std::vector<Endpoint> order;
     std::ranges::rotate_copy(all, all.upper_bound(client_->settings().bootstrap.front()),
@@ -58,18 +58,22 @@ class ShareHeartbeats {
         unassigned_(milliseconds(INT32_MAX)) {}
 
   void Run() {
-    std::unique_lock lock(state_.mutex);
+    MutexLock lock(state_.mutex);
     // The first metadata request may create the topics.
-    state_.control_changed.wait(
-        lock, [this] { return state_.is_ending() || !state_.routes.brokers().empty(); });
+    state_.control_changed.wait(lock.native(),
+                                [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
+                                  return state_.is_ending() || !state_.routes.brokers().empty();
+                                });
     while (!state_.is_ending()) {
-      lock.unlock();
+      lock.Unlock();
       const absl::StatusOr<kafka::ShareGroupHeartbeatResponse> response = Send(epoch_);
-      lock.lock();
+      lock.Lock();
       const milliseconds pause = response.ok() ? Apply(*response) : OnError(response.status());
-      state_.control_changed.wait_for(lock, pause, [this] { return state_.is_ending(); });
+      state_.control_changed.wait_for(
+          lock.native(), pause,
+          [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) { return state_.is_ending(); });
     }
-    lock.unlock();
+    lock.Unlock();
     // If this fails, the member's session expires.
     if (epoch_ > 0) Send(kLeavingMemberEpoch).IgnoreError();
   }
@@ -90,7 +94,8 @@ class ShareHeartbeats {
   }
 
   // These return the time until the next heartbeat.
-  milliseconds Apply(const kafka::ShareGroupHeartbeatResponse& response) {
+  milliseconds Apply(const kafka::ShareGroupHeartbeatResponse& response)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
     epoch_ = response.member_epoch;
     sends_all_fields_ = false;
     retry_.Reset();
@@ -107,7 +112,7 @@ class ShareHeartbeats {
     return std::min(interval, unassigned_.Next());
   }
 
-  milliseconds OnError(const absl::Status& status) {
+  milliseconds OnError(const absl::Status& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
     const ErrorCode code = CodeOf(status);
     // The lost response may have had an assignment. A complete request gets it again.
     sends_all_fields_ = true;
@@ -117,14 +122,14 @@ class ShareHeartbeats {
       epoch_ = 0;
       Assign({});
     } else if (kafka::IsRetriable(code)) {
-      client_.Rotate();
+      client_.Rotate(state_);
     } else {
       state_.Fail(status);
     }
     return retry_.Next();
   }
 
-  void Assign(ShareRoutes::Partitions partitions) {
+  void Assign(ShareRoutes::Partitions partitions) ABSL_EXCLUSIVE_LOCKS_REQUIRED(state_.mutex) {
     is_assigned_ = !partitions.empty();
     if (is_assigned_) unassigned_.Reset();
     if (is_assigned_ && !state_.first_assigned) state_.first_assigned = state_.network.Now();
@@ -141,7 +146,7 @@ class ShareHeartbeats {
   bool is_assigned_ = false;
 };
 
-bool HasOverdueFetch(const ShareConsumerState& state) {
+bool HasOverdueFetch(const ShareConsumerState& state) ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex) {
   const Time limit =
       state.network.Now() - milliseconds(state.settings.fetch_wait_ms) - kFetchOverdueAfter;
   return std::ranges::any_of(state.leaders, [limit](const auto& each) {
@@ -149,7 +154,8 @@ bool HasOverdueFetch(const ShareConsumerState& state) {
   });
 }
 
-void ApplyShareMetadata(const kafka::MetadataResponse& metadata, ShareConsumerState& state) {
+void ApplyShareMetadata(const kafka::MetadataResponse& metadata, ShareConsumerState& state)
+    ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex) {
   for (const auto& topic : metadata.topics) {
     const std::string name = topic.name.value_or("");
     if (topic.error_code == ErrorCode::kTopicAuthorizationFailed) {
@@ -176,18 +182,20 @@ void RunShareMetadata(ShareConsumerState& state) {
   for (const std::string& topic : state.topics) request.topics->push_back({{}, topic});
   RotatingClient client(state);
   ShareBackoff backoff(state.settings.client.retry_backoff);
-  const auto is_ending = [&state] { return state.is_ending(); };
-  std::unique_lock lock(state.mutex);
+  const auto is_ending = [&state]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex) {
+    return state.is_ending();
+  };
+  MutexLock lock(state.mutex);
   while (!is_ending()) {
     if (!state.needs_metadata && !HasOverdueFetch(state)) {
-      const auto waited = state.control_changed.wait_for(lock, kFetchOverdueAfter);
+      const auto waited = state.control_changed.wait_for(lock.native(), kFetchOverdueAfter);
       if (waited == std::cv_status::timeout) backoff.Reset();
       continue;
     }
     state.needs_metadata = false;
-    lock.unlock();
+    lock.Unlock();
     const auto metadata = client.get().Send<kafka::MetadataResponse>(Target::Any(), request);
-    lock.lock();
+    lock.Lock();
     if (metadata.ok()) {
       ApplyShareMetadata(*metadata, state);
     } else if (kafka::IsRetriable(CodeOf(metadata.status()))) {
@@ -195,9 +203,9 @@ void RunShareMetadata(ShareConsumerState& state) {
     } else {
       state.Fail(metadata.status());
     }
-    state.control_changed.wait_for(lock, backoff.Next(), is_ending);
+    state.control_changed.wait_for(lock.native(), backoff.Next(), is_ending);
     // If the response did not help, this broker's metadata may be stale.
-    if (state.needs_metadata || HasOverdueFetch(state)) client.Rotate();
+    if (state.needs_metadata || HasOverdueFetch(state)) client.Rotate(state);
   }
 }
 

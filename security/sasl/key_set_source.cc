@@ -28,7 +28,7 @@ bool KeySetSource::TakeDue(int64_t now_ms) {
 absl::Status KeySetSource::Verify(const Jwt& token) {
   std::shared_ptr<const KeySet> keys;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     keys = keys_;
   }
   absl::Status status =
@@ -48,12 +48,14 @@ absl::StatusOr<std::string> KeySetSource::ReadText() const {
 
 absl::StatusOr<bool> KeySetSource::Replace() {
   ASSIGN_OR_RETURN(std::string text, ReadText());
+  MutexLock lock(mutex_);
   const bool changed = keys_ == nullptr || text != text_;
   if (changed) {
+    lock.Unlock();  // Logins do not wait for the parser.
     absl::StatusOr<KeySet> keys = KeySet::Parse(text);
     if (!keys.ok()) return Unusable(std::string(keys.status().message()));
     text_ = std::move(text);
-    const std::lock_guard lock(mutex_);
+    lock.Lock();
     keys_ = std::make_shared<const KeySet>(*std::move(keys));
   }
   // An empty set is in force too, because the provider may have revoked its keys.

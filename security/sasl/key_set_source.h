@@ -8,10 +8,10 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "common/mutex.h"
 #include "security/sasl/http_client.h"
 #include "security/sasl/key_set.h"
 #include "security/sasl/key_set_schedule.h"
@@ -39,8 +39,9 @@ class KeySetSource {
   KeySetSchedule schedule_;
   std::string text_;
   std::atomic<bool> key_unknown_ = false;
-  std::mutex mutex_;
-  std::shared_ptr<const KeySet> keys_;  // Replaced under `mutex_`. Null before the first load.
+  Mutex mutex_;
+  // Null before the first load.
+  std::shared_ptr<const KeySet> keys_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam::sasl

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <mutex>
 #include <utility>
 
 #include "common/check.h"
+#include "common/mutex.h"
 #include "common/status.h"
 #include "security/sasl/key_set_source.h"
 #include "security/sasl/scram_keys.h"
@@ -22,22 +22,28 @@ struct Authenticator::State {
   std::shared_ptr<const ClaimRules> claim_rules;  // Null without OAUTHBEARER.
   std::shared_ptr<KeySetSource> key_set;          // Null unless tokens are signed.
 
-  std::mutex users_mutex;
-  std::shared_ptr<const TextMap> plain_users;
+  Mutex users_mutex;
+  std::shared_ptr<const TextMap> plain_users ABSL_GUARDED_BY(users_mutex);
 
-  std::mutex refresh_mutex;  // Guards the rest.
-  bool has_plain_module = false;
-  absl::Status jaas_error;  // The errors that were reported last.
-  absl::Status key_set_error;
+  Mutex refresh_mutex;
+  bool has_plain_module ABSL_GUARDED_BY(refresh_mutex) = false;
+  absl::Status jaas_error ABSL_GUARDED_BY(refresh_mutex);  // The errors that were reported last.
+  absl::Status key_set_error ABSL_GUARDED_BY(refresh_mutex);
 
   bool Enables(Mechanism mechanism) const {
     return std::ranges::count(settings.mechanisms, mechanism) > 0;
   }
+  std::shared_ptr<const TextMap> PlainUsers() {
+    const MutexLock lock(users_mutex);
+    return plain_users;
+  }
   absl::StatusOr<std::optional<JaasModule>> ReadModule(Mechanism mechanism) const;
-  absl::StatusOr<bool> LoadPlainUsers();
-  absl::Status OpenPlain(std::vector<std::string>& warnings);
+  absl::StatusOr<bool> LoadPlainUsers() ABSL_EXCLUSIVE_LOCKS_REQUIRED(refresh_mutex);
+  absl::Status OpenPlain(std::vector<std::string>& warnings)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(refresh_mutex);
   absl::Status OpenUnsignedTokens(std::vector<std::string>& warnings);
-  absl::Status OpenSignedTokens(std::vector<std::string>& warnings);
+  absl::Status OpenSignedTokens(std::vector<std::string>& warnings)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(refresh_mutex);
 };
 
 namespace {
@@ -83,15 +89,16 @@ absl::StatusOr<bool> Authenticator::State::LoadPlainUsers() {
   has_plain_module = module.has_value();
   auto users = std::make_shared<TextMap>(module ? module->OptionsWithPrefix("user_") : TextMap());
   users->insert(settings.plain_users.begin(), settings.plain_users.end());
-  if (plain_users != nullptr && *plain_users == *users) return false;
-  const std::lock_guard lock(users_mutex);
+  const std::shared_ptr<const TextMap> before = PlainUsers();
+  if (before != nullptr && *before == *users) return false;
+  const MutexLock lock(users_mutex);
   plain_users = std::move(users);
   return true;
 }
 
 absl::Status Authenticator::State::OpenPlain(std::vector<std::string>& warnings) {
   RETURN_IF_ERROR(LoadPlainUsers().status());
-  if (!has_plain_module && plain_users->empty()) {
+  if (!has_plain_module && PlainUsers()->empty()) {
     warnings.push_back(fmt::format(
         "PLAIN on listener {} accepts {}, because there is no PlainLoginModule in {}",
         settings.listener, settings.plain_accepts_scram_users ? "only SCRAM users" : "no users",
@@ -160,11 +167,13 @@ absl::StatusOr<std::shared_ptr<Authenticator>> Authenticator::Open(
   auto state = std::make_unique<State>();
   state->settings = std::move(settings);
   state->find_scram = std::move(find_scram);
+  MutexLock lock(state->refresh_mutex);
   if (state->Enables(Mechanism::kPlain)) RETURN_IF_ERROR(state->OpenPlain(warnings));
   if (state->Enables(Mechanism::kOAuthBearer)) {
     RETURN_IF_ERROR(state->settings.oauth.jwks_url.empty() ? state->OpenUnsignedTokens(warnings)
                                                            : state->OpenSignedTokens(warnings));
   }
+  lock.Unlock();
   return std::make_shared<Authenticator>(std::move(state));
 }
 
@@ -179,10 +188,9 @@ std::unique_ptr<ServerExchange> Authenticator::Begin(Mechanism mechanism) const 
   GARAM_CHECK(state_->Enables(mechanism), "{}", NameOf(mechanism));
   if (IsScram(mechanism)) return BeginScramServer(mechanism, state_->find_scram, NewScramSalt());
   if (mechanism == Mechanism::kPlain) {
-    const std::lock_guard lock(state_->users_mutex);
-    return BeginPlainServer(state_->plain_users, state_->settings.plain_accepts_scram_users
-                                                     ? state_->find_scram
-                                                     : nullptr);
+    return BeginPlainServer(state_->PlainUsers(), state_->settings.plain_accepts_scram_users
+                                                      ? state_->find_scram
+                                                      : nullptr);
   }
   if (state_->key_set == nullptr) return BeginBearerServer(state_->claim_rules, &RequireUnsigned);
   return BeginBearerServer(state_->claim_rules, [keys = state_->key_set](const Jwt& token) {
@@ -191,7 +199,7 @@ std::unique_ptr<ServerExchange> Authenticator::Begin(Mechanism mechanism) const 
 }
 
 absl::StatusOr<bool> Authenticator::Refresh(int64_t now_ms) {
-  const std::lock_guard lock(state_->refresh_mutex);
+  const MutexLock lock(state_->refresh_mutex);
   RefreshOutcome outcome;
   if (state_->Enables(Mechanism::kPlain)) outcome.Add(state_->LoadPlainUsers(), state_->jaas_error);
   if (state_->key_set != nullptr && state_->key_set->TakeDue(now_ms)) {

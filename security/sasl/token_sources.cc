@@ -4,10 +4,10 @@
 
 #include <boost/json/value.hpp>
 #include <cmath>
-#include <mutex>
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "common/mutex.h"
 #include "common/status.h"
 #include "common/text/text_file.h"
 #include "security/sasl/http_client.h"
@@ -75,7 +75,7 @@ class EndpointTokens final : public TokenSource {
       : reader_(std::move(reader)), request_(std::move(request)) {}
 
   absl::StatusOr<BearerToken> Obtain(int64_t now_ms) override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (token_ && now_ms < reuse_until_ms_) return *token_;
     ASSIGN_OR_RETURN(const ProviderResponse response, AskProvider(request_));
     ASSIGN_OR_RETURN(token_, TokenIn(response));
@@ -105,9 +105,9 @@ class EndpointTokens final : public TokenSource {
 
   const TokenReader reader_;
   const ProviderRequest request_;
-  std::mutex mutex_;  // Guards the rest.
-  std::optional<BearerToken> token_;
-  int64_t reuse_until_ms_ = 0;
+  Mutex mutex_;
+  std::optional<BearerToken> token_ ABSL_GUARDED_BY(mutex_);
+  int64_t reuse_until_ms_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 absl::StatusOr<TextMap> BearerExtensionsOf(const JaasModule& module, std::string_view prefix) {

@@ -5,12 +5,12 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "common/clock.h"
+#include "common/mutex.h"
 #include "security/tls/certificate.h"
 #include "security/tls/key_material.h"
 #include "security/tls/settings.h"
@@ -89,15 +89,16 @@ class ContextSource {
   const Role role_;
   const Clock* const clock_;
 
-  std::mutex load_mutex_;  // Guards the next four members. It is held while files are read.
-  Settings settings_;
-  StoreFiles loaded_;
+  Mutex load_mutex_;  // It is held while files are read.
+  Settings settings_ ABSL_GUARDED_BY(load_mutex_);
+  StoreFiles loaded_ ABSL_GUARDED_BY(load_mutex_);
   // The content, or the read error, that Reload has reported as invalid.
-  std::optional<absl::StatusOr<StoreFiles>> rejected_;
-  std::optional<int64_t> retry_at_ms_;  // Set if `rejected_` becomes valid later.
+  std::optional<absl::StatusOr<StoreFiles>> rejected_ ABSL_GUARDED_BY(load_mutex_);
+  // Set if `rejected_` becomes valid later.
+  std::optional<int64_t> retry_at_ms_ ABSL_GUARDED_BY(load_mutex_);
 
-  mutable std::mutex current_mutex_;
-  std::shared_ptr<const Context> current_;
+  mutable Mutex current_mutex_;
+  std::shared_ptr<const Context> current_ ABSL_GUARDED_BY(current_mutex_);
 };
 
 }  // namespace garam::tls

@@ -14,7 +14,7 @@ absl::StatusOr<std::shared_ptr<RevocationFile>> RevocationFile::Open(std::string
 }
 
 absl::StatusOr<bool> RevocationFile::Reload() {
-  const std::lock_guard load_lock(load_mutex_);
+  const MutexLock load_lock(load_mutex_);
   absl::StatusOr<std::string> bytes = ReadStoreFile(kCrlLocationKey, path_);
   if (version_ > 0 && bytes == last_read_) return false;
   last_read_ = std::move(bytes);
@@ -23,14 +23,14 @@ absl::StatusOr<bool> RevocationFile::Reload() {
   if (!lists.ok()) {
     return ErrorAt(fmt::format("{} {} ", kCrlLocationKey, EscapeControls(path_)), lists.status());
   }
-  const std::lock_guard lock(lists_mutex_);
+  const MutexLock lock(lists_mutex_);
   lists_.swap(*lists);  // The previous lists are freed outside the lock.
   ++version_;
   return true;
 }
 
 std::shared_ptr<const RevocationLists> RevocationFile::lists() const {
-  const std::lock_guard lock(lists_mutex_);
+  const MutexLock lock(lists_mutex_);
   return lists_;
 }
 

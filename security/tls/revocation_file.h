@@ -9,12 +9,12 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "common/mutex.h"
 
 namespace garam::tls {
 
@@ -45,11 +45,11 @@ class RevocationFile {
   const std::string path_;
   std::atomic<uint64_t> version_ = 0;
 
-  std::mutex load_mutex_;  // Guards the next member. It is held while the file is read.
-  absl::StatusOr<std::string> last_read_;
+  Mutex load_mutex_;  // It is held while the file is read.
+  absl::StatusOr<std::string> last_read_ ABSL_GUARDED_BY(load_mutex_);
 
-  mutable std::mutex lists_mutex_;
-  std::shared_ptr<const RevocationLists> lists_;
+  mutable Mutex lists_mutex_;
+  std::shared_ptr<const RevocationLists> lists_ ABSL_GUARDED_BY(lists_mutex_);
 };
 
 }  // namespace garam::tls

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <list>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string_view>
 #include <type_traits>
@@ -13,6 +12,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "common/mutex.h"
 #include "common/status.h"
 
 namespace garam::storage {
@@ -74,33 +74,35 @@ class DescriptorCache::Table {
                           absl::FunctionRef<absl::Status()> change);
 
  private:
-  using Guard = std::unique_lock<std::mutex>;
-
-  Use BeginOpen(Slot& slot);
-  absl::Status OpenDescriptor(Guard& lock, const SlotPtr& slot);
-  bool CloseOldest(Guard& lock);
-  bool IsChanging(std::string_view path) const;
-  std::vector<SlotPtr> SlotsWithin(const std::string& tree) const;
-  void ClearName(Slot& slot);
+  Use BeginOpen(Slot& slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status OpenDescriptor(const SlotPtr& slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool CloseOldest() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool IsChanging(std::string_view path) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  std::vector<SlotPtr> SlotsWithin(const std::string& tree) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void ClearName(Slot& slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   FileSystem& files_;
   const std::function<size_t()> descriptors_max_;
-  std::mutex mutex_;
+  Mutex mutex_;
   std::condition_variable state_changed_;  // Signals the end of an open, a close or a name change.
-  Names names_;
-  std::list<SlotPtr> recent_;  // Slots with descriptors, least recently used first.
-  size_t opening_ = 0;
-  std::vector<std::string> changing_;  // Paths being renamed or removed; opens there wait.
+  Names names_ ABSL_GUARDED_BY(mutex_);
+  // Slots with descriptors, least recently used first.
+  std::list<SlotPtr> recent_ ABSL_GUARDED_BY(mutex_);
+  size_t opening_ ABSL_GUARDED_BY(mutex_) = 0;
+  // Paths being renamed or removed; opens there wait.
+  std::vector<std::string> changing_ ABSL_GUARDED_BY(mutex_);
 };
 
 absl::StatusOr<DescriptorCache::Table::SlotPtr> DescriptorCache::Table::Add(const std::string& path,
                                                                             Mode mode) {
   auto slot = std::make_shared<Slot>();
   slot->mode = mode;
-  Guard lock(mutex_);
-  state_changed_.wait(lock, [&] { return !IsChanging(path); });
+  MutexLock lock(mutex_);
+  state_changed_.wait(lock.native(),
+                      [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return !IsChanging(path); });
   slot->name = names_.emplace(path, slot);
-  if (absl::Status opened = OpenDescriptor(lock, slot); !opened.ok()) {
+  if (absl::Status opened = OpenDescriptor(slot); !opened.ok()) {
     ClearName(*slot);
     return opened;
   }
@@ -110,7 +112,7 @@ absl::StatusOr<DescriptorCache::Table::SlotPtr> DescriptorCache::Table::Add(cons
 
 void DescriptorCache::Table::Drop(Slot& slot) {
   std::unique_ptr<File> closed;  // Destroyed after the mutex is released.
-  const Guard lock(mutex_);
+  const MutexLock lock(mutex_);
   ClearName(slot);
   if (slot.file == nullptr) return;
   closed = std::move(slot.file);
@@ -118,19 +120,19 @@ void DescriptorCache::Table::Drop(Slot& slot) {
 }
 
 absl::StatusOr<DescriptorCache::Table::Use> DescriptorCache::Table::Begin(const SlotPtr& slot) {
-  Guard lock(mutex_);
+  MutexLock lock(mutex_);
   // Also wait while the descriptor is being closed. Of two concurrent syncs only one would see an
   // error, so a Sync must not overlap the sync in CloseOldest.
-  state_changed_.wait(lock, [&] {
+  state_changed_.wait(lock.native(), [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     if (slot->opening_or_closing) return false;
     return slot->file != nullptr || !slot->name || !IsChanging((*slot->name)->first);
   });
-  if (slot->file == nullptr) RETURN_IF_ERROR(OpenDescriptor(lock, slot));
+  if (slot->file == nullptr) RETURN_IF_ERROR(OpenDescriptor(slot));
   return BeginOpen(*slot);
 }
 
 std::optional<DescriptorCache::Table::Use> DescriptorCache::Table::BeginIfOpen(Slot& slot) {
-  const Guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (slot.file == nullptr) return std::nullopt;
   return BeginOpen(slot);
 }
@@ -142,18 +144,18 @@ DescriptorCache::Table::Use DescriptorCache::Table::BeginOpen(Slot& slot) {
 }
 
 void DescriptorCache::Table::End(Slot& slot, const Use& use, Effect effect) {
-  const Guard lock(mutex_);
+  const MutexLock lock(mutex_);
   --slot.users;
   if (effect == Effect::kWrote) ++slot.writes;
   if (effect == Effect::kSynced) slot.synced = std::max(slot.synced, use.writes);
 }
 
 bool DescriptorCache::Table::IsOpen(const Slot& slot) {
-  const Guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return slot.file != nullptr;
 }
 
-absl::Status DescriptorCache::Table::OpenDescriptor(Guard& lock, const SlotPtr& slot) {
+absl::Status DescriptorCache::Table::OpenDescriptor(const SlotPtr& slot) {
   if (!slot->name) {
     return MakeError(Errc::kStorage, absl::StatusCode::kUnavailable,
                      "the file has been removed or replaced");
@@ -163,17 +165,16 @@ absl::Status DescriptorCache::Table::OpenDescriptor(Guard& lock, const SlotPtr& 
   ++opening_;
   const size_t descriptors_max = descriptors_max_();
   for (int i = 0; i < kClosedPerOpenMax && recent_.size() + opening_ > descriptors_max; ++i) {
-    CloseOldest(lock);
+    CloseOldest();
   }
   absl::StatusOr<std::unique_ptr<File>> file;
   int attempts = 0;
   do {
-    lock.unlock();
+    mutex_.Unlock();
     file = files_.Open(path, slot->mode);
-    lock.lock();
+    mutex_.Lock();
     // The process may be out of descriptors although the cache is within its bound.
-  } while (absl::IsUnavailable(file.status()) && ++attempts <= kClosedPerOpenMax &&
-           CloseOldest(lock));
+  } while (absl::IsUnavailable(file.status()) && ++attempts <= kClosedPerOpenMax && CloseOldest());
   --opening_;
   slot->opening_or_closing = false;
   state_changed_.notify_all();
@@ -184,7 +185,7 @@ absl::Status DescriptorCache::Table::OpenDescriptor(Guard& lock, const SlotPtr& 
 }
 
 // Closes the least recently used idle descriptor. Returns false if all are in use.
-bool DescriptorCache::Table::CloseOldest(Guard& lock) {
+bool DescriptorCache::Table::CloseOldest() {
   const auto oldest = std::find_if(recent_.begin(), recent_.end(),
                                    [](const SlotPtr& slot) { return slot->users == 0; });
   if (oldest == recent_.end()) return false;
@@ -193,10 +194,10 @@ bool DescriptorCache::Table::CloseOldest(Guard& lock) {
   std::unique_ptr<File> file = std::move(slot->file);
   const bool unsynced = slot->name && slot->synced < slot->writes;
   slot->opening_or_closing = true;
-  lock.unlock();
+  mutex_.Unlock();
   const absl::Status synced = unsynced ? file->Sync() : absl::OkStatus();
   file = nullptr;
-  lock.lock();
+  mutex_.Lock();
   slot->sync_error.Update(synced);
   slot->synced = slot->writes;
   slot->opening_or_closing = false;
@@ -208,21 +209,20 @@ absl::Status DescriptorCache::Table::ChangeName(const std::string& from, const s
                                                 absl::FunctionRef<absl::Status()> change) {
   std::vector<std::string> trees{to};
   if (!from.empty()) trees.push_back(from);
-  Guard lock(mutex_);
-  state_changed_.wait(lock, [&] {
-    return std::none_of(trees.begin(), trees.end(),
-                        [this](const std::string& tree) { return IsChanging(tree); });
+  MutexLock lock(mutex_);
+  state_changed_.wait(lock.native(), [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return !IsChanging(to) && (from.empty() || !IsChanging(from));
   });
   changing_.insert(changing_.end(), trees.begin(), trees.end());
   // Wait for opens in progress, which must still find their files under the old names.
   for (const std::string& tree : trees) {
     for (const SlotPtr& slot : SlotsWithin(tree)) {
-      state_changed_.wait(lock, [&slot] { return !slot->opening_or_closing; });
+      state_changed_.wait(lock.native(), [&slot] { return !slot->opening_or_closing; });
     }
   }
-  lock.unlock();
+  lock.Unlock();
   absl::Status changed = change();
-  lock.lock();
+  lock.Lock();
   if (changed.ok()) {
     for (const SlotPtr& slot : SlotsWithin(to)) ClearName(*slot);
   }

@@ -13,18 +13,18 @@ void DiskProbe::Start() {
 }
 
 std::optional<Duration> DiskProbe::TakeResult() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return std::exchange(result_, std::nullopt);
 }
 
 FileSystem::Space DiskProbe::space() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return space_;
 }
 
 void DiskProbe::Run(MonoTime started_at) {
   if (const absl::StatusOr<FileSystem::Space> space = files_.SpaceOf(directory_); space.ok()) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     space_ = *space;
   }
   const absl::Status status = WriteAndSync();
@@ -34,7 +34,7 @@ void DiskProbe::Run(MonoTime started_at) {
       LogWarn("cannot measure the disk's latency: {}", std::string(status.message()));
   }
   is_failing_ = !status.ok();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   result_ = clock_.Mono() - started_at;
 }
 

@@ -8,7 +8,6 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -16,6 +15,7 @@
 #include "absl/status/status.h"
 #include "common/clock.h"
 #include "common/executor.h"
+#include "common/mutex.h"
 #include "storage/files/file_system.h"
 
 namespace garam::storage {
@@ -43,9 +43,9 @@ class DiskProbe {
   std::unique_ptr<File> file_;  // Only the job uses this and the next.
   bool is_failing_ = false;
 
-  mutable std::mutex mutex_;  // Guards the rest.
-  std::optional<Duration> result_;
-  FileSystem::Space space_;
+  mutable Mutex mutex_;
+  std::optional<Duration> result_ ABSL_GUARDED_BY(mutex_);
+  FileSystem::Space space_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam::storage

@@ -17,7 +17,7 @@ constexpr size_t kConflictsMax = 16;
 
 void ClusterConflicts::Record(const FormationStatus& own, const FormationStatus& other,
                               MonoTime now) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::erase_if(conflicts_, [now](const auto& entry) { return entry.second.expires_at <= now; });
   if (conflicts_.size() >= kConflictsMax && !conflicts_.contains(other.self.node)) return;
   Conflict& conflict =
@@ -34,12 +34,12 @@ void ClusterConflicts::Record(const FormationStatus& own, const FormationStatus&
 }
 
 void ClusterConflicts::Forget(NodeId node) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   conflicts_.erase(node);
 }
 
 std::string ClusterConflicts::Describe(MonoTime now) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   for (const auto& [node, conflict] : conflicts_) {
     if (now < conflict.expires_at && !conflict.message.empty()) return conflict.message;
   }
@@ -47,7 +47,7 @@ std::string ClusterConflicts::Describe(MonoTime now) const {
 }
 
 bool ClusterConflicts::HasUnrelatedCluster(MonoTime now) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return std::ranges::any_of(conflicts_, [now](const auto& entry) {
     return entry.second.is_unrelated && now < entry.second.expires_at;
   });

@@ -4,10 +4,10 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 
 #include "common/clock.h"
+#include "common/mutex.h"
 #include "coordinator/metadata/image/formation_types.h"
 
 namespace garam {
@@ -31,8 +31,8 @@ class ClusterConflicts {
     bool is_unrelated = false;
   };
 
-  mutable std::mutex mutex_;
-  std::map<NodeId, Conflict> conflicts_;  // Guarded by mutex_.
+  mutable Mutex mutex_;
+  std::map<NodeId, Conflict> conflicts_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

@@ -184,7 +184,7 @@ void ClusterFormation::SetPeers(const std::vector<ListedNode>& nodes, AddressSou
 
 void ClusterFormation::OnAdopted(const FormationProposal& proposal, bool founder) {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     identity_.cluster_id = proposal.cluster_id;
     identity_.formation_id = FormationIdOf(proposal);
     founded_alone_ = founder && proposal.voters.size() == 1;
@@ -228,12 +228,12 @@ void ClusterFormation::CheckLoneStart(const std::function<void(absl::Status)>& d
 }
 
 NodeIdentity ClusterFormation::identity() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return identity_;
 }
 
 bool ClusterFormation::HasOnlyRunAlone(const MetadataImage& image) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return founded_alone_ && image.nodes().size() == 1;
 }
 

@@ -8,7 +8,6 @@
 #pragma once
 
 #include <functional>
-#include <mutex>
 #include <set>
 #include <string>
 #include <vector>
@@ -21,6 +20,7 @@
 #include "broker/cluster/formation/node_finder.h"
 #include "broker/cluster/nodes/node_manager.h"
 #include "broker/config/broker_config.h"
+#include "common/mutex.h"
 #include "coordinator/metadata/image/metadata_image.h"
 #include "raft/configuration.h"
 
@@ -99,9 +99,9 @@ class ClusterFormation {
   PeerControl* control_ = nullptr;  // Set between Start and Stop.
   bool leaving_ = false;
 
-  mutable std::mutex mutex_;
-  NodeIdentity identity_;       // Guarded by mutex_.
-  bool founded_alone_ = false;  // Guarded by mutex_.
+  mutable Mutex mutex_;
+  NodeIdentity identity_ ABSL_GUARDED_BY(mutex_);
+  bool founded_alone_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace garam

@@ -90,7 +90,7 @@ void NodeFinder::FollowRoster(const Roster& roster) {
   });
   options_.on_members(members);
   const std::string conflict = ConflictIn(roster, cluster_id);
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (std::exchange(conflict_, conflict) != conflict && !conflict.empty()) LogError("{}", conflict);
 }
 
@@ -132,7 +132,7 @@ void NodeFinder::CheckNamedNodes(const FormationProposal& own,
 }
 
 std::string NodeFinder::conflict() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return conflict_;
 }
 

@@ -7,7 +7,6 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,6 +16,7 @@
 #include "broker/peers/peers.h"
 #include "common/alarm.h"
 #include "common/lifetime.h"
+#include "common/mutex.h"
 #include "coordinator/metadata/formation/discovery.h"
 
 namespace garam {
@@ -67,8 +67,8 @@ class NodeFinder {
   std::string waiting_for_;  // As last logged.
   Lifetime lifetime_;
 
-  mutable std::mutex mutex_;
-  std::string conflict_;  // Guarded by mutex_.
+  mutable Mutex mutex_;
+  std::string conflict_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

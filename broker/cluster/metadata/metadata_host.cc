@@ -165,7 +165,7 @@ void MetadataHost::Join(Shard& shard, const std::shared_ptr<MetadataGroup>& grou
   // In both cases there is no other leader to wait for.
   if (first_founder || only_voter) core->Campaign(shard.now());
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     group_ = group;
   }
   options_.on_opened(group->image());
@@ -183,17 +183,17 @@ void MetadataHost::Close(Task done) {
 }
 
 std::shared_ptr<const MetadataImage> MetadataHost::image() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return group_ == nullptr ? MetadataImage::Empty() : group_->image();
 }
 
 std::shared_ptr<MetadataGroup> MetadataHost::OpenedGroup() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return group_;
 }
 
 const Replica* MetadataHost::replica() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (group_ == nullptr || !group_->replica().attached()) return nullptr;
   return &group_->replica();
 }

@@ -9,7 +9,6 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <vector>
@@ -22,6 +21,7 @@
 #include "broker/cluster/nodes/node_manager.h"
 #include "broker/config/broker_config.h"
 #include "broker/replica/shard.h"
+#include "common/mutex.h"
 #include "storage/files/file_system.h"
 #include "storage/kv/kv_store.h"
 
@@ -104,8 +104,8 @@ class MetadataHost {
   SnapshotKeeper snapshots_;
   bool stopping_ = false;
 
-  mutable std::mutex mutex_;
-  std::shared_ptr<MetadataGroup> group_;  // Guarded by mutex_.
+  mutable Mutex mutex_;
+  std::shared_ptr<MetadataGroup> group_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

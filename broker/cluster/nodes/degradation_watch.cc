@@ -79,7 +79,7 @@ std::optional<NodeCondition> DegradationWatch::Beat(const std::set<NodeId>& peer
   const NodeCondition& condition = detector_.Tick(peers, now);
   if (detector_.BeginProbe(now)) options_.probe->Start();
   Publish();
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   own_ = condition;
   return condition;
 }
@@ -92,15 +92,16 @@ void DegradationWatch::OnHeartbeat(NodeId from, const Heartbeat& heartbeat) {
 }
 
 void DegradationWatch::Publish() {
-  std::map<NodeId, NodeCondition> before = detector_.DegradedNodes();
+  const std::map<NodeId, NodeCondition> now = detector_.DegradedNodes();
+  std::map<NodeId, NodeCondition> before = now;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     degraded_.swap(before);
   }
   for (const auto& [node, condition] : before) {
-    if (!degraded_.contains(node)) ReportChange(node, condition, {});
+    if (!now.contains(node)) ReportChange(node, condition, {});
   }
-  for (const auto& [node, condition] : degraded_) ReportChange(node, before[node], condition);
+  for (const auto& [node, condition] : now) ReportChange(node, before[node], condition);
 }
 
 void DegradationWatch::ReportChange(NodeId node, const NodeCondition& before,
@@ -127,13 +128,13 @@ void DegradationWatch::ReportChange(NodeId node, const NodeCondition& before,
 }
 
 NodeCondition DegradationWatch::own() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return own_;
 }
 
 std::vector<std::string> DegradationWatch::Problems() const {
   std::vector<std::string> problems;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [node, condition] : degraded_) {
     if (condition.degradation != raft::Degradation::kNone) {
       problems.push_back(DescribeCondition(node, condition));
@@ -148,7 +149,7 @@ std::vector<std::string> DegradationWatch::Problems() const {
 
 std::set<NodeId> DegradationWatch::HungNodes() const {
   std::set<NodeId> hung;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [node, condition] : degraded_) {
     if (condition.degradation == raft::Degradation::kHungDisk) hung.insert(node);
   }
@@ -157,7 +158,7 @@ std::set<NodeId> DegradationWatch::HungNodes() const {
 
 std::set<NodeId> DegradationWatch::FullNodes() const {
   std::set<NodeId> full;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [node, condition] : degraded_) {
     if (!condition.full_directory.empty()) full.insert(node);
   }

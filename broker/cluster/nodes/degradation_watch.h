@@ -7,7 +7,6 @@
 
 #include <functional>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -16,6 +15,7 @@
 #include "broker/cluster/nodes/degradation_detector.h"
 #include "broker/config/broker_config.h"
 #include "common/metrics/metrics.h"
+#include "common/mutex.h"
 #include "storage/files/disk_probe.h"
 
 namespace garam {
@@ -62,9 +62,9 @@ class DegradationWatch {
 
   const Options options_;
   DegradationDetector detector_;
-  mutable std::mutex mutex_;  // Guards the rest. Executor 0, the only writer, reads without it.
-  NodeCondition own_;
-  std::map<NodeId, NodeCondition> degraded_;
+  mutable Mutex mutex_;
+  NodeCondition own_ ABSL_GUARDED_BY(mutex_);
+  std::map<NodeId, NodeCondition> degraded_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

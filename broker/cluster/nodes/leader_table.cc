@@ -22,7 +22,7 @@ bool Newer(const LeaderState& a, const LeaderState& b) {
 }  // namespace
 
 bool LeaderTable::Merge(const LeaderState& state) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return MergeLocked(state, /*exchanged=*/false);
 }
 
@@ -52,7 +52,7 @@ bool LeaderTable::MergeLocked(const LeaderState& state, bool exchanged) {
 }
 
 bool LeaderTable::Resign(NodeId node, RaftGroupId group, Term term) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   auto found = records_.find(group);
   if (found == records_.end()) return false;
   LeaderState& known = found->second.state;
@@ -63,7 +63,7 @@ bool LeaderTable::Resign(NodeId node, RaftGroupId group, Term term) {
 
 std::vector<RaftGroupId> LeaderTable::Replace(NodeId node, const FullState& state) {
   leaderless_.Replace(node, state.leaderless);
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::vector<RaftGroupId> changed;
   std::set<RaftGroupId> led;
   for (const LeaderState& one : state.led) {
@@ -83,37 +83,37 @@ std::vector<RaftGroupId> LeaderTable::Replace(NodeId node, const FullState& stat
 }
 
 void LeaderTable::SetFailed(NodeId node, RaftGroupId group, bool failed) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   NodeRecord& about = nodes_[node];
   if (failed && about.failed.insert(group).second) about.failed_digest.AddFailed(group);
   if (!failed && about.failed.erase(group) > 0) about.failed_digest.RemoveFailed(group);
 }
 
 void LeaderTable::SetLacksSpace(RaftGroupId group, bool lacks_space) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   lacking_space_.erase(group);
   if (lacks_space) lacking_space_.insert(group);
 }
 
 bool LeaderTable::lacks_space() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return !lacking_space_.empty();
 }
 
 std::set<RaftGroupId> LeaderTable::FailedOf(NodeId node) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   auto found = nodes_.find(node);
   return found == nodes_.end() ? std::set<RaftGroupId>() : found->second.failed;
 }
 
 bool LeaderTable::HasFailed(NodeId node, RaftGroupId group) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   const auto found = nodes_.find(node);
   return found != nodes_.end() && found->second.failed.contains(group);
 }
 
 void LeaderTable::Forget(RaftGroupId group) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   auto found = records_.find(group);
   if (found == records_.end()) return;
   Account(found->second.state, false);
@@ -121,7 +121,7 @@ void LeaderTable::Forget(RaftGroupId group) {
 }
 
 LeaderState LeaderTable::Get(RaftGroupId group) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   auto found = records_.find(group);
   if (found != records_.end()) return found->second.state;
   LeaderState unknown;
@@ -130,7 +130,7 @@ LeaderState LeaderTable::Get(RaftGroupId group) const {
 }
 
 RangeHashes LeaderTable::RangesOf(NodeId node) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   RangeHashes hashes;
   const auto about = nodes_.find(node);
   if (about == nodes_.end()) return hashes;
@@ -141,7 +141,7 @@ RangeHashes LeaderTable::RangesOf(NodeId node) const {
 FullState LeaderTable::FullStateOf(NodeId node, const RangeHashes& known) const {
   FullState state;
   state.leaderless = leaderless_.ReportsBy(node);
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   const auto about = nodes_.find(node);
   if (about == nodes_.end()) return state;
   state.failed.assign(about->second.failed.begin(), about->second.failed.end());
@@ -169,7 +169,7 @@ std::vector<LeaderState> LeaderTable::LedBy(NodeId node,
 }
 
 std::vector<LeaderState> LeaderTable::StatesFrom(RaftGroupId first, size_t count) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::vector<LeaderState> states;
   for (auto at = records_.lower_bound(first); at != records_.end() && states.size() < count; ++at) {
     states.push_back(at->second.state);
@@ -179,7 +179,7 @@ std::vector<LeaderState> LeaderTable::StatesFrom(RaftGroupId first, size_t count
 
 HeartbeatDigests LeaderTable::DigestsOf(NodeId node) const {
   const uint64_t leaderless_hash = leaderless_.HashOf(node);
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   auto found = nodes_.find(node);
   if (found == nodes_.end()) return {.leaderless_hash = leaderless_hash};
   const NodeRecord& about = found->second;

@@ -13,7 +13,6 @@
 
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <set>
 #include <vector>
 
@@ -21,6 +20,7 @@
 #include "broker/cluster/nodes/leaderless_table.h"
 #include "broker/peers/peers.h"
 #include "common/ids.h"
+#include "common/mutex.h"
 #include "raft/digest.h"
 
 namespace garam {
@@ -88,10 +88,10 @@ class LeaderTable {
   void Account(const LeaderState& state, bool add) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   LeaderlessTable leaderless_;
-  mutable std::mutex mutex_;
-  absl::btree_map<RaftGroupId, Record> records_;  // Guarded by mutex_.
-  std::map<NodeId, NodeRecord> nodes_;            // Guarded by mutex_.
-  std::set<RaftGroupId> lacking_space_;           // Guarded by mutex_.
+  mutable Mutex mutex_;
+  absl::btree_map<RaftGroupId, Record> records_ ABSL_GUARDED_BY(mutex_);
+  std::map<NodeId, NodeRecord> nodes_ ABSL_GUARDED_BY(mutex_);
+  std::set<RaftGroupId> lacking_space_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

@@ -37,19 +37,19 @@ bool LeaderlessTable::NodeReports::Set(RaftGroupId group,
 
 bool LeaderlessTable::Set(NodeId node, RaftGroupId group,
                           const std::optional<LeaderlessReplica>& report) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return nodes_[node].Set(group, report);
 }
 
 void LeaderlessTable::Replace(NodeId node, const std::vector<LeaderlessReplica>& reports) {
   NodeReports replacement;
   for (const LeaderlessReplica& report : reports) replacement.Set(report.group, report);
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::swap(nodes_[node], replacement);
 }
 
 std::vector<LeaderlessReplica> LeaderlessTable::ReportsBy(NodeId node) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::vector<LeaderlessReplica> reports;
   const auto found = nodes_.find(node);
   if (found == nodes_.end()) return reports;
@@ -58,7 +58,7 @@ std::vector<LeaderlessReplica> LeaderlessTable::ReportsBy(NodeId node) const {
 }
 
 LeaderlessReports LeaderlessTable::ReportsOf(RaftGroupId group) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   LeaderlessReports reports;
   for (const auto& [node, of_node] : nodes_) {
     const auto found = of_node.by_group.find(group);
@@ -68,20 +68,20 @@ LeaderlessReports LeaderlessTable::ReportsOf(RaftGroupId group) const {
 }
 
 uint64_t LeaderlessTable::HashOf(NodeId node) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   const auto found = nodes_.find(node);
   return found == nodes_.end() ? 0 : found->second.hash;
 }
 
 size_t LeaderlessTable::ReadOnlyCount(NodeId node) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   const auto found = nodes_.find(node);
   return found == nodes_.end() ? 0 : found->second.read_only;
 }
 
 std::vector<RaftGroupId> LeaderlessTable::WantingUncleanElection(
     const std::set<NodeId>& nodes) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   std::set<RaftGroupId> groups;
   for (const auto& [node, of_node] : nodes_) {
     if (!nodes.contains(node)) continue;

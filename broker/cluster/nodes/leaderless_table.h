@@ -7,13 +7,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <vector>
 
 #include "absl/container/btree_map.h"
 #include "common/ids.h"
+#include "common/mutex.h"
 #include "coordinator/metadata/controller/replica_view.h"
 
 namespace garam {
@@ -43,8 +43,8 @@ class LeaderlessTable {
     bool Set(RaftGroupId group, const std::optional<LeaderlessReplica>& report);
   };
 
-  mutable std::mutex mutex_;
-  std::map<NodeId, NodeReports> nodes_;  // Guarded by mutex_.
+  mutable Mutex mutex_;
+  std::map<NodeId, NodeReports> nodes_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

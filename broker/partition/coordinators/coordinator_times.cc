@@ -19,7 +19,7 @@ const MetricFamily kTransactionSeconds{
 }  // namespace
 
 void CoordinatorTimes::AddRebalance(const std::string& reason, Duration took) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   rebalances_[reason].Observe(took);
 }
 
@@ -30,7 +30,7 @@ void CoordinatorTimes::AddTransaction(TransactionResult result, Duration took) {
 void CoordinatorTimes::CollectMetrics(MetricSink& sink) {
   sink.Add(kTransactionSeconds, {{"result", "commit"}}, committed_);
   sink.Add(kTransactionSeconds, {{"result", "abort"}}, aborted_);
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   for (const auto& [reason, times] : rebalances_) {
     sink.Add(kRebalanceSeconds, {{"reason", reason}}, times);
   }

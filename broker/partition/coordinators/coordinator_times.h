@@ -4,11 +4,11 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 
 #include "common/clock.h"
 #include "common/metrics/metrics.h"
+#include "common/mutex.h"
 #include "common/types/transaction.h"
 
 namespace garam {
@@ -22,8 +22,8 @@ class CoordinatorTimes {
   void CollectMetrics(MetricSink& sink);
 
  private:
-  std::mutex mutex_;
-  std::map<std::string, Histogram> rebalances_;  // By reason. Guarded by mutex_.
+  Mutex mutex_;
+  std::map<std::string, Histogram> rebalances_ ABSL_GUARDED_BY(mutex_);  // By reason.
   Histogram committed_;
   Histogram aborted_;
 };

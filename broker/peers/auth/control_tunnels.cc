@@ -27,9 +27,9 @@ ControlTunnels::ControlTunnels(ShardLoop& loop, PeerAuthenticator& authenticator
     : loop_(loop), authenticator_(authenticator), resolver_(loop) {}
 
 void ControlTunnels::Dial(NodeId node, std::string host, uint16_t port, DoneFn done) {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   if (stopped_) {
-    lock.unlock();
+    lock.Unlock();
     return std::move(done)(TunnelsStopped());
   }
   loop_.Post([this, node, host = std::move(host), port, done = std::move(done)]() mutable {
@@ -76,7 +76,7 @@ absl::StatusOr<Tunnel> ControlTunnels::Open(std::unique_ptr<ByteStream> stream) 
 
 void ControlTunnels::Stop() {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     stopped_ = true;
   }
   loop_.RunAndWait([this] {

@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
@@ -19,6 +18,7 @@
 #include "broker/peers/auth/peer_dial.h"
 #include "broker/peers/auth/stream_pump.h"
 #include "broker/peers/tunnel_dialer.h"
+#include "common/mutex.h"
 
 namespace garam {
 
@@ -38,8 +38,8 @@ class ControlTunnels final : public TunnelDialer {
 
   ShardLoop& loop_;
   PeerAuthenticator& authenticator_;
-  std::mutex mutex_;
-  bool stopped_ = false;  // Guarded by mutex_.
+  Mutex mutex_;
+  bool stopped_ ABSL_GUARDED_BY(mutex_) = false;
   // Accessed only on the loop.
   HostResolver resolver_;
   std::vector<std::weak_ptr<PeerDial>> dials_;

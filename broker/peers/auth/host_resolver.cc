@@ -36,7 +36,7 @@ void HostResolver::Resolve(const std::string& host, DoneFn done) {
   name.last_begun = now;
   std::thread([this, gate = gate_, host] {
     Result result = LookUpHost(host);
-    std::lock_guard lock(gate->mutex);
+    MutexLock lock(gate->mutex);
     if (gate->stopped) return;
     loop_.Post([this, host, found = std::move(result)] { OnResolved(host, found); });
   }).detach();
@@ -53,7 +53,7 @@ void HostResolver::OnResolved(const std::string& host, const Result& result) {
 
 void HostResolver::Stop() {
   {
-    std::lock_guard lock(gate_->mutex);
+    MutexLock lock(gate_->mutex);
     gate_->stopped = true;
   }
   names_.clear();

@@ -10,7 +10,6 @@
 #include <cstddef>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
@@ -18,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "broker/asio/asio_executor.h"
 #include "common/clock.h"
+#include "common/mutex.h"
 
 namespace garam {
 
@@ -42,8 +42,8 @@ class HostResolver {
   };
   // Shared with the threads, which must not use the resolver once it has stopped.
   struct Gate {
-    std::mutex mutex;
-    bool stopped = false;
+    Mutex mutex;
+    bool stopped ABSL_GUARDED_BY(mutex) = false;
   };
 
   void OnResolved(const std::string& host, const Result& result);

@@ -102,7 +102,7 @@ AcceptingHandshake::Keys PeerCredentials::AcceptedKeys() const {
 
 std::string PeerCredentials::KeyFor(const std::string& salt) {
   // The lock is held while a key is derived, so that simultaneous connections derive it once.
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (keys_by_salt_.size() >= kCachedKeysMax) keys_by_salt_.clear();
   std::string& key = keys_by_salt_[salt];
   if (key.empty()) key = DerivePeerKey(secret_, salt);

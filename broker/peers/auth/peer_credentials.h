@@ -8,7 +8,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
@@ -17,6 +16,7 @@
 #include "broker/peers/auth/peer_handshake.h"
 #include "broker/peers/auth/peer_policy.h"
 #include "broker/peers/auth/peer_tokens.h"
+#include "common/mutex.h"
 #include "security/tls/context.h"
 
 namespace garam {
@@ -50,8 +50,8 @@ class PeerCredentials {
   PeerTokens tokens_;
   std::vector<std::string> accepted_keys_;  // Derived with the salt of tokens_.
 
-  std::mutex mutex_;
-  std::map<std::string, std::string> keys_by_salt_;  // Guarded by mutex_.
+  Mutex mutex_;
+  std::map<std::string, std::string> keys_by_salt_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

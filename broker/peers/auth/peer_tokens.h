@@ -7,10 +7,11 @@
 #include <cstddef>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "common/mutex.h"
 
 namespace garam {
 
@@ -44,9 +45,9 @@ class PeerTokens {
   };
 
   const Entry own_;
-  mutable std::mutex mutex_;
-  std::deque<Entry> received_;                              // Guarded by mutex_.
-  std::vector<std::weak_ptr<const void>> old_controllers_;  // Guarded by mutex_.
+  mutable Mutex mutex_;
+  std::deque<Entry> received_ ABSL_GUARDED_BY(mutex_);
+  std::vector<std::weak_ptr<const void>> old_controllers_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

@@ -70,7 +70,7 @@ grpc::ChannelArguments ControlChannel::Arguments() const {
 }
 
 std::shared_ptr<ControlChannel::Stub> ControlChannel::UsableStub() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (open_channel_ == nullptr && tunnel_.lifetime.expired()) return nullptr;
   return stub_;
 }
@@ -87,7 +87,7 @@ void ControlChannel::ResetBackoff() {
 
 std::string ControlChannel::IpAddressOf(const grpc::ClientContext& call) const {
   if (open_channel_ != nullptr) return IpAddressIn(call.peer());
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return tunnel_.ip_address;
 }
 
@@ -119,7 +119,7 @@ ControlChannel::StubResult ControlChannel::TakeTunnel(absl::StatusOr<Tunnel> tun
   if (!tunnel.ok()) return tunnel.status();
   const std::shared_ptr<Stub> stub = control::Control::NewStub(
       grpc::CreateCustomInsecureChannelFromFd(host_, tunnel->descriptor, Arguments()));
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   stub_ = stub;
   tunnel_ = *std::move(tunnel);
   return stub;

@@ -12,7 +12,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
@@ -20,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "broker/peers/tunnel_dialer.h"
 #include "common/executor.h"
+#include "common/mutex.h"
 #include "proto/control.grpc.pb.h"
 
 namespace garam {
@@ -74,9 +74,9 @@ class ControlChannel final : public std::enable_shared_from_this<ControlChannel>
   bool dialling_ = false;
   std::vector<std::weak_ptr<Waiter>> waiters_;
 
-  mutable std::mutex mutex_;  // Guards the members below.
-  std::shared_ptr<Stub> stub_;
-  Tunnel tunnel_;
+  mutable Mutex mutex_;
+  std::shared_ptr<Stub> stub_ ABSL_GUARDED_BY(mutex_);
+  Tunnel tunnel_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

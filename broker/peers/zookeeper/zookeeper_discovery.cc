@@ -1,12 +1,12 @@
 #include "broker/peers/zookeeper/zookeeper_discovery.h"
 
 #include <condition_variable>
-#include <mutex>
 #include <optional>
 #include <utility>
 
 #include "broker/peers/zookeeper/zookeeper_roster.h"
 #include "broker/peers/zookeeper/zookeeper_session.h"
+#include "common/mutex.h"
 #include "common/status.h"
 
 namespace garam {
@@ -17,7 +17,7 @@ class ZooKeeperDiscovery::Worker {
       : settings_(std::move(settings)), executor_(executor) {}
 
   void Request(NodeIdentity self, Done done) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     self_ = std::move(self);
     done_ = std::move(done);
     changed_.notify_all();
@@ -26,25 +26,28 @@ class ZooKeeperDiscovery::Worker {
   // Returns whether the thread ended within kCloseMax.
   bool Stop() {
     constexpr Duration kCloseMax = Millis(200);
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     stopping_ = true;
     done_ = nullptr;
     changed_.notify_all();
-    return changed_.wait_for(lock, kCloseMax, [this] { return ended_; });
+    return changed_.wait_for(lock.native(), kCloseMax,
+                             [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return ended_; });
   }
 
   void Run() {
     while (const std::optional<NodeIdentity> self = NextRequest()) Finish(RefreshAs(*self));
     session_.reset();
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     ended_ = true;
     changed_.notify_all();
   }
 
  private:
   std::optional<NodeIdentity> NextRequest() {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return stopping_ || self_.has_value(); });
+    MutexLock lock(mutex_);
+    changed_.wait(lock.native(), [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+      return stopping_ || self_.has_value();
+    });
     return stopping_ ? std::nullopt : std::exchange(self_, std::nullopt);
   }
 
@@ -60,7 +63,7 @@ class ZooKeeperDiscovery::Worker {
   }
 
   void Finish(absl::StatusOr<Roster> roster) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (stopping_) return;
     executor_.Post([done = std::move(done_), roster = std::move(roster)]() mutable {
       std::move(done)(std::move(roster));
@@ -71,12 +74,12 @@ class ZooKeeperDiscovery::Worker {
   Executor& executor_;
   std::unique_ptr<ZooKeeperSession> session_;  // Used only by the worker thread.
 
-  std::mutex mutex_;  // Guards the rest.
+  Mutex mutex_;
   std::condition_variable changed_;
-  std::optional<NodeIdentity> self_;
-  Done done_;
-  bool stopping_ = false;
-  bool ended_ = false;
+  std::optional<NodeIdentity> self_ ABSL_GUARDED_BY(mutex_);
+  Done done_ ABSL_GUARDED_BY(mutex_);
+  bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
+  bool ended_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 ZooKeeperDiscovery::ZooKeeperDiscovery(ZooKeeperSettings settings, Executor& executor)

@@ -6,7 +6,6 @@
 #include <csignal>
 #include <istream>
 #include <memory>
-#include <mutex>
 #include <sstream>
 #include <utility>
 
@@ -20,6 +19,7 @@
 #include "client/admin/cluster_view.h"
 #include "client/core/errors.h"
 #include "client/rdkafka/producer.h"
+#include "common/mutex.h"
 #include "common/records/codec_names.h"
 #include "common/status.h"
 #include "common/text/text_file.h"
@@ -66,7 +66,7 @@ class DeliveryReport {
       : session_(session), topic_(std::move(topic)) {}
 
   void Add(const records::Delivery& delivery) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!delivery.status.ok()) {
       if (++lost_ == 1) error_ = delivery.status;
       return;
@@ -83,7 +83,7 @@ class DeliveryReport {
   // Prints the summary on the first call. `waiting` is the number of records that will never be
   // delivered. Returns the first delivery error, if any.
   absl::Status PrintSummary(size_t waiting) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (std::exchange(is_printed_, true)) return error_;
     lost_ += waiting;
     Invocation& invocation = session_.invocation();
@@ -101,12 +101,12 @@ class DeliveryReport {
  private:
   Session& session_;
   const std::string topic_;
-  std::mutex mutex_;
-  size_t written_ = 0;
-  size_t lost_ = 0;
-  records::Delivery last_;
-  absl::Status error_;  // The first delivery error.
-  bool is_printed_ = false;
+  Mutex mutex_;
+  size_t written_ ABSL_GUARDED_BY(mutex_) = 0;
+  size_t lost_ ABSL_GUARDED_BY(mutex_) = 0;
+  records::Delivery last_ ABSL_GUARDED_BY(mutex_);
+  absl::Status error_ ABSL_GUARDED_BY(mutex_);  // The first delivery error.
+  bool is_printed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 using Send = std::function<void(records::Record record)>;

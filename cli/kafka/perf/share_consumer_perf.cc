@@ -5,7 +5,6 @@
 #include <atomic>
 #include <condition_variable>
 #include <deque>
-#include <mutex>
 #include <ostream>
 #include <thread>
 
@@ -16,6 +15,7 @@
 #include "cli/kafka/records/share_consumer_events.h"
 #include "client/share/share_consumer.h"
 #include "common/clock.h"
+#include "common/mutex.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -60,7 +60,7 @@ class SharePerfTest {
       member.consumer = std::make_unique<client::ShareConsumer>(
           std::move(own), std::vector{topic}, invocation_.network,
           LoggedShareEvents([this](std::string_view line) {
-            const std::lock_guard lock(mutex_);
+            const MutexLock lock(mutex_);
             LogWarning(invocation_, line);
           }));
       member.thread = std::thread([this, &member, number] { Consume(member, number); });
@@ -68,10 +68,12 @@ class SharePerfTest {
     AwaitEnd();
     for (Member& member : members_) member.consumer->Wake();
     for (Member& member : members_) member.thread.join();
+    const MutexLock lock(mutex_);
     return failure_;
   }
 
   void Print(bool has_consumer_lines) const {
+    const MutexLock lock(mutex_);
     ConsumerStats all{.begin = begin_ms_, .end = begin_ms_ + SinceBeginMs(*end_)};
     client::Time first_assigned = *end_;
     for (const Member& member : members_) {
@@ -105,16 +107,15 @@ class SharePerfTest {
   }
 
   void AwaitEnd() {
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     const milliseconds timeout(std::clamp<int64_t>(settings_.timeout_ms, 0, INT32_MAX));
     while (!end_ && records_ < settings_.records && client::Time::clock::now() < last_ + timeout) {
-      ended_.wait_until(lock, last_ + timeout);
+      ended_.wait_until(lock.native(), last_ + timeout);
     }
     End();
   }
 
-  // It needs the mutex.
-  void End() {
+  void End() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     if (!end_) end_ = client::Time::clock::now();
     is_over_ = true;
     ended_.notify_one();
@@ -125,7 +126,7 @@ class SharePerfTest {
     while (!is_over_) {
       const absl::Status status = AcceptNext(member, number);
       if (status.ok()) continue;
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       failure_.Update(status);
       End();
     }
@@ -147,7 +148,7 @@ class SharePerfTest {
       stats->records += read.records;
       stats->bytes += read.bytes;
     }
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     last_ = client::Time::clock::now();
     records_ += read.records;
     if (records_ >= settings_.records) End();
@@ -168,12 +169,12 @@ class SharePerfTest {
   const client::Time begin_ = client::Time::clock::now();
   std::atomic<bool> is_over_ = false;
 
-  std::mutex mutex_;  // Guards the output and the following members.
+  mutable Mutex mutex_;  // Guards the output too.
   std::condition_variable ended_;
-  int64_t records_ = 0;
-  client::Time last_ = begin_;  // When any consumer last received records.
-  std::optional<client::Time> end_;
-  absl::Status failure_;
+  int64_t records_ ABSL_GUARDED_BY(mutex_) = 0;
+  client::Time last_ ABSL_GUARDED_BY(mutex_) = begin_;  // When any consumer last received records.
+  std::optional<client::Time> end_ ABSL_GUARDED_BY(mutex_);
+  absl::Status failure_ ABSL_GUARDED_BY(mutex_);
 
   std::deque<Member> members_;
 };
