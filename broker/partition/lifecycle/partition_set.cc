@@ -20,10 +20,9 @@ namespace garam {
 
 PartitionSet::PartitionSet(Options options)
     : options_(std::move(options)),
-      reaper_(options_.shards[0]->log_env().fs, options_.shards[0]->pool(),
-              options_.shards[0]->executor(), options_.shards[0]->clock()),
+      remover_({options_.shards, options_.data_dir, std::bind_front(&PartitionSet::RemovalOf, this),
+                std::bind_front(&PartitionSet::OnClosed, this)}),
       opens_(options_.shards[0]->executor(), options_.shards[0]->clock(), kAtOnceMax),
-      closes_(options_.shards[0]->executor(), options_.shards[0]->clock(), kAtOnceMax),
       last_batches_(options_.shards.size()) {}
 
 PartitionSet::~PartitionSet() {
@@ -37,17 +36,13 @@ size_t PartitionSet::ShardOf(const TopicId& topic, int32_t partition, size_t sha
   return static_cast<size_t>((hash + static_cast<uint64_t>(partition)) % shards);
 }
 
-std::string PartitionSet::FolderOf(const storage::LogIdentity& identity) const {
-  return options_.data_dir + "/" + storage::LogFolderName(identity);
-}
-
 void PartitionSet::Start(std::shared_ptr<const MetadataImage> image) {
   if (stopped_) return;
   image_ = std::move(image);
   topic_defaults_ = options_.topic_defaults(*image_);
   ReconcileAll();
   started_ = true;
-  FindLeftBehind();
+  remover_.RemoveLeftovers(image_);
 }
 
 void PartitionSet::Follow(const MetadataImage::Applied& applied) {
@@ -191,7 +186,7 @@ void PartitionSet::AddPartition(const TopicImage& topic, int32_t index, const Re
   const PartitionImage& image = *topic.Find(index);
   Opening opening;
   opening.identity = {image.group, topic.name, index, topic.id};
-  opening.folder = FolderOf(opening.identity);
+  opening.folder = ReplicaDirectory(options_.data_dir, opening.identity);
   opening.config = config;
   opening.image = image;
   opening.here = here;
@@ -318,48 +313,6 @@ DataPartition::Events PartitionSet::EventsOf(LogIndex since) {
           std::move(leaderless)};
 }
 
-void PartitionSet::FinishDeletions(std::vector<std::string> paths) {
-  for (std::string& path : paths) reaper_.Reap(std::move(path), Duration(0));
-}
-
-// An earlier process may have ended after it stored an image without a topic, and before it had
-// removed the topic's logs.
-void PartitionSet::FindLeftBehind() {
-  ++busy_;
-  Shard& shard = *options_.shards[0];
-  shard.pool().Submit([this, &shard, image = image_] {
-    absl::StatusOr<std::vector<storage::LogIdentity>> logs =
-        storage::FindLogs(shard.log_env().fs, options_.data_dir,
-                          [&image](RaftGroupId group) { return image->IsDeleted(group); });
-    shard.executor().Post([this, logs = std::move(logs)] {
-      --busy_;
-      if (stopped_) return MaybeStopped();
-      if (!logs.ok())
-        return LogWarn("cannot search for leftover logs of deleted topics: {}",
-                       logs.status().ToString());
-      for (const storage::LogIdentity& log : *logs) RemoveLeftBehind(log);
-    });
-  });
-}
-
-void PartitionSet::RemoveLeftBehind(const storage::LogIdentity& identity) {
-  ++busy_;
-  closes_.Add([this, &shard = *options_.shards[0], identity] {
-    shard.pool().Submit([this, &shard, identity] {
-      const bool removed =
-          !stopped_ && RemoveReplicaFiles(shard.log_env(), identity, FolderOf(identity),
-                                          LogIndex(0), Leave::kDeleted)
-                           .ok();
-      shard.executor().Post([this, identity, removed, finished = shard.clock().Mono()] {
-        if (removed) reaper_.Reap(storage::GivenUpPath(FolderOf(identity)), Duration(0));
-        --busy_;
-        closes_.DoneAndPause(finished);
-        MaybeStopped();
-      });
-    });
-  });
-}
-
 raft::CoreOptions PartitionSet::CoreOptionsOf(const Shard& shard, const Opening& opening,
                                               const Found& found) const {
   raft::CoreOptions options;
@@ -479,47 +432,17 @@ void PartitionSet::Close(RaftGroupId group) {
     auto found = entries_.find(group);
     if (found == entries_.end() || std::exchange(found->second.closing, true)) return;
   }
-  ++busy_;
-  closes_.Add([this, group] { StartClose(group); });
+  remover_.Remove(group);
 }
 
-// Only the end of this removes the entry of a replica that has been open.
-void PartitionSet::StartClose(RaftGroupId group) {
-  std::shared_ptr<DataPartition> partition;
-  storage::LogIdentity identity;
-  LogIndex since;
-  Leave why;
-  {
-    std::lock_guard lock(mutex_);
-    const Entry& entry = entries_.at(group);
-    partition = entry.partition;
-    identity = entry.identity;
-    since = entry.since;
-    why = entry.why;
-  }
-  Shard& shard = *options_.shards[partition->shard()];
-  shard.executor().Post([this, &shard, partition, identity, since, why] {
-    absl::Status reason =
-        why == Leave::kDeleted
-            ? MakeError(Errc::kUnknownTopic, "the topic was deleted")
-            : MakeError(Errc::kNotLeader, "the replica was removed from this broker");
-    partition->Stop(reason, [this, &shard, identity, since, why] {
-      shard.pool().Submit([this, &shard, identity, since, why] {
-        const absl::Status removed =
-            RemoveReplicaFiles(shard.log_env(), identity, FolderOf(identity), since, why);
-        options_.shards[0]->executor().Post(
-            [this, group = identity.group, why, removed, finished = shard.clock().Mono()] {
-              closes_.DoneAndPause(finished);
-              OnClosed(group, why, removed);
-            });
-      });
-    });
-  });
+// Only OnClosed removes the entry of a replica that has been open.
+LogRemover::Removal PartitionSet::RemovalOf(RaftGroupId group) const {
+  std::lock_guard lock(mutex_);
+  const Entry& entry = entries_.at(group);
+  return {entry.partition, entry.identity, entry.since, entry.why};
 }
 
 void PartitionSet::OnClosed(RaftGroupId group, Leave why, const absl::Status& removed) {
-  --busy_;
-  if (stopped_) return MaybeStopped();
   {
     std::lock_guard lock(mutex_);
     auto found = entries_.find(group);
@@ -528,8 +451,8 @@ void PartitionSet::OnClosed(RaftGroupId group, Leave why, const absl::Status& re
     // A disk that cannot be written takes no other replica either.
     if (why == Leave::kDamaged && !removed.ok()) return;
     if (why == Leave::kDeleted || why == Leave::kMoved) {
-      reaper_.Reap(storage::GivenUpPath(FolderOf(found->second.identity)),
-                   BoundedMillis(found->second.config->file_delete_delay_ms));
+      remover_.DeleteDirectory(found->second.identity,
+                               BoundedMillis(found->second.config->file_delete_delay_ms));
     }
     if (found->second.why != why) {
       // There is another reason by now, and more to be removed.
@@ -571,9 +494,8 @@ void PartitionSet::Stop(Task closed) {
   on_stopped_ = std::move(closed);
   options_.shards[0]->executor().Cancel(std::exchange(reopen_timer_, kNoTimer));
   opens_.DropWaiting();
-  closes_.RemoveLimit();
   ++busy_;
-  reaper_.Stop([this] {
+  remover_.Stop([this] {
     --busy_;
     MaybeStopped();
   });

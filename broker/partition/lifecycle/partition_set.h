@@ -1,8 +1,8 @@
 // The partitions that live on this broker, kept equal to what the metadata says (level-triggered
-// and idempotent): opens the logs of new ones, closes and deletes what is gone.
+// and idempotent): opens the logs of new ones, and passes those that are gone to a LogRemover.
 //
-// A change costs work in proportion to the topics that it touches. Only a few logs are opened or
-// removed at a time: each may take several syncs, on the pool that also writes all other logs.
+// A change costs work in proportion to the topics that it touches. Only a few logs are opened at a
+// time: each may take several syncs, on the pool that also writes all other logs.
 //
 // Threads:   Start, Follow, Stop and the other changes on executor 0; Find, FindFrom and All from
 //            any.
@@ -16,24 +16,25 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
 #include "absl/status/statusor.h"
 #include "broker/partition/lifecycle/bounded_starts.h"
 #include "broker/partition/lifecycle/data_partition.h"
+#include "broker/partition/lifecycle/log_remover.h"
 #include "broker/partition/lifecycle/replica_files.h"
 #include "broker/replica/shard.h"
 #include "common/ids.h"
 #include "coordinator/metadata/image/metadata_image.h"
 #include "raft/types.h"
-#include "storage/files/file_reaper.h"
 
 namespace garam {
 
 class PartitionSet {
  public:
-  // Logs that are being opened at once, and logs that are being removed at once.
+  // Logs that are being opened at once.
   static constexpr size_t kAtOnceMax = 4;
   // Logs that one pool job opens, one after the other.
   static constexpr size_t kOpensPerBatchMax = 64;
@@ -78,7 +79,9 @@ class PartitionSet {
   // Opens, updates or closes the group's replica, as the newest image says.
   void Reconcile(RaftGroupId group);
   // What an earlier process gave up and did not come to delete.
-  void FinishDeletions(std::vector<std::string> paths);
+  void FinishDeletions(std::vector<std::string> paths) {
+    remover_.FinishDeletions(std::move(paths));
+  }
   // Closes every partition; `closed` runs on executor 0 when all is quiet.
   void Stop(Task closed);
 
@@ -151,32 +154,27 @@ class PartitionSet {
   void CannotOpen(const storage::LogIdentity& identity, const absl::Status& status) const;
   raft::CoreOptions CoreOptionsOf(const Shard& shard, const Opening& opening,
                                   const Found& found) const;
-  void FindLeftBehind();
-  void RemoveLeftBehind(const storage::LogIdentity& identity);
   void Replace(RaftGroupId group);
   void Close(RaftGroupId group);
-  void StartClose(RaftGroupId group);
+  LogRemover::Removal RemovalOf(RaftGroupId group) const;
   // An opening has ended, one way or the other.
   void OnTried(RaftGroupId group);
   void StopOne(std::shared_ptr<DataPartition> partition);
   void MaybeStopped();
   void OnClosed(RaftGroupId group, Leave why, const absl::Status& removed);
 
-  std::string FolderOf(const storage::LogIdentity& identity) const;
-
   Options options_;
   TopicTrafficRegistry traffic_;
   CoordinatorTimes times_;
-  storage::FileReaper reaper_;  // Of folders. Executor 0.
+  LogRemover remover_;
   std::atomic<bool> stopped_{false};
-  size_t busy_ = 0;  // Replicas that are being opened, closed or stopped. Executor 0, as the next.
+  size_t busy_ = 0;  // Openings and stops in progress. Executor 0, as the next.
   Task on_stopped_;
   bool started_ = false;  // The replicas of the first image are queued. Executor 0.
   // Those that met an error that passes. Executor 0, as the timer.
   std::vector<Opening> unopened_;
   TimerId reopen_timer_ = kNoTimer;
-  BoundedStarts opens_;  // Executor 0, as the next four.
-  BoundedStarts closes_;
+  BoundedStarts opens_;                                            // Executor 0, as the next three.
   std::vector<std::weak_ptr<std::vector<Opening>>> last_batches_;  // By shard; not started yet.
   std::shared_ptr<const MetadataImage> image_ = MetadataImage::Empty();  // The newest.
   std::map<std::string, std::string> topic_defaults_;                    // By that image.

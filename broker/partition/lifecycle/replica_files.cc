@@ -90,6 +90,10 @@ absl::Status Succeed(const storage::LogEnv& env, const ReplicaOpening& opening,
 
 }  // namespace
 
+std::string ReplicaDirectory(const std::string& data_dir, const storage::LogIdentity& identity) {
+  return data_dir + "/" + storage::LogFolderName(identity);
+}
+
 absl::StatusOr<ReplicaFiles> OpenReplicaFiles(const storage::LogEnv& env,
                                               const ReplicaOpening& opening,
                                               storage::LogObserver& observer) {

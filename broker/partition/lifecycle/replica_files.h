@@ -1,7 +1,7 @@
 // Opens and removes what the disk has of a partition's replica: its log, and its rows in the
 // key-value store.
 //
-// Threads: the functions block, so they run on the pool.
+// Threads: the functions that take a LogEnv block, so they run on the pool.
 #pragma once
 
 #include <cstdint>
@@ -45,6 +45,8 @@ enum class LeaveReason {
   kRecovered,  // Another replica takes this one's place here, and keeps its log.
   kStranded,   // As kMoved, but the new replicas may be lost, so the files are set aside.
 };
+
+std::string ReplicaDirectory(const std::string& data_dir, const storage::LogIdentity& identity);
 
 absl::StatusOr<ReplicaFiles> OpenReplicaFiles(const storage::LogEnv& env,
                                               const ReplicaOpening& opening,
