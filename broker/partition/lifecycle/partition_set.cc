@@ -4,16 +4,13 @@
 #include <utility>
 
 #include "broker/config/topic_config_parse.h"
-#include "broker/partition/lifecycle/log_settings.h"
 #include "broker/partition/lifecycle/partition_members.h"
-#include "broker/replica/initial_state.h"
 #include "common/endian.h"
 #include "common/logging.h"
 #include "common/mutation.h"
 #include "common/status.h"
 #include "coordinator/metadata/controller/placement.h"
 #include "storage/files/file_system.h"
-#include "storage/log/hard_state_store.h"
 #include "storage/log/log_identity.h"
 
 namespace garam {
@@ -313,32 +310,6 @@ DataPartition::Events PartitionSet::EventsOf(LogIndex since) {
           std::move(leaderless)};
 }
 
-raft::CoreOptions PartitionSet::CoreOptionsOf(const Shard& shard, const Opening& opening,
-                                              const Found& found) const {
-  raft::CoreOptions options;
-  options.group = opening.identity.group;
-  options.self = options_.self;
-  options.incarnation = MemberIdOf(opening.here);
-  options.preferred = opening.image.replicas.front().node;
-  options.stage = StageOf(*opening.config);
-  options.in_doubt = found.unflushed_boot && found.unflushed_boot != shard.boot_id();
-  options.damaged = found.unflushed_boot == storage::kDamagedLog;
-  options.life = opening.life;
-  options.unclean_election = opening.config->unclean_leader_election;
-  // A coordinator responds from its state, so no entry of an earlier leader may appear later.
-  options.may_omit_noop = !IsInternalTopic(opening.identity.topic);
-  options.timing = options_.timing;
-  options.append_bytes_max = options_.append_bytes_max;
-  options.inflight_bytes_max = options_.inflight_bytes_max;
-  if (options.in_doubt && !options.damaged) {
-    LogWarn(
-        "{}: the machine restarted before the log was flushed, so its end may be lost; this "
-        "replica does not vote until it has caught up with the leader",
-        storage::PartitionName(opening.identity));
-  }
-  return options;
-}
-
 void PartitionSet::CannotOpen(const storage::LogIdentity& identity,
                               const absl::Status& status) const {
   LogError("{}: the partition cannot be opened: {}", storage::PartitionName(identity),
@@ -357,31 +328,9 @@ void PartitionSet::OnOpened(std::shared_ptr<DataPartition> partition, const Open
     entries_.at(group).left = !storage::IsPassing(found.status());
     return;
   }
-  const raft::CoreOptions core_options = CoreOptionsOf(shard, opening, *found);
-  const bool noted = found->unflushed_boot && !core_options.in_doubt;
-  std::unique_ptr<storage::Log> log = std::move(found->log);
-  bool blank = log->last_index() == LogIndex(0) && found->hard_state == HardState();
-  absl::StatusOr<raft::InitialState> state =
-      InitialStateOf(*log, found->hard_state,
-                     FoundersFor(opening.image, opening.here, core_options.damaged), LogIndex(0));
-  if (!state.ok()) return CannotOpen(opening.identity, state.status());
-  if (LeadsRecovery(opening.image, opening.here)) {
-    if (!core_options.damaged) StartRecovery(opening.image, opening.here, *state);
-  } else if (log->last_index() > LogIndex(0)) {
-    TakeOwnPlace(opening.image, opening.here, options_.self, *state);
-  }
-  auto core =
-      std::make_unique<raft::Core>(core_options, *std::move(state), shard.random(), shard.now());
-  bool alone = core->configuration().voters.size() == 1;
-  // Nobody can have led a group that has just been made; a group of one has nobody to wait for.
-  if (core_options.preferred == options_.self &&
-      ((blank && !core->in_doubt() && !shard.is_degraded()) || alone)) {
-    core->Campaign(shard.now());
-  }
-  partition->Attach(std::move(core), std::move(log), noted, found->committed);
-  // The leader's log may differ from an inherited one below its sealed end or log start offset,
-  // where no truncation is possible. A replica that knows its commit index is then rebuilt.
-  if (InheritsLog(opening.image, opening.here)) partition->RestoreCommit();
+  const absl::Status started =
+      StartReplica(shard, options_.raft_settings, opening, *found, *partition);
+  if (!started.ok()) return CannotOpen(opening.identity, started);
   options_.on_can_append(group, absl::OkStatus());
   std::lock_guard lock(mutex_);
   Entry& entry = entries_.at(group);

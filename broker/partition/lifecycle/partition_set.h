@@ -25,6 +25,7 @@
 #include "broker/partition/lifecycle/data_partition.h"
 #include "broker/partition/lifecycle/log_remover.h"
 #include "broker/partition/lifecycle/replica_files.h"
+#include "broker/partition/lifecycle/replica_start.h"
 #include "broker/replica/shard.h"
 #include "common/ids.h"
 #include "coordinator/metadata/image/metadata_image.h"
@@ -44,9 +45,7 @@ class PartitionSet {
     std::string data_dir;
     NodeId self;
     Incarnation incarnation;
-    raft::Timing timing;
-    size_t append_bytes_max = 0;    // As in raft::CoreOptions.
-    size_t inflight_bytes_max = 0;  // The same.
+    RaftSettings raft_settings;
     Duration replica_lag_max;
     // Of the topics' settings on this broker, as an image has them.
     std::function<std::map<std::string, std::string>(const MetadataImage&)> topic_defaults;
@@ -152,8 +151,6 @@ class PartitionSet {
   void OnOpened(std::shared_ptr<DataPartition> partition, const Opening& opening,
                 absl::StatusOr<Found> found);
   void CannotOpen(const storage::LogIdentity& identity, const absl::Status& status) const;
-  raft::CoreOptions CoreOptionsOf(const Shard& shard, const Opening& opening,
-                                  const Found& found) const;
   void Replace(RaftGroupId group);
   void Close(RaftGroupId group);
   LogRemover::Removal RemovalOf(RaftGroupId group) const;
