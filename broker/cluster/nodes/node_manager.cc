@@ -16,13 +16,6 @@
 namespace garam {
 namespace {
 
-// A push on its way makes the digests differ for a moment: only a difference that lasts is a loss.
-constexpr int kMismatchesMax = 2;
-// While leaderships keep changing, some push is always on its way, and a full exchange may cost
-// work for every partition. It then waits one more heartbeat for so many partitions that the peer
-// leads.
-constexpr uint64_t kLedPerHeartbeat = 100;
-
 // As long as Kafka lists a broker that is silent (broker.session.timeout.ms).
 constexpr Duration kStaysListed = Millis(9000);
 
@@ -65,6 +58,7 @@ NodeManager::~NodeManager() = default;
 void NodeManager::Start(PeerControl& control, PeerStreams& streams) {
   control_ = &control;
   streams_ = &streams;
+  exchange_.Start(control);
   Beat();
   TakeLivenessNews();
 }
@@ -73,8 +67,22 @@ void NodeManager::Stop() {
   stopped_ = true;
   options_.executor.Cancel(std::exchange(beat_timer_, kNoTimer));
   options_.executor.Cancel(std::exchange(liveness_timer_, kNoTimer));
+  exchange_.Stop();
   pings_.Stop();
   lifetime_.End();
+}
+
+LeaderExchange::Options NodeManager::ExchangeOptions() {
+  const auto add_controller = [this](const PeerAddress& controller) {
+    if (peers_.contains(controller.node)) return;
+    SetPeer(controller.node, {controller.host, controller.control_port}, AddressSource::kMetadata);
+  };
+  return {.executor = options_.executor,
+          .leaders = options_.leaders,
+          .on_controller = add_controller,
+          .on_confirmed = std::bind_front(&NodeManager::ConfirmLeaders, this),
+          .on_not_leading = options_.on_not_leading,
+          .on_failed_list = options_.on_failed_list};
 }
 
 PeerPings::Options NodeManager::PingOptions() {
@@ -105,6 +113,7 @@ void NodeManager::SetPeer(NodeId node, const HostPort& address, AddressSource so
   found->second.addresses.Set(source, address);
   Dial(node, found->second);
   if (!added) return;
+  exchange_.AddPeer(node);
   // Nothing is known of it yet: until it is heard of, it counts for nothing.
   SetSilent(node, true);
   options_.on_event(node, NodeEvent::kSuspect);
@@ -136,6 +145,7 @@ void NodeManager::RemovePeer(NodeId node) {
     control_->RemovePeer(node);
     streams_->RemovePeer(node);
     liveness_.Remove(node);
+    exchange_.RemovePeer(node);
     rejected_by_.erase(node);
     SetLive(node, false);
     SetSilent(node, false);
@@ -382,7 +392,7 @@ void NodeManager::Tell(const raft::LivenessEvent& event) {
       SetLive(event.node, true);
       options_.on_event(event.node, NodeEvent::kUp);
       if (!peers_[event.node].port_known) Probe(event.node);
-      FetchFull(event.node);
+      exchange_.FetchFullState(event.node);
       break;
     case raft::LivenessEvent::Kind::kSuspect:
       LogWarn("node {} {}", event.node.value(),
@@ -407,7 +417,7 @@ void NodeManager::Tell(const raft::LivenessEvent& event) {
       peers_[event.node].port_known = false;
       ForgetReached(event.node);
       Probe(event.node);
-      FetchFull(event.node);
+      exchange_.FetchFullState(event.node);
       break;
   }
 }
@@ -477,75 +487,11 @@ void NodeManager::OnRejected(NodeId node, const HostPort& where, const Handshake
   if (2 * rejected_by_.size() > peers_.size()) options_.on_rejected(reason);
 }
 
-void NodeManager::Push(LeaderState state) {
-  pushes_.push_back(std::move(state));
-  if (std::exchange(push_scheduled_, true)) return;
-  options_.executor.Post(lifetime_.Guard([this] { FlushPushes(); }));
-}
-
-void NodeManager::FlushPushes() {
-  push_scheduled_ = false;
-  std::vector<LeaderState> states = std::exchange(pushes_, {});
-  for (const auto& [node, peer] : peers_) control_->PushLeaderStates(node, states);
-}
-
-void NodeManager::CompareDigests(NodeId from, const HeartbeatDigests& digests) {
-  auto found = peers_.find(from);
-  if (found == peers_.end()) return;
-  Peer& peer = found->second;
-  const std::pair compared(digests, options_.leaders.DigestsOf(from));
-  const bool changing = std::exchange(peer.compared, compared) != compared;
-  if (peer.beats_until_prompt_fetch > 0) --peer.beats_until_prompt_fetch;
-  if (compared.first == compared.second || Mutated(Mutation::kDigestsIgnored)) {
-    ConfirmLeaders(from);
-    peer.digest_mismatches = 0;
-    return;
-  }
-  // A difference that stays the same is normally a lost push, and is corrected promptly. It also
-  // appears whenever a long series of changes pauses, so only one fetch in each wait is prompt.
-  const uint64_t wait = digests.led_count / kLedPerHeartbeat;
-  const bool prompt = !changing && peer.beats_until_prompt_fetch == 0;
-  if (std::cmp_less(++peer.digest_mismatches, kMismatchesMax + (prompt ? 0 : wait))) return;
-  if (prompt) peer.beats_until_prompt_fetch = wait;
-  FetchFull(from);
-}
-
-void NodeManager::FetchFull(NodeId node) {
-  auto found = peers_.find(node);
-  if (found == peers_.end() || found->second.fetching || stopped_) return;
-  found->second.fetching = true;
-  control_->FetchFullState(node, options_.leaders.RangesOf(node),
-                           lifetime_.Guard([this, node](absl::StatusOr<FullState> state) {
-                             auto peer = peers_.find(node);
-                             if (peer == peers_.end()) return;
-                             peer->second.fetching = false;
-                             peer->second.digest_mismatches = 0;
-                             if (!state.ok()) return;
-                             TakeFullState(node, *state);
-                           }));
-}
-
 void NodeManager::AskAround() {
   for (const auto& [node, peer] : peers_) {
     Probe(node);
-    FetchFull(node);
+    exchange_.FetchFullState(node);
   }
-}
-
-void NodeManager::TakeFullState(NodeId node, const FullState& state) {
-  if (state.controller && !peers_.contains(state.controller->node)) {
-    SetPeer(state.controller->node, {state.controller->host, state.controller->control_port},
-            AddressSource::kMetadata);
-  }
-  std::vector<RaftGroupId> changed = options_.leaders.Replace(node, state);
-  ConfirmLeaders(node);
-  std::vector<LeaderState> orphaned;
-  for (RaftGroupId group : changed) {
-    LeaderState record = options_.leaders.Get(group);
-    if (record.leader == kNoNode) orphaned.push_back(std::move(record));
-  }
-  if (!orphaned.empty()) options_.on_not_leading(node, orphaned);
-  options_.on_failed_list(node);
 }
 
 absl::StatusOr<NodeIdentity> NodeManager::OnHandshake(const NodeIdentity& peer) {
@@ -576,7 +522,7 @@ void NodeManager::OnHeartbeat(NodeId from, StartId start_id, const Heartbeat& he
   TakeLivenessNews();
   LearnStart(from, start_id, heartbeat.uptime);
   if (liveness_.StartIdOf(from) == start_id) options_.on_heartbeat(from, heartbeat);
-  CompareDigests(from, heartbeat.digests);
+  exchange_.CompareDigests(from, heartbeat.digests);
 }
 
 void NodeManager::LearnStart(NodeId node, StartId start_id, Duration uptime) {
@@ -623,9 +569,7 @@ void NodeManager::OnStreamMessages(NodeId from, size_t shard, std::vector<GroupM
 }
 
 void NodeManager::OnLeaderStates(NodeId from, std::vector<LeaderState> states) {
-  for (const LeaderState& state : states) {
-    if (state.leader == from) options_.leaders.Merge(state);
-  }
+  exchange_.OnPushed(from, states);
 }
 
 FullState NodeManager::OnFullStateAsked(const RangeHashes& known) {

@@ -1,5 +1,5 @@
-// This broker's relations with the others: handshakes, heartbeats, who is alive, and the
-// digests that find lost pushes (docs/design/replication.md#leaders-reach-every-broker).
+// This broker's relations with the others: handshakes, heartbeats, and who is alive. Its
+// LeaderExchange tells them what this broker leads, and learns what they lead.
 //
 // Threads:   executor 0 only, but for OnStreamMessages (any shard's) and what says "any thread".
 // Ownership: what Options refers to outlives it. Stop it before the planes that call it.
@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "broker/cluster/nodes/contact_gaps.h"
+#include "broker/cluster/nodes/leader_exchange.h"
 #include "broker/cluster/nodes/leader_table.h"
 #include "broker/cluster/nodes/peer_pings.h"
 #include "broker/peers/peer_addresses.h"
@@ -100,7 +101,7 @@ class NodeManager final : public PeerEvents {
   const NodeIdentity& self() const { return options_.self; }
 
   // Tells every live peer of changes in what this broker leads; leaves at the end of the turn.
-  void Push(LeaderState state);
+  void Push(LeaderState state) { exchange_.Push(std::move(state)); }
 
   // Asks every peer whether it is there and what it leads. Peers beat for, and tell, only those
   // that they know: who is not registered yet has to ask. Executor 0.
@@ -181,11 +182,6 @@ class NodeManager final : public PeerEvents {
     HostPort stranger{};      // Where somebody else was met last.
     bool control_open = false;
     bool handshaking = false;
-    bool fetching = false;
-    int digest_mismatches = 0;
-    uint64_t beats_until_prompt_fetch = 0;  // See CompareDigests.
-    // At its last heartbeat: what it said, and what the table had of it.
-    std::pair<HeartbeatDigests, HeartbeatDigests> compared;
     std::optional<StartId> started{};  // Whose start `on_started` has told.
   };
 
@@ -205,6 +201,7 @@ class NodeManager final : public PeerEvents {
     HostPort registered{};
   };
 
+  LeaderExchange::Options ExchangeOptions();
   PeerPings::Options PingOptions();
   void Dial(NodeId node, Peer& peer);
   void Beat();
@@ -218,10 +215,6 @@ class NodeManager final : public PeerEvents {
   void NoteTold(NodeId node, const std::string& address);  // With mutex_ held.
   std::set<NodeId> Serving() const;                        // With mutex_ held.
   void OnStream(NodeId peer, uint64_t stream, bool open);
-  void CompareDigests(NodeId from, const HeartbeatDigests& digests);
-  void FetchFull(NodeId node);
-  void TakeFullState(NodeId node, const FullState& state);
-  void FlushPushes();
   void SetLive(NodeId node, bool live);
   void ConfirmLeaders(NodeId node);
   void SampleContact();
@@ -240,11 +233,10 @@ class NodeManager final : public PeerEvents {
   std::map<NodeId, Peer> peers_;
   std::map<NodeId, MonoTime> callers_;  // The last heartbeats of nodes that were not peers.
   std::set<NodeId> rejected_by_;
-  std::vector<LeaderState> pushes_;
   TimerId beat_timer_ = kNoTimer;
   TimerId liveness_timer_ = kNoTimer;
-  bool push_scheduled_ = false;
   bool stopped_ = false;
+  LeaderExchange exchange_{ExchangeOptions()};
   PeerPings pings_{PingOptions()};
   Lifetime lifetime_;
 
