@@ -1,7 +1,5 @@
 #include "broker/cluster/nodes/node_manager.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -15,9 +13,6 @@
 
 namespace garam {
 namespace {
-
-// As long as Kafka lists a broker that is silent (broker.session.timeout.ms).
-constexpr Duration kStaysListed = Millis(9000);
 
 // The elections after the loss of a broker normally take a tenth of this.
 constexpr Duration kFailoverMax = Millis(250);
@@ -105,9 +100,9 @@ void NodeManager::SetPeer(NodeId node, const HostPort& address, AddressSource so
   if (node == options_.self.node || stopped_) return;
   if (source == AddressSource::kMetadata) {
     std::lock_guard lock(mutex_);
-    places_[node].registered = address;
+    listing_.SetRegistered(node, address);
     // Who has not been heard of yet may have gone just before this process came.
-    if (!live_.contains(node)) left_at_.try_emplace(node, started_at_);
+    if (!live_.contains(node)) listing_.OnLeft(node, started_at_);
   }
   auto [found, added] = peers_.try_emplace(node);
   found->second.addresses.Set(source, address);
@@ -159,9 +154,9 @@ void NodeManager::RemovePeer(NodeId node) {
 bool NodeManager::AddCallers() {
   const size_t before = peers_.size();
   for (const auto& [node, at] : std::exchange(callers_, {})) {
-    if (peers_.contains(node) || options_.clock.Mono() - at > kStaysListed) continue;
+    if (peers_.contains(node) || options_.clock.Mono() - at > NodeListing::kStaysListed) continue;
     std::unique_lock lock(mutex_);
-    const HostPort address = places_[node].told;
+    const HostPort address = listing_.AnnouncedBy(node);
     lock.unlock();
     if (address.port != 0) SetPeer(node, address, AddressSource::kPeer);
   }
@@ -181,31 +176,13 @@ std::set<NodeId> NodeManager::live() const {
 
 std::set<NodeId> NodeManager::serving() const {
   std::lock_guard lock(mutex_);
-  return Serving();
-}
-
-std::set<NodeId> NodeManager::Serving() const {
-  std::set<NodeId> serving = live_;
-  for (const auto& [node, place] : places_) {
-    const bool known = place.told.port != 0 && place.registered.port != 0;
-    if (known && place.told != place.registered) serving.erase(node);
-  }
-  return serving;
-}
-
-void NodeManager::NoteTold(NodeId node, const std::string& address) {
-  const absl::StatusOr<HostPort> told = ParseHostPort(address);
-  if (told.ok()) places_[node].told = *told;
+  return listing_.Serving(live_);
 }
 
 std::set<NodeId> NodeManager::listed() const {
   const MonoTime now = options_.clock.Mono();
   std::lock_guard lock(mutex_);
-  std::set<NodeId> listed = Serving();
-  for (const auto& [node, left_at] : left_at_) {
-    if (now - left_at < kStaysListed) listed.insert(node);
-  }
-  return listed;
+  return listing_.Listed(live_, now);
 }
 
 std::set<NodeId> NodeManager::silent() const {
@@ -247,59 +224,32 @@ void NodeManager::CollectMetrics(MetricSink& sink) const {
 
 Incarnation NodeManager::IncarnationOf(NodeId node) const {
   std::lock_guard lock(mutex_);
-  const auto found = reached_.find(node);
-  return found == reached_.end() ? Incarnation(0) : found->second.incarnation;
+  return claims_.HolderOf(node);
 }
 
 void NodeManager::SetReached(NodeId node, const NodeIdentity& peer, MonoTime asked_at) {
   std::lock_guard lock(mutex_);
-  NoteTold(node, peer.control_address);
-  Reached& reached = reached_[node];
-  if (reached.incarnation == peer.incarnation) {
-    // A response may arrive after its process has ended and the successor has made contact.
-    if (asked_at > reached.stranger_since) reached.still_there = true;
-  } else {
-    reached = {.incarnation = peer.incarnation};
-  }
+  listing_.SetAnnounced(node, peer.control_address);
+  claims_.OnReached(node, peer.incarnation, asked_at);
 }
 
 void NodeManager::ForgetReached(NodeId node) {
   std::lock_guard lock(mutex_);
-  reached_.erase(node);
+  claims_.Forget(node);
 }
 
 // Two processes call themselves `node`, and the one that it was before has yet to answer.
 bool NodeManager::Questioned(NodeId node) const {
   std::lock_guard lock(mutex_);
-  const auto found = reached_.find(node);
-  return found != reached_.end() && found->second.stranger != Incarnation(0) &&
-         !found->second.still_there;
+  return claims_.NeedsHandshake(node);
 }
 
 absl::Status NodeManager::Admit(const NodeIdentity& peer) {
   if (!Mutated(Mutation::kFencedAdmitted)) RETURN_IF_ERROR(options_.check_not_fenced(peer));
   std::lock_guard lock(mutex_);
-  const auto found = reached_.find(peer.node);
-  if (found == reached_.end() || found->second.incarnation == peer.incarnation) {
-    NoteTold(peer.node, peer.control_address);
-    return absl::OkStatus();
-  }
-  Reached& reached = found->second;
-  if (reached.stranger != peer.incarnation) {
-    // The node may have lost its disk, and its last process a moment ago: the next beat asks.
-    reached.stranger = peer.incarnation;
-    reached.stranger_since = options_.clock.Mono();
-    reached.still_there = false;
-  }
-  if (reached.still_there) {
-    return MakeError(
-        Errc::kInvalidRequest,
-        fmt::format("another broker with node.id {} is running: give this broker a unique node.id",
-                    peer.node.value()));
-  }
-  return MakeError(
-      Errc::kTimedOut,
-      fmt::format("checking whether another broker with node.id {} is running", peer.node.value()));
+  RETURN_IF_ERROR(claims_.Admit(peer.node, peer.incarnation, options_.clock.Mono()));
+  listing_.SetAnnounced(peer.node, peer.control_address);
+  return absl::OkStatus();
 }
 
 bool NodeManager::IsThere(NodeId node) const {
@@ -327,9 +277,9 @@ void NodeManager::SetLive(NodeId node, bool live) {
     live_.insert(node);
     silent_.erase(node);
     unconfirmed_.insert(node);
-    left_at_.erase(node);
+    listing_.OnLive(node);
   } else if (live_.erase(node) > 0) {
-    left_at_[node] = options_.clock.Mono();
+    listing_.OnLeft(node, options_.clock.Mono());
   }
 }
 

@@ -18,6 +18,8 @@
 #include "broker/cluster/nodes/contact_gaps.h"
 #include "broker/cluster/nodes/leader_exchange.h"
 #include "broker/cluster/nodes/leader_table.h"
+#include "broker/cluster/nodes/node_id_claims.h"
+#include "broker/cluster/nodes/node_listing.h"
 #include "broker/cluster/nodes/peer_pings.h"
 #include "broker/peers/peer_addresses.h"
 #include "broker/peers/peers.h"
@@ -185,22 +187,6 @@ class NodeManager final : public PeerEvents {
     std::optional<StartId> started{};  // Whose start `on_started` has told.
   };
 
-  // Who answers at a peer's address.
-  struct Reached {
-    Incarnation incarnation{0};
-    // Who called itself that node too, since when, and whether the other one has answered a
-    // handshake that began after that.
-    Incarnation stranger{0};
-    MonoTime stranger_since{};
-    bool still_there = false;
-  };
-
-  // Where a peer is: as it says, and as the metadata has it. Port 0: not known.
-  struct Place {
-    HostPort told{};
-    HostPort registered{};
-  };
-
   LeaderExchange::Options ExchangeOptions();
   PeerPings::Options PingOptions();
   void Dial(NodeId node, Peer& peer);
@@ -212,8 +198,6 @@ class NodeManager final : public PeerEvents {
   void OnProbed(NodeId node, const HostPort& where, MonoTime asked_at, HandshakeResult result);
   void OnRejected(NodeId node, const HostPort& where, const HandshakeResult& result);
   void LearnAddress(const NodeIdentity& peer);
-  void NoteTold(NodeId node, const std::string& address);  // With mutex_ held.
-  std::set<NodeId> Serving() const;                        // With mutex_ held.
   void OnStream(NodeId peer, uint64_t stream, bool open);
   void SetLive(NodeId node, bool live);
   void ConfirmLeaders(NodeId node);
@@ -245,11 +229,10 @@ class NodeManager final : public PeerEvents {
   std::set<NodeId> silent_;              // Guarded by mutex_.
   std::set<NodeId> unconfirmed_;         // Guarded by mutex_. See KnowsLeadersOfLiveNodes.
   ContactGaps gaps_;                     // Guarded by mutex_.
-  std::map<NodeId, MonoTime> left_at_;   // Guarded by mutex_. Of nodes no longer live.
   std::set<NodeId> in_doubt_;            // Guarded by mutex_.
   MonoTime failing_over_until_{};        // Guarded by mutex_.
-  std::map<NodeId, Reached> reached_;    // Guarded by mutex_.
-  std::map<NodeId, Place> places_;       // Guarded by mutex_.
+  NodeIdClaims claims_;                  // Guarded by mutex_.
+  NodeListing listing_;                  // Guarded by mutex_.
   std::map<NodeId, uint64_t> silences_;  // Guarded by mutex_. How often each was suspected.
 };
 
