@@ -65,8 +65,7 @@ void Replica::Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<storage::
   GARAM_CHECK(!attached(), "{}", name());
   core_ = std::move(core);
   log_ = std::move(log);
-  note_ = noted ? Note::kDurable : Note::kNone;
-  was_in_doubt_ = core_->in_doubt();
+  unflushed_.emplace(shard_, *core_, *log_, noted, [this] { MarkDirty(); });
   shard_.Add(this);
   MarkDirty();
 }
@@ -216,7 +215,7 @@ void Replica::Drain() {
   if (closed_ || installing_) return;
   while (!failed_ && core_->has_ready()) Carry(core_->TakeReady());
   CheckLogMatchesCore();
-  if (was_in_doubt_ && !core_->in_doubt()) AfterDoubt();
+  unflushed_->CheckDoubt();
   events_.OnProgress();
   if (closed_) return;
   core_->TrimTail(kTailBytesMax);
@@ -390,61 +389,13 @@ void Replica::Persist(const raft::Ready& ready) {
     if (leads() && !timed_) timed_.emplace(ready.entries.back().index, shard_.now());
     events_.OnAppended(ready.entries);
   }
-  if (written >= ready.seq) TellWritten(written);
-}
-
-void Replica::TellWritten(uint64_t seq) {
-  // In doubt there is a row already, of an earlier run of the machine.
-  bool counts = core_->stage() == raft::Stage::kWritten && !core_->in_doubt();
-  if (!counts || note_ == Note::kDurable || Mutated(Mutation::kDoubtNotNoted)) {
-    core_->OnWritten(seq, shard_.now());
-    return;
-  }
-  written_held_ = std::max(written_held_, seq);
-  NoteUnflushed();
-}
-
-void Replica::NoteUnflushed() {
-  if (std::exchange(note_, Note::kUnderWay) == Note::kUnderWay) return;
-  shard_.SaveUnflushed(group_, lifetime_.Guard([this] {
-    note_ = Note::kDurable;
-    FollowStage();
-    if (written_held_ == 0) return;
-    core_->OnWritten(std::exchange(written_held_, 0), shard_.now());
-    MarkDirty();
-  }));
+  if (written >= ready.seq) unflushed_->OnWritten(written);
 }
 
 void Replica::SetOptions(const storage::LogOptions& log, raft::Stage stage, bool unclean_election) {
   if (closed_) return;
   core_->SetUncleanElection(unclean_election);
-  wanted_log_ = log;
-  wanted_stage_ = stage;
-  FollowStage();
-}
-
-// What is only written may count once the row of NoteUnflushed stands, and no earlier: the log may
-// have entries already that are not flushed.
-void Replica::FollowStage() {
-  if (!wanted_stage_ || closed_) return;
-  const bool lowers =
-      *wanted_stage_ == raft::Stage::kWritten && core_->stage() == raft::Stage::kDurable;
-  if (lowers && note_ != Note::kDurable && !core_->in_doubt()) return NoteUnflushed();
-  log_->SetOptions(wanted_log_);
-  core_->SetStage(*std::exchange(wanted_stage_, std::nullopt), shard_.now());
-  MarkDirty();
-}
-
-// The old row stands until this one replaces it: a crash in between means doubt again.
-void Replica::AfterDoubt() {
-  was_in_doubt_ = false;
-  LogInfo("{}: this replica has recovered any records that it had lost, and votes again", name());
-  if (core_->stage() == raft::Stage::kWritten) {
-    NoteUnflushed();
-  } else {
-    // The group may soon depend on this vote, and a damaged replica has none.
-    shard_.ClearUnflushed(group_, name(), /*sync=*/true, [] {});
-  }
+  unflushed_->SetOptions(log, stage);
 }
 
 // Where the log ended before `entries`, which it has by now.
@@ -506,23 +457,16 @@ void Replica::Close(Task closed) {
   ReleaseMemory();
   shard_.executor().Cancel(std::exchange(replacement_timer_, kNoTimer));
   lifetime_.End();
-  copy_->Stop([this, closed = std::move(closed)]() mutable { CloseLog(std::move(closed)); });
-}
-
-void Replica::CloseLog(Task closed) {
-  if (note_ == Note::kNone || failed_ || core_->in_doubt()) {
-    log_->Close(std::move(closed));
-    return;
-  }
-  log_->Close([this, closed = std::move(closed)]() mutable {
-    if (!log_->status().ok()) return std::move(closed)();
-    shard_.ClearUnflushed(group_, name(), /*sync=*/false, std::move(closed));
+  unflushed_->Stop();
+  copy_->Stop([this, closed = std::move(closed)]() mutable {
+    if (failed_) return log_->Close(std::move(closed));
+    unflushed_->CloseLog(std::move(closed));
   });
 }
 
 void Replica::OnWritten(uint64_t seq) {
   if (closed_) return;
-  TellWritten(seq);
+  unflushed_->OnWritten(seq);
   MarkDirty();
 }
 

@@ -20,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "broker/peers/peers.h"
 #include "broker/replica/tail_memory.h"
+#include "broker/replica/unflushed_flag.h"
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/lifetime.h"
@@ -192,10 +193,6 @@ class Replica final : public storage::LogObserver {
   void CheckLogMatchesCore() const;
   void Persist(const raft::Ready& ready);
   void TimeCommit(LogIndex commit);
-  void TellWritten(uint64_t seq);
-  void NoteUnflushed();
-  void FollowStage();
-  void AfterDoubt();
   void AskForReplacement();
   bool OthersHaveEverything() const;
   bool Postpone(NodeId from, raft::Append& append);
@@ -206,7 +203,6 @@ class Replica final : public storage::LogObserver {
   void DropPrefix();
   void ReplaceLog(std::unique_ptr<storage::SegmentInstall> install, storage::Log::InstallDone done);
   absl::Status TakeInstalled();
-  void CloseLog(Task closed);
   Offset OffsetBefore(const std::vector<LogEntry>& entries) const;
 
   Shard& shard_;
@@ -225,14 +221,7 @@ class Replica final : public storage::LogObserver {
   TailMemory::Usage reported_;
   // The last append for which there was no room, without its entries, and its sender.
   std::optional<std::pair<NodeId, raft::Append>> postponed_;
-  // Before the first answer that counts what is only written, a row says that the log is not
-  // flushed. After a loss of power it tells this replica that it is in doubt.
-  enum class Note { kNone, kUnderWay, kDurable };
-  Note note_ = Note::kNone;
-  storage::LogOptions wanted_log_;
-  std::optional<raft::Stage> wanted_stage_;  // Not in force yet, as wanted_log_.
-  uint64_t written_held_ = 0;                // The core hears of it once the note is durable.
-  bool was_in_doubt_ = false;
+  std::optional<UnflushedFlag> unflushed_;  // Set by Attach.
   // An append of ours as leader that is not committed yet, and when it was. One at a time.
   std::optional<std::pair<LogIndex, MonoTime>> timed_;
   CommitTimes commit_times_;
