@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <numeric>
 #include <utility>
 
 #include "common/check.h"
@@ -57,8 +58,10 @@ absl::Status CheckAcknowledgements(std::span<const Acknowledgement> acknowledgem
 
 DeliveryWindow::DeliveryWindow(const ShareState& state)
     : epochs_(state.epochs), start_(state.start), end_(state.start) {
+  GARAM_CHECK(start_ >= Offset(0));
   for (const DeliveryRange& range : state.ranges) {
-    GARAM_CHECK(end_ <= range.first && range.state != DeliveryState::kAcquired);
+    GARAM_CHECK(end_ <= range.first && range.first <= range.last);
+    GARAM_CHECK(range.state != DeliveryState::kAcquired);
     if (end_ < range.first) Append(range.first - 1, DeliveryState::kAvailable);
     ranges_.emplace_hint(ranges_.end(), range.first,
                          Range{range.last, range.state, range.delivery_count, range.rejected});
@@ -73,12 +76,14 @@ DeliveryRange DeliveryWindow::ToDeliveryRange(const Ranges::value_type& entry) {
 }
 
 void DeliveryWindow::Append(Offset last, DeliveryState state) {
+  GARAM_CHECK(last >= end_);
   ranges_.emplace_hint(ranges_.end(), end_, Range{last, state});
   end_ = last + 1;
 }
 
-// Returns the range that begins at `first`, which is in [start_, end_].
+// Returns the range that begins at `first`.
 DeliveryWindow::Ranges::iterator DeliveryWindow::SplitAt(Offset first) {
+  GARAM_CHECK(start_ <= first && first <= end_);
   if (first == end_) return ranges_.end();
   const auto containing = std::prev(ranges_.upper_bound(first));
   if (containing->first == first) return containing;
@@ -136,6 +141,17 @@ void DeliveryWindow::Normalize() {
           std::min(next_expiration_.value_or(MonoTime::max()), range.lock->expires_at);
     }
   }
+  CheckInvariants();
+}
+
+void DeliveryWindow::CheckInvariants() const {
+  const int64_t covered = std::accumulate(counts_.begin(), counts_.end(), int64_t{0});
+  GARAM_CHECK(covered == end_ - start_, "the ranges have {} offsets, the window is [{}, {})",
+              covered, start_.value(), end_.value());
+  GARAM_CHECK(next_expiration_.has_value() == (count(DeliveryState::kAcquired) > 0));
+  if (ranges_.empty()) return;
+  GARAM_CHECK(ranges_.begin()->first == start_ && ranges_.rbegin()->second.last + 1 == end_);
+  GARAM_CHECK(!IsFinished(ranges_.begin()->second.state));
 }
 
 ShareState DeliveryWindow::StateToStore() const {
@@ -239,6 +255,7 @@ void DeliveryWindow::UndoAcquire(int64_t fetch_id) {
 }
 
 void DeliveryWindow::UndoDelivery(Range& range) {
+  GARAM_CHECK(range.state == DeliveryState::kAcquired);
   range.state = DeliveryState::kAvailable;
   range.lock = nullptr;
   --range.delivery_count;
@@ -277,6 +294,7 @@ absl::Status DeliveryWindow::Acknowledge(const std::string& member,
   for (const Acknowledgement& each : acknowledgements) {
     ForEachTypeRun(each, [&](Offset first, Offset last, AcknowledgeType type) {
       Update(first, last, [&](Range& range) {
+        GARAM_CHECK(range.lock != nullptr);  // CheckHeld has passed, and no offset comes twice.
         if (type == AcknowledgeType::kRenew) {
           if (!range.lock->unsent_fetch) range.lock = renewed;
         } else if (type == AcknowledgeType::kRelease) {

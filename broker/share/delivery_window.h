@@ -1,6 +1,13 @@
 // The delivery state of each offset of a share partition, from its start offset to the last offset
 // that was acquired. Pure: the time, the settings and the log's batches are passed in.
 //
+// Invariants, between calls:
+//   - The ranges cover [start, end) without gaps, and equal neighbours are joined.
+//   - The first range is not finished. The start offset never decreases.
+//   - A range has a lock if and only if it is acquired.
+//   - An acknowledged or archived offset never changes again.
+// The class checks what it can in constant time. delivery_window_model_test.cc checks all of them.
+//
 // Threads: the owner's.
 #pragma once
 
@@ -120,6 +127,7 @@ class DeliveryWindow {
   void Update(Offset first, Offset last, Change change);
   void AdvanceStart();
   void Normalize();
+  void CheckInvariants() const;
 
   void ArchiveAvailable(Offset first, Offset last);
   bool AcquireInBatch(Offset first, Offset last, int64_t size_max,

@@ -13,7 +13,14 @@ struct ModelRecord {
   int16_t deliveries = 0;
   std::string member{};
   MonoTime expires_at{};
+  bool rejected = false;
 };
+
+// Acquired ranges can look equal and have different locks.
+bool AreJoinable(const WindowDescription::Range& a, const WindowDescription::Range& b) {
+  return a.range.state != DeliveryState::kAcquired && a.range.state == b.range.state &&
+         a.range.delivery_count == b.range.delivery_count && a.range.rejected == b.range.rejected;
+}
 
 class WindowModel {
  public:
@@ -53,7 +60,9 @@ class WindowModel {
     } else {
       FailOver();
     }
-    Compare();
+    CompareRecords();
+    CompareSummaries();
+    CheckStoredState();
   }
 
   bool drained() const { return window_.start() == log_.back().last + 1; }
@@ -74,6 +83,7 @@ class WindowModel {
     int64_t count = 0;
     const std::vector<AcquiredRange> acquired = window_.Acquire(
         {member, limits, settings_.record_locks_max, *from, {first, stop}}, settings_, now_);
+    if (Below(10) == 0) return window_.UndoAcquire(0);
     window_.MarkSent(0, settings_, now_);
     for (const AcquiredRange& range : acquired) {
       for (Offset offset = range.first; offset <= range.last; ++offset, ++count) {
@@ -115,6 +125,7 @@ class WindowModel {
       return;
     }
     record.member.clear();
+    record.rejected = type == AcknowledgeType::kReject;
     const bool at_limit = record.deliveries == settings_.delivery_count_limit;
     record.state =
         settings_.dead_letter_topic.empty() ? DeliveryState::kArchived : DeliveryState::kArchiving;
@@ -162,10 +173,8 @@ class WindowModel {
     ASSERT_EQ(record.state, state) << offset;
   }
 
-  void Compare() {
-    if (std::exchange(stored_revision_, window_.revision()) != window_.revision()) {
-      stored_ = window_.StateToStore();
-    }
+  void CompareRecords() {
+    ASSERT_GE(window_.start(), std::exchange(previous_start_, window_.start()));
     for (Offset offset(0); offset < window_.start(); ++offset) {
       if (!IsFinished(At(offset).state)) ExpectState(offset, DeliveryState::kArchived);
     }
@@ -178,19 +187,50 @@ class WindowModel {
         ExpectState(offset, range.state);
         ASSERT_EQ(At(offset).deliveries, range.delivery_count) << offset;
         ASSERT_EQ(At(offset).member, member) << offset;
+        ASSERT_EQ(range.state == DeliveryState::kArchiving && At(offset).rejected, range.rejected)
+            << offset;
+        if (!member.empty()) {
+          ASSERT_EQ(std::max<Duration>(At(offset).expires_at - now_, Duration(0)), lock_remaining)
+              << offset;
+        }
         ++counts[static_cast<size_t>(range.state)];
       }
     }
     ASSERT_EQ(offset, window.end);
+    ASSERT_TRUE(window.ranges.empty() || !IsFinished(window.ranges.front().range.state));
+    ASSERT_TRUE(std::ranges::adjacent_find(window.ranges, AreJoinable) == window.ranges.end());
     ASSERT_EQ(counts, window.counts);
     ASSERT_LE(window.ranges.size(), window_.range_capacity());
     for (; offset <= log_.back().last; ++offset) ASSERT_EQ(At(offset).deliveries, 0) << offset;
+  }
+
+  void CompareSummaries() {
+    std::optional<Offset> next_offset;
+    std::optional<MonoTime> next_expiration;
+    for (Offset offset = window_.start(); offset < window_.end(); ++offset) {
+      const ModelRecord& record = At(offset);
+      if (record.state == DeliveryState::kAvailable && !next_offset) next_offset = offset;
+      if (record.state != DeliveryState::kAcquired) continue;
+      next_expiration = std::min(next_expiration.value_or(MonoTime::max()), record.expires_at);
+    }
+    const bool has_space = window_.end() - window_.start() < settings_.record_locks_max;
+    if (!next_offset && has_space) next_offset = window_.end();
+    ASSERT_EQ(window_.NextOffset(settings_.record_locks_max), next_offset);
+    ASSERT_EQ(window_.next_expiration(), next_expiration);
+  }
+
+  // Without a new revision, an acquisition may only split the stored ranges. Loading joins them.
+  void CheckStoredState() {
+    const ShareState state = window_.StateToStore();
+    if (std::exchange(stored_revision_, window_.revision()) != window_.revision()) stored_ = state;
+    ASSERT_EQ(DeliveryWindow(state).StateToStore(), DeliveryWindow(stored_).StateToStore());
   }
 
   SeededRandom random_;
   ShareSettings settings_;
   std::vector<LogBatch> log_;
   Offset log_start_{0};
+  Offset previous_start_{0};
   std::vector<bool> deliverable_;
   std::vector<ModelRecord> records_;
   MonoTime now_;
