@@ -75,6 +75,8 @@ class Broker {
   // Why clients should prefer other brokers, such as a hung disk. Empty if they need not. Any
   // thread.
   virtual std::string degradation() const { return ""; }
+  // The nodes whose disk hangs. Any thread.
+  virtual std::set<NodeId> hung_nodes() const { return {}; }
   // Leader, epoch, ISR and offline replicas as known here. Any thread.
   virtual PartitionState StateOf(const TopicImage& topic, int32_t partition) const = 0;
 

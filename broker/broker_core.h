@@ -115,6 +115,7 @@ class BrokerCore final : public Broker {
   NodeId controller() const override { return cluster_.controller(); }
   std::string cluster_problem() const override { return cluster_.Problem(); }
   std::string degradation() const override { return cluster_.degradation().WhyNotReady(); }
+  std::set<NodeId> hung_nodes() const override { return cluster_.degradation().HungNodes(); }
   PartitionState StateOf(const TopicImage& topic, int32_t partition) const override;
   bool may_be_cut_off() const override { return cluster_.may_be_cut_off(); }
   ReplicaView replica_view() const override { return cluster_.replica_view(); }

@@ -140,6 +140,7 @@ MetadataHost::Options Cluster::MetadataOptions() {
               },
           .on_fatal = env_.on_fatal,
           .replicas = [this] { return replica_view(); },
+          .disk_hangs = [this] { return degradation_.DiskHangs(); },
           .wanting_unclean_election =
               [this] { return leaders_.leaderless().WantingUncleanElection(available_nodes()); }};
 }

@@ -66,6 +66,7 @@ class MetadataGroup final : public ReplicaEvents {
     // The configuration does not say how many brokers the cluster is to have.
     bool brokers_are_unlisted = false;
     std::function<ReplicaView()> replicas{};
+    std::function<bool()> disk_hangs{};  // This node's.
     // The partitions that have lost their majority and allow unclean elections.
     std::function<std::vector<RaftGroupId>()> wanting_unclean_election{};
     SecurityMark security_mark{};  // The stored one.

@@ -27,9 +27,7 @@ void MetadataGroup::MaybeStoreMark() {
 
 // A hung disk must not keep a revoked right in force, nor hide later changes from clients. The mark
 // is then stored when the disk works again.
-bool MetadataGroup::AwaitsMark() const {
-  return next_mark_ && !options_.replicas().hung.contains(shard_.self());
-}
+bool MetadataGroup::AwaitsMark() const { return next_mark_ && !options_.disk_hangs(); }
 
 void MetadataGroup::ApplyIfDiskHangs() {
   if (open_ && next_mark_ && apply_timer_ == kNoTimer && !AwaitsMark()) ApplyAt(shard_.now());

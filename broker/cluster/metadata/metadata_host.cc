@@ -112,6 +112,7 @@ MetadataGroup::Options MetadataHost::GroupOptions(const FormationProposal& propo
           options_.self,
           options_.config.zookeeper.has_value(),
           options_.replicas,
+          options_.disk_hangs,
           options_.wanting_unclean_election,
           mark,
           keep_mark};

@@ -52,6 +52,7 @@ class MetadataHost {
     std::function<void(Term, NodeId)> on_leader;
     std::function<void(absl::Status)> on_fatal;  // Any thread.
     std::function<ReplicaView()> replicas;
+    std::function<bool()> disk_hangs;
     std::function<std::vector<RaftGroupId>()> wanting_unclean_election;
   };
 

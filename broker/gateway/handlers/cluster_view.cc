@@ -24,7 +24,7 @@ int32_t ControllerId(const Broker& broker) {
   if (!broker.image()->controllers().contains(controller)) return broker.config().node_id.value();
   // Clients cannot reach a dedicated controller. Any broker forwards their requests, but one with a
   // hung disk may have old metadata.
-  const std::set<NodeId> hung = broker.replica_view().hung;
+  const std::set<NodeId> hung = broker.hung_nodes();
   const auto found = std::ranges::find_if(live, [&](NodeId node) { return !hung.contains(node); });
   return (found == live.end() ? broker.config().node_id : *found).value();
 }
