@@ -77,6 +77,11 @@ std::shared_ptr<MemoryBudget> CoordinatorsMemory(const BrokerConfig& config) {
       std::max(config.memory_budget_bytes / kCoordinatorsShare, kCoordinatorsBytesMin)));
 }
 
+AppendFailure AppendFailureOf(const absl::Status& status) {
+  if (status.ok()) return AppendFailure::kNone;
+  return storage::IsDiskFull(status) ? AppendFailure::kNoSpace : AppendFailure::kOther;
+}
+
 // Every broker chooses the same read-only replica: the one with the most committed records. Its
 // epoch is that of the last leader, because clients ignore an earlier one.
 void ChooseReadOnlyReplica(const LeaderlessReports& reports, const std::set<NodeId>& live,
@@ -180,8 +185,7 @@ PartitionSet::Options BrokerCore::SetOptions() {
                 [this, group, wish] { cluster_.ReportMembersReached(group, wish); });
           },
           [this](RaftGroupId group, const absl::Status& status) {
-            cluster_.leaders().SetFailed(config_.node_id, group, !status.ok());
-            cluster_.leaders().SetLacksSpace(group, storage::IsDiskFull(status));
+            cluster_.leaders().SetFailed(config_.node_id, group, AppendFailureOf(status));
           },
           {.serves_reads = config_.read_only_enable,
            .available = [this] { return cluster_.available_nodes(); },

@@ -35,7 +35,7 @@ Cluster::Cluster(const BrokerConfig& config, Env env)
       router_({env_.shards, env_.shard_of, [this] { return image(); }}),
       degradation_({config_, env_.clock, env_.data_directory.path(), env_.disk_probe,
                     env_.event_log, std::bind_front(&Cluster::OnDegraded, this),
-                    [this] { return leaders_.lacks_space(); }}),
+                    [this] { return leaders_.LacksSpace(config_.node_id); }}),
       nodes_(NodeOptions()),
       leader_tracker_({env_.executor, env_.clock, config_.node_id, leaders_, nodes_,
                        [this] { return image(); }, env_.event_log}),

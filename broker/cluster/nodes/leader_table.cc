@@ -76,34 +76,40 @@ std::vector<RaftGroupId> LeaderTable::Replace(NodeId node, const FullState& stat
     changed.push_back(known.group);
   }
   NodeRecord& about = nodes_[node];
-  about.failed = std::set<RaftGroupId>(state.failed.begin(), state.failed.end());
+  about.failed.clear();
   about.failed_digest = raft::Digest();
-  for (RaftGroupId group : about.failed) about.failed_digest.AddFailed(group);
+  for (RaftGroupId group : state.failed) {
+    if (about.failed.emplace(group, AppendFailure::kOther).second)
+      about.failed_digest.AddFailed(group);
+  }
   return changed;
 }
 
-void LeaderTable::SetFailed(NodeId node, RaftGroupId group, bool failed) {
+void LeaderTable::SetFailed(NodeId node, RaftGroupId group, AppendFailure failure) {
   MutexLock lock(mutex_);
   NodeRecord& about = nodes_[node];
-  if (failed && about.failed.insert(group).second) about.failed_digest.AddFailed(group);
-  if (!failed && about.failed.erase(group) > 0) about.failed_digest.RemoveFailed(group);
+  if (failure == AppendFailure::kNone) {
+    if (about.failed.erase(group) > 0) about.failed_digest.RemoveFailed(group);
+  } else if (about.failed.insert_or_assign(group, failure).second) {
+    about.failed_digest.AddFailed(group);
+  }
 }
 
-void LeaderTable::SetLacksSpace(RaftGroupId group, bool lacks_space) {
+bool LeaderTable::LacksSpace(NodeId node) const {
   const MutexLock lock(mutex_);
-  lacking_space_.erase(group);
-  if (lacks_space) lacking_space_.insert(group);
-}
-
-bool LeaderTable::lacks_space() const {
-  const MutexLock lock(mutex_);
-  return !lacking_space_.empty();
+  const auto found = nodes_.find(node);
+  return found != nodes_.end() && std::ranges::any_of(found->second.failed, [](const auto& entry) {
+           return entry.second == AppendFailure::kNoSpace;
+         });
 }
 
 std::set<RaftGroupId> LeaderTable::FailedOf(NodeId node) const {
   MutexLock lock(mutex_);
   auto found = nodes_.find(node);
-  return found == nodes_.end() ? std::set<RaftGroupId>() : found->second.failed;
+  if (found == nodes_.end()) return {};
+  std::set<RaftGroupId> groups;
+  for (const auto& [group, failure] : found->second.failed) groups.insert(groups.end(), group);
+  return groups;
 }
 
 bool LeaderTable::HasFailed(NodeId node, RaftGroupId group) const {
@@ -144,7 +150,7 @@ FullState LeaderTable::FullStateOf(NodeId node, const RangeHashes& known) const 
   MutexLock lock(mutex_);
   const auto about = nodes_.find(node);
   if (about == nodes_.end()) return state;
-  state.failed.assign(about->second.failed.begin(), about->second.failed.end());
+  for (const auto& [group, failure] : about->second.failed) state.failed.push_back(group);
   for (const auto& [range, digest] : about->second.ranges) {
     const auto theirs = known.find(range);
     if (theirs != known.end() && theirs->second == digest.hash()) state.omitted.insert(range);

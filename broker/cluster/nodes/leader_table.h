@@ -25,6 +25,9 @@
 
 namespace garam {
 
+// Why a replica cannot append. Peers do not send the cause, so theirs are kOther.
+enum class AppendFailure { kNone, kNoSpace, kOther };
+
 class LeaderTable {
  public:
   // Takes `state` if it is newer than what is on record; says whether it was. A state without a
@@ -41,12 +44,11 @@ class LeaderTable {
   std::vector<RaftGroupId> Replace(NodeId node, const FullState& state);
 
   // This broker's own replicas that cannot append.
-  void SetFailed(NodeId node, RaftGroupId group, bool failed);
+  void SetFailed(NodeId node, RaftGroupId group, AppendFailure failure);
   std::set<RaftGroupId> FailedOf(NodeId node) const;
   bool HasFailed(NodeId node, RaftGroupId group) const;
-  // Of this broker's own replicas: whether one has failed because the disk is full.
-  void SetLacksSpace(RaftGroupId group, bool lacks_space);
-  bool lacks_space() const;
+  // Whether a replica of `node` has failed with kNoSpace.
+  bool LacksSpace(NodeId node) const;
 
   void Forget(RaftGroupId group);
 
@@ -69,7 +71,7 @@ class LeaderTable {
     raft::Digest led;
     std::map<RaftGroupId, raft::Digest> ranges;  // The parts of `led`. None is empty.
     raft::Digest failed_digest;
-    std::set<RaftGroupId> failed;
+    std::map<RaftGroupId, AppendFailure> failed;  // Without kNone.
   };
 
   struct Record {
@@ -91,7 +93,6 @@ class LeaderTable {
   mutable Mutex mutex_;
   absl::btree_map<RaftGroupId, Record> records_ ABSL_GUARDED_BY(mutex_);
   std::map<NodeId, NodeRecord> nodes_ ABSL_GUARDED_BY(mutex_);
-  std::set<RaftGroupId> lacking_space_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace garam

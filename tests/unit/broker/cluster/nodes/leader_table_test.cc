@@ -68,13 +68,25 @@ TEST(LeaderTableTest, AFullExchangeRepairsLostPushesBothWays) {
   leader.Merge(State(8, 5, 1, 4));
   LeaderTable follower;
   follower.Merge(State(7, 3, 1, 1));  // No longer led by node 1: that push was lost.
-  leader.SetFailed(NodeId(1), RaftGroupId(9), true);
+  leader.SetFailed(NodeId(1), RaftGroupId(9), AppendFailure::kOther);
   const FullState full = leader.FullStateOf(NodeId(1), follower.RangesOf(NodeId(1)));
   EXPECT_THAT(follower.Replace(NodeId(1), full), ElementsAre(RaftGroupId(8), RaftGroupId(7)));
   EXPECT_EQ(follower.Get(RaftGroupId(7)).leader, kNoNode);
   EXPECT_EQ(follower.DigestsOf(NodeId(1)), leader.DigestsOf(NodeId(1)));
   EXPECT_THAT(follower.FailedOf(NodeId(1)), ElementsAre(RaftGroupId(9)));
   EXPECT_THAT(follower.Replace(NodeId(1), full), IsEmpty());
+}
+
+TEST(LeaderTableTest, ANodeLacksSpaceWhileAReplicaFailsForThatCause) {
+  const NodeId node(1);
+  LeaderTable table;
+  table.SetFailed(node, RaftGroupId(9), AppendFailure::kNoSpace);
+  EXPECT_TRUE(table.LacksSpace(node));
+  table.SetFailed(node, RaftGroupId(9), AppendFailure::kOther);
+  EXPECT_FALSE(table.LacksSpace(node));
+  EXPECT_THAT(table.FailedOf(node), ElementsAre(RaftGroupId(9)));
+  table.SetFailed(node, RaftGroupId(9), AppendFailure::kNone);
+  EXPECT_EQ(table.DigestsOf(node), LeaderTable().DigestsOf(node));
 }
 
 TEST(LeaderTableTest, AFullExchangeSendsOnlyTheRangesThatDiffer) {
