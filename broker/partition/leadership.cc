@@ -119,8 +119,9 @@ void Leadership::SyncReplicationSet() {
   if (core.has_ready()) context_.replica.MarkDirty();
 }
 
-// Followers with degraded disks leave the ISR, unless that would make it reject writes. A leader's
-// only follower stays until its disk is very slow, because it could no longer replace that leader.
+// Followers with degraded disks leave the ISR, unless the ISR would then be too small for writes.
+// With two replicas, the follower stays until its disk is very slow: outside the ISR, it could not
+// take over if the leader failed.
 std::vector<NodeId> Leadership::DegradedFollowersToRemove() const {
   const raft::Core& core = context_.replica.core();
   const raft::Degradation limit =
