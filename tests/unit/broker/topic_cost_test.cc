@@ -173,7 +173,7 @@ TEST_F(TopicCostTest, ALargeRequestIsDoneInShortTasksAndFewJobsAtATime) {
   EXPECT_LT(created_many.task_bytes_max, 2 * created_some.task_bytes_max);
   EXPECT_LT(deleted_many.task_bytes_max, 2 * deleted_some.task_bytes_max);
   EXPECT_LT(created_many.waiting_jobs_max, 8 * PartitionSet::kAtOnceMax);
-  EXPECT_LT(deleted_many.waiting_jobs_max, 8 * PartitionSet::kAtOnceMax);
+  EXPECT_LT(deleted_many.waiting_jobs_max, 8 * LogRemover::kRemovalsAtOnceMax);
 }
 
 TEST_F(TopicCostTest, ABacklogOfCommandsIsAppliedInSeveralTasks) {
