@@ -304,7 +304,7 @@ TEST(ClusterTest, ALonelyReplicaAcknowledgesNothingThatWantsTwo) {
   ASSERT_TRUE(
       cluster.RunUntil([&] { return cluster.core(leader).StateOf(*topic, 0).isr.size() == 2; }));
   std::optional<Offset> acked;
-  Errc failure = Errc::kUnknown;
+  std::optional<Errc> failure;
   ASSERT_TRUE(cluster.Produce("t", "value", &acked, &failure));
   EXPECT_EQ(failure, Errc::kNotEnoughReplicas);
   EXPECT_FALSE(acked.has_value());

@@ -26,11 +26,12 @@ ConfigChange CountWritten(const std::string& topic) {
       .edits = {{"flush.messages", ConfigOp::kSet, kNever}, {"flush.ms", ConfigOp::kSet, kNever}}};
 }
 
-bool Acknowledged(TestCluster& cluster, const std::string& value, Errc* failure = nullptr) {
+bool Acknowledged(TestCluster& cluster, const std::string& value,
+                  std::optional<Errc>* failure = nullptr) {
   std::optional<Offset> acked;
-  Errc errc = Errc::kUnknown;
+  std::optional<Errc> errc;
   if (!cluster.Produce("t", value, &acked, &errc)) return false;
-  cluster.RunUntil([&] { return acked.has_value() || errc != Errc::kUnknown; });
+  cluster.RunUntil([&] { return acked.has_value() || errc.has_value(); });
   if (failure != nullptr) *failure = errc;
   return acked.has_value();
 }
@@ -132,7 +133,7 @@ TEST(ConfigClusterTest, AnAlteredMinimumOfInSyncReplicasIsAskedForAtOnce) {
   cluster.Kill(NodeId(cluster.LeaderOf("t").value() % 3 + 1));
   ASSERT_TRUE(cluster.RunUntil([&] { return cluster.IsrOf("t").size() == 2; }));
   AlterLeader(cluster, "min.insync.replicas", "3", &TopicConfig::min_insync_replicas);
-  Errc failure = Errc::kUnknown;
+  std::optional<Errc> failure;
   EXPECT_FALSE(Acknowledged(cluster, "two", &failure));
   EXPECT_EQ(failure, Errc::kNotEnoughReplicas);
   AlterLeader(cluster, "min.insync.replicas", "2", &TopicConfig::min_insync_replicas);

@@ -307,9 +307,9 @@ TEST_F(DiskTest, AFullDiskRefusesAndIsUsedAgainWhenItHasSpace) {
     cluster().files(NodeId(i)).SetQuota(used + 100'000);
   }
   std::optional<Offset> acked;
-  Errc failure = Errc::kUnknown;
+  std::optional<Errc> failure;
   ASSERT_TRUE(cluster().Produce("t", Value(0), &acked, &failure));
-  ASSERT_TRUE(cluster().RunUntil([&] { return failure != Errc::kUnknown; }));
+  ASSERT_TRUE(cluster().RunUntil([&] { return failure.has_value(); }));
   EXPECT_EQ(failure, Errc::kStorage);
   EXPECT_TRUE(cluster().running(leader));
   for (int i = 1; i <= 3; ++i) {

@@ -9,6 +9,7 @@
 
 #include "common/records/record_batch.h"
 #include "common/status.h"
+#include "common/testing/status_matchers.h"
 #include "tests/unit/broker/test_cluster.h"
 
 namespace garam {
@@ -50,10 +51,8 @@ class NearbyReadsTest : public ::testing::Test {
     EXPECT_TRUE(cluster_.RunUntil([&] { return result.has_value(); }));
     return *std::move(result);
   }
-  Errc ErrorOf(NodeId node, ReadSpec spec) {
-    const absl::StatusOr<ReadResult> read = Read(node, std::move(spec));
-    EXPECT_FALSE(read.ok());
-    return read.ok() ? Errc::kUnknown : ErrcOf(read.status());
+  std::optional<Errc> ErrorOf(NodeId node, ReadSpec spec) {
+    return ErrorIn(Read(node, std::move(spec)));
   }
   // Whether the follower knows that `offset` is committed.
   bool CanServe(NodeId node, int64_t offset) {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/status.h"
+#include "common/testing/status_matchers.h"
 #include "coordinator/groups/group_coordinator.h"
 #include "tests/unit/broker/batch_builder.h"
 #include "tests/unit/broker/test_cluster.h"
@@ -54,8 +55,8 @@ class ProducersTest : public ::testing::Test {
     EXPECT_TRUE(result.ok()) << result.status();
     return result.ok() ? result->base_offset.value() : -1;
   }
-  Errc ErrorOf(int32_t sequence, int16_t epoch = 0) {
-    return ErrcOf(Send(sequence, "wrong", epoch).status());
+  std::optional<Errc> ErrorOf(int32_t sequence, int16_t epoch = 0) {
+    return ErrorIn(Send(sequence, "wrong", epoch));
   }
 
   TestCluster cluster_{3};
@@ -297,9 +298,9 @@ TEST_F(GroupsTest, AReplicaThatDoesNotLeadCoordinatesNothing) {
   const NodeId leader = cluster_.LeaderOf(kTopic);
   EXPECT_TRUE(Commit(1).ok());
   const NodeId other(leader.value() % 3 + 1);
-  Errc error = Errc::kUnknown;
+  std::optional<Errc> error;
   cluster_.PartitionOn(other, kTopic)->WithGroups([&](GroupCoordinator& groups) {
-    error = ErrcOf(groups.Heartbeat("g", {"m", {}}, 1));
+    error = ErrorIn(groups.Heartbeat("g", {"m", {}}, 1));
   });
   EXPECT_EQ(error, Errc::kNotCoordinator);
 }

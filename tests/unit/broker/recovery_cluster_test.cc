@@ -38,10 +38,10 @@ class MajorityLossTest : public ::testing::Test {
   }
   std::optional<Offset> Write() {
     std::optional<Offset> acked;
-    Errc failure = Errc::kUnknown;
+    std::optional<Errc> failure;
     EXPECT_TRUE(cluster_.RunUntil([&] { return cluster_.LeaderOf("t") != kNoNode; }));
     EXPECT_TRUE(cluster_.Produce("t", "record", &acked, &failure));
-    EXPECT_TRUE(cluster_.RunUntil([&] { return acked || failure != Errc::kUnknown; }, 40'000));
+    EXPECT_TRUE(cluster_.RunUntil([&] { return acked || failure.has_value(); }, 40'000));
     return acked;
   }
   PartitionState StateAt(NodeId node) {

@@ -326,7 +326,7 @@ bool TestCluster::LetLead(const std::string& topic, NodeId node) {
 }
 
 bool TestCluster::Produce(const std::string& topic, const std::string& value,
-                          std::optional<Offset>* acked, Errc* failure) {
+                          std::optional<Offset>* acked, std::optional<Errc>* failure) {
   NodeId leader = LeaderOf(topic);
   if (leader == kNoNode) return false;
   BatchBuilder builder;

@@ -80,7 +80,7 @@ class TestCluster : private sim::Links {
   bool LetLead(const std::string& topic, NodeId node);
   // Offers one record to the leader; `acked` is set once it is acknowledged. False: no leader.
   bool Produce(const std::string& topic, const std::string& value, std::optional<Offset>* acked,
-               Errc* failure = nullptr);
+               std::optional<Errc>* failure = nullptr);
   // The bytes of the records that the leader serves, by their batch's offset; steps until read.
   std::map<Offset, std::string> ReadAll(const std::string& topic, Offset from = Offset(0));
   // Has the leader drop what is below `before`, and steps until a majority has.

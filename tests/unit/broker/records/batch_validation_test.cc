@@ -7,6 +7,7 @@
 #include "common/records/record_batch.h"
 #include "common/records/record_cursor.h"
 #include "common/status.h"
+#include "common/testing/status_matchers.h"
 #include "tests/unit/broker/batch_builder.h"
 
 namespace garam {
@@ -35,12 +36,8 @@ class BatchValidationTest : public ::testing::Test {
     }
     return verdict;
   }
-  Errc Refusal(const Bytes& batch) {
-    const BatchVerdict verdict = Validate(batch);
-    EXPECT_FALSE(verdict.status.ok());
-    return verdict.status.ok() ? Errc::kUnknown : ErrcOf(verdict.status);
-  }
-  Errc Refusal() { return Refusal(builder_.Build()); }
+  std::optional<Errc> Refusal(const Bytes& batch) { return ErrorIn(Validate(batch).status); }
+  std::optional<Errc> Refusal() { return Refusal(builder_.Build()); }
   absl::Status Check() { return Validate(builder_.Build()).status; }
 
   void ThreeRecords() { builder_.records = {{.value = "a"}, {.value = "b"}, {.value = "c"}}; }
