@@ -2,7 +2,8 @@
 
 # The synchronous Kafka client.
 garam_library(garam_client
-  SOURCES core/client.cc core/errors.cc core/secure_connection.cc core/tcp_network.cc
+  SOURCES core/client.cc core/errors.cc core/fetched_batches.cc core/secure_connection.cc core/tcp_network.cc
+          requests/fetch.cc
   COLD core/ requests/
   DEPS garam_acl garam_common garam_kafka garam_sasl garam_tls fmt::fmt)
 

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "client/core/fetched_batches.h"
 #include "common/crc32c.h"
 #include "common/records/record_batch.h"
 #include "common/records/record_cursor.h"
@@ -24,11 +25,8 @@ void Append(std::vector<Run>& runs, const Run& run) {
 std::vector<Run> TakeRuns(std::string_view records, int64_t& next_offset) {
   std::vector<Run> runs;
   std::string scratch;
-  while (records.size() >= RecordBatchView::kHeaderBytes) {
-    const RecordBatchView batch(records.data());
-    // The last batch may be truncated. The next fetch returns it again.
-    if (batch.batch_length() < 0 || batch.size_bytes() > records.size()) break;
-    if (batch.size_bytes() < RecordBatchView::kHeaderBytes) break;
+  while (const std::optional<RecordBatchView> taken = client::TakeUncheckedBatch(records)) {
+    const RecordBatchView batch = *taken;
     const bool is_intact = Crc32c(batch.checked_bytes()) == batch.crc();
     const auto add = [&](const RecordFields& record) {
       int64_t number = kCorrupt;
@@ -38,11 +36,8 @@ std::vector<Run> TakeRuns(std::string_view records, int64_t& next_offset) {
       return true;
     };
     // A parse error needs no handling: the checker reports the batch's records as missing.
-    if (!batch.control()) {
-      ForEachRecordFields(records.substr(0, batch.size_bytes()), scratch, add).IgnoreError();
-    }
+    if (!batch.control()) ForEachRecordFields(batch.bytes(), scratch, add).IgnoreError();
     next_offset = batch.next_offset().value();
-    records.remove_prefix(batch.size_bytes());
   }
   return runs;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "client/core/fetched_batches.h"
 #include "common/records/batch_bytes.h"
 #include "common/records/compression.h"
 #include "common/records/marker_placeholder.h"
@@ -115,9 +116,9 @@ absl::StatusOr<Chunk> CommittedChunk(std::string_view fetched, std::vector<Abort
       return MakeError(Errc::kInvalidRecord,
                        "the records have a format from before Kafka 0.11, which is not supported");
     }
-    if (next.batch_length() > 0 && next.size_bytes() > fetched.size()) break;
-    ASSIGN_OR_RETURN(const RecordBatchView batch, FirstBatchOf(fetched));
-    fetched.remove_prefix(batch.size_bytes());
+    ASSIGN_OR_RETURN(const std::optional<RecordBatchView> taken, client::TakeBatch(fetched));
+    if (!taken) break;
+    const RecordBatchView batch = *taken;
     const bool is_committed = filter.HasCommittedRecords(batch);
     if (batch.next_offset() <= Offset(position.offset)) continue;
     if (batch.base_offset() > Offset(position.offset) ||

@@ -8,15 +8,14 @@
 #include "client/backup/batches.h"
 #include "client/backup/requests.h"
 #include "client/core/hint.h"
+#include "client/requests/fetch.h"
 #include "client/requests/offsets.h"
-#include "proto/kafka/fetch.h"
 
 namespace garam::backup {
 namespace {
 
 using client::TopicPartition;
 using kafka::ErrorCode;
-using FetchedPartition = kafka::FetchResponse::PartitionData;
 
 constexpr size_t kPartitionsPerRound = 512;
 constexpr int32_t kPartitionFetchBytes = 2 << 20;
@@ -53,41 +52,19 @@ std::vector<TopicPartition> NextRound(const Cursors& cursors) {
   return round;
 }
 
-// Sends one request for partitions with the same leader. Passes those without an error to `take`.
-absl::StatusOr<client::Client::Outcomes> FetchFromLeader(
-    client::Client& client, const client::Target& leader, const Cursors& cursors,
-    const std::vector<TopicPartition>& partitions, int32_t bytes_max,
-    absl::FunctionRef<absl::Status(const TopicPartition&, const FetchedPartition&)> take) {
-  kafka::FetchRequest request;
-  request.max_bytes = bytes_max;
-  request.isolation_level = static_cast<int8_t>(client::Isolation::kReadCommitted);
-  std::map<Uuid, std::string> names;
+client::FetchPositions FetchPositionsOf(const Cursors& cursors,
+                                        const std::vector<TopicPartition>& partitions) {
+  client::FetchPositions positions;
   for (const TopicPartition& each : partitions) {
     const Cursor& cursor = cursors.at(each);
-    if (request.topics.empty() || request.topics.back().topic != each.topic) {
-      request.topics.push_back({each.topic, cursor.topic->id, {}});
-      names[cursor.topic->id] = each.topic;
-    }
-    auto& wanted = request.topics.back().partitions.emplace_back();
-    wanted.partition = each.partition;
-    wanted.fetch_offset = cursor.position->offset;
-    wanted.last_fetched_epoch = std::max(cursor.position->leader_epoch, -1);
-    wanted.partition_max_bytes = std::min(bytes_max, kPartitionFetchBytes);
+    positions[each] = {cursor.topic->id, cursor.position->offset,
+                       std::max(cursor.position->leader_epoch, -1)};
   }
-  ASSIGN_OR_RETURN(const auto response, client.Send<kafka::FetchResponse>(leader, request));
-  client::Client::Outcomes outcomes;
-  for (const auto& topic : response.responses) {
-    for (const FetchedPartition& fetched : topic.partitions) {
-      const TopicPartition each{topic.topic.empty() ? names[topic.topic_id] : topic.topic,
-                                fetched.partition_index};
-      if (!std::ranges::binary_search(partitions, each) || outcomes.contains(each)) continue;
-      const bool diverges = fetched.diverging_epoch.end_offset >= 0;
-      const absl::Status status =
-          client::KafkaError(diverges ? ErrorCode::kOffsetOutOfRange : fetched.error_code);
-      outcomes[each] = status.ok() ? take(each, fetched) : status;
-    }
-  }
-  return outcomes;
+  return positions;
+}
+
+client::FetchOptions CommittedUpTo(int32_t bytes_max) {
+  return {client::Isolation::kReadCommitted, bytes_max, std::min(bytes_max, kPartitionFetchBytes)};
 }
 
 // Explains OFFSET_OUT_OF_RANGE. Returns the log start offset if it has reached the position, and
@@ -151,10 +128,12 @@ class ChunkFetcher {
     const auto bytes_max = static_cast<int32_t>(
         rate == 0 ? kResponseFetchBytes : std::clamp<int64_t>(rate / 4, 1, kResponseFetchBytes));
     const int64_t chunks_before = chunks_;
-    ASSIGN_OR_RETURN(
-        client::Client::Outcomes outcomes,
-        FetchFromLeader(client_, leader, cursors_, led, bytes_max,
-                        [this](const auto& each, const auto& data) { return Take(each, data); }));
+    const auto take = [this](const TopicPartition& each, client::FetchedPartition fetched) {
+      return Take(each, std::move(fetched));
+    };
+    ASSIGN_OR_RETURN(client::Client::Outcomes outcomes,
+                     client::FetchFromLeader(client_, leader, FetchPositionsOf(cursors_, led),
+                                             CommittedUpTo(bytes_max), take));
     if (chunks_ > chunks_before) return outcomes;
     // A new leader does not serve all committed records at once.
     for (auto& [each, status] : outcomes) {
@@ -166,19 +145,11 @@ class ChunkFetcher {
     return outcomes;
   }
 
-  absl::Status Take(const TopicPartition& each, const FetchedPartition& fetched) {
+  absl::Status Take(const TopicPartition& each, client::FetchedPartition fetched) {
     RETURN_IF_ERROR(sink_status_);
-    if (!fetched.records) return absl::OkStatus();
-    std::vector<AbortedStart> aborted;
-    if (fetched.aborted_transactions) {
-      for (const auto& one : *fetched.aborted_transactions) {
-        aborted.push_back({one.producer_id, one.first_offset});
-      }
-    }
     const Cursor& cursor = cursors_.at(each);
-    ASSIGN_OR_RETURN(Chunk chunk,
-                     CommittedChunk(fetched.records->Joined().view(), std::move(aborted),
-                                    cursor.partition->end.offset, *cursor.position));
+    ASSIGN_OR_RETURN(Chunk chunk, CommittedChunk(fetched.batches.view(), std::move(fetched.aborted),
+                                                 cursor.partition->end.offset, *cursor.position));
     return Deliver(each, chunk);
   }
 
@@ -229,8 +200,9 @@ absl::StatusOr<std::set<size_t>> FindTruncatedTopics(client::Client& client,
     return entry.second.position->offset <= entry.second.partition->start_offset;
   });
   const auto ask = [&](const client::Target& leader, const std::vector<TopicPartition>& led) {
-    return FetchFromLeader(client, leader, cursors, led, /*bytes_max=*/1,
-                           [](const auto&, const auto&) { return absl::OkStatus(); });
+    return client::FetchFromLeader(client, leader, FetchPositionsOf(cursors, led),
+                                   CommittedUpTo(/*bytes_max=*/1),
+                                   [](const auto&, const auto&) { return absl::OkStatus(); });
   };
   std::set<size_t> truncated;
   while (!cursors.empty()) {

@@ -5,9 +5,9 @@
 #include <memory>
 #include <string>
 
+#include "client/core/fetched_batches.h"
 #include "common/records/decompressor.h"
 #include "common/records/record_cursor.h"
-#include "common/records/restore.h"
 #include "common/records/transaction_marker.h"
 #include "common/status.h"
 #include "common/varint.h"
@@ -137,17 +137,14 @@ Marker MarkerOf(const RecordBatchView& batch) {
 
 absl::StatusOr<std::vector<RecordBatchView>> CompleteBatches(std::string_view bytes) {
   std::vector<RecordBatchView> batches;
-  while (bytes.size() >= RecordBatchView::kHeaderBytes) {
-    const RecordBatchView next(bytes.data());
-    if (next.batch_length() > 0 && next.size_bytes() > bytes.size()) break;
-    ASSIGN_OR_RETURN(const RecordBatchView batch, FirstBatchOf(bytes));
-    if (batch.codec_bits() > static_cast<uint8_t>(Compression::kZstd)) {
+  while (true) {
+    ASSIGN_OR_RETURN(const std::optional<RecordBatchView> batch, client::TakeBatch(bytes));
+    if (!batch) return batches;
+    if (batch->codec_bits() > static_cast<uint8_t>(Compression::kZstd)) {
       return MakeError(Errc::kCorruptRecord, "unknown compression codec");
     }
-    batches.push_back(batch);
-    bytes.remove_prefix(batch.size_bytes());
+    batches.push_back(*batch);
   }
-  return batches;
 }
 
 std::vector<TransactionState> StableStates(const std::vector<RecordBatchView>& batches,

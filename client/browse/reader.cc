@@ -4,14 +4,12 @@
 #include <vector>
 
 #include "client/browse/fetched_records.h"
+#include "client/requests/fetch.h"
 #include "client/requests/offsets.h"
 #include "client/requests/topics.h"
-#include "proto/kafka/fetch.h"
 
 namespace garam::browse {
 namespace {
-
-using FetchedPartition = kafka::FetchResponse::PartitionData;
 
 // The leader copies cached records on an event loop, which also serves producers.
 constexpr int64_t kFetchBytesMax = 256 << 10;
@@ -26,35 +24,13 @@ int64_t FetchBytesFor(const Range& range, int64_t bytes_max) {
   return std::max(std::min(bytes_max, offsets * kFetchBytesPerOffset), kFetchBytesMin);
 }
 
-absl::StatusOr<FetchedPartition> FetchPartition(client::Client& client, const Topic& topic,
-                                                const Range& range, int64_t bytes_max,
-                                                client::Isolation isolation) {
-  kafka::FetchRequest request;
-  request.max_bytes = static_cast<int32_t>(std::min(bytes_max, kFetchBytesMax));
-  request.isolation_level = static_cast<int8_t>(isolation);
-  request.topics.push_back({topic.name, topic.id, {}});
-  auto& wanted = request.topics.back().partitions.emplace_back();
-  wanted.partition = range.partition;
-  wanted.fetch_offset = range.from;
-  wanted.partition_max_bytes = request.max_bytes;
-  const auto check = [](const kafka::FetchResponse& response) {
-    RETURN_IF_ERROR(client::ErrorOf(response));
-    if (response.responses.size() != 1) return client::IncompleteResponse();
-    return client::FirstError(response.responses.front().partitions);
-  };
-  ASSIGN_OR_RETURN(kafka::FetchResponse response,
-                   client.Send<kafka::FetchResponse>(
-                       client::Target::Leader(topic.name, range.partition), request, check));
-  return std::move(response.responses.front().partitions.front());
-}
-
-std::vector<client::AbortedStart> AbortedIn(const FetchedPartition& fetched) {
-  std::vector<client::AbortedStart> aborted;
-  if (!fetched.aborted_transactions) return aborted;
-  for (const auto& each : *fetched.aborted_transactions) {
-    aborted.push_back({each.producer_id, each.first_offset});
-  }
-  return aborted;
+absl::StatusOr<client::FetchedPartition> FetchStartOf(client::Client& client, const Topic& topic,
+                                                      const Range& range, int64_t bytes_max,
+                                                      client::Isolation isolation) {
+  const auto bytes = static_cast<int32_t>(std::min(bytes_max, kFetchBytesMax));
+  return client::FetchPartition(
+      client, {topic.name, range.partition}, {topic.id, range.from},
+      {.isolation = isolation, .bytes_max = bytes, .partition_bytes_max = bytes});
 }
 
 struct FetchedBatches {
@@ -67,15 +43,15 @@ struct FetchedBatches {
 // has the records after the last stable offset.
 absl::StatusOr<FetchedBatches> FetchBatches(client::Client& client, const Topic& topic,
                                             const Range& range, int64_t bytes_max) {
-  ASSIGN_OR_RETURN(FetchedPartition data, FetchPartition(client, topic, range, bytes_max,
-                                                         client::Isolation::kReadCommitted));
-  FetchedBatches batches{.aborted = AbortedIn(data)};
+  ASSIGN_OR_RETURN(client::FetchedPartition data, FetchStartOf(client, topic, range, bytes_max,
+                                                               client::Isolation::kReadCommitted));
+  FetchedBatches batches{.aborted = std::move(data.aborted)};
   if (range.from >= data.last_stable_offset && range.from < data.high_watermark) {
-    ASSIGN_OR_RETURN(data, FetchPartition(client, topic, range, FetchBytesFor(range, bytes_max),
-                                          client::Isolation::kReadUncommitted));
+    ASSIGN_OR_RETURN(data, FetchStartOf(client, topic, range, FetchBytesFor(range, bytes_max),
+                                        client::Isolation::kReadUncommitted));
     batches.aborted.reset();
   }
-  if (data.records) batches.bytes = data.records->Joined();
+  batches.bytes = std::move(data.batches);
   batches.log_start_offset = data.log_start_offset;
   return batches;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "client/core/fetched_batches.h"
 #include "common/endian.h"
 #include "common/records/restore.h"
 #include "common/status.h"
@@ -49,17 +50,15 @@ class AcquiredCursor {
   int64_t passed_ = -1;
 };
 
-// Returns nothing if `bytes` does not begin with a complete batch.
-absl::StatusOr<std::optional<RecordBatchView>> NextFetchedBatch(std::string_view bytes,
-                                                                bool checks_crc) {
-  if (bytes.size() < RecordBatchView::kHeaderBytes) return std::nullopt;
-  const RecordBatchView batch(bytes.data());
-  if (batch.batch_length() > 0 && batch.size_bytes() > bytes.size()) return std::nullopt;
-  const bool is_well_formed =
-      batch.batch_length() > 0 && batch.size_bytes() >= RecordBatchView::kHeaderBytes &&
-      batch.magic() == RecordBatchView::kMagic && batch.base_offset() >= Offset(0) &&
-      batch.base_offset() < Offset(kRestoredOffsetMax);
-  if (checks_crc || !is_well_formed) RETURN_IF_ERROR(FirstBatchOf(bytes).status());
+// Like TakeBatch, but does not compute the CRC of a batch whose header is valid.
+absl::StatusOr<std::optional<RecordBatchView>> TakeBatchIgnoringCrc(std::string_view& fetched) {
+  std::string_view rest = fetched;
+  const std::optional<RecordBatchView> batch = TakeUncheckedBatch(rest);
+  const bool is_well_formed = batch && batch->magic() == RecordBatchView::kMagic &&
+                              batch->base_offset() >= Offset(0) &&
+                              batch->base_offset() < Offset(kRestoredOffsetMax);
+  if (!is_well_formed) return TakeBatch(fetched);
+  fetched = rest;
   return batch;
 }
 
@@ -108,13 +107,12 @@ absl::Status ShareDelivery::ForEach(absl::FunctionRef<bool(const ShareRecord&)> 
   bool continues = true;
   for (std::string_view rest = batches.view(); continues && !cursor.at_end();) {
     ASSIGN_OR_RETURN(const std::optional<RecordBatchView> batch,
-                     NextFetchedBatch(rest, checks_crcs));
+                     checks_crcs ? TakeBatch(rest) : TakeBatchIgnoringCrc(rest));
     if (!batch && rest.size() >= sizeof(int64_t) &&
         LoadBigEndian<int64_t>(rest.data()) <= acquired.back().last_offset) {
       return MakeError(Errc::kCorruptRecord, "a batch with acquired records is truncated");
     }
     if (!batch) break;
-    rest.remove_prefix(batch->size_bytes());
     if (batch->control() || batch->next_offset().value() <= cursor.next()) continue;
     const int64_t base = batch->base_offset().value();
     RETURN_IF_ERROR(ForEachRecordFields(batch->bytes(), scratch, [&](const RecordFields& fields) {
