@@ -24,15 +24,6 @@ MoveGoal GoalOf(const ClusterView& view) {
   return goal;
 }
 
-// Apache Kafka supports the check since 4.1.
-absl::StatusOr<bool> CanKeepFactors(client::Client& client) {
-  ASSIGN_OR_RETURN(const auto versions, client.ApiVersions(client::Target::Controller()));
-  return std::ranges::any_of(versions.api_keys, [](const auto& api) {
-    return api.api_key == static_cast<int16_t>(kafka::ApiKey::kAlterPartitionReassignments) &&
-           api.max_version >= 1;
-  });
-}
-
 }  // namespace
 
 std::vector<Placement> PlacementsOf(const std::vector<Topic>& topics, const Moving& moving) {
@@ -139,7 +130,10 @@ PlanLoads LoadsOf(const ReassignmentPlan& plan) {
 absl::Status StartMoves(client::Client& client, const std::vector<Placement>& moves,
                         bool keeps_factors) {
   kafka::AlterPartitionReassignmentsRequest request;
-  ASSIGN_OR_RETURN(const bool can_check, CanKeepFactors(client));
+  // Version 1 has the check. Apache Kafka supports it since 4.1.
+  ASSIGN_OR_RETURN(const bool can_check,
+                   client.Supports(client::Target::Controller(),
+                                   kafka::ApiKey::kAlterPartitionReassignments, /*version_min=*/1));
   request.allow_replication_factor_change = !keeps_factors || !can_check;
   request.timeout_ms = kReassignmentTimeoutMs;
   for (const Placement& move : moves) {

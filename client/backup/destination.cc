@@ -62,11 +62,9 @@ Destination::Destination(client::Client& client, client::Network& network, Meter
       sender_(client.settings(), network) {}
 
 absl::Status Destination::CheckSupported() {
-  ASSIGN_OR_RETURN(const auto versions, client_.ApiVersions(client::Target::Any()));
-  for (const auto& api : versions.api_keys) {
-    if (api.api_key == static_cast<int16_t>(kafka::ApiKey::kRestoreRecords))
-      return absl::OkStatus();
-  }
+  ASSIGN_OR_RETURN(const bool is_supported,
+                   client_.Supports(client::Target::Any(), kafka::ApiKey::kRestoreRecords));
+  if (is_supported) return absl::OkStatus();
   return client::ErrorWithHint("the destination cluster cannot restore records at their offsets",
                                "--brokers must name a cluster of Garam 0.2.0 or later.");
 }

@@ -156,6 +156,13 @@ absl::StatusOr<kafka::ApiVersionsResponse> Client::ApiVersions(const Target& tar
   return Send<kafka::ApiVersionsResponse>(target, request);
 }
 
+absl::StatusOr<bool> Client::Supports(const Target& target, kafka::ApiKey api,
+                                      int16_t version_min) {
+  ASSIGN_OR_RETURN(const kafka::ApiVersionsResponse versions, ApiVersions(target));
+  const absl::StatusOr<int16_t> version = CommonVersion(versions, api);
+  return version.ok() && *version >= version_min;
+}
+
 bool Client::IsWorthRetrying(const absl::Status& status, Time since) const {
   const ErrorCode code = CodeOf(status);
   if (code == ErrorCode::kUnknownTopicOrPartition || code == ErrorCode::kUnknownTopicId) {

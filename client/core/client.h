@@ -161,6 +161,8 @@ class Client {
   absl::StatusOr<Broker> BrokerOf(const Target& target);
   // The API versions that a broker supports.
   absl::StatusOr<kafka::ApiVersionsResponse> ApiVersions(const Target& target);
+  // Whether Send would use `version_min` or a later version of `api` with that broker.
+  absl::StatusOr<bool> Supports(const Target& target, kafka::ApiKey api, int16_t version_min = 0);
 
  private:
   struct Link {
