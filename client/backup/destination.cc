@@ -110,10 +110,14 @@ bool Destination::IsBeingOpened(const std::vector<Topic>& topics) const {
          std::ranges::any_of(topics, [&](const Topic& t) { return IsOpen(t); });
 }
 
-bool Destination::IsBeingOpened(const std::vector<Topic>& topics,
-                                std::string_view source_state) const {
-  return std::ranges::any_of(
-      topics, [&](const Topic& t) { return OwnId(t) == OpeningId(t, source_state); });
+SourceChange Destination::ChangeSinceOpening(const std::vector<Topic>& topics,
+                                             std::string_view source_state) const {
+  const auto is_marked_with = [&](std::string_view state) {
+    return std::ranges::any_of(topics,
+                               [&](const Topic& t) { return OwnId(t) == OpeningId(t, state); });
+  };
+  if (is_marked_with(source_state)) return SourceChange::kNone;
+  return is_marked_with("") ? SourceChange::kUnknown : SourceChange::kChanged;
 }
 
 absl::Status Destination::CheckOwned(const Topic& topic) const {

@@ -36,6 +36,13 @@ struct DestinationOptions {
   int64_t now_ms = 0;  // The wall time when the Destination is created.
 };
 
+// How the source's state compares with the one that an interrupted run has passed to Open.
+enum class SourceChange : uint8_t {
+  kNone,
+  kChanged,
+  kUnknown,  // A restore of release 0.2.0 has stored no state.
+};
+
 class Destination {
  public:
   Destination(client::Client& client, client::Network& network, Meter& meter,
@@ -52,8 +59,9 @@ class Destination {
   std::string ListOpen(const std::vector<Topic>& topics) const;
   // Whether an earlier run has copied everything and has opened only some of the topics.
   bool IsBeingOpened(const std::vector<Topic>& topics) const;
-  // Whether that run has also passed this `source_state` to Open.
-  bool IsBeingOpened(const std::vector<Topic>& topics, std::string_view source_state) const;
+  // Compares `source_state` with that of the earlier run, if IsBeingOpened.
+  SourceChange ChangeSinceOpening(const std::vector<Topic>& topics,
+                                  std::string_view source_state) const;
 
   // Creates the topics, or updates their partitions and configuration, and returns their log ends.
   // Fails before it changes anything if one of them exists and was not created for these records.
@@ -74,7 +82,7 @@ class Destination {
 
   // Opens the topics that are still closed, and waits until their leaders accept producers.
   // Then fails if one of `topics` has no copy.
-  absl::Status Open(const std::vector<Topic>& topics, std::string_view source_state = "");
+  absl::Status Open(const std::vector<Topic>& topics, std::string_view source_state);
 
  private:
   // The topic's garam.restore.id if it is being restored from `topic`; otherwise empty.

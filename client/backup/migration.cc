@@ -219,7 +219,9 @@ absl::StatusOr<bool> Migration::ResumesOpening(std::vector<Topic>& topics,
   if (!destination_.IsBeingOpened(topics)) return false;
   RETURN_IF_ERROR(source_.ReadLogOffsets(client::Isolation::kReadUncommitted, topics));
   if (!options.with_groups) RemoveGroups(topics);
-  if (destination_.IsBeingOpened(topics, StateChecksum(topics))) return true;
+  if (destination_.ChangeSinceOpening(topics, StateChecksum(topics)) == SourceChange::kNone) {
+    return true;
+  }
   const std::string problem =
       "the source's records or offsets have changed since an interrupted cut-over opened these "
       "topics: " +

@@ -80,10 +80,9 @@ absl::StatusOr<Selected> SelectTopics(const Manifest& manifest, const RestoreOpt
   return selected;
 }
 
-// An interrupted run of release 0.2.0 has left no state to compare.
 absl::Status CheckSameBackup(const Destination& destination, const std::vector<Topic>& topics,
                              const std::string& state) {
-  if (destination.IsBeingOpened(topics, state) || destination.IsBeingOpened(topics, "")) {
+  if (destination.ChangeSinceOpening(topics, state) != SourceChange::kChanged) {
     return absl::OkStatus();
   }
   return client::ErrorWithHint(
