@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <deque>
 #include <map>
 
 #include "client/backup/batches.h"
@@ -220,26 +221,36 @@ absl::StatusOr<std::set<size_t>> FindTruncatedTopics(client::Client& client,
 }
 
 absl::StatusOr<std::set<size_t>> FindRefilledTopics(client::Client& client,
-                                                    std::vector<Topic> topics, Positions positions,
+                                                    const std::vector<Topic>& topics,
+                                                    const Positions& positions,
                                                     const Meter& meter) {
+  // Each probe reads the one offset before a position.
+  struct Probe {
+    Partition range;
+    Position position;
+  };
+  std::deque<Probe> probes;  // The cursors point to its elements.
+  Cursors cursors;
   for (size_t t = 0; t < topics.size(); ++t) {
     for (size_t i = 0; i < topics[t].partitions.size(); ++i) {
-      Partition& partition = topics[t].partitions[i];
-      Position& position = positions[t][i];
-      const bool is_probed = position.leader_epoch < 0 &&
-                             position.offset > partition.start_offset &&
-                             position.offset <= partition.end.offset;
-      partition.end.offset = is_probed ? position.offset : partition.start_offset;
-      position = {is_probed ? position.offset - 1 : partition.start_offset, -1};
+      const Partition& partition = topics[t].partitions[i];
+      const auto [offset, leader_epoch] = positions[t][i];
+      if (leader_epoch >= 0 || offset <= partition.start_offset || offset > partition.end.offset) {
+        continue;
+      }
+      probes.push_back({{partition.start_offset, {offset}}, {offset - 1}});
+      cursors[{topics[t].name, static_cast<int32_t>(i)}] = {t, &topics[t], &probes.back().range,
+                                                            &probes.back().position};
     }
   }
   std::set<size_t> refilled;
-  Meter unreported = meter.Unreported();
-  RETURN_IF_ERROR(FetchChunks(client, topics, positions, unreported, [&](const Chunk& chunk) {
-    const Position& reached = positions[chunk.topic][static_cast<size_t>(chunk.partition)];
-    if (reached.leader_epoch >= 0) refilled.insert(chunk.topic);
+  const auto sink = [&](const Chunk& chunk) {
+    const Cursor& cursor = cursors.at({topics[chunk.topic].name, chunk.partition});
+    if (cursor.position->leader_epoch >= 0) refilled.insert(chunk.topic);
     return absl::OkStatus();
-  }));
+  };
+  Meter unreported = meter.Unreported();
+  RETURN_IF_ERROR(ChunkFetcher(client, cursors, unreported, sink).Run());
   return refilled;
 }
 

@@ -24,8 +24,8 @@ absl::StatusOr<std::set<size_t>> FindTruncatedTopics(client::Client& client,
 // The same for positions that FetchChunks has left without a leader epoch. The log then lacked the
 // offset before the position, so it has been truncated if it has that offset now.
 absl::StatusOr<std::set<size_t>> FindRefilledTopics(client::Client& client,
-                                                    std::vector<Topic> topics, Positions positions,
-                                                    const Meter& meter);
+                                                    const std::vector<Topic>& topics,
+                                                    const Positions& positions, const Meter& meter);
 
 // Passes the records from `positions` to the ends in `topics` to `sink`. A position is advanced
 // before the sink gets its chunk. Fails if a log is truncated in the meantime.
