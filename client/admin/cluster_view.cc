@@ -21,6 +21,22 @@ absl::StatusOr<bool> IsTopicHidden(client::Client& client, const std::string& na
   return metadata.topics.front().error_code == kafka::ErrorCode::kTopicAuthorizationFailed;
 }
 
+absl::StatusOr<ClusterView> ReadViewWithoutMoves(client::Client& client,
+                                                 const client::Target& target) {
+  kafka::DescribeClusterRequest request;
+  request.include_fenced_brokers = true;
+  ASSIGN_OR_RETURN(auto cluster, client.Send<kafka::DescribeClusterResponse>(target, request));
+  std::sort(cluster.brokers.begin(), cluster.brokers.end(),
+            [](const auto& a, const auto& b) { return a.broker_id < b.broker_id; });
+  ClusterView view;
+  view.id = cluster.cluster_id;
+  view.controller = cluster.controller_id;
+  view.brokers = std::move(cluster.brokers);
+  ASSIGN_OR_RETURN(view.topics, ReadTopics(client, target));
+  ASSIGN_OR_RETURN(view.read_only, client::DescribeReadOnly(client));
+  return view;
+}
+
 }  // namespace
 
 bool IsShownAsInternal(const Topic& topic) {
@@ -126,8 +142,7 @@ absl::StatusOr<Moving> ReadMoving(client::Client& client, const client::Target& 
   return moving;
 }
 
-absl::StatusOr<Moving> ReadMovingForCounts(client::Client& client, std::span<const Topic> topics,
-                                           const client::Target& target) {
+absl::StatusOr<Moving> ReadMovingForCounts(client::Client& client, std::span<const Topic> topics) {
   const auto is_whole = [](const Topic& topic) {
     return CountPartitions(topic).under_replicated == 0;
   };
@@ -141,7 +156,7 @@ absl::StatusOr<Moving> ReadMovingForCounts(client::Client& client, std::span<con
   if (!IncludesOperation(cluster->cluster_authorized_operations, AclOperation::kDescribe)) {
     return Moving();
   }
-  return ReadMoving(client, target);
+  return ReadMoving(client, client::Target::Any());
 }
 
 size_t ReplicationFactorOf(const Topic& topic, const PartitionMetadata& partition,
@@ -195,25 +210,18 @@ PartitionCounts ClusterView::Counts() const {
   return all;
 }
 
-absl::StatusOr<ClusterView> ReadCluster(client::Client& client, const client::Target& target) {
-  kafka::DescribeClusterRequest request;
-  request.include_fenced_brokers = true;
-  ASSIGN_OR_RETURN(auto cluster, client.Send<kafka::DescribeClusterResponse>(target, request));
-  std::sort(cluster.brokers.begin(), cluster.brokers.end(),
-            [](const auto& a, const auto& b) { return a.broker_id < b.broker_id; });
-  ClusterView view;
-  view.id = cluster.cluster_id;
-  view.controller = cluster.controller_id;
-  view.brokers = std::move(cluster.brokers);
-  ASSIGN_OR_RETURN(view.topics, ReadTopics(client, target));
-  ASSIGN_OR_RETURN(view.read_only, client::DescribeReadOnly(client));
-  ASSIGN_OR_RETURN(view.moving, ReadMovingForCounts(client, view.topics, target));
+absl::StatusOr<ClusterView> ReadCluster(client::Client& client) {
+  ASSIGN_OR_RETURN(ClusterView view, ReadViewWithoutMoves(client, client::Target::Any()));
+  ASSIGN_OR_RETURN(view.moving, ReadMovingForCounts(client, view.topics));
   return view;
 }
 
 absl::StatusOr<ClusterView> ReadCurrentCluster(client::Client& client) {
   RETURN_IF_ERROR(client::AwaitCurrentMetadata(client));
-  return ReadCluster(client, client::Target::Controller());
+  // On Apache Kafka, no broker is pinned.
+  ASSIGN_OR_RETURN(ClusterView view, ReadViewWithoutMoves(client, client::Target::Controller()));
+  ASSIGN_OR_RETURN(view.moving, ReadMoving(client));
+  return view;
 }
 
 }  // namespace garam::cli

@@ -76,8 +76,7 @@ absl::StatusOr<Moving> ReadMoving(client::Client& client,
 
 // The reassignments that CountPartitions needs for `topics`. It sends no request while all replicas
 // are in sync. Empty if the user may not describe the cluster.
-absl::StatusOr<Moving> ReadMovingForCounts(client::Client& client, std::span<const Topic> topics,
-                                           const client::Target& target = client::Target::Any());
+absl::StatusOr<Moving> ReadMovingForCounts(client::Client& client, std::span<const Topic> topics);
 
 // The number of replicas, without those that a reassignment is adding. The second form describes
 // the topic's first partition.
@@ -106,16 +105,16 @@ struct ClusterView {
   std::vector<kafka::DescribeClusterResponse::DescribeClusterBroker> brokers;
   std::vector<Topic> topics;  // Sorted by name.
   client::ReadOnlyState read_only;
-  Moving moving;  // From ReadMovingForCounts.
+  Moving moving;
 
   std::vector<int32_t> BrokerIds(bool are_up) const;
   PartitionCounts Counts() const;
 };
 
-// The brokers, topics and moves are those that `target` knows.
-absl::StatusOr<ClusterView> ReadCluster(client::Client& client,
-                                        const client::Target& target = client::Target::Any());
-// For decisions that an outdated view would make wrong. It fails if there is no controller.
+// The view of any broker, with the moves of ReadMovingForCounts.
+absl::StatusOr<ClusterView> ReadCluster(client::Client& client);
+// The controller's view with all moves, for decisions that an outdated view would make wrong. It
+// fails if there is no controller.
 absl::StatusOr<ClusterView> ReadCurrentCluster(client::Client& client);
 
 }  // namespace garam::cli

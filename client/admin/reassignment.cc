@@ -60,7 +60,6 @@ absl::Status AddSizes(client::Client& client, const ClusterView& view,
 
 absl::StatusOr<ReassignmentPlan> PlanSpread(client::Client& client, const ClusterView& view,
                                             const SpreadOptions& options) {
-  ASSIGN_OR_RETURN(const Moving moving, ReadMoving(client));
   MoveGoal goal = GoalOf(view);
   goal.is_even = true;
   goal.replicas = options.replicas;
@@ -68,11 +67,13 @@ absl::StatusOr<ReassignmentPlan> PlanSpread(client::Client& client, const Cluste
     std::erase_if(goal.brokers,
                   [&](const auto& each) { return !options.brokers.contains(each.first); });
   }
-  ReassignmentPlan plan{.placements = PlacementsOf(view.topics, moving)};
+  ReassignmentPlan plan{.placements = PlacementsOf(view.topics, view.moving)};
   for (Placement& placement : plan.placements) {
     placement.may_move = options.topics.empty() || options.topics.contains(placement.topic);
     const client::TopicPartition partition{placement.topic, placement.partition};
-    if (placement.may_move && moving.contains(partition)) plan.in_progress.insert(partition);
+    if (placement.may_move && view.moving.contains(partition)) {
+      plan.in_progress.insert(partition);
+    }
   }
   if (options.by_size) RETURN_IF_ERROR(AddSizes(client, view, plan.placements));
   ASSIGN_OR_RETURN(plan.moves, PlanMoves(plan.placements, goal));
@@ -84,7 +85,6 @@ absl::StatusOr<ReassignmentPlan> PlanSpread(client::Client& client, const Cluste
 
 absl::StatusOr<ReassignmentPlan> PlanDrain(client::Client& client, const ClusterView& view,
                                            const std::set<int32_t>& drained) {
-  ASSIGN_OR_RETURN(const Moving moving, ReadMoving(client));
   ASSIGN_OR_RETURN(const bool sees_all_topics, MayDescribeAnyTopic(client));
   if (!sees_all_topics) {
     return client::ErrorWithHint(
@@ -96,10 +96,10 @@ absl::StatusOr<ReassignmentPlan> PlanDrain(client::Client& client, const Cluster
   };
   MoveGoal goal = GoalOf(view);
   for (const int32_t broker : drained) goal.brokers.erase(broker);
-  ReassignmentPlan plan{.placements = PlacementsOf(view.topics, moving)};
+  ReassignmentPlan plan{.placements = PlacementsOf(view.topics, view.moving)};
   for (Placement& placement : plan.placements) placement.may_move = has_drained(placement.replicas);
   ASSIGN_OR_RETURN(plan.moves, PlanMoves(plan.placements, goal));
-  for (const auto& [partition, move] : moving) {
+  for (const auto& [partition, move] : view.moving) {
     if (has_drained(move.removing)) plan.in_progress.insert(partition);
   }
   return plan;

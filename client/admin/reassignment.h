@@ -40,7 +40,7 @@ struct SpreadOptions {
   bool by_size = true;
 };
 
-// Spreads the topics evenly over the brokers.
+// Spreads the topics evenly over the brokers. Both plans need a view from ReadCurrentCluster.
 absl::StatusOr<ReassignmentPlan> PlanSpread(client::Client& client, const ClusterView& view,
                                             const SpreadOptions& options);
 // Moves all replicas off the brokers. The plan has no sizes.

@@ -184,8 +184,7 @@ Result StartReassignments(const Call& call) {
     return call.input.Invalid("moves", fmt::format("a list of 1 to {} moves", kPlannedMovesMax));
   }
   ASSIGN_OR_RETURN(const cli::ClusterView view, cli::ReadCurrentCluster(call.client));
-  ASSIGN_OR_RETURN(const cli::Moving moving, cli::ReadMoving(call.client));
-  const std::vector<cli::Placement> placements = cli::PlacementsOf(view.topics, moving);
+  const std::vector<cli::Placement> placements = cli::PlacementsOf(view.topics, view.moving);
   const PlacementIndex current = IndexPlacements(placements);
   std::vector<cli::Placement> moves;
   for (const Input& item : items) {

@@ -14,6 +14,7 @@
 #include "cli/garam/hints.h"
 #include "client/admin/cluster_view.h"
 #include "client/admin/reassignment.h"
+#include "client/core/current_reads.h"
 #include "common/escape.h"
 #include "common/status.h"
 #include "common/text/numbers.h"
@@ -94,9 +95,10 @@ MoveResult ResultOfSpread(const ReassignmentPlan& plan, const SpreadOptions& opt
   return result;
 }
 
-std::vector<Partition> UnmovedPartitions(const ClusterView& view, const MoveResult& expected) {
+std::vector<Partition> UnmovedPartitions(const std::vector<Topic>& topics,
+                                         const MoveResult& expected) {
   std::vector<Partition> found;
-  for (const Topic& topic : view.topics) {
+  for (const Topic& topic : topics) {
     for (const auto& each : topic.partitions) {
       const Partition partition{*topic.name, each.partition_index};
       const std::set<int32_t> replicas(each.replica_nodes.begin(), each.replica_nodes.end());
@@ -118,8 +120,10 @@ std::vector<Partition> UnmovedPartitions(const ClusterView& view, const MoveResu
 absl::Status CheckMoved(Session& session, client::Client& client, const MoveResult& expected) {
   constexpr int kChecksMax = 10;  // A broker's metadata may be behind the controller's.
   for (int attempt = 1;; ++attempt) {
-    ASSIGN_OR_RETURN(const ClusterView view, ReadCurrentCluster(client));
-    const std::vector<Partition> left = UnmovedPartitions(view, expected);
+    RETURN_IF_ERROR(client::AwaitCurrentMetadata(client));
+    ASSIGN_OR_RETURN(const std::vector<Topic> topics,
+                     ReadTopics(client, client::Target::Controller()));
+    const std::vector<Partition> left = UnmovedPartitions(topics, expected);
     if (left.empty()) return absl::OkStatus();
     if (attempt == kChecksMax) {
       return ErrorWithHint(fmt::format("{} did not move, such as {}",
