@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "common/status.h"
 
@@ -73,14 +74,17 @@ client::OffsetsAt ListAvailableOffsets(client::Client& client, const TopicsByNam
 
 absl::StatusOr<std::vector<client::GroupProgress>> ReadAvailableProgress(
     client::Client& client, const client::GroupDescription& group) {
-  const auto look_up = [&client](const std::set<client::TopicPartition>& partitions, int64_t time) {
+  std::optional<absl::StatusOr<TopicsByName>> topics;  // Of the first lookup.
+  const auto look_up = [&](const std::set<client::TopicPartition>& partitions, int64_t time) {
     client::OffsetsAt failed;
     if (partitions.empty()) return failed;
-    std::set<std::string> names;
-    for (const client::TopicPartition& each : partitions) names.insert(each.topic);
-    const absl::StatusOr<TopicsByName> topics = ReadTopicsByName(client, names);
-    if (topics.ok()) return ListAvailableOffsets(client, *topics, partitions, time);
-    for (const client::TopicPartition& each : partitions) failed.emplace(each, topics.status());
+    if (!topics) {
+      std::set<std::string> names;
+      for (const client::TopicPartition& each : partitions) names.insert(each.topic);
+      topics = ReadTopicsByName(client, names);
+    }
+    if (topics->ok()) return ListAvailableOffsets(client, topics->value(), partitions, time);
+    for (const client::TopicPartition& each : partitions) failed.emplace(each, topics->status());
     return failed;
   };
   return client::ReadProgress(client, group, look_up);

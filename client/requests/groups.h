@@ -112,7 +112,7 @@ struct GroupProgress {
 // A share group's partitions are listed once each. `group` must outlive the result.
 absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
                                                         const GroupDescription& group);
-// The same, with another function in place of ListOffsets.
+// The same, with another function in place of ListOffsets. Its first call has all partitions.
 using OffsetLookup = absl::FunctionRef<OffsetsAt(const std::set<TopicPartition>&, int64_t time)>;
 absl::StatusOr<std::vector<GroupProgress>> ReadProgress(Client& client,
                                                         const GroupDescription& group,
