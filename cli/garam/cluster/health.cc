@@ -76,15 +76,9 @@ std::vector<std::string> ProblemsOf(const ClusterView& view) {
 }
 
 // Lists the problems that the broker reports, and the voters that have never joined.
-absl::StatusOr<std::vector<std::string>> QuorumProblemsOf(const ClusterView& view,
-                                                          client::Client& client) {
+std::vector<std::string> QuorumProblemsOf(const ClusterView& view,
+                                          const kafka::DescribeQuorumResponse& quorum) {
   std::vector<std::string> problems;
-  auto response = DescribeQuorumPromptly(client);
-  if (kafka::IsRetriable(client::CodeOf(response.status()))) {
-    problems.emplace_back(kNoControllerProblem);
-    return problems;
-  }
-  ASSIGN_OR_RETURN(const auto quorum, std::move(response));
   if (!quorum.error_message.value_or("").empty()) problems.emplace_back(*quorum.error_message);
   for (const auto& voter : quorum.topics[0].partitions[0].current_voters) {
     const auto matches = [&](const auto& broker) { return broker.broker_id == voter.replica_id; };
@@ -108,16 +102,16 @@ absl::StatusOr<HealthReport> CheckHealth(Session& session) {
   HealthReport report;
   ASSIGN_OR_RETURN(report.cluster, ReadCluster(*client));
   report.problems = ProblemsOf(report.cluster);
-  if (report.problems.empty()) {
-    auto found = QuorumProblemsOf(report.cluster, *client);
-    report.is_partial = LacksClusterRight(found.status());
-    if (report.is_partial) return report;
-    ASSIGN_OR_RETURN(report.problems, std::move(found));
-  } else if (report.cluster.Counts().read_only == 0) {
-    // The request is slow to fail, and the report on read-only partitions already names a step.
-    const absl::Status status = DescribeQuorumPromptly(*client).status();
-    if (kafka::IsRetriable(client::CodeOf(status))) {
+  // The request is slow to fail, and the report on read-only partitions already names a step.
+  if (report.cluster.Counts().read_only == 0) {
+    const auto quorum = DescribeQuorumPromptly(*client);
+    if (kafka::IsRetriable(client::CodeOf(quorum.status()))) {
       report.problems.emplace_back(kNoControllerProblem);
+    } else if (report.problems.empty()) {
+      report.is_partial = LacksClusterRight(quorum.status());
+      if (report.is_partial) return report;
+      RETURN_IF_ERROR(quorum.status());
+      report.problems = QuorumProblemsOf(report.cluster, *quorum);
     }
   }
   if (!report.problems.empty()) {
