@@ -8,7 +8,7 @@
 #include <system_error>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
+#include "common/text/ip_address.h"
 
 namespace garam {
 namespace {
@@ -43,15 +43,7 @@ std::string RemoteAddressOf(const TcpSocket& socket) {
   boost::system::error_code error;
   const ip::address address = socket.remote_endpoint(error).address();
   if (error) return "";
-  if (address.is_v4()) return address.to_string();
-  const ip::address_v6 v6 = address.to_v6();
-  if (v6.is_v4_mapped()) return ip::make_address_v4(ip::v4_mapped, v6).to_string();
-  const ip::address_v6::bytes_type bytes = v6.to_bytes();
-  std::string host;
-  for (size_t i = 0; i < bytes.size(); i += 2) {
-    absl::StrAppend(&host, i == 0 ? "" : ":", absl::Hex(bytes[i] << 8 | bytes[i + 1]));
-  }
-  return host;
+  return address.is_v4() ? address.to_string() : JavaTextOfIpv6(address.to_v6().to_bytes());
 }
 
 TcpStream::TcpStream(TcpSocket socket, int send_buffer_bytes) : socket_(std::move(socket)) {
