@@ -1,5 +1,5 @@
 // The directory of `garam security`: a certificate authority, the brokers' certificate, and the
-// settings of the brokers and of the super user (docs/commands.md#certificates-and-the-first-user).
+// settings of the brokers and of the super user (docs/security.md#set-up-in-one-command).
 //
 // Threads: one. Processes that share a directory take turns.
 // Errors:  each has a hint (cli/garam/hints.h). A message never contains a secret.
