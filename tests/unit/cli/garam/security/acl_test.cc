@@ -4,8 +4,8 @@
 #include <fstream>
 
 #include "cli/garam/acl_words.h"
+#include "tests/unit/cli/fake_security.h"
 #include "tests/unit/cli/garam/garam_test.h"
-#include "tests/unit/client/core/fake_security.h"
 
 namespace garam::cli {
 namespace {

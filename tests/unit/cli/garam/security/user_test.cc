@@ -6,8 +6,8 @@
 
 #include "client/core/settings.h"
 #include "security/sasl/jaas.h"
+#include "tests/unit/cli/fake_security.h"
 #include "tests/unit/cli/garam/garam_test.h"
-#include "tests/unit/client/core/fake_security.h"
 
 namespace garam::cli {
 namespace {

@@ -1,8 +1,8 @@
 // kafka-acls, and the SCRAM credentials of kafka-configs.
 #include <gmock/gmock.h>
 
+#include "tests/unit/cli/fake_security.h"
 #include "tests/unit/cli/kafka/kafka_command_test.h"
-#include "tests/unit/client/core/fake_security.h"
 
 namespace garam::cli {
 namespace {
