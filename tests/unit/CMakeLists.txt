@@ -60,7 +60,9 @@ garam_test(peers_test THREADS
   DEPS garam_control garam_peer_auth garam_replication)
 garam_test(control_test THREADS SOURCES broker/peers/grpc/ DEPS garam_control garam_asio)
 
-garam_test(client_test TOOLS SOURCES client/ DEPS garam_own_commands)
+garam_test(client_test TOOLS
+  SOURCES client/
+  DEPS garam_backup garam_dead_letters garam_rdkafka garam_special_clients)
 garam_test(console_test TOOLS SOURCES broker/console/ console/ DEPS garam_console)
 garam_test(cli_test TOOLS SOURCES cli/ EXCEPT cli/experiment/ DEPS garam_own_commands)
 garam_test(experiment_test TOOLS SOURCES cli/experiment/ DEPS garam_own_commands)

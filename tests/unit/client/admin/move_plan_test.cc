@@ -8,7 +8,7 @@
 #include <random>
 #include <set>
 
-#include "cli/garam/hints.h"
+#include "client/core/hint.h"
 
 namespace garam::cli {
 namespace {
@@ -18,7 +18,7 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using Replicas = std::vector<int32_t>;
 
-std::vector<Placement> Topic(const std::vector<Replicas>& partitions) {
+std::vector<Placement> TopicWith(const std::vector<Replicas>& partitions) {
   std::vector<Placement> placements;
   for (const Replicas& replicas : partitions) {
     placements.push_back({"t", static_cast<int32_t>(placements.size()), replicas});
@@ -46,13 +46,13 @@ std::map<int32_t, int> LoadAfter(std::vector<Placement> placements,
 }
 
 TEST(MovePlanTest, DrainedReplicasGoToTheLeastLoadedBroker) {
-  const auto moves = PlanMoves(Topic({{3, 1}, {1, 2}, {2, 3}, {1, 2}}), Brokers({1, 2, 4}));
+  const auto moves = PlanMoves(TopicWith({{3, 1}, {1, 2}, {2, 3}, {1, 2}}), Brokers({1, 2, 4}));
   ASSERT_TRUE(moves.ok()) << moves.status();
   EXPECT_THAT(*moves, ElementsAre(Placement{"t", 0, {4, 1}}, Placement{"t", 2, {2, 4}}));
 }
 
 TEST(MovePlanTest, UnchangedPartitionsAreNotMoves) {
-  const auto moves = PlanMoves(Topic({{1, 2}, {2, 1}}), Brokers({1, 2, 3}));
+  const auto moves = PlanMoves(TopicWith({{1, 2}, {2, 1}}), Brokers({1, 2, 3}));
   ASSERT_TRUE(moves.ok()) << moves.status();
   EXPECT_THAT(*moves, IsEmpty());
 }
@@ -61,7 +61,7 @@ TEST(MovePlanTest, ReplicasStayInDifferentRacks) {
   MoveGoal goal;
   goal.brokers = {{1, {"a"}}, {2, {"a"}}, {4, {"b"}}};
   // Broker 2 has no replicas, but it is in the same rack as broker 1.
-  const auto moves = PlanMoves(Topic({{1, 3}, {4, 1}, {4, 1}}), goal);
+  const auto moves = PlanMoves(TopicWith({{1, 3}, {4, 1}, {4, 1}}), goal);
   ASSERT_TRUE(moves.ok()) << moves.status();
   EXPECT_THAT(*moves, ElementsAre(Placement{"t", 0, {1, 4}}));
 }
@@ -69,21 +69,21 @@ TEST(MovePlanTest, ReplicasStayInDifferentRacks) {
 TEST(MovePlanTest, ADownBrokerKeepsItsReplicasAndGetsNoMore) {
   MoveGoal goal = Brokers({1, 2, 4});
   goal.brokers[2].is_up = false;
-  const auto moves = PlanMoves(Topic({{3, 2}, {1, 3}}), goal);
+  const auto moves = PlanMoves(TopicWith({{3, 2}, {1, 3}}), goal);
   ASSERT_TRUE(moves.ok()) << moves.status();
-  EXPECT_THAT(LoadAfter(Topic({{3, 2}, {1, 3}}), *moves),
+  EXPECT_THAT(LoadAfter(TopicWith({{3, 2}, {1, 3}}), *moves),
               ElementsAre(testing::Pair(1, 1), testing::Pair(2, 1), testing::Pair(4, 2)));
 }
 
 TEST(MovePlanTest, TooFewBrokersAreAnError) {
-  const absl::Status status = PlanMoves(Topic({{1, 2, 3}}), Brokers({1, 2})).status();
+  const absl::Status status = PlanMoves(TopicWith({{1, 2, 3}}), Brokers({1, 2})).status();
   EXPECT_THAT(std::string(status.message()), HasSubstr("partition 0 of topic t needs 3 brokers"));
-  EXPECT_THAT(HintFor(status), HasSubstr("--replicas"));
+  EXPECT_THAT(client::AttachedHint(status).value_or(""), HasSubstr("--replicas"));
 }
 
 TEST(MovePlanTest, ANewBrokerGetsItsShareAndNoMore) {
   const std::vector<Placement> before =
-      Topic({{1, 2}, {2, 3}, {3, 1}, {1, 2}, {2, 3}, {3, 1}, {1, 2}, {2, 3}});
+      TopicWith({{1, 2}, {2, 3}, {3, 1}, {1, 2}, {2, 3}, {3, 1}, {1, 2}, {2, 3}});
   MoveGoal goal = Brokers({1, 2, 3, 4});
   goal.is_even = true;
   const auto moves = PlanMoves(before, goal);
@@ -102,7 +102,7 @@ TEST(MovePlanTest, ANewBrokerGetsItsShareAndNoMore) {
 TEST(MovePlanTest, LeadershipsAreSpreadToo) {
   MoveGoal goal = Brokers({1, 2, 3});
   goal.is_even = true;
-  const auto moves = PlanMoves(Topic({{1, 2, 3}, {1, 2, 3}, {1, 2, 3}}), goal);
+  const auto moves = PlanMoves(TopicWith({{1, 2, 3}, {1, 2, 3}, {1, 2, 3}}), goal);
   ASSERT_TRUE(moves.ok()) << moves.status();
   EXPECT_THAT(*moves, ElementsAre(Placement{"t", 0, {2, 1, 3}}, Placement{"t", 1, {3, 2, 1}}));
 }
@@ -110,13 +110,13 @@ TEST(MovePlanTest, LeadershipsAreSpreadToo) {
 TEST(MovePlanTest, AddsAndRemovesReplicas) {
   MoveGoal goal = Brokers({1, 2, 3});
   goal.replicas = 3;
-  EXPECT_THAT(*PlanMoves(Topic({{2}}), goal), ElementsAre(Placement{"t", 0, {2, 1, 3}}));
+  EXPECT_THAT(*PlanMoves(TopicWith({{2}}), goal), ElementsAre(Placement{"t", 0, {2, 1, 3}}));
   goal.replicas = 1;
-  EXPECT_THAT(*PlanMoves(Topic({{2, 1, 3}}), goal), ElementsAre(Placement{"t", 0, {2}}));
+  EXPECT_THAT(*PlanMoves(TopicWith({{2, 1, 3}}), goal), ElementsAre(Placement{"t", 0, {2}}));
 }
 
 TEST(MovePlanTest, PinnedPartitionsCountAsLoad) {
-  std::vector<Placement> placements = Topic({{1}, {1}, {3}});
+  std::vector<Placement> placements = TopicWith({{1}, {1}, {3}});
   placements[0].may_move = placements[1].may_move = false;
   const auto moves = PlanMoves(placements, Brokers({1, 2}));
   ASSERT_TRUE(moves.ok()) << moves.status();
@@ -127,7 +127,7 @@ TEST(MovePlanTest, FewerReplicasStayInDifferentRacks) {
   MoveGoal goal;
   goal.brokers = {{1, {"a"}}, {2, {"b"}}, {3, {"a"}}};
   goal.replicas = 2;
-  EXPECT_THAT(*PlanMoves(Topic({{1, 2, 3}}), goal), ElementsAre(Placement{"t", 0, {1, 2}}));
+  EXPECT_THAT(*PlanMoves(TopicWith({{1, 2, 3}}), goal), ElementsAre(Placement{"t", 0, {1, 2}}));
 }
 
 constexpr int64_t kMiB = 1 << 20;
