@@ -28,7 +28,8 @@ absl::Status AddOperationsOfWord(const std::string& word, AclResourceType type,
     operations.insert(operation);
     return absl::OkStatus();
   }
-  const auto needed = word == "producer" ? ProducerOperations(type) : ConsumerOperations(type);
+  const auto needed =
+      word == "producer" ? admin::ProducerOperations(type) : admin::ConsumerOperations(type);
   operations.insert(needed.begin(), needed.end());
   return absl::OkStatus();
 }
@@ -64,7 +65,7 @@ absl::StatusOr<Acl> ParseResourceWord(const std::string& word, FinalStar star) {
     acl.resource_type = AclResourceTypeNamed(word.substr(0, colon));
     acl.resource_name = word.substr(colon + 1);
   }
-  if (ApplicableOperations(acl.resource_type).empty() || acl.resource_name.empty() ||
+  if (admin::ApplicableOperations(acl.resource_type).empty() || acl.resource_name.empty() ||
       acl.resource_type == AclResourceType::kCluster) {
     return ErrorWithHint(fmt::format("'{}' is not a resource", word), kResourceWordHint);
   }
@@ -89,9 +90,9 @@ std::string ResourceWord(const Acl& acl) {
 
 absl::StatusOr<AclOperation> ParseOperationWord(const std::string& word, AclResourceType type) {
   const AclOperation operation = AclOperationNamed(word);
-  if (IsApplicable(operation, type)) return operation;
+  if (admin::IsApplicable(operation, type)) return operation;
   std::vector<std::string> words;
-  for (const AclOperation each : ApplicableOperations(type)) words.push_back(AclWord(each));
+  for (const AclOperation each : admin::ApplicableOperations(type)) words.push_back(AclWord(each));
   return ErrorWithHint(fmt::format("'{}' is not an operation on a {}", word, AclWord(type)),
                        fmt::format("The operations are {}.", fmt::join(words, ", ")));
 }

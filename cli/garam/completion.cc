@@ -76,11 +76,11 @@ absl::StatusOr<std::vector<std::string>> NamesOf(std::string_view kind, client::
     for (const client::GroupListing& group : groups) names.push_back(group.id);
     return names;
   }
-  ASSIGN_OR_RETURN(const ClusterView view, ReadCluster(client));
+  ASSIGN_OR_RETURN(const admin::ClusterView view, admin::ReadCluster(client));
   if (kind == "BROKER") {
     for (const auto& broker : view.brokers) names.push_back(std::to_string(broker.broker_id));
   } else {
-    for (const Topic& topic : view.topics) names.push_back(*topic.name);
+    for (const admin::Topic& topic : view.topics) names.push_back(*topic.name);
   }
   return names;
 }

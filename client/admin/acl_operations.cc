@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace garam::cli {
+namespace garam::admin {
 
 std::vector<AclOperation> ApplicableOperations(AclResourceType type) {
   using Op = AclOperation;
@@ -52,4 +52,4 @@ AclFilter FilterOfAcl(const Acl& acl) {
           acl.host,          acl.operation,    acl.permission};
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

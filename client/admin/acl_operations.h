@@ -7,7 +7,7 @@
 
 #include "security/acl.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 // The result does not include kAll, which applies to every type.
 std::vector<AclOperation> ApplicableOperations(AclResourceType type);
@@ -21,4 +21,4 @@ std::vector<AclOperation> ConsumerOperations(AclResourceType type);
 // The filter with all the values of `acl`.
 AclFilter FilterOfAcl(const Acl& acl);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -8,7 +8,7 @@
 
 #include "absl/container/btree_set.h"
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 // The differences between two brokers, relative to the fuller one, at which balancing starts and
@@ -157,4 +157,4 @@ void BalanceBytes(std::vector<SizedPartition> partitions, const std::vector<int3
   if (!brokers.empty()) ByteBalancer(std::move(partitions), brokers, allows).Run();
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -9,7 +9,7 @@
 
 #include "absl/functional/function_ref.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 struct SizedPartition {
   std::vector<int32_t>* replicas = nullptr;  // Changed in place.
@@ -26,4 +26,4 @@ using MoveRule =
 void BalanceBytes(std::vector<SizedPartition> partitions, const std::vector<int32_t>& brokers,
                   MoveRule allows);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -11,7 +11,7 @@
 #include "common/text/arguments.h"
 #include "proto/kafka/list_partition_reassignments.h"
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 // Whether the ACLs deny the user Describe on a topic of this name, which need not exist.
@@ -224,4 +224,4 @@ absl::StatusOr<ClusterView> ReadCurrentCluster(client::Client& client) {
   return view;
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

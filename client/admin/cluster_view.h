@@ -18,7 +18,7 @@
 #include "proto/kafka/describe_cluster.h"
 #include "proto/kafka/metadata.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 using Topic = kafka::MetadataResponse::MetadataResponseTopic;
 using PartitionMetadata = kafka::MetadataResponse::MetadataResponsePartition;
@@ -117,4 +117,4 @@ absl::StatusOr<ClusterView> ReadCluster(client::Client& client);
 // fails if there is no controller.
 absl::StatusOr<ClusterView> ReadCurrentCluster(client::Client& client);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

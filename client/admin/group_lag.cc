@@ -6,7 +6,7 @@
 
 #include "common/saturated.h"
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 using UnreadRanges = std::map<client::TopicPartition, UnreadRange>;
@@ -102,4 +102,4 @@ GroupLag SumLag(std::span<const client::GroupProgress> progress, const UnreadByP
   return lag;
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

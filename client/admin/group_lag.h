@@ -16,7 +16,7 @@
 #include "client/admin/group_status.h"
 #include "client/admin/unread.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 // By partition and first unread offset.
 using UnreadByPosition = std::map<std::pair<client::TopicPartition, int64_t>, FirstUnread>;
@@ -45,4 +45,4 @@ struct GroupLag {
 
 GroupLag SumLag(std::span<const client::GroupProgress> progress, const UnreadByPosition& unread);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

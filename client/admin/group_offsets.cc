@@ -9,7 +9,7 @@
 #include "client/requests/share_groups.h"
 #include "common/status.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 using client::TopicPartition;
 
@@ -108,4 +108,4 @@ absl::Status ApplyReset(client::Client& client, const client::GroupDescription& 
                         : client::CommitOffsets(client, group.id, offsets);
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

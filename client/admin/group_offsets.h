@@ -13,7 +13,7 @@
 #include "client/admin/offset_reset.h"
 #include "client/requests/groups.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 // The time in ms since 1970, rounded up so that no record produced so far is newer.
 int64_t CurrentTimeMs();
@@ -59,4 +59,4 @@ absl::Status CheckInactive(const client::GroupDescription& group);
 absl::Status ApplyReset(client::Client& client, const client::GroupDescription& group,
                         const std::map<client::TopicPartition, int64_t>& offsets);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

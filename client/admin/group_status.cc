@@ -10,7 +10,7 @@
 #include "proto/kafka/list_groups.h"
 #include "proto/kafka/offset_fetch.h"
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 // The groups of one request, by id.
@@ -308,4 +308,4 @@ client::ShareWindows ReadShareWindows(client::Client& client, const std::string&
   return windows;
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

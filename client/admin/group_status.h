@@ -16,7 +16,7 @@
 #include "client/requests/groups.h"
 #include "client/requests/share_groups.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 struct GroupStatus {
   std::string type{};      // classic, consumer, share or streams.
@@ -58,4 +58,4 @@ client::ShareWindows ReadShareWindows(client::Client& client, const std::string&
                                       const TopicsByName& topics,
                                       std::span<const client::GroupProgress> shown);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -4,7 +4,7 @@
 
 #include "common/check.h"
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 // Reads at most four bytes.
@@ -43,4 +43,4 @@ int32_t LibrdkafkaPartitionOfKey(std::string_view key, int32_t count) {
   return static_cast<int32_t>(hash % static_cast<uLong>(count));
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace garam::cli {
+namespace garam::admin {
 
 // The Java client and kafka-python hash the key with murmur2. `count` must be positive.
 int32_t JavaPartitionOfKey(std::string_view key, int32_t count);
@@ -15,4 +15,4 @@ int32_t JavaPartitionOfKey(std::string_view key, int32_t count);
 // key, librdkafka chooses a partition at random, and this function returns 0.
 int32_t LibrdkafkaPartitionOfKey(std::string_view key, int32_t count);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -12,7 +12,7 @@
 #include "client/core/hint.h"
 #include "common/status.h"
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 constexpr int64_t kSmallBytes = 1 << 20;
@@ -269,4 +269,4 @@ absl::StatusOr<std::vector<Placement>> PlanMoves(std::vector<Placement> placemen
   return moves;
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "client/admin/cluster_view.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 struct Placement {
   std::string topic;
@@ -43,4 +43,4 @@ struct MoveGoal {
 absl::StatusOr<std::vector<Placement>> PlanMoves(std::vector<Placement> placements,
                                                  const MoveGoal& goal, int64_t* steps = nullptr);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

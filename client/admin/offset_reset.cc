@@ -13,7 +13,7 @@
 #include "common/status.h"
 #include "common/text/numbers.h"
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 using Note = PlannedOffset::Note;
@@ -147,4 +147,4 @@ std::string QuoteCsv(const std::string& value) {
   return quoted + '"';
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "client/core/topic_partition.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 struct OffsetReset {
   enum class To {
@@ -58,4 +58,4 @@ absl::StatusOr<OffsetFile> ParseOffsetFile(std::string_view text,
 // Quotes a CSV value if necessary.
 std::string QuoteCsv(const std::string& value);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

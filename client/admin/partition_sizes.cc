@@ -8,7 +8,7 @@
 #include "client/core/hint.h"
 #include "proto/kafka/describe_log_dirs.h"
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 // 16 TiB, so that sums of sizes cannot overflow.
@@ -55,4 +55,4 @@ absl::StatusOr<PartitionSizes> ReadPartitionSizes(client::Client& client,
   return sizes;
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -12,7 +12,7 @@
 #include "client/core/client.h"
 #include "client/core/topic_partition.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 using PartitionSizes = std::map<client::TopicPartition, int64_t>;
 
@@ -23,4 +23,4 @@ absl::StatusOr<PartitionSizes> ReadPartitionSizes(client::Client& client,
                                                   const std::vector<int32_t>& brokers,
                                                   const Topic* only = nullptr);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

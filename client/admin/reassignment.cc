@@ -11,7 +11,7 @@
 #include "proto/kafka/alter_partition_reassignments.h"
 #include "proto/kafka/elect_leaders.h"
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 constexpr int32_t kReassignmentTimeoutMs = 10'000;
@@ -186,4 +186,4 @@ absl::StatusOr<ElectionOutcome> ElectPreferred(client::Client& client,
   return outcome;
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

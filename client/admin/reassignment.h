@@ -17,7 +17,7 @@
 #include "client/admin/move_plan.h"
 #include "client/core/client.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 // The placements after the reassignments in progress have finished.
 std::vector<Placement> PlacementsOf(const std::vector<Topic>& topics, const Moving& moving);
@@ -79,4 +79,4 @@ absl::StatusOr<ElectionOutcome> ElectPreferred(client::Client& client,
                                                const std::vector<std::string>& names,
                                                client::milliseconds timeout);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

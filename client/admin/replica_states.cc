@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace garam::cli {
+namespace garam::admin {
 
 ReplicaState StateOfReplica(const PartitionMetadata& partition, int32_t broker, bool is_read_only) {
   if (std::ranges::count(partition.offline_replicas, broker) > 0) return ReplicaState::kDown;
@@ -35,4 +35,4 @@ std::map<int32_t, TopicShare> SharesOf(const Topic& topic, const client::ReadOnl
   return shares;
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -10,7 +10,7 @@
 
 #include "client/admin/cluster_view.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 // kWaiting: the replica's broker is up, but the partition has no leader.
 enum class ReplicaState : uint8_t { kLeader, kInSync, kCatchingUp, kWaiting, kReadOnly, kDown };
@@ -32,4 +32,4 @@ struct TopicShare {
 // By broker.
 std::map<int32_t, TopicShare> SharesOf(const Topic& topic, const client::ReadOnlyState& read_only);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -8,7 +8,7 @@
 #include "common/text/text_file.h"
 #include "security/acl.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 absl::Status CheckNewUserName(const std::string& name) {
   if (!name.empty() && name != "*" && name != kAnonymousUser && CheckUtf8(name).ok()) {
@@ -28,4 +28,4 @@ std::optional<std::string> AclHostOf(const std::string& host) {
   return JavaTextOfIpv6(address.s6_addr);
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

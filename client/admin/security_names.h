@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 // The error has a hint.
 absl::Status CheckNewUserName(const std::string& name);
@@ -16,4 +16,4 @@ absl::Status CheckNewUserName(const std::string& name);
 // "*" or an IP address, as brokers spell it. Nothing for any other text.
 std::optional<std::string> AclHostOf(const std::string& host);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

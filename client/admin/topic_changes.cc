@@ -7,7 +7,7 @@
 #include "proto/kafka/create_topics.h"
 #include "proto/kafka/delete_records.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 absl::StatusOr<TopicSize> CreateTopic(client::Client& client, const TopicToCreate& topic) {
   kafka::CreateTopicsRequest request;
@@ -76,4 +76,4 @@ client::OffsetsAt DeleteRecords(client::Client& client,
   return starts;
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -12,7 +12,7 @@
 #include "client/requests/configs.h"
 #include "client/requests/offsets.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 // How long the controller may take to change a topic.
 inline constexpr int32_t kTopicTimeoutMs = 10'000;
@@ -41,4 +41,4 @@ absl::Status AddPartitions(client::Client& client, const std::string& topic, int
 client::OffsetsAt DeleteRecords(client::Client& client,
                                 const std::map<client::TopicPartition, int64_t>& offsets);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -8,7 +8,7 @@
 
 #include "common/status.h"
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 absl::Status NoLeaderError(const PartitionMetadata& partition) {
@@ -90,4 +90,4 @@ absl::StatusOr<std::vector<client::GroupProgress>> ReadAvailableProgress(
   return client::ReadProgress(client, group, look_up);
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -15,7 +15,7 @@
 #include "client/requests/offsets.h"
 #include "security/acl.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 // The partitions of each topic are sorted. An entry has the topic's error, and the operations that
 // the user may perform on it.
@@ -40,4 +40,4 @@ client::OffsetsAt ListAvailableOffsets(
 absl::StatusOr<std::vector<client::GroupProgress>> ReadAvailableProgress(
     client::Client& client, const client::GroupDescription& group);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -5,7 +5,7 @@
 #include "proto/kafka/init_producer_id.h"
 #include "proto/kafka/list_transactions.h"
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 using client::Target;
@@ -164,4 +164,4 @@ absl::Status FenceProducer(client::Client& client, const std::string& id) {
   return client.Send<kafka::InitProducerIdResponse>(Target::Transaction(id), request).status();
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -17,7 +17,7 @@
 #include "proto/kafka/describe_transactions.h"
 #include "proto/kafka/write_txn_markers.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 using ProducerState = kafka::DescribeProducersResponse::ProducerState;
 using Producers = std::map<client::TopicPartition, std::vector<ProducerState>>;
@@ -59,4 +59,4 @@ absl::StatusOr<PartitionTransactions> HangingTransactions(client::Client& client
 // Bumps the producer epoch of a transactional ID, which aborts its open transaction.
 absl::Status FenceProducer(client::Client& client, const std::string& id);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -8,7 +8,7 @@
 #include "common/records/record_batch.h"
 #include "common/records/record_cursor.h"
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 // The timestamp of the batch's first record at or after `from`, if there is such a record.
@@ -80,4 +80,4 @@ std::map<client::TopicPartition, FirstUnread> ReadFirstUnread(
   return found;
 }
 
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -11,7 +11,7 @@
 
 #include "client/admin/topic_offsets.h"
 
-namespace garam::cli {
+namespace garam::admin {
 
 struct UnreadRange {
   int64_t from = 0;
@@ -37,4 +37,4 @@ std::map<client::TopicPartition, FirstUnread> ReadFirstUnread(
     const std::map<client::TopicPartition, UnreadRange>& ranges, int32_t partition_bytes,
     int rounds);
 
-}  // namespace garam::cli
+}  // namespace garam::admin

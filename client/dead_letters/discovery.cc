@@ -19,12 +19,12 @@ constexpr size_t kStepPartitionsMax = 2'500;
 constexpr client::milliseconds kDiscoveryStepTime{500};
 
 // The topics in the order in which they are examined, by the cursor that continues at each.
-using Candidates = std::map<std::string, const cli::Topic*>;
+using Candidates = std::map<std::string, const admin::Topic*>;
 
-Candidates CandidatesFrom(const std::vector<cli::Topic>& topics, const std::string& cursor) {
+Candidates CandidatesFrom(const std::vector<admin::Topic>& topics, const std::string& cursor) {
   Candidates candidates;
-  for (const cli::Topic& topic : topics) {
-    if (cli::IsShownAsInternal(topic)) continue;
+  for (const admin::Topic& topic : topics) {
+    if (admin::IsShownAsInternal(topic)) continue;
     std::string key = (MatchName(*topic.name) ? "named/" : "other/") + *topic.name;
     if (key >= cursor) candidates.emplace(std::move(key), &topic);
   }
@@ -52,7 +52,7 @@ struct StepOffsets {
 };
 
 // The number of offsets of `topic`. Sets `sampled` to a partition that has some.
-absl::StatusOr<int64_t> CountOffsets(const cli::Topic& topic, const StepOffsets& offsets,
+absl::StatusOr<int64_t> CountOffsets(const admin::Topic& topic, const StepOffsets& offsets,
                                      std::optional<browse::Range>& sampled) {
   absl::Status error;
   int64_t count = 0;
@@ -73,8 +73,8 @@ absl::StatusOr<int64_t> CountOffsets(const cli::Topic& topic, const StepOffsets&
   return count;
 }
 
-std::optional<FoundTopic> Examine(client::Client& client, const std::vector<cli::Topic>& topics,
-                                  const cli::Topic& topic, const StepOffsets& offsets,
+std::optional<FoundTopic> Examine(client::Client& client, const std::vector<admin::Topic>& topics,
+                                  const admin::Topic& topic, const StepOffsets& offsets,
                                   const ShareLetterTopics& configured) {
   FoundTopic found{.name = *topic.name, .is_retry = IsRetryTopic(*topic.name)};
   if (const auto groups = configured.find(found.name); groups != configured.end()) {
@@ -106,7 +106,7 @@ std::optional<FoundTopic> Examine(client::Client& client, const std::vector<cli:
   if (!match) return std::nullopt;
   found.convention = failure ? failure->convention : match->convention;
   for (const std::string& source : match->sources) {
-    const auto name_of = [](const cli::Topic& each) { return *each.name; };
+    const auto name_of = [](const admin::Topic& each) { return *each.name; };
     if (!std::ranges::binary_search(topics, source, {}, name_of)) continue;
     found.source = source;
     found.is_source_guessed = true;
@@ -121,7 +121,7 @@ absl::StatusOr<DiscoveryStep> DiscoverTopics(client::Client& client, client::Net
                                              const std::string& cursor) {
   const ShareLetterTopics configured = ReadShareLetterTopics(client);
   const client::Time end = network.Now() + kDiscoveryStepTime;
-  ASSIGN_OR_RETURN(const std::vector<cli::Topic> topics, cli::ReadTopics(client));
+  ASSIGN_OR_RETURN(const std::vector<admin::Topic> topics, admin::ReadTopics(client));
   const Candidates candidates = CandidatesFrom(topics, cursor);
   std::string last;
   const std::vector<client::TopicPartition> partitions = PartitionsOfStep(candidates, last);

@@ -72,7 +72,7 @@ absl::Status HistoryLog::Read() {
 }
 
 absl::Status HistoryLog::ReadEntries() {
-  old_before_ms_ = cli::CurrentTimeMs() - kObsoleteAfterMs;
+  old_before_ms_ = admin::CurrentTimeMs() - kObsoleteAfterMs;
   const browse::Range rest{0, end_, std::numeric_limits<int64_t>::max()};
   const auto progress = browse::ReadRange(client_, *topic_, rest, kHistoryBytesMax - bytes_read_,
                                           [&](const browse::Record& each) {
@@ -112,7 +112,7 @@ absl::Status HistoryLog::Create() {
     replicas = std::max(replicas, partition.replica_nodes.size());
   }
   // Compaction leaves out the active segment, so segments are small.
-  const auto created = cli::CreateTopic(
+  const auto created = admin::CreateTopic(
       client_, {.name = std::string(kHistoryTopic),
                 .partitions = 1,
                 .replicas = static_cast<int32_t>(replicas),
@@ -145,7 +145,7 @@ absl::Status HistoryLog::Write(std::span<const browse::Contents> records) {
   int64_t written_end = end_;
   while (!records.empty()) {
     const auto some = records.first(std::min(records.size(), kEntriesPerWrite));
-    const auto offset = browse::Produce(client_, *topic_, 0, some, cli::CurrentTimeMs(), {});
+    const auto offset = browse::Produce(client_, *topic_, 0, some, admin::CurrentTimeMs(), {});
     RETURN_IF_ERROR(ExplainDenial(offset.status()));
     if (*offset < written_end) {
       return absl::DataLossError(fmt::format(

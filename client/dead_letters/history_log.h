@@ -23,7 +23,7 @@
 namespace garam::dead_letters {
 
 // A compacted topic. Only its partition 0 is used.
-inline constexpr std::string_view kHistoryTopic = cli::kDeadLetterHistoryTopic;
+inline constexpr std::string_view kHistoryTopic = admin::kDeadLetterHistoryTopic;
 
 class HistoryLog {
  public:

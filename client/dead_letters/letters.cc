@@ -124,10 +124,10 @@ absl::StatusOr<Extent> ReadExtent(client::Client& client, const browse::Topic& t
   for (int32_t each = from.partition; each < topic.partitions; ++each) {
     partitions.insert({topic.name, each});
   }
-  ASSIGN_OR_RETURN(const cli::TopicsByName topics, cli::ReadTopicsByName(client, {topic.name}));
+  ASSIGN_OR_RETURN(const admin::TopicsByName topics, admin::ReadTopicsByName(client, {topic.name}));
   const client::OffsetsAt starts =
-      cli::ListAvailableOffsets(client, topics, partitions, client::kEarliest);
-  const client::OffsetsAt ends = cli::ListAvailableOffsets(
+      admin::ListAvailableOffsets(client, topics, partitions, client::kEarliest);
+  const client::OffsetsAt ends = admin::ListAvailableOffsets(
       client, topics, partitions, client::kLatest, client::Isolation::kReadCommitted);
   Extent extent;
   for (const client::TopicPartition& each : partitions) {

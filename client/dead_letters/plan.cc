@@ -65,7 +65,7 @@ int32_t PartitionFor(const Letter& letter, const browse::Topic& target,
       (keeps_key || !key)) {
     return *failure.partition;
   }
-  if (key) return cli::JavaPartitionOfKey(*key, target.partitions);
+  if (key) return admin::JavaPartitionOfKey(*key, target.partitions);
   return letter.record.partition % target.partitions;
 }
 

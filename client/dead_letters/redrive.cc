@@ -236,7 +236,8 @@ absl::Status Sender::PrepareJoin(const Batch& batch, std::vector<Attempt>& attem
   absl::StatusOr<std::vector<Delivery>> deliveries;
   if (!log_.history().IsCurrent(batch)) {
     deliveries = absl::FailedPreconditionError("some of its letters have been sent again since");
-  } else if (!search.is_complete && batch.timestamp_ms < cli::CurrentTimeMs() - kProducerMemoryMs) {
+  } else if (!search.is_complete &&
+             batch.timestamp_ms < admin::CurrentTimeMs() - kProducerMemoryMs) {
     deliveries = absl::FailedPreconditionError(
         "it is more than an hour old, and the partition cannot be searched for it");
   } else {
@@ -267,7 +268,7 @@ absl::Status Sender::Produce(Attempt& attempt) {
   const browse::Producer producer{{.id = attempt.entry.producer_id, .epoch = 0, .sequence = 0}};
   const absl::StatusOr<int64_t> offset =
       browse::ProduceToFit(client_, attempt.deliveries.front().target, claim.partition, records,
-                           cli::CurrentTimeMs(), producer, attempt.deliveries.front().compressed);
+                           admin::CurrentTimeMs(), producer, attempt.deliveries.front().compressed);
   if (offset.ok()) {
     Conclude(attempt, Entry::Kind::kSent, *offset);
     ReportStored(claim, *offset, is_first ? State::kSent : State::kFinished);

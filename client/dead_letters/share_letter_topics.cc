@@ -20,7 +20,7 @@ kafka::DescribeConfigsRequest LetterTopicsRequest(
   kafka::DescribeConfigsRequest request;
   for (const auto& group : described.groups) {
     if (group.error_code == kafka::ErrorCode::kNone &&
-        cli::IncludesOperation(group.authorized_operations, AclOperation::kDescribeConfigs)) {
+        admin::IncludesOperation(group.authorized_operations, AclOperation::kDescribeConfigs)) {
       request.resources.push_back({static_cast<int8_t>(client::ResourceType::kGroup),
                                    group.group_id, std::vector<std::string_view>{kLetterTopicKey}});
     }

@@ -251,7 +251,7 @@ class NativeProducer final : public Producer, private HandleOwner {
   int32_t PartitionOf(const rd_kafka_topic_t* topic, const void* key, size_t key_bytes,
                       int32_t count, size_t bytes) {
     if (partitioner_.NeedsKeyOf(key != nullptr)) {
-      return cli::JavaPartitionOfKey({static_cast<const char*>(key), key_bytes}, count);
+      return admin::JavaPartitionOfKey({static_cast<const char*>(key), key_bytes}, count);
     }
     return partitioner_.Choose(bytes, count, [&](int32_t partition) {
       return rd_kafka_topic_partition_available(topic, partition) != 0;

@@ -221,7 +221,7 @@ void VerifiableSender::Send(std::vector<Record>& records, int64_t timestamp_ms) 
   std::map<int32_t, std::vector<Record*>> batches;
   for (Record& record : records) {
     const auto count = static_cast<int32_t>(metadata_->topics.front().partitions.size());
-    record.partition = record.key ? JavaPartitionOfKey(*record.key, count) : keyless;
+    record.partition = record.key ? admin::JavaPartitionOfKey(*record.key, count) : keyless;
     batches[record.partition].push_back(&record);
   }
   for (const auto& [partition, batch] : batches) {

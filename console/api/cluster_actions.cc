@@ -21,11 +21,11 @@ constexpr size_t kListedElectionsMax = 200;
 constexpr size_t kPlannedMovesMax = 10'000;
 constexpr client::milliseconds kConsoleElectionTimeout{5'000};
 
-using PlacementIndex = std::map<client::TopicPartition, const cli::Placement*>;
+using PlacementIndex = std::map<client::TopicPartition, const admin::Placement*>;
 
-PlacementIndex IndexPlacements(const std::vector<cli::Placement>& placements) {
+PlacementIndex IndexPlacements(const std::vector<admin::Placement>& placements) {
   PlacementIndex index;
-  for (const cli::Placement& each : placements) index[{each.topic, each.partition}] = &each;
+  for (const admin::Placement& each : placements) index[{each.topic, each.partition}] = &each;
   return index;
 }
 
@@ -34,25 +34,25 @@ boost::json::array BrokerIdsJson(const std::vector<int32_t>& brokers) {
   return list;
 }
 
-boost::json::object ReplicaLoadJson(const cli::ReplicaLoad& load) {
+boost::json::object ReplicaLoadJson(const admin::ReplicaLoad& load) {
   return {{"replicas", load.replicas},
           {"preferred_leaders", load.preferred_leaders},
           {"bytes", Exact(load.bytes)}};
 }
 
-boost::json::object MovePlanJson(const cli::ReassignmentPlan& plan, const cli::ClusterView& view,
-                                 bool has_sizes) {
+boost::json::object MovePlanJson(const admin::ReassignmentPlan& plan,
+                                 const admin::ClusterView& view, bool has_sizes) {
   const PlacementIndex current = IndexPlacements(plan.placements);
   boost::json::array moves;
-  for (const cli::Placement& move : plan.moves) {
+  for (const admin::Placement& move : plan.moves) {
     if (moves.size() == kPlannedMovesMax) break;
-    const cli::Placement& before = *current.at({move.topic, move.partition});
+    const admin::Placement& before = *current.at({move.topic, move.partition});
     moves.push_back(boost::json::object{{"topic", move.topic},
                                         {"partition", move.partition},
                                         {"from", BrokerIdsJson(before.replicas)},
                                         {"to", BrokerIdsJson(move.replicas)}});
   }
-  cli::PlanLoads loads = cli::LoadsOf(plan);
+  admin::PlanLoads loads = admin::LoadsOf(plan);
   boost::json::array brokers;
   for (const auto& broker : view.brokers) {
     const int32_t id = broker.broker_id;
@@ -66,28 +66,29 @@ boost::json::object MovePlanJson(const cli::ReassignmentPlan& plan, const cli::C
 }
 
 // The topics that the parameter `topic` names. All must exist.
-absl::StatusOr<std::set<std::string>> ChosenTopics(const Call& call, const cli::ClusterView& view) {
+absl::StatusOr<std::set<std::string>> ChosenTopics(const Call& call,
+                                                   const admin::ClusterView& view) {
   ASSIGN_OR_RETURN(const std::vector<std::string> list, call.input.List<std::string>("topic"));
   std::set<std::string> names(list.begin(), list.end());
   for (const std::string& name : names) {
-    RETURN_IF_ERROR(cli::FindTopic(call.client, view.topics, name).status());
+    RETURN_IF_ERROR(admin::FindTopic(call.client, view.topics, name).status());
   }
   return names;
 }
 
 // The brokers that the parameter `broker` names. All must exist.
-absl::StatusOr<std::set<int32_t>> ChosenBrokers(const Call& call, const cli::ClusterView& view) {
+absl::StatusOr<std::set<int32_t>> ChosenBrokers(const Call& call, const admin::ClusterView& view) {
   ASSIGN_OR_RETURN(const std::vector<int32_t> list, call.input.List<int32_t>("broker"));
   for (const int32_t broker : list) {
-    RETURN_IF_ERROR(cli::CheckBrokerExists(view, std::to_string(broker)));
+    RETURN_IF_ERROR(admin::CheckBrokerExists(view, std::to_string(broker)));
   }
   return std::set<int32_t>(list.begin(), list.end());
 }
 
 // A move that is already under way or finished is accepted, so a request can be repeated.
-absl::StatusOr<cli::Placement> ParseRequestedMove(const Input& input,
-                                                  const PlacementIndex& current) {
-  cli::Placement move;
+absl::StatusOr<admin::Placement> ParseRequestedMove(const Input& input,
+                                                    const PlacementIndex& current) {
+  admin::Placement move;
   ASSIGN_OR_RETURN(move.topic, input.Required<std::string>("topic"));
   ASSIGN_OR_RETURN(move.partition, input.Required<int32_t>("partition"));
   ASSIGN_OR_RETURN(move.replicas, input.List<int32_t>("to"));
@@ -109,21 +110,21 @@ absl::StatusOr<cli::Placement> ParseRequestedMove(const Input& input,
 }  // namespace
 
 Result PreviewElection(const Call& call) {
-  ASSIGN_OR_RETURN(const cli::ClusterView view, cli::ReadCluster(call.client));
+  ASSIGN_OR_RETURN(const admin::ClusterView view, admin::ReadCluster(call.client));
   ASSIGN_OR_RETURN(const std::set<std::string> names, ChosenTopics(call, view));
   boost::json::array partitions;
   size_t count = 0;
   size_t ready = 0;
-  for (const cli::Topic& topic : view.topics) {
+  for (const admin::Topic& topic : view.topics) {
     if (!names.empty() && !names.contains(*topic.name)) continue;
-    for (const cli::PartitionMetadata& partition : topic.partitions) {
+    for (const admin::PartitionMetadata& partition : topic.partitions) {
       if (partition.replica_nodes.empty()) continue;
       const int32_t preferred = partition.replica_nodes.front();
       const bool is_read_only =
           view.read_only.partitions.contains({*topic.name, partition.partition_index});
-      const cli::ReplicaState state = cli::StateOfReplica(partition, preferred, is_read_only);
-      if (state == cli::ReplicaState::kLeader) continue;
-      const bool is_ready = state == cli::ReplicaState::kInSync;
+      const admin::ReplicaState state = admin::StateOfReplica(partition, preferred, is_read_only);
+      if (state == admin::ReplicaState::kLeader) continue;
+      const bool is_ready = state == admin::ReplicaState::kInSync;
       ready += is_ready ? 1 : 0;
       if (++count > kListedElectionsMax) continue;
       partitions.push_back(boost::json::object{{"topic", *topic.name},
@@ -141,8 +142,8 @@ Result ElectPreferredLeaders(const Call& call) {
   ASSIGN_OR_RETURN(const std::vector<std::string> list, call.input.List<std::string>("topics"));
   const std::set<std::string> names(list.begin(), list.end());
   ASSIGN_OR_RETURN(
-      const cli::ElectionOutcome outcome,
-      cli::ElectPreferred(call.client, {names.begin(), names.end()}, kConsoleElectionTimeout));
+      const admin::ElectionOutcome outcome,
+      admin::ElectPreferred(call.client, {names.begin(), names.end()}, kConsoleElectionTimeout));
   boost::json::array failed;
   for (const auto& [partition, status] : outcome.failed) {
     if (failed.size() == kListedElectionsMax) break;
@@ -159,22 +160,23 @@ Result PreviewSpread(const Call& call) {
   ASSIGN_OR_RETURN(const auto replicas, call.input.Optional<int32_t>("replicas"));
   if (replicas && *replicas < 1) return call.input.Invalid("replicas", "at least 1");
   ASSIGN_OR_RETURN(const bool by_count, call.input.Or("by_count", false));
-  cli::SpreadOptions options{.replicas = static_cast<size_t>(replicas.value_or(0)),
-                             .by_size = !by_count};
-  ASSIGN_OR_RETURN(const cli::ClusterView view, cli::ReadCurrentCluster(call.client));
+  admin::SpreadOptions options{.replicas = static_cast<size_t>(replicas.value_or(0)),
+                               .by_size = !by_count};
+  ASSIGN_OR_RETURN(const admin::ClusterView view, admin::ReadCurrentCluster(call.client));
   ASSIGN_OR_RETURN(options.topics, ChosenTopics(call, view));
   ASSIGN_OR_RETURN(options.brokers, ChosenBrokers(call, view));
-  ASSIGN_OR_RETURN(const cli::ReassignmentPlan plan, cli::PlanSpread(call.client, view, options));
+  ASSIGN_OR_RETURN(const admin::ReassignmentPlan plan,
+                   admin::PlanSpread(call.client, view, options));
   return MovePlanJson(plan, view, options.by_size);
 }
 
 Result PreviewDrain(const Call& call) {
-  ASSIGN_OR_RETURN(const cli::ClusterView view, cli::ReadCurrentCluster(call.client));
+  ASSIGN_OR_RETURN(const admin::ClusterView view, admin::ReadCurrentCluster(call.client));
   ASSIGN_OR_RETURN(const std::set<int32_t> drained, ChosenBrokers(call, view));
   if (drained.empty()) return call.input.Invalid("broker", "a broker id");
-  ASSIGN_OR_RETURN(cli::ReassignmentPlan plan, cli::PlanDrain(call.client, view, drained));
+  ASSIGN_OR_RETURN(admin::ReassignmentPlan plan, admin::PlanDrain(call.client, view, drained));
   // The plan does not depend on the sizes, so a broker that does not report them is no obstacle.
-  const bool has_sizes = cli::AddSizes(call.client, view, plan.placements).ok();
+  const bool has_sizes = admin::AddSizes(call.client, view, plan.placements).ok();
   return MovePlanJson(plan, view, has_sizes);
 }
 
@@ -183,18 +185,18 @@ Result StartReassignments(const Call& call) {
   if (items.empty() || items.size() > kPlannedMovesMax) {
     return call.input.Invalid("moves", fmt::format("a list of 1 to {} moves", kPlannedMovesMax));
   }
-  ASSIGN_OR_RETURN(const cli::ClusterView view, cli::ReadCurrentCluster(call.client));
-  const std::vector<cli::Placement> placements = cli::PlacementsOf(view.topics, view.moving);
+  ASSIGN_OR_RETURN(const admin::ClusterView view, admin::ReadCurrentCluster(call.client));
+  const std::vector<admin::Placement> placements = admin::PlacementsOf(view.topics, view.moving);
   const PlacementIndex current = IndexPlacements(placements);
-  std::vector<cli::Placement> moves;
+  std::vector<admin::Placement> moves;
   for (const Input& item : items) {
     ASSIGN_OR_RETURN(moves.emplace_back(), ParseRequestedMove(item, current));
   }
-  std::ranges::sort(moves, {}, &cli::Placement::topic);
-  const bool keeps_factors = std::ranges::all_of(moves, [&](const cli::Placement& move) {
+  std::ranges::sort(moves, {}, &admin::Placement::topic);
+  const bool keeps_factors = std::ranges::all_of(moves, [&](const admin::Placement& move) {
     return current.at({move.topic, move.partition})->replicas.size() == move.replicas.size();
   });
-  RETURN_IF_ERROR(cli::StartMoves(call.client, moves, keeps_factors));
+  RETURN_IF_ERROR(admin::StartMoves(call.client, moves, keeps_factors));
   return boost::json::object{{"started", moves.size()}};
 }
 

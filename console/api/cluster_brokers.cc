@@ -41,7 +41,7 @@ absl::StatusOr<boost::json::array> DescribeLiveBrokers(
     Result item = call.network.Now() < end
                       ? describe(broker.node_id)
                       : Result(client::KafkaError(kafka::ErrorCode::kRequestTimedOut));
-    if (cli::LacksClusterRight(item.status())) return item.status();
+    if (admin::LacksClusterRight(item.status())) return item.status();
     if (!item.ok()) item = boost::json::object{{"error", ErrorJson(item.status())}};
     (*item)["id"] = broker.node_id;
     items.push_back(*std::move(item));

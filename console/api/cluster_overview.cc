@@ -22,7 +22,7 @@ constexpr size_t kOverviewTopicsMax = 50;
 constexpr size_t kTilePartitionsMax = 600;
 constexpr size_t kTilePartitionsPerTopicMax = 64;
 
-constexpr std::array<const char*, cli::kReplicaStates> kReplicaStateNames{
+constexpr std::array<const char*, admin::kReplicaStates> kReplicaStateNames{
     "leader", "in_sync", "catching_up", "waiting", "read_only", "down"};
 
 struct OverviewFilter {
@@ -30,8 +30,8 @@ struct OverviewFilter {
   bool has_internal = false;
   bool only_problems = false;
 
-  bool Matches(const cli::Topic& topic, const cli::PartitionCounts& counts) const {
-    if (cli::IsShownAsInternal(topic) && !has_internal) return false;
+  bool Matches(const admin::Topic& topic, const admin::PartitionCounts& counts) const {
+    if (admin::IsShownAsInternal(topic) && !has_internal) return false;
     if (only_problems && counts.leaderless + counts.under_replicated == 0) return false;
     return absl::AsciiStrToLower(*topic.name).find(text) != std::string::npos;
   }
@@ -44,11 +44,11 @@ struct BrokerTotals {
   size_t leader_skews = 0;
 };
 
-boost::json::object TilesJson(const cli::PartitionMetadata& partition, bool is_read_only,
-                              const cli::MoveInProgress& move) {
+boost::json::object TilesJson(const admin::PartitionMetadata& partition, bool is_read_only,
+                              const admin::MoveInProgress& move) {
   boost::json::array replicas;
   for (const int32_t broker : partition.replica_nodes) {
-    const cli::ReplicaState state = cli::StateOfReplica(partition, broker, is_read_only);
+    const admin::ReplicaState state = admin::StateOfReplica(partition, broker, is_read_only);
     boost::json::object replica{{"broker", broker},
                                 {"state", kReplicaStateNames.at(static_cast<size_t>(state))}};
     if (std::ranges::count(move.adding, broker) > 0) replica["move"] = "adding";
@@ -60,12 +60,12 @@ boost::json::object TilesJson(const cli::PartitionMetadata& partition, bool is_r
           {"replicas", std::move(replicas)}};
 }
 
-boost::json::object OverviewTopicJson(const cli::Topic& topic, const cli::ClusterView& view,
-                                      const cli::Moving& moving, bool has_tiles) {
+boost::json::object OverviewTopicJson(const admin::Topic& topic, const admin::ClusterView& view,
+                                      const admin::Moving& moving, bool has_tiles) {
   boost::json::array shares;
-  for (const auto& [broker, share] : cli::SharesOf(topic, view.read_only)) {
+  for (const auto& [broker, share] : admin::SharesOf(topic, view.read_only)) {
     boost::json::object states;
-    for (size_t i = 0; i < cli::kReplicaStates; ++i) {
+    for (size_t i = 0; i < admin::kReplicaStates; ++i) {
       states[kReplicaStateNames.at(i)] = share.by_state.at(i);
     }
     shares.push_back(boost::json::object{{"broker", broker},
@@ -74,26 +74,26 @@ boost::json::object OverviewTopicJson(const cli::Topic& topic, const cli::Cluste
                                          {"has_leader_skew", share.has_leader_skew}});
   }
   boost::json::object json{{"name", *topic.name},
-                           {"is_internal", cli::IsShownAsInternal(topic)},
+                           {"is_internal", admin::IsShownAsInternal(topic)},
                            {"partition_count", topic.partitions.size()},
                            {"shares", std::move(shares)}};
   if (!has_tiles) return json;
   boost::json::array& partitions = json["partitions"].emplace_array();
-  for (const cli::PartitionMetadata& partition : topic.partitions) {
+  for (const admin::PartitionMetadata& partition : topic.partitions) {
     const client::TopicPartition name{*topic.name, partition.partition_index};
     const auto move = moving.find(name);
     partitions.push_back(TilesJson(partition, view.read_only.partitions.contains(name),
-                                   move == moving.end() ? cli::MoveInProgress() : move->second));
+                                   move == moving.end() ? admin::MoveInProgress() : move->second));
   }
   return json;
 }
 
-boost::json::array OverviewTopicsJson(const std::vector<const cli::Topic*>& topics,
-                                      const cli::ClusterView& view, const cli::Moving& moving,
+boost::json::array OverviewTopicsJson(const std::vector<const admin::Topic*>& topics,
+                                      const admin::ClusterView& view, const admin::Moving& moving,
                                       const OverviewFilter& filter) {
   boost::json::array list;
   size_t left = kTilePartitionsMax;
-  for (const cli::Topic* topic : topics) {
+  for (const admin::Topic* topic : topics) {
     if (list.size() == kOverviewTopicsMax) break;
     const size_t count = topic->partitions.size();
     const bool is_chosen = topics.size() == 1 || absl::AsciiStrToLower(*topic->name) == filter.text;
@@ -104,11 +104,12 @@ boost::json::array OverviewTopicsJson(const std::vector<const cli::Topic*>& topi
   return list;
 }
 
-boost::json::array OverviewBrokersJson(const cli::ClusterView& view, const OverviewFilter& filter) {
+boost::json::array OverviewBrokersJson(const admin::ClusterView& view,
+                                       const OverviewFilter& filter) {
   std::map<int32_t, BrokerTotals> totals;
-  for (const cli::Topic& topic : view.topics) {
-    if (cli::IsShownAsInternal(topic) && !filter.has_internal) continue;
-    for (const auto& [broker, share] : cli::SharesOf(topic, view.read_only)) {
+  for (const admin::Topic& topic : view.topics) {
+    if (admin::IsShownAsInternal(topic) && !filter.has_internal) continue;
+    for (const auto& [broker, share] : admin::SharesOf(topic, view.read_only)) {
       BrokerTotals& total = totals[broker];
       total.leaders += share.leaders();
       total.replicas += share.replicas;
@@ -149,19 +150,21 @@ Result GetCluster(const Call& call) {
   absl::AsciiStrToLower(&filter.text);
   ASSIGN_OR_RETURN(filter.has_internal, call.input.Or("internal", false));
   ASSIGN_OR_RETURN(filter.only_problems, call.input.Or("problems", false));
-  ASSIGN_OR_RETURN(const cli::ClusterView view, cli::ReadCluster(call.client));
-  const absl::StatusOr<cli::Moving> moving = cli::ReadMoving(call.client, client::Target::Any());
-  if (!cli::LacksClusterRight(moving.status())) RETURN_IF_ERROR(moving.status());
+  ASSIGN_OR_RETURN(const admin::ClusterView view, admin::ReadCluster(call.client));
+  const absl::StatusOr<admin::Moving> moving =
+      admin::ReadMoving(call.client, client::Target::Any());
+  if (!admin::LacksClusterRight(moving.status())) RETURN_IF_ERROR(moving.status());
 
-  std::vector<const cli::Topic*> matching;
-  cli::PartitionCounts all;
+  std::vector<const admin::Topic*> matching;
+  admin::PartitionCounts all;
   size_t internal_topics = 0;
   size_t internal_partitions = 0;
-  for (const cli::Topic& topic : view.topics) {
-    const cli::PartitionCounts counts = cli::CountPartitions(topic, view.read_only, view.moving);
+  for (const admin::Topic& topic : view.topics) {
+    const admin::PartitionCounts counts =
+        admin::CountPartitions(topic, view.read_only, view.moving);
     all += counts;
-    internal_topics += cli::IsShownAsInternal(topic) ? 1 : 0;
-    internal_partitions += cli::IsShownAsInternal(topic) ? counts.partitions : 0;
+    internal_topics += admin::IsShownAsInternal(topic) ? 1 : 0;
+    internal_partitions += admin::IsShownAsInternal(topic) ? counts.partitions : 0;
     if (filter.Matches(topic, counts)) matching.push_back(&topic);
   }
   boost::json::object counts{{"topics", view.topics.size()},
@@ -183,7 +186,7 @@ Result GetCluster(const Call& call) {
       {"counts", std::move(counts)},
       {"brokers", OverviewBrokersJson(view, filter)},
       {"matching_topics", matching.size()},
-      {"topics", OverviewTopicsJson(matching, view, moving.value_or(cli::Moving()), filter)}};
+      {"topics", OverviewTopicsJson(matching, view, moving.value_or(admin::Moving()), filter)}};
 }
 
 }  // namespace garam::console

@@ -16,9 +16,9 @@ namespace {
 
 namespace json = boost::json;
 
-json::object GroupSummaryJson(const cli::GroupStatus& group,
+json::object GroupSummaryJson(const admin::GroupStatus& group,
                               const std::vector<client::GroupProgress>& progress,
-                              const cli::UnreadByPosition& unread) {
+                              const admin::UnreadByPosition& unread) {
   constexpr size_t kTopicsMax = 20;
   json::array topics;
   size_t topic_count = 0;
@@ -27,7 +27,7 @@ json::object GroupSummaryJson(const cli::GroupStatus& group,
     if (i > 0 && topic == progress[i - 1].partition.topic) continue;
     if (++topic_count <= kTopicsMax) topics.emplace_back(topic);
   }
-  const cli::GroupLag lag = cli::SumLag(progress, unread);
+  const admin::GroupLag lag = admin::SumLag(progress, unread);
   return {{"id", group.description.id},
           {"ref", PercentEncoded(group.description.id)},
           {"type", group.type},
@@ -45,11 +45,11 @@ json::object GroupSummaryJson(const cli::GroupStatus& group,
 
 Result GetGroups(const Call& call) {
   ASSIGN_OR_RETURN(const auto topic, call.input.Optional<std::string>("topic"));
-  ASSIGN_OR_RETURN(cli::ListedGroups listed, cli::ListAvailableGroups(call.client));
-  cli::ReadMembers(call.client, listed.groups);
-  cli::ReadCommittedOffsets(call.client, listed.groups);
-  ASSIGN_OR_RETURN(const auto progress, cli::ReadProgressOfGroups(call.client, listed.groups));
-  const cli::UnreadByPosition unread = cli::ReadTrailingMarkers(call.client, progress);
+  ASSIGN_OR_RETURN(admin::ListedGroups listed, admin::ListAvailableGroups(call.client));
+  admin::ReadMembers(call.client, listed.groups);
+  admin::ReadCommittedOffsets(call.client, listed.groups);
+  ASSIGN_OR_RETURN(const auto progress, admin::ReadProgressOfGroups(call.client, listed.groups));
+  const admin::UnreadByPosition unread = admin::ReadTrailingMarkers(call.client, progress);
   json::array groups;
   for (size_t i = 0; i < listed.groups.size(); ++i) {
     const auto is_of_topic = [&](const auto& each) { return each.partition.topic == topic; };
@@ -69,8 +69,8 @@ json::value AgeOfUnread(std::optional<int64_t> timestamp_ms, int64_t now_ms) {
 }
 
 json::object GroupPartitionJson(const client::GroupProgress& progress,
-                                const cli::UnreadByPosition& unread, int64_t now_ms) {
-  const cli::GroupLag lag = cli::SumLag({&progress, 1}, unread);
+                                const admin::UnreadByPosition& unread, int64_t now_ms) {
+  const admin::GroupLag lag = admin::SumLag({&progress, 1}, unread);
   const auto& committed = progress.committed;
   return {{"topic", progress.partition.topic},
           {"partition", progress.partition.partition},
@@ -110,22 +110,22 @@ std::map<client::TopicPartition, json::array> AddGroupMembers(
 
 Result GetGroup(const Call& call) {
   ASSIGN_OR_RETURN(const auto id, call.input.Required<std::string>("id"));
-  ASSIGN_OR_RETURN(const cli::GroupStatus group, cli::ReadGroupStatus(call.client, id));
-  ASSIGN_OR_RETURN(const auto progress, cli::ReadProgressOfGroups(call.client, {&group, 1}));
+  ASSIGN_OR_RETURN(const admin::GroupStatus group, admin::ReadGroupStatus(call.client, id));
+  ASSIGN_OR_RETURN(const auto progress, admin::ReadProgressOfGroups(call.client, {&group, 1}));
   const std::vector<client::GroupProgress>& all = progress.groups.front();
   ASSIGN_OR_RETURN(const auto page, RequestedPage(call.input, all));
-  const auto unread = cli::ReadUnreadOfGroup(call.client, progress.topics, all, page);
-  const int64_t now_ms = cli::CurrentTimeMs();
+  const auto unread = admin::ReadUnreadOfGroup(call.client, progress.topics, all, page);
+  const int64_t now_ms = admin::CurrentTimeMs();
   client::ShareWindows windows;
   std::string letter_topic;
   if (group.description.is_share) {
-    windows = cli::ReadShareWindows(call.client, id, progress.topics, page);
+    windows = admin::ReadShareWindows(call.client, id, progress.topics, page);
     letter_topic = dead_letters::ReadLetterTopicOf(call.client, group.description.coordinator, id);
   }
   json::object result = {
       {"group", GroupSummaryJson(group, all, unread)},
       {"assignor", group.description.assignor},
-      {"lag_ms", AgeOfUnread(cli::SumLag(all, unread).OldestTimestamp(now_ms), now_ms)},
+      {"lag_ms", AgeOfUnread(admin::SumLag(all, unread).OldestTimestamp(now_ms), now_ms)},
       {"partition_count", all.size()},
       {"unassigned_count", std::ranges::count(all, nullptr, &client::GroupProgress::member)},
       {"dead_letter_topic", letter_topic.empty() ? json::value() : json::value(letter_topic)}};

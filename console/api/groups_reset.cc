@@ -11,18 +11,18 @@ namespace {
 
 namespace json = boost::json;
 
-absl::StatusOr<cli::OffsetReset> RequestedOffsetReset(const Input& input) {
-  using To = cli::OffsetReset::To;
+absl::StatusOr<admin::OffsetReset> RequestedOffsetReset(const Input& input) {
+  using To = admin::OffsetReset::To;
   ASSIGN_OR_RETURN(const auto to, input.Required<std::string>("to"));
-  if (to == "earliest") return cli::OffsetReset{To::kEarliest};
-  if (to == "latest") return cli::OffsetReset{To::kLatest};
+  if (to == "earliest") return admin::OffsetReset{To::kEarliest};
+  if (to == "latest") return admin::OffsetReset{To::kLatest};
   if (to != "time" && to != "offset" && to != "shift") {
     return input.Invalid("to", "earliest, latest, time, offset or shift");
   }
   ASSIGN_OR_RETURN(const int64_t number, input.Required<int64_t>("number"));
-  if (to == "shift") return cli::OffsetReset{To::kShifted, number};
+  if (to == "shift") return admin::OffsetReset{To::kShifted, number};
   if (number < 0) return input.Invalid("number", "at least 0");
-  return cli::OffsetReset{to == "time" ? To::kTime : To::kOffset, number};
+  return admin::OffsetReset{to == "time" ? To::kTime : To::kOffset, number};
 }
 
 // The partitions that the input names, or else all that have a committed offset.
@@ -36,26 +36,26 @@ absl::StatusOr<std::set<client::TopicPartition>> RequestedResetScope(
     for (const auto& [partition, offset] : committed) partitions.insert(partition);
     return partitions;
   }
-  ASSIGN_OR_RETURN(const cli::TopicsByName topics, cli::ReadTopicsByName(call.client, {*name}));
-  const cli::Topic& topic = topics.at(*name);
+  ASSIGN_OR_RETURN(const admin::TopicsByName topics, admin::ReadTopicsByName(call.client, {*name}));
+  const admin::Topic& topic = topics.at(*name);
   RETURN_IF_ERROR(client::ErrorOf(topic));
-  RETURN_IF_ERROR(cli::CheckPartition(topic, only));
+  RETURN_IF_ERROR(admin::CheckPartition(topic, only));
   for (const auto& each : topic.partitions) {
     if (!only || each.partition_index == *only) partitions.insert({*name, each.partition_index});
   }
   return partitions;
 }
 
-json::value ResetNoteJson(const std::optional<cli::PlannedOffset>& planned) {
+json::value ResetNoteJson(const std::optional<admin::PlannedOffset>& planned) {
   if (!planned) return "no_offset_to_shift";
   switch (planned->note) {
-    case cli::PlannedOffset::Note::kNone:
+    case admin::PlannedOffset::Note::kNone:
       break;
-    case cli::PlannedOffset::Note::kAboveEnd:
+    case admin::PlannedOffset::Note::kAboveEnd:
       return "above_end";
-    case cli::PlannedOffset::Note::kBelowBegin:
+    case admin::PlannedOffset::Note::kBelowBegin:
       return "below_start";
-    case cli::PlannedOffset::Note::kNoRecordAtTime:
+    case admin::PlannedOffset::Note::kNoRecordAtTime:
       return "no_record_at_time";
   }
   return nullptr;
@@ -66,13 +66,14 @@ json::value ResetNoteJson(const std::optional<cli::PlannedOffset>& planned) {
 Result PreviewGroupReset(const Call& call) {
   constexpr size_t kMembersMax = 20;
   ASSIGN_OR_RETURN(const auto group, call.input.Required<std::string>("id"));
-  ASSIGN_OR_RETURN(const cli::OffsetReset reset, RequestedOffsetReset(call.input));
-  ASSIGN_OR_RETURN(const cli::GroupToReset found, cli::ReadGroupToReset(call.client, group));
+  ASSIGN_OR_RETURN(const admin::OffsetReset reset, RequestedOffsetReset(call.input));
+  ASSIGN_OR_RETURN(const admin::GroupToReset found, admin::ReadGroupToReset(call.client, group));
   const std::vector<client::GroupMember>& members = found.description.members;
   const client::CommittedOffsets& committed = found.committed;
   ASSIGN_OR_RETURN(const auto scope, RequestedResetScope(call, committed));
   // This is not a dry run, because the page commits the offsets of its preview.
-  ASSIGN_OR_RETURN(const auto plan, cli::PlanReset(call.client, {group}, reset, scope, committed));
+  ASSIGN_OR_RETURN(const auto plan,
+                   admin::PlanReset(call.client, {group}, reset, scope, committed));
   json::array partitions;
   for (const auto& [partition, known, planned] : plan) {
     partitions.push_back(
@@ -105,8 +106,8 @@ Result CommitGroupOffsets(const Call& call) {
     if (offset < 0) return item.Invalid("offset", "at least 0");
     if (!offsets.emplace(partition, offset).second) return item.Invalid("partition", "unique");
   }
-  ASSIGN_OR_RETURN(const cli::GroupToReset found, cli::ReadGroupToReset(call.client, group));
-  RETURN_IF_ERROR(cli::ApplyReset(call.client, found.description, offsets));
+  ASSIGN_OR_RETURN(const admin::GroupToReset found, admin::ReadGroupToReset(call.client, group));
+  RETURN_IF_ERROR(admin::ApplyReset(call.client, found.description, offsets));
   return json::object();
 }
 

@@ -77,8 +77,8 @@ absl::StatusOr<int32_t> PartitionToProduceTo(const Input& input, const browse::T
     return input.Invalid("partitioner", "java or librdkafka");
   }
   if (!key) return static_cast<int32_t>(producer_id % topic.partitions);
-  return partitioner == "java" ? cli::JavaPartitionOfKey(*key, topic.partitions)
-                               : cli::LibrdkafkaPartitionOfKey(*key, topic.partitions);
+  return partitioner == "java" ? admin::JavaPartitionOfKey(*key, topic.partitions)
+                               : admin::LibrdkafkaPartitionOfKey(*key, topic.partitions);
 }
 
 Result ProduceSingleRecord(const Call& call) {

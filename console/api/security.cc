@@ -77,7 +77,7 @@ Result SetScramPassword(const Call& call, const client::User& user) {
 Result CreateScramUser(const Call& call) {
   client::User user;
   ASSIGN_OR_RETURN(user.name, call.input.Required<std::string>("name"));
-  RETURN_IF_ERROR(cli::CheckNewUserName(user.name));
+  RETURN_IF_ERROR(admin::CheckNewUserName(user.name));
   ASSIGN_OR_RETURN(const auto only, call.input.Optional<std::string>("mechanism"));
   for (const auto mechanism : {sasl::Mechanism::kScramSha256, sasl::Mechanism::kScramSha512}) {
     if (only && *only != sasl::NameOf(mechanism)) continue;
@@ -124,10 +124,11 @@ Result GetSecurity(const Call& call) {
   ASSIGN_OR_RETURN(const client::AccessDescription caller, client::DescribeAccess(call.client));
   json::array types;
   for (const AclResourceType type : {kTopic, kGroup, kTransactionalId, kCluster}) {
-    types.push_back(json::object{{"name", std::string(NameOf(type))},
-                                 {"operations", AclOperationsJson(cli::ApplicableOperations(type))},
-                                 {"producer", AclOperationsJson(cli::ProducerOperations(type))},
-                                 {"consumer", AclOperationsJson(cli::ConsumerOperations(type))}});
+    types.push_back(
+        json::object{{"name", std::string(NameOf(type))},
+                     {"operations", AclOperationsJson(admin::ApplicableOperations(type))},
+                     {"producer", AclOperationsJson(admin::ProducerOperations(type))},
+                     {"consumer", AclOperationsJson(admin::ConsumerOperations(type))}});
   }
   return json::object{{"user", caller.user},
                       {"host", caller.host},
@@ -198,7 +199,7 @@ absl::StatusOr<Acl> ReadAclWithoutOperation(const Input& input) {
 }
 
 absl::StatusOr<std::string> SpellAclHost(const Input& input, const std::string& host) {
-  if (std::optional<std::string> spelled = cli::AclHostOf(host)) return *std::move(spelled);
+  if (std::optional<std::string> spelled = admin::AclHostOf(host)) return *std::move(spelled);
   return input.Invalid("host", "an IP address or *, because brokers do not resolve host names");
 }
 
@@ -209,7 +210,7 @@ Result CreateRequestedAcls(const Call& call) {
   std::set<Acl> acls;
   for (const std::string& name : names) {
     acl.operation = AclOperationNamed(name);
-    if (!cli::IsApplicable(acl.operation, acl.resource_type)) {
+    if (!admin::IsApplicable(acl.operation, acl.resource_type)) {
       return call.input.Invalid("operations", "operations that apply to the resource type");
     }
     acls.insert(acl);
@@ -222,7 +223,7 @@ Result CreateRequestedAcls(const Call& call) {
 Result DeleteRequestedAcl(const Call& call) {
   ASSIGN_OR_RETURN(Acl acl, ReadAclWithoutOperation(call.input));
   ASSIGN_OR_RETURN(acl.operation, ReadAclOperation(call.input));
-  ASSIGN_OR_RETURN(const auto deleted, client::DeleteAcls(call.client, {cli::FilterOfAcl(acl)}));
+  ASSIGN_OR_RETURN(const auto deleted, client::DeleteAcls(call.client, {admin::FilterOfAcl(acl)}));
   json::object result;
   result["deleted_count"] = deleted.size();
   return result;

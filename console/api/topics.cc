@@ -17,18 +17,18 @@ namespace {
 namespace json = boost::json;
 
 // The sizes from the brokers that respond. A caller without Describe on the cluster gets none.
-cli::PartitionSizes AvailablePartitionSizes(client::Client& client,
-                                            const cli::Topic* only = nullptr) {
-  cli::PartitionSizes largest;
+admin::PartitionSizes AvailablePartitionSizes(client::Client& client,
+                                              const admin::Topic* only = nullptr) {
+  admin::PartitionSizes largest;
   kafka::DescribeClusterRequest request;
   request.include_cluster_authorized_operations = true;
   const auto cluster = client.Send<kafka::DescribeClusterResponse>(client::Target::Any(), request);
   if (!cluster.ok() ||
-      !cli::IncludesOperation(cluster->cluster_authorized_operations, AclOperation::kDescribe)) {
+      !admin::IncludesOperation(cluster->cluster_authorized_operations, AclOperation::kDescribe)) {
     return largest;
   }
   for (const auto& broker : cluster->brokers) {
-    const auto sizes = cli::ReadPartitionSizes(client, {broker.broker_id}, only);
+    const auto sizes = admin::ReadPartitionSizes(client, {broker.broker_id}, only);
     if (!sizes.ok()) continue;
     for (const auto& [partition, bytes] : *sizes) {
       largest[partition] = std::max(largest[partition], bytes);
@@ -37,7 +37,7 @@ cli::PartitionSizes AvailablePartitionSizes(client::Client& client,
   return largest;
 }
 
-std::optional<int64_t> BytesOfTopic(const cli::Topic& topic, const cli::PartitionSizes& sizes) {
+std::optional<int64_t> BytesOfTopic(const admin::Topic& topic, const admin::PartitionSizes& sizes) {
   std::optional<int64_t> sum;
   for (auto it = sizes.lower_bound({*topic.name, 0});
        it != sizes.end() && it->first.topic == *topic.name; ++it) {
@@ -46,31 +46,31 @@ std::optional<int64_t> BytesOfTopic(const cli::Topic& topic, const cli::Partitio
   return sum;
 }
 
-json::object TopicSummaryJson(const cli::Topic& topic, const client::ReadOnlyState& read_only,
-                              const cli::Moving& moving, const cli::PartitionSizes& sizes) {
-  const cli::PartitionCounts counts = cli::CountPartitions(topic, read_only, moving);
+json::object TopicSummaryJson(const admin::Topic& topic, const client::ReadOnlyState& read_only,
+                              const admin::Moving& moving, const admin::PartitionSizes& sizes) {
+  const admin::PartitionCounts counts = admin::CountPartitions(topic, read_only, moving);
   return {{"name", *topic.name},
-          {"is_internal", cli::IsShownAsInternal(topic)},
+          {"is_internal", admin::IsShownAsInternal(topic)},
           {"partitions", counts.partitions},
-          {"replicas", cli::ReplicationFactorOf(topic, moving)},
+          {"replicas", admin::ReplicationFactorOf(topic, moving)},
           {"offline", counts.leaderless - counts.read_only},
           {"read_only", counts.read_only},
           {"under_replicated", counts.under_replicated},
           {"bytes", ExactOrNull(BytesOfTopic(topic, sizes))}};
 }
 
-absl::StatusOr<cli::PartitionSizes> RequestedSizes(const Call& call) {
+absl::StatusOr<admin::PartitionSizes> RequestedSizes(const Call& call) {
   ASSIGN_OR_RETURN(const bool is_wanted, call.input.Or<bool>("sizes", false));
-  return is_wanted ? AvailablePartitionSizes(call.client) : cli::PartitionSizes();
+  return is_wanted ? AvailablePartitionSizes(call.client) : admin::PartitionSizes();
 }
 
 Result GetTopics(const Call& call) {
-  ASSIGN_OR_RETURN(const cli::PartitionSizes sizes, RequestedSizes(call));
-  ASSIGN_OR_RETURN(const std::vector<cli::Topic> topics, cli::ReadTopics(call.client));
+  ASSIGN_OR_RETURN(const admin::PartitionSizes sizes, RequestedSizes(call));
+  ASSIGN_OR_RETURN(const std::vector<admin::Topic> topics, admin::ReadTopics(call.client));
   ASSIGN_OR_RETURN(const client::ReadOnlyState read_only, client::DescribeReadOnly(call.client));
-  ASSIGN_OR_RETURN(const cli::Moving moving, cli::ReadMovingForCounts(call.client, topics));
+  ASSIGN_OR_RETURN(const admin::Moving moving, admin::ReadMovingForCounts(call.client, topics));
   json::array list;
-  for (const cli::Topic& topic : topics)
+  for (const admin::Topic& topic : topics)
     list.push_back(TopicSummaryJson(topic, read_only, moving, sizes));
   json::object result;
   result["topics"] = std::move(list);
@@ -81,12 +81,13 @@ Result GetTopics(const Call& call) {
 void AddGroupsOfTopic(client::Client& client, const std::string& topic,
                       const std::set<client::TopicPartition>& shown, json::object& result) {
   constexpr size_t kGroupsMax = 20;
-  absl::StatusOr<cli::ListedGroups> read = cli::ListAvailableGroups(client);
-  cli::ListedGroups listed = read.ok() ? *std::move(read) : cli::ListedGroups{{}, read.status()};
-  cli::ReadCommittedOffsets(client, listed.groups);
+  absl::StatusOr<admin::ListedGroups> read = admin::ListAvailableGroups(client);
+  admin::ListedGroups listed =
+      read.ok() ? *std::move(read) : admin::ListedGroups{{}, read.status()};
+  admin::ReadCommittedOffsets(client, listed.groups);
   json::array groups;
   size_t count = 0;
-  for (const cli::GroupStatus& group : listed.groups) {
+  for (const admin::GroupStatus& group : listed.groups) {
     listed.error.Update(group.error);
     const auto first = group.committed.lower_bound({topic, 0});
     if (first == group.committed.end() || first->first.topic != topic) continue;
@@ -110,22 +111,23 @@ void AddGroupsOfTopic(client::Client& client, const std::string& topic,
 
 Result GetTopic(const Call& call) {
   ASSIGN_OR_RETURN(const auto name, call.input.Required<std::string>("topic"));
-  ASSIGN_OR_RETURN(const cli::TopicsByName topics, cli::ReadTopicsByName(call.client, {name}));
-  const cli::Topic& topic = topics.at(name);
+  ASSIGN_OR_RETURN(const admin::TopicsByName topics, admin::ReadTopicsByName(call.client, {name}));
+  const admin::Topic& topic = topics.at(name);
   RETURN_IF_ERROR(client::ErrorOf(topic));
   ASSIGN_OR_RETURN(const auto page, RequestedPage(call.input, topic.partitions));
   ASSIGN_OR_RETURN(const auto read_only, client::DescribeReadOnly(call.client, {name}));
-  ASSIGN_OR_RETURN(const auto moving, cli::ReadMovingForCounts(call.client, std::span(&topic, 1)));
-  const cli::PartitionSizes sizes = AvailablePartitionSizes(call.client, &topic);
+  ASSIGN_OR_RETURN(const auto moving,
+                   admin::ReadMovingForCounts(call.client, std::span(&topic, 1)));
+  const admin::PartitionSizes sizes = AvailablePartitionSizes(call.client, &topic);
   std::set<client::TopicPartition> shown;
   for (const auto& partition : page) shown.insert({name, partition.partition_index});
   // Offsets only grow, so reading them in this order keeps each at or below the next.
-  const auto starts = cli::ListAvailableOffsets(call.client, topics, shown, client::kEarliest);
+  const auto starts = admin::ListAvailableOffsets(call.client, topics, shown, client::kEarliest);
   json::object result;
   AddGroupsOfTopic(call.client, name, shown, result);
-  const auto stables = cli::ListAvailableOffsets(call.client, topics, shown, client::kLatest,
-                                                 client::Isolation::kReadCommitted);
-  const auto ends = cli::ListAvailableOffsets(call.client, topics, shown, client::kLatest);
+  const auto stables = admin::ListAvailableOffsets(call.client, topics, shown, client::kLatest,
+                                                   client::Isolation::kReadCommitted);
+  const auto ends = admin::ListAvailableOffsets(call.client, topics, shown, client::kLatest);
   json::array partitions;
   for (const auto& partition : page) {
     const client::TopicPartition key{name, partition.partition_index};
@@ -207,19 +209,19 @@ Result PatchTopicConfigs(const Call& call) {
 }
 
 Result PostTopic(const Call& call) {
-  cli::TopicToCreate topic;
+  admin::TopicToCreate topic;
   ASSIGN_OR_RETURN(topic.name, call.input.Required<std::string>("name"));
   ASSIGN_OR_RETURN(topic.partitions, call.input.Or<int32_t>("partitions", -1));
   ASSIGN_OR_RETURN(topic.replicas, call.input.Or<int32_t>("replicas", -1));
   ASSIGN_OR_RETURN(topic.configs, RequestedTopicConfigs(call.input, "configs"));
-  ASSIGN_OR_RETURN(const cli::TopicSize size, cli::CreateTopic(call.client, topic));
+  ASSIGN_OR_RETURN(const admin::TopicSize size, admin::CreateTopic(call.client, topic));
   return json::object{{"partitions", size.partitions}, {"replicas", size.replicas}};
 }
 
 Result PostTopicPartitions(const Call& call) {
   ASSIGN_OR_RETURN(const auto name, call.input.Required<std::string>("topic"));
   ASSIGN_OR_RETURN(const int32_t count, call.input.Required<int32_t>("count"));
-  RETURN_IF_ERROR(cli::AddPartitions(call.client, name, count));
+  RETURN_IF_ERROR(admin::AddPartitions(call.client, name, count));
   return json::object();
 }
 
@@ -236,7 +238,7 @@ Result PostRecordDeletion(const Call& call) {
     }
   }
   json::array results;
-  for (const auto& [partition, start] : cli::DeleteRecords(call.client, offsets)) {
+  for (const auto& [partition, start] : admin::DeleteRecords(call.client, offsets)) {
     results.push_back(json::object{{"partition", partition.partition},
                                    {"start", ExactOrNull(start)},
                                    {"error", ErrorOrNull(start.status())}});
@@ -260,9 +262,9 @@ Result GetKeyPartitions(const Call& call) {
   json::array results;
   for (const int32_t count : counts) {
     json::value librdkafka;
-    if (!key.empty()) librdkafka = cli::LibrdkafkaPartitionOfKey(key, count);
+    if (!key.empty()) librdkafka = admin::LibrdkafkaPartitionOfKey(key, count);
     results.push_back(json::object{{"count", count},
-                                   {"java", cli::JavaPartitionOfKey(key, count)},
+                                   {"java", admin::JavaPartitionOfKey(key, count)},
                                    {"librdkafka", std::move(librdkafka)}});
   }
   return json::object{{"results", std::move(results)}};

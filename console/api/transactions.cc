@@ -25,17 +25,17 @@ constexpr size_t kListedTransactionsMax = 500;
 constexpr client::milliseconds kTransactionCallTimeout{1'000};
 
 struct ListedTransaction {
-  cli::Transaction state;
+  admin::Transaction state;
   int32_t coordinator = -1;
   bool is_described = false;  // Otherwise `state` has only the id, the producer id and the state.
 };
 
-bool IsOpenTransaction(const cli::Transaction& transaction) {
+bool IsOpenTransaction(const admin::Transaction& transaction) {
   const std::string& state = transaction.transaction_state;
   return state == "Ongoing" || state.starts_with("Prepare");
 }
 
-std::vector<TopicPartition> PartitionsOfTransaction(const cli::Transaction& transaction) {
+std::vector<TopicPartition> PartitionsOfTransaction(const admin::Transaction& transaction) {
   std::vector<TopicPartition> partitions;
   for (const auto& topic : transaction.topics) {
     for (const int32_t each : topic.partitions) partitions.push_back({topic.topic, each});
@@ -46,7 +46,7 @@ std::vector<TopicPartition> PartitionsOfTransaction(const cli::Transaction& tran
 
 json::object TransactionJson(const ListedTransaction& listed, int64_t now_ms) {
   constexpr size_t kTopicsMax = 3;
-  const cli::Transaction& state = listed.state;
+  const admin::Transaction& state = listed.state;
   json::object result = {
       {"id", state.transactional_id},      {"ref", PercentEncoded(state.transactional_id)},
       {"state", state.transaction_state},  {"is_open", IsOpenTransaction(state)},
@@ -120,7 +120,7 @@ absl::Status DescribeListedTransactions(client::Client& client, std::span<Listed
         client::Target::Node(coordinator), request);
     error.Update(response.status());
     if (!response.ok()) continue;
-    for (const cli::Transaction& state : response->transaction_states) {
+    for (const admin::Transaction& state : response->transaction_states) {
       const auto found = by_id.find(state.transactional_id);
       if (found == by_id.end() || !client::ErrorOf(state).ok()) continue;
       *found->second = {state, coordinator, /*is_described=*/true};
@@ -144,7 +144,7 @@ Result GetTransactions(const Call& call) {
   result["matching_count"] = all.size();
   all.resize(std::min(all.size(), kListedTransactionsMax));
   error.Update(DescribeListedTransactions(call.client, all));
-  const int64_t now_ms = cli::CurrentTimeMs();
+  const int64_t now_ms = admin::CurrentTimeMs();
   json::array transactions;
   for (const ListedTransaction& each : all) transactions.push_back(TransactionJson(each, now_ms));
   result["transactions"] = std::move(transactions);
@@ -153,12 +153,12 @@ Result GetTransactions(const Call& call) {
 }
 
 // The producer's state in the partition, if it has an open transaction there.
-std::optional<cli::ProducerState> OpenProducerState(const cli::Producers& producers,
-                                                    const TopicPartition& partition,
-                                                    int64_t producer_id) {
+std::optional<admin::ProducerState> OpenProducerState(const admin::Producers& producers,
+                                                      const TopicPartition& partition,
+                                                      int64_t producer_id) {
   const auto found = producers.find(partition);
   if (found == producers.end()) return std::nullopt;
-  for (const cli::ProducerState& each : found->second) {
+  for (const admin::ProducerState& each : found->second) {
     if (each.producer_id == producer_id && each.current_txn_start_offset >= 0) return each;
   }
   return std::nullopt;
@@ -167,13 +167,14 @@ std::optional<cli::ProducerState> OpenProducerState(const cli::Producers& produc
 Result GetTransaction(const Call& call) {
   constexpr size_t kPartitionsMax = 1000;
   ASSIGN_OR_RETURN(const auto id, call.input.Required<std::string>("id"));
-  ASSIGN_OR_RETURN(const cli::Transaction state, cli::DescribeTransaction(call.client, id));
+  ASSIGN_OR_RETURN(const admin::Transaction state, admin::DescribeTransaction(call.client, id));
   ASSIGN_OR_RETURN(const auto coordinator, call.client.BrokerOf(client::Target::Transaction(id)));
   std::vector<TopicPartition> partitions = PartitionsOfTransaction(state);
   partitions.resize(std::min(partitions.size(), kPartitionsMax));
   call.client.SetApiTimeout(kTransactionCallTimeout);
   client::Client::Outcomes failed;
-  const cli::Producers producers = cli::DescribeAvailableProducers(call.client, partitions, failed);
+  const admin::Producers producers =
+      admin::DescribeAvailableProducers(call.client, partitions, failed);
   json::array rows;
   for (const TopicPartition& each : partitions) {
     json::object row = {
@@ -185,7 +186,7 @@ Result GetTransaction(const Call& call) {
     rows.push_back(std::move(row));
   }
   const ListedTransaction listed{state, coordinator.node_id, /*is_described=*/true};
-  return json::object{{"transaction", TransactionJson(listed, cli::CurrentTimeMs())},
+  return json::object{{"transaction", TransactionJson(listed, admin::CurrentTimeMs())},
                       {"partitions", std::move(rows)}};
 }
 
@@ -197,21 +198,21 @@ absl::Status TransactionHasEnded() {
 Result TerminateTransaction(const Call& call) {
   ASSIGN_OR_RETURN(const auto id, call.input.Required<std::string>("id"));
   ASSIGN_OR_RETURN(const auto start_ms, call.input.Required<int64_t>("start_ms"));
-  ASSIGN_OR_RETURN(const cli::Transaction state, cli::DescribeTransaction(call.client, id));
+  ASSIGN_OR_RETURN(const admin::Transaction state, admin::DescribeTransaction(call.client, id));
   if (state.transaction_state != "Ongoing" || state.transaction_start_time_ms != start_ms) {
     return TransactionHasEnded();
   }
-  RETURN_IF_ERROR(cli::FenceProducer(call.client, id));
+  RETURN_IF_ERROR(admin::FenceProducer(call.client, id));
   return json::object();
 }
 
 // The partitions of the input's topic, or of all topics, sorted.
 absl::StatusOr<std::vector<TopicPartition>> PartitionsToSearchForHanging(const Call& call) {
   ASSIGN_OR_RETURN(const auto name, call.input.Optional<std::string>("topic"));
-  ASSIGN_OR_RETURN(const std::vector<cli::Topic> topics,
-                   name ? cli::FindTopics(call.client, {*name}) : cli::ReadTopics(call.client));
+  ASSIGN_OR_RETURN(const std::vector<admin::Topic> topics,
+                   name ? admin::FindTopics(call.client, {*name}) : admin::ReadTopics(call.client));
   std::vector<TopicPartition> partitions;
-  for (const cli::Topic& topic : topics) {
+  for (const admin::Topic& topic : topics) {
     for (const auto& each : topic.partitions) {
       partitions.push_back({topic.name.value_or(""), each.partition_index});
     }
@@ -243,11 +244,12 @@ Result GetHangingTransactions(const Call& call) {
   const auto rest = std::span(all).subspan(std::min(static_cast<size_t>(first), all.size()));
   const auto step = rest.first(std::min(rest.size(), kPartitionsPerStep));
   client::Client::Outcomes failed;
-  const cli::Producers producers =
-      cli::DescribeAvailableProducers(call.client, {step.begin(), step.end()}, failed);
-  const int64_t now_ms = cli::CurrentTimeMs();
-  ASSIGN_OR_RETURN(auto hanging, cli::HangingTransactions(call.client, producers,
-                                                          now_ms - idle_minutes * int64_t{60'000}));
+  const admin::Producers producers =
+      admin::DescribeAvailableProducers(call.client, {step.begin(), step.end()}, failed);
+  const int64_t now_ms = admin::CurrentTimeMs();
+  ASSIGN_OR_RETURN(
+      auto hanging,
+      admin::HangingTransactions(call.client, producers, now_ms - idle_minutes * int64_t{60'000}));
   hanging.resize(std::min(hanging.size(), kFoundMax));
   json::array found;
   for (const auto& [partition, state] : hanging) {
@@ -277,26 +279,27 @@ Result AbortHangingTransaction(const Call& call) {
   ASSIGN_OR_RETURN(partition.partition, call.input.Required<int32_t>("partition"));
   ASSIGN_OR_RETURN(const auto producer_id, call.input.Required<int64_t>("producer_id"));
   ASSIGN_OR_RETURN(const auto start_offset, call.input.Required<int64_t>("start_offset"));
-  const auto find_open = [&]() -> absl::StatusOr<cli::ProducerState> {
-    ASSIGN_OR_RETURN(const cli::Producers producers,
-                     cli::DescribeProducers(call.client, {partition}, std::nullopt));
+  const auto find_open = [&]() -> absl::StatusOr<admin::ProducerState> {
+    ASSIGN_OR_RETURN(const admin::Producers producers,
+                     admin::DescribeProducers(call.client, {partition}, std::nullopt));
     const auto open = OpenProducerState(producers, partition, producer_id);
     if (!open || open->current_txn_start_offset != start_offset) return TransactionHasEnded();
     return *open;
   };
   RETURN_IF_ERROR(CheckThatAllTransactionsAreListed(call.client));
-  ASSIGN_OR_RETURN(const cli::ProducerState before, find_open());
-  const cli::Producers candidate = {{partition, {before}}};
+  ASSIGN_OR_RETURN(const admin::ProducerState before, find_open());
+  const admin::Producers candidate = {{partition, {before}}};
   ASSIGN_OR_RETURN(
       const auto hanging,
-      cli::HangingTransactions(call.client, candidate, std::numeric_limits<int64_t>::max()));
+      admin::HangingTransactions(call.client, candidate, std::numeric_limits<int64_t>::max()));
   if (hanging.empty()) {
     return client::WithHint(absl::FailedPreconditionError("this transaction does not hang"),
                             "Its coordinator will complete it, or abort it after its timeout.");
   }
   // The coordinator also forgets a partition when it has just completed the transaction.
-  ASSIGN_OR_RETURN(const cli::ProducerState after, find_open());
-  RETURN_IF_ERROR(cli::WriteTransactionMarker(call.client, partition, cli::AbortMarkerOf(after)));
+  ASSIGN_OR_RETURN(const admin::ProducerState after, find_open());
+  RETURN_IF_ERROR(
+      admin::WriteTransactionMarker(call.client, partition, admin::AbortMarkerOf(after)));
   return json::object();
 }
 

@@ -185,8 +185,9 @@ absl::StatusOr<int> RunBackup(Session& session) {
 absl::StatusOr<std::optional<int64_t>> ParseUntil(const Options& options) {
   const std::optional<std::string> text = options.Text("until");
   if (!text) return std::optional<int64_t>();
-  const absl::StatusOr<OffsetReset> target = ParseTarget(*text);
-  if (target.ok() && target->to == OffsetReset::To::kTime) return std::optional(target->number);
+  const absl::StatusOr<admin::OffsetReset> target = ParseTarget(*text);
+  if (target.ok() && target->to == admin::OffsetReset::To::kTime)
+    return std::optional(target->number);
   return ErrorWithHint(fmt::format("invalid time '{}'", *text),
                        "Use a time like 2030-01-31T12:00 (UTC) or 2030-01-31T12:00:05+09:00.");
 }

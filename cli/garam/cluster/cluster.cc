@@ -25,11 +25,11 @@ constexpr client::milliseconds kPreferredElectionTimeout{10'000};
 
 absl::StatusOr<int> Status(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const ClusterView view, ReadCluster(*client));
+  ASSIGN_OR_RETURN(const admin::ClusterView view, admin::ReadCluster(*client));
   ASSIGN_OR_RETURN(const std::optional<size_t> moving, CountMoving(*client));
-  if (!moving) session.PrintNote(kPartialViewNote);
+  if (!moving) session.PrintNote(admin::kPartialViewNote);
   const std::optional<int32_t> controller = ConfirmController(session, *client, view.controller);
-  const PartitionCounts counts = view.Counts();
+  const admin::PartitionCounts counts = view.Counts();
   const std::vector<int32_t> down = view.BrokerIds(false);
   const auto painted = [&](size_t count, Colour colour) {
     return session.terminal().Paint(std::to_string(count), count == 0 ? Colour::kNone : colour);
@@ -68,11 +68,11 @@ absl::StatusOr<int> Status(Session& session) {
 
 absl::StatusOr<int> Brokers(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const ClusterView view, ReadCluster(*client));
+  ASSIGN_OR_RETURN(const admin::ClusterView view, admin::ReadCluster(*client));
   const std::optional<int32_t> controller = ConfirmController(session, *client, view.controller);
   std::map<int32_t, size_t> leader_counts;
   std::map<int32_t, size_t> replica_counts;
-  for (const Topic& topic : view.topics) {
+  for (const admin::Topic& topic : view.topics) {
     for (const auto& partition : topic.partitions) {
       if (!view.read_only.partitions.contains({*topic.name, partition.partition_index})) {
         ++leader_counts[partition.leader_id];
@@ -93,8 +93,8 @@ absl::StatusOr<int> Brokers(Session& session) {
 
 absl::StatusOr<int> Elect(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const ElectionOutcome outcome,
-                   ElectPreferred(*client, session.words(), kPreferredElectionTimeout));
+  ASSIGN_OR_RETURN(const admin::ElectionOutcome outcome,
+                   admin::ElectPreferred(*client, session.words(), kPreferredElectionTimeout));
   const size_t elected = outcome.elected;
   const size_t failed = outcome.failed.size();
   Table failures({"topic", "partition", "reason"});

@@ -32,7 +32,7 @@ constexpr std::string_view kNoMovesText = "No partitions need to move.";
 // The faults that a move may be waiting for, or an empty string.
 std::string DescribeObstacles(client::Client& client) {
   std::vector<std::string> found;
-  if (const absl::StatusOr<ClusterView> view = ReadCluster(client); view.ok()) {
+  if (const absl::StatusOr<admin::ClusterView> view = admin::ReadCluster(client); view.ok()) {
     for (const int32_t broker : view->BrokerIds(false)) {
       found.push_back(fmt::format("broker {} is down", broker));
     }
@@ -53,7 +53,7 @@ absl::Status AwaitMoves(Session& session, client::Client& client,
                         const std::set<Partition>& partitions) {
   std::string reported;
   for (int polls = 1;; ++polls) {
-    const absl::StatusOr<Moving> moving = ReadMoving(client);
+    const absl::StatusOr<admin::Moving> moving = admin::ReadMoving(client);
     if (!moving.ok()) {
       return WithHint(
           moving.status(),
@@ -83,22 +83,23 @@ struct MoveResult {
   bool keeps_factors = true;
 };
 
-MoveResult ResultOfSpread(const ReassignmentPlan& plan, const SpreadOptions& options) {
+MoveResult ResultOfSpread(const admin::ReassignmentPlan& plan,
+                          const admin::SpreadOptions& options) {
   MoveResult result{.keeps_factors = options.replicas == 0};
-  const auto expect = [&result](const Placement& each) {
+  const auto expect = [&result](const admin::Placement& each) {
     result.replicas[{each.topic, each.partition}] = {each.replicas.begin(), each.replicas.end()};
   };
-  for (const Placement& placement : plan.placements) {
+  for (const admin::Placement& placement : plan.placements) {
     if (plan.in_progress.contains({placement.topic, placement.partition})) expect(placement);
   }
-  for (const Placement& move : plan.moves) expect(move);
+  for (const admin::Placement& move : plan.moves) expect(move);
   return result;
 }
 
-std::vector<Partition> UnmovedPartitions(const std::vector<Topic>& topics,
+std::vector<Partition> UnmovedPartitions(const std::vector<admin::Topic>& topics,
                                          const MoveResult& expected) {
   std::vector<Partition> found;
-  for (const Topic& topic : topics) {
+  for (const admin::Topic& topic : topics) {
     for (const auto& each : topic.partitions) {
       const Partition partition{*topic.name, each.partition_index};
       const std::set<int32_t> replicas(each.replica_nodes.begin(), each.replica_nodes.end());
@@ -121,8 +122,8 @@ absl::Status CheckMoved(Session& session, client::Client& client, const MoveResu
   constexpr int kChecksMax = 10;  // A broker's metadata may be behind the controller's.
   for (int attempt = 1;; ++attempt) {
     RETURN_IF_ERROR(client::AwaitCurrentMetadata(client));
-    ASSIGN_OR_RETURN(const std::vector<Topic> topics,
-                     ReadTopics(client, client::Target::Controller()));
+    ASSIGN_OR_RETURN(const std::vector<admin::Topic> topics,
+                     admin::ReadTopics(client, client::Target::Controller()));
     const std::vector<Partition> left = UnmovedPartitions(topics, expected);
     if (left.empty()) return absl::OkStatus();
     if (attempt == kChecksMax) {
@@ -136,9 +137,10 @@ absl::Status CheckMoved(Session& session, client::Client& client, const MoveResu
 }
 
 // With `has_sizes`, the JSON has the size of each partition too.
-Table TableOf(const ClusterView& view, const std::vector<Placement>& moves, bool has_sizes) {
+Table TableOf(const admin::ClusterView& view, const std::vector<admin::Placement>& moves,
+              bool has_sizes) {
   std::map<Partition, boost::json::array> current;
-  for (const Topic& topic : view.topics) {
+  for (const admin::Topic& topic : view.topics) {
     for (const auto& partition : topic.partitions) {
       current[{*topic.name, partition.partition_index}] = ListOf(partition.replica_nodes);
     }
@@ -147,7 +149,7 @@ Table TableOf(const ClusterView& view, const std::vector<Placement>& moves, bool
   if (has_sizes) columns.emplace_back("bytes");
   Table table(std::move(columns));
   if (has_sizes) table.HideLastColumn();
-  for (const Placement& move : moves) {
+  for (const admin::Placement& move : moves) {
     std::vector<Cell> row{move.topic, move.partition, current[{move.topic, move.partition}],
                           ListOf(move.replicas)};
     if (has_sizes) row.emplace_back(move.bytes);
@@ -167,9 +169,9 @@ std::string SizeText(int64_t bytes) {
 }
 
 // Each broker's replicas and bytes before and after the moves, and the bytes that they copy.
-std::string LoadsText(const ClusterView& view, const ReassignmentPlan& plan,
+std::string LoadsText(const admin::ClusterView& view, const admin::ReassignmentPlan& plan,
                       const Terminal& terminal) {
-  auto [before, after, copied] = LoadsOf(plan);
+  auto [before, after, copied] = admin::LoadsOf(plan);
   Table table({"broker", "replicas", "new_replicas", "size", "new_size"});
   for (const auto& broker : view.brokers) {
     const int32_t id = broker.broker_id;
@@ -182,13 +184,13 @@ std::string LoadsText(const ClusterView& view, const ReassignmentPlan& plan,
 
 // Starts the moves and waits for them, subject to --no-wait. Also waits for `partitions`, which are
 // already moving. `done` is printed at the end.
-absl::StatusOr<int> ExecuteMoves(Session& session, const std::vector<Placement>& moves,
+absl::StatusOr<int> ExecuteMoves(Session& session, const std::vector<admin::Placement>& moves,
                                  std::set<Partition> partitions, const MoveResult& expected,
                                  std::string_view done) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  for (const Placement& move : moves) partitions.insert({move.topic, move.partition});
+  for (const admin::Placement& move : moves) partitions.insert({move.topic, move.partition});
   const std::string count = Counted(partitions.size(), "partition");
-  if (!moves.empty()) RETURN_IF_ERROR(StartMoves(*client, moves, expected.keeps_factors));
+  if (!moves.empty()) RETURN_IF_ERROR(admin::StartMoves(*client, moves, expected.keeps_factors));
   if (session.options().Has("no-wait")) {
     session.Print(fmt::format("{} to move; `garam cluster status` shows the progress.", count),
                   {{"moving", partitions.size()}});
@@ -203,18 +205,18 @@ absl::StatusOr<int> ExecuteMoves(Session& session, const std::vector<Placement>&
 
 // Parses a list such as 1,2,3. Every broker in it must exist.
 absl::StatusOr<std::set<int32_t>> ParseBrokerList(const std::string& list,
-                                                  const ClusterView& view) {
+                                                  const admin::ClusterView& view) {
   std::set<int32_t> brokers;
   const std::vector<std::string> words = absl::StrSplit(list, ',');
   for (const std::string& word : words) {
-    RETURN_IF_ERROR(CheckBrokerExists(view, word));
+    RETURN_IF_ERROR(admin::CheckBrokerExists(view, word));
     if (int32_t broker = -1; ParseNumber(word, broker)) brokers.insert(broker);
   }
   return brokers;
 }
 
 // A drained broker stays a member of the cluster, and counts as down once it is stopped.
-void PrintUnregisterHint(Session& session, const ClusterView& view,
+void PrintUnregisterHint(Session& session, const admin::ClusterView& view,
                          const std::set<int32_t>& drained) {
   const auto other = std::ranges::find_if(view.brokers, [&](const auto& broker) {
     return !broker.is_fenced && !drained.contains(broker.broker_id);
@@ -236,10 +238,10 @@ void PrintUnregisterHint(Session& session, const ClusterView& view,
 
 absl::StatusOr<int> DrainOnce(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const ClusterView view, ReadCurrentCluster(*client));
+  ASSIGN_OR_RETURN(const admin::ClusterView view, admin::ReadCurrentCluster(*client));
   const std::string& name = session.words()[0];
   ASSIGN_OR_RETURN(const std::set<int32_t> drained, ParseBrokerList(name, view));
-  ASSIGN_OR_RETURN(const ReassignmentPlan plan, PlanDrain(*client, view, drained));
+  ASSIGN_OR_RETURN(const admin::ReassignmentPlan plan, admin::PlanDrain(*client, view, drained));
   if (session.options().Has("dry-run")) {
     session.Print(TableOf(view, plan.moves, /*has_sizes=*/false), kNoMovesText);
     return 0;
@@ -254,12 +256,12 @@ absl::StatusOr<int> DrainOnce(Session& session) {
 absl::StatusOr<int> ReassignOnce(Session& session) {
   const Options& options = session.options();
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const ClusterView view, ReadCurrentCluster(*client));
+  ASSIGN_OR_RETURN(const admin::ClusterView view, admin::ReadCurrentCluster(*client));
   for (const std::string& name : session.words()) {
-    RETURN_IF_ERROR(FindTopic(*client, view.topics, name).status());
+    RETURN_IF_ERROR(admin::FindTopic(*client, view.topics, name).status());
   }
-  SpreadOptions spread{.topics = {session.words().begin(), session.words().end()},
-                       .by_size = !options.Has("by-count")};
+  admin::SpreadOptions spread{.topics = {session.words().begin(), session.words().end()},
+                              .by_size = !options.Has("by-count")};
   if (const auto replicas = options.Number("replicas")) {
     if (*replicas < 1)
       return ErrorWithHint("--replicas must be at least 1", "For example: --replicas 3.");
@@ -268,7 +270,7 @@ absl::StatusOr<int> ReassignOnce(Session& session) {
   if (const auto list = options.Text("to")) {
     ASSIGN_OR_RETURN(spread.brokers, ParseBrokerList(*list, view));
   }
-  ASSIGN_OR_RETURN(const ReassignmentPlan plan, PlanSpread(*client, view, spread));
+  ASSIGN_OR_RETURN(const admin::ReassignmentPlan plan, admin::PlanSpread(*client, view, spread));
   for (const int32_t broker : plan.down_brokers) {
     session.PrintNote(fmt::format("Broker {} is down, so no replicas move to it.", broker));
   }
@@ -302,8 +304,8 @@ absl::StatusOr<int> WithCurrentPlan(Session& session, absl::StatusOr<int> (*atte
 }  // namespace
 
 absl::StatusOr<std::optional<size_t>> CountMoving(client::Client& client) {
-  const absl::StatusOr<Moving> moving = ReadMoving(client);
-  if (LacksClusterRight(moving.status())) return std::optional<size_t>();
+  const absl::StatusOr<admin::Moving> moving = admin::ReadMoving(client);
+  if (admin::LacksClusterRight(moving.status())) return std::optional<size_t>();
   RETURN_IF_ERROR(moving.status());
   return std::optional<size_t>(moving->size());
 }

@@ -26,25 +26,25 @@ std::string ReadOnlyAdvice(const std::vector<int32_t>& down) {
       fmt::join(down, ","));
 }
 
-bool HasOfflineOffsets(const ClusterView& view) {
-  return std::ranges::any_of(view.topics, [&](const Topic& topic) {
+bool HasOfflineOffsets(const admin::ClusterView& view) {
+  return std::ranges::any_of(view.topics, [&](const admin::Topic& topic) {
     if (topic.name != "__consumer_offsets") return false;
-    const PartitionCounts counts = CountPartitions(topic, view.read_only);
+    const admin::PartitionCounts counts = admin::CountPartitions(topic, view.read_only);
     return counts.leaderless > counts.read_only;
   });
 }
 
 // These partitions are not under-replicated, but scripts wait for health before they stop a broker.
 // Brokers up to 0.2.0 also list the repair of a lost replica in this way.
-size_t CountGainingReplicas(const ClusterView& view) {
+size_t CountGainingReplicas(const admin::ClusterView& view) {
   return static_cast<size_t>(std::ranges::count_if(
       view.moving, [](const auto& each) { return !each.second.adding.empty(); }));
 }
 
-std::vector<std::string> ProblemsOf(const ClusterView& view) {
+std::vector<std::string> ProblemsOf(const admin::ClusterView& view) {
   std::vector<std::string> problems;
   const std::vector<int32_t> down = view.BrokerIds(false);
-  const PartitionCounts counts = view.Counts();
+  const admin::PartitionCounts counts = view.Counts();
   if (view.brokers.empty()) problems.emplace_back("no broker has joined the cluster yet");
   if (counts.read_only > 0) {
     problems.push_back(view.read_only.Text());
@@ -76,7 +76,7 @@ std::vector<std::string> ProblemsOf(const ClusterView& view) {
 }
 
 // Lists the problems that the broker reports, and the voters that have never joined.
-std::vector<std::string> QuorumProblemsOf(const ClusterView& view,
+std::vector<std::string> QuorumProblemsOf(const admin::ClusterView& view,
                                           const kafka::DescribeQuorumResponse& quorum) {
   std::vector<std::string> problems;
   if (!quorum.error_message.value_or("").empty()) problems.emplace_back(*quorum.error_message);
@@ -92,7 +92,7 @@ std::vector<std::string> QuorumProblemsOf(const ClusterView& view,
 }
 
 struct HealthReport {
-  ClusterView cluster;
+  admin::ClusterView cluster;
   std::vector<std::string> problems;
   bool is_partial = false;  // The user may not describe the cluster.
 };
@@ -100,7 +100,7 @@ struct HealthReport {
 absl::StatusOr<HealthReport> CheckHealth(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
   HealthReport report;
-  ASSIGN_OR_RETURN(report.cluster, ReadCluster(*client));
+  ASSIGN_OR_RETURN(report.cluster, admin::ReadCluster(*client));
   report.problems = ProblemsOf(report.cluster);
   // The request is slow to fail, and the report on read-only partitions already names a step.
   if (report.cluster.Counts().read_only == 0) {
@@ -108,7 +108,7 @@ absl::StatusOr<HealthReport> CheckHealth(Session& session) {
     if (kafka::IsRetriable(client::CodeOf(quorum.status()))) {
       report.problems.emplace_back(kNoControllerProblem);
     } else if (report.problems.empty()) {
-      report.is_partial = LacksClusterRight(quorum.status());
+      report.is_partial = admin::LacksClusterRight(quorum.status());
       if (report.is_partial) return report;
       RETURN_IF_ERROR(quorum.status());
       report.problems = QuorumProblemsOf(report.cluster, *quorum);
@@ -138,9 +138,9 @@ absl::StatusOr<int> Health(Session& session) {
         report.ok() ? report->problems
                     : std::vector<std::string>{std::string(report.status().message())};
     if (problems.empty()) {
-      const ClusterView& cluster = report->cluster;
+      const admin::ClusterView& cluster = report->cluster;
       session.EndProgress();
-      if (report->is_partial) session.PrintNote(kPartialViewNote);
+      if (report->is_partial) session.PrintNote(admin::kPartialViewNote);
       session.Print(session.terminal().Paint("healthy", Colour::kGood) +
                         fmt::format(": {}, {}", Counted(cluster.brokers.size(), "broker"),
                                     Counted(cluster.Counts().partitions, "partition")),

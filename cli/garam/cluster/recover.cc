@@ -198,10 +198,10 @@ bool ResetAfterRecovery(client::Client& client, const std::vector<OffsetBeyondEn
 // false if the operator must reset a group.
 absl::StatusOr<bool> RepairAfterRecovery(Session& session, client::Client& client,
                                          const RecoveryPlan& plan, RecoveryReport& report) {
-  ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(client));
+  ASSIGN_OR_RETURN(const std::vector<admin::Topic> topics, admin::ReadTopics(client));
   std::map<client::TopicPartition, int32_t> leader_epochs;
   std::vector<client::TopicPartition> led;
-  for (const Topic& topic : topics) {
+  for (const admin::Topic& topic : topics) {
     for (const auto& partition : topic.partitions) {
       if (partition.leader_id < 0) continue;
       led.push_back({*topic.name, partition.partition_index});

@@ -23,7 +23,7 @@ constexpr int kHangingSearchesToAgree = 3;
 
 absl::Status AskCoordinatorAbout(client::Client& client, const std::string& id,
                                  OpenTransaction& open) {
-  absl::StatusOr<Transaction> known = DescribeTransaction(client, id);
+  absl::StatusOr<admin::Transaction> known = admin::DescribeTransaction(client, id);
   if (client::CodeOf(known.status()) == kafka::ErrorCode::kTransactionalIdNotFound) {
     return absl::OkStatus();
   }
@@ -42,16 +42,17 @@ absl::StatusOr<std::vector<OpenTransaction>> FindOpenTransactions(
     client::Client& client, const std::vector<client::TopicPartition>& partitions) {
   std::vector<OpenTransaction> found;
   if (partitions.empty()) return found;
-  ASSIGN_OR_RETURN(const Producers producers, DescribeProducers(client, partitions, std::nullopt));
+  ASSIGN_OR_RETURN(const admin::Producers producers,
+                   admin::DescribeProducers(client, partitions, std::nullopt));
   std::set<int64_t> producer_ids;
   for (const auto& [partition, states] : producers) {
-    for (const ProducerState& state : states) {
+    for (const admin::ProducerState& state : states) {
       if (state.current_txn_start_offset < 0) continue;
       found.push_back({.partition = partition, .producer = state});
       producer_ids.insert(state.producer_id);
     }
   }
-  ASSIGN_OR_RETURN(const auto ids, TransactionalIdsOf(client, producer_ids));
+  ASSIGN_OR_RETURN(const auto ids, admin::TransactionalIdsOf(client, producer_ids));
   for (OpenTransaction& open : found) {
     const auto id = ids.find(open.producer.producer_id);
     if (id != ids.end()) RETURN_IF_ERROR(AskCoordinatorAbout(client, id->second, open));
@@ -64,8 +65,8 @@ absl::StatusOr<std::vector<OpenTransaction>> FindOpenTransactions(
 TransactionVerdict JudgeTransaction(const OpenTransaction& open) {
   if (open.is_known_committed) return TransactionVerdict::kCommit;
   if (!open.coordinated) return TransactionVerdict::kAbort;
-  const Transaction& known = *open.coordinated;
-  if (!IncludesPartition(known, open.partition)) return TransactionVerdict::kAbort;
+  const admin::Transaction& known = *open.coordinated;
+  if (!admin::IncludesPartition(known, open.partition)) return TransactionVerdict::kAbort;
   if (known.transaction_state != "Ongoing") return TransactionVerdict::kWait;
   // A marker of an earlier epoch would not end it, and one of a later epoch would give it the
   // result of another transaction.
@@ -97,9 +98,9 @@ absl::Status EndHangingTransactions(
       const int count =
           ++agreed[Finding(open.partition, start, open.producer.producer_epoch, verdict)];
       if (verdict != TransactionVerdict::kWait && count >= kHangingSearchesToAgree) {
-        TransactionEnd marker = AbortMarkerOf(open.producer);
+        admin::TransactionEnd marker = admin::AbortMarkerOf(open.producer);
         marker.transaction_result = verdict == TransactionVerdict::kCommit;
-        RETURN_IF_ERROR(WriteTransactionMarker(client, open.partition, marker));
+        RETURN_IF_ERROR(admin::WriteTransactionMarker(client, open.partition, marker));
         ended(open, marker.transaction_result);
         continue;
       }

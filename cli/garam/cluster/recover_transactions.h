@@ -19,8 +19,9 @@ namespace garam::cli {
 // A transaction that is open in one partition, and what its coordinator knows.
 struct OpenTransaction {
   client::TopicPartition partition{};
-  ProducerState producer{};
-  std::optional<Transaction> coordinated{};  // Unset if no coordinator knows the producer id.
+  admin::ProducerState producer{};
+  std::optional<admin::Transaction>
+      coordinated{};  // Unset if no coordinator knows the producer id.
   // The coordinator's last commit had this producer id and epoch, and no other transaction did.
   bool is_known_committed = false;
 };

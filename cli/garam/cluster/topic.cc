@@ -25,14 +25,14 @@ using Type = Option::Type;
 
 absl::StatusOr<int> ListTopics(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(*client));
+  ASSIGN_OR_RETURN(const std::vector<admin::Topic> topics, admin::ReadTopics(*client));
   ASSIGN_OR_RETURN(const client::ReadOnlyState read_only, client::DescribeReadOnly(*client));
-  ASSIGN_OR_RETURN(const Moving moving, ReadMovingForCounts(*client, topics));
+  ASSIGN_OR_RETURN(const admin::Moving moving, admin::ReadMovingForCounts(*client, topics));
   Table table({"topic", "partitions", "replicas", "leaderless", "under_replicated", "read_only"});
-  for (const Topic& topic : topics) {
-    if (IsShownAsInternal(topic) && !session.options().Has("internal")) continue;
-    const PartitionCounts counts = CountPartitions(topic, read_only, moving);
-    const size_t replicas = ReplicationFactorOf(topic, moving);
+  for (const admin::Topic& topic : topics) {
+    if (admin::IsShownAsInternal(topic) && !session.options().Has("internal")) continue;
+    const admin::PartitionCounts counts = admin::CountPartitions(topic, read_only, moving);
+    const size_t replicas = admin::ReplicationFactorOf(topic, moving);
     table.Add(
         {*topic.name,
          counts.partitions,
@@ -42,13 +42,13 @@ absl::StatusOr<int> ListTopics(Session& session) {
          {counts.read_only, counts.read_only > 0 ? Colour::kBad : Colour::kNone}});
   }
   if (read_only.partitions.empty()) table.HideLastColumn();
-  if (table.is_empty() && !MayDescribeAnyTopic(*client).value_or(true)) {
+  if (table.is_empty() && !admin::MayDescribeAnyTopic(*client).value_or(true)) {
     session.Print(table, "There is no topic that your user may describe.");
     return 0;
   }
   // A broker that is cut off from the majority misses new topics, and sees no leaders.
   const bool may_be_cut_off = table.is_empty() || !read_only.partitions.empty() ||
-                              !PartitionsWithoutLeader(topics, {}).empty();
+                              !admin::PartitionsWithoutLeader(topics, {}).empty();
   const bool is_current = !may_be_cut_off || ConfirmController(session, *client, -1).has_value();
   session.Print(table, is_current
                            ? "There are no topics yet. Create one with `garam topic create TOPIC`."
@@ -59,9 +59,9 @@ absl::StatusOr<int> ListTopics(Session& session) {
 absl::Status CreateOne(Session& session, client::Client& client,
                        const std::vector<client::ConfigChange>& configs, const std::string& name) {
   const Options& options = session.options();
-  const auto response =
-      CreateTopic(client, {name, static_cast<int32_t>(options.Number("partitions").value_or(-1)),
-                           static_cast<int32_t>(options.Number("replicas").value_or(-1)), configs});
+  const auto response = admin::CreateTopic(
+      client, {name, static_cast<int32_t>(options.Number("partitions").value_or(-1)),
+               static_cast<int32_t>(options.Number("replicas").value_or(-1)), configs});
   if (client::CodeOf(response.status()) == kafka::ErrorCode::kTopicAlreadyExists &&
       options.Has("if-not-exists")) {
     session.Print(fmt::format("Topic {} already exists.", name),
@@ -69,7 +69,7 @@ absl::Status CreateOne(Session& session, client::Client& client,
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(response.status());
-  const TopicSize& created = *response;
+  const admin::TopicSize& created = *response;
   if (created.partitions < 0) {  // The user may not describe the topic's settings.
     session.Print(
         fmt::format("Created topic {}.", name),
@@ -102,7 +102,7 @@ boost::json::value NodeIdOrNull(int32_t node) {
 }
 
 // The partitions of `topic`. Only partitions that have a leader show offsets.
-Table PartitionsOfTopic(client::Client& client, const Topic& topic,
+Table PartitionsOfTopic(client::Client& client, const admin::Topic& topic,
                         const client::ReadOnlyState& read_only) {
   std::vector<client::TopicPartition> led;
   for (const auto& partition : topic.partitions) {
@@ -137,7 +137,7 @@ Table PartitionsOfTopic(client::Client& client, const Topic& topic,
   return table;
 }
 
-absl::Status DescribeTopic(Session& session, client::Client& client, const Topic& topic) {
+absl::Status DescribeTopic(Session& session, client::Client& client, const admin::Topic& topic) {
   constexpr int8_t kTopicConfigSource = 1;
   auto described = client::DescribeConfigs(client, {client::ResourceType::kTopic, *topic.name});
   const bool are_hidden =
@@ -175,9 +175,9 @@ absl::Status DescribeTopic(Session& session, client::Client& client, const Topic
 
 absl::StatusOr<int> DescribeTopics(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(*client));
+  ASSIGN_OR_RETURN(const std::vector<admin::Topic> topics, admin::ReadTopics(*client));
   return session.ForEach(session.words(), [&](const std::string& name) -> absl::Status {
-    ASSIGN_OR_RETURN(const Topic topic, FindTopic(*client, topics, name));
+    ASSIGN_OR_RETURN(const admin::Topic topic, admin::FindTopic(*client, topics, name));
     return DescribeTopic(session, *client, topic);
   });
 }
@@ -191,14 +191,14 @@ absl::StatusOr<int> Alter(Session& session) {
     return ErrorWithHint("no change was specified", "Add --partitions, --set or --unset.");
   }
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(*client));
+  ASSIGN_OR_RETURN(const std::vector<admin::Topic> topics, admin::ReadTopics(*client));
   return session.ForEach(session.words(), [&](const std::string& name) -> absl::Status {
-    RETURN_IF_ERROR(FindTopic(*client, topics, name).status());
+    RETURN_IF_ERROR(admin::FindTopic(*client, topics, name).status());
     if (!changes.empty()) {
       RETURN_IF_ERROR(client::AlterConfigs(*client, {client::ResourceType::kTopic, name}, changes));
     }
     if (partitions) {
-      RETURN_IF_ERROR(AddPartitions(*client, name, static_cast<int32_t>(*partitions)));
+      RETURN_IF_ERROR(admin::AddPartitions(*client, name, static_cast<int32_t>(*partitions)));
     }
     session.Print(fmt::format("Altered topic {}.", name), {{"topic", name}, {"altered", true}});
     return absl::OkStatus();
@@ -207,11 +207,11 @@ absl::StatusOr<int> Alter(Session& session) {
 
 absl::StatusOr<int> DeleteTopics(Session& session) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const std::vector<Topic> topics, ReadTopics(*client));
+  ASSIGN_OR_RETURN(const std::vector<admin::Topic> topics, admin::ReadTopics(*client));
   return session.ForEach(session.words(), [&](const std::string& name) -> absl::Status {
-    RETURN_IF_ERROR(FindTopic(*client, topics, name).status());
+    RETURN_IF_ERROR(admin::FindTopic(*client, topics, name).status());
     kafka::DeleteTopicsRequest request;
-    request.timeout_ms = kTopicTimeoutMs;
+    request.timeout_ms = admin::kTopicTimeoutMs;
     request.topics.push_back({name, {}});
     RETURN_IF_ERROR(client
                         ->Send<kafka::DeleteTopicsResponse>(

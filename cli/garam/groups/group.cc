@@ -57,7 +57,7 @@ Table PartitionsOfGroup(const std::vector<client::GroupProgress>& progress) {
 
 absl::Status DescribeGroup(Session& session, client::Client& client, const std::string& name) {
   ASSIGN_OR_RETURN(const client::GroupDescription group, client::DescribeGroup(client, name));
-  ASSIGN_OR_RETURN(const auto progress, ReadAvailableProgress(client, group));
+  ASSIGN_OR_RETURN(const auto progress, admin::ReadAvailableProgress(client, group));
   const Table members = MembersOf(group);
   ASSIGN_OR_RETURN(const PartitionsReport read,
                    group.is_share ? ReadSharePartitions(client, name, progress)

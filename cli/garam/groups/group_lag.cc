@@ -20,7 +20,7 @@ constexpr milliseconds kLagPollInterval{2'000};
 absl::Status AddLags(client::Client& client, const std::string& group,
                      std::vector<TopicLag>& lags) {
   ASSIGN_OR_RETURN(const auto description, client::DescribeGroup(client, group));
-  ASSIGN_OR_RETURN(const auto progress, ReadAvailableProgress(client, description));
+  ASSIGN_OR_RETURN(const auto progress, admin::ReadAvailableProgress(client, description));
   std::vector<TopicLag> topics = SumByTopic(group, progress);
   if (topics.empty()) {
     // The lag is unknown while members are waiting for their assignment.

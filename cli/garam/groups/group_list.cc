@@ -16,9 +16,9 @@ absl::Status AwaitGroupCoordinators(client::Client& client, client::Network& net
   const std::vector<std::string> names = {"__consumer_offsets"};
   ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(&names));
   // The topic has no partitions until the first group creates it.
-  if (PartitionsWithoutLeader(metadata.topics, {}).empty()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const auto topics, FindTopicsWithLeaders(client, network, names, {}));
-  const PartitionCounts counts = CountPartitions(topics[0]);
+  if (admin::PartitionsWithoutLeader(metadata.topics, {}).empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto topics, admin::FindTopicsWithLeaders(client, network, names, {}));
+  const admin::PartitionCounts counts = admin::CountPartitions(topics[0]);
   if (counts.leaderless == 0) return absl::OkStatus();
   return ErrorWithHint(fmt::format("cannot list all groups: there is no leader for {} of the {} "
                                    "partitions of {}",

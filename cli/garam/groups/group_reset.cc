@@ -17,7 +17,7 @@ namespace garam::cli {
 namespace {
 
 using client::TopicPartition;
-using To = OffsetReset::To;
+using To = admin::OffsetReset::To;
 
 // Fills in the fields that Kafka's date-time format requires and `text` omits.
 std::string CompleteDateTime(std::string text) {
@@ -32,7 +32,7 @@ std::string CompleteDateTime(std::string text) {
   return text.substr(0, clock) + time + text.substr(zone);
 }
 
-absl::StatusOr<OffsetReset> RequestedReset(const Options& options) {
+absl::StatusOr<admin::OffsetReset> RequestedReset(const Options& options) {
   const std::optional<std::string> target = options.Text("to");
   const std::optional<std::string> age = options.Text("ago");
   const std::optional<int64_t> shift = options.Number("shift");
@@ -43,20 +43,20 @@ absl::StatusOr<OffsetReset> RequestedReset(const Options& options) {
                          "Use one of --to, --ago and --shift, for example --to earliest.");
   }
   if (target) return ParseTarget(*target);
-  if (age) return ParseAge(*age, CurrentTimeMs());
-  return OffsetReset{To::kShifted, *shift};
+  if (age) return ParseAge(*age, admin::CurrentTimeMs());
+  return admin::OffsetReset{To::kShifted, *shift};
 }
 
 // Explains why an offset differs from the requested one.
-std::string_view Explain(PlannedOffset::Note note) {
+std::string_view Explain(admin::PlannedOffset::Note note) {
   switch (note) {
-    case PlannedOffset::Note::kNone:
+    case admin::PlannedOffset::Note::kNone:
       break;
-    case PlannedOffset::Note::kAboveEnd:
+    case admin::PlannedOffset::Note::kAboveEnd:
       return "Offsets beyond the end of a partition are set to its end offset.\n";
-    case PlannedOffset::Note::kBelowBegin:
+    case admin::PlannedOffset::Note::kBelowBegin:
       return "Offsets before the start of a partition are set to its start offset.\n";
-    case PlannedOffset::Note::kNoRecordAtTime:
+    case admin::PlannedOffset::Note::kNoRecordAtTime:
       return "Partitions without a record at or after that time are set to their end offset.\n";
   }
   return {};
@@ -67,7 +67,7 @@ absl::StatusOr<std::set<TopicPartition>> ResolvePartitions(client::Client& clien
                                                            const std::vector<std::string>& words) {
   std::vector<std::string> names;
   for (const std::string& word : words) names.push_back(word.substr(0, word.find(':')));
-  ASSIGN_OR_RETURN(const std::vector<Topic> topics, FindTopics(client, names));
+  ASSIGN_OR_RETURN(const std::vector<admin::Topic> topics, admin::FindTopics(client, names));
   std::set<TopicPartition> partitions;
   for (size_t i = 0; i < words.size(); ++i) {
     const size_t count = topics[i].partitions.size();
@@ -110,24 +110,24 @@ absl::StatusOr<std::set<TopicPartition>> PartitionsToReset(
 
 }  // namespace
 
-absl::StatusOr<OffsetReset> ParseTarget(const std::string& text) {
-  if (text == "earliest") return OffsetReset{To::kEarliest};
-  if (text == "latest") return OffsetReset{To::kLatest};
+absl::StatusOr<admin::OffsetReset> ParseTarget(const std::string& text) {
+  if (text == "earliest") return admin::OffsetReset{To::kEarliest};
+  if (text == "latest") return admin::OffsetReset{To::kLatest};
   int64_t offset = 0;
-  if (ParseNumber(text, offset) && offset >= 0) return OffsetReset{To::kOffset, offset};
+  if (ParseNumber(text, offset) && offset >= 0) return admin::OffsetReset{To::kOffset, offset};
   const absl::StatusOr<int64_t> time = ParseDateTime(CompleteDateTime(text));
-  if (time.ok()) return OffsetReset{To::kTime, *time};
+  if (time.ok()) return admin::OffsetReset{To::kTime, *time};
   return ErrorWithHint(fmt::format("invalid position '{}'", text),
                        "Use earliest, latest, an offset, or a time like 2030-01-31T12:00 (UTC) or "
                        "2030-01-31T12:00+09:00.");
 }
 
-absl::StatusOr<OffsetReset> ParseAge(const std::string& text, int64_t now_ms) {
+absl::StatusOr<admin::OffsetReset> ParseAge(const std::string& text, int64_t now_ms) {
   const size_t days = text.find_first_of("dD");
   const size_t clock = days == std::string::npos ? 0 : days + 1;
   const std::string rest = text.substr(clock);
   const auto age = ParseDuration("P" + text.substr(0, clock) + (rest.empty() ? "" : "T" + rest));
-  if (age.ok()) return OffsetReset{To::kTime, now_ms - age->count()};
+  if (age.ok()) return admin::OffsetReset{To::kTime, now_ms - age->count()};
   return ErrorWithHint(fmt::format("invalid duration '{}'", text),
                        "Use a duration like 90s, 10m, 1h30m or 3d.");
 }
@@ -135,15 +135,15 @@ absl::StatusOr<OffsetReset> ParseAge(const std::string& text, int64_t now_ms) {
 absl::StatusOr<int> ResetGroup(Session& session) {
   const std::string& group = session.words().front();
   const std::vector<std::string> topics(session.words().begin() + 1, session.words().end());
-  ASSIGN_OR_RETURN(const OffsetReset reset, RequestedReset(session.options()));
+  ASSIGN_OR_RETURN(const admin::OffsetReset reset, RequestedReset(session.options()));
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const GroupToReset found, ReadGroupToReset(*client, group));
-  RETURN_IF_ERROR(CheckInactive(found.description));
+  ASSIGN_OR_RETURN(const admin::GroupToReset found, admin::ReadGroupToReset(*client, group));
+  RETURN_IF_ERROR(admin::CheckInactive(found.description));
   const client::CommittedOffsets& committed = found.committed;
   ASSIGN_OR_RETURN(const auto partitions, PartitionsToReset(*client, group, topics, committed));
   const bool is_dry = session.options().Has("dry-run");
   ASSIGN_OR_RETURN(const auto plan,
-                   PlanReset(*client, {group, is_dry}, reset, partitions, committed));
+                   admin::PlanReset(*client, {group, is_dry}, reset, partitions, committed));
   std::map<TopicPartition, int64_t> offsets;
   std::set<std::string_view> notes;
   Table table({"topic", "partition", "from", "to"});
@@ -156,7 +156,7 @@ absl::StatusOr<int> ResetGroup(Session& session) {
     notes.insert(Explain(planned->note));
     table.Add({partition.topic, partition.partition, OrNull(now.committed), planned->offset});
   }
-  if (!is_dry) RETURN_IF_ERROR(ApplyReset(*client, found.description, offsets));
+  if (!is_dry) RETURN_IF_ERROR(admin::ApplyReset(*client, found.description, offsets));
   session.Print(table);
   for (const std::string_view note : notes) session.invocation().err << note;
   if (is_dry) session.invocation().err << "Nothing was changed, because of --dry-run.\n";

@@ -10,7 +10,7 @@
 namespace garam::cli {
 namespace {
 
-std::optional<int64_t> LagSeconds(const GroupLag& lag, int64_t now_ms) {
+std::optional<int64_t> LagSeconds(const admin::GroupLag& lag, int64_t now_ms) {
   const std::optional<int64_t> oldest_ms = lag.OldestTimestamp(now_ms);
   if (!oldest_ms) return std::nullopt;
   return std::max<int64_t>(now_ms - *oldest_ms, 0) / 1'000;
@@ -30,7 +30,7 @@ void AddWindowCells(const client::ShareWindow* window, std::vector<Cell>& row) {
 
 PartitionsReport SharePartitionsOf(std::span<const client::GroupProgress> progress,
                                    const client::ShareWindows& windows,
-                                   const UnreadByPosition& unread, int64_t now_ms) {
+                                   const admin::UnreadByPosition& unread, int64_t now_ms) {
   PartitionsReport result{Table({"topic", "partition", "start", "end", "lag", "lag_s", "members",
                                  "available", "acquired", "archiving", "dead_letter_error"})};
   result.table.HideLastColumn();
@@ -49,7 +49,7 @@ PartitionsReport SharePartitionsOf(std::span<const client::GroupProgress> progre
       result.problems.push_back(
           fmt::format("{}: cannot store dead letters: {}", name, window->dead_letter_error));
     }
-    const GroupLag lag = SumLag({&each, 1}, unread);
+    const admin::GroupLag lag = admin::SumLag({&each, 1}, unread);
     std::vector<Cell> row = {
         each.partition.topic,
         each.partition.partition,
@@ -70,10 +70,11 @@ absl::StatusOr<PartitionsReport> ReadSharePartitions(client::Client& client,
   std::ranges::sort(progress, {}, &client::GroupProgress::partition);
   std::set<std::string> names;
   for (const client::GroupProgress& each : progress) names.insert(each.partition.topic);
-  ASSIGN_OR_RETURN(const TopicsByName topics, ReadTopicsByName(client, names));
-  const client::ShareWindows windows = ReadShareWindows(client, group, topics, progress);
-  const UnreadByPosition unread = ReadUnreadOfGroup(client, topics, progress, progress);
-  return SharePartitionsOf(progress, windows, unread, CurrentTimeMs());
+  ASSIGN_OR_RETURN(const admin::TopicsByName topics, admin::ReadTopicsByName(client, names));
+  const client::ShareWindows windows = admin::ReadShareWindows(client, group, topics, progress);
+  const admin::UnreadByPosition unread =
+      admin::ReadUnreadOfGroup(client, topics, progress, progress);
+  return SharePartitionsOf(progress, windows, unread, admin::CurrentTimeMs());
 }
 
 }  // namespace garam::cli

@@ -23,7 +23,7 @@ struct PartitionsReport {
 // The numbers of a window are null if `windows` lacks it.
 PartitionsReport SharePartitionsOf(std::span<const client::GroupProgress> progress,
                                    const client::ShareWindows& windows,
-                                   const UnreadByPosition& unread, int64_t now_ms);
+                                   const admin::UnreadByPosition& unread, int64_t now_ms);
 
 // Reads the windows, and the timestamps of the records at the start offsets.
 absl::StatusOr<PartitionsReport> ReadSharePartitions(client::Client& client,

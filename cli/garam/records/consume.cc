@@ -27,29 +27,29 @@
 namespace garam::cli {
 namespace {
 
-using To = OffsetReset::To;
+using To = admin::OffsetReset::To;
 using Type = Option::Type;
 
 // The position to start reading from. --last is a negative shift from the log end offset.
-absl::StatusOr<OffsetReset> StartPositionOf(const Options& options) {
+absl::StatusOr<admin::OffsetReset> StartPositionOf(const Options& options) {
   const auto last = options.Number("last");
   if (!last) return ParseTarget(options.Text("from").value_or("earliest"));
-  if (!options.Has("from") && *last >= 0) return OffsetReset{To::kShifted, -*last};
+  if (!options.Has("from") && *last >= 0) return admin::OffsetReset{To::kShifted, -*last};
   return ErrorWithHint("--last must not be negative or combined with --from",
                        "For example: --last 10.");
 }
 
 // Whether the start offset must be looked up for each partition.
-bool NeedsOffsetLookup(const OffsetReset& begin) {
+bool NeedsOffsetLookup(const admin::OffsetReset& begin) {
   return begin.to != To::kEarliest && begin.to != To::kLatest;
 }
 
 // All partitions of the topics, or only partition `only` of each.
-absl::StatusOr<std::vector<client::TopicPartition>> PartitionsOf(const std::vector<Topic>& topics,
-                                                                 std::optional<int64_t> only) {
+absl::StatusOr<std::vector<client::TopicPartition>> PartitionsOf(
+    const std::vector<admin::Topic>& topics, std::optional<int64_t> only) {
   std::vector<client::TopicPartition> partitions;
-  for (const Topic& topic : topics) {
-    RETURN_IF_ERROR(CheckPartition(topic, only));
+  for (const admin::Topic& topic : topics) {
+    RETURN_IF_ERROR(admin::CheckPartition(topic, only));
     for (const auto& partition : topic.partitions) {
       if (only && partition.partition_index != *only) continue;
       partitions.push_back({*topic.name, partition.partition_index});
@@ -60,7 +60,7 @@ absl::StatusOr<std::vector<client::TopicPartition>> PartitionsOf(const std::vect
 
 absl::StatusOr<std::vector<records::Position>> PositionsOf(
     client::Client& client, const std::vector<client::TopicPartition>& partitions,
-    const OffsetReset& begin) {
+    const admin::OffsetReset& begin) {
   std::vector<records::Position> positions;
   if (!NeedsOffsetLookup(begin)) {
     const int64_t offset = begin.to == To::kLatest ? records::kFromEnd : records::kFromBeginning;
@@ -69,12 +69,12 @@ absl::StatusOr<std::vector<records::Position>> PositionsOf(
     }
     return positions;
   }
-  OffsetResets resets;
+  admin::OffsetResets resets;
   for (const client::TopicPartition& each : partitions) resets[each] = begin;
-  ASSIGN_OR_RETURN(auto known, ReadKnownOffsets(client, resets, {}));
+  ASSIGN_OR_RETURN(auto known, admin::ReadKnownOffsets(client, resets, {}));
   for (auto& [at, offsets] : known) {
     offsets.committed = offsets.end;
-    positions.push_back({at.topic, at.partition, PlanOffset(begin, offsets)->offset});
+    positions.push_back({at.topic, at.partition, admin::PlanOffset(begin, offsets)->offset});
   }
   return positions;
 }
@@ -140,7 +140,7 @@ std::string LineOf(const Session& session, const records::Record& record) {
 }
 
 absl::StatusOr<client::Properties> ConsumerProperties(const Session& session,
-                                                      const OffsetReset& begin) {
+                                                      const admin::OffsetReset& begin) {
   ASSIGN_OR_RETURN(client::Properties properties, session.ClientProperties());
   const Options& options = session.options();
   const auto group = options.Text("group");
@@ -174,17 +174,17 @@ absl::StatusOr<ConsumePlan> PlanConsume(Session& session) {
   if (options.Number("count").value_or(0) < 0) {
     return ErrorWithHint("--count must not be negative", "Omit --count to read without a limit.");
   }
-  ASSIGN_OR_RETURN(const OffsetReset begin, StartPositionOf(options));
+  ASSIGN_OR_RETURN(const admin::OffsetReset begin, StartPositionOf(options));
   ConsumePlan plan;
   ASSIGN_OR_RETURN(plan.properties, ConsumerProperties(session, begin));
   const std::set<std::string> topics(session.words().begin(), session.words().end());
   plan.topics.assign(topics.begin(), topics.end());
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const std::vector<Topic> found,
-                   FindTopicsWithLeaders(*client, session.invocation().network, plan.topics,
-                                         options.Number("partition")));
+  ASSIGN_OR_RETURN(const std::vector<admin::Topic> found,
+                   admin::FindTopicsWithLeaders(*client, session.invocation().network, plan.topics,
+                                                options.Number("partition")));
   ASSIGN_OR_RETURN(const auto partitions, PartitionsOf(found, options.Number("partition")));
-  const std::string missing = PartitionsWithoutLeader(found, options.Number("partition"));
+  const std::string missing = admin::PartitionsWithoutLeader(found, options.Number("partition"));
   if (!missing.empty() && (options.Has("end") || NeedsOffsetLookup(begin))) {
     return ErrorWithHint(
         fmt::format("no leader for {}, so the end offset is unknown", missing),

@@ -208,11 +208,11 @@ absl::StatusOr<int> Produce(Session& session) {
   }
   const std::string topic = session.words()[0];
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  ASSIGN_OR_RETURN(const std::vector<Topic> topics,
-                   FindTopicsWithLeaders(*client, session.invocation().network, {topic},
-                                         options.Number("partition")));
-  RETURN_IF_ERROR(CheckPartition(topics[0], options.Number("partition")));
-  const std::string missing = PartitionsWithoutLeader(topics, options.Number("partition"));
+  ASSIGN_OR_RETURN(const std::vector<admin::Topic> topics,
+                   admin::FindTopicsWithLeaders(*client, session.invocation().network, {topic},
+                                                options.Number("partition")));
+  RETURN_IF_ERROR(admin::CheckPartition(topics[0], options.Number("partition")));
+  const std::string missing = admin::PartitionsWithoutLeader(topics, options.Number("partition"));
   if (!missing.empty()) {
     session.invocation().err << "No leader for " << missing
                              << ": records will be sent once a leader is elected.\n";

@@ -167,7 +167,7 @@ absl::StatusOr<int> WhoAmI(Session& session) {
 absl::StatusOr<std::vector<std::string>> HostOptions(const Options& options) {
   std::vector<std::string> hosts = options.Texts("host");
   for (std::string& host : hosts) {
-    const std::optional<std::string> spelled = AclHostOf(host);
+    const std::optional<std::string> spelled = admin::AclHostOf(host);
     if (!spelled) {
       return ErrorWithHint(fmt::format("--host cannot be '{}'", host),
                            "Give an IP address. Brokers do not resolve the host names in ACLs.");

@@ -112,7 +112,7 @@ absl::StatusOr<std::vector<AclFilter>> RemovalFilters(const Options& options) {
   const auto permission = options.Has("deny") ? AclPermission::kDeny : AclPermission::kAllow;
   ASSIGN_OR_RETURN(const std::vector<Acl> acls, AclsOfArguments(options, permission));
   for (const Acl& acl : acls) {
-    filters.push_back(FilterOfAcl(acl));
+    filters.push_back(admin::FilterOfAcl(acl));
     if (!options.Has("host")) filters.back().host.reset();
   }
   return filters;

@@ -128,7 +128,7 @@ absl::StatusOr<int> SetUserPassword(Session& session, const client::User& user,
 
 absl::StatusOr<client::User> NewScramUser(const Options& options) {
   client::User user{UserNameOf(options.words()[0])};
-  RETURN_IF_ERROR(CheckNewUserName(user.name));
+  RETURN_IF_ERROR(admin::CheckNewUserName(user.name));
   const std::string wanted = absl::AsciiStrToUpper(options.Text("mechanism").value_or(""));
   for (const auto mechanism : {sasl::Mechanism::kScramSha256, sasl::Mechanism::kScramSha512}) {
     if (!wanted.empty() && wanted != sasl::NameOf(mechanism)) continue;

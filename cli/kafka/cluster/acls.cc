@@ -189,7 +189,7 @@ absl::Status RemoveSelectedAcls(Invocation& invocation, const Options& options,
       if (!is_confirmed) continue;
     }
     std::vector<AclFilter> filters;
-    for (const Acl& acl : acls) filters.push_back(FilterOfAcl(acl));
+    for (const Acl& acl : acls) filters.push_back(admin::FilterOfAcl(acl));
     if (acls.empty()) filters.push_back(FilterOfPattern(pattern));
     RETURN_IF_ERROR(client::DeleteAcls(client, filters).status());
   }

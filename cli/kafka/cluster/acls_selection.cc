@@ -39,12 +39,12 @@ absl::StatusOr<AclPatternType> SelectedPatternType(const Options& options) {
 
 std::vector<AclOperation> SelectedOperations(const Options& options, AclResourceType type) {
   std::vector<AclOperation> operations;
-  if (options.Has("producer")) operations = ProducerOperations(type);
+  if (options.Has("producer")) operations = admin::ProducerOperations(type);
   if (options.Has("idempotent") && type == AclResourceType::kCluster) {
     operations.push_back(AclOperation::kIdempotentWrite);
   }
   if (options.Has("consumer")) {
-    for (const AclOperation each : ConsumerOperations(type)) operations.push_back(each);
+    for (const AclOperation each : admin::ConsumerOperations(type)) operations.push_back(each);
   }
   if (options.Has("producer") || options.Has("consumer")) return operations;
   for (const std::string& name : TrimmedValues(options, "operation")) {
@@ -58,9 +58,9 @@ absl::Status CheckSelectedOperation(AclOperation operation, AclResourceType type
   if (operation == AclOperation::kAny) {
     return absl::InvalidArgumentError("operation must not be ANY");
   }
-  if (IsApplicable(operation, type)) return absl::OkStatus();
+  if (admin::IsApplicable(operation, type)) return absl::OkStatus();
   std::vector<std::string_view> names;
-  for (const AclOperation each : ApplicableOperations(type)) names.push_back(NameOf(each));
+  for (const AclOperation each : admin::ApplicableOperations(type)) names.push_back(NameOf(each));
   return UsageError(fmt::format("ResourceType {} only supports operations [{}, ALL]", NameOf(type),
                                 fmt::join(names, ", ")));
 }

@@ -117,7 +117,7 @@ absl::Status ListTransactions(client::Client& client, const Options& options, st
 
 absl::Status ShowTransaction(client::Client& client, const Options& options, std::ostream& out) {
   const std::string id = *options.Text("transactional-id");
-  const absl::StatusOr<Transaction> found = DescribeTransaction(client, id);
+  const absl::StatusOr<admin::Transaction> found = admin::DescribeTransaction(client, id);
   if (!found.ok()) {
     return TransactionError(fmt::format("describe transaction state of transactional-id `{}`", id),
                             found.status());
@@ -148,7 +148,8 @@ absl::Status PrintProducers(client::Client& client, const Options& options, std:
   const TopicPartition partition = PartitionOf(options);
   std::optional<int32_t> broker;
   if (options.Has("broker-id")) broker = Integer(options, "broker-id");
-  const absl::StatusOr<Producers> producers = DescribeProducers(client, {partition}, broker);
+  const absl::StatusOr<admin::Producers> producers =
+      admin::DescribeProducers(client, {partition}, broker);
   if (!producers.ok()) {
     return TransactionError(
         fmt::format("describe producers for partition {} on {}", partition.ToString(),
@@ -156,7 +157,7 @@ absl::Status PrintProducers(client::Client& client, const Options& options, std:
         producers.status());
   }
   std::vector<Row> rows;
-  for (const ProducerState& each : producers->at(partition)) {
+  for (const admin::ProducerState& each : producers->at(partition)) {
     rows.push_back({std::to_string(each.producer_id), std::to_string(each.producer_epoch),
                     std::to_string(each.coordinator_epoch), std::to_string(each.last_sequence),
                     std::to_string(each.last_timestamp),
@@ -171,18 +172,18 @@ absl::Status PrintProducers(client::Client& client, const Options& options, std:
 }
 
 // Builds the abort marker for the transaction that the options identify.
-absl::StatusOr<TransactionEnd> MarkerOf(client::Client& client, const Options& options,
-                                        const TopicPartition& partition) {
+absl::StatusOr<admin::TransactionEnd> MarkerOf(client::Client& client, const Options& options,
+                                               const TopicPartition& partition) {
   if (const auto start = options.Number("start-offset")) {
-    const absl::StatusOr<Producers> producers =
-        DescribeProducers(client, {partition}, std::nullopt);
+    const absl::StatusOr<admin::Producers> producers =
+        admin::DescribeProducers(client, {partition}, std::nullopt);
     if (!producers.ok()) {
       return TransactionError(
           fmt::format("validate producer state for partition {}", partition.ToString()),
           producers.status());
     }
-    for (const ProducerState& each : producers->at(partition)) {
-      if (each.current_txn_start_offset == *start) return AbortMarkerOf(each);
+    for (const admin::ProducerState& each : producers->at(partition)) {
+      if (each.current_txn_start_offset == *start) return admin::AbortMarkerOf(each);
     }
     return absl::InvalidArgumentError(
         fmt::format("Could not find any open transactions starting at offset {} on partition {}",
@@ -198,7 +199,7 @@ absl::StatusOr<TransactionEnd> MarkerOf(client::Client& client, const Options& o
     if (!options.Has(name))
       return absl::InvalidArgumentError(fmt::format("Missing required argument --{}", name));
   }
-  TransactionEnd marker;
+  admin::TransactionEnd marker;
   marker.producer_id = *options.Number("producer-id");
   marker.producer_epoch = static_cast<int16_t>(Integer(options, "producer-epoch"));
   marker.coordinator_epoch = std::max(0, Integer(options, "coordinator-epoch"));
@@ -212,13 +213,13 @@ absl::Status Abort(client::Client& client, const Options& options) {
       "abort transaction AbortTransactionSpec(topicPartition={}, producerId={}, producerEpoch={}, "
       "coordinatorEpoch={})",
       partition.ToString(), marker.producer_id, marker.producer_epoch, marker.coordinator_epoch);
-  const absl::Status status = WriteTransactionMarker(client, partition, std::move(marker));
+  const absl::Status status = admin::WriteTransactionMarker(client, partition, std::move(marker));
   return status.ok() ? status : TransactionError(what, status);
 }
 
 absl::Status Terminate(client::Client& client, const Options& options) {
   const std::string id = *options.Text("transactionalId");
-  const absl::Status status = FenceProducer(client, id);
+  const absl::Status status = admin::FenceProducer(client, id);
   return status.ok()
              ? status
              : TransactionError(fmt::format("force terminate transactionalId `{}`", id), status);

@@ -56,11 +56,13 @@ absl::Status FindHanging(client::Client& client, const Options& options, std::os
                    PartitionsToSearch(client, options));
   std::optional<int32_t> broker;
   if (const auto id = options.Number("broker-id")) broker = static_cast<int32_t>(*id);
-  ASSIGN_OR_RETURN(const Producers producers, DescribeProducers(client, partitions, broker));
+  ASSIGN_OR_RETURN(const admin::Producers producers,
+                   admin::DescribeProducers(client, partitions, broker));
   const int64_t now_ms = SystemClock().WallMs();
   const int64_t allowed_ms =
       options.Number("max-transaction-timeout").value_or(kTimeoutMinutes) * kMinuteMs;
-  ASSIGN_OR_RETURN(const auto hanging, HangingTransactions(client, producers, now_ms - allowed_ms));
+  ASSIGN_OR_RETURN(const auto hanging,
+                   admin::HangingTransactions(client, producers, now_ms - allowed_ms));
   std::vector<Row> rows;
   for (const auto& [partition, state] : hanging) {
     rows.push_back(

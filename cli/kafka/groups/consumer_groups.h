@@ -86,7 +86,7 @@ std::string AssignmentText(const std::vector<client::TopicPartition>& partitions
 absl::StatusOr<std::set<std::string>> ChosenGroups(client::Client& client, const Options& options);
 
 // Parses the reset target from the options. Does not handle --from-file.
-absl::StatusOr<OffsetReset> ParseReset(const Options& options);
+absl::StatusOr<admin::OffsetReset> ParseReset(const Options& options);
 
 // Expands arguments of the form topic or topic:0,1 to partitions.
 absl::StatusOr<std::set<client::TopicPartition>> ReadNamedPartitions(

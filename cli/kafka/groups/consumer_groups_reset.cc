@@ -19,14 +19,14 @@ namespace {
 using client::TopicPartition;
 using kafka::ErrorCode;
 using Offsets = std::map<TopicPartition, int64_t>;
-using To = OffsetReset::To;
+using To = admin::OffsetReset::To;
 
-absl::StatusOr<OffsetFile> ReadOffsets(const Options& options) {
+absl::StatusOr<admin::OffsetFile> ReadOffsets(const Options& options) {
   const std::string path = *options.Text("from-file");
   const std::vector<std::string> groups = options.Texts("group");
   ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
-  absl::StatusOr<OffsetFile> offsets =
-      ParseOffsetFile(text, groups.size() == 1 ? std::optional(groups[0]) : std::nullopt);
+  absl::StatusOr<admin::OffsetFile> offsets =
+      admin::ParseOffsetFile(text, groups.size() == 1 ? std::optional(groups[0]) : std::nullopt);
   if (!offsets.ok()) return ErrorAt(path + " ", offsets.status());
   for (const auto& [_, partitions] : *offsets) {
     for (const auto& [partition, offset] : partitions) {
@@ -38,9 +38,9 @@ absl::StatusOr<OffsetFile> ReadOffsets(const Options& options) {
   return offsets;
 }
 
-void PrintNote(const TopicPartition& partition, const PlannedOffset& planned,
+void PrintNote(const TopicPartition& partition, const admin::PlannedOffset& planned,
                Invocation& invocation) {
-  using Note = PlannedOffset::Note;
+  using Note = admin::PlannedOffset::Note;
   if (planned.note == Note::kNoRecordAtTime) {
     invocation.out << fmt::format(
         "\nWarn: Partition {} from topic {} is empty. Falling back to latest known offset.\n",
@@ -85,7 +85,7 @@ absl::StatusOr<std::set<TopicPartition>> ChosenPartitions(client::Client& client
 }
 
 // Fails if a partition in `resets` is not in `partitions`.
-absl::Status CheckPartitionsExist(const OffsetResets& resets,
+absl::Status CheckPartitionsExist(const admin::OffsetResets& resets,
                                   const std::set<TopicPartition>& partitions) {
   std::vector<std::string> missing;
   for (const auto& [partition, _] : resets) {
@@ -98,8 +98,8 @@ absl::Status CheckPartitionsExist(const OffsetResets& resets,
 }
 
 // Computes the group's new offsets.
-absl::StatusOr<Offsets> PlanResets(client::Client& client, const ResetPurpose& purpose,
-                                   const OffsetResets& resets,
+absl::StatusOr<Offsets> PlanResets(client::Client& client, const admin::ResetPurpose& purpose,
+                                   const admin::OffsetResets& resets,
                                    const client::CommittedOffsets& committed,
                                    Invocation& invocation) {
   std::set<std::string> topics;
@@ -107,11 +107,12 @@ absl::StatusOr<Offsets> PlanResets(client::Client& client, const ResetPurpose& p
   const auto existing = ReadPartitions(client, std::vector(topics.begin(), topics.end()));
   if (!existing.ok()) return AsExecutionException(existing.status());
   RETURN_IF_ERROR(CheckPartitionsExist(resets, *existing));
-  const auto known = ReadOffsetsForReset(client, purpose, resets, committed);
+  const auto known = admin::ReadOffsetsForReset(client, purpose, resets, committed);
   if (!known.ok()) return AsExecutionException(known.status());
   Offsets offsets;
   for (const auto& [partition, reset] : resets) {
-    const std::optional<PlannedOffset> planned = PlanOffset(reset, known->at(partition));
+    const std::optional<admin::PlannedOffset> planned =
+        admin::PlanOffset(reset, known->at(partition));
     if (!planned) {
       return UsageError(
           fmt::format("Cannot shift offset for partition {} since there is no current committed "
@@ -140,7 +141,7 @@ class Resetter {
  public:
   // `file` holds the contents of --from-file.
   Resetter(client::Client& client, const ResetSteps& steps, const Options& options,
-           const OffsetFile& file, Invocation& invocation)
+           const admin::OffsetFile& file, Invocation& invocation)
       : client_(client), steps_(steps), options_(options), file_(file), invocation_(invocation) {}
 
   absl::StatusOr<Offsets> Reset(const std::string& group) {
@@ -160,24 +161,24 @@ class Resetter {
     inactive.is_share = steps_.is_share;
     const auto committed = client::FetchOffsetsOf(client_, inactive);
     if (!committed.ok()) return AsExecutionException(committed.status());
-    ASSIGN_OR_RETURN(const OffsetResets resets, RequestedResets(group, *committed));
-    const ResetPurpose purpose{group, !options_.Has("execute")};
+    ASSIGN_OR_RETURN(const admin::OffsetResets resets, RequestedResets(group, *committed));
+    const admin::ResetPurpose purpose{group, !options_.Has("execute")};
     ASSIGN_OR_RETURN(Offsets offsets,
                      PlanResets(client_, purpose, resets, *committed, invocation_));
     if (purpose.is_dry_run) return offsets;
-    RETURN_IF_ERROR(
-        ExplainFailedReset(ApplyReset(client_, inactive, offsets), steps_.is_share, offsets));
+    RETURN_IF_ERROR(ExplainFailedReset(admin::ApplyReset(client_, inactive, offsets),
+                                       steps_.is_share, offsets));
     if (description.ok() && steps_.after_reset) RETURN_IF_ERROR(steps_.after_reset(group));
     return offsets;
   }
 
  private:
-  absl::StatusOr<OffsetResets> RequestedResets(const std::string& group,
-                                               const client::CommittedOffsets& committed) {
-    OffsetResets resets;
+  absl::StatusOr<admin::OffsetResets> RequestedResets(const std::string& group,
+                                                      const client::CommittedOffsets& committed) {
+    admin::OffsetResets resets;
     if (!options_.Has("from-file")) {
       ASSIGN_OR_RETURN(const auto partitions, steps_.choose_partitions(group, committed));
-      ASSIGN_OR_RETURN(const OffsetReset reset, ParseReset(options_));
+      ASSIGN_OR_RETURN(const admin::OffsetReset reset, ParseReset(options_));
       for (const TopicPartition& each : partitions) resets[each] = reset;
       return resets;
     }
@@ -193,28 +194,30 @@ class Resetter {
   client::Client& client_;
   const ResetSteps& steps_;
   const Options& options_;
-  const OffsetFile& file_;
+  const admin::OffsetFile& file_;
   Invocation& invocation_;
 };
 
 }  // namespace
 
-absl::StatusOr<OffsetReset> ParseReset(const Options& options) {
-  if (const auto offset = options.Number("to-offset")) return OffsetReset{To::kOffset, *offset};
-  if (const auto shift = options.Number("shift-by")) return OffsetReset{To::kShifted, *shift};
-  if (options.Has("to-earliest")) return OffsetReset{To::kEarliest};
-  if (options.Has("to-latest")) return OffsetReset{To::kLatest};
-  if (options.Has("to-current")) return OffsetReset{To::kCurrent};
+absl::StatusOr<admin::OffsetReset> ParseReset(const Options& options) {
+  if (const auto offset = options.Number("to-offset"))
+    return admin::OffsetReset{To::kOffset, *offset};
+  if (const auto shift = options.Number("shift-by"))
+    return admin::OffsetReset{To::kShifted, *shift};
+  if (options.Has("to-earliest")) return admin::OffsetReset{To::kEarliest};
+  if (options.Has("to-latest")) return admin::OffsetReset{To::kLatest};
+  if (options.Has("to-current")) return admin::OffsetReset{To::kCurrent};
   if (const auto text = options.Text("to-datetime")) {
     const absl::StatusOr<int64_t> time = ParseDateTime(*text);
-    if (time.ok()) return OffsetReset{To::kTime, *time};
+    if (time.ok()) return admin::OffsetReset{To::kTime, *time};
     return absl::InvalidArgumentError(
         fmt::format("java.text.ParseException: {}\nA time is written as 2030-01-31T23:59:59.999",
                     std::string(time.status().message())));
   }
   if (const auto text = options.Text("by-duration")) {
     ASSIGN_OR_RETURN(const std::chrono::milliseconds duration, ParseDuration(*text));
-    return OffsetReset{To::kTime, CurrentTimeMs() - duration.count()};
+    return admin::OffsetReset{To::kTime, admin::CurrentTimeMs() - duration.count()};
   }
   return UsageError(
       "Option '[reset-offsets]' requires one of the following scenarios: [[to-offset], "
@@ -251,7 +254,7 @@ absl::Status ResetOffsets(client::Client& client, const Options& options, Invoca
 absl::Status ResetOffsetsOf(client::Client& client, const std::set<std::string>& groups,
                             const ResetSteps& steps, const Options& options,
                             Invocation& invocation) {
-  OffsetFile file;
+  admin::OffsetFile file;
   if (options.Has("from-file")) {
     ASSIGN_OR_RETURN(file, ReadOffsets(options));
   }
@@ -271,7 +274,7 @@ absl::Status ResetOffsetsOf(client::Client& client, const std::set<std::string>&
     return absl::OkStatus();
   }
   for (std::vector<std::string>& row : rows) {
-    row[0] = QuoteCsv(row[0]);
+    row[0] = admin::QuoteCsv(row[0]);
     if (options.Texts("group").size() == 1) row.erase(row.begin());
     invocation.out << fmt::format("{}\n", fmt::join(row, ","));
   }

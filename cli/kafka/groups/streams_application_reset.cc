@@ -141,11 +141,12 @@ class ApplicationReset {
     return partitions;
   }
 
-  absl::StatusOr<OffsetResets> InputResets(const std::set<TopicPartition>& partitions) const {
-    OffsetResets resets;
+  absl::StatusOr<admin::OffsetResets> InputResets(
+      const std::set<TopicPartition>& partitions) const {
+    admin::OffsetResets resets;
     if (const auto path = options_.Text("from-file")) {
       ASSIGN_OR_RETURN(const std::string text, ReadTextFile(*path));
-      absl::StatusOr<OffsetFile> file = ParseOffsetFile(text, group_);
+      absl::StatusOr<admin::OffsetFile> file = admin::ParseOffsetFile(text, group_);
       if (!file.ok()) return ErrorAt(*path + " ", file.status());
       const NewOffsets& offsets = (*file)[group_];
       for (const TopicPartition& each : partitions) {
@@ -153,30 +154,31 @@ class ApplicationReset {
           return absl::InvalidArgumentError(
               fmt::format("{} has no offset for partition {}", *path, each.ToString()));
         }
-        resets[each] = {OffsetReset::To::kOffset, offsets.at(each)};
+        resets[each] = {admin::OffsetReset::To::kOffset, offsets.at(each)};
       }
       return resets;
     }
-    absl::StatusOr<OffsetReset> reset = ParseReset(options_);
+    absl::StatusOr<admin::OffsetReset> reset = ParseReset(options_);
     // A usage error means that no reset target was given.
-    if (IsUsageError(reset.status())) reset = OffsetReset{OffsetReset::To::kEarliest};
+    if (IsUsageError(reset.status())) reset = admin::OffsetReset{admin::OffsetReset::To::kEarliest};
     RETURN_IF_ERROR(reset.status());
     for (const TopicPartition& each : partitions) resets[each] = *reset;
     return resets;
   }
 
-  int64_t PlanInput(const TopicPartition& partition, const OffsetReset& reset, KnownOffsets known) {
+  int64_t PlanInput(const TopicPartition& partition, const admin::OffsetReset& reset,
+                    admin::KnownOffsets known) {
     // Kafka's tool uses a consumer's position, which is the log end if nothing is committed.
     known.committed = known.committed.value_or(known.end);
-    const PlannedOffset planned = *PlanOffset(reset, known);
-    if (planned.note == PlannedOffset::Note::kNoRecordAtTime) {
+    const admin::PlannedOffset planned = *admin::PlanOffset(reset, known);
+    if (planned.note == admin::PlannedOffset::Note::kNoRecordAtTime) {
       out_ << fmt::format(
           "Partition {} from topic {} is empty, without a committed record. Falling back to latest "
           "known offset.\n",
           partition.partition, partition.topic);
     }
-    const bool is_shift = reset.to == OffsetReset::To::kShifted;
-    if (!is_shift && reset.to != OffsetReset::To::kOffset) return planned.offset;
+    const bool is_shift = reset.to == admin::OffsetReset::To::kShifted;
+    if (!is_shift && reset.to != admin::OffsetReset::To::kOffset) return planned.offset;
     const int64_t requested = SaturatedSum(is_shift ? *known.committed : int64_t{0}, reset.number);
     if (requested >= known.end || requested <= known.begin) {
       out_ << fmt::format("New offset ({}) is {} offset. Value will be set to {}\n", requested,
@@ -191,10 +193,10 @@ class ApplicationReset {
     if (partitions.empty()) return offsets;
     out_ << "Following input topics offsets will be reset to (for consumer group " << group_
          << ")\n";
-    ASSIGN_OR_RETURN(const OffsetResets resets, InputResets(partitions));
+    ASSIGN_OR_RETURN(const admin::OffsetResets resets, InputResets(partitions));
     ASSIGN_OR_RETURN(const auto committed, client::FetchOffsets(client_, group_));
     ASSIGN_OR_RETURN(const auto known,
-                     ReadOffsetsForReset(client_, {group_, is_dry_run_}, resets, committed));
+                     admin::ReadOffsetsForReset(client_, {group_, is_dry_run_}, resets, committed));
     for (const auto& [each, reset] : resets) offsets[each] = PlanInput(each, reset, known.at(each));
     for (const auto& [each, offset] : offsets) {
       out_ << fmt::format("Topic: {} Partition: {} Offset: {}\n", each.topic, each.partition,
@@ -216,9 +218,9 @@ class ApplicationReset {
                           fmt::join(intermediates_, ", "));
     }
     const std::set<TopicPartition> inputs = PartitionsOf(inputs_, "input", "Topic: ");
-    OffsetResets to_end;
+    admin::OffsetResets to_end;
     for (const TopicPartition& each : PartitionsOf(intermediates_, "intermediate", "Topic:")) {
-      if (!inputs.contains(each)) to_end[each].to = OffsetReset::To::kLatest;
+      if (!inputs.contains(each)) to_end[each].to = admin::OffsetReset::To::kLatest;
     }
     if (inputs.empty() && to_end.empty()) return absl::OkStatus();
     ASSIGN_OR_RETURN(NewOffsets offsets, PlanInputs(inputs));
@@ -227,7 +229,7 @@ class ApplicationReset {
            << group_ << ")\n";
     }
     ASSIGN_OR_RETURN(const auto ends,
-                     ReadOffsetsForReset(client_, {group_, is_dry_run_}, to_end, {}));
+                     admin::ReadOffsetsForReset(client_, {group_, is_dry_run_}, to_end, {}));
     for (const auto& [each, known] : ends) {
       offsets[each] = known.end;
       out_ << "Topic: " << each.topic << "\n";

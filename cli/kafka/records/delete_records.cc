@@ -69,7 +69,7 @@ int RunKafkaDeleteRecords(Invocation& invocation) {
         ASSIGN_OR_RETURN(const Offsets offsets, ReadOffsets(*options.Text("offset-json-file")));
         invocation.out << "Executing records delete operation\n"
                        << "Records delete operation completed:\n";
-        PrintLowWatermarks(DeleteRecords(*client, offsets), invocation.out);
+        PrintLowWatermarks(admin::DeleteRecords(*client, offsets), invocation.out);
         return 0;
       });
 }

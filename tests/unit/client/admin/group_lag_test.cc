@@ -8,7 +8,7 @@
 #include "common/records/batch_bytes.h"
 #include "common/records/transaction_marker.h"
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 std::string UnreadBatch(int64_t offset, size_t count, int64_t timestamp_ms) {
@@ -94,4 +94,4 @@ TEST(KeyPartition, LibrdkafkaTreatsTheChecksumAsUnsigned) {
 }
 
 }  // namespace
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -10,7 +10,7 @@
 
 #include "client/core/hint.h"
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 using testing::ElementsAre;
@@ -385,4 +385,4 @@ TEST(MovePlanTest, TheWorkForThirtyBrokersIsLinearInThePartitions) {
 }
 
 }  // namespace
-}  // namespace garam::cli
+}  // namespace garam::admin

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 using client::TopicPartition;
@@ -169,4 +169,4 @@ TEST(OffsetFile, QuotedValuesRoundTrip) {
 }
 
 }  // namespace
-}  // namespace garam::cli
+}  // namespace garam::admin

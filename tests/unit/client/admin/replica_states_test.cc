@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace garam::cli {
+namespace garam::admin {
 namespace {
 
 // The first replica of each partition leads it.
@@ -47,4 +47,4 @@ TEST(ReplicaStatesTest, ABrokerIsSkewedAboveTheAverageRoundedUp) {
 }
 
 }  // namespace
-}  // namespace garam::cli
+}  // namespace garam::admin

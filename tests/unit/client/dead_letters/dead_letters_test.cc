@@ -174,9 +174,9 @@ TEST(DeadLetterPlanTest, ChoosesTheTarget) {
 TEST(DeadLetterPlanTest, KeepsTheOriginalPartitionOnlyWithTheOriginalTopicAndKey) {
   const Letter letter = LetterWith({.topic = "orders", .partition = 99}, {.key = "a"});
   EXPECT_EQ(PartitionFor(letter, {"orders", {}, 100}, "a"), 99);
-  EXPECT_EQ(PartitionFor(letter, {"orders", {}, 100}, "b"), cli::JavaPartitionOfKey("b", 100));
-  EXPECT_EQ(PartitionFor(letter, {"other", {}, 100}, "a"), cli::JavaPartitionOfKey("a", 100));
-  EXPECT_EQ(PartitionFor(letter, {"orders", {}, 99}, "a"), cli::JavaPartitionOfKey("a", 99));
+  EXPECT_EQ(PartitionFor(letter, {"orders", {}, 100}, "b"), admin::JavaPartitionOfKey("b", 100));
+  EXPECT_EQ(PartitionFor(letter, {"other", {}, 100}, "a"), admin::JavaPartitionOfKey("a", 100));
+  EXPECT_EQ(PartitionFor(letter, {"orders", {}, 99}, "a"), admin::JavaPartitionOfKey("a", 99));
   EXPECT_EQ(PartitionFor(letter, {"other", {}, 4}, std::nullopt), 3);
 }
 
@@ -188,7 +188,7 @@ TEST(DeadLetterPlanTest, ACorrectedKeyMovesALetterOfHeadersOnly) {
   const browse::Record original{.contents = {.key = "a"}};
   EXPECT_EQ(PartitionFor(ShareLetter(), {"orders", {}, 100}, "a", &original), 99);
   EXPECT_EQ(PartitionFor(ShareLetter(), {"orders", {}, 100}, "b", &original),
-            cli::JavaPartitionOfKey("b", 100));
+            admin::JavaPartitionOfKey("b", 100));
 }
 
 TEST(DeadLetterIdentityTest, NeitherTheRecordNorTheLetterMayPrecedeATruncation) {

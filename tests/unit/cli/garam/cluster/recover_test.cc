@@ -34,8 +34,8 @@ void AddPlanned(RecoveryPlan& plan, const std::string& topic, int32_t index, int
   partition.end_offset = survivor < 0 ? 0 : 70;
 }
 
-Transaction CoordinatedAs(const std::string& state, int16_t epoch, bool has_partition) {
-  Transaction transaction;
+admin::Transaction CoordinatedAs(const std::string& state, int16_t epoch, bool has_partition) {
+  admin::Transaction transaction;
   transaction.transactional_id = "payer";
   transaction.transaction_state = state;
   transaction.producer_id = 7;
@@ -44,8 +44,8 @@ Transaction CoordinatedAs(const std::string& state, int16_t epoch, bool has_part
   return transaction;
 }
 
-ProducerState ProducerWithOpenTransaction() {
-  ProducerState producer;
+admin::ProducerState ProducerWithOpenTransaction() {
+  admin::ProducerState producer;
   producer.producer_id = 7;
   producer.producer_epoch = 4;
   producer.current_txn_start_offset = 60;
@@ -67,7 +67,7 @@ TEST(RecoveryPlanTest, TenThousandPartitionsFitOnAPageWithTheWorstFirst) {
 }
 
 TEST(TransactionVerdictTest, OnlyTheCoordinatorsOwnOpenTransactionIsLeft) {
-  const auto judge = [](std::optional<Transaction> coordinated) {
+  const auto judge = [](std::optional<admin::Transaction> coordinated) {
     return JudgeTransaction({{"orders", 0}, ProducerWithOpenTransaction(), std::move(coordinated)});
   };
   EXPECT_EQ(judge(CoordinatedAs("Ongoing", 4, true)), TransactionVerdict::kLeave);

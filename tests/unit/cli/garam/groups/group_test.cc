@@ -19,7 +19,7 @@ using kafka::ApiKey;
 using std::chrono::milliseconds;
 using testing::HasSubstr;
 using testing::MatchesRegex;
-using To = OffsetReset::To;
+using To = admin::OffsetReset::To;
 
 GroupProgress Progress(const std::string& topic, int32_t partition, std::optional<int64_t> offset,
                        absl::StatusOr<int64_t> end, int64_t begin = 0) {

@@ -28,7 +28,8 @@ client::GroupProgress ShareProgress(int32_t partition, int64_t start, std::optio
 
 TEST(ShareLagTest, LeavesOutFinishedRecordsAndHasTheAgeOfTheStartOffset) {
   const client::GroupProgress progress = ShareProgress(0, 2, 3);
-  const GroupLag lag = SumLag({&progress, 1}, {{{progress.partition, 2}, {.timestamp_ms = 70}}});
+  const admin::GroupLag lag =
+      admin::SumLag({&progress, 1}, {{{progress.partition, 2}, {.timestamp_ms = 70}}});
   EXPECT_EQ(lag.records, 3);
   EXPECT_EQ(lag.timestamp_ms, 70);
 }
@@ -56,7 +57,7 @@ TEST(SharePartitionsTest, ShowsWindowsAndTheirProblems) {
       {{"jobs", 0}, std::optional(window)},
       {{"jobs", 1}, std::optional<client::ShareWindow>()},
       {{"jobs", 2}, client::KafkaError(ErrorCode::kRequestTimedOut)}};
-  const UnreadByPosition unread = {{{{"jobs", 0}, 2}, {.timestamp_ms = 1'000}}};
+  const admin::UnreadByPosition unread = {{{{"jobs", 0}, 2}, {.timestamp_ms = 1'000}}};
   const PartitionsReport report = SharePartitionsOf(progress, windows, unread, 6'500);
   EXPECT_EQ(report.table.Text({}),
             "TOPIC  PARTITION  START  END  LAG  LAG-S  MEMBERS  AVAILABLE  ACQUIRED  ARCHIVING\n"
@@ -187,7 +188,8 @@ TEST_F(ShareGroupCommandsTest, AGroupIsNotFoundInAClusterWithoutShareGroups) {
   describe_error_ = ErrorCode::kUnsupportedVersion;
   EXPECT_EQ(client::CodeOf(client::DescribeGroup(client_, "g").status()),
             ErrorCode::kGroupIdNotFound);
-  EXPECT_EQ(client::CodeOf(ReadGroupStatus(client_, "g").status()), ErrorCode::kGroupIdNotFound);
+  EXPECT_EQ(client::CodeOf(admin::ReadGroupStatus(client_, "g").status()),
+            ErrorCode::kGroupIdNotFound);
 }
 
 // Otherwise a reset would take the share group for a new consumer group.
@@ -197,16 +199,16 @@ TEST_F(ShareGroupCommandsTest, ADeniedGroupIsNotReportedAsMissing) {
 }
 
 TEST_F(ShareGroupCommandsTest, ReadsAThousandGroupsInBatches) {
-  std::vector<GroupStatus> groups(1'000, {.type = "share"});
+  std::vector<admin::GroupStatus> groups(1'000, {.type = "share"});
   for (size_t i = 0; i < groups.size(); ++i) {
     groups[i].description.id = std::to_string(i);
     groups[i].description.coordinator = 1;
   }
-  ReadMembers(client_, groups);
-  ReadCommittedOffsets(client_, groups);
-  const auto progress = ReadProgressOfGroups(client_, groups);
+  admin::ReadMembers(client_, groups);
+  admin::ReadCommittedOffsets(client_, groups);
+  const auto progress = admin::ReadProgressOfGroups(client_, groups);
   ASSERT_THAT(progress.status(), IsOk());
-  EXPECT_EQ(SumLag(progress->groups.back(), {}).records, 3);
+  EXPECT_EQ(admin::SumLag(progress->groups.back(), {}).records, 3);
   EXPECT_EQ(progress->groups.back().at(0).member_count, 3);
   EXPECT_EQ(requests_, (std::map<ApiKey, int>{{ApiKey::kListOffsets, 1},
                                               {ApiKey::kShareGroupDescribe, 40},
