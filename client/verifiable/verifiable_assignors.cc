@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-namespace garam::cli {
+namespace garam::client {
 
 std::map<std::string, kafka::PartitionsByName> AssignPartitions(
     std::string_view assignor, std::vector<Subscriber> members,
@@ -39,4 +39,4 @@ std::map<std::string, kafka::PartitionsByName> AssignPartitions(
   return assignments;
 }
 
-}  // namespace garam::cli
+}  // namespace garam::client

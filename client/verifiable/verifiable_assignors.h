@@ -13,7 +13,7 @@
 
 #include "proto/kafka/consumer_protocol.h"
 
-namespace garam::cli {
+namespace garam::client {
 
 inline constexpr std::string_view kRangeAssignor = "range";
 inline constexpr std::string_view kRoundRobinAssignor = "roundrobin";
@@ -30,4 +30,4 @@ std::map<std::string, kafka::PartitionsByName> AssignPartitions(
     std::string_view assignor, std::vector<Subscriber> members,
     const std::map<std::string, int32_t>& partition_counts);
 
-}  // namespace garam::cli
+}  // namespace garam::client

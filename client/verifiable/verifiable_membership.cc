@@ -12,7 +12,7 @@
 #include "proto/kafka/join_group.h"
 #include "proto/kafka/sync_group.h"
 
-namespace garam::cli {
+namespace garam::client {
 namespace {
 
 using kafka::ErrorCode;
@@ -20,35 +20,35 @@ using kafka::ErrorCode;
 // The base class for both group protocols.
 class BasicMembership : public GroupMembership {
  public:
-  BasicMembership(Settings settings, client::Network& network, Events events)
+  BasicMembership(Settings settings, Network& network, Events events)
       : settings_(std::move(settings)), network_(network), events_(std::move(events)) {
     identity_.instance_id = settings_.instance_id;
   }
 
-  absl::Status Poll(client::Client& client) final {
+  absl::Status Poll(Client& client) final {
     if (network_.Now() < next_heartbeat_) return absl::OkStatus();
     if (!has_looked_up_topic_ && settings_.may_create_topic) {
       // A missing topic is not an error: the member waits until it exists.
-      const absl::Status status = client::LookUpTopic(client, settings_.topic, true).status();
-      if (client::CodeOf(status) != ErrorCode::kUnknownTopicOrPartition) RETURN_IF_ERROR(status);
+      const absl::Status status = LookUpTopic(client, settings_.topic, true).status();
+      if (CodeOf(status) != ErrorCode::kUnknownTopicOrPartition) RETURN_IF_ERROR(status);
       has_looked_up_topic_ = true;
     }
     ASSIGN_OR_RETURN(const int32_t wait_ms, Heartbeat(client));
-    next_heartbeat_ = network_.Now() + client::milliseconds(wait_ms);
+    next_heartbeat_ = network_.Now() + milliseconds(wait_ms);
     return absl::OkStatus();
   }
 
-  const client::MemberIdentity& identity() const final { return identity_; }
+  const MemberIdentity& identity() const final { return identity_; }
 
  protected:
   // Returns how long to wait before the next call.
-  virtual absl::StatusOr<int32_t> Heartbeat(client::Client& client) = 0;
+  virtual absl::StatusOr<int32_t> Heartbeat(Client& client) = 0;
 
   template <class Response, class Request>
-  absl::StatusOr<Response> SendToCoordinator(client::Client& client, Request& request) const {
+  absl::StatusOr<Response> SendToCoordinator(Client& client, Request& request) const {
     request.group_id = settings_.group;
     request.member_id = identity_.id;
-    return client.Send<Response>(client::Target::Group(settings_.group), request);
+    return client.Send<Response>(Target::Group(settings_.group), request);
   }
 
   void RevokeAllBut(const Partitions& kept) {
@@ -66,13 +66,13 @@ class BasicMembership : public GroupMembership {
   }
 
   const Settings settings_;
-  client::MemberIdentity identity_;
+  MemberIdentity identity_;
   Partitions owned_;
 
  private:
-  client::Network& network_;
+  Network& network_;
   const Events events_;
-  client::Time next_heartbeat_{};
+  Time next_heartbeat_{};
   bool has_looked_up_topic_ = false;
 };
 
@@ -80,18 +80,18 @@ class ClassicMembership final : public BasicMembership {
  public:
   using BasicMembership::BasicMembership;
 
-  absl::Status Leave(client::Client& client) override {
+  absl::Status Leave(Client& client) override {
     RevokeAllBut({});
     if (identity_.id.empty() || identity_.instance_id) return absl::OkStatus();
-    return client::RemoveMembers(client, settings_.group, {identity_});
+    return RemoveMembers(client, settings_.group, {identity_});
   }
 
  private:
   using PartitionCounts = std::map<std::string, int32_t>;
 
-  absl::StatusOr<int32_t> Heartbeat(client::Client& client) override {
+  absl::StatusOr<int32_t> Heartbeat(Client& client) override {
     const absl::Status status = has_joined_ ? KeepAlive(client) : Join(client);
-    const ErrorCode code = client::CodeOf(status);
+    const ErrorCode code = CodeOf(status);
     if (code == ErrorCode::kRebalanceInProgress || code == ErrorCode::kIllegalGeneration ||
         code == ErrorCode::kUnknownMemberId) {
       RevokeAllBut({});
@@ -103,7 +103,7 @@ class ClassicMembership final : public BasicMembership {
     return has_joined_ ? settings_.heartbeat_interval_ms : 0;
   }
 
-  absl::Status KeepAlive(client::Client& client) {
+  absl::Status KeepAlive(Client& client) {
     kafka::HeartbeatRequest request;
     request.generation_id = identity_.epoch;
     request.group_instance_id = identity_.instance_id;
@@ -112,11 +112,11 @@ class ClassicMembership final : public BasicMembership {
     // The leader starts a rebalance when a topic appears or gets more partitions.
     PartitionCounts counts = assigned_counts_;
     RETURN_IF_ERROR(CountPartitions(client, counts));
-    return client::KafkaError(counts == assigned_counts_ ? ErrorCode::kNone
-                                                         : ErrorCode::kRebalanceInProgress);
+    return KafkaError(counts == assigned_counts_ ? ErrorCode::kNone
+                                                 : ErrorCode::kRebalanceInProgress);
   }
 
-  static absl::Status CountPartitions(client::Client& client, PartitionCounts& counts) {
+  static absl::Status CountPartitions(Client& client, PartitionCounts& counts) {
     std::vector<std::string> topics;
     for (const auto& [topic, _] : counts) topics.push_back(topic);
     ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(&topics));
@@ -126,7 +126,7 @@ class ClassicMembership final : public BasicMembership {
     return absl::OkStatus();
   }
 
-  absl::Status Join(client::Client& client) {
+  absl::Status Join(Client& client) {
     kafka::Writer subscription;  // Version 0: one topic, and no user data.
     subscription.Int<int16_t>(0);
     subscription.Int<int32_t>(1);
@@ -147,16 +147,15 @@ class ClassicMembership final : public BasicMembership {
     // MEMBER_ID_REQUIRED carries the ID.
     const auto take_id = [&](const kafka::JoinGroupResponse& response) {
       if (!response.member_id.empty()) identity_.id = response.member_id;
-      return client::ErrorOf(response);
+      return ErrorOf(response);
     };
-    ASSIGN_OR_RETURN(const auto joined,
-                     client.Send<kafka::JoinGroupResponse>(client::Target::Group(settings_.group),
-                                                           request, take_id));
+    ASSIGN_OR_RETURN(const auto joined, client.Send<kafka::JoinGroupResponse>(
+                                            Target::Group(settings_.group), request, take_id));
     identity_.epoch = joined.generation_id;
     return Sync(client, joined);
   }
 
-  absl::Status Sync(client::Client& client, const kafka::JoinGroupResponse& joined) {
+  absl::Status Sync(Client& client, const kafka::JoinGroupResponse& joined) {
     // Only the group leader receives the member list.
     std::vector<Subscriber> members;
     assigned_counts_.clear();
@@ -192,14 +191,14 @@ class ClassicMembership final : public BasicMembership {
 
 class ConsumerProtocolMembership final : public BasicMembership {
  public:
-  ConsumerProtocolMembership(Settings settings, client::Network& network, Events events)
+  ConsumerProtocolMembership(Settings settings, Network& network, Events events)
       : BasicMembership(std::move(settings), network, std::move(events)) {
     std::random_device random;
     identity_.id = fmt::format("{:08x}{:08x}{:08x}{:08x}", random(), random(), random(), random());
     identity_.epoch = 0;
   }
 
-  absl::Status Leave(client::Client& client) override {
+  absl::Status Leave(Client& client) override {
     RevokeAllBut({});
     if (identity_.epoch == 0) return absl::OkStatus();
     identity_.epoch = identity_.instance_id ? -2 : -1;
@@ -208,7 +207,7 @@ class ConsumerProtocolMembership final : public BasicMembership {
 
  private:
   // Every request is a full one, so a lost response needs no special handling.
-  absl::StatusOr<kafka::ConsumerGroupHeartbeatResponse> SendHeartbeat(client::Client& client) {
+  absl::StatusOr<kafka::ConsumerGroupHeartbeatResponse> SendHeartbeat(Client& client) {
     kafka::ConsumerGroupHeartbeatRequest request;
     request.member_epoch = identity_.epoch;
     request.instance_id = identity_.instance_id;
@@ -222,9 +221,9 @@ class ConsumerProtocolMembership final : public BasicMembership {
     return SendToCoordinator<kafka::ConsumerGroupHeartbeatResponse>(client, request);
   }
 
-  absl::StatusOr<int32_t> Heartbeat(client::Client& client) override {
+  absl::StatusOr<int32_t> Heartbeat(Client& client) override {
     const auto response = SendHeartbeat(client);
-    const ErrorCode code = client::CodeOf(response.status());
+    const ErrorCode code = CodeOf(response.status());
     if (code == ErrorCode::kFencedMemberEpoch || code == ErrorCode::kUnknownMemberId) {
       RevokeAllBut({});
       identity_.epoch = 0;
@@ -250,7 +249,7 @@ class ConsumerProtocolMembership final : public BasicMembership {
 
 }  // namespace
 
-std::unique_ptr<GroupMembership> GroupMembership::Make(Settings settings, client::Network& network,
+std::unique_ptr<GroupMembership> GroupMembership::Make(Settings settings, Network& network,
                                                        Events events) {
   if (settings.uses_consumer_protocol) {
     return std::make_unique<ConsumerProtocolMembership>(std::move(settings), network,
@@ -259,4 +258,4 @@ std::unique_ptr<GroupMembership> GroupMembership::Make(Settings settings, client
   return std::make_unique<ClassicMembership>(std::move(settings), network, std::move(events));
 }
 
-}  // namespace garam::cli
+}  // namespace garam::client

@@ -16,7 +16,7 @@
 #include "absl/status/status.h"
 #include "client/requests/groups.h"
 
-namespace garam::cli {
+namespace garam::client {
 
 class GroupMembership {
  public:
@@ -43,15 +43,14 @@ class GroupMembership {
   };
 
   // `network` provides the clock, and must outlive the membership.
-  static std::unique_ptr<GroupMembership> Make(Settings settings, client::Network& network,
-                                               Events events);
+  static std::unique_ptr<GroupMembership> Make(Settings settings, Network& network, Events events);
   virtual ~GroupMembership() = default;
 
   // Sends a heartbeat if one is due, and takes part in a rebalance.
-  virtual absl::Status Poll(client::Client& client) = 0;
+  virtual absl::Status Poll(Client& client) = 0;
   // A static member keeps its partitions in the group until its session expires.
-  virtual absl::Status Leave(client::Client& client) = 0;
-  virtual const client::MemberIdentity& identity() const = 0;
+  virtual absl::Status Leave(Client& client) = 0;
+  virtual const MemberIdentity& identity() const = 0;
 };
 
-}  // namespace garam::cli
+}  // namespace garam::client

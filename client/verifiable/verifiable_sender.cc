@@ -12,7 +12,7 @@
 #include "common/records/compression.h"
 #include "proto/kafka/init_producer_id.h"
 
-namespace garam::cli {
+namespace garam::client {
 namespace {
 
 // The first flexible version, which every release of Garam accepts.
@@ -30,15 +30,14 @@ absl::Status InvalidSenderValue(std::string_view key, std::string_view value,
 }  // namespace
 
 absl::StatusOr<VerifiableSender::Settings> VerifiableSender::ReadSettings(
-    const client::Properties& properties, client::Network& network) {
+    const Properties& properties, Network& network) {
   Settings settings;
-  ASSIGN_OR_RETURN(settings.client, client::SettingsOf(properties, network));
+  ASSIGN_OR_RETURN(settings.client, SettingsOf(properties, network));
   settings.client.api_timeout = kSenderLookUpTimeout;
-  ASSIGN_OR_RETURN(settings.retries, client::CountProperty(properties, "retries", 0));
-  ASSIGN_OR_RETURN(settings.block_ms, client::CountProperty(properties, "max.block.ms", 60'000));
-  ASSIGN_OR_RETURN(settings.delivery_ms,
-                   client::CountProperty(properties, "delivery.timeout.ms", 120'000));
-  const std::string acks = client::TextProperty(properties, "acks", "all");
+  ASSIGN_OR_RETURN(settings.retries, CountProperty(properties, "retries", 0));
+  ASSIGN_OR_RETURN(settings.block_ms, CountProperty(properties, "max.block.ms", 60'000));
+  ASSIGN_OR_RETURN(settings.delivery_ms, CountProperty(properties, "delivery.timeout.ms", 120'000));
+  const std::string acks = TextProperty(properties, "acks", "all");
   if (acks == "0" || acks == "1") {
     settings.acks = acks == "1" ? 1 : 0;
   } else if (acks != "all" && acks != "-1") {
@@ -46,13 +45,13 @@ absl::StatusOr<VerifiableSender::Settings> VerifiableSender::ReadSettings(
   }
   const bool may_be_idempotent = settings.acks == -1 && settings.retries > 0;
   const std::string idempotence =
-      client::TextProperty(properties, "enable.idempotence", may_be_idempotent ? "true" : "false");
+      TextProperty(properties, "enable.idempotence", may_be_idempotent ? "true" : "false");
   settings.is_idempotent = idempotence == "true";
   if (idempotence != "false" && !(settings.is_idempotent && may_be_idempotent)) {
     return InvalidSenderValue("enable.idempotence", idempotence,
                               "it must be false, or true with acks=all and retries above 0");
   }
-  const std::string codec = client::TextProperty(properties, "compression.type", "none");
+  const std::string codec = TextProperty(properties, "compression.type", "none");
   const std::optional<Compression> found = CodecNamed(codec);
   if (!found) {
     return InvalidSenderValue("compression.type", codec,
@@ -60,21 +59,20 @@ absl::StatusOr<VerifiableSender::Settings> VerifiableSender::ReadSettings(
   }
   settings.codec = *found;
   for (const std::string_view key : {"transactional.id", "partitioner.class"}) {
-    const std::string value = client::TextProperty(properties, key, "");
+    const std::string value = TextProperty(properties, key, "");
     if (!value.empty()) return InvalidSenderValue(key, value, "this command does not support it");
   }
   return settings;
 }
 
 absl::StatusOr<std::unique_ptr<VerifiableSender>> VerifiableSender::Make(
-    const client::Properties& properties, std::string topic, client::Network& network,
-    Events events) {
+    const Properties& properties, std::string topic, Network& network, Events events) {
   ASSIGN_OR_RETURN(Settings settings, ReadSettings(properties, network));
   return std::unique_ptr<VerifiableSender>(
       new VerifiableSender(std::move(settings), std::move(topic), network, std::move(events)));
 }
 
-VerifiableSender::VerifiableSender(Settings settings, std::string topic, client::Network& network,
+VerifiableSender::VerifiableSender(Settings settings, std::string topic, Network& network,
                                    Events events)
     : settings_(std::move(settings)),
       topic_(std::move(topic)),
@@ -83,13 +81,12 @@ VerifiableSender::VerifiableSender(Settings settings, std::string topic, client:
       client_(settings_.client, network, events_.warn),
       partition_cursor_(std::random_device()()) {}
 
-absl::Status VerifiableSender::Repeat(client::Time deadline,
-                                      absl::FunctionRef<absl::Status()> step) {
+absl::Status VerifiableSender::Repeat(Time deadline, absl::FunctionRef<absl::Status()> step) {
   while (true) {
     absl::Status status = step();
     if (status.ok()) return status;
     is_metadata_stale_ = true;
-    if (!kafka::IsRetriable(client::CodeOf(status)) || network_.Now() >= deadline ||
+    if (!kafka::IsRetriable(CodeOf(status)) || network_.Now() >= deadline ||
         events_.is_stopping()) {
       return status;
     }
@@ -99,7 +96,7 @@ absl::Status VerifiableSender::Repeat(client::Time deadline,
 
 absl::Status VerifiableSender::Prepare() {
   if (is_metadata_stale_ || network_.Now() - metadata_time_ > kSenderMetadataAge) {
-    ASSIGN_OR_RETURN(metadata_, client::LookUpTopic(client_, topic_, /*may_create=*/true));
+    ASSIGN_OR_RETURN(metadata_, LookUpTopic(client_, topic_, /*may_create=*/true));
     is_metadata_stale_ = false;
     metadata_time_ = network_.Now();
     connections_.clear();  // A broker may have restarted, or have another address.
@@ -108,7 +105,7 @@ absl::Status VerifiableSender::Prepare() {
   kafka::InitProducerIdRequest request;
   request.transactional_id.reset();
   ASSIGN_OR_RETURN(const auto response,
-                   client_.Send<kafka::InitProducerIdResponse>(client::Target::Any(), request));
+                   client_.Send<kafka::InitProducerIdResponse>(Target::Any(), request));
   producer_ = {response.producer_id, response.producer_epoch};
   sequences_.clear();
   return absl::OkStatus();
@@ -122,7 +119,7 @@ int32_t VerifiableSender::NextPartition() {
   return partitions[partition_cursor_ % partitions.size()].partition_index;
 }
 
-absl::StatusOr<client::Connection*> VerifiableSender::ConnectToLeader(int32_t partition) {
+absl::StatusOr<Connection*> VerifiableSender::ConnectToLeader(int32_t partition) {
   RETURN_IF_ERROR(Prepare());
   int32_t leader = -1;
   for (const auto& each : metadata_->topics.front().partitions) {
@@ -130,16 +127,16 @@ absl::StatusOr<client::Connection*> VerifiableSender::ConnectToLeader(int32_t pa
   }
   for (const auto& broker : metadata_->brokers) {
     if (broker.node_id != leader) continue;
-    std::unique_ptr<client::Connection>& connection = connections_[leader];
+    std::unique_ptr<Connection>& connection = connections_[leader];
     if (connection == nullptr) {
-      ASSIGN_OR_RETURN(connection, client::ConnectSecurely(
-                                       network_, {broker.host, static_cast<uint16_t>(broker.port)},
+      ASSIGN_OR_RETURN(connection,
+                       ConnectSecurely(network_, {broker.host, static_cast<uint16_t>(broker.port)},
                                        settings_.client.security,
                                        network_.Now() + settings_.client.connection_timeout));
     }
     return connection.get();
   }
-  return client::KafkaError(kafka::ErrorCode::kLeaderNotAvailable);
+  return KafkaError(kafka::ErrorCode::kLeaderNotAvailable);
 }
 
 Bytes VerifiableSender::EncodeBatch(const std::vector<Record*>& records,
@@ -161,7 +158,7 @@ Bytes VerifiableSender::EncodeBatch(const std::vector<Record*>& records,
   return Bytes::Take(std::move(batch));
 }
 
-absl::StatusOr<int64_t> VerifiableSender::Produce(client::Connection& leader, int32_t partition,
+absl::StatusOr<int64_t> VerifiableSender::Produce(Connection& leader, int32_t partition,
                                                   const Bytes& batch) {
   kafka::ProduceRequest request;
   request.acks = settings_.acks;
@@ -188,20 +185,20 @@ absl::StatusOr<int64_t> VerifiableSender::Produce(client::Connection& leader, in
   for (const auto& topic : response.responses) {
     for (const auto& each : topic.partition_responses) {
       if (each.index != partition) continue;
-      RETURN_IF_ERROR(client::ErrorOf(each));
+      RETURN_IF_ERROR(ErrorOf(each));
       return each.base_offset;
     }
   }
-  return client::IncompleteResponse();
+  return IncompleteResponse();
 }
 
 absl::StatusOr<int64_t> VerifiableSender::SendBatch(int32_t partition, const Bytes& batch,
-                                                    client::Time deadline) {
+                                                    Time deadline) {
   absl::StatusOr<int64_t> offset;
   int32_t retries_left = settings_.retries;
   RETURN_IF_ERROR(Repeat(deadline, [&]() -> absl::Status {
     // Waiting for a leader uses up no retry, because nothing has been sent to it.
-    ASSIGN_OR_RETURN(client::Connection* const leader, ConnectToLeader(partition));
+    ASSIGN_OR_RETURN(Connection* const leader, ConnectToLeader(partition));
     offset = Produce(*leader, partition, batch);
     if (!offset.ok()) is_metadata_stale_ = true;
     return retries_left-- > 0 ? offset.status() : absl::OkStatus();
@@ -210,11 +207,11 @@ absl::StatusOr<int64_t> VerifiableSender::SendBatch(int32_t partition, const Byt
 }
 
 void VerifiableSender::Send(std::vector<Record>& records, int64_t timestamp_ms) {
-  const client::Time begin = network_.Now();
-  const client::Time deadline = begin + client::milliseconds(settings_.delivery_ms);
+  const Time begin = network_.Now();
+  const Time deadline = begin + milliseconds(settings_.delivery_ms);
   const auto prepare = [&] { return Prepare(); };
   const absl::Status prepared =
-      Repeat(metadata_ ? deadline : begin + client::milliseconds(settings_.block_ms), prepare);
+      Repeat(metadata_ ? deadline : begin + milliseconds(settings_.block_ms), prepare);
   for (Record& record : records) record.status = prepared;
   if (!prepared.ok()) return;
   const int32_t keyless = NextPartition();
@@ -239,4 +236,4 @@ void VerifiableSender::Send(std::vector<Record>& records, int64_t timestamp_ms) 
   }
 }
 
-}  // namespace garam::cli
+}  // namespace garam::client

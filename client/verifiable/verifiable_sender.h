@@ -20,7 +20,7 @@
 #include "common/records/batch_bytes.h"
 #include "proto/kafka/produce.h"
 
-namespace garam::cli {
+namespace garam::client {
 
 class VerifiableSender {
  public:
@@ -33,22 +33,22 @@ class VerifiableSender {
     int64_t offset = -1;  // Stays -1 with acks=0.
   };
   struct Events {
-    client::Client::Warn warn;
+    Client::Warn warn;
     // Checked between attempts. Returning true stops the retries.
     std::function<bool()> is_stopping;
   };
 
   // `properties` uses the configuration keys of Kafka's producer.
-  static absl::StatusOr<std::unique_ptr<VerifiableSender>> Make(
-      const client::Properties& properties, std::string topic, client::Network& network,
-      Events events);
+  static absl::StatusOr<std::unique_ptr<VerifiableSender>> Make(const Properties& properties,
+                                                                std::string topic, Network& network,
+                                                                Events events);
 
   // Returns when every record is acknowledged or has failed.
   void Send(std::vector<Record>& records, int64_t timestamp_ms);
 
  private:
   struct Settings {
-    client::ClientSettings client{};
+    ClientSettings client{};
     int16_t acks = -1;
     int32_t retries = 0;
     int32_t block_ms = 0;
@@ -57,34 +57,32 @@ class VerifiableSender {
     Compression codec = Compression::kNone;
   };
 
-  VerifiableSender(Settings settings, std::string topic, client::Network& network, Events events);
-  static absl::StatusOr<Settings> ReadSettings(const client::Properties& properties,
-                                               client::Network& network);
+  VerifiableSender(Settings settings, std::string topic, Network& network, Events events);
+  static absl::StatusOr<Settings> ReadSettings(const Properties& properties, Network& network);
 
   // Repeats `step` while it fails with a retriable error, until `deadline`.
-  absl::Status Repeat(client::Time deadline, absl::FunctionRef<absl::Status()> step);
+  absl::Status Repeat(Time deadline, absl::FunctionRef<absl::Status()> step);
   // Refreshes stale metadata, and requests a producer ID if one is needed.
   absl::Status Prepare();
   int32_t NextPartition();
-  absl::StatusOr<client::Connection*> ConnectToLeader(int32_t partition);
+  absl::StatusOr<Connection*> ConnectToLeader(int32_t partition);
   Bytes EncodeBatch(const std::vector<Record*>& records, int64_t timestamp_ms) const;
   // Each of these returns the base offset.
-  absl::StatusOr<int64_t> SendBatch(int32_t partition, const Bytes& batch, client::Time deadline);
-  absl::StatusOr<int64_t> Produce(client::Connection& leader, int32_t partition,
-                                  const Bytes& batch);
+  absl::StatusOr<int64_t> SendBatch(int32_t partition, const Bytes& batch, Time deadline);
+  absl::StatusOr<int64_t> Produce(Connection& leader, int32_t partition, const Bytes& batch);
 
   const Settings settings_;
   const std::string topic_;
-  client::Network& network_;
+  Network& network_;
   const Events events_;
-  client::Client client_;
+  Client client_;
   std::optional<kafka::MetadataResponse> metadata_;
   bool is_metadata_stale_ = true;
-  client::Time metadata_time_{};
-  std::map<int32_t, std::unique_ptr<client::Connection>> connections_;  // By broker.
+  Time metadata_time_{};
+  std::map<int32_t, std::unique_ptr<Connection>> connections_;  // By broker.
   ProducerStamp producer_;
   std::map<int32_t, int32_t> sequences_;  // The next sequence number of each partition.
   size_t partition_cursor_;               // Selects the partition for records without a key.
 };
 
-}  // namespace garam::cli
+}  // namespace garam::client

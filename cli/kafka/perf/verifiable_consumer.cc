@@ -57,7 +57,7 @@ constexpr SubcommandSyntax kVerifiableConsumerSyntax{
     .help_code = 1};
 
 struct VerifiableConsumerSettings {
-  GroupMembership::Settings membership;
+  client::GroupMembership::Settings membership;
   client::ClientSettings client;
   client::Properties reader;  // For records::Consumer, which only fetches.
   std::string reset_policy;
@@ -76,14 +76,15 @@ absl::StatusOr<std::vector<std::string_view>> AssignorsOfClasses(const std::stri
           "not '{}'",
           full));
     }
-    assignors.push_back(name == "RangeAssignor" ? kRangeAssignor : kRoundRobinAssignor);
+    assignors.push_back(name == "RangeAssignor" ? client::kRangeAssignor
+                                                : client::kRoundRobinAssignor);
   }
   return assignors;
 }
 
-absl::StatusOr<GroupMembership::Settings> MembershipSettingsOf(const Options& options,
-                                                               const client::Properties& file) {
-  GroupMembership::Settings settings{*options.Text("group-id"), *options.Text("topic")};
+absl::StatusOr<client::GroupMembership::Settings> MembershipSettingsOf(
+    const Options& options, const client::Properties& file) {
+  client::GroupMembership::Settings settings{*options.Text("group-id"), *options.Text("topic")};
   const std::string protocol =
       absl::AsciiStrToLower(options.Text("group-protocol").value_or("classic"));
   if (protocol != "classic" && protocol != "consumer") {
@@ -162,7 +163,8 @@ class VerifiableConsumer {
         topic_(settings_.membership.topic),
         warn_([this](std::string_view line) { LogWarning(invocation_, line); }),
         client_(settings_.client, invocation.network, warn_),
-        membership_(GroupMembership::Make(settings_.membership, invocation.network,
+        membership_(
+            client::GroupMembership::Make(settings_.membership, invocation.network,
                                           {[this](const auto& added) { OnAssigned(added); },
                                            [this](const auto& gone) { OnRevoked(gone); }})) {
     const int64_t limit = options.Number("max-messages").value_or(-1);
@@ -197,7 +199,8 @@ class VerifiableConsumer {
     int64_t last = 0;
   };
 
-  void PrintPartitions(std::string_view event, const GroupMembership::Partitions& partitions) {
+  void PrintPartitions(std::string_view event,
+                       const client::GroupMembership::Partitions& partitions) {
     boost::json::array list;
     for (const int32_t partition : partitions) {
       list.push_back({{"topic", topic_}, {"partition", partition}});
@@ -208,12 +211,12 @@ class VerifiableConsumer {
     reader_.reset();
   }
 
-  void OnAssigned(const GroupMembership::Partitions& added) {
+  void OnAssigned(const client::GroupMembership::Partitions& added) {
     for (const int32_t partition : added) positions_[{topic_, partition}] = kUnknownPosition;
     PrintPartitions("partitions_assigned", added);
   }
 
-  void OnRevoked(const GroupMembership::Partitions& revoked) {
+  void OnRevoked(const client::GroupMembership::Partitions& revoked) {
     if (settings_.auto_commit_interval) AutoCommit();
     for (const int32_t partition : revoked) positions_.erase({topic_, partition});
     PrintPartitions("partitions_revoked", revoked);
@@ -343,7 +346,7 @@ class VerifiableConsumer {
   const std::string topic_;
   const client::Client::Warn warn_;
   client::Client client_;
-  const std::unique_ptr<GroupMembership> membership_;
+  const std::unique_ptr<client::GroupMembership> membership_;
   Positions positions_;                        // The next offset of each assigned partition.
   std::unique_ptr<records::Consumer> reader_;  // Recreated after each assignment change.
   int64_t records_left_ = 0;

@@ -62,20 +62,20 @@ absl::StatusOr<client::Properties> VerifiableProducerProperties(const Options& o
   return properties;
 }
 
-std::vector<VerifiableSender::Record> NumberedRecords(const Options& options, int64_t first,
-                                                      int64_t end) {
+std::vector<client::VerifiableSender::Record> NumberedRecords(const Options& options, int64_t first,
+                                                              int64_t end) {
   const std::optional<int64_t> keys = options.Number("repeating-keys");
   const std::optional<int64_t> prefix = options.Number("value-prefix");
-  std::vector<VerifiableSender::Record> records;
+  std::vector<client::VerifiableSender::Record> records;
   for (int64_t number = first; number < end; ++number) {
-    VerifiableSender::Record& record = records.emplace_back();
+    client::VerifiableSender::Record& record = records.emplace_back();
     if (keys) record.key = std::to_string(*keys > 0 ? number % *keys : number);
     record.value = prefix ? fmt::format("{}.{}", *prefix, number) : std::to_string(number);
   }
   return records;
 }
 
-void PrintSendResult(const VerifiableSender::Record& record, const std::string& topic,
+void PrintSendResult(const client::VerifiableSender::Record& record, const std::string& topic,
                      std::ostream& out) {
   boost::json::object fields{
       {"key", JsonStringOrNull(record.key)}, {"value", record.value}, {"topic", topic}};
@@ -110,10 +110,11 @@ absl::Status ProduceVerifiably(Invocation& invocation, const Options& options,
   client::Network& network = invocation.network;
   const std::string topic = *options.Text("topic");
   ASSIGN_OR_RETURN(const auto properties, VerifiableProducerProperties(options, out));
-  const VerifiableSender::Events events{
+  const client::VerifiableSender::Events events{
       [&](std::string_view line) { LogWarning(invocation, line); },
       [&] { return signal_code != 0 || !out; }};
-  ASSIGN_OR_RETURN(const auto sender, VerifiableSender::Make(properties, topic, network, events));
+  ASSIGN_OR_RETURN(const auto sender,
+                   client::VerifiableSender::Make(properties, topic, network, events));
   const int64_t limit = options.Number("max-messages").value_or(-1);
   const int64_t throughput = options.Number("throughput").value_or(-1);
   const int64_t create_time = options.Number("message-create-time").value_or(-1);
@@ -133,7 +134,7 @@ absl::Status ProduceVerifiably(Invocation& invocation, const Options& options,
       network.Pause(milliseconds(5));
       continue;
     }
-    std::vector<VerifiableSender::Record> records = NumberedRecords(options, sent, end);
+    std::vector<client::VerifiableSender::Record> records = NumberedRecords(options, sent, end);
     sender->Send(records, create_time < 0
                               ? SystemClock().WallMs()
                               : SaturatedSum(create_time, sent == 0 ? 0 : elapsed_ms()));

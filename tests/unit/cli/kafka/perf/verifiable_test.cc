@@ -87,13 +87,14 @@ TEST_F(VerifiableTest, ProducerLimitsItsThroughput) {
 }
 
 TEST_F(VerifiableTest, RetriesKeepTheirSequenceAndAFailureTakesANewProducerId) {
-  const auto sender = VerifiableSender::Make({{"bootstrap.servers", "b1:9092"}, {"retries", "1"}},
-                                             "t", network_, {[](auto) {}, [] { return false; }});
+  const auto sender =
+      client::VerifiableSender::Make({{"bootstrap.servers", "b1:9092"}, {"retries", "1"}}, "t",
+                                     network_, {[](auto) {}, [] { return false; }});
   ASSERT_TRUE(sender.ok());
   errors_ = {ErrorCode::kNotLeaderOrFollower, ErrorCode::kNone, ErrorCode::kNetworkException,
              ErrorCode::kNetworkException};
   for (const bool succeeds : {true, false, true}) {
-    std::vector<VerifiableSender::Record> records(2);
+    std::vector<client::VerifiableSender::Record> records(2);
     (*sender)->Send(records, 0);
     EXPECT_EQ(records[1].status.ok(), succeeds);
     EXPECT_EQ(records[1].offset, succeeds ? 41 : -1);
@@ -117,29 +118,29 @@ TEST_F(VerifiableTest, AMemberReportsOnlyChangesAndJoinsAgainWhenFenced) {
     return FakeNetwork::Reply(request, response);
   };
   const auto note = [&](const char* sign) {
-    return [&events, sign](const GroupMembership::Partitions& partitions) {
+    return [&events, sign](const client::GroupMembership::Partitions& partitions) {
       events.emplace_back(sign);
       for (const int32_t each : partitions) events.back() += std::to_string(each);
     };
   };
   client::Client client({.bootstrap = {{"b1", 9092}}}, network_, [](auto) {});
   const auto member =
-      GroupMembership::Make({.group = "g", .topic = "t", .uses_consumer_protocol = true}, network_,
-                            {note("+"), note("-")});
+      client::GroupMembership::Make({.group = "g", .topic = "t", .uses_consumer_protocol = true},
+                                    network_, {note("+"), note("-")});
   for (int i = 0; i < 5; ++i) ASSERT_TRUE(member->Poll(client).ok());
   EXPECT_THAT(events, ElementsAre("join", "+01", "-0", "+2", "-12", "join", "+3"));
 }
 
 TEST(VerifiableAssignorsTest, MatchKafkaWithStaticMembersFirst) {
   using Partitions = kafka::PartitionsByName;
-  const std::vector<Subscriber> members = {
+  const std::vector<client::Subscriber> members = {
       {"a", {}, {"t", "u"}}, {"b", "i", {"t"}}, {"c", {}, {"x"}}};
   const std::map<std::string, int32_t> counts = {{"t", 5}, {"u", 2}, {"unread", 1}, {"x", 0}};
-  auto assigned = AssignPartitions(kRangeAssignor, members, counts);
+  auto assigned = client::AssignPartitions(client::kRangeAssignor, members, counts);
   EXPECT_EQ(assigned.at("b"), (Partitions{{"t", {0, 1, 2}}}));
   EXPECT_EQ(assigned.at("a"), (Partitions{{"t", {3, 4}}, {"u", {0, 1}}}));
   EXPECT_TRUE(assigned.at("c").empty());
-  assigned = AssignPartitions(kRoundRobinAssignor, members, counts);
+  assigned = client::AssignPartitions(client::kRoundRobinAssignor, members, counts);
   EXPECT_EQ(assigned.at("b"), (Partitions{{"t", {0, 2, 4}}}));
   EXPECT_EQ(assigned.at("a"), (Partitions{{"t", {1, 3}}, {"u", {0, 1}}}));
 }
