@@ -19,7 +19,7 @@
 namespace garam::floor {
 namespace {
 
-using experiment::NowNs;
+using async::NowNs;
 
 struct Options {
   ReplicaOptions replica;

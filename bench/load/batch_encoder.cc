@@ -17,11 +17,11 @@ std::string EncodeBatch(size_t records, size_t record_bytes, int64_t timestamp_m
     const uint64_t word = random();
     std::memcpy(bytes.data() + i, &word, std::min(sizeof(word), bytes.size() - i));
   }
-  std::vector<KeyValue> values(records);
+  std::vector<async::KeyValue> values(records);
   for (size_t i = 0; i < records; ++i) {
     values[i].value = std::string_view(bytes).substr(i * record_bytes, record_bytes);
   }
-  return BatchOf(values, timestamp_ms);
+  return async::BatchOf(values, timestamp_ms);
 }
 
 size_t RecordsPerBatch(size_t record_bytes, size_t batch_bytes) {

@@ -22,9 +22,9 @@
 namespace garam::experiment {
 
 struct FetchOptions {
-  std::vector<Endpoint> bootstrap;
+  std::vector<async::Endpoint> bootstrap;
   std::string topic;
-  FetchLimits limits;
+  async::FetchLimits limits;
   double measure_s = 10;
   bool again_from_start = false;  // Start over at the end of a partition; else stop at all ends.
 };
@@ -37,28 +37,28 @@ struct FetchResult {
   double client_cpu_seconds = 0;
 };
 
-class FetchLoad final : public Connection::Listener {
+class FetchLoad final : public async::Connection::Listener {
  public:
   explicit FetchLoad(FetchOptions options);
   ~FetchLoad() override;
 
   absl::StatusOr<FetchResult> Run();
 
-  void OnAnswer(Connection& connection, int64_t cookie, std::string_view body) override;
-  void OnClosed(Connection& connection) override;
+  void OnAnswer(async::Connection& connection, int64_t cookie, std::string_view body) override;
+  void OnClosed(async::Connection& connection) override;
 
  private:
   struct Lane {
-    std::unique_ptr<Connection> connection;
+    std::unique_ptr<async::Connection> connection;
     std::map<int32_t, int64_t> next_offset;  // By partition; those still to be read.
   };
 
   absl::Status Connect();
   void Ask(Lane& lane);
-  void Take(Lane& lane, const FetchedPartition& fetched);
+  void Take(Lane& lane, const async::FetchedPartition& fetched);
 
   const FetchOptions options_;
-  Poller poller_;
+  async::Poller poller_;
   std::vector<std::unique_ptr<Lane>> lanes_;
   bool asking_ = true;
   absl::Status broken_;

@@ -38,14 +38,14 @@ struct Arguments {
   double rate = 0;
   double warmup_s = 2;
   double measure_s = 10;
-  CreateTopicSpec create;
+  async::CreateTopicSpec create;
   std::vector<std::string> configs;
   bool consume = false;
   int consumers = 0;
   double megabytes_max = 0;
   std::string goal = "leaders";
   TopicWait wait;
-  FetchLimits fetch;
+  async::FetchLimits fetch;
   bool again_from_start = false;
   size_t acl_count = 100'000;
   absl::Status (*run)(const Arguments& arguments) = nullptr;  // The selected subcommand.
@@ -57,12 +57,12 @@ void Print(const Arguments& arguments, const std::string& line, const boost::jso
   std::printf("%s\n", (arguments.json ? boost::json::serialize(json) : line).c_str());
 }
 
-absl::StatusOr<std::vector<Endpoint>> BootstrapOf(const Arguments& arguments) {
+absl::StatusOr<std::vector<async::Endpoint>> BootstrapOf(const Arguments& arguments) {
   client::Properties properties;
   if (!arguments.command_config.empty()) {
     ASSIGN_OR_RETURN(properties, client::ReadPropertyMap(arguments.command_config));
   }
-  return ParseBootstrap(arguments.bootstrap, properties);
+  return async::ParseBootstrap(arguments.bootstrap, properties);
 }
 
 absl::StatusOr<int16_t> AcksOf(const std::string& text) {
@@ -147,8 +147,8 @@ absl::Status RunFetch(const Arguments& arguments) {
 }
 
 absl::Status RunCreate(const Arguments& arguments) {
-  ASSIGN_OR_RETURN(const std::vector<Endpoint> bootstrap, BootstrapOf(arguments));
-  CreateTopicSpec spec = arguments.create;
+  ASSIGN_OR_RETURN(const std::vector<async::Endpoint> bootstrap, BootstrapOf(arguments));
+  async::CreateTopicSpec spec = arguments.create;
   spec.name = arguments.topic;
   for (const std::string& config : arguments.configs) {
     const size_t equals = config.find('=');
@@ -158,17 +158,19 @@ absl::Status RunCreate(const Arguments& arguments) {
     }
     spec.configs.emplace_back(config.substr(0, equals), config.substr(equals + 1));
   }
-  return CreateTopic(bootstrap, spec, static_cast<int64_t>(arguments.measure_s * 1000));
+  return async::CreateTopic(bootstrap, spec, static_cast<int64_t>(arguments.measure_s * 1000));
 }
 
 absl::Status RunDelete(const Arguments& arguments) {
-  ASSIGN_OR_RETURN(const std::vector<Endpoint> bootstrap, BootstrapOf(arguments));
-  return DeleteTopic(bootstrap, arguments.topic, static_cast<int64_t>(arguments.measure_s * 1000));
+  ASSIGN_OR_RETURN(const std::vector<async::Endpoint> bootstrap, BootstrapOf(arguments));
+  return async::DeleteTopic(bootstrap, arguments.topic,
+                            static_cast<int64_t>(arguments.measure_s * 1000));
 }
 
 absl::Status RunReady(const Arguments& arguments) {
-  ASSIGN_OR_RETURN(const std::vector<Endpoint> bootstrap, BootstrapOf(arguments));
-  return WaitReady(bootstrap, bootstrap.size(), static_cast<int64_t>(arguments.measure_s * 1000));
+  ASSIGN_OR_RETURN(const std::vector<async::Endpoint> bootstrap, BootstrapOf(arguments));
+  return async::WaitReady(bootstrap, bootstrap.size(),
+                          static_cast<int64_t>(arguments.measure_s * 1000));
 }
 
 absl::Status RunAwait(const Arguments& arguments) {
@@ -181,22 +183,24 @@ absl::Status RunAwait(const Arguments& arguments) {
   wait.goal = *goal;
   wait.topic = arguments.topic;
   wait.timeout_ms = static_cast<int64_t>(arguments.measure_s * 1000);
-  ASSIGN_OR_RETURN(const TopicState topic, AwaitTopic(wait));
+  ASSIGN_OR_RETURN(const async::TopicState topic, AwaitTopic(wait));
   boost::json::array leaders;
-  for (const PartitionState& partition : topic.partitions) leaders.emplace_back(partition.leader);
+  for (const async::PartitionState& partition : topic.partitions)
+    leaders.emplace_back(partition.leader);
   Print(arguments, absl::StrCat(leaders.size(), " partitions: ", arguments.goal),
         {{"leaders", leaders}});
   return absl::OkStatus();
 }
 
 absl::Status RunStalls(const Arguments& arguments) {
-  ASSIGN_OR_RETURN(const std::vector<Endpoint> bootstrap, BootstrapOf(arguments));
+  ASSIGN_OR_RETURN(const std::vector<async::Endpoint> bootstrap, BootstrapOf(arguments));
   return WatchStalls(bootstrap, arguments.topic);
 }
 
 absl::Status RunAcls(const Arguments& arguments) {
-  ASSIGN_OR_RETURN(const std::vector<Endpoint> bootstrap, BootstrapOf(arguments));
-  client::Client admin = ClientOf(bootstrap, static_cast<int64_t>(arguments.measure_s * 1000));
+  ASSIGN_OR_RETURN(const std::vector<async::Endpoint> bootstrap, BootstrapOf(arguments));
+  client::Client admin =
+      async::ClientOf(bootstrap, static_cast<int64_t>(arguments.measure_s * 1000));
   return client::CreateAcls(admin, BenchmarkAcls(arguments.topic, arguments.acl_count));
 }
 

@@ -26,13 +26,15 @@ ProduceLoad::ProduceLoad(ProduceOptions options) : options_(std::move(options)) 
 ProduceLoad::~ProduceLoad() = default;
 
 absl::Status ProduceLoad::Connect() {
-  ASSIGN_OR_RETURN(const ClusterState state, DescribeReady(options_.bootstrap, options_.topic));
-  const TopicState& topic = *state.Find(options_.topic);
+  ASSIGN_OR_RETURN(const async::ClusterState state,
+                   async::DescribeReady(options_.bootstrap, options_.topic));
+  const async::TopicState& topic = *state.Find(options_.topic);
   RETURN_IF_ERROR(ConnectConsumers(state));
   const auto by_leader = EncodeGroups(topic);
   for (int producer = 0; producer < options_.producers; ++producer) {
     for (const auto& [leader, groups] : by_leader) {
-      ASSIGN_OR_RETURN(auto connection, Connection::Open(poller_, state.brokers.at(leader), this));
+      ASSIGN_OR_RETURN(auto connection,
+                       async::Connection::Open(poller_, state.brokers.at(leader), this));
       // Producers start at different partitions, as independent ones would.
       const size_t turn = static_cast<size_t>(producer) % groups.size();
       lanes_.push_back({producer, std::move(connection), groups, turn, {}});
@@ -41,12 +43,12 @@ absl::Status ProduceLoad::Connect() {
   return absl::OkStatus();
 }
 
-absl::Status ProduceLoad::ConnectConsumers(const ClusterState& state) {
+absl::Status ProduceLoad::ConnectConsumers(const async::ClusterState& state) {
   if (options_.consumers > 0 && options_.partitions_per_request != 1) {
     return MakeError(Errc::kInvalidRequest, "consumers need one partition per request");
   }
   for (int consumer = 0; consumer < options_.consumers; ++consumer) {
-    for (const PartitionState& partition : state.Find(options_.topic)->partitions) {
+    for (const async::PartitionState& partition : state.Find(options_.topic)->partitions) {
       Tail& tail = tails_.emplace(partition.index, Tail{})->second;
       ASSIGN_OR_RETURN(tail.reader,
                        TailReader::Open(poller_, state.brokers.at(partition.leader), options_.topic,
@@ -57,9 +59,9 @@ absl::Status ProduceLoad::ConnectConsumers(const ClusterState& state) {
 }
 
 std::map<int32_t, std::vector<const ProduceLoad::Group*>> ProduceLoad::EncodeGroups(
-    const TopicState& topic) {
+    const async::TopicState& topic) {
   std::map<int32_t, std::vector<int32_t>> led;
-  for (const PartitionState& partition : topic.partitions) {
+  for (const async::PartitionState& partition : topic.partitions) {
     led[partition.leader].push_back(partition.index);
   }
   std::map<int32_t, std::vector<const Group*>> by_leader;
@@ -72,12 +74,13 @@ std::map<int32_t, std::vector<const ProduceLoad::Group*>> ProduceLoad::EncodeGro
         encoded.push_back(EncodeBatch(options_.records_per_batch, options_.record_bytes, now_ms,
                                       static_cast<uint64_t>(partitions[i]) + 1));
       }
-      std::vector<ProduceBatch> batches;
+      std::vector<async::ProduceBatch> batches;
       for (size_t i = from; i < to; ++i) batches.push_back({partitions[i], encoded[i - from]});
       Group& group = groups_.emplace_back();
-      for (const ProduceBatch& batch : batches) group.partitions.push_back(batch.partition);
-      group.frame = ProduceRequest(options_.topic, options_.acks, kRequestTimeoutMs, batches);
-      group.barrier_frame = ProduceRequest(options_.topic, 1, kRequestTimeoutMs, batches);
+      for (const async::ProduceBatch& batch : batches) group.partitions.push_back(batch.partition);
+      group.frame =
+          async::ProduceRequest(options_.topic, options_.acks, kRequestTimeoutMs, batches);
+      group.barrier_frame = async::ProduceRequest(options_.topic, 1, kRequestTimeoutMs, batches);
       by_leader[leader].push_back(&group);
     }
   }
@@ -86,22 +89,22 @@ std::map<int32_t, std::vector<const ProduceLoad::Group*>> ProduceLoad::EncodeGro
 
 absl::StatusOr<ProduceResult> ProduceLoad::Run() {
   RETURN_IF_ERROR(Connect());
-  const int64_t start = NowNs();
+  const int64_t start = async::NowNs();
   if (options_.requests_per_s > 0) schedule_.emplace(options_.requests_per_s, start);
   counted_from_ns_ = start + static_cast<int64_t>(options_.warmup_s * kNsPerSecond);
   counted_to_ns_ = counted_from_ns_ + static_cast<int64_t>(options_.measure_s * kNsPerSecond);
-  while (broken_.ok() && NowNs() < counted_from_ns_) Turn(NowNs(), counted_from_ns_);
+  while (broken_.ok() && async::NowNs() < counted_from_ns_) Turn(async::NowNs(), counted_from_ns_);
   const Usage before = UsageNow();
-  while (broken_.ok() && NowNs() < counted_to_ns_) {
-    Turn(NowNs(), counted_to_ns_);
-    if (EndsEarly()) counted_to_ns_ = std::min(counted_to_ns_, NowNs());
+  while (broken_.ok() && async::NowNs() < counted_to_ns_) {
+    Turn(async::NowNs(), counted_to_ns_);
+    if (EndsEarly()) counted_to_ns_ = std::min(counted_to_ns_, async::NowNs());
   }
   sending_ = false;
   RETURN_IF_ERROR(broken_);
   RETURN_IF_ERROR(Drain());
   for (const auto& [partition, tail] : tails_) RETURN_IF_ERROR(DrainTail(tail));
   // Without acknowledgements the data has arrived only when the barrier behind it has.
-  const int64_t end = options_.acks == 0 ? NowNs() : counted_to_ns_;
+  const int64_t end = options_.acks == 0 ? async::NowNs() : counted_to_ns_;
   result_.seconds = static_cast<double>(end - counted_from_ns_) / kNsPerSecond;
   result_.client_cpu_seconds = UsageNow().cpu_seconds - before.cpu_seconds;
   result_.records = result_.batches * static_cast<int64_t>(options_.records_per_batch);
@@ -152,7 +155,7 @@ void ProduceLoad::FillClosed(Lane& lane) {
   for (size_t sent = 0; HasRoom(lane); ++sent) {
     // Other lanes get their turn too.
     if (options_.acks == 0 && sent == kUnansweredBurst) return;
-    SendNext(lane, NowNs());
+    SendNext(lane, async::NowNs());
   }
 }
 
@@ -179,7 +182,7 @@ void ProduceLoad::SendNext(Lane& lane, int64_t intended_ns) {
   const Group& group = *lane.groups[lane.turn++ % lane.groups.size()];
   if (options_.acks == 0) {
     lane.connection->SendUnanswered(group.frame);
-    Count(NowNs(), kNever, static_cast<int64_t>(group.partitions.size()));
+    Count(async::NowNs(), kNever, static_cast<int64_t>(group.partitions.size()));
   } else {
     lane.connection->SendShared(group.frame, intended_ns);
   }
@@ -198,9 +201,9 @@ void ProduceLoad::Count(int64_t now_ns, int64_t intended_ns, int64_t batches) {
       static_cast<double>(options_.records_per_batch * options_.record_bytes) / 1e6;
 }
 
-void ProduceLoad::OnAnswer(Connection& connection, int64_t cookie, std::string_view body) {
-  const int64_t now = NowNs();
-  const absl::StatusOr<ProduceAnswer> answer = ParseProduce(body);
+void ProduceLoad::OnAnswer(async::Connection& connection, int64_t cookie, std::string_view body) {
+  const int64_t now = async::NowNs();
+  const absl::StatusOr<async::ProduceAnswer> answer = async::ParseProduce(body);
   if (!answer.ok()) {
     broken_ = answer.status();
     return;
@@ -223,7 +226,7 @@ void ProduceLoad::OnAnswer(Connection& connection, int64_t cookie, std::string_v
   }
 }
 
-void ProduceLoad::OnRefused(Connection& connection, const ProduceAnswer& answer) {
+void ProduceLoad::OnRefused(async::Connection& connection, const async::ProduceAnswer& answer) {
   if (result_.errors++ == 0) result_.first_error = answer.error;
   if (result_.errors > kErrorsMax) {
     broken_ = MakeError(Errc::kUnknown, absl::StrCat("too many requests failed; first error code: ",
@@ -244,7 +247,7 @@ void ProduceLoad::OnRefused(Connection& connection, const ProduceAnswer& answer)
   }
 }
 
-void ProduceLoad::OnClosed(Connection& connection) {
+void ProduceLoad::OnClosed(async::Connection& connection) {
   if (!broken_.ok()) return;
   broken_ = MakeError(Errc::kUnknown, absl::StrCat("broker ", connection.node(),
                                                    " closed a connection under load"));
@@ -257,9 +260,9 @@ absl::Status ProduceLoad::Drain() {
       lane.connection->SendShared(lane.groups.front()->barrier_frame, kNever);
     }
   }
-  const int64_t deadline = NowNs() + kDrainNs;
+  const int64_t deadline = async::NowNs() + kDrainNs;
   for (Lane& lane : lanes_) {
-    while (broken_.ok() && lane.connection->in_flight() > 0 && NowNs() < deadline) {
+    while (broken_.ok() && lane.connection->in_flight() > 0 && async::NowNs() < deadline) {
       poller_.RunOnce(deadline);
     }
     if (lane.connection->in_flight() > 0) {
@@ -270,8 +273,8 @@ absl::Status ProduceLoad::Drain() {
 }
 
 absl::Status ProduceLoad::DrainTail(const Tail& tail) {
-  const int64_t deadline = NowNs() + kDrainNs;
-  while (tail.reader->status().ok() && tail.arrivals.missing() > 0 && NowNs() < deadline) {
+  const int64_t deadline = async::NowNs() + kDrainNs;
+  while (tail.reader->status().ok() && tail.arrivals.missing() > 0 && async::NowNs() < deadline) {
     poller_.RunOnce(deadline);
   }
   RETURN_IF_ERROR(tail.reader->status());
@@ -283,7 +286,7 @@ absl::Status ProduceLoad::DrainTail(const Tail& tail) {
   return absl::OkStatus();
 }
 
-ProduceLoad::Lane& ProduceLoad::LaneOf(const Connection& connection) {
+ProduceLoad::Lane& ProduceLoad::LaneOf(const async::Connection& connection) {
   return *std::find_if(lanes_.begin(), lanes_.end(), [&connection](const Lane& lane) {
     return lane.connection.get() == &connection;
   });

@@ -31,7 +31,7 @@
 namespace garam::experiment {
 
 struct ProduceOptions {
-  std::vector<Endpoint> bootstrap;
+  std::vector<async::Endpoint> bootstrap;
   std::string topic;
   int16_t acks = -1;
   size_t record_bytes = 1024;
@@ -61,7 +61,7 @@ struct ProduceResult {
   std::vector<double> megabytes_by_second;
 };
 
-class ProduceLoad final : public Connection::Listener {
+class ProduceLoad final : public async::Connection::Listener {
  public:
   explicit ProduceLoad(ProduceOptions options);
   ~ProduceLoad() override;
@@ -70,8 +70,8 @@ class ProduceLoad final : public Connection::Listener {
   // Instead of Run(): sends one batch to every partition, and fails unless all are acknowledged.
   absl::Status WriteOnce();
 
-  void OnAnswer(Connection& connection, int64_t cookie, std::string_view body) override;
-  void OnClosed(Connection& connection) override;
+  void OnAnswer(async::Connection& connection, int64_t cookie, std::string_view body) override;
+  void OnClosed(async::Connection& connection) override;
 
  private:
   // Partitions that share their requests.
@@ -84,7 +84,7 @@ class ProduceLoad final : public Connection::Listener {
   // One connection of one producer, to one leader.
   struct Lane {
     int producer = 0;
-    std::unique_ptr<Connection> connection;
+    std::unique_ptr<async::Connection> connection;
     std::vector<const Group*> groups;
     size_t turn = 0;
     std::deque<int64_t> backlog;  // Intended times of an open loop that found the window full.
@@ -97,25 +97,25 @@ class ProduceLoad final : public Connection::Listener {
   };
 
   absl::Status Connect();
-  absl::Status ConnectConsumers(const ClusterState& state);
+  absl::Status ConnectConsumers(const async::ClusterState& state);
   bool EndsEarly() const;
   // The groups of each leader.
-  std::map<int32_t, std::vector<const Group*>> EncodeGroups(const TopicState& topic);
+  std::map<int32_t, std::vector<const Group*>> EncodeGroups(const async::TopicState& topic);
   bool HasRoom(const Lane& lane) const;
   void SendNext(Lane& lane, int64_t intended_ns);
   void FillClosed(Lane& lane);
   void DealDue(int64_t now_ns);
   void Turn(int64_t now_ns, int64_t until_ns);
   void Count(int64_t now_ns, int64_t intended_ns, int64_t batches);
-  void OnRefused(Connection& connection, const ProduceAnswer& answer);
+  void OnRefused(async::Connection& connection, const async::ProduceAnswer& answer);
   // Waits for what is in flight; with acks=0 for one acknowledged request behind all the others.
   absl::Status Drain();
   // The consumer gets what was acknowledged last.
   absl::Status DrainTail(const Tail& tail);
-  Lane& LaneOf(const Connection& connection);
+  Lane& LaneOf(const async::Connection& connection);
 
   const ProduceOptions options_;
-  Poller poller_;
+  async::Poller poller_;
   std::deque<Group> groups_;  // Never moved: frames are borrowed while they are sent.
   std::vector<Lane> lanes_;
   std::multimap<int32_t, Tail> tails_;  // By partition.

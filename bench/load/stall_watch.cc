@@ -14,7 +14,7 @@ namespace garam::experiment {
 namespace {
 
 void RunTraffic(Traffic& traffic, int64_t duration_ms) {
-  traffic.RunUntil(NowNs() + duration_ms * kNsPerMs, [] { return false; });
+  traffic.RunUntil(async::NowNs() + duration_ms * async::kNsPerMs, [] { return false; });
 }
 
 void ReportStall(Traffic& traffic) {
@@ -28,12 +28,12 @@ void ReportStall(Traffic& traffic) {
 
 }  // namespace
 
-absl::Status WatchStalls(const std::vector<Endpoint>& bootstrap, const std::string& topic) {
+absl::Status WatchStalls(const std::vector<async::Endpoint>& bootstrap, const std::string& topic) {
   constexpr int64_t kSettleMs = 300;
   constexpr int64_t kInputIntervalMs = 20;
   const TrafficOptions options{.topic = topic, .group = topic, .records_per_s = 500};
-  RETURN_IF_ERROR(AwaitCoordinator(bootstrap, options.group, 60'000));
-  ASSIGN_OR_RETURN(const ClusterState state, DescribeReady(bootstrap, topic));
+  RETURN_IF_ERROR(async::AwaitCoordinator(bootstrap, options.group, 60'000));
+  ASSIGN_OR_RETURN(const async::ClusterState state, async::DescribeReady(bootstrap, topic));
   Traffic traffic(options, state);
   RunTraffic(traffic, kSettleMs);
   ReportStall(traffic);

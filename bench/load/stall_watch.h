@@ -14,6 +14,6 @@ namespace garam::experiment {
 // Prints {"stall_ms":…} once the writes have begun, and then for each line of the standard input.
 // The value is the longest time between two acknowledgements of a partition since the last report.
 // Returns at the end of the input.
-absl::Status WatchStalls(const std::vector<Endpoint>& bootstrap, const std::string& topic);
+absl::Status WatchStalls(const std::vector<async::Endpoint>& bootstrap, const std::string& topic);
 
 }  // namespace garam::experiment

@@ -8,12 +8,13 @@
 
 namespace garam::experiment {
 
-absl::StatusOr<std::unique_ptr<TailReader>> TailReader::Open(Poller& poller, const Endpoint& leader,
+absl::StatusOr<std::unique_ptr<TailReader>> TailReader::Open(async::Poller& poller,
+                                                             const async::Endpoint& leader,
                                                              std::string topic, int32_t partition,
                                                              ArrivalMatcher* matcher) {
-  ASSIGN_OR_RETURN(const int64_t end, EndOffset(leader, topic, partition));
+  ASSIGN_OR_RETURN(const int64_t end, async::EndOffset(leader, topic, partition));
   std::unique_ptr<TailReader> reader(new TailReader(std::move(topic), partition, end, matcher));
-  ASSIGN_OR_RETURN(reader->connection_, Connection::Open(poller, leader, reader.get()));
+  ASSIGN_OR_RETURN(reader->connection_, async::Connection::Open(poller, leader, reader.get()));
   reader->Ask();
   return reader;
 }
@@ -26,15 +27,16 @@ TailReader::TailReader(std::string topic, int32_t partition, int64_t next_offset
       next_offset_(next_offset) {}
 
 void TailReader::Ask() {
-  connection_->SendOwned(FetchRequest(topic_, {{partition_, next_offset_}}, FetchLimits{}), 0);
+  connection_->SendOwned(
+      async::FetchRequest(topic_, {{partition_, next_offset_}}, async::FetchLimits{}), 0);
 }
 
-void TailReader::OnAnswer(Connection&, int64_t, std::string_view body) {
-  const int64_t now = NowNs();
-  const absl::StatusOr<std::vector<FetchedPartition>> fetched = ParseFetch(body);
+void TailReader::OnAnswer(async::Connection&, int64_t, std::string_view body) {
+  const int64_t now = async::NowNs();
+  const absl::StatusOr<std::vector<async::FetchedPartition>> fetched = async::ParseFetch(body);
   status_ = fetched.status();
   if (!status_.ok()) return;
-  for (const FetchedPartition& partition : *fetched) {
+  for (const async::FetchedPartition& partition : *fetched) {
     if (partition.error != 0) {
       status_ = MakeError(Errc::kUnknown, absl::StrCat("fetch returned error ", partition.error));
       return;
@@ -52,7 +54,7 @@ void TailReader::OnAnswer(Connection&, int64_t, std::string_view body) {
   Ask();
 }
 
-void TailReader::OnClosed(Connection&) {
+void TailReader::OnClosed(async::Connection&) {
   status_ = MakeError(Errc::kUnknown, "the consumer's connection was closed");
 }
 

@@ -18,17 +18,18 @@
 
 namespace garam::experiment {
 
-class TailReader final : public Connection::Listener {
+class TailReader final : public async::Connection::Listener {
  public:
   // Begins at the partition's end.
-  static absl::StatusOr<std::unique_ptr<TailReader>> Open(Poller& poller, const Endpoint& leader,
+  static absl::StatusOr<std::unique_ptr<TailReader>> Open(async::Poller& poller,
+                                                          const async::Endpoint& leader,
                                                           std::string topic, int32_t partition,
                                                           ArrivalMatcher* matcher);
 
   const absl::Status& status() const { return status_; }
 
-  void OnAnswer(Connection& connection, int64_t cookie, std::string_view body) override;
-  void OnClosed(Connection& connection) override;
+  void OnAnswer(async::Connection& connection, int64_t cookie, std::string_view body) override;
+  void OnClosed(async::Connection& connection) override;
 
  private:
   TailReader(std::string topic, int32_t partition, int64_t next_offset, ArrivalMatcher* matcher);
@@ -38,7 +39,7 @@ class TailReader final : public Connection::Listener {
   const int32_t partition_;
   ArrivalMatcher* const matcher_;
   int64_t next_offset_;
-  std::unique_ptr<Connection> connection_;
+  std::unique_ptr<async::Connection> connection_;
   absl::Status status_;
 };
 

@@ -17,7 +17,7 @@ absl::Status Retry(const TopicWait& wait, int64_t deadline_ns,
   while (true) {
     const absl::Status status = attempt();
     if (status.ok()) return status;
-    if (NowNs() >= deadline_ns) {
+    if (async::NowNs() >= deadline_ns) {
       return MakeError(Errc::kTimedOut,
                        absl::StrCat("timed out on topic ", wait.topic, ": ", status.message()));
     }
@@ -25,8 +25,9 @@ absl::Status Retry(const TopicWait& wait, int64_t deadline_ns,
   }
 }
 
-absl::Status CheckGoal(const TopicWait& wait, const Endpoint& broker, TopicState& seen) {
-  ASSIGN_OR_RETURN(const ClusterState state, DescribeReady({broker}, wait.topic));
+absl::Status CheckGoal(const TopicWait& wait, const async::Endpoint& broker,
+                       async::TopicState& seen) {
+  ASSIGN_OR_RETURN(const async::ClusterState state, async::DescribeReady({broker}, wait.topic));
   seen = *state.Find(wait.topic);
   if (ShowsGoal(seen, wait.goal, wait.absent)) return absl::OkStatus();
   return MakeError(Errc::kNotLeader, "a partition does not have the expected leader or ISR");
@@ -42,8 +43,8 @@ std::optional<TopicGoal> TopicGoalOf(std::string_view name) {
   return std::nullopt;
 }
 
-bool ShowsGoal(const TopicState& topic, TopicGoal goal, int32_t absent) {
-  const auto shows = [&](const PartitionState& partition) {
+bool ShowsGoal(const async::TopicState& topic, TopicGoal goal, int32_t absent) {
+  const auto shows = [&](const async::PartitionState& partition) {
     if (partition.leader < 0 || partition.leader == absent) return false;
     if (goal == TopicGoal::kShrunk) return std::ranges::count(partition.isr, absent) == 0;
     return goal != TopicGoal::kInSync || partition.isr.size() == partition.replicas.size();
@@ -51,10 +52,10 @@ bool ShowsGoal(const TopicState& topic, TopicGoal goal, int32_t absent) {
   return !topic.partitions.empty() && std::ranges::all_of(topic.partitions, shows);
 }
 
-absl::StatusOr<TopicState> AwaitTopic(const TopicWait& wait) {
-  const int64_t deadline_ns = NowNs() + wait.timeout_ms * kNsPerMs;
-  TopicState seen;
-  for (const Endpoint& broker : wait.brokers) {
+absl::StatusOr<async::TopicState> AwaitTopic(const TopicWait& wait) {
+  const int64_t deadline_ns = async::NowNs() + wait.timeout_ms * async::kNsPerMs;
+  async::TopicState seen;
+  for (const async::Endpoint& broker : wait.brokers) {
     RETURN_IF_ERROR(Retry(wait, deadline_ns, [&] { return CheckGoal(wait, broker, seen); }));
   }
   if (wait.goal != TopicGoal::kWritable) return seen;

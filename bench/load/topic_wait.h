@@ -27,7 +27,7 @@ enum class TopicGoal {
 std::optional<TopicGoal> TopicGoalOf(std::string_view name);
 
 struct TopicWait {
-  std::vector<Endpoint> brokers;  // The metadata of each must show the goal.
+  std::vector<async::Endpoint> brokers;  // The metadata of each must show the goal.
   std::string topic;
   TopicGoal goal = TopicGoal::kLeaders;
   int32_t absent = -1;
@@ -36,9 +36,9 @@ struct TopicWait {
 };
 
 // Whether the metadata shows the goal. For kWritable, it can only show the leaders.
-bool ShowsGoal(const TopicState& topic, TopicGoal goal, int32_t absent);
+bool ShowsGoal(const async::TopicState& topic, TopicGoal goal, int32_t absent);
 
 // Returns the topic's state at the end.
-absl::StatusOr<TopicState> AwaitTopic(const TopicWait& wait);
+absl::StatusOr<async::TopicState> AwaitTopic(const TopicWait& wait);
 
 }  // namespace garam::experiment

@@ -34,7 +34,9 @@ void Check(RdKafka::ErrorCode code) {
   if (code != RdKafka::ERR_NO_ERROR) Fail(RdKafka::err2str(code));
 }
 
-double SecondsSince(int64_t began_ns) { return static_cast<double>(NowNs() - began_ns) / 1e9; }
+double SecondsSince(int64_t began_ns) {
+  return static_cast<double>(async::NowNs() - began_ns) / 1e9;
+}
 
 // A producer or consumer of one topic that is connected to the topic's leaders.
 template <class Handle>
@@ -111,11 +113,11 @@ boost::json::object RoundTrips(const Properties& properties, const std::string& 
                                double seconds) {
   StockProducer producer(properties, {{"linger.ms", "0"}}, topic, 100);
   Histogram latency_us;
-  for (const int64_t began_ns = NowNs(); SecondsSince(began_ns) < seconds;) {
-    const int64_t sent_ns = NowNs();
+  for (const int64_t began_ns = async::NowNs(); SecondsSince(began_ns) < seconds;) {
+    const int64_t sent_ns = async::NowNs();
     producer.Send();
     producer.AwaitDeliveries();
-    latency_us.Record((NowNs() - sent_ns) / 1000);
+    latency_us.Record((async::NowNs() - sent_ns) / 1000);
   }
   return {{"latency_us", LatencyJson(latency_us)}};
 }
@@ -125,7 +127,7 @@ boost::json::object ProduceBatches(const Properties& properties, const std::stri
   // The buffer has the size of the Java client's.
   const Properties defaults{{"batch.size", "131072"}, {"queue.buffering.max.kbytes", "32768"}};
   StockProducer producer(properties, defaults, topic, 1024);
-  const int64_t began_ns = NowNs();
+  const int64_t began_ns = async::NowNs();
   while (SecondsSince(began_ns) < seconds) {
     for (int i = 0; i < 100; ++i) producer.Send();
   }
@@ -141,7 +143,7 @@ void ReadOnce(const Properties& properties, const std::string& topic, double& me
                             {"queued.max.messages.kbytes", "2000000"}};
   const StockClient<RdKafka::Consumer> client(properties, defaults, topic);
   const std::unique_ptr<RdKafka::Queue> queue(RdKafka::Queue::create(client.handle.get()));
-  const int64_t began_ns = NowNs();
+  const int64_t began_ns = async::NowNs();
   for (int32_t partition = 0; partition < client.partitions; ++partition) {
     Check(client.handle->start(client.topic.get(), partition, 0, queue.get()));
   }
@@ -160,7 +162,7 @@ boost::json::object ReadRepeatedly(const Properties& properties, const std::stri
                                    double seconds) {
   double megabytes = 0;
   double reading_s = 0;
-  for (const int64_t began_ns = NowNs(); SecondsSince(began_ns) < seconds;) {
+  for (const int64_t began_ns = async::NowNs(); SecondsSince(began_ns) < seconds;) {
     ReadOnce(properties, topic, megabytes, reading_s);
   }
   return {{"megabytes", megabytes}, {"seconds", reading_s}};

@@ -15,7 +15,7 @@
 namespace garam::experiment {
 namespace {
 
-constexpr int64_t kSurvivorReadNs = 30'000 * kNsPerMs;
+constexpr int64_t kSurvivorReadNs = 30'000 * async::kNsPerMs;
 
 // The progress messages for the beginning and the end of a fault, which "broker N" follows.
 std::pair<std::string_view, std::string_view> FaultSteps(Fault fault) {
@@ -33,17 +33,17 @@ class Failover {
     result_.fault = plan_.fault;
     result_.brokers_down = plan_.brokers_down;
     result_.sees_rejections = traffic_.sees_rejections();
-    result_.began_ns = NowNs();
+    result_.began_ns = async::NowNs();
     while (result_.status.ok() && result_.rounds.size() < static_cast<size_t>(plan_.rounds)) {
       Round round;
       result_.status = RunRound(round);
       if (result_.status.ok()) result_.rounds.push_back(std::move(round));
     }
-    result_.done_ns = NowNs();
+    result_.done_ns = async::NowNs();
     const bool may_block_clients = plan_.brokers_down > 1 || plan_.fault != Fault::kSignal;
     if (may_block_clients && !down_.empty()) RestoreCluster();
     ShowProgress("verifying all records");
-    const absl::StatusOr<RecordCounts> counts = traffic_.Verify(NowNs() + plan_.timeout_ns);
+    const absl::StatusOr<RecordCounts> counts = traffic_.Verify(async::NowNs() + plan_.timeout_ns);
     result_.is_verified = counts.ok();
     if (counts.ok()) result_.counts = *counts;
     result_.status.Update(counts.status());
@@ -61,7 +61,7 @@ class Failover {
   // Runs the traffic until `is_done`. `what` describes the failure if that times out.
   absl::Status Await(std::string_view what, absl::FunctionRef<absl::StatusOr<bool>()> is_done) {
     absl::Status status;
-    const bool is_in_time = traffic_.RunUntil(NowNs() + plan_.timeout_ns, [&] {
+    const bool is_in_time = traffic_.RunUntil(async::NowNs() + plan_.timeout_ns, [&] {
       status = hooks_.is_cancelled() ? absl::CancelledError("stopped") : brokers_.Check();
       if (!status.ok()) return true;
       const absl::StatusOr<bool> done = is_done();
@@ -74,11 +74,12 @@ class Failover {
   }
 
   absl::Status Pause(int64_t duration_ns) {
-    const int64_t end = NowNs() + duration_ns;
+    const int64_t end = async::NowNs() + duration_ns;
     // A pause may be longer than the timeout of one wait.
-    while (NowNs() < end) {
-      const int64_t until = std::min(end, NowNs() + plan_.timeout_ns / 2);
-      RETURN_IF_ERROR(Await("the pause has not ended", [until] { return NowNs() >= until; }));
+    while (async::NowNs() < end) {
+      const int64_t until = std::min(end, async::NowNs() + plan_.timeout_ns / 2);
+      RETURN_IF_ERROR(
+          Await("the pause has not ended", [until] { return async::NowNs() >= until; }));
     }
     return absl::OkStatus();
   }
@@ -113,7 +114,7 @@ class Failover {
             ? "the cluster is healthy"
             : fmt::format("the cluster is healthy; last write stall: {} ms",
                           result_.rounds.back().LongestGap(&Ledger::Gaps::acknowledged).longest_ns /
-                              kNsPerMs));
+                              async::kNsPerMs));
     RETURN_IF_ERROR(Pause(plan_.quiet_ns));
     ASSIGN_OR_RETURN(round.broker, ChooseBroker());
     for (const auto& partition : traffic_.partitions()) {
@@ -125,7 +126,8 @@ class Failover {
     traffic_.Cut();
     ASSIGN_OR_RETURN(round.killed_ns, Kill(round.broker));
     RETURN_IF_ERROR(Await("the other brokers have not taken over", [&]() -> absl::StatusOr<bool> {
-      if (NowNs() < round.killed_ns + plan_.downtime_ns || !HaveAllResumed(round)) return false;
+      if (async::NowNs() < round.killed_ns + plan_.downtime_ns || !HaveAllResumed(round))
+        return false;
       return brokers_.HasStopped();
     }));
     RecordElections(round);
@@ -137,7 +139,7 @@ class Failover {
     RETURN_IF_ERROR(Await("not every replica is in sync", [&] {
       return traffic_.metadata_ns() > round.restarted_ns && traffic_.IsRecovered(round.broker);
     }));
-    round.in_sync_ns = NowNs();
+    round.in_sync_ns = async::NowNs();
     traffic_.AvoidForMetadata({});
     if (plan_.brokers_down == 1) RecordGaps(round);
     return absl::OkStatus();
@@ -152,7 +154,7 @@ class Failover {
     }));
     MajorityLoss loss;
     loss.broker = ChooseLeader(Leaders(), result_.rounds);
-    const TopicState& topic = *traffic_.cluster().Find(traffic_.options().topic);
+    const async::TopicState& topic = *traffic_.cluster().Find(traffic_.options().topic);
     for (const int32_t replica : topic.partitions.front().replicas) {
       if (replica != first && replica != loss.broker) loss.survivor = replica;
     }
@@ -161,10 +163,10 @@ class Failover {
     ASSIGN_OR_RETURN(loss.killed_ns, Kill(loss.broker));
     RETURN_IF_ERROR(
         Await("the second broker has not stopped", [&] { return brokers_.HasStopped(); }));
-    const int64_t deadline_ns = NowNs() + plan_.read_only_timeout_ns;
+    const int64_t deadline_ns = async::NowNs() + plan_.read_only_timeout_ns;
     RETURN_IF_ERROR(Await("the partitions are not read-only", [&] {
       loss.read_only_ns = ReadOnlySince(traffic_.partitions(), loss.survivor, loss.killed_ns);
-      return loss.read_only_ns >= 0 || NowNs() >= deadline_ns;
+      return loss.read_only_ns >= 0 || async::NowNs() >= deadline_ns;
     }));
     RETURN_IF_ERROR(ReadFromSurvivor(loss));
     RETURN_IF_ERROR(Pause(plan_.downtime_ns));
@@ -182,7 +184,7 @@ class Failover {
   absl::Status ReadFromSurvivor(MajorityLoss& loss) {
     ShowProgress(fmt::format("reading all records from broker {}", loss.survivor));
     auto reading = std::async(std::launch::async, ReadFinalLogs, traffic_.options().topic,
-                              traffic_.cluster(), NowNs() + kSurvivorReadNs, loss.survivor);
+                              traffic_.cluster(), async::NowNs() + kSurvivorReadNs, loss.survivor);
     RETURN_IF_ERROR(Await("the read from the surviving broker has not ended", [&] {
       return reading.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
     }));
@@ -203,13 +205,13 @@ class Failover {
   // Restarts the brokers after an aborted round, so that the records can be verified. The
   // result already has the error that aborted the round.
   void RestoreCluster() {
-    const int64_t deadline_ns = NowNs() + plan_.timeout_ns;
+    const int64_t deadline_ns = async::NowNs() + plan_.timeout_ns;
     const int32_t first = down_.front();
     if (plan_.fault == Fault::kSignal) {
       traffic_.RunUntil(deadline_ns, [&] { return brokers_.HasStopped().value_or(true); });
     }
     while (!down_.empty()) Restart().status().IgnoreError();
-    const int64_t restarted_ns = NowNs();
+    const int64_t restarted_ns = async::NowNs();
     traffic_.RunUntil(deadline_ns, [&] {
       return !brokers_.Check().ok() ||
              (traffic_.metadata_ns() > restarted_ns && traffic_.IsRecovered(first));
@@ -222,7 +224,7 @@ class Failover {
     avoided.insert(broker);
     traffic_.AvoidForMetadata(std::move(avoided));
     const std::vector<int32_t> leaders = Leaders();
-    const int64_t began_ns = NowNs();
+    const int64_t began_ns = async::NowNs();
     RETURN_IF_ERROR(brokers_.Kill(broker, plan_.signal));
     down_.push_back(broker);
     if (brokers_.SignalsImmediately()) return began_ns;
@@ -231,7 +233,7 @@ class Failover {
 
   // Restarts the broker that was killed last, and returns the time.
   absl::StatusOr<int64_t> Restart() {
-    const int64_t began_ns = NowNs();
+    const int64_t began_ns = async::NowNs();
     ShowProgress(fmt::format("{} broker {}", FaultSteps(plan_.fault).second, down_.back()));
     down_.pop_back();
     RETURN_IF_ERROR(brokers_.Restart());

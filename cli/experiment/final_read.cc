@@ -8,7 +8,7 @@
 namespace garam::experiment {
 namespace {
 
-class FinalReader final : public RequestSource {
+class FinalReader final : public async::RequestSource {
  public:
   FinalReader(std::string topic, int32_t partition)
       : topic_(std::move(topic)), partition_(partition) {}
@@ -18,7 +18,7 @@ class FinalReader final : public RequestSource {
 
   int64_t due_ns() const override { return is_done() ? kNever : 0; }
 
-  std::string Request(const Leader& leader, int64_t now_ns) override {
+  std::string Request(const async::Leader& leader, int64_t now_ns) override {
     if (leader.broker != log_.broker || leader.epoch != log_.epoch) {
       log_ = {.kind = Call::Kind::kFinal,
               .broker = leader.broker,
@@ -28,13 +28,13 @@ class FinalReader final : public RequestSource {
       next_ = 0;
     }
     // A new leader responds to ListOffsets only once its high watermark is up to date.
-    if (log_.high < 0) return EndRequest(topic_, partition_, leader.epoch);
-    return FetchRequest(topic_, {{partition_, next_, leader.epoch}}, {});
+    if (log_.high < 0) return async::EndRequest(topic_, partition_, leader.epoch);
+    return async::FetchRequest(topic_, {{partition_, next_, leader.epoch}}, {});
   }
 
-  ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) override {
+  async::ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) override {
     const bool is_end = log_.high < 0;
-    const auto response = is_end ? ParseEnd(body) : ParseOneFetch(body);
+    const auto response = is_end ? async::ParseEnd(body) : async::ParseOneFetch(body);
     if (!response.ok()) return {};
     if (response->error != 0) {
       return {.leader = response->leader_hint, .epoch = response->leader_hint_epoch};
@@ -54,18 +54,18 @@ class FinalReader final : public RequestSource {
 
 }  // namespace
 
-std::map<int32_t, Call> ReadFinalLogs(const std::string& topic, const ClusterState& state,
+std::map<int32_t, Call> ReadFinalLogs(const std::string& topic, const async::ClusterState& state,
                                       int64_t deadline_ns, int32_t leader) {
-  Poller poller;
+  async::Poller poller;
   std::map<int32_t, FinalReader> readers;
-  LeaderRouter router(poller, topic, state);
-  for (const PartitionState& partition : state.Find(topic)->partitions) {
+  async::LeaderRouter router(poller, topic, state);
+  for (const async::PartitionState& partition : state.Find(topic)->partitions) {
     if (leader >= 0 && partition.leader != leader) continue;
     const auto added = readers.try_emplace(partition.index, topic, partition.index).first;
     router.Add(partition.index, added->second);
   }
   const auto is_done = [](const auto& each) { return each.second.is_done(); };
-  while (NowNs() < deadline_ns && !std::all_of(readers.begin(), readers.end(), is_done)) {
+  while (async::NowNs() < deadline_ns && !std::all_of(readers.begin(), readers.end(), is_done)) {
     router.RunOnce(deadline_ns);
   }
   std::map<int32_t, Call> logs;

@@ -16,7 +16,7 @@ namespace garam::experiment {
 // comes from a single leader. Partitions that are not finished by `deadline_ns` are omitted.
 // `state` must contain the topic. If `leader` is given, only the partitions that it leads in
 // `state` are read.
-std::map<int32_t, Call> ReadFinalLogs(const std::string& topic, const ClusterState& state,
+std::map<int32_t, Call> ReadFinalLogs(const std::string& topic, const async::ClusterState& state,
                                       int64_t deadline_ns, int32_t leader = -1);
 
 }  // namespace garam::experiment

@@ -18,7 +18,8 @@ absl::StatusOr<std::unique_ptr<LibrdkafkaProducer>> LibrdkafkaProducer::Start(
   all["linger.ms"] = "0";
   const auto delivered = [to = producer.get()](const records::Delivery& delivery) {
     const MutexLock lock(to->mutex_);
-    to->deliveries_.push_back({delivery.partition, delivery.offset, delivery.status.ok(), NowNs()});
+    to->deliveries_.push_back(
+        {delivery.partition, delivery.offset, delivery.status.ok(), async::NowNs()});
   };
   ASSIGN_OR_RETURN(producer->producer_, records::Producer::Make(all, topic, client::TcpNetwork(),
                                                                 {.delivered = delivered,
@@ -48,7 +49,7 @@ int64_t LibrdkafkaProducer::Poll(int64_t now_ns) {
     records::Record record;
     record.partition = static_cast<int32_t>(sent_ % count);
     record.key = key;
-    record.value = kRecordValue;
+    record.value = async::kRecordValue;
     producer_->Send(record);
   }
   return start_ns_ + sent_ * interval_ns_;

@@ -9,8 +9,8 @@ namespace garam::experiment {
 namespace {
 
 // Longer than a leadership transfer, and shorter than the delay before a partition is read-only.
-constexpr int64_t kLeaderlessMinNs = 1'000 * kNsPerMs;
-constexpr int64_t kWithheldMaxNs = 1'000 * kNsPerMs;
+constexpr int64_t kLeaderlessMinNs = 1'000 * async::kNsPerMs;
+constexpr int64_t kWithheldMaxNs = 1'000 * async::kNsPerMs;
 
 // `events` must be in the order of their times.
 template <class Event>

@@ -16,22 +16,22 @@
 
 namespace garam::experiment {
 
-class Probe final : public Connection::Listener {
+class Probe final : public async::Connection::Listener {
  public:
   // The requests ask for the metadata of `topic`.
-  Probe(Poller& poller, const Endpoint& broker, const std::string& topic);
+  Probe(async::Poller& poller, const async::Endpoint& broker, const std::string& topic);
 
   // Sends a request if one is due, and returns when to call it again at the latest.
   int64_t Poll(int64_t now_ns);
   // When the last response arrived; when the probe was made, if none has.
   int64_t responded_ns() const { return responded_ns_; }
 
-  void OnAnswer(Connection& connection, int64_t cookie, std::string_view body) override;
-  void OnClosed(Connection& /*connection*/) override { is_waiting_ = true; }
+  void OnAnswer(async::Connection& connection, int64_t cookie, std::string_view body) override;
+  void OnClosed(async::Connection& /*connection*/) override { is_waiting_ = true; }
 
  private:
   const std::string request_;
-  std::unique_ptr<Connection> connection_;
+  std::unique_ptr<async::Connection> connection_;
   int64_t responded_ns_;
   bool is_waiting_ = false;
 };

@@ -15,25 +15,25 @@ using kafka::ErrorCode;
 
 constexpr int64_t kBatchRecordsMax = 1000;  // A larger backlog is sent in several batches.
 constexpr int32_t kProduceTimeoutMs = 10'000;
-constexpr int64_t kCommitEveryNs = 20 * kNsPerMs;
-constexpr int64_t kWatchEveryNs = 10 * kNsPerMs;
-constexpr int64_t kCommitDelayNs = 500 * kNsPerMs;
+constexpr int64_t kCommitEveryNs = 20 * async::kNsPerMs;
+constexpr int64_t kWatchEveryNs = 10 * async::kNsPerMs;
+constexpr int64_t kCommitDelayNs = 500 * async::kNsPerMs;
 // The wait is shorter than the time after which LeaderRouter suspects a silent leader failure.
-constexpr FetchLimits kTailFetchLimits{.wait_ms = 50};
+constexpr async::FetchLimits kTailFetchLimits{.wait_ms = 50};
 
 // True if the leader lacks the producer's earlier records. The final check reports them as lost.
 bool IsProducerStateLost(ErrorCode error) {
   return error == ErrorCode::kOutOfOrderSequenceNumber || error == ErrorCode::kUnknownProducerId;
 }
 
-bool MayBeReadOnly(const PartitionState& partition) {
+bool MayBeReadOnly(const async::PartitionState& partition) {
   return 2 * partition.isr.size() < partition.replicas.size();
 }
 
 }  // namespace
 
 // Sends one record per request, or the whole backlog after a stall.
-class Traffic::Writer final : public RequestSource {
+class Traffic::Writer final : public async::RequestSource {
  public:
   Writer(const TrafficOptions& options, int32_t partition, int64_t start_ns, int64_t interval_ns,
          Ledger& ledger)
@@ -52,19 +52,19 @@ class Traffic::Writer final : public RequestSource {
     return is_stopped_ ? kNever : start_ns_ + next_ * interval_ns_;
   }
 
-  std::string Request(const Leader& /*leader*/, int64_t now_ns) override {
+  std::string Request(const async::Leader& /*leader*/, int64_t now_ns) override {
     if (!frame_.empty()) return frame_;
     sent_ =
         std::clamp<int64_t>((now_ns - start_ns_) / interval_ns_ + 1 - next_, 1, kBatchRecordsMax);
     if (producer_.id >= 0) producer_.sequence = static_cast<int32_t>(next_);
-    const std::string batch = NumberedBatch(next_, sent_, kRecordValue, producer_);
-    frame_ =
-        ProduceRequest(options_.topic, options_.acks, kProduceTimeoutMs, {{partition_, batch}});
+    const std::string batch = async::NumberedBatch(next_, sent_, async::kRecordValue, producer_);
+    frame_ = async::ProduceRequest(options_.topic, options_.acks, kProduceTimeoutMs,
+                                   {{partition_, batch}});
     return frame_;
   }
 
-  ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) override {
-    absl::StatusOr<ProduceAnswer> response = ParseProduce(body);
+  async::ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) override {
+    absl::StatusOr<async::ProduceAnswer> response = async::ParseProduce(body);
     if (!response.ok()) return {};
     const auto error = static_cast<ErrorCode>(response->error);
     if (error == ErrorCode::kNone || error == ErrorCode::kDuplicateSequenceNumber) {
@@ -97,7 +97,7 @@ class Traffic::Writer final : public RequestSource {
 };
 
 // Reads a partition from its beginning, and then follows its end.
-class Traffic::Reader final : public RequestSource {
+class Traffic::Reader final : public async::RequestSource {
  public:
   Reader(std::string topic, int32_t partition, Ledger& ledger)
       : topic_(std::move(topic)), partition_(partition), ledger_(ledger) {}
@@ -105,12 +105,12 @@ class Traffic::Reader final : public RequestSource {
   int64_t offset() const { return offset_; }
 
   int64_t due_ns() const override { return 0; }
-  std::string Request(const Leader& /*leader*/, int64_t /*now_ns*/) override {
-    return FetchRequest(topic_, {{partition_, offset_}}, kTailFetchLimits);
+  std::string Request(const async::Leader& /*leader*/, int64_t /*now_ns*/) override {
+    return async::FetchRequest(topic_, {{partition_, offset_}}, kTailFetchLimits);
   }
 
-  ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) override {
-    const auto fetched = ParseOneFetch(body);
+  async::ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) override {
+    const auto fetched = async::ParseOneFetch(body);
     if (!fetched.ok()) return {};
     if (fetched->error != 0) {
       return {.leader = fetched->leader_hint, .epoch = fetched->leader_hint_epoch};
@@ -127,7 +127,7 @@ class Traffic::Reader final : public RequestSource {
 };
 
 // Commits the readers' positions periodically.
-class Traffic::Committer final : public RequestSource {
+class Traffic::Committer final : public async::RequestSource {
  public:
   Committer(const TrafficOptions& options, const std::vector<std::unique_ptr<Reader>>& readers,
             int64_t now_ns)
@@ -136,15 +136,15 @@ class Traffic::Committer final : public RequestSource {
   GapTracker& gaps() { return gaps_; }
 
   int64_t due_ns() const override { return due_ns_; }
-  std::string Request(const Leader& /*leader*/, int64_t /*now_ns*/) override {
-    std::vector<FetchPosition> positions;
+  std::string Request(const async::Leader& /*leader*/, int64_t /*now_ns*/) override {
+    std::vector<async::FetchPosition> positions;
     for (const auto& reader : readers_) {
       positions.push_back({static_cast<int32_t>(positions.size()), reader->offset()});
     }
-    return CommitRequest(options_.group, options_.topic, positions);
+    return async::CommitRequest(options_.group, options_.topic, positions);
   }
-  ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) override {
-    if (!ParseCommit(body)) return {};
+  async::ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) override {
+    if (!async::ParseCommit(body)) return {};
     gaps_.OnAck(now_ns);
     due_ns_ = now_ns + kCommitEveryNs;
     return {.is_accepted = true};
@@ -157,15 +157,15 @@ class Traffic::Committer final : public RequestSource {
   GapTracker gaps_;
 };
 
-Traffic::Traffic(TrafficOptions options, const ClusterState& state)
+Traffic::Traffic(TrafficOptions options, const async::ClusterState& state)
     : options_(std::move(options)),
       cluster_(state),
-      metadata_ns_(NowNs()),
+      metadata_ns_(async::NowNs()),
       record_interval_ns_(static_cast<int64_t>(1e9 / options_.records_per_s)) {
-  const std::vector<PartitionState>& partitions = state.Find(options_.topic)->partitions;
+  const std::vector<async::PartitionState>& partitions = state.Find(options_.topic)->partitions;
   const auto count = static_cast<int64_t>(partitions.size());
-  router_ = std::make_unique<LeaderRouter>(poller_, options_.topic, state);
-  for (const PartitionState& partition : partitions) {
+  router_ = std::make_unique<async::LeaderRouter>(poller_, options_.topic, state);
+  for (const async::PartitionState& partition : partitions) {
     partitions_.push_back(
         {Ledger(metadata_ns_),
          {{metadata_ns_, partition.leader, partition.leader_epoch, partition.isr}}});
@@ -180,9 +180,10 @@ Traffic::Traffic(TrafficOptions options, const ClusterState& state)
     router_->Add(i, *readers_.back());
   }
   committer_ = std::make_unique<Committer>(options_, readers_, metadata_ns_);
-  commit_channel_ = router_->Add(LeaderRouter::kAnyBroker, *committer_);
-  router_->Watch(kWatchEveryNs,
-                 [this](const ClusterState& seen, int64_t now_ns) { OnMetadata(seen, now_ns); });
+  commit_channel_ = router_->Add(async::LeaderRouter::kAnyBroker, *committer_);
+  router_->Watch(kWatchEveryNs, [this](const async::ClusterState& seen, int64_t now_ns) {
+    OnMetadata(seen, now_ns);
+  });
 }
 
 Traffic::~Traffic() = default;
@@ -193,16 +194,16 @@ absl::Status Traffic::UseLibrdkafka(const client::Properties& properties) {
   for (Partition& partition : partitions_) ledgers.push_back(&partition.ledger);
   ASSIGN_OR_RETURN(librdkafka_,
                    LibrdkafkaProducer::Start(properties, options_.topic, std::move(ledgers),
-                                             NowNs(), record_interval_ns_));
+                                             async::NowNs(), record_interval_ns_));
   return absl::OkStatus();
 }
 
-void Traffic::OnMetadata(const ClusterState& state, int64_t now_ns) {
-  const TopicState* const topic = state.Find(options_.topic);
+void Traffic::OnMetadata(const async::ClusterState& state, int64_t now_ns) {
+  const async::TopicState* const topic = state.Find(options_.topic);
   if (topic == nullptr || topic->partitions.size() != partitions_.size()) return;
   cluster_ = state;
   metadata_ns_ = now_ns;
-  for (const PartitionState& partition : topic->partitions) {
+  for (const async::PartitionState& partition : topic->partitions) {
     std::vector<Change>& changes = partitions_[static_cast<size_t>(partition.index)].changes;
     const Change& last = changes.back();
     // This response may come from a broker with older metadata.
@@ -214,9 +215,9 @@ void Traffic::OnMetadata(const ClusterState& state, int64_t now_ns) {
 
 bool Traffic::RunUntil(int64_t deadline_ns, absl::FunctionRef<bool()> is_done) {
   // `is_done` is polled this often, for events without a message, such as the exit of a process.
-  constexpr int64_t kPollNs = 5 * kNsPerMs;
+  constexpr int64_t kPollNs = 5 * async::kNsPerMs;
   while (!is_done()) {
-    const int64_t now = NowNs();
+    const int64_t now = async::NowNs();
     if (now >= deadline_ns) return false;
     const int64_t due = librdkafka_ == nullptr ? deadline_ns : librdkafka_->Poll(now);
     const int64_t probe_due = probe_ == nullptr ? deadline_ns : probe_->Poll(now);
@@ -228,9 +229,10 @@ bool Traffic::RunUntil(int64_t deadline_ns, absl::FunctionRef<bool()> is_done) {
 bool Traffic::IsRecovered(int32_t broker) const {
   const auto& partitions = cluster_.Find(options_.topic)->partitions;
   return cluster_.brokers.contains(broker) &&
-         std::all_of(partitions.begin(), partitions.end(), [](const PartitionState& partition) {
-           return partition.leader >= 0 && partition.isr.size() == partition.replicas.size();
-         });
+         std::all_of(
+             partitions.begin(), partitions.end(), [](const async::PartitionState& partition) {
+               return partition.leader >= 0 && partition.isr.size() == partition.replicas.size();
+             });
 }
 
 int32_t Traffic::coordinator() { return router_->leader(commit_channel_).broker; }
@@ -247,7 +249,7 @@ int64_t Traffic::StopProbe() {
 }
 
 Traffic::Gaps Traffic::Cut() {
-  const int64_t now = NowNs();
+  const int64_t now = async::NowNs();
   Gaps gaps{{}, committer_->gaps().Cut(now)};
   for (Partition& partition : partitions_) gaps.partitions.push_back(partition.ledger.Cut(now));
   return gaps;
@@ -272,7 +274,7 @@ absl::StatusOr<RecordCounts> Traffic::Verify(int64_t deadline_ns) {
     return MakeError(Errc::kTimedOut, "a partition has no majority of its replicas");
   }
   // Consumers see a record only after its commit, which may come after the acknowledgement.
-  RunUntil(std::min(deadline_ns, NowNs() + kCommitDelayNs), [] { return false; });
+  RunUntil(std::min(deadline_ns, async::NowNs() + kCommitDelayNs), [] { return false; });
   const std::map<int32_t, Call> logs = ReadFinalLogs(options_.topic, cluster_, deadline_ns);
   if (logs.size() < partitions_.size()) {
     return MakeError(Errc::kTimedOut, "the log could not be read to its end");

@@ -51,7 +51,7 @@ class Traffic {
   };
 
   // `state` must contain the topic, with a leader for every partition.
-  Traffic(TrafficOptions options, const ClusterState& state);
+  Traffic(TrafficOptions options, const async::ClusterState& state);
   ~Traffic();
 
   // Produces with librdkafka instead of the built-in client. `properties` have the names of Kafka's
@@ -66,7 +66,7 @@ class Traffic {
   bool sees_rejections() const { return librdkafka_ == nullptr; }
   const std::vector<Partition>& partitions() const { return partitions_; }
   // The latest metadata, and when it arrived.
-  const ClusterState& cluster() const { return cluster_; }
+  const async::ClusterState& cluster() const { return cluster_; }
   int64_t metadata_ns() const { return metadata_ns_; }
   // True if every replica is in sync and the metadata lists `broker`.
   bool IsRecovered(int32_t broker) const;
@@ -97,11 +97,11 @@ class Traffic {
   class Reader;
   class Committer;
 
-  void OnMetadata(const ClusterState& state, int64_t now_ns);
+  void OnMetadata(const async::ClusterState& state, int64_t now_ns);
 
   const TrafficOptions options_;
-  Poller poller_;
-  ClusterState cluster_;
+  async::Poller poller_;
+  async::ClusterState cluster_;
   int64_t metadata_ns_ = 0;
   const int64_t record_interval_ns_;  // Between two records, over all partitions.
   std::vector<Partition> partitions_;
@@ -109,7 +109,7 @@ class Traffic {
   std::vector<std::unique_ptr<Reader>> readers_;
   std::unique_ptr<Committer> committer_;
   std::unique_ptr<LibrdkafkaProducer> librdkafka_;  // Null with the built-in client.
-  std::unique_ptr<LeaderRouter> router_;
+  std::unique_ptr<async::LeaderRouter> router_;
   std::unique_ptr<Probe> probe_;
   size_t commit_channel_ = 0;
 };

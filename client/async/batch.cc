@@ -2,7 +2,7 @@
 
 #include "common/clock.h"
 
-namespace garam::experiment {
+namespace garam::async {
 
 std::string BatchOf(const std::vector<KeyValue>& records, int64_t timestamp_ms,
                     const ProducerStamp& producer) {
@@ -23,4 +23,4 @@ std::string NumberedBatch(int64_t first, int64_t count, std::string_view value,
   return BatchOf(records, SystemClock().WallMs(), producer);
 }
 
-}  // namespace garam::experiment
+}  // namespace garam::async

@@ -12,7 +12,7 @@
 
 #include "common/records/batch_bytes.h"
 
-namespace garam::experiment {
+namespace garam::async {
 
 struct KeyValue {
   std::optional<std::string_view> key{};
@@ -30,4 +30,4 @@ std::string BatchOf(const std::vector<KeyValue>& records, int64_t timestamp_ms,
 std::string NumberedBatch(int64_t first, int64_t count, std::string_view value,
                           const ProducerStamp& producer);
 
-}  // namespace garam::experiment
+}  // namespace garam::async

@@ -14,7 +14,7 @@
 #include "proto/kafka/init_producer_id.h"
 #include "proto/kafka/offset_commit.h"
 
-namespace garam::experiment {
+namespace garam::async {
 namespace {
 
 using client::milliseconds;
@@ -199,4 +199,4 @@ absl::StatusOr<ClusterState> DescribeReady(const std::vector<Endpoint>& bootstra
   return state;
 }
 
-}  // namespace garam::experiment
+}  // namespace garam::async

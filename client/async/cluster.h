@@ -15,7 +15,7 @@
 #include "client/core/security.h"
 #include "common/status.h"
 
-namespace garam::experiment {
+namespace garam::async {
 
 // `list` is "host:port,host:port". The endpoints get the security settings among `properties`, and
 // pass them on to the brokers that are discovered through them.
@@ -58,4 +58,4 @@ absl::Status AwaitCoordinator(const std::vector<Endpoint>& bootstrap, const std:
 absl::StatusOr<ClusterState> DescribeReady(const std::vector<Endpoint>& bootstrap,
                                            std::string_view topic);
 
-}  // namespace garam::experiment
+}  // namespace garam::async

@@ -16,7 +16,7 @@
 #include "client/async/host_addresses.h"
 #include "common/endian.h"
 
-namespace garam::experiment {
+namespace garam::async {
 namespace {
 
 constexpr size_t kReceiveBytes = 256 << 10;
@@ -240,4 +240,4 @@ void Connection::Close() {
   listener_->OnClosed(*this);
 }
 
-}  // namespace garam::experiment
+}  // namespace garam::async

@@ -24,7 +24,7 @@
 #include "common/status.h"
 #include "security/tls/socket_stream.h"
 
-namespace garam::experiment {
+namespace garam::async {
 
 class Connection final : public EventHandler {
  public:
@@ -113,4 +113,4 @@ class Connection final : public EventHandler {
   size_t received_bytes_ = 0;
 };
 
-}  // namespace garam::experiment
+}  // namespace garam::async

@@ -6,7 +6,7 @@
 #include <thread>
 #include <utility>
 
-namespace garam::experiment {
+namespace garam::async {
 namespace {
 
 std::optional<in_addr> LookUpInSystem(const std::string& host) {
@@ -51,4 +51,4 @@ std::optional<in_addr> HostAddresses::FindAndRefresh(const std::string& host) {
   return found->second.address;
 }
 
-}  // namespace garam::experiment
+}  // namespace garam::async

@@ -17,7 +17,7 @@
 
 #include "common/mutex.h"
 
-namespace garam::experiment {
+namespace garam::async {
 
 class HostAddresses {
  public:
@@ -46,4 +46,4 @@ class HostAddresses {
   const std::shared_ptr<Known> known_ = std::make_shared<Known>();
 };
 
-}  // namespace garam::experiment
+}  // namespace garam::async

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-namespace garam::experiment {
+namespace garam::async {
 namespace {
 
 constexpr int64_t kRetryNs = 2 * kNsPerMs;
@@ -262,4 +262,4 @@ void LeaderRouter::DisconnectMetadata() {
   poller_.Retire(std::move(metadata_));
 }
 
-}  // namespace garam::experiment
+}  // namespace garam::async

@@ -27,7 +27,7 @@
 #include "client/async/poller.h"
 #include "client/async/requests.h"
 
-namespace garam::experiment {
+namespace garam::async {
 
 // The last known leader of a partition.
 struct Leader {
@@ -149,4 +149,4 @@ class LeaderRouter final : public Connection::Listener {
   std::set<int32_t> avoided_;
 };
 
-}  // namespace garam::experiment
+}  // namespace garam::async

@@ -9,7 +9,7 @@
 #include <chrono>
 #include <utility>
 
-namespace garam::experiment {
+namespace garam::async {
 
 int64_t NowNs() {
   return std::chrono::duration_cast<std::chrono::nanoseconds>(
@@ -51,4 +51,4 @@ void Poller::RunOnce(int64_t deadline_ns) {
   }
 }
 
-}  // namespace garam::experiment
+}  // namespace garam::async

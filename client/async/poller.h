@@ -8,7 +8,7 @@
 #include <memory>
 #include <vector>
 
-namespace garam::experiment {
+namespace garam::async {
 
 // Nanoseconds of the monotonic clock.
 int64_t NowNs();
@@ -45,4 +45,4 @@ class Poller {
   std::vector<std::unique_ptr<EventHandler>> retired_;
 };
 
-}  // namespace garam::experiment
+}  // namespace garam::async

@@ -11,7 +11,7 @@
 #include "proto/kafka/offset_commit.h"
 #include "proto/kafka/produce.h"
 
-namespace garam::experiment {
+namespace garam::async {
 namespace {
 
 // Produce and Fetch: the last versions that name topics by name, new enough for leader hints.
@@ -227,4 +227,4 @@ bool ParseCommit(std::string_view body) {
   });
 }
 
-}  // namespace garam::experiment
+}  // namespace garam::async

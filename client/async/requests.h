@@ -16,7 +16,7 @@
 #include "common/status.h"
 #include "proto/kafka/metadata.h"
 
-namespace garam::experiment {
+namespace garam::async {
 
 inline constexpr size_t kCorrelationAt = 8;
 // Size, API key, version and correlation id: the part of a frame that differs between two sends.
@@ -130,4 +130,4 @@ std::string CommitRequest(std::string_view group, std::string_view topic,
 // True when all of it is committed.
 bool ParseCommit(std::string_view body);
 
-}  // namespace garam::experiment
+}  // namespace garam::async

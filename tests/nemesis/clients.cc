@@ -22,13 +22,13 @@ constexpr Role kRoles[] = {Role::kWriter,   Role::kWriter,     Role::kIdempotent
                            Role::kProber,   Role::kProber};
 
 constexpr int64_t kNumbersPerClient = 1'000'000'000;
-constexpr int64_t kNsPerS = 1'000 * kNsPerMs;
+constexpr int64_t kNsPerS = 1'000 * async::kNsPerMs;
 // The intervals between calls, or bursts of calls, to one partition.
-constexpr int64_t kWriteEveryNs = 200 * kNsPerMs;
+constexpr int64_t kWriteEveryNs = 200 * async::kNsPerMs;
 constexpr int64_t kBurstEveryNs = kNsPerS;
-constexpr int64_t kReadEveryNs = 250 * kNsPerMs;
+constexpr int64_t kReadEveryNs = 250 * async::kNsPerMs;
 // Clients with shorter timeouts find new leaders first.
-constexpr int64_t kTimeoutsNs[] = {500 * kNsPerMs, kNsPerS, 3 * kNsPerS};
+constexpr int64_t kTimeoutsNs[] = {500 * async::kNsPerMs, kNsPerS, 3 * kNsPerS};
 constexpr size_t kValueBytes[] = {0, 20, 100, 400, 3000};
 constexpr int kWriteRecordsMax = 5;
 constexpr int kPipelineMax = 5;
@@ -51,14 +51,14 @@ struct CallContext {
   int64_t timeout_ns;
 };
 
-class Caller : public RequestSource {
+class Caller : public async::RequestSource {
  public:
   int64_t due_ns() const final { return due_ns_; }
 
-  ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) final {
+  async::ResponseOutcome OnResponse(std::string_view body, int64_t now_ns) final {
     Call call = Take(now_ns);
     call.error = kNoResponse;
-    ResponseOutcome outcome = Read(body, call);
+    async::ResponseOutcome outcome = Read(body, call);
     End(call);
     return outcome;
   }
@@ -77,10 +77,10 @@ class Caller : public RequestSource {
         every_ns_(every_ns),
         random_(context.plan.seed +
                 static_cast<uint32_t>(context.client * 1000 + context.partition)),
-        due_ns_(NowNs() + RandomBelow(every_ns)) {}
+        due_ns_(async::NowNs() + RandomBelow(every_ns)) {}
 
   // Copies the result of the response into `call`.
-  virtual ResponseOutcome Read(std::string_view body, Call& call) = 0;
+  virtual async::ResponseOutcome Read(std::string_view body, Call& call) = 0;
   virtual void OnEnd(const Call& /*call*/) {}
 
   // A random number in [0, limit).
@@ -88,7 +88,7 @@ class Caller : public RequestSource {
     return std::uniform_int_distribution<int64_t>(0, limit - 1)(random_);
   }
 
-  void Begin(Call call, const Leader& leader, int64_t now_ns) {
+  void Begin(Call call, const async::Leader& leader, int64_t now_ns) {
     call.client = context_.client;
     call.broker = leader.broker;
     call.epoch = leader.epoch;
@@ -130,7 +130,7 @@ class Writer final : public Caller {
 
   int window() const override { return context_.role == Role::kPipeline ? kPipelineMax : 1; }
 
-  std::string Request(const Leader& leader, int64_t now_ns) override {
+  std::string Request(const async::Leader& leader, int64_t now_ns) override {
     const Run run = Choose();
     ProducerStamp producer;
     if (is_idempotent_) {
@@ -138,15 +138,15 @@ class Writer final : public Caller {
       producer.sequence = static_cast<int32_t>(run.first % kNumbersPerClient);
     }
     const std::string value(kValueBytes[RandomBelow(std::size(kValueBytes))], '.');
-    const std::string batch = NumberedBatch(run.first, run.count, value, producer);
+    const std::string batch = async::NumberedBatch(run.first, run.count, value, producer);
     Begin({.kind = is_idempotent_ ? Kind::kWriteOnce : Kind::kWrite, .runs = {run}}, leader,
           now_ns);
     if (context_.role == Role::kPipeline && --burst_ > 0) due_ns_ = now_ns;
     if (burst_ <= 0) burst_ = 2 + RandomBelow(kPipelineMax - 1);
     // The broker times out before the client does.
-    const auto timeout_ms = static_cast<int32_t>(context_.timeout_ns / kNsPerMs * 7 / 10);
-    return ProduceRequest(context_.plan.topic, context_.plan.acks, timeout_ms,
-                          {{context_.partition, batch}});
+    const auto timeout_ms = static_cast<int32_t>(context_.timeout_ns / async::kNsPerMs * 7 / 10);
+    return async::ProduceRequest(context_.plan.topic, context_.plan.acks, timeout_ms,
+                                 {{context_.partition, batch}});
   }
 
  private:
@@ -162,8 +162,8 @@ class Writer final : public Caller {
     return run;
   }
 
-  ResponseOutcome Read(std::string_view body, Call& call) override {
-    absl::StatusOr<ProduceAnswer> response = ParseProduce(body);
+  async::ResponseOutcome Read(std::string_view body, Call& call) override {
+    absl::StatusOr<async::ProduceAnswer> response = async::ParseProduce(body);
     if (!response.ok()) return {};
     call.error = response->error;
     call.runs.front().offset = response->base_offset;
@@ -196,7 +196,7 @@ class Reader final : public Caller {
  public:
   explicit Reader(const CallContext& context) : Caller(context, kReadEveryNs) {}
 
-  std::string Request(const Leader& leader, int64_t now_ns) override {
+  std::string Request(const async::Leader& leader, int64_t now_ns) override {
     const bool is_prober = context_.role == Role::kProber;
     if (is_prober) {
       position_ =
@@ -205,14 +205,16 @@ class Reader final : public Caller {
     const bool lists_offsets = is_prober && RandomBelow(10) < 4;
     Begin({.kind = lists_offsets ? Kind::kEnd : Kind::kRead, .offset = position_, .runs = {}},
           leader, now_ns);
-    if (lists_offsets) return EndRequest(context_.plan.topic, context_.partition, leader.epoch);
-    return FetchRequest(context_.plan.topic, {{context_.partition, position_, leader.epoch}},
-                        {.wait_ms = is_prober ? 0 : 100, .partition_bytes_max = 64 << 10});
+    if (lists_offsets)
+      return async::EndRequest(context_.plan.topic, context_.partition, leader.epoch);
+    return async::FetchRequest(context_.plan.topic, {{context_.partition, position_, leader.epoch}},
+                               {.wait_ms = is_prober ? 0 : 100, .partition_bytes_max = 64 << 10});
   }
 
  private:
-  ResponseOutcome Read(std::string_view body, Call& call) override {
-    const auto response = call.kind == Kind::kEnd ? ParseEnd(body) : ParseOneFetch(body);
+  async::ResponseOutcome Read(std::string_view body, Call& call) override {
+    const auto response =
+        call.kind == Kind::kEnd ? async::ParseEnd(body) : async::ParseOneFetch(body);
     if (!response.ok()) return {};
     call.error = response->error;
     call.high = response->high_watermark;
@@ -227,7 +229,7 @@ class Reader final : public Caller {
   int64_t position_ = 0;
 };
 
-std::unique_ptr<RequestSource> MakeRequestSource(const CallContext& context) {
+std::unique_ptr<async::RequestSource> MakeRequestSource(const CallContext& context) {
   if (context.role == Role::kTailReader || context.role == Role::kProber) {
     return std::make_unique<Reader>(context);
   }
@@ -237,7 +239,7 @@ std::unique_ptr<RequestSource> MakeRequestSource(const CallContext& context) {
 }  // namespace
 
 Clients::Clients(ClientsPlan plan, Journal& journal) : plan_(std::move(plan)), journal_(journal) {
-  for (const PartitionState& partition : plan_.state.Find(plan_.topic)->partitions) {
+  for (const async::PartitionState& partition : plan_.state.Find(plan_.topic)->partitions) {
     partitions_.emplace_back().name = plan_.topic + "-" + std::to_string(partition.index);
   }
   for (int32_t client = 0; client < static_cast<int32_t>(std::size(kRoles)); ++client) {
@@ -247,19 +249,19 @@ Clients::Clients(ClientsPlan plan, Journal& journal) : plan_(std::move(plan)), j
 }
 
 void Clients::RunOne(int32_t client, const std::stop_token& stopping) {
-  constexpr int64_t kPollNs = 50 * kNsPerMs;
+  constexpr int64_t kPollNs = 50 * async::kNsPerMs;
   const auto choice = plan_.seed + static_cast<uint32_t>(client);
   const int64_t timeout_ns = kTimeoutsNs[choice % std::size(kTimeoutsNs)];
-  Poller poller;
-  std::vector<std::unique_ptr<RequestSource>> sources;
-  LeaderRouter router(poller, plan_.topic, plan_.state, timeout_ns);
+  async::Poller poller;
+  std::vector<std::unique_ptr<async::RequestSource>> sources;
+  async::LeaderRouter router(poller, plan_.topic, plan_.state, timeout_ns);
   for (int32_t partition = 0; partition < static_cast<int32_t>(partitions_.size()); ++partition) {
     sources.push_back(
         MakeRequestSource({plan_, journal_, partitions_[static_cast<size_t>(partition)],
                            kRoles[client], client, partition, timeout_ns}));
     router.Add(partition, *sources.back());
   }
-  while (!stopping.stop_requested()) router.RunOnce(NowNs() + kPollNs);
+  while (!stopping.stop_requested()) router.RunOnce(async::NowNs() + kPollNs);
 }
 
 std::string Clients::SilentSince(int64_t time_ns) const {

@@ -28,7 +28,7 @@ struct SharedPartition {
 
 struct ClientsPlan {
   std::string topic;
-  ClusterState state;  // Must contain the topic.
+  async::ClusterState state;  // Must contain the topic.
   int16_t acks = -1;
   uint32_t seed = 0;
   ProducerStamp producer;  // For the idempotent producer.

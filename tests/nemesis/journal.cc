@@ -67,7 +67,9 @@ void Journal::Add(std::string_view partition, const ShareEvent& event) {
                     event.first, event.last, event.lock_ns));
 }
 
-void Journal::AddFault(std::string_view text) { Write(fmt::format("fault {} {}", NowNs(), text)); }
+void Journal::AddFault(std::string_view text) {
+  Write(fmt::format("fault {} {}", async::NowNs(), text));
+}
 
 absl::StatusOr<std::map<std::string, PartitionHistory>> LoadJournal(const std::string& path) {
   std::ifstream file(path);

@@ -50,7 +50,7 @@ int64_t NumberOf(const std::string& arg) {
 // --- check --------------------------------------------------------------------------------------
 
 // Several times the duration of the longest round of faults.
-constexpr int64_t kStallMaxNs = 30'000 * kNsPerMs;
+constexpr int64_t kStallMaxNs = 30'000 * async::kNsPerMs;
 
 // Counts the calls by kind and result.
 void Count(const std::vector<Call>& calls, std::map<std::string, int64_t>& counts) {
@@ -99,13 +99,13 @@ int CheckJournal(const std::string& path, bool is_strict) {
     const GapTracker::Window stall = LongestWriteStall(calls);
     if (stall.longest_ns > kStallMaxNs) {
       violations.push_back(fmt::format("{}: write stall of {} ms, starting at {} ns", partition,
-                                       stall.longest_ns / kNsPerMs, stall.longest_from_ns));
+                                       stall.longest_ns / async::kNsPerMs, stall.longest_from_ns));
     }
     int64_t& longest = counts["ms, longest write stall of a partition"];
-    longest = std::max(longest, stall.longest_ns / kNsPerMs);
+    longest = std::max(longest, stall.longest_ns / async::kNsPerMs);
     staleness_ns = std::max(staleness_ns, result.staleness_ns);
   }
-  counts["ms, greatest staleness of a response"] = staleness_ns / kNsPerMs;
+  counts["ms, greatest staleness of a response"] = staleness_ns / async::kNsPerMs;
   for (const auto& [what, count] : counts) fmt::print("{:>9} {}\n", count, what);
   fmt::print("violations: {}\n", violations.empty() ? "none" : "");
   for (const std::string& line : violations) fmt::print("  {}\n", line);
@@ -121,7 +121,7 @@ class Session {
   absl::Status Start(const std::string& brokers, const std::string& properties_file,
                      const std::string& acks, const std::string& seed, const Arguments& topics) {
     ASSIGN_OR_RETURN(const client::Properties properties, client::ReadPropertyMap(properties_file));
-    ASSIGN_OR_RETURN(bootstrap_, ParseBootstrap(brokers, properties));
+    ASSIGN_OR_RETURN(bootstrap_, async::ParseBootstrap(brokers, properties));
     seed_ = static_cast<uint32_t>(NumberOf(seed));
     for (const std::string& topic : topics) {
       ClientsPlan plan{.topic = topic,
@@ -129,9 +129,9 @@ class Session {
                        .acks = static_cast<int16_t>(NumberOf(acks)),
                        .seed = seed_,
                        .producer = {}};
-      ASSIGN_OR_RETURN(plan.state, DescribeReady(bootstrap_, topic));
+      ASSIGN_OR_RETURN(plan.state, async::DescribeReady(bootstrap_, topic));
       if (plan.acks == -1) {
-        ASSIGN_OR_RETURN(plan.producer, NewProducer(bootstrap_));
+        ASSIGN_OR_RETURN(plan.producer, async::NewProducer(bootstrap_));
       }
       partitions_[topic] = static_cast<int32_t>(plan.state.Find(topic)->partitions.size());
       brokers_ = plan.state.brokers;
@@ -168,11 +168,12 @@ class Session {
 
  private:
   void StartShareGroup(const std::string& topic, const std::string& group, int64_t lock_ms) {
-    SharePlan plan{.topic = topic,
-                   .partitions = partitions_.at(topic),
-                   .settings = {.client = ClientOf(bootstrap_, 0).settings(), .group = group},
-                   .lock_ns = lock_ms * kNsPerMs,
-                   .seed = seed_};
+    SharePlan plan{
+        .topic = topic,
+        .partitions = partitions_.at(topic),
+        .settings = {.client = async::ClientOf(bootstrap_, 0).settings(), .group = group},
+        .lock_ns = lock_ms * async::kNsPerMs,
+        .seed = seed_};
     plan.settings.client.retry_backoff = client::milliseconds(250);
     plan.settings.creates_topics = false;
     share_groups_.emplace_back(std::move(plan), journal_);
@@ -190,13 +191,13 @@ class Session {
   }
 
   std::string Read(int32_t broker) {
-    constexpr int64_t kReadTimeoutNs = 30'000 * kNsPerMs;
+    constexpr int64_t kReadTimeoutNs = 30'000 * async::kNsPerMs;
     std::string read;
     for (const std::string& topic : topics_) {
-      const auto state = Describe({brokers_.at(broker)}, topic);
+      const auto state = async::Describe({brokers_.at(broker)}, topic);
       if (!state.ok() || state->Find(topic) == nullptr) continue;
       for (const auto& [partition, log] :
-           ReadFinalLogs(topic, *state, NowNs() + kReadTimeoutNs, broker)) {
+           ReadFinalLogs(topic, *state, async::NowNs() + kReadTimeoutNs, broker)) {
         const std::string name = fmt::format("{}-{}", topic, partition);
         journal_.Add(name, log);
         if (log.broker == broker) read += name + " ";
@@ -213,7 +214,7 @@ class Session {
       nodes.push_back(static_cast<int32_t>(NumberOf(args[i])));
     }
     std::string error;
-    for (const Endpoint& broker : bootstrap_) {  // Some brokers may be down.
+    for (const async::Endpoint& broker : bootstrap_) {  // Some brokers may be down.
       client::ClientSettings settings;
       settings.bootstrap = {{broker.host, broker.port}};
       settings.security = *broker.security;
@@ -227,8 +228,8 @@ class Session {
   }
 
   Journal journal_;
-  std::vector<Endpoint> bootstrap_;
-  std::map<int32_t, Endpoint> brokers_;
+  std::vector<async::Endpoint> bootstrap_;
+  std::map<int32_t, async::Endpoint> brokers_;
   std::deque<Clients> clients_;  // By topic.
   std::deque<ShareMembers> share_groups_;
   Arguments topics_;

@@ -24,7 +24,7 @@
 namespace garam::cli {
 namespace {
 
-using experiment::Endpoint;
+using async::Endpoint;
 using experiment::ExternalBrokers;
 using experiment::Fault;
 using experiment::LocalBrokers;
@@ -88,8 +88,7 @@ absl::Status AwaitLocalCluster(const TestedCluster& cluster, const std::atomic<i
   for (int64_t waited = 0;; waited += kAttemptMs) {
     RETURN_IF_ERROR(cluster.local->Check());
     if (stopped != 0) return absl::CancelledError("stopped");
-    const absl::Status status =
-        experiment::WaitReady(cluster.bootstrap, kLocalBrokerCount, kAttemptMs);
+    const absl::Status status = async::WaitReady(cluster.bootstrap, kLocalBrokerCount, kAttemptMs);
     if (status.ok() || waited > kReadyMs) return status;
   }
 }
@@ -114,7 +113,7 @@ absl::StatusOr<TestedCluster> StartLocalCluster(Session& session, Fault fault,
   TestedCluster cluster;
   cluster.local = local.get();
   cluster.brokers = std::move(local);
-  ASSIGN_OR_RETURN(cluster.bootstrap, experiment::ParseBootstrap(cluster.local->bootstrap()));
+  ASSIGN_OR_RETURN(cluster.bootstrap, async::ParseBootstrap(cluster.local->bootstrap()));
   const absl::Status status = AwaitLocalCluster(cluster, stopped);
   if (status.ok() || absl::IsCancelled(status)) return cluster;
   cluster.local->KeepDirectory();
@@ -139,7 +138,7 @@ absl::StatusOr<TestedCluster> SetUpCluster(Session& session, Fault fault,
   cluster.security = client::SecurityProperties(properties);
   cluster.brokers =
       std::make_unique<ExternalBrokers>(*kill, options.Text("start-command").value_or(""));
-  ASSIGN_OR_RETURN(cluster.bootstrap, experiment::ParseBootstrap(brokers, cluster.security));
+  ASSIGN_OR_RETURN(cluster.bootstrap, async::ParseBootstrap(brokers, cluster.security));
   return cluster;
 }
 
@@ -159,7 +158,7 @@ std::string NewTopicName() {
 absl::StatusOr<std::unique_ptr<experiment::Traffic>> MakeTraffic(const TestedCluster& cluster,
                                                                  const ExperimentConfig& config) {
   experiment::TrafficOptions options = config.traffic;
-  const auto before = experiment::Describe(cluster.bootstrap, options.topic);
+  const auto before = async::Describe(cluster.bootstrap, options.topic);
   if (client::IsAuthenticationError(before.status())) return before.status();
   if (!before.ok()) {
     return ErrorWithHint("no broker responds",
@@ -176,16 +175,16 @@ absl::StatusOr<std::unique_ptr<experiment::Traffic>> MakeTraffic(const TestedClu
         "Two brokers must be a majority of every partition's replicas, and one must remain. "
         "Without --bootstrap, the experiment starts its own three brokers.");
   }
-  experiment::CreateTopicSpec spec{
+  async::CreateTopicSpec spec{
       .name = options.topic, .partitions = static_cast<int32_t>(config.partitions), .configs = {}};
   spec.replication_factor = static_cast<int16_t>(std::min<size_t>(3, before->brokers.size()));
   if (spec.replication_factor == 3) spec.configs = {{"min.insync.replicas", "2"}};
-  RETURN_IF_ERROR(experiment::CreateTopic(cluster.bootstrap, spec, kReadyMs));
-  RETURN_IF_ERROR(experiment::AwaitCoordinator(cluster.bootstrap, options.group, kReadyMs));
+  RETURN_IF_ERROR(async::CreateTopic(cluster.bootstrap, spec, kReadyMs));
+  RETURN_IF_ERROR(async::AwaitCoordinator(cluster.bootstrap, options.group, kReadyMs));
   if (options.acks == -1) {
-    ASSIGN_OR_RETURN(options.producer, experiment::NewProducer(cluster.bootstrap));
+    ASSIGN_OR_RETURN(options.producer, async::NewProducer(cluster.bootstrap));
   }
-  ASSIGN_OR_RETURN(const auto state, experiment::DescribeReady(cluster.bootstrap, options.topic));
+  ASSIGN_OR_RETURN(const auto state, async::DescribeReady(cluster.bootstrap, options.topic));
   return std::make_unique<experiment::Traffic>(options, state);
 }
 
@@ -305,7 +304,7 @@ absl::StatusOr<ExperimentConfig> ReadExperiment(const Options& options) {
   }
   if (options.Has("pause")) {
     ASSIGN_OR_RETURN(const int64_t seconds, NumberWithin(options, "pause", 1, 86'400));
-    config.plan.quiet_ns = seconds * 1'000 * experiment::kNsPerMs;
+    config.plan.quiet_ns = seconds * 1'000 * async::kNsPerMs;
   }
   config.traffic.records_per_s = static_cast<double>(rate);
   config.traffic.topic = config.traffic.group = NewTopicName();
@@ -358,11 +357,11 @@ absl::StatusOr<int> Failover(Session& session) {
       config.plan, *cluster.brokers, *traffic,
       {.show_progress = [&](std::string_view text) { session.ShowProgress(text); },
        .is_cancelled = [&] { return stopped != 0; },
-       .controller = [&] { return experiment::ControllerOf(cluster.bootstrap); }});
+       .controller = [&] { return async::ControllerOf(cluster.bootstrap); }});
   PrintFailoverResult(session, result);
   if (cluster.local == nullptr) {
     // The results are valid even if the topic cannot be deleted.
-    experiment::DeleteTopic(cluster.bootstrap, config.traffic.topic, kReadyMs).IgnoreError();
+    async::DeleteTopic(cluster.bootstrap, config.traffic.topic, kReadyMs).IgnoreError();
   } else if (result.HasLostRecords()) {
     cluster.local->KeepDirectory();
     session.invocation().out << fmt::format("The brokers' data and logs are in {}.\n",

@@ -9,8 +9,8 @@
 namespace garam::cli {
 namespace {
 
+using async::InMs;
 using experiment::FailoverResult;
-using experiment::InMs;
 using experiment::MajorityLoss;
 using experiment::Round;
 

@@ -14,10 +14,10 @@ namespace garam::cli {
 namespace {
 
 namespace json = boost::json;
+using async::InMs;
+using async::kNsPerMs;
 using experiment::FailoverResult;
 using experiment::GapTracker;
-using experiment::InMs;
-using experiment::kNsPerMs;
 using experiment::Ledger;
 using experiment::Round;
 using experiment::Traffic;

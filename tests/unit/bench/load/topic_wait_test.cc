@@ -6,7 +6,7 @@ namespace garam::experiment {
 namespace {
 
 // A healthy partition, and one with this leader and ISR.
-TopicState TopicWith(int32_t leader, std::vector<int32_t> isr) {
+async::TopicState TopicWith(int32_t leader, std::vector<int32_t> isr) {
   return {.name = "t",
           .partitions = {{.leader = 1, .replicas = {1, 2}, .isr = {1, 2}},
                          {.leader = leader, .replicas = {1, 2, 3}, .isr = std::move(isr)}}};

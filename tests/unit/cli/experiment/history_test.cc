@@ -9,7 +9,7 @@ namespace {
 
 // A batch as a broker returns it.
 std::string Served(int64_t first, int64_t count, int64_t offset, int32_t epoch) {
-  std::string batch = NumberedBatch(first, count, "value", {});
+  std::string batch = async::NumberedBatch(first, count, "value", {});
   PatchRecordBatch(batch.data(), Offset(offset), Term(epoch));
   return batch;
 }

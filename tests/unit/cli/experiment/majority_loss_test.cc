@@ -10,9 +10,9 @@ namespace garam::experiment {
 namespace {
 
 constexpr int32_t kSurvivor = 3;
-constexpr int64_t kSecondKillNs = 10'000 * kNsPerMs;
+constexpr int64_t kSecondKillNs = 10'000 * async::kNsPerMs;
 
-int64_t AfterKill(int64_t ms) { return kSecondKillNs + ms * kNsPerMs; }
+int64_t AfterKill(int64_t ms) { return kSecondKillNs + ms * async::kNsPerMs; }
 
 // Broker 2 leads in epoch 5 until the `later` changes.
 Traffic::Partition PartitionWith(const std::vector<Traffic::Change>& later = {}) {

@@ -10,8 +10,8 @@
 namespace garam::cli {
 namespace {
 
+using async::kNsPerMs;
 using experiment::FailoverResult;
-using experiment::kNsPerMs;
 using experiment::Ledger;
 using testing::HasSubstr;
 using testing::Not;

@@ -6,7 +6,7 @@
 #include "common/crc32c.h"
 #include "common/records/record_cursor.h"
 
-namespace garam::experiment {
+namespace garam::async {
 namespace {
 
 TEST(BatchTest, BuildsAValidBatch) {
@@ -31,4 +31,4 @@ TEST(BatchTest, BuildsAValidBatch) {
 }
 
 }  // namespace
-}  // namespace garam::experiment
+}  // namespace garam::async

@@ -9,7 +9,7 @@
 #include "proto/kafka/sasl_authenticate.h"
 #include "tests/unit/client/core/loopback_listener.h"
 
-namespace garam::experiment {
+namespace garam::async {
 namespace {
 
 // The test is the broker, on the poller's thread.
@@ -94,4 +94,4 @@ TEST_F(ConnectionLoginTest, AFailedLoginClosesTheConnectionAndSendsNoRequest) {
 }
 
 }  // namespace
-}  // namespace garam::experiment
+}  // namespace garam::async

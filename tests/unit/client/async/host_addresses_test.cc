@@ -6,7 +6,7 @@
 #include <future>
 #include <thread>
 
-namespace garam::experiment {
+namespace garam::async {
 namespace {
 
 TEST(HostAddressesTest, AKnownNameDoesNotWaitForTheResolver) {
@@ -33,4 +33,4 @@ TEST(HostAddressesTest, ANameThatDisappearsKeepsItsAddress) {
 }
 
 }  // namespace
-}  // namespace garam::experiment
+}  // namespace garam::async

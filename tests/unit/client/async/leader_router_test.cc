@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace garam::experiment {
+namespace garam::async {
 namespace {
 
 constexpr Leader kCurrentLeader{.broker = 1, .epoch = 5};
@@ -33,4 +33,4 @@ TEST(LeaderRouterTest, FollowsMetadataWithANewerEpochAndALeader) {
 }
 
 }  // namespace
-}  // namespace garam::experiment
+}  // namespace garam::async

@@ -9,7 +9,7 @@
 #include "proto/kafka/metadata.h"
 #include "proto/kafka/produce.h"
 
-namespace garam::experiment {
+namespace garam::async {
 namespace {
 
 // What a client reads of a response's frame: what follows the length and the correlation id.
@@ -102,4 +102,4 @@ TEST(RequestsTest, MetadataGivesPartitionsInOrder) {
 }
 
 }  // namespace
-}  // namespace garam::experiment
+}  // namespace garam::async
